@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 use criterion::{BatchSize, Criterion};
 use ed25519_dalek::{Signature, SigningKey, VerifyingKey};
 use hailmesh_market::admission::{Admission, Stop};
-use hailmesh_market::book::index::{SpatialIndex, Tenant};
+use hailmesh_market::book::index::{IndexEntry, SpatialIndex};
 use hailmesh_market::book::{EntryId, OfferBook};
 use hailmesh_market::limits::{Limits, Rate};
 use hailmesh_market::matching::{DriverWant, Query, search_drivers};
@@ -225,7 +225,7 @@ fn flat(cell: Cell, number: usize) -> Flat {
 /// The same cars in both indexes.
 struct City {
     cells: Vec<Cell>,
-    cars: Vec<Tenant>,
+    cars: Vec<IndexEntry>,
     index: SpatialIndex,
     bare: RTree<Flat>,
 }
@@ -234,11 +234,11 @@ impl City {
     fn new(numbers: &mut Numbers) -> Self {
         let cells: Vec<Cell> = (0..CITY).map(|_| cell(numbers.place())).collect();
         let mut keys = Numbers(5);
-        let cars: Vec<Tenant> = (0..CITY)
+        let cars: Vec<IndexEntry> = (0..CITY)
             .map(|number| {
                 let mut key = [0; 32];
                 key[..8].copy_from_slice(&keys.next().to_be_bytes());
-                Tenant::new(&key, EntryId::of(u32::try_from(number).unwrap()))
+                IndexEntry::new(&key, EntryId::of(u32::try_from(number).unwrap()))
             })
             .collect();
         let mut index = SpatialIndex::new();

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use hailmesh_types::{Cell, PeerKey, Resolution, Role, Timestamp};
 use hailmesh_wire::{
-    Address, AnyStatement, AnyVerified, Attachment, Ed25519, Frame, FrameContent, Kind, RejectReason,
+    Address, AnyStatement, AnyVerified, Attachment, Ed25519, Frame, FrameContent, Heard, Kind, RejectReason,
     RideState, Signatures, Topic,
 };
 
@@ -104,6 +104,14 @@ impl Marketplace {
     #[must_use]
     pub fn with_travel_time(mut self, travel: Arc<dyn TravelTime>) -> Self {
         self.shared.travel = travel;
+        self
+    }
+
+    /// Reads the offers that come in frames with this function instead of [`Heard::new`]. Many nodes in
+    /// one process can so share what one of them has decoded. Each node still judges every offer.
+    #[must_use]
+    pub fn with_offer_reader(mut self, read: fn(&[u8]) -> Heard) -> Self {
+        self.shared.read_offer = read;
         self
     }
 

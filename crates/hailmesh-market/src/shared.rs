@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
 use hailmesh_types::{Cell, Duration, PeerKey, PublicKey, Resolution, Role, Timestamp};
-use hailmesh_wire::{Address, Body, NetworkId, Signatures, Verified};
+use hailmesh_wire::{Address, Body, Heard, NetworkId, Signatures, Verified};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
@@ -125,6 +125,8 @@ pub(crate) struct Shared {
     rng: ChaCha8Rng,
     pub(crate) hash_key: HashKey,
     pub(crate) travel: Arc<dyn TravelTime>,
+    /// Reads an offer that has come in a frame.
+    pub(crate) read_offer: fn(&[u8]) -> Heard,
     outputs: VecDeque<Output>,
     pub(crate) timers: Timers,
     pub(crate) peers: SortedMap<PeerKey, Peer>,
@@ -183,6 +185,7 @@ impl Shared {
             work: ProofsOfWork::default(),
             rng: ChaCha8Rng::from_seed(seed),
             hash_key,
+            read_offer: |bytes| Heard::new(bytes),
             travel: Arc::new(StraightLine { speed_kmh: config.speed_kmh }),
             outputs: VecDeque::new(),
             timers: Timers::default(),

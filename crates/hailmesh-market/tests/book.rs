@@ -121,10 +121,10 @@ proptest! {
                 Step::Search { near, radius_m, limit } => {
                     let ranked = expected(&list, Role::Driver, near, now);
                     let found: Vec<(Bounds, PublicKey)> =
-                        node.book.nearest_drivers(near, now).map(|(booked, bounds)| (bounds, *booked.key())).collect();
+                        node.book.nearest_drivers(near, now).map(|(booked, far)| (far.bounds(), *booked.key())).collect();
                     prop_assert_eq!(&found, &ranked);
                     let riders: Vec<(Bounds, PublicKey)> =
-                        node.book.nearest_riders(near, now).map(|(booked, bounds)| (bounds, *booked.key())).collect();
+                        node.book.nearest_riders(near, now).map(|(booked, far)| (far.bounds(), *booked.key())).collect();
                     prop_assert_eq!(riders, expected(&list, Role::Rider, near, now));
 
                     let query = Query { radius_m, limit, ..anyone(near) };

@@ -153,19 +153,6 @@ impl<T: Body> Signed<T> {
         Some(read.get(index)?.get_or_init(|| AnyStatement::decode(bytes.as_slice())).as_ref())
     }
 
-    /// Takes over already decoded certificates, if the body holds the same bytes. Authors
-    /// send the same certificates again and again, and a simulation of many nodes need not
-    /// decode and keep each copy.
-    pub fn know_certificates(&self, known: &[AnyStatement]) {
-        let certs = self.inner.body.certs();
-        let places = self.inner.certs.get_or_init(|| certs.iter().map(|_| OnceLock::new()).collect());
-        for (bytes, place) in certs.iter().zip(places) {
-            if let Some(same) = known.iter().find(|known| **known.bytes() == **bytes) {
-                place.get_or_init(|| Ok(same.clone()));
-            }
-        }
-    }
-
     /// Checks the signature over the received body (P2.5, P2.8): about 36 µs.
     ///
     /// # Errors

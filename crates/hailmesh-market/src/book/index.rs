@@ -5,7 +5,8 @@
 //! 100,000 cars has some thousand leaves, and a car that moves touches the tree only when it
 //! empties or opens a cell. A node that hears much and searches nothing, such as a driver among
 //! drivers, has no tree. The first search builds it from the occupied cells. The index updates it
-//! while searches come, and drops it when updates have cost more than a new tree.
+//! while searches come, and drops it when updates have cost more than a new tree. A few hundred cells
+//! are scanned instead: they change more often than they are searched.
 //!
 //! P14.4 asks for the cell's bounding box grown by the margin. That rectangle, in two parts across
 //! the antimeridian, is kept with the cell and sharpens the bounds of P14.5. The tree compares its
@@ -18,8 +19,7 @@
 
 use std::cell::RefCell;
 use std::cmp::{Ordering, Reverse};
-use std::collections::BinaryHeap;
-use std::collections::btree_map::{BTreeMap, Entry};
+use std::collections::{BTreeMap, BinaryHeap};
 use std::fmt;
 use std::sync::atomic::{AtomicUsize, Ordering as Memory};
 use std::sync::{Arc, OnceLock};
@@ -31,11 +31,15 @@ use smallvec::SmallVec;
 
 use super::EntryId;
 use crate::tables::Author;
+use crate::tables::hashed::{HashKey, Table};
 
 /// Mean radius of the Earth, metres, as in `hailmesh-types`.
 const EARTH_RADIUS_M: f64 = 6_371_008.8;
 /// What rounding to f32 may cost at the surface, metres.
 const ROUNDING_M: f64 = 1.0;
+/// Up to this many occupied cells, a scan costs less than the upkeep of a tree. The tests of this file
+/// have few cells, and try both.
+const SCANNED_MAX: usize = if cfg!(test) { 12 } else { 256 };
 /// Least number of changed leaves before an unused tree is dropped.
 const UNASKED_MIN: usize = 32;
 /// Unoccupied cells whose geometry is kept, beyond the number of occupied ones.
@@ -44,12 +48,12 @@ const VACANT_MAX: usize = 1_024;
 /// An author in a cell: the first bytes of its key, which define the order, and its row in the
 /// book.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Tenant {
+pub struct IndexEntry {
     order: u64,
     entry: EntryId,
 }
 
-impl Tenant {
+impl IndexEntry {
     /// The author of this row.
     #[must_use]
     pub const fn new(author: &Author, entry: EntryId) -> Self {
@@ -171,15 +175,15 @@ fn cube(centre: GeoPoint, half_m: f64) -> ([f32; 3], [f32; 3]) {
 
 /// One cell with its authors, at least one.
 #[derive(Clone)]
-struct Tenancy {
+struct Occupied {
     place: Arc<Place>,
     /// In the order of their authors; most cells have one or two.
-    tenants: SmallVec<[Tenant; 1]>,
+    authors: SmallVec<[IndexEntry; 1]>,
 }
 
 /// Offers by where they are. Nothing is allocated until the first one.
 pub struct SpatialIndex {
-    cells: BTreeMap<Cell, Tenancy>,
+    cells: Table<Cell, Occupied>,
     /// One leaf per occupied cell, as long as searches come.
     tree: OnceLock<RTree<Leaf>>,
     /// Leaves added and removed since the last search.
@@ -202,9 +206,14 @@ impl Default for SpatialIndex {
 impl SpatialIndex {
     /// An empty index.
     #[must_use]
-    pub const fn new() -> Self {
+    pub fn new() -> Self {
+        Self::with_hash_key(HashKey::default())
+    }
+
+    /// The same, with a table in which strangers cannot cause collisions.
+    pub(super) const fn with_hash_key(hash_key: HashKey) -> Self {
         let unasked = AtomicUsize::new(0);
-        Self { cells: BTreeMap::new(), tree: OnceLock::new(), unasked, len: 0 }
+        Self { cells: Table::new(hash_key), tree: OnceLock::new(), unasked, len: 0 }
     }
 
     /// How many offers are indexed.
@@ -226,32 +235,31 @@ impl SpatialIndex {
     }
 
     /// Adds an author to `cell`. False if it was there.
-    pub fn insert(&mut self, cell: Cell, tenant: Tenant) -> bool {
-        match self.cells.entry(cell) {
-            Entry::Occupied(mut tenancy) => {
-                let tenants = &mut tenancy.get_mut().tenants;
-                let Err(position) = tenants.binary_search(&tenant) else { return false };
-                tenants.insert(position, tenant);
-            }
-            Entry::Vacant(vacant) => {
-                let place = Place::shared(cell);
-                let leaf = place.leaf;
-                vacant.insert(Tenancy { place, tenants: SmallVec::from([tenant]) });
-                self.keep_up(|tree| tree.insert(leaf));
-            }
+    pub fn insert(&mut self, cell: Cell, author: IndexEntry) -> bool {
+        if let Some(occupied) = self.cells.get_mut(&cell) {
+            let Err(position) = occupied.authors.binary_search(&author) else { return false };
+            occupied.authors.insert(position, author);
+        } else {
+            let place = Place::shared(cell);
+            self.keep_up(|tree| tree.insert(place.leaf));
+            self.cells.insert(cell, Occupied { place, authors: SmallVec::from([author]) });
         }
         self.len += 1;
         true
     }
 
     /// Removes an author from `cell`. False if it was not there.
-    pub fn remove(&mut self, cell: Cell, tenant: Tenant) -> bool {
-        let Some(tenancy) = self.cells.get_mut(&cell) else { return false };
-        let Ok(position) = tenancy.tenants.binary_search(&tenant) else { return false };
-        tenancy.tenants.remove(position);
+    pub fn remove(&mut self, cell: Cell, author: IndexEntry) -> bool {
+        let Some(occupied) = self.cells.get_mut(&cell) else { return false };
+        let Ok(position) = occupied.authors.binary_search(&author) else { return false };
+        occupied.authors.remove(position);
         self.len -= 1;
-        if tenancy.tenants.is_empty() {
-            let leaf = tenancy.place.leaf;
+        if self.len == 0 {
+            // The node may have stopped listening, so the memory is freed.
+            self.cells.retain(|_, _| false);
+            self.tree = OnceLock::new();
+        } else if occupied.authors.is_empty() {
+            let leaf = occupied.place.leaf;
             self.cells.remove(&cell);
             self.keep_up(|tree| {
                 tree.remove(&leaf);
@@ -275,18 +283,23 @@ impl SpatialIndex {
     /// The tree, for a search.
     fn tree(&self) -> &RTree<Leaf> {
         self.unasked.store(0, Memory::Relaxed);
-        self.tree
-            .get_or_init(|| RTree::bulk_load(self.cells.values().map(|tenancy| tenancy.place.leaf).collect()))
+        self.tree.get_or_init(|| {
+            RTree::bulk_load(self.cells.unordered().map(|occupied| occupied.place.leaf).collect())
+        })
     }
 
-    /// Every offer with the bounds of its distance from `point`, nearest centre first,
+    /// Every offer with its distance from `point`, nearest centre first,
     /// then in the order of authors. Lazy: what is not asked for is not computed.
     #[must_use]
     pub fn nearest(&self, point: GeoPoint) -> Nearest<'_> {
         let at = rounded(in_space(point));
-        let mut leaves = (!self.is_empty()).then(|| self.tree().nearest_neighbor_iter_with_distance_2(at));
-        let next_leaf =
-            leaves.as_mut().and_then(Iterator::next).map(|(leaf, d2)| (leaf.cell, at_least_m(d2)));
+        let mut leaves = if self.cells.len() <= SCANNED_MAX {
+            let far = |leaf: &Leaf| Reverse((leaf.distance_2(&at).to_bits(), leaf.cell));
+            Leaves::Scanned(self.cells.unordered().map(|occupied| far(&occupied.place.leaf)).collect())
+        } else {
+            Leaves::OfTree(Box::new(self.tree().nearest_neighbor_iter_with_distance_2(at)))
+        };
+        let next_leaf = leaves.next();
         Nearest { index: self, point, leaves, next_leaf, pending: BinaryHeap::new(), current: Vec::new() }
     }
 
@@ -297,8 +310,8 @@ impl SpatialIndex {
         let mut cells: Vec<(Cell, Bounds)> = Vec::new();
         if !self.is_empty() {
             for leaf in self.tree().locate_in_envelope_intersecting(AABB::from_corners(low, high)) {
-                let Some(tenancy) = self.cells.get(&leaf.cell) else { continue };
-                let place = &tenancy.place;
+                let Some(occupied) = self.cells.get(&leaf.cell) else { continue };
+                let place = &occupied.place;
                 let bounds = place.bounds(point, place.centre.distance_m(point));
                 if bounds.lower_m <= radius_m {
                     cells.push((leaf.cell, bounds));
@@ -307,8 +320,8 @@ impl SpatialIndex {
         }
         cells.sort_unstable_by_key(|(cell, _)| *cell);
         cells.into_iter().flat_map(|(cell, bounds)| {
-            let tenants = self.cells.get(&cell).map_or(&[][..], |tenancy| &tenancy.tenants);
-            tenants.iter().map(move |tenant| (tenant.entry, bounds))
+            let authors = self.cells.get(&cell).map_or(&[][..], |occupied| &occupied.authors);
+            authors.iter().map(move |author| (author.entry, bounds))
         })
     }
 
@@ -319,23 +332,23 @@ impl SpatialIndex {
     pub fn count_within(&self, point: GeoPoint, radius_m: f64) -> usize {
         let (low, high) = cube(point, radius_m.min(2.0 * EARTH_RADIUS_M) + ROUNDING_M);
         let around = AABB::from_corners(low, high);
-        let is_within = |tenancy: &&Tenancy| {
-            let place = &tenancy.place;
+        let is_within = |occupied: &&Occupied| {
+            let place = &occupied.place;
             let centre_m = place.centre.distance_m(point);
             let is_clear = centre_m <= radius_m || centre_m - place.reach_m > radius_m;
             if is_clear { centre_m <= radius_m } else { place.bounds(point, centre_m).lower_m <= radius_m }
         };
-        let count = |tenancy: &Tenancy| tenancy.tenants.len();
+        let count = |occupied: &Occupied| occupied.authors.len();
         match self.tree.get() {
             Some(tree) => {
                 let leaves = tree.locate_in_envelope_intersecting(around);
-                let tenancies = leaves.filter_map(|leaf| self.cells.get(&leaf.cell));
-                tenancies.filter(is_within).map(count).sum()
+                let cells = leaves.filter_map(|leaf| self.cells.get(&leaf.cell));
+                cells.filter(is_within).map(count).sum()
             }
             // An occasional count is not worth a tree.
             None => {
-                let may_be = |tenancy: &&Tenancy| tenancy.place.leaf.envelope().intersects(&around);
-                self.cells.values().filter(may_be).filter(is_within).map(count).sum()
+                let may_be = |occupied: &&Occupied| occupied.place.leaf.envelope().intersects(&around);
+                self.cells.unordered().filter(may_be).filter(is_within).map(count).sum()
             }
         }
     }
@@ -351,6 +364,43 @@ impl fmt::Debug for SpatialIndex {
 fn at_least_m(distance_2: f32) -> f64 {
     // f32 knows seven digits of it; the query point is rounded, too.
     f64::from(distance_2).sqrt() * (1.0 - 1e-6) - 2.0 * ROUNDING_M
+}
+
+/// Occupied cells, each with a lower bound of its distance in metres, the lowest first.
+enum Leaves<'a> {
+    /// By the bits of the squared distance: they have the order of numbers that are not negative.
+    Scanned(BinaryHeap<Reverse<(u32, Cell)>>),
+    OfTree(Box<NearestNeighborDistance2Iterator<'a, Leaf>>),
+}
+
+impl Iterator for Leaves<'_> {
+    type Item = (Cell, f64);
+
+    fn next(&mut self) -> Option<Self::Item> {
+        match self {
+            Self::Scanned(heap) => {
+                heap.pop().map(|Reverse((d2, cell))| (cell, at_least_m(f32::from_bits(d2))))
+            }
+            Self::OfTree(leaves) => leaves.next().map(|(leaf, d2)| (leaf.cell, at_least_m(d2))),
+        }
+    }
+}
+
+/// How far an offer is from the point of a search.
+#[derive(Clone, Copy)]
+pub struct Distance<'a> {
+    /// To the centre of its cell, metres.
+    pub centre_m: f64,
+    point: GeoPoint,
+    place: &'a Place,
+}
+
+impl Distance<'_> {
+    /// How near and how far its author can be (P14.5). It costs more than finding the offer.
+    #[must_use]
+    pub fn bounds(&self) -> Bounds {
+        self.place.bounds(self.point, self.centre_m)
+    }
 }
 
 /// A cell that waits for its turn, by the distance of its centre.
@@ -383,13 +433,13 @@ impl Eq for Pending {}
 pub struct Nearest<'a> {
     index: &'a SpatialIndex,
     point: GeoPoint,
-    leaves: Option<NearestNeighborDistance2Iterator<'a, Leaf>>,
+    leaves: Leaves<'a>,
     /// The next leaf of the tree with a lower bound of its distance, metres.
     next_leaf: Option<(Cell, f64)>,
     /// Cells that the tree has yielded but that may not be the nearest.
     pending: BinaryHeap<Reverse<Pending>>,
     /// The cells at the present distance: nearly always one.
-    current: Vec<(Bounds, &'a [Tenant])>,
+    current: Vec<(Distance<'a>, &'a [IndexEntry])>,
 }
 
 impl Nearest<'_> {
@@ -400,12 +450,11 @@ impl Nearest<'_> {
             match self.next_leaf {
                 // A leaf that begins farther away has its centre farther away, too.
                 Some((cell, at_least_m)) if at_least_m <= nearest_m => {
-                    if let Some(tenancy) = self.index.cells.get(&cell) {
-                        let centre_m = tenancy.place.centre.distance_m(self.point);
+                    if let Some(occupied) = self.index.cells.get(&cell) {
+                        let centre_m = occupied.place.centre.distance_m(self.point);
                         self.pending.push(Reverse(Pending { centre_m, cell }));
                     }
-                    let next = self.leaves.as_mut().and_then(Iterator::next);
-                    self.next_leaf = next.map(|(leaf, d2)| (leaf.cell, self::at_least_m(d2)));
+                    self.next_leaf = self.leaves.next();
                 }
                 _ => break,
             }
@@ -425,24 +474,24 @@ impl Nearest<'_> {
     }
 
     fn open(&mut self, pending: &Pending) {
-        if let Some(tenancy) = self.index.cells.get(&pending.cell) {
-            let bounds = tenancy.place.bounds(self.point, pending.centre_m);
-            self.current.push((bounds, &tenancy.tenants));
+        if let Some(occupied) = self.index.cells.get(&pending.cell) {
+            let distance = Distance { centre_m: pending.centre_m, point: self.point, place: &occupied.place };
+            self.current.push((distance, &occupied.authors));
         }
     }
 }
 
-impl Iterator for Nearest<'_> {
-    type Item = (EntryId, Bounds);
+impl<'a> Iterator for Nearest<'a> {
+    type Item = (EntryId, Distance<'a>);
 
     fn next(&mut self) -> Option<Self::Item> {
         loop {
-            self.current.retain(|(_, tenants)| !tenants.is_empty());
-            let first = self.current.iter_mut().min_by_key(|(_, tenants)| tenants[0]);
-            if let Some((bounds, tenants)) = first {
-                let (tenant, rest) = tenants.split_first()?;
-                *tenants = rest;
-                return Some((tenant.entry, *bounds));
+            self.current.retain(|(_, authors)| !authors.is_empty());
+            let first = self.current.iter_mut().min_by_key(|(_, authors)| authors[0]);
+            if let Some((distance, authors)) = first {
+                let (author, rest) = authors.split_first()?;
+                *authors = rest;
+                return Some((author.entry, *distance));
             }
             if !self.advance() {
                 return None;
@@ -458,8 +507,8 @@ mod tests {
 
     use super::*;
 
-    fn car(number: u8) -> Tenant {
-        Tenant::new(&[number; 32], EntryId::of(number.into()))
+    fn car(number: u8) -> IndexEntry {
+        IndexEntry::new(&[number; 32], EntryId::of(number.into()))
     }
 
     fn number(entry: EntryId) -> u8 {
@@ -521,7 +570,7 @@ mod tests {
                             list.iter().map(|(number, cell)| (cell.bounds(point), *number)).collect();
                         expected.sort_by(|a, b| a.0.centre_m.total_cmp(&b.0.centre_m).then(a.1.cmp(&b.1)));
                         let found: Vec<(Bounds, u8)> =
-                            index.nearest(point).map(|(car, bounds)| (bounds, number(car))).collect();
+                            index.nearest(point).map(|(car, distance)| (distance.bounds(), number(car))).collect();
                         prop_assert_eq!(&found, &expected);
                         let mut near: Vec<u8> = index.within(point, radius_m).map(|(car, _)| number(car)).collect();
                         near.sort_unstable();

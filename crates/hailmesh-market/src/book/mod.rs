@@ -27,7 +27,7 @@ use crate::trust::certificates::Level;
 pub use entries::EntryId;
 pub(crate) use entries::Sequence;
 use entries::{Entries, Entry, NEVER, Posted};
-use index::{SpatialIndex, Tenant};
+use index::{Distance, IndexEntry, SpatialIndex};
 pub use offer::{Booked, BookedDriver, BookedRider, Offer};
 
 /// The rank of an offer when room is needed: the lowest goes first (P20).
@@ -50,7 +50,7 @@ struct District {
 
 /// The offers of one side.
 #[derive(Clone)]
-pub struct Shelf {
+pub struct SideIndex {
     offers: usize,
     /// The sum of `since` over all offers, milliseconds.
     since_ms: u64,
@@ -73,8 +73,8 @@ pub enum Full {
 #[derive(Clone)]
 pub struct OfferBook {
     entries: Entries,
-    drivers: Shelf,
-    riders: Shelf,
+    drivers: SideIndex,
+    riders: SideIndex,
     districts: SortedMap<Cell, District>,
     /// How many districts keep their offers in order.
     ranked: usize,
@@ -103,8 +103,8 @@ impl OfferBook {
     pub fn with_hash_key(limits: &Limits, hash_key: HashKey) -> Self {
         Self {
             entries: Entries::new(limits.authors, limits.author_grace, limits.author, hash_key),
-            drivers: Shelf::new(),
-            riders: Shelf::new(),
+            drivers: SideIndex::new(hash_key),
+            riders: SideIndex::new(hash_key),
             districts: SortedMap::new(),
             ranked: 0,
             ends: BinaryHeap::new(),
@@ -157,12 +157,12 @@ impl OfferBook {
     /// How many offers of a side are live at this moment.
     #[must_use]
     pub fn live_count(&self, side: Role, now: Timestamp) -> usize {
-        let shelf = match side {
+        let of_side = match side {
             Role::Driver => &self.drivers,
             Role::Rider => &self.riders,
         };
         if self.next_expiry().is_none_or(|next| next > now) {
-            return shelf.offers;
+            return of_side.offers;
         }
         self.entries.iter().filter(|(_, entry)| entry.end(side).is_some_and(|end| end > now)).count()
     }
@@ -171,15 +171,15 @@ impl OfferBook {
     /// except `without`, divided by their mean age, which counts as `least` or more.
     #[must_use]
     pub fn flow_per_s(&self, now: Timestamp, side: Role, without: usize, least: Duration) -> f64 {
-        let shelf = match side {
+        let of_side = match side {
             Role::Driver => &self.drivers,
             Role::Rider => &self.riders,
         };
-        let others = shelf.offers.saturating_sub(without);
+        let others = of_side.offers.saturating_sub(without);
         if others == 0 {
             return 0.0;
         }
-        let mean_ms = now.as_millis().saturating_sub(shelf.since_ms / shelf.offers as u64);
+        let mean_ms = now.as_millis().saturating_sub(of_side.since_ms / of_side.offers as u64);
         others as f64 * 1_000.0 / mean_ms.max(u64::from(least.as_millis()).max(1)) as f64
     }
 
@@ -283,13 +283,13 @@ impl OfferBook {
         if self.is_empty() { None } else { Some(self.next_look) }
     }
 
-    /// Live drivers with the bounds of their distance from `point`, nearest centre
+    /// Live drivers with their distance from `point`, nearest centre
     /// first, ties in the order of keys. Lazy.
     pub fn nearest_drivers(
         &self,
         point: GeoPoint,
         now: Timestamp,
-    ) -> impl Iterator<Item = (&BookedDriver, Bounds)> {
+    ) -> impl Iterator<Item = (&BookedDriver, Distance<'_>)> {
         self.nearest(point, now)
     }
 
@@ -298,7 +298,7 @@ impl OfferBook {
         &self,
         point: GeoPoint,
         now: Timestamp,
-    ) -> impl Iterator<Item = (&BookedRider, Bounds)> {
+    ) -> impl Iterator<Item = (&BookedRider, Distance<'_>)> {
         self.nearest(point, now)
     }
 
@@ -307,8 +307,8 @@ impl OfferBook {
         &self,
         point: GeoPoint,
         now: Timestamp,
-    ) -> impl Iterator<Item = (&Booked<O>, Bounds)> {
-        self.live::<O>(O::shelf(self).index.nearest(point), now)
+    ) -> impl Iterator<Item = (&Booked<O>, Distance<'_>)> {
+        self.live(O::side(self).index.nearest(point), now)
     }
 
     /// Live offers of one side whose authors can be within the radius, metres, in the
@@ -319,25 +319,25 @@ impl OfferBook {
         radius_m: f64,
         now: Timestamp,
     ) -> impl Iterator<Item = (&Booked<O>, Bounds)> {
-        self.live::<O>(O::shelf(self).index.within(point, radius_m), now)
+        self.live(O::side(self).index.within(point, radius_m), now)
     }
 
     /// How many offers [`OfferBook::within`] yields.
     #[must_use]
     pub fn count_within<O: Offer>(&self, point: GeoPoint, radius_m: f64, now: Timestamp) -> usize {
         if self.next_expiry().is_none_or(|next| next > now) {
-            O::shelf(self).index.count_within(point, radius_m)
+            O::side(self).index.count_within(point, radius_m)
         } else {
             self.within::<O>(point, radius_m, now).count()
         }
     }
 
-    fn live<O: Offer>(
+    fn live<O: Offer, D>(
         &self,
-        found: impl Iterator<Item = (EntryId, Bounds)>,
+        found: impl Iterator<Item = (EntryId, D)>,
         now: Timestamp,
-    ) -> impl Iterator<Item = (&Booked<O>, Bounds)> {
-        let booked = found.filter_map(|(entry, bounds)| Some((O::booked(self, entry)?, bounds)));
+    ) -> impl Iterator<Item = (&Booked<O>, D)> {
+        let booked = found.filter_map(|(entry, distance)| Some((O::booked(self, entry)?, distance)));
         booked.filter(move |(booked, _)| booked.expires() > now)
     }
 
@@ -441,17 +441,17 @@ impl OfferBook {
                 ranks.insert(booked.rank());
             }
             let (old, new) = (O::booked(self, entry).map(|before| before.since), booked.since);
-            let shelf = O::shelf_mut(self);
-            shelf.since_ms += new.as_millis();
-            shelf.since_ms -= old.map_or(0, Timestamp::as_millis);
+            let of_side = O::side_mut(self);
+            of_side.since_ms += new.as_millis();
+            of_side.since_ms -= old.map_or(0, Timestamp::as_millis);
             O::post(self, entry, booked);
         } else {
             self.take(entry);
-            let tenant = booked.tenant(entry);
-            let shelf = O::shelf_mut(self);
-            shelf.offers += 1;
-            shelf.since_ms += booked.since.as_millis();
-            shelf.index.insert(cell, tenant);
+            let author = booked.index_entry(entry);
+            let of_side = O::side_mut(self);
+            of_side.offers += 1;
+            of_side.since_ms += booked.since.as_millis();
+            of_side.index.insert(cell, author);
             let district = self.districts.get_or_insert_with(place, District::default);
             district.offers += 1;
             district.uncredentialed += usize::from(!booked.level.is_credentialed());
@@ -460,8 +460,8 @@ impl OfferBook {
             }
             O::post(self, entry, booked);
         }
-        let shelf = O::shelf_mut(self);
-        shelf.last_heard = shelf.last_heard.max(Some(now));
+        let of_side = O::side_mut(self);
+        of_side.last_heard = of_side.last_heard.max(Some(now));
         if let Some(row) = self.entries.get_mut(entry)
             && row.queued > expires
         {
@@ -552,15 +552,15 @@ impl OfferBook {
         let entry = self.entries.get_mut(id)?;
         let (rank, place) = entry.rank()?;
         let posted = std::mem::replace(&mut entry.posted, Posted::Nothing);
-        let (shelf, cell, since, key) = match &posted {
+        let (of_side, cell, since, key) = match &posted {
             Posted::Driver(booked) => (&mut self.drivers, booked.cell(), booked.since, *booked.key()),
             Posted::Rider(booked) => (&mut self.riders, booked.cell(), booked.since, *booked.key()),
             Posted::Nothing => return None,
         };
-        let tenant = Tenant::new(key.as_bytes(), id);
-        shelf.offers -= 1;
-        shelf.since_ms -= since.as_millis();
-        shelf.index.remove(cell, tenant);
+        let author = IndexEntry::new(key.as_bytes(), id);
+        of_side.offers -= 1;
+        of_side.since_ms -= since.as_millis();
+        of_side.index.remove(cell, author);
         if let Some(district) = self.districts.get_mut(&place) {
             district.offers -= 1;
             district.uncredentialed -= usize::from(!rank.level.is_credentialed());
@@ -609,9 +609,9 @@ fn withdrawn<O: Offer>(body: &O) -> Option<u64> {
     if body.is_live() { None } else { Some(body.slot()) }
 }
 
-impl Shelf {
-    const fn new() -> Self {
-        Self { offers: 0, since_ms: 0, index: SpatialIndex::new(), last_heard: None }
+impl SideIndex {
+    const fn new(hash_key: HashKey) -> Self {
+        Self { offers: 0, since_ms: 0, index: SpatialIndex::with_hash_key(hash_key), last_heard: None }
     }
 }
 

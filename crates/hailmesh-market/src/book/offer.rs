@@ -4,8 +4,8 @@ use hailmesh_types::{Cell, Duration, PublicKey, Role, StatementId, Timestamp};
 use hailmesh_wire::{Body, DriverOffer, RiderOffer, ShiftCert, Signed, Verified};
 
 use super::entries::{EntryId, Posted};
-use super::index::Tenant;
-use super::{OfferBook, Rank, Shelf};
+use super::index::IndexEntry;
+use super::{OfferBook, Rank, SideIndex};
 use crate::trust::certificates::Level;
 
 /// What both kinds of offer have in common (P4.2, P4.3).
@@ -33,9 +33,9 @@ pub trait Offer: Body + Sized + 'static {
     fn pow(&self) -> Option<&[u8; 8]>;
 
     #[doc(hidden)]
-    fn shelf(book: &OfferBook) -> &Shelf;
+    fn side(book: &OfferBook) -> &SideIndex;
     #[doc(hidden)]
-    fn shelf_mut(book: &mut OfferBook) -> &mut Shelf;
+    fn side_mut(book: &mut OfferBook) -> &mut SideIndex;
     #[doc(hidden)]
     fn booked(book: &OfferBook, entry: EntryId) -> Option<&Booked<Self>>;
     #[doc(hidden)]
@@ -43,7 +43,7 @@ pub trait Offer: Body + Sized + 'static {
 }
 
 macro_rules! offer {
-    ($offer:ty, $side:expr, $shelf:ident, $posted:ident, |$body:ident| $head:expr) => {
+    ($offer:ty, $side:expr, $of_side:ident, $posted:ident, |$body:ident| $head:expr) => {
         impl Offer for $offer {
             const SIDE: Role = $side;
 
@@ -84,12 +84,12 @@ macro_rules! offer {
                 self.pow.as_ref()
             }
 
-            fn shelf(book: &OfferBook) -> &Shelf {
-                &book.$shelf
+            fn side(book: &OfferBook) -> &SideIndex {
+                &book.$of_side
             }
 
-            fn shelf_mut(book: &mut OfferBook) -> &mut Shelf {
-                &mut book.$shelf
+            fn side_mut(book: &mut OfferBook) -> &mut SideIndex {
+                &mut book.$of_side
             }
 
             fn booked(book: &OfferBook, entry: EntryId) -> Option<&Booked<Self>> {
@@ -161,7 +161,7 @@ impl<O: Offer> Booked<O> {
         self.offer.body().cell()
     }
 
-    pub(super) fn tenant(&self, entry: EntryId) -> Tenant {
-        Tenant::new(self.key().as_bytes(), entry)
+    pub(super) fn index_entry(&self, entry: EntryId) -> IndexEntry {
+        IndexEntry::new(self.key().as_bytes(), entry)
     }
 }

@@ -1,10 +1,9 @@
 //! Searching the book, and explaining the answer.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use hailmesh_types::{
-    Amount, Bounds, Class, Duration, Features, GeoPoint, Money, PublicKey, Seats, Tariff, Timestamp,
+    Amount, Class, Duration, Features, GeoPoint, Money, PublicKey, Seats, Tariff, Timestamp,
 };
 use hailmesh_wire::{AcceptMode, DriverOffer, DriverTerms, RiderOffer, RiderTerms};
 
@@ -123,7 +122,7 @@ pub struct Query<'a, W> {
     pub radius_m: Option<u32>,
     /// At most so many candidates.
     pub limit: usize,
-    /// Most candidates in the answer.
+    /// What the other side must offer.
     pub want: W,
     /// Assumed speed of cars for the pickup time, km/h.
     pub speed_kmh: u16,
@@ -135,9 +134,7 @@ pub struct Query<'a, W> {
 #[derive(Debug, Clone, PartialEq)]
 pub struct Candidate<O> {
     /// The offer.
-    pub booked: Arc<Booked<O>>,
-    /// What is known of the distance.
-    pub bounds: Bounds,
+    pub booked: Booked<O>,
     /// The fare of the ride, when its length is known.
     pub fare: Option<Money>,
     /// Time to the pickup (P14.6).
@@ -248,17 +245,17 @@ fn search<O: Offer, W>(
     }
     let mut candidates = Vec::new();
     let mut too_far = 0;
-    for (booked, bounds) in book.nearest::<O>(query.near, now) {
+    for (booked, distance) in book.nearest::<O>(query.near, now) {
         #[expect(
             clippy::cast_possible_truncation,
             clippy::cast_sign_loss,
             reason = "at most half the globe"
         )]
-        explain.nearest_m.get_or_insert(bounds.centre_m as u32);
+        explain.nearest_m.get_or_insert(distance.centre_m as u32);
         if candidates.len() + too_far >= query.limit || explain.examined >= in_range {
             break;
         }
-        if radius_m.is_some_and(|radius| bounds.lower_m > radius) {
+        if radius_m.is_some_and(|radius| distance.bounds().lower_m > radius) {
             continue; // counted already
         }
         explain.examined += 1;
@@ -273,8 +270,8 @@ fn search<O: Offer, W>(
         };
         match verdict {
             Ok(fare) => {
-                let eta = super::eta_over(bounds.centre_m, query.speed_kmh);
-                candidates.push(Candidate { booked: Arc::new(booked.clone()), bounds, fare, eta });
+                let eta = super::eta_over(distance.centre_m, query.speed_kmh);
+                candidates.push(Candidate { booked: booked.clone(), fare, eta });
             }
             Err((exclusion, fare)) => explain.pass_over(exclusion, fare),
         }

@@ -1,7 +1,5 @@
 //! REQUESTs and what comes back for them, short of an ACCEPT (P5.8 to P5.11, P7.4).
 
-use std::sync::Arc;
-
 use hailmesh_types::{Cell, Duration, Money, PublicKey, Resolution, StatementId, Timestamp};
 use hailmesh_wire::{
     AcceptMode, Attachment, Counter, Extensions, Frame, Invite, Reject, RejectReason, Request, Verified,
@@ -28,7 +26,7 @@ const LATELY_MAX: usize = 64;
 /// A REQUEST that was sent.
 #[derive(Clone)]
 pub(crate) struct Asked {
-    pub(super) offer: Arc<BookedDriver>,
+    pub(super) offer: BookedDriver,
     pub(super) request: Verified<Request>,
     pub(super) counter: Option<Verified<Counter>>,
     pub(super) human: bool,
@@ -56,7 +54,7 @@ impl Rider {
     pub(super) fn ask(
         &mut self,
         shared: &mut Shared,
-        driver: Arc<BookedDriver>,
+        driver: BookedDriver,
         counter: Option<Verified<Counter>>,
         invite: Option<StatementId>,
     ) {
@@ -284,11 +282,11 @@ impl Rider {
         from.nothing();
         search.forgive(&driver);
         let offered = from.attachments.iter().find_map(|attachment| match attachment {
-            Attachment::DriverOffer(bytes) => Some(bytes.clone()),
+            Attachment::DriverOffer(bytes) => Some((shared.read_offer)(bytes)),
             _ => None,
         });
-        if let (Some(bytes), Some(peer)) = (offered, from.peer) {
-            let judged = shared.admission.admit_direct(&mut shared.book, now, peer, &bytes.into());
+        if let (Some(heard), Some(peer)) = (offered, from.peer) {
+            let judged = shared.admission.admit_direct(&mut shared.book, now, peer, &heard);
             self.on_news(shared, judged.news);
         }
         let survey = self.rank_drivers(shared);
@@ -299,7 +297,7 @@ impl Rider {
             shared.timers.set_by(Timer::Decide, one.due);
         } else if search.asks.len() < usize::from(shared.config.timers.hedge_max) {
             self.note_choice(shared, one, &survey);
-            self.ask(shared, Arc::clone(&one.booked), None, Some(invite.id()));
+            self.ask(shared, one.booked.clone(), None, Some(invite.id()));
         }
     }
 }

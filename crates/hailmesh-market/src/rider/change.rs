@@ -5,8 +5,6 @@
 //! nothing for it, and a driver who dislikes it shortens the free time. The car that is left is free
 //! again and nearer to another rider, which is why the whole city waits less.
 
-use std::sync::Arc;
-
 use hailmesh_types::{Amount, Duration};
 use hailmesh_wire::{Accept, EndReason, Outcome, Verified};
 
@@ -55,7 +53,7 @@ impl Rider {
 
     /// A driver's offer came in while another car is on its way.
     pub(super) fn on_nearer_heard(&self, shared: &mut Shared, booked: &BookedDriver, drive: Duration) {
-        if self.leavable(shared).is_some_and(|car| drive <= car.within) {
+        if drive <= DRIVE_MAX && self.leavable(shared).is_some_and(|car| drive <= car.within) {
             shared.timers.set_by(Timer::Decide, booked.since + LEFT_OVER);
         }
     }
@@ -87,7 +85,7 @@ impl Rider {
         if at > now {
             return shared.timers.set_by(Timer::Decide, at);
         }
-        self.ask(shared, Arc::clone(&chosen.booked), None, None);
+        self.ask(shared, chosen.booked.clone(), None, None);
     }
 
     /// Whether this ACCEPT is of a car that is worth the change.

@@ -2,7 +2,6 @@
 //! the pair reaches.
 
 use std::cell::{Cell, RefCell};
-use std::sync::Arc;
 
 use hailmesh_types::{Duration, Money, PublicKey, Role, Timestamp};
 use hailmesh_wire::AcceptMode;
@@ -58,7 +57,7 @@ impl Experience {
 
 /// A driver that could be asked.
 pub(super) struct Ranked {
-    pub(super) booked: Arc<BookedDriver>,
+    pub(super) booked: BookedDriver,
     /// Expected drive to the pickup.
     pub(super) drive: Duration,
     /// What the ride costs.

@@ -1,7 +1,6 @@
 //! One search for a ride: when to ask, and when to give up (P5.8, P7.1 to P7.6).
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use hailmesh_types::{Duration, Money, PublicKey, Role, StatementId, Tariff, Timestamp};
 use hailmesh_wire::{Address, RideState, RiderOffer, Verified};
@@ -334,7 +333,7 @@ impl Rider {
                     shared.notify(Event::Notice(text));
                 }
                 self.note_choice(shared, chosen, &survey);
-                self.ask(shared, Arc::clone(&chosen.booked), None, None);
+                self.ask(shared, chosen.booked.clone(), None, None);
                 let step = if chosen.is_human() { HUMAN_FIRST } else { pause };
                 shared.timers.set(Timer::Hedge, now + step);
             }

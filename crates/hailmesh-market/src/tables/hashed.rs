@@ -3,8 +3,7 @@
 //! A city in one process makes a hundred million look-ups an hour in tables that have long left the
 //! processor's caches. A hash table finds its row with one miss where an ordered map needs several.
 //! Two things make hashing safe here. The hash is keyed with a secret of the node, since strangers
-//! choose their keys. And no caller can iterate in the order of a table, so that order reaches no
-//! output.
+//! choose their keys. And the order of a table reaches no output: callers sort or sum its rows.
 
 use std::fmt;
 use std::hash::{BuildHasher, Hash, Hasher};
@@ -113,6 +112,11 @@ impl<K: Eq + Hash, V> Table<K, V> {
 
     pub(crate) fn remove(&mut self, key: &K) -> Option<V> {
         self.0.remove(key)
+    }
+
+    /// Every value. The result of the caller must not depend on their order.
+    pub(crate) fn unordered(&self) -> impl Iterator<Item = &V> {
+        self.0.values()
     }
 
     /// Drops every row and keeps the room.

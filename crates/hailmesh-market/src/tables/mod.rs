@@ -1,6 +1,6 @@
 //! Tables and budgets that strangers fill: bounded, and in an order that no input decides.
 
-pub(crate) mod hashed;
+pub mod hashed;
 pub mod rates;
 pub(crate) mod sorted;
 

@@ -4,7 +4,7 @@
 use hailmesh_types::{Cell, Duration, PeerKey, Resolution, Role};
 use hailmesh_wire::limits::{FRAME_BYTES_MAX, NEAR_OFFERS_MAX};
 use hailmesh_wire::{
-    AnyStatement, DriverOffer, Frame, FrameContent, Heard, Near, RejectReason, RiderOffer, Subject, Topic,
+    AnyStatement, DriverOffer, Frame, FrameContent, Near, RejectReason, RiderOffer, Subject, Topic,
 };
 
 use crate::admission::News;
@@ -170,8 +170,8 @@ impl Marketplace {
         let count = u16::try_from(offers.len()).unwrap_or(u16::MAX);
         let mut fresh = 0;
         for bytes in offers {
-            let heard = Heard::new(bytes);
             let shared = &mut self.shared;
+            let heard = (shared.read_offer)(&bytes);
             // Several peers send the same offers: reading one that is known takes longer than to find it.
             let is_known = heard.header().is_ok_and(|header| {
                 shared.keys.signs_as(&header.signer) || shared.book.holds(&header.signer, heard.bytes())

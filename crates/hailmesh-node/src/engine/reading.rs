@@ -114,7 +114,7 @@ impl Engine {
                 let report =
                     self.market.search_drivers(now, around(near, request.radius_m, request.limit, want));
                 (
-                    report.candidates.iter().filter_map(|found| driver_item(now, found)).collect(),
+                    report.candidates.iter().filter_map(|found| driver_item(now, near, found)).collect(),
                     report.explain,
                 )
             }
@@ -129,7 +129,11 @@ impl Engine {
                 let report =
                     self.market.search_riders(now, around(near, request.radius_m, request.limit, want));
                 (
-                    report.candidates.iter().filter_map(|found| rider_item(now, found)).collect::<Vec<_>>(),
+                    report
+                        .candidates
+                        .iter()
+                        .filter_map(|found| rider_item(now, near, found))
+                        .collect::<Vec<_>>(),
                     report.explain,
                 )
             }
@@ -144,14 +148,14 @@ impl Engine {
     }
 }
 
-fn driver_item(now: Timestamp, found: &Candidate<DriverOffer>) -> Option<SearchItem> {
+fn driver_item(now: Timestamp, near: GeoPoint, found: &Candidate<DriverOffer>) -> Option<SearchItem> {
     let offer = found.booked.offer.body();
     let terms = offer.live.as_ref()?;
     Some(SearchItem {
         author: *found.booked.key(),
         side: Role::Driver,
         cell: offer.cell,
-        bounds: found.bounds,
+        bounds: offer.cell.bounds(near),
         eta: Some(found.eta).filter(|eta| *eta < DRIVE_MAX),
         class: terms.class,
         seats: terms.seats,
@@ -164,14 +168,14 @@ fn driver_item(now: Timestamp, found: &Candidate<DriverOffer>) -> Option<SearchI
     })
 }
 
-fn rider_item(now: Timestamp, found: &Candidate<RiderOffer>) -> Option<SearchItem> {
+fn rider_item(now: Timestamp, near: GeoPoint, found: &Candidate<RiderOffer>) -> Option<SearchItem> {
     let offer = found.booked.offer.body();
     let terms = offer.live.as_ref()?;
     Some(SearchItem {
         author: *found.booked.key(),
         side: Role::Rider,
         cell: offer.cell,
-        bounds: found.bounds,
+        bounds: offer.cell.bounds(near),
         eta: Some(found.eta).filter(|eta| *eta < DRIVE_MAX),
         class: terms.class,
         seats: terms.seats,

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvError, Sender, channel};
 
 use hailmesh_types::{AgreementId, PeerKey, Role};
-use hailmesh_wire::{AnyStatement, Topic};
+use hailmesh_wire::Topic;
 
 use self::count::delays_of;
 use self::fault_log::FaultLog;
@@ -169,8 +169,6 @@ struct Engine {
     offers: BTreeMap<Topic, BTreeMap<u32, (u64, u64)>>,
     /// The topic on which an author was heard last.
     offers_on: BTreeMap<u32, Topic>,
-    /// The certificates that came with an author's offers last.
-    certificates: BTreeMap<u32, Box<[AnyStatement]>>,
     gossip: Vec<Spread>,
     order: u64,
     trace: blake3::Hasher,
@@ -217,7 +215,6 @@ impl Engine {
             listeners: BTreeMap::new(),
             offers: BTreeMap::new(),
             offers_on: BTreeMap::new(),
-            certificates: BTreeMap::new(),
             gossip: Vec::new(),
             order: 0,
             trace: blake3::Hasher::new(),
@@ -377,7 +374,7 @@ impl Engine {
                     list.remove(place);
                 }
             }
-            What::Publish { topic, bytes } => self.publish(at_ms, from, topic, bytes),
+            What::Publish { topic, bytes } => self.publish(at_ms, from, topic, &bytes),
             What::Send { to, run, ask, frame } => {
                 self.count_frame(&frame);
                 self.count_request(&frame);
@@ -519,7 +516,6 @@ impl Engine {
             self.deliver(shards, at_ms + self.length_ms, other, Arrival::Gone { peer });
         }
         self.forget_offer(host);
-        self.certificates.remove(&host);
     }
 
     fn finish(mut self, shards: Vec<Shard>, policy: Policy, fleet: u32) -> Run {

@@ -12,6 +12,7 @@ use hailmesh_market::{Keys, Marketplace};
 use hailmesh_types::{AgreementId, PeerKey, PublicKey, StatementId, Timestamp};
 use hailmesh_wire::{Heard, RideState, Topic};
 
+use super::decoded;
 use super::driver::DriverPerson;
 use super::host_faults::{HostFaults, origin_of};
 use super::hostile::{Hostile, Judged};
@@ -306,7 +307,8 @@ impl Host {
         match Marketplace::recover_with(config, keys, seed, self.journal.clone(), now, signatures) {
             Ok(market) => {
                 let travel = Arc::clone(&shared.travel);
-                self.market = Some(Box::new(market.with_travel_time(travel)));
+                self.market =
+                    Some(Box::new(market.with_travel_time(travel).with_offer_reader(decoded::read)));
             }
             Err(error) => {
                 self.say(at_ms, What::Violation("R", format!("host {} does not recover: {error}", self.id)));

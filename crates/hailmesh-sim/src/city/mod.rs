@@ -13,10 +13,11 @@
 //! * `link`, `overlay`: how long messages take, which are lost, how gossip spreads.
 //! * `host`: one marketplace with its journal, its clock and its failures.
 //! * `driver`, `rider`: what people do; `hostile`: what attackers do.
-//! * `shard`, `engine`: windows, threads, order; `shared`: what all hosts share.
+//! * `shard`, `engine`: windows, threads, order; `shared`, `decoded`: what all hosts share.
 //! * [`fault`], `host_faults`: what goes wrong, by a plan; `trial`: random plans.
 
 mod builder;
+mod decoded;
 mod driver;
 mod engine;
 pub mod fault;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use hailmesh_market::Input;
 use hailmesh_wire::Topic;
 
+use super::decoded;
 use super::host::{Arrival, Gossiped, Host, Outgoing, Person, What};
 use super::hostile::Judged;
 use super::link::{Draws, is_cut};
@@ -131,7 +132,7 @@ impl Shard {
     fn spread(&mut self, shared: &Shared, message: &Gossiped, order: u64, listeners: u32) {
         let Some(here) = self.listeners.get(&message.topic) else { return };
         // Each shard has a copy, so that threads do not share a reference count.
-        let own = Arc::new(message.clone());
+        let own = Arc::new(Gossiped { heard: decoded::read(message.heard.bytes()), ..message.clone() });
         let settings = shared.at(message.at_ms);
         let cut = !settings.partitions.is_empty();
         for host in here {

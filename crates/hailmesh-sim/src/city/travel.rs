@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hailmesh_market::matching::{Spot, TravelTime};
+use hailmesh_market::tables::hashed::HashKey;
 use hailmesh_types::{Cell, Duration, GeoPoint, Resolution};
+use hashbrown::HashMap;
 
 use crate::roads::{Junction, Roads};
 
@@ -18,7 +20,7 @@ const TABLE_CELLS: usize = 1_500;
 #[derive(Debug)]
 pub struct RoadTimes {
     roads: Arc<Roads>,
-    cells: BTreeMap<Cell, u32>,
+    cells: HashMap<Cell, u32, HashKey>,
     picked: Vec<Vec<Junction>>,
     /// Milliseconds from cell to cell, row by row; empty when there are too many.
     table: Vec<u32>,
@@ -42,7 +44,7 @@ impl RoadTimes {
                 }
             }
         }
-        let cells: BTreeMap<Cell, u32> = inside.keys().copied().zip(0..).collect();
+        let cells = inside.keys().copied().zip(0..).collect();
         let picked: Vec<Vec<Junction>> = inside.into_values().map(|list| pick(&list)).collect();
         let mut times = Self { roads: Arc::clone(roads), cells, picked, table: Vec::new() };
         if times.picked.len() <= TABLE_CELLS {

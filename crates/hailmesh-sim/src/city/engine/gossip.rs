@@ -1,11 +1,11 @@
 //! Gossip: which hosts listen, what is published, and which offers are live.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
-use hailmesh_wire::{AnyStatement, Body, Heard, Signed, Topic, message_id};
+use hailmesh_wire::{AnyStatement, Heard, Topic, message_id};
 
 use super::Engine;
+use crate::city::decoded;
 use crate::city::host::{Arrival, Gossiped};
 use crate::city::hostile::is_sound;
 use crate::city::link::Draws;
@@ -30,12 +30,11 @@ impl Engine {
         }
     }
 
-    pub(super) fn publish(&mut self, at_ms: u64, from: u32, topic: Topic, bytes: Arc<[u8]>) {
+    pub(super) fn publish(&mut self, at_ms: u64, from: u32, topic: Topic, bytes: &[u8]) {
         let listeners = self.listeners.get(&topic).map_or(0, Vec::len);
-        let id = message_id(&topic.to_string(), &bytes);
-        let heard = Heard::new(bytes);
+        let id = message_id(&topic.to_string(), bytes);
+        let heard = decoded::read(bytes);
         self.note_offer(at_ms, from, &topic, &heard);
-        self.note_certificates(from, &heard);
         let passes_on = self.shared.hostile(from).is_none() || is_sound(&heard, &*self.shared.signatures);
         let message = Gossiped { from, topic, heard, id, at_ms, passes_on };
         let listeners = u32::try_from(listeners).unwrap_or(u32::MAX);
@@ -72,25 +71,4 @@ impl Engine {
             offers.remove(&author);
         }
     }
-
-    /// An author sends the same certificate with many of its offers: it is read once, and
-    /// every host that hears one of them keeps the same.
-    fn note_certificates(&mut self, from: u32, heard: &Heard) {
-        let known = self.certificates.get(&from).map_or(&[][..], |known| known);
-        let read = match heard.statement() {
-            Ok(AnyStatement::DriverOffer(offer)) => certificates_of(offer, known),
-            Ok(AnyStatement::RiderOffer(offer)) => certificates_of(offer, known),
-            _ => return,
-        };
-        if !read.is_empty() && *read != *known {
-            self.certificates.insert(from, read);
-        }
-    }
-}
-
-/// The certificates inside an offer. Known ones are shared, not read again.
-fn certificates_of<T: Body>(offer: &Signed<T>, known: &[AnyStatement]) -> Box<[AnyStatement]> {
-    offer.know_certificates(known);
-    let number = offer.body().certs().len();
-    (0..number).filter_map(|index| offer.certificate(index)?.ok().cloned()).collect()
 }

@@ -21,7 +21,7 @@ use crate::journal::SecretSeed;
 use crate::matching::TravelTime;
 use crate::output::Output;
 use crate::ride::Agreement;
-use crate::rider::Rider;
+use crate::rider::{Rider, Why};
 use crate::shared::{Halt, Keys, Shared};
 use crate::timers::Timer;
 
@@ -373,7 +373,7 @@ impl Marketplace {
         self.shared.outbox.answered(id);
         let mut from = Responder::answered_by(peer, about);
         match Frame::decode(frame) {
-            Err(_) => self.on_no_answer(about, "no_answer"),
+            Err(_) => self.on_no_answer(about, Why::NoAnswer),
             Ok(frame) => {
                 from.attachments = frame.attachments;
                 match frame.content {
@@ -401,14 +401,14 @@ impl Marketplace {
     fn on_send_failed(&mut self, id: OutboundId) {
         let Some((_, about)) = self.shared.answered(id) else { return };
         self.shared.outbox.answered(id);
-        self.on_no_answer(about, "unreachable");
+        self.on_no_answer(about, Why::Unreachable);
         self.shared.arm_outbox();
     }
 
-    fn on_no_answer(&mut self, about: About, word: &str) {
+    fn on_no_answer(&mut self, about: About, why: Why) {
         match (&mut self.side, about) {
             (Side::Rider(rider), About::Request(request)) => {
-                rider.on_request_failed(&mut self.shared, request, word);
+                rider.on_request_failed(&mut self.shared, request, why);
             }
             (_, About::Board(slot)) => self.shared.boarding_refused(slot, "the rider cannot be reached"),
             _ => {}
@@ -431,7 +431,7 @@ impl Marketplace {
                 shared.heard(&id);
             }
             (Side::Driver(driver), About::Board(slot)) => driver.on_board_answer(shared, slot, from),
-            (_, about) => self.on_no_answer(about, "no_answer"),
+            (_, about) => self.on_no_answer(about, Why::NoAnswer),
         }
     }
 

@@ -139,8 +139,8 @@ pub(crate) struct Shared {
     pub(crate) own_offer: Option<Arc<[u8]>>,
     /// The place of this node, as its user last set it.
     pub(crate) here: Option<Seen>,
-    /// The cell in which this node's first position lies, if others learn no more of it (P14.9).
-    pub(crate) start: Option<Cell>,
+    /// The cells in which shifts began, if others learn no more of them (P14.9).
+    pub(crate) starts: Vec<Cell>,
     /// Whether the driver of a firm ride may see where this rider is (P8.10).
     pub(crate) shares_position: bool,
     pub(crate) agreements: SortedMap<SlotRef, Agreement>,
@@ -199,7 +199,7 @@ impl Shared {
             listening: Listening::new(limits.topics),
             own_offer: None,
             here: None,
-            start: None,
+            starts: Vec::new(),
             shares_position: config.share_position,
             agreements: SortedMap::new(),
             rides: SortedMap::new(),

@@ -12,7 +12,8 @@ use hailmesh_market::limits::{Limits, Rate};
 use hailmesh_types::Role;
 use hailmesh_wire::limits::STATEMENT_BYTES_MAX;
 use hailmesh_wire::{
-    CredentialMode, Evidence, EvidenceKind, Extensions, Revocation, RiderOffer, ShiftCert, Topic, Verified,
+    CredentialMode, Evidence, EvidenceKind, Extensions, Revocation, RiderOffer, Roles, ShiftCert, Topic,
+    Verified,
 };
 
 fn issuer() -> SigningKey {
@@ -206,5 +207,31 @@ fn revocations_have_the_rate_of_evidence() {
             })
             .collect();
         assert_eq!(stops, [Stop::None, Stop::EvidenceRate, Stop::None]);
+    }
+}
+
+#[test]
+fn a_credential_vouches_only_for_its_role_and_its_time() {
+    let (driver, identity, issuer) = (key(1), key(2), key(3));
+    let shift = shift_cert(&public(&driver), None);
+    for (roles, from, until, expected) in [
+        (Roles::BOTH, shift.from, shift.until, Stop::None),
+        (Roles::RIDER, shift.from, shift.until, Stop::Certificate),
+        (Roles::BOTH, shift.from + secs(1), shift.until, Stop::Certificate),
+        (Roles::BOTH, shift.from, shift.until - secs(1), Stop::Certificate),
+    ] {
+        let mut vouched = credential(&public(&identity), CredentialMode::Accountable, 1);
+        (vouched.roles, vouched.from, vouched.until) = (roles, from, until);
+        let vouched = Verified::sign(&issuer, network_id(), vouched);
+        let cert = Verified::sign(&identity, network_id(), shift_cert(&public(&driver), Some(&vouched)));
+        let mut offer = driver_offer(1, start(), home());
+        (offer.cert_id, offer.certs) =
+            (Some(cert.id()), vec![vouched.bytes().to_vec(), cert.bytes().to_vec()]);
+        let mut node = Node::with(Limits::default(), 0, &[public(&issuer)]);
+        assert_eq!(node.hear(&sign(&driver, offer)).stop, expected, "{roles:?} {from:?} {until:?}");
+        // Receipts take the certificate from here.
+        let (kept, is_valid) = (node.admission.certificates(), expected == Stop::None);
+        assert_eq!(kept.bytes_of(&cert.id()), is_valid.then_some(&**cert.bytes()));
+        assert_eq!((kept.len(), kept.is_empty()), if is_valid { (2, false) } else { (0, true) });
     }
 }

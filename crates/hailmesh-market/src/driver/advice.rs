@@ -1,8 +1,8 @@
 //! Where a free driver is of more use than where it stands.
 //!
-//! A rider takes only near cars for a while ([`Reach`](crate::matching::Reach)), so people wait in one
-//! district while cars stand in another. Each place where people wait draws one car: so forged wishes
-//! at one place do not draw a whole town.
+//! When cars are short in one district, others often stand in the next. Riders who wait at a few places
+//! are no shortage: they take a far car by themselves ([`Reach`](crate::matching::Reach)), or they do not
+//! exist. So the more places there are at which riders wait, the more cars each of them may draw.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,54 +15,69 @@ use crate::shared::Shared;
 use crate::view::Advice;
 
 /// How long a car has stood before it is sent elsewhere: most find a rider sooner.
-const STOOD: Duration = Duration::from_secs(20);
+const STOOD: Duration = Duration::from_secs(10);
 /// A rider so near is about to be served from here.
 const NEAR: Duration = Duration::from_secs(60);
-/// Who still waits after that does so although a car was sent, and may not exist.
+/// A rider that has waited longer has drawn its cars, and may not exist.
 const YOUNG: Duration = Duration::from_secs(180);
+/// Most waiting riders that a driver counts. The nearest few are only the edge of a shortage.
+const COUNTED_MAX: usize = 512;
+/// A place draws a car for every so many riders there, rounded up: cars that drop off serve the others.
+const RIDERS_PER_CAR: u32 = 2;
+/// Riders at so many places are no shortage. Each further place lets every place draw one car more.
+const FEW_PLACES: u32 = 3;
 
 impl Driver {
-    /// Where riders wait for whom this car is too far away, if it is to go there.
+    /// Where cars are short, if this one is to go there.
     ///
-    /// The node pairs the places where people wait with the free cars, the nearest first. The others
-    /// hear nearly the same offers and come to nearly the same pairs, so nobody has to tell them.
+    /// The node pairs the places where people wait with the cars that stand, the nearest first. Its
+    /// neighbours hear nearly the same offers and come to nearly the same pairs, without a message.
     pub(crate) fn advice(&self, shared: &Shared, now: Timestamp) -> Option<Advice> {
         let stands = self.online && self.is_free() && now >= self.free_since + STOOD;
         // In a crowd the node does not hear where the others are.
         let here = self.cell().filter(|_| stands && !self.is_resting(shared))?;
         let mut waiting: BTreeMap<Cell, u32> = BTreeMap::new();
-        let riders = self.suited(shared, here, now);
+        let riders = self.suited(shared, here, now, COUNTED_MAX);
         for rider in riders.iter().filter(|rider| now < rider.booked.since + YOUNG) {
             *waiting.entry(rider.booked.offer.body().cell).or_default() += 1;
         }
-        let cell = self.place_of(shared, here, waiting.keys(), now)?;
+        let most = u32::try_from(waiting.len()).unwrap_or(u32::MAX).saturating_sub(FEW_PLACES);
+        let wanted =
+            waiting.iter().map(|(place, riders)| (*place, riders.div_ceil(RIDERS_PER_CAR).min(most)));
+        let cell = self.place_of(shared, here, wanted.filter(|(_, cars)| *cars > 0).collect(), now)?;
         let drive = shared.travel.drive(Spot::Cell(here), Spot::Cell(cell));
         let goes = drive > NEAR && shared.is_near(here, cell);
         goes.then(|| Advice { cell, drive, riders: waiting[&cell] })
     }
 
-    /// The place that is left for this car when nearer pairs of a place and a free car are made.
-    fn place_of<'a>(
+    /// The place that still wants a car when all nearer pairs of a place and a car are made.
+    fn place_of(
         &self,
         shared: &Shared,
         here: Cell,
-        places: impl Iterator<Item = &'a Cell>,
+        mut wanted: BTreeMap<Cell, u32>,
         now: Timestamp,
     ) -> Option<Cell> {
-        let pairs = places.map(|place| {
+        let here = here.centre();
+        let pairs = wanted.keys().copied().collect_vec().into_iter().map(|place| {
             let centre = place.centre();
             // The bits of numbers that are not negative have the order of the numbers.
-            let pair = move |cell: Cell, car| (cell.centre().distance_m(centre).to_bits(), car, *place);
-            let own = pair(here, *self.key.as_bytes());
-            let others = shared.book.nearest_drivers(centre, now);
-            let others = others.map(move |(car, _)| pair(car.offer.body().cell, *car.key().as_bytes()));
+            let own = (here.distance_m(centre).to_bits(), self.key, place);
+            let others =
+                shared.book.nearest_drivers(centre, now).filter(move |(car, _)| now >= car.since + STOOD);
+            let others = others.map(move |(car, far)| (far.centre_m.to_bits(), *car.key(), place));
             others.take_while(move |other| *other < own).chain([own])
         });
-        let (mut sent, mut served) = (BTreeSet::new(), BTreeSet::new());
-        let mut made = pairs.kmerge().filter(|(_, car, place)| {
-            let both_free = !sent.contains(car) && !served.contains(place);
-            both_free && sent.insert(*car) && served.insert(*place)
-        });
-        made.find(|(_, car, _)| car == self.key.as_bytes()).map(|(_, _, place)| place)
+        let mut sent = BTreeSet::new();
+        for (_, car, place) in pairs.kmerge() {
+            let cars = wanted.get_mut(&place)?;
+            if *cars > 0 && sent.insert(car) {
+                if car == self.key {
+                    return Some(place);
+                }
+                *cars -= 1;
+            }
+        }
+        None
     }
 }

@@ -68,8 +68,14 @@ impl Driver {
         shared.timers.set_by(Timer::Invite, next.unwrap_or(later).clamp(now + period, later));
     }
 
-    /// Waiting riders that this driver suits.
-    pub(super) fn suited(&self, shared: &Shared, here: Cell, now: Timestamp) -> Vec<Candidate<RiderOffer>> {
+    /// The nearest waiting riders that this driver suits.
+    pub(super) fn suited(
+        &self,
+        shared: &Shared,
+        here: Cell,
+        now: Timestamp,
+        limit: usize,
+    ) -> Vec<Candidate<RiderOffer>> {
         let Some(profile) = self.profile.as_ref() else { return Vec::new() };
         let exclude = |key: &PublicKey| {
             if self.declined.contains(key) { Some(Exclusion::Busy) } else { shared.never(key, now) }
@@ -77,7 +83,7 @@ impl Driver {
         let query = Query {
             near: here.centre(),
             radius_m: None,
-            limit: VIEW_MAX,
+            limit,
             want: RiderWant {
                 class: Some(profile.class),
                 seats: profile.seats,
@@ -97,7 +103,7 @@ impl Driver {
         let now = shared.now;
         let near = shared.near(now, Role::Rider);
         let mut waiting: Vec<Waiting> = self
-            .suited(shared, here, now)
+            .suited(shared, here, now, VIEW_MAX)
             .iter()
             .filter_map(|one| {
                 let terms = one.booked.offer.body().live.as_ref()?;

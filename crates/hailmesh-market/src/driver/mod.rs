@@ -56,6 +56,8 @@ pub(crate) struct Driver {
     retired: BTreeMap<PublicKey, DriverLane>,
     profile: Option<DriverProfile>,
     pub(crate) online: bool,
+    /// When the user last went offline.
+    offline_since: Option<Timestamp>,
     position: Option<PublishedPosition>,
     offers: OwnOffers,
     /// Whether the newest of these is out.
@@ -137,6 +139,7 @@ impl Driver {
             retired: BTreeMap::new(),
             profile: None,
             online: false,
+            offline_since: None,
             position: None,
             offers: OwnOffers::default(),
             live: false,

@@ -25,6 +25,8 @@ const ADDRESSES_COME: Duration = Duration::from_millis(100);
 /// Number of offers after a start that are refreshed early. Peers may have used up this author's
 /// rate just before its restart, and then they pass nothing on (P13.9).
 const FIRST_REFRESHES: u64 = 2;
+/// After a longer break a new shift begins (P14.9).
+const BREAK_MAX: Duration = Duration::from_secs(3_600);
 
 /// A driver that has named its home waits there in vain.
 const AT_HOME: &str = "no offer goes out near the home that you have named (`driver.home`): drive on, and riders see \
@@ -53,6 +55,9 @@ impl Driver {
         self.position.iter_mut().for_each(|position| position.set_resolution(precision));
         self.profile = Some(profile);
         if !self.online {
+            if self.offline_since.is_none_or(|since| shared.now >= since + BREAK_MAX) {
+                shared.begin_shift();
+            }
             self.free_since = shared.now;
         }
         self.online = true;
@@ -67,7 +72,9 @@ impl Driver {
     }
 
     pub(super) fn go_offline(&mut self, shared: &mut Shared) {
-        self.online = false;
+        if std::mem::take(&mut self.online) {
+            self.offline_since = Some(shared.now);
+        }
         self.withdraw(shared);
         shared.timers.clear(Timer::Invite);
     }
@@ -75,10 +82,8 @@ impl Driver {
     /// The node has moved.
     pub(crate) fn on_move(&mut self, shared: &mut Shared, point: GeoPoint) {
         let precision = self.profile.as_ref().map_or(Resolution::DRIVER, |profile| profile.precision);
-        let position = self.position.get_or_insert_with(|| {
-            let hides = shared.config.hide_start;
-            if hides { PublishedPosition::hiding_start(precision) } else { PublishedPosition::new(precision) }
-        });
+        let position = self.position.get_or_insert_with(|| PublishedPosition::new(precision));
+        position.hide_in(&shared.starts);
         let changed = position.update(shared.now, point).is_some();
         shared.timers.set_or_clear(Timer::Position, position.next_deadline());
         if changed {

@@ -148,7 +148,7 @@ impl Driver {
         }
         if !self.is_free() {
             let live = shared.agreements.values().find(|one| one.ended.is_none()).map(|one| one.bound.ride);
-            // Whoever says it twice has agreed.
+            // A second `accept` changes nothing.
             if live == Some(ride) {
                 return Ok(Answer::Ride(ride));
             }

@@ -59,7 +59,9 @@ impl Driver {
     fn rest_from_crowd(&mut self, shared: &mut Shared) {
         let Some(cell) = self.cell().filter(|_| self.online && self.is_free()) else { return };
         let stays = shared.config.timers.listen_ahead == Duration::ZERO;
-        let few = || shared.count_near::<DriverOffer>(cell.centre()) < shared.config.idle_crowd;
+        // Where riders wait, the cars need to know of each other to share them out (`advice`).
+        let crowd = shared.config.idle_crowd + shared.book.live_count(Role::Rider, shared.now);
+        let few = || shared.count_near::<DriverOffer>(cell.centre()) < crowd;
         let pause = if stays || !self.live || few() {
             LOOK
         } else {
@@ -148,7 +150,7 @@ impl Driver {
         let Some(own) = price(&tariff).filter(|_| others.len() >= ENOUGH) else { return };
         self.compared = Some(tariff);
         let rate = GoingRate::of(others);
-        // Who drives for nothing means it.
+        // A price of zero is no typing error.
         let how = match own {
             _ if rate.is_exceeded_tenfold(own) => "more than ten times",
             1.. if rate.is_undercut_tenfold(own) => "less than a tenth of",

@@ -185,7 +185,7 @@ impl Driver {
                 "no more final fares can be proposed: wait for the rider, or end the ride alone",
             ));
         }
-        // Whoever presses the button twice does not want another bill, without the tolls.
+        // A driver who presses the button twice does not want another bill, without the tolls.
         if figures == Completion::default() && one.complete.is_some() && !one.is_declined() {
             return Ok(Answer::Ride(ride));
         }

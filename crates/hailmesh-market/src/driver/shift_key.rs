@@ -181,6 +181,7 @@ impl Driver {
         let mut new = Self::certified(shared, shifts, Some(self), lost);
         new.profile = self.profile.take();
         new.online = self.online;
+        new.offline_since = self.offline_since;
         new.free_since = self.free_since;
         new.position = self.position.take();
         new.retired = std::mem::take(&mut self.retired);

@@ -15,13 +15,18 @@
 //!
 //! `near` is where waiting begins to pay. Where `φ` new partners appear per second and square
 //! kilometre, those nearer than `d` seconds of driving appear at a rate of `φ π (v d)²` and are on
-//! average `d / 3` nearer. Waiting a second costs a second, so it pays beyond `near = (3 / (π φ
-//! v²))^(1/3)`. By Little's law `φ` is the number of partners divided by how long they stay, and
-//! the node's book shows both: cars that stand idle for minutes bring nothing new, cars that are
-//! taken within seconds do. The cube root forgives a crude estimate. A pair that is alone gains
-//! nothing by waiting, so it has no bound.
+//! average `d / 3` nearer. Waiting a second costs a second, so for these two it pays beyond `(3 / (π φ
+//! v²))^(1/3)`. A short drive also frees the car sooner for others, so `near` is half of that: in
+//! simulations people wait least then. It is never below 40 s: few cities are so lively, but cars that do
+//! not exist can make any place look so.
 //!
-//! No rider starves: every bound grows without end, and a rider always asks by itself.
+//! By Little's law `φ` is the number of partners divided by how long they stay, and the node's book
+//! shows both: cars that stand idle for minutes bring nothing new, cars that are taken within seconds
+//! do. The cube root forgives a crude estimate. A pair that is alone gains nothing by waiting, so it
+//! has no bound.
+//!
+//! Where cars are short, the nearest rider always wins, and one at the edge would wait until it gives
+//! up. So a rider's `near` grows with the time that it has waited when a car becomes free.
 
 use hailmesh_types::{Duration, Timestamp};
 
@@ -34,6 +39,13 @@ const HEAD_START: u32 = 40;
 /// The time after which a pair reaches twice as far, chosen from simulations of a rush hour with 3,000 to
 /// 5,000 cars.
 const STRETCH: Duration = Duration::from_secs(6);
+
+/// A rider that has waited so long reaches twice as far. A shorter time serves more riders and makes the
+/// mean wait longer (ADR 0010).
+const AGEING: Duration = Duration::from_secs(300);
+
+/// No pair waits for a shorter drive than this, seconds.
+const LEAST_S: f64 = 40.0;
 
 /// The parameter of the rule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -58,17 +70,22 @@ impl Reach {
         }
         // As the crow flies, km/s.
         let speed = f64::from(speed_kmh.max(1)) / 3_600.0 / DETOUR;
-        let near_s = (3.0 / (std::f64::consts::PI * flow_per_s_km2 * speed * speed)).cbrt();
+        let for_two_s = (3.0 / (std::f64::consts::PI * flow_per_s_km2 * speed * speed)).cbrt();
+        let near_s = (for_two_s / 2.0).max(LEAST_S);
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most an hour")]
         Some(Duration::from_millis((near_s * 1_000.0).min(3.6e6) as u32))
+    }
+
+    /// [`Reach::near`] for a rider that had waited so long when the car became free.
+    #[must_use]
+    pub fn aged(&self, near: Duration, waited: Duration) -> Duration {
+        grown(near, waited, AGEING)
     }
 
     /// The longest drive for a pair that has been there together for so long.
     #[must_use]
     pub fn limit(&self, near: Duration, together: Duration) -> Duration {
-        let ms = |span: Duration| u64::from(span.as_millis());
-        let grown = ms(near) * ms(together) / ms(STRETCH);
-        Duration::from_millis(u32::try_from(ms(near) + grown).unwrap_or(u32::MAX))
+        grown(near, together, STRETCH)
     }
 
     /// From when on a car invites a rider. It is free since its last ride, and its slot is open since a
@@ -100,6 +117,12 @@ impl Reach {
     }
 }
 
+/// `near · (1 + time / doubling)`
+fn grown(near: Duration, time: Duration, doubling: Duration) -> Duration {
+    let ms = |span: Duration| u64::from(span.as_millis());
+    Duration::from_millis(u32::try_from(ms(near) + ms(near) * ms(time) / ms(doubling)).unwrap_or(u32::MAX))
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
@@ -124,9 +147,9 @@ mod tests {
         let reach = Reach::default();
         let near = |flow| reach.near(flow / 36.0, 20).unwrap().as_millis() / 1_000;
         // A suburb with one new partner in five minutes, and a city at rush hour.
-        assert_eq!((near(1.0 / 300.0), near(9.0)), (826, 59));
+        assert_eq!((near(1.0 / 300.0), near(9.0)), (413, 40));
         // Eight times as much going on halves it.
-        assert!(near(1.0).abs_diff(2 * near(8.0)) <= 1);
+        assert!(near(0.1).abs_diff(2 * near(0.8)) <= 1);
     }
 
     #[test]

@@ -2,10 +2,10 @@
 
 use hailmesh_types::{Amount, Duration, Role, StatementId, Timestamp};
 use hailmesh_wire::{
-    EndReason, Extensions, Kind, NoShow, Outcome, Release, RideState, Verified, Void, cancel_fee, tariff_of,
+    EndReason, Extensions, Kind, NoShow, Outcome, Release, RideState, Void, cancel_fee, tariff_of,
 };
 
-use super::agreement::{Agreement, Ending};
+use super::agreement::{Agreement, Ending, decoded};
 use crate::command::CommandError;
 use crate::journal::{Record, RideId, SlotRef};
 use crate::shared::Shared;
@@ -105,17 +105,15 @@ impl Shared {
     /// Whether the rider has left this driver for a nearer car (P7.24).
     fn has_lost_to_nearer(&self, slot: &SlotRef) -> bool {
         let stored = self.agreements.get(slot).and_then(|one| one.last_statement(Kind::Release, false));
-        let release = stored.map(|stored| stored.bytes.clone());
-        let release =
-            release.and_then(|bytes| Verified::<Release>::from_own_journal(bytes, &*self.signatures).ok());
-        release.is_some_and(|release| release.body().reason == EndReason::NearerCar)
+        stored
+            .and_then(decoded::<Release>)
+            .is_some_and(|release| release.body().reason == EndReason::NearerCar)
     }
 
     /// The outcome of a rider's slot in the driver's VOID.
     pub(crate) fn drivers_end(&self, slot: &SlotRef) -> Option<Outcome> {
         let stored = self.agreements.get(slot)?.last_statement(Kind::Void, false)?;
-        let void = Verified::<Void>::from_own_journal(stored.bytes.clone(), &*self.signatures).ok()?;
-        Some(void.body().outcome)
+        Some(decoded::<Void>(stored)?.body().outcome)
     }
 
     /// The state that the user sees (P3.6). If the driver ended the ride, its VOID decides.

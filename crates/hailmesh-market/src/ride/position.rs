@@ -25,6 +25,8 @@ const AWAY_M: f64 = 500.0;
 const FASTEST_M_MS: f64 = 0.02;
 /// So near to the pickup, metres, the rider sees the car itself.
 const IN_SIGHT_M: f64 = 200.0;
+/// Places that stay hidden because a shift began there, the latest.
+const STARTS_MAX: usize = 4;
 /// The accuracy that is stated, since none is measured, metres.
 const ACCURACY_M: u16 = 10;
 
@@ -50,10 +52,20 @@ impl Shared {
         let boarded = self.agreements.values().find(is_under_way).and_then(|one| one.boarded_at);
         let at = boarded.filter(|_| self.here.is_none()).unwrap_or(self.now);
         self.here = Some(Seen { point, at });
-        if self.config.hide_start {
-            self.start.get_or_insert(Cell::at(*point.expose(), START));
+        if self.starts.is_empty() {
+            self.begin_shift();
         }
         self.share_position();
+    }
+
+    /// The driver may live where the car is now (P14.9).
+    pub(crate) fn begin_shift(&mut self) {
+        if let Some(here) = self.here.filter(|_| self.config.hide_start) {
+            let start = Cell::at(*here.point.expose(), START);
+            self.starts.retain(|known| *known != start);
+            self.starts.insert(0, start);
+            self.starts.truncate(STARTS_MAX);
+        }
     }
 
     /// A ride is firm: from now on this node may send its position to the other side.
@@ -80,7 +92,7 @@ impl Shared {
     /// may live (P14.9).
     fn is_shown(&self, one: &Agreement, car: GeoPoint) -> bool {
         let is_near = |place: PickupPlace| place.point.distance_m(car) < IN_SIGHT_M;
-        let is_start = self.start.is_some_and(|start| Cell::at(car, START) == start);
+        let is_start = self.starts.contains(&Cell::at(car, START));
         one.role() == Role::Rider || !is_start || one.pickup().is_some_and(is_near)
     }
 

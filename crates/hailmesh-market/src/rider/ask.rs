@@ -49,6 +49,32 @@ impl Asked {
     }
 }
 
+/// Why a driver that was asked does not come.
+#[derive(Clone, Copy)]
+pub(crate) enum Why {
+    NoAnswer,
+    Unreachable,
+    Refused(RejectReason),
+    /// Its answer did not fit, or it did not keep its word.
+    Misfit(&'static str),
+}
+
+impl Why {
+    pub(super) const fn is_silence(self) -> bool {
+        matches!(self, Self::NoAnswer | Self::Unreachable)
+    }
+
+    /// A stable name in snake case.
+    pub(super) fn name(self) -> String {
+        match self {
+            Self::NoAnswer => "no_answer".to_owned(),
+            Self::Unreachable => "unreachable".to_owned(),
+            Self::Refused(reason) => reason.to_string(),
+            Self::Misfit(what) => what.replace(' ', "_"),
+        }
+    }
+}
+
 impl Rider {
     /// Signs and sends one REQUEST.
     pub(super) fn ask(
@@ -159,12 +185,12 @@ impl Rider {
     pub(super) fn on_ask_overdue(&mut self, shared: &mut Shared, request: StatementId) {
         let asks = self.search.as_ref().map(|search| &search.asks);
         let human = asks.and_then(|asks| asks.get(&request)).is_some_and(|asked| asked.human);
-        self.drop_ask(shared, &request, "no_answer", if human { REFUSED } else { BUSY }, false);
+        self.drop_ask(shared, &request, Why::NoAnswer, if human { REFUSED } else { BUSY }, false);
     }
 
-    /// A REQUEST has got no answer; `word` says why.
-    pub(crate) fn on_request_failed(&mut self, shared: &mut Shared, request: StatementId, word: &str) {
-        self.drop_ask(shared, &request, word, REFUSED, false);
+    /// A REQUEST has got no answer.
+    pub(crate) fn on_request_failed(&mut self, shared: &mut Shared, request: StatementId, why: Why) {
+        self.drop_ask(shared, &request, why, REFUSED, false);
     }
 
     /// `retry` is when the driver says that asking again may help; zero: it does not say.
@@ -183,14 +209,14 @@ impl Rider {
             RejectReason::Busy | RejectReason::SlotAhead | RejectReason::Expired => BUSY,
             _ => REFUSED,
         };
-        self.drop_ask(shared, &request, &reason.to_string(), pause, is_over);
+        self.drop_ask(shared, &request, Why::Refused(reason), pause, is_over);
     }
 
     fn drop_ask(
         &mut self,
         shared: &mut Shared,
         request: &StatementId,
-        word: &str,
+        why: Why,
         pause: Duration,
         is_over: bool,
     ) {
@@ -199,7 +225,7 @@ impl Rider {
         shared.timers.clear(Timer::Ask(*request));
         let (driver, now) = (*asked.offer.key(), shared.now);
         let standings = &mut self.experience.standings;
-        let pause = if matches!(word, "no_answer" | "unreachable") && !asked.waits {
+        let pause = if why.is_silence() && !asked.waits {
             search.note_silent(&asked.offer, false);
             standings.stayed_silent(now, driver, pause)
         } else {
@@ -208,14 +234,14 @@ impl Rider {
             pause
         };
         let over = is_over.then(|| asked.offer.offer.body().seq);
-        search.refuse(now, driver, word, pause, over);
+        search.refuse(now, driver, why, pause, over);
         self.continue_search(shared);
     }
 
     /// An answer that does not fit counts as a refusal.
-    pub(super) fn note_answer(&mut self, shared: &Shared, driver: &PublicKey, why: &str) {
+    pub(super) fn note_answer(&mut self, shared: &Shared, driver: &PublicKey, why: &'static str) {
         if let Some(search) = self.search.as_mut() {
-            search.refuse(shared.now, *driver, &why.replace(' ', "_"), REFUSED, None);
+            search.refuse(shared.now, *driver, Why::Misfit(why), REFUSED, None);
         }
     }
 

@@ -1,11 +1,11 @@
-//! A nearer car while the first one is on its way (P7.24).
+//! A nearer car while the first one is on its way (P7.24, P7.25).
 //!
 //! Cars that become free are often nearer than the one that is coming. The rider changes only while
 //! leaving is free by the tariff that its driver has signed, and never to a higher fare: so it pays
 //! nothing for it, and a driver who dislikes it shortens the free time. The car that is left is free
 //! again and nearer to another rider, which is why the whole city waits less.
 
-use hailmesh_types::{Amount, Duration};
+use hailmesh_types::{Amount, Duration, Timestamp};
 use hailmesh_wire::{Accept, EndReason, Outcome, Verified};
 
 use super::Rider;
@@ -23,7 +23,10 @@ pub(super) const NEARER_COMES: &str =
     "a nearer car comes instead: leaving the first one is free, and the fare is not higher";
 
 /// Longest drive of a car that is worth a change.
-const DRIVE_MAX: Duration = Duration::from_secs(90);
+const DRIVE_MAX: Duration = Duration::from_secs(180);
+/// Beyond this drive, riders without a car take longer to ask it: it is left over a second later for every
+/// three seconds more.
+const BESIDE: Duration = Duration::from_secs(90);
 /// What the first change has to save; each later one as much more.
 const GAIN: Duration = Duration::from_secs(30);
 /// Riders without a car come first: a car that none of them has taken for so long is left over. By then most
@@ -54,7 +57,7 @@ impl Rider {
     /// A driver's offer came in while another car is on its way.
     pub(super) fn on_nearer_heard(&self, shared: &mut Shared, booked: &BookedDriver, drive: Duration) {
         if drive <= DRIVE_MAX && self.leavable(shared).is_some_and(|car| drive <= car.within) {
-            shared.timers.set_by(Timer::Decide, booked.since + LEFT_OVER);
+            shared.timers.set_by(Timer::Decide, left_over_at(booked, drive));
         }
     }
 
@@ -77,8 +80,9 @@ impl Rider {
             one.drive <= car.within && is_no_dearer && is_other && is_trusted
         };
         let better = survey.ranked.iter().filter(is_better);
-        let Some((at, chosen)) =
-            better.map(|one| (one.booked.since + LEFT_OVER, one)).min_by_key(|(at, one)| (*at, one.drive))
+        let Some((at, chosen)) = better
+            .map(|one| (left_over_at(&one.booked, one.drive).max(now), one))
+            .min_by_key(|(at, one)| (*at, one.drive))
         else {
             return;
         };
@@ -118,4 +122,9 @@ impl Rider {
         let terms = EndingTerms { reason: EndReason::NearerCar, ..EndingTerms::default() };
         self.end_slot(shared, slot, Outcome::RiderCancelled, false, terms)
     }
+}
+
+/// From when on a rider that has a car may ask this one.
+fn left_over_at(car: &BookedDriver, drive: Duration) -> Timestamp {
+    car.since + LEFT_OVER + Duration::from_millis(drive.saturating_sub(BESIDE).as_millis() / 3)
 }

@@ -274,7 +274,11 @@ impl Shared {
         since: Timestamp,
     ) -> Timestamp {
         let together = search.started.max(since).min(now);
-        self.config.reach().due(near, drive, together)
+        self.config.reach().due(self.aged(near, search, together), drive, together)
+    }
+
+    fn aged(&self, near: Option<Duration>, search: &Search, since: Timestamp) -> Option<Duration> {
+        Some(self.config.reach().aged(near?, Duration::between(search.started, since)))
     }
 }
 
@@ -308,10 +312,11 @@ impl Rider {
     pub(super) fn note_choice(&self, shared: &mut Shared, chosen: &Ranked, survey: &Survey) {
         let Some(search) = self.search.as_ref() else { return };
         let together = Duration::between(search.started.max(chosen.booked.since), shared.now);
+        let near = shared.aged(survey.near, search, chosen.booked.since);
         let choice = Choice {
             driver: *chosen.booked.key(),
             drive: chosen.drive,
-            limit: survey.near.map(|near| shared.config.reach().limit(near, together)),
+            limit: near.map(|near| shared.config.reach().limit(near, together)),
             candidates: survey.ranked.len(),
             explain: survey.explain.clone(),
         };

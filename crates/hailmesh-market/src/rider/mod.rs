@@ -31,7 +31,7 @@ use crate::tables::sorted::SortedMap;
 use crate::timers::Timer;
 use crate::topics::Width;
 
-pub(crate) use ask::Asked;
+pub(crate) use ask::{Asked, Why};
 pub(crate) use choice::{Experience, quotes};
 use search::Search;
 

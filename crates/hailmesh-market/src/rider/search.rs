@@ -6,7 +6,7 @@ use hailmesh_types::{Duration, Money, PublicKey, Role, StatementId, Tariff, Time
 use hailmesh_wire::{Address, RideState, RiderOffer, Verified};
 
 use super::change::CHANGES_MAX;
-use super::{Asked, Chain, Rider};
+use super::{Asked, Chain, Rider, Why};
 use crate::book::BookedDriver;
 use crate::command::{Answer, CommandError, Wish};
 use crate::handshake::{RiderChain, RiderEvent};
@@ -28,7 +28,7 @@ const REFUSALS_MAX: usize = 1_000;
 const HUMAN_FIRST: Duration = Duration::from_secs(5);
 /// A driver that agrees and vanishes counts for so many silent ones.
 const VANISHED: u32 = 3;
-/// How long the rider waits for a driver's next word after another one of this search has failed it: cars
+/// How long the rider waits for a driver's next word after another one of this search has failed it or was left: cars
 /// that agree and vanish may be many.
 const DOUBT_AGAIN: Duration = Duration::from_secs(2);
 /// After so many silent drivers the user is told.
@@ -68,6 +68,8 @@ pub(crate) struct Search {
     /// usual.
     pub(super) rate: Option<GoingRate>,
     answers: BTreeMap<String, u32>,
+    /// Every driver that was asked has said something.
+    all_answered: bool,
     /// How many drivers have not answered at all, by their neighbourhood.
     silent: BTreeMap<Option<[u8; 7]>, u32>,
     /// Where drivers have agreed and then vanished.
@@ -116,6 +118,7 @@ impl Search {
             looked: None,
             rate: None,
             answers: BTreeMap::new(),
+            all_answered: true,
             silent: BTreeMap::new(),
             vanished: BTreeSet::new(),
             unanswered: 0,
@@ -136,7 +139,7 @@ impl Search {
         if self.attempt > 1 { doubt.min(DOUBT_AGAIN) } else { doubt }
     }
 
-    /// Whether the user would have to be asked about this car, since it knows of a better one: it costs
+    /// P8.16: whether the user would have to be asked about this car, since it knows of a better one: it costs
     /// more, or waiting and cancelling cost more than there and than usual.
     pub(super) fn is_worse(&self, fare: Option<Money>, tariff: &Tariff) -> bool {
         let Some((agreed, known)) = &self.agreed else { return false };
@@ -205,7 +208,7 @@ impl Search {
         &mut self,
         now: Timestamp,
         driver: PublicKey,
-        word: &str,
+        why: Why,
         pause: Duration,
         over: Option<u64>,
     ) {
@@ -213,7 +216,8 @@ impl Search {
         if self.refused.len() < REFUSALS_MAX {
             self.refused.insert(driver, Refusal { until: now + pause, over });
         }
-        *self.answers.entry(word.to_owned()).or_default() += 1;
+        self.all_answered &= !why.is_silence();
+        *self.answers.entry(why.name()).or_default() += 1;
     }
 
     /// A driver that sends an INVITE can be reached and wants a REQUEST, so earlier refusals no
@@ -232,7 +236,7 @@ impl Search {
 }
 
 impl Rider {
-    /// P7.1: the user wants a ride.
+    /// P7.1: the user wants a ride. It gets one at a time (P3.4).
     pub(super) fn request_ride(&mut self, shared: &mut Shared, wish: Wish) -> Result<Answer, CommandError> {
         if let Some(search) = &self.search {
             return Err(CommandError::Busy(search.ride));
@@ -313,7 +317,11 @@ impl Rider {
                 let key = one.booked.key();
                 let is_unknown = is_lost && !shared.peers.contains_key(&key.to_peer_key());
                 let far = u64::from(one.drive.max(AT_HAND).as_millis());
-                let place = if is_lost { shuffled(key, salt).saturating_mul(far) } else { 0 };
+                // A cell is drawn first, so hundreds of cars at one corner count as one.
+                let cell = shuffled(one.booked.offer.body().cell.index(), salt).saturating_mul(far);
+                let [a, b, c, d, e, f, g, h, ..] = *key.as_bytes();
+                let place =
+                    is_lost.then(|| (cell, shuffled(u64::from_le_bytes([a, b, c, d, e, f, g, h]), salt)));
                 (is_unknown, search.silent_beside(&one.booked, now), place)
             })
         };
@@ -377,9 +385,7 @@ impl Rider {
         let Some(search) = self.search.as_ref() else { return };
         let (ride, key) = (search.ride, search.key);
         let (answers, countered) = (search.answers.clone(), search.countered);
-        let declined = shown == RideState::Expired
-            && !answers.is_empty()
-            && answers.keys().all(|word| !matches!(word.as_str(), "no_answer" | "unreachable"));
+        let declined = shown == RideState::Expired && !answers.is_empty() && search.all_answered;
         if let Some(chain) = self.chains.get_mut(&key) {
             chain.chain.transition(RiderEvent::Stop);
         }
@@ -435,7 +441,7 @@ impl Rider {
         search.attempt = search.attempt.saturating_add(1);
         search.asks.clear();
         if let Some(driver) = failed {
-            search.refuse(now, driver, "fell_through", REFUSED, None);
+            search.refuse(now, driver, Why::Misfit("fell through"), REFUSED, None);
         }
         if search.changes > 0 {
             // The nearer car has failed, and cars that do so may be many.
@@ -454,8 +460,7 @@ fn neighbourhood(driver: &BookedDriver) -> Option<[u8; 7]> {
     driver.offer.body().addrs.first().and_then(Address::neighbourhood)
 }
 
-/// The place of a key in a random order, for which no key can be made.
-fn shuffled(key: &PublicKey, salt: u64) -> u64 {
-    let [a, b, c, d, e, f, g, h, ..] = *key.as_bytes();
-    (u64::from_le_bytes([a, b, c, d, e, f, g, h]) ^ salt).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32
+/// The place of a number in a random order that no stranger can foresee.
+fn shuffled(number: u64, salt: u64) -> u64 {
+    (number ^ salt).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32
 }

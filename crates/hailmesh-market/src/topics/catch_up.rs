@@ -1,5 +1,8 @@
 //! What a node has missed (P15.4): gossip has no history, so a newcomer asks its peers which offers
 //! are near. It asks again after growing pauses, so a peer that hides offers does not hide them for long.
+//!
+//! A peer knows only the topics that it listens to. So after the first peers that it meets, a node asks
+//! those that listen nearest to it.
 
 use hailmesh_types::{Cell, Duration, PeerKey, Resolution, Role};
 use hailmesh_wire::limits::{FRAME_BYTES_MAX, NEAR_OFFERS_MAX};
@@ -19,6 +22,10 @@ use crate::timers::Timer;
 const FIRST: usize = 4;
 /// So many of them are also asked for offers of the node's own side: it waits its turn among them.
 const FIRST_OF_OWN: usize = 2;
+/// After the first pause it asks the nearest peers until so many have told it something.
+const CHOSEN: usize = 3;
+/// Listeners of one topic know the same offers, so each further one counts as so much farther, metres.
+const ALIKE_M: f64 = 700.0;
 /// Pause after the first questions at a place; it doubles up to the longest.
 const PAUSE: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(300);
@@ -31,21 +38,53 @@ const AROUND: usize = 64;
 
 /// Whom a node asks, and about which place.
 pub(crate) struct CatchUp {
-    /// Peers that listen to offers around.
-    sources: Vec<PeerKey>,
+    /// Peers that listen to offers around, the nearest first.
+    sources: Vec<Source>,
+    /// Where the node listens, and what it tells peers of that.
+    here: Option<Cell>,
     around: Option<Cell>,
+    /// Sources that have had their turn since the node came there.
+    turn: usize,
+    /// How many of them have told it something.
+    told: usize,
     /// Peers asked since the node came there.
     asked: usize,
     pause: Duration,
 }
 
+/// A peer that may know more.
+struct Source {
+    peer: PeerKey,
+    /// The topic of the other side that it listens to.
+    topic: Option<Cell>,
+    /// How far that is from this node, metres; infinite without one.
+    far_m: f64,
+}
+
 impl CatchUp {
     pub(crate) const fn new() -> Self {
-        Self { sources: Vec::new(), around: None, asked: 0, pause: PAUSE }
+        Self { sources: Vec::new(), here: None, around: None, turn: 0, told: 0, asked: 0, pause: PAUSE }
+    }
+
+    /// Keeps a peer if it is among the nearest. Returns whether it was unknown.
+    fn add(&mut self, peer: PeerKey, topic: Option<Cell>) -> bool {
+        let alike = self.sources.iter().filter(|source| source.topic == topic).map(|_| ALIKE_M).sum::<f64>();
+        let apart = topic.zip(self.here).map(|(topic, here)| topic.centre().distance_m(here.centre()));
+        let far_m = apart.unwrap_or(f64::INFINITY) + alike;
+        let known = self.sources.iter().position(|source| source.peer == peer);
+        if known.is_none_or(|known| far_m < self.sources[known].far_m) {
+            self.sources.retain(|source| source.peer != peer);
+            let place = self.sources.partition_point(|source| source.far_m <= far_m);
+            if place < SOURCES_MAX {
+                self.sources.truncate(SOURCES_MAX - 1);
+                self.sources.insert(place, Source { peer, topic, far_m });
+            }
+        }
+        known.is_none()
     }
 
     pub(crate) fn forget(&mut self, peer: &PeerKey) {
-        self.sources.retain(|source| source != peer);
+        self.sources.retain(|source| source.peer != *peer);
         if self.sources.is_empty() {
             (self.asked, self.pause) = (0, PAUSE);
         }
@@ -55,33 +94,41 @@ impl CatchUp {
 impl Shared {
     /// The node listens around this place. It has missed everything if it did not listen near there
     /// before, or did not look as closely.
-    pub(crate) fn catch_up_around(&mut self, cell: Cell, is_new: bool) {
-        let before = self.listening.catch_up.around.replace(cell);
+    pub(crate) fn catch_up_around(&mut self, here: Cell, is_new: bool) {
+        let cell = if self.listening.is_idle { here.parent(Resolution::TOPIC) } else { here };
+        let catch_up = &mut self.listening.catch_up;
+        catch_up.here = Some(here);
+        let before = catch_up.around.replace(cell);
         if is_new {
-            (self.listening.catch_up.asked, self.listening.catch_up.pause) = (0, PAUSE);
-            let first = self.listening.catch_up.sources.iter().take(FIRST).copied();
+            (catch_up.asked, catch_up.turn, catch_up.pause) = (0, 0, PAUSE);
+            for source in &mut catch_up.sources {
+                (source.topic, source.far_m) = (None, f64::INFINITY);
+            }
+            let first = catch_up.sources.iter().take(FIRST).map(|source| source.peer);
             for peer in first.collect::<Vec<_>>() {
                 self.ask_first(peer, cell);
             }
         } else if before.is_some_and(|before| before.resolution() < cell.resolution()) {
-            self.listening.catch_up.pause = PAUSE;
+            (catch_up.turn, catch_up.pause) = (0, PAUSE);
             self.timers.set_by(Timer::CatchUp, self.now);
         }
     }
 
     /// A peer listens to offers here, too.
     pub(crate) fn note_source(&mut self, peer: PeerKey, topic: &Topic) {
-        // Who listens to the other side there is of that side, and has an offer.
-        let shares = match topic.subject() {
-            Subject::Drivers(cell) | Subject::Riders(cell) => self.listening.partners.holds(cell),
-            Subject::Evidence => false,
+        let (side, cell) = match topic.subject() {
+            Subject::Drivers(cell) => (Role::Driver, cell),
+            Subject::Riders(cell) => (Role::Rider, cell),
+            Subject::Evidence => return,
         };
+        // A peer that listens to this node's side may be of the other one, and then has its own offer.
+        let topic = (side != self.own_side()).then_some(cell);
         let catch_up = &mut self.listening.catch_up;
-        if shares && catch_up.sources.len() < SOURCES_MAX && !catch_up.sources.contains(&peer) {
-            catch_up.sources.push(peer);
-            if let Some(cell) = catch_up.around.filter(|_| catch_up.asked < FIRST) {
-                self.ask_first(peer, cell);
-            }
+        if self.listening.partners.holds(cell)
+            && catch_up.add(peer, topic)
+            && let Some(cell) = catch_up.around.filter(|_| catch_up.asked < FIRST)
+        {
+            self.ask_first(peer, cell);
         }
     }
 
@@ -95,17 +142,25 @@ impl Shared {
         self.timers.set_by(Timer::CatchUp, self.now + PAUSE);
     }
 
-    /// Asks a peer again, and sets when to ask the next one.
+    /// Asks the peers whose turn it is, and sets when to ask the next one.
     pub(crate) fn catch_up(&mut self) {
         let catch_up = &self.listening.catch_up;
         let listens = !self.listening.partners.is_empty() && self.halted.is_none();
         let Some(cell) = catch_up.around.filter(|_| listens && !catch_up.sources.is_empty()) else { return };
-        let random = u32::from_le_bytes(self.random()) as usize;
         let catch_up = &mut self.listening.catch_up;
-        let peer = catch_up.sources[random % catch_up.sources.len()];
-        let pause = catch_up.pause.saturating_mul(2).min(PAUSE_MAX);
-        catch_up.pause = pause;
-        self.ask_near(peer, Near { side: self.own_side().other(), cell, skip: 0 });
+        if catch_up.turn == 0 {
+            catch_up.told = 0;
+        }
+        let untried = catch_up.sources.len().saturating_sub(catch_up.turn);
+        let lacking = CHOSEN.saturating_sub(catch_up.told).min(untried);
+        let number = lacking.max(1);
+        let next = catch_up.sources.iter().cycle().skip(catch_up.turn % catch_up.sources.len());
+        let peers: Vec<PeerKey> = next.take(number).map(|source| source.peer).collect();
+        let pause = if lacking > 0 { PAUSE } else { catch_up.pause.saturating_mul(2).min(PAUSE_MAX) };
+        (catch_up.turn, catch_up.pause) = (catch_up.turn + number, pause);
+        for peer in peers {
+            self.ask_near(peer, Near { side: self.own_side().other(), cell, skip: 0 });
+        }
         let jitter = self.jitter(pause);
         self.timers.set(Timer::CatchUp, self.now + pause.saturating_add(jitter));
     }
@@ -133,12 +188,12 @@ impl Shared {
     }
 
     fn offers_near<O: Offer>(&self, near: &Near) -> Vec<Vec<u8>> {
-        let own = self.own_offer.iter().filter(|_| near.side == self.own_side() && near.skip == 0);
+        let own = self.own_offer.iter().filter(|_| near.side == self.own_side());
         let known =
             self.book.nearest::<O>(near.cell.centre(), self.now).map(|(booked, _)| booked.offer.bytes());
         let mut room = FRAME_BYTES_MAX - AROUND;
         let mut offers = Vec::new();
-        for bytes in own.chain(known.skip(near.skip.into())).take(NEAR_OFFERS_MAX) {
+        for bytes in own.chain(known).skip(near.skip.into()).take(NEAR_OFFERS_MAX) {
             // Each has up to three bytes for its length in front.
             let Some(left) = room.checked_sub(bytes.len() + 3) else { break };
             room = left;
@@ -187,6 +242,8 @@ impl Marketplace {
             fresh += u16::from(judged.verdict == Verdict::Accept);
             self.on_news(judged.news);
         }
+        // A peer that knows nothing still has its own offer.
+        self.shared.listening.catch_up.told += usize::from(asked.skip == 0 && count > 1);
         let skip = asked.skip.saturating_add(count);
         if fresh > 0 && fresh >= count / 2 && skip < ENOUGH {
             self.shared.ask_near(peer, Near { skip, ..asked });

@@ -95,8 +95,7 @@ impl Shared {
         let is_new_place = !change.join.is_empty() && change.join.len() == self.listening.partners.len();
         self.join_and_leave(change);
         self.timers.set_or_clear(Timer::Ring, self.listening.partners.next_deadline());
-        let told = if self.listening.is_idle { cell.parent(Resolution::TOPIC) } else { cell };
-        self.catch_up_around(told, is_new_place);
+        self.catch_up_around(cell, is_new_place);
     }
 
     /// Listens to its own side in this cell only, or nowhere. The offers there show how many

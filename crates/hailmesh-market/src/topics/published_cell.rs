@@ -18,9 +18,8 @@ pub(crate) const START: Resolution = Resolution::RIDER;
 #[derive(Debug, Clone)]
 pub struct PublishedPosition {
     resolution: Resolution,
-    /// The cell of the first position, if it is to hide that.
-    start: Option<Cell>,
-    hides_start: bool,
+    /// Where shifts began.
+    starts: Vec<Cell>,
     cell: Option<Cell>,
     last: Option<GeoPoint>,
     outside_since: Option<Timestamp>,
@@ -30,13 +29,14 @@ impl PublishedPosition {
     /// No position yet; cells of this resolution, 7 to 10.
     #[must_use]
     pub const fn new(resolution: Resolution) -> Self {
-        Self { resolution, start: None, hides_start: false, cell: None, last: None, outside_since: None }
+        Self { resolution, starts: Vec::new(), cell: None, last: None, outside_since: None }
     }
 
-    /// The same, and around the first position it publishes no more than the cell of 0.7 km² (P14.9).
-    #[must_use]
-    pub const fn hiding_start(resolution: Resolution) -> Self {
-        Self { hides_start: true, ..Self::new(resolution) }
+    /// From the next position on, it publishes nothing finer in these cells of 0.7 km² (P14.9).
+    pub fn hide_in(&mut self, starts: &[Cell]) {
+        if self.starts != starts {
+            (self.starts, self.cell, self.outside_since) = (starts.to_vec(), None, None);
+        }
     }
 
     /// From the next position on, cells have this resolution.
@@ -85,9 +85,9 @@ impl PublishedPosition {
         None
     }
 
-    fn shown(&mut self, point: GeoPoint) -> Cell {
+    fn shown(&self, point: GeoPoint) -> Cell {
         let wide = Cell::at(point, START);
-        let is_start = self.hides_start && *self.start.get_or_insert(wide) == wide;
+        let is_start = self.starts.contains(&wide);
         if is_start && START < self.resolution { wide } else { Cell::at(point, self.resolution) }
     }
 
@@ -228,7 +228,8 @@ mod tests {
     fn the_start_is_hidden_again_when_the_car_comes_back() {
         let home = place(40.758, -73.9855);
         let (work, wide) = (place(40.80, -73.9855), Cell::at(home, START));
-        let mut published = PublishedPosition::hiding_start(Resolution::DRIVER);
+        let mut published = PublishedPosition::new(Resolution::DRIVER);
+        published.hide_in(&[wide]);
         assert_eq!(published.update(start(), home), Some(wide));
         assert_eq!(published.update(start(), work), Some(Cell::at(work, Resolution::DRIVER)));
         published.set_resolution(Resolution::PICKUP);

@@ -15,6 +15,7 @@ mod scenarios;
 mod sharing;
 mod signatures;
 mod strangers;
+mod told;
 mod witness;
 mod work;
 mod world;

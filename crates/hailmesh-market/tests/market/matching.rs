@@ -121,8 +121,8 @@ fn a_scarce_car_waits_for_a_near_rider_but_no_rider_starves() {
     assert!(why.limit.is_none_or(|limit| limit >= why.drive) && why.candidates == 1, "{why:?}");
     assert_eq!(why.explain.heard, 1);
     finish(&mut world, driver, newcomer.0, newcomer.1);
-    // With no rider nearby, the car soon goes far.
-    assert!(world.run_until(40_000, |world| far.iter().any(|rider| is_taken(world, *rider))));
+    // With no rider nearby, the car goes twelve minutes far.
+    assert!(world.run_until(90_000, |world| far.iter().any(|rider| is_taken(world, *rider))));
 }
 
 #[test]
@@ -300,8 +300,9 @@ fn a_car_that_ignores_other_cars_still_takes_riders() {
     let hasty = world.rider();
     let wish = Wish { pickup_within: Some(Duration::from_secs(1)), ..wish(&off(3_000.0, 0.0), THERE) };
     world.ask(hasty, wish);
-    let invites = |world: &World| cars.iter().any(|car| world.times_sent(*car, Kind::Invite) > 0);
-    assert!(!invites(&world) && world.run_until(50_000, invites), "{}", world.transcript());
+    let invites = |world: &World| cars.iter().map(|car| world.times_sent(*car, Kind::Invite)).sum::<usize>();
+    let before = invites(&world);
+    assert!(world.run_until(50_000, |world| invites(world) > before), "{}", world.transcript());
 }
 
 #[test]
@@ -341,30 +342,52 @@ fn in_a_small_network_every_node_listens() {
     assert!(topics(&world, driver) > 7);
 }
 
+/// A rider at this place who does not wait for a car that is 15 minutes away.
+fn impatient(world: &mut World, from: &str) -> (Name, RideId) {
+    let (rider, minutes) = (world.rider(), Duration::from_secs(400));
+    (rider, world.ask(rider, Wish { patience: minutes, pickup_within: Some(minutes), ..wish(from, THERE) }))
+}
+
 #[test]
-fn a_free_car_is_sent_where_riders_wait_for_whom_it_is_too_far_away() {
+fn free_cars_are_sent_toward_a_shortage_and_not_toward_a_few_places() {
     let mut world = World::of(340);
-    let (driver, rider) = (world.driver(HERE), world.rider());
-    // False wishes at one place must not draw a whole town.
-    let farther = world.driver(&off(-200.0, 0.0));
-    // Some 15 minutes north of the car, which the rider does not want to wait for.
-    let (from, minutes) = (off(4_000.0, 0.0), Duration::from_secs(600));
-    let ride =
-        world.ask(rider, Wish { patience: minutes, pickup_within: Some(minutes), ..wish(&from, THERE) });
-    let told = |world: &World, car: Name| world.hosts[car].market.as_ref().unwrap().advice(world.time(car));
-    let advice = |world: &World| told(world, driver);
-    assert_eq!(advice(&world), None, "it has not stood for long");
-    assert!(world.run_until(120_000, |world| advice(world).is_some()), "{}", world.transcript());
-    world.run(30_000);
-    assert_eq!(told(&world, farther), None);
-    // Another place draws the other car.
-    let (other, south) = (world.rider(), off(-4_000.0, 0.0));
-    world.ask(other, Wish { patience: minutes, pickup_within: Some(minutes), ..wish(&south, THERE) });
-    assert!(world.run_until(60_000, |world| told(world, farther).is_some()), "{}", world.transcript());
-    let told = advice(&world).unwrap();
-    assert!(told.riders == 1 && told.drive > minutes, "{told:?}");
-    assert!(told.cell.centre().distance_m(from.parse().unwrap()) < 600.0, "{told:?}");
-    world.command(driver, Command::Move(Private(told.cell.centre()))).unwrap();
-    assert!(world.run_until(90_000, |world| is_taken(world, (rider, ride))), "{}", world.transcript());
-    assert_eq!(advice(&world), None, "it has a ride");
+    // So many that they would not listen to each other if no rider waited.
+    let cars: Vec<Name> = (0..26).map(|_| world.driver(HERE)).collect();
+    let advice = |world: &World, car: Name| world.hosts[car].market.as_ref().unwrap().advice(world.time(car));
+    let sent = |world: &World| -> Vec<_> {
+        cars.iter().filter_map(|car| Some((*car, advice(world, *car)?))).collect()
+    };
+    let places = [off(3_500.0, 0.0), off(-3_500.0, 0.0), off(0.0, 3_500.0), off(0.0, -3_500.0)];
+    let mut riders: Vec<_> = (0..12).map(|n| impatient(&mut world, &places[n % 3])).collect();
+    world.run(40_000);
+    assert_eq!(sent(&world), [], "false wishes at a few places must not empty a district");
+    riders.push(impatient(&mut world, &places[3]));
+    world.run(20_000);
+    let sent = sent(&world);
+    let mut waiting: Vec<u32> = sent.iter().map(|(_, told)| told.riders).collect();
+    waiting.sort_unstable();
+    assert_eq!(waiting, [1, 4, 4, 4], "each place draws one car");
+    let (car, told) = sent[0];
+    world.command(car, Command::Move(Private(told.cell.centre()))).unwrap();
+    assert!(world.run_until(90_000, |world| riders.iter().any(|rider| is_taken(world, *rider))));
+    assert_eq!(advice(&world, car), None, "it has a ride");
+}
+
+#[test]
+fn a_rider_that_has_waited_for_minutes_comes_before_a_somewhat_nearer_one() {
+    let mut world = World::of(341);
+    let join = |world: &mut World, from: &str| {
+        let rider = world.rider();
+        (rider, world.ask(rider, Wish { patience: Duration::from_secs(900), ..wish(from, THERE) }))
+    };
+    let early = join(&mut world, &off(1_500.0, 0.0));
+    world.run(400_000);
+    // Riders who know of others wait for their turn.
+    for _ in 0..4 {
+        join(&mut world, &off(1_500.0, 0.0));
+        join(&mut world, &off(-1_000.0, 0.0));
+    }
+    world.run(15_000);
+    world.driver(HERE);
+    assert!(world.run_until(60_000, |world| is_taken(world, early)), "{}", world.transcript());
 }

@@ -27,6 +27,8 @@ fn a_rider_takes_a_nearer_car_while_leaving_the_first_one_is_free() {
     assert!(now.eta < before.eta && now.fare <= before.fare, "{now:?}");
     let left = world.last_ride(first).unwrap();
     assert_eq!((left.state, left.cancelled_by), (RideState::Cancelled, Some(Role::Rider)));
+    let why = left.history.last().unwrap().reason.as_deref();
+    assert!(why.is_some_and(|why| why.starts_with("a nearer car took the rider")), "{why:?}");
     finish(&mut world, nearer, rider, ride);
     receipt(&world, rider, ride).verify(&[]).unwrap();
     assert!(world.checker.violations.is_empty(), "{:?}", world.checker.violations);
@@ -35,6 +37,18 @@ fn a_rider_takes_a_nearer_car_while_leaving_the_first_one_is_free() {
     world.run(500);
     let ride = world.request(other, HERE, THERE);
     assert!(world.run_until(10_000, |world| world.state(other, ride) == Some(RideState::Firm)));
+}
+
+#[test]
+fn a_car_two_minutes_away_is_left_to_others_for_longer_and_then_replaces_a_far_one() {
+    let mut world = World::of(6);
+    let (far, rider) = (world.driver(THERE), world.rider());
+    world.run(500);
+    world.request(rider, NEAR, HERE);
+    assert!(world.run_until(5_000, |world| is_under_way(world, far)));
+    let nearer = world.driver("40.7590,-73.9832");
+    assert!(!world.run_until(6_000, |world| is_under_way(world, nearer)));
+    assert!(world.run_until(30_000, |world| is_under_way(world, nearer)), "{}", world.transcript());
 }
 
 /// A car comes, and then a nearer one goes online. Returns whether the rider changes.
@@ -48,7 +62,11 @@ fn changes(later_ms: u64, nearer: fn(&mut DriverProfile), wants: bool) -> bool {
     world.run(later_ms);
     let nearer = world.driver_with(NEAR, |_| {}, nearer);
     world.run(30_000);
-    is_under_way(&world, nearer)
+    let first = world.last_ride(coming).unwrap();
+    assert_eq!((first.conceded, first.claimed), (None, None), "a change never costs a fee");
+    let is_left = !is_under_way(&world, coming);
+    assert_eq!(is_under_way(&world, nearer), is_left, "one car comes");
+    is_left
 }
 
 #[test]
@@ -57,6 +75,13 @@ fn nobody_pays_for_a_change_and_nobody_has_to_take_part() {
     assert!(!changes(31_000, |_| {}, true), "leaving costs a fee");
     assert!(!changes(1_000, |car| car.tariff.base += 50, true), "the nearer car is dearer");
     assert!(!changes(1_000, |_| {}, false), "the rider does not want it");
+}
+
+/// A driver who fishes for fees has a second car turn up just as leaving begins to cost.
+#[test]
+fn no_moment_of_a_nearer_car_makes_the_rider_owe_a_fee() {
+    let changed: Vec<bool> = (26_900..27_100).step_by(10).map(|ms| changes(ms, |_| {}, true)).collect();
+    assert!(changed.contains(&true) && changed.contains(&false), "the last free moment is among them");
 }
 
 /// A car whose every drive takes five minutes.

@@ -36,6 +36,29 @@ fn a_newcomer_knows_all_cars_around_within_a_second() {
 }
 
 #[test]
+fn a_newcomer_asks_the_peers_of_its_own_cell_however_many_others_came_first() {
+    let mut world = World::of(703);
+    let rider = world.rider();
+    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    let home = Cell::at(*place(NEAR).expose(), Resolution::TOPIC);
+    let far = home.disk(2).into_iter().filter(|cell| !home.disk(1).contains(cell));
+    // None of them answers.
+    for (number, cell) in (0..).zip(far.cycle().take(30).chain([home; 5])) {
+        let (peer, topic) =
+            (PeerKey::from_bytes([number; 32]), Topic::drivers(&NetworkName::default(), cell));
+        world.input(rider, Input::PeerConnected { peer, origin: Origin::Loopback });
+        world.input(rider, Input::PeerSubscribed { peer, topic });
+    }
+    world.run(5_000);
+    for number in 30..35 {
+        assert!(
+            world.sent.iter().any(|(_, to, _)| *to == PeerKey::from_bytes([number; 32])),
+            "peer {number}"
+        );
+    }
+}
+
+#[test]
 fn a_peer_cannot_fill_a_newcomer_with_lies() {
     let mut world = World::of(701);
     let (here, far) = (world.driver(HERE), world.driver("48.8566,2.3522"));

@@ -622,7 +622,8 @@ fn no_more_than_three_drivers_are_asked_at_once() {
     config.timers.hedge_step = Duration::from_millis(100);
     let rider = world.join(Some(Role::Rider), config);
     world.command(rider, Command::Move(place(NEAR))).unwrap();
-    world.run(1_000);
+    // Nobody waits for a better one of cars that have stood for long.
+    world.run(60_000);
     for driver in &drivers {
         world.network.cut.insert((*driver, rider));
     }

@@ -3,7 +3,7 @@
 use hailmesh_market::{Command, Config, Event, Input, Origin, Role};
 use hailmesh_sim::adversary::{Attacker, Behaviour, SHOWN, Setup};
 use hailmesh_types::{Cell, Duration, NetworkName, Resolution};
-use hailmesh_wire::{Address, AnyStatement, Kind, RideState};
+use hailmesh_wire::{Address, AnyStatement, DriverOffer, Kind, RideState, Signed};
 
 use crate::scenarios::{HERE, THERE, board, complete};
 use crate::world::*;
@@ -119,7 +119,24 @@ fn firm_after(world: &mut World, rider: Name) -> u64 {
     world.now_ms - asked_ms
 }
 
-/// A driver of whom somebody asks rides with a new key every second, and never confirms. Returns the
+fn is_held(world: &World, driver: Name) -> bool {
+    world.hosts[driver].market.as_ref().unwrap().snapshot(world.time(driver)).state == "held"
+}
+
+/// Another rider asks every second. Returns the share of the time that the drivers are held, per cent.
+fn held_for_a_minute(world: &mut World, drivers: &[Name], riders: &[Name]) -> usize {
+    let (mut held, looks) = (0, 600);
+    for look in 0..looks {
+        if look % 10 == 0 {
+            world.ask(riders[look / 10], wish(HERE, THERE));
+        }
+        world.run(100);
+        held += drivers.iter().filter(|driver| is_held(world, **driver)).count();
+    }
+    held * 100 / (looks * drivers.len())
+}
+
+/// A driver of whom an attacker asks rides with a new key every second, and never confirms. Returns the
 /// share of the time that it was held, per cent, and by how much later another rider gets it, milliseconds.
 fn kept_busy(seed: u64) -> (usize, u64) {
     let mut world = World::of(seed);
@@ -132,29 +149,19 @@ fn kept_busy(seed: u64) -> (usize, u64) {
     }
     world.run(10_000);
     world.network.cut.extend(riders.iter().map(|rider| (driver, *rider)));
-    let is_held = |world: &World| {
-        world.hosts[driver].market.as_ref().unwrap().snapshot(world.time(driver)).state == "held"
-    };
-    let (mut held, looks) = (0, 600);
-    for look in 0..looks {
-        if look % 10 == 0 {
-            world.ask(riders[look / 10], wish(HERE, THERE));
-        }
-        world.run(100);
-        held += usize::from(is_held(&world));
-    }
+    let held = held_for_a_minute(&mut world, &[driver], &riders);
     // A rider from another address asks at the worst moment: when the driver has just been held again.
     let (peer, origin) = (world.peer(honest), Origin::Prefix([192, 0, 2, 7, 0, 0, 0, 0]));
     world.input(driver, Input::PeerConnected { peer, origin });
     world.ask(riders[60], wish(HERE, THERE));
-    assert!(world.run_until(30_000, is_held), "{}", world.transcript());
+    assert!(world.run_until(30_000, |world| is_held(world, driver)), "{}", world.transcript());
     let took = firm_after(&mut world, honest);
     let mut quiet = World::of(seed);
     quiet.driver(HERE);
     let alone = quiet.rider();
     quiet.command(alone, Command::Move(place(HERE))).unwrap();
     quiet.run(10_000);
-    (held * 100 / looks, took - firm_after(&mut quiet, alone))
+    (held, took - firm_after(&mut quiet, alone))
 }
 
 #[test]
@@ -164,6 +171,21 @@ fn riders_that_never_confirm_keep_a_driver_for_less_than_a_third_of_the_time() {
         assert!((8..30).contains(&held), "{held}");
         assert!(later <= 2_000, "{later}");
     }
+}
+
+#[test]
+fn nor_do_they_keep_four_drivers() {
+    let mut world = World::of(433);
+    let drivers = [(); 4].map(|()| world.driver(HERE));
+    let riders: Vec<Name> = (0..60).map(|_| world.rider()).collect();
+    for rider in &riders {
+        world.command(*rider, Command::Move(place(HERE))).unwrap();
+    }
+    world.run(10_000);
+    world.network.cut.extend(riders.iter().flat_map(|rider| drivers.map(|driver| (driver, *rider))));
+    let held = held_for_a_minute(&mut world, &drivers, &riders);
+    println!("four drivers are held for {held} % of the time");
+    assert!((8..30).contains(&held), "{held}");
 }
 
 #[test]
@@ -306,6 +328,19 @@ fn five_days_of_offers_do_not_show_a_drivers_home() {
     assert_eq!(before, (5, Some(Resolution::DRIVER)), "the test finds what is shown");
     assert_eq!(after, (0, Some(Resolution::RIDER)));
     assert_eq!(named, (0, None));
+}
+
+#[test]
+fn a_node_that_runs_for_days_hides_where_each_shift_begins() {
+    let mut world = World::of(455);
+    let driver = world.driver_with(THERE, |config| config.hide_start = true, |_| {});
+    for (break_ms, shown) in [(600_000, profile().precision), (3_600_000, Resolution::RIDER)] {
+        world.command(driver, Command::GoOffline).unwrap();
+        world.run(break_ms);
+        world.go_online_at(driver, HERE, profile());
+        let offer = Signed::<DriverOffer>::decode(world.hosts[driver].offer.clone().unwrap()).unwrap();
+        assert_eq!(offer.body().cell, Cell::at(*place(HERE).expose(), shown), "after {break_ms} ms");
+    }
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hailmesh_market::OutboundId;
+use hailmesh_market::admission::Stop;
 use hailmesh_wire::{AnyStatement, Frame, FrameContent, Heard, Signatures, Topic};
 
 use super::host::{Arrival, EXCHANGE_MS, Gossiped, Host, Person, What};
@@ -180,7 +181,12 @@ impl Host {
         let name = grown.map_or("own", |(name, _)| name);
         *self.judged.entry((message.from, name)).or_default() += 1;
         let contradicts = shared.hostile(message.from).is_some_and(Behaviour::contradicts_in_gossip);
-        if contradicts && let Ok(statement) = message.heard.statement() {
+        // An offer that a later one has overtaken is dropped before its signature is checked (P13.7).
+        let is_read = name != Stop::OldSequence.name();
+        if contradicts
+            && is_read
+            && let Ok(statement) = message.heard.statement()
+        {
             self.say(at_ms, What::Read { from: message.from, statement: statement.id() });
         }
     }

@@ -213,7 +213,7 @@ impl Cluster {
         let rides = self.rides(name);
         let open = rides.iter().find(|ride| !ride.state.is_over());
         let command = match (self.hosts[name].role, open) {
-            (Some(Role::Driver), None) => return self.go_online(name, profile(AcceptMode::Auto)),
+            (Some(Role::Driver), None) => return self.go_online(name, HERE, profile(AcceptMode::Auto)),
             (Some(Role::Driver), Some(ride)) => {
                 DriverHabit::Drives.next(ride, false, self.boarding_code(ride))
             }
@@ -227,10 +227,10 @@ impl Cluster {
         }
     }
 
-    /// A driver goes online at [`HERE`], unless it has done so since the last start.
-    pub fn go_online(&mut self, name: Name, profile: DriverProfile) {
+    /// A driver goes online at this place, unless it has done so since the last start.
+    pub fn go_online(&mut self, name: Name, at: &str, profile: DriverProfile) {
         if !self.hosts[name].is_online {
-            self.command(name, Command::Move(place(HERE))).ok();
+            self.command(name, Command::Move(place(at))).ok();
             self.hosts[name].is_online = self.command(name, Command::GoOnline(profile)).is_ok();
         }
     }

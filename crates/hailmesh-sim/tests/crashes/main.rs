@@ -31,6 +31,10 @@ fn every_persistence_point_of_the_protocol_occurs() {
     for scenario in scenarios() {
         let ran = run(scenario, &Plan::calm(scenario.name), None, None, false);
         assert_eq!(ran.violations, [], "{}", scenario.name);
+        // P7.24: one write ends a slot and binds the next.
+        let changes = |records: &str| records.contains("RiderCancelled") && records.contains("Bound");
+        let has_changed = ran.points.iter().any(|point| changes(&point.clause.records));
+        assert!(has_changed || scenario.nearer_ms.is_none(), "{}", scenario.name);
         for point in ran.points {
             seen.entry(point.clause.name).or_default().insert(point.clause.records);
         }

@@ -2,12 +2,14 @@
 //! again what did not work, also after a crash.
 
 use hailmesh_market::{Answer, Command, RideView, Role, Wish};
-use hailmesh_sim::cluster::people::{DriverHabit, NEAR, RiderHabit, THERE, profile, rides_had, usd, wish};
+use hailmesh_sim::cluster::people::{
+    DriverHabit, HERE, NEAR, RiderHabit, THERE, profile, rides_had, usd, wish,
+};
 use hailmesh_sim::cluster::{Cluster, Name};
 use hailmesh_types::Text;
 use hailmesh_wire::{AcceptMode, RideState};
 
-use crate::scenario::Scenario;
+use crate::scenario::{CHANGE_MS, Scenario};
 
 /// How often people look at a node that has something new.
 pub(crate) const LOOK_MS: u64 = 500;
@@ -62,13 +64,20 @@ impl Person {
         let rides = cluster.rides(name);
         let is_first = rides_had(&rides) == 0;
         let habit = if is_first || !scenario.again { scenario.driver } else { DriverHabit::Drives };
-        if cluster.now_ms >= scenario.online_ms {
+        if let Some(nearer_ms) = scenario.nearer_ms.filter(|_| name == 1) {
+            if cluster.now_ms >= nearer_ms {
+                cluster.go_online(name, NEAR, profile(AcceptMode::Auto));
+            }
+        } else if cluster.now_ms >= scenario.online_ms {
             let mode = if habit == DriverHabit::Haggles { AcceptMode::Ask } else { AcceptMode::Auto };
-            cluster.go_online(name, profile(mode));
+            cluster.go_online(name, HERE, profile(mode));
         }
         let open = rides.iter().find(|ride| !ride.state.is_over());
         self.is_done = open.is_none();
         let Some(ride) = open else { return self.rate(cluster, name, scenario, &rides) };
+        if scenario.nearer_ms.is_some_and(|at| cluster.now_ms < at + CHANGE_MS) {
+            return;
+        }
         let next = habit.next(ride, self.erred, cluster.boarding_code(ride));
         if let Some(command) = next.filter(|_| self.may_try(cluster.now_ms)) {
             self.erred |= habit.errs(&command);

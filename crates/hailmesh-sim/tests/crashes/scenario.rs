@@ -6,6 +6,9 @@ use hailmesh_sim::cluster::people::{DriverHabit, RiderHabit};
 use hailmesh_types::Duration;
 use hailmesh_wire::Kind;
 
+/// Time for a rider to change to a nearer car.
+pub(crate) const CHANGE_MS: u64 = 8_000;
+
 /// A ride and the people in it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Scenario {
@@ -17,6 +20,8 @@ pub(crate) struct Scenario {
     /// When drivers begin to offer, and riders to look.
     pub(crate) online_ms: u64,
     pub(crate) wanted_ms: u64,
+    /// When the second driver turns up beside the rider. No car arrives until [`CHANGE_MS`] after that.
+    pub(crate) nearer_ms: Option<u64>,
     /// Whether both meet again. Their next slots name how the ones before ended.
     pub(crate) again: bool,
     /// Whether both rate what is completed.
@@ -36,6 +41,7 @@ impl Scenario {
             rider: RiderHabit::Rides,
             online_ms: 0,
             wanted_ms: 1_000,
+            nearer_ms: None,
             again: false,
             rates: false,
             drops: None,
@@ -103,6 +109,7 @@ pub(crate) fn scenarios() -> Vec<Scenario> {
             tune: |config| config.timers.hedge_step = Duration::ZERO,
             ..plain("two-drivers")
         },
+        Scenario { drivers: 2, nearer_ms: Some(3_000), ..plain("nearer-car") },
         Scenario { riders: 2, ..plain("two-riders") },
     ]
 }

@@ -128,6 +128,9 @@ fn handshake(all: &mut Samples) {
     late.fee = amount(300);
     late.ref_id = Some(ride.arrived.id());
     all.sign("late", RIDER, late);
+    let mut changed = release(&ride.accept, 0, Outcome::RiderCancelled);
+    changed.reason = EndReason::NearerCar;
+    all.sign("for a nearer car", RIDER, changed);
     let reject = Reject {
         to: public(RIDER),
         issued: at(1_100),

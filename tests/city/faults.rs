@@ -64,7 +64,7 @@ fn a_hundred_cheats_cost_rides_and_no_promises() {
     let report = city().cheats(100).seed(26).run();
     report.assert_sound();
     println!("{report}");
-    assert!(report.run.exposures > 0, "whoever tells two stories is exposed: {report}");
+    assert!(report.run.exposures > 0, "a node that tells two stories is exposed: {report}");
     // More than half of all that offer a ride here cheat.
     assert!(report.served_share() >= 0.6 * fair.served_share(), "{report}");
 }

@@ -190,7 +190,7 @@ impl Audit {
             self.sent(*name, ledger);
         }
         for heard in self.heard.iter().filter(|heard| heard.peer.is_none()) {
-            // Whoever hears gossip has not written it, and with two of them it is clear who
+            // A node that hears gossip has not written it, and with two of them it is clear who
             // has.
             self.watch.signed(hosts.len() - 1 - heard.by, &heard.bytes.clone().into());
         }

@@ -32,7 +32,7 @@ pub(crate) struct Person {
     is_first: bool,
 }
 
-/// How a node stands, for whoever watches it.
+/// How a node stands, as its user sees it.
 pub(crate) struct Look;
 
 impl Look {

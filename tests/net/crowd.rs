@@ -46,7 +46,7 @@ async fn ten_nodes_that_know_one_relay_are_all_matched_and_none_twice() {
     }
 }
 
-/// Asks, and rides with whoever agrees; says with whom.
+/// Asks, and rides with the first driver that agrees; says with whom.
 async fn take_a_ride(rider: &Person, drivers: &[Person]) -> usize {
     let asked = rider.request().await;
     let view = rider.until_agreed(asked).await;

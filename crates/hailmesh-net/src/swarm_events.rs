@@ -127,7 +127,7 @@ impl Running {
     ) {
         let inbound = endpoint.is_listener();
         let is_relayed = endpoint.is_relayed();
-        // Who comes through a relay has no other address than that of the relay.
+        // A peer that comes through a relay has no other address than that of the relay.
         let addr = match endpoint {
             ConnectedPoint::Listener { local_addr, .. } if is_relayed => address::split_peer(local_addr).0,
             _ => address::split_peer(endpoint.get_remote_address()).0,

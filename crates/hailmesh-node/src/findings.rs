@@ -182,7 +182,7 @@ fn peers(scene: &Scene<'_>, found: &mut Vec<Finding>) {
 
 fn other_networks(scene: &Scene<'_>) -> Option<Finding> {
     let names: Vec<&str> = scene.seen.other_networks.iter().map(String::as_str).collect();
-    // Who has peers of its own need not know about others.
+    // A node with peers of its own need not know about others.
     (scene.peers == 0 && !names.is_empty()).then(|| {
         let (names, network) = (names.join(", "), scene.network);
         Finding::new(

@@ -480,7 +480,7 @@ impl Findings {
             suspect.heard.contains_key(what) || is_step(what) && self.stopped_of(number, what) > 0
         };
         let reached = suspect.behaviour.met_with().iter().any(|what| met(what));
-        // Whoever is found out is not listened to any more, so that it may never get as far.
+        // An exposed attacker is not listened to any more, so that it may never get as far.
         let exposed = self.attacks.is_exposed(number);
         let expected = match suspect.behaviour.exposure() {
             Exposure::Proof(_) => exposed,

@@ -199,7 +199,7 @@ impl Host {
             if waiting.until > now {
                 self.waiting.push(waiting);
             } else if let Some(frame) = waiting.frame {
-                // Whoever asked may be gone.
+                // The asker may be gone.
                 let _ = self.swarm.behaviour_mut().exchange.send_response(waiting.channel, frame);
             }
         }

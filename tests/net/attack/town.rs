@@ -266,7 +266,7 @@ async fn give_up(checker: &TownChecker, rider: &Person) {
 }
 
 /// Where the attacker with this number stands: far enough apart that each is the nearest
-/// car of whoever stands where it is.
+/// car of the driver that stands where it is.
 fn beside(number: u32) -> GeoPoint {
     let here: GeoPoint = HERE.parse().unwrap();
     let (row, column) = (i32::try_from(number / 4).unwrap(), i32::try_from(number % 4).unwrap());

@@ -160,7 +160,7 @@ impl Run<'_> {
             }
         };
         if self.opens_app && self.role == RoleArg::Driver {
-            // Who opens the app goes online with a button. A current ride goes on.
+            // A driver in the app goes online with a button. A current ride goes on.
             let _ = node.command(Command::GoOffline).await;
         }
         self.banner(&node, server.as_ref(), &home).await;

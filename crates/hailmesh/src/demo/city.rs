@@ -184,7 +184,7 @@ impl Starting {
         settings.network.mdns = false;
         // Here everybody is everywhere within a second: waiting for a nearer car gains nothing.
         settings.timers.turnover_ms = 0;
-        // A ride is over before whoever left a topic may be in its mesh again (10 s in
+        // A ride is over before a node that left a topic may be in its mesh again (10 s in
         // gossipsub); in a real city it takes minutes.
         settings.timers.listen_ahead_ms = 0;
         if self.home.is_none() {

@@ -30,6 +30,6 @@ fn one_hostile_node_in_five_costs_hardly_a_ride_and_little_time() {
     report.assert_sound();
     assert_eq!(report.run.tallies.len(), Behaviour::ALL.len(), "all of them are there");
     assert!(kept > 0.95, "{:.1} %", 100.0 * kept);
-    // 1.10 over twenty seeds, at most 1.21; 1.11 in this one.
+    // 1.09 over twenty seeds, at most 1.19; 1.06 in this one.
     assert!(longer < 1.2, "{longer:.2}");
 }

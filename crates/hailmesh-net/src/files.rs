@@ -34,16 +34,6 @@ pub fn forbid_core_dumps() {
     let _ = setrlimit(Resource::Core, rustix::process::Rlimit { current: Some(0), maximum: now.maximum });
 }
 
-/// Lets this process use huge pages, or not. They make a simulated city faster, and would double the
-/// memory of an idle node.
-pub fn allow_huge_pages(allowed: bool) {
-    // A system that refuses this costs only memory or time.
-    #[cfg(any(target_os = "linux", target_os = "android"))]
-    let _ = rustix::thread::disable_transparent_huge_pages(!allowed);
-    #[cfg(not(any(target_os = "linux", target_os = "android")))]
-    let _ = allowed;
-}
-
 /// The limit of open files of this process, if there is one.
 #[must_use]
 pub fn limit() -> Option<u64> {

@@ -48,7 +48,6 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 /// Runs the program with the arguments of this process.
 #[must_use]
 pub fn main() -> ExitCode {
-    hailmesh_net::files::allow_huge_pages(false);
     // Usage errors exit here with code 2, help and version with 0.
     let cli = Cli::parse_from(cli::place::joined(std::env::args_os()));
     hailmesh_net::files::raise_limit();

@@ -55,10 +55,7 @@ pub async fn run(cli: Cli) -> Result<Exit, Failure> {
         Command::Events(args) => events::run(&homes()?, &args, out).await,
         Command::Doctor => doctor::run(&global, &homes()?, out).await,
         Command::Demo(args) => demo::run(&global, &args, out).await,
-        Command::Sim(args) => {
-            hailmesh_net::files::allow_huge_pages(true);
-            sim::run(args.action, out).await
-        }
+        Command::Sim(args) => sim::run(args.action, out).await,
         Command::Verify(args) => verify::run(&args, out),
         Command::Key(args) => key::run(&global, &homes()?, &args, out),
         Command::Config(args) => config::run(&global, &homes()?, &args, out),

@@ -163,6 +163,9 @@ pub enum SecretPurpose {
     Code = 5,
     /// `[salt 32 ‖ content]` of the contact opening.
     Contact = 6,
+    /// What a rider saw of its driver's ARRIVED: `u64be` milliseconds of its own clock, then `u32be` metres
+    /// if the car was elsewhere (P8.10).
+    Arrival = 7,
 }
 
 impl SecretPurpose {
@@ -176,6 +179,7 @@ impl SecretPurpose {
             4 => Some(Self::Boarding),
             5 => Some(Self::Code),
             6 => Some(Self::Contact),
+            7 => Some(Self::Arrival),
             _ => None,
         }
     }

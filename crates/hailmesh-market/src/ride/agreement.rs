@@ -6,16 +6,18 @@ use hailmesh_types::{
     Amount, Duration, GeoPoint, Hash, PeerKey, Private, PublicKey, Role, StatementId, Timestamp,
 };
 use hailmesh_wire::{
-    Accept, Address, Arrived, Body, Complete, Confirm, ContactCard, Cosign, Counter, Dispute, DriverOffer,
-    DropPlace, EnRoute, Figures, Kind, Opening, Outcome, PickupPlace, Request, RideState, Signatures, Signed,
-    Verified, final_fare, tariff_of,
+    Accept, Address, Body, Complete, Confirm, ContactCard, Cosign, Counter, Dispute, DriverOffer, DropPlace,
+    EnRoute, Figures, Kind, Opening, Outcome, PickupPlace, Request, RideState, Signatures, Signed, Verified,
+    final_fare, tariff_of,
 };
 
-use super::status::SILENCE_MAX;
 use crate::input::Origin;
 use crate::journal::{Bound, Record, SecretPurpose, SlotRef};
 use crate::tables::rates::Bucket;
 use crate::tables::sorted::SortedMap;
+
+/// How long a driver waits to hear where to come (P8.15).
+const SILENCE_MAX: Duration = Duration::from_secs(10);
 
 /// A place, and when a party was there.
 #[derive(Debug, Clone, Copy)]
@@ -152,10 +154,6 @@ impl Agreement {
             Some(cosigned) => Some(verified(cosigned, signatures)?),
             None => last_of(&statements, Kind::Complete, signatures)?,
         };
-        if let Some(arrived) = last_of::<Arrived>(&statements, Kind::Arrived, signatures)? {
-            // The moment of its progress counts, unless the ride had moved on by then.
-            one.arrived_at = Some(arrived.body().issued);
-        }
         if let Some(en_route) = last_of::<EnRoute>(&statements, Kind::EnRoute, signatures)? {
             (one.eta, one.en_route_at) = (Some(en_route.body().eta), Some(en_route.body().issued));
         }

@@ -188,6 +188,7 @@ pub(crate) fn restore_agreement(
             _ => {}
         }
     }
+    one.restore_arrival();
     one.wrong_codes = draft.wrong_codes;
     one.ended = draft.ended;
     if one.role() == Role::Driver

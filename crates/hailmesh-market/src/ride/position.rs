@@ -7,7 +7,7 @@ use hailmesh_wire::{Frame, FrameContent, PickupPlace, Position, RejectReason};
 use super::agreement::{Agreement, Seen};
 use crate::exchange::{About, Responder};
 use crate::input::Origin;
-use crate::journal::SlotRef;
+use crate::journal::{Record, SecretPurpose, SlotRef};
 use crate::output::Event;
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -33,13 +33,35 @@ const ACCURACY_M: u16 = 10;
 impl Agreement {
     /// How far the car was from the pickup when it was last seen, metres, if that is too far to be there
     /// now.
-    pub(crate) fn elsewhere(&self, now: Timestamp) -> Option<u32> {
+    fn elsewhere(&self, now: Timestamp) -> Option<u32> {
         let seen = self.seen?;
         let away = self.pickup()?.point.distance_m(*seen.point.expose());
         #[expect(clippy::cast_precision_loss, reason = "hours, in milliseconds")]
         let driven = now.millis_since(seen.at) as f64 * FASTEST_M_MS;
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most half the globe")]
         (away > AWAY_M + driven).then_some(away as u32)
+    }
+
+    /// A rider hears ARRIVED. Waiting begins with the first one of a car that can be there. Returns the
+    /// record of that: positions are not stored, and the time in the statement is only the driver's word.
+    pub(crate) fn note_arrival(&mut self, now: Timestamp) -> Option<Record> {
+        let elsewhere_m = self.elsewhere(now);
+        let has_come = self.elsewhere_m.is_some() && elsewhere_m.is_none() && !self.is_boarded();
+        (self.arrived_at.is_none() || has_come).then(|| {
+            (self.arrived_at, self.elsewhere_m) = (Some(now), elsewhere_m);
+            let mut bytes = now.as_millis().to_be_bytes().to_vec();
+            bytes.extend(elsewhere_m.into_iter().flat_map(u32::to_be_bytes));
+            self.keep(SecretPurpose::Arrival, bytes)
+        })
+    }
+
+    /// Takes up what [`Agreement::note_arrival`] has recorded.
+    pub(super) fn restore_arrival(&mut self) {
+        let kept = self.secrets.get(&SecretPurpose::Arrival);
+        if let Some((at, away)) = kept.and_then(|bytes| bytes.expose().split_first_chunk()) {
+            self.arrived_at = Timestamp::from_millis(u64::from_be_bytes(*at)).ok();
+            self.elsewhere_m = away.try_into().ok().map(u32::from_be_bytes);
+        }
     }
 }
 

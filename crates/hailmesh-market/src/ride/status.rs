@@ -16,8 +16,6 @@ use crate::timers::Timer;
 const ATTACHED_MAX: usize = 4;
 /// How often a driver asks where to come: as often as the rider's node answers (P20).
 const WHERE_AGAIN: Duration = Duration::from_secs(2);
-/// How long a driver waits for that (P8.15).
-pub(super) const SILENCE_MAX: Duration = Duration::from_secs(10);
 
 impl Agreement {
     fn status_entry(&self) -> Option<StatusEntry> {

@@ -82,21 +82,16 @@ impl Rider {
         if one.count_heard(Kind::Arrived) >= most {
             return to.refuse(RejectReason::Rate);
         }
-        // Waiting begins with the first ARRIVED of a car that can be there.
-        let elsewhere_m = one.elsewhere(now);
-        let was_elsewhere = one.elsewhere_m.is_some() && !one.is_boarded();
-        if one.arrived_at.is_none() || (was_elsewhere && elsewhere_m.is_none()) {
-            (one.arrived_at, one.elsewhere_m) = (Some(now), elsewhere_m);
-        }
+        let arrival = one.note_arrival(now);
         let (ride, is_late, elsewhere_m) = (one.bound.ride, one.is_boarded(), one.elsewhere_m);
         shared.answer_with_opening(to, slot);
-        let record = shared.note_theirs(slot, arrived);
+        let records = shared.note_theirs(slot, arrived).into_iter().chain(arrival);
         if is_late {
             // The ride went on without it; the receipt needs it where waiting is charged.
-            return shared.persist(record);
+            return shared.persist(records);
         }
         let progress = shared.enter(slot, RideState::Arrived);
-        shared.persist(record.into_iter().chain(progress));
+        shared.persist(records.chain(progress));
         shared.set_ride(ride, RideState::Arrived, None);
         if let Some(away_m) = elsewhere_m {
             let name = shared.name_of(ride);

@@ -1,5 +1,6 @@
 //! Marketplaces against each other, on simulated time, through their public contract.
 
+mod arrival;
 mod bills;
 mod clocks;
 mod faults;

@@ -14,7 +14,7 @@ use crate::scenarios::{HERE, NEAR, THERE, board, complete, finish, firm_pair};
 use crate::world::*;
 
 /// So many metres north and east of [`HERE`].
-fn off(north_m: f64, east_m: f64) -> String {
+pub(crate) fn off(north_m: f64, east_m: f64) -> String {
     let here: GeoPoint = HERE.parse().unwrap();
     format!("{:.6},{:.6}", here.lat() + north_m / 111_195.0, here.lon() + east_m / 84_230.0)
 }

@@ -4,8 +4,8 @@ use ed25519_dalek::SigningKey;
 use hailmesh_market::{Command, CommandError, Completion, Event, Input, Origin, RideView, Role};
 use hailmesh_types::{Amount, Duration, PeerKey, Text};
 use hailmesh_wire::{
-    Accept, Arrived, Attachment, Complete, Dispute, Frame, FrameContent, Kind, NoShow, Opening, RejectReason,
-    RideState, Signed, Status,
+    Accept, AnyStatement, Arrived, Attachment, Complete, Dispute, DropPlace, Frame, FrameContent, Kind,
+    NoShow, Receipt, RejectReason, RideState, Signed, Status,
 };
 
 use crate::ride::{Pair, changed};
@@ -14,21 +14,21 @@ use crate::world::*;
 
 impl Pair {
     /// The car is on its way.
-    fn under_way(seed: u64) -> Self {
+    pub(crate) fn under_way(seed: u64) -> Self {
         let mut pair = Self::new(seed, |_| {});
         pair.world.run(2_000);
         pair
     }
 
     /// The rider sees the car at the pickup, and its driver says that it is there.
-    fn arrive_at_pickup(&mut self) {
+    pub(crate) fn arrive_at_pickup(&mut self) {
         self.world.command(self.driver, Command::Move(place(NEAR))).unwrap();
         self.world.run(5_000);
         self.drive(Command::Arrive).unwrap();
     }
 
     /// What the driver and the rider see.
-    fn both<T>(&self, part: impl Fn(RideView) -> T) -> [T; 2] {
+    pub(crate) fn both<T>(&self, part: impl Fn(RideView) -> T) -> [T; 2] {
         [self.world.view(self.driver, self.at_driver), self.world.view(self.rider, self.ride)].map(part)
     }
 
@@ -186,6 +186,7 @@ fn a_driver_hears_how_many_tries_are_left() {
     let mut pair = Pair::under_way(608);
     for told in ["2 tries are left", "1 try is left", "no more codes"] {
         assert!(pair.both(|view| view.boarding_code)[1].is_some());
+        assert_eq!(pair.notices(pair.rider), [""; 0]);
         pair.drive(|ride| Command::Board(ride, "000000".to_owned())).unwrap();
         pair.world.run(3_000);
         let mut events = pair.world.hosts[pair.driver].events.iter();
@@ -193,6 +194,7 @@ fn a_driver_hears_how_many_tries_are_left() {
         assert!(format!("{last:?}").contains(told), "{last:?}");
     }
     assert!(pair.both(|view| view.boarding_code)[1].is_none(), "the code is of no use any more");
+    assert!(pair.notices(pair.rider)[0].contains("show the driver the 26 characters"));
 }
 
 #[test]
@@ -236,10 +238,12 @@ fn a_status_brings_openings_to_the_other_side_and_not_to_a_stranger_who_repeats_
 #[test]
 fn an_opening_counts_only_if_it_was_committed_to() {
     let mut pair = Pair::under_way(612);
-    pair.world.run(12_000);
-    let other = Attachment::DropOpening(Opening { salt: [1; 32], content: vec![0] });
+    pair.world.run(16_000);
+    let other = DropPlace { point: *place(NEAR).expose(), note: Text::default() };
+    let other = Attachment::DropOpening(other.to_opening([1; 32]));
     let frame = Frame::statement(pair.last_status(pair.rider).bytes()).with(other);
     pair.world.say_frame(pair.world.peer(pair.rider), pair.driver, frame.encode());
+    assert_eq!(pair.both(|view| view.drop)[0], None);
     pair.board();
     assert_eq!(pair.both(|view| view.drop)[0], Some(place(THERE)));
 }
@@ -258,4 +262,64 @@ fn the_answer_to_a_status_brings_what_the_asker_lacks_and_no_more() {
     let of_stranger = changed(&SigningKey::from_bytes(&[7; 32]), &before, |_| {});
     let answer = pair.world.say(peer, pair.driver, &of_stranger).unwrap();
     assert_eq!(answer, Frame::new(FrameContent::Refused(RejectReason::Unknown)));
+}
+
+#[test]
+fn a_dispute_is_delivered_after_the_ride_has_ended() {
+    let mut pair = Pair::under_way(614);
+    pair.world.network.drops = Some(|kind, _| kind == Kind::Dispute);
+    pair.drive(|ride| Command::Dispute(ride, Text::new("rude").unwrap())).unwrap();
+    pair.drive(Command::Cancel).unwrap();
+    pair.world.run(1_000);
+    assert_eq!(pair.heard::<Dispute>(), 0);
+    pair.world.network.drops = None;
+    pair.world.run(60_000);
+    assert_eq!(pair.heard::<Dispute>(), 1);
+}
+
+#[test]
+fn a_driver_whose_statements_are_answered_does_not_take_its_rider_for_gone() {
+    let mut pair = Pair::under_way(615);
+    pair.world.network.drops = Some(|kind, _| kind == Kind::Status);
+    pair.world.run(50_000);
+    pair.drive(Command::Arrive).unwrap();
+    pair.world.run(50_000);
+    assert_eq!(pair.notices(pair.driver), [""; 0]);
+    pair.world.run(30_000);
+    assert_eq!(pair.notices(pair.driver).len(), 1);
+}
+
+#[test]
+fn a_receipt_holds_the_last_word_of_each_side_and_nothing_of_the_way() {
+    let mut pair = Pair::under_way(616);
+    pair.arrive_at_pickup();
+    pair.world.run(20_000);
+    for text in ["first", "second"] {
+        pair.drive(|ride| Command::Dispute(ride, Text::new(text).unwrap())).unwrap();
+        pair.world.run(1_000);
+    }
+    pair.ride(Command::Cancel).unwrap();
+    pair.world.run(1_000);
+    let receipt = pair.world.hosts[pair.driver].market.as_ref().unwrap().receipt(pair.at_driver).unwrap();
+    let statements = Receipt::decode(&receipt).unwrap().statements;
+    let of = |kind| {
+        let all = statements.iter().map(|bytes| AnyStatement::decode(bytes.to_vec()).unwrap());
+        all.filter(|one| one.kind() == kind).map(|one| one.id()).collect::<Vec<_>>()
+    };
+    assert_eq!(of(Kind::Dispute), [pair.said::<Dispute>().id()]);
+    assert_eq!([Kind::Status, Kind::EnRoute, Kind::Release].map(|kind| of(kind).len()), [0, 0, 1]);
+}
+
+#[test]
+fn a_node_remembers_its_last_1024_rides() {
+    let mut world = World::of(617);
+    let rider = world.rider();
+    let give_up = |_| {
+        let ride = world.request(rider, NEAR, THERE);
+        world.command(rider, Command::Cancel(ride)).unwrap();
+        world.run(1);
+        ride
+    };
+    let rides: Vec<_> = (0..1_025).map(give_up).collect();
+    assert_eq!([0, 1].map(|number| world.state(rider, rides[number])), [None, Some(RideState::Cancelled)]);
 }

@@ -1,0 +1,103 @@
+//! When a rider's node believes that its car has come (P8.10), before and after a restart.
+
+use hailmesh_market::{Command, Completion, Doubt};
+use hailmesh_types::{Amount, Duration};
+use hailmesh_wire::{Arrived, Boarded, Kind, RideState};
+
+use crate::matching::off;
+use crate::ride::Pair;
+use crate::scenarios::NEAR;
+use crate::world::*;
+
+impl Pair {
+    fn restart_rider(&mut self) {
+        self.world.crash(self.rider);
+        self.world.start(self.rider);
+        self.world.run(15_000);
+    }
+
+    /// The driver signs another ARRIVED.
+    fn arrive_again(&mut self) {
+        let again = self.sign(&self.said::<Arrived>(), |body| body.issued = self.world.time(self.driver));
+        self.say(&again);
+    }
+
+    /// Ends the ride. Returns why the rider's node does not sign the bill.
+    fn bill(&mut self) -> Option<Doubt> {
+        self.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+        self.world.run(1_000);
+        let [at_driver, doubt] = self.both(|view| view.doubt);
+        assert_eq!(at_driver, None);
+        doubt
+    }
+}
+
+#[test]
+fn a_restart_does_not_make_a_false_arrival_true() {
+    let mut pair = Pair::under_way(700);
+    pair.drive(Command::Arrive).unwrap();
+    pair.world.run(1_000);
+    pair.restart_rider();
+    pair.world.run(400_000);
+    assert!(pair.both(|view| view.contact)[0].is_none(), "a car that is elsewhere gets no name");
+    assert_eq!(pair.both(|view| view.cancel_fee)[1], Some(Amount::ZERO));
+    pair.board();
+    // Nor does a word of the driver once the rider is in the car.
+    pair.arrive_again();
+    assert!(matches!(pair.bill(), Some(Doubt::Elsewhere { .. })));
+}
+
+#[test]
+fn waiting_counts_from_the_first_true_arrival() {
+    for (was_there, restarts) in [(true, false), (true, true), (false, false), (false, true)] {
+        let mut pair = Pair::under_way(701);
+        if was_there {
+            pair.arrive_at_pickup();
+        } else {
+            pair.drive(Command::Arrive).unwrap();
+        }
+        pair.world.run(400_000);
+        pair.arrive_again();
+        if restarts {
+            pair.restart_rider();
+        }
+        pair.board();
+        assert_eq!(pair.bill().is_none(), was_there, "restarts: {restarts}");
+    }
+}
+
+#[test]
+fn an_arrival_that_is_told_after_boarding_earns_no_waiting() {
+    for restarts in [false, true] {
+        let mut pair = Pair::under_way(702);
+        pair.world.network.drops = Some(|kind, _| matches!(kind, Kind::Arrived | Kind::Status));
+        pair.arrive_at_pickup();
+        pair.world.run(400_000);
+        pair.board();
+        pair.world.network.drops = None;
+        pair.say(&pair.said::<Arrived>());
+        if restarts {
+            pair.restart_rider();
+        }
+        assert!(pair.bill().is_some(), "restarts: {restarts}");
+    }
+}
+
+#[test]
+fn a_rider_boards_once() {
+    let mut pair = Pair::under_way(703);
+    pair.board();
+    let again = pair.sign(&pair.said::<Boarded>(), |body| body.issued = body.issued + Duration::from_secs(1));
+    pair.say(&again);
+    assert_eq!(pair.bill(), None);
+    assert_eq!((pair.heard::<Boarded>(), pair.came_to(RideState::InProgress)), (1, 1));
+}
+
+#[test]
+fn a_car_is_seen_where_its_shift_began_only_from_close_by() {
+    for (from, is_seen) in [(off(150.0, 0.0), true), (NEAR.to_owned(), false)] {
+        let mut pair = Pair::of(704, |config| config.hide_start = true, |wish| wish.from = place(&from));
+        pair.world.run(6_000);
+        assert_eq!(pair.both(|view| view.seen_at.is_some())[1], is_seen);
+    }
+}

@@ -9,11 +9,12 @@ use common::*;
 use ed25519_dalek::SigningKey;
 use hailmesh_market::admission::{News, Stop};
 use hailmesh_market::limits::{Limits, Rate};
+use hailmesh_market::trust::certificates::Level;
 use hailmesh_types::Role;
 use hailmesh_wire::limits::STATEMENT_BYTES_MAX;
 use hailmesh_wire::{
-    CredentialMode, Evidence, EvidenceKind, Extensions, Revocation, RiderOffer, Roles, ShiftCert, Topic,
-    Verified,
+    AnyStatement, CredentialMode, Evidence, EvidenceKind, Extensions, Revocation, RiderOffer, Roles,
+    ShiftCert, Topic, Verified,
 };
 
 fn issuer() -> SigningKey {
@@ -234,4 +235,43 @@ fn a_credential_vouches_only_for_its_role_and_its_time() {
         assert_eq!(kept.bytes_of(&cert.id()), is_valid.then_some(&**cert.bytes()));
         assert_eq!((kept.len(), kept.is_empty()), if is_valid { (2, false) } else { (0, true) });
     }
+}
+
+#[test]
+fn certificates_count_to_their_last_millisecond() {
+    let driver = public(&key(1));
+    let (shift, vouched) = (shift_cert(&driver, None), credential(&driver, CredentialMode::Pseudonymous, 1));
+    for (until, bytes) in [(shift.until, sign(&key(2), shift)), (vouched.until, sign(&issuer(), vouched))] {
+        let id = AnyStatement::decode(bytes.clone()).unwrap().id();
+        let (mut admission, certs) = (guarded(Limits::default()).admission, [bytes]);
+        let holds = [0, 1].map(|late_ms| {
+            let now = until + hailmesh_types::Duration::from_millis(late_ms);
+            admission.verify_certificates(now, &driver, Role::Driver, start(), Some(id), &certs).is_ok()
+        });
+        assert_eq!(holds, [true, false]);
+    }
+}
+
+#[test]
+fn an_offer_that_names_an_unknown_certificate_does_not_inherit_the_last_one() {
+    let mut node = guarded(Limits::default());
+    let level = |node: &Node| node.book.driver(&public(&key(1))).unwrap().level.name();
+    node.hear(&sign(&key(1), certify(driver_offer(1, start(), home()), &key(1), &key(2), &issuer())));
+    assert_eq!(level(&node), "L2");
+    // What this node has seen of the key itself still counts.
+    node.admission.remember(&public(&key(1)), Level::L1);
+    let mut other = certify(driver_offer(2, start(), home()), &key(1), &key(3), &issuer());
+    other.certs.clear();
+    node.hear(&sign(&key(1), other));
+    assert_eq!(level(&node), "L1");
+}
+
+#[test]
+fn a_known_certificate_with_another_signature_is_checked_again() {
+    let mut node = guarded(Limits::default());
+    let mut offer = certify(driver_offer(1, start(), home()), &key(1), &key(2), &issuer());
+    assert_eq!(node.hear(&sign(&key(1), offer.clone())).stop, Stop::None);
+    offer.seq = 2;
+    *offer.certs[0].last_mut().unwrap() ^= 1;
+    assert_eq!(node.hear(&sign(&key(1), offer)).stop, Stop::CertificateSignature);
 }

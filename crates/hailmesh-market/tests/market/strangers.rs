@@ -5,6 +5,7 @@ use hailmesh_sim::adversary::{Attacker, Behaviour, SHOWN, Setup};
 use hailmesh_types::{Cell, Duration, NetworkName, Resolution};
 use hailmesh_wire::{Address, AnyStatement, DriverOffer, Kind, RideState, Signed};
 
+use crate::matching::off;
 use crate::scenarios::{HERE, THERE, board, complete};
 use crate::world::*;
 
@@ -12,8 +13,9 @@ use crate::world::*;
 const HONEST: [&str; 5] =
     ["40.7625,-73.9785", "40.7560,-73.9900", "40.7540,-73.9840", "40.7600,-73.9800", "40.7615,-73.9900"];
 
-/// A rider, cars that do not answer beside it, and the honest ones. None of them are connected.
-fn street(seed: u64, fakes: usize) -> (World, Name) {
+/// A rider, silent cars within so many metres of it, and the honest ones. None of them are connected, and no
+/// address tells them apart.
+fn street(seed: u64, fakes: usize, radius_m: f64) -> (World, Name) {
     let mut world = World::of(seed);
     world.network.latency_ms = (20, 100);
     let rider = world.rider();
@@ -21,8 +23,11 @@ fn street(seed: u64, fakes: usize) -> (World, Name) {
     for at in HONEST {
         world.driver(at);
     }
-    for _ in 0..fakes {
-        let fake = world.driver(HERE);
+    for number in 0..fakes {
+        // Evenly, as the seeds of a sunflower.
+        let (away_m, angle) = (radius_m * (number as f64 / fakes as f64).sqrt(), 2.4 * number as f64);
+        let fake = world.driver(&off(away_m * angle.sin(), away_m * angle.cos()));
+        world.network.deaf.insert(fake);
         world.network.cut.insert((rider, fake));
     }
     let all = HONEST.len() + fakes;
@@ -36,8 +41,8 @@ fn street(seed: u64, fakes: usize) -> (World, Name) {
 }
 
 /// How long a rider searches among so many fakes, milliseconds.
-fn search(seed: u64, fakes: usize) -> u64 {
-    let (mut world, rider) = street(seed, fakes);
+fn search(seed: u64, fakes: usize, radius_m: f64) -> u64 {
+    let (mut world, rider) = street(seed, fakes, radius_m);
     let asked_ms = world.now_ms;
     world.ask(rider, wish(HERE, THERE));
     let is_firm = |world: &World| world.last_state(rider) == Some(RideState::Firm);
@@ -47,7 +52,7 @@ fn search(seed: u64, fakes: usize) -> u64 {
 
 #[test]
 fn forty_silent_cars_hide_no_honest_one() {
-    let mut took: Vec<u64> = (0..10).map(|seed| search(400 + seed, 40)).collect();
+    let mut took: Vec<u64> = (0..10).map(|seed| search(400 + seed, 40, 0.0)).collect();
     took.sort_unstable();
     println!("firm after {took:?} ms");
     assert!(took[8] < 3_000, "{took:?}");
@@ -55,16 +60,25 @@ fn forty_silent_cars_hide_no_honest_one() {
 
 #[test]
 fn nor_do_four_hundred() {
-    let took = search(420, 400);
+    let took = search(420, 400, 0.0);
     println!("firm after {took} ms");
     assert!(took < 6_000, "{took}");
+}
+
+#[test]
+fn nor_do_silent_cars_all_over_the_district() {
+    for (cars, radius_m) in [(40, 600.0), (40, 2_000.0), (400, 600.0)] {
+        let took = search(470, cars, radius_m);
+        println!("{cars} within {radius_m} m: firm after {took} ms");
+        assert!(took < 6_000, "{took}");
+    }
 }
 
 /// So many cars beside the rider that agree and vanish, all of one person, who has so many addresses.
 /// Returns how long the rider searches, and how many of them it has trusted.
 fn search_among_vanishing(behaviour: Behaviour, cars: u32, addresses: u8) -> (u64, usize) {
     let seed = 425;
-    let (mut world, rider) = street(seed, 0);
+    let (mut world, rider) = street(seed, 0, 0.0);
     let address = |last| Address::new([4, 192, 0, 2, last]).unwrap();
     for (driver, last) in (rider + 1..world.hosts.len()).zip(200..) {
         world.input(driver, Input::Addresses(vec![address(last)]));
@@ -341,6 +355,14 @@ fn a_node_that_runs_for_days_hides_where_each_shift_begins() {
         let offer = Signed::<DriverOffer>::decode(world.hosts[driver].offer.clone().unwrap()).unwrap();
         assert_eq!(offer.body().cell, Cell::at(*place(HERE).expose(), shown), "after {break_ms} ms");
     }
+    world.command(driver, Command::Move(place(THERE))).unwrap();
+    world.run(60_000);
+    let offer = Signed::<DriverOffer>::decode(world.hosts[driver].offer.clone().unwrap()).unwrap();
+    assert_eq!(
+        offer.body().cell,
+        Cell::at(*place(THERE).expose(), Resolution::RIDER),
+        "the first start, too"
+    );
 }
 
 #[test]

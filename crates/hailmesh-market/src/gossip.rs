@@ -16,7 +16,7 @@ use crate::timers::Timer;
 
 /// Time between two searches for ended offers.
 const EXPIRY_PAUSE: Duration = Duration::from_secs(10);
-/// Time between two clean-ups of the tables of admission, milliseconds.
+/// Time between two clean-ups of the tables of admission and witness, milliseconds.
 const TIDY_EVERY_MS: u64 = 60_000;
 
 impl Marketplace {
@@ -115,7 +115,9 @@ impl Shared {
             match &one {
                 // A refresh contradicts nothing that the offer before it did not, if that is still
                 // remembered.
-                News::Driver(booked) if !booked.repeats || !self.witness.remembers(booked.key()) => {
+                News::Driver(booked)
+                    if booked.repeats && self.witness.observe_refresh(self.now, booked.key()) => {}
+                News::Driver(booked) => {
                     let found = self.witness.observe_offer(self.now, &booked.offer);
                     self.accuse(found);
                 }
@@ -147,6 +149,7 @@ impl Shared {
         if now.millis_since(self.tidied) >= TIDY_EVERY_MS {
             self.tidied = now;
             self.admission.expire(now);
+            self.witness.forget_silent(now);
         }
         if self.book.is_empty() {
             self.book.forget_authors(now);

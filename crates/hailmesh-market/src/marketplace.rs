@@ -126,7 +126,6 @@ impl Marketplace {
             Input::PeerConnected { peer, origin } => self.on_peer_connected(peer, origin),
             Input::PeerGone { peer } => {
                 self.shared.peers.remove(&peer);
-                self.shared.admission.forget_peer(&peer);
                 self.shared.forget_listener(&peer);
             }
             Input::PeerSubscribed { peer, topic } => self.on_peer_subscribed(peer, topic),

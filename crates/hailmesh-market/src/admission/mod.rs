@@ -134,7 +134,6 @@ pub struct Admission {
     pools: Buckets<Cell>,
     verification: FairBudget,
     stats: AdmissionStats,
-    last_judged: Timestamp,
 }
 
 impl Admission {
@@ -168,7 +167,6 @@ impl Admission {
             pools: Buckets::new(limits.uncredentialed_pool, limits.peer_buckets, hash_key),
             verification: FairBudget::new(limits.verifications_per_s, limits.peer_buckets, hash_key),
             stats: AdmissionStats::default(),
-            last_judged: Timestamp::MIN,
             config,
         }
     }
@@ -223,7 +221,7 @@ impl Admission {
             }
             (Ok(_), _) => Stop::Topic,
         };
-        self.count(now, stop);
+        self.stats.add(stop);
         stop
     }
 
@@ -248,7 +246,7 @@ impl Admission {
             }
             Ok(_) => Stop::Topic,
         };
-        self.count(now, stop);
+        self.stats.add(stop);
         Judgement::new(stop, news)
     }
 
@@ -325,17 +323,6 @@ impl Admission {
         &self.stats
     }
 
-    /// A peer has disconnected. Its buckets stay until they are full again, so that a new
-    /// connection does not refill them. This call drops the full ones.
-    pub fn forget_peer(&mut self, peer: &PeerKey) {
-        let now = self.last_judged;
-        if self.peers.is_full(peer, now) {
-            self.peers.prune(now);
-            self.peers_by_topic.prune(now);
-            self.peers_evidence.prune(now);
-        }
-    }
-
     /// Drops expired bans and full buckets. Call it about once a minute; the tables keep their
     /// bounds without it, too.
     pub fn expire(&mut self, now: Timestamp) {
@@ -364,11 +351,6 @@ impl Admission {
             book.remove(key);
         }
         gone
-    }
-
-    fn count(&mut self, now: Timestamp, stop: Stop) {
-        self.stats.add(stop);
-        self.last_judged = now;
     }
 
     /// Steps 1 to 6: what the bytes and the topic say.
@@ -574,7 +556,7 @@ impl Admission {
         news: &mut Vec<News>,
     ) -> Result<(), Stop> {
         if !booked.offer.body().is_live() {
-            book.remove(booked.key());
+            book.take(entry);
             news.push(News::Withdrawn(*booked.key(), O::SIDE));
         } else if booked.expires() > now {
             let put = book.put(now, entry, booked.clone(), self.credentials_matter());

@@ -548,7 +548,7 @@ impl OfferBook {
     }
 
     /// Removes the offer of a row from every table.
-    fn take(&mut self, id: EntryId) -> Option<(PublicKey, Role)> {
+    pub(crate) fn take(&mut self, id: EntryId) -> Option<(PublicKey, Role)> {
         let entry = self.entries.get_mut(id)?;
         let (rank, place) = entry.rank()?;
         let posted = std::mem::replace(&mut entry.posted, Posted::Nothing);

@@ -10,6 +10,7 @@ use hailmesh_wire::{Accept, EndReason, Outcome, Verified};
 
 use super::Rider;
 use super::choice::{Ranked, rank};
+use super::search::CHANGES_MAX;
 use crate::book::BookedDriver;
 use crate::journal::{Record, SlotRef};
 use crate::matching::ETA_STEP;
@@ -32,8 +33,6 @@ const GAIN: Duration = Duration::from_secs(30);
 /// Riders without a car come first: a car that none of them has taken for so long is left over. By then most
 /// cars that were taken have withdrawn their offers, too (P6.21).
 const LEFT_OVER: Duration = Duration::from_secs(3);
-/// Most changes of one ride.
-pub(super) const CHANGES_MAX: u32 = 2;
 
 /// The car that is on its way and may be left.
 pub(super) struct Leavable {

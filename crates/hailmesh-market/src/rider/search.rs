@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use hailmesh_types::{Duration, Money, PublicKey, Role, StatementId, Tariff, Timestamp};
 use hailmesh_wire::{Address, RideState, RiderOffer, Verified};
 
-use super::change::CHANGES_MAX;
 use super::{Asked, Chain, Rider, Why};
 use crate::book::BookedDriver;
 use crate::command::{Answer, CommandError, Wish};
@@ -19,6 +18,8 @@ use crate::view::NoMatch;
 
 /// How long a rider does not ask a driver again that has declined.
 pub(super) const REFUSED: Duration = Duration::from_secs(20);
+/// Most changes to a nearer car in one ride (P7.24).
+pub(super) const CHANGES_MAX: u32 = 2;
 /// Without an event, the rider looks at the market again after this many decision periods.
 const LOOKS_IDLE: u32 = 50;
 /// Most drivers remembered as having declined.

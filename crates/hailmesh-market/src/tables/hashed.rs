@@ -58,6 +58,7 @@ impl Hasher for KeyHasher {
         last.state
     }
 
+    #[inline]
     fn write(&mut self, bytes: &[u8]) {
         let (words, rest) = bytes.as_chunks::<8>();
         for word in words {
@@ -202,6 +203,11 @@ impl<R: Keyed> Register<R> {
         let hash_key = self.hash_key;
         let hash = hash_key.hash_one(row.key());
         self.rows.insert_unique(hash, row, |row| hash_key.hash_one(row.key()));
+    }
+
+    /// Keeps the rows for which `keep` is true.
+    pub(crate) fn retain(&mut self, keep: impl Fn(&R) -> bool) {
+        self.rows.retain(|row| keep(row));
     }
 
     /// Drops this many rows, the lowest values of `order` first; no two may be equal.

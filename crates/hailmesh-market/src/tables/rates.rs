@@ -100,12 +100,6 @@ impl<K: Ord + Hash + Clone> Buckets<K> {
         taken
     }
 
-    /// Whether the bucket of `key` is full again.
-    #[must_use]
-    pub fn is_full(&self, key: &K, now: Timestamp) -> bool {
-        self.by_key.get(key).is_none_or(|bucket| bucket.is_full(now))
-    }
-
     /// How many buckets are kept.
     #[must_use]
     pub fn len(&self) -> usize {

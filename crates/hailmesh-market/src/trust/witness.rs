@@ -212,22 +212,11 @@ impl Witness {
     /// A driver's offer: E9 against the ACCEPTs and the offer kept of its key, and E6.
     pub fn observe_offer(&mut self, now: Timestamp, offer: &Verified<DriverOffer>) -> Vec<Evidence> {
         self.expire(now);
-        let head = self.heads.get_mut(offer.signer().as_bytes());
-        // There is nearly always nothing to compare, and this runs often.
-        if self.accepts.of(offer.signer()).next().is_none() {
-            match head {
-                None => {
-                    self.keep_head(now, offer);
-                    return Vec::new();
-                }
-                Some(head) if !head.may_contradict(offer) => {
-                    *head = Head::of(now, offer);
-                    return Vec::new();
-                }
-                Some(_) => {}
-            }
+        // There is nearly always nothing to compare, and reading the last offer again costs a signature check.
+        let last = self.replace_head(now, offer).filter(|last| last.may_contradict(offer));
+        if last.is_none() && self.accepts.of(offer.signer()).next().is_none() {
+            return Vec::new();
         }
-        let last = self.heads.get(offer.signer().as_bytes());
         let last = last.and_then(|head| head.claim.offer(&*self.signatures).ok());
         let new = AnyVerified::from(offer.clone());
         let mut found = self.findings(*offer.signer());
@@ -239,13 +228,17 @@ impl Witness {
             found.try_kind(EvidenceKind::E9, &[&last, &new]);
             found.try_kind(EvidenceKind::E6, &[&last, &new]);
         }
-        self.keep_head(now, offer);
         found.evidence
     }
 
-    /// Whether it knows what this driver said last of its slots.
-    pub(crate) fn remembers(&self, driver: &PublicKey) -> bool {
-        self.heads.get(driver.as_bytes()).is_some()
+    /// A driver has said the same of its slots again. Returns whether the witness still knows what.
+    pub(crate) fn observe_refresh(&mut self, now: Timestamp, driver: &PublicKey) -> bool {
+        self.heads.get_mut(driver.as_bytes()).map(|head| head.at = now).is_some()
+    }
+
+    /// Drops the last offers of drivers that have been silent for as long as statements are kept.
+    pub(crate) fn forget_silent(&mut self, now: Timestamp) {
+        self.heads.retain(|head| now <= head.at + self.span);
     }
 
     /// A SHIFT_CERT: E7.
@@ -289,12 +282,17 @@ impl Witness {
         Findings { signatures: Arc::clone(&self.signatures), accused, evidence: Vec::new() }
     }
 
-    fn keep_head(&mut self, now: Timestamp, offer: &Verified<DriverOffer>) {
-        if self.heads.len() >= HEADS && self.heads.get(offer.signer().as_bytes()).is_none() {
+    /// Keeps the claims of an offer. Returns those of the one before.
+    fn replace_head(&mut self, now: Timestamp, offer: &Verified<DriverOffer>) -> Option<Head> {
+        if let Some(head) = self.heads.get_mut(offer.signer().as_bytes()) {
+            return Some(std::mem::replace(head, Head::of(now, offer)));
+        }
+        if self.heads.len() >= HEADS {
             // An eighth at once, so that not every new author needs a search of the full table.
             self.heads.drop_first(HEADS / 8, |head| (head.at, *head.key()));
         }
         self.heads.put(Head::of(now, offer));
+        None
     }
 
     fn expire(&mut self, now: Timestamp) {

@@ -348,3 +348,13 @@ fn kept_statements_are_bounded_in_number_and_time() {
     );
     assert_eq!(witness.accepts.0.len(), 1);
 }
+
+#[test]
+fn the_last_offer_of_a_driver_is_kept_for_ten_minutes_after_its_last_refresh() {
+    let mut witness = Witness::default();
+    witness.observe_offer(at(0), &offer(1, 1, 0, None));
+    witness.observe_offer(at(0), &offer(2, 1, 0, None));
+    assert!(witness.observe_refresh(at(1), &public(1)));
+    witness.forget_silent(at(601));
+    assert_eq!([1, 2].map(|driver| witness.observe_refresh(at(601), &public(driver))), [true, false]);
+}

@@ -322,3 +322,18 @@ fn live_links_take_the_time_that_was_asked_for() {
         assert!(message.contains(bad) && message.contains("1ms to 10s"), "{message}");
     }
 }
+
+#[test]
+fn riders_who_keep_their_car_never_change() {
+    let place = Place::new("sim-keep-car");
+    let path = place.path("town.toml");
+    let town = "name = \"town\"\n[grid]\nblocks_x = 20\nblocks_y = 20\nriders_per_hour = 300\nhours = 0.5\nvehicles = 60\n";
+    std::fs::write(&path, town).expect("written");
+    let path = text(&path);
+    let changes = |flags: &[&str]| {
+        let line = [&["sim", "run", &path, "--policy", "p2p"], flags].concat();
+        place.json(0, &line)["runs"][0]["changes_per_ride"].as_f64()
+    };
+    assert!(changes(&[]) > Some(0.0));
+    assert_eq!(changes(&["--keep-car"]), Some(0.0));
+}

@@ -180,7 +180,7 @@ impl Host {
             patience,
             pickup_within: Some(patience),
             open: true,
-            change_car: true,
+            change_car: shared.settings.change_car,
             name: Text::default(),
             phone: Text::default(),
             note: Text::default(),

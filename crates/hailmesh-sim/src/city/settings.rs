@@ -72,6 +72,8 @@ pub struct Settings {
     pub acceptance: f64,
     /// Share of the advice to drive toward waiting riders that free drivers follow, 0 to 1.
     pub follow: f64,
+    /// Whether riders take a nearer car while leaving is free (P7.24).
+    pub change_car: bool,
     /// Breaks that a driver takes in an hour, 0 to 60, between rides.
     pub breaks_per_h: f64,
     /// How long a break is, milliseconds.
@@ -114,6 +116,7 @@ impl Default for Settings {
             rider_precision: Resolution::RIDER,
             acceptance: 1.0,
             follow: 0.5,
+            change_car: true,
             breaks_per_h: 0.0,
             break_ms: (300_000, 900_000),
             rider_lead_ms: 30_000,

@@ -200,6 +200,9 @@ pub struct Conditions {
     /// far away.
     #[arg(long, value_name = "SHARE", env = "HAILMESH_SIM_FOLLOW", default_value = "0.5", value_parser = share)]
     pub follow: f64,
+    /// Riders keep their first car, also when a nearer one becomes free.
+    #[arg(long, env = "HAILMESH_SIM_KEEP_CAR", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub keep_car: bool,
     /// Breaks of 5 to 15 minutes that a driver takes in an hour, 0 to 60.
     #[arg(long, value_name = "N", env = "HAILMESH_SIM_BREAKS", default_value_t = 0.0)]
     pub breaks: f64,

@@ -45,6 +45,7 @@ fn settings(conditions: &Conditions) -> Result<Settings, Failure> {
         cheats: conditions.cheats,
         acceptance: conditions.acceptance,
         follow: conditions.follow,
+        change_car: !conditions.keep_car,
         breaks_per_h: conditions.breaks,
         signing: match conditions.signatures {
             Signatures::Real => Signing::Real,

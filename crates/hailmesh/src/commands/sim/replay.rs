@@ -48,6 +48,9 @@ fn conditions(conditions: &Conditions) -> String {
     add("precision", level(conditions.precision), conditions.precision.is_none());
     add("rider-precision", level(conditions.rider_precision), conditions.rider_precision.is_none());
     add("signatures", "real".to_owned(), conditions.signatures == Signatures::StandIn);
+    if conditions.keep_car {
+        flags += " --keep-car";
+    }
     flags
 }
 
@@ -110,6 +113,7 @@ mod tests {
             "real",
             "--uniform-speed",
             "20",
+            "--keep-car",
             "--duplication",
             "0",
         ]);

@@ -267,6 +267,9 @@ fn described(args: &SimRunArgs) -> Vec<(String, String)> {
     let riders = level(conditions.rider_precision, defaults.rider_precision.get());
     let follow = format!("{} %", super::rounded(conditions.follow * 100.0, 3));
     settings.push(("advice that free drivers follow".to_owned(), follow));
+    if conditions.keep_car {
+        settings.push(("riders take a nearer car".to_owned(), "no".to_owned()));
+    }
     settings.push(("precision of cars".to_owned(), drivers));
     settings.push(("precision of riders".to_owned(), riders));
     if conditions.skew + conditions.drift > 0 {

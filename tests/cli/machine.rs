@@ -107,9 +107,11 @@ fn a_closed_terminal_ends_a_node_in_order() {
         return;
     }
     let place = Place::new("hang-up");
-    // `script` provides a terminal, which closes when `script` is killed.
+    // `script` provides a terminal, which closes when `script` is killed. Tests that run under `nohup`
+    // would pass an ignored SIGHUP on to the node.
     let line = format!(
-        "exec {} driver --at {AT} --store memory --network hang-up --no-mdns --listen /ip4/127.0.0.1/tcp/0",
+        "exec env --default-signal=HUP {} driver --at {AT} --store memory --network hang-up --no-mdns \
+         --listen /ip4/127.0.0.1/tcp/0",
         text(&crate::process::program())
     );
     let mut command = Command::new("script");

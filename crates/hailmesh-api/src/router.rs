@@ -2,13 +2,13 @@
 
 use axum::Router;
 use axum::extract::DefaultBodyLimit;
+use axum::handler::Handler;
 use axum::middleware::{from_fn, from_fn_with_state};
-use axum::routing::get;
+use axum::routing::{MethodFilter, MethodRouter, get, on};
 use tower::limit::GlobalConcurrencyLimitLayer;
+use utoipa::openapi::HttpMethod;
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
-use utoipa::{Modify, OpenApi};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
+use utoipa::{Modify, OpenApi, Path};
 
 use crate::app::App;
 use crate::problem::{Code, Problem};
@@ -55,76 +55,71 @@ impl Modify for BearerToken {
     }
 }
 
-fn open() -> OpenApiRouter<App> {
-    OpenApiRouter::with_openapi(Document::openapi())
-        .routes(routes!(health::healthz))
-        .routes(routes!(health::readyz))
-        .routes(routes!(web::join))
+/// Makes a router of each group of handlers, and `Operations`, which describes them all. So routes and
+/// document cannot differ, and a node does not spend megabytes on a document that it never shows.
+macro_rules! operations {
+    ($($(#[$doc:meta])* $group:ident { $($module:ident::$handler:ident,)* })*) => {
+        #[derive(OpenApi)]
+        #[openapi(paths($($($module::$handler,)*)*))]
+        struct Operations;
+
+        $($(#[$doc])* fn $group() -> Router<App> {
+            // `#[utoipa::path]` describes a handler in a type of this name.
+            let routes = pastey::paste!([$(route($module::[<__path_ $handler>], $module::$handler)),*]);
+            routes.into_iter().fold(Router::new(), |router, (path, methods)| router.route(&path, methods))
+        })*
+    };
 }
 
-/// Resources that answer at once.
-fn prompt() -> OpenApiRouter<App> {
-    OpenApiRouter::new()
-        .routes(routes!(node::node))
-        .routes(routes!(node::state))
-        .routes(routes!(node::tokens))
-        .routes(routes!(web::link))
-        .routes(routes!(web::sessions))
-        .routes(routes!(web::leave))
-        .routes(routes!(places::me, places::set_me))
-        .routes(routes!(places::hours))
-        .routes(routes!(places::map))
-        .routes(routes!(places::square))
-        .routes(routes!(places::places))
-        .routes(routes!(places::street))
-        .routes(routes!(diagnostics::diagnostics))
-        .routes(routes!(network::list, network::add))
-        .routes(routes!(network::invite))
-        .routes(routes!(offers::offers))
-        .routes(routes!(offer::get, offer::put, offer::delete))
-        .routes(routes!(trips::position, trips::hide))
-        .routes(routes!(trips::quotes))
-        .routes(routes!(rides::list))
-        .routes(routes!(rides::show))
-        .routes(routes!(rides::receipt))
-        .routes(routes!(rides::accept))
-        .routes(routes!(rides::decline))
-        .routes(routes!(rides::counter))
-        .routes(routes!(rides::cancel))
-        .routes(routes!(rides::end))
-        .routes(routes!(rides::en_route))
-        .routes(routes!(rides::arrive))
-        .routes(routes!(rides::board))
-        .routes(routes!(rides::complete))
-        .routes(routes!(rides::no_show))
-        .routes(routes!(rides::rate))
-        .routes(routes!(rides::dispute))
-        .routes(routes!(health::metrics))
+operations! {
+    /// Resources that need no token.
+    open {
+        health::healthz, health::readyz,
+        web::join,
+    }
+    /// Resources that answer at once.
+    prompt {
+        node::node, node::state, node::tokens,
+        web::link, web::sessions, web::leave,
+        places::me, places::set_me, places::hours, places::map, places::square, places::places,
+        places::street,
+        diagnostics::diagnostics,
+        network::list, network::add, network::invite,
+        offers::offers,
+        offer::get, offer::put, offer::delete,
+        trips::position, trips::hide, trips::quotes,
+        rides::list, rides::show, rides::receipt, rides::accept, rides::decline, rides::counter,
+        rides::cancel, rides::end, rides::en_route, rides::arrive, rides::board, rides::complete,
+        rides::no_show, rides::rate, rides::dispute,
+        health::metrics,
+    }
+    /// Resources that may wait on purpose, with timeouts of their own.
+    patient {
+        trips::request,
+        events::events,
+        places::set_map,
+    }
 }
 
-/// Resources that may wait on purpose, with timeouts of their own.
-fn patient() -> OpenApiRouter<App> {
-    OpenApiRouter::new()
-        .routes(routes!(trips::request))
-        .routes(routes!(events::events))
-        .routes(routes!(places::set_map))
-}
-
-/// All routes, without the guards.
-fn routes() -> (OpenApiRouter<App>, OpenApiRouter<App>, OpenApiRouter<App>) {
-    (open(), prompt(), patient())
+/// A handler with the path and the method of its description.
+fn route<P: Path, T: 'static>(_: P, handler: impl Handler<T, App>) -> (String, MethodRouter<App>) {
+    let method = match P::methods()[..] {
+        [HttpMethod::Get] => MethodFilter::GET,
+        [HttpMethod::Put] => MethodFilter::PUT,
+        [HttpMethod::Post] => MethodFilter::POST,
+        [HttpMethod::Delete] => MethodFilter::DELETE,
+        _ => unreachable!("an operation of this API has one of these methods"),
+    };
+    (P::path(), on(method, handler))
 }
 
 pub(crate) fn router(app: App) -> Router {
-    let (open, prompt, patient) = routes();
-    // Strangers can ask for these.
-    let open = open.layer(from_fn(guard::deadline));
-    let guarded = prompt
+    let open = open().layer(from_fn(guard::deadline));
+    let guarded = prompt()
         .layer(from_fn(guard::deadline))
-        .merge(patient)
+        .merge(patient())
         .route_layer(from_fn_with_state(app.clone(), guard::token));
-    let (router, _) = open.merge(guarded).split_for_parts();
-    router
+    open.merge(guarded)
         .route("/", get(web::page))
         .route("/app/{*path}", get(web::asset))
         .fallback(|| async { Problem::new(Code::NotFound, "no such path; see docs/openapi.json") })
@@ -144,8 +139,7 @@ pub(crate) fn router(app: App) -> Router {
 /// Never: the document is plain data.
 #[must_use]
 pub fn openapi_json() -> String {
-    let (open, prompt, patient) = routes();
-    let mut document = open.merge(prompt).merge(patient).into_openapi();
+    let mut document = Document::openapi().merge_from(Operations::openapi());
     document::complete(&mut document);
     let text = document.to_pretty_json().expect("an OpenAPI document is plain data");
     // The registry of formats writes `uint`, utoipa `u-int`.

@@ -4,7 +4,7 @@
 use std::cell::RefCell;
 use std::time::Duration;
 
-use ed25519_dalek::{SigningKey, VerifyingKey};
+use ed25519_dalek::SigningKey;
 use hailmesh_fuzz::{
     Checked, admission, bounded, evidence, frame, handshake, receipt, scenario, statement, target, vectors,
 };
@@ -12,6 +12,7 @@ use hailmesh_market::admission::{Judgement, Stop};
 use hailmesh_sim::Scenario;
 use hailmesh_sim::cluster::SeededBug;
 use hailmesh_sim::scenario::Files;
+use hailmesh_types::PublicKey;
 use hailmesh_wire::{
     AnyStatement, Frame, Receipt, ReceiptFacts, SignatureTag, Signatures, SimulatedSignatures,
     evidence as proofs,
@@ -91,7 +92,7 @@ impl Signatures for Blind {
         [0; 64]
     }
 
-    fn verify(&self, _: &VerifyingKey, _: &[u8], _: &[u8; 64]) -> bool {
+    fn verify(&self, _: &PublicKey, _: &[u8], _: &[u8; 64]) -> bool {
         true
     }
 }

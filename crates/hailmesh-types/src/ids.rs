@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use ed25519_dalek::VerifyingKey;
 
-use crate::points::remembered;
+use crate::points::{is_known, remembered};
 
 /// Writes lower-case hexadecimal.
 fn write_hex(f: &mut fmt::Formatter<'_>, bytes: &[u8]) -> fmt::Result {
@@ -108,8 +108,7 @@ pub enum KeyError {
 /// The Ed25519 key that signs statements, checked as P2.8 asks: it decompresses, is
 /// not of small order, and these bytes are its only encoding.
 ///
-/// It holds only the 32 bytes, because tables hold many keys. Code that is about to check a
-/// signature keeps the point that [`PublicKey::with_point`] returns.
+/// It holds only the 32 bytes, because tables hold many keys.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PublicKey([u8; 32]);
 
@@ -120,14 +119,16 @@ impl PublicKey {
     /// [`KeyError::NotAPoint`] when the bytes do not decompress or are not the
     /// canonical encoding, [`KeyError::Weak`] when the point is of small order.
     pub fn from_bytes(bytes: &[u8; 32]) -> Result<Self, KeyError> {
-        Self::with_point(bytes).map(|(key, _)| key)
+        let key = Self(*bytes);
+        if is_known(bytes) { Ok(key) } else { key.point().map(|_| key) }
     }
 
-    /// As [`PublicKey::from_bytes`], with the key in the form the signature library uses.
+    /// The key in the form that the signature library uses.
     ///
     /// # Errors
-    /// As [`PublicKey::from_bytes`].
-    pub fn with_point(bytes: &[u8; 32]) -> Result<(Self, VerifyingKey), KeyError> {
+    /// As [`PublicKey::from_bytes`], if the key was made from a [`VerifyingKey`] that breaks P2.8.
+    pub fn point(&self) -> Result<VerifyingKey, KeyError> {
+        let bytes = &self.0;
         // Only a y coordinate of 2^255 - 19 or more has a second encoding (the one
         // other case, x = 0 with the sign bit set, is of small order): comparing
         // bytes is the re-compression check without its field inversion.
@@ -136,7 +137,7 @@ impl PublicKey {
                 let key = VerifyingKey::from_bytes(bytes).map_err(|_| KeyError::NotAPoint)?;
                 if key.is_weak() { Err(KeyError::Weak) } else { Ok(key) }
             };
-            Ok((Self(*bytes), remembered(bytes, find)?))
+            remembered(bytes, find)
         } else {
             Err(KeyError::NotAPoint)
         }

@@ -1,56 +1,52 @@
-//! A cache of decompressed public keys.
+//! What a thread remembers of public keys.
+//!
+//! Decompressing a key takes a tenth of the time of a signature check, and a node reads the same keys
+//! again and again. That a key is valid takes 33 bytes to remember, so it is known of many. Its point
+//! takes 200 bytes, and is kept only of the last few: a signature is checked right after its key is read.
 
 use std::cell::RefCell;
 
 use ed25519_dalek::VerifyingKey;
 
-/// Room for keys in the cache of a thread that has read one: 192 bytes each, 192 KiB.
-const REMEMBERED: usize = 1_024;
-/// The most room. A thread that has read 8,192 keys needs 3 MiB.
-const REMEMBERED_MAX: usize = 16_384;
+/// Room for points, and for valid keys at first.
+const ROOM: usize = 64;
+/// The most room for valid keys: 528 KiB, for a thread that has read some thousands.
+const ROOM_MAX: usize = 16_384;
 
-/// Valid keys in the form that the signature library uses.
-///
-/// Decompressing a key takes a tenth of the time of a signature check, and a node reads the
-/// same few keys again and again: its own, that of the other side of a ride, those in its
-/// journal. Each key maps to one entry, and the next key of that entry replaces it. An attacker who
-/// makes keys for one entry only causes cache misses. When half of the entries are taken, there will
-/// be twice as many.
-struct Points {
-    keys: Box<[Option<VerifyingKey>]>,
+/// Each key has one place in each table, and the next key of that place replaces it. An attacker who
+/// makes keys for one place only causes cache misses.
+struct Known {
+    points: Vec<Option<VerifyingKey>>,
+    /// Doubles when half of it is taken.
+    valid: Vec<Option<[u8; 32]>>,
     taken: usize,
 }
 
-impl Points {
-    fn new() -> Self {
-        Self::with_room(REMEMBERED)
-    }
-
-    fn with_room(room: usize) -> Self {
-        Self { keys: vec![None; room].into_boxed_slice(), taken: 0 }
-    }
-
-    fn place(&self, bytes: &[u8; 32]) -> usize {
-        usize::from(u16::from_le_bytes([bytes[0], bytes[1]])) % self.keys.len()
-    }
-
-    fn get(&self, bytes: &[u8; 32]) -> Option<VerifyingKey> {
-        self.keys[self.place(bytes)].filter(|key| key.as_bytes() == bytes)
-    }
-
-    fn put(&mut self, key: VerifyingKey) {
-        if self.taken >= self.keys.len() / 2 && self.keys.len() < REMEMBERED_MAX {
-            let mut more = Self::with_room(self.keys.len() * 2);
-            self.keys.iter().flatten().for_each(|key| more.put(*key));
-            *self = more;
+impl Known {
+    fn note_valid(&mut self, bytes: [u8; 32]) {
+        let room = self.valid.len();
+        if self.taken >= room / 2 && room < ROOM_MAX {
+            for known in std::mem::replace(&mut self.valid, vec![None; 2 * room]).into_iter().flatten() {
+                self.valid[place(&known, 2 * room)] = Some(known);
+            }
         }
-        let place = self.place(key.as_bytes());
-        self.taken += usize::from(self.keys[place].replace(key).is_none());
+        let place = place(&bytes, self.valid.len());
+        self.taken += usize::from(self.valid[place].replace(bytes).is_none());
     }
 }
 
+fn place(bytes: &[u8; 32], room: usize) -> usize {
+    usize::from(u16::from_le_bytes([bytes[0], bytes[1]])) % room
+}
+
 thread_local! {
-    static POINTS: RefCell<Points> = RefCell::new(Points::new());
+    static KNOWN: RefCell<Known> =
+        RefCell::new(Known { points: vec![None; ROOM], valid: vec![None; ROOM], taken: 0 });
+}
+
+/// Whether [`remembered`] has found a point for these bytes lately.
+pub(crate) fn is_known(bytes: &[u8; 32]) -> bool {
+    KNOWN.with_borrow(|known| known.valid[place(bytes, known.valid.len())] == Some(*bytes))
 }
 
 /// The point of these bytes, from the cache or from `find`. Keys that `find` refuses are
@@ -59,11 +55,15 @@ pub(crate) fn remembered<E>(
     bytes: &[u8; 32],
     find: impl FnOnce() -> Result<VerifyingKey, E>,
 ) -> Result<VerifyingKey, E> {
-    if let Some(key) = POINTS.with_borrow(|points| points.get(bytes)) {
+    let place = place(bytes, ROOM);
+    if let Some(key) = KNOWN.with_borrow(|known| known.points[place].filter(|key| key.as_bytes() == bytes)) {
         return Ok(key);
     }
     let key = find()?;
-    POINTS.with_borrow_mut(|points| points.put(key));
+    KNOWN.with_borrow_mut(|known| {
+        known.points[place] = Some(key);
+        known.note_valid(*bytes);
+    });
     Ok(key)
 }
 
@@ -102,10 +102,20 @@ mod tests {
     }
 
     #[test]
+    fn most_keys_stay_known_and_no_other_is() {
+        assert!((0..1_000).map(key).all(is_found_anew));
+        let known = |numbers: std::ops::Range<u64>| numbers.filter(|n| is_known(key(*n).as_bytes())).count();
+        assert!(known(0..1_000) > 600, "{}", known(0..1_000));
+        assert_eq!(known(1_000..2_000), 0);
+        assert!(!is_known(&[0; 32]));
+    }
+
+    #[test]
     fn what_is_refused_is_refused_again() {
         let bytes = *key(3).as_bytes();
         for _ in 0..2 {
             assert_eq!(remembered(&bytes, || Err("no")), Err("no"));
+            assert!(!is_known(&bytes));
         }
         assert!(is_found_anew(key(3)));
     }

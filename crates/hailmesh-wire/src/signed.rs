@@ -4,7 +4,7 @@ use std::fmt::{self, Debug};
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
-use ed25519_dalek::{SigningKey, VerifyingKey};
+use ed25519_dalek::SigningKey;
 use hailmesh_types::{PublicKey, StatementId, Timestamp};
 
 use crate::claim::SlotClaim;
@@ -53,8 +53,6 @@ struct Inner<T> {
     bytes: Arc<[u8]>,
     header: Header,
     signer: PublicKey,
-    /// The same key, decompressed for a signature check.
-    point: VerifyingKey,
     id: StatementId,
     body: T,
     /// The result of the signature check. The bytes never change, so the hosts of a
@@ -70,10 +68,9 @@ struct Inner<T> {
 type ReadOnce = OnceLock<Result<AnyStatement, DecodeError>>;
 
 impl<T> Inner<T> {
-    fn new(bytes: Arc<[u8]>, header: Header, point: VerifyingKey, id: StatementId, body: T) -> Self {
-        let signer = PublicKey::from(point);
+    fn new(bytes: Arc<[u8]>, header: Header, signer: PublicKey, id: StatementId, body: T) -> Self {
         let (checked, certs, claim) = (OnceLock::new(), OnceLock::new(), OnceLock::new());
-        Self { bytes, header, signer, point, id, body, checked, certs, claim }
+        Self { bytes, header, signer, id, body, checked, certs, claim }
     }
 }
 
@@ -98,10 +95,10 @@ impl<T: Body> Signed<T> {
         let raw = &bytes[header.body.clone()];
         // The body comes first: refusing it is cheaper than decompressing a key.
         let body = T::decode_body(raw)?;
-        let (_, point) = PublicKey::with_point(&header.signer)
+        let signer = PublicKey::from_bytes(&header.signer)
             .map_err(|error| DecodeError::new("P2.8", format!("signer: {error}")))?;
         let id = header.id(raw);
-        Ok(Self { inner: Arc::new(Inner::new(bytes, header, point, id, body)) })
+        Ok(Self { inner: Arc::new(Inner::new(bytes, header, signer, id, body)) })
     }
 
     /// The body.
@@ -203,7 +200,7 @@ impl<T: Body> Signed<T> {
         let inner = &*self.inner;
         let Ok(signature) = inner.bytes[inner.header.signature.clone()].try_into() else { return false };
         let message = inner.header.signed_bytes(&inner.bytes[inner.header.body.clone()]);
-        signatures.verify(&inner.point, &message, signature)
+        signatures.verify(&inner.signer, &message, signature)
     }
 }
 
@@ -255,12 +252,12 @@ impl<T: Body> Verified<T> {
         if let Err(error) = T::decode_body(&raw) {
             panic!("signing a {} that breaks the protocol: {error}", T::KIND);
         }
-        let point = key.verifying_key();
+        let signer = PublicKey::from(key.verifying_key());
         let sign = |message: &[u8]| signatures.sign(key, message);
-        let (header, bytes) = Header::seal(T::KIND, network, point.to_bytes(), &raw, sign);
+        let (header, bytes) = Header::seal(T::KIND, network, *signer.as_bytes(), &raw, sign);
         debug_assert!(bytes.len() <= T::KIND.bytes_max(), "a {} of {} bytes", T::KIND, bytes.len());
         let id = header.id(&raw);
-        Self { signed: Signed { inner: Arc::new(Inner::new(bytes.into(), header, point, id, body)) } }
+        Self { signed: Signed { inner: Arc::new(Inner::new(bytes.into(), header, signer, id, body)) } }
     }
 
     /// Reads a statement that this node has verified or signed before. It is decoded and

@@ -62,7 +62,7 @@ async fn measure() {
     let id = node.id();
     wait_until("the node is ready", async || home.join("api.json").exists()).await;
     tokio::time::sleep(REST / 4).await;
-    let (empty, _) = memory_mib(id);
+    let empty = memory_mib(id, "VmRSS:");
 
     let addr = address(home);
     let (handle, mut events, topic) = join(addr).await;
@@ -77,31 +77,30 @@ async fn measure() {
     wait_until("every offer is in the book", async || drivers(home) >= u64::from(OFFERS)).await;
     let filled = began.elapsed();
     tokio::time::sleep(REST).await;
-    let (mut most, mut peak) = (0.0_f64, 0.0_f64);
+    let mut most = 0.0_f64;
     for _ in 0..REST.as_secs() {
         tokio::time::sleep(Duration::from_secs(1)).await;
-        let (resident, highest) = memory_mib(id);
-        (most, peak) = (most.max(resident), highest);
+        most = most.max(memory_mib(id, "VmRSS:"));
     }
+    // The rest is the program, of which the kernel maps more or less, by what it has cached.
+    let (own, peak) = (memory_mib(id, "RssAnon:"), memory_mib(id, "VmHWM:"));
     let left = drivers(home);
     assert!(left >= u64::from(OFFERS), "only {left} offers are left: nothing was measured");
     println!("\nhailmesh driver, idle; {left} offers in its book, heard in {:.1} s", filled.as_secs_f64());
     println!("resident without any offer                      {empty:>8.1} MiB");
     println!("highest resident since its start                {peak:>8.1} MiB");
+    println!("its data, without program and libraries         {own:>8.1} MiB");
     judge("resident with the offers", most, TARGET_MIB, "MiB");
     drop(drain);
 }
 
-/// Resident memory of a process now, and its highest so far.
-fn memory_mib(process: u32) -> (f64, f64) {
+/// A line of `/proc/PID/status`.
+fn memory_mib(process: u32, name: &str) -> f64 {
     let status =
         std::fs::read_to_string(format!("/proc/{process}/status")).expect("Linux, and the node runs");
-    let read = |name: &str| {
-        let line = status.lines().find_map(|line| line.strip_prefix(name)).expect("Linux says it");
-        let kib: f64 = line.trim().trim_end_matches(" kB").parse().expect("a number");
-        kib / 1_024.0
-    };
-    (read("VmRSS:"), read("VmHWM:"))
+    let line = status.lines().find_map(|line| line.strip_prefix(name)).expect("Linux says it");
+    let kib: f64 = line.trim().trim_end_matches(" kB").parse().expect("a number");
+    kib / 1_024.0
 }
 
 /// The TCP address of the node, with its peer id.

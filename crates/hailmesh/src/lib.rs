@@ -25,6 +25,8 @@ pub mod commands;
 pub mod demo;
 pub mod exit;
 pub mod homes;
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+mod huge_pages;
 pub mod output;
 mod page;
 pub mod proof;
@@ -39,17 +41,17 @@ use clap::Parser as _;
 use crate::cli::Cli;
 use crate::exit::{Exit, Failure};
 
-/// A simulated city allocates and frees thousands of small tables; docs/performance.md has
-/// the effect of this allocator. It is here and not in main.rs, so that benches that run
-/// the program in their own process measure the same allocator.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
 /// Runs the program with the arguments of this process.
 #[must_use]
 pub fn main() -> ExitCode {
     // Usage errors exit here with code 2, help and version with 0.
     let cli = Cli::parse_from(cli::place::joined(std::env::args_os()));
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
+    if let cli::Command::Sim(sim) = &cli.command
+        && matches!(sim.action, cli::sim::SimAction::Run(_) | cli::sim::SimAction::Scale(_))
+    {
+        huge_pages::start_again();
+    }
     hailmesh_net::files::raise_limit();
     hailmesh_net::files::forbid_core_dumps();
     let mut runtime = tokio::runtime::Builder::new_multi_thread();

@@ -32,12 +32,10 @@ impl Marketplace {
         let check = |found: &Evidence| -> Result<(), DecodeError> {
             evidence::check(found, network, signatures).map(|_| ())
         };
-        let mut news = std::mem::take(&mut self.news);
-        let (book, source) = (&mut shared.book, message.source);
-        let stop = shared.admission.judge_into(book, shared.now, source, topic, heard, &check, &mut news);
-        shared.out(Output::Judge { message, verdict: stop.verdict() });
-        self.on_news(news.drain(..));
-        self.news = news;
+        let judged =
+            shared.admission.judge(&mut shared.book, shared.now, message.source, topic, heard, &check);
+        shared.out(Output::Judge { message, verdict: judged.verdict });
+        self.on_news(judged.news);
     }
 
     /// P11.9: a verified offer of one of this node's keys, with a sequence number that the node did

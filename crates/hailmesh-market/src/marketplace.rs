@@ -11,7 +11,6 @@ use hailmesh_wire::{
     RideState, Signatures, Topic,
 };
 
-use crate::admission::News;
 use crate::command::{Answer, Command, CommandError};
 use crate::config::{Config, ConfigError};
 use crate::driver::{Driver, Shifts};
@@ -29,8 +28,6 @@ use crate::timers::Timer;
 pub struct Marketplace {
     pub(crate) shared: Shared,
     pub(crate) side: Side,
-    /// Empty between inputs. It is kept so that its memory is used again.
-    pub(crate) news: Vec<News>,
 }
 
 /// The side of the market that a node is on.
@@ -96,7 +93,7 @@ impl Marketplace {
     /// The last step of every start.
     pub(crate) fn opened(mut shared: Shared, side: Side) -> Self {
         shared.out(Output::Subscribe(Topic::evidence(&shared.config.network)));
-        Self { shared, side, news: Vec::new() }
+        Self { shared, side }
     }
 
     /// Uses these driving times instead of straight lines: a map of roads is public knowledge. Call

@@ -30,8 +30,6 @@ use crate::trust::witness::Witness;
 /// The cost of one abuse of an exchange for a peer (P13.11), and how many count.
 const ABUSE_SCORE: i32 = -20;
 const ABUSE_MAX: i32 = 100;
-/// Outputs that fit without new memory: those of one message.
-const OUTPUTS_KEPT: usize = 4;
 
 /// A signing key. All users share it, so the secret is in memory once.
 pub(crate) type Signer = Arc<SigningKey>;
@@ -225,11 +223,8 @@ impl Shared {
     pub(crate) fn poll_output(&mut self) -> Option<Output> {
         let output = self.outputs.pop_front();
         if self.outputs.is_empty() {
-            if self.outputs.capacity() > OUTPUTS_KEPT {
-                self.outputs = VecDeque::new();
-            }
-            // The queue is empty: it starts again in the same memory.
-            self.outputs.clear();
+            // Memory that was freed a moment ago is in the cache; that of the last input may not be.
+            self.outputs = VecDeque::new();
         }
         output
     }
@@ -354,10 +349,10 @@ impl Shared {
 
     /// Why this node never deals with a key; none if it may.
     pub(crate) fn never(&self, key: &PublicKey, now: Timestamp) -> Option<Exclusion> {
-        let identity = self.book.driver(key).and_then(|booked| booked.identity().copied());
+        let identity = || self.book.driver(key)?.identity();
         if self.keys.holds(key) {
             Some(Exclusion::Own)
-        } else if self.admission.is_banned(key, identity.as_ref(), now) {
+        } else if self.admission.bans() > 0 && self.admission.is_banned(key, identity(), now) {
             Some(Exclusion::Banned)
         } else {
             None

@@ -189,40 +189,24 @@ impl Admission {
         check: EvidenceCheck<'_>,
     ) -> Judgement {
         let mut news = Vec::new();
-        let stop = self.judge_into(book, now, source, topic, heard, check, &mut news);
-        Judgement::new(stop, news)
-    }
-
-    /// As [`Admission::judge`], but appends the changes to `news`.
-    #[expect(clippy::too_many_arguments, reason = "what a message is judged by")]
-    pub(crate) fn judge_into(
-        &mut self,
-        book: &mut OfferBook,
-        now: Timestamp,
-        source: PeerKey,
-        topic: &Topic,
-        heard: &Heard,
-        check: EvidenceCheck<'_>,
-        news: &mut Vec<News>,
-    ) -> Stop {
         let stop = match (self.open(topic, heard), topic.subject()) {
             (Err(stop), _) => stop,
             (Ok(AnyStatement::DriverOffer(offer)), Subject::Drivers(cell)) => {
-                self.admit(book, now, Route::Gossip(cell, source), offer, news)
+                self.admit(book, now, Route::Gossip(cell, source), offer, &mut news)
             }
             (Ok(AnyStatement::RiderOffer(offer)), Subject::Riders(cell)) => {
-                self.admit(book, now, Route::Gossip(cell, source), offer, news)
+                self.admit(book, now, Route::Gossip(cell, source), offer, &mut news)
             }
             (Ok(AnyStatement::Evidence(evidence)), Subject::Evidence) => {
-                self.admit_evidence(book, now, source, evidence, check, news)
+                self.admit_evidence(book, now, source, evidence, check, &mut news)
             }
             (Ok(AnyStatement::Revocation(revocation)), Subject::Evidence) => {
-                self.admit_revocation(book, now, source, revocation, news)
+                self.admit_revocation(book, now, source, revocation, &mut news)
             }
             (Ok(_), _) => Stop::Topic,
         };
         self.stats.add(stop);
-        stop
+        Judgement::new(stop, news)
     }
 
     /// Admits an offer that came with a statement of its author, such as an INVITE. The checks are

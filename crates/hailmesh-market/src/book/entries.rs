@@ -21,8 +21,8 @@ const SWEEP_MIN: usize = 1_024;
 const SWEEP_PERIOD: Duration = Duration::from_secs(60);
 /// Least time between two searches.
 const SWEEP_PAUSE: Duration = Duration::from_secs(1);
-/// Rows that are allocated together: few, to waste little memory, but enough to allocate rarely.
-const CHUNK: usize = 8;
+/// Least number of rows by which the table grows.
+const GROWTH_MIN: usize = 8;
 
 /// The time of a row that is in no queue.
 pub(super) const NEVER: Timestamp = Timestamp::MAX;
@@ -89,7 +89,7 @@ impl Entry {
 /// Known authors, up to a limit.
 #[derive(Clone)]
 pub(super) struct Entries {
-    chunks: Vec<Box<[Option<Entry>]>>,
+    rows: Vec<Option<Entry>>,
     vacant: Vec<EntryId>,
     by_author: HashTable<EntryId>,
     hash_key: HashKey,
@@ -103,7 +103,7 @@ pub(super) struct Entries {
 impl Entries {
     pub(super) const fn new(limit: usize, grace: Duration, rate: Rate, hash_key: HashKey) -> Self {
         Self {
-            chunks: Vec::new(),
+            rows: Vec::new(),
             vacant: Vec::new(),
             by_author: HashTable::new(),
             hash_key,
@@ -124,12 +124,12 @@ impl Entries {
         if self.by_author.is_empty() {
             return None;
         }
-        let is_author = |id: &EntryId| at(&self.chunks, *id).is_some_and(|entry| entry.author == *author);
+        let is_author = |id: &EntryId| at(&self.rows, *id).is_some_and(|entry| entry.author == *author);
         self.by_author.find(self.hash_key.hash_one(author), is_author).copied()
     }
 
     pub(super) fn get(&self, id: EntryId) -> Option<&Entry> {
-        at(&self.chunks, id)
+        at(&self.rows, id)
     }
 
     pub(super) fn get_mut(&mut self, id: EntryId) -> Option<&mut Entry> {
@@ -137,14 +137,13 @@ impl Entries {
     }
 
     fn row_mut(&mut self, id: EntryId) -> Option<&mut Option<Entry>> {
-        self.chunks.get_mut(id.0 as usize / CHUNK)?.get_mut(id.0 as usize % CHUNK)
+        self.rows.get_mut(id.0 as usize)
     }
 
     /// Every row with its id, in no particular order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (EntryId, &Entry)> {
         let ids = (0_u32..).map(EntryId);
-        ids.zip(self.chunks.iter().flat_map(|chunk| chunk.iter()))
-            .filter_map(|(id, entry)| Some((id, entry.as_ref()?)))
+        ids.zip(&self.rows).filter_map(|(id, entry)| Some((id, entry.as_ref()?)))
     }
 
     /// How an offer relates to the last one of its author, and whether the author's rate allows it
@@ -196,7 +195,7 @@ impl Entries {
         }
         if self.by_author.is_empty() {
             // No author is left, perhaps for long, so the memory is freed, too.
-            (self.chunks, self.vacant, self.by_author) = (Vec::new(), Vec::new(), HashTable::new());
+            (self.rows, self.vacant, self.by_author) = (Vec::new(), Vec::new(), HashTable::new());
         }
         self.sweep_len = (2 * self.len()).max(SWEEP_MIN);
         self.swept = now;
@@ -214,18 +213,20 @@ impl Entries {
             posted: Posted::Nothing,
             queued: NEVER,
         };
-        if self.vacant.is_empty() {
+        let id = self.vacant.pop().unwrap_or_else(|| {
+            if self.rows.len() == self.rows.capacity() {
+                // Half more than there is, where a vector would double.
+                self.rows.reserve_exact(GROWTH_MIN.max(self.rows.len() / 2));
+            }
+            self.rows.push(None);
             // The limit of authors is far below 2^32.
-            let first = u32::try_from(self.chunks.len() * CHUNK).unwrap_or(u32::MAX);
-            self.chunks.push((0..CHUNK).map(|_| None).collect());
-            self.vacant.extend((0..CHUNK as u32).rev().map(|number| EntryId(first + number)));
-        }
-        let id = self.vacant.pop().unwrap_or(EntryId(u32::MAX));
+            EntryId(u32::try_from(self.rows.len() - 1).unwrap_or(u32::MAX))
+        });
         if let Some(row) = self.row_mut(id) {
             *row = Some(entry);
         }
-        let (chunks, hash_key) = (&self.chunks, self.hash_key);
-        let hash_of = |id: &EntryId| at(chunks, *id).map_or(0, |entry| hash_key.hash_one(entry.author));
+        let (rows, hash_key) = (&self.rows, self.hash_key);
+        let hash_of = |id: &EntryId| at(rows, *id).map_or(0, |entry| hash_key.hash_one(entry.author));
         self.by_author.insert_unique(hash_key.hash_one(author), id, hash_of);
         id
     }
@@ -270,8 +271,8 @@ impl Entry {
     }
 }
 
-fn at(chunks: &[Box<[Option<Entry>]>], id: EntryId) -> Option<&Entry> {
-    chunks.get(id.0 as usize / CHUNK)?.get(id.0 as usize % CHUNK)?.as_ref()
+fn at(rows: &[Option<Entry>], id: EntryId) -> Option<&Entry> {
+    rows.get(id.0 as usize)?.as_ref()
 }
 
 fn first_bytes(id: &StatementId) -> [u8; 8] {

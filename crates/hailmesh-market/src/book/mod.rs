@@ -15,6 +15,7 @@ mod offer;
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, BinaryHeap};
 use std::fmt;
+use std::sync::Arc;
 
 use hailmesh_types::{Bounds, Cell, Duration, GeoPoint, PublicKey, Resolution, Role, Timestamp};
 use hailmesh_wire::{DriverOffer, RiderOffer, Signed, Verified};
@@ -344,10 +345,11 @@ impl OfferBook {
     // ---- what admission needs ----
 
     /// Whether an offer of this author is in the book with exactly these bytes.
-    pub(crate) fn holds(&self, author: &Author, bytes: &[u8]) -> bool {
+    pub(crate) fn holds(&self, author: &Author, bytes: &Arc<[u8]>) -> bool {
+        let is_same = |held: &Arc<[u8]>| Arc::ptr_eq(held, bytes) || held == bytes;
         self.find(author).and_then(|entry| self.entries.get(entry)).is_some_and(|entry| match &entry.posted {
-            Posted::Driver(booked) => **booked.offer.bytes() == *bytes,
-            Posted::Rider(booked) => **booked.offer.bytes() == *bytes,
+            Posted::Driver(booked) => is_same(booked.offer.bytes()),
+            Posted::Rider(booked) => is_same(booked.offer.bytes()),
             Posted::Nothing => false,
         })
     }

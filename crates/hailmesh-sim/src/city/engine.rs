@@ -9,8 +9,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvError, Sender, channel};
 
+use hailmesh_market::tables::HashKey;
 use hailmesh_types::{AgreementId, PeerKey, Role};
 use hailmesh_wire::Topic;
+use hashbrown::HashMap;
 
 use self::count::delays_of;
 use self::fault_log::FaultLog;
@@ -157,9 +159,9 @@ struct Engine {
     /// Requests whose riders are not up yet, by the time they come up.
     to_come: std::vec::IntoIter<(u64, u32)>,
     next_rider: Option<(u64, u32)>,
-    identities: BTreeMap<PeerKey, u32>,
-    peers: BTreeMap<u32, PeerKey>,
-    connected: BTreeMap<u32, BTreeSet<u32>>,
+    identities: HashMap<PeerKey, u32, HashKey>,
+    peers: HashMap<u32, PeerKey, HashKey>,
+    connected: HashMap<u32, BTreeSet<u32>, HashKey>,
     /// Who waits for the car of an agreement.
     passengers: BTreeMap<AgreementId, u32>,
     /// Hosts that are down. No host can connect to them.
@@ -168,7 +170,7 @@ struct Engine {
     /// Live offers: topic, author's host, published when, over when.
     offers: BTreeMap<Topic, BTreeMap<u32, (u64, u64)>>,
     /// The topic on which an author was heard last.
-    offers_on: BTreeMap<u32, Topic>,
+    offers_on: HashMap<u32, Topic, HashKey>,
     gossip: Vec<Spread>,
     order: u64,
     trace: blake3::Hasher,
@@ -207,14 +209,14 @@ impl Engine {
             end_ms,
             to_come,
             next_rider,
-            identities: BTreeMap::new(),
-            peers: BTreeMap::new(),
-            connected: BTreeMap::new(),
+            identities: HashMap::default(),
+            peers: HashMap::default(),
+            connected: HashMap::default(),
             passengers: BTreeMap::new(),
             down: BTreeSet::new(),
             listeners: BTreeMap::new(),
             offers: BTreeMap::new(),
-            offers_on: BTreeMap::new(),
+            offers_on: HashMap::default(),
             gossip: Vec::new(),
             order: 0,
             trace: blake3::Hasher::new(),

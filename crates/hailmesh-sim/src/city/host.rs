@@ -181,7 +181,7 @@ pub(super) struct Host {
     /// Processes so far.
     process: u32,
     pub(super) clock: Clock,
-    pub(super) market: Option<Box<Marketplace>>,
+    pub(super) market: Option<Marketplace>,
     pub(super) journal: Vec<Record>,
     /// Topics that it has joined or left since the shard last looked.
     pub(super) joined: Vec<(Topic, bool)>,
@@ -307,8 +307,7 @@ impl Host {
         match Marketplace::recover_with(config, keys, seed, self.journal.clone(), now, signatures) {
             Ok(market) => {
                 let travel = Arc::clone(&shared.travel);
-                self.market =
-                    Some(Box::new(market.with_travel_time(travel).with_offer_reader(decoded::read)));
+                self.market = Some(market.with_travel_time(travel).with_offer_reader(decoded::read));
             }
             Err(error) => {
                 self.say(at_ms, What::Violation("R", format!("host {} does not recover: {error}", self.id)));

@@ -215,8 +215,8 @@ impl Entries {
         };
         let id = self.vacant.pop().unwrap_or_else(|| {
             if self.rows.len() == self.rows.capacity() {
-                // Half more than there is, where a vector would double.
-                self.rows.reserve_exact(GROWTH_MIN.max(self.rows.len() / 2));
+                // A quarter more than there is, where a vector would double.
+                self.rows.reserve_exact(GROWTH_MIN.max(self.rows.len() / 4));
             }
             self.rows.push(None);
             // The limit of authors is far below 2^32.

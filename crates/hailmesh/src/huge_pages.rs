@@ -1,7 +1,7 @@
 //! Huge pages for the simulator.
 //!
 //! A simulated city reads a gigabyte at random, and takes a sixth less time in huge pages. An idle node would
-//! take twice the memory. The allocator of glibc reads this choice only from the environment, when a program
+//! only take more memory. The allocator of glibc reads this choice only from the environment, when a program
 //! starts.
 
 use std::env;

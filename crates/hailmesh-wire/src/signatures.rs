@@ -5,8 +5,10 @@
 //! [`SimulatedSignatures`] instead: only the 64 bytes of the signature differ.
 
 use std::fmt::{self, Debug};
+use std::sync::LazyLock;
 
-use ed25519_dalek::{Signature, Signer, SigningKey};
+use curve25519_dalek::constants::EIGHT_TORSION;
+use ed25519_dalek::{Signature, Signer, SigningKey, Verifier};
 use hailmesh_types::PublicKey;
 
 /// Identifies a scheme, so that a statement checked with one scheme never counts as checked
@@ -36,6 +38,10 @@ pub trait Signatures: Debug + Send + Sync {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Ed25519;
 
+/// The canonical encodings of the points of small order.
+static SMALL_ORDER: LazyLock<[[u8; 32]; 8]> =
+    LazyLock::new(|| EIGHT_TORSION.map(|point| point.compress().to_bytes()));
+
 impl Signatures for Ed25519 {
     fn tag(&self) -> SignatureTag {
         SignatureTag::REAL
@@ -46,7 +52,11 @@ impl Signatures for Ed25519 {
     }
 
     fn verify(&self, key: &PublicKey, message: &[u8], signature: &[u8; 64]) -> bool {
-        key.point().is_ok_and(|point| point.verify_strict(message, &Signature::from_bytes(signature)).is_ok())
+        // The same verdict as `verify_strict`, which spends a tenth of its time on decompressing R to learn
+        // its order. `verify` passes only a canonical R, so its bytes tell. `point` refuses weak keys.
+        let signature = Signature::from_bytes(signature);
+        !SMALL_ORDER.contains(signature.r_bytes())
+            && key.point().is_ok_and(|point| point.verify(message, &signature).is_ok())
     }
 }
 
@@ -105,6 +115,10 @@ impl Debug for SimulatedSignatures {
 
 #[cfg(test)]
 mod tests {
+    use curve25519_dalek::{EdwardsPoint, Scalar};
+    use ed25519_dalek::VerifyingKey;
+    use sha2::{Digest, Sha512};
+
     use super::*;
 
     fn check(signatures: &dyn Signatures) {
@@ -126,6 +140,33 @@ mod tests {
     fn only_the_holder_of_a_key_signs() {
         check(&Ed25519);
         check(&SimulatedSignatures::new([9; 32]));
+    }
+
+    /// Only a cheat makes keys and nonces with a part of small order, and on these verifiers differ.
+    #[test]
+    fn the_verdict_is_that_of_verify_strict_for_points_of_every_order() {
+        let mut only_lax = std::collections::BTreeSet::new();
+        let scalars = [Scalar::ZERO, Scalar::from(7_u8)];
+        let points = || scalars.into_iter().flat_map(|scalar| EIGHT_TORSION.map(|small| (scalar, small)));
+        let encoded =
+            |scalar, small: EdwardsPoint| (EdwardsPoint::mul_base(&scalar) + small).compress().to_bytes();
+        for (secret, small) in points() {
+            let key = VerifyingKey::from_bytes(&encoded(secret, small)).unwrap();
+            for (nonce, small) in points() {
+                let r = encoded(nonce, small);
+                for message in (0..16).map(|number| [number]) {
+                    let hash = Sha512::digest([&r[..], key.as_bytes(), &message].concat());
+                    let s = nonce + Scalar::from_bytes_mod_order_wide(&hash.into()) * secret;
+                    let signature = Signature::from_components(r, s.to_bytes());
+                    let is_valid = key.verify_strict(&message, &signature).is_ok();
+                    assert_eq!(Ed25519.verify(&key.into(), &message, &signature.to_bytes()), is_valid);
+                    if !is_valid && !key.is_weak() && key.verify(&message, &signature).is_ok() {
+                        only_lax.insert(r);
+                    }
+                }
+            }
+        }
+        assert_eq!(only_lax.len(), 8, "each R of small order was tried in a signature that fits");
     }
 
     #[test]

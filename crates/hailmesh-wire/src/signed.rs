@@ -150,7 +150,7 @@ impl<T: Body> Signed<T> {
         Some(read.get(index)?.get_or_init(|| AnyStatement::decode(bytes.as_slice())).as_ref())
     }
 
-    /// Checks the signature over the received body (P2.5, P2.8): about 36 µs.
+    /// Checks the signature over the received body (P2.5, P2.8). It takes some tens of microseconds.
     ///
     /// # Errors
     /// P2.5 when it does not fit.

@@ -242,9 +242,20 @@ def ride(browser, driver, rider, folder, town):
     # It took seconds instead of minutes, so the rider's node does not pay without a word.
     r.sees("heading", f"^The driver asks {re.escape(price)}")
     r.look("bill")
+    # A notice reaches a phone that sleeps meanwhile.
+    d.context.set_offline(True)
+    d.page.evaluate("dispatchEvent(new Event('visibilitychange'))")
+    d.sees("heading", "Your node does not answer")
     r.key("button", "^Do not agree")
     expect(r.page.get_by_text("You did not agree")).to_be_visible()
+    d.context.set_offline(False)
     d.sees("heading", "did not agree to your bill")
+    d.forgive("ERR_")
+    notice = d.find("status", "^Your node tells you")
+    expect(notice).to_contain_text("the rider disputes this ride")
+    d.look("notice")
+    d.key("button", "^Close")
+    expect(notice).to_be_hidden()
     d.key("button", "Finish the ride")
     r.key("button", "^Agree")
 

@@ -86,8 +86,7 @@ export async function events(after, signal, each) {
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   for (let text = ""; ; ) {
     const patience = setTimeout(() => reader.cancel(), SILENCE);
-    const { done, value } = await reader.read();
-    clearTimeout(patience);
+    const { done, value } = await reader.read().finally(() => clearTimeout(patience));
     if (done) return;
     const frames = (text + value).split("\n\n");
     text = frames.pop();

@@ -17,6 +17,8 @@ const FRESH = 600_000;
 /** How often the cars around are looked at, and a driver's position is told, ms. */
 const LOOK = 3_000;
 const MOVE = 5_000;
+/** So many notices are shown, the latest. */
+const NOTICES = 3;
 
 export const state = {
   signedIn: false,
@@ -24,6 +26,8 @@ export const state = {
   page: "",
   menu: false,
   error: "",
+  /** What the node has told its user, until the user closes it. */
+  notices: [],
   busy: false,
   node: null,
   market: null,
@@ -88,7 +92,7 @@ function content() {
   }
   const { bar, sheet, page, ...rest } =
     state.page === "node" ? nodeScreen() : isDriver() ? driveScreen() : rideScreen();
-  const alert = state.error && h("p", { class: "alert", role: "alert" }, state.error);
+  const alert = [notices(), state.error && h("p", { class: "alert", role: "alert" }, state.error)];
   return {
     ...rest,
     sheet: [
@@ -101,6 +105,16 @@ function content() {
     ],
   };
 }
+
+/** The node speaks English only. */
+const notices = () =>
+  state.notices.length > 0 &&
+  h(
+    "div",
+    { key: "notices", class: "notices row ends", role: "status", "aria-label": words.notices },
+    h("div", { lang: "en" }, state.notices.map(text => h("p", { class: "said" }, text))),
+    h("button", { class: "chip", onclick: () => set({ notices: [] }) }, words.close),
+  );
 
 const menuButton = () =>
   h(
@@ -286,7 +300,17 @@ export const mayNotify = () => globalThis.Notification?.requestPermission?.();
 
 const NEWS = ["ride", "asked", "fare_disputed", "seen", "boarding_refused", "offer_published", "offer_withdrawn"];
 
-function hear(event) {
+/** The last event that has come. */
+let heard = null;
+
+/** Events up to `known` came while the page did not listen: the state holds all of them but the notices. */
+function hear(event, known) {
+  heard = event.id ?? heard;
+  if (event.type === "notice") {
+    set({ notices: [...state.notices.filter(text => text !== event.text), event.text].slice(-NOTICES) });
+    notify(words.notices);
+  }
+  if (event.id <= known) return;
   if (event.type === "asked") notify(words.someone);
   if (event.type === "ride" && event.state === "arrived" && !isDriver()) notify(words.carHere);
   // Events that were missed have no type.
@@ -315,7 +339,9 @@ async function follow() {
     try {
       await refresh();
       set({ gone: false });
-      await events(state.market.as_of_event, stream.signal, hear);
+      const known = state.market.as_of_event;
+      heard = Math.min(heard ?? known, known);
+      await events(heard, stream.signal, event => hear(event, known));
     } catch (error) {
       if (error.code === "unauthorised") return leave();
     } finally {

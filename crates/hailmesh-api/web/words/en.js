@@ -2,6 +2,7 @@
 export default {
   menu: "Menu", back: "Back", close: "Close", done: "Done", change: "Change", save: "Save", map: "Map",
   ride: "Ride", drive: "Drive", node: "Node",
+  notices: "Your node tells you something",
   signIn: "Open Hailmesh with its link",
   signInHow: "Run `hailmesh app` on the machine of your node. It opens this page and signs this browser in.",
   gone: "Your node does not answer",

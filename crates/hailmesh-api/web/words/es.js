@@ -2,6 +2,7 @@
 export default {
   menu: "Menú", back: "Atrás", close: "Cerrar", done: "Listo", change: "Cambiar", save: "Guardar", map: "Mapa",
   ride: "Viajar", drive: "Conducir", node: "Nodo",
+  notices: "Tu nodo te avisa de algo",
   signIn: "Abre Hailmesh con su enlace",
   signInHow: "Ejecuta `hailmesh app` en la máquina de tu nodo. Abre esta página e inicia la sesión.",
   gone: "Tu nodo no responde",

@@ -337,7 +337,7 @@ impl Rider {
                     search.warned = true;
                     let text = format!(
                         "your node asks a car for {fare}, more than ten times what others near you take: your \
-                         limit allows it, and `hailmesh ride cancel` stops it"
+                         limit allows it, so cancel the ride if that is too much"
                     );
                     shared.notify(Event::Notice(text));
                 }

@@ -186,7 +186,7 @@ pub struct StateJson {
     pub rides: Vec<RideSummary>,
 }
 
-/// Riders to whom this node knows no nearer free car. The place is the centre of their published cell.
+/// Where to drive: to riders to whom this node knows no nearer free car. The place is the centre of a cell.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct AdviceJson {
     /// Latitude.
@@ -195,7 +195,7 @@ pub struct AdviceJson {
     pub lon: f64,
     /// The drive there, milliseconds.
     pub drive_ms: u32,
-    /// How many wait there.
+    /// How many wait there. 0: this is the way back, because no rider has taken the car.
     pub riders: u32,
 }
 

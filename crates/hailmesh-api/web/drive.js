@@ -26,8 +26,13 @@ const around = () => ({
   areas: [...state.offers.items.map(one => ({ ...one.centre, metres: 150 })), ...elsewhere().map(one => ({ ...one, metres: 460 }))],
 });
 
-/** Where riders wait for whom this car is too far away. */
+/** Where riders wait for whom this car is too far away, or the way back from riders who did not take it. */
 const elsewhere = () => [state.market.advice].filter(Boolean);
+
+const inWords = advice =>
+  advice.riders
+    ? words.waitThere(advice.riders, span(advice.drive_ms), streetAt(advice))
+    : words.wayBack(span(advice.drive_ms), streetAt(advice));
 
 /** What rides of these times have brought, as money in the currency of the latest. */
 function earned(from, to = Infinity) {
@@ -90,7 +95,7 @@ function online() {
       ),
       lastRide(),
       elsewhere().map(one =>
-        h("div", { class: "row ends", role: "status" }, h("span", null, words.waitThere(one.riders, span(one.drive_ms), streetAt(one))), navigate(one)),
+        h("div", { class: "row ends", role: "status" }, h("span", null, inWords(one)), navigate(one)),
       ),
       isOn && !state.market.cell && h("p", { role: "status" }, words.whereAreYou),
       isOn && !state.profile?.vehicle?.plate && h("p", { role: "status" }, words.describe),

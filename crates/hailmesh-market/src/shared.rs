@@ -359,9 +359,14 @@ impl Shared {
         }
     }
 
-    /// P14.6: from the centre of one cell to that of the other, rounded up to 30 s.
+    /// The expected drive from one cell to another.
+    pub(crate) fn drive(&self, from: Cell, to: Cell) -> Duration {
+        self.travel.drive(Spot::Cell(from), Spot::Cell(to))
+    }
+
+    /// P14.6: the same, rounded up to 30 s.
     pub(crate) fn eta(&self, from: Cell, to: Cell) -> Duration {
-        rounded_up(self.travel.drive(Spot::Cell(from), Spot::Cell(to)))
+        rounded_up(self.drive(from, to))
     }
 
     /// Whether the node still takes new business.

@@ -277,11 +277,11 @@ pub struct Choice {
 /// Where a free driver would be of more use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Advice {
-    /// The cell that riders who wait there have published.
+    /// The cell that riders who wait there have published, or the one that the car has left.
     pub cell: Cell,
     /// The drive there.
     pub drive: Duration,
-    /// How many of them wait there.
+    /// How many riders wait there. Zero: this is the way back, because no rider has taken the car (P20.5).
     pub riders: u32,
 }
 

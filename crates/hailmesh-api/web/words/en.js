@@ -59,6 +59,7 @@ export default {
 
   today: "Today", rides: n => (n === 1 ? "ride" : "rides"), peopleWait: n => (n === 1 ? "person waits" : "people wait"),
   waitThere: (n, drive, street) => `${n === 1 ? "A rider waits" : `${n} riders wait`} ${drive} away${street && `, near ${street}`}. Your node knows of no nearer free car.`,
+  wayBack: (drive, street) => `The riders who seemed to wait here may not exist. Drive back${street && ` to ${street}`}: ${drive}.`,
   others: "cars nearby",
   earnings: "Earnings", youCharge: "You charge",
   describe: "Riders cannot tell which car is yours: say which one you drive, and what a ride costs.", askMe: "Ask me before each ride",

@@ -59,6 +59,7 @@ export default {
 
   today: "Hoy", rides: n => (n === 1 ? "viaje" : "viajes"), peopleWait: n => (n === 1 ? "persona espera" : "personas esperan"),
   waitThere: (n, drive, street) => `${n === 1 ? "Una persona espera" : `${n} personas esperan`} a ${drive}${street && `, cerca de ${street}`}. Tu nodo no conoce ningún coche libre más cerca.`,
+  wayBack: (drive, street) => `Puede que las personas que parecían esperar aquí no existan. Vuelve${street && ` a ${street}`}: ${drive}.`,
   others: "coches cerca",
   earnings: "Ingresos", youCharge: "Cobras",
   describe: "Los pasajeros no saben cuál es tu coche: di cuál conduces y cuánto cuesta un viaje.", askMe: "Preguntarme antes de cada viaje",

@@ -10,14 +10,13 @@ use hailmesh_types::{Cell, Duration, Timestamp};
 use itertools::Itertools as _;
 
 use super::Driver;
-use crate::matching::Spot;
 use crate::shared::Shared;
 use crate::view::Advice;
 
 /// How long a car has stood before it is sent elsewhere: most find a rider sooner.
 const STOOD: Duration = Duration::from_secs(10);
 /// A rider so near is about to be served from here.
-const NEAR: Duration = Duration::from_secs(60);
+pub(super) const NEAR: Duration = Duration::from_secs(60);
 /// A rider that has waited longer has drawn its cars, and may not exist.
 const YOUNG: Duration = Duration::from_secs(180);
 /// Most waiting riders that a driver counts. The nearest few are only the edge of a shortage.
@@ -28,16 +27,32 @@ const RIDERS_PER_CAR: u32 = 2;
 const FEW_PLACES: u32 = 3;
 
 impl Driver {
-    /// Where cars are short, if this one is to go there.
+    /// Where this car is to go, if it stands.
+    pub(crate) fn advice(&self, shared: &Shared, now: Timestamp) -> Option<Advice> {
+        let stands = self.online && self.is_free() && now >= self.free_since + STOOD;
+        let here = self.cell().filter(|_| stands)?;
+        if self.wishes.are_doubted(now) {
+            self.way_back(shared, here)
+        } else {
+            self.shortage(shared, here, now)
+        }
+    }
+
+    /// Where cars are short, if this one is to go there from `here`.
     ///
     /// The node pairs the places where people wait with the cars that stand, the nearest first. Its
     /// neighbours hear nearly the same offers and come to nearly the same pairs, without a message.
-    pub(crate) fn advice(&self, shared: &Shared, now: Timestamp) -> Option<Advice> {
-        let stands = self.online && self.is_free() && now >= self.free_since + STOOD;
+    pub(super) fn shortage(&self, shared: &Shared, here: Cell, now: Timestamp) -> Option<Advice> {
         // In a crowd the node does not hear where the others are.
-        let here = self.cell().filter(|_| stands && !self.is_resting(shared))?;
-        let mut waiting: BTreeMap<Cell, u32> = BTreeMap::new();
+        if self.is_resting(shared) {
+            return None;
+        }
         let riders = self.suited(shared, here, now, COUNTED_MAX);
+        // They are about to take the car, or to show that wishes are false.
+        if shared.are_nearby(here, &riders) {
+            return None;
+        }
+        let mut waiting: BTreeMap<Cell, u32> = BTreeMap::new();
         for rider in riders.iter().filter(|rider| now < rider.booked.since + YOUNG) {
             *waiting.entry(rider.booked.offer.body().cell).or_default() += 1;
         }
@@ -45,7 +60,7 @@ impl Driver {
         let wanted =
             waiting.iter().map(|(place, riders)| (*place, riders.div_ceil(RIDERS_PER_CAR).min(most)));
         let cell = self.place_of(shared, here, wanted.filter(|(_, cars)| *cars > 0).collect(), now)?;
-        let drive = shared.travel.drive(Spot::Cell(here), Spot::Cell(cell));
+        let drive = shared.drive(here, cell);
         let goes = drive > NEAR && shared.is_near(here, cell);
         goes.then(|| Advice { cell, drive, riders: waiting[&cell] })
     }

@@ -9,7 +9,7 @@ use super::{Driver, OpenInvite};
 use crate::book::BookedRider;
 use crate::exchange::{About, Responder};
 use crate::matching::{
-    Candidate, DECISION_PERIOD, DRIVE_MAX, Exclusion, Query, RiderWant, Spot, search_riders, worth,
+    Candidate, DECISION_PERIOD, DRIVE_MAX, Exclusion, Query, RiderWant, search_riders, worth,
 };
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -37,7 +37,7 @@ struct Waiting {
 impl Shared {
     /// Whether a pickup is within the longest drive that this driver makes for one.
     pub(super) fn is_near(&self, here: Cell, pickup: Cell) -> bool {
-        let drive = self.travel.drive(Spot::Cell(here), Spot::Cell(pickup));
+        let drive = self.drive(here, pickup);
         drive <= self.config.pickup_max && drive < DRIVE_MAX
     }
 }
@@ -60,7 +60,11 @@ impl Driver {
         if engaged || open >= limit || now < self.quiet_until(shared) {
             return shared.timers.set(Timer::Invite, later.max(self.quiet_until(shared)));
         }
-        let waiting = self.waiting(shared);
+        let waiting = self.cell().map_or_else(Vec::new, |here| {
+            let riders = self.suited(shared, here, now, VIEW_MAX);
+            self.judge_wishes(shared, here, &riders);
+            self.waiting(shared, here, &riders)
+        });
         let next = waiting.iter().map(|one| one.due).filter(|due| *due > now).min();
         for rider in waiting.iter().filter(|one| one.due <= now).take(limit - open) {
             self.send_invite(shared, &rider.key);
@@ -98,12 +102,10 @@ impl Driver {
     }
 
     /// Those that it has not invited, the nearest first.
-    fn waiting(&self, shared: &Shared) -> Vec<Waiting> {
-        let Some(here) = self.cell() else { return Vec::new() };
+    fn waiting(&self, shared: &Shared, here: Cell, riders: &[Candidate<RiderOffer>]) -> Vec<Waiting> {
         let now = shared.now;
         let near = shared.near(now, Role::Rider);
-        let mut waiting: Vec<Waiting> = self
-            .suited(shared, here, now, VIEW_MAX)
+        let mut waiting: Vec<Waiting> = riders
             .iter()
             .filter_map(|one| {
                 let terms = one.booked.offer.body().live.as_ref()?;
@@ -133,7 +135,7 @@ impl Driver {
         near: Option<Duration>,
         rider: &BookedRider,
     ) -> (Duration, Timestamp) {
-        let drive = shared.travel.drive(Spot::Cell(here), Spot::Cell(rider.offer.body().cell));
+        let drive = shared.drive(here, rider.offer.body().cell);
         let since = (self.free_since, self.open_since);
         let due = shared.config.reach().due_of_car(near, drive, since, rider.since, shared.now);
         (drive, due)
@@ -197,8 +199,7 @@ impl Driver {
     /// P6.22: how much it helps that this driver serves a pickup.
     pub(super) fn worth_of(&self, shared: &Shared, pickup: Cell) -> i64 {
         let Some(here) = self.cell() else { return i64::MIN };
-        let to = Spot::Cell(pickup);
-        let drive = |from: Cell| shared.travel.drive(Spot::Cell(from), to);
+        let drive = |from: Cell| shared.drive(from, pickup);
         let others = shared.book.nearest_drivers(pickup.centre(), shared.now);
         let others = others.filter(|(booked, _)| *booked.key() != self.key).take(NEXT_BEST_OF);
         let next = others.map(|(booked, _)| drive(booked.offer.body().cell)).min();

@@ -3,7 +3,8 @@
 //! * `offer`, `own_offers`: what it publishes; `invite`: which waiting rider it asks to ask.
 //! * `request`: what a REQUEST gets, `pending` when not at once; `firm`: from there to the end.
 //! * `ride`: what its user says on the way. `shift_key`: the key it signs with.
-//! * `advice`: where it would be of more use. `rest`: when it stops listening. `idled`: riders that keep it for nothing.
+//! * `advice`: where it would be of more use; `wishes`: whether it believes that riders wait there.
+//! * `rest`: when it stops listening. `idled`: riders that keep it for nothing.
 
 mod advice;
 mod firm;
@@ -16,6 +17,7 @@ mod request;
 mod rest;
 mod ride;
 mod shift_key;
+mod wishes;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -39,6 +41,7 @@ use own_offers::OwnOffers;
 use request::Lapse;
 pub(crate) use ride::NO_MORE_CODES;
 pub(crate) use shift_key::Shifts;
+use wishes::Wishes;
 
 /// Everything a driver has beyond its agreements.
 pub(crate) struct Driver {
@@ -91,6 +94,7 @@ pub(crate) struct Driver {
     by_origin: Buckets<Origin>,
     lapses: VecDeque<Lapse>,
     idled: Idled,
+    wishes: Wishes,
     /// The user knows that no offer goes out from here.
     told_home: bool,
     /// The tariff that was compared with those of others.
@@ -163,6 +167,7 @@ impl Driver {
             by_origin: Buckets::new(limits.requests_per_origin, limits.request_buckets, hash_key),
             lapses: VecDeque::new(),
             idled: Idled::default(),
+            wishes: Wishes::default(),
             told_home: false,
             compared: None,
         }

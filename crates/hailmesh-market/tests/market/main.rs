@@ -6,6 +6,7 @@ mod clocks;
 mod faults;
 mod ghosts;
 mod history;
+mod lures;
 mod matching;
 mod nearer;
 mod newcomers;

@@ -65,10 +65,10 @@ pub(super) async fn run(homes: &Homes, out: Output) -> Result<Exit, Failure> {
         ));
     }
     if let Some(advice) = &state.advice {
-        let who = if advice.riders == 1 {
-            "a rider waits".to_owned()
-        } else {
-            format!("{} riders wait", advice.riders)
+        let who = match advice.riders {
+            0 => "no rider has asked for you here, and you came from".to_owned(),
+            1 => "a rider waits".to_owned(),
+            riders => format!("{riders} riders wait"),
         };
         let drive = output::span(advice.drive_ms.into());
         lines.push((

@@ -1,0 +1,128 @@
+//! The standing of wishes: whether riders who seem to wait take a car that comes (P20.5).
+//!
+//! Wishes cost nothing, and from afar false ones look like a shortage. But real riders take a free car. So
+//! a car that is still free after a while beside them, or after it has followed its advice, shows that
+//! the wishes are false. The node then advises the way back, and nothing else for an hour. It looks at no
+//! key and at no answer, so an attacker gains nothing by changing them.
+
+use hailmesh_types::{Cell, Duration, Timestamp};
+use hailmesh_wire::RiderOffer;
+
+use super::Driver;
+use super::advice::NEAR;
+use crate::matching::Candidate;
+use crate::output::Event;
+use crate::shared::Shared;
+use crate::view::Advice;
+
+/// Within this drive, a pair's turn comes in about half a minute ([`Reach`](crate::matching::Reach)).
+const NEARBY: Duration = Duration::from_secs(240);
+/// So many riders nearby need the car. One or two may have left without a word.
+const SEVERAL: usize = 3;
+/// Riders nearby take a car within this time, if they exist.
+const TAKEN_NEARBY: Duration = Duration::from_secs(60);
+/// A car that has followed its advice is taken within this time after it should be there. The riders that
+/// it came for may have other cars by then, so it waits for the next ones.
+const TAKEN_THERE: Duration = Duration::from_secs(120);
+/// How long the node believes no wishes after they have failed.
+const DOUBTED: Duration = Duration::from_secs(3_600);
+
+/// What the driver is told then.
+const NOT_TAKEN: &str = "riders seem to wait around you, but none has asked for your car: they may not exist, so \
+                         wait where you usually find rides";
+
+/// What a driver has seen of wishes.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Wishes {
+    wait: Option<Wait>,
+    doubted_until: Option<Timestamp>,
+}
+
+/// The time from one ride to the next.
+#[derive(Clone, Copy)]
+struct Wait {
+    since: Timestamp,
+    /// Where it began, and where the car was at the last look.
+    start: Cell,
+    last: Cell,
+    /// Since when several riders have waited nearby.
+    nearby_since: Option<Timestamp>,
+    trip: Trip,
+}
+
+/// What a free car does about its advice. The node sees that by the car's cell.
+#[derive(Clone, Copy)]
+enum Trip {
+    None,
+    /// It has moved while it had this advice.
+    Begun(Advice),
+    /// It has come half of the way, and should have a ride by then.
+    Followed(Timestamp),
+    /// It has found none, and is not back at its start.
+    InVain,
+}
+
+impl Wishes {
+    pub(super) fn are_doubted(&self, now: Timestamp) -> bool {
+        self.doubted_until.is_some_and(|until| now < until)
+    }
+}
+
+impl Shared {
+    /// Whether several of these riders wait nearby.
+    pub(super) fn are_nearby(&self, here: Cell, riders: &[Candidate<RiderOffer>]) -> bool {
+        let drives = riders.iter().map(|rider| self.drive(here, rider.booked.offer.body().cell));
+        drives.filter(|drive| *drive <= NEARBY).take(SEVERAL).count() == SEVERAL
+    }
+}
+
+impl Driver {
+    /// The car is still free, and these are the nearest riders that it suits.
+    pub(super) fn judge_wishes(&mut self, shared: &mut Shared, here: Cell, riders: &[Candidate<RiderOffer>]) {
+        let (now, since) = (shared.now, self.free_since);
+        let new = Wait { since, start: here, last: here, nearby_since: None, trip: Trip::None };
+        let mut wait = self.present_wait().unwrap_or(new);
+        if wait.last != here {
+            (wait.trip, wait.last) = (self.trip_after_move(shared, &wait, here), here);
+        }
+        wait.nearby_since = shared.are_nearby(here, riders).then(|| wait.nearby_since.unwrap_or(now));
+        let is_left_standing = wait.nearby_since.is_some_and(|since| now >= since + TAKEN_NEARBY);
+        if is_left_standing || matches!(wait.trip, Trip::Followed(by) if now >= by) {
+            if !self.wishes.are_doubted(now) {
+                shared.notify(Event::Notice(NOT_TAKEN.to_owned()));
+                wait.trip = if shared.drive(here, wait.start) > NEAR { Trip::InVain } else { Trip::None };
+            }
+            self.wishes.doubted_until = Some(now + DOUBTED);
+        }
+        self.wishes.wait = Some(wait);
+    }
+
+    fn present_wait(&self) -> Option<Wait> {
+        self.wishes.wait.filter(|wait| wait.since == self.free_since)
+    }
+
+    fn trip_after_move(&self, shared: &Shared, wait: &Wait, here: Cell) -> Trip {
+        let left = |advice: &Advice| shared.drive(here, advice.cell);
+        let is_doubting = self.wishes.are_doubted(shared.now);
+        let advice = match wait.trip {
+            Trip::Followed(_) => return wait.trip,
+            Trip::InVain if is_doubting && shared.drive(here, wait.start) > NEAR => return wait.trip,
+            _ if is_doubting => None,
+            // One-way streets may lead away from the place at first.
+            Trip::Begun(advice) if left(&advice) <= advice.drive.saturating_add(NEAR) => Some(advice),
+            _ => self.shortage(shared, wait.last, shared.now),
+        };
+        match advice {
+            Some(advice) if left(&advice) <= advice.drive.half() => {
+                Trip::Followed(shared.now + left(&advice) + TAKEN_THERE)
+            }
+            advice => advice.map_or(Trip::None, Trip::Begun),
+        }
+    }
+
+    /// The way to where the car stood before it drove in vain.
+    pub(super) fn way_back(&self, shared: &Shared, here: Cell) -> Option<Advice> {
+        let cell = self.present_wait().filter(|wait| matches!(wait.trip, Trip::InVain))?.start;
+        Some(Advice { cell, drive: shared.drive(here, cell), riders: 0 })
+    }
+}

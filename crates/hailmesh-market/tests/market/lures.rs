@@ -1,0 +1,160 @@
+//! False wishes that lure a free car away (P20.5).
+
+use hailmesh_market::{Advice, Command, Event, RideId, Wish};
+use hailmesh_types::{Duration, GeoPoint, Private};
+use hailmesh_wire::RideState;
+
+use crate::matching::off;
+use crate::scenarios::{HERE, THERE, board, complete};
+use crate::world::*;
+
+/// Enough places for a shortage, each about ten minutes from the car.
+const FAR: [(f64, f64); 4] = [(2_500.0, 0.0), (-2_500.0, 0.0), (0.0, 2_500.0), (0.0, -2_500.0)];
+/// About two minutes from it.
+const NEARBY: (f64, f64) = (500.0, 0.0);
+
+/// One free car.
+struct Street {
+    world: World,
+    car: Name,
+}
+
+impl Street {
+    fn new(seed: u64) -> Self {
+        let mut world = World::of(seed);
+        let car = world.driver(HERE);
+        Self { world, car }
+    }
+
+    /// Riders begin to wait at these places, and take no car: they hear of none.
+    fn wish_falsely(&mut self, places: &[(f64, f64)]) -> Vec<(Name, RideId)> {
+        let patience = Duration::from_secs(600);
+        let one = |(north_m, east_m): &(f64, f64)| {
+            let rider = self.world.rider();
+            self.world.network.cut.insert((self.car, rider));
+            (rider, self.world.ask(rider, Wish { patience, ..wish(&off(*north_m, *east_m), THERE) }))
+        };
+        let riders = places.iter().map(one).collect();
+        self.world.run(15_000);
+        riders
+    }
+
+    fn withdraw(&mut self, riders: Vec<(Name, RideId)>) {
+        for (rider, ride) in riders {
+            self.world.command(rider, Command::Cancel(ride)).unwrap();
+        }
+        self.world.run(5_000);
+    }
+
+    fn advice(&self) -> Option<Advice> {
+        self.world.hosts[self.car].market.as_ref().unwrap().advice(self.world.time(self.car))
+    }
+
+    /// Whether a new shortage gets the driver the advice to go there.
+    fn is_drawn(&mut self) -> bool {
+        let riders = self.wish_falsely(&FAR);
+        let is_drawn = self.advice().is_some_and(|advice| advice.riders > 0);
+        self.withdraw(riders);
+        is_drawn
+    }
+
+    /// Drives these tenths of the straight way from [`HERE`] to a place, each in 20 s.
+    fn drive(&mut self, to: GeoPoint, tenths: impl IntoIterator<Item = i32>) {
+        let from = *place(HERE).expose();
+        for tenth in tenths {
+            let between = |from: i32, to: i32| from + (to - from) / 10 * tenth;
+            let at =
+                GeoPoint::from_e7(between(from.lat_e7(), to.lat_e7()), between(from.lon_e7(), to.lon_e7()));
+            self.world.command(self.car, Command::Move(Private(at.unwrap()))).unwrap();
+            self.world.run(20_000);
+        }
+    }
+
+    /// Follows the advice to a shortage that is over before the car comes near. Returns where that was.
+    fn drive_to_wishes_that_vanish(&mut self) -> GeoPoint {
+        let riders = self.wish_falsely(&FAR);
+        let there = self.advice().expect("a shortage").cell.centre();
+        self.drive(there, 1..=2);
+        self.withdraw(riders);
+        self.drive(there, 3..=10);
+        there
+    }
+
+    fn warnings(&self) -> usize {
+        let warns = |event: &&Event| matches!(event, Event::Notice(text) if text.contains("may not exist"));
+        self.world.hosts[self.car].events.iter().filter(warns).count()
+    }
+}
+
+#[test]
+fn riders_nearby_who_leave_a_car_standing_end_the_advice_for_an_hour() {
+    let mut street = Street::new(700);
+    assert!(street.is_drawn());
+    // New keys each time, none of them older than 40 s.
+    let mut riders = street.wish_falsely(&[NEARBY; 3]);
+    assert!(!street.is_drawn(), "they are about to take the car");
+    assert_eq!(street.warnings(), 0);
+    for _ in 0..4 {
+        let next = street.wish_falsely(&[NEARBY; 3]);
+        street.withdraw(std::mem::replace(&mut riders, next));
+    }
+    street.withdraw(riders);
+    assert_eq!((street.warnings(), street.advice()), (1, None));
+    street.world.run(3_400_000);
+    assert!(!street.is_drawn());
+    street.world.run(200_000);
+    assert!(street.is_drawn());
+}
+
+#[test]
+fn a_car_that_has_followed_its_advice_in_vain_is_sent_back_and_not_away_again() {
+    let mut street = Street::new(701);
+    let there = street.drive_to_wishes_that_vanish();
+    assert_eq!(street.warnings(), 0, "other riders may come");
+    street.world.run(420_000);
+    assert_eq!(street.warnings(), 1);
+    let back = street.advice().expect("the way back");
+    assert_eq!(back.riders, 0);
+    assert!(back.cell.centre().distance_m(*place(HERE).expose()) < 200.0, "{back:?}");
+    street.drive(there, (1..10).rev());
+    street.drive(back.cell.centre(), [10, 10]);
+    assert_eq!(street.advice(), None, "it is back");
+    assert!(!street.is_drawn());
+}
+
+#[test]
+fn a_ride_at_the_end_of_the_way_keeps_the_advice_going() {
+    let mut street = Street::new(702);
+    let there = street.drive_to_wishes_that_vanish();
+    let Street { world, car } = &mut street;
+    let rider = world.rider();
+    let ride = world.request(rider, &format!("{},{}", there.lat(), there.lon()), HERE);
+    assert!(world.run_until(30_000, |world| world.state(rider, ride) == Some(RideState::Firm)));
+    board(world, *car, rider, ride);
+    world.run(600_000);
+    complete(world, *car, rider, ride);
+    // Otherwise it would tell the next riders of the car.
+    world.crash(rider);
+    street.drive(there, [0]);
+    street.world.run(600_000);
+    assert!(street.is_drawn());
+    assert_eq!(street.warnings(), 0);
+}
+
+#[test]
+fn two_riders_who_have_gone_and_a_drive_of_ones_own_prove_nothing() {
+    let mut street = Street::new(703);
+    let gone = street.wish_falsely(&[NEARBY; 2]);
+    street.world.run(120_000);
+    street.withdraw(gone);
+    let riders = street.wish_falsely(&FAR);
+    assert!(street.advice().is_some());
+    // Between two of the places.
+    let elsewhere = *place(&off(1_500.0, 1_500.0)).expose();
+    street.drive(elsewhere, 1..=10);
+    street.withdraw(riders);
+    street.drive(elsewhere, [0]);
+    street.world.run(900_000);
+    assert!(street.is_drawn());
+    assert_eq!(street.warnings(), 0);
+}

@@ -13,7 +13,9 @@ use crate::input::Origin;
 use crate::tables::sorted::SortedMap;
 
 /// An honest rider that takes another car says so within this.
-const FREE: Duration = Duration::from_secs(1);
+const BRIEF: Duration = Duration::from_secs(1);
+/// So much of brief holds in a row is free, and from then on one second in [`TIMES`].
+const FREE: Duration = Duration::from_secs(3);
 /// How many times as long as it was kept for nothing a driver refuses the address, or wants to have driven
 /// riders from there.
 const TIMES: u32 = 6;
@@ -26,7 +28,11 @@ const KNOWN_MAX: usize = 1_024;
 
 /// Addresses whose riders did not confirm or did not board, and those whose riders came along.
 #[derive(Default)]
-pub(super) struct Idled(SortedMap<Option<Origin>, Idle>);
+pub(super) struct Idled {
+    known: SortedMap<Option<Origin>, Idle>,
+    /// When the brief holds so far will be made up for. They are common, so one count serves all addresses.
+    made_up: Option<Timestamp>,
+}
 
 #[derive(Clone, Copy, Default)]
 struct Idle {
@@ -42,7 +48,7 @@ impl Idled {
     /// A rider from there has kept the driver for so long and taken no ride. The first time may be bad
     /// luck. Returns for how long the driver refuses riders from there.
     pub(super) fn note(&mut self, now: Timestamp, from: Option<Origin>, kept: Duration) -> Duration {
-        if kept <= FREE {
+        if kept <= BRIEF && self.is_free(now, kept) {
             return Duration::ZERO;
         }
         let is_known = self.is_known(now, from);
@@ -57,6 +63,13 @@ impl Idled {
         if is_known { costs } else { Duration::ZERO }
     }
 
+    /// Counts a brief hold, and says whether there have been few. Many of them are as bad as a long one.
+    fn is_free(&mut self, now: Timestamp, kept: Duration) -> bool {
+        let made_up = self.made_up.unwrap_or(now).clamp(now, now + REMEMBERED) + kept.saturating_mul(TIMES);
+        self.made_up = Some(made_up);
+        made_up <= now + FREE.saturating_mul(TIMES)
+    }
+
     /// A rider from there has been in the car for so long, and both have signed the bill.
     pub(super) fn ridden(&mut self, from: Option<Origin>, took: Duration) {
         let idle = self.of(from);
@@ -66,22 +79,23 @@ impl Idled {
     /// What is known of an address. Where there is no room, the one goes that did no harm for the longest
     /// time.
     fn of(&mut self, from: Option<Origin>) -> &mut Idle {
-        if self.0.len() >= KNOWN_MAX && !self.0.contains_key(&from) {
-            let oldest = self.0.iter().min_by_key(|(_, idle)| idle.at).map(|(from, _)| *from);
-            oldest.and_then(|from| self.0.remove(&from));
+        if self.known.len() >= KNOWN_MAX && !self.known.contains_key(&from) {
+            let oldest = self.known.iter().min_by_key(|(_, idle)| idle.at).map(|(from, _)| *from);
+            oldest.and_then(|from| self.known.remove(&from));
         }
-        self.0.get_or_insert_with(from, Idle::default)
+        self.known.get_or_insert_with(from, Idle::default)
     }
 
     /// Whether riders from there get only a short hold.
     pub(super) fn is_known(&self, now: Timestamp, from: Option<Origin>) -> bool {
-        let at = self.0.get(&from).and_then(|idle| idle.at);
+        let at = self.known.get(&from).and_then(|idle| idle.at);
         at.is_some_and(|at| now < at + REMEMBERED)
     }
 
     /// Whether riders from there have to wait. Most drivers remember no address, and ask for none.
     pub(super) fn is_refused(&self, now: Timestamp, from: impl Fn() -> Option<Origin>) -> bool {
-        let until = (self.0.len() > 0).then(|| self.0.get(&from())).flatten().and_then(|idle| idle.until);
+        let until =
+            (self.known.len() > 0).then(|| self.known.get(&from())).flatten().and_then(|idle| idle.until);
         until.is_some_and(|until| now < until)
     }
 }

@@ -236,8 +236,9 @@ fn nor_do_riders_that_confirm_and_vanish() {
     assert!((5..30).contains(&share), "{share}");
 }
 
-#[test]
-fn nor_do_riders_that_cancel_while_it_is_free() {
+/// Riders of one address book a car one after the other, and cancel after so many milliseconds. Returns the
+/// share of the time that it was booked, per cent, and whether its driver was told.
+fn booked_and_cancelled(after_ms: u64) -> (u64, bool) {
     let mut world = World::of(430);
     let driver = world.driver(HERE);
     let riders: Vec<Name> = (0..110).map(|_| world.rider()).collect();
@@ -250,22 +251,36 @@ fn nor_do_riders_that_cancel_while_it_is_free() {
     world.run(1_000);
     let began_ms = world.now_ms;
     let mut held_ms = 0;
-    for rider in riders {
+    for rider in riders.iter().copied() {
         let ride = world.ask(rider, wish(HERE, THERE));
-        let asked_ms = world.now_ms;
         if world.run_until(15_000, |world| world.state(rider, ride) == Some(RideState::Firm)) {
-            // By the tariff cancelling costs nothing for two minutes.
-            world.run(100_000);
-            held_ms += world.now_ms - asked_ms;
+            // The next one does not wait for a new offer.
+            world.network.deaf.extend(&riders);
+            world.run(after_ms);
+            world.network.deaf.clear();
+            held_ms += after_ms;
         }
         world.command(rider, Command::Cancel(ride)).unwrap();
-        world.run(1_000);
+        world.run(100);
     }
     let share = held_ms * 100 / (world.now_ms - began_ms);
-    println!("held for {share} % of the time");
-    assert!((10..30).contains(&share), "{share}");
+    println!("cancelled after {after_ms} ms: booked for {share} % of the time");
     let says = |event: &Event| matches!(event, Event::Notice(text) if text.contains("share an address"));
-    assert!(world.hosts[driver].events.iter().any(says), "the driver wonders why nobody comes");
+    (share, world.hosts[driver].events.iter().any(says))
+}
+
+#[test]
+fn nor_do_riders_that_cancel_while_it_is_free() {
+    // By the tariff cancelling costs nothing for two minutes.
+    let (share, is_told) = booked_and_cancelled(100_000);
+    assert!((10..30).contains(&share), "{share}");
+    assert!(is_told, "the driver wonders why nobody comes");
+}
+
+#[test]
+fn nor_do_riders_that_cancel_within_a_second() {
+    let (share, _) = booked_and_cancelled(800);
+    assert!((5..30).contains(&share), "{share}");
 }
 
 #[test]

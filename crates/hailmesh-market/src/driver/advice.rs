@@ -27,14 +27,15 @@ const RIDERS_PER_CAR: u32 = 2;
 const FEW_PLACES: u32 = 3;
 
 impl Driver {
-    /// Where this car is to go, if it stands.
+    /// Where this car is to go, if it is free.
     pub(crate) fn advice(&self, shared: &Shared, now: Timestamp) -> Option<Advice> {
-        let stands = self.online && self.is_free() && now >= self.free_since + STOOD;
-        let here = self.cell().filter(|_| stands)?;
+        let here = self.cell().filter(|_| self.online && self.is_free())?;
         if self.wishes.are_doubted(now) {
             self.way_back(shared, here)
-        } else {
+        } else if now >= self.free_since + STOOD {
             self.shortage(shared, here, now)
+        } else {
+            None
         }
     }
 

@@ -322,6 +322,11 @@ impl Driver {
         } else if alone || outcome == Outcome::Completed {
             self.brought(shared, one.boarded_at, one.destination());
         }
+        if one.boarded_at.is_some() {
+            self.wishes.end_wait();
+        } else if firm {
+            self.skip_booking(shared, Duration::between(one.bound.at, shared.now));
+        }
         if self.key == slot.key {
             self.slot_opened(shared, firm);
         }

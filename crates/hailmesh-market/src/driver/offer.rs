@@ -59,6 +59,7 @@ impl Driver {
                 shared.begin_shift();
             }
             self.free_since = shared.now;
+            self.wishes.end_wait();
         }
         self.online = true;
         self.occupied_until = Timestamp::MIN;

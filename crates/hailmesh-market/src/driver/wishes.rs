@@ -3,7 +3,7 @@
 //! Wishes cost nothing, and from afar false ones look like a shortage. But real riders take a free car. So
 //! a car that is still free after a while beside them, or after it has followed its advice, shows that
 //! the wishes are false. The node then advises the way back, and nothing else for an hour. It looks at no
-//! key and at no answer, so an attacker gains nothing by changing them.
+//! key and at no answer, and only a rider who boards has taken the car: an attacker can book from afar.
 
 use hailmesh_types::{Cell, Duration, Timestamp};
 use hailmesh_wire::RiderOffer;
@@ -28,7 +28,7 @@ const TAKEN_THERE: Duration = Duration::from_secs(120);
 const DOUBTED: Duration = Duration::from_secs(3_600);
 
 /// What the driver is told then.
-const NOT_TAKEN: &str = "riders seem to wait around you, but none has asked for your car: they may not exist, so \
+const NOT_TAKEN: &str = "riders seem to wait around you, but none has taken your car: they may not exist, so \
                          wait where you usually find rides";
 
 /// What a driver has seen of wishes.
@@ -41,7 +41,6 @@ pub(super) struct Wishes {
 /// The time from one ride to the next.
 #[derive(Clone, Copy)]
 struct Wait {
-    since: Timestamp,
     /// Where it began, and where the car was at the last look.
     start: Cell,
     last: Cell,
@@ -66,6 +65,11 @@ impl Wishes {
     pub(super) fn are_doubted(&self, now: Timestamp) -> bool {
         self.doubted_until.is_some_and(|until| now < until)
     }
+
+    /// A rider has boarded, or the driver has come back from a break.
+    pub(super) const fn end_wait(&mut self) {
+        self.wait = None;
+    }
 }
 
 impl Shared {
@@ -79,9 +83,9 @@ impl Shared {
 impl Driver {
     /// The car is still free, and these are the nearest riders that it suits.
     pub(super) fn judge_wishes(&mut self, shared: &mut Shared, here: Cell, riders: &[Candidate<RiderOffer>]) {
-        let (now, since) = (shared.now, self.free_since);
-        let new = Wait { since, start: here, last: here, nearby_since: None, trip: Trip::None };
-        let mut wait = self.present_wait().unwrap_or(new);
+        let now = shared.now;
+        let new = Wait { start: here, last: here, nearby_since: None, trip: Trip::None };
+        let mut wait = self.wishes.wait.unwrap_or(new);
         if wait.last != here {
             (wait.trip, wait.last) = (self.trip_after_move(shared, &wait, here), here);
         }
@@ -97,8 +101,18 @@ impl Driver {
         self.wishes.wait = Some(wait);
     }
 
-    fn present_wait(&self) -> Option<Wait> {
-        self.wishes.wait.filter(|wait| wait.since == self.free_since)
+    /// The car was booked for so long, and nobody has boarded. That time shows nothing: no other rider
+    /// could take the car, and it did not drive by advice.
+    pub(super) fn skip_booking(&mut self, shared: &Shared, booked: Duration) {
+        let (Some(here), Some(wait)) = (self.cell(), &mut self.wishes.wait) else { return };
+        // A booking of a moment must not hide a drive before it.
+        if shared.drive(wait.last, here).half() <= booked {
+            wait.last = here;
+        }
+        wait.nearby_since = wait.nearby_since.map(|since| since + booked);
+        if let Trip::Followed(by) = &mut wait.trip {
+            *by = *by + booked;
+        }
     }
 
     fn trip_after_move(&self, shared: &Shared, wait: &Wait, here: Cell) -> Trip {
@@ -122,7 +136,7 @@ impl Driver {
 
     /// The way to where the car stood before it drove in vain.
     pub(super) fn way_back(&self, shared: &Shared, here: Cell) -> Option<Advice> {
-        let cell = self.present_wait().filter(|wait| matches!(wait.trip, Trip::InVain))?.start;
+        let cell = self.wishes.wait.filter(|wait| matches!(wait.trip, Trip::InVain))?.start;
         Some(Advice { cell, drive: shared.drive(here, cell), riders: 0 })
     }
 }

@@ -60,14 +60,17 @@ impl Street {
 
     /// Drives these tenths of the straight way from [`HERE`] to a place, each in 20 s.
     fn drive(&mut self, to: GeoPoint, tenths: impl IntoIterator<Item = i32>) {
-        let from = *place(HERE).expose();
         for tenth in tenths {
-            let between = |from: i32, to: i32| from + (to - from) / 10 * tenth;
-            let at =
-                GeoPoint::from_e7(between(from.lat_e7(), to.lat_e7()), between(from.lon_e7(), to.lon_e7()));
-            self.world.command(self.car, Command::Move(Private(at.unwrap()))).unwrap();
+            self.move_to(to, tenth);
             self.world.run(20_000);
         }
+    }
+
+    fn move_to(&mut self, to: GeoPoint, tenth: i32) {
+        let from = *place(HERE).expose();
+        let between = |from: i32, to: i32| from + (to - from) / 10 * tenth;
+        let at = GeoPoint::from_e7(between(from.lat_e7(), to.lat_e7()), between(from.lon_e7(), to.lon_e7()));
+        self.world.command(self.car, Command::Move(Private(at.unwrap()))).unwrap();
     }
 
     /// Follows the advice to a shortage that is over before the car comes near. Returns where that was.
@@ -78,6 +81,27 @@ impl Street {
         self.withdraw(riders);
         self.drive(there, 3..=10);
         there
+    }
+
+    /// A rider at the car books it, and cancels after so many milliseconds.
+    fn book_and_cancel(&mut self, at: GeoPoint, after_ms: u64) {
+        let (rider, ride) = self.book(at);
+        self.world.run(after_ms);
+        self.cancel(rider, ride);
+    }
+
+    fn cancel(&mut self, rider: Name, ride: RideId) {
+        self.world.command(rider, Command::Cancel(ride)).unwrap();
+        self.world.run(1_000);
+        self.world.crash(rider);
+    }
+
+    /// A rider at this place books the car. It has to be stopped later, or it tells others of the car.
+    fn book(&mut self, at: GeoPoint) -> (Name, RideId) {
+        let rider = self.world.rider();
+        let ride = self.world.request(rider, &format!("{},{}", at.lat(), at.lon()), HERE);
+        assert!(self.world.run_until(30_000, |world| world.state(rider, ride) == Some(RideState::Firm)));
+        (rider, ride)
     }
 
     fn warnings(&self) -> usize {
@@ -123,17 +147,58 @@ fn a_car_that_has_followed_its_advice_in_vain_is_sent_back_and_not_away_again() 
 }
 
 #[test]
+fn riders_who_book_and_cancel_do_not_make_wishes_true() {
+    let mut street = Street::new(704);
+    let riders = street.wish_falsely(&FAR);
+    let there = street.advice().expect("a shortage").cell.centre();
+    // The car is booked whenever its node learns that it has moved.
+    for tenth in 1..=6 {
+        let (rider, ride) = street.book(*place(HERE).expose());
+        street.move_to(there, tenth);
+        street.cancel(rider, ride);
+        street.world.run(15_000);
+    }
+    street.withdraw(riders);
+    street.drive(there, 7..=10);
+    for _ in 0..8 {
+        street.world.run(60_000);
+        street.book_and_cancel(there, 500);
+    }
+    assert_eq!(street.warnings(), 1);
+    let back = street.advice().expect("the way back, also right after a booking");
+    assert!(back.cell.centre().distance_m(*place(HERE).expose()) < 200.0, "{back:?}");
+    street.drive(there, (0..10).rev());
+    assert!(!street.is_drawn());
+}
+
+#[test]
+fn a_drive_to_a_rider_who_cancels_is_not_taken_for_following_the_advice() {
+    let mut street = Street::new(705);
+    let riders = street.wish_falsely(&FAR);
+    let there = street.advice().expect("a shortage").cell.centre();
+    let (rider, ride) = street.book(*place(HERE).expose());
+    street.withdraw(riders);
+    street.drive(there, (1..=7).flat_map(|tenth| [tenth; 2]));
+    let riders = street.wish_falsely(&FAR);
+    street.cancel(rider, ride);
+    street.world.run(30_000);
+    street.withdraw(riders);
+    street.world.run(900_000);
+    assert_eq!(street.warnings(), 0);
+}
+
+#[test]
 fn a_ride_at_the_end_of_the_way_keeps_the_advice_going() {
     let mut street = Street::new(702);
     let there = street.drive_to_wishes_that_vanish();
+    // The first rider finds a nearer car. The time that it has kept this one does not count.
+    street.book_and_cancel(there, 420_000);
+    street.world.run(5_000);
+    let (rider, ride) = street.book(there);
     let Street { world, car } = &mut street;
-    let rider = world.rider();
-    let ride = world.request(rider, &format!("{},{}", there.lat(), there.lon()), HERE);
-    assert!(world.run_until(30_000, |world| world.state(rider, ride) == Some(RideState::Firm)));
     board(world, *car, rider, ride);
     world.run(600_000);
     complete(world, *car, rider, ride);
-    // Otherwise it would tell the next riders of the car.
     world.crash(rider);
     street.drive(there, [0]);
     street.world.run(600_000);

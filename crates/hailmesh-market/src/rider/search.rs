@@ -296,8 +296,9 @@ impl Rider {
         let haste = search.haste(now);
         if search.silent.values().sum::<u32>() >= EERIE && !search.told {
             search.told = true;
-            let text =
-                format!("{EERIE} cars near you do not answer and may not exist; your node asks others");
+            let text = format!(
+                "{EERIE} cars near you do not answer and may not exist; keep waiting while your node asks others"
+            );
             shared.notify(Event::Notice(text));
         }
         let most = usize::from(timers.hedge_max) << haste;

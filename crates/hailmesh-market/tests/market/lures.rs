@@ -1,6 +1,6 @@
 //! False wishes that lure a free car away (P20.5).
 
-use hailmesh_market::{Advice, Command, Event, RideId, Wish};
+use hailmesh_market::{Advice, Command, RideId, Wish};
 use hailmesh_types::{Duration, GeoPoint, Private};
 use hailmesh_wire::RideState;
 
@@ -105,8 +105,7 @@ impl Street {
     }
 
     fn warnings(&self) -> usize {
-        let warns = |event: &&Event| matches!(event, Event::Notice(text) if text.contains("may not exist"));
-        self.world.hosts[self.car].events.iter().filter(warns).count()
+        self.world.warned(self.car, "may not exist")
     }
 }
 

@@ -101,6 +101,24 @@ fn a_fare_far_above_the_others_needs_the_users_limit() {
 }
 
 #[test]
+fn a_rider_whose_limit_allows_ten_times_the_usual_fare_is_told() {
+    for (base, warnings) in [(2_500, 0), (25_000, 1)] {
+        let mut world = World::of(332);
+        let dear = priced(&mut world, DOOR, Tariff { base, minimum: base, ..Tariff::default() });
+        let others = ["40.7585,-73.9860", "40.7575,-73.9850"].map(|at| {
+            world.driver_with(at, |_| {}, |profile| profile.accept_mode = hailmesh_wire::AcceptMode::Ask)
+        });
+        world.run(500);
+        ride(&mut world, Wish { max_fare: Some(usd(50_000)), ..wish(NEAR, THERE) }, 1_000);
+        for other in others {
+            world.command(other, Command::GoOffline).unwrap();
+        }
+        assert!(world.run_until(60_000, |world| world.last_state(dear).is_some()), "{}", world.transcript());
+        assert_eq!(world.warned(world.hosts.len() - 1, "more than ten times"), warnings);
+    }
+}
+
+#[test]
 fn the_quoted_fare_is_the_agreed_fare() {
     let mut world = World::of(333);
     for (at, base) in [(DOOR, 317), (HERE, 263), ("40.7612,-73.9861", 401)] {
@@ -218,6 +236,7 @@ fn a_rider_whose_driver_cancels_gets_another_car_once() {
         // Two drivers now know where the rider waits: the user decides about the next one.
         let expected = if left == 0 { RideState::Requested } else { RideState::Cancelled };
         assert_eq!((view.state, view.counterparty.is_none()), (expected, left == 0));
+        assert_eq!(world.warned(rider, "two drivers have cancelled"), left);
     }
     world.run(60_000);
     assert_eq!(world.state(rider, ride), Some(RideState::Cancelled));

@@ -1,6 +1,6 @@
 //! Cars that do not exist, beside some that do (P5.14), and riders that do not want a car (P20.2).
 
-use hailmesh_market::{Command, Config, Event, Input, Origin, Role};
+use hailmesh_market::{Command, Config, Input, Origin, Role};
 use hailmesh_sim::adversary::{Attacker, Behaviour, SHOWN, Setup};
 use hailmesh_types::{Cell, Duration, NetworkName, Resolution};
 use hailmesh_wire::{Address, AnyStatement, DriverOffer, Kind, RideState, Signed};
@@ -72,6 +72,16 @@ fn nor_do_silent_cars_all_over_the_district() {
         println!("{cars} within {radius_m} m: firm after {took} ms");
         assert!(took < 6_000, "{took}");
     }
+}
+
+#[test]
+fn a_rider_whom_silent_cars_keep_waiting_is_told_once() {
+    let (mut world, rider) = street(410, 40, 0.0);
+    world.network.cut.extend((1..=HONEST.len()).map(|honest| (rider, rider + honest)));
+    world.ask(rider, wish(HERE, THERE));
+    assert!(world.run_until(5_000, |world| world.warned(rider, "may not exist") > 0));
+    world.run(20_000);
+    assert_eq!(world.warned(rider, "may not exist"), 1);
 }
 
 /// So many cars beside the rider that agree and vanish, all of one person, who has so many addresses.
@@ -265,8 +275,7 @@ fn booked_and_cancelled(after_ms: u64) -> (u64, bool) {
     }
     let share = held_ms * 100 / (world.now_ms - began_ms);
     println!("cancelled after {after_ms} ms: booked for {share} % of the time");
-    let says = |event: &Event| matches!(event, Event::Notice(text) if text.contains("share an address"));
-    (share, world.hosts[driver].events.iter().any(says))
+    (share, world.warned(driver, "share an address") > 0)
 }
 
 #[test]
@@ -292,11 +301,8 @@ fn a_car_is_not_shown_near_its_drivers_home() {
     world.command(rider, Command::Move(place(HERE))).unwrap();
     let known =
         |world: &World| world.hosts[rider].market.as_ref().unwrap().snapshot(world.time(rider)).drivers;
-    let says = |world: &World| {
-        world.hosts[driver].events.iter().filter(|event| matches!(event, Event::Notice(_))).count()
-    };
     world.run(30_000);
-    assert_eq!((known(&world), says(&world)), (0, 1));
+    assert_eq!((known(&world), world.warned(driver, "")), (0, 1));
     // On the way to work it appears, and on the way home it disappears.
     world.command(driver, Command::Move(place("40.7061,-74.0087"))).unwrap();
     world.command(rider, Command::Move(place("40.7061,-74.0087"))).unwrap();
@@ -391,6 +397,7 @@ fn bad_luck_is_not_malice() {
     };
     let is_served = |world: &mut World, rider| {
         world.run_until(15_000, |world| world.last_state(rider) == Some(RideState::Firm))
+            && world.warned(rider, "may not exist") == 0
     };
     // The car is in a tunnel when it is asked.
     let (mut world, driver, rider) = pair(460);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
 use hailmesh_market::{
-    Answer, Command, Config, DriverProfile, Input, Record, RideId, RideView, Role, Wish, WorkOrder,
+    Answer, Command, Config, DriverProfile, Event, Input, Record, RideId, RideView, Role, Wish, WorkOrder,
 };
 use hailmesh_types::{PeerKey, PublicKey};
 use hailmesh_wire::{
@@ -56,6 +56,8 @@ pub(crate) trait Shorthand {
     fn last_state(&self, name: Name) -> Option<RideState> {
         self.last_ride(name).map(|ride| ride.state)
     }
+    /// How many notices of a host hold this text.
+    fn warned(&self, name: Name, text: &str) -> usize;
     fn is_up(&self, name: Name) -> bool;
     fn peer(&self, name: Name) -> PeerKey;
 
@@ -139,6 +141,11 @@ impl Shorthand for World {
 
     fn last_ride(&self, name: Name) -> Option<RideView> {
         self.rides(name).into_iter().next()
+    }
+
+    fn warned(&self, name: Name, text: &str) -> usize {
+        let says = |event: &&Event| matches!(event, Event::Notice(told) if told.contains(text));
+        self.hosts[name].events.iter().filter(says).count()
     }
 
     fn is_up(&self, name: Name) -> bool {

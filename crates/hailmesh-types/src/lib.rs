@@ -13,6 +13,7 @@
 #![forbid(unsafe_code)]
 
 mod cell;
+mod file_limit;
 mod geo;
 mod ids;
 mod money;
@@ -27,6 +28,7 @@ mod time;
 mod vehicle;
 
 pub use cell::{Bounds, Cell, CellError, CellRect, Resolution};
+pub use file_limit::FileLimit;
 pub use geo::{GeoError, GeoPoint};
 pub use ids::{AgreementId, Hash, KeyError, NetworkName, NetworkNameError, PeerKey, PublicKey, StatementId};
 pub use money::{AMOUNT_MAX, Amount, Currency, Money, MoneyError};

@@ -3,6 +3,7 @@
 //!
 //! Each test prints its seed first; the same seed gives the same run.
 
+mod dispatchers;
 mod faults;
 mod matching;
 mod people;

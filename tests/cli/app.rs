@@ -5,7 +5,6 @@ use std::process::Command;
 
 use hailmesh_osm::{Tags, sample};
 
-use crate::machine::has;
 use crate::process::{AT, Place, program, text};
 
 /// Seven streets from west to east and seven avenues from north to south, some 1,500 m apart: a ride of minutes,
@@ -39,14 +38,8 @@ fn town(dir: &Path) -> PathBuf {
 }
 
 #[test]
+#[cfg_attr(lacks = "browser", ignore = "needs chromium and the Python package playwright")]
 fn a_ride_without_a_terminal() {
-    let python = std::env::var("HAILMESH_TEST_PYTHON").unwrap_or_else(|_| "python3".to_owned());
-    let modules = Command::new(&python).args(["-c", "import playwright"]).output();
-    if !has("chromium") || !modules.is_ok_and(|run| run.status.success()) {
-        assert!(std::env::var_os("CI").is_none(), "no browser: .ci/run installs chromium and playwright");
-        println!("SKIPPED: {python} has no module playwright, or there is no chromium");
-        return;
-    }
     let place = Place::new("web");
     let dir = place.path("");
     let signed = rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("a certificate");
@@ -54,13 +47,13 @@ fn a_ride_without_a_terminal() {
     std::fs::write(dir.join("key.pem"), signed.key_pair.serialize_pem()).expect("the folder is there");
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("web/app.py");
     let pictures = Path::new(env!("CARGO_TARGET_TMPDIR")).join("app");
-    let run = Command::new(&python)
+    let run = Command::new(env!("PYTHON"))
         .arg(script)
         .arg(program())
         .arg(town(&dir))
         .arg(&pictures)
         .output()
-        .expect("a program that has just run");
+        .expect("Python is installed");
     assert!(run.status.success(), "{}", String::from_utf8_lossy(&run.stderr));
     println!("pictures of all screens: {}", pictures.display());
 }

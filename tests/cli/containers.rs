@@ -1,8 +1,8 @@
 //! Tests the city of `docker-compose.yml`: every service restarts during a ride, the ride
 //! still ends normally, and Prometheus reads every node.
 //!
-//! It needs a container engine with Compose and the images of the files, or access to them;
-//! without an engine the test is skipped. The image holds the program beside this test.
+//! It needs a container engine with Compose and the images of the files, or access to them.
+//! The image holds the program beside this test.
 
 use std::path::Path;
 use std::process::Command;
@@ -72,7 +72,7 @@ impl Drop for City {
 /// Runs a command that must succeed, and returns its stdout. There is no timeout, because
 /// the first run fetches images, which may take minutes.
 fn ran(mut command: Command) -> String {
-    let output = command.output().expect("docker was there a moment ago");
+    let output = command.output().expect("docker is installed");
     let (out, err) = texts(&output);
     assert!(output.status.success(), "{command:?}\nstdout: {out}\nstderr: {err}");
     out
@@ -92,14 +92,8 @@ fn build_image() {
 }
 
 #[test]
+#[cfg_attr(lacks = "containers", ignore = "needs a container engine with Compose")]
 fn a_city_of_containers_takes_a_ride_while_each_of_them_starts_again() {
-    for needed in ["compose version", "version"] {
-        let found = Command::new("docker").args(needed.split(' ')).output();
-        if !found.as_ref().is_ok_and(|output| output.status.success()) {
-            println!("SKIPPED: no container engine with Compose here; docker-compose.yml is not tried");
-            return;
-        }
-    }
     build_image();
     let city = City::start();
 

@@ -11,31 +11,6 @@ use serde_json::Value;
 
 use crate::process::{AT, FROM, Node, Place, TO, text, texts};
 
-/// Whether a program is installed. `.ci/run` installs it, so it must be there in CI.
-pub(crate) fn has(tool: &str) -> bool {
-    let found = Command::new("sh").args(["-c", "command -v \"$0\"", tool]).stdout(Stdio::null()).status();
-    if found.is_ok_and(|status| status.success()) {
-        return true;
-    }
-    assert!(std::env::var_os("CI").is_none(), "{tool} is missing: .ci/run installs it");
-    println!("SKIPPED: no {tool} on this machine");
-    false
-}
-
-/// Whether this user may create namespaces with these flags of `unshare`: no package
-/// provides that.
-pub(crate) fn may_unshare(flags: &str) -> bool {
-    if !has("unshare") {
-        return false;
-    }
-    let tried = Command::new("unshare").args([flags, "true"]).stderr(Stdio::null()).status();
-    let may = tried.is_ok_and(|status| status.success());
-    if !may {
-        println!("SKIPPED: this machine does not let its users make namespaces (unshare {flags})");
-    }
-    may
-}
-
 /// Waits until the book of this home is empty.
 fn wait_silence(place: &Place, home: &Path) {
     let watch = Node::spawn(place.command(&["--home", &text(home), "offers", "--watch", "--json"]));
@@ -44,10 +19,8 @@ fn wait_silence(place: &Place, home: &Path) {
 }
 
 #[test]
+#[cfg_attr(lacks = "namespaces", ignore = "needs user namespaces and ip")]
 fn a_full_disk_offers_nothing_for_as_long_as_it_is_full() {
-    if !may_unshare("-rm") {
-        return;
-    }
     let mut place = Place::new("full-disk");
     let disk = place.path("disk");
     fs::create_dir(&disk).expect("a folder");
@@ -102,10 +75,8 @@ fn a_full_disk_offers_nothing_for_as_long_as_it_is_full() {
 }
 
 #[test]
+#[cfg_attr(lacks = "script", ignore = "needs script of util-linux")]
 fn a_closed_terminal_ends_a_node_in_order() {
-    if !has("script") {
-        return;
-    }
     let place = Place::new("hang-up");
     // `script` provides a terminal, which closes when `script` is killed. Tests that run under `nohup`
     // would pass an ignored SIGHUP on to the node.
@@ -145,8 +116,9 @@ fn nohup_outlives_the_terminal() {
 }
 
 #[test]
+#[cfg_attr(lacks = "faketime", ignore = "needs faketime")]
 fn a_wrong_clock_is_named_by_every_command() {
-    let Some(library) = faketime() else { return };
+    let library = faketime();
     let mut place = Place::new("wrong-clock");
     let driver = place.driver(&["--store", "memory"]);
     let invite = place.json(0, &["invite"])["invite"].as_str().expect("a line").to_owned();
@@ -172,20 +144,18 @@ fn a_wrong_clock_is_named_by_every_command() {
 }
 
 /// The library that gives processes another time.
-fn faketime() -> Option<String> {
-    if !has("faketime") {
-        return None;
-    }
+fn faketime() -> String {
     let output = Command::new("faketime").args(["+1m", "env"]).output().expect("faketime runs");
     let (out, _) = texts(&output);
-    out.lines().find_map(|line| line.strip_prefix("LD_PRELOAD=")).map(str::to_owned)
+    out.lines()
+        .find_map(|line| line.strip_prefix("LD_PRELOAD="))
+        .expect("faketime names its library")
+        .to_owned()
 }
 
 #[test]
+#[cfg_attr(lacks = "namespaces", ignore = "needs user namespaces and ip")]
 fn machines_with_ipv6_only_find_each_other() {
-    if !has("ip") || !has("nsenter") || !may_unshare("-rn") {
-        return;
-    }
     let mut place = Place::new("ipv6");
     let network = "ip link set lo up && ip link add d0 type veth peer name d1 && ip link set d0 up && ip link set d1 up \
                    && ip addr add fd00:77::1/64 dev d0 nodad && exec \"$0\" \"$@\"";

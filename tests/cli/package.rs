@@ -3,7 +3,6 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::machine::{has, may_unshare};
 use crate::process::{Place, program};
 
 fn run(command: &mut Command) -> String {
@@ -33,10 +32,8 @@ diff /tmp/before /tmp/after
 "#;
 
 #[test]
+#[cfg_attr(lacks = "mmdebstrap", ignore = "needs mmdebstrap, dpkg-deb and user namespaces")]
 fn the_package_installs_runs_and_leaves_nothing_behind_in_a_bare_debian() {
-    if !has("dpkg-deb") || !has("mmdebstrap") || !may_unshare("-r") {
-        return;
-    }
     let place = Place::new("package");
     let package = make(&place.path("out"));
     let inside = place.path("inside.sh");

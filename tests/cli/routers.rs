@@ -6,7 +6,6 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use crate::machine::{has, may_unshare};
 use crate::process::{AT, FROM, Node, Place, text};
 
 /// So near that the ride may end at once, without a question to the rider.
@@ -64,17 +63,14 @@ struct Internet {
 }
 
 impl Internet {
-    /// With these machines; none where the system allows no namespaces.
-    fn new(name: &str, machines: &str) -> Option<Self> {
-        if !has("ip") || !has("nft") || !has("nsenter") || !may_unshare("-rnm") {
-            return None;
-        }
+    /// With these machines.
+    fn new(name: &str, machines: &str) -> Self {
         let place = Place::new(name);
         let mut command = Command::new("unshare");
         command.args(["-rnm", "sh", "-c", &format!("{INTERNET}\n{machines}\necho made\nexec sleep 1000")]);
         let holder = Node::spawn(command);
         holder.wait_stdout(|line| line == "made");
-        Some(Self { place, holder })
+        Self { place, holder }
     }
 
     /// What runs a program on a machine.
@@ -164,10 +160,11 @@ impl Internet {
 }
 
 #[test]
+#[cfg_attr(lacks = "routers", ignore = "needs user namespaces, ip and nft")]
 fn strangers_behind_any_two_routers_ride() {
     let machines = "line relay 1; router home 2; router office 3; router carrier 4 random,fully-random; \
                     router hotel 5 '' 'meta l4proto udp drop'";
-    let Some(mut internet) = Internet::new("routers", machines) else { return };
+    let mut internet = Internet::new("routers", machines);
     let _relay = internet.node("relay", "relay", "");
     let line = internet.invite("relay");
     for (driver, rider, is_relayed) in
@@ -187,9 +184,10 @@ fn strangers_behind_any_two_routers_ride() {
 }
 
 #[test]
+#[cfg_attr(lacks = "routers", ignore = "needs user namespaces, ip and nft")]
 fn the_network_outlives_the_node_that_it_began_with() {
     let machines = "line relay 1; line street 2; router home 3; router office 4";
-    let Some(mut internet) = Internet::new("outlives", machines) else { return };
+    let mut internet = Internet::new("outlives", machines);
     let relay = internet.node("relay", "relay", "");
     let line = internet.invite("relay");
     let _public = internet.node("street", "driver", &line);
@@ -214,12 +212,11 @@ fn the_network_outlives_the_node_that_it_began_with() {
 }
 
 #[test]
+#[cfg_attr(lacks = "routers", ignore = "needs user namespaces, ip and nft")]
 fn a_quiet_node_is_reached_behind_a_router_that_forgets() {
     /// Routers keep a connection over UDP for 30 s or more; these give up sooner.
     const FORGETS: u64 = 18;
-    let Some(mut internet) = Internet::new("forgets", "line relay 1; router home 2; router office 3") else {
-        return;
-    };
+    let mut internet = Internet::new("forgets", "line relay 1; router home 2; router office 3");
     for router in ["home-router", "office-router"] {
         let forget = "for t in udp_timeout udp_timeout_stream; do \
                       echo $0 > /proc/sys/net/netfilter/nf_conntrack_$t || exit 1; done";
@@ -237,10 +234,9 @@ fn a_quiet_node_is_reached_behind_a_router_that_forgets() {
 }
 
 #[test]
+#[cfg_attr(lacks = "routers", ignore = "needs user namespaces, ip and nft")]
 fn a_ride_goes_on_when_an_address_changes() {
-    let Some(mut internet) = Internet::new("roams", "line relay 1; router home 2; router office 3") else {
-        return;
-    };
+    let mut internet = Internet::new("roams", "line relay 1; router home 2; router office 3");
     let _relay = internet.node("relay", "relay", "");
     let line = internet.invite("relay");
     let _nodes = [internet.node("home", "driver", &line), internet.node("office", "rider", &line)];
@@ -253,9 +249,10 @@ fn a_ride_goes_on_when_an_address_changes() {
 }
 
 #[test]
+#[cfg_attr(lacks = "routers", ignore = "needs user namespaces, ip and nft")]
 fn an_invitation_from_another_town_is_enough() {
     let machines = "line new-york 1; line paris 2; router home 3";
-    let Some(mut internet) = Internet::new("towns", machines) else { return };
+    let mut internet = Internet::new("towns", machines);
     let paris = "48.8566,2.3522";
     let _friend = internet.node("new-york", "driver", "");
     let line = internet.invite("new-york");

@@ -65,9 +65,9 @@ pub(crate) fn hex(bytes: &[u8]) -> String {
 
 /// Not a test of its own: the node that the tests start and kill.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "a child process of other tests"]
 async fn child() {
-    let Some(home) = setting(HOME) else { return };
-    let home = PathBuf::from(home);
+    let home = PathBuf::from(setting(HOME).expect("only the other tests start this"));
     let scenario = setting(SCENARIO).and_then(|name| scenario(&name)).expect("a scenario");
     let role = if setting(ROLE).as_deref() == Some("driver") { Role::Driver } else { Role::Rider };
     let mut settings = scenario.settings();

@@ -115,7 +115,7 @@ impl Host {
         let log = File::options().create(true).append(true).open(self.log()).expect("a log");
         let mut command = Command::new(std::env::current_exe().expect("this program has a name"));
         command
-            .args(["--exact", "child::child", "--nocapture", "--test-threads=1"])
+            .args(["--exact", "child::child", "--ignored", "--nocapture", "--test-threads=1"])
             .env(child::HOME, &self.home)
             .env(child::ROLE, self.role.name())
             .env(child::SCENARIO, plan.scenario.name)

@@ -34,6 +34,9 @@ use server::Server;
 const SQLITE_KILLS: usize = 200;
 const POSTGRES_KILLS: usize = 50;
 
+/// A case that every ride reaches: the driver dies after it has sent ACCEPT.
+const EXAMPLE: &str = "sqlite/ride/0.W1.0.sent/0.0";
+
 fn setting(name: &str) -> Option<u64> {
     let value = std::env::var(name).ok()?;
     Some(value.parse().unwrap_or_else(|_| panic!("{name}={value}: expected a number")))
@@ -74,8 +77,9 @@ fn sqlite_processes_are_killed_at_every_point() {
 }
 
 #[tokio::test]
+#[cfg_attr(lacks = "postgres", ignore = "needs Postgres, or HAILMESH_TEST_POSTGRES_URL")]
 async fn postgres_processes_are_killed_at_every_point() {
-    let Some(server) = Server::start().await else { return };
+    let server = Server::start().await;
     let (wanted, seed, url) = (kills(POSTGRES_KILLS), seed(), server.url.clone());
     let search = move || search(Kept::Postgres, wanted, seed, Some(&url));
     let survey = tokio::task::spawn_blocking(search).await.expect("no case panics");
@@ -102,13 +106,14 @@ fn seeded_faults_are_found() {
     }
 }
 
+/// Replays the case that `HAILMESH_KILL_ONLY` names, or else [`EXAMPLE`].
 #[tokio::test]
 async fn one_case_by_its_name() {
-    let Ok(name) = std::env::var("HAILMESH_KILL_ONLY") else { return };
+    let name = std::env::var("HAILMESH_KILL_ONLY").unwrap_or_else(|_| EXAMPLE.to_owned());
     let plan: Plan = name.parse().unwrap();
     let server = match plan.kept {
         Kept::Sqlite => None,
-        Kept::Postgres => Some(Server::start().await.expect("a Postgres server")),
+        Kept::Postgres => Some(Server::start().await),
     };
     let url = server.as_ref().map(|server| server.url.clone());
     let run = move || search::run_in_turn(&plan, url.as_deref(), true);
@@ -124,4 +129,5 @@ async fn one_case_by_its_name() {
         println!("{violation}");
     }
     assert!(ran.violations.is_empty());
+    assert!(ran.is_killed || name != EXAMPLE, "{name} killed no process");
 }

@@ -20,8 +20,9 @@ const RIDES: u64 = 60;
 /// Not a test itself, but the process that the tests below start and kill. It continues a
 /// history at the end of the journal, and reports each stored batch.
 #[tokio::test]
+#[ignore = "a child process of other tests"]
 async fn child() {
-    let Ok(path) = std::env::var(CHILD) else { return };
+    let path = std::env::var(CHILD).expect("only the tests below start this");
     let url = StoreUrl::Sqlite(path.into());
     let store = match Store::open(&url, &key(250), Options::default()).await {
         Ok(store) => store,
@@ -53,7 +54,7 @@ struct Writer {
 impl Writer {
     fn start(path: &Path) -> Self {
         let mut process = Command::new(std::env::current_exe().expect("this program has a name"))
-            .args(["--exact", "crash::child", "--nocapture", "--test-threads=1"])
+            .args(["--exact", "crash::child", "--ignored", "--nocapture", "--test-threads=1"])
             .env(CHILD, path)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

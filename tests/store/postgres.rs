@@ -23,8 +23,9 @@ use crate::server::Server;
 
 /// A single test, so that one server is enough and is stopped at the end.
 #[tokio::test]
+#[cfg_attr(lacks = "postgres", ignore = "needs Postgres, or HAILMESH_TEST_POSTGRES_URL")]
 async fn postgres() {
-    let Some(mut server) = Server::start().await else { return };
+    let server = Server::start().await;
     let mut failed = Vec::new();
     for (number, (name, test)) in conformance::ALL.iter().enumerate() {
         let place = place(&server, number as u64);
@@ -46,10 +47,12 @@ async fn postgres() {
     a_newer_schema_is_refused(&server).await;
     bad_addresses(&server).await;
     clock.says("bad addresses, newer schema");
-    if server.is_private() {
-        a_server_that_goes_away(&mut server).await;
-        clock.says("a server that goes away");
-    }
+}
+
+#[tokio::test]
+#[cfg_attr(lacks = "initdb", ignore = "needs initdb and postgres")]
+async fn a_journal_outlives_a_crash_of_its_server() {
+    a_server_that_goes_away(&mut Server::private().await).await;
 }
 
 /// Prints the time of each part, because the test runner shows only the sum.

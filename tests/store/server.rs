@@ -28,31 +28,21 @@ struct Private {
 }
 
 impl Server {
-    /// The available server. Without one it prints the reason and returns none, or fails
-    /// with `CI=true`.
-    pub(crate) async fn start() -> Option<Self> {
-        if let Ok(url) = env::var(URL) {
-            return Some(Self { url, private: None });
-        }
-        match Private::new() {
-            Ok(mut private) => {
-                private.run();
-                let url = private.url();
-                let mut server = Self { url, private: Some(private) };
-                server.wait().await;
-                Some(server)
-            }
-            Err(reason) => {
-                println!("SKIPPED: postgres: {reason}");
-                assert!(env::var("CI").as_deref() != Ok("true"), "postgres must be tested in CI: {reason}");
-                None
-            }
+    /// The server that the environment names, or else a private one.
+    pub(crate) async fn start() -> Self {
+        match env::var(URL) {
+            Ok(url) => Self { url, private: None },
+            Err(_) => Self::private().await,
         }
     }
 
-    /// Whether a test can stop and start it.
-    pub(crate) fn is_private(&self) -> bool {
-        self.private.is_some()
+    /// A server that a test can stop and start.
+    pub(crate) async fn private() -> Self {
+        let mut private = Private::new().unwrap_or_else(|reason| panic!("no Postgres server: {reason}"));
+        private.run();
+        let mut server = Self { url: private.url(), private: Some(private) };
+        server.wait().await;
+        server
     }
 
     /// Kills a private server.

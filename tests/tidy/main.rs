@@ -7,4 +7,5 @@
 mod dependencies;
 mod documents;
 mod files;
+mod skips;
 mod sources;

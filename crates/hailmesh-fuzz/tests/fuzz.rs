@@ -21,10 +21,10 @@ fn setting<T: std::str::FromStr>(name: &str) -> Option<T> {
 fn nothing_is_found_in_a_bounded_run() {
     let seed = setting("HAILMESH_FUZZ_SEED").unwrap_or(SEED);
     let seconds: f64 = setting("HAILMESH_FUZZ_SECONDS").unwrap_or(SECONDS);
-    let only: Option<String> = setting("HAILMESH_FUZZ_TARGET");
+    let only = setting::<String>("HAILMESH_FUZZ_TARGET").map(|name| target(&name).name);
     println!("seed {seed}");
     let mut broken = Vec::new();
-    for target in TARGETS.iter().filter(|target| only.as_ref().is_none_or(|only| only == target.name)) {
+    for target in TARGETS.iter().filter(|target| only.is_none_or(|only| only == target.name)) {
         let time = Duration::from_secs_f64(seconds * f64::from(target.weight));
         match bounded::run(&|bytes| target.check(bytes), target, seed, u64::MAX, time) {
             Ok(ran) => {
@@ -70,11 +70,15 @@ fn every_target_has_its_seeds_in_the_corpus_and_a_program_for_libfuzzer() {
 }
 
 /// Replays the input in the file that `HAILMESH_FUZZ_INPUT` names, for the target of
-/// `HAILMESH_FUZZ_TARGET`, and tells what happened in it.
+/// `HAILMESH_FUZZ_TARGET`, and tells what happened in it. Without them it replays a handshake of
+/// the corpus.
 #[test]
 fn one_input_from_a_file() {
-    let Some(path) = setting::<String>("HAILMESH_FUZZ_INPUT") else { return };
-    let name: String = setting("HAILMESH_FUZZ_TARGET").expect("HAILMESH_FUZZ_TARGET names the target");
+    let example = concat!(env!("CARGO_MANIFEST_DIR"), "/corpus/handshake/crash");
+    let (name, path): (String, String) = match setting("HAILMESH_FUZZ_INPUT") {
+        Some(path) => (setting("HAILMESH_FUZZ_TARGET").expect("HAILMESH_FUZZ_TARGET names the target"), path),
+        None => ("handshake".to_owned(), example.to_owned()),
+    };
     let bytes = std::fs::read(&path).unwrap_or_else(|error| panic!("{path}: {error}"));
     if name == "handshake" {
         for line in hailmesh_fuzz::handshake::drive(&bytes, None, true).log {

@@ -4,7 +4,6 @@
 //! `HAILMESH_API_SEED` and `HAILMESH_API_REQUESTS` set the seed and the number of requests.
 
 mod check;
-mod client;
 mod document;
 mod generate;
 mod story;

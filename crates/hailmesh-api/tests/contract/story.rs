@@ -75,11 +75,6 @@ impl<'d> Party<'d> {
         Self { node, server, token, http, document, secrets, reached: BTreeMap::new(), _folder: folder }
     }
 
-    /// The address of its API, and the token.
-    pub(crate) fn address(&self) -> [String; 2] {
-        [self.server.url(), self.token.expose().to_owned()]
-    }
-
     /// Sends a request and checks the answer.
     pub(crate) async fn send(&mut self, operation: &Operation, request: &Request) -> Result<Answer, String> {
         let method: Method = operation.method.parse().expect("a method");
@@ -242,7 +237,7 @@ fn text_of(body: &Option<Vec<u8>>) -> String {
 }
 
 /// Waits until the rider's book holds a driver.
-pub(crate) async fn sees_a_driver(rider: &mut Party<'_>) {
+async fn sees_a_driver(rider: &mut Party<'_>) {
     let looking = async {
         let mut looks = tokio::time::interval(Duration::from_millis(20));
         loop {

@@ -25,6 +25,9 @@ const PAIRS_MAX: usize = 1_600;
 /// From what samples are drawn.
 const SEED: u64 = 1;
 
+/// A schedule whose crash every ride reaches.
+const EXAMPLE: &str = "ride/0.2.after/lost";
+
 #[test]
 fn every_persistence_point_of_the_protocol_occurs() {
     let mut seen: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
@@ -52,19 +55,17 @@ fn every_persistence_point_of_the_protocol_occurs() {
     }
 }
 
-#[test]
-fn no_crash_books_a_person_twice() {
-    println!("seed {SEED}");
-    report(search(&scenarios(), Some(PAIRS_MAX), SEED));
-}
-
-/// All pairs of the scenarios that `HAILMESH_CRASH_SCENARIOS` names, with commas between, or
-/// of `all`. That takes a quarter of an hour, so that it runs only on request.
+/// All single crashes and a sample of the pairs. On request it runs all pairs of the scenarios that
+/// `HAILMESH_CRASH_SCENARIOS` names, with commas between, or of `all`, which takes a quarter of an hour.
 #[test]
 fn no_pair_of_crashes_books_a_person_twice() {
-    let Some(wanted) = setting("HAILMESH_CRASH_SCENARIOS") else { return };
+    let Some(wanted) = setting("HAILMESH_CRASH_SCENARIOS") else {
+        println!("seed {SEED}");
+        return report(search(&scenarios(), Some(PAIRS_MAX), SEED));
+    };
     let is_wanted = |name: &str| wanted == "all" || wanted.split(',').any(|one| one == name);
     let scenarios: Vec<_> = scenarios().into_iter().filter(|one| is_wanted(one.name)).collect();
+    assert!(!scenarios.is_empty(), "HAILMESH_CRASH_SCENARIOS={wanted} names no scenario");
     report(search(&scenarios, None, SEED));
 }
 
@@ -100,9 +101,10 @@ fn every_seeded_bug_is_found() {
     }
 }
 
+/// Replays the schedule that `HAILMESH_CRASH_ONLY` names, or else [`EXAMPLE`].
 #[test]
 fn one_schedule_by_its_name() {
-    let Some(name) = setting("HAILMESH_CRASH_ONLY") else { return };
+    let name = setting("HAILMESH_CRASH_ONLY").unwrap_or_else(|| EXAMPLE.to_owned());
     let plan: Plan = name.parse().unwrap();
     let scenario = scenarios().into_iter().find(|one| one.name == plan.scenario).expect("a scenario");
     let calm = run(scenario, &Plan::calm(scenario.name), None, None, false);
@@ -114,4 +116,5 @@ fn one_schedule_by_its_name() {
         println!("{violation}");
     }
     assert_eq!(ran.violations, []);
+    assert!(ran.crashes == 1 || name != EXAMPLE, "{name} crashed no node");
 }

@@ -165,6 +165,22 @@ fn every_manifest_inherits_the_lints_and_the_toolchain_of_the_workspace() {
 }
 
 #[test]
+fn a_crate_has_one_test_program() {
+    // Cargo compiles and links each program by itself, and runs one after the other.
+    let metadata = metadata();
+    let mut violations = Violations::default();
+    for package in metadata.workspace_packages().into_iter().filter(|package| package.name != TESTS) {
+        let programs = package.targets.iter().filter(|target| target.is_test());
+        let names: Vec<&str> = programs.map(|target| target.name.as_str()).collect();
+        if names.len() > 1 {
+            let what = format!("the test programs {names:?} must be modules of one");
+            violations.add(format!("crates/{}/tests", package.name), 1, what);
+        }
+    }
+    violations.assert_none();
+}
+
+#[test]
 fn pure_crates_ban_the_clock_the_environment_and_hash_maps() {
     let metadata = metadata();
     let bans = [

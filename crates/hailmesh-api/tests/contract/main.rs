@@ -6,6 +6,8 @@
 mod check;
 mod document;
 mod generate;
+mod openapi;
+mod server;
 mod story;
 
 use std::collections::BTreeMap;

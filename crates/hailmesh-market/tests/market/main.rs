@@ -1,10 +1,16 @@
-//! Marketplaces against each other, on simulated time, through their public contract.
+//! The market through its public contract: its parts alone, and marketplaces against each other on
+//! simulated time.
 
+mod admission;
 mod arrival;
 mod bills;
+mod book;
 mod clocks;
+mod common;
+mod edges;
 mod faults;
 mod ghosts;
+mod handshake;
 mod history;
 mod lures;
 mod matching;
@@ -17,7 +23,9 @@ mod scenarios;
 mod sharing;
 mod signatures;
 mod strangers;
+mod tables;
 mod told;
+mod verdicts;
 mod witness;
 mod work;
 mod world;

@@ -1,9 +1,17 @@
-//! What decodes and verifies, and what the crate refuses.
+//! What decodes and verifies, and what the crate refuses; fares, receipts and evidence against the
+//! protocol; and the golden vectors that every other implementation can read.
 
 mod bounds;
 mod canonical;
 mod common;
+mod evidence;
+mod fare;
 mod frames;
+mod honest;
 mod prev;
+mod receipt;
+mod ride;
+mod samples;
 mod signatures;
 mod sizes;
+mod vectors;

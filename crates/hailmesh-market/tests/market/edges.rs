@@ -1,11 +1,9 @@
 //! Admission at the edges of its rules: the last byte that fits, a ban of another key, a
 //! certificate that brings no news.
 
-mod common;
-
 use std::collections::BTreeSet;
 
-use common::*;
+use crate::common::*;
 use ed25519_dalek::SigningKey;
 use hailmesh_market::admission::{News, Stop};
 use hailmesh_market::limits::{Limits, Rate};

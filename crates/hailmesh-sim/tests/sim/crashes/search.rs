@@ -12,9 +12,9 @@ use rand_chacha::ChaCha8Rng;
 use hailmesh_sim::checker::{Point, Violation};
 use hailmesh_sim::cluster::{AroundCrash, SeededBug, StoreFault};
 
-use crate::plan::{Crash, NETWORKS, POSITIONS, Plan};
-use crate::run::{Ran, run};
-use crate::scenario::Scenario;
+use super::plan::{Crash, NETWORKS, POSITIONS, Plan};
+use super::run::{Ran, run};
+use super::scenario::Scenario;
 
 /// How many schedules run at once.
 const THREADS: usize = 2;

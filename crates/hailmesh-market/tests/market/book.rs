@@ -1,10 +1,8 @@
 //! The offer book against a plain list, its bounds, and what searches say.
 
-mod common;
-
 use std::collections::BTreeMap;
 
-use common::*;
+use crate::common::*;
 use hailmesh_market::Role;
 use hailmesh_market::admission::{News, Stop};
 use hailmesh_market::limits::Limits;

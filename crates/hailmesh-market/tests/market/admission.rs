@@ -1,8 +1,6 @@
 //! Every step of P13.7 and P13.8 stops what it is for, and nothing moves before a signature is checked.
 
-mod common;
-
-use common::*;
+use crate::common::*;
 use ed25519_dalek::SigningKey;
 use hailmesh_market::Role;
 use hailmesh_market::admission::{News, Stop};

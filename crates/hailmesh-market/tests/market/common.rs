@@ -1,5 +1,4 @@
 //! A small market to test against: keys, offers, issuers.
-#![expect(dead_code, reason = "each test binary uses a part of it")]
 
 use ed25519_dalek::SigningKey;
 use hailmesh_market::admission::{Admission, Judgement};

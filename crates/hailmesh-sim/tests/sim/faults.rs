@@ -2,8 +2,8 @@
 //! the last fault both sides of every agreement agree.
 //!
 //! ```text
-//! cargo test -p hailmesh-sim --test faults -- --nocapture
-//! HAILMESH_FAULT_SEED=17 cargo test -p hailmesh-sim --test faults -- --nocapture
+//! cargo test -p hailmesh-sim --test sim faults:: -- --nocapture
+//! HAILMESH_FAULT_SEED=17 cargo test -p hailmesh-sim --test sim faults:: -- --nocapture
 //! cargo run --release -p hailmesh-sim --example faults -- --seeds 0..1000000
 //! ```
 
@@ -27,7 +27,7 @@ fn assert_sound(tally: &Tally) {
     println!("{tally}");
     if let Some(first) = tally.failures.first() {
         panic!(
-            "{}\nreplay: HAILMESH_FAULT_SEED={} cargo test -p hailmesh-sim --test faults -- --nocapture",
+            "{}\nreplay: HAILMESH_FAULT_SEED={} cargo test -p hailmesh-sim --test sim faults:: -- --nocapture",
             first.trial, first.trial.seed
         );
     }

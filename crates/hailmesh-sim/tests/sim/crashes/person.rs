@@ -9,7 +9,7 @@ use hailmesh_sim::cluster::{Cluster, Name};
 use hailmesh_types::Text;
 use hailmesh_wire::{AcceptMode, RideState};
 
-use crate::scenario::{CHANGE_MS, Scenario};
+use super::scenario::{CHANGE_MS, Scenario};
 
 /// How often people look at a node that has something new.
 pub(crate) const LOOK_MS: u64 = 500;

@@ -1,7 +1,7 @@
 //! Marketplaces crash at every persistence point, and the network loses, repeats or reorders the
 //! messages around the crash. [`hailmesh_sim::cluster`] runs them, and its checker judges.
 //!
-//! `HAILMESH_CRASH_ONLY=SCHEDULE cargo test -p hailmesh-sim --test crashes -- --nocapture one`
+//! `HAILMESH_CRASH_ONLY=SCHEDULE cargo test -p hailmesh-sim --test sim one_schedule -- --nocapture`
 //! runs a single schedule by its name and shows what happened.
 
 mod person;
@@ -48,7 +48,7 @@ fn every_persistence_point_of_the_protocol_occurs() {
             println!("    {kind}");
         }
     }
-    for clause in clauses_of(include_str!("../../../../docs/protocol.md")) {
+    for clause in clauses_of(include_str!("../../../../../docs/protocol.md")) {
         // Honest hosts give no cause for evidence.
         let occurs = clause == "W11" || seen.contains_key(clause.as_str());
         assert!(occurs, "{clause} occurs in no scenario");

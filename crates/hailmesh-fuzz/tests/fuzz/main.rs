@@ -3,6 +3,8 @@
 //! `HAILMESH_FUZZ_SEED` chooses the seed, `HAILMESH_FUZZ_SECONDS` how long a target of weight
 //! one may take, `HAILMESH_FUZZ_TARGET` one target.
 
+mod faults;
+
 use std::time::Duration;
 
 use hailmesh_fuzz::{TARGETS, Target, bounded, target};

@@ -1,8 +1,6 @@
 //! The tables of evidence and bans are bounded, and keys that cost nothing cannot fill them (P20).
 
-mod common;
-
-use common::*;
+use crate::common::*;
 use hailmesh_market::limits::Limits;
 use hailmesh_wire::EvidenceKind;
 

@@ -1,11 +1,9 @@
 //! A node rejects only what the peer that passed it on could see (P13.6). So every node rejects it,
 //! whatever it has heard before, and no node rejects what this one passes on.
 
-mod common;
-
 use std::collections::BTreeSet;
 
-use common::*;
+use crate::common::*;
 use hailmesh_market::admission::Stop;
 use hailmesh_market::limits::Limits;
 use hailmesh_market::output::Verdict;

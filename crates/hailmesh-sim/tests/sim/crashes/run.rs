@@ -8,9 +8,9 @@ use hailmesh_sim::checker::{Point, Violation};
 use hailmesh_sim::cluster::{Cluster, SeededBug};
 use hailmesh_wire::{Kind, SimulatedSignatures};
 
-use crate::person::{LOOK_MS, Person};
-use crate::plan::Plan;
-use crate::scenario::Scenario;
+use super::person::{LOOK_MS, Person};
+use super::plan::Plan;
+use super::scenario::Scenario;
 
 /// How long a host is down after a crash.
 const DOWN_MS: u64 = 1_000;

@@ -15,7 +15,7 @@ fn the_committed_document_is_the_generated_one() {
     let committed = std::fs::read_to_string(&path).unwrap_or_default();
     assert!(
         committed == generated,
-        "docs/openapi.json does not match the code: run UPDATE_OPENAPI=1 cargo test -p hailmesh-api --test openapi"
+        "docs/openapi.json does not match the code: run UPDATE_OPENAPI=1 cargo test -p hailmesh-api openapi::"
     );
 }
 

@@ -14,4 +14,5 @@ mod restart;
 mod routers;
 mod sim;
 mod strangers;
+mod surface;
 mod walk;

@@ -14,7 +14,10 @@ fn run(command: &mut Command) -> String {
 /// Makes the packages of the program beside this test, and returns the one for Debian.
 pub(crate) fn make(out: &Path) -> String {
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/package");
-    let made = run(Command::new(script).arg("--program").arg(program()).arg("--out").arg(out));
+    let mut package = Command::new(script);
+    // xz takes minutes for a debug build.
+    package.env("DPKG_DEB_COMPRESSOR_TYPE", "none");
+    let made = run(package.arg("--program").arg(program()).arg("--out").arg(out));
     made.lines().find(|line| line.ends_with(".deb")).expect("a package").to_owned()
 }
 

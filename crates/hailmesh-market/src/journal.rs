@@ -169,6 +169,17 @@ pub enum SecretPurpose {
 }
 
 impl SecretPurpose {
+    /// The secret with the other party's contact details, in a slot of this side: a driver
+    /// holds the rider's name, phone and note, a rider the plate, model and colour of the car.
+    /// No receipt needs it.
+    #[must_use]
+    pub const fn of_counterparty(own: Role) -> Self {
+        match own {
+            Role::Driver => Self::Contact,
+            Role::Rider => Self::Vehicle,
+        }
+    }
+
     /// The purpose with this number.
     #[must_use]
     pub const fn from_code(code: u8) -> Option<Self> {

@@ -11,6 +11,7 @@ use super::Ride;
 use super::agreement::{Agreement, Ending, Missing, StoredStatement};
 use super::view::{receipt_of, view_of};
 use crate::journal::{Bound, Record, RecoverError, RideId, SecretPurpose, SlotRef};
+use crate::marketplace::Marketplace;
 use crate::view::{RideView, Step};
 
 /// A ride that is in the store, read back from the records of all its slots.
@@ -66,6 +67,18 @@ impl StoredRide {
     pub fn receipt(&self, network: &NetworkName) -> Option<Vec<u8>> {
         let certs = self.agreement.offer.body().certs.iter();
         receipt_of(&self.agreement, network, certs.map(|cert| Arc::from(cert.as_slice())).collect())
+    }
+}
+
+impl Marketplace {
+    /// Forgets the other party's contact details ([`SecretPurpose::of_counterparty`]) in the
+    /// ended slots of these rides, after the store has erased them. It puts nothing out.
+    pub fn forget_contacts(&mut self, rides: &[RideId]) {
+        for one in self.shared.agreements.values_mut() {
+            if one.ended.is_some() && rides.contains(&one.bound.ride) {
+                one.secrets.remove(&SecretPurpose::of_counterparty(one.role()));
+            }
+        }
     }
 }
 

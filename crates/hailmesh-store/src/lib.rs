@@ -29,7 +29,12 @@
 //! exclusive lock on its file; Postgres holds an advisory lock for the identity as long as
 //! the connection lives. The database counts its openings: if a store has lost its
 //! connection and another node has used the journal in the meantime, the store refuses to
-//! continue.
+//! continue. Postgres behind a transaction pooler cannot keep that lock and is refused.
+//!
+//! # Other versions
+//!
+//! Opening migrates the journal of every earlier release. It refuses that of a newer version
+//! with [`Error::Newer`] and leaves it unchanged. [`Store::inspect`] tells which applies.
 //!
 //! # What is absent
 //!
@@ -37,7 +42,9 @@
 //! crate neither interprets statements nor resolves contradictions.
 #![forbid(unsafe_code)]
 
+mod contacts;
 mod error;
+mod inspection;
 mod memory;
 mod migrations;
 #[cfg(feature = "postgres")]
@@ -48,8 +55,10 @@ mod sqlite;
 mod store;
 mod url;
 
+pub use contacts::{CONTACTS_KEPT, EndedRides};
 pub use error::Error;
+pub use inspection::{Condition, Inspection};
 pub use rows::{BANS_KEPT, ERASED_KEYS_KEPT, EVIDENCE_KEPT, PEER_ADDRESS_BYTES_MAX, PEERS_KEPT};
 pub use sqlite::room_beside;
 pub use store::{Options, Store};
-pub use url::StoreUrl;
+pub use url::{StoreUrl, Tls};

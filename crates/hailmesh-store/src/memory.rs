@@ -4,16 +4,18 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound::{Excluded, Unbounded};
 use std::sync::Arc;
 
-use hailmesh_market::journal::{Bound, ENDED_SLOTS_KEPT, KeyRecord, Record, RideId, SecretSeed, SlotRef};
+use hailmesh_market::journal::{
+    Bound, ENDED_SLOTS_KEPT, KeyRecord, Record, RideId, SecretPurpose, SecretSeed, SlotRef,
+};
 use hailmesh_types::Role;
 use hailmesh_types::{PeerKey, PublicKey, StatementId, Timestamp};
 use hailmesh_wire::Outcome;
 
-use crate::Error;
 use crate::rows::{
     BANS_KEPT, ERASED_KEYS_KEPT, EVIDENCE_KEPT, End, PEERS_KEPT, Progress, SlotRow, Statement, describe, int,
     is_end, is_phase,
 };
+use crate::{EndedRides, Error};
 
 /// Ended slots kept in memory. Older ones are removed, except the last of a chain.
 const ENDED_KEPT: usize = 4_096;
@@ -433,6 +435,30 @@ impl Memory {
             self.records_of(slot, &mut records);
         }
         records
+    }
+
+    pub(crate) fn erase_contacts(&mut self, rides: EndedRides, spared: &[RideId]) -> Vec<RideId> {
+        let [first, last] = rides.ids();
+        let has_ended = |slot: &SlotRef| {
+            let end = self.slots.get(slot).and_then(|(_, row)| row.end);
+            end.is_some_and(|end| end.at.as_millis() < rides.before_ms())
+        };
+        let chosen: Vec<SlotRef> = self
+            .by_ride
+            .range((first, 0)..=(last, u64::MAX))
+            .filter(|(ride, _)| !spared.contains(ride) && self.slots_of(*ride).all(has_ended))
+            .filter_map(|(_, order)| self.by_order.get(order).copied())
+            .collect();
+        let mut erased = Vec::new();
+        for slot in chosen {
+            if let Some((_, row)) = self.slots.get_mut(&slot)
+                && row.secrets.remove(&SecretPurpose::of_counterparty(row.bound.role)).is_some()
+            {
+                erased.push(row.bound.ride);
+            }
+        }
+        erased.dedup();
+        erased
     }
 
     fn slots_of(&self, ride: RideId) -> impl Iterator<Item = &SlotRef> {

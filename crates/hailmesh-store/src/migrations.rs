@@ -15,13 +15,48 @@ macro_rules! files {
     };
 }
 
-pub(crate) fn sqlite() -> Migrator {
-    migrator(&files!("sqlite"))
+/// The migrations of one database.
+pub(crate) struct Migrations {
+    pub(crate) numbered: Migrator,
+    /// Turns the schema of release 3337542 into that of migration 0001.
+    pub(crate) first_release_sql: &'static str,
+    /// SHA-384 of the migration 0001 of that release, in hexadecimal digits.
+    first_release_checksum: &'static str,
+}
+
+impl Migrations {
+    pub(crate) fn newest(&self) -> i64 {
+        self.numbered.iter().map(|migration| migration.version).max().unwrap_or(0)
+    }
+
+    pub(crate) fn checksum(&self, version: i64) -> Option<&[u8]> {
+        let migration = self.numbered.iter().find(|migration| migration.version == version)?;
+        Some(&migration.checksum)
+    }
+
+    pub(crate) fn is_first_release(&self, checksum: &[u8]) -> bool {
+        let digits: String = checksum.iter().map(|byte| format!("{byte:02x}")).collect();
+        digits == self.first_release_checksum
+    }
+}
+
+pub(crate) fn sqlite() -> Migrations {
+    Migrations {
+        numbered: migrator(&files!("sqlite")),
+        first_release_sql: include_str!("../../../migrations/first-release/sqlite.sql"),
+        first_release_checksum: "c92c57e4c80d4c2e10c42ba4e3143e9093fa680da27bbabd45cc9a038767145b\
+                                 c9b42825b4880d9642ac5f603e15941d",
+    }
 }
 
 #[cfg(feature = "postgres")]
-pub(crate) fn postgres() -> Migrator {
-    migrator(&files!("postgres"))
+pub(crate) fn postgres() -> Migrations {
+    Migrations {
+        numbered: migrator(&files!("postgres")),
+        first_release_sql: include_str!("../../../migrations/first-release/postgres.sql"),
+        first_release_checksum: "16e9d29686c153d07a2681050624056aea1dcc9f8a2363917242d0c8c074d3f9\
+                                 17cbe59159dc8453d8be57371375e1ce",
+    }
 }
 
 fn migrator(files: &[(i64, &'static str, &'static str)]) -> Migrator {

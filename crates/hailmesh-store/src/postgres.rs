@@ -5,21 +5,23 @@
 //! the table, but the server may keep old row versions and logs for a while. If that
 //! matters, use SQLite.
 
+mod pooler;
+
 use std::future::Future;
 use std::str::FromStr;
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use sqlx::migrate::Migrator;
-use sqlx::postgres::{PgArguments, PgConnectOptions, PgConnection, PgRow};
+use sqlx::postgres::{PgArguments, PgConnectOptions, PgConnection, PgRow, PgSslMode};
 use sqlx::query::Query;
 use sqlx::{
     AssertSqlSafe, Column, ConnectOptions, Executor, Postgres as Dialect, Row as _, TypeInfo, ValueRef,
 };
 
-use crate::sql::{Backend, Cell, Connection, Execute, Row, Script, Value};
+use crate::migrations::{self, Migrations};
+use crate::sql::{self, Backend, Cell, Connection, Execute, Format, Row, Script, Value, first_release};
 use crate::sqlite::migration_failure;
-use crate::{Error, StoreUrl, migrations};
+use crate::{Condition, Error, Inspection, StoreUrl, Tls};
 
 /// How long a process that has ended may still hold the lock.
 const LOCK_PATIENCE: Duration = Duration::from_secs(1);
@@ -28,7 +30,22 @@ const LOCK_RETRY: Duration = Duration::from_millis(50);
 /// Timeout of each step of closing a connection.
 const FAREWELL: Duration = Duration::from_secs(1);
 
-static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(migrations::postgres);
+static MIGRATIONS: LazyLock<Migrations> = LazyLock::new(migrations::postgres);
+
+/// How a connection to this address is protected; none for a Unix socket.
+pub(crate) fn tls(address: &str) -> Option<Tls> {
+    let options = PgConnectOptions::from_str(address).ok()?;
+    if options.get_socket().is_some() || options.get_host().starts_with('/') {
+        return None;
+    }
+    Some(match options.get_ssl_mode() {
+        PgSslMode::Disable | PgSslMode::Allow => Tls::Off,
+        PgSslMode::Prefer => Tls::Optional,
+        PgSslMode::Require => Tls::Unverified,
+        PgSslMode::VerifyCa => Tls::IssuerVerified,
+        PgSslMode::VerifyFull => Tls::Verified,
+    })
+}
 
 /// A server, and the schema of one identity on it.
 pub(crate) struct Postgres {
@@ -55,20 +72,82 @@ impl Postgres {
         let options = PgConnectOptions::from_str(address)
             .map_err(|_| Error::BadUrl { value: what.clone(), detail })?
             .application_name("hailmesh")
+            // PgBouncer refuses this parameter, and the journal holds no floats.
+            .extra_float_digits(None)
             .disable_statement_logging();
         let digits: String = identity[..16].iter().map(|byte| format!("{byte:02x}")).collect();
         let lock = identity[..8].iter().fold(0, |lock, byte| lock << 8 | i64::from(*byte));
         Ok(Self { options, what, schema: format!("hailmesh_{digits}"), lock, timeout })
     }
 
+    /// Reads the journal without its lock, and writes nothing.
+    pub(crate) async fn inspect(&self, identity: Option<&[u8; 32]>) -> Result<Inspection, Error> {
+        let mut session = self.dial(self.timeout).await?;
+        let inspection = async {
+            self.own_process(&mut session).await?;
+            if identity.is_none() {
+                return Ok(Inspection::empty(Condition::Unknown));
+            }
+            if !session.ask(&self.holders_sql()).await?.is_empty() {
+                return Err(Error::InUse { what: self.what.clone() });
+            }
+            let begin = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
+            session.run(format!("{begin}; SET LOCAL search_path TO {}", self.schema)).await?;
+            if !self.has_journal(&mut session).await? {
+                return Ok(Inspection::empty(Condition::Absent));
+            }
+            sql::inspect(&mut session, &self.what, &MIGRATIONS, identity).await
+        }
+        .await;
+        // A pooler can use the session again only outside a transaction.
+        if inspection.is_ok() {
+            session.rollback().await.ok();
+        }
+        session.hang_up().await;
+        inspection
+    }
+
+    /// A new connection, which has sent no statement yet.
+    async fn dial(&self, timeout: Duration) -> Result<Session, Error> {
+        let connected = async { self.options.connect().await.map_err(|error| failure(&self.what, &error)) };
+        let connection = within(timeout, &self.what, connected).await?;
+        Ok(Session { connection, what: self.what.clone(), timeout, locked_by: None })
+    }
+
+    /// The query for the server processes that hold the advisory lock.
+    fn holders_sql(&self) -> String {
+        let lock = self.lock.cast_unsigned();
+        format!(
+            "SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND granted AND objsubid = 1 \
+             AND classid::bigint = {} AND objid::bigint = {} \
+             AND database = (SELECT oid FROM pg_database WHERE datname = current_database())",
+            lock >> 32,
+            lock & 0xffff_ffff
+        )
+    }
+
+    /// Whether the schema holds a journal, or the beginning of one.
+    async fn has_journal(&self, session: &mut Session) -> Result<bool, Error> {
+        let sql = "SELECT 1 FROM pg_tables WHERE schemaname = $1 AND tablename = '_sqlx_migrations'";
+        Ok(!session.fetch(sql, &[self.schema.as_str().into()]).await?.is_empty())
+    }
+
     /// Takes the advisory lock. The server frees the lock of an ended process only a moment
     /// later, so a quick restart has to wait for it.
     async fn take_lock(&self, session: &mut Session) -> Result<(), Error> {
         let deadline = tokio::time::Instant::now() + LOCK_PATIENCE.min(self.timeout);
+        // A session that has the lock already has it from another client, and would get it again.
+        let sql = format!(
+            "SELECT CASE WHEN pg_backend_pid() IN ({}) THEN -1 \
+             ELSE CAST(pg_try_advisory_lock(CAST('{}' AS BIGINT)) AS INT) END",
+            self.holders_sql(),
+            self.lock
+        );
         loop {
-            let sql = "SELECT CAST(pg_try_advisory_lock($1) AS INT)";
-            if session.fetch(sql, &[self.lock.into()]).await? == [[Cell::Int(1)]] {
-                return Ok(());
+            match session.ask(&sql).await?.concat()[..] {
+                [Cell::Int(1)] => return Ok(()),
+                [Cell::Int(-1)] => return Err(pooler::refusal(&self.what)),
+                _ => {}
             }
             if tokio::time::Instant::now() >= deadline {
                 return Err(Error::InUse { what: self.what.clone() });
@@ -79,6 +158,7 @@ impl Postgres {
 
     /// Prepares a new connection for use.
     async fn prepare(&self, session: &mut Session) -> Result<(), Error> {
+        let process = self.own_process(session).await?;
         let timeout_ms = self.timeout.as_millis();
         session
             .run(format!(
@@ -98,6 +178,7 @@ impl Postgres {
             .await
             .ok();
         self.take_lock(session).await?;
+        session.locked_by = Some(process);
         if session.fetch("SHOW fsync", &[]).await? == [[Cell::Text("off".to_owned())]] {
             tracing::warn!(
                 store = self.what,
@@ -112,11 +193,14 @@ impl Postgres {
             session.run(format!("CREATE SCHEMA {schema}")).await?;
         }
         session.run(format!("SET search_path TO {schema}")).await?;
+        if self.has_journal(session).await?
+            && Format::of(session, &self.what, &MIGRATIONS).await? == Format::FirstRelease
+        {
+            first_release::migrate(session, &self.what, &MIGRATIONS).await?;
+        }
         let migrated = async {
-            let applied = MIGRATIONS.run_direct(None, &mut session.connection, false).await;
-            applied.map_err(|error| {
-                migration_failure(&self.what, &MIGRATIONS, error, |e| failure(&self.what, e))
-            })
+            let applied = MIGRATIONS.numbered.run_direct(None, &mut session.connection, false).await;
+            applied.map_err(|error| migration_failure(&self.what, error, |e| failure(&self.what, e)))
         };
         within(self.timeout, &self.what, migrated).await
     }
@@ -130,9 +214,7 @@ impl Backend for Postgres {
     }
 
     async fn connect(&self, _first: bool) -> Result<Session, Error> {
-        let connected = async { self.options.connect().await.map_err(|error| failure(&self.what, &error)) };
-        let connection = within(self.timeout, &self.what, connected).await?;
-        let mut session = Session { connection, what: self.what.clone(), timeout: self.timeout };
+        let mut session = self.dial(self.timeout).await?;
         match self.prepare(&mut session).await {
             Ok(()) => Ok(session),
             Err(error) => {
@@ -148,9 +230,28 @@ pub(crate) struct Session {
     connection: PgConnection,
     what: String,
     timeout: Duration,
+    /// The answer to [`pooler::PROCESS`] of the session that holds the advisory lock.
+    locked_by: Option<Vec<Row>>,
 }
 
 impl Session {
+    /// Runs statements as [`Session::run`] does, and returns their rows.
+    async fn ask(&mut self, sql: &str) -> Result<Vec<Row>, Error> {
+        let what = &self.what;
+        let rows = self.connection.fetch_all(sqlx::raw_sql(AssertSqlSafe(sql.to_owned())));
+        let rows = async { rows.await.map_err(|error| failure(what, &error)) };
+        let rows = within(self.timeout, what, rows).await?;
+        rows.iter().map(|row| cells(row).map_err(|error| failure(what, &error))).collect()
+    }
+
+    /// Ends the connection; the timeout prevents a delay when the server is gone.
+    async fn hang_up(self) {
+        let farewell = sqlx::Connection::close(self.connection);
+        if !matches!(tokio::time::timeout(self.timeout.min(FAREWELL), farewell).await, Ok(Ok(()))) {
+            tracing::debug!(store = self.what, "closing the connection failed");
+        }
+    }
+
     /// Runs statements without parameters; they must not contain text from other parties.
     async fn run(&mut self, sql: String) -> Result<(), Error> {
         let what = &self.what;
@@ -185,8 +286,18 @@ impl Connection for Session {
         Err(Error::conflict("no scripts here"))
     }
 
+    async fn execute_all(&mut self, sql: &'static str) -> Result<(), Error> {
+        self.run(sql.to_owned()).await
+    }
+
+    /// Only the session with the lock may write, even if a pooler changes its mode later.
     async fn begin(&mut self) -> Result<(), Error> {
-        self.run("BEGIN".to_owned()).await
+        let process = self.ask(&format!("BEGIN; {}", pooler::PROCESS)).await?;
+        if self.locked_by == Some(process) {
+            return Ok(());
+        }
+        self.locked_by = None;
+        Err(pooler::refusal(&self.what))
     }
 
     async fn commit(&mut self) -> Result<(), Error> {
@@ -201,15 +312,24 @@ impl Connection for Session {
         Ok(())
     }
 
+    async fn rewrite_secrets(&mut self) -> Result<(), Error> {
+        Ok(())
+    }
+
+    /// A plain `VACUUM` leaves the bytes of deleted rows in the file, and the statistics hold
+    /// samples of rows. It does not wait for a reader such as a backup, because rides would.
+    async fn vacuum_secrets(&mut self) -> Result<(), Error> {
+        self.run("VACUUM (FULL, ANALYZE, SKIP_LOCKED) secrets".to_owned()).await
+    }
+
     async fn close(mut self) {
-        // The lock is freed first, because the server may end the session late. The
-        // timeouts prevent a delay when the server is gone.
-        let unlocked = self.connection.execute("SELECT pg_advisory_unlock_all()");
-        tokio::time::timeout(self.timeout.min(FAREWELL), unlocked).await.ok();
-        let farewell = sqlx::Connection::close(self.connection);
-        if !matches!(tokio::time::timeout(self.timeout.min(FAREWELL), farewell).await, Ok(Ok(()))) {
-            tracing::debug!(store = self.what, "closing the connection failed");
+        // The lock is freed first, because the server may end the session late. A shared
+        // session is left alone: its locks are those of other clients.
+        if self.locked_by.is_some() {
+            let unlocked = self.connection.execute("SELECT pg_advisory_unlock_all()");
+            tokio::time::timeout(self.timeout.min(FAREWELL), unlocked).await.ok();
         }
+        self.hang_up().await;
     }
 }
 

@@ -1,5 +1,7 @@
 //! A journal in a file: SQLite in WAL mode, with a sync for every commit (P11.4).
 
+mod reading;
+
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -7,15 +9,16 @@ use std::str::FromStr;
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use sqlx::migrate::{MigrateError, Migrator};
+use sqlx::migrate::MigrateError;
 use sqlx::query::Query;
 use sqlx::sqlite::{
     SqliteArguments, SqliteConnectOptions, SqliteConnection, SqliteLockingMode, SqliteRow, SqliteSynchronous,
 };
 use sqlx::{AssertSqlSafe, Column, ConnectOptions, Row as _, Sqlite as Dialect, TypeInfo, ValueRef};
 
-use crate::sql::{Backend, Cell, Connection, Execute, Owned, Row, Script, Value};
-use crate::{Error, StoreUrl, migrations};
+use crate::migrations::{self, Migrations};
+use crate::sql::{Backend, Cell, Connection, Execute, Format, Owned, Row, Script, Value, first_release};
+use crate::{Error, StoreUrl};
 
 /// "HAIL", as migration 0001 writes it into the header of the file.
 const APPLICATION_ID: i64 = 1_212_238_156;
@@ -29,7 +32,7 @@ const LOG_BYTES_KEPT: u64 = 8 * 1024 * 1024;
 /// runs, so waiting longer would not help.
 const BUSY_TIMEOUT: Duration = Duration::from_millis(300);
 
-static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(migrations::sqlite);
+static MIGRATIONS: LazyLock<Migrations> = LazyLock::new(migrations::sqlite);
 
 /// The file of a journal.
 pub(crate) struct Sqlite {
@@ -76,6 +79,8 @@ impl Sqlite {
             .foreign_keys(true)
             .busy_timeout(BUSY_TIMEOUT)
             .pragma("secure_delete", "ON")
+            // Temporary tables hold secrets, which belong in no other file.
+            .pragma("temp_store", "MEMORY")
             // On Apple systems a sync is only reliable with this setting.
             .pragma("fullfsync", "ON")
             .pragma("checkpoint_fullfsync", "ON")
@@ -89,12 +94,28 @@ impl Sqlite {
         Ok(File { connection, what: self.what.clone() })
     }
 
-    /// Checks that the file is undamaged and a journal of Hailmesh.
-    async fn examine(&self, file: &mut File, bytes: u64) -> Result<(), Error> {
+    /// Checks that the file is an undamaged journal that this version can open.
+    async fn examine(&self, file: &mut File, bytes: u64, has_log: bool) -> Result<Format, Error> {
+        let format = self.format(file).await?;
+        self.check_pages(file, bytes).await?;
+        if !has_log {
+            self.measure(file, bytes).await?;
+        }
+        Ok(format)
+    }
+
+    async fn format(&self, file: &mut File) -> Result<Format, Error> {
         let application = file.fetch("PRAGMA application_id", &[]).await?;
         if application != [[Cell::Int(APPLICATION_ID)]] {
             return Err(self.corrupt("a SQLite database of another program"));
         }
+        if file.fetch("SELECT 1 FROM sqlite_schema WHERE name = '_sqlx_migrations'", &[]).await?.is_empty() {
+            return Err(self.corrupt("its list of migrations is missing"));
+        }
+        Format::of(file, &self.what, &MIGRATIONS).await
+    }
+
+    async fn check_pages(&self, file: &mut File, bytes: u64) -> Result<(), Error> {
         if bytes > CHECKED_BYTES_MAX {
             tracing::info!(store = self.what, bytes, "too large for a check at every start");
             return Ok(());
@@ -108,19 +129,26 @@ impl Sqlite {
 
     /// Sets the mode in which a commit is one sync of the log, and brings the schema up
     /// to date.
-    async fn migrate(&self, file: &mut File) -> Result<(), Error> {
+    async fn migrate(&self, file: &mut File, format: Format) -> Result<(), Error> {
         let mode = file.fetch("PRAGMA journal_mode = WAL", &[]).await?;
         if mode != [[Cell::Text("wal".to_owned())]] {
             let detail = format!("the file system does not support a write-ahead log: {mode:?}");
             return Err(Error::Unavailable { what: self.what.clone(), detail });
         }
-        let applied = MIGRATIONS.run_direct(None, &mut file.connection, false).await;
-        applied.map_err(|error| migration_failure(&self.what, &MIGRATIONS, error, |e| failure(&self.what, e)))
+        if format == Format::FirstRelease {
+            first_release::migrate(file, &self.what, &MIGRATIONS).await?;
+        }
+        let applied = MIGRATIONS.numbered.run_direct(None, &mut file.connection, false).await;
+        applied.map_err(|error| migration_failure(&self.what, error, |e| failure(&self.what, e)))
     }
 
-    /// Creates the database under a temporary name and renames it when it is complete, so
-    /// that an empty or incomplete file always means damage.
-    async fn create(&self) -> Result<(), Error> {
+    /// Whether the write-ahead log holds changes that the file may lack.
+    fn has_log(&self) -> bool {
+        fs::metadata(self.beside("-wal")).is_ok_and(|log| log.len() > 0)
+    }
+
+    /// Checks that a missing file has left no log behind.
+    fn check_absent(&self) -> Result<(), Error> {
         for ending in ["-wal", "-journal"] {
             let log = self.beside(ending);
             if fs::metadata(&log).is_ok_and(|found| found.len() > 0) {
@@ -129,6 +157,13 @@ impl Sqlite {
                 return Err(self.corrupt(detail));
             }
         }
+        Ok(())
+    }
+
+    /// Creates the database under a temporary name and renames it when it is complete, so
+    /// that an empty or incomplete file always means damage.
+    async fn create(&self) -> Result<(), Error> {
+        self.check_absent()?;
         let folder = self.path.parent().unwrap_or(Path::new("/"));
         make_folder(folder)
             .map_err(|error| self.io(&format!("cannot create the folder {}", folder.display()), &error))?;
@@ -145,7 +180,7 @@ impl Sqlite {
         fs::remove_file(aside).ok();
         make_file(aside).map_err(|error| self.io(&format!("cannot create {}", aside.display()), &error))?;
         let mut file = self.connect_to(aside).await?;
-        let migrated = self.migrate(&mut file).await;
+        let migrated = self.migrate(&mut file, Format::Behind).await;
         file.close().await;
         migrated?;
         let moved =
@@ -210,14 +245,14 @@ impl Backend for Sqlite {
             bytes = self.size()?;
         }
         let bytes = bytes.ok_or_else(|| self.corrupt("the file is missing"))?;
-        let has_log = fs::metadata(self.beside("-wal")).is_ok_and(|log| log.len() > 0);
+        let has_log = self.has_log();
+        if first {
+            self.refuse_newer_log().await?;
+        }
         let mut file = self.connect_to(&self.path).await?;
         let usable = async {
-            self.examine(&mut file, bytes).await?;
-            if !has_log {
-                self.measure(&mut file, bytes).await?;
-            }
-            self.migrate(&mut file).await
+            let format = self.examine(&mut file, bytes, has_log).await?;
+            self.migrate(&mut file, format).await
         };
         let usable = usable.await;
         match usable {
@@ -266,6 +301,10 @@ impl Connection for File {
         query.execute(&mut self.connection).await.map(drop).map_err(|error| failure(&self.what, &error))
     }
 
+    async fn execute_all(&mut self, sql: &'static str) -> Result<(), Error> {
+        self.execute(sql, &[]).await.map(drop)
+    }
+
     async fn begin(&mut self) -> Result<(), Error> {
         self.execute("BEGIN IMMEDIATE", &[]).await.map(drop)
     }
@@ -287,6 +326,30 @@ impl Connection for File {
         // The checkpoint writes the page without the secret to the file, and truncates the
         // log.
         self.fetch("PRAGMA wal_checkpoint(TRUNCATE)", &[]).await.map(drop)
+    }
+
+    /// `secure_delete` overwrites a deleted row, but not the copies that SQLite left in the
+    /// unused parts of pages when it moved the row. It does overwrite the pages of a dropped
+    /// table. `VACUUM` would do, too, but it copies the whole journal while rides wait.
+    async fn rewrite_secrets(&mut self) -> Result<(), Error> {
+        let definitions = "SELECT group_concat(sql, ';') FROM \
+             (SELECT sql FROM sqlite_schema WHERE tbl_name = 'secrets' AND sql IS NOT NULL ORDER BY rowid)";
+        let Some(Cell::Text(create)) = self.fetch(definitions, &[]).await?.into_iter().flatten().next()
+        else {
+            let detail = "the table secrets is missing".to_owned();
+            return Err(Error::Corrupt { what: self.what.clone(), detail });
+        };
+        let sql = format!(
+            "CREATE TEMP TABLE kept AS SELECT * FROM secrets; DROP TABLE secrets; {create}; \
+             INSERT INTO secrets SELECT * FROM temp.kept; DROP TABLE temp.kept"
+        );
+        // The text comes only from the migrations.
+        let done = sqlx::query::<Dialect>(AssertSqlSafe(sql)).persistent(false).execute(&mut self.connection);
+        done.await.map(drop).map_err(|error| failure(&self.what, &error))
+    }
+
+    async fn vacuum_secrets(&mut self) -> Result<(), Error> {
+        Ok(())
     }
 
     async fn close(self) {
@@ -347,18 +410,12 @@ fn failure(what: &str, error: &sqlx::Error) -> Error {
 /// Why the schema could not be brought up to date.
 pub(crate) fn migration_failure(
     what: &str,
-    known: &sqlx::migrate::Migrator,
     error: MigrateError,
     failure: impl FnOnce(&sqlx::Error) -> Error,
 ) -> Error {
-    let corrupt = |detail: String| Error::Corrupt { what: what.to_owned(), detail };
-    let newest = known.iter().map(|migration| migration.version).max().unwrap_or(0);
     match error {
-        MigrateError::VersionMissing(found) if found > newest => {
-            Error::Newer { what: what.to_owned(), found, known: newest }
-        }
         MigrateError::Execute(error) | MigrateError::ExecuteMigration(error, _) => failure(&error),
-        other => corrupt(other.to_string()),
+        other => Error::Corrupt { what: what.to_owned(), detail: other.to_string() },
     }
 }
 

@@ -10,7 +10,7 @@ use hailmesh_types::{PeerKey, PublicKey};
 use crate::memory::Memory;
 use crate::sql::Database;
 use crate::sqlite::Sqlite;
-use crate::{Error, StoreUrl};
+use crate::{CONTACTS_KEPT, EndedRides, Error, StoreUrl};
 
 /// The options for opening a store.
 #[derive(Debug, Clone)]
@@ -81,12 +81,7 @@ impl Store {
                 Place::Postgres(Database::open(server, identity).await?)
             }
             #[cfg(not(feature = "postgres"))]
-            StoreUrl::Postgres(_) => {
-                return Err(Error::BadUrl {
-                    value: url.to_string(),
-                    detail: "this program was built without Postgres (cargo feature `postgres`)".to_owned(),
-                });
-            }
+            StoreUrl::Postgres(_) => return Err(without_postgres(url)),
         };
         Ok(Self { place: Arc::new(place) })
     }
@@ -157,6 +152,32 @@ impl Store {
     /// As [`Store::load`].
     pub async fn ride(&self, ride: RideId) -> Result<Vec<Record>, Error> {
         on_place!(self, memory => Ok(memory.lock().await.ride(ride)), database => database.ride(ride).await)
+    }
+
+    /// Erases other people's contact details
+    /// ([`SecretPurpose::of_counterparty`](hailmesh_market::journal::SecretPurpose::of_counterparty))
+    /// from the chosen rides, except those in `spared`. Returns the rides that had some, oldest
+    /// first. A ride with a live slot stays as it is, and so does every other record.
+    ///
+    /// SQLite keeps no trace of them in its files. Postgres rewrites the table, but its
+    /// write-ahead log and its backups keep them for as long as the server is set to.
+    ///
+    /// # Errors
+    /// As [`Store::append`].
+    pub async fn erase_contacts(&self, rides: EndedRides, spared: &[RideId]) -> Result<Vec<RideId>, Error> {
+        on_place!(self,
+            memory => Ok(memory.lock().await.erase_contacts(rides, spared)),
+            database => database.erase_contacts(rides, spared).await)
+    }
+
+    /// How long this journal keeps other people's contact details unless its user sets a period:
+    /// [`CONTACTS_KEPT`] if it was created with that default, and none (for ever) if release
+    /// 3337542 or 9cefeb8 created it. The store has no clock, so its caller does the erasing.
+    ///
+    /// # Errors
+    /// As [`Store::load`].
+    pub async fn contacts_kept(&self) -> Result<Option<Duration>, Error> {
+        on_place!(self, _memory => Ok(Some(CONTACTS_KEPT)), database => database.contacts_kept().await)
     }
 
     /// Addresses of good peers, the most recently good ones first (P15.1).
@@ -237,6 +258,12 @@ impl Store {
     pub async fn close(&self) {
         on_place!(self, _memory => (), database => database.close().await);
     }
+}
+
+#[cfg(not(feature = "postgres"))]
+pub(crate) fn without_postgres(url: &StoreUrl) -> Error {
+    let detail = "this program was built without Postgres (cargo feature `postgres`)".to_owned();
+    Error::BadUrl { value: url.to_string(), detail }
 }
 
 impl fmt::Debug for Store {

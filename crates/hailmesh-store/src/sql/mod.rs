@@ -3,17 +3,23 @@
 //! Both take the same statements with `$1` placeholders, so the SQL is written once, on
 //! top of the small trait [`Connection`]: integers of 64 bits, byte strings, texts.
 
+mod contacts;
+pub(crate) mod first_release;
+mod format;
 mod read;
 mod script;
 mod write;
 
 use std::future::Future;
+use std::time::Duration;
 
 use hailmesh_market::journal::{Record, RideId};
 use hailmesh_types::PeerKey;
 use tokio::sync::{Mutex, MutexGuard};
 
-use crate::Error;
+use crate::migrations::Migrations;
+use crate::{CONTACTS_KEPT, Condition, EndedRides, Error, Inspection};
+pub(crate) use format::Format;
 pub(crate) use script::{Owned, Script};
 
 /// A parameter of a statement. Absent values keep their type, which Postgres needs.
@@ -96,6 +102,9 @@ pub(crate) trait Connection: Execute {
     /// Runs a script; durable when it returns. After a failure a transaction may be open.
     fn run(&mut self, script: Script) -> impl Future<Output = Result<(), Error>> + Send;
 
+    /// Runs several statements without parameters.
+    fn execute_all(&mut self, sql: &'static str) -> impl Future<Output = Result<(), Error>> + Send;
+
     fn begin(&mut self) -> impl Future<Output = Result<(), Error>> + Send;
 
     /// Commits; the changes are durable when it returns.
@@ -105,6 +114,13 @@ pub(crate) trait Connection: Execute {
 
     /// Removes the traces of erased secrets after a commit, as far as the database can.
     fn wipe(&mut self) -> impl Future<Output = Result<(), Error>> + Send;
+
+    /// Removes the traces of deleted rows from the table `secrets`, in the transaction that
+    /// has deleted them.
+    fn rewrite_secrets(&mut self) -> impl Future<Output = Result<(), Error>> + Send;
+
+    /// The part of [`Connection::rewrite_secrets`] that has to follow the commit.
+    fn vacuum_secrets(&mut self) -> impl Future<Output = Result<(), Error>> + Send;
 
     fn close(self) -> impl Future<Output = ()> + Send;
 }
@@ -217,6 +233,35 @@ impl<B: Backend> Database<B> {
     pub(crate) async fn ride(&self, ride: RideId) -> Result<Vec<Record>, Error> {
         let mut session = self.ready().await?;
         let result = read::ride(session.connection()?, self.backend.what(), ride).await;
+        self.settle(session, result).await
+    }
+
+    pub(crate) async fn erase_contacts(
+        &self,
+        rides: EndedRides,
+        spared: &[RideId],
+    ) -> Result<Vec<RideId>, Error> {
+        let what = self.backend.what();
+        let mut session = self.begin().await?;
+        let applied = contacts::erase(session.connection()?, what, rides, spared).await;
+        let result = write::finish(&mut session, applied).await;
+        if let Ok(erased) = &result {
+            let connection = session.connection()?;
+            // The log is wiped in any case: a node may have been killed right after an erasure.
+            let mut wiped = connection.wipe().await;
+            if wiped.is_ok() && !erased.is_empty() {
+                wiped = connection.vacuum_secrets().await;
+            }
+            if let Err(error) = wiped {
+                tracing::warn!(store = what, %error, "the files still have traces of erased contact details");
+            }
+        }
+        self.settle(session, result).await
+    }
+
+    pub(crate) async fn contacts_kept(&self) -> Result<Option<Duration>, Error> {
+        let mut session = self.ready().await?;
+        let result = read::contacts_kept(session.connection()?, self.backend.what()).await;
         self.settle(session, result).await
     }
 
@@ -343,6 +388,30 @@ impl<C: Connection> Session<C> {
     }
 }
 
+/// Reads all that a node reads at its start, and writes nothing.
+pub(crate) async fn inspect<C: Connection>(
+    connection: &mut C,
+    what: &str,
+    known: &Migrations,
+    identity: Option<&[u8; 32]>,
+) -> Result<Inspection, Error> {
+    let condition = match Format::of(connection, what, known).await? {
+        Format::Current => Condition::Current,
+        Format::FirstRelease => Condition::Outdated,
+        // The queries below are those of the current schema.
+        Format::Behind => return Ok(Inspection::empty(Condition::Outdated)),
+    };
+    if let Some(identity) = identity
+        && read::meta(connection, "identity").await?.is_some()
+    {
+        entered(connection, what, identity).await?;
+    }
+    read::start_mark(connection, what).await?;
+    read::contacts_kept(connection, what).await?;
+    read::peers(connection, what).await?;
+    Ok(Inspection { condition, records: read::load(connection, what).await? })
+}
+
 /// Opens a journal for a new user: checks the identity and raises the opening count.
 async fn enter<C: Connection>(connection: &mut C, what: &str, identity: &[u8; 32]) -> Result<u64, Error> {
     connection.begin().await?;
@@ -351,6 +420,8 @@ async fn enter<C: Connection>(connection: &mut C, what: &str, identity: &[u8; 32
             Some(_) => entered(connection, what, identity).await?,
             None => {
                 write::set_meta(connection, "identity", identity).await?;
+                write::set_meta(connection, "contacts_kept_s", &CONTACTS_KEPT.as_secs().to_be_bytes())
+                    .await?;
                 0
             }
         };

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use hailmesh_market::journal::{
     Bound, ENDED_SLOTS_KEPT, KeyRecord, Record, RideId, SecretPurpose, SecretSeed, SlotRef,
@@ -233,6 +234,14 @@ pub(super) async fn start_mark<C: Connection>(c: &mut C, what: &str) -> Result<O
     mark.map(whole).transpose()
 }
 
+pub(super) async fn contacts_kept<C: Connection>(c: &mut C, what: &str) -> Result<Option<Duration>, Error> {
+    let period = |seconds: Vec<u8>| match seconds.try_into() {
+        Ok(seconds) => Ok(Duration::from_secs(u64::from_be_bytes(seconds))),
+        Err(_) => Err(corrupt(what, "meta", "the period for contact details is no number")),
+    };
+    meta(c, "contacts_kept_s").await?.map(period).transpose()
+}
+
 /// A value of the table `meta`.
 pub(super) async fn meta<C: Connection>(c: &mut C, name: &'static str) -> Result<Option<Vec<u8>>, Error> {
     let rows = c.fetch("SELECT value FROM meta WHERE name = $1", &[name.into()]).await?;
@@ -314,14 +323,14 @@ fn corrupt(what: &str, table: &str, detail: impl fmt::Display) -> Error {
 }
 
 /// The columns of one row, read from left to right.
-struct Columns<'a> {
+pub(super) struct Columns<'a> {
     what: &'a str,
     table: &'static str,
     cells: std::iter::Peekable<std::vec::IntoIter<Cell>>,
 }
 
 impl<'a> Columns<'a> {
-    fn new(what: &'a str, table: &'static str, row: Row) -> Self {
+    pub(super) fn new(what: &'a str, table: &'static str, row: Row) -> Self {
         Self { what, table, cells: row.into_iter().peekable() }
     }
 
@@ -333,7 +342,7 @@ impl<'a> Columns<'a> {
         if self.cells.next_if_eq(&Cell::Null).is_some() { Ok(None) } else { read(self).map(Some) }
     }
 
-    fn number<T: TryFrom<i64>>(&mut self) -> Result<T, Error> {
+    pub(super) fn number<T: TryFrom<i64>>(&mut self) -> Result<T, Error> {
         match self.cells.next() {
             Some(Cell::Int(number)) => {
                 number.try_into().map_err(|_| self.bad(format!("{number} is out of range")))
@@ -342,7 +351,7 @@ impl<'a> Columns<'a> {
         }
     }
 
-    fn bytes(&mut self) -> Result<Vec<u8>, Error> {
+    pub(super) fn bytes(&mut self) -> Result<Vec<u8>, Error> {
         match self.cells.next() {
             Some(Cell::Bytes(bytes)) => Ok(bytes),
             _ => Err(self.bad("bytes are missing")),
@@ -356,7 +365,7 @@ impl<'a> Columns<'a> {
         }
     }
 
-    fn array<const N: usize>(&mut self) -> Result<[u8; N], Error> {
+    pub(super) fn array<const N: usize>(&mut self) -> Result<[u8; N], Error> {
         let bytes = self.bytes()?;
         bytes.try_into().map_err(|bytes: Vec<u8>| self.bad(format!("{} bytes instead of {N}", bytes.len())))
     }

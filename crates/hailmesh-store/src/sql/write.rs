@@ -51,10 +51,13 @@ pub(super) async fn remember_peers<C: Connection>(
 
 /// Commits the changes or rolls them back. A refused commit is rolled back, too, because it
 /// checks the deferred foreign keys.
-async fn finish<C: Connection>(session: &mut Session<C>, applied: Result<(), Error>) -> Result<(), Error> {
+pub(super) async fn finish<C: Connection, T>(
+    session: &mut Session<C>,
+    applied: Result<T, Error>,
+) -> Result<T, Error> {
     let connection = session.connection()?;
     let mut result = match applied {
-        Ok(()) => connection.commit().await,
+        Ok(value) => connection.commit().await.map(|()| value),
         Err(error) => Err(error),
     };
     // After any other error the connection is dropped, and the transaction with it.

@@ -1,0 +1,39 @@
+//! Which secrets of a ride are other people's contact details, and which rides lose them.
+
+use std::time::Duration;
+
+use hailmesh_market::journal::RideId;
+use hailmesh_types::Timestamp;
+
+/// How long a new journal keeps other people's contact details after a ride has ended.
+pub const CONTACTS_KEPT: Duration = Duration::from_secs(30 * 24 * 3_600);
+
+/// A choice among the rides that have ended. It never includes an open ride.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum EndedRides {
+    /// Every one.
+    All,
+    /// Those that ended before this time.
+    Before(Timestamp),
+    /// This one.
+    One(RideId),
+}
+
+impl EndedRides {
+    /// The first and the last id that a chosen ride can have.
+    pub(crate) fn ids(self) -> [RideId; 2] {
+        match self {
+            Self::One(ride) => [ride, ride],
+            Self::All | Self::Before(_) => [[0; 16], [0xff; 16]].map(RideId::from_bytes),
+        }
+    }
+
+    /// Every slot of a chosen ride ended before this time, in milliseconds.
+    pub(crate) const fn before_ms(self) -> u64 {
+        match self {
+            Self::Before(time) => time.as_millis(),
+            Self::All | Self::One(_) => Timestamp::MAX.as_millis() + 1,
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! Erases other people's contact details.
+
+use std::collections::BTreeSet;
+
+use hailmesh_market::journal::{RideId, SecretPurpose};
+use hailmesh_types::Role;
+
+use super::read::Columns;
+use super::{Connection, Value};
+use crate::rows::int;
+use crate::{EndedRides, Error};
+
+/// The contact details in rides from $3 to $4 all of whose slots ended before $5. $1 is
+/// their purpose in a driver's slots, $2 in a rider's.
+const CHOSEN: &str = "SELECT s.ride, s.key, s.lane, s.slot, t.purpose FROM slots AS s JOIN secrets AS t \
+     ON t.key = s.key AND t.lane = s.lane AND t.slot = s.slot \
+     WHERE t.purpose = CASE s.role WHEN 1 THEN $1 ELSE $2 END AND s.ride BETWEEN $3 AND $4 \
+     AND NOT EXISTS (SELECT 1 FROM slots AS other WHERE other.ride = s.ride \
+     AND (other.ended_at IS NULL OR other.ended_at >= $5))";
+
+/// Deletes them in the current transaction, and returns the rides that had some.
+pub(super) async fn erase<C: Connection>(
+    c: &mut C,
+    what: &str,
+    rides: EndedRides,
+    spared: &[RideId],
+) -> Result<Vec<RideId>, Error> {
+    let purpose = |role| Value::from(i64::from(SecretPurpose::of_counterparty(role) as u8));
+    let [first, last] = rides.ids().map(RideId::to_bytes);
+    let before = int(rides.before_ms())?;
+    let values =
+        [purpose(Role::Driver), purpose(Role::Rider), (&first).into(), (&last).into(), before.into()];
+    let mut erased = BTreeSet::new();
+    for row in c.fetch(CHOSEN, &values).await? {
+        let mut columns = Columns::new(what, "secrets", row);
+        let ride = RideId::from_bytes(columns.array()?);
+        if spared.contains(&ride) {
+            continue;
+        }
+        let key = columns.array::<32>()?;
+        let [lane, slot, purpose]: [i64; 3] = [columns.number()?, columns.number()?, columns.number()?];
+        let sql = "DELETE FROM secrets WHERE key = $1 AND lane = $2 AND slot = $3 AND purpose = $4";
+        c.execute(sql, &[(&key).into(), lane.into(), slot.into(), purpose.into()]).await?;
+        erased.insert(ride);
+    }
+    if !erased.is_empty() {
+        c.rewrite_secrets().await?;
+    }
+    Ok(erased.into_iter().collect())
+}

@@ -5,6 +5,7 @@
 //! the [`Queue`], which holds back everything behind a batch of records until the batch is
 //! durable. Only verdicts on gossip may overtake, because they promise nothing.
 
+mod erasing;
 mod halting;
 mod network;
 mod reading;
@@ -37,6 +38,7 @@ use crate::status::{Problem, Seen};
 use crate::translate;
 use crate::work::Found;
 
+pub(crate) use erasing::Erasing;
 use halting::Halt;
 pub(crate) use network::{Current, Link};
 pub(crate) use reading::{Core, Reading};
@@ -64,6 +66,7 @@ const LAST_WORDS: Duration = Duration::from_millis(250);
 pub(crate) enum Request {
     Command(Box<Command>, oneshot::Sender<Result<Answer, NodeError>>),
     Read(Reading),
+    EraseContacts(hailmesh_store::EndedRides, oneshot::Sender<Result<usize, NodeError>>),
     Dial(net::Multiaddr),
     Shutdown,
 }
@@ -118,6 +121,7 @@ pub(crate) struct Engine {
     pub(crate) work: mpsc::UnboundedSender<hailmesh_market::WorkOrder>,
     pub(crate) work_done: mpsc::Receiver<Found>,
     pub(crate) queue: Queue<Effect>,
+    pub(crate) erasing: Erasing,
     pub(crate) link: Link,
     /// Connected peers and where they connect from.
     pub(crate) peers: BTreeMap<PeerKey, hailmesh_market::Origin>,
@@ -162,7 +166,11 @@ impl Engine {
             tokio::select! {
                 biased;
                 Some(word) = self.written.recv() => self.on_written(word).await,
-                Some(result) = halting::reloaded(&mut self.halt) => self.on_reloaded(result).await,
+                Some(result) = halting::reloaded(&mut self.halt) => {
+                    self.on_reloaded(result).await;
+                    self.forget_erased();
+                }
+                Some(Ok(erased)) = self.erasing.running.join_next() => self.on_erased(erased),
                 request = self.requests.recv(), if !handles_gone => {
                     handles_gone = request.is_none();
                     match request {
@@ -201,6 +209,7 @@ impl Engine {
     /// # Errors
     /// A value that the marketplace refuses. Other refused commands show in the status.
     pub(crate) async fn begin(&mut self, words: Vec<Command>) -> Result<(), CommandError> {
+        self.erase_at_start().await;
         // A relay makes no promises, so it needs no check of the store.
         let store = if self.identity.role.is_some() { self.journal.check().await } else { Ok(()) };
         self.market.handle_input(self.clock.now(), Input::Addresses(self.link.offered()));
@@ -426,6 +435,7 @@ impl Engine {
         match request {
             Request::Command(command, reply) => self.on_command(*command, reply).await,
             Request::Read(reading) => self.read(reading).await,
+            Request::EraseContacts(rides, reply) => self.erase(rides, Some(reply)),
             Request::Dial(addr) => self.link.send(net::Command::Dial { addr }).await,
             Request::Shutdown => {}
         }
@@ -479,6 +489,7 @@ impl Engine {
                 }
             }
         }
+        self.erase_when_due();
         self.seen.files = hailmesh_net::files::none_left().then(|| self.clock.now()).or(self.seen.files);
         let urgent = findings::urgent(&self.seen, &self.clocks, self.clock.now());
         for found in &urgent {
@@ -547,6 +558,7 @@ impl Engine {
         // The writer ends first, so that no commit is in progress when the store closes.
         drop(self.commits);
         while self.written.recv().await.is_some() {}
+        self.erasing.running.shutdown().await;
         self.journal.store().close().await;
         tracing::info!("stopped");
     }

@@ -10,6 +10,7 @@ use prometheus_client::registry::Registry;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Duration, timeout};
 
+use crate::contacts::Retention;
 use crate::engine::{Core, Current, Reading, Request};
 use crate::error::NodeError;
 use crate::events::{EventItem, EventLog, EventStream, NodeEvent};
@@ -34,6 +35,7 @@ pub(crate) struct Shared {
     pub(crate) network: NetworkName,
     pub(crate) bootstrap: usize,
     pub(crate) mdns: bool,
+    pub(crate) retention: Retention,
     /// For reading ended rides only.
     pub(crate) journal: Store,
     pub(crate) registry: Registry,
@@ -272,7 +274,7 @@ impl NodeHandle {
         self.shared.current.borrow().handle.clone()
     }
 
-    async fn send(&self, request: Request) -> Result<(), NodeError> {
+    pub(crate) async fn send(&self, request: Request) -> Result<(), NodeError> {
         self.requests.send(request).await.map_err(|_| NodeError::Stopped)
     }
 

@@ -72,7 +72,7 @@ fn read(records: Vec<Record>) -> Result<Option<StoredRide>, NodeError> {
     StoredRide::read(records, &Ed25519).map_err(|error| NodeError::History(error.to_string()))
 }
 
-fn store(error: hailmesh_store::Error) -> NodeError {
+pub(crate) fn store(error: hailmesh_store::Error) -> NodeError {
     match error {
         hailmesh_store::Error::Corrupt { .. } => NodeError::History(error.to_string()),
         error => NodeError::Store(error.to_string()),

@@ -30,6 +30,7 @@
 pub mod clock;
 mod clocks;
 pub mod config;
+pub mod contacts;
 mod engine;
 mod error;
 mod events;

@@ -17,7 +17,8 @@ use zeroize::Zeroizing;
 use crate::clock::Clock;
 use crate::clocks::Clocks;
 use crate::config::Settings;
-use crate::engine::{Engine, Identity, LastSaid, Link, TICK, TICK_SAVING};
+use crate::contacts::Retention;
+use crate::engine::{Engine, Erasing, Identity, LastSaid, Link, TICK, TICK_SAVING};
 use crate::error::{NodeError, StartError};
 use crate::events::EventLog;
 use crate::fail_point::FailPoints;
@@ -80,10 +81,28 @@ impl Node {
     /// [`NodeHandle::shutdown`] or when every handle is dropped.
     ///
     /// # Errors
-    /// [`StartError`]; no node runs then, and only the start mark on disk has changed.
+    /// [`StartError`]; no node runs then, and no ride on disk has changed.
     #[must_use]
     pub fn start(config: NodeConfig) -> BoxFuture<'static, Started> {
         Self::start_with_clock(config, Clock::start())
+    }
+
+    /// [`Node::start`] with the user's retention period for other people's contact details.
+    /// Without one the default of the journal applies, as in every other start:
+    /// [`CONTACTS_KEPT`](crate::contacts::CONTACTS_KEPT) for a journal that was created with it,
+    /// and no limit for one that release 3337542 or 9cefeb8 created.
+    ///
+    /// # Errors
+    /// As [`Node::start`].
+    #[must_use]
+    pub fn start_with_retention(
+        config: NodeConfig,
+        retention: Option<Retention>,
+    ) -> BoxFuture<'static, Started> {
+        Box::pin(async move {
+            let (handle, task, _) = launch(config, retention, Clock::start(), None, Box::new(|_| {})).await?;
+            Ok((handle, task))
+        })
     }
 
     /// [`Node::start`] with a clock of the caller, for simulations and for tests of wrong
@@ -144,6 +163,16 @@ pub(crate) async fn start(
     points: Option<FailPoints>,
     change: Change,
 ) -> Result<(NodeHandle, JoinHandle<Result<(), NodeError>>, Journal), StartError> {
+    launch(config, None, clock, points, change).await
+}
+
+async fn launch(
+    config: NodeConfig,
+    retention: Option<Retention>,
+    clock: Clock,
+    points: Option<FailPoints>,
+    change: Change,
+) -> Result<(NodeHandle, JoinHandle<Result<(), NodeError>>, Journal), StartError> {
     let NodeConfig { role, settings, home, identity, mut registry } = config;
     settings.check()?;
     let mut market_config = settings.market_config()?;
@@ -155,8 +184,14 @@ pub(crate) async fn start(
     let store = Store::open(&url, &identity.public(), settings.store.options()).await?;
     let journal = Journal::new(store, points);
     let closed = watch::Sender::new(false);
-    let opening =
-        Opening { role, settings: &settings, home: home.as_ref(), journal: &journal, closed: &closed };
+    let opening = Opening {
+        role,
+        retention,
+        settings: &settings,
+        home: home.as_ref(),
+        journal: &journal,
+        closed: &closed,
+    };
     let opened = opening.open(identity, clock, market_config, &mut registry, change).await;
     let (engine, shared, requests) = match opened {
         Ok(opened) => opened,
@@ -184,6 +219,7 @@ type Opened = (Engine, Shared, mpsc::Sender<crate::engine::Request>);
 /// The parts of a node that is starting.
 struct Opening<'a> {
     role: Option<Role>,
+    retention: Option<Retention>,
     settings: &'a Settings,
     home: Option<&'a Home>,
     journal: &'a Journal,
@@ -199,7 +235,7 @@ impl Opening<'_> {
         registry: &mut Registry,
         change: Change,
     ) -> Result<Opened, StartError> {
-        let Self { role, settings, home, journal, closed } = *self;
+        let Self { role, retention, settings, home, journal, closed } = *self;
         #[cfg(test)]
         let clock = clock.faulty(&journal.faults);
         let marks = Marks::compare(home, journal.store()).await?;
@@ -221,6 +257,8 @@ impl Opening<'_> {
             );
         }
         let records = journal.store().load().await?;
+        let by_default = journal.store().contacts_kept().await?;
+        let retention = retention.or(by_default.map(Retention::Limited)).unwrap_or(Retention::Unlimited);
         // A relay keeps its transport key, so that others find it again; it has no rides
         // that the key could link.
         let own_seed = if role.is_none() { key.relay_seed() } else { random()? };
@@ -258,6 +296,7 @@ impl Opening<'_> {
             network: market_config.network.clone(),
             bootstrap: settings.network.bootstrap.len(),
             mdns: settings.network.mdns,
+            retention,
             journal: journal.store().clone(),
             registry: Registry::default(),
             log: Arc::clone(&log),
@@ -277,6 +316,7 @@ impl Opening<'_> {
             work,
             work_done,
             queue,
+            erasing: Erasing::new(retention, now),
             link,
             peers: std::collections::BTreeMap::new(),
             connected_since: None,

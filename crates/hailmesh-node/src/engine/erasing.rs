@@ -1,0 +1,105 @@
+//! Erases contact details: first from the store, beside the loop, then from the marketplace.
+
+use hailmesh_market::{Event, RideId};
+use hailmesh_store::{EndedRides, Error};
+use hailmesh_types::Timestamp;
+use tokio::sync::oneshot;
+use tokio::task::JoinSet;
+use tokio::time::Duration;
+
+use super::Engine;
+use crate::contacts::Retention;
+use crate::error::NodeError;
+
+/// How often the node looks for expired contact details; a shorter retention period takes
+/// its place.
+const EVERY: Duration = Duration::from_secs(3_600);
+
+pub(super) type Reply = oneshot::Sender<Result<usize, NodeError>>;
+
+/// The store's answer, and the caller that waits for it; the retention period has no caller.
+pub(super) type Erased = (Result<Vec<RideId>, Error>, Option<Reply>);
+
+/// The erasures of a running node.
+pub(crate) struct Erasing {
+    retention: Retention,
+    /// When the node last looked for expired contact details. It is a time of the wall clock,
+    /// which also runs while the machine sleeps.
+    looked: Timestamp,
+    pub(super) running: JoinSet<Erased>,
+    /// Rides whose details the store has erased and the marketplace may still hold.
+    stale: Vec<RideId>,
+}
+
+impl Erasing {
+    pub(crate) fn new(retention: Retention, now: Timestamp) -> Self {
+        Self { retention, looked: now, running: JoinSet::new(), stale: Vec::new() }
+    }
+}
+
+impl Engine {
+    /// Erases the expired contact details before the node can show them. A failure does not
+    /// stop the start, because an open ride may need the node.
+    pub(super) async fn erase_at_start(&mut self) {
+        if let Some(rides) = self.erasing.retention.expired(self.clock.now()) {
+            let result = self.journal.store().erase_contacts(rides, &self.open_rides()).await;
+            self.on_erased((result, None));
+        }
+    }
+
+    /// Begins to erase the expired contact details, if it is time to look for them.
+    pub(super) fn erase_when_due(&mut self) {
+        let Retention::Limited(period) = self.erasing.retention else { return };
+        let now = self.clock.now();
+        // The clock may also have been set back.
+        let since = Duration::from_millis(now.as_millis().abs_diff(self.erasing.looked.as_millis()));
+        if since < period.min(EVERY) || self.halt.is_some() || !self.erasing.running.is_empty() {
+            return;
+        }
+        self.erasing.looked = now;
+        if let Some(rides) = self.erasing.retention.expired(now) {
+            self.erase(rides, None);
+        }
+    }
+
+    pub(super) fn erase(&mut self, rides: EndedRides, reply: Option<Reply>) {
+        let (store, open) = (self.journal.store().clone(), self.open_rides());
+        self.erasing.running.spawn(async move { (store.erase_contacts(rides, &open).await, reply) });
+    }
+
+    /// A rider whose driver has left searches again: the ride is open, though the store sees
+    /// only slots that have ended.
+    fn open_rides(&self) -> Vec<RideId> {
+        let rides = self.market.rides(self.clock.now());
+        rides.iter().filter(|view| !view.state.is_over()).map(|view| view.ride).collect()
+    }
+
+    pub(super) fn on_erased(&mut self, (result, reply): Erased) {
+        if let Ok(rides) = &result {
+            self.erasing.stale.extend(rides);
+            self.forget_erased();
+        }
+        match (result.map(|rides| rides.len()), reply) {
+            // The caller may be gone: then the answer is dropped.
+            (count, Some(reply)) => drop(reply.send(count.map_err(crate::history::store))),
+            (Ok(0), None) => {}
+            (Ok(count), None) => self.notify(Event::Notice(format!(
+                "erased other people's contact details from {count} {} that ended more than {} ago",
+                if count == 1 { "ride" } else { "rides" },
+                self.erasing.retention
+            ))),
+            (Err(error), None) => self.problem(
+                &format!("expired contact details were not erased: {error}"),
+                "check the disk space, or the database server; the node tries again within an hour",
+            ),
+        }
+    }
+
+    /// Takes the erased details out of the marketplace. A halted node waits for its new
+    /// marketplace, whose records may have been read before the erasure.
+    pub(super) fn forget_erased(&mut self) {
+        if self.halt.is_none() {
+            self.market.forget_contacts(&std::mem::take(&mut self.erasing.stale));
+        }
+    }
+}

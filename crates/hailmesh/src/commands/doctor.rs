@@ -1,5 +1,7 @@
 //! `hailmesh doctor`: finds problems and says how to solve them.
 
+mod store;
+
 use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
@@ -80,7 +82,7 @@ async fn examine(global: &Global, homes: &Homes, home: &Path, checks: &mut Vec<C
         }
     };
     if let Some(settings) = &settings {
-        checks.push(store(home, settings));
+        store::examine(global, home, settings, checks).await;
         bootstrap(settings, checks).await;
     }
     match Client::open(home).await {
@@ -138,42 +140,6 @@ fn permissions(home: &Path) -> CheckJson {
 #[cfg(not(unix))]
 fn permissions(home: &Path) -> CheckJson {
     ok("home", home.display().to_string())
-}
-
-fn store(home: &Path, settings: &Settings) -> CheckJson {
-    let url = settings.store.url.as_deref();
-    let path = match url {
-        None => home.join(hailmesh_node::home::STORE_FILE),
-        Some("memory") => {
-            return warning(
-                "store",
-                "memory: the node loses its rides when it stops".to_owned(),
-                "omit --store to keep the journal in the home",
-            );
-        }
-        Some(url) => match url.strip_prefix("sqlite:") {
-            Some(path) => path.trim_start_matches("//").into(),
-            // The URL may hold a password.
-            None => return ok("store", "a database server".to_owned()),
-        },
-    };
-    match std::fs::File::open(&path) {
-        Ok(file) => {
-            let bytes = file.metadata().map_or(0, |found| found.len());
-            match hailmesh_store::room_beside(&path) {
-                Ok(()) => ok("store", format!("{} ({} KiB)", path.display(), bytes.div_ceil(1024))),
-                Err(error) => {
-                    bad("store", error.to_string(), "free space on that disk: the node needs it to work")
-                }
-            }
-        }
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-            warning("store", format!("{} does not exist yet", path.display()), "the first start makes it")
-        }
-        Err(error) => {
-            bad("store", format!("{}: {error}", path.display()), "check the owner of the file, and the disk")
-        }
-    }
 }
 
 async fn bootstrap(settings: &Settings, checks: &mut Vec<CheckJson>) {

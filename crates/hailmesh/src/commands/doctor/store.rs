@@ -1,0 +1,112 @@
+//! What the next start of a node will make of its journal. The checks change nothing.
+
+use std::path::Path;
+
+use hailmesh_api::types::CheckJson;
+use hailmesh_market::StoredRide;
+use hailmesh_node::config::Settings;
+use hailmesh_node::home::Home;
+use hailmesh_node::keys::IdentityKey;
+use hailmesh_store::{Condition, Error, Inspection, Store, StoreUrl, Tls};
+use hailmesh_wire::Ed25519;
+
+use super::{bad, ok, warning};
+use crate::cli::Global;
+use crate::commands::passphrase;
+
+const DAMAGED: &str = "keep a copy of the journal; without it the node starts with no rides and replaces its \
+                       shift and ride keys";
+
+pub(super) async fn examine(global: &Global, dir: &Path, settings: &Settings, checks: &mut Vec<CheckJson>) {
+    match settings.store_url(Some(dir)).parse() {
+        Ok(StoreUrl::Memory) => checks.push(warning(
+            "store",
+            "memory: the node loses its rides when it stops".to_owned(),
+            "omit --store to keep the journal in the home",
+        )),
+        Ok(url) => {
+            checks.push(journal(global, dir, &url, settings).await);
+            checks.extend(url.tls().map(tls));
+        }
+        Err(error) => checks.push(refused(&error)),
+    }
+}
+
+async fn journal(global: &Global, dir: &Path, url: &StoreUrl, settings: &Settings) -> CheckJson {
+    // Opening a home that has no key yet would set its permissions.
+    let home = dir.join("identity.key").exists().then(|| Home::open(dir).ok()).flatten();
+    let key = home.as_ref().and_then(|home| IdentityKey::load(home, passphrase::given(global).ok()?).ok());
+    let identity = key.map(|key| key.public());
+    let inspection = Store::inspect(url, identity.as_ref(), settings.store.options()).await;
+    let name = match url {
+        StoreUrl::Sqlite(path) => match path.metadata() {
+            Ok(found) => {
+                if let Err(error) = hailmesh_store::room_beside(path) {
+                    return bad(
+                        "store",
+                        error.to_string(),
+                        "free space on that disk: the node needs it to work",
+                    );
+                }
+                format!("{} ({} KiB)", path.display(), found.len().div_ceil(1024))
+            }
+            Err(_) => path.display().to_string(),
+        },
+        _ => format!("the journal in {url}"),
+    };
+    let is_running = || home.is_some_and(|home| home.running().is_ok_and(|process| process.is_some()));
+    match inspection {
+        Ok(inspection) => accepted(&name, inspection),
+        // That node reports the faults of its store itself.
+        Err(Error::InUse { .. }) if is_running() => {
+            ok("store", format!("{name} is open in the running node"))
+        }
+        Err(error) => refused(&error),
+    }
+}
+
+fn accepted(name: &str, inspection: Inspection) -> CheckJson {
+    if let Err(error) = StoredRide::read(inspection.records, &Ed25519) {
+        return bad("store", format!("{name}: {error}"), DAMAGED);
+    }
+    match inspection.condition {
+        Condition::Current => ok("store", format!("{name} opens")),
+        Condition::Outdated => {
+            ok("store", format!("{name} is that of an earlier release: the next start migrates it"))
+        }
+        Condition::Absent => {
+            warning("store", format!("{name} does not exist yet"), "the first start makes it")
+        }
+        _ => warning(
+            "store",
+            format!(
+                "{name} was not checked: the server answers, but only the identity key finds the journal"
+            ),
+            "if the key has a passphrase, give it with --passphrase-file",
+        ),
+    }
+}
+
+fn refused(error: &Error) -> CheckJson {
+    let hint = match error {
+        Error::Newer { .. } => "run the newer version of Hailmesh: this one leaves the journal as it is",
+        Error::Corrupt { .. } | Error::Conflict { .. } => DAMAGED,
+        Error::InUse { .. } => "stop the other node that uses this journal",
+        Error::OtherIdentity { .. } => "use the home with that identity, or another journal",
+        Error::BadUrl { .. } => "correct store.url",
+        Error::Unavailable { .. } => "check the disk and the owner of the file, or the way to the server",
+    };
+    bad("store", error.to_string(), hint)
+}
+
+fn tls(tls: Tls) -> CheckJson {
+    let detail = match tls {
+        Tls::Verified => return ok("store TLS", "the node verifies the server's certificate".to_owned()),
+        Tls::Off => "off: keys and contact details cross the network unencrypted",
+        Tls::Optional => "unverified: the node accepts any certificate, and a server without TLS",
+        Tls::IssuerVerified => "the host name is unverified: the node checks only who issued the certificate",
+        _ => "unverified: the node accepts any certificate",
+    };
+    let hint = "add sslmode=verify-full to the address, and sslrootcert=FILE for an issuer of your own";
+    warning("store TLS", detail.to_owned(), hint)
+}

@@ -15,4 +15,5 @@ mod routers;
 mod sim;
 mod strangers;
 mod surface;
+mod upgrade;
 mod walk;

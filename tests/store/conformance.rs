@@ -10,6 +10,7 @@ use hailmesh_types::PublicKey;
 use hailmesh_types::Role;
 use hailmesh_wire::{Kind, Outcome, RideState};
 
+use crate::contacts::only_contacts_of_ended_rides_are_erased;
 use crate::place::Place;
 use crate::sample::*;
 
@@ -57,6 +58,7 @@ suite!(
     the_start_mark_is_kept,
     appends_from_many_tasks,
     great_numbers_are_refused,
+    only_contacts_of_ended_rides_are_erased,
 );
 
 async fn a_new_journal_is_empty(place: &Place) {

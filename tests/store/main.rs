@@ -3,7 +3,8 @@
 //! `conformance` is the suite that memory, SQLite and Postgres pass alike; `random`
 //! compares the databases with memory over long random histories. `raw` tests the schema
 //! itself, without our code. The rest tests the errors of a single kind: torn, cut or
-//! locked files, killed processes, lost servers.
+//! locked files, killed processes, lost servers. `upgrade` opens journals of other versions;
+//! `contacts` and `retention` erase contact details.
 //!
 //! The Postgres tests run against a private server of their own, made with the `initdb` and
 //! `postgres` of the machine, or against the address in `HAILMESH_TEST_POSTGRES_URL`: a
@@ -11,12 +12,17 @@
 #![forbid(unsafe_code)]
 
 mod conformance;
+mod contacts;
 mod crash;
 mod files;
 mod place;
+mod pooler;
 mod postgres;
 mod random;
 mod raw;
+mod released;
+mod retention;
 mod sample;
 mod server;
 mod torn;
+mod upgrade;

@@ -47,6 +47,8 @@ async fn postgres() {
     a_newer_schema_is_refused(&server).await;
     bad_addresses(&server).await;
     clock.says("bad addresses, newer schema");
+    crate::upgrade::on_postgres(&server).await;
+    clock.says("released journals");
 }
 
 #[tokio::test]
@@ -79,7 +81,7 @@ async fn passes(mut test: Pin<Box<dyn Future<Output = ()> + '_>>) -> bool {
 }
 
 /// An identity that no other test and no earlier run has.
-fn place(server: &Server, number: u64) -> Place {
+pub(crate) fn place(server: &Server, number: u64) -> Place {
     let now = std::time::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_nanos() as u64);
     let mut seed = [u8::try_from(std::process::id() % 251).expect("small"); 32];
     seed[..8].copy_from_slice(&now.to_be_bytes());
@@ -89,7 +91,7 @@ fn place(server: &Server, number: u64) -> Place {
 }
 
 /// Another connection, which reads the tables of this place.
-async fn raw(server: &Server, place: &Place) -> PgConnection {
+pub(crate) async fn raw(server: &Server, place: &Place) -> PgConnection {
     let options: PgConnectOptions = server.url.parse().expect("an address");
     let mut raw = options.connect().await.expect("connected");
     let path = format!("SET search_path TO {}", schema(place));
@@ -97,7 +99,7 @@ async fn raw(server: &Server, place: &Place) -> PgConnection {
     raw
 }
 
-fn schema(place: &Place) -> String {
+pub(crate) fn schema(place: &Place) -> String {
     format!("hailmesh_{}", &place.identity().to_string()[..32])
 }
 
@@ -164,8 +166,10 @@ async fn a_newer_schema_is_refused(server: &Server) {
                  VALUES (9999, 'from the future', true, '\\x00', 1)";
     sqlx::raw_sql(newer).execute(&mut raw).await.expect("written");
     raw.close().await.expect("closed");
-    let error = place.try_open().await.expect_err("too new");
-    assert!(matches!(error, Error::Newer { found: 9999, .. }), "{error}");
+    let inspected = Store::inspect(&place.url(), Some(&place.identity()), Options::default()).await;
+    for error in [place.try_open().await.err(), inspected.err()] {
+        assert!(matches!(error, Some(Error::Newer { found: 9999, .. })), "{error:?}");
+    }
 }
 
 async fn bad_addresses(server: &Server) {

@@ -1,5 +1,6 @@
 //! A private Postgres server for a test.
 
+use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -27,6 +28,28 @@ struct Private {
     process: Option<Child>,
 }
 
+/// PgBouncer in front of a private server, with a pool for each of its modes. It is killed when
+/// this is dropped.
+pub(crate) struct Pooler {
+    process: Child,
+    folder: PathBuf,
+    port: u16,
+}
+
+impl Pooler {
+    /// The address of the pool `session`, `transaction` or `statement`.
+    pub(crate) fn url(&self, pool: &str) -> String {
+        format!("postgres://hailmesh@localhost:{}/{pool}?host={}", self.port, self.folder.display())
+    }
+}
+
+impl Drop for Pooler {
+    fn drop(&mut self) {
+        self.process.kill().ok();
+        self.process.wait().ok();
+    }
+}
+
 impl Server {
     /// The server that the environment names, or else a private one.
     pub(crate) async fn start() -> Self {
@@ -43,6 +66,35 @@ impl Server {
         let mut server = Self { url: private.url(), private: Some(private) };
         server.wait().await;
         server
+    }
+
+    /// A pooler on a socket beside that of a private server.
+    pub(crate) fn pooler(&self, round_robin: bool) -> Pooler {
+        let path = env::var_os("PATH").unwrap_or_default();
+        let folders = env::split_paths(&path).chain(["/usr/sbin".into()]);
+        let program = folders.map(|folder| folder.join("pgbouncer")).find(|program| program.exists());
+        let (private, program) = self.private.as_ref().zip(program).expect("a private server, and pgbouncer");
+        let (folder, round_robin) = (private.folder.path(), u16::from(round_robin));
+        let (place, port) = (folder.display(), 6_432 + round_robin);
+        let pool = |mode| format!("{mode} = host={place} dbname=postgres user=hailmesh pool_mode={mode}\n");
+        let settings = format!(
+            "[databases]\n{}[pgbouncer]\nunix_socket_dir = {place}\nlisten_port = {port}\nauth_type = any\n\
+             server_round_robin = {round_robin}\n",
+            ["session", "transaction", "statement"].map(pool).concat()
+        );
+        fs::write(folder.join("pgbouncer.ini"), settings).expect("written");
+        let mut command = private.command(program);
+        let mut process = command.arg("pgbouncer.ini").stderr(Stdio::piped()).spawn().expect("it can be run");
+        let mut log =
+            BufReader::new(process.stderr.take().expect("it is piped")).lines().map_while(Result::ok);
+        let pooler = Pooler { process, folder: folder.to_owned(), port };
+        let (up, is_up) = std::sync::mpsc::channel();
+        std::thread::spawn(move || {
+            up.send(log.any(|line| line.contains("process up"))).ok();
+            log.for_each(drop);
+        });
+        assert_eq!(is_up.recv_timeout(PATIENCE), Ok(true), "pgbouncer has not started");
+        pooler
     }
 
     /// Kills a private server.
@@ -122,9 +174,9 @@ impl Private {
         fs::read_to_string(self.folder.path().join("log")).unwrap_or_default()
     }
 
-    /// A program of the server. Postgres refuses to run as root. If the machine supports
+    /// A program of the server, or one with a full path. Postgres refuses to run as root. If the machine supports
     /// it, the server gets a signal when its test is killed.
-    fn command(&self, name: &str) -> Command {
+    fn command(&self, name: impl AsRef<Path>) -> Command {
         let program = self.programs.join(name);
         let mut command = match self.owner {
             Some((user, group)) => {

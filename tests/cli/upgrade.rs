@@ -1,0 +1,128 @@
+//! The program on homes of other versions: those of the releases (`tests/released`), newer
+//! ones and damaged ones.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use serde_json::Value;
+use sqlx::sqlite::SqliteConnectOptions;
+use sqlx::{ConnectOptions, Connection};
+
+use crate::process::{Place, text};
+
+fn fixture(release: &str, name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("released").join(release).join(name)
+}
+
+/// Unpacks the home of a role without its configuration, and returns its path.
+fn unpack(place: &Place, release: &str, role: &str) -> String {
+    let mut tar = Command::new("tar");
+    tar.arg("-xpzf").arg(fixture(release, &format!("{role}.tar.gz")));
+    tar.args(["--no-same-owner", "--exclude=config.toml"]).current_dir(place.path(""));
+    assert!(tar.status().expect("tar is there").success());
+    text(&place.path(role))
+}
+
+fn files(home: &str) -> BTreeMap<PathBuf, Vec<u8>> {
+    let paths = fs::read_dir(home).expect("a folder").map(|entry| entry.expect("an entry").path());
+    paths.map(|path| (path.clone(), fs::read(path).expect("read"))).collect()
+}
+
+/// What `doctor` says about the store: the result, a colon and the detail.
+fn diagnosis(place: &Place, home: &str) -> String {
+    let output = place.run(&["--home", home, "doctor", "--no-mdns", "--json"]);
+    let report: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    let checks = report["checks"].as_array().expect("checks");
+    let store = checks.iter().find(|check| check["name"] == "store").expect("a check of the store");
+    [&store["result"], &store["detail"]].map(|part| part.as_str().expect("a text")).join(": ")
+}
+
+/// Fails unless `found` has all that `wanted` has.
+fn assert_holds(found: &Value, wanted: &Value, at: &str) {
+    match wanted {
+        Value::Null => {}
+        Value::Object(fields) => {
+            fields
+                .iter()
+                .for_each(|(name, wanted)| assert_holds(&found[name], wanted, &format!("{at}.{name}")));
+        }
+        _ => assert_eq!(found, wanted, "{at}"),
+    }
+}
+
+fn opens_whole(release: &str, before: &str) {
+    let expected = fs::read(fixture(release, "expected.json")).expect("read");
+    let expected: Value = serde_json::from_slice(&expected).expect("JSON");
+    let place = Place::new("fixture");
+    for role in ["driver", "rider"] {
+        let home = unpack(&place, release, role);
+        let untouched = files(&home);
+        let said = diagnosis(&place, &home);
+        assert!(said.starts_with("ok") && said.ends_with(before), "{said}");
+        assert!(files(&home) == untouched, "doctor has changed the home");
+
+        let node = place.node(&[role, "--home", &home]);
+        assert!(diagnosis(&place, &home).ends_with("is open in the running node"));
+        let show = |ride: &str| place.json(0, &["--home", &home, "ride", "show", ride]);
+        let open = &expected[role]["open"];
+        assert_holds(&show(open["ride_id"].as_str().expect("an id")), open, "open");
+        for (ride, receipt) in expected[role]["receipts"].as_object().expect("rides") {
+            assert_holds(&show(ride), &expected[role]["api"][format!("/v1/rides/{ride}")], ride);
+            let receipt = receipt.as_str().expect("a name");
+            let again = text(&place.path(receipt));
+            assert!(place.run(&["--home", &home, "ride", "receipt", ride, "--out", &again]).status.success());
+            for file in [again, text(&fixture(release, receipt))] {
+                assert_holds(&place.json(0, &["verify", &file]), &expected["receipts"][receipt], receipt);
+            }
+        }
+        assert_eq!(node.terminate(), Some(0));
+        assert!(diagnosis(&place, &home).ends_with("opens"));
+    }
+    let home = unpack(&place, release, "relay");
+    let relay = place.node(&["relay", "--home", &home]);
+    let status = place.json(0, &["--home", &home, "status"]).to_string();
+    assert!(status.contains(expected["relay"]["peer_id"].as_str().expect("an id")), "{status}");
+    assert_eq!(relay.terminate(), Some(0));
+}
+
+#[test]
+fn homes_of_3337542_open_whole() {
+    opens_whole("3337542", "the next start migrates it");
+}
+
+#[test]
+fn homes_of_9cefeb8_open_whole() {
+    opens_whole("9cefeb8", "opens");
+}
+
+#[tokio::test]
+async fn doctor_refuses_what_the_node_refuses_and_neither_changes_the_home() {
+    for (change, reason) in [
+        (
+            "INSERT INTO _sqlx_migrations (version, description, success, checksum, execution_time) \
+             VALUES (9999, 'from the future', 1, x'00', 1)",
+            "written by a newer version",
+        ),
+        ("UPDATE _sqlx_migrations SET checksum = x'00'", "is damaged"),
+        ("UPDATE meta SET value = zeroblob(32) WHERE name = 'identity'", "belongs to the identity"),
+        ("DROP TRIGGER statements_stay; DELETE FROM statements WHERE seq = 1", "is missing"),
+    ] {
+        let place = Place::new("fixture");
+        let home = unpack(&place, "9cefeb8", "driver");
+        let options = SqliteConnectOptions::new().filename(Path::new(&home).join("hailmesh.db"));
+        let mut raw = options.connect().await.expect("opened");
+        sqlx::raw_sql(change).execute(&mut raw).await.expect("written");
+        raw.close().await.expect("closed");
+        let before = files(&home);
+        let said = diagnosis(&place, &home);
+        assert!(said.starts_with("failed") && said.contains(reason), "{said}");
+        assert!(files(&home) == before, "doctor has changed the home: {reason}");
+        let node = place.start(&["driver", "--home", &home]);
+        node.wait_line(reason);
+        assert_eq!(node.ended(), Some(1));
+        // A node counts its opening before it reads the rides.
+        assert!(reason == "is missing" || files(&home) == before, "the node has changed the home: {reason}");
+    }
+}

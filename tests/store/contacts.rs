@@ -69,7 +69,7 @@ async fn erased_contacts_are_gone_from_the_files() {
     for number in 0..600_u16 {
         let of = slot(u8::try_from(number % 100).expect("small"), (number / 100).into());
         let name = if number % 2 == 0 { "Erased Rider" } else { "Kept Rider" };
-        let bytes = Private([name, &".".repeat(usize::from(number) * 7 % 200)].concat().into_bytes());
+        let bytes = Private(name.repeat(1 + usize::from(number) * 7 % 23).into_bytes());
         batches.push(slot_of(of, Role::Driver, number.into(), Some((number % 2).into())));
         batches.push(vec![Record::Secret { slot: of, purpose: SecretPurpose::Contact, bytes }]);
     }

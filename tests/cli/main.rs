@@ -8,6 +8,7 @@ mod containers;
 mod exits;
 mod logs;
 mod machine;
+mod names;
 mod package;
 mod process;
 mod restart;

@@ -13,8 +13,8 @@ use libp2p::metrics::BandwidthTransport;
 use libp2p::swarm::behaviour::toggle::Toggle;
 use libp2p::swarm::{self, NetworkBehaviour, Swarm};
 use libp2p::{
-    PeerId, Transport, connection_limits, dns, identify, mdns, memory_connection_limits, noise, ping, quic,
-    relay, tcp, yamux,
+    PeerId, Transport, connection_limits, identify, mdns, memory_connection_limits, noise, ping, quic, relay,
+    tcp, yamux,
 };
 use prometheus_client::registry::Registry;
 
@@ -25,6 +25,7 @@ use crate::exchange::{self, Exchange};
 use crate::gossip;
 use crate::limits::Doors;
 use crate::metrics::Metrics;
+use crate::names::{Names, UserNames};
 use crate::punch::Punch;
 use crate::{relays, router_metrics};
 
@@ -74,6 +75,7 @@ pub(crate) fn swarm(
     keypair: &Keypair,
     metrics: &Metrics,
     registry: Option<&mut Registry>,
+    names: UserNames,
 ) -> Result<Swarm<Behaviour>, String> {
     let local = keypair.public().to_peer_id();
     let mut registry = registry;
@@ -112,7 +114,7 @@ pub(crate) fn swarm(
         // An exchange takes one round trip instead of two: the request travels with the
         // negotiation of its protocol.
         .with_substream_upgrade_protocol_override(Version::V1Lazy);
-    let transport = transport(keypair, registry, circuits)?;
+    let transport = transport(keypair, registry, circuits, names)?;
     Ok(Swarm::new(transport, behaviour, local, swarm_config))
 }
 
@@ -135,6 +137,7 @@ fn transport(
     keypair: &Keypair,
     registry: Option<&mut Registry>,
     circuits: relay::client::Transport,
+    names: UserNames,
 ) -> Result<Boxed<(PeerId, StreamMuxerBox)>, String> {
     let noise = noise::Config::new(keypair).map_err(|error| error.to_string())?;
     let tcp = tcp::tokio::Transport::new(tcp::Config::default().nodelay(true))
@@ -166,17 +169,6 @@ fn transport(
             .boxed(),
         None => direct,
     };
-    let all = OrTransport::new(circuits, with_names(direct)?).map(|either, _| either.into_inner());
+    let all = OrTransport::new(circuits, Names::new(direct, names)).map(|either, _| either.into_inner());
     Ok(TransportTimeout::new(all, CONNECT).boxed())
-}
-
-/// Resolves names by the system's resolver. Without one (a bare container may have none)
-/// numeric addresses still work.
-fn with_names(direct: Boxed<(PeerId, StreamMuxerBox)>) -> Result<Boxed<(PeerId, StreamMuxerBox)>, String> {
-    // A failure would consume the transport, so this checks first.
-    if let Err(error) = dns::tokio::Transport::system(MemoryTransport::default()) {
-        tracing::warn!(%error, "no name resolver: addresses with names cannot be dialled");
-        return Ok(direct);
-    }
-    Ok(dns::tokio::Transport::system(direct).map_err(|error| error.to_string())?.boxed())
 }

@@ -53,6 +53,7 @@ mod keys;
 mod limits;
 mod listen;
 mod metrics;
+mod names;
 mod punch;
 mod relays;
 mod router_metrics;

@@ -30,6 +30,7 @@ use crate::handle::{Events, Handle, Order};
 use crate::keys::{peer_id, peer_key};
 use crate::listen::{ListenReason, listenable};
 use crate::metrics::Metrics;
+use crate::names::UserNames;
 use crate::relays::{Places, Served};
 use crate::tap::Tapped;
 use crate::unproven::Unproven;
@@ -106,7 +107,9 @@ impl Service {
             Keypair::ed25519_from_bytes(&mut copy).map_err(|error| Error::Build(error.to_string()))?;
         let mut registry = registry;
         let metrics = Metrics::new(registry.as_deref_mut());
-        let swarm = behaviour::swarm(&config, &keypair, &metrics, registry).map_err(Error::Build)?;
+        let names = UserNames::new(&config.bootstrap);
+        let swarm =
+            behaviour::swarm(&config, &keypair, &metrics, registry, names.clone()).map_err(Error::Build)?;
         let local_peer = *swarm.local_peer_id();
         let local =
             peer_key(&local_peer).ok_or_else(|| Error::Build("not an Ed25519 identity".to_owned()))?;
@@ -128,6 +131,7 @@ impl Service {
             requests: Requests::default(),
             discovery: Discovery::new(&config, local_peer, memory, now),
             unproven: Unproven::default(),
+            names,
             peers: BTreeMap::new(),
             metrics,
             backlog: VecDeque::new(),
@@ -195,6 +199,7 @@ pub(crate) struct Running {
     pub(crate) requests: Requests,
     pub(crate) discovery: Discovery,
     pub(crate) unproven: Unproven,
+    names: UserNames,
     pub(crate) peers: BTreeMap<PeerId, Peer>,
     pub(crate) metrics: Metrics,
     /// Events that do not fit into the node's queue. If there are more than the queue can
@@ -393,6 +398,7 @@ impl Running {
                 self.dial(opts.addresses(addrs).build(), now);
             }
             Command::Dial { addr } => {
+                self.names.add(&addr);
                 let opts = self.discovery.asked(addr);
                 self.dial(opts, now);
             }

@@ -165,6 +165,11 @@ pub(crate) fn dialable(addr: &Multiaddr, memory: bool) -> bool {
     host && port && known
 }
 
+/// Whether an address can be dialled from everywhere, as far as the address tells.
+pub(crate) fn is_public(addr: &Multiaddr) -> bool {
+    scope(addr) == Scope::Global && dialable(addr, false)
+}
+
 /// Whether an exchange can use an address: it is dialable, or leads through a relay that is.
 pub(crate) fn usable(addr: &Multiaddr, memory: bool) -> bool {
     match relay(addr) {

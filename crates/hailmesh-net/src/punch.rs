@@ -4,8 +4,9 @@
 //! Each side names the addresses that the other one dials. A stranger may name those of a third
 //! party, so this module refuses dials that no honest node asks for.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
+use std::net::IpAddr;
 use std::task::{Context, Poll};
 
 use libp2p::core::Endpoint;
@@ -17,7 +18,7 @@ use libp2p::swarm::{
 use libp2p::{Multiaddr, PeerId, dcutr};
 use tokio::time::Instant;
 
-use crate::address::{self, Carrier, Scope};
+use crate::address::{self, Carrier};
 use crate::unproven::Unproven;
 
 /// Most addresses that one side names. A node has up to four: QUIC and TCP, over IPv4 and IPv6. Behind
@@ -27,11 +28,20 @@ const ADDRS_MAX: usize = 6;
 /// Hole punching with bounds.
 pub(crate) struct Punch {
     inner: dcutr::Behaviour,
-    /// Addresses at which others see this node.
-    seen: BTreeSet<Multiaddr>,
+    local: PeerId,
+    /// Where others see this node, the newest first: one for each open connection at most.
+    seen: VecDeque<Observation>,
     /// Dials whose addresses the other side has named.
     dials: BTreeSet<ConnectionId>,
     unproven: Unproven,
+}
+
+/// The public address at which the peer of a connection sees this node.
+struct Observation {
+    connection: ConnectionId,
+    addr: Multiaddr,
+    /// The same with the port of the listener, if the router has changed the port.
+    translated: Option<Multiaddr>,
 }
 
 /// The other side named addresses that this node does not dial for a stranger.
@@ -51,33 +61,73 @@ fn machine(addr: &Multiaddr) -> Option<Multiaddr> {
     address::ip(addr).map(Multiaddr::from)
 }
 
+/// The machine of an address, and whether it is one of QUIC.
+fn path(addr: &Multiaddr) -> (Option<IpAddr>, bool) {
+    (address::ip(addr), address::carrier(addr) == Some(Carrier::Quic))
+}
+
 impl Punch {
     pub(crate) fn new(local: PeerId) -> Self {
         Self {
             inner: dcutr::Behaviour::new(local),
-            seen: BTreeSet::new(),
+            local,
+            seen: VecDeque::new(),
             dials: BTreeSet::new(),
             unproven: Unproven::default(),
         }
     }
 
-    /// A peer sees this node at an address. libp2p tells hole punching only of addresses whose port it
-    /// has replaced by that of the listener, and routers that change the port are common.
-    pub(crate) fn observed(&mut self, addr: &Multiaddr) {
-        let (bare, _) = address::split_peer(addr);
-        let is_public = address::scope(&bare) == Scope::Global && address::dialable(&bare, false);
-        if is_public && self.seen.len() < ADDRS_MAX && self.seen.insert(bare.clone()) {
-            let candidate = NewExternalAddrCandidate { addr: &bare };
-            self.inner.on_swarm_event(FromSwarm::NewExternalAddrCandidate(candidate));
+    /// The peer of an open connection sees this node at an address. libp2p tells hole punching only of
+    /// addresses whose port it has replaced by that of the listener, and routers that change the port
+    /// are common.
+    pub(crate) fn observed(&mut self, connection: ConnectionId, addr: &Multiaddr) {
+        let (addr, _) = address::split_peer(addr);
+        let before = self.forget(connection).filter(|before| before.addr == addr);
+        if address::is_public(&addr) {
+            self.seen.push_front(before.unwrap_or(Observation { connection, addr, translated: None }));
         }
+    }
+
+    /// libp2p has replaced the port of the address that was observed last.
+    fn translated(&mut self, addr: &Multiaddr) {
+        let (addr, _) = address::split_peer(addr);
+        if let Some(last) = self.seen.front_mut().filter(|last| path(&last.addr) == path(&addr))
+            && address::is_public(&addr)
+        {
+            last.translated = Some(addr);
+        }
+    }
+
+    fn forget(&mut self, connection: ConnectionId) -> Option<Observation> {
+        self.seen.remove(self.seen.iter().position(|seen| seen.connection == connection)?)
+    }
+
+    /// The addresses that this node names, the newest first.
+    fn named(&self) -> Vec<&Multiaddr> {
+        let mut named = Vec::new();
+        for addr in self.seen.iter().flat_map(|seen| std::iter::once(&seen.addr).chain(&seen.translated)) {
+            if named.len() < ADDRS_MAX && !named.contains(&addr) {
+                named.push(addr);
+            }
+        }
+        named
+    }
+
+    /// Makes the handler of a relayed connection, which names the present addresses. libp2p's own list
+    /// never forgets one, and grows beyond what the other side dials; so that list stays empty. The
+    /// behaviour keeps nothing else about a relayed connection when it makes the handler.
+    fn with_named(&self) -> dcutr::Behaviour {
+        let mut behaviour = dcutr::Behaviour::new(self.local);
+        for addr in self.named() {
+            behaviour.on_swarm_event(FromSwarm::NewExternalAddrCandidate(NewExternalAddrCandidate { addr }));
+        }
+        behaviour
     }
 
     /// Whether the router takes another port for every peer, so that the port which one peer sees is of no use to others.
     pub(crate) fn is_port_new_for_each(&self) -> bool {
-        let key = |addr: &Multiaddr| (address::ip(addr), address::carrier(addr) == Some(Carrier::Quic));
-        let mut seen = self.seen.iter();
-        std::iter::from_fn(|| seen.next().map(|one| (one, seen.clone())))
-            .any(|(one, mut others)| others.any(|other| key(one) == key(other)))
+        let named = self.named();
+        named.iter().map(|addr| path(addr)).collect::<BTreeSet<_>>().len() < named.len()
     }
 
     fn allows(&mut self, peer: &PeerId, addrs: &[Multiaddr]) -> bool {
@@ -85,8 +135,8 @@ impl Punch {
         addrs.len() <= ADDRS_MAX
             && addrs.iter().all(|addr| {
                 let (bare, _) = address::split_peer(addr);
-                let is_public = address::scope(&bare) == Scope::Global && address::dialable(&bare, false);
-                is_public && machine(&bare).is_some_and(|at| self.unproven.allows(&at, peer, now))
+                address::is_public(&bare)
+                    && machine(&bare).is_some_and(|at| self.unproven.allows(&at, peer, now))
             })
     }
 }
@@ -113,6 +163,9 @@ impl NetworkBehaviour for Punch {
         local: &Multiaddr,
         remote: &Multiaddr,
     ) -> Result<THandler<Self>, ConnectionDenied> {
+        if address::is_relayed(local) {
+            return self.with_named().handle_established_inbound_connection(connection, peer, local, remote);
+        }
         self.inner.handle_established_inbound_connection(connection, peer, local, remote)
     }
 
@@ -124,12 +177,17 @@ impl NetworkBehaviour for Punch {
         role: Endpoint,
         port: PortUse,
     ) -> Result<THandler<Self>, ConnectionDenied> {
+        if address::is_relayed(remote) {
+            let mut behaviour = self.with_named();
+            return behaviour.handle_established_outbound_connection(connection, peer, remote, role, port);
+        }
         self.inner.handle_established_outbound_connection(connection, peer, remote, role, port)
     }
 
     fn on_swarm_event(&mut self, event: FromSwarm<'_>) {
         match event {
-            FromSwarm::NewExternalAddrCandidate(candidate) => return self.observed(candidate.addr),
+            FromSwarm::NewExternalAddrCandidate(candidate) => return self.translated(candidate.addr),
+            FromSwarm::ConnectionClosed(closed) => drop(self.forget(closed.connection_id)),
             FromSwarm::ConnectionEstablished(one) if !one.endpoint.is_relayed() => {
                 if let Some(at) = machine(one.endpoint.get_remote_address()) {
                     self.unproven.found(&at, &one.peer_id);
@@ -159,39 +217,4 @@ impl NetworkBehaviour for Punch {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn addr(text: &str) -> Multiaddr {
-        text.parse().unwrap()
-    }
-
-    #[test]
-    fn a_stranger_cannot_aim_a_punch() {
-        let mut punch = Punch::new(PeerId::random());
-        let peers: Vec<PeerId> = (0..4).map(|_| PeerId::random()).collect();
-        for bad in ["/ip4/127.0.0.1/tcp/5432", "/ip4/192.168.1.1/tcp/80", "/ip4/203.0.113.1/udp/53"] {
-            assert!(!punch.allows(&peers[0], &[addr(bad)]), "{bad}");
-        }
-        let port = |port: usize| addr(&format!("/ip4/203.0.113.1/udp/{port}/quic-v1"));
-        assert!(!punch.allows(&peers[0], &(1..=ADDRS_MAX + 1).map(port).collect::<Vec<_>>()));
-        assert!(punch.allows(&peers[0], &[port(1), port(2)]) && punch.allows(&peers[1], &[port(3)]));
-        assert!(!punch.allows(&peers[2], &[port(4)]), "a third key at one machine");
-        assert!(punch.allows(&peers[0], &[port(5)]), "another try of the first");
-    }
-
-    #[test]
-    fn only_a_few_public_addresses_are_named() {
-        let mut punch = Punch::new(PeerId::random());
-        punch.observed(&addr("/ip4/192.168.1.1/tcp/80"));
-        assert!(punch.seen.is_empty());
-        (1..20).for_each(|port| punch.observed(&addr(&format!("/ip4/203.0.113.1/udp/{port}/quic-v1"))));
-        assert_eq!(punch.seen.len(), ADDRS_MAX);
-        assert!(punch.is_port_new_for_each());
-        let mut punch = Punch::new(PeerId::random());
-        ["tcp/1", "udp/2/quic-v1"]
-            .iter()
-            .for_each(|at| punch.observed(&addr(&format!("/ip4/203.0.113.1/{at}"))));
-        assert!(!punch.is_port_new_for_each());
-    }
-}
+mod tests;

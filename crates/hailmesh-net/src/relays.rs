@@ -130,9 +130,7 @@ impl Running {
     /// not count, since it could name those of a third party.
     fn offer(&self, peer: &PeerId, state: &Peer) -> Option<Offer> {
         let is_dialled = state.is_relay && !state.inbound;
-        let public =
-            |addr: &&Multiaddr| address::scope(addr) == Scope::Global && address::dialable(addr, false);
-        let addr = state.links.values().find(public).filter(|_| is_dialled)?;
+        let addr = state.links.values().find(|addr| address::is_public(addr)).filter(|_| is_dialled)?;
         Some(Offer {
             relay: *peer,
             addr: addr.clone(),
@@ -236,9 +234,7 @@ impl Running {
     /// Others can dial this node at a public address: it needs no relay, and can be one.
     pub(crate) fn serve(&mut self) {
         let own = self.config.external.iter().chain(self.swarm.listeners());
-        let is_public =
-            |addr: &&Multiaddr| address::scope(addr) == Scope::Global && address::dialable(addr, false);
-        let public: Vec<Multiaddr> = own.filter(is_public).cloned().collect();
+        let public: Vec<Multiaddr> = own.filter(|addr| address::is_public(addr)).cloned().collect();
         if self.is_dialled || public.is_empty() {
             return;
         }

@@ -7,7 +7,7 @@ use std::net::IpAddr;
 use hailmesh_wire::limits::EVIDENCE_BYTES_MAX;
 use libp2p::core::ConnectedPoint;
 use libp2p::request_response::{self, Message};
-use libp2p::swarm::{DialError, SwarmEvent};
+use libp2p::swarm::{ConnectionId, DialError, SwarmEvent};
 use libp2p::{Multiaddr, PeerId, gossipsub, identify, mdns, ping, relay};
 use tokio::time::Instant;
 
@@ -54,11 +54,17 @@ impl Running {
             SwarmEvent::NewListenAddr { listener_id, address } => {
                 self.listener_ids.retain(|id| *id != listener_id);
                 tracing::info!(%address, "listening");
+                if self.is_dialled && address::is_public(&address) {
+                    self.swarm.add_external_address(address.clone());
+                }
                 self.publish_listeners();
                 self.emit(Event::Listening { addr: address });
             }
             SwarmEvent::ExpiredListenAddr { address, .. } => {
                 tracing::info!(%address, "no longer listening");
+                if !self.config.external.iter().any(|own| address::split_peer(own).0 == address) {
+                    self.swarm.remove_external_address(&address);
+                }
                 // Virtual machines and containers come and go with link-local ones.
                 self.has_moved |=
                     address::scope(&address) > Scope::Loopback && address::dialable(&address, false);
@@ -92,8 +98,8 @@ impl Running {
         match event {
             BehaviourEvent::Gossip(event) => self.on_gossip(event, now),
             BehaviourEvent::Exchange(event) => self.on_exchange(event, now),
-            BehaviourEvent::Identify(identify::Event::Received { peer_id, info, .. }) => {
-                self.on_identified(peer_id, &info, now);
+            BehaviourEvent::Identify(identify::Event::Received { peer_id, connection_id, info }) => {
+                self.on_identified(peer_id, connection_id, &info, now);
             }
             BehaviourEvent::Areas(event) => self.on_areas(&event, now),
             BehaviourEvent::Relay(event) => self.on_relay(&event),
@@ -223,7 +229,7 @@ impl Running {
     }
 
     /// Handles a peer's announcement of its protocol, software and addresses.
-    fn on_identified(&mut self, peer: PeerId, info: &identify::Info, now: Instant) {
+    fn on_identified(&mut self, peer: PeerId, connection: ConnectionId, info: &identify::Info, now: Instant) {
         let Some(key) = peer_key(&peer) else { return };
         if info.protocol_version != self.protocol_version {
             if self.leaving.contains(&peer) {
@@ -248,7 +254,9 @@ impl Running {
             self.swarm.behaviour_mut().areas.add(&peer, &info.protocols, &addr);
         }
         let punch = &mut self.swarm.behaviour_mut().punch;
-        punch.observed(&info.observed_addr);
+        if state.links.contains_key(&connection) {
+            punch.observed(connection, &info.observed_addr);
+        }
         let is_new = punch.is_port_new_for_each();
         self.reach
             .send_if_modified(|reach| std::mem::replace(&mut reach.is_port_new_for_each, is_new) != is_new);

@@ -15,5 +15,6 @@ mod endings;
 mod hostile;
 mod puppet;
 mod raw;
+mod releases;
 mod restart;
 mod settle;

@@ -3,7 +3,7 @@
 use hailmesh_types::{Duration, PeerKey};
 use hailmesh_wire::{AnyStatement, DecodeError, Evidence, EvidenceKind, Heard, Topic, evidence};
 
-use crate::admission::News;
+use crate::admission::{News, Stop};
 use crate::book::BookedDriver;
 use crate::driver::Driver;
 use crate::input::MessageRef;
@@ -34,7 +34,10 @@ impl Marketplace {
         };
         let judged =
             shared.admission.judge(&mut shared.book, shared.now, message.source, topic, heard, &check);
-        shared.out(Output::Judge { message, verdict: judged.verdict });
+        // P13.6: by the rules of its own release, the peer saw no fault.
+        let is_excused = judged.stop == Stop::Body && shared.is_incompatible(&message.source);
+        let verdict = if is_excused { Verdict::Ignore } else { judged.verdict };
+        shared.out(Output::Judge { message, verdict });
         self.on_news(judged.news);
     }
 
@@ -68,7 +71,9 @@ impl Marketplace {
         if topic.network() != &shared.config.network {
             return;
         }
-        shared.note_source(peer, &topic);
+        if !shared.is_incompatible(&peer) {
+            shared.note_source(peer, &topic);
+        }
         if let Side::Relay = self.side {
             shared.follow_listener(topic, peer);
         }
@@ -110,6 +115,9 @@ impl Shared {
         mut tell: impl FnMut(&mut Self, &News),
     ) {
         for one in news {
+            if let News::Driver(booked) = &one {
+                self.screen(booked);
+            }
             match &one {
                 // A refresh contradicts nothing that the offer before it did not, if that is still
                 // remembered.

@@ -123,6 +123,7 @@ impl Marketplace {
             Input::PeerConnected { peer, origin } => self.on_peer_connected(peer, origin),
             Input::PeerGone { peer } => {
                 self.shared.peers.remove(&peer);
+                self.shared.compatibility.disconnected(&peer, now);
                 self.shared.forget_listener(&peer);
             }
             Input::PeerSubscribed { peer, topic } => self.on_peer_subscribed(peer, topic),
@@ -395,9 +396,14 @@ impl Marketplace {
     }
 
     fn on_send_failed(&mut self, id: OutboundId) {
-        let Some((_, about)) = self.shared.answered(id) else { return };
+        let Some((peer, about)) = self.shared.answered(id) else { return };
         self.shared.outbox.answered(id);
-        self.on_no_answer(about, Why::Unreachable);
+        match (&mut self.side, about) {
+            (Side::Rider(rider), About::Request(request)) if self.shared.is_incompatible(&peer) => {
+                rider.on_request_withheld(&mut self.shared, request);
+            }
+            _ => self.on_no_answer(about, Why::Unreachable),
+        }
         self.shared.arm_outbox();
     }
 

@@ -25,6 +25,7 @@ use crate::tables::HashKey;
 use crate::tables::sorted::SortedMap;
 use crate::timers::{Timer, Timers};
 use crate::topics::Listening;
+use crate::trust::compatibility::Compatibility;
 use crate::trust::witness::Witness;
 
 /// The cost of one abuse of an exchange for a peer (P13.11), and how many count.
@@ -128,6 +129,7 @@ pub(crate) struct Shared {
     outputs: VecDeque<Output>,
     pub(crate) timers: Timers,
     pub(crate) peers: SortedMap<PeerKey, Peer>,
+    pub(crate) compatibility: Compatibility,
     pub(crate) addresses: Vec<Address>,
     pub(crate) book: OfferBook,
     pub(crate) admission: Admission,
@@ -188,6 +190,7 @@ impl Shared {
             outputs: VecDeque::new(),
             timers: Timers::default(),
             peers: SortedMap::new(),
+            compatibility: Compatibility::default(),
             addresses: Vec::new(),
             book: OfferBook::with_hash_key(limits, hash_key),
             admission: Admission::of(Arc::clone(&config), hash_key).with_signatures(Arc::clone(&signatures)),

@@ -103,6 +103,23 @@ pub enum Command {
     },
 }
 
+/// An event, or what else the service has learned, in the order in which it happened.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub enum Report {
+    /// An event.
+    Event(Event),
+    /// It is known whether a connected peer can ride with this node (P25.3). If it cannot, the service
+    /// refuses its REQUESTs and INVITEs. Those of this node fail with [`SendFailure::Unsupported`], each
+    /// after this report.
+    Identified {
+        /// The peer.
+        peer: PeerKey,
+        /// Whether it can.
+        is_compatible: bool,
+    },
+}
+
 /// An event of the service.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Event {
@@ -259,7 +276,7 @@ pub enum SendFailure {
     Closed,
     /// The peer closed the stream without an answer.
     NoAnswer,
-    /// The peer does not speak the protocol.
+    /// The peer does not speak the protocol, or runs an incompatible release (P25.3).
     Unsupported,
     /// The answer was not a frame (P5.1).
     BadAnswer,

@@ -144,6 +144,11 @@ enum AskState {
         frame: Vec<u8>,
         addrs: Vec<Multiaddr>,
     },
+    /// It has its turn, and waits until the peer has identified itself.
+    Held {
+        frame: Vec<u8>,
+        addrs: Vec<Multiaddr>,
+    },
     /// Given to libp2p, with the id that libp2p returned.
     Sent(Option<OutboundRequestId>),
 }
@@ -160,6 +165,8 @@ pub(crate) struct Sending {
 struct Queue {
     in_flight: usize,
     waiting: VecDeque<u64>,
+    /// Those in flight that are held.
+    held: Vec<u64>,
 }
 
 /// The exchanges that this node has begun. Each peer has a limit; further ones wait.
@@ -232,6 +239,35 @@ impl Asks {
     /// next one to send.
     pub(crate) fn end(&mut self, id: OutboundRequestId) -> Option<(Ask, Option<Sending>)> {
         let ticket = self.sent.remove(&id)?;
+        self.abandon(ticket)
+    }
+
+    /// Keeps an exchange that has its turn until [`Self::take_held`], or until it expires.
+    pub(crate) fn hold(&mut self, ticket: u64, frame: Vec<u8>, addrs: Vec<Multiaddr>) {
+        if let Some(ask) = self.asks.get_mut(&ticket)
+            && let Some(queue) = self.queues.get_mut(&ask.peer)
+        {
+            ask.state = AskState::Held { frame, addrs };
+            queue.held.push(ticket);
+        }
+    }
+
+    /// The held exchanges with a peer, to be sent or abandoned.
+    pub(crate) fn take_held(&mut self, peer: &PeerId) -> Vec<Sending> {
+        let held = self.queues.get_mut(peer).map(|queue| std::mem::take(&mut queue.held));
+        let sending = |ticket: u64| match std::mem::replace(
+            &mut self.asks.get_mut(&ticket)?.state,
+            AskState::Sent(None),
+        ) {
+            AskState::Held { frame, addrs } => Some(Sending { ticket, peer: *peer, frame, addrs }),
+            _ => None,
+        };
+        held.into_iter().flatten().filter_map(sending).collect()
+    }
+
+    /// Ends an exchange that has had its turn and that libp2p does not have, and returns the next one
+    /// to send.
+    pub(crate) fn abandon(&mut self, ticket: u64) -> Option<(Ask, Option<Sending>)> {
         let ask = self.asks.remove(&ticket)?;
         let next = self.release(ask.peer);
         Some((ask, next))
@@ -248,6 +284,12 @@ impl Asks {
             AskState::Sent(id) => {
                 if let Some(id) = id {
                     self.sent.remove(&id);
+                }
+                self.release(ask.peer)
+            }
+            AskState::Held { .. } => {
+                if let Some(queue) = self.queues.get_mut(&ask.peer) {
+                    queue.held.retain(|held| *held != ticket);
                 }
                 self.release(ask.peer)
             }
@@ -343,6 +385,11 @@ impl Requests {
         Some(self.open.remove(&exchange)?.1)
     }
 
+    /// Whether a request can still be answered.
+    pub(crate) fn is_open(&self, exchange: u64) -> bool {
+        self.open.contains_key(&exchange)
+    }
+
     /// Whether a request of this peer has no answer yet, or its answer is on the way.
     pub(crate) fn is_busy(&self, peer: &PeerId) -> bool {
         self.by_id.values().any(|(_, asker)| asker == peer)
@@ -430,6 +477,21 @@ mod tests {
         assert_eq!(asks.len(), 0);
         assert!(asks.deadline().is_none());
         assert!(asks.queues.is_empty() && asks.sent.is_empty());
+    }
+
+    #[test]
+    fn a_held_exchange_goes_on_once_or_expires() {
+        let (mut asks, peer, now) = asks();
+        for (n, begun) in [(0, now), (1, now + OVERDUE)] {
+            let sending = asks.begin(n, peer, Vec::new(), vec![n as u8], begun).unwrap().unwrap();
+            asks.hold(sending.ticket, sending.frame, sending.addrs);
+        }
+        assert_eq!(asks.expire(asks.deadline().unwrap()).unwrap().0.ask, 0);
+        let held = asks.take_held(&peer);
+        assert_eq!(held.iter().map(|sending| sending.frame.clone()).collect::<Vec<_>>(), [[1]]);
+        assert!(asks.take_held(&peer).is_empty());
+        assert_eq!(asks.abandon(held[0].ticket).unwrap().0.ask, 1);
+        assert!(asks.len() == 0 && asks.queues.is_empty());
     }
 
     #[test]

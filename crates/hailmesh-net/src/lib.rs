@@ -9,6 +9,7 @@
 //! * **Exchanges** (P5.1): one padded frame to one peer, one padded frame back. A
 //!   [`Command::Send`] ends in exactly one [`Event::Response`] or [`Event::SendFailed`],
 //!   and neither changes an agreement: only the signed statements in the frames do.
+//!   The service lets no REQUEST or INVITE pass to or from an incompatible release (P25.3).
 //! * **Peers** (P15): the service dials bootstrap addresses, stored peers and peers of the
 //!   local network again, with growing pauses, as long as it needs them. If it cannot be dialled
 //!   itself, others reach it through relays, and the two go on directly where their routers let them.
@@ -30,7 +31,7 @@
 //!
 //! # What is absent
 //!
-//! This crate does not decode messages, verify signatures of statements, write files or
+//! This crate does not decode statements, verify their signatures, write files or
 //! read the environment.
 //!
 //! Log lines hold neither the cell in a topic (below trace level) nor two keys of peers.
@@ -39,6 +40,7 @@
 mod address;
 mod areas;
 mod behaviour;
+mod compatibility;
 mod config;
 mod confirmed;
 mod direct;
@@ -63,7 +65,7 @@ mod tap;
 mod unproven;
 
 pub use config::{Config, ConfigError, DiscoveryConfig, GossipConfig, LISTEN, ScoreConfig};
-pub use event::{Command, Event, MessageToken, PeerInfo, PublishOutcome, SendFailure, Verdict};
+pub use event::{Command, Event, MessageToken, PeerInfo, PublishOutcome, Report, SendFailure, Verdict};
 pub use exchange::{FRAME_CONTENT_BYTES_MAX, MATCH_PROTOCOL};
 pub use handle::{Closed, Events, Handle, NotTaken};
 pub use keys::{peer_id, peer_key};

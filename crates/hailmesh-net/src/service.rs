@@ -23,8 +23,8 @@ use crate::behaviour::{self, Behaviour};
 use crate::config::{Config, ConfigError, SUBSCRIPTIONS_MAX};
 use crate::discovery::Discovery;
 use crate::doubt::Doubt;
-use crate::event::{Command, Event, PeerInfo, PublishOutcome, SendFailure, Verdict};
-use crate::exchange::{Asks, Requests, Sending};
+use crate::event::{Command, Event, PeerInfo, PublishOutcome, Report, SendFailure, Verdict};
+use crate::exchange::{Asks, Requests};
 use crate::gossip::{self, Scores, Unsent};
 use crate::handle::{Events, Handle, Order};
 use crate::keys::{peer_id, peer_key};
@@ -158,6 +158,10 @@ pub(crate) struct Peer {
     pub(crate) since: Instant,
     pub(crate) inbound: bool,
     pub(crate) agent: Option<String>,
+    /// Whether it can ride with this node (P25.3); none until it has identified itself.
+    pub(crate) is_compatible: Option<bool>,
+    /// Its requests that wait for that, with their numbers.
+    pub(crate) held: Vec<(u64, Vec<u8>)>,
     /// The remote ends, by connection.
     pub(crate) links: BTreeMap<ConnectionId, Multiaddr>,
     /// When the newest connection was made.
@@ -205,8 +209,8 @@ pub(crate) struct Running {
     /// Events that do not fit into the node's queue. If there are more than the queue can
     /// hold, the service stops reading from the network, so that only commands can add
     /// events.
-    pub(crate) backlog: VecDeque<Event>,
-    outbox: mpsc::Sender<Event>,
+    pub(crate) backlog: VecDeque<Report>,
+    outbox: mpsc::Sender<Report>,
     pub(crate) reach: watch::Sender<Reach>,
     /// Whether others can dial this node at a public address.
     pub(crate) is_dialled: bool,
@@ -322,7 +326,7 @@ impl Running {
     }
 
     pub(crate) fn emit(&mut self, event: Event) {
-        self.backlog.push_back(event);
+        self.backlog.push_back(Report::Event(event));
     }
 
     /// Closes all connections, and waits until the last data is sent.
@@ -384,12 +388,7 @@ impl Running {
                 }
             }
             Command::Send { ask, peer, addrs, frame } => self.ask(ask, peer, &addrs, frame, now),
-            Command::Reply { exchange, frame } => {
-                if let Some(channel) = self.requests.answer(exchange) {
-                    // If the peer is gone, its own timeout handles that.
-                    let _gone = self.swarm.behaviour_mut().exchange.send_response(channel, frame);
-                }
-            }
+            Command::Reply { exchange, frame } => self.reply(exchange, frame),
             Command::Reach { peer, addrs } => {
                 let peer = peer_id(&peer);
                 let addrs = self.addresses_of(&peer, &addrs, now);
@@ -548,10 +547,10 @@ impl Running {
         is_here || links.any(is_beside) || self.discovery.any_address(is_beside)
     }
 
-    pub(crate) fn send(&mut self, sending: Option<Sending>) {
-        if let Some(Sending { ticket, peer, frame, addrs }) = sending {
-            let id = self.swarm.behaviour_mut().exchange.send_request_with_addresses(&peer, frame, addrs);
-            self.asks.sent(ticket, id);
+    pub(crate) fn reply(&mut self, exchange: u64, frame: Vec<u8>) {
+        if let Some(channel) = self.requests.answer(exchange) {
+            // If the peer is gone, its own timeout handles that.
+            let _gone = self.swarm.behaviour_mut().exchange.send_response(channel, frame);
         }
     }
 

@@ -13,7 +13,8 @@ use tokio::time::Instant;
 
 use crate::address::{self, Scope};
 use crate::behaviour::BehaviourEvent;
-use crate::event::{Event, Verdict};
+use crate::compatibility;
+use crate::event::{Event, SendFailure, Verdict};
 use crate::exchange;
 use crate::gossip;
 use crate::keys::peer_key;
@@ -38,12 +39,15 @@ impl Running {
             SwarmEvent::ConnectionClosed { peer_id, connection_id, .. } => {
                 self.on_closed(peer_id, connection_id, now);
             }
-            SwarmEvent::OutgoingConnectionError { connection_id, error, .. } => {
+            SwarmEvent::OutgoingConnectionError { connection_id, error, peer_id } => {
                 tracing::debug!(reason = %chain(&error), "dial failed");
                 if let DialError::WrongPeerId { obtained, address } = &error {
                     self.unproven.answers(&address::split_peer(address).0, obtained, now);
                 }
                 self.dial_failed(connection_id, &error, now);
+                if let Some(peer) = peer_id {
+                    self.fail_undialled(peer, &error);
+                }
             }
             SwarmEvent::IncomingConnectionError { error, .. } => {
                 tracing::debug!(reason = %chain(&error), "inbound connection failed");
@@ -101,6 +105,12 @@ impl Running {
             BehaviourEvent::Identify(identify::Event::Received { peer_id, connection_id, info }) => {
                 self.on_identified(peer_id, connection_id, &info, now);
             }
+            // The incompatible release always answers.
+            BehaviourEvent::Identify(identify::Event::Error { peer_id, .. })
+                if self.peers.get(&peer_id).is_some_and(|state| state.is_compatible.is_none()) =>
+            {
+                self.identified(peer_id, true);
+            }
             BehaviourEvent::Areas(event) => self.on_areas(&event, now),
             BehaviourEvent::Relay(event) => self.on_relay(&event),
             BehaviourEvent::Relayed(event) => self.on_relay_client(&event),
@@ -127,7 +137,7 @@ impl Running {
     fn on_connected(
         &mut self,
         peer: PeerId,
-        connection: libp2p::swarm::ConnectionId,
+        connection: ConnectionId,
         endpoint: &ConnectedPoint,
         now: Instant,
     ) {
@@ -148,6 +158,8 @@ impl Running {
             since: now,
             inbound,
             agent: None,
+            is_compatible: None,
+            held: Vec::new(),
             links: Default::default(),
             newest: now,
             has_answered: false,
@@ -163,6 +175,10 @@ impl Running {
         let is_new = now.duration_since(state.newest) > self.config.discovery.redial_min;
         let is_lost = state.doubt.take().is_some() || is_new && !is_upgrade;
         let lost: Vec<_> = state.links.keys().copied().filter(|_| is_lost).collect();
+        if is_lost {
+            // It may have been upgraded.
+            state.is_compatible = None;
+        }
         state.newest = now;
         state.links.insert(connection, addr.clone());
         for old in lost {
@@ -178,9 +194,13 @@ impl Running {
         {
             self.emit(Event::Connected { peer, addr, inbound });
         }
+        // The incompatible release cannot use a relay, so the handshake need not wait.
+        if is_relayed {
+            self.identified(peer, true);
+        }
     }
 
-    fn on_closed(&mut self, peer: PeerId, connection: libp2p::swarm::ConnectionId, now: Instant) {
+    fn on_closed(&mut self, peer: PeerId, connection: ConnectionId, now: Instant) {
         let Some(state) = self.peers.get_mut(&peer) else { return };
         state.links.remove(&connection);
         if state.links.is_empty() {
@@ -189,6 +209,7 @@ impl Running {
             if let Some(peer) = peer_key(&peer) {
                 self.emit(Event::Disconnected { peer });
             }
+            self.fail_held(peer, SendFailure::Closed);
             self.look_for_peers(now);
         }
         self.count_peers();
@@ -231,7 +252,10 @@ impl Running {
     /// Handles a peer's announcement of its protocol, software and addresses.
     fn on_identified(&mut self, peer: PeerId, connection: ConnectionId, info: &identify::Info, now: Instant) {
         let Some(key) = peer_key(&peer) else { return };
-        if info.protocol_version != self.protocol_version {
+        let is_stranger = info.protocol_version != self.protocol_version;
+        // For a peer of another network, the network is the reason to report.
+        self.identified(peer, is_stranger || compatibility::is_compatible(&info.agent_version));
+        if is_stranger {
             if self.leaving.contains(&peer) {
                 return;
             }
@@ -305,11 +329,9 @@ impl Running {
                     if let Some(state) = self.peers.get_mut(&asker) {
                         state.used = now;
                     }
-                    if let Some(peer) = peer_key(&asker) {
-                        self.metrics.requests.inc();
-                        let exchange = self.requests.begin(asker, request_id, channel);
-                        self.emit(Event::Request { exchange, peer, frame: request });
-                    }
+                    self.metrics.requests.inc();
+                    let exchange = self.requests.begin(asker, request_id, channel);
+                    self.receive(asker, exchange, request);
                 }
                 Message::Response { request_id, response } => {
                     if let Some((ask, next)) = self.asks.end(request_id) {

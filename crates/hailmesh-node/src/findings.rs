@@ -6,6 +6,7 @@
 
 use std::fmt;
 
+use hailmesh_market::admission::Stop;
 use hailmesh_market::{Role, Snapshot};
 use hailmesh_types::{NetworkName, Timestamp};
 
@@ -68,6 +69,9 @@ const FILES_MS: u64 = 60_000;
 /// After this long without an offer the node reports it, milliseconds.
 const QUIET_MS: u64 = 120_000;
 
+/// How long a peer of another release is reported after it has gone, milliseconds.
+const RELEASE_MS: u64 = 600_000;
+
 /// Every node listens to evidence.
 const EVIDENCE_TOPICS: usize = 1;
 
@@ -75,6 +79,8 @@ const EVIDENCE_TOPICS: usize = 1;
 pub(crate) fn findings(scene: &Scene<'_>) -> Vec<Finding> {
     let mut found: Vec<Finding> = store(scene).into_iter().collect();
     found.extend(urgent(scene.seen, scene.clocks, scene.now));
+    found.extend(older_release(scene));
+    found.extend(later_release(scene));
     peers(scene, &mut found);
     found.extend(reach(scene));
     found.extend(other_networks(scene));
@@ -121,6 +127,44 @@ fn clock(clocks: &Clocks, now: Timestamp) -> Option<Finding> {
         format!("the clock of this machine is {by} {side} {whose}, so others reject its statements"),
         hint,
     ))
+}
+
+/// P25.3.
+fn older_release(scene: &Scene<'_>) -> Option<Finding> {
+    let all = || scene.seen.incompatible.values();
+    let lately = all().filter(|gone| gone.is_none_or(|at| scene.now.millis_since(at) < RELEASE_MS)).count();
+    let whose = match lately {
+        0 => return None,
+        1 => "1 peer runs".to_owned(),
+        peers => format!("{peers} peers run"),
+    };
+    let what = format!(
+        "{whose} hailmesh 0.0.0, an older version that is incompatible with this one: the two cannot ride \
+         together, so they are not matched"
+    );
+    let blocks = match scene.snapshot.role {
+        Some(Role::Rider) => scene.snapshot.drivers == 0 && !scene.snapshot.away,
+        Some(Role::Driver) => scene.peers > 0 && all().filter(|gone| gone.is_none()).count() >= scene.peers,
+        None => false,
+    };
+    let hint =
+        "ask their users to upgrade hailmesh; `hailmesh peers list --json` shows the agent of each peer";
+    Some(Finding { blocks, ..Finding::new("release", what, hint) })
+}
+
+/// P25.5: a later release says that this one cannot follow it.
+fn later_release(scene: &Scene<'_>) -> Option<Finding> {
+    let version = scene.seen.other_version.filter(|(_, at)| scene.now.millis_since(*at) < RELEASE_MS);
+    let stopped = |stop: Stop| scene.snapshot.stopped.contains_key(stop.name());
+    let what = match version {
+        Some((version, _)) => format!("a peer speaks version {version} of the protocol"),
+        None if stopped(Stop::CriticalExtension) || stopped(Stop::Unsupported) => {
+            "this node has heard offers of a later release".to_owned()
+        }
+        None => return None,
+    };
+    let what = format!("{what}, which is incompatible with this one: the two are not matched");
+    Some(Finding::new("version", what, "upgrade hailmesh on this machine, if there is a later release"))
 }
 
 fn reach(scene: &Scene<'_>) -> Option<Finding> {
@@ -356,6 +400,43 @@ mod tests {
         assert!(text.contains("/ip4/192.0.2.1/tcp/4001") && text.contains("refused"), "{text}");
         seen.other_network("test".to_owned());
         assert!(told(&snapshot, &seen, 0, |_| ()).contains("(test); this node is in main"));
+    }
+
+    #[test]
+    fn an_older_release_is_named_until_it_is_upgraded_or_long_gone() {
+        let (mut seen, peer) = (Seen::default(), PeerKey::from_bytes([2; 32]));
+        let blocks = |seen: &Seen, drivers: usize, after_s: u32| {
+            let now = Timestamp::MIN + Duration::from_secs(after_s);
+            let all = found(&Snapshot { drivers, ..snapshot() }, seen, 1, |scene| scene.now = now);
+            all.iter().find(|found| found.name == "release").map(|found| found.blocks)
+        };
+        seen.identified(peer, false);
+        assert_eq!((blocks(&seen, 0, 3_600), blocks(&seen, 1, 0)), (Some(true), Some(false)));
+        seen.disconnected(&peer, Timestamp::MIN);
+        assert_eq!((blocks(&seen, 0, 599), blocks(&seen, 0, 600)), (Some(true), None));
+        seen.identified(peer, true);
+        assert_eq!(blocks(&seen, 0, 0), None);
+        for n in 0..1_000_u16 {
+            let mut key = [0; 32];
+            key[..2].copy_from_slice(&n.to_le_bytes());
+            seen.identified(PeerKey::from_bytes(key), false);
+        }
+        assert!(told(&snapshot(), &seen, 1, |_| ()).contains("256 peers run hailmesh 0.0.0"));
+    }
+
+    #[test]
+    fn a_later_release_is_named_and_another_network_is_not_taken_for_one() {
+        let of = |protocol: &str| {
+            let mut seen = Seen::default();
+            seen.stranger(protocol, &NetworkName::default(), Timestamp::MIN);
+            told(&snapshot(), &seen, 0, |_| ())
+        };
+        assert!(of("/hailmesh/2/main").contains("speaks version 2 of the protocol"));
+        assert!(of("/hailmesh/2/test").contains("(test)") && of("/hailmesh/1/test").contains("(test)"));
+        assert!(of("/ipfs/0.1.0").contains("(not Hailmesh)"));
+        let stopped = BTreeMap::from([("critical_extension", 1)]);
+        let heard = told(&Snapshot { stopped, ..snapshot() }, &Seen::default(), 1, |_| ());
+        assert!(heard.contains("offers of a later release"), "{heard}");
     }
 
     #[test]

@@ -193,6 +193,20 @@ impl Rider {
         self.drop_ask(shared, &request, why, REFUSED, false);
     }
 
+    /// P25.3: the driver is incompatible, so the REQUEST has not left this node. That is neither silence
+    /// nor a refusal.
+    pub(crate) fn on_request_withheld(&mut self, shared: &mut Shared, request: StatementId) {
+        let Some(search) = self.search.as_mut() else { return };
+        let Some(asked) = search.asks.remove(&request) else { return };
+        shared.timers.clear(Timer::Ask(request));
+        shared.book.remove(asked.offer.key());
+        if let Some(entry) = shared.rides.get_mut(&search.ride) {
+            entry.asked = entry.asked.saturating_sub(1);
+            entry.choice.take_if(|choice| choice.driver == *asked.offer.key());
+        }
+        self.continue_search(shared);
+    }
+
     /// `retry` is when the driver says that asking again may help; zero: it does not say.
     /// A driver that is busy says so where its offer is over (P6.5): a withdrawal does not
     /// reach every rider.

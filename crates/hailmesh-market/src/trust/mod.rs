@@ -3,4 +3,5 @@
 mod accusations;
 pub(crate) mod bans;
 pub mod certificates;
+pub(crate) mod compatibility;
 pub mod witness;

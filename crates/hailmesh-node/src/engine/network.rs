@@ -7,8 +7,8 @@
 use std::collections::BTreeMap;
 
 use hailmesh_market::{InboundId, Input, OutboundId};
-use hailmesh_net::{self as net, Event, Service};
-use hailmesh_types::{NetworkName, PeerKey, Timestamp};
+use hailmesh_net::{self as net, Event, Report, Service};
+use hailmesh_types::{PeerKey, Timestamp};
 use hailmesh_wire::{Address, AnyStatement, Heard};
 use prometheus_client::registry::Registry;
 use std::sync::Arc;
@@ -19,9 +19,6 @@ use zeroize::Zeroizing;
 use super::Engine;
 use crate::events::NodeEvent;
 use crate::translate;
-
-/// The prefix of the protocol name of this version, before the name of the network.
-const OTHER_NETWORK: &str = "/hailmesh/1/";
 
 /// The state of the network that outlives a service.
 pub(crate) struct Link {
@@ -77,10 +74,10 @@ impl Link {
         self.handle.clone()
     }
 
-    /// Appends waiting events; 0 when the service has ended.
-    pub(super) async fn events(&mut self, into: &mut Vec<Event>, limit: usize) -> usize {
+    /// Appends waiting reports; 0 when the service has ended.
+    pub(super) async fn events(&mut self, into: &mut Vec<Report>, limit: usize) -> usize {
         match &mut self.events {
-            Some(events) => events.next_many(into, limit).await,
+            Some(events) => events.next_reports(into, limit).await,
             None => std::future::pending().await,
         }
     }
@@ -194,7 +191,21 @@ async fn service(
 }
 
 impl Engine {
-    pub(super) async fn on_network(&mut self, event: Event) {
+    pub(super) async fn on_network(&mut self, report: Report) {
+        match report {
+            Report::Event(event) => self.on_network_event(event).await,
+            Report::Identified { peer, is_compatible } => {
+                self.seen.identified(peer, is_compatible);
+                if self.halt.is_none() {
+                    self.market.peer_identified(self.clock.now(), peer, is_compatible);
+                    self.drain().await;
+                }
+            }
+            _ => {}
+        }
+    }
+
+    async fn on_network_event(&mut self, event: Event) {
         match event {
             Event::Gossip { message, topic, data } => {
                 self.link.tap(net::Tapped::Received { id: message.id, data: &data });
@@ -257,10 +268,7 @@ impl Engine {
             Event::DialFailed { addr, reason, .. } => self.on_dial_failed(addr, reason),
             Event::WrongNetwork { theirs, .. } => {
                 tracing::debug!(theirs, "a peer of another network");
-                // The name tells the user something, but a stranger may send any text.
-                let name = theirs.strip_prefix(OTHER_NETWORK);
-                let name = name.filter(|name| name.parse::<NetworkName>().is_ok()).unwrap_or("not Hailmesh");
-                self.seen.other_network(name.to_owned());
+                self.seen.stranger(&theirs, &self.link.config.network, self.clock.now());
             }
             Event::Published { outcome, .. } => self.metrics.published(outcome.as_str()),
             Event::SlowPeer { dropped, .. } => tracing::debug!(dropped, "a peer is slow"),
@@ -285,6 +293,7 @@ impl Engine {
         if self.peers.remove(&peer).is_none() {
             return;
         }
+        self.seen.disconnected(&peer, self.clock.now());
         if self.peers.is_empty() {
             self.connected_since = None;
         }

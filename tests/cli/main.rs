@@ -11,6 +11,7 @@ mod machine;
 mod names;
 mod package;
 mod process;
+mod releases;
 mod restart;
 mod routers;
 mod sim;

@@ -1,0 +1,115 @@
+//! Rides between this program and those of released commits, on loopback. These tests build the
+//! releases from the history of the repository, which takes minutes, so they run only when asked for:
+//!
+//! ```text
+//! cargo build -p hailmesh && cargo test -p hailmesh-tests --test cli releases -- --ignored
+//! ```
+//!
+//! `RELEASE_9CEFEB8` and `RELEASE_3337542` name programs that are built already.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::process::{AT, FROM, Node, Place, TO, text, texts};
+
+#[test]
+#[ignore = "builds release 9cefeb8; run it with --ignored"]
+fn release_9cefeb8_rides_with_this_program_in_both_roles() {
+    let release = release("9cefeb8");
+    for is_driver in [true, false] {
+        let (theirs, ours) = users(&release);
+        let (driver, rider) = if is_driver { (&theirs, &ours) } else { (&ours, &theirs) };
+        let _nodes = [driver.driver(&[]), joins(rider, "rider", driver)];
+        rider.wait_offer(&rider.home("rider"));
+        let firm = rider.json(0, &["ride", "request", "--from", FROM, "--to", TO]);
+        let at_rider = id(&firm);
+        let at_driver = id(&driver.newest(&driver.home("driver")));
+        rider.wait_state(&rider.home("rider"), &at_rider, "en_route");
+        driver.json(0, &["ride", "arrive", &at_driver]);
+        let shown = rider.wait_state(&rider.home("rider"), &at_rider, "arrived");
+        let code = shown["boarding_code"].as_str().expect("the rider's code");
+        driver.json(0, &["ride", "board", &at_driver, "--code", code]);
+        driver.json(0, &["ride", "complete", &at_driver]);
+
+        for (user, role, ride) in [(rider, "rider", &at_rider), (driver, "driver", &at_driver)] {
+            let completed = user.wait_state(&user.home(role), ride, "completed");
+            assert_eq!(completed["total"], firm["fare"]);
+            let receipt = text(&user.path("receipt"));
+            assert!(user.run(&["ride", "receipt", ride, "--out", &receipt]).status.success());
+            for reader in [&theirs, &ours] {
+                let facts = reader.json(0, &["verify", &receipt]);
+                assert_eq!((&facts["valid"], &facts["agreement"]), (&true.into(), &shown["agreement"]));
+                assert!(facts["states"].as_array().is_some_and(|all| all.contains(&"completed".into())));
+            }
+        }
+    }
+}
+
+#[test]
+#[ignore = "builds release 3337542; run it with --ignored"]
+fn release_3337542_is_kept_apart_in_both_roles() {
+    let release = release("3337542");
+    let request = ["ride", "request", "--from", FROM, "--to", TO, "--wait", "3s"];
+
+    let (theirs, ours) = users(&release);
+    let _nodes = [theirs.driver(&[]), joins(&ours, "rider", &theirs)];
+    let none = ours.json(4, &request);
+    assert_eq!((&none["state"], &none["reasons"]["asked"]), (&"no_match".into(), &0.into()), "{none}");
+    assert!(theirs.newest(&theirs.home("driver")).is_null());
+    doctor_names_the_release(&ours);
+
+    let (theirs, ours) = users(&release);
+    let _nodes = [ours.driver(&[]), joins(&theirs, "rider", &ours)];
+    theirs.wait_offer(&theirs.home("rider"));
+    let none = theirs.json(4, &request);
+    assert!(none["reasons"].to_string().contains("unsupported"), "{none}");
+    assert!(ours.newest(&ours.home("driver")).is_null());
+    doctor_names_the_release(&ours);
+}
+
+fn doctor_names_the_release(user: &Place) {
+    let (out, err) = texts(&user.run(&["doctor", "--no-mdns"]));
+    assert!(out.contains("hailmesh 0.0.0"), "{out}\n{err}");
+}
+
+/// A user of the release and one of this program, in one network.
+fn users(release: &Path) -> (Place, Place) {
+    let mut theirs = Place::new("releases");
+    // The shell drops this program from its arguments.
+    theirs.go_through(&["sh", "-c", "shift; exec \"$0\" \"$@\"", &text(release)]);
+    (theirs, Place::new("releases"))
+}
+
+/// Starts a node that knows the node of another user.
+fn joins(user: &Place, role: &str, other: &Place) -> Node {
+    let invite = other.json(0, &["invite"]);
+    user.node(&[role, "--at", AT, "--bootstrap", invite["invite"].as_str().expect("a line")])
+}
+
+fn id(ride: &Value) -> String {
+    ride["ride_id"].as_str().expect("an id").to_owned()
+}
+
+/// The program of a released commit: the one that the environment names, or one built under `target/tmp`.
+fn release(commit: &str) -> PathBuf {
+    let variable = format!("RELEASE_{}", commit.to_uppercase());
+    if let Some(program) = std::env::var_os(&variable) {
+        let program = PathBuf::from(program);
+        assert!(program.is_absolute() && program.is_file(), "{variable} is not the full path of a program");
+        return program;
+    }
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("release-{commit}"));
+    std::fs::create_dir_all(&folder).expect("a folder");
+    let (repository, archive) = (Path::new(env!("CARGO_MANIFEST_DIR")).join(".."), folder.join("source.tar"));
+    let run = |command: &mut Command| {
+        let is_done = command.status().is_ok_and(|status| status.success());
+        assert!(is_done, "{command:?} failed: fetch the whole history, or set {variable} to a built program");
+    };
+    run(Command::new("git").current_dir(repository).args(["archive", "--output", &text(&archive), commit]));
+    run(Command::new("tar").current_dir(&folder).args(["-xf", &text(&archive)]));
+    let build = ["build", "--locked", "-p", "hailmesh", "--target-dir", "target"];
+    run(Command::new(env!("CARGO")).current_dir(&folder).args(build));
+    folder.join("target/debug/hailmesh")
+}

@@ -5,15 +5,16 @@
 //! this format bring a compiler of schemas, which took a tenth of the time of every first build.
 #![forbid(unsafe_code)]
 
+mod blobs;
 pub mod sample;
 
 use std::io::{self, Read};
 
-use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
+use blobs::{Blobs, too_large};
 
-/// The longest header of a blob, and the longest blob, packed and unpacked, bytes.
-const HEADER_MAX: usize = 64 * 1024;
-const BLOB_MAX: usize = 32 * 1024 * 1024;
+/// Most entries of a list of one way or relation. OpenStreetMap allows 2,000 places in a way and
+/// 32,000 members in a relation.
+const LIST_MAX: usize = 1_000_000;
 
 /// Keys and values.
 pub type Tags<'b> = &'b [(&'b str, &'b str)];
@@ -64,67 +65,40 @@ pub enum PbfError {
     /// The file is cut off or damaged.
     #[error("it is damaged or ends early ({0}): download it again")]
     Damaged(&'static str),
-    /// It cannot be read.
+    /// It cannot be read, is beyond a limit ([`io::ErrorKind::FileTooLarge`]), or requires a feature that
+    /// this crate lacks ([`io::ErrorKind::Unsupported`]).
     #[error(transparent)]
     Io(#[from] io::Error),
 }
 
 type Found<T> = Result<T, PbfError>;
 
-/// Gives every element of an extract to `each`, in the order of the file.
+/// What takes the elements of an extract; its error ends the reading.
+type Each<'e> = &'e mut dyn FnMut(Element<'_>) -> io::Result<()>;
+
+/// Gives every element of an extract to `each`, in the order of the file. Places may follow ways, and may
+/// come more than once: extracts can be joined, and a way that holds the positions of its places
+/// (`LocationsOnWays`) gives them, without tags, before itself.
 ///
 /// # Errors
-/// When the file is no extract, or is damaged.
-pub fn read(mut reader: impl Read, each: &mut dyn FnMut(Element<'_>)) -> Found<()> {
-    while let Some(header) = header(&mut reader)? {
-        let (mut is_data, mut size) = (false, 0);
-        for field in Fields(&header) {
-            match field? {
-                (1, Value::Bytes(kind)) => is_data = kind == b"OSMData",
-                (3, Value::Number(bytes)) => size = usize::try_from(bytes).unwrap_or(usize::MAX),
-                _ => {}
-            }
-        }
-        if size > BLOB_MAX {
-            return Err(PbfError::NotPbf);
-        }
-        let blob = bytes(&mut reader, size)?;
-        if is_data {
-            block(&unpacked(&blob)?, each)?;
-        }
+/// When the file is no extract, is damaged, is beyond a limit, or requires an unknown feature.
+pub fn read(reader: impl Read, each: &mut dyn FnMut(Element<'_>)) -> Found<()> {
+    try_read(reader, &mut |element| {
+        each(element);
+        Ok(())
+    })
+}
+
+/// As [`read`], until `each` fails.
+///
+/// # Errors
+/// Those of [`read`], and that of `each` as [`PbfError::Io`].
+pub fn try_read(reader: impl Read, each: Each<'_>) -> Found<()> {
+    let mut blobs = Blobs::new(reader);
+    while let Some(bytes) = blobs.next_block()? {
+        block(&bytes, each)?;
     }
     Ok(())
-}
-
-/// The header of the next blob; none at the end of the file.
-fn header(reader: &mut impl Read) -> Found<Option<Vec<u8>>> {
-    let mut first = [0];
-    if reader.read(&mut first)? == 0 {
-        return Ok(None);
-    }
-    let rest = bytes(reader, 3)?;
-    let size = u32::from_be_bytes([first[0], rest[0], rest[1], rest[2]]) as usize;
-    if size > HEADER_MAX { Err(PbfError::NotPbf) } else { bytes(reader, size).map(Some) }
-}
-
-fn bytes(reader: &mut impl Read, size: usize) -> Found<Vec<u8>> {
-    let mut bytes = Vec::new();
-    reader.take(size as u64).read_to_end(&mut bytes)?;
-    if bytes.len() == size { Ok(bytes) } else { Err(PbfError::Damaged("the last block is cut off")) }
-}
-
-fn unpacked(blob: &[u8]) -> Found<Vec<u8>> {
-    for field in Fields(blob) {
-        match field? {
-            (1, Value::Bytes(raw)) => return Ok(raw.to_vec()),
-            (3, Value::Bytes(packed)) => {
-                return decompress_to_vec_zlib_with_limit(packed, BLOB_MAX)
-                    .map_err(|_| PbfError::Damaged("a block does not unpack"));
-            }
-            _ => {}
-        }
-    }
-    Err(PbfError::NotZlib)
 }
 
 /// How places of a block are written: steps and origins, in 1e-9 degree.
@@ -141,7 +115,7 @@ impl Grid {
     }
 }
 
-fn block(block: &[u8], each: &mut dyn FnMut(Element<'_>)) -> Found<()> {
+fn block(block: &[u8], each: Each<'_>) -> Found<()> {
     let mut strings: Vec<&str> = Vec::new();
     let mut grid = Grid { step: 100, lat: 0, lon: 0 };
     for field in Fields(block) {
@@ -165,7 +139,7 @@ fn block(block: &[u8], each: &mut dyn FnMut(Element<'_>)) -> Found<()> {
             match member? {
                 (1, Value::Bytes(place)) => one_place(place, &grid, &strings, each)?,
                 (2, Value::Bytes(places)) => dense_places(places, &grid, &strings, each)?,
-                (3, Value::Bytes(way)) => one_way(way, &strings, each)?,
+                (3, Value::Bytes(way)) => one_way(way, &grid, &strings, each)?,
                 (4, Value::Bytes(relation)) => one_relation(relation, &strings, each)?,
                 _ => {}
             }
@@ -174,7 +148,7 @@ fn block(block: &[u8], each: &mut dyn FnMut(Element<'_>)) -> Found<()> {
     Ok(())
 }
 
-fn one_place(place: &[u8], grid: &Grid, strings: &[&str], each: &mut dyn FnMut(Element<'_>)) -> Found<()> {
+fn one_place(place: &[u8], grid: &Grid, strings: &[&str], each: Each<'_>) -> Found<()> {
     let (mut id, mut lat, mut lon) = (0, 0, 0);
     let (mut keys, mut values) = (Vec::new(), Vec::new());
     for field in Fields(place) {
@@ -188,18 +162,13 @@ fn one_place(place: &[u8], grid: &Grid, strings: &[&str], each: &mut dyn FnMut(E
         }
     }
     let (lat, lon) = grid.e7(lat, lon);
-    each(Element::Place { id, lat, lon, tags: &tags(&keys, &values, strings) });
+    each(Element::Place { id, lat, lon, tags: &tags(&keys, &values, strings) })?;
     Ok(())
 }
 
 /// Many places: each is written as its difference from the one before, and the tags of all are
 /// one list, with a 0 after each place.
-fn dense_places(
-    places: &[u8],
-    grid: &Grid,
-    strings: &[&str],
-    each: &mut dyn FnMut(Element<'_>),
-) -> Found<()> {
+fn dense_places(places: &[u8], grid: &Grid, strings: &[&str], each: Each<'_>) -> Found<()> {
     let (mut ids, mut lats, mut lons, mut tagged) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     for field in Fields(places) {
         match field? {
@@ -218,27 +187,35 @@ fn dense_places(
             values.extend(tagged.next());
         }
         let (lat, lon) = grid.e7(lat, lon);
-        each(Element::Place { id, lat, lon, tags: &tags(&keys, &values, strings) });
+        each(Element::Place { id, lat, lon, tags: &tags(&keys, &values, strings) })?;
     }
     Ok(())
 }
 
-fn one_way(way: &[u8], strings: &[&str], each: &mut dyn FnMut(Element<'_>)) -> Found<()> {
+fn one_way(way: &[u8], grid: &Grid, strings: &[&str], each: Each<'_>) -> Found<()> {
     let (mut id, mut keys, mut values, mut refs) = (0, Vec::new(), Vec::new(), Vec::new());
+    let (mut lats, mut lons) = (Vec::new(), Vec::new());
     for field in Fields(way) {
         match field? {
             (1, Value::Number(number)) => id = number.cast_signed(),
             (2, Value::Bytes(packed)) => keys = numbers(packed)?,
             (3, Value::Bytes(packed)) => values = numbers(packed)?,
             (8, Value::Bytes(packed)) => refs = summed(packed)?,
+            (9, Value::Bytes(packed)) => lats = summed(packed)?,
+            (10, Value::Bytes(packed)) => lons = summed(packed)?,
             _ => {}
         }
     }
-    each(Element::Way { id, refs: &refs, tags: &tags(&keys, &values, strings) });
+    check_lists(&[keys.len(), refs.len()])?;
+    for ((&id, lat), lon) in refs.iter().zip(lats).zip(lons) {
+        let (lat, lon) = grid.e7(lat, lon);
+        each(Element::Place { id, lat, lon, tags: &[] })?;
+    }
+    each(Element::Way { id, refs: &refs, tags: &tags(&keys, &values, strings) })?;
     Ok(())
 }
 
-fn one_relation(relation: &[u8], strings: &[&str], each: &mut dyn FnMut(Element<'_>)) -> Found<()> {
+fn one_relation(relation: &[u8], strings: &[&str], each: Each<'_>) -> Found<()> {
     /// The type of a member that is a way.
     const WAY: u64 = 1;
     let (mut keys, mut values) = (Vec::new(), Vec::new());
@@ -253,11 +230,19 @@ fn one_relation(relation: &[u8], strings: &[&str], each: &mut dyn FnMut(Element<
             _ => {}
         }
     }
+    check_lists(&[keys.len(), ids.len()])?;
     let members = ids.into_iter().zip(types).zip(roles).filter(|((_, kind), _)| *kind == WAY);
     let ways: Vec<(i64, &str)> =
         members.map(|((id, _), role)| (id, text(strings, role).unwrap_or_default())).collect();
-    each(Element::Relation { ways: &ways, tags: &tags(&keys, &values, strings) });
+    each(Element::Relation { ways: &ways, tags: &tags(&keys, &values, strings) })?;
     Ok(())
+}
+
+fn check_lists(lengths: &[usize]) -> Found<()> {
+    if lengths.iter().all(|length| *length <= LIST_MAX) {
+        return Ok(());
+    }
+    Err(too_large(format!("a way or relation has more points, members or tags than the limit of {LIST_MAX}")))
 }
 
 fn tags<'b>(keys: &[u64], values: &[u64], strings: &[&'b str]) -> Vec<(&'b str, &'b str)> {

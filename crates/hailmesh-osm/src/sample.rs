@@ -1,7 +1,10 @@
 //! Writes small extracts, for tests.
 #![expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "samples are small")]
 
+use miniz_oxide::deflate::compress_to_vec_zlib;
+
 use crate::Tags;
+
 fn varint(mut value: u64, out: &mut Vec<u8>) {
     while value >= 0x80 {
         out.push((value & 0x7f) as u8 | 0x80);
@@ -86,6 +89,42 @@ pub fn relation() -> Vec<u8> {
     block(&[String::new()], &group)
 }
 
+/// The header of a file that requires these features.
+#[must_use]
+pub fn header(required: &[&str]) -> Vec<u8> {
+    let (mut header, mut blob) = (Vec::new(), Vec::new());
+    required.iter().for_each(|feature| bytes(4, feature.as_bytes(), &mut header));
+    bytes(1, &header, &mut blob);
+    framed("OSMHeader", &blob)
+}
+
+/// A block with one way that holds the positions of its places (`LocationsOnWays`).
+#[must_use]
+pub fn located_way(places: &[(i64, i64, i64)], tags: Tags<'_>) -> Vec<u8> {
+    let texts = tags.iter().flat_map(|(key, value)| [*key, *value]);
+    let strings: Vec<String> = std::iter::once("").chain(texts).map(str::to_owned).collect();
+    let (mut way, mut group) = (Vec::new(), Vec::new());
+    packed(2, (0..tags.len() as u64).map(|at| 1 + 2 * at), &mut way);
+    packed(3, (0..tags.len() as u64).map(|at| 2 + 2 * at), &mut way);
+    for (field, part) in (8..).zip(0..3) {
+        let values = places.iter().map(|&(id, lat, lon)| [id, lat, lon][part]);
+        let deltas = values.scan(0, |before, value| Some(zigzag(value - std::mem::replace(before, value))));
+        packed(field, deltas, &mut way);
+    }
+    bytes(3, &way, &mut group);
+    block(&strings, &group)
+}
+
+/// A small block without elements that unpacks to a little more than so many bytes.
+#[must_use]
+pub fn filler(size: usize) -> Vec<u8> {
+    let (mut block, mut blob) = (Vec::new(), Vec::new());
+    // No reader knows a field of this number.
+    bytes(99, &vec![0; size], &mut block);
+    bytes(3, &compress_to_vec_zlib(&block, 1), &mut blob);
+    framed("OSMData", &blob)
+}
+
 fn block(strings: &[String], group: &[u8]) -> Vec<u8> {
     let mut table = Vec::new();
     strings.iter().for_each(|text| bytes(1, text.as_bytes(), &mut table));
@@ -94,8 +133,12 @@ fn block(strings: &[String], group: &[u8]) -> Vec<u8> {
     bytes(2, group, &mut block);
     let mut blob = Vec::new();
     bytes(1, &block, &mut blob);
+    framed("OSMData", &blob)
+}
+
+fn framed(kind: &str, blob: &[u8]) -> Vec<u8> {
     let mut header = Vec::new();
-    bytes(1, b"OSMData", &mut header);
+    bytes(1, kind.as_bytes(), &mut header);
     number(3, blob.len() as u64, &mut header);
     let mut file = (header.len() as u32).to_be_bytes().to_vec();
     file.extend(header);

@@ -4,6 +4,7 @@
 //! where a place is. Nobody else learns what its user looks at.
 #![forbid(unsafe_code)]
 
+mod budget;
 mod names;
 mod sea;
 mod squares;
@@ -12,11 +13,14 @@ mod town;
 
 use std::path::Path;
 
-use hailmesh_types::GeoPoint;
+use hailmesh_types::{FileLimit, GeoPoint};
 use serde::{Deserialize, Serialize};
 
 pub use squares::{LEVELS, UNITS};
 pub use store::{Region, unpacked};
+
+/// The largest extract that [`import`] reads.
+pub const EXTRACT_LIMIT: FileLimit = FileLimit::mib(2_048);
 
 /// Why a map cannot be made or read.
 #[derive(Debug, thiserror::Error)]
@@ -58,7 +62,7 @@ pub struct About {
 /// A place with a name.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Place {
-    /// Its name.
+    /// Its name: like all texts of a map, one line without control or direction characters.
     pub name: String,
     /// `street`, `station`, `address`, or the word of OpenStreetMap, such as `cafe`.
     pub kind: String,
@@ -73,7 +77,8 @@ pub struct Place {
 /// Makes a map of an extract, in place of an earlier one.
 ///
 /// # Errors
-/// When the extract cannot be read or the map cannot be written. An earlier map stays then.
+/// When the extract cannot be read or is beyond a limit, or the map cannot be written. An earlier map stays
+/// then.
 pub async fn import(extract: &Path, map: &Path) -> Result<About, RegionError> {
     let town = town::Town::read(extract)?;
     store::write(map, &town).await

@@ -1,8 +1,12 @@
 //! Which things of an extract have a name that people look for, and in which order they are shown.
 
+use std::io;
+
 use hailmesh_osm::Tags;
+use hailmesh_types::Text;
 
 use crate::Place;
+use crate::budget::{Budget, DISTANCE};
 
 /// Keys whose value says what a named thing is, the most telling first, and how early it is shown.
 const KINDS: [(&str, u8); 9] = [
@@ -32,6 +36,22 @@ const NONE: [&str; 10] = [
 /// How early streets and addresses are shown.
 pub(crate) const STREET: u8 = 0;
 const ADDRESS: u8 = 4;
+/// Most characters of a text: what OpenStreetMap allows.
+const TEXT_MAX: usize = 255;
+
+/// A text of a map as one line that cannot steer a terminal or reorder the text around it. Any user of
+/// OpenStreetMap can write a name.
+pub(crate) fn inert(text: &str) -> String {
+    let shown = |c: char| match c {
+        ' '..='~' => Some(c),
+        _ if Text::<4>::new(c).is_ok() => Some(c),
+        _ if c.is_whitespace() => Some(' '),
+        _ if c.is_control() => Some(char::REPLACEMENT_CHARACTER),
+        // Marks of direction have no shape.
+        _ => None,
+    };
+    text.chars().take(TEXT_MAX).filter_map(shown).collect()
+}
 
 pub(crate) fn value<'b>(tags: Tags<'b>, key: &str) -> Option<&'b str> {
     tags.iter().find(|(known, _)| *known == key).map(|(_, value)| *value)
@@ -43,12 +63,12 @@ pub(crate) fn named(tags: Tags<'_>) -> Option<(String, String, String, u8)> {
     if let Some(name) = value(tags, "name") {
         let known = KINDS.iter().find_map(|(key, weight)| Some((value(tags, key)?, *weight)));
         if let Some((kind, weight)) = known.filter(|(kind, _)| !NONE.contains(kind)) {
-            return Some((name.to_owned(), kind.to_owned(), street.to_owned(), weight));
+            return Some((inert(name), inert(kind), inert(street), weight));
         }
     }
     let number = value(tags, "addr:housenumber").filter(|_| !street.is_empty())?;
     let town = value(tags, "addr:city").unwrap_or_default();
-    Some((format!("{street} {number}"), "address".to_owned(), town.to_owned(), ADDRESS))
+    Some((format!("{} {}", inert(street), inert(number)), "address".to_owned(), inert(town), ADDRESS))
 }
 
 /// A place, and how early it is shown.
@@ -60,7 +80,7 @@ pub(crate) struct Named {
 
 /// One of each name and kind within some metres: a street has many pieces, a stop one in each
 /// direction.
-pub(crate) fn merged(mut places: Vec<Named>) -> Vec<Named> {
+pub(crate) fn merged(mut places: Vec<Named>, budget: &mut Budget) -> io::Result<Vec<Named>> {
     const STOPS_M: f64 = 300.0;
     const STREET_M: f64 = 1_500.0;
     let key = |named: &Named| (named.place.name.clone(), named.place.kind.clone());
@@ -72,11 +92,17 @@ pub(crate) fn merged(mut places: Vec<Named>) -> Vec<Named> {
             .iter()
             .rev()
             .take_while(|other| other.place.name == named.place.name && other.place.kind == named.place.kind);
-        if !same.any(|other| other.place.at.distance_m(named.place.at) < near) {
+        let mut compared = 0;
+        let is_known = same.any(|other| {
+            compared += 1;
+            other.place.at.distance_m(named.place.at) < near
+        });
+        budget.spend(compared * DISTANCE)?;
+        if !is_known {
             kept.push(named);
         }
     }
-    kept
+    Ok(kept)
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! The sea. A map has only its shores: lines with the land on their left
 //! (<https://wiki.openstreetmap.org/wiki/Tag:natural%3Dcoastline>).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A place on the map: from west to east, and from north to south.
 pub(crate) type Point = (f64, f64);
@@ -13,7 +13,7 @@ pub(crate) type Edge = [f64; 4];
 pub(crate) fn shores(pieces: Vec<Vec<i64>>) -> Vec<Vec<i64>> {
     let mut by_start: BTreeMap<i64, Vec<i64>> =
         pieces.into_iter().filter_map(|piece| Some((*piece.first()?, piece))).collect();
-    let ends: Vec<i64> = by_start.values().filter_map(|piece| piece.last().copied()).collect();
+    let ends: BTreeSet<i64> = by_start.values().filter_map(|piece| piece.last().copied()).collect();
     let is_first = |start: &&i64| !ends.contains(start);
     // An open shore begins where none ends. What then is left are islands.
     let mut starts: Vec<i64> = by_start.keys().filter(is_first).copied().collect();

@@ -3,10 +3,13 @@
 //! Squares are the tiles of web maps (<https://wiki.openstreetmap.org/wiki/Slippy_map_tilenames>). In
 //! a square, points are whole units from its north-west corner.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
 
 use hailmesh_types::GeoPoint;
 use serde::{Deserialize, Serialize};
+
+use crate::budget::{Budget, POINT, SHAPE, SQUARE};
 
 /// The levels of squares: an overview, and every street.
 pub const LEVELS: [u8; 2] = [11, 14];
@@ -18,6 +21,14 @@ const MARGIN: i32 = 64;
 const MAJOR: u8 = 4;
 /// The least width of an area in the overview, units.
 const LARGE: i32 = 24;
+/// An area that spans more squares than this, such as an ocean, is drawn only near its own points and
+/// near roads.
+const SPAN_MAX: i64 = 128 * 128;
+/// How near, squares.
+const NEAR: i32 = 2;
+/// Two points of a road that are farther apart are a mistake of the extract, or lie on both sides of the
+/// 180th meridian, and no line joins them. Degrees of longitude, or as far on the map to the north.
+pub(crate) const LEAP_DEGREES: f64 = 3.0;
 
 /// A place on the map: 0 to 1 from west to east and from north to south.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -38,6 +49,11 @@ impl Spot {
     fn units(self, level: u8) -> (i32, i32) {
         let scale = f64::from(UNITS) * f64::from(1_u32 << level);
         ((self.x * scale) as i32, (self.y * scale) as i32)
+    }
+
+    /// Whether a road can lead straight to another one.
+    pub(crate) fn reaches(&self, other: &Self) -> bool {
+        (self.x - other.x).abs().max((self.y - other.y).abs()) * 360.0 <= LEAP_DEGREES
     }
 
     /// The square that holds it.
@@ -66,25 +82,37 @@ pub(crate) struct Square {
 #[derive(Debug, Default)]
 pub(crate) struct Squares(pub(crate) BTreeMap<(u8, i32, i32), Square>);
 
+/// An area that is being cut into the squares of a level.
+struct Cutting<'a> {
+    level: u8,
+    kind: &'a str,
+    budget: &'a mut Budget,
+}
+
 impl Squares {
     /// Adds a road or a railway.
-    pub(crate) fn road(&mut self, class: u8, name: &str, line: &[Spot]) {
+    pub(crate) fn road(
+        &mut self,
+        class: u8,
+        name: &str,
+        line: &[Spot],
+        budget: &mut Budget,
+    ) -> io::Result<()> {
         for level in LEVELS {
             if level < LEVELS[1] && !(MAJOR..7).contains(&class) {
                 continue;
             }
-            let points = thinned(line, level);
-            for (x, y) in touched(&points) {
-                for piece in inside(&points, x, y) {
-                    let square = self.0.entry((level, x, y)).or_default();
-                    square.roads.push((class, name.to_owned(), differences(&piece, x, y)));
-                }
+            for ((x, y), pieces) in pieces(&thinned(line, level), budget)? {
+                budget.spend(pieces.len() * name.len())?;
+                let roads = pieces.iter().map(|piece| (class, name.to_owned(), differences(piece, x, y)));
+                self.square((level, x, y), budget)?.roads.extend(roads);
             }
         }
+        Ok(())
     }
 
     /// Adds an area with its holes.
-    pub(crate) fn area(&mut self, kind: &str, rings: &[Vec<Spot>]) {
+    pub(crate) fn area(&mut self, kind: &str, rings: &[Vec<Spot>], budget: &mut Budget) -> io::Result<()> {
         for level in LEVELS {
             let rings: Vec<Ring> = rings.iter().map(|ring| thinned(ring, level)).collect();
             let (west, east) = bounds(rings.iter().flatten().map(|point| point.0));
@@ -92,32 +120,66 @@ impl Squares {
             if level < LEVELS[1] && (kind == "building" || east - west < LARGE) {
                 continue;
             }
-            let part = [west - MARGIN, north - MARGIN, east + MARGIN, south + MARGIN];
-            self.cut(level, kind, &rings, part.map(|units| units.div_euclid(UNITS)));
+            let part = [west - MARGIN, north - MARGIN, east + MARGIN, south + MARGIN].map(square_of);
+            let span = i64::from(part[2] - part[0] + 1) * i64::from(part[3] - part[1] + 1);
+            let anchors = (span > SPAN_MAX).then(|| self.anchors(level, &rings));
+            budget.spend(if anchors.is_some() { self.0.len() } else { 0 })?;
+            self.cut(&mut Cutting { level, kind, budget }, &rings, part, anchors.as_deref())?;
         }
+        Ok(())
+    }
+
+    /// The squares that hold a point of an area, or a road.
+    fn anchors(&self, level: u8, rings: &[Ring]) -> Vec<(i32, i32)> {
+        let own = rings.iter().flatten().map(|point| (square_of(point.0), square_of(point.1)));
+        let with_roads = self.0.iter().filter(|(at, square)| at.0 == level && !square.roads.is_empty());
+        own.chain(with_roads.map(|(at, _)| (at.1, at.2))).collect::<BTreeSet<_>>().into_iter().collect()
     }
 
     /// Cuts an area in halves until each lies in one square: the shore of a country has too many points
-    /// to look at all of them for each square.
-    fn cut(&mut self, level: u8, kind: &str, rings: &[Ring], part: [i32; 4]) {
+    /// to look at all of them for each square. With anchors, only squares near one of them are drawn.
+    fn cut(
+        &mut self,
+        area: &mut Cutting<'_>,
+        rings: &[Ring],
+        part: [i32; 4],
+        anchors: Option<&[(i32, i32)]>,
+    ) -> io::Result<()> {
+        let [west, north, east, south] = part;
+        let points: usize = rings.iter().map(Vec::len).sum();
+        area.budget.spend(SHAPE + points * POINT + anchors.map_or(0, <[_]>::len))?;
+        let is_near = |(x, y): &(i32, i32)| {
+            (west - NEAR..=east + NEAR).contains(x) && (north - NEAR..=south + NEAR).contains(y)
+        };
+        let anchors: Option<Vec<_>> = anchors.map(|all| all.iter().copied().filter(is_near).collect());
+        if anchors.as_ref().is_some_and(Vec::is_empty) {
+            return Ok(());
+        }
         let rings: Vec<Ring> =
             rings.iter().map(|ring| clipped(ring, part)).filter(|ring| ring.len() > 2).collect();
-        let [west, north, east, south] = part;
         if rings.is_empty() {
-            return;
+            return Ok(());
         }
         if (west, north) == (east, south) {
             let rings = rings.iter().map(|ring| differences(ring, west, north)).collect();
-            self.0.entry((level, west, north)).or_default().areas.push((kind.to_owned(), rings));
-        } else if east - west > south - north {
+            self.square((area.level, west, north), area.budget)?.areas.push((area.kind.to_owned(), rings));
+            return Ok(());
+        }
+        let halves = if east - west > south - north {
             let middle = west + (east - west) / 2;
-            self.cut(level, kind, &rings, [west, north, middle, south]);
-            self.cut(level, kind, &rings, [middle + 1, north, east, south]);
+            [[west, north, middle, south], [middle + 1, north, east, south]]
         } else {
             let middle = north + (south - north) / 2;
-            self.cut(level, kind, &rings, [west, north, east, middle]);
-            self.cut(level, kind, &rings, [west, middle + 1, east, south]);
+            [[west, north, east, middle], [west, middle + 1, east, south]]
+        };
+        halves.into_iter().try_for_each(|half| self.cut(area, &rings, half, anchors.as_deref()))
+    }
+
+    fn square(&mut self, at: (u8, i32, i32), budget: &mut Budget) -> io::Result<&mut Square> {
+        if !self.0.contains_key(&at) {
+            budget.spend(SQUARE)?;
         }
+        Ok(self.0.entry(at).or_default())
     }
 }
 
@@ -143,37 +205,42 @@ fn bounds(numbers: impl Iterator<Item = i32> + Clone) -> (i32, i32) {
     (numbers.clone().min().unwrap_or(0), numbers.max().unwrap_or(0))
 }
 
-/// The squares of a rectangle, with its margin.
-fn covered(points: &[(i32, i32)]) -> Vec<(i32, i32)> {
-    let (west, east) = bounds(points.iter().map(|point| point.0));
-    let (north, south) = bounds(points.iter().map(|point| point.1));
-    let square = |units: i32| units.div_euclid(UNITS);
-    let columns = square(west - MARGIN)..=square(east + MARGIN);
-    columns.flat_map(|x| (square(north - MARGIN)..=square(south + MARGIN)).map(move |y| (x, y))).collect()
+/// The column or row of the square that holds a unit.
+const fn square_of(units: i32) -> i32 {
+    units.div_euclid(UNITS)
 }
 
-/// The squares that a line may pass.
-fn touched(points: &[(i32, i32)]) -> Vec<(i32, i32)> {
-    let mut squares: Vec<(i32, i32)> = points.windows(2).flat_map(covered).collect();
-    squares.sort_unstable();
-    squares.dedup();
-    squares
+/// The squares in which a straight line may be seen, with their margins.
+fn passed(a: (i32, i32), b: (i32, i32)) -> impl Iterator<Item = (i32, i32)> {
+    let (a, b) = (a.min(b), a.max(b));
+    (square_of(a.0 - MARGIN)..=square_of(b.0 + MARGIN)).flat_map(move |column| {
+        #[expect(clippy::cast_possible_truncation, reason = "between two points of the map")]
+        let y_at = |x: i32| {
+            let part = f64::from(x.clamp(a.0, b.0) - a.0) / f64::from(b.0 - a.0);
+            a.1 + (part * f64::from(b.1 - a.1)) as i32
+        };
+        let edges = [column * UNITS - MARGIN, (column + 1) * UNITS + MARGIN];
+        let (north, south) = bounds(if a.0 == b.0 { [a.1, b.1] } else { edges.map(y_at) }.into_iter());
+        (square_of(north - MARGIN)..=square_of(south + MARGIN)).map(move |row| (column, row))
+    })
 }
 
-/// The pieces of a line that may be seen in a square.
-fn inside(points: &[(i32, i32)], x: i32, y: i32) -> Vec<Vec<(i32, i32)>> {
-    let mut pieces: Vec<Vec<(i32, i32)>> = Vec::new();
-    let mut goes_on = false;
+/// The pieces of a line, by the square in which they may be seen.
+fn pieces(points: &[(i32, i32)], budget: &mut Budget) -> io::Result<BTreeMap<(i32, i32), Vec<Ring>>> {
+    let mut squares: BTreeMap<(i32, i32), Vec<Ring>> = BTreeMap::new();
     for pair in points.windows(2) {
-        let is_here = covered(pair).contains(&(x, y));
-        match pieces.last_mut().filter(|_| goes_on) {
-            Some(piece) if is_here => piece.push(pair[1]),
-            _ if is_here => pieces.push(pair.to_vec()),
-            _ => {}
+        for square in passed(pair[0], pair[1]) {
+            let pieces = squares.entry(square).or_default();
+            if let Some(piece) = pieces.last_mut().filter(|piece| piece.last() == Some(&pair[0])) {
+                budget.spend(POINT)?;
+                piece.push(pair[1]);
+            } else {
+                budget.spend(SHAPE)?;
+                pieces.push(pair.to_vec());
+            }
         }
-        goes_on = is_here;
     }
-    pieces
+    Ok(squares)
 }
 
 /// The part of an area in the squares from one corner to another, by the algorithm of Sutherland and
@@ -272,8 +339,15 @@ mod tests {
     #[test]
     fn a_line_that_leaves_a_square_and_comes_back_is_two_pieces() {
         let line = [(100, 100), (200, 100), (9_000, 100), (9_000, 300), (200, 300), (100, 300)];
-        assert_eq!(inside(&line, 0, 0).len(), 2);
-        assert_eq!(inside(&line, 1, 0).len(), 2);
-        assert_eq!(inside(&line, 2, 0), [line[1..5].to_vec()]);
+        let pieces = pieces(&line, &mut Budget::of(0)).unwrap();
+        assert_eq!((pieces[&(0, 0)].len(), pieces[&(1, 0)].len()), (2, 2));
+        assert_eq!(pieces[&(2, 0)], [line[1..5].to_vec()]);
+    }
+
+    #[test]
+    fn a_long_line_is_only_in_the_squares_along_it() {
+        let squares: Vec<_> = passed((100 * UNITS + 2_000, 2_000), (2_000, 100 * UNITS + 2_000)).collect();
+        assert!((0..=100).all(|x| squares.contains(&(x, 100 - x))));
+        assert!(squares.iter().all(|(x, y)| (x + y - 100).abs() <= 1), "{squares:?}");
     }
 }

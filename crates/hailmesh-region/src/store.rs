@@ -9,6 +9,7 @@ use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
 use sqlx::sqlite::{SqliteConnectOptions, SqliteJournalMode, SqlitePool, SqlitePoolOptions, SqliteRow};
 use sqlx::{ConnectOptions as _, Connection as _, Row as _};
 
+use crate::names::inert;
 use crate::squares::{LEVELS, Spot, Square, nearest_street};
 use crate::town::Town;
 use crate::{About, Place, RegionError};
@@ -47,8 +48,20 @@ pub(crate) async fn write(path: &Path, town: &Town) -> Result<About, RegionError
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error.into()),
         _ => {}
     }
+    let written = fill(&unfinished, town).await.and_then(|about| {
+        std::fs::rename(&unfinished, path)?;
+        Ok(about)
+    });
+    if written.is_err() {
+        // The disk may be full, and the error of the writing says more than that of the removal.
+        let _ = std::fs::remove_file(&unfinished);
+    }
+    written
+}
+
+async fn fill(path: &Path, town: &Town) -> Result<About, RegionError> {
     let options = SqliteConnectOptions::new()
-        .filename(&unfinished)
+        .filename(path)
         .create_if_missing(true)
         // Until it is whole, a cut-off file is made anew anyway.
         .journal_mode(SqliteJournalMode::Off);
@@ -85,7 +98,6 @@ pub(crate) async fn write(path: &Path, town: &Town) -> Result<About, RegionError
     sqlx::query("INSERT INTO about VALUES (?)").bind(text).execute(&mut *all).await?;
     all.commit().await?;
     connection.close().await?;
-    std::fs::rename(&unfinished, path)?;
     Ok(about)
 }
 
@@ -108,7 +120,8 @@ impl Region {
         let pool = pool.map_err(|_| no_map())?;
         let text: String =
             sqlx::query_scalar("SELECT text FROM about").fetch_one(&pool).await.map_err(|_| no_map())?;
-        let about = serde_json::from_str(&text).map_err(|_| no_map())?;
+        let mut about: About = serde_json::from_str(&text).map_err(|_| no_map())?;
+        about.attribution = inert(&about.attribution);
         Ok(Self { pool, about })
     }
 
@@ -185,7 +198,7 @@ impl Region {
                 .extend(serde_json::from_slice::<Square>(&unpacked(&packed)).ok().map(|square| (at, square)));
         }
         let nearest = nearest_street(&squares, place).filter(|(away, _)| *away < STREET_M);
-        Ok(nearest.map(|(_, name)| name))
+        Ok(nearest.map(|(_, name)| inert(&name)))
     }
 }
 
@@ -205,11 +218,12 @@ pub fn unpacked(square: &[u8]) -> Vec<u8> {
     decompress_to_vec_zlib_with_limit(square, SQUARE_MAX).unwrap_or_default()
 }
 
+/// A map may come from anywhere, so its texts are made inert when they are read, too.
 fn place(row: &SqliteRow) -> Option<Place> {
     Some(Place {
-        name: row.try_get("name").ok()?,
-        kind: row.try_get("kind").ok()?,
-        detail: row.try_get("detail").ok()?,
+        name: inert(row.try_get("name").ok()?),
+        kind: inert(row.try_get("kind").ok()?),
+        detail: inert(row.try_get("detail").ok()?),
         at: GeoPoint::from_e7(row.try_get("lat_e7").ok()?, row.try_get("lon_e7").ok()?).ok()?,
         fits: true,
     })

@@ -2,21 +2,24 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
-use std::io::BufReader;
+use std::io::{self, BufReader, Read as _};
 use std::path::Path;
 
-use hailmesh_osm::{Element, Tags, read};
+use hailmesh_osm::{Element, PbfError, Tags, try_read};
 use hailmesh_types::GeoPoint;
 
-use crate::names::{Named, STREET, merged, named, value};
+use crate::budget::{Budget, DISTANCE, PLACE, POINT, SHAPE};
+use crate::names::{Named, STREET, inert, merged, named, value};
 use crate::sea::{sea, shores};
-use crate::squares::{Spot, Squares};
-use crate::{Place, RegionError};
+use crate::squares::{LEAP_DEGREES, Spot, Squares};
+use crate::{EXTRACT_LIMIT, Place, RegionError};
 
 /// Most points of an extract. Each takes 16 bytes of memory while the map is made.
 pub(crate) const POINTS_MAX: usize = 150_000_000;
 /// Parts of a town farther away than this do not name a street, metres.
 const PART_M: f64 = 3_000.0;
+/// A little more than that in latitude, 1e-7 degree.
+const PART_E7: i32 = 280_000;
 
 /// The content of a map.
 #[derive(Debug, Default)]
@@ -27,86 +30,149 @@ pub(crate) struct Town {
     pub(crate) corners: Option<(GeoPoint, GeoPoint)>,
 }
 
-/// What an extract holds while it is read.
+/// What must be known of an extract before it is drawn.
 #[derive(Default)]
+struct Survey {
+    points: usize,
+    /// Whether points follow ways, as in extracts that were joined.
+    is_mixed: bool,
+    /// The ways that areas with several outlines are made of.
+    wanted: BTreeSet<i64>,
+}
+
+/// What an extract holds while it is read.
 struct Reading {
     town: Town,
+    budget: Budget,
     /// By id.
     points: Vec<(i64, GeoPoint)>,
     is_sorted: bool,
-    /// The ways that areas with several outlines are made of.
     wanted: BTreeSet<i64>,
     outlines: BTreeMap<i64, Vec<i64>>,
     shores: Vec<Vec<i64>>,
+    /// Whether a road leaps too far to be drawn.
+    has_leaps: bool,
+}
+
+/// Reads a file once.
+fn pass(path: &Path, each: &mut dyn FnMut(Element<'_>) -> io::Result<()>) -> Result<(), RegionError> {
+    Ok(try_read(BufReader::new(File::open(path)?.take(EXTRACT_LIMIT.bytes())), each)?)
+}
+
+impl Survey {
+    /// Keeps no points, so that an extract with too many is refused before it fills the memory.
+    fn of(path: &Path, budget: &mut Budget) -> Result<Self, RegionError> {
+        let (mut survey, mut has_ways) = (Self::default(), false);
+        let read = pass(path, &mut |element| {
+            match element {
+                Element::Place { .. } if survey.points > POINTS_MAX => {
+                    return Err(io::ErrorKind::FileTooLarge.into());
+                }
+                Element::Place { .. } => {
+                    survey.points += 1;
+                    survey.is_mixed |= has_ways;
+                }
+                Element::Way { .. } => has_ways = true,
+                Element::Relation { ways, tags } if area(tags).is_some() => {
+                    budget.spend(ways.len() * 2 * POINT)?;
+                    survey.wanted.extend(ways.iter().map(|(id, _)| *id));
+                }
+                Element::Relation { .. } => {}
+            }
+            Ok(())
+        });
+        if survey.points > POINTS_MAX { Err(RegionError::TooLarge) } else { read.map(|()| survey) }
+    }
 }
 
 impl Town {
-    /// Reads the file twice: relations come last, and say which ways are their outlines.
+    /// Reads the file twice: relations come last, and say which ways are their outlines. If points follow
+    /// ways, it reads them first, in a pass of their own.
     pub(crate) fn read(path: &Path) -> Result<Self, RegionError> {
-        let mut reading = Reading::default();
-        read(BufReader::new(File::open(path)?), &mut |element| {
-            if let Element::Relation { ways, tags } = element
-                && area(tags).is_some()
-            {
-                reading.wanted.extend(ways.iter().map(|(id, _)| *id));
+        let bytes = std::fs::metadata(path)?.len();
+        EXTRACT_LIMIT.check(bytes).map_err(PbfError::Io)?;
+        let mut budget = Budget::of(bytes);
+        let Survey { points, is_mixed, wanted } = Survey::of(path, &mut budget)?;
+        let mut reading = Reading {
+            town: Self::default(),
+            budget,
+            points: Vec::with_capacity(points),
+            is_sorted: false,
+            wanted,
+            outlines: BTreeMap::new(),
+            shores: Vec::new(),
+            has_leaps: false,
+        };
+        if is_mixed {
+            pass(path, &mut |element| match element {
+                Element::Place { id, lat, lon, tags } => reading.point(id, lat, lon, tags),
+                Element::Way { id, refs, .. } => reading.outline(id, refs),
+                Element::Relation { .. } => Ok(()),
+            })?;
+        }
+        pass(path, &mut |element| match element {
+            Element::Place { .. } if is_mixed => Ok(()),
+            Element::Place { id, lat, lon, tags } => reading.point(id, lat, lon, tags),
+            Element::Way { id, refs, tags } => {
+                reading.outline(id, refs).and_then(|()| reading.way(refs, tags))
             }
-        })?;
-        let mut is_too_large = false;
-        read(BufReader::new(File::open(path)?), &mut |element| match element {
-            Element::Place { id, lat, lon, tags } => {
-                is_too_large |= reading.points.len() >= POINTS_MAX;
-                if !is_too_large {
-                    reading.point(id, lat, lon, tags);
-                }
-            }
-            Element::Way { id, refs, tags } => reading.way(id, refs, tags),
             Element::Relation { ways, tags } => reading.relation(ways, tags),
         })?;
-        if is_too_large {
-            return Err(RegionError::TooLarge);
-        }
         if reading.town.squares.0.is_empty() {
-            return Err(RegionError::Empty);
+            let what = format!(
+                "it has no streets: the points of its roads are farther apart than the limit of {LEAP_DEGREES} degrees"
+            );
+            let leaps = PbfError::Io(io::Error::new(io::ErrorKind::InvalidData, what));
+            return Err(if reading.has_leaps { leaps.into() } else { RegionError::Empty });
         }
-        reading.sea();
-        let mut town = reading.town;
-        town.places = merged(town.places);
-        town.name_parts();
-        Ok(town)
+        Ok(reading.finish().map_err(PbfError::Io)?)
     }
 
     /// Streets of the same name are told apart by the part of the town.
-    fn name_parts(&mut self) {
+    fn name_parts(&mut self, budget: &mut Budget) -> io::Result<()> {
         let is_part = |named: &&Named| {
             matches!(
                 named.place.kind.as_str(),
                 "suburb" | "quarter" | "neighbourhood" | "village" | "town" | "city" | "borough"
             )
         };
-        let parts: Vec<(GeoPoint, String)> = self
+        let mut parts: Vec<(GeoPoint, String)> = self
             .places
             .iter()
             .filter(is_part)
             .map(|named| (named.place.at, named.place.name.clone()))
             .collect();
+        parts.sort_by_key(|part| part.0.lat_e7());
         for named in self.places.iter_mut().filter(|named| named.place.detail.is_empty()) {
-            let away = |part: &(GeoPoint, String)| part.0.distance_m(named.place.at);
-            let nearest = parts
+            let south_of = |lat_e7: i32| parts.partition_point(|part| part.0.lat_e7() < lat_e7);
+            let lat_e7 = named.place.at.lat_e7();
+            let band = &parts[south_of(lat_e7 - PART_E7)..south_of(lat_e7 + PART_E7)];
+            budget.spend(band.len() * DISTANCE)?;
+            let nearest = band
                 .iter()
                 .filter(|part| part.1 != named.place.name)
-                .map(|part| (away(part), part))
-                .min_by(|a, b| a.0.total_cmp(&b.0));
+                .map(|part| (part.0.distance_m(named.place.at), &part.1))
+                .min_by(|a, b| a.0.total_cmp(&b.0).then_with(|| a.1.cmp(b.1)));
             if let Some((_, part)) = nearest.filter(|(away, _)| *away < PART_M) {
-                named.place.detail.clone_from(&part.1);
+                named.place.detail.clone_from(part);
             }
         }
+        Ok(())
     }
 }
 
 impl Reading {
-    fn point(&mut self, id: i64, lat: i64, lon: i64, tags: Tags<'_>) {
+    fn finish(mut self) -> io::Result<Town> {
+        self.sea()?;
+        let Self { mut town, mut budget, .. } = self;
+        town.places = merged(town.places, &mut budget)?;
+        town.name_parts(&mut budget)?;
+        Ok(town)
+    }
+
+    fn point(&mut self, id: i64, lat: i64, lon: i64, tags: Tags<'_>) -> io::Result<()> {
         let e7 = i32::try_from(lat).ok().zip(i32::try_from(lon).ok());
-        let Some(at) = e7.and_then(|(lat, lon)| GeoPoint::from_e7(lat, lon).ok()) else { return };
+        let Some(at) = e7.and_then(|(lat, lon)| GeoPoint::from_e7(lat, lon).ok()) else { return Ok(()) };
         self.points.push((id, at));
         let (low, high) = self.town.corners.unwrap_or((at, at));
         let corner = |lat, lon| GeoPoint::from_e7(lat, lon).unwrap_or(at);
@@ -114,13 +180,18 @@ impl Reading {
             corner(low.lat_e7().min(at.lat_e7()), low.lon_e7().min(at.lon_e7())),
             corner(high.lat_e7().max(at.lat_e7()), high.lon_e7().max(at.lon_e7())),
         ));
-        self.name(tags, at);
+        self.name(tags, at)
     }
 
-    fn name(&mut self, tags: Tags<'_>, at: GeoPoint) {
-        if let Some((name, kind, detail, weight)) = named(tags) {
-            self.town.places.push(Named { place: Place { name, kind, detail, at, fits: true }, weight });
-        }
+    fn name(&mut self, tags: Tags<'_>, at: GeoPoint) -> io::Result<()> {
+        let Some((name, kind, detail, weight)) = named(tags) else { return Ok(()) };
+        self.place(Place { name, kind, detail, at, fits: true }, weight)
+    }
+
+    fn place(&mut self, place: Place, weight: u8) -> io::Result<()> {
+        self.budget.spend(PLACE + 2 * (place.name.len() + place.kind.len() + place.detail.len()))?;
+        self.town.places.push(Named { place, weight });
+        Ok(())
     }
 
     fn line(&mut self, refs: &[i64]) -> Vec<GeoPoint> {
@@ -132,63 +203,95 @@ impl Reading {
         refs.iter().filter_map(find).map(|at| self.points[at].1).collect()
     }
 
-    fn way(&mut self, id: i64, refs: &[i64], tags: Tags<'_>) {
+    /// Keeps a way that an area is made of.
+    fn outline(&mut self, id: i64, refs: &[i64]) -> io::Result<()> {
         if self.wanted.contains(&id) {
+            self.budget.spend(refs.len() * POINT)?;
             self.outlines.insert(id, refs.to_vec());
         }
+        Ok(())
+    }
+
+    fn way(&mut self, refs: &[i64], tags: Tags<'_>) -> io::Result<()> {
         if tags.is_empty() {
-            return;
+            return Ok(());
         }
+        self.budget.spend(refs.len() * POINT)?;
         if value(tags, "natural") == Some("coastline") {
+            self.budget.spend(SHAPE + refs.len() * 2 * POINT)?;
             self.shores.push(refs.to_vec());
         }
         let line = self.line(refs);
-        let Some(middle) = line.get(line.len() / 2).copied() else { return };
+        let Some(middle) = line.get(line.len() / 2).copied() else { return Ok(()) };
         let spots = || line.iter().copied().map(Spot::of).collect::<Vec<_>>();
         let is_closed = refs.len() > 3 && refs.first() == refs.last();
         if let Some(class) = road(tags).filter(|_| line.len() > 1) {
-            let name = value(tags, "name").unwrap_or_default();
-            self.town.squares.road(class, name, &spots());
+            let name = inert(value(tags, "name").unwrap_or_default());
+            for stretch in spots().chunk_by(Spot::reaches) {
+                self.has_leaps |= stretch.len() < line.len();
+                self.town.squares.road(class, &name, stretch, &mut self.budget)?;
+            }
             if !name.is_empty() && (1..7).contains(&class) {
-                let (name, kind) = (name.to_owned(), "street".to_owned());
-                let place = Place { name, kind, detail: String::new(), at: middle, fits: true };
-                self.town.places.push(Named { place, weight: STREET });
+                let kind = "street".to_owned();
+                self.place(Place { name, kind, detail: String::new(), at: middle, fits: true }, STREET)?;
             }
         } else if let Some(kind) = area(tags).filter(|_| is_closed) {
-            self.town.squares.area(kind, &[spots()]);
+            self.town.squares.area(kind, &[spots()], &mut self.budget)?;
         }
-        self.name(tags, middle);
+        self.name(tags, middle)
     }
 
-    fn sea(&mut self) {
+    fn sea(&mut self) -> io::Result<()> {
         let Some((low, high)) = self.town.corners.map(|(low, high)| (Spot::of(low), Spot::of(high))) else {
-            return;
+            return Ok(());
         };
         let shores = shores(std::mem::take(&mut self.shores));
         let point = |point| (Spot::of(point).x, Spot::of(point).y);
-        let shores = shores.iter().map(|shore| self.line(shore).into_iter().map(point).collect()).collect();
+        let shores: Vec<Vec<_>> =
+            shores.iter().map(|shore| self.line(shore).into_iter().map(point).collect()).collect();
+        // Each open shore looks for its successor among all others, by its distances from the four edges.
+        let open = shores.iter().filter(|shore| shore.len() > 2 && shore.first() != shore.last()).count();
+        self.budget.spend(open.saturating_mul(open).saturating_mul(4 * DISTANCE))?;
         let outlines = sea(shores, [low.x, high.y, high.x, low.y]);
         let spots = |ring: Vec<_>| ring.into_iter().map(|(x, y)| Spot { x, y }).collect();
         let rings: Vec<Vec<Spot>> = outlines.into_iter().map(spots).collect();
-        self.town.squares.area("water", &rings);
+        self.town.squares.area("water", &rings, &mut self.budget)
     }
 
     /// An area with holes, or one whose outline has several pieces.
-    fn relation(&mut self, ways: &[(i64, &str)], tags: Tags<'_>) {
-        let Some(kind) = area(tags) else { return };
-        let pieces = |is_hole: bool| {
-            let of_role = ways.iter().filter(move |(_, role)| (*role == "inner") == is_hole);
-            of_role.filter_map(|(id, _)| self.outlines.get(id).cloned()).collect::<Vec<_>>()
-        };
-        let (outer, holes) = (joined(pieces(false)), joined(pieces(true)));
-        let mut spots = |ring: &Vec<i64>| self.line(ring).into_iter().map(Spot::of).collect::<Vec<_>>();
-        let holes: Vec<Vec<Spot>> = holes.iter().map(&mut spots).collect();
-        let outer: Vec<Vec<Spot>> = outer.iter().map(&mut spots).collect();
+    fn relation(&mut self, ways: &[(i64, &str)], tags: Tags<'_>) -> io::Result<()> {
+        let Some(kind) = area(tags) else { return Ok(()) };
+        let (outer, holes) = (self.rings(ways, false)?, self.rings(ways, true)?);
         for ring in outer {
-            let rings: Vec<Vec<Spot>> = std::iter::once(ring).chain(holes.iter().cloned()).collect();
-            self.town.squares.area(kind, &rings);
+            self.budget.spend(holes.len())?;
+            let (low, high) = corners(&ring);
+            let is_within = |at: &Spot| (low.x..=high.x).contains(&at.x) && (low.y..=high.y).contains(&at.y);
+            let own = holes.iter().filter(|hole| hole.get(hole.len() / 2).is_some_and(is_within));
+            let rings: Vec<Vec<Spot>> = std::iter::once(ring).chain(own.cloned()).collect();
+            self.town.squares.area(kind, &rings, &mut self.budget)?;
         }
+        Ok(())
     }
+
+    /// The outer rings of a relation, or its holes.
+    fn rings(&mut self, ways: &[(i64, &str)], is_hole: bool) -> io::Result<Vec<Vec<Spot>>> {
+        let of_role = ways.iter().filter(|(_, role)| (*role == "inner") == is_hole);
+        let pieces: Vec<&Vec<i64>> = of_role.filter_map(|(id, _)| self.outlines.get(id)).collect();
+        let points: usize = pieces.iter().map(|piece| piece.len()).sum();
+        // Each open piece looks for its successor among all others.
+        let open = pieces.iter().filter(|piece| piece.first() != piece.last()).count();
+        self.budget
+            .spend(points.saturating_mul(2 * POINT).saturating_add(open.saturating_mul(pieces.len())))?;
+        let rings = joined(pieces.into_iter().cloned().collect());
+        Ok(rings.iter().map(|ring| self.line(ring).into_iter().map(Spot::of).collect()).collect())
+    }
+}
+
+/// The north-west and the south-east corner around a ring.
+fn corners(ring: &[Spot]) -> (Spot, Spot) {
+    ring.iter().fold((Spot { x: 1.0, y: 1.0 }, Spot { x: 0.0, y: 0.0 }), |(low, high), at| {
+        (Spot { x: low.x.min(at.x), y: low.y.min(at.y) }, Spot { x: high.x.max(at.x), y: high.y.max(at.y) })
+    })
 }
 
 /// Joins pieces of outlines at their ends. What does not close is left out: the extract was cut there.

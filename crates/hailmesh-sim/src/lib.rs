@@ -40,8 +40,14 @@ pub mod checker;
 pub mod city;
 pub mod cluster;
 pub mod import;
+#[deprecated(note = "use `checker`")]
+pub mod judge;
 pub mod outcome;
 pub mod policy;
+#[deprecated(note = "use `checker`, and `cluster::people` for `cast`")]
+pub mod promises;
+mod quoted;
+mod renamed;
 pub mod report;
 pub mod roads;
 pub mod scenario;

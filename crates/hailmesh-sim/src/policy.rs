@@ -43,6 +43,8 @@ pub enum Rule {
 
 /// The names of all dispatchers, as users type them.
 pub const DISPATCHERS: &str = "first-come, batched:SECONDS, nearest-pair:SECONDS, rematch:SECONDS";
+/// Other names of `p2p`. They name rules, but nodes have only one.
+pub const P2P_ALIASES: [&str; 3] = ["p2p:nearest", "p2p:nearest-pair", "p2p:assignment"];
 /// What follows the name of a dispatcher whose idle cars move.
 const MOVE: &str = "+move";
 
@@ -60,7 +62,7 @@ impl FromStr for Policy {
     type Err = PolicyError;
 
     fn from_str(text: &str) -> Result<Self, PolicyError> {
-        if text == "p2p" {
+        if text == "p2p" || P2P_ALIASES.contains(&text) {
             return Ok(Self::PeerToPeer);
         }
         let refuse = || PolicyError(text.to_owned());

@@ -29,6 +29,10 @@ pub use attacker::{Attacker, SHOWN, TOLD};
 pub use behaviour::{Behaviour, Exposure, UnknownBehaviour};
 pub use stage::{Action, Reply, Setup, Stage};
 
+/// [`Attacker`].
+#[deprecated(note = "use `Attacker`")]
+pub type Player = Attacker;
+
 /// A program. By default it ignores everything.
 pub trait Adversary: Send {
     /// How often it acts by itself.

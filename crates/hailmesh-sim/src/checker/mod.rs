@@ -33,6 +33,7 @@ use hailmesh_wire::{AnyVerified, Signatures};
 
 pub use attacks::{AttackTally, Attacks, EXPOSED_WITHIN_MS};
 pub use bookings::Bookings;
+pub(crate) use endings::agree;
 pub use endings::{Parties, Settled, settled};
 pub use journal::{Journal, Slot, by_accept, sides};
 pub use points::{Clause, Point, clause_of, clauses_of, clears, queued};

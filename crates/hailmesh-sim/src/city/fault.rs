@@ -118,6 +118,14 @@ pub struct FaultCounts {
     pub capped: u64,
 }
 
+/// [`FaultCounts`].
+#[deprecated(note = "use `FaultCounts`")]
+pub type Mischief = FaultCounts;
+
+/// [`SeededBug`].
+#[deprecated(note = "use `SeededBug`")]
+pub type Broken = SeededBug;
+
 impl FaultCounts {
     /// Every count by its name.
     #[must_use]

@@ -39,6 +39,8 @@ pub use crate::cluster::SeededBug;
 pub use builder::{City, Report};
 pub(crate) use driver::tariff;
 pub use engine::{Progress, Run, run};
+#[expect(deprecated, reason = "deprecated names stay where they are")]
+pub use fault::{Broken, Mischief};
 pub use fault::{FaultCounts, Faults};
 pub(crate) use link::Draws;
 pub use overlay::Overlay;

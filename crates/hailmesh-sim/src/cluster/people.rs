@@ -248,7 +248,7 @@ impl Cluster {
 
 /// The keys of a host: one identity for ever, and a transport identity for each process. Drivers
 /// use their shift key instead of the latter.
-pub(super) fn keys(cluster: u64, host: Name, role: Option<Role>, process: usize) -> Keys {
+pub(crate) fn keys(cluster: u64, host: Name, role: Option<Role>, process: usize) -> Keys {
     let transport = SigningKey::from_bytes(&seed(2, cluster, host, process as u64));
     Keys {
         role,
@@ -260,7 +260,7 @@ pub(super) fn keys(cluster: u64, host: Name, role: Option<Role>, process: usize)
 }
 
 /// The seed of a host's marketplace in this run.
-pub(super) fn randomness(cluster: u64, host: Name, run: u64) -> [u8; 32] {
+pub(crate) fn randomness(cluster: u64, host: Name, run: u64) -> [u8; 32] {
     seed(3, cluster, host, run)
 }
 

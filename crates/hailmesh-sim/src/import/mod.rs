@@ -10,12 +10,19 @@ mod tlc;
 
 use std::io::Read;
 
-use hailmesh_types::GeoPoint;
+use hailmesh_types::{FileLimit, GeoPoint};
 
 use crate::scenario::{ScenarioError, Sheet};
 
 pub use osm::{RoadFiles, roads};
-pub use tlc::{Skipped, TripFiles, Window, trips};
+pub use tlc::{Skipped, TripFiles, Window, trips, trips_with_warning};
+
+/// The largest file of trip records: a month of New York's yellow cabs has less than 3 GiB.
+pub const TRIPS_LIMIT: FileLimit = FileLimit::mib(8_192);
+/// The largest extract whose roads are all taken.
+pub const EXTRACT_LIMIT: FileLimit = FileLimit::mib(2_048);
+/// The largest extract of which an [`Area`] is taken.
+pub const EXTRACT_WITH_AREA_LIMIT: FileLimit = FileLimit::mib(16_384);
 
 /// A rectangle of the globe that does not cross the 180th meridian.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -2,17 +2,17 @@
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
-use std::io::{BufRead as _, BufReader, Read};
+use std::io::{self, BufRead as _, BufReader, Read};
 
 use hailmesh_osm::{self as pbf, Element};
 use hailmesh_types::GeoPoint;
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
 
-use super::Area;
 use super::access::{self, Drive};
+use super::{Area, EXTRACT_LIMIT, EXTRACT_WITH_AREA_LIMIT};
 use crate::roads::MAX_LINK_KM;
-use crate::scenario::{ScenarioError, not_pbf};
+use crate::scenario::{Limited, ScenarioError, not_pbf};
 
 /// The files of the roads, as text, and what they are made of.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -41,6 +41,10 @@ pub struct RoadFiles {
 
 /// Shorter links get this length, km: a network has none of length 0.
 const LEAST_KM: f64 = 0.001;
+/// Most places that are kept, as for a map.
+const PLACES_MAX: usize = 150_000_000;
+/// Most links: more are longer than a road network may be.
+const LINKS_MAX: usize = 10_000_000;
 
 /// A place of the extract.
 #[derive(Clone, Copy)]
@@ -94,10 +98,13 @@ impl Extract {
 /// memory (16 bytes each): take an extract of a city, not of a continent.
 ///
 /// # Errors
-/// When the file is not PBF, or has no roads that cars use.
+/// When the file is not PBF, is beyond a limit, or has no roads that cars use.
 pub fn roads(file: &str, reader: impl Read + Send, area: Option<Area>) -> Result<RoadFiles, ScenarioError> {
     let extract = read(file, reader, area)?;
-    let (edges, stops) = cut(&extract);
+    let (edges, stops) = cut(&extract).ok_or_else(|| ScenarioError::Unreadable {
+        file: file.to_owned(),
+        reason: too_many("links", LINKS_MAX),
+    })?;
     let mut ids: Vec<i64> = edges.iter().flat_map(|edge| [edge.from, edge.to]).collect();
     ids.sort_unstable();
     ids.dedup();
@@ -129,7 +136,8 @@ pub fn roads(file: &str, reader: impl Read + Send, area: Option<Area>) -> Result
 
 fn read(file: &str, reader: impl Read + Send, area: Option<Area>) -> Result<Extract, ScenarioError> {
     let unreadable = |reason: String| ScenarioError::Unreadable { file: file.to_owned(), reason };
-    let mut reader = BufReader::new(reader);
+    let limit = if area.is_some() { EXTRACT_WITH_AREA_LIMIT } else { EXTRACT_LIMIT };
+    let mut reader = BufReader::new(Limited::new(reader, limit));
     let start = reader.fill_buf().map_err(|error| unreadable(error.to_string()))?;
     if let Some(reason) = not_pbf(start) {
         return Err(unreadable(reason));
@@ -146,22 +154,35 @@ fn read(file: &str, reader: impl Read + Send, area: Option<Area>) -> Result<Extr
             extract.places.push(Place { id, point });
         }
     };
-    let read = pbf::read(reader, &mut |element| match element {
-        Element::Place { id, lat, lon, tags } => place(&mut extract, id, (lat, lon), tags),
-        Element::Way { refs, tags, .. } => match access::way(tags) {
-            Drive::NoRoad => {}
-            Drive::Closed => extract.closed.push(refs.to_vec()),
-            Drive::Open { speed_kmh, forward, backward } => {
-                extract.ways.push(Way { refs: refs.to_vec(), speed_kmh, forward, backward });
-            }
-        },
-        Element::Relation { .. } => extract.has_relations = true,
+    let read = pbf::try_read(reader, &mut |element| {
+        match element {
+            Element::Place { id, lat, lon, tags } => place(&mut extract, id, (lat, lon), tags),
+            Element::Way { refs, tags, .. } => match access::way(tags) {
+                Drive::NoRoad => {}
+                Drive::Closed => extract.closed.push(refs.to_vec()),
+                Drive::Open { speed_kmh, forward, backward } => {
+                    extract.ways.push(Way { refs: refs.to_vec(), speed_kmh, forward, backward });
+                }
+            },
+            Element::Relation { .. } => extract.has_relations = true,
+        }
+        if extract.places.len() > PLACES_MAX {
+            Err(io::Error::other(too_many("points", PLACES_MAX)))
+        } else {
+            Ok(())
+        }
     });
     read.map_err(|error| unreadable(error.to_string()))?;
     extract.places.sort_unstable_by_key(|place| place.id);
     extract.places.dedup_by_key(|place| place.id);
     extract.barriers.sort_unstable();
+    // A way that holds the positions of its places gives a barrier once more, without its tags.
+    extract.places.retain(|place| extract.barriers.binary_search(&place.id).is_err());
     Ok(extract)
+}
+
+fn too_many(what: &str, limit: usize) -> String {
+    format!("it has more {what} than the limit of {limit}: take an extract or an area of a city")
 }
 
 /// Where roads end that go on.
@@ -172,16 +193,15 @@ struct Stops {
     broken: u64,
 }
 
-/// Cuts ways where they meet, and measures the pieces.
-fn cut(extract: &Extract) -> (Vec<Edge>, Stops) {
+/// Cuts ways where they meet, and measures the pieces; none if they are more than [`LINKS_MAX`].
+fn cut(extract: &Extract) -> Option<(Vec<Edge>, Stops)> {
     let ways = &extract.ways;
     // A place is a junction when a way ends there or when it is there a second time.
     let mut seen: Vec<i64> = ways.iter().flat_map(|way| way.refs.iter().copied()).collect();
     seen.extend(ways.iter().flat_map(|way| way.refs.first().into_iter().chain(way.refs.last())));
     seen.sort_unstable();
-    let mut junctions: Vec<i64> =
-        seen.windows(2).filter(|pair| pair[0] == pair[1]).map(|pair| pair[0]).collect();
-    junctions.dedup();
+    let junctions: Vec<i64> = seen.chunk_by(i64::eq).filter_map(|same| same.get(1).copied()).collect();
+    drop(seen);
     let mut edges = Vec::new();
     let mut stops = Stops::default();
     for way in ways {
@@ -212,8 +232,11 @@ fn cut(extract: &Extract) -> (Vec<Edge>, Stops) {
         }
         piece(&mut edges, way, start, before, length_km);
         stops.broken += u64::from(is_broken);
+        if edges.len() > LINKS_MAX {
+            return None;
+        }
     }
-    (edges, stops)
+    Some((edges, stops))
 }
 
 fn piece(edges: &mut Vec<Edge>, way: &Way, start: Option<Place>, end: Option<Place>, length_km: f64) {

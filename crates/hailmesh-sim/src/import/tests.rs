@@ -74,10 +74,10 @@ fn historic_spellings_and_times_are_known() {
 #[test]
 fn wrong_records_are_named() {
     let error = |text: &str, window: &Window| trips("t.csv", text.as_bytes(), window).unwrap_err();
-    let wrong_time = error(&TRIPS.replace("2013-11-18 16:", "18.11.2013 16:"), &Window::default());
+    let wrong_time = error(&TRIPS.replace("2013-11-18 16:", "18/11/2013 16:"), &Window::default());
     assert!(
         matches!(&wrong_time, ScenarioError::Value { file, line: 2, column, value, .. }
-            if file == "t.csv" && column == "pickup_datetime" && value == "18.11.2013 16:10:30"),
+            if file == "t.csv" && column == "pickup_datetime" && value == "18/11/2013 16:10:30"),
         "{wrong_time}"
     );
     let missing = error(&TRIPS.replace("pickup_longitude", "zone"), &Window::default());
@@ -139,6 +139,9 @@ fn trips_are_read_from_tables_as_programs_write_them() {
         ("tabs", TRIPS.replace(',', "\t")),
         ("semicolons and decimal commas", TRIPS.replace(',', ";").replace('.', ",")),
         ("a byte order mark", format!("\u{feff}{TRIPS}")),
+        ("counts of a data frame", TRIPS.replace(",0,-73.98", ",0.0,-73.98").replace(",2,", ",2.0,")),
+        ("days first, with dots", TRIPS.replace("2013-11-18", "18.11.2013")),
+        ("years of two digits", TRIPS.replace("2013-11-18", "11/18/13")),
         ("no last line end", TRIPS.trim_end().to_owned()),
     ];
     for (form, text) in &forms {
@@ -150,6 +153,47 @@ fn trips_are_read_from_tables_as_programs_write_them() {
     assert_eq!(trips("t.csv", [&[0xff, 0xfe], wide.as_slice()].concat().as_slice(), &manhattan()), Ok(good));
     let endless = trips("t.csv", std::io::repeat(b'x'), &manhattan()).unwrap_err().to_string();
     assert!(endless.contains("line 1 is longer than"), "{endless}");
+}
+
+#[test]
+fn a_window_is_the_same_in_any_order_of_many_records() {
+    let (header, _) = TRIPS.split_once('\n').unwrap();
+    let row = |day: u32| {
+        format!("C{day},2013-11-{day:02} 15:50:00,2013-11-{day:02} 16:20:00,1,-73.99,40.75,-73.98,40.76\n")
+    };
+    let others: String = (19..=30).rev().map(row).collect();
+    let text = format!("{header}\n{}{}", others.repeat(10), &TRIPS[header.len() + 1..]);
+    let (few, many) =
+        (trips("t.csv", TRIPS.as_bytes(), &manhattan()), trips("t.csv", text.as_bytes(), &manhattan()));
+    let (few, many) = (few.unwrap(), many.unwrap());
+    assert_eq!((&many.requests, &many.vehicles), (&few.requests, &few.vehicles));
+    assert_eq!(many.skipped.other_time, few.skipped.other_time + 120);
+    // The cab that set out before the window is one of its cars.
+    let window = Window { from: Some("2013-11-18 16:00".to_owned()), ..manhattan() };
+    let text = format!("{header}\n{}{}", row(18), &text[header.len() + 1..]);
+    let given = trips("t.csv", text.as_bytes(), &window).unwrap();
+    assert_eq!((given.trips, given.cars, given.skipped.other_time), (3, 3, 122));
+}
+
+#[test]
+fn ways_with_their_own_positions_are_roads_that_end_at_barriers() {
+    let places = [(1, 0, 0), (2, 0, 10_000), (3, 0, 20_000), (4, 0, 30_000), (5, 0, 40_000)];
+    let bollard = pbf::with_tags(&places[3..4], &[(4, ("barrier", "bollard"))], &[]);
+    let extract = [bollard, pbf::located_way(&places, &[("highway", "residential")])].concat();
+    let files = roads("a.osm.pbf", extract.as_slice(), None).unwrap();
+    assert_eq!((files.junctions, files.links, files.barriers), (2, 2, 1));
+}
+
+#[test]
+fn dates_that_may_begin_with_the_day_bring_a_warning() {
+    let warning = |date: &str| {
+        trips_with_warning("t.csv", TRIPS.replace("2013-11-18", date).as_bytes(), &manhattan()).unwrap().1
+    };
+    assert!(warning("05/11/2013").unwrap().contains("is read with the month first, as 2013-05-11"));
+    assert_eq!(
+        ["11/18/2013", "05/05/2013", "2013-05-11", "2013/05/11"].map(warning),
+        [None, None, None, None]
+    );
 }
 
 #[test]

@@ -6,12 +6,13 @@ use std::fmt::Write as _;
 use std::io::Read;
 
 use hailmesh_types::GeoPoint;
-use jiff::Unit;
 use jiff::civil::DateTime;
+use jiff::{SignedDuration, Unit};
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
-use super::Area;
+use super::{Area, TRIPS_LIMIT};
+use crate::quoted::quoted;
 use crate::scenario::{LeftOut, Row, ScenarioError, Sheet, Sieve};
 
 /// Which trips to take.
@@ -84,7 +85,23 @@ const COLUMNS: [(&str, &[&str]); 7] = [
 /// The cab: only the records of 2010 to 2013 name it.
 const CAB: (&str, &[&str]) = ("medallion", &["medallion"]);
 /// Other ways to write a time; the first is that of jiff itself.
-const FORMATS: [&str; 4] = ["%Y-%m-%d %H:%M", "%m/%d/%Y %I:%M:%S %p", "%m/%d/%Y %H:%M:%S", "%m/%d/%Y %H:%M"];
+const FORMATS: [&str; 12] = [
+    "%Y-%m-%d %H:%M",
+    "%m/%d/%Y %I:%M:%S %p",
+    "%m/%d/%Y %H:%M:%S",
+    "%m/%d/%Y %H:%M",
+    "%m/%d/%Y %I:%M %p",
+    "%Y-%m-%d %H:%M:%S",
+    "%Y/%m/%d %H:%M:%S",
+    "%Y/%m/%d %H:%M",
+    "%d.%m.%Y %H:%M:%S",
+    "%d.%m.%Y %H:%M",
+    "%d %b %Y %H:%M:%S",
+    "%Y %b %d %I:%M:%S %p",
+];
+/// As a spreadsheet of the United States saves a time.
+const SHORT_YEARS: [&str; 4] =
+    ["%m/%d/%y %H:%M", "%m/%d/%y %H:%M:%S", "%m/%d/%y %I:%M %p", "%m/%d/%y %I:%M:%S %p"];
 const EXPECTED_TIME: &str = "a local time such as 2013-11-18 16:00:00 or 11/18/2013 04:00:00 PM";
 const MAX_HOURS: u32 = 168;
 /// Seats of a car, unless its cab carried more people.
@@ -100,6 +117,67 @@ struct Trip {
     cab: String,
 }
 
+/// What the dates of a file show about the order of month and day.
+#[derive(Default)]
+struct Dates {
+    /// About the first date that can be read in both orders.
+    warning: Option<String>,
+    is_month_first: bool,
+}
+
+impl Dates {
+    fn note(&mut self, row: &Row<'_>, read: DateTime) {
+        let written = row.text("pickup_datetime");
+        if !matches!(written.as_bytes(), [_, b'/', ..] | [_, _, b'/', ..]) {
+            return;
+        }
+        self.is_month_first |= read.day() > 12;
+        if self.warning.is_none() && read.day() != read.month() {
+            self.warning = Some(format!(
+                "{}, line {}: \"{}\" is read with the month first, as {}; if the day comes first, save the \
+                 times as YYYY-MM-DD",
+                row.file,
+                row.line,
+                quoted(written),
+                read.date()
+            ));
+        }
+    }
+}
+
+/// The trips that may matter to a window. A month of records does not fit into memory.
+struct Candidates {
+    /// The first moment of the window. If none is given, it moves to the hour of the earliest trip so far.
+    from: Option<DateTime>,
+    is_given: bool,
+    length: SignedDuration,
+    trips: Vec<Trip>,
+    dropped: u64,
+}
+
+impl Candidates {
+    fn new(from: Option<DateTime>, hours: u32) -> Self {
+        let length = SignedDuration::from_hours(hours.into());
+        Self { from, is_given: from.is_some(), length, trips: Vec::new(), dropped: 0 }
+    }
+
+    fn add(&mut self, trip: Trip) {
+        if !self.is_given && self.from.is_none_or(|from| trip.pickup < from) {
+            self.from = Some(trip.pickup.date().at(trip.pickup.hour(), 0, 0, 0));
+        }
+        // Trips are sorted out whenever the list would have to grow.
+        if let Some(from) = self.from.filter(|_| self.trips.len() == self.trips.capacity()) {
+            let before = self.trips.len();
+            self.trips.retain(|trip| {
+                trip.pickup.duration_since(from) < self.length && trip.pickup.max(trip.dropoff) >= from
+            });
+            self.dropped += (before - self.trips.len()) as u64;
+            self.trips.reserve(self.trips.len());
+        }
+        self.trips.push(trip);
+    }
+}
+
 /// Takes the trips of a window from trip records. Rows may be in any order; their times
 /// are taken as they are written, in whole seconds. A row with a value that is not a time,
 /// a number or a position on the globe is left out and counted.
@@ -108,6 +186,18 @@ struct Trip {
 /// When a column is missing, most rows are wrong, the window is out of range, or no trip is
 /// in it.
 pub fn trips(file: &str, reader: impl Read, window: &Window) -> Result<TripFiles, ScenarioError> {
+    trips_with_warning(file, reader, window).map(|(files, _)| files)
+}
+
+/// As [`trips`], with a warning for the user if no date of the file shows that its month comes first.
+///
+/// # Errors
+/// As [`trips`].
+pub fn trips_with_warning(
+    file: &str,
+    reader: impl Read,
+    window: &Window,
+) -> Result<(TripFiles, Option<String>), ScenarioError> {
     if !(1..=MAX_HOURS).contains(&window.hours) {
         return Err(parameter("hours", &window.hours.to_string(), "1 to 168"));
     }
@@ -116,11 +206,13 @@ pub fn trips(file: &str, reader: impl Read, window: &Window) -> Result<TripFiles
         None => None,
     };
     let mut skipped = Skipped::default();
-    let mut trips = Vec::new();
-    let mut sheet = Sheet::open_spelled(file, reader, &COLUMNS, &[CAB]).map_err(explain)?;
+    let mut candidates = Candidates::new(wanted, window.hours);
+    let mut sheet = Sheet::open_spelled(file, reader, TRIPS_LIMIT, &COLUMNS, &[CAB]).map_err(explain)?;
     let mut sieve = Sieve::default();
     let mut exchanged = 0_u64;
-    while let Some(trip) = sheet.next().and_then(|row| row.as_ref().map(read).transpose()).transpose() {
+    let mut dates = Dates::default();
+    let mut read = |row: &Row<'_>| read(row).inspect(|trip| dates.note(row, trip.pickup));
+    while let Some(trip) = sheet.next().and_then(|row| row.as_ref().map(&mut read).transpose()).transpose() {
         let Some(trip) = sieve.sift(trip)? else { continue };
         if [trip.from, trip.to].iter().any(|point| point.lat_e7() == 0 && point.lon_e7() == 0) {
             skipped.without_position += 1;
@@ -131,10 +223,12 @@ pub fn trips(file: &str, reader: impl Read, window: &Window) -> Result<TripFiles
             };
             exchanged += u64::from(is_inside(trip.from) && is_inside(trip.to));
         } else {
-            trips.push(trip);
+            candidates.add(trip);
         }
     }
     let left_out = sieve.finish()?;
+    let Candidates { from, mut trips, dropped, .. } = candidates;
+    skipped.other_time = dropped;
     trips.sort_by_key(|trip| trip.pickup);
     let nothing = || {
         let Skipped { without_position, other_place, other_time } = skipped;
@@ -148,8 +242,7 @@ pub fn trips(file: &str, reader: impl Read, window: &Window) -> Result<TripFiles
         }
         ScenarioError::Nothing { file: file.to_owned(), reason }
     };
-    let hour = |first: &Trip| first.pickup.with().minute(0).second(0).subsec_nanosecond(0).build().ok();
-    let from = wanted.or_else(|| trips.first().and_then(hour)).ok_or_else(nothing)?;
+    let from = from.ok_or_else(nothing)?;
     let length_s = f64::from(window.hours) * 3_600.0;
     let since = |at: DateTime| (at - from).total((Unit::Second, from)).unwrap_or(f64::NAN);
     if !trips.iter().any(|trip| (0.0..length_s).contains(&since(trip.pickup))) {
@@ -186,13 +279,15 @@ pub fn trips(file: &str, reader: impl Read, window: &Window) -> Result<TripFiles
         let _ = writeln!(vehicles, "{number},{},{lat},{lon},{seats}", since(car.dropoff));
     }
     let cars = cars.len() as u64;
-    Ok(TripFiles { requests, vehicles, trips: taken, cars, from: from.to_string(), skipped, left_out })
+    let files =
+        TripFiles { requests, vehicles, trips: taken, cars, from: from.to_string(), skipped, left_out };
+    Ok((files, dates.warning.filter(|_| !dates.is_month_first)))
 }
 
 /// Later records name zones, and people will try them.
 fn explain(error: ScenarioError) -> ScenarioError {
     match error {
-        ScenarioError::MissingColumn { file, found, .. } if found.contains("pulocationid") => {
+        ScenarioError::MissingColumn { file, found, .. } if found.contains("locationid") => {
             let reason =
                 "these records name taxi zones and not places: those until June 2016 have coordinates";
             ScenarioError::Nothing { file, reason: reason.to_owned() }
@@ -204,10 +299,9 @@ fn explain(error: ScenarioError) -> ScenarioError {
 fn read(row: &Row<'_>) -> Result<Trip, ScenarioError> {
     let at = |column| time(row.text(column)).ok_or_else(|| row.refuse(column, EXPECTED_TIME));
     // A meter writes 0 when the driver has not set it.
-    let party = match row.text("passenger_count") {
-        "0" => 1,
-        _ => row.people("passenger_count")?,
-    };
+    let party = row
+        .people("passenger_count")
+        .or_else(|error| row.whole("passenger_count", 0, 0).map(|_| 1).map_err(|_| error))?;
     let cab = row.text(CAB.0);
     Ok(Trip {
         pickup: at("pickup_datetime")?,
@@ -221,7 +315,10 @@ fn read(row: &Row<'_>) -> Result<Trip, ScenarioError> {
 
 fn time(text: &str) -> Option<DateTime> {
     let own = text.parse().ok();
-    own.or_else(|| FORMATS.iter().find_map(|format| DateTime::strptime(format, text).ok()))
+    // `%Y` also reads the 13 of `11/18/13`, and the 11 of `11/12/13`.
+    let read = |format| DateTime::strptime(format, text).ok().filter(|time| time.year() >= 1_000);
+    own.or_else(|| FORMATS.iter().find_map(read))
+        .or_else(|| SHORT_YEARS.iter().find_map(|format| DateTime::strptime(format, text).ok()))
 }
 
 /// Fisher and Yates.

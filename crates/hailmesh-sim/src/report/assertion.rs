@@ -17,6 +17,7 @@ use std::str::FromStr;
 
 use super::figures::{Figures, METRICS, metric_names};
 use super::group::{Group, groups};
+use crate::policy::P2P_ALIASES;
 
 /// A condition on the figures of runs.
 #[derive(Debug, Clone, PartialEq)]
@@ -162,7 +163,7 @@ impl Assertion {
             Limit::Figure { term, .. } => Some(term),
         };
         for term in std::iter::once(&self.left).chain(right) {
-            if !policies.contains(&term.policy) {
+            if !policies.iter().any(|policy| term.names(policy)) {
                 return Err(AssertionError::Policy {
                     text: self.text.clone(),
                     policy: term.policy.clone(),
@@ -238,8 +239,12 @@ impl Term {
         Ok((Self { policy: policy.to_owned(), fleet, metric: metric.to_owned() }, tail))
     }
 
+    fn names(&self, policy: &str) -> bool {
+        self.policy == policy || (policy == "p2p" && P2P_ALIASES.contains(&self.policy.as_str()))
+    }
+
     fn is_of(&self, group: &Group<'_>, otherwise: Option<u32>) -> bool {
-        self.policy == group.policy && self.fleet.or(otherwise).is_none_or(|fleet| fleet == group.fleet)
+        self.names(group.policy) && self.fleet.or(otherwise).is_none_or(|fleet| fleet == group.fleet)
     }
 }
 

@@ -3,6 +3,9 @@
 //! Ink is written as a colour that no series has and then replaced by `currentColor`, so
 //! that a plot follows the light or dark colours of the page it is in.
 
+use std::collections::BTreeSet;
+use std::ops::Range;
+
 use plotters::coord::types::RangedCoordf64;
 use plotters::prelude::*;
 use plotters::style::RGBColor;
@@ -10,6 +13,7 @@ use plotters::style::RGBColor;
 use super::curves::{Bin, Curves, Look};
 use super::document::Report;
 use super::group::{Group, groups};
+use crate::quoted::inert;
 
 /// Width and height of a plot; pages scale it.
 const SIZE: (u32, u32) = (720, 320);
@@ -27,6 +31,9 @@ const SERIES: [RGBColor; 6] = [
     RGBColor(20, 165, 185),
 ];
 
+/// The lengths of an axis that can be drawn; a report from elsewhere may hold any number.
+const AXIS: Range<f64> = 1e-9..1e15;
+
 /// A line with a name.
 struct Line {
     name: String,
@@ -35,13 +42,8 @@ struct Line {
 
 /// The colour of a policy, the same in every plot of a report.
 pub(super) fn colour(report: &Report, policy: &str) -> RGBColor {
-    let mut known: Vec<&str> = Vec::new();
-    for run in &report.summary.runs {
-        if !known.contains(&run.policy.as_str()) {
-            known.push(&run.policy);
-        }
-    }
-    let place = known.iter().position(|name| *name == policy).unwrap_or(0);
+    let before = report.summary.runs.iter().map(|run| run.policy.as_str()).take_while(|name| *name != policy);
+    let place = before.collect::<BTreeSet<_>>().len();
     SERIES[place % SERIES.len()]
 }
 
@@ -118,10 +120,10 @@ pub(super) fn bars(report: &Report, metric: &str, unit: &str, factor: f64) -> Op
     let bars: Vec<(&Group<'_>, f64)> =
         nodes.filter_map(|group| Some((group, group.mean(metric)? * factor))).collect();
     let most = bars.iter().map(|(_, value)| *value).fold(0.0, f64::max);
-    if bars.is_empty() {
+    let most = if most > 0.0 { most * 1.15 } else { 1.0 };
+    if bars.is_empty() || !AXIS.contains(&most) {
         return None;
     }
-    let most = if most > 0.0 { most * 1.15 } else { 1.0 };
     draw(|area| {
         let mut chart = ChartBuilder::on(area)
             .margin(12)
@@ -132,7 +134,7 @@ pub(super) fn bars(report: &Report, metric: &str, unit: &str, factor: f64) -> Op
             let bar = (at - 0.5).round();
             let is_middle = (at - 0.5 - bar).abs() < 0.01 && bar >= 0.0;
             match bars.get(bar as usize) {
-                Some((group, _)) if is_middle => format!("{} · {}", group.policy, group.fleet),
+                Some((group, _)) if is_middle => format!("{} · {}", inert(group.policy), group.fleet),
                 _ => String::new(),
             }
         };
@@ -176,8 +178,8 @@ fn over_time(
         let sums = (0..count).map(|place| {
             let bins = curves.iter().filter_map(|curve| curve.bins.get(place));
             bins.fold(Bin::default(), |sum, bin| Bin {
-                requested: sum.requested + bin.requested,
-                served: sum.served + bin.served,
+                requested: sum.requested.saturating_add(bin.requested),
+                served: sum.served.saturating_add(bin.served),
                 waited_s: sum.waited_s + bin.waited_s,
             })
         });
@@ -198,7 +200,7 @@ fn plot(
     legend: SeriesLabelPosition,
 ) -> Option<String> {
     let right = lines.iter().filter_map(|line| line.points.last()).map(|point| point.0).fold(0.0, f64::max);
-    if lines.is_empty() || right <= 0.0 || range.0 >= range.1 {
+    if lines.is_empty() || !AXIS.contains(&right) || !AXIS.contains(&(range.1 - range.0)) {
         return None;
     }
     draw(|area| {
@@ -212,7 +214,7 @@ fn plot(
             let colour = colour(report, &line.name);
             chart
                 .draw_series(LineSeries::new(line.points.iter().copied(), colour.stroke_width(2)))?
-                .label(line.name.clone())
+                .label(inert(&line.name))
                 .legend(move |(x, y)| Rectangle::new([(x, y - 2), (x + 16, y + 2)], colour.filled()));
         }
         chart
@@ -299,6 +301,8 @@ mod tests {
     fn without_anything_to_draw_there_is_no_plot() {
         let mut report = report();
         assert_eq!(waits(&report, 99), None);
+        report.curves.iter_mut().for_each(|curve| curve.wait_bin_s = f64::MAX);
+        assert_eq!(waits(&report, 10), None);
         report.summary.runs.retain(|run| run.policy != "p2p");
         assert_eq!(bars(&report, "messages_per_ride", "messages", 1.0), None);
         report.curves.clear();

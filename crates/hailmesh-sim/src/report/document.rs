@@ -1,11 +1,22 @@
 //! The documents: what is printed, and what can be drawn again.
 
+use hailmesh_types::FileLimit;
 use serde::{Deserialize, Serialize};
 
 use super::curves::Curves;
 use super::figures::Figures;
+use super::group::groups;
 use super::map::Map;
+use crate::quoted::{inert, quoted};
 use crate::scenario::LeftOut;
+
+/// The largest `report.json`.
+pub const REPORT_LIMIT: FileLimit = FileLimit::mib(128);
+/// Most runs of a saved report, most pairs of a policy and a fleet, and most bins of a curve: the plots of
+/// each pair look at all runs.
+const RUNS_MAX: usize = 10_000;
+const GROUPS_MAX: usize = 1_000;
+const BINS_MAX: usize = 1_000;
 
 /// What `hailmesh sim run --json` prints.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -41,10 +52,19 @@ pub struct Report {
     pub map: Option<Map>,
 }
 
+/// A report without its summary. Read apart, neither keeps unknown fields in memory, as `flatten` does.
+#[derive(Deserialize)]
+struct Plots {
+    command: String,
+    settings: Vec<(String, String)>,
+    curves: Vec<Curves>,
+    map: Option<Map>,
+}
+
 /// A saved report that is none.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ReportError {
-    /// No JSON, or not these fields.
+    /// No JSON, not these fields, or beyond a limit.
     #[error("line {line}, column {column}: {what}")]
     Json {
         /// From 1.
@@ -72,14 +92,28 @@ impl Report {
     /// # Errors
     /// Text that is no report, with the place of the fault.
     pub fn from_json(text: &str) -> Result<Self, ReportError> {
-        let report: Self = serde_json::from_str(text).map_err(|error| ReportError::Json {
+        let explain = |error: serde_json::Error| ReportError::Json {
             line: error.line(),
             column: error.column(),
-            what: error.to_string().split(" at line ").next().unwrap_or_default().to_owned(),
-        })?;
+            what: quoted(error.to_string().split(" at line ").next().unwrap_or_default()),
+        };
+        let summary: Summary = serde_json::from_str(text).map_err(explain)?;
+        let Plots { command, settings, curves, map } = serde_json::from_str(text).map_err(explain)?;
+        let bins = curves.iter().map(|curve| curve.waits.len().max(curve.bins.len())).max().unwrap_or(0);
+        for (what, count, limit) in [
+            ("runs", summary.runs.len().max(curves.len()), RUNS_MAX),
+            ("pairs of a policy and a fleet", groups(&summary.runs).len(), GROUPS_MAX),
+            ("bins in a curve", bins, BINS_MAX),
+        ] {
+            if count > limit {
+                let what = format!("the report has more {what} than the limit of {limit}");
+                return Err(ReportError::Json { line: 1, column: 1, what });
+            }
+        }
+        let report = Self { summary, command, settings, curves, map };
         // The file may come from a stranger, and paths go into a page.
         if let Some(strange) = report.map.as_ref().and_then(Map::strange_path) {
-            return Err(ReportError::Path(strange.chars().take(40).collect()));
+            return Err(ReportError::Path(inert(&strange.chars().take(40).collect::<String>())));
         }
         Ok(report)
     }
@@ -134,5 +168,9 @@ pub(super) mod tests {
         assert!(matches!(Report::from_json("{}"), Err(ReportError::Json { line: 1, .. })));
         let error = Report::from_json("{\n  \"scenario\": 5}").unwrap_err().to_string();
         assert!(error.contains("line 2"), "{error}");
+        let mut long = report();
+        long.curves[0].waits = vec![0; 1_001];
+        let error = Report::from_json(&long.to_json()).unwrap_err().to_string();
+        assert!(error.ends_with("more bins in a curve than the limit of 1000"), "{error}");
     }
 }

@@ -1,5 +1,7 @@
 //! The runs of one policy and one fleet.
 
+use std::collections::BTreeMap;
+
 use super::figures::{Figures, METRICS};
 
 /// Runs that differ in their seed only.
@@ -41,8 +43,10 @@ impl Group<'_> {
 #[must_use]
 pub fn groups(runs: &[Figures]) -> Vec<Group<'_>> {
     let mut groups: Vec<Group<'_>> = Vec::new();
+    let mut places = BTreeMap::new();
     for run in runs {
-        match groups.iter_mut().find(|group| group.policy == run.policy && group.fleet == run.fleet) {
+        let place = *places.entry((run.fleet, run.policy.as_str())).or_insert(groups.len());
+        match groups.get_mut(place) {
             Some(group) => group.runs.push(run),
             None => groups.push(Group { policy: &run.policy, fleet: run.fleet, runs: vec![run] }),
         }

@@ -6,6 +6,7 @@ use super::charts;
 use super::columns::{Column, LEGEND, NODES, PEOPLE};
 use super::document::Report;
 use super::group::{Group, groups};
+use crate::quoted::inert;
 
 /// The look: the colours of the reader's system, one column on a phone.
 const STYLE: &str = "\
@@ -160,7 +161,7 @@ fn runs(page: &mut String, report: &Report) {
 /// Text for the body or an attribute of a page.
 pub(super) fn escape(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
-    for c in text.chars() {
+    for c in inert(text).chars() {
         match c {
             '&' => escaped.push_str("&amp;"),
             '<' => escaped.push_str("&lt;"),
@@ -210,5 +211,16 @@ mod tests {
         report.map = Some(Map { roads: "M0 0\"><script>".to_owned(), ..Map::default() });
         assert!(Report::from_json(&report.to_json()).is_err());
         assert!(!html(&report).contains("<script"));
+    }
+
+    #[test]
+    fn names_stay_text_in_tables_and_plots() {
+        let mut report = report();
+        let name = "p2p</text><script>\u{202e}\u{1b}";
+        report.summary.scenario = name.to_owned();
+        report.summary.runs.iter_mut().for_each(|run| run.policy = name.to_owned());
+        report.curves.iter_mut().for_each(|curve| curve.policy = name.to_owned());
+        let page = html(&report);
+        assert!(page.contains("<svg") && !page.contains("<script") && !page.contains(['\u{202e}', '\u{1b}']));
     }
 }

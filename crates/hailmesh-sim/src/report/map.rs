@@ -100,8 +100,8 @@ impl Map {
             svg,
             "<svg class=\"map\" viewBox=\"-8 -8 {} {}\" role=\"img\" aria-label=\"map of rides\">\
              <path class=\"roads\" d=\"{}\"/><g class=\"rides\">",
-            self.width + 16,
-            self.height + 16,
+            self.width.saturating_add(16),
+            self.height.saturating_add(16),
             escape(&self.roads)
         );
         for ride in &self.rides {

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use super::columns::{Column, LEGEND, NODES, PEOPLE};
 use super::document::Report;
 use super::group::{Group, groups};
+use crate::quoted::inert;
 
 /// A report as Markdown: how it was made, means over seeds, every run.
 #[must_use]
@@ -20,7 +21,7 @@ pub fn markdown(report: &Report) -> String {
         summary.requests,
         summary.runs.len(),
         summary.wall_s,
-        report.command.replace("```", "")
+        inert(&report.command).replace("```", "")
     );
     for rows in &summary.left_out {
         let _ = write!(text, "{}\n\n", plain(&rows.to_string()));
@@ -73,9 +74,19 @@ fn table(text: &mut String, columns: &[Column], groups: &[Group<'_>]) {
     }
 }
 
-/// Text that does not break a table.
+/// Text that does not break a table, and is no link, picture, tag or emphasis.
 fn plain(text: &str) -> String {
-    text.chars().map(|c| if matches!(c, '|' | '\n' | '\r' | '`') { ' ' } else { c }).collect()
+    let mut plain = String::with_capacity(text.len());
+    for c in inert(text).chars() {
+        match c {
+            '|' | '`' => plain.push(' '),
+            '<' => plain.push_str("&lt;"),
+            '&' => plain.push_str("&amp;"),
+            '\\' | '[' | ']' | '*' | '_' | '~' | '$' => plain.extend(['\\', c]),
+            _ => plain.push(c),
+        }
+    }
+    plain
 }
 
 #[cfg(test)]
@@ -97,5 +108,12 @@ mod tests {
             .map(|line| line.matches('|').count())
             .collect();
         assert!(widths.iter().all(|width| *width == widths[0]), "{widths:?}");
+    }
+
+    #[test]
+    fn a_name_is_no_markup() {
+        let mut report = report();
+        report.summary.scenario = "<img src=x> ![a](b) *c*\n\u{1b}".to_owned();
+        assert_eq!(markdown(&report).lines().next(), Some(r"# &lt;img src=x> !\[a\](b) \*c\*\\n\\u{1b}"));
     }
 }

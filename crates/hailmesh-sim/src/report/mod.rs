@@ -28,7 +28,7 @@ mod trips;
 pub use assertion::{Assertion, AssertionError, Failed};
 pub use columns::{Column, LEGEND, NODES, PEOPLE};
 pub use curves::{Bin, Curves};
-pub use document::{Report, ReportError, Summary};
+pub use document::{REPORT_LIMIT, Report, ReportError, Summary};
 pub use figures::{Figures, METRICS, Pickup, Wait, metric_names};
 pub use group::{Group, groups};
 pub use html::html;

@@ -30,6 +30,7 @@ use hailmesh_types::GeoPoint;
 
 use cost::Cost;
 pub use lattice::Lattice;
+pub(crate) use network::MAX_JUNCTIONS;
 use network::Network;
 pub use network::{Link, MAX_LINK_KM, MAX_SPEED_KMH, MIN_SPEED_KMH};
 

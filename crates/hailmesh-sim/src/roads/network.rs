@@ -14,7 +14,7 @@ pub const MIN_SPEED_KMH: f64 = 1.0;
 /// The highest speed of a link, km/h.
 pub const MAX_SPEED_KMH: f64 = 300.0;
 
-const MAX_JUNCTIONS: usize = 1 << 24;
+pub(crate) const MAX_JUNCTIONS: usize = 1 << 24;
 
 /// A road in one direction.
 #[derive(Debug, Clone, Copy, PartialEq)]

@@ -12,6 +12,9 @@ pub(super) const DEGREE_M: f64 = 6_371_008.8 * std::f64::consts::PI / 180.0;
 /// Squares of the grid for each junction, and at most in all.
 const SQUARES_EACH: usize = 4;
 const SQUARES_MAX: usize = 250_000;
+/// A square with more junctions lists none, and the tree answers there. One junction far from a town makes
+/// the squares so large that thousands of them would list the whole town.
+const LISTED_MAX: usize = 64;
 
 type Placed = GeomWithData<[f64; 2], Junction>;
 
@@ -54,7 +57,11 @@ impl Snap {
             let nearest = snap.tree.nearest_neighbor(middle).expect("a network has a junction");
             // No place is farther than half a diagonal from the middle. A millimetre is for rounding.
             let reach = nearest.distance_2(&middle).sqrt() + diagonal + 0.001;
-            snap.listed.extend(snap.tree.locate_within_distance(middle, reach * reach));
+            let start = snap.listed.len();
+            snap.listed.extend(snap.tree.locate_within_distance(middle, reach * reach).take(LISTED_MAX + 1));
+            if snap.listed.len() - start > LISTED_MAX {
+                snap.listed.truncate(start);
+            }
             snap.ends.push(u32::try_from(snap.listed.len()).expect("some for each square"));
         }
         snap

@@ -2,7 +2,9 @@
 
 use serde::Deserialize;
 
-use super::{GridCity, Scenario, ScenarioError};
+use super::number::some_count;
+use super::{DESCRIPTION_LIMIT, GridCity, Scenario, ScenarioError};
+use crate::quoted::quoted;
 
 /// A scenario as a TOML file describes it: a folder, or a synthetic city, and what
 /// differs from the defaults.
@@ -36,7 +38,7 @@ pub struct Description {
 /// What a description is about.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Source {
-    /// A scenario folder, relative to the folder of the description.
+    /// A scenario folder, relative to the folder of the description; `~` is the home of the user.
     Folder(String),
     /// A synthetic city.
     Grid(GridCity),
@@ -49,8 +51,11 @@ struct Written {
     folder: Option<String>,
     grid: Option<GridCity>,
     uniform_speed_kmh: Option<f64>,
+    #[serde(default, deserialize_with = "some_count")]
     patience_s: Option<u32>,
+    #[serde(default, deserialize_with = "some_count")]
     boarding_s: Option<u32>,
+    #[serde(default, deserialize_with = "some_count")]
     drain_s: Option<u32>,
 }
 
@@ -61,12 +66,12 @@ impl Description {
     /// Reads a description; `file` names it in errors.
     ///
     /// # Errors
-    /// When it is not TOML, has unknown keys or values out of range, or does not name
+    /// When it is larger than [`DESCRIPTION_LIMIT`] or not TOML, has unknown keys or values out of range, or does not name
     /// exactly one of `folder` and `[grid]`.
     pub fn from_toml(file: &str, text: &str) -> Result<Self, ScenarioError> {
         let refuse = |reason: String| ScenarioError::Toml { file: file.to_owned(), reason };
-        let written: Written =
-            toml::from_str(text).map_err(|error| refuse(error.to_string().trim_end().to_owned()))?;
+        DESCRIPTION_LIMIT.check(text.len() as u64).map_err(|error| refuse(error.to_string()))?;
+        let written: Written = toml::from_str(text).map_err(|error| refuse(explain(text, &error)))?;
         let source = match (written.folder, written.grid) {
             (Some(folder), None) => Source::Folder(folder),
             (None, Some(grid)) => Source::Grid(grid),
@@ -74,7 +79,10 @@ impl Description {
                 return Err(refuse("it names no roads: expected folder = \"…\" or [grid]".to_owned()));
             }
             (Some(folder), Some(_)) => {
-                return Err(refuse(format!("folder = {folder:?} and [grid]: expected one of them")));
+                return Err(refuse(format!(
+                    "folder = \"{}\" and [grid]: expected one of them",
+                    quoted(&folder)
+                )));
             }
         };
         let spans = [
@@ -110,4 +118,16 @@ impl Description {
         }
         scenario
     }
+}
+
+/// An error of TOML on one short line, with the line of the file that it is in.
+fn explain(text: &str, error: &toml::de::Error) -> String {
+    let what = quoted(error.message());
+    let Some((before, after)) = error.span().and_then(|span| text.split_at_checked(span.start)) else {
+        return what;
+    };
+    let start = before.rsplit('\n').next().unwrap_or_default();
+    let written = quoted(format!("{start}{}", after.lines().next().unwrap_or_default()).trim());
+    let (line, column) = (before.matches('\n').count() + 1, start.chars().count() + 1);
+    format!("line {line}, column {column}: `{written}`: {what}")
 }

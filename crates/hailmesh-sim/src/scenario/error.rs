@@ -3,7 +3,7 @@
 use crate::roads::RoadsError;
 
 /// A fault in what describes a scenario: where it is, what was found, what is allowed.
-/// Lines count from 1; line 1 of a CSV file is its header.
+/// Lines count from 1. Of a long value, only the beginning and the end are quoted.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum ScenarioError {
     /// A file that cannot be read to its end, or is not text.

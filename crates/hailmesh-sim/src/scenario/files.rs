@@ -11,7 +11,10 @@ use super::sheet::{Row, Sheet};
 use super::{
     BOARDING_MS, DRAIN_MS, LeftOut, PATIENCE_MS, Scenario, ScenarioError, TripRequest, VehicleStart,
 };
-use crate::roads::{Junction, Link, MAX_LINK_KM, MAX_SPEED_KMH, MIN_SPEED_KMH, Roads, RoadsError};
+use crate::quoted::quoted;
+use crate::roads::{
+    Junction, Link, MAX_JUNCTIONS, MAX_LINK_KM, MAX_SPEED_KMH, MIN_SPEED_KMH, Roads, RoadsError,
+};
 
 /// File of the junctions: `node,lat,lon`.
 pub const NODES: &str = "nodes.csv";
@@ -96,6 +99,10 @@ impl Nodes {
         let mut nodes = Self { file, points: Vec::new(), numbers: BTreeMap::new() };
         let mut sheet = Sheet::open(&nodes.file, reader, &["node", "lat", "lon"])?;
         while let Some(row) = sheet.next()? {
+            if nodes.points.len() == MAX_JUNCTIONS {
+                let reason = format!("more junctions than the limit of {MAX_JUNCTIONS}");
+                return Err(ScenarioError::Unreadable { file: row.file.to_owned(), reason });
+            }
             let number = row.whole("node", 0, u64::MAX)?;
             let junction = Junction(u32::try_from(nodes.points.len()).unwrap_or(u32::MAX));
             if let Some((_, first_line)) = nodes.numbers.insert(number, (junction, row.line)) {
@@ -103,7 +110,7 @@ impl Nodes {
                     file: nodes.file,
                     line: row.line,
                     column: "node".to_owned(),
-                    value: row.text("node").to_owned(),
+                    value: quoted(row.text("node")),
                     first_line,
                 });
             }
@@ -123,7 +130,7 @@ impl Nodes {
                 file: row.file.to_owned(),
                 line: row.line,
                 column: column.to_owned(),
-                value: row.text(column).to_owned(),
+                value: quoted(row.text(column)),
                 junctions: self.points.len(),
                 nodes: self.file.clone(),
             }
@@ -193,8 +200,8 @@ fn read_requests(file: String, reader: impl Read, roads: &Roads) -> Result<Rows<
                 file: file.clone(),
                 line: row.line,
                 column: "t_s".to_owned(),
-                value: row.text("t_s").to_owned(),
-                previous,
+                value: quoted(row.text("t_s")),
+                previous: quoted(&previous),
             });
         }
         previous = Some((t_s, row.text("t_s").to_owned()));

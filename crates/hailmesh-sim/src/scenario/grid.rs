@@ -8,6 +8,7 @@ use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use serde::Deserialize;
 
+use super::number::count;
 use super::{BOARDING_MS, DRAIN_MS, PATIENCE_MS, Scenario, ScenarioError, TripRequest, VehicleStart};
 use crate::roads::{Junction, Lattice, Link, Roads};
 
@@ -26,28 +27,33 @@ use crate::roads::{Junction, Lattice, Link, Roads};
 #[serde(deny_unknown_fields, default)]
 pub struct GridCity {
     /// Blocks from west to east, 1 to 4,000.
+    #[serde(deserialize_with = "count")]
     pub blocks_x: u32,
     /// Blocks from south to north, 1 to 4,000.
+    #[serde(deserialize_with = "count")]
     pub blocks_y: u32,
     /// Length of a block, metres, 20 to 2,000.
+    #[serde(deserialize_with = "count")]
     pub block_m: u32,
     /// Mean speed on streets, km/h, 2 to 100; avenues are a quarter faster.
     pub speed_kmh: f64,
-    /// Alternating one-way streets instead of two-way ones in closed form.
+    /// Alternating one-way streets instead of two-way ones in closed form; for at most 500,000 junctions.
     pub one_way: bool,
-    /// Where demand concentrates; may be empty.
+    /// Where demand concentrates: 0 to 1,000 centres.
     pub centres: Vec<Centre>,
-    /// Mean requests an hour, 0 to 10 million.
+    /// Mean requests an hour, 0 to 10 million; at most 20 million in all hours.
     pub riders_per_hour: f64,
     /// How long there is demand, hours, more than 0 and at most 24.
     pub hours: f64,
     /// Cars, 1 to 10 million.
+    #[serde(deserialize_with = "count")]
     pub vehicles: u32,
     /// Demand at its crest over its mean, 1 (even) to 2.
     pub peak: f64,
     /// Share of the trips that lead from anywhere to a centre, 0 to 1.
     pub commute: f64,
     /// Seed of the city: speeds, demand and where cars stand.
+    #[serde(deserialize_with = "count")]
     pub seed: u64,
     /// Latitude of the south-west corner, degrees.
     pub lat: f64,
@@ -99,6 +105,11 @@ const MIN_TRIP_M: f64 = 500.0;
 /// Tries to find a trip that is long enough before any two junctions will do.
 const TRIES: u32 = 64;
 const SEATS: u8 = 4;
+/// Most junctions with one-way streets, whose fastest paths are prepared one by one.
+const ONE_WAY_JUNCTIONS_MAX: u32 = 500_000;
+/// Most requests of all hours, and most centres, each of which every request looks at.
+const REQUESTS_MAX: f64 = 2e7;
+const CENTRES_MAX: f64 = 1_000.0;
 
 impl GridCity {
     /// A city with about so many nodes at the density of the default one: a quarter are
@@ -171,9 +182,21 @@ impl GridCity {
             ("vehicles", f64::from(self.vehicles), 1.0, 1e7),
             ("peak", self.peak, 1.0, 2.0),
             ("commute", self.commute, 0.0, 1.0),
+            ("riders_per_hour × hours", self.riders_per_hour * self.hours, 0.0, REQUESTS_MAX),
+            ("the number of centres", self.centres.len() as f64, 0.0, CENTRES_MAX),
         ];
         for (name, value, low, high) in numbers {
             in_range(name, value, low, high)?;
+        }
+        if self.one_way && (self.blocks_x + 1) * (self.blocks_y + 1) > ONE_WAY_JUNCTIONS_MAX {
+            let expected = format!(
+                "at most {ONE_WAY_JUNCTIONS_MAX} junctions, the limit for one-way streets, or one_way = false"
+            );
+            return Err(refuse(
+                "blocks_x, blocks_y",
+                format!("{}, {}", self.blocks_x, self.blocks_y),
+                &expected,
+            ));
         }
         for (place, centre) in self.centres.iter().enumerate() {
             in_range(&format!("centres[{place}].x"), centre.x, 0.0, 1.0)?;

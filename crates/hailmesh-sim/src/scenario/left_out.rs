@@ -27,10 +27,14 @@ impl fmt::Display for LeftOut {
     }
 }
 
+/// A file is not read to its end once it has so many more bad rows than good ones.
+const BAD_LEAD_MAX: u64 = 1_000_000;
+
 /// Takes the good rows of a file and counts the others.
 #[derive(Default)]
 pub(crate) struct Sieve {
     taken: u64,
+    bad: u64,
     first: Option<ScenarioError>,
     left_out: Vec<LeftOut>,
 }
@@ -39,7 +43,7 @@ impl Sieve {
     /// The row, if it is good.
     ///
     /// # Errors
-    /// What concerns more than this row.
+    /// What concerns more than this row, and the first bad row of a file that has hardly any good ones.
     pub(crate) fn sift<T>(&mut self, row: Result<T, ScenarioError>) -> Result<Option<T>, ScenarioError> {
         let error = match row {
             Ok(row) => {
@@ -55,8 +59,9 @@ impl Sieve {
                 self.left_out.push(LeftOut { reason: reason.to_owned(), rows: 1, example: error.to_string() })
             }
         }
-        self.first.get_or_insert(error);
-        Ok(None)
+        self.bad += 1;
+        let first = self.first.get_or_insert(error);
+        if self.bad > self.taken + BAD_LEAD_MAX { Err(first.clone()) } else { Ok(None) }
     }
 
     /// What was left out.
@@ -65,9 +70,8 @@ impl Sieve {
     /// The first of the bad rows when there are more of them than good ones: then it is the
     /// file that is wrong.
     pub(crate) fn finish(self) -> Result<Vec<LeftOut>, ScenarioError> {
-        let left_out: u64 = self.left_out.iter().map(|reason| reason.rows).sum();
         match self.first {
-            Some(first) if left_out > self.taken => Err(first),
+            Some(first) if self.bad > self.taken => Err(first),
             _ => Ok(self.left_out),
         }
     }

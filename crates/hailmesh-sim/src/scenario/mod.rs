@@ -10,11 +10,13 @@ mod files;
 mod form;
 mod grid;
 mod left_out;
+mod lines;
+mod number;
 mod sheet;
 
 use std::sync::Arc;
 
-use hailmesh_types::GeoPoint;
+use hailmesh_types::{FileLimit, GeoPoint};
 
 use crate::roads::{Junction, Roads, RoadsError};
 
@@ -26,7 +28,13 @@ pub use left_out::LeftOut;
 
 pub(crate) use form::not_pbf;
 pub(crate) use left_out::Sieve;
+pub(crate) use lines::Limited;
 pub(crate) use sheet::{Row, Sheet};
+
+/// The largest of each of the four [`Files`].
+pub const TABLE_LIMIT: FileLimit = FileLimit::mib(2_048);
+/// The largest [`Description`].
+pub const DESCRIPTION_LIMIT: FileLimit = FileLimit::kib(256);
 
 /// How long a request waits before it is lost, unless a description says otherwise.
 pub const PATIENCE_MS: u64 = 600_000;

@@ -1,20 +1,22 @@
 //! Tables in text, as spreadsheets and databases write them.
 
-use std::borrow::Cow;
-use std::io::{BufRead, BufReader, Cursor, Read};
+use std::io::Read;
 
 use csv_core::{Reader, ReaderBuilder};
-use hailmesh_types::{GeoPoint, is_utf16, plain_text};
+use hailmesh_types::{FileLimit, GeoPoint};
 
-use super::{ScenarioError, form};
+use super::lines::Lines;
+use super::number::{self, Mark};
+use super::{ScenarioError, TABLE_LIMIT};
+use crate::quoted::quoted;
 
-/// Longest line, bytes: a file without line ends is no table.
-const MAX_LINE: usize = 1 << 20;
+/// The header is one of so many first lines that are not blank: a title or comments may be above it.
+const HEADER_LINES_MAX: usize = 50;
 /// Most people of a party and most seats of a car: what nodes can say.
 const MAX_PEOPLE: u64 = 16;
 
-/// A CSV file with named columns, in UTF-8 or UTF-16, separated by commas, semicolons or
-/// tabs. A row is a line, so that a forgotten quote costs that row and not all that
+/// A CSV file with named columns, in UTF-8 or UTF-16, separated by commas, semicolons, tabs,
+/// bars or what a line `sep=` names. A row is a line, so that a forgotten quote costs that row and not all that
 /// follow.
 pub(crate) struct Sheet<'a> {
     file: String,
@@ -23,7 +25,76 @@ pub(crate) struct Sheet<'a> {
     /// Names and places of the wanted columns.
     places: Vec<(&'static str, usize)>,
     columns: usize,
+    /// The line of the header, which tables that were joined repeat.
+    header: String,
     rows: u64,
+}
+
+/// A column: its name here, and how files spell it.
+type Column<'s> = (&'static str, &'s [&'s str]);
+
+/// A line that may be the header.
+struct Header {
+    line: u64,
+    text: String,
+    splitter: Splitter,
+    names: Vec<String>,
+}
+
+impl Header {
+    /// The first line that has all columns, or else the first with most of them.
+    fn find(lines: &mut Lines<'_>, columns: &[Column<'_>]) -> Result<Option<Self>, String> {
+        let mut separator = None;
+        let mut best: Option<(usize, Self)> = None;
+        for _ in 0..HEADER_LINES_MAX {
+            let Some(text) = lines.next()?.map(str::to_owned) else { break };
+            if let Some(named) = named_separator(&text) {
+                separator = Some(named);
+                continue;
+            }
+            let mut splitter = Splitter::of(&text, separator);
+            splitter.split(&text);
+            let names: Vec<String> = (0..splitter.fields).map(|place| name(splitter.field(place))).collect();
+            let is_there = |column: &&Column<'_>| names.iter().any(|name| column.1.contains(&name.as_str()));
+            let found = columns.iter().filter(is_there).count();
+            if best.as_ref().is_none_or(|(most, _)| found > *most) {
+                best = Some((found, Self { line: lines.number(), text, splitter, names }));
+            }
+            if found == columns.len() {
+                break;
+            }
+        }
+        Ok(best.map(|(_, header)| header))
+    }
+
+    /// The errors of a header name line 1, so that of a later one becomes text.
+    fn locate(&self, error: ScenarioError) -> ScenarioError {
+        let (file, what) = match error {
+            ScenarioError::MissingColumn { file, column, found } if self.line > 1 => {
+                (file, format!("column \"{column}\" is missing: found {found}"))
+            }
+            ScenarioError::DuplicateColumn { file, column } if self.line > 1 => {
+                (file, format!("column \"{column}\" is there twice: expected it once"))
+            }
+            error => return error,
+        };
+        ScenarioError::Unreadable { file, reason: format!("line {}: {what}", self.line) }
+    }
+}
+
+/// The separator of a line such as `sep=;`, which spreadsheets read and write.
+fn named_separator(line: &str) -> Option<u8> {
+    let line = line.trim_start_matches([' ', '"']).as_bytes();
+    let (word, rest) = line.split_at_checked(4)?;
+    let (separator, rest) = rest.split_first()?;
+    let is_padding = rest.iter().all(|byte| byte == separator || b"\" ,;\t".contains(byte));
+    (word.eq_ignore_ascii_case(b"sep=") && separator.is_ascii() && is_padding).then_some(*separator)
+}
+
+/// The name of a column in small letters, with `_` between its words. numpy begins a header with `#`.
+fn name(field: &str) -> String {
+    let words = field.trim_start_matches('#').split(|c: char| c.is_whitespace() || c == '-');
+    words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join("_").to_ascii_lowercase()
 }
 
 impl<'a> Sheet<'a> {
@@ -35,7 +106,7 @@ impl<'a> Sheet<'a> {
     ) -> Result<Self, ScenarioError> {
         let columns: Vec<(&str, &[&str])> =
             columns.iter().map(|name| (*name, std::slice::from_ref(name))).collect();
-        Self::open_spelled(file, reader, &columns, &[])
+        Self::open_spelled(file, reader, TABLE_LIMIT, &columns, &[])
     }
 
     /// Reads the header; each column has one of several spellings, and some may be
@@ -43,19 +114,17 @@ impl<'a> Sheet<'a> {
     pub(crate) fn open_spelled(
         file: &str,
         reader: impl Read + 'a,
-        columns: &[(&'static str, &[&str])],
-        optional: &[(&'static str, &[&str])],
+        limit: FileLimit,
+        columns: &[Column<'_>],
+        optional: &[Column<'_>],
     ) -> Result<Self, ScenarioError> {
         let unreadable = |reason| ScenarioError::Unreadable { file: file.to_owned(), reason };
-        let mut lines = Lines::open(reader).map_err(unreadable)?;
+        let mut lines = Lines::open(reader, limit).map_err(unreadable)?;
         let names = columns.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(",");
-        let Some(header) = lines.next().map_err(unreadable)? else {
+        let Some(header) = Header::find(&mut lines, columns).map_err(unreadable)? else {
             return Err(ScenarioError::Empty { file: file.to_owned(), columns: names });
         };
-        let mut splitter = Splitter::of(header);
-        splitter.split(header);
-        let names: Vec<String> =
-            (0..splitter.fields).map(|place| splitter.field(place).to_ascii_lowercase()).collect();
+        let names = &header.names;
         let mut places = Vec::new();
         let needed = columns.iter().map(|column| (column, true));
         for (&(column, spellings), needed) in needed.chain(optional.iter().map(|column| (column, false))) {
@@ -63,22 +132,31 @@ impl<'a> Sheet<'a> {
             match (found.next(), found.next()) {
                 (Some(place), None) => places.push((column, place)),
                 (Some(_), Some(_)) => {
-                    return Err(ScenarioError::DuplicateColumn {
+                    return Err(header.locate(ScenarioError::DuplicateColumn {
                         file: file.to_owned(),
                         column: column.to_owned(),
-                    });
+                    }));
                 }
                 (None, _) if !needed => {}
                 (None, _) => {
-                    return Err(ScenarioError::MissingColumn {
+                    return Err(header.locate(ScenarioError::MissingColumn {
                         file: file.to_owned(),
                         column: spellings.join("\" or \""),
-                        found: names.join(","),
-                    });
+                        found: quoted(&names.join(",")),
+                    }));
                 }
             }
         }
-        Ok(Self { file: file.to_owned(), lines, splitter, places, columns: names.len(), rows: 0 })
+        let Header { text, splitter, names, .. } = header;
+        Ok(Self {
+            file: file.to_owned(),
+            lines,
+            splitter,
+            places,
+            columns: names.len(),
+            header: text,
+            rows: 0,
+        })
     }
 
     /// The next row; a file without any is an error. After an error of a row
@@ -90,8 +168,11 @@ impl<'a> Sheet<'a> {
                 .next()
                 .map_err(|reason| ScenarioError::Unreadable { file: self.file.clone(), reason })?;
             let Some(line) = line else { break };
+            if line == self.header {
+                continue;
+            }
             self.splitter.split(line);
-            // Spreadsheets write rows of nothing but separators below a table.
+            // A row may hold nothing but the separator that `sep=` names.
             if self.splitter.fields > 0 {
                 self.rows += 1;
                 return self.row().map(Some);
@@ -106,7 +187,7 @@ impl<'a> Sheet<'a> {
 
     fn row(&self) -> Result<Row<'_>, ScenarioError> {
         let Self { file, lines, splitter, places, columns, .. } = self;
-        let line = lines.number;
+        let line = lines.number();
         // A row that is too short was cut off; one with more than empty fields beyond the
         // header has a separator too many, and who knows where.
         if splitter.written < *columns || splitter.fields > *columns {
@@ -117,81 +198,9 @@ impl<'a> Sheet<'a> {
     }
 }
 
-/// The lines of a text that are not blank, with any line ending.
-struct Lines<'a> {
-    reader: Box<dyn BufRead + 'a>,
-    line: Vec<u8>,
-    text: String,
-    /// Of the line that was read last, from 1.
-    number: u64,
-    /// The last one ended with a carriage return, and a line feed may belong to it.
-    after_return: bool,
-}
-
-impl<'a> Lines<'a> {
-    fn open(reader: impl Read + 'a) -> Result<Self, String> {
-        let mut reader = BufReader::new(reader);
-        let start = reader.fill_buf().map_err(|error| error.to_string())?;
-        if let Some(reason) = form::not_csv(start) {
-            return Err(reason);
-        }
-        let reader: Box<dyn BufRead + 'a> = if is_utf16(start) {
-            let mut bytes = Vec::new();
-            reader.read_to_end(&mut bytes).map_err(|error| error.to_string())?;
-            Box::new(Cursor::new(plain_text(&bytes).into_owned()))
-        } else {
-            Box::new(reader)
-        };
-        Ok(Self { reader, line: Vec::new(), text: String::new(), number: 0, after_return: false })
-    }
-
-    fn next(&mut self) -> Result<Option<&str>, String> {
-        loop {
-            self.number += 1;
-            if !self.read()? {
-                return Ok(None);
-            }
-            self.text.clear();
-            self.text.push_str(String::from_utf8_lossy(&self.line).trim_start_matches('\u{feff}'));
-            if !self.text.trim().is_empty() {
-                return Ok(Some(&self.text));
-            }
-        }
-    }
-
-    /// Reads a line without its end; false: there is none.
-    fn read(&mut self) -> Result<bool, String> {
-        self.line.clear();
-        let mut is_begun = false;
-        loop {
-            let bytes = self.reader.fill_buf().map_err(|error| error.to_string())?;
-            if std::mem::take(&mut self.after_return) && bytes.first() == Some(&b'\n') {
-                self.reader.consume(1);
-                continue;
-            }
-            if bytes.is_empty() {
-                return Ok(is_begun);
-            }
-            is_begun = true;
-            let end = bytes.iter().position(|byte| matches!(byte, b'\n' | b'\r'));
-            self.line.extend_from_slice(&bytes[..end.unwrap_or(bytes.len())]);
-            self.after_return = end.is_some_and(|end| bytes[end] == b'\r');
-            let used = end.map_or(bytes.len(), |end| end + 1);
-            self.reader.consume(used);
-            if self.line.len() > MAX_LINE {
-                return Err(format!("line {} is longer than {MAX_LINE} bytes: expected CSV", self.number));
-            }
-            if end.is_some() {
-                return Ok(true);
-            }
-        }
-    }
-}
-
 /// Cuts lines into fields.
 struct Splitter {
     reader: Reader,
-    separator: u8,
     text: Vec<u8>,
     ends: Vec<usize>,
     /// Fields of the line.
@@ -201,12 +210,13 @@ struct Splitter {
 }
 
 impl Splitter {
-    /// One for the separator that a header has most of.
-    fn of(header: &str) -> Self {
+    /// One for the separator that is named, or else for the one that a header has most of.
+    fn of(header: &str, named: Option<u8>) -> Self {
         let count = |separator: u8| header.bytes().filter(|byte| *byte == separator).count();
-        let separator = [b'\t', b';', b','].into_iter().max_by_key(|&one| count(one)).unwrap_or(b',');
+        let most = [b'|', b'\t', b';', b','].into_iter().max_by_key(|&one| count(one));
+        let separator = named.or(most).unwrap_or(b',');
         let reader = ReaderBuilder::new().delimiter(separator).build();
-        Self { reader, separator, text: Vec::new(), ends: Vec::new(), written: 0, fields: 0 }
+        Self { reader, text: Vec::new(), ends: Vec::new(), written: 0, fields: 0 }
     }
 
     fn split(&mut self, line: &str) {
@@ -254,7 +264,7 @@ impl Row<'_> {
             file: self.file.to_owned(),
             line: self.line,
             column: column.to_owned(),
-            value: self.text(column).to_owned(),
+            value: quoted(self.text(column)),
             expected: expected.into(),
         }
     }
@@ -266,22 +276,28 @@ impl Row<'_> {
         expected: &str,
         allowed: impl Fn(f64) -> bool,
     ) -> Result<f64, ScenarioError> {
-        let text = self.text(column);
-        // Where columns are apart by semicolons, commas stand in numbers.
-        let text =
-            if self.fields.separator == b',' { Cow::from(text) } else { text.replace(',', ".").into() };
-        let number = text.parse().ok().filter(|&number: &f64| number.is_finite() && allowed(number));
+        let number = number::decimal(
+            self.text(column),
+            || self.mark(),
+            |number| number.is_finite() && allowed(number),
+        );
         number.ok_or_else(|| self.refuse(column, expected))
     }
 
     /// A whole number in a range, both ends included.
     pub(crate) fn whole(&self, column: &str, low: u64, high: u64) -> Result<u64, ScenarioError> {
-        let number = self.text(column).parse().ok().filter(|number| (low..=high).contains(number));
+        let number = number::whole(self.text(column), || self.mark(), low..=high);
         number.ok_or_else(|| {
             let range =
                 if high == u64::MAX { format!("from {low} on") } else { format!("from {low} to {high}") };
             self.refuse(column, format!("a whole number {range}"))
         })
+    }
+
+    /// The decimal mark of the row, if its numbers show just one.
+    fn mark(&self) -> Option<Mark> {
+        let mut marks = self.places.iter().filter_map(|&(_, place)| Mark::of(self.fields.field(place)));
+        marks.next().filter(|first| marks.all(|mark| mark == *first))
     }
 
     /// A number of people.
@@ -305,6 +321,9 @@ impl Row<'_> {
 
     /// The error of a latitude that is probably a longitude.
     pub(crate) fn exchanged(&self, lat: &str, lon: &str, expected: &str) -> ScenarioError {
-        self.refuse(lat, format!("{expected}; did you mean {},{}?", self.text(lon), self.text(lat)))
+        self.refuse(
+            lat,
+            format!("{expected}; did you mean {},{}?", quoted(self.text(lon)), quoted(self.text(lat))),
+        )
     }
 }

@@ -367,3 +367,143 @@ fn wrong_parameters_of_a_city_are_named() {
         assert!(error.contains(name) && error.contains("expected"), "{name}: {error}");
     }
 }
+
+#[test]
+fn tables_are_read_as_spreadsheets_and_data_frames_write_them() {
+    let semicolons = REQUESTS.replace(',', ";").replace('.', ",");
+    let (header, rows) = REQUESTS.split_once('\n').unwrap();
+    for text in [
+        REQUESTS.replace(",1\n", ",1.0\n").replace(",4\n", ",4.000000000000000000e+00\n"),
+        format!("sep=;\r\n{}", semicolons.replace(";4\n", ";4,00\n")),
+        format!("\u{feff}\"sep=:\"\n{}", REQUESTS.replace(',', ":")),
+        format!("Rides of Monday,,\n,,\n# exported by us\n{REQUESTS}"),
+        format!("# {}\n{rows}\u{1a}", header.replace('_', " ").to_uppercase()),
+        REQUESTS.replace("\n1,", &format!("\n{header}\n1,")),
+        REQUESTS.replace(',', "|").replace('-', "\u{2212}"),
+        REQUESTS.replace("3700", "\"3,700\""),
+        REQUESTS.replace(',', "\t").replace("3700", "3,700"),
+        semicolons.replace("3700", "3.700"),
+        semicolons.replace("3700", "3\u{a0}700,0"),
+    ] {
+        let scenario =
+            load_with("requests", REQUESTS, &text).unwrap_or_else(|error| panic!("{text}: {error}"));
+        assert_eq!(scenario.requests, load().requests, "{text}");
+    }
+    assert_eq!(load_with("edges", "700,3,", "700.0,3.000,").unwrap().roads.len(), 3);
+    // A spreadsheet has rounded this number, and that one may be 1 or 1000.
+    assert!(message("nodes", "700", "1.23E+11").contains("expected a whole number"));
+    assert!(message("nodes", "700,40.00,-74.00", "1.000,40,-74").contains("expected a whole number"));
+    let missing = message("nodes", "node,lat", "sep=,\nA title\nnode,y");
+    assert_eq!(missing, "cities/ring/nodes.csv: line 3: column \"lat\" is missing: found node,y,lon");
+}
+
+#[test]
+fn a_count_of_a_description_may_have_a_fraction_of_zero() {
+    let read = |text: &str| Description::from_toml("a.toml", text).map_err(|error| error.to_string());
+    let plain = read("drain_s = 60\n[grid]\nblocks_x = 12\nvehicles = 60\nseed = 7").unwrap();
+    assert_eq!(read("drain_s = 60.0\n[grid]\nblocks_x = 12.0\nvehicles = 6e1\nseed = 7.0"), Ok(plain));
+    for wrong in ["1.5", "-1", "-1.0", "nan", "1e10"] {
+        let error = read(&format!("[grid]\nvehicles = {wrong}")).unwrap_err();
+        assert!(error.starts_with(&format!("a.toml: line 2, column 12: `vehicles = {wrong}`: ")), "{error}");
+    }
+}
+
+#[test]
+fn errors_are_one_short_line_whatever_the_file_holds() {
+    let long = "x\u{1b}".repeat(50_000);
+    let described = |text: String| Description::from_toml("a.toml", &text).unwrap_err().to_string();
+    for error in [
+        message("nodes", "-73.99", &long),
+        message("nodes", "lat", &long),
+        message("edges", "3,41", &format!("3,{}42", "0".repeat(100_000))),
+        message("nodes", NODES, &"\n".repeat(3_000_000)),
+        described(format!("a = {}", "[".repeat(200_000))),
+        described(format!("{}a = 1", "a.".repeat(100_000))),
+        described(format!("patience_s = \"{}\"", "x".repeat(200_000))),
+        described("\"a\\nerror: \\u001b\" = 1".to_owned()),
+        described("#".repeat(300_000)),
+    ] {
+        assert!(error.len() < 1_500 && !error.contains(char::is_control), "{error:.2000}");
+    }
+}
+
+#[test]
+fn a_small_description_cannot_ask_for_endless_work() {
+    let city = GridCity::default;
+    for (wrong, limit) in [
+        (GridCity { blocks_x: 4_000, blocks_y: 4_000, block_m: 20, ..city() }, "at most 500000 junctions"),
+        (GridCity { riders_per_hour: 1e7, hours: 24.0, ..city() }, "0 to 20000000"),
+        (
+            GridCity {
+                centres: vec![Centre { x: 0.5, y: 0.5, weight: 0.0, spread_m: 9.0 }; 1_001],
+                ..city()
+            },
+            "0 to 1000",
+        ),
+    ] {
+        let error = wrong.generate().unwrap_err().to_string();
+        assert!(error.contains(limit), "{error}");
+    }
+}
+
+#[expect(deprecated, reason = "programs that use these names must compile")]
+mod deprecated_names {
+    use std::sync::Arc;
+
+    use hailmesh_market::Role;
+    use hailmesh_sim::adversary::{Attacker, Player};
+    use hailmesh_sim::city::{Broken, City, FaultCounts, Mischief, SeededBug, Trial, fault};
+    use hailmesh_sim::judge::{AttackTally, Attacks, Bindings, EXPOSED_WITHIN_MS};
+    use hailmesh_sim::promises::{Ledger, Slot, Violation, Watch, agree, by_accept, cast, sides};
+    use hailmesh_sim::{Policy, checker};
+    use hailmesh_wire::{AcceptMode, Ed25519};
+
+    #[test]
+    fn they_mean_what_the_new_ones_do() {
+        assert!(matches!("first-come".parse(), Ok(Policy::FirstCome)));
+        for name in ["p2p:nearest", "p2p:nearest-pair", "p2p:assignment"] {
+            assert_eq!(name.parse(), Ok(Policy::PeerToPeer));
+        }
+        let bug = |broken: fault::Broken| Trial::of(1).broken(broken).settings.faults.unwrap().bug;
+        assert_eq!(bug(Broken::LosesLastBatch), Some(SeededBug::LosesLastBatch));
+        assert_eq!(bug(Broken::KeepsKeysOfBackup), Some(SeededBug::KeepsLostKeys));
+        assert_eq!(bug(Broken::SendsWhatWasNotKept), Some(SeededBug::IgnoresFailure));
+        let counts: FaultCounts = Mischief { crashes: 2, ..fault::Mischief::default() };
+        assert_eq!(counts.crashes, 2);
+        let cities = [City::grid().restart_everybody(3), City::grid().restart_all(3)];
+        assert_eq!(format!("{:?}", cities[0]), format!("{:?}", cities[1]));
+        let _: fn(Player, Attacks, AttackTally) -> (Attacker, checker::Attacks, checker::AttackTally) =
+            |a, b, c| (a, b, c);
+        assert_eq!((Bindings::default().firm(), EXPOSED_WITHIN_MS), (0, checker::EXPOSED_WITHIN_MS));
+    }
+
+    #[test]
+    fn a_watch_checks_ledgers() {
+        let mut ledger = Ledger::of(Vec::new());
+        ledger.append(Vec::new());
+        assert!(ledger.rebound.is_empty() && ledger.records.is_empty() && ledger.live().count() == 0);
+        let (drivers, riders) = sides([(Role::Driver, &ledger)]);
+        assert_eq!((drivers.len(), riders.len(), by_accept(&drivers).len()), (1, 0, 0));
+        assert!(!agree(None::<&Slot>, None));
+        let mut watch = Watch::new(Arc::new(Ed25519));
+        watch.keep(0, &ledger.records);
+        watch.look(&drivers, &riders);
+        watch.look_at_ends(&drivers, &riders);
+        watch.look_for_evidence(|_| true);
+        assert_eq!(watch.violations, Vec::<Violation>::new());
+        watch.send(0, &ledger, b"no frame");
+        assert!(watch.sign(0, &Arc::from(&b"no statement"[..])).is_none());
+        assert_eq!(watch.violations.len(), 2);
+    }
+
+    #[test]
+    fn the_cast_is_the_same() {
+        let wish = cast::wish(Some(900), false);
+        assert_eq!((wish.max_fare.unwrap().to_string().as_str(), wish.open), ("9.00 USD", false));
+        assert_eq!((wish.from, wish.to), (cast::place(cast::NEAR), Some(cast::place(cast::THERE))));
+        assert_ne!(cast::HERE, cast::NEAR);
+        assert_eq!(cast::profile(AcceptMode::Auto).accept_mode, AcceptMode::Auto);
+        assert_eq!(cast::randomness(7, 1)[..11], [3, 7, 1, 0, 0, 0, 0, 0, 0, 0, 3]);
+        assert_eq!(cast::keys(7, Role::Rider, 1).identity.to_bytes()[..3], [1, 7, 0]);
+    }
+}

@@ -1,0 +1,145 @@
+//! Other names for a part of [`checker`](crate::checker).
+
+use std::collections::BTreeMap;
+use std::ops::{Deref, DerefMut};
+use std::sync::Arc;
+
+use hailmesh_market::{Record, Role, SlotRef};
+use hailmesh_types::{PublicKey, StatementId};
+use hailmesh_wire::AnyVerified;
+
+use crate::checker::{self, Checker, Journal};
+
+/// [`checker::Slot`].
+pub type Slot = checker::Slot;
+/// [`checker::Violation`].
+pub type Violation = checker::Violation;
+/// [`Checker`].
+pub type Watch = Checker;
+
+/// A [`Journal`] that keeps no times.
+#[derive(Debug, Clone, Default)]
+pub struct Ledger {
+    journal: Journal,
+    /// [`Journal::double`].
+    pub rebound: Vec<SlotRef>,
+}
+
+impl Ledger {
+    /// [`Journal::of`].
+    #[must_use]
+    pub fn of(records: Vec<Record>) -> Self {
+        let mut ledger = Self::default();
+        ledger.append(records);
+        ledger
+    }
+
+    /// [`Journal::append`] at the time 0.
+    pub fn append(&mut self, records: Vec<Record>) {
+        self.journal.append(0, records);
+        self.rebound.clone_from(&self.journal.double);
+    }
+}
+
+impl Deref for Ledger {
+    type Target = Journal;
+
+    fn deref(&self) -> &Journal {
+        &self.journal
+    }
+}
+
+impl DerefMut for Ledger {
+    fn deref_mut(&mut self) -> &mut Journal {
+        &mut self.journal
+    }
+}
+
+impl Checker {
+    /// [`Checker::sent`].
+    pub fn send(&mut self, host: usize, ledger: &Ledger, frame: &[u8]) {
+        self.sent(host, ledger, frame);
+    }
+
+    /// [`Checker::signed`].
+    pub fn sign(&mut self, host: usize, bytes: &Arc<[u8]>) -> Option<AnyVerified> {
+        self.signed(host, bytes)
+    }
+
+    /// [`Checker::kept`].
+    pub fn keep(&mut self, host: usize, records: &[Record]) {
+        self.kept(host, records);
+    }
+
+    /// [`Checker::check_journals`].
+    pub fn look(&mut self, drivers: &[&Ledger], riders: &[&Ledger]) {
+        self.check_journals(&journals(drivers), &journals(riders));
+    }
+
+    /// [`Checker::check_endings`].
+    pub fn look_at_ends(&mut self, drivers: &[&Ledger], riders: &[&Ledger]) {
+        self.check_endings(&journals(drivers), &journals(riders));
+    }
+
+    /// [`Checker::check_evidence`].
+    pub fn look_for_evidence(&mut self, honest: impl Fn(&PublicKey) -> bool) {
+        self.check_evidence(honest);
+    }
+}
+
+/// [`checker::sides`].
+#[must_use]
+pub fn sides<'l>(hosts: impl IntoIterator<Item = (Role, &'l Ledger)>) -> (Vec<&'l Ledger>, Vec<&'l Ledger>) {
+    let (mut drivers, mut riders) = (Vec::new(), Vec::new());
+    for (role, ledger) in hosts {
+        let side = if role == Role::Driver { &mut drivers } else { &mut riders };
+        side.push(ledger);
+    }
+    (drivers, riders)
+}
+
+/// [`checker::by_accept`].
+#[must_use]
+pub fn by_accept<'l>(ledgers: &[&'l Ledger]) -> BTreeMap<StatementId, &'l Slot> {
+    checker::by_accept(&journals(ledgers))
+}
+
+/// Whether both sides of one ACCEPT tell the same end (L1). `None`: this side was never bound.
+#[must_use]
+pub fn agree(driver: Option<&Slot>, rider: Option<&Slot>) -> bool {
+    checker::agree(driver, rider)
+}
+
+fn journals<'l>(ledgers: &[&'l Ledger]) -> Vec<&'l Journal> {
+    ledgers.iter().map(|ledger| &ledger.journal).collect()
+}
+
+/// Other names for a part of [`cluster::people`](crate::cluster::people).
+pub mod cast {
+    use hailmesh_market::{Keys, Role, Wish};
+
+    use crate::cluster::people;
+    pub use crate::cluster::people::{HERE, NEAR, THERE, place, profile};
+
+    /// What a rider wants: from [`NEAR`] to [`THERE`] for at most so many cents, made known to drivers or
+    /// not. The rider keeps its first car.
+    ///
+    /// # Panics
+    /// When nothing costs that much.
+    #[must_use]
+    pub fn wish(max_fare: Option<u64>, open: bool) -> Wish {
+        Wish { max_fare: max_fare.map(people::usd), open, change_car: false, ..people::wish(NEAR, THERE) }
+    }
+
+    /// The keys of a host: one identity for ever, and a transport identity for each process.
+    #[must_use]
+    pub fn keys(host: usize, role: Role, process: u64) -> Keys {
+        people::keys(0, host, Some(role), usize::try_from(process).unwrap_or(usize::MAX))
+    }
+
+    /// The seed of a host's marketplace in this run.
+    #[must_use]
+    pub fn randomness(host: usize, run: u64) -> [u8; 32] {
+        people::randomness(0, host, run)
+    }
+}

@@ -1,0 +1,30 @@
+//! Text of a file inside an error or a report.
+
+use hailmesh_types::Text;
+
+/// Characters that stay of the beginning and of the end of a long text. The end often says what is allowed.
+const HEAD: usize = 200;
+const TAIL: usize = 200;
+
+/// The text on one line, with its control and direction characters written as escapes.
+pub(crate) fn inert(text: &str) -> String {
+    let mut shown = String::with_capacity(text.len());
+    for c in text.chars() {
+        if matches!(c, ' '..='~') || Text::<4>::new(c).is_ok() {
+            shown.push(c);
+        } else {
+            shown.extend(c.escape_default());
+        }
+    }
+    shown
+}
+
+/// The same, and of a long text only its beginning and its end.
+pub(crate) fn quoted(text: &str) -> String {
+    let head = text.char_indices().nth(HEAD).map(|(at, _)| at);
+    let tail = text.char_indices().nth_back(TAIL).map(|(at, _)| at);
+    match head.zip(tail).filter(|(head, tail)| head < tail) {
+        Some((head, tail)) => inert(&format!("{}…{}", &text[..head], &text[tail..])),
+        None => inert(text),
+    }
+}

@@ -1,0 +1,162 @@
+//! The lines of a text file, read in pieces and up to a limit.
+
+use std::io::{self, BufRead, BufReader, Cursor, Read};
+
+use hailmesh_types::{FileLimit, is_utf16};
+
+use super::form;
+
+/// Longest line: a file without line ends is no table.
+const LINE_LIMIT: FileLimit = FileLimit::mib(1);
+/// Most blank lines in a row: twice the rows of a spreadsheet.
+const BLANK_LINES_MAX: u64 = 1 << 21;
+
+/// The lines of a text that are not blank, with any line ending.
+pub(super) struct Lines<'a> {
+    reader: Box<dyn BufRead + 'a>,
+    line: Vec<u8>,
+    text: String,
+    number: u64,
+    /// The last one ended with a carriage return, and a line feed may belong to it.
+    after_return: bool,
+}
+
+impl<'a> Lines<'a> {
+    pub(super) fn open(reader: impl Read + 'a, limit: FileLimit) -> Result<Self, String> {
+        let mut reader = BufReader::new(Limited::new(reader, limit));
+        let start = reader.fill_buf().map_err(|error| error.to_string())?;
+        if let Some(reason) = form::not_csv(start) {
+            return Err(reason);
+        }
+        let reader: Box<dyn BufRead + 'a> = if is_utf16(start) {
+            let is_big_endian = matches!(start, [0xfe, 0xff, ..] | [0, ..]);
+            let unit = if is_big_endian { u16::from_be_bytes } else { u16::from_le_bytes };
+            Box::new(BufReader::new(Utf16 { reader, unit, half: None, decoded: Cursor::default() }))
+        } else {
+            Box::new(reader)
+        };
+        Ok(Self { reader, line: Vec::new(), text: String::new(), number: 0, after_return: false })
+    }
+
+    /// The number of the line that was read last, from 1.
+    pub(super) const fn number(&self) -> u64 {
+        self.number
+    }
+
+    pub(super) fn next(&mut self) -> Result<Option<&str>, String> {
+        for _ in 0..=BLANK_LINES_MAX {
+            self.number += 1;
+            if !self.read()? {
+                return Ok(None);
+            }
+            self.text.clear();
+            self.text.push_str(String::from_utf8_lossy(&self.line).trim_start_matches('\u{feff}'));
+            // Spreadsheets write rows of nothing but separators, and DOS ends a file with U+001A.
+            if !self.text.chars().all(|c| c.is_whitespace() || matches!(c, ',' | ';' | '|' | '"' | '\u{1a}'))
+            {
+                return Ok(Some(&self.text));
+            }
+        }
+        Err(format!("line {}: more blank lines in a row than the limit of {BLANK_LINES_MAX}", self.number))
+    }
+
+    /// Reads a line without its end; false: there is none.
+    fn read(&mut self) -> Result<bool, String> {
+        self.line.clear();
+        let mut is_begun = false;
+        loop {
+            let bytes = self.reader.fill_buf().map_err(|error| error.to_string())?;
+            if std::mem::take(&mut self.after_return) && bytes.first() == Some(&b'\n') {
+                self.reader.consume(1);
+                continue;
+            }
+            if bytes.is_empty() {
+                return Ok(is_begun);
+            }
+            is_begun = true;
+            let end = bytes.iter().position(|byte| matches!(byte, b'\n' | b'\r'));
+            self.line.extend_from_slice(&bytes[..end.unwrap_or(bytes.len())]);
+            self.after_return = end.is_some_and(|end| bytes[end] == b'\r');
+            let used = end.map_or(bytes.len(), |end| end + 1);
+            self.reader.consume(used);
+            if self.line.len() as u64 > LINE_LIMIT.bytes() {
+                return Err(format!(
+                    "line {} is longer than the limit of {LINE_LIMIT}: expected CSV",
+                    self.number
+                ));
+            }
+            if end.is_some() {
+                return Ok(true);
+            }
+        }
+    }
+}
+
+/// A reader that fails beyond a limit.
+pub(crate) struct Limited<R> {
+    reader: R,
+    limit: FileLimit,
+    bytes: u64,
+}
+
+impl<R> Limited<R> {
+    pub(crate) const fn new(reader: R, limit: FileLimit) -> Self {
+        Self { reader, limit, bytes: 0 }
+    }
+}
+
+impl<R: Read> Read for Limited<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let read = self.reader.read(buffer)?;
+        self.bytes += read as u64;
+        self.limit.check(self.bytes).map(|()| read)
+    }
+}
+
+/// Reads UTF-16 and gives UTF-8; what is no character becomes U+FFFD.
+struct Utf16<R> {
+    reader: R,
+    unit: fn([u8; 2]) -> u16,
+    /// The first half of a character whose second half is in the next piece.
+    half: Option<u16>,
+    decoded: Cursor<String>,
+}
+
+impl<R: Read> Utf16<R> {
+    /// Bytes that are decoded at a time.
+    const PIECE: usize = 8_192;
+
+    fn decode_piece(&mut self) -> io::Result<()> {
+        let mut bytes = Vec::with_capacity(Self::PIECE);
+        self.reader.by_ref().take(Self::PIECE as u64).read_to_end(&mut bytes)?;
+        let read = bytes.chunks_exact(2).map(|pair| (self.unit)([pair[0], pair[1]]));
+        let mut units: Vec<u16> = self.half.into_iter().chain(read).collect();
+        self.half = units.pop_if(|last| bytes.len() == Self::PIECE && (0xd800..0xdc00).contains(last));
+        self.decoded = Cursor::new(String::from_utf16_lossy(&units));
+        Ok(())
+    }
+}
+
+impl<R: Read> Read for Utf16<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        if self.decoded.fill_buf()?.is_empty() {
+            self.decode_piece()?;
+        }
+        self.decoded.read(buffer)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_character_may_lie_across_two_pieces_and_a_pipe_has_a_limit_too() {
+        let text = format!("x{}", "🚕".repeat(5_000));
+        let wide: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
+        let mut lines = Lines::open(wide.as_slice(), FileLimit::kib(20)).unwrap();
+        assert_eq!(lines.next(), Ok(Some(text.as_str())));
+        let mut lines = Lines::open(wide.as_slice(), FileLimit::kib(19)).unwrap();
+        assert_eq!(lines.next(), Err("the file is larger than the limit of 19 KiB".to_owned()));
+    }
+}

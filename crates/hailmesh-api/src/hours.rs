@@ -8,6 +8,7 @@ use hailmesh_node::home::{Existing, write_private};
 
 use crate::app::App;
 use crate::resources::node::now;
+use crate::state_file;
 use crate::types::OnlineJson;
 
 /// How often the driver is seen.
@@ -23,8 +24,8 @@ pub(crate) struct Hours {
 
 impl Hours {
     pub(crate) fn open(path: Option<PathBuf>) -> Self {
-        let text = path.as_ref().and_then(|path| std::fs::read(path).ok()).unwrap_or_default();
-        Self { path, times: Mutex::new(serde_json::from_slice(&text).unwrap_or_default()) }
+        let times = path.as_deref().and_then(state_file::read).unwrap_or_default();
+        Self { path, times: Mutex::new(times) }
     }
 
     pub(crate) fn all(&self) -> Vec<OnlineJson> {

@@ -50,6 +50,7 @@ mod resources;
 mod router;
 mod server;
 mod sessions;
+mod state_file;
 mod town;
 pub mod types;
 

@@ -5,6 +5,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
 
 use axum::http::Uri;
+use hailmesh_node::home::read_within;
+use hailmesh_types::{FileLimit, plain_text};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::crypto::aws_lc_rs::default_provider;
@@ -12,6 +14,9 @@ use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
 use crate::server::ServeError;
+
+/// The largest file of a certificate chain or its key; all certificates that a system trusts have 250 KiB.
+const PEM_LIMIT: FileLimit = FileLimit::mib(1);
 
 /// An address for devices other than this machine.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -73,14 +78,26 @@ fn written(chain: &Path, key: &Path) -> Written {
 }
 
 fn read(chain: &Path, key: &Path) -> Result<TlsAcceptor, String> {
-    let certificates = CertificateDer::pem_file_iter(chain).and_then(Iterator::collect::<Result<Vec<_>, _>>);
-    let certificates = certificates.map_err(|error| format!("{}: {error}", chain.display()))?;
-    let secret = PrivateKeyDer::from_pem_file(key).map_err(|error| format!("{}: {error}", key.display()))?;
+    let certificates = pem(chain, "certificate", |text| {
+        let all: Vec<_> = CertificateDer::pem_slice_iter(text).collect::<Result<_, _>>().ok()?;
+        (!all.is_empty()).then_some(all)
+    })?;
+    let secret =
+        pem(key, "private key without a passphrase", |text| PrivateKeyDer::from_pem_slice(text).ok())?;
     let config = ServerConfig::builder_with_provider(Arc::new(default_provider()))
         .with_safe_default_protocol_versions()
         .and_then(|config| config.with_no_client_auth().with_single_cert(certificates, secret))
         .map_err(|error| format!("{}: {error}", chain.display()))?;
     Ok(TlsAcceptor::from(Arc::new(config)))
+}
+
+/// What a PEM file holds. The error quotes nothing of the file, which may be a secret.
+fn pem<T>(path: &Path, what: &str, parse: impl FnOnce(&[u8]) -> Option<T>) -> Result<T, String> {
+    let bytes = read_within(path, PEM_LIMIT).map_err(|error| format!("{}: {error}", path.display()))?;
+    let lines: Vec<String> = plain_text(&bytes).lines().map(|line| format!("{}\n", line.trim())).collect();
+    parse(lines.concat().as_bytes()).ok_or_else(|| {
+        format!("{}: expected a {what} as PEM, between lines -----BEGIN … and -----END …", path.display())
+    })
 }
 
 #[cfg(test)]

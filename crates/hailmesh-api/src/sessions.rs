@@ -12,6 +12,7 @@ use tokio::sync::watch;
 
 use crate::auth::{Scope, Token, digest, hex};
 use crate::problem::{Code, Problem};
+use crate::state_file;
 
 /// Most sessions; the one that was not used for longest makes room.
 const SESSIONS_MAX: usize = 64;
@@ -69,8 +70,8 @@ impl Sessions {
     /// their users open a new link.
     pub(crate) fn open(path: Option<PathBuf>, admin: &Token) -> Self {
         let granted_by = hash_of(admin.expose());
-        let text = path.as_ref().and_then(|path| std::fs::read(path).ok()).unwrap_or_default();
-        let kept = serde_json::from_slice(&text).ok().filter(|kept: &Kept| kept.granted_by == granted_by);
+        let kept =
+            path.as_deref().and_then(state_file::read).filter(|kept: &Kept| kept.granted_by == granted_by);
         let kept = kept.unwrap_or_else(|| Kept { granted_by, sessions: Vec::new() });
         Self { path, inner: Mutex::new(Inner { kept, links: Vec::new() }), changed: watch::Sender::new(()) }
     }

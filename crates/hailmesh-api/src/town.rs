@@ -116,7 +116,7 @@ async fn store(mut extract: BodyDataStream, path: &Path) -> Result<(), Problem> 
 
 pub(crate) fn too_large() -> Problem {
     let what = format!(
-        "a node takes extracts of up to {} MB: `hailmesh map import` reads larger ones",
+        "a node takes extracts of up to {} MiB: `hailmesh map import` reads larger ones",
         EXTRACT_MAX >> 20
     );
     Problem::new(Code::TooLarge, what)

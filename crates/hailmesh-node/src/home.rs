@@ -9,6 +9,7 @@ use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
 use etcetera::BaseStrategy;
+use hailmesh_types::FileLimit;
 
 /// Name of the configuration file.
 pub const CONFIG_FILE: &str = "config.toml";
@@ -284,7 +285,8 @@ impl AsRef<Path> for Home {
 
 fn read_pid(file: &mut File) -> Option<u32> {
     let mut text = String::new();
-    file.read_to_string(&mut text).ok()?;
+    // No process id is longer.
+    file.take(32).read_to_string(&mut text).ok()?;
     text.trim().parse().ok()
 }
 
@@ -323,6 +325,30 @@ pub enum Existing {
     Replace,
     /// It must not: writing fails with [`io::ErrorKind::AlreadyExists`].
     Keep,
+}
+
+/// The largest of the small files that a node keeps in its home.
+pub const SMALL_FILE_LIMIT: FileLimit = FileLimit::mib(1);
+
+/// Reads a whole file. One that is too large is refused unread; a pipe or a device is read up to the limit.
+///
+/// # Errors
+/// The error of the system, or [`io::ErrorKind::FileTooLarge`] with a sentence that names the limit.
+pub fn read_within(path: &Path, limit: FileLimit) -> io::Result<Vec<u8>> {
+    limit.read(open_within(path, limit)?)
+}
+
+/// Opens a file whose size, if it has one, is within a limit.
+///
+/// # Errors
+/// As [`read_within`].
+pub fn open_within(path: &Path, limit: FileLimit) -> io::Result<File> {
+    let file = File::open(path)?;
+    let metadata = file.metadata()?;
+    if metadata.is_file() {
+        limit.check(metadata.len())?;
+    }
+    Ok(file)
 }
 
 /// Writes a file that only its owner may read, atomically: a new file (`O_EXCL`, 0600) is

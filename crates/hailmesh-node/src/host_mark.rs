@@ -10,7 +10,7 @@ use std::path::Path;
 
 use hailmesh_wire::prefixed;
 
-use crate::home::{Existing, write_private};
+use crate::home::{Existing, SMALL_FILE_LIMIT, read_within, write_private};
 
 /// Where Linux keeps the id of the machine.
 const MACHINE_ID: &str = "/etc/machine-id";
@@ -29,9 +29,11 @@ pub(crate) fn is_new_host(path: &Path) -> io::Result<bool> {
 
 fn compare(path: &Path, current: Option<[u8; 32]>) -> io::Result<bool> {
     let Some(current) = current else { return Ok(false) };
-    let known = match std::fs::read(path) {
+    let known = match read_within(path, SMALL_FILE_LIMIT) {
         Ok(known) => Some(known),
         Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+        // Like any other damage, it is the mark of no known host.
+        Err(error) if error.kind() == io::ErrorKind::FileTooLarge => Some(Vec::new()),
         Err(error) => return Err(error),
     };
     if known.as_deref() == Some(&current[..]) {

@@ -9,11 +9,11 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use ed25519_dalek::SigningKey;
-use hailmesh_types::PublicKey;
+use hailmesh_types::{FileLimit, PublicKey, plain_text};
 use secrecy::{ExposeSecret, SecretString};
 use zeroize::{Zeroize, Zeroizing};
 
-use crate::home::{Existing, Home, HomeError, check_private, write_private};
+use crate::home::{Existing, Home, HomeError, check_private, read_within, write_private};
 use crate::start_mark;
 
 /// First line of a plain key file.
@@ -24,10 +24,14 @@ const AGE_MAGIC: &[u8] = b"age-encryption.org/v1";
 const WORK_LOG2: u8 = 18;
 /// Least work factor accepted for reading (P17.2).
 const WORK_LOG2_MIN: u8 = 17;
-/// Greatest work factor accepted for reading: a file must not block a node.
-const WORK_LOG2_MAX: u8 = 22;
+/// Greatest work factor accepted for reading: a file must not block a node. It takes 1 GiB of memory.
+const WORK_LOG2_MAX: u8 = 20;
+/// Editors of Windows put it before the text of a passphrase file.
+const BYTE_ORDER_MARK: char = '\u{feff}';
+
 /// Greatest size of a key file; real ones are far smaller.
-const FILE_BYTES_MAX: u64 = 16_384;
+pub const KEY_FILE_LIMIT: FileLimit = FileLimit::kib(16);
+const TOO_LARGE: &str = "it is larger than the limit of 16 KiB";
 
 /// Why the key cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -188,7 +192,7 @@ impl IdentityKey {
         let Some(passphrase) = passphrase else {
             return Ok(Zeroizing::new(plain.as_bytes().to_vec()));
         };
-        let mut recipient = age::scrypt::Recipient::new(passphrase);
+        let mut recipient = age::scrypt::Recipient::new(unmarked(&passphrase).unwrap_or(passphrase));
         recipient.set_work_factor(WORK_LOG2);
         let sealed = age::encrypt(&recipient, plain.as_bytes())
             .map_err(|error| KeyFileError::io("encrypt", Path::new("(export)"))(io::Error::other(error)))?;
@@ -252,7 +256,11 @@ impl IdentityKey {
             let passphrase = passphrase.filter(|passphrase| !passphrase.expose_secret().is_empty());
             let passphrase =
                 passphrase.ok_or_else(|| KeyFileError::PassphraseNeeded { path: path.to_owned() })?;
-            let plain = decrypt(bytes, passphrase, path)?;
+            // A file may have been encrypted with the mark as a part of its passphrase.
+            let plain = match unmarked(&passphrase).map(|typed| decrypt(bytes, typed, path)) {
+                None | Some(Err(KeyFileError::WrongPassphrase { .. })) => decrypt(bytes, passphrase, path)?,
+                Some(plain) => plain?,
+            };
             return Self::parse(&plain, path);
         }
         Self::parse(bytes, path)
@@ -260,19 +268,20 @@ impl IdentityKey {
 
     fn parse(bytes: &[u8], path: &Path) -> Result<Self, KeyFileError> {
         let corrupt = |what| KeyFileError::Corrupt { path: path.to_owned(), what };
-        let text = std::str::from_utf8(bytes).map_err(|_| corrupt("it is not text"))?;
-        let mut lines = text.lines();
+        // A key may have passed through an editor, a mail or the `>` of PowerShell, which writes UTF-16.
+        let text = Zeroizing::new(plain_text(bytes).into_owned());
+        let mut lines = text.split(['\n', '\r']).map(str::trim).filter(|line| !line.is_empty());
         if lines.next() != Some(MAGIC) {
             return Err(corrupt("the first line is not hailmesh-key-v1"));
         }
         let mut field = |name: &str| {
             let line = lines.next().ok_or_else(|| corrupt("a line is missing"))?;
-            let value = line.strip_prefix(name).and_then(|rest| rest.strip_prefix(' '));
-            value.ok_or_else(|| corrupt("a line has another name than expected"))
+            let value = line.strip_prefix(name).and_then(|rest| rest.strip_prefix(char::is_whitespace));
+            value.map(str::trim_start).ok_or_else(|| corrupt("a line has another name than expected"))
         };
         let secret = unhex(field("secret")?).ok_or_else(|| corrupt("the secret is not 64 digits"))?;
         let public = field("public")?;
-        if lines.any(|line| !line.trim().is_empty()) {
+        if lines.next().is_some() {
             return Err(corrupt("there is something after the key"));
         }
         let key = Self(SigningKey::from_bytes(&secret));
@@ -285,15 +294,18 @@ impl IdentityKey {
 }
 
 fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, KeyFileError> {
-    let missing = |source: io::Error| match source.kind() {
+    let explain = |source: io::Error| match source.kind() {
         io::ErrorKind::NotFound => KeyFileError::Missing { path: path.to_owned() },
+        io::ErrorKind::FileTooLarge => KeyFileError::Corrupt { path: path.to_owned(), what: TOO_LARGE },
         _ => KeyFileError::io("read", path)(source),
     };
-    let size = fs::metadata(path).map_err(missing)?.len();
-    if size > FILE_BYTES_MAX {
-        return Err(KeyFileError::Corrupt { path: path.to_owned(), what: "it is far too large" });
-    }
-    fs::read(path).map(Zeroizing::new).map_err(KeyFileError::io("read", path))
+    read_within(path, KEY_FILE_LIMIT).map(Zeroizing::new).map_err(explain)
+}
+
+/// A passphrase without the byte order mark before it, which no user can type; none if it has no mark.
+fn unmarked(passphrase: &SecretString) -> Option<SecretString> {
+    let typed = passphrase.expose_secret().strip_prefix(BYTE_ORDER_MARK)?;
+    (!typed.is_empty()).then(|| typed.into())
 }
 
 fn decrypt(bytes: &[u8], passphrase: SecretString, path: &Path) -> Result<Zeroizing<Vec<u8>>, KeyFileError> {

@@ -6,6 +6,7 @@ mod bad_input;
 mod client;
 mod containers;
 mod exits;
+mod files;
 mod logs;
 mod machine;
 mod names;

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::process::ExitCode;
 
+use crate::output::inert::shortened;
+
 /// The exit codes of the command line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
@@ -49,9 +51,9 @@ pub struct Failure {
 }
 
 impl Failure {
-    /// A failure with this code and message.
+    /// A failure with this code and message. Of a very long message only the beginning and the end stay.
     pub fn new(exit: Exit, message: impl fmt::Display) -> Self {
-        let message = message.to_string();
+        let message = shortened(&message.to_string());
         // Anything may fail for want of open files.
         let hint = hailmesh_net::files::are_lacking(&message).then(|| {
             "raise the limit with `ulimit -n` before the start, or LimitNOFILE= of the service".to_owned()

@@ -1,4 +1,9 @@
 //! Output on stdout and stderr, and values as text.
+//!
+//! Text goes to a terminal only through this module, which writes control and direction characters as
+//! escapes. Line breaks stay, so a text from elsewhere goes through [`one_line`] or [`theirs`] first.
+
+pub(crate) mod inert;
 
 use std::io::{self, IsTerminal as _, Write as _};
 
@@ -8,6 +13,8 @@ use hailmesh_types::{Amount, Duration, Tariff};
 use serde::Serialize;
 
 use crate::exit::Failure;
+
+pub use inert::{csv_field, one_line};
 
 /// The options for output.
 #[derive(Debug, Clone, Copy, Default)]
@@ -25,7 +32,7 @@ impl Output {
     /// When stdout cannot be written; a closed pipe is no error.
     pub fn document(self, value: &impl Serialize) -> Result<(), Failure> {
         let text = serde_json::to_string(value).map_err(|error| Failure::failed(format!("json: {error}")))?;
-        self.line(text)
+        self.line(inert::json(&text))
     }
 
     /// One line.
@@ -33,7 +40,7 @@ impl Output {
     /// # Errors
     /// As [`Output::document`].
     pub fn line(self, text: impl AsRef<str>) -> Result<(), Failure> {
-        self.raw(format!("{}\n", text.as_ref()).as_bytes())
+        self.raw(format!("{}\n", inert::lines(text.as_ref())).as_bytes())
     }
 
     /// Bytes without any change.
@@ -58,6 +65,13 @@ impl Output {
         }
     }
 
+    /// As [`Output::remark`], for a picture of this program whose colours must reach the terminal.
+    pub fn picture(self, text: &str) {
+        if !self.quiet {
+            let _ = writeln!(io::stderr(), "{text}");
+        }
+    }
+
     /// A table with these columns.
     ///
     /// # Errors
@@ -72,7 +86,8 @@ impl Output {
             table.set_content_arrangement(ContentArrangement::Disabled);
         }
         table.set_header(columns.to_vec());
-        table.add_rows(rows);
+        // Escapes count for the width of a column.
+        table.add_rows(rows.iter().map(|row| row.iter().map(|cell| inert::lines(cell))));
         self.line(table.trim_fmt())
     }
 }
@@ -138,7 +153,12 @@ pub fn theirs(text: &str) -> String {
 
 /// One line on stderr. Errors are ignored, because the terminal may be closed.
 pub fn say(text: impl AsRef<str>) {
-    let _ = writeln!(io::stderr(), "{}", text.as_ref());
+    let _ = writeln!(io::stderr(), "{}", inert::lines(text.as_ref()));
+}
+
+/// A question on stderr, after which the user types on the same line.
+pub fn prompt(question: impl AsRef<str>) {
+    let _ = write!(io::stderr(), "{}", inert::lines(question.as_ref()));
 }
 
 /// Money in major units: `9.58 USD`.

@@ -1,12 +1,16 @@
 //! Logs: structured, on stderr, without places and keys.
 
+use std::fmt;
 use std::io::{self, IsTerminal as _, Write};
 
 use clap::ValueEnum;
 use tracing_subscriber::EnvFilter;
-use tracing_subscriber::fmt::MakeWriter;
+use tracing_subscriber::field::RecordFields;
+use tracing_subscriber::fmt::format::{DefaultFields, Writer};
+use tracing_subscriber::fmt::{FormatFields, MakeWriter};
 
 use crate::exit::{Exit, Failure};
+use crate::output::inert;
 
 /// The format of log lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -59,12 +63,29 @@ pub fn start(level: &str, json: bool) -> Result<(), Failure> {
     })?;
     let colours =
         io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
-    let builder = tracing_subscriber::fmt().with_env_filter(filter).with_ansi(colours).with_writer(Redacted);
-    let started = if json { builder.json().try_init() } else { builder.with_target(false).try_init() };
+    let builder =
+        tracing_subscriber::fmt().with_env_filter(filter).with_ansi(colours).with_writer(Redacted { json });
+    let started = if json {
+        builder.json().try_init()
+    } else {
+        builder.with_target(false).fmt_fields(OneLine).try_init()
+    };
     if let Err(error) = started {
         tracing::debug!(%error, "logging was started before");
     }
     Ok(())
+}
+
+/// Writes the message and the fields of a log line so that a stranger's text in them starts no line and
+/// steers no terminal. The colours of the line are added around them.
+struct OneLine;
+
+impl<'writer> FormatFields<'writer> for OneLine {
+    fn format_fields<R: RecordFields>(&self, mut writer: Writer<'writer>, fields: R) -> fmt::Result {
+        let mut text = String::new();
+        DefaultFields::new().format_fields(Writer::new(&mut text), fields)?;
+        writer.write_str(&inert::one_line(&text))
+    }
 }
 
 /// Writes log lines to stderr and removes text that looks like a key or a coordinate.
@@ -72,22 +93,23 @@ pub fn start(level: &str, json: bool) -> Result<(), Failure> {
 /// Types keep these out of log lines already; this is the second line of defence, for
 /// lines of other people's crates.
 #[derive(Debug, Clone, Copy)]
-struct Redacted;
+struct Redacted {
+    json: bool,
+}
 
 impl<'a> MakeWriter<'a> for Redacted {
-    type Writer = Line;
+    type Writer = Self;
 
-    fn make_writer(&'a self) -> Line {
-        Line
+    fn make_writer(&'a self) -> Self {
+        *self
     }
 }
 
-struct Line;
-
-impl Write for Line {
+impl Write for Redacted {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         // The subscriber hands over whole lines.
         let text = String::from_utf8_lossy(bytes);
+        let text = if self.json { inert::json(&text) } else { text.as_ref().into() };
         // A terminal that is closed takes nothing. Told so, the subscriber would complain on
         // stderr, and panic over that.
         let _ = io::stderr().lock().write_all(redact(&text).as_bytes());
@@ -165,5 +187,16 @@ mod tests {
         ] {
             assert_eq!(redact(line), line);
         }
+    }
+
+    #[test]
+    fn a_field_starts_no_line_and_steers_no_terminal() {
+        let log = tempfile::NamedTempFile::new().unwrap();
+        let subscriber = tracing_subscriber::fmt().with_ansi(false).fmt_fields(OneLine);
+        tracing::subscriber::with_default(subscriber.with_writer(log.reopen().unwrap()).finish(), || {
+            tracing::warn!(agent = %"a\u{1b}[2J\nERROR\u{202e}", "a peer\nsays");
+        });
+        let line = std::fs::read_to_string(log.path()).unwrap();
+        assert!(line.ends_with("a peer\\nsays agent=a\\u{1b}[2J\\nERROR\\u{202e}\n"), "{line}");
     }
 }

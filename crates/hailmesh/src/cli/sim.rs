@@ -21,6 +21,7 @@ Policies: p2p (every car and every rider is a node of its own) and dispatchers t
   nearest-pair:SECONDS  every so many seconds, the nearest car and rider first
   rematch:SECONDS       as batched, and a rider may get another car until the pickup
 With +move, as in rematch:5+move, a dispatcher's idle cars drive toward people who wait.
+p2p:nearest, p2p:nearest-pair and p2p:assignment are other names of p2p.
 Every policy is run with every fleet and every seed.
 
 In the table:
@@ -77,8 +78,9 @@ Roads that are closed to a car with a passenger are left out, and no car passes 
 a locked or private gate. Ferries and turn restrictions are ignored. Other forms of maps become
 a .osm.pbf file with `osmium cat FILE -o CITY.osm.pbf`.
 
-Tables may be in UTF-8 or UTF-16, with commas, semicolons or tabs. A wrong row is left out; each reason
-is printed with the number of rows and the first of them. When most rows are wrong, nothing is written.
+Tables may be in UTF-8 or UTF-16, with commas, semicolons, tabs or what a first line sep= names. A wrong
+row is left out; each reason is printed with the number of rows and the first of them. When most rows
+are wrong, nothing is written.
 
 Examples:
   hailmesh sim import osm manhattan.osm.pbf --out city

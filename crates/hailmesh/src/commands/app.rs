@@ -31,7 +31,7 @@ pub(super) async fn run(
     let wanted = LinkRequestJson { phone: args.phone, ..LinkRequestJson::default() };
     let link: LinkJson = node.post("/v1/links", &wanted).await?;
     if args.phone {
-        out.remark(drawn(&link.qr));
+        out.picture(&drawn(&link.qr));
     }
     if args.print || args.phone {
         out.line(link.url)?;
@@ -96,7 +96,9 @@ pub(super) async fn map(homes: &Homes, action: &MapAction, out: Output) -> Resul
         return Err(Failure::usage(format!("--out {}: this is a folder; name a file", target.display())));
     }
     if !extract.is_file() {
-        return Err(Failure::usage(format!("{}: there is no such file", extract.display())));
+        // An extract is read more than once, which a pipe does not allow.
+        let what = if extract.exists() { "this is no regular file" } else { "there is no such file" };
+        return Err(Failure::usage(format!("{}: {what}", extract.display())));
     }
     if let Some(dir) = target.parent().filter(|dir| !dir.as_os_str().is_empty() && !dir.exists()) {
         // It may become the home of a node.

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use hailmesh_node::home::{Existing, Home, HomeError, write_private};
-use hailmesh_node::keys::{IdentityKey, KeyFileError};
+use hailmesh_node::home::{Existing, Home, HomeError, read_within, write_private};
+use hailmesh_node::keys::{IdentityKey, KEY_FILE_LIMIT, KeyFileError};
 use serde_json::json;
 
 use super::passphrase;
@@ -44,7 +44,7 @@ pub(super) fn run(global: &Global, homes: &Homes, args: &KeyArgs, out: Output) -
             }
         }
         KeyAction::Import { file } => {
-            let bytes = std::fs::read(file)
+            let bytes = read_within(file, KEY_FILE_LIMIT)
                 .map_err(|error| Failure::failed(format!("{}: {error}", file.display())))?;
             let home = open(&dir)?;
             let key = IdentityKey::import(&home, &bytes, passphrase::given(global)?).map_err(refused)?;

@@ -5,15 +5,19 @@ use std::io::{self, BufRead as _, IsTerminal as _};
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use hailmesh_node::home::Home;
+use hailmesh_node::home::{Home, read_within};
 use hailmesh_node::keys::IdentityKey;
+use hailmesh_types::{FileLimit, plain_text};
 use secrecy::SecretString;
 
 use crate::cli::Global;
 use crate::exit::{Exit, Failure};
+use crate::output;
 
 /// Name of the service manager's credential with the passphrase.
 const CREDENTIAL: &str = "hailmesh-passphrase";
+/// The largest passphrase file.
+const FILE_LIMIT: FileLimit = FileLimit::kib(64);
 
 /// The passphrase that was given, if any.
 pub(super) fn given(global: &Global) -> Result<Option<SecretString>, Failure> {
@@ -22,17 +26,29 @@ pub(super) fn given(global: &Global) -> Result<Option<SecretString>, Failure> {
         path.exists().then_some(path)
     };
     let Some(path) = global.passphrase_file.clone().or_else(credential) else { return Ok(None) };
-    let text = std::fs::read_to_string(&path).map_err(|error| {
+    let text = read_within(&path, FILE_LIMIT).and_then(decoded).map_err(|error| {
         Failure::new(Exit::BadConfig, format!("passphrase file {}: {error}", path.display()))
     })?;
     let line = text.lines().next().unwrap_or_default();
-    if line.is_empty() {
+    if line.trim_start_matches('\u{feff}').is_empty() {
         return Err(Failure::new(
             Exit::BadConfig,
             format!("passphrase file {}: its first line is empty", path.display()),
         ));
     }
     Ok(Some(SecretString::from(line.to_owned())))
+}
+
+/// UTF-8, or UTF-16 with a byte order mark. Nothing is guessed or replaced: that would be another passphrase.
+/// The mark of UTF-8 stays for [`IdentityKey`], which opens files that were encrypted with or without it.
+fn decoded(bytes: Vec<u8>) -> io::Result<String> {
+    let text = match bytes[..] {
+        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => {
+            Some(plain_text(&bytes).into_owned()).filter(|text| !text.contains(char::REPLACEMENT_CHARACTER))
+        }
+        _ => String::from_utf8(bytes).ok(),
+    };
+    text.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "expected text in UTF-8 or UTF-16"))
 }
 
 /// The passphrase that a home needs: the given one, or the user's answer if the key file is
@@ -61,11 +77,11 @@ fn ask(question: &str) -> Result<SecretString, Failure> {
             "this terminal cannot hide what you type: use --passphrase-file",
         ));
     }
-    eprint!("{question}");
+    output::prompt(question);
     let mut line = String::new();
     let read = io::stdin().lock().read_line(&mut line);
     echo(true);
-    eprintln!();
+    output::say("");
     read.map_err(|error| Failure::failed(format!("terminal: {error}")))?;
     Ok(SecretString::from(line.trim_end_matches(['\r', '\n']).to_owned()))
 }

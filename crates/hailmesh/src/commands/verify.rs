@@ -1,6 +1,9 @@
 //! `hailmesh verify`.
 
-use std::io::Read as _;
+use std::io::ErrorKind;
+
+use hailmesh_node::home::read_within;
+use hailmesh_types::FileLimit;
 
 use crate::cli::VerifyArgs;
 use crate::exit::{Exit, Failure};
@@ -8,21 +11,17 @@ use crate::output::Output;
 use crate::proof::{self, Refuted};
 
 /// The longest file that can be a receipt or evidence.
-const FILE_MAX: u64 = 64 * 1024;
+const FILE_LIMIT: FileLimit = FileLimit::kib(64);
 
 pub(super) fn run(args: &VerifyArgs, out: Output) -> Result<Exit, Failure> {
     let path = &args.file;
-    let failed = |error: std::io::Error| Failure::failed(format!("{}: {error}", path.display()));
-    // A device has no length, so the reading itself is bounded.
-    let mut bytes = Vec::new();
-    let file = std::fs::File::open(path).map_err(failed)?;
-    file.take(FILE_MAX + 1).read_to_end(&mut bytes).map_err(failed)?;
-    if bytes.len() as u64 > FILE_MAX {
-        return Err(Failure::new(
+    let bytes = read_within(path, FILE_LIMIT).map_err(|error| match error.kind() {
+        ErrorKind::FileTooLarge => Failure::new(
             Exit::VerifyFailed,
-            format!("{}: longer than any receipt or evidence ({FILE_MAX} bytes)", path.display()),
-        ));
-    }
+            format!("{}: longer than any receipt or evidence: {error}", path.display()),
+        ),
+        _ => Failure::failed(format!("{}: {error}", path.display())),
+    })?;
     match proof::check(&bytes, &args.issuer) {
         Ok(proof) => {
             if out.json {

@@ -1,11 +1,11 @@
 //! Reads GPX and GeoJSON as programs and receivers write them, including deviations from
 //! the standards.
 
-use std::io::Read as _;
 use std::path::Path;
 
 use geojson::{GeoJson, GeometryValue};
-use hailmesh_types::{GeoPoint, plain_text};
+use hailmesh_node::home::read_within;
+use hailmesh_types::{FileLimit, GeoPoint, plain_text};
 use quick_xml::events::{BytesStart, Event};
 use serde_json::Value;
 
@@ -14,21 +14,16 @@ use super::{Fix, Lines};
 /// Most points of a file.
 const POINTS_MAX: usize = 200_000;
 /// Longest file.
-const FILE_MAX: u64 = 64 * 1024 * 1024;
-/// Longest GeoJSON, which is parsed as a whole and takes up to 25 times its length in
-/// memory.
-const JSON_MAX: usize = 32 * 1024 * 1024;
+const FILE_LIMIT: FileLimit = FileLimit::mib(64);
+/// Longest GeoJSON, which is parsed as a whole.
+const JSON_LIMIT: FileLimit = FileLimit::mib(32);
+/// Most objects and lists of GeoJSON. However short, they take about 650 and 180 bytes of memory each.
+const JSON_PARTS_MAX: [(char, &str, usize); 2] = [('{', "objects", 1_000_000), ('[', "lists", 2_000_000)];
 /// Deepest nesting of XML.
 const DEPTH_MAX: usize = 100;
 
 pub(super) fn read(path: &Path) -> Result<Lines, String> {
-    let mut bytes = Vec::new();
-    let file = std::fs::File::open(path).map_err(|error| error.to_string())?;
-    // A pipe has no length, so the limit applies while reading.
-    file.take(FILE_MAX + 1).read_to_end(&mut bytes).map_err(|error| error.to_string())?;
-    if bytes.len() as u64 > FILE_MAX {
-        return Err(format!("too long: at most {FILE_MAX} bytes are read"));
-    }
+    let bytes = read_within(path, FILE_LIMIT).map_err(|error| error.to_string())?;
     let text = plain_text(&bytes);
     let start = text.trim_start();
     let mut points = Points::default();
@@ -193,8 +188,11 @@ fn degrees(tag: &BytesStart<'_>, name: &str) -> f64 {
 }
 
 fn geojson(text: &str, points: &mut Points) -> Result<(), String> {
-    if text.len() > JSON_MAX {
-        return Err(format!("too long: at most {JSON_MAX} bytes of GeoJSON are read"));
+    JSON_LIMIT.check(text.len() as u64).map_err(|error| format!("GeoJSON: {error}"))?;
+    for (bracket, parts, limit) in JSON_PARTS_MAX {
+        if text.matches(bracket).nth(limit).is_some() {
+            return Err(format!("GeoJSON: more {parts} than the limit of {limit}"));
+        }
     }
     // A file may hold several documents: one per line, or separated by record separators.
     let text = text.replace('\u{1e}', " ");

@@ -8,6 +8,7 @@ use std::path::Path;
 use hailmesh_types::{GeoPoint, Place};
 
 use crate::exit::Failure;
+use crate::output::inert::{one_line, shortened};
 
 /// Speed for tracks without times when none is given, km/h.
 pub const SPEED_KMH: u16 = 25;
@@ -88,7 +89,7 @@ impl Route {
     pub fn read(path: &Path, speed_kmh: Option<u16>, known: Option<GeoPoint>) -> Result<Self, Failure> {
         file::read(path)
             .and_then(|lines| Self::new(lines, speed_kmh, known))
-            .map_err(|what| Failure::usage(format!("--route {}: {what}", path.display())))
+            .map_err(|what| Failure::usage(format!("--route {}: {}", path.display(), quoted(&what))))
     }
 
     fn new(lines: Lines, speed_kmh: Option<u16>, known: Option<GeoPoint>) -> Result<Self, String> {
@@ -127,7 +128,7 @@ impl Route {
         }
         let (stops, is_cut) = times::stops(&fixes, speed_kmh);
         let mut remarks = left_out.remarks();
-        remarks.extend(damage.map(|what| format!("the rest of the file is left out: {what}")));
+        remarks.extend(damage.map(|what| format!("the rest of the file is left out: {}", quoted(&what))));
         if is_cut {
             remarks.push("pauses of more than 6 hours are left out".to_owned());
         }
@@ -173,6 +174,11 @@ impl Route {
         let e7 = |value: i64| i32::try_from(value).unwrap_or_default();
         GeoPoint::from_e7(e7(lat), e7(lon)).unwrap_or(from.point)
     }
+}
+
+/// An error of a reader, which may quote any part of the file, on one short line.
+fn quoted(what: &str) -> String {
+    shortened(&one_line(what))
 }
 
 /// 180 degrees in 1e-7 degree.

@@ -257,8 +257,10 @@ fn what_a_file_can_cost_is_bounded() {
     assert!(refused(&deep).contains("more than 100"));
     let deep = format!("{{\"type\":\"LineString\",\"coordinates\":{}", "[".repeat(1_000_000));
     assert!(refused(&deep).contains("GeoJSON"));
+    let wide = format!("{{\"type\":\"Feature\",\"properties\":{{\"a\":[{}", "{},".repeat(1_000_000));
+    assert!(refused(&wide).contains("more objects than the limit of 1000000"));
     let many = format!("<gpx><trk><trkseg>{}", "<trkpt lat='1' lon='1'/>".repeat(200_001));
     assert!(refused(&many).contains("more than 200000 points"));
     let endless = Route::read(Path::new("/dev/zero"), None, None).unwrap_err();
-    assert!(endless.message.contains("too long"), "{}", endless.message);
+    assert!(endless.message.contains("limit of 64 MiB"), "{}", endless.message);
 }

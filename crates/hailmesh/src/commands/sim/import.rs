@@ -4,15 +4,17 @@ use std::fs::{self, File};
 use std::io::BufReader;
 use std::path::Path;
 
-use hailmesh_sim::import::{self, Area, Window};
-use hailmesh_sim::scenario::{EDGES, NODES, REQUESTS, VEHICLES};
+use hailmesh_node::home::open_within;
+use hailmesh_sim::import::{self, Area, EXTRACT_LIMIT, EXTRACT_WITH_AREA_LIMIT, TRIPS_LIMIT, Window};
+use hailmesh_sim::scenario::{EDGES, NODES, REQUESTS, TABLE_LIMIT, VEHICLES};
+use hailmesh_types::FileLimit;
 use serde_json::json;
 
 use super::run::unwritable;
 use super::scenario;
 use crate::cli::sim::{ImportFormat, SimImportArgs};
 use crate::exit::{Exit, Failure};
-use crate::output::Output;
+use crate::output::{Output, say};
 
 pub(super) fn run(args: &SimImportArgs, out: Output) -> Result<Exit, Failure> {
     let folder = match &args.format {
@@ -42,7 +44,8 @@ pub(super) fn run(args: &SimImportArgs, out: Output) -> Result<Exit, Failure> {
 
 fn roads(file: &Path, folder: &Path, area: Option<Area>, out: Output) -> Result<(), Failure> {
     let name = file.display().to_string();
-    let made = import::roads(&name, open(file)?, area).map_err(scenario::bad)?;
+    let limit = if area.is_some() { EXTRACT_WITH_AREA_LIMIT } else { EXTRACT_LIMIT };
+    let made = import::roads(&name, open(file, limit)?, area).map_err(scenario::bad)?;
     write(folder, NODES, &made.nodes)?;
     write(folder, EDGES, &made.edges)?;
     if made.may_lack_roads {
@@ -76,7 +79,11 @@ fn roads(file: &Path, folder: &Path, area: Option<Area>, out: Output) -> Result<
 
 fn demand(file: &Path, folder: &Path, window: &Window, out: Output) -> Result<(), Failure> {
     let name = file.display().to_string();
-    let made = import::trips(&name, open(file)?, window).map_err(scenario::bad)?;
+    let (made, warning) =
+        import::trips_with_warning(&name, open(file, TRIPS_LIMIT)?, window).map_err(scenario::bad)?;
+    if let Some(warning) = warning {
+        say(format!("warning: {warning}"));
+    }
     write(folder, REQUESTS, &made.requests)?;
     write(folder, VEHICLES, &made.vehicles)?;
     let skipped = &made.skipped;
@@ -110,11 +117,11 @@ fn area_of_roads(folder: &Path) -> Result<Option<Area>, Failure> {
     if !path.is_file() {
         return Ok(None);
     }
-    Area::of_nodes(&path.display().to_string(), open(&path)?).map(Some).map_err(scenario::bad)
+    Area::of_nodes(&path.display().to_string(), open(&path, TABLE_LIMIT)?).map(Some).map_err(scenario::bad)
 }
 
-fn open(path: &Path) -> Result<BufReader<File>, Failure> {
-    let file = File::open(path)
+fn open(path: &Path, limit: FileLimit) -> Result<BufReader<File>, Failure> {
+    let file = open_within(path, limit)
         .map_err(|error| Failure::new(Exit::BadConfig, format!("{}: {error}", path.display())))?;
     Ok(BufReader::new(file))
 }

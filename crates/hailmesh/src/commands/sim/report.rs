@@ -2,7 +2,9 @@
 
 use std::fs;
 
-use hailmesh_sim::report::Report;
+use hailmesh_node::home::read_within;
+use hailmesh_sim::report::{REPORT_LIMIT, Report};
+use hailmesh_types::plain_text;
 
 use super::run::{pages, print, unwritable};
 use crate::cli::sim::SimReportArgs;
@@ -11,11 +13,11 @@ use crate::output::Output;
 
 pub(super) fn run(args: &SimReportArgs, out: Output) -> Result<Exit, Failure> {
     let path = if args.report.is_dir() { args.report.join("report.json") } else { args.report.clone() };
-    let text = fs::read_to_string(&path).map_err(|error| {
+    let bytes = read_within(&path, REPORT_LIMIT).map_err(|error| {
         Failure::new(Exit::BadConfig, format!("{}: {error}", path.display()))
             .hint("`hailmesh sim run SCENARIO --out DIR` writes a report.json")
     })?;
-    let report = Report::from_json(&text)
+    let report = Report::from_json(&plain_text(&bytes))
         .map_err(|error| Failure::new(Exit::BadConfig, format!("{}: {error}", path.display())))?;
     let beside = path.parent().map(std::path::Path::to_path_buf).unwrap_or_default();
     let folder = args.out.clone().unwrap_or(beside);

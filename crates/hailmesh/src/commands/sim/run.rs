@@ -7,16 +7,19 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
+use clap::CommandFactory as _;
 use hailmesh_sim::baseline::{self, BaselineError};
 use hailmesh_sim::city::settings::RunError;
 use hailmesh_sim::city::{self, Settings, Violation};
+use hailmesh_sim::policy::P2P_ALIASES;
 use hailmesh_sim::report::{self, Column, Curves, Failed, Figures, Group, Map, Replay, Report, Summary};
 use hailmesh_sim::{Policy, RunOutcome, Scenario};
 
 use super::{machine, progress, replay, scenario};
+use crate::cli::Cli;
 use crate::cli::sim::SimRunArgs;
 use crate::exit::{Exit, Failure};
-use crate::output::Output;
+use crate::output::{Output, one_line, say};
 
 /// One run: its policy, fleet and seed.
 #[derive(Debug, Clone, Copy)]
@@ -42,6 +45,9 @@ struct Bench<'a> {
 pub(super) fn run(args: &SimRunArgs, out: Output) -> Result<Exit, Failure> {
     let begun = Instant::now();
     let policies = unique(&args.policy);
+    for alias in aliases() {
+        say(format!("warning: the policy {alias} runs as p2p: nodes have only one rule"));
+    }
     let names: Vec<String> = policies.iter().map(ToString::to_string).collect();
     let settings = super::settings(&args.conditions)?;
     // Checked first, so that a misspelt policy shows before the roads are loaded.
@@ -119,6 +125,14 @@ pub(super) fn run(args: &SimRunArgs, out: Output) -> Result<Exit, Failure> {
     bench.verdict(&broken, &failed, &seeds, &names)
 }
 
+/// The other names of `p2p` that the user gave; a parsed policy no longer shows them.
+fn aliases() -> Vec<&'static str> {
+    let line = Cli::command().try_get_matches().ok();
+    let run = line.as_ref().and_then(|line| line.subcommand_matches("sim")?.subcommand_matches("run"));
+    let given: Vec<_> = run.and_then(|run| run.get_raw("policy")).into_iter().flatten().collect();
+    P2P_ALIASES.into_iter().filter(|alias| given.iter().any(|name| name == alias)).collect()
+}
+
 impl Bench<'_> {
     /// One run.
     fn run(
@@ -174,7 +188,7 @@ impl Bench<'_> {
         policies: &[String],
     ) -> Result<Exit, Failure> {
         for (case, violation) in broken {
-            eprintln!(
+            say(format!(
                 "error: {}, {} cars, seed {}: {:.1} s: {}: {}",
                 case.policy,
                 case.fleet,
@@ -182,11 +196,11 @@ impl Bench<'_> {
                 violation.at_ms as f64 / 1_000.0,
                 violation.property,
                 violation.what
-            );
-            eprintln!("hint: {}", self.replay(*case));
+            ));
+            say(format!("hint: {}", self.replay(*case)));
         }
         for failure in failed {
-            eprintln!("error: assertion failed: {failure}");
+            say(format!("error: assertion failed: {failure}"));
         }
         if failed.is_empty() {
             return Ok(if broken.is_empty() { Exit::Ok } else { Exit::Failed });
@@ -198,7 +212,7 @@ impl Bench<'_> {
         for text in unique(&failed.iter().map(|failure| failure.assertion.clone()).collect::<Vec<_>>()) {
             command += &format!(" --assert {}", replay::quoted(&text));
         }
-        eprintln!("hint: repeat it with: {command}");
+        say(format!("hint: repeat it with: {command}"));
         Ok(Exit::AssertionFailed)
     }
 }
@@ -217,7 +231,9 @@ pub(super) fn print(summary: &Summary, out: Output) -> Result<(), Failure> {
     let left_out = if left_out > 0 { format!(", rows left out: {left_out}") } else { String::new() };
     out.line(format!(
         "\n{}: {} requests{left_out}; {:.1} s{rss}",
-        summary.scenario, summary.requests, summary.wall_s
+        one_line(&summary.scenario),
+        summary.requests,
+        summary.wall_s
     ))
 }
 
@@ -230,7 +246,10 @@ fn table(columns: &[Column], groups: &[Group<'_>], out: Output) -> Result<(), Fa
                 |value| format!("{value} {}", column.unit).trim_end().to_owned(),
             )
         });
-        [group.fleet.to_string(), group.policy.to_owned(), seed].into_iter().chain(cells).collect()
+        [group.fleet.to_string(), one_line(group.policy).into_owned(), seed]
+            .into_iter()
+            .chain(cells)
+            .collect()
     };
     let mut rows = Vec::new();
     for group in groups {

@@ -1,17 +1,19 @@
 //! Opens scenarios.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io::BufReader;
 use std::path::{Path, PathBuf};
 
+use hailmesh_node::home::{open_within, read_within};
 use hailmesh_sim::Scenario;
 use hailmesh_sim::scenario::{
-    Description, EDGES, Files, GridCity, NODES, REQUESTS, ScenarioError, Source, VEHICLES,
+    DESCRIPTION_LIMIT, Description, EDGES, Files, GridCity, NODES, REQUESTS, ScenarioError, Source,
+    TABLE_LIMIT, VEHICLES,
 };
 use hailmesh_types::plain_text;
 
 use crate::exit::{Exit, Failure};
-use crate::output::Output;
+use crate::output::{Output, one_line};
 
 /// The name of the synthetic city; a folder of this name is `./grid`.
 pub(super) const GRID: &str = "grid";
@@ -30,7 +32,7 @@ pub(super) fn load(name: &str, uniform_speed_kmh: Option<f64>, out: Output) -> R
 }
 
 fn find(name: &str, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Failure> {
-    let path = Path::new(name);
+    let path = &from_home(name);
     if name == GRID {
         return grid(&GridCity::default(), uniform_speed_kmh);
     }
@@ -65,10 +67,12 @@ fn grid(city: &GridCity, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Fai
 fn folder(path: &Path, shown: &str, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Failure> {
     let open = |file: &str| {
         let path = path.join(file);
-        match File::open(&path) {
+        match open_within(&path, TABLE_LIMIT) {
             Ok(file) => Ok(BufReader::new(file)),
-            Err(error) => Err(Failure::new(Exit::BadConfig, format!("{}: {error}", path.display()))
-                .hint(format!("a scenario folder holds {NODES}, {EDGES}, {REQUESTS} and {VEHICLES}"))),
+            Err(error) => {
+                Err(Failure::new(Exit::BadConfig, format!("{}: {error}", one_line(&path.to_string_lossy())))
+                    .hint(format!("a scenario folder holds {NODES}, {EDGES}, {REQUESTS} and {VEHICLES}")))
+            }
         }
     };
     let files = Files {
@@ -79,19 +83,27 @@ fn folder(path: &Path, shown: &str, uniform_speed_kmh: Option<f64>) -> Result<Sc
     };
     let whole = fs::canonicalize(path).unwrap_or_else(|_| path.to_path_buf());
     let name = whole.file_name().map_or_else(|| shown.into(), |name| name.to_string_lossy());
-    Scenario::from_files(&name, shown, files, uniform_speed_kmh).map_err(bad)
+    Scenario::from_files(&name, &one_line(shown), files, uniform_speed_kmh).map_err(bad)
 }
 
 fn described(path: &Path, shown: &str, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Failure> {
-    let bytes = fs::read(path).map_err(|error| Failure::new(Exit::BadConfig, format!("{shown}: {error}")))?;
+    let bytes = read_within(path, DESCRIPTION_LIMIT)
+        .map_err(|error| Failure::new(Exit::BadConfig, format!("{shown}: {error}")))?;
     let description = Description::from_toml(shown, &plain_text(&bytes)).map_err(bad)?;
     let speed = uniform_speed_kmh.or(description.uniform_speed_kmh);
     let scenario = match &description.source {
         Source::Grid(city) => grid(city, speed)?,
         Source::Folder(name) => {
-            let place: PathBuf = path.parent().unwrap_or(Path::new("")).join(name);
+            let place: PathBuf = path.parent().unwrap_or(Path::new("")).join(from_home(name));
             folder(&place, &place.display().to_string(), speed)?
         }
     };
     Ok(description.adjust(scenario))
+}
+
+/// A path whose `~` is the home of the user.
+fn from_home(path: &str) -> PathBuf {
+    let path = Path::new(path);
+    let below = path.strip_prefix("~").ok().zip(std::env::home_dir());
+    below.map_or_else(|| path.to_owned(), |(rest, home)| home.join(rest))
 }

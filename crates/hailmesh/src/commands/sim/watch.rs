@@ -1,8 +1,15 @@
 //! `hailmesh sim watch`.
 
+use std::io;
+use std::path::Path;
+
 use axum::Router;
 use axum::http::header;
 use axum::routing::get;
+use hailmesh_node::home::read_within;
+use hailmesh_types::{FileLimit, is_utf16, plain_text};
+use serde::Deserialize;
+use serde::de::IgnoredAny;
 
 use super::run::REPLAY;
 use crate::cli::sim::SimWatchArgs;
@@ -11,9 +18,21 @@ use crate::output::Output;
 use crate::page;
 use crate::signals::Signals;
 
+/// The largest replay: browsers hold no longer text.
+const REPLAY_LIMIT: FileLimit = FileLimit::mib(512);
+
+/// The fields without which the page has nothing to play.
+#[derive(Deserialize)]
+struct Playable {
+    #[serde(rename = "points")]
+    _points: IgnoredAny,
+    #[serde(rename = "runs")]
+    _runs: IgnoredAny,
+}
+
 pub(super) async fn run(args: &SimWatchArgs, out: Output) -> Result<Exit, Failure> {
-    let path = if args.results.is_file() { args.results.clone() } else { args.results.join(REPLAY) };
-    let replay = std::fs::read(&path).map_err(|error| {
+    let path = if args.results.is_dir() { args.results.join(REPLAY) } else { args.results.clone() };
+    let replay = read(&path).map_err(|error| {
         Failure::new(Exit::BadConfig, format!("{}: {error}", path.display()))
             .hint(format!("`hailmesh sim run SCENARIO --out DIR` writes a {REPLAY}"))
     })?;
@@ -30,4 +49,19 @@ pub(super) async fn run(args: &SimWatchArgs, out: Output) -> Result<Exit, Failur
     out.remark("Ctrl-C ends it");
     signals.next().await;
     Ok(Exit::Ok)
+}
+
+/// A replay in UTF-8.
+fn read(path: &Path) -> io::Result<Vec<u8>> {
+    let mut bytes = read_within(path, REPLAY_LIMIT)?;
+    // Decoding can make what is no text several times as large, so only what begins as a replay is decoded.
+    let start = &bytes[..bytes.len().min(64)];
+    let is_marked = is_utf16(start) || start.starts_with("\u{feff}".as_bytes());
+    if is_marked && plain_text(start).trim_start().starts_with('{') {
+        bytes = plain_text(&bytes).into_owned().into_bytes();
+    }
+    match serde_json::from_slice::<Playable>(&bytes) {
+        Ok(_) => Ok(bytes),
+        Err(error) => Err(io::Error::new(io::ErrorKind::InvalidData, format!("this is no replay: {error}"))),
+    }
 }

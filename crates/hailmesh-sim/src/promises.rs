@@ -1,4 +1,4 @@
-//! Other names for a part of [`checker`](crate::checker).
+//! Other names for a part of [`checker`].
 
 use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};

@@ -97,6 +97,24 @@ fn homes_of_9cefeb8_open_whole() {
     opens_whole("9cefeb8", "opens");
 }
 
+/// The driver was killed, and its tariff has fees above the bounds of P4.4.
+#[test]
+fn rides_and_receipts_of_3337542_keep_their_high_fees() {
+    let place = Place::new("fixture");
+    let home = unpack(&place, "3337542", "high-fees");
+    let node = place.node(&["driver", "--home", &home]);
+    let (again, released) = (text(&place.path("receipt")), fixture("3337542", "high-fees.receipt"));
+    let ride = "01MAR9DFMX5DC6YNYHCMPTJBAE";
+    assert!(place.run(&["--home", &home, "ride", "receipt", ride, "--out", &again]).status.success());
+    for file in [again, text(&released)] {
+        assert_eq!(place.json(0, &["verify", &file])["total"]["amount"], 831);
+    }
+    assert_eq!(node.terminate(), Some(0));
+    let receipt = hailmesh_wire::Receipt::decode(&fs::read(released).expect("read")).expect("a receipt");
+    let heard = hailmesh_wire::AnyStatement::decode(receipt.statements[0].clone());
+    assert!(heard.is_err_and(|error| error.to_string().contains("P4.4")), "the network takes such an offer");
+}
+
 #[tokio::test]
 async fn doctor_refuses_what_the_node_refuses_and_neither_changes_the_home() {
     for (change, reason) in [

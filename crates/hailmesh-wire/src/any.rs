@@ -40,6 +40,13 @@ macro_rules! any {
                 Self::decode_peeked(bytes, header)
             }
 
+            /// As [`AnyStatement::decode`] for a statement in a journal or a receipt.
+            pub(crate) fn decode_kept(bytes: Arc<[u8]>) -> Result<Self, DecodeError> {
+                match Header::peek(&bytes)?.kind()? {
+                    $( Kind::$kind => Signed::decode_kept(bytes).map(Self::$kind), )*
+                }
+            }
+
             /// Reads the rest of a statement from the header that [`Header::peek`] found
             /// in the same bytes.
             ///
@@ -80,7 +87,7 @@ macro_rules! any {
                 bytes: impl Into<Arc<[u8]>>,
                 signatures: &dyn Signatures,
             ) -> Result<Self, DecodeError> {
-                AnyStatement::decode(bytes)?.verify_with(signatures)
+                AnyStatement::decode_kept(bytes.into())?.verify_with(signatures)
             }
 
             /// The statement without the proof that its signature was checked.

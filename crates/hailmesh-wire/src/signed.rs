@@ -27,6 +27,15 @@ pub trait Body: Clone + Debug + PartialEq + Eq {
     /// The first clause that the bytes break.
     fn decode_body(bytes: &[u8]) -> Result<Self, DecodeError>;
 
+    /// As [`Body::decode_body`] for a body in a journal or a receipt, which keeps the bounds of
+    /// the release that signed it.
+    ///
+    /// # Errors
+    /// The first clause that the bytes break.
+    fn decode_kept_body(bytes: &[u8]) -> Result<Self, DecodeError> {
+        Self::decode_body(bytes)
+    }
+
     /// The addressee of a direct statement.
     fn to(&self) -> Option<&PublicKey>;
 
@@ -88,13 +97,27 @@ impl<T: Body> Signed<T> {
 
     /// Reads the rest of a statement whose header is known.
     pub(crate) fn from_header(bytes: Arc<[u8]>, header: Header) -> Result<Self, DecodeError> {
+        Self::read(bytes, header, T::decode_body)
+    }
+
+    /// As [`Signed::decode`] for a statement in a journal or a receipt.
+    pub(crate) fn decode_kept(bytes: Arc<[u8]>) -> Result<Self, DecodeError> {
+        let header = Header::peek(&bytes)?;
+        Self::read(bytes, header, T::decode_kept_body)
+    }
+
+    fn read(
+        bytes: Arc<[u8]>,
+        header: Header,
+        decode_body: impl FnOnce(&[u8]) -> Result<T, DecodeError>,
+    ) -> Result<Self, DecodeError> {
         let kind = header.kind()?;
         if kind != T::KIND {
             return Err(DecodeError::new("P4.1", format!("a {kind}: expected a {}", T::KIND)));
         }
         let raw = &bytes[header.body.clone()];
         // The body comes first: refusing it is cheaper than decompressing a key.
-        let body = T::decode_body(raw)?;
+        let body = decode_body(raw)?;
         let signer = PublicKey::from_bytes(&header.signer)
             .map_err(|error| DecodeError::new("P2.8", format!("signer: {error}")))?;
         let id = header.id(raw);
@@ -269,7 +292,7 @@ impl<T: Body> Verified<T> {
         bytes: impl Into<Arc<[u8]>>,
         signatures: &dyn Signatures,
     ) -> Result<Self, DecodeError> {
-        Signed::decode(bytes)?.verify_with(signatures)
+        Signed::decode_kept(bytes.into())?.verify_with(signatures)
     }
 
     /// The statement without the proof that its signature was checked.

@@ -61,7 +61,15 @@ pub(crate) fn encode<C: Codec>(value: &C::Value) -> Vec<u8> {
 
 /// Decodes the one canonical encoding of a value (P2.4).
 pub(crate) fn decode<C: Codec>(bytes: &[u8]) -> Result<C::Value, DecodeError> {
-    let mut input = Reader::new(bytes);
+    read_whole::<C>(Reader::new(bytes), bytes)
+}
+
+/// As [`decode`] for a value that a journal or a receipt has kept, within the bounds of any release.
+pub(crate) fn decode_kept<C: Codec>(bytes: &[u8]) -> Result<C::Value, DecodeError> {
+    read_whole::<C>(Reader { is_kept: true, ..Reader::new(bytes) }, bytes)
+}
+
+fn read_whole<C: Codec>(mut input: Reader<'_>, bytes: &[u8]) -> Result<C::Value, DecodeError> {
     let value = C::read(&mut input)?;
     input.end()?;
     let mut again = Writer::with_capacity(bytes.len());
@@ -178,11 +186,13 @@ impl RecordWriter<'_> {
 /// in [`decode`] refuses them.
 pub(crate) struct Reader<'b> {
     decoder: Decoder<'b>,
+    /// Whether the bytes come from a journal or a receipt, not from the network.
+    is_kept: bool,
 }
 
 impl<'b> Reader<'b> {
     pub(crate) fn new(bytes: &'b [u8]) -> Self {
-        Self { decoder: Decoder::new(bytes) }
+        Self { decoder: Decoder::new(bytes), is_kept: false }
     }
 
     pub(crate) fn position(&self) -> usize {

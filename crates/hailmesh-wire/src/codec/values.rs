@@ -446,7 +446,22 @@ impl Codec for Tariff {
             surge: record.take::<u16>("surge")?,
         };
         record.close()?;
-        tariff.check().map_err(|error| DecodeError::new("P4.4", error.to_string()))?;
+        let bounded = if input.is_kept { without_first_release_fees(tariff) } else { tariff };
+        bounded.check().map_err(|error| DecodeError::new("P4.4", error.to_string()))?;
         Ok(tariff)
+    }
+}
+
+/// A tariff without the fees that release 3337542 allows, whose bounds are wider than those of P4.4.
+/// Its signed offers cannot be migrated, and its rides and receipts need them.
+fn without_first_release_fees(tariff: Tariff) -> Tariff {
+    const WAIT_PER_MIN_MAX: u64 = 10_000_000;
+    let fee_max = 5 * u64::from(tariff.minimum.max(tariff.base));
+    let beyond = |fee: u32, max: u64| if u64::from(fee) <= max { 0 } else { fee };
+    Tariff {
+        wait_per_min: beyond(tariff.wait_per_min, WAIT_PER_MIN_MAX),
+        cancel_fee: beyond(tariff.cancel_fee, fee_max),
+        no_show_fee: beyond(tariff.no_show_fee, fee_max),
+        ..tariff
     }
 }

@@ -114,7 +114,7 @@ impl Receipt {
     ) -> Self {
         let mut found: Vec<(usize, AnyStatement)> = Vec::new();
         for bytes in statements {
-            let Ok(statement) = AnyStatement::decode(bytes) else { continue };
+            let Ok(statement) = AnyStatement::decode_kept(bytes) else { continue };
             let Some(rank) = rank(statement.kind()) else { continue };
             if !found.iter().any(|(_, known)| known.id() == statement.id()) {
                 found.push((rank, statement));

@@ -131,7 +131,7 @@ fn check_container(receipt: &Receipt) -> Result<(), DecodeError> {
 
 fn decode_all(envelopes: &[Arc<[u8]>], network: NetworkId) -> Result<Vec<AnyStatement>, DecodeError> {
     let decode = |bytes: &Arc<[u8]>| {
-        let statement = AnyStatement::decode(Arc::clone(bytes))?;
+        let statement = AnyStatement::decode_kept(Arc::clone(bytes))?;
         check_readable(&statement, network)?;
         Ok(statement)
     };

@@ -60,6 +60,10 @@ macro_rules! body {
                 $crate::codec::decode::<Self>(bytes)
             }
 
+            fn decode_kept_body(bytes: &[u8]) -> Result<Self, $crate::DecodeError> {
+                $crate::codec::decode_kept::<Self>(bytes)
+            }
+
             fn to(&self) -> Option<&hailmesh_types::PublicKey> {
                 let $to_body = self;
                 $to

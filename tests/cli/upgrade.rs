@@ -70,6 +70,7 @@ fn opens_whole(release: &str, before: &str) {
         assert_holds(&show(open["ride_id"].as_str().expect("an id")), open, "open");
         for (ride, receipt) in expected[role]["receipts"].as_object().expect("rides") {
             assert_holds(&show(ride), &expected[role]["api"][format!("/v1/rides/{ride}")], ride);
+            assert_eq!(show(ride)["eta_ms"].is_u64(), release == "3337542", "as its release shows it");
             let receipt = receipt.as_str().expect("a name");
             let again = text(&place.path(receipt));
             assert!(place.run(&["--home", &home, "ride", "receipt", ride, "--out", &again]).status.success());

@@ -64,7 +64,7 @@ pub struct RideView {
     /// Every state it went through, oldest first.
     pub history: Vec<Step>,
     /// What is left of the drive to the pickup, by the car's latest position or else by what
-    /// the driver last said; none once it is there.
+    /// the driver last said; none once it is there. An ended ride of release 3337542 keeps the latter.
     pub eta: Option<Duration>,
     /// Milliseconds from the first REQUEST to FIRM (riders).
     pub settle_ms: Option<u64>,

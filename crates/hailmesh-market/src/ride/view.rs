@@ -27,7 +27,7 @@ impl Shared {
         view.doubt = agreement
             .filter(|one| one.ended.is_none() && one.role() == Role::Rider)
             .and_then(|one| one.doubt(self.origin(Some(one.peer()))));
-        view.eta = agreement.and_then(|one| self.eta_left(now, one));
+        view.eta = agreement.and_then(|one| self.eta_left(now, one)).or(view.eta);
         view.sharing = agreement.is_some_and(|one| self.shares_with(one));
         view.silent = agreement
             .is_some_and(|one| one.ended.is_none() && one.is_firm() && !self.peers.contains_key(&one.peer()));
@@ -101,7 +101,7 @@ pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>)
         disputes: agreement.map(disputes).unwrap_or_default(),
         created: entry.created,
         history: entry.history.clone(),
-        eta: None,
+        eta: agreement.and_then(first_release_eta),
         settle_ms: entry.settle_ms,
         asked: entry.asked,
         boarding_code: code,
@@ -121,6 +121,12 @@ pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>)
         choice: entry.choice.clone(),
         wanted: None,
     }
+}
+
+/// An ended ride of release 3337542 shows the last ETA that its driver stated, as in that release.
+/// The migration gives its pickup zeros for the commitment to the contact.
+fn first_release_eta(one: &Agreement) -> Option<Duration> {
+    one.ended.and(one.eta).filter(|_| one.pickup().is_some_and(|place| *place.contact.as_bytes() == [0; 32]))
 }
 
 /// What the driver's VOID claims, unless the rider has signed the bill after all.

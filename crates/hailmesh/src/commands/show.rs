@@ -36,7 +36,7 @@ pub(super) async fn run(found: &Found, out: Output) -> Result<(), Failure> {
     for dispute in &ride.disputes {
         add("disputed", Some(format!("by the {}: {}", dispute.by, output::theirs(&dispute.text))));
     }
-    add("eta", arrival(ride));
+    add("eta", arrival(ride).filter(|_| is_open(summary)));
     let relayed = ride.relayed.then_some("over a relay, which cannot read it");
     add("connection", silence(ride).or(relayed).map(str::to_owned));
     add("asked for", ride.wanted.as_ref().map(wanted));

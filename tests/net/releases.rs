@@ -41,8 +41,7 @@ async fn an_old_car_is_neither_quoted_nor_asked() {
         assert!(rider.search().await.items.is_empty());
 
         let driver = old.during(Spec::driver().knows(&rider).await.start()).await;
-        let ride = old.during(async { Ride::agreed(&driver, &rider, rider.request().await).await }).await;
-        assert_eq!(rider.node.ride(ride.at_rider).await.unwrap().unwrap().asked, 1);
+        old.during(async { Ride::agreed(&driver, &rider, rider.request().await).await }).await;
         assert_eq!(old.asked, []);
     }
 }

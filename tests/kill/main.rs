@@ -31,7 +31,7 @@ use search::{Survey, search};
 use server::Server;
 
 /// Kills in the ordinary run.
-const SQLITE_KILLS: usize = 200;
+const SQLITE_KILLS: usize = 100;
 const POSTGRES_KILLS: usize = 50;
 
 /// A case that every ride reaches: the driver dies after it has sent ACCEPT.

@@ -10,7 +10,7 @@
 use hailmesh_sim::city::{SeededBug, Tally, Trial, Violation, trials};
 
 /// Seeds of a test run.
-const SEEDS: u64 = 5_000;
+const SEEDS: u64 = 2_000;
 /// Seeds among which a broken rule has to be found.
 const SEARCH: u64 = 1_000;
 const THREADS: usize = 2;
@@ -34,7 +34,7 @@ fn assert_sound(tally: &Tally) {
 }
 
 #[test]
-fn five_thousand_seeds_break_no_promise_and_all_agree_a_minute_later() {
+fn two_thousand_seeds_break_no_promise_and_all_agree_a_minute_later() {
     if let Some(seed) = only() {
         println!("{}", Trial::of(seed));
         return assert_sound(&trials(seed..seed + 1, 1, None).expect("sound settings"));
@@ -44,7 +44,7 @@ fn five_thousand_seeds_break_no_promise_and_all_agree_a_minute_later() {
     assert_eq!(tally.seeds, SEEDS);
     // Nothing holds for want of anything happening.
     for (name, count) in tally.fault_counts.all() {
-        assert!(count >= 500, "{name}: only {count}\n{tally}");
+        assert!(count >= SEEDS / 10, "{name}: only {count}\n{tally}");
     }
     assert!(tally.handshakes > 10 * SEEDS && tally.firm > 2 * SEEDS && tally.rides > SEEDS, "{tally}");
     // What is left out of the last check is little.

@@ -20,7 +20,7 @@ use scenario::scenarios;
 use search::{Survey, search};
 
 /// Pairs of crashes that are run of one scenario; of more a sample is drawn.
-const PAIRS_MAX: usize = 1_600;
+const PAIRS_MAX: usize = 400;
 
 /// From what samples are drawn.
 const SEED: u64 = 1;

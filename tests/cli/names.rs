@@ -7,7 +7,6 @@ use std::process::Command;
 
 use hailmesh_net::{Config, Event, Events, Handle, Multiaddr, SendFailure, Service, peer_key};
 
-use crate::machine::{has, may_unshare};
 use crate::process::{AT, DEADLINE, Place, finish, texts};
 
 /// Set for the copy of this test that runs in the namespaces.
@@ -19,12 +18,10 @@ const BARE_MACHINE: &str = "ip link set lo up && ip addr add 10.9.0.1/16 dev lo 
 const CAR: &str = "/ip4/127.0.0.1/tcp/4001";
 
 #[test]
+#[cfg_attr(lacks = "namespaces", ignore = "needs unshare, ip and user namespaces")]
 fn a_node_that_starts_before_the_network_resolves_names_later() {
     if std::env::var_os(INSIDE).is_some() {
         return on_a_bare_machine();
-    }
-    if !has("ip") || !may_unshare("-rmn") {
-        return;
     }
     let name = "names::a_node_that_starts_before_the_network_resolves_names_later";
     let mut inside = Command::new("unshare");

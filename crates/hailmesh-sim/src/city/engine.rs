@@ -128,14 +128,16 @@ type Worker = (Sender<Job>, Receiver<Shard>);
 /// How often a thread looks for a message before it sleeps: about a millisecond, as long as most windows
 /// take. To wake a thread for each takes longer.
 const LOOKS: u32 = 20_000;
+const YIELD_EVERY: u32 = 200;
 
 /// The next message, as soon as it comes.
 fn receive<T>(from: &Receiver<T>) -> Result<T, RecvError> {
-    for _ in 0..LOOKS {
+    for look in 0..LOOKS {
         if let Ok(message) = from.try_recv() {
             return Ok(message);
         }
-        std::hint::spin_loop();
+        // On a busy machine, the sender may be waiting for this core.
+        if look % YIELD_EVERY == 0 { std::thread::yield_now() } else { std::hint::spin_loop() }
     }
     from.recv()
 }

@@ -13,6 +13,7 @@
 #![forbid(unsafe_code)]
 
 mod cell;
+mod csv;
 mod file_limit;
 mod geo;
 mod ids;
@@ -28,6 +29,7 @@ mod time;
 mod vehicle;
 
 pub use cell::{Bounds, Cell, CellError, CellRect, Resolution};
+pub use csv::csv_field;
 pub use file_limit::FileLimit;
 pub use geo::{GeoError, GeoPoint};
 pub use ids::{AgreementId, Hash, KeyError, NetworkName, NetworkNameError, PeerKey, PublicKey, StatementId};
@@ -36,6 +38,6 @@ pub use place::Place;
 pub use private::Private;
 pub use role::Role;
 pub use tariff::{FareBreakdown, FareError, SURGE_MAX, SURGE_ONE, Tariff, TariffError};
-pub use text::{Text, TextError, is_utf16, plain_text};
+pub use text::{Text, TextError, is_utf16, plain_text, visible};
 pub use time::{Duration, TIME_MAX_MS, TIME_MIN_MS, TimeError, Timestamp};
 pub use vehicle::{Class, ClassError, Features, SEATS_MAX, Seats, SeatsError};

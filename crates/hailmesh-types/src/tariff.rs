@@ -164,6 +164,30 @@ impl Tariff {
         (waits_like || self.has_usual_waiting()) && (cancels_like || self.has_usual_cancelling())
     }
 
+    /// Lowers the price of waiting and the fees to their bounds (P4.4), which follow from the other prices.
+    /// Returns the fields that were above them.
+    pub fn cap_fees(&mut self) -> Vec<TariffError> {
+        let (wait_max, fee_max) = (self.wait_max(), self.fee_max());
+        let fees = [
+            ("wait_per_min", &mut self.wait_per_min, wait_max),
+            ("cancel_fee", &mut self.cancel_fee, fee_max),
+            ("no_show_fee", &mut self.no_show_fee, fee_max),
+        ];
+        let cap = |(field, fee, max): (_, &mut u32, u32)| {
+            let value = std::mem::replace(fee, max.min(*fee));
+            (value > max).then_some(TariffError { field, value: value.into(), min: 0, max: max.into() })
+        };
+        fees.into_iter().filter_map(cap).collect()
+    }
+
+    fn fee_max(&self) -> u32 {
+        self.minimum.max(self.base)
+    }
+
+    fn wait_max(&self) -> u32 {
+        self.per_min.max(self.fee_max() / WAIT_MIN)
+    }
+
     /// Checks the bounds of P4.4.
     ///
     /// # Errors
@@ -180,10 +204,9 @@ impl Tariff {
         ] {
             within(field, value.into(), 0, RATE_MAX.into())?;
         }
-        let wait_max = self.per_min.max(self.minimum.max(self.base) / WAIT_MIN);
-        within("wait_per_min", self.wait_per_min.into(), 0, wait_max.into())?;
+        within("wait_per_min", self.wait_per_min.into(), 0, self.wait_max().into())?;
         within("wait_free", self.wait_free.as_millis().into(), 0, WAIT_FREE_MAX_MS.into())?;
-        let fee_max = u64::from(self.minimum.max(self.base));
+        let fee_max = u64::from(self.fee_max());
         within("cancel_fee", self.cancel_fee.into(), 0, fee_max)?;
         let (least, most) = (*CANCEL_FREE_MS.start(), *CANCEL_FREE_MS.end());
         within("cancel_free", self.cancel_free.as_millis().into(), least.into(), most.into())?;

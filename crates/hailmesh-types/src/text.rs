@@ -3,8 +3,13 @@
 use std::borrow::Cow;
 use std::fmt;
 
+/// Ends or begins a text that is cut.
+const ELLIPSIS: char = '…';
+
 /// UTF-8 of at most `N` bytes without control or bidirectional-override characters
 /// (P2, table of types). Compared as bytes, never normalised.
+///
+/// On the card of a rider or a vehicle `N` counts characters ([`Text::of_characters`], P5.3).
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Text<const N: usize>(String);
 
@@ -22,6 +27,14 @@ pub enum TextError {
     /// A character that could hide or reorder other characters.
     #[error("text holds U+{:04X}, a control or direction character", u32::from(*.0))]
     Forbidden(char),
+    /// More than `N` characters.
+    #[error("text of {got} characters: at most {max} are allowed")]
+    TooManyCharacters {
+        /// Characters found.
+        got: usize,
+        /// Characters allowed.
+        max: usize,
+    },
 }
 
 impl<const N: usize> Text<N> {
@@ -35,10 +48,65 @@ impl<const N: usize> Text<N> {
         if text.len() > N {
             return Err(TextError::TooLong { got: text.len(), max: N });
         }
+        Self::of_characters(text)
+    }
+
+    /// Checks a text of at most `N` characters, however many bytes they take.
+    ///
+    /// # Errors
+    /// [`TextError::TooManyCharacters`], or [`TextError::Forbidden`] as for [`Text::new`].
+    pub fn of_characters(text: impl Into<String>) -> Result<Self, TextError> {
+        let text = text.into();
+        let got = text.chars().count();
+        if got > N {
+            return Err(TextError::TooManyCharacters { got, max: N });
+        }
         match text.chars().find(|c| is_forbidden(*c)) {
             Some(c) => Err(TextError::Forbidden(c)),
             None => Ok(Self(text)),
         }
+    }
+
+    /// Takes what a user has typed or pasted: its [`visible`] characters, at most `N`.
+    ///
+    /// # Errors
+    /// [`TextError::TooManyCharacters`].
+    pub fn typed(text: &str) -> Result<Self, TextError> {
+        Self::of_characters(visible(text))
+    }
+
+    /// As [`Text::typed`], for a telephone number: with the digits and hyphens that every phone dials.
+    ///
+    /// # Errors
+    /// [`TextError::TooManyCharacters`].
+    pub fn phone(text: &str) -> Result<Self, TextError> {
+        let plain = |c| match c {
+            '\u{200c}' | '\u{200d}' => None,
+            '\u{2010}'..='\u{2015}' | '\u{2212}' | '－' => Some('-'),
+            '＋' => Some('+'),
+            _ => Some(ascii_digit(c).unwrap_or(c)),
+        };
+        Self::typed(&text.chars().filter_map(plain).collect::<String>())
+    }
+
+    /// The text if it has at most `bytes` bytes, else as much of its beginning as fits with an ellipsis.
+    #[must_use]
+    pub fn beginning(&self, bytes: usize) -> Self {
+        if self.0.len() <= bytes {
+            return self.clone();
+        }
+        let end = self.0.floor_char_boundary(bytes.saturating_sub(ELLIPSIS.len_utf8()));
+        Self(format!("{}{ELLIPSIS}", &self.0[..end]))
+    }
+
+    /// As [`Text::beginning`], but keeps the end.
+    #[must_use]
+    pub fn end(&self, bytes: usize) -> Self {
+        if self.0.len() <= bytes {
+            return self.clone();
+        }
+        let start = self.0.ceil_char_boundary(self.0.len() - bytes + ELLIPSIS.len_utf8());
+        Self(format!("{ELLIPSIS}{}", &self.0[start..]))
     }
 
     /// The text.
@@ -59,6 +127,28 @@ impl<const N: usize> Text<N> {
 fn is_forbidden(c: char) -> bool {
     c.is_control()
         || matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+}
+
+/// What a reader sees of a text. Line breaks, tabs and other spaces become plain spaces, and none stands at
+/// either end. Control characters and the invisible marks that come with pasted text are dropped. Joiners
+/// stay, because Persian, Indic scripts and emoji are spelled with them.
+#[must_use]
+pub fn visible(text: &str) -> String {
+    let is_invisible = |c| {
+        is_forbidden(c)
+            || matches!(c, '\u{ad}' | '\u{34f}' | '\u{180e}' | '\u{200b}' | '\u{2060}'..='\u{206f}')
+            || matches!(c, '\u{feff}' | '\u{fff9}'..='\u{fffb}' | '\u{e0000}'..='\u{e007f}')
+    };
+    let spaced = text.chars().map(|c| if c.is_whitespace() { ' ' } else { c });
+    let seen: String = spaced.filter(|c| !is_invisible(*c)).collect();
+    seen.trim_matches([' ', '\u{200c}', '\u{200d}']).to_owned()
+}
+
+/// The ASCII digit for one that a keyboard for Arabic, Persian, Hindi, Bengali, Thai, Lao, Burmese, Khmer or
+/// Japanese types.
+pub(crate) fn ascii_digit(c: char) -> Option<char> {
+    let zeros = ['٠', '۰', '०', '০', '๐', '໐', '၀', '០', '０'];
+    zeros.into_iter().find_map(|zero| char::from_digit(u32::from(c).checked_sub(zero.into())?, 10))
 }
 
 impl<const N: usize> fmt::Debug for Text<N> {
@@ -118,6 +208,29 @@ mod tests {
         }
         assert_eq!(plain_text(b"K\xf6ln"), "K\u{fffd}ln");
         assert_eq!(plain_text(b""), "");
+    }
+
+    #[test]
+    fn typed_text_counts_the_characters_that_are_seen() {
+        let name = Text::<22>::typed("\u{feff} Анастасия\u{a0}Алексан\u{ad}дрова\u{200e}\r\n").unwrap();
+        assert_eq!(name.as_str(), "Анастасия Александрова");
+        assert_eq!(Text::<21>::typed(name.as_str()), Err(TextError::TooManyCharacters { got: 22, max: 21 }));
+        assert_eq!(
+            Text::<9>::typed("علی\u{200c}رضا").unwrap().as_str().chars().count(),
+            7,
+            "the joiner stays"
+        );
+        for pasted in ["\u{202a}+1 202\u{2011}555\u{202c}", "＋۱\u{a0}۲۰۲-۵۵۵"] {
+            assert_eq!(Text::<24>::phone(pasted).unwrap().as_str(), "+1 202-555");
+        }
+    }
+
+    #[test]
+    fn a_text_is_cut_between_characters_and_shows_it() {
+        let plate = Text::<16>::typed("品川 300 あ 12-34").unwrap();
+        assert_eq!(plate.end(16).as_str(), "…300 あ 12-34");
+        assert_eq!(plate.beginning(16).as_str(), "品川 300 …");
+        assert_eq!((plate.end(20), plate.beginning(20)), (plate.clone(), plate));
     }
 
     #[test]

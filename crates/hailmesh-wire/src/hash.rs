@@ -5,6 +5,7 @@ use hailmesh_types::{AgreementId, Hash, PublicKey, StatementId, Tariff, Timestam
 use sha2::{Digest, Sha256};
 
 use crate::codec::{self, codes};
+use crate::place::short_card;
 use crate::{NetworkId, Opening};
 
 /// How long a proof of work is valid, milliseconds.
@@ -54,9 +55,21 @@ pub fn board_hash(secret: &[u8; 16]) -> Hash {
     Hash::from_bytes(prefixed("hailmesh-board-v1", &[secret]))
 }
 
-/// The salted commitment to an opening.
+/// The salted commitment to an opening. That of a card is the commitment to its [short form](short_form).
 #[must_use]
 pub fn commit(purpose: Purpose, opening: &Opening) -> Hash {
+    salted(purpose, short_form(purpose, opening).as_ref().unwrap_or(opening))
+}
+
+/// The opening of a card for readers that count bytes, if the card is too long for them (P5.3). Its salt is
+/// the hash of the whole card, so one commitment binds both forms.
+#[must_use]
+pub fn short_form(purpose: Purpose, opening: &Opening) -> Option<Opening> {
+    let content = short_card(purpose, opening)?;
+    Some(Opening { salt: *salted(purpose, opening).as_bytes(), content })
+}
+
+fn salted(purpose: Purpose, opening: &Opening) -> Hash {
     let content: [&[u8]; 3] = [&[purpose.code()], &opening.salt, &opening.content];
     Hash::from_bytes(prefixed("hailmesh-commit-v1", &content))
 }

@@ -59,7 +59,9 @@ pub use fare::{
 pub use frame::{
     Attachment, Frame, FrameContent, FrameTooLong, Near, Opening, Position, pad, padded_size, unpad,
 };
-pub use hash::{Purpose, agreement_id, board_hash, commit, pow_ok, pow_search, prefixed, tariff_hash};
+pub use hash::{
+    Purpose, agreement_id, board_hash, commit, pow_ok, pow_search, prefixed, short_form, tariff_hash,
+};
 pub use heard::Heard;
 pub use kind::Kind;
 pub use place::{ContactCard, DropPlace, PickupPlace, VehicleCard};

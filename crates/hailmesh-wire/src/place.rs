@@ -6,10 +6,13 @@ use std::fmt;
 use hailmesh_types::{GeoPoint, Hash, PeerKey, Text};
 
 use crate::codec::{self, Codec, Reader, RecordReader, RecordWriter, Secret, Writer};
+use crate::limits::OPENING_CONTENT_BYTES_MAX;
 use crate::statements::Addrs;
-use crate::{Address, DecodeError, Opening};
+use crate::{Address, DecodeError, Opening, Purpose};
 
 const CLAUSE: &str = "P5.3";
+/// Most bytes of a contact card that are not text: the heads of the record and of three strings.
+const CONTACT_HEADS_BYTES: usize = 8;
 
 /// Where to pick up the rider, and how to reach the rider's node.
 #[derive(Clone, PartialEq, Eq)]
@@ -90,6 +93,46 @@ opening!(ContactCard, "<contact>");
 opening!(DropPlace, "<destination>");
 opening!(VehicleCard, "<vehicle>");
 
+/// The short form of a card: each text cut to as many bytes as it may have characters (P5.3). None for a
+/// card that is short already, and for other openings.
+pub(crate) fn short_card(purpose: Purpose, opening: &Opening) -> Option<Vec<u8>> {
+    fn cut<const N: usize>(text: &Text<N>) -> Text<N> {
+        text.beginning(N)
+    }
+    let content = match purpose {
+        Purpose::Pickup | Purpose::Drop => return None,
+        Purpose::Contact => {
+            let ContactCard { name, phone, note } = &ContactCard::from_opening(opening).ok()?;
+            codec::encode::<ContactCard>(&ContactCard { name: cut(name), phone: cut(phone), note: cut(note) })
+        }
+        Purpose::Vehicle => {
+            let card = VehicleCard::from_opening(opening).ok()?;
+            // The number tells cars apart. It ends a plate in Japan, and begins it in Thailand.
+            let digits = |part: &Text<16>| part.as_str().bytes().filter(u8::is_ascii_digit).count();
+            let plate = std::cmp::max_by_key(card.plate.end(16), cut(&card.plate), digits);
+            let (model, colour) = (cut(&card.model), cut(&card.colour));
+            codec::encode::<VehicleCard>(&VehicleCard { plate, model, colour, ..card })
+        }
+    };
+    (content != opening.content).then_some(content)
+}
+
+/// A text on a card: at most `N` characters.
+struct Characters<const N: usize>;
+
+impl<const N: usize> Codec for Characters<N> {
+    type Value = Text<N>;
+
+    fn write(value: &Text<N>, out: &mut Writer) {
+        out.bytes(value.as_str().as_bytes());
+    }
+
+    fn read(input: &mut Reader<'_>) -> Result<Text<N>, DecodeError> {
+        let text = std::str::from_utf8(input.bytes()?).map_err(|_| DecodeError::value("is not UTF-8"))?;
+        Text::of_characters(text).map_err(|error| DecodeError::value(error.to_string()))
+    }
+}
+
 pub(crate) fn put_point(record: &mut RecordWriter<'_>, point: GeoPoint) {
     record.put_int(point.lat_e7());
     record.put_int(point.lon_e7());
@@ -134,18 +177,19 @@ impl Codec for ContactCard {
 
     fn write(card: &Self, out: &mut Writer) {
         let mut record = out.record();
-        record.put::<Text<32>>(&card.name);
-        record.put::<Text<24>>(&card.phone);
-        record.put::<Text<200>>(&card.note);
+        record.put::<Characters<32>>(&card.name);
+        record.put::<Characters<24>>(&card.phone);
+        let used = CONTACT_HEADS_BYTES + card.name.as_str().len() + card.phone.as_str().len();
+        record.put::<Characters<200>>(&card.note.beginning(OPENING_CONTENT_BYTES_MAX - used));
         record.close();
     }
 
     fn read(input: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let mut record = input.record(CLAUSE)?;
         let card = Self {
-            name: record.take::<Text<32>>("name")?,
-            phone: record.take::<Text<24>>("phone")?,
-            note: record.take::<Text<200>>("note")?,
+            name: record.take::<Characters<32>>("name")?,
+            phone: record.take::<Characters<24>>("phone")?,
+            note: record.take::<Characters<200>>("note")?,
         };
         record.close()?;
         Ok(card)
@@ -175,9 +219,9 @@ impl Codec for VehicleCard {
 
     fn write(card: &Self, out: &mut Writer) {
         let mut record = out.record();
-        record.put::<Text<16>>(&card.plate);
-        record.put::<Text<32>>(&card.model);
-        record.put::<Text<16>>(&card.colour);
+        record.put::<Characters<16>>(&card.plate);
+        record.put::<Characters<32>>(&card.model);
+        record.put::<Characters<16>>(&card.colour);
         record.put::<Option<Hash>>(&card.photo);
         record.put::<Option<Secret<32>>>(&card.credential_salt);
         record.close();
@@ -186,9 +230,9 @@ impl Codec for VehicleCard {
     fn read(input: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let mut record = input.record(CLAUSE)?;
         let card = Self {
-            plate: record.take::<Text<16>>("plate")?,
-            model: record.take::<Text<32>>("model")?,
-            colour: record.take::<Text<16>>("colour")?,
+            plate: record.take::<Characters<16>>("plate")?,
+            model: record.take::<Characters<32>>("model")?,
+            colour: record.take::<Characters<16>>("colour")?,
             photo: record.take::<Option<Hash>>("photo")?,
             credential_salt: record.take::<Option<Secret<32>>>("credential_salt")?,
         };

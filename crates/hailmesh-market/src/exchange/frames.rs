@@ -3,13 +3,11 @@
 use std::sync::Arc;
 
 use hailmesh_types::{Duration, PeerKey, PublicKey, StatementId, Timestamp};
-use hailmesh_wire::{
-    Address, AnyStatement, Attachment, Extensions, Frame, Header, Kind, Reject, RejectReason,
-};
+use hailmesh_wire::{Address, AnyStatement, Extensions, Frame, Header, Kind, Reject, RejectReason};
 
 use super::{About, Responder};
 use crate::input::OutboundId;
-use crate::journal::{SecretPurpose, SlotRef};
+use crate::journal::SlotRef;
 use crate::output::Output;
 use crate::shared::{Shared, Signer};
 use crate::timers::Timer;
@@ -87,11 +85,7 @@ impl Shared {
         let frame = Frame::statement(bytes);
         let Some(one) = self.agreements.get(&slot) else { return frame };
         // Only to the peer that brought the CONFIRM: the agreement's peer is that one.
-        let vehicle = one.opening(SecretPurpose::Vehicle).filter(|_| kind == Kind::Ack);
-        match vehicle.map(Attachment::VehicleOpening) {
-            Some(opening) => frame.with(opening),
-            None => frame,
-        }
+        if kind == Kind::Ack { one.vehicle_shown().fold(frame, Frame::with) } else { frame }
     }
 
     /// Sends the statements of the outbox that are due.

@@ -4,7 +4,7 @@
 //! such a commitment.
 
 use hailmesh_types::Role;
-use hailmesh_wire::{Attachment, Frame, FrameContent, Opening, PickupPlace, Purpose, commit};
+use hailmesh_wire::{Attachment, Frame, FrameContent, Opening, PickupPlace, Purpose, commit, short_form};
 
 use super::agreement::{Agreement, opening_bytes};
 use crate::exchange::Responder;
@@ -29,10 +29,15 @@ impl Agreement {
     /// What a rider shows its driver at this stage.
     pub(crate) fn shown(&self, stage: Stage) -> impl Iterator<Item = Attachment> {
         let pickup = self.opening(SecretPurpose::Pickup).map(Attachment::PickupOpening);
-        let contact = self.opening(SecretPurpose::Contact).map(Attachment::ContactOpening);
+        let contact = self.opening(SecretPurpose::Contact).filter(|_| stage >= Stage::There);
+        let contact = both_forms(Purpose::Contact, contact).map(Attachment::ContactOpening);
         let drop = self.opening(SecretPurpose::Drop).map(Attachment::DropOpening);
-        let contact = contact.filter(|_| stage >= Stage::There);
         pickup.into_iter().chain(contact).chain(drop.filter(|_| stage == Stage::OnBoard))
+    }
+
+    /// What a driver shows its rider.
+    pub(crate) fn vehicle_shown(&self) -> impl Iterator<Item = Attachment> {
+        both_forms(Purpose::Vehicle, self.opening(SecretPurpose::Vehicle)).map(Attachment::VehicleOpening)
     }
 
     /// The opening in an attachment, if this side lacks it and the other has committed to it.
@@ -59,6 +64,11 @@ impl Agreement {
     }
 }
 
+/// A card behind its short form, if it has one. A reader that counts bytes takes the first, others the last.
+fn both_forms(purpose: Purpose, card: Option<Opening>) -> impl Iterator<Item = Opening> {
+    card.as_ref().and_then(|card| short_form(purpose, card)).into_iter().chain(card)
+}
+
 impl Shared {
     /// What the peer needs at this stage of the ride (P8.7), as far as it may have it.
     pub(super) fn due_openings(&self, slot: SlotRef, to: &Responder) -> Vec<Attachment> {
@@ -73,9 +83,7 @@ impl Shared {
                 one.shown(Stage::There).collect()
             }
             Role::Rider => one.shown(Stage::Coming).collect(),
-            Role::Driver if to.peer == Some(one.peer()) => {
-                one.opening(SecretPurpose::Vehicle).map(Attachment::VehicleOpening).into_iter().collect()
-            }
+            Role::Driver if to.peer == Some(one.peer()) => one.vehicle_shown().collect(),
             Role::Driver => Vec::new(),
         }
     }
@@ -93,7 +101,12 @@ impl Shared {
         // An answer may come after the end. Then nobody goes there any more.
         let Some(one) = self.agreements.get_mut(&slot).filter(|one| one.is_firm()) else { return };
         let mut records = Vec::new();
-        for attachment in &from.attachments {
+        // The pickup commits to the contact, so it comes first. Of a card, the last form is the whole one.
+        let (pickups, others): (Vec<_>, Vec<_>) = from
+            .attachments
+            .iter()
+            .partition(|attachment| matches!(attachment, Attachment::PickupOpening(_)));
+        for attachment in pickups.into_iter().chain(others.into_iter().rev()) {
             let Some((purpose, opening)) = one.lacking(attachment) else { continue };
             records.push(one.keep(purpose, opening_bytes(opening)));
             if let Some(place) = one.pickup().filter(|_| purpose == SecretPurpose::Pickup) {

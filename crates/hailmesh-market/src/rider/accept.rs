@@ -292,7 +292,7 @@ impl Rider {
     fn become_firm(&mut self, shared: &mut Shared, from: &Responder, slot: SlotRef, ack: &Verified<Ack>) {
         let now = shared.now;
         let silence = self.search.as_ref().map_or(shared.config.timers.doubt, |search| search.doubt(shared));
-        let vehicle = from.attachments.iter().find_map(|attachment| match attachment {
+        let vehicle = from.attachments.iter().rev().find_map(|attachment| match attachment {
             Attachment::VehicleOpening(opening) => Some(opening.clone()),
             _ => None,
         });

@@ -363,7 +363,7 @@ impl<const N: usize> Codec for Text<N> {
     type Value = Self;
 
     fn write(value: &Self, out: &mut Writer) {
-        out.bytes(value.as_str().as_bytes());
+        out.bytes(value.beginning(N).as_str().as_bytes());
     }
 
     fn read(input: &mut Reader<'_>) -> Result<Self, DecodeError> {

@@ -83,7 +83,8 @@ pub enum Command {
     SharePosition(bool),
     /// Look for a ride (riders).
     RequestRide(Box<Wish>),
-    /// Agree to a ride that waits for an answer (drivers, mode `ask`).
+    /// Agree to a ride that waits for an answer (drivers, mode `ask`), or to the final fare while the driver
+    /// has sent only one bill (riders).
     Accept(RideId),
     /// Agree to a final fare (riders). Only this total counts, since the driver may have sent
     /// another bill after the user saw it.

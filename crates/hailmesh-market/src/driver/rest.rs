@@ -6,7 +6,7 @@ use hailmesh_wire::DriverOffer;
 
 use super::Driver;
 use crate::journal::SlotRef;
-use crate::matching::{GoingRate, fare_as_time};
+use crate::matching::{CARS_TO_COMPARE, GoingRate, fare_as_time};
 use crate::output::Event;
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -24,8 +24,6 @@ const LOOK: Duration = Duration::from_secs(15);
 /// Prices are compared for a ride of this length, in metres and time.
 const USUAL_M: u32 = 5_000;
 const USUAL: Duration = Duration::from_secs(900);
-/// Fewer cars do not show what is usual.
-const ENOUGH: usize = 3;
 
 impl Driver {
     /// Joins and leaves topics by place and situation (P13.2).
@@ -147,7 +145,7 @@ impl Driver {
         };
         let others = shared.book.drivers().filter_map(|other| other.offer.body().live.as_ref());
         let others: Vec<u64> = others.filter_map(|terms| price(&terms.tariff)).collect();
-        let Some(own) = price(&tariff).filter(|_| others.len() >= ENOUGH) else { return };
+        let Some(own) = price(&tariff).filter(|_| others.len() >= CARS_TO_COMPARE) else { return };
         self.compared = Some(tariff);
         let rate = GoingRate::of(others);
         // A price of zero is no typing error.

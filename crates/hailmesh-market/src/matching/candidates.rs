@@ -169,7 +169,7 @@ pub struct Explain {
     pub last_offer: Option<Timestamp>,
     /// How far away the nearest author of a live offer is, metres to the centre of its cell.
     pub nearest_m: Option<u32>,
-    /// The lowest fare that was excluded for its amount or currency, if its value is known.
+    /// The lowest fare that was excluded for its amount or currency.
     pub passed_over: Option<Money>,
 }
 
@@ -178,8 +178,11 @@ impl Explain {
     pub(crate) fn pass_over(&mut self, exclusion: Exclusion, fare: Option<Money>) {
         *self.excluded.entry(exclusion).or_insert(0) += 1;
         let (Some(fare), Exclusion::Fare | Exclusion::Currency) = (fare, exclusion) else { return };
-        // The user should not hear a price in money of unknown value, such as gold.
-        let worth = |fare| fare_as_time(None, fare);
+        // A currency that is newer than the table comes last. Codes with X name gold and the like, of which the
+        // user should hear no price.
+        let is_national = |fare: Money| !fare.currency.as_str().starts_with('X');
+        let last = |fare: Money| is_national(fare).then(|| u64::MAX / 2 + fare.amount.minor());
+        let worth = |fare| fare_as_time(None, fare).or_else(|| last(fare));
         if worth(fare).is_some_and(|ms| self.passed_over.and_then(worth).is_none_or(|kept| ms < kept)) {
             self.passed_over = Some(fare);
         }

@@ -7,45 +7,54 @@
 use hailmesh_types::{Amount, Currency, Duration, Money};
 
 /// What an hour of a rider's time is worth, in whole units of each currency: about what an
-/// hour of work brings where that currency is used. These are rough estimates, right within
-/// a factor of three or so; a rider can set its own ([`Config::hour_value`]).
+/// hour of work brings where that currency is used, or a short ride in a taxi if that is more. These
+/// are rough estimates, which inflation outdates: the cars around correct them ([`inflated`]), and a
+/// rider can set its own ([`Config::hour_value`]).
 ///
 /// [`Config::hour_value`]: crate::Config::hour_value
 const HOUR_VALUES: [(u64, &str); 33] = [
-    (20, "USD EUR CHF AUD CAD NZD SGD BMD BND"),
     (3, "JOD"),
     (5, "BHD KWD OMR"),
-    (8, "TND AZN WST TOP PGK SBD"),
-    (10, "BAM GEL BYN BSD BBD FJD BZD GHS AWG ANG XCG BGN"),
-    (15, "GBP GIP FKP SHP KYD LYD RON TRY"),
-    (25, "PEN BOB BRL MYR PLN GTQ XCD TJS AED QAR SAR"),
-    (40, "ILS CNY MOP ZMW VES SLE"),
-    (60, "HKD ZAR NAD BWP SZL LSL MVR MDL TTD SCR"),
-    (80, "MXN THB HNL NIO MAD UAH ERN STN AFN"),
-    (100, "EGP DOP ETB BTN NPR INR UYU MKD MUR GMD SDG"),
-    (150, "PHP NOK SEK DKK TWD MZN LRD ZWG KGS CVE HTG"),
-    (200, "BDT DZD CZK PKR JMD GYD SRD"),
-    (250, "KES ISK ALL"),
-    (400, "RUB LKR RSD VUV MRU"),
-    (600, "DJF XPF YER SSP"),
-    (800, "NGN AOA CUP"),
-    (1_000, "XAF XOF KMF"),
-    (1_500, "HUF JPY AMD MWK"),
-    (2_000, "CRC RWF KZT"),
-    (3_000, "CLP ARS"),
-    (4_000, "BIF CDF TZS MMK"),
-    (5_000, "UGX IQD SYP"),
-    (6_000, "KHR MGA"),
-    (8_000, "COP KRW SOS"),
-    (10_000, "GNF MNT"),
-    (15_000, "PYG"),
-    (20_000, "UZS LAK"),
-    (25_000, "IDR"),
-    (40_000, "VND"),
-    (300_000, "LBP"),
-    (1_000_000, "IRR"),
-    (40, "TMT"),
+    (8, "TND AZN"),
+    (10, "BAM GEL BYN FJD BGN PAB CUC"),
+    (15, "GBP GIP FKP SHP KYD LYD WST TOP"),
+    (20, "USD EUR CAD SGD BMD BND BSD BBD BZD"),
+    (25, "PEN BOB MYR TJS AED QAR SAR RON AUD NZD AWG ANG XCG PGK"),
+    (40, "CHF CNY PLN TMT BRL GTQ XCD"),
+    (60, "ILS MVR MDL TTD BWP ZMW SVC GHS MOP SBD SLE"),
+    (100, "MXN THB HNL NIO MAD ERN STN HKD ZAR NAD SZL LSL"),
+    (150, "PHP ZWG EGP AFN"),
+    (200, "INR BTN TWD UAH KGS MKD SCR GMD"),
+    (300, "NOK SEK DKK CZK BDT SRD MRU"),
+    (400, "TRY DZD UYU DOP ETB MUR CVE NPR MZN"),
+    (600, "RUB KES PKR HTG LRD"),
+    (1_000, "LKR ALL DJF RSD VUV JMD GYD KPW"),
+    (1_500, "JPY AMD KMF CUP"),
+    (2_000, "XAF XOF XPF KZT VES VED"),
+    (3_000, "NGN AOA YER"),
+    (4_000, "HUF ISK CRC RWF"),
+    (6_000, "CLP IQD"),
+    (8_000, "KRW TZS MMK MWK SDG BIF"),
+    (10_000, "MNT KHR ARS CDF"),
+    (12_000, "COP UGX MGA"),
+    (15_000, "SYP SSP"),
+    (25_000, "UZS PYG"),
+    (35_000, "IDR GNF"),
+    (50_000, "SOS SLL"),
+    (60_000, "LAK"),
+    (80_000, "VND"),
+    (100_000, "ZWL"),
+    (500_000, "LBP"),
+    (2_000_000, "IRR"),
 ];
+
+/// Currencies that have kept their value for decades, and those that are pegged to one of them.
+const STABLE: &str = "USD EUR GBP CHF JPY CAD AUD NZD SGD HKD NOK SEK DKK AED SAR QAR BHD KWD OMR JOD";
+/// How many times too low the table may be for a stable currency, and for another one. This bounds what a
+/// stranger with several keys gets from a rider who has heard no other car.
+const INFLATION_MAX: (u64, u64) = (3, 30);
+/// So many cars show what is usual in a place.
+pub(crate) const CARS_TO_COMPARE: usize = 3;
 
 /// A fare of more than so many tenths of the median of cars nearby needs the user's agreement, unless it
 /// is usual for such a ride.
@@ -68,9 +77,19 @@ pub fn hour_value(own: Option<Money>, currency: Currency) -> Option<Amount> {
     if let Some(own) = own.filter(|own| own.currency == currency) {
         return Some(own.amount);
     }
-    let of = |(_, codes): &&(u64, &str)| codes.split(' ').any(|code| code == currency.as_str());
-    let (units, _) = HOUR_VALUES.iter().find(of)?;
-    Amount::from_minor(units * 10_u64.pow(currency.digits())).ok()
+    let (units, _) = HOUR_VALUES.iter().find(|(_, codes)| currency.is_among(codes))?;
+    Amount::from_minor(units * currency.unit()).ok()
+}
+
+/// The most that an hour can be worth in a place where every car costs more than the table allows. None if
+/// the user has said what an hour is worth.
+pub(crate) fn inflated(own: Option<Money>, currency: Currency) -> Option<Money> {
+    if own.is_some_and(|own| own.currency == currency) {
+        return None;
+    }
+    let times = if currency.is_among(STABLE) { INFLATION_MAX.0 } else { INFLATION_MAX.1 };
+    let amount = Amount::from_minor(hour_value(None, currency)?.minor() * times).ok()?;
+    Some(Money { amount, currency })
 }
 
 /// The time in which a rider earns a fare, milliseconds. None for an unknown currency.

@@ -166,17 +166,22 @@ impl Rider {
         }
     }
 
-    /// The user agrees to the bill that it has seen.
+    /// The user agrees to the bill that it has seen: the one with this total, or the only one.
     pub(super) fn agree_to_fare(
         &mut self,
         shared: &mut Shared,
         ride: RideId,
-        total: Amount,
+        total: Option<Amount>,
     ) -> Result<Answer, CommandError> {
         let slot = shared.firm_slot(ride, &[RideState::InProgress])?;
         let one = shared.agreements.get(&slot).ok_or(CommandError::UnknownRide(ride))?;
         let Some(asked) = one.total() else { return Err(NO_BILL) };
-        if asked != total {
+        if total.is_none() && one.count_heard(Kind::Complete) > 1 {
+            return Err(CommandError::Boarding(
+                "the driver has sent more than one bill: name the total that you accept",
+            ));
+        }
+        if total.is_some_and(|total| total != asked) {
             return Err(CommandError::Boarding(
                 "this is not the total that the driver asks for: look at the ride again",
             ));

@@ -12,8 +12,8 @@ use super::standing::Standings;
 use crate::book::BookedDriver;
 use crate::command::Wish;
 use crate::matching::{
-    DECISION_PERIOD, DETOUR, DRIVE_MAX, DriverWant, Exclusion, Explain, GoingRate, Query, Spot, fare_as_time,
-    is_high, search_drivers, usual_ms,
+    CARS_TO_COMPARE, DECISION_PERIOD, DETOUR, DRIVE_MAX, DriverWant, Exclusion, Explain, GoingRate, Query,
+    Spot, fare_as_time, inflated, is_high, search_drivers, usual_ms,
 };
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -166,6 +166,20 @@ pub(super) fn rank(
     if report.candidates.is_empty() && shuns.replace(false) {
         report = search_drivers(&shared.book, now, &query);
     }
+    let known_rate =
+        search.and_then(|search| search.rate).into_iter().chain(experience.rate(now, ride_time)).min();
+    if report.candidates.is_empty()
+        && wish.max_fare.is_none()
+        && let Some(cheapest) = report.explain.passed_over
+        && let Some(hour) = inflated(config.hour_value, cheapest.currency)
+    {
+        // Every car costs more than the table allows. If several do, or did a while ago, prices have risen.
+        let want = DriverWant { hour_value: Some(hour), ..query.want.clone() };
+        let around = search_drivers(&shared.book, now, &Query { want, ..query });
+        if around.candidates.len() >= CARS_TO_COMPARE || known_rate.is_some() {
+            report = around;
+        }
+    }
     if let (true, Some(_), Some(offered)) = (report.candidates.is_empty(), search, wish.max_fare) {
         // No tariff is low enough, so the rider may offer its limit to drivers who decide
         // themselves.
@@ -197,7 +211,7 @@ pub(super) fn rank(
     let seen = (!ranked.is_empty()).then(|| GoingRate::of(ranked.iter().map(|one| one.fare_ms).collect()));
     let rate = seen.into_iter().chain(search.and_then(|search| search.rate)).min();
     if wish.max_fare.is_none() {
-        let known = rate.into_iter().chain(experience.rate(now, ride_time)).min();
+        let known = rate.into_iter().chain(known_rate).min();
         ranked.retain(|one| {
             let is_dear = known.is_some_and(|rate| rate.is_dear(one.fare_ms, ride_time));
             if is_dear {

@@ -111,7 +111,8 @@ impl Rider {
     pub(crate) fn command(&mut self, shared: &mut Shared, command: Command) -> Result<Answer, CommandError> {
         match command {
             Command::RequestRide(wish) => self.request_ride(shared, *wish),
-            Command::AcceptFare(ride, total) => self.agree_to_fare(shared, ride, total),
+            Command::Accept(ride) => self.agree_to_fare(shared, ride, None),
+            Command::AcceptFare(ride, total) => self.agree_to_fare(shared, ride, Some(total)),
             Command::Decline(ride) => self.dispute_fare(shared, ride),
             Command::Cancel(ride) => self.cancel(shared, ride),
             Command::EndAlone(ride) => self.end_alone(shared, ride),
@@ -124,9 +125,6 @@ impl Rider {
             Command::GoOnline(_) | Command::GoOffline => {
                 Err(CommandError::WrongRole("this node does not drive"))
             }
-            Command::Accept(ride) if shared.rides.contains_key(&ride) => {
-                Err(CommandError::WrongRole("a rider agrees to a final fare, by its total"))
-            }
             Command::Counter(ride, _)
             | Command::EnRoute(ride, _)
             | Command::Arrive(ride)
@@ -136,8 +134,7 @@ impl Rider {
             {
                 Err(CommandError::WrongRole("this is for the driver: this node rides"))
             }
-            Command::Accept(ride)
-            | Command::Counter(ride, _)
+            Command::Counter(ride, _)
             | Command::EnRoute(ride, _)
             | Command::Arrive(ride)
             | Command::Board(ride, _)

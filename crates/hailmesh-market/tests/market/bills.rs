@@ -50,6 +50,27 @@ fn waiting_without_an_arrival_is_never_signed() {
 }
 
 #[test]
+fn a_total_is_needed_only_after_a_second_bill() {
+    for extras in [&[100][..], &[100, 900]] {
+        let mut pair = Pair::new(309, |_| {});
+        pair.board();
+        for extra in extras {
+            let figures = Completion { extra: Amount::from_minor(*extra).ok(), ..Completion::default() };
+            pair.drive(|ride| Command::Complete(ride, figures)).unwrap();
+            pair.world.run(2_000);
+        }
+        let refusal = pair.ride(Command::Accept).err().map(|error| error.to_string());
+        pair.world.run(1_000);
+        if extras.len() == 1 {
+            assert_eq!((refusal, pair.state()), (None, RideState::Completed));
+        } else {
+            assert!(refusal.unwrap().contains("more than one bill"));
+            assert_eq!(pair.state(), RideState::InProgress);
+        }
+    }
+}
+
+#[test]
 fn a_node_counts_the_waiting_itself() {
     // The car waits for a minute, of which none is charged; the driver says an hour.
     let mut pair = Pair::new(301, |_| {});

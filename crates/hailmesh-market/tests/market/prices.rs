@@ -10,7 +10,7 @@ use crate::world::*;
 /// Beside [`NEAR`].
 const DOOR: &str = "40.7613,-73.9779";
 
-fn priced(world: &mut World, at: &str, tariff: Tariff) -> Name {
+pub(crate) fn priced(world: &mut World, at: &str, tariff: Tariff) -> Name {
     world.driver_with(at, |_| {}, |profile| profile.tariff = tariff)
 }
 
@@ -20,7 +20,7 @@ fn absurd() -> Tariff {
 }
 
 /// What becomes of a ride that is asked for when every car is heard.
-fn ride(world: &mut World, wish: Wish, ms: u64) -> RideView {
+pub(crate) fn ride(world: &mut World, wish: Wish, ms: u64) -> RideView {
     let cars = world.hosts.iter().filter(|host| host.role == Some(Role::Driver)).count();
     let rider = world.rider();
     world.command(rider, Command::Move(wish.from)).unwrap();

@@ -25,11 +25,12 @@ async fn start(home: &Path, role: Role, retention: Option<Retention>) -> NodeHan
     settings.network.name = "fixture".to_owned();
     settings.network.listen = vec!["/ip4/127.0.0.1/tcp/0".to_owned()];
     settings.network.mdns = false;
+    settings.store.forget_contacts_after = retention.map(|retention| retention.to_string());
     let home = Home::open(home).expect("a home");
     let identity = IdentityKey::load(&home, None).expect("a key");
     let config =
         NodeConfig { role: Some(role), settings, home: Some(home), identity, registry: Default::default() };
-    Node::start_with_retention(config, retention).await.expect("started").0
+    Node::start(config).await.expect("started").0
 }
 
 /// A new home of a driver whose rides 0, 1 … ended so long ago.

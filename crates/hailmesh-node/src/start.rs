@@ -87,24 +87,6 @@ impl Node {
         Self::start_with_clock(config, Clock::start())
     }
 
-    /// [`Node::start`] with the user's retention period for other people's contact details.
-    /// Without one the default of the journal applies, as in every other start:
-    /// [`CONTACTS_KEPT`](crate::contacts::CONTACTS_KEPT) for a journal that was created with it,
-    /// and no limit for one that release 3337542 or 9cefeb8 created.
-    ///
-    /// # Errors
-    /// As [`Node::start`].
-    #[must_use]
-    pub fn start_with_retention(
-        config: NodeConfig,
-        retention: Option<Retention>,
-    ) -> BoxFuture<'static, Started> {
-        Box::pin(async move {
-            let (handle, task, _) = launch(config, retention, Clock::start(), None, Box::new(|_| {})).await?;
-            Ok((handle, task))
-        })
-    }
-
     /// [`Node::start`] with a clock of the caller, for simulations and for tests of wrong
     /// clocks.
     ///
@@ -163,16 +145,6 @@ pub(crate) async fn start(
     points: Option<FailPoints>,
     change: Change,
 ) -> Result<(NodeHandle, JoinHandle<Result<(), NodeError>>, Journal), StartError> {
-    launch(config, None, clock, points, change).await
-}
-
-async fn launch(
-    config: NodeConfig,
-    retention: Option<Retention>,
-    clock: Clock,
-    points: Option<FailPoints>,
-    change: Change,
-) -> Result<(NodeHandle, JoinHandle<Result<(), NodeError>>, Journal), StartError> {
     let NodeConfig { role, settings, home, identity, mut registry } = config;
     settings.check()?;
     let mut market_config = settings.market_config()?;
@@ -184,14 +156,8 @@ async fn launch(
     let store = Store::open(&url, &identity.public(), settings.store.options()).await?;
     let journal = Journal::new(store, points);
     let closed = watch::Sender::new(false);
-    let opening = Opening {
-        role,
-        retention,
-        settings: &settings,
-        home: home.as_ref(),
-        journal: &journal,
-        closed: &closed,
-    };
+    let opening =
+        Opening { role, settings: &settings, home: home.as_ref(), journal: &journal, closed: &closed };
     let opened = opening.open(identity, clock, market_config, &mut registry, change).await;
     let (engine, shared, requests) = match opened {
         Ok(opened) => opened,
@@ -219,7 +185,6 @@ type Opened = (Engine, Shared, mpsc::Sender<crate::engine::Request>);
 /// The parts of a node that is starting.
 struct Opening<'a> {
     role: Option<Role>,
-    retention: Option<Retention>,
     settings: &'a Settings,
     home: Option<&'a Home>,
     journal: &'a Journal,
@@ -235,7 +200,7 @@ impl Opening<'_> {
         registry: &mut Registry,
         change: Change,
     ) -> Result<Opened, StartError> {
-        let Self { role, retention, settings, home, journal, closed } = *self;
+        let Self { role, settings, home, journal, closed } = *self;
         #[cfg(test)]
         let clock = clock.faulty(&journal.faults);
         let marks = Marks::compare(home, journal.store()).await?;
@@ -258,7 +223,11 @@ impl Opening<'_> {
         }
         let records = journal.store().load().await?;
         let by_default = journal.store().contacts_kept().await?;
-        let retention = retention.or(by_default.map(Retention::Limited)).unwrap_or(Retention::Unlimited);
+        let retention = settings
+            .store
+            .retention()?
+            .or(by_default.map(Retention::Limited))
+            .unwrap_or(Retention::Unlimited);
         // A relay keeps its transport key, so that others find it again; it has no rides
         // that the key could link.
         let own_seed = if role.is_none() { key.relay_seed() } else { random()? };

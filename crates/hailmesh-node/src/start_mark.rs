@@ -25,7 +25,7 @@ pub(crate) const ABSENT: Mark = [0; MARK_BYTES];
 
 /// The marks in the side file; none when there is no file.
 pub(crate) fn read(path: &Path) -> io::Result<Vec<Mark>> {
-    let bytes = match std::fs::read(path) {
+    let bytes = match crate::home::read_within(path, crate::home::SMALL_FILE_LIMIT) {
         Ok(bytes) => bytes,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
         Err(error) => return Err(error),

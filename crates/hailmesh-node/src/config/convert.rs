@@ -4,21 +4,19 @@ use std::fmt::Display;
 use std::net::SocketAddr;
 use std::path::Path;
 
-use figment::value::{Dict, Value};
 use hailmesh_market::trust::certificates::Level;
 use hailmesh_market::{Config as MarketConfig, ConfigError as MarketConfigError, DriverProfile};
 use hailmesh_net::Multiaddr;
 use hailmesh_store::Options;
 use hailmesh_types::{
-    Amount, Cell, Currency, Duration, Features, GeoError, GeoPoint, Money, NetworkName, PublicKey,
-    Resolution, Seats, Tariff, Text,
+    Amount, Cell, Duration, Features, GeoError, GeoPoint, Money, NetworkName, PublicKey, Resolution, Seats,
+    Text, TextError, visible,
 };
 use hailmesh_wire::{AcceptMode, VehicleCard};
 
-use super::settings::{
-    DriverSettings, NetworkSettings, RiderSettings, Settings, StoreSettings, TariffSettings,
-};
-use super::{ConfigError, KEYS};
+use super::settings::{DriverSettings, NetworkSettings, RiderSettings, Settings, StoreSettings};
+use super::{ConfigError, KEYS, clipped};
+use crate::contacts::Retention;
 
 /// Proof of work on the live network (P2.12).
 const POW_BITS_MAIN: u8 = 20;
@@ -38,8 +36,8 @@ pub struct ValueError {
 }
 
 impl ValueError {
-    fn new(key: impl Into<String>, value: impl Display, allowed: impl Display) -> Self {
-        Self { key: key.into(), value: value.to_string(), allowed: allowed.to_string() }
+    pub(super) fn new(key: impl Into<String>, value: impl Display, allowed: impl Display) -> Self {
+        Self { key: key.into(), value: clipped(value), allowed: allowed.to_string() }
     }
 
     /// The same error with the origin of the value.
@@ -73,8 +71,17 @@ fn level(key: &str, text: &str) -> Result<Level, ValueError> {
 }
 
 fn text<const N: usize>(key: &str, value: &str) -> Result<Text<N>, ValueError> {
-    let allowed = format!("at most {N} bytes without control characters");
-    Text::new(value).map_err(|_| ValueError::new(key, format!("{value:?}"), allowed))
+    within(key, value, Text::typed(value))
+}
+
+fn within<const N: usize>(
+    key: &str,
+    value: &str,
+    read: Result<Text<N>, TextError>,
+) -> Result<Text<N>, ValueError> {
+    read.map_err(|_| {
+        ValueError::new(key, format!("\"{}\"", visible(value)), format!("at most {N} characters"))
+    })
 }
 
 fn point(key: &str, text: Option<&String>) -> Result<Option<GeoPoint>, ValueError> {
@@ -104,7 +111,8 @@ impl Settings {
         self.driver.profile()?;
         self.driver.position()?;
         self.rider.position()?;
-        text::<24>("rider.phone", &self.rider.phone)?;
+        within::<24>("rider.phone", &self.rider.phone, Text::phone(&self.rider.phone))?;
+        self.store.retention()?;
         if !["pretty", "json"].contains(&self.log.format.as_str()) {
             return Err(ValueError::new("log.format", &self.log.format, "pretty or json"));
         }
@@ -193,6 +201,19 @@ impl StoreSettings {
     #[must_use]
     pub fn options(&self) -> Options {
         Options { max_bytes: self.max_bytes, ..Options::default() }
+    }
+
+    /// How long other people's contact details are kept, if the user has said so.
+    ///
+    /// # Errors
+    /// When it is neither a period nor `never`.
+    pub fn retention(&self) -> Result<Option<Retention>, ValueError> {
+        let allowed = "a period such as 30d or 12h, or never";
+        let read = |text: &String| {
+            text.parse()
+                .map_err(|_| ValueError::new("store.forget_contacts_after", format!("{text:?}"), allowed))
+        };
+        self.forget_contacts_after.as_ref().map(read).transpose()
     }
 }
 
@@ -322,121 +343,4 @@ fn features(key: &str, names: &[String]) -> Result<Features, ValueError> {
         let allowed = "ramp, child-seat, pets, luggage or quiet";
         known.map(|(_, bit)| all.union(*bit)).ok_or_else(|| ValueError::new(key, name, allowed))
     })
-}
-
-impl TariffSettings {
-    /// What a ride costs, checked against the bounds of P4.4.
-    ///
-    /// # Errors
-    /// The first value outside its bounds.
-    pub fn tariff(&self) -> Result<Tariff, ValueError> {
-        let currency = self.currency.parse().map_err(|_| {
-            let allowed = "three upper-case letters (ISO 4217)";
-            ValueError::new("driver.tariff.currency", &self.currency, allowed)
-        })?;
-        let rate = |name: &str, text: &String| price(name, text, Some(currency));
-        let given =
-            |name: &str, text: &Option<String>| text.as_ref().map(|text| rate(name, text)).transpose();
-        let (base, per_min) = (rate("base", &self.base)?, rate("per_min", &self.per_min)?);
-        let minimum = rate("minimum", &self.minimum)?;
-        let fees = Tariff::usual_fees(base, per_min, minimum);
-        let tariff = Tariff {
-            currency,
-            base,
-            per_km: rate("per_km", &self.per_km)?,
-            per_min,
-            minimum,
-            wait_per_min: given("wait_per_min", &self.wait_per_min)?.unwrap_or(fees.wait_per_min),
-            wait_free: span("driver.tariff.wait_free_ms", self.wait_free_ms)?,
-            cancel_fee: given("cancel_fee", &self.cancel_fee)?.unwrap_or(fees.cancel_fee),
-            cancel_free: span("driver.tariff.cancel_free_ms", self.cancel_free_ms)?,
-            no_show_fee: given("no_show_fee", &self.no_show_fee)?.unwrap_or(fees.no_show_fee),
-            surge: small("driver.tariff.surge", self.surge, "1000 to 5000")?,
-        };
-        tariff.check().map_err(|error| {
-            let field = match error.field {
-                "wait_free" => "wait_free_ms",
-                "cancel_free" => "cancel_free_ms",
-                same => same,
-            };
-            let key = format!("driver.tariff.{field}");
-            if field.ends_with("_ms") || field == "surge" {
-                return ValueError::new(key, error.value, format!("{} to {}", error.min, error.max));
-            }
-            let money = |minor| Money { amount: Amount::from_minor(minor).unwrap_or(Amount::MAX), currency };
-            let allowed = format!("at most {}, which follows from the other prices", money(error.max));
-            ValueError::new(key, money(error.value), allowed)
-        })?;
-        Ok(tariff)
-    }
-}
-
-/// Reads a price of a tariff, in minor units: money as people write it, such as `2.50` or
-/// `2.50USD`. A whole number is one of the smallest unit: `250` for 2.50 USD.
-///
-/// # Errors
-/// When it is neither, or in another currency than that of the tariff, if that is known.
-pub fn price(name: &str, text: &str, currency: Option<Currency>) -> Result<u32, ValueError> {
-    let key = format!("driver.tariff.{name}");
-    let bad = |why: &dyn Display| {
-        let example = match currency.map(|currency| currency.digits()) {
-            Some(0) => "250",
-            _ => "2.50, or 250 of the smallest unit",
-        };
-        let allowed = format!("a price such as {example} ({why})");
-        ValueError::new(&key, text, allowed)
-    };
-    let whole = text.trim().replace('_', "");
-    let minor = if !whole.is_empty() && whole.bytes().all(|byte| byte.is_ascii_digit()) {
-        whole.parse().map_err(|error| bad(&error))?
-    } else {
-        let money = Money::read(text, currency).map_err(|error| bad(&error))?;
-        if let Some(other) = currency.filter(|currency| *currency != money.currency) {
-            return Err(bad(&format!("the tariff is in {other}")));
-        }
-        money.amount.minor()
-    };
-    small(&key, minor, "0 to 4000000000 of the smallest unit")
-}
-
-/// Reads the value of `--tariff`, such as `base=2.50,km=1.20,min=0.30,minimum=5.00`, into the
-/// section `driver.tariff` of the overrides. `km`, `min`, `wait` are short for `per_km`,
-/// `per_min`, `wait_per_min`. A price with a currency sets that of the tariff.
-///
-/// # Errors
-/// When a part is not NAME=VALUE or a name is unknown.
-pub fn tariff_overrides(text: &str) -> Result<Dict, ValueError> {
-    let mut tariff: Vec<(String, String)> = Vec::new();
-    for part in text.split(',').map(str::trim).filter(|part| !part.is_empty()) {
-        let bad = || {
-            let allowed = "NAME=VALUE of base, km, min, minimum, currency, wait, wait_free_ms, cancel_fee, \
-                           cancel_free_ms, no_show_fee, surge, such as base=2.50,km=1.20";
-            ValueError::new("driver.tariff", part, allowed)
-        };
-        // `base=2,50`: a decimal comma.
-        if let Some((_, before)) = tariff.last_mut()
-            && part.starts_with(|c: char| c.is_ascii_digit())
-            && !part.contains('=')
-        {
-            before.push(',');
-            before.push_str(part);
-            continue;
-        }
-        let (name, value) = part.split_once('=').ok_or_else(bad)?;
-        let name = match name.trim().to_ascii_lowercase().as_str() {
-            "km" => "per_km".to_owned(),
-            "min" => "per_min".to_owned(),
-            "wait" => "wait_per_min".to_owned(),
-            same => same.to_owned(),
-        };
-        if !KEYS.iter().any(|key| key.path.strip_prefix("driver.tariff.") == Some(&name)) {
-            return Err(bad());
-        }
-        tariff.push((name, value.trim().to_owned()));
-    }
-    if !tariff.iter().any(|(name, _)| name == "currency") {
-        let named = tariff.iter().find_map(|(_, value)| Money::read(value, None).ok());
-        tariff.extend(named.map(|money| ("currency".to_owned(), money.currency.to_string())));
-    }
-    Ok(tariff.into_iter().map(|(name, value)| (name, Value::from(value))).collect())
 }

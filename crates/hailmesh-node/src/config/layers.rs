@@ -6,10 +6,12 @@ use figment::value::{Dict, Map, Value};
 use figment::{Error, Metadata, Profile, Provider};
 use hailmesh_types::Currency;
 
-use super::{ConfigError, ENV_PREFIX, KEYS, Settings};
+use super::{ConfigError, ENV_PREFIX, KEYS, Settings, TariffSettings};
 
 /// Name of the layer of flags; the origin of a value adds the flag.
 pub(super) const FLAGS: &str = "flag";
+/// Begins the name of the layer of a variable.
+pub(super) const ENVIRONMENT: &str = "environment";
 
 /// The embedded defaults, with prices for this currency.
 pub(super) struct Defaults(pub(super) Option<Currency>);
@@ -22,7 +24,7 @@ impl Provider for Defaults {
     fn data(&self) -> Result<Map<Profile, Dict>, Error> {
         let mut settings = Settings::default();
         if let Some(currency) = self.0 {
-            settings.driver.tariff.follow(currency);
+            settings.driver.tariff = TariffSettings::usual(currency);
         }
         Ok(Profile::Default.collect(dict_of(&settings)?))
     }
@@ -49,27 +51,30 @@ fn dict_of(values: &impl serde::Serialize) -> Result<Dict, Error> {
     Value::serialize(values)?.into_dict().ok_or_else(|| Error::from("not a table".to_owned()))
 }
 
-/// An environment variable. Its value is always text: a telephone number keeps its zeros.
-pub(super) struct EnvVariable {
-    name: String,
-    path: String,
-    value: String,
+/// The value of one key. It is always text: a telephone number keeps its zeros.
+pub(super) struct One {
+    pub(super) origin: String,
+    pub(super) path: String,
+    pub(super) value: String,
 }
 
-impl EnvVariable {
-    /// The layer of a variable, when it names a key. `HAILMESH_HOME` and other short
+impl One {
+    /// The layer of an environment variable, when it names a key. `HAILMESH_HOME` and other short
     /// names belong to the command line and name none.
-    pub(super) fn new(name: String, value: String) -> Result<Option<Self>, ConfigError> {
+    pub(super) fn variable(name: String, value: String) -> Result<Option<Self>, ConfigError> {
         let rest = name.strip_prefix(ENV_PREFIX).unwrap_or_default().to_ascii_lowercase();
         if rest.contains("__") {
-            let path = rest.replace("__", ".");
-            return Ok(Some(Self { name, path, value }));
+            return Ok(Some(Self {
+                origin: format!("{ENVIRONMENT} {name}"),
+                path: rest.replace("__", "."),
+                value,
+            }));
         }
         // `HAILMESH_NETWORK_NAME` is a key with too few underscores, not a short name.
         let meant = KEYS.iter().find(|key| key.path.replace('.', "_") == rest);
         match meant {
             Some(key) => Err(ConfigError::Unknown {
-                origin: "environment".to_owned(),
+                origin: ENVIRONMENT.to_owned(),
                 key: name,
                 suggestion: Some(env_name(key.path)),
             }),
@@ -78,9 +83,9 @@ impl EnvVariable {
     }
 }
 
-impl Provider for EnvVariable {
+impl Provider for One {
     fn metadata(&self) -> Metadata {
-        Metadata::named(format!("environment {}", self.name))
+        Metadata::named(self.origin.clone())
     }
 
     fn data(&self) -> Result<Map<Profile, Dict>, Error> {

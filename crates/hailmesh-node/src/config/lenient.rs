@@ -66,7 +66,13 @@ pub(super) fn optional_number<'de, D: Deserializer<'de>>(deserializer: D) -> Res
 
 fn parse_number<E: Error>(text: &str) -> Result<u64, E> {
     let plain = text.trim().replace('_', "");
-    plain.parse().map_err(|_| E::invalid_value(Unexpected::Str(text), &"a whole number, 0 or more"))
+    // Spreadsheets and scripts write the count 4 as 4.0.
+    plain
+        .strip_suffix(".0")
+        .or(plain.strip_suffix(".00"))
+        .unwrap_or(&plain)
+        .parse()
+        .map_err(|_| E::invalid_value(Unexpected::Str(text), &"a whole number, 0 or more"))
 }
 
 pub(super) fn flag<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {

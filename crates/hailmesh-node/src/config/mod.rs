@@ -6,29 +6,37 @@
 //! the value, its origin and what is allowed.
 
 mod convert;
+mod file;
 mod layers;
 mod lenient;
+mod paths;
+mod retired;
 mod settings;
+mod tariff;
 mod template;
 
 use std::path::{Path, PathBuf};
 
 use figment::error::Kind;
 use figment::value::{Dict, Value};
-use figment::{Figment, Metadata};
+use figment::{Figment, Metadata, Provider as _};
 
+pub use convert::ValueError;
 pub(crate) use convert::{INVITE_PREFIX, dialable};
-pub use convert::{ValueError, price, tariff_overrides};
+pub use paths::expand_home;
 pub use settings::{
     ApiSettings, DriverSettings, LogSettings, NetworkSettings, PolicySettings, RiderSettings, Settings,
     StoreSettings, TariffSettings, TimerSettings, VehicleSettings,
 };
+pub use tariff::{WHOLE_NUMBER, fit_tariff, price, price_warning, tariff_overrides};
 pub use template::{KEYS, Key, example_toml};
 
-use layers::{EnvVariable, Flags};
+use layers::{Flags, One};
 
 /// Every environment variable of ours begins with this.
 pub const ENV_PREFIX: &str = "HAILMESH_";
+/// Most characters of a key, a value or a line that an error repeats.
+const QUOTED_MAX: usize = 160;
 
 /// An error in the configuration.
 #[derive(Debug, thiserror::Error)]
@@ -83,9 +91,17 @@ pub struct Loaded {
     /// The values.
     pub settings: Settings,
     figment: Figment,
+    warnings: Vec<String>,
 }
 
 impl Loaded {
+    /// What the user should know of keys that have no effect, and of paths that can mean two files. The tariff
+    /// has [its own](TariffSettings::warnings).
+    #[must_use]
+    pub fn warnings(&self) -> &[String] {
+        &self.warnings
+    }
+
     /// Where the value of `key` (`network.name`) was set: `default`, `file PATH`,
     /// `environment HAILMESH_NETWORK__NAME`, `flag --network`.
     #[must_use]
@@ -138,35 +154,61 @@ pub fn load_with(
     environment: impl IntoIterator<Item = (String, String)>,
     overrides: Dict,
 ) -> Result<Loaded, ConfigError> {
-    let mut figment = Figment::new();
-    if let Some((path, text)) = read_file(home, config_file)? {
-        let table: toml::Table = toml::from_str(&text)
-            .map_err(|error| ConfigError::Syntax { path: path.clone(), message: error.to_string() })?;
-        figment = figment.merge(layers::File { path, table });
+    let (mut figment, mut warnings) = (Figment::new(), Vec::new());
+    if let Some(mut file) = file::read(home, config_file)? {
+        let retired = retired::remove(&mut file.table);
+        if !retired.is_empty() {
+            warnings.push(retired::warning(&retired, &file.metadata().name));
+        }
+        figment = figment.merge(file);
     }
     let mut variables: Vec<(String, String)> = environment.into_iter().collect();
     variables.sort();
     for (name, value) in variables {
-        if let Some(variable) = EnvVariable::new(name, value)? {
-            figment = figment.merge(variable);
+        match One::variable(name, value)? {
+            Some(one) if retired::is_retired(&one.path) => {
+                warnings.push(retired::warning(&[&one.path], &one.origin))
+            }
+            Some(one) => figment = figment.merge(one),
+            None => {}
         }
     }
     figment = figment.merge(Flags(overrides));
+    let file_dir = config_file.and_then(Path::parent).unwrap_or(home);
+    figment = with_whole_paths(figment, home, file_dir, &mut warnings);
     let currency = figment.extract_inner::<String>("driver.tariff.currency").ok();
     let figment = figment.join(layers::Defaults(currency.and_then(|text| text.parse().ok())));
     refuse_unknown(&figment)?;
     let settings: Settings = figment.extract().map_err(|error| explain(&figment, &error))?;
     settings.check().map_err(|bad| bad.at(origin(&figment, &bad.key)))?;
-    Ok(Loaded { settings, figment })
+    Ok(Loaded { settings, figment, warnings })
 }
 
-fn read_file(home: &Path, config_file: Option<&Path>) -> Result<Option<(PathBuf, String)>, ConfigError> {
-    let path = config_file.map_or_else(|| home.join(crate::home::CONFIG_FILE), Path::to_path_buf);
-    match std::fs::read_to_string(&path) {
-        Ok(text) => Ok(Some((path, text))),
-        Err(error) if config_file.is_none() && error.kind() == std::io::ErrorKind::NotFound => Ok(None),
-        Err(source) => Err(ConfigError::Unreadable { path, source }),
+/// A relative path starts at the folder of the file that names it, in a variable at the home, and in a flag at
+/// the working folder, as on any command line.
+fn with_whole_paths(
+    mut figment: Figment,
+    home: &Path,
+    file_dir: &Path,
+    warnings: &mut Vec<String>,
+) -> Figment {
+    for (key, scheme) in paths::KEYS {
+        let value = figment.extract_inner::<String>(key).unwrap_or_default();
+        // The store explains `sqlite:` and `sqlite::memory:`.
+        let is_relative = |path: &&str| !path.is_empty() && !path.starts_with(['/', ':']);
+        let path = value.strip_prefix(scheme).filter(is_relative);
+        let Some((path, layer)) = path.zip(figment.find_metadata(key)) else { continue };
+        let base = match &*layer.name {
+            layers::FLAGS => Path::new(""),
+            name if name.starts_with(layers::ENVIRONMENT) => home,
+            _ => file_dir,
+        };
+        let (whole, warning) = paths::resolve(Path::new(path), base);
+        warnings.extend(warning.map(|what| format!("{key} = {value:?} ({}): {what}", described(layer, key))));
+        let (origin, value) = (layer.name.to_string(), format!("{scheme}{}", whole.display()));
+        figment = figment.merge(One { origin, path: key.to_owned(), value });
     }
+    figment
 }
 
 /// The first key of any layer that is not in [`KEYS`].
@@ -177,9 +219,9 @@ fn refuse_unknown(figment: &Figment) -> Result<(), ConfigError> {
     for key in found {
         if !KEYS.iter().any(|known| known.path == key) {
             return Err(ConfigError::Unknown {
-                suggestion: suggest(&key),
                 origin: origin(figment, &key),
-                key,
+                suggestion: suggest(&clipped(&key)),
+                key: clipped(key),
             });
         }
     }
@@ -214,7 +256,7 @@ fn suggest(key: &str) -> Option<String> {
 fn explain(figment: &Figment, error: &figment::Error) -> ConfigError {
     let key = error.path.join(".");
     let origin = origin(figment, &key);
-    let value = figment.find_value(&key).map_or_else(|_| "?".to_owned(), |value| shown(&value));
+    let value = figment.find_value(&key).map_or_else(|_| "?".to_owned(), |value| clipped(shown(&value)));
     let allowed = match &error.kind {
         Kind::InvalidType(_, expected) | Kind::InvalidValue(_, expected) => expected.clone(),
         other => other.to_string(),
@@ -232,6 +274,15 @@ fn described(metadata: &Metadata, key: &str) -> String {
         return flag.map_or_else(|| "flag".to_owned(), |flag| format!("flag {flag}"));
     }
     metadata.name.clone().into_owned()
+}
+
+/// The beginning of a user's text, for an error.
+fn clipped(text: impl std::fmt::Display) -> String {
+    let text = text.to_string();
+    match text.char_indices().nth(QUOTED_MAX) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text,
+    }
 }
 
 /// A value as TOML writes it.

@@ -3,9 +3,8 @@
 
 use std::fmt;
 
-use hailmesh_market::matching::hour_value;
 use hailmesh_market::{Config as MarketConfig, Timers};
-use hailmesh_types::{Amount, Currency, Resolution, Tariff};
+use hailmesh_types::{Currency, Resolution, Tariff};
 use serde::{Deserialize, Serialize};
 
 use super::lenient;
@@ -93,6 +92,10 @@ pub struct StoreSettings {
     /// limit.
     #[serde(deserialize_with = "lenient::optional_number", skip_serializing_if = "Option::is_none")]
     pub max_bytes: Option<u64>,
+    /// How long after a ride the node keeps the other person's contact details: a period such as `30d`, or
+    /// `never`. Absent: what the journal was created with.
+    #[serde(deserialize_with = "lenient::optional_text", skip_serializing_if = "Option::is_none")]
+    pub forget_contacts_after: Option<String>,
 }
 
 /// The web app.
@@ -259,10 +262,17 @@ pub struct TariffSettings {
 
 impl Default for TariffSettings {
     fn default() -> Self {
+        Self::usual(Currency::USD)
+    }
+}
+
+impl TariffSettings {
+    /// The default prices in a currency.
+    pub(super) fn usual(currency: Currency) -> Self {
         let tariff = Tariff::default();
-        let price = |minor: u32| format!("{}.{:02}", minor / 100, minor % 100);
+        let price = |cents: u32| super::tariff::usual(cents, currency).number();
         Self {
-            currency: tariff.currency.to_string(),
+            currency: currency.to_string(),
             base: price(tariff.base),
             per_km: price(tariff.per_km),
             per_min: price(tariff.per_min),
@@ -277,35 +287,17 @@ impl Default for TariffSettings {
     }
 }
 
-impl TariffSettings {
-    /// Turns the default prices into those of a currency, by what an hour of work brings there: 1.20 of
-    /// another money for a kilometre would be next to nothing, or a fortune.
-    pub(super) fn follow(&mut self, currency: Currency) {
-        let usual = Tariff::default();
-        let hour = |currency| hour_value(None, currency).map(Amount::minor);
-        let (Some(from), Some(to)) = (hour(usual.currency), hour(currency)) else { return };
-        if currency != usual.currency {
-            // A whole number is one of the smallest unit.
-            let price = |minor: u32| (u64::from(minor) * to / from).to_string();
-            self.base = price(usual.base);
-            self.per_km = price(usual.per_km);
-            self.per_min = price(usual.per_min);
-            self.minimum = price(usual.minimum);
-        }
-    }
-}
-
 /// The vehicle, which the rider sees once the ride is firm.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct VehicleSettings {
-    /// Number plate, at most 16 bytes.
+    /// Number plate, at most 16 characters.
     #[serde(deserialize_with = "lenient::text")]
     pub plate: String,
-    /// Make and model, at most 32 bytes.
+    /// Make and model, at most 32 characters.
     #[serde(deserialize_with = "lenient::text")]
     pub model: String,
-    /// Colour, at most 16 bytes.
+    /// Colour, at most 16 characters.
     #[serde(deserialize_with = "lenient::text")]
     pub colour: String,
 }
@@ -324,10 +316,10 @@ pub struct RiderSettings {
     /// first request.
     #[serde(deserialize_with = "lenient::optional_text", skip_serializing_if = "Option::is_none")]
     pub at: Option<String>,
-    /// Name; only the chosen driver sees it; at most 32 bytes.
+    /// Name; only the chosen driver sees it; at most 32 characters.
     #[serde(deserialize_with = "lenient::text")]
     pub name: String,
-    /// Telephone number; only the chosen driver sees it; at most 24 bytes.
+    /// Telephone number; only the chosen driver sees it; at most 24 characters.
     #[serde(deserialize_with = "lenient::text")]
     pub phone: String,
     /// The value of an hour to the rider, such as `20 USD`: the node compares cars by their

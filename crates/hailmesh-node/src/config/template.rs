@@ -4,6 +4,7 @@
 use std::sync::LazyLock;
 
 use super::layers::env_name;
+use super::retired::RETIRED;
 use super::settings::{Settings, TimerSettings};
 
 /// A key that can be set.
@@ -61,7 +62,7 @@ const PLAIN: &[Key] = &[
     optional(
         "store.url",
         Some("--store"),
-        "sqlite:PATH, postgres://… or memory. Absent: hailmesh.db in the home.",
+        "sqlite:PATH, postgres://… or memory. A relative path starts at the folder of this file. Absent: hailmesh.db in the home.",
         "\"sqlite:/var/lib/hailmesh/hailmesh.db\"",
     ),
     optional(
@@ -69,6 +70,12 @@ const PLAIN: &[Key] = &[
         None,
         "Most bytes a SQLite journal may grow to; its log of a few MiB comes on top. When it is full, the node signs nothing more, but it loses nothing. Absent: no limit.",
         "1073741824",
+    ),
+    optional(
+        "store.forget_contacts_after",
+        None,
+        "How long after a ride the node keeps the other person's name, phone, note or vehicle: a period such as 30d or 12h, or never. Absent: 30d, and never in a journal of release 3337542 or 9cefeb8.",
+        "\"30d\"",
     ),
     key("api.addr", Some("--api"), "Where the local API listens, IP:PORT; port 0 takes a free one."),
     key("api.enabled", None, "Whether there is a local API."),
@@ -132,7 +139,7 @@ const PLAIN: &[Key] = &[
     key(
         "driver.tariff.base",
         Some("--tariff"),
-        "The flat charge of every ride: 2.50, or 250 of the smallest unit.",
+        "The flat charge of every ride. Write prices with their decimals, 2.50 or 8000.00: a whole number counts the smallest unit.",
     ),
     key("driver.tariff.per_km", Some("--tariff"), "The price of a kilometre."),
     key("driver.tariff.per_min", Some("--tariff"), "The price of a minute under way."),
@@ -169,18 +176,18 @@ const PLAIN: &[Key] = &[
     key(
         "driver.vehicle.plate",
         None,
-        "Number plate, at most 16 bytes; shown to the rider once the ride is firm.",
+        "Number plate, at most 16 characters; shown to the rider once the ride is firm.",
     ),
-    key("driver.vehicle.model", None, "Make and model, at most 32 bytes; shown at the same time."),
-    key("driver.vehicle.colour", None, "Colour, at most 16 bytes; shown at the same time."),
+    key("driver.vehicle.model", None, "Make and model, at most 32 characters; shown at the same time."),
+    key("driver.vehicle.colour", None, "Colour, at most 16 characters; shown at the same time."),
     optional(
         "rider.at",
         Some("--at"),
         "Position of the rider at the start, LAT,LON in degrees; the node then listens before the first request.",
         "\"40.7580,-73.9855\"",
     ),
-    key("rider.name", None, "Name; only the chosen driver sees it; at most 32 bytes."),
-    key("rider.phone", None, "Telephone number; only the chosen driver sees it; at most 24 bytes."),
+    key("rider.name", None, "Name; only the chosen driver sees it; at most 32 characters."),
+    key("rider.phone", None, "Telephone number; only the chosen driver sees it; at most 24 characters."),
     optional(
         "rider.hour_value",
         None,
@@ -238,18 +245,32 @@ pub fn example_toml() -> String {
         "# Configuration of a Hailmesh node. Every value below is the default, commented out.\n\
          # The order of precedence: flags, environment, this file, defaults.\n",
     );
-    let mut section = "";
-    for key in KEYS.iter() {
-        let (of, name) = key.path.rsplit_once('.').unwrap_or(("", key.path));
-        if of != section {
-            section = of;
-            out.push_str(&format!("\n[{section}]\n"));
+    let section = |key: &Key| split(key.path).0;
+    for keys in KEYS.chunk_by(|a, b| section(a) == section(b)) {
+        out.push_str(&format!("\n[{}]\n", section(&keys[0])));
+        for key in keys {
+            let value = lookup(&defaults, key.path).map(ToString::to_string);
+            let value = value.as_deref().or(key.example).unwrap_or("\"\"");
+            out.push_str(&format!(
+                "# {} ({})\n# {} = {value}\n",
+                key.doc,
+                env_name(key.path),
+                split(key.path).1
+            ));
         }
-        let value = lookup(&defaults, key.path).map(ToString::to_string);
-        let value = value.as_deref().or(key.example).unwrap_or("\"\"");
-        out.push_str(&format!("# {} ({})\n# {name} = {value}\n", key.doc, env_name(key.path)));
+        let retired = RETIRED.iter().filter(|(path, _)| split(path).0 == section(&keys[0]));
+        let retired: String =
+            retired.map(|(path, value)| format!("# {} = {value}\n", split(path).1)).collect();
+        if !retired.is_empty() {
+            out.push_str(&format!("# Accepted for older files, without effect:\n{retired}"));
+        }
     }
     out
+}
+
+/// The section and the name of a key.
+fn split(path: &str) -> (&str, &str) {
+    path.rsplit_once('.').unwrap_or(("", path))
 }
 
 fn lookup<'a>(table: &'a toml::Table, path: &str) -> Option<&'a toml::Value> {

@@ -19,6 +19,7 @@ use crate::idempotency::Table;
 use crate::kept::KeptOffer;
 use crate::problem::{Code, Problem};
 use crate::sessions::Sessions;
+use crate::state_file;
 use crate::town::Town;
 use crate::types::{MeJson, Point};
 
@@ -79,13 +80,13 @@ impl App {
         closing: CancellationToken,
     ) -> Self {
         let me_file = config.home.as_ref().map(Home::me);
-        let me = me_file.as_ref().and_then(|path| std::fs::read(path).ok()).unwrap_or_default();
+        let me = me_file.as_deref().and_then(state_file::read).unwrap_or_default();
         let sessions = Arc::new(Sessions::open(config.home.as_ref().map(Home::sessions), &config.token));
         Self(Arc::new(Shared {
             sessions,
             town: Town::new(config.maps),
             hours: Hours::open(config.home.as_ref().map(Home::hours)),
-            me: Mutex::new(serde_json::from_slice(&me).unwrap_or_default()),
+            me: Mutex::new(me),
             me_file,
             node,
             hosts,

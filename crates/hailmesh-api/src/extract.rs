@@ -50,6 +50,33 @@ impl<S: Send + Sync, T: DeserializeOwned + Serialize> FromRequest<S> for Body<T>
     }
 }
 
+impl<T: DeserializeOwned + Serialize> Body<T> {
+    /// The body as a partial update: what it leaves out is taken from `before`, also within an object. A list
+    /// is replaced as a whole.
+    pub(crate) fn over(&self, before: &T) -> Result<T, Problem> {
+        let merged = serde_json::to_value(before).and_then(|mut all| {
+            merge(&mut all, serde_json::from_slice(&self.1)?);
+            serde_json::from_value(all)
+        });
+        merged.map_err(|error| Problem::new(Code::BadBody, format!("body: {error}")))
+    }
+}
+
+fn merge(all: &mut Value, said: Value) {
+    match (all, said) {
+        (Value::Object(all), Value::Object(said)) => {
+            said.into_iter().for_each(|(name, said)| merge(all.entry(name).or_insert(Value::Null), said));
+        }
+        (all, said) => *all = said,
+    }
+}
+
+/// Whether a request asks for JSON.
+pub(crate) fn accepts_json(headers: &http::HeaderMap) -> bool {
+    let accept = headers.get(header::ACCEPT).and_then(|value| value.to_str().ok()).unwrap_or("");
+    accept.split(',').any(|kind| kind.split(';').next().is_some_and(|kind| kind.trim() == "application/json"))
+}
+
 /// Refuses lists in place of objects. serde also reads a struct from a list of its fields,
 /// which the document does not allow.
 fn refuse_lists(read: &impl Serialize, bytes: &[u8]) -> Result<(), Problem> {

@@ -14,7 +14,7 @@ enum Form {
     Pattern(&'static str),
     /// One of these.
     Words(&'static [&'static str]),
-    /// At most this many characters; the node counts bytes.
+    /// At most this many characters. Where the node counts bytes, the description of the field says so.
     Longest(usize),
     /// RFC 3339.
     Time,
@@ -31,7 +31,7 @@ const FEATURE: Form = Form::Pattern("^(ramp|child-seat|pets|luggage|quiet|bit-[0
 const COMPASS: Form = Form::Pattern("^(north|south)?-?(east|west)?$");
 
 /// The formats by name, with the name of the schema in front where it differs.
-const FORMS: [(&str, Form); 61] = [
+const FORMS: [(&str, Form); 62] = [
     ("accept", Form::Words(&["auto", "ask"])),
     ("accused", KEY),
     // The limit of a body also limits a multiaddress.
@@ -93,6 +93,7 @@ const FORMS: [(&str, Form); 61] = [
     ("text", Form::Longest(256)),
     ("total", Form::Amount),
     ("towards", COMPASS),
+    ("typed", Form::Longest(64)),
     ("until", Form::Time),
     ("wait", Form::Pattern("^[0-9]{1,9}(ms|s|m)$")),
 ];

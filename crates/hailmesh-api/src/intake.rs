@@ -2,13 +2,13 @@
 //! an error names the value and what is allowed.
 
 use hailmesh_node::SearchRequest;
-use hailmesh_node::config::RiderSettings;
+use hailmesh_node::config::{RiderSettings, fit_tariff};
 use hailmesh_node::market::Role;
 use hailmesh_node::market::{Completion, DriverProfile, Wish};
 use hailmesh_node::wire::{AcceptMode, VehicleCard};
 use hailmesh_types::{
     Amount, Class, Currency, Duration, Features, GeoError, GeoPoint, Money, Place, Private, PublicKey,
-    Resolution, Seats, Tariff, Text,
+    Resolution, Seats, Tariff, Text, TextError, visible,
 };
 
 use crate::convert::FEATURES;
@@ -76,8 +76,21 @@ fn amount(what: &str, minor: u64) -> Result<Amount, Problem> {
     Amount::from_minor(minor).map_err(|error| bad(what, error))
 }
 
-fn text<const N: usize>(what: &str, content: &str) -> Result<Text<N>, Problem> {
-    Text::new(content).map_err(|error| bad(what, error))
+/// A text for the card of a rider or a vehicle: at most `N` characters.
+pub(crate) fn text<const N: usize>(what: &str, content: &str) -> Result<Text<N>, Problem> {
+    Text::typed(content).map_err(|error| bad(what, error))
+}
+
+pub(crate) fn phone(content: &str) -> Result<Text<24>, Problem> {
+    Text::phone(content).map_err(|error| bad("phone", error))
+}
+
+/// A text for a statement: at most `N` bytes. Its writer cannot count those, so the error says how much to cut.
+fn signed_text<const N: usize>(content: &str) -> Result<Text<N>, Problem> {
+    let content = visible(content);
+    let surplus = content[content.floor_char_boundary(N)..].chars().count();
+    Text::new(content)
+        .map_err(|error: TextError| bad("text", format!("{error}; shorten it by {surplus} characters")))
 }
 
 /// The search in the offer book.
@@ -171,7 +184,7 @@ pub(crate) fn wish_from_json(
         open: json.open.unwrap_or(rider.open),
         change_car: json.change_car.unwrap_or(rider.change_car && json.driver.is_none()),
         name: text("name", &or(&json.name, &rider.name))?,
-        phone: text("phone", &or(&json.phone, &rider.phone))?,
+        phone: phone(&or(&json.phone, &rider.phone))?,
         note: text("note", &json.note)?,
     })
 }
@@ -213,11 +226,12 @@ fn pickup_within(ms: u32) -> Result<Duration, Problem> {
     }
 }
 
-/// The profile of a driver; missing fields stay unchanged.
+/// The profile of a driver, and warnings about its tariff; missing fields stay unchanged.
 pub(crate) fn profile_from_json(
     json: ProfileJson,
     before: Option<DriverProfile>,
-) -> Result<DriverProfile, Problem> {
+) -> Result<(DriverProfile, Vec<String>), Problem> {
+    let mut warnings = Vec::new();
     let mut profile = before.unwrap_or_else(|| DriverProfile {
         class: Class::STANDARD,
         seats: Seats::ONE,
@@ -245,6 +259,8 @@ pub(crate) fn profile_from_json(
     }
     if let Some(json) = &json.tariff {
         profile.tariff = tariff(json, profile.tariff)?;
+        warnings = fit_tariff(&mut profile.tariff)
+            .map_err(|error| Problem::new(Code::BadValue, error.to_string()))?;
     }
     if let Some(mode) = &json.accept {
         profile.accept_mode = match mode.as_str() {
@@ -270,7 +286,7 @@ pub(crate) fn profile_from_json(
         profile.vehicle.model = text("vehicle.model", model)?;
         profile.vehicle.colour = text("vehicle.colour", colour)?;
     }
-    Ok(profile)
+    Ok((profile, warnings))
 }
 
 /// The changed tariff; missing fields stay unchanged, but fees that followed from the prices
@@ -297,7 +313,7 @@ fn tariff(json: &TariffChangeJson, before: Tariff) -> Result<Tariff, Problem> {
         said.unwrap_or_else(|| fee(if follows { &usual } else { &before }))
     };
     let span = |said: Option<u32>, was| said.map_or(was, Duration::from_millis);
-    let tariff = Tariff {
+    Ok(Tariff {
         currency,
         base,
         per_km: json.per_km.unwrap_or(before.per_km),
@@ -309,9 +325,7 @@ fn tariff(json: &TariffChangeJson, before: Tariff) -> Result<Tariff, Problem> {
         cancel_free: span(json.cancel_free_ms, before.cancel_free),
         no_show_fee: fee(json.no_show_fee, |tariff| tariff.no_show_fee),
         surge: json.surge.unwrap_or(before.surge),
-    };
-    tariff.check().map_err(|error| Problem::new(Code::BadValue, error.to_string()))?;
-    Ok(tariff)
+    })
 }
 
 /// The figures of a finished ride.
@@ -336,16 +350,16 @@ pub(crate) fn total_from_query(minor: u64) -> Result<Amount, Problem> {
 
 /// What a user disputes.
 pub(crate) fn dispute_text(json: &DisputeJson) -> Result<Text<256>, Problem> {
-    if json.text.trim().is_empty() {
+    if visible(&json.text).is_empty() {
         return Err(Problem::new(Code::BadValue, "text: say in a few words what happened"));
     }
-    text("text", &json.text)
+    signed_text(&json.text)
 }
 
 /// The comment of a rating; also checks the stars.
 pub(crate) fn rating_text(json: &RateJson) -> Result<Text<140>, Problem> {
     if (1..=5).contains(&json.stars) {
-        text("text", &json.text)
+        signed_text(&json.text)
     } else {
         Err(Problem::new(Code::BadValue, format!("stars {}: expected 1 to 5", json.stars)))
     }
@@ -403,17 +417,21 @@ mod tests {
 
     #[test]
     fn a_part_of_an_offer_can_be_changed() {
-        let first =
+        let (first, _) =
             profile_from_json(ProfileJson { seats: Some(3), ..ProfileJson::default() }, None).unwrap();
         let json = ProfileJson { accept: Some("ask".into()), ..ProfileJson::default() };
-        let second = profile_from_json(json, Some(first)).unwrap();
+        let (second, _) = profile_from_json(json, Some(first)).unwrap();
         assert_eq!((second.seats.get(), second.accept_mode), (3, AcceptMode::Ask));
         // Fees that are not set follow the prices.
         let cheap = TariffChangeJson { base: Some(0), minimum: Some(200), ..TariffChangeJson::default() };
         let changed = tariff(&cheap, Tariff::default()).unwrap();
         assert_eq!((changed.cancel_fee, changed.no_show_fee), (120, 200));
-        let named = Tariff { cancel_fee: 250, ..Tariff::default() };
-        assert!(tariff(&cheap, named).unwrap_err().detail.contains("cancel_fee 250"));
+        // A fee that was set is capped by them.
+        let named = DriverProfile { tariff: Tariff { cancel_fee: 250, ..Tariff::default() }, ..second };
+        let json = ProfileJson { tariff: Some(cheap), ..ProfileJson::default() };
+        let (third, capped) = profile_from_json(json, Some(named)).unwrap();
+        assert_eq!(third.tariff.cancel_fee, 200);
+        assert!(capped[0].starts_with("cancel_fee of 2.50 USD is capped at 2.00 USD"), "{capped:?}");
         let json = ProfileJson { precision: Some(6), ..ProfileJson::default() };
         assert!(profile_from_json(json, None).unwrap_err().detail.contains("7 to 10"));
     }

@@ -7,10 +7,10 @@
 
 use std::path::PathBuf;
 
-use hailmesh_node::config::DriverSettings;
-use hailmesh_node::home::{Existing, write_private};
+use hailmesh_node::config::{DriverSettings, price_warning};
+use hailmesh_node::home::{Existing, SMALL_FILE_LIMIT, read_within, write_private};
 use hailmesh_node::market::DriverProfile;
-use hailmesh_types::Tariff;
+use hailmesh_types::{Amount, Money, Tariff};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -48,7 +48,7 @@ impl KeptOffer {
         let now = serde_json::to_value(&*settings).map_err(|error| error.to_string())?;
         let configured = said(&now, "driver", &is_said);
         let mut kept = Self { path, configured, is_old: true, changed: Vec::new() };
-        let found = match std::fs::read(&kept.path) {
+        let found = match read_within(&kept.path, SMALL_FILE_LIMIT) {
             Ok(found) => found,
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
                 kept.is_old = says_anything(&kept.configured);
@@ -59,7 +59,8 @@ impl KeptOffer {
         let unreadable = |error: serde_json::Error| {
             format!("{}: {error}; remove the file to use the configured offer", kept.path.display())
         };
-        let Content { configured, offered } = serde_json::from_slice(&found).map_err(unreadable)?;
+        let Content { configured, mut offered } = serde_json::from_slice(&found).map_err(unreadable)?;
+        prices_as_text(&mut offered);
         let latest = latest(&now, &kept.configured, &configured, &offered);
         *settings = serde_json::from_value(latest).map_err(unreadable)?;
         let after = serde_json::to_value(&*settings).map_err(unreadable)?;
@@ -94,6 +95,20 @@ impl KeptOffer {
         let text = serde_json::to_string(&content).map_err(|error| error.to_string())?;
         write_private(&self.path, format!("{text}\n").as_bytes(), Existing::Replace)
             .map_err(|error| format!("{}: {error}", self.path.display()))
+    }
+}
+
+/// The API counts minor units. Low prices get their decimals, or the settings would take them for a slip.
+fn prices_as_text(offered: &mut Value) {
+    let Some(tariff) = offered.get_mut("tariff").and_then(Value::as_object_mut) else { return };
+    let Some(currency) = tariff.get("currency").and_then(|code| code.as_str()?.parse().ok()) else { return };
+    for (name, price) in tariff.iter_mut().filter(|(name, _)| !name.ends_with("_ms") && *name != "surge") {
+        let is_doubtful = |minor: &u64| price_warning(name, &minor.to_string(), currency).is_some();
+        if let Some(amount) =
+            price.as_u64().filter(is_doubtful).and_then(|minor| Amount::from_minor(minor).ok())
+        {
+            *price = Money { amount, currency }.number().into();
+        }
     }
 }
 

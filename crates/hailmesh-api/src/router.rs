@@ -13,7 +13,8 @@ use utoipa::{Modify, OpenApi, Path};
 use crate::app::App;
 use crate::problem::{Code, Problem};
 use crate::resources::{
-    app as web, diagnostics, events, health, network, node, offer, offers, places, rides, trips,
+    app as web, diagnostics, events, health, history, me, money, network, node, offer, offers, places, rides,
+    trips,
 };
 use crate::{document, guard};
 
@@ -81,7 +82,8 @@ operations! {
     prompt {
         node::node, node::state, node::tokens,
         web::link, web::sessions, web::leave,
-        places::me, places::set_me, places::hours, places::map, places::square, places::places,
+        me::me, me::set_me, money::read,
+        places::hours, places::map, places::square, places::places,
         places::street,
         diagnostics::diagnostics,
         network::list, network::add, network::invite,
@@ -98,6 +100,7 @@ operations! {
         trips::request,
         events::events,
         places::set_map,
+        history::export, history::erase,
     }
 }
 

@@ -5,6 +5,8 @@
 
 mod actions;
 mod app;
+mod history;
+mod money;
 mod offer;
 mod steps;
 
@@ -23,6 +25,8 @@ pub use app::{
     HoursJson, JoinJson, JoinedJson, LinkJson, LinkRequestJson, MapJson, MeJson, OnlineJson, PlaceJson,
     PlacesJson, PlacesQuery, PointQuery, SavedPlaceJson, SessionJson, SessionsJson, StreetJson,
 };
+pub use history::{EraseQuery, ErasedJson, ExportJson, ExportQuery};
+pub use money::{MoneyQuery, ReadMoneyJson};
 pub use offer::{OfferQuery, OwnOfferJson, ProfileJson, TariffChangeJson, TariffJson, VehicleJson};
 pub use steps::{NextJson, WantedJson};
 
@@ -358,8 +362,8 @@ pub struct RideRequestJson {
     /// quarter more for waiting.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_fare: Option<u64>,
-    /// Currency of `max_fare`, needed with it. The node does not ask cars with another
-    /// currency.
+    /// Currency of `max_fare`; the node does not ask cars with another one. It may be left out
+    /// if a quote for this ride names a `currency`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub currency: Option<String>,
     /// The longest time to the pickup, from now on. By default each car may take 30 min, or

@@ -71,6 +71,12 @@ export async function call(method, path, body, headers) {
   return response.status === 204 ? null : response.json();
 }
 
+/** As `call`; the answer comes with the warning of the node, if it has one. */
+export async function callWithWarning(method, path, body) {
+  const response = await send(method, path, { body });
+  return [await response.json(), response.headers.get("hailmesh-warning")];
+}
+
 /** A file that the node makes. */
 export const file = async path =>
   (await send("GET", path, { headers: { accept: "application/octet-stream" } })).blob();

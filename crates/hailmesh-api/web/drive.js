@@ -1,8 +1,9 @@
 // The driver's side, from going online to what was earned.
-import { call } from "./api.js";
+import { call, callWithWarning, file } from "./api.js";
 import { act, isOpen, mayNotify, set, show, state, step, streetAt, toStart } from "./main.js";
+import { editable, money, readMoney } from "./money.js";
 import { form, heading, icon, item, toggle } from "./parts.js";
-import { countdown, day, hour, minor, money, span, way, weekday, words } from "./say.js";
+import { countdown, day, hour, span, way, weekday, words } from "./say.js";
 import { h } from "./view.js";
 
 const DAY = 86_400_000;
@@ -54,11 +55,14 @@ const midnight = (back = 0) => {
   return new Date(now.getFullYear(), now.getMonth(), now.getDate() - back).getTime();
 };
 
-const offer = (change, online = state.market.state !== "offline") =>
-  act(async () => {
-    state.profile = await call("PUT", `/v1/offer?online=${online}`, change);
-    state.market = await call("GET", "/v1/state");
-  });
+async function changeOffer(change, online = state.market.state !== "offline") {
+  const [profile, warning] = await callWithWarning("PUT", `/v1/offer?online=${online}`, change);
+  state.profile = profile;
+  if (change.tariff) state.notices = warning ? [warning] : [];
+  state.market = await call("GET", "/v1/state");
+}
+
+const offer = (change, online) => act(() => changeOffer(change, online));
 
 function online() {
   const isOn = state.market.state !== "offline";
@@ -132,21 +136,16 @@ const said = ride =>
 function car() {
   const { vehicle, tariff } = state.profile ?? {};
   const currency = tariff?.currency ?? "USD";
-  const whole = amount => (amount == null ? "" : amount / minor(currency));
-  const number = { inputmode: "decimal", pattern: "[0-9]+([.,][0-9]+)?" };
+  const whole = amount => (amount == null ? "" : editable({ amount, currency }));
+  const number = { inputmode: "decimal" };
   const save = async said => {
-    said.currency = said.currency.toUpperCase();
-    const amount = text => (text ? Math.round(Number(text.replace(",", ".")) * minor(said.currency)) : undefined);
     const { plate, model, colour } = said;
-    await offer({
-      vehicle: { plate, model, colour },
-      tariff: {
-        currency: said.currency,
-        base: amount(said.base),
-        per_km: amount(said.per_km),
-        per_min: amount(said.per_min),
-        minimum: amount(said.minimum),
-      },
+    await act(async () => {
+      const prices = { currency: said.currency.toUpperCase() };
+      for (const name of ["base", "per_km", "per_min", "minimum"]) {
+        if (said[name].trim()) prices[name] = await readMoney(said[name], prices.currency);
+      }
+      await changeOffer({ vehicle: { plate, model, colour }, tariff: prices });
     });
     if (!state.error) set({ page: "" });
   };
@@ -275,8 +274,11 @@ function driving(ride) {
   const { total, drop, fare } = ride;
   const finish = event => {
     event.preventDefault();
-    const extra = Number(new FormData(event.target).get("extra").replace(",", ".")) || 0;
-    step("complete", extra ? { extra: Math.round(extra * minor(fare.currency)) } : {});
+    const typed = new FormData(event.target).get("extra").trim();
+    act(async () => {
+      const extra = typed && (await readMoney(typed, fare.currency));
+      state.ride = await call("POST", `/v1/rides/${ride.ride_id}/complete`, extra ? { extra } : {});
+    });
   };
   const isRefused = ride.next?.action === "complete" && total;
   return {
@@ -297,7 +299,7 @@ function driving(ride) {
             h(
               "form",
               { class: "stack", onsubmit: finish },
-              h("div", { class: "form" }, h("label", null, words.toll, h("input", { name: "extra", inputmode: "decimal", pattern: "[0-9]+([.,][0-9]+)?" }))),
+              h("div", { class: "form" }, h("label", null, words.toll, h("input", { name: "extra", inputmode: "decimal" }))),
               h("button", { class: "main", disabled: state.busy }, words.finish),
             ),
             isRefused && h("button", { onclick: () => step("end") }, words.endAlone),
@@ -343,14 +345,9 @@ function earnings() {
 }
 
 /** All rides as a table for other programs. */
-function table() {
-  const lines = (state.rides ?? [])
-    .filter(one => one.role === "driver" && (one.cost ?? one.claimed))
-    .map(one => {
-      const { amount, currency } = one.cost ?? one.claimed;
-      return [new Date(one.created_ms).toISOString(), one.name, amount / minor(currency), currency].join(",");
-    });
-  const url = URL.createObjectURL(new Blob([["time,ride,total,currency", ...lines, ""].join("\n")], { type: "text/csv" }));
-  Object.assign(document.createElement("a"), { href: url, download: "hailmesh.csv" }).click();
-  URL.revokeObjectURL(url);
-}
+const table = () =>
+  act(async () => {
+    const url = URL.createObjectURL(await file("/v1/export?anonymous=true"));
+    Object.assign(document.createElement("a"), { href: url, download: "hailmesh.csv" }).click();
+    URL.revokeObjectURL(url);
+  });

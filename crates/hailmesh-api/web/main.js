@@ -92,7 +92,7 @@ function content() {
   }
   const { bar, sheet, page, ...rest } =
     state.page === "node" ? nodeScreen() : isDriver() ? driveScreen() : rideScreen();
-  const alert = [notices(), state.error && h("p", { class: "alert", role: "alert" }, state.error)];
+  const alert = h("div", { key: "alerts", class: "alerts" }, notices(), state.error && h("p", { class: "alert", role: "alert" }, state.error));
   return {
     ...rest,
     sheet: [
@@ -193,8 +193,14 @@ export function leaveRide() {
 }
 
 export async function keepMe(change) {
-  state.me = { ...state.me, ...change };
-  await call("PUT", "/v1/me", state.me);
+  const before = state.me;
+  state.me = { ...before, ...change };
+  try {
+    await call("PUT", "/v1/me", change);
+  } catch (error) {
+    state.me = before;
+    throw error;
+  }
 }
 
 /** Where this person is, if the browser says it. */
@@ -268,9 +274,19 @@ async function refresh() {
   const ended = ride && Date.parse(ride.history.at(-1)?.at ?? ride.created);
   state.ride = ride && (isOpen(ride) || ended > Date.now() - FRESH) ? ride : null;
   if (isDriver()) {
-    state.rides = (await call("GET", "/v1/rides?limit=500")).items;
+    state.rides = await ridesOfWeek();
     state.hours = (await call("GET", "/v1/hours")).items;
     state.profile = (await call("GET", "/v1/offer")).profile;
+  }
+}
+
+async function ridesOfWeek() {
+  const rides = [];
+  for (let before = ""; ; ) {
+    const { items, next } = await call("GET", `/v1/rides?limit=500${before}`);
+    rides.push(...items);
+    if (!next || items.find(one => one.ride_id === next).created_ms < Date.now() - 8 * 86_400_000) return rides;
+    before = `&before=${next}`;
   }
 }
 

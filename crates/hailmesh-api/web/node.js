@@ -118,7 +118,7 @@ export function nodeScreen() {
           h("ul", { class: "list" }, ["home", "work"].map(label => item(label, words[label], state.me.places.find(one => one.label === label)?.name ?? "–", () => { set({ page: "" }); seek(label); }, h("span", { class: "soft" }, words.change)))),
         ),
       !isDriver() &&
-        h("section", { class: "card" }, h("h2", null, words.me), h("p", { class: "soft" }, words.meHow), form([["name", words.name, state.me.name, { maxlength: "32" }], ["phone", words.phone, state.me.phone, { type: "tel", maxlength: "24" }]], words.save, said => act(() => keepMe(said)))),
+        h("section", { class: "card" }, h("h2", null, words.me), h("p", { class: "soft" }, words.meHow), form([["name", words.name, state.me.name], ["phone", words.phone, state.me.phone, { type: "tel" }]], words.save, said => act(() => keepMe(said)))),
       h(
         "section",
         { class: "card" },

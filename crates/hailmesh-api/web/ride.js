@@ -1,8 +1,9 @@
 // The rider's side, from a typed street to the receipt.
 import { call, file } from "./api.js";
 import { act, isOpen, keepMe, leaveRide, locate, mapMiddle, mayNotify, nameOf, set, show, startAt, state, step } from "./main.js";
+import { money, readMoney } from "./money.js";
 import { back, heading, icon, item, toggle } from "./parts.js";
-import { countdown, hour, minor, money, span, way, words } from "./say.js";
+import { countdown, hour, span, way, words } from "./say.js";
 import { h } from "./view.js";
 
 /** What this side remembers between two screens. */
@@ -266,21 +267,24 @@ function reason(explain) {
 /** One thing to do: to pay what the cheapest car costs, or to wait for one up to a price of one's own. */
 function noCars(explain) {
   const dear = explain.passed_over;
-  const why = h("p", { role: "status" }, h("b", null, words.noCars), h("br"), reason(explain));
+  const why = h("p", { role: "status" }, h("b", null, dear ? words.cheapestAsks(money(dear)) : words.noCars), h("br"), dear ? words.checkPrice : reason(explain));
   if (dear) return [why, h("button", { class: "main", onclick: () => ask({ fare: dear }) }, words.payUpTo(money(dear)))];
-  const wait = event => {
+  const wait = async event => {
     event.preventDefault();
     const said = new FormData(event.target);
     const currency = said.get("currency").toUpperCase();
-    const amount = Math.round(Number(said.get("most").replace(",", ".")) * minor(currency));
-    ask({ fare: { amount, currency }, waits: true });
+    let amount;
+    await act(async () => {
+      amount = await readMoney(said.get("most"), currency);
+    });
+    if (amount !== undefined) ask({ fare: { amount, currency }, waits: true });
   };
   return [
     why,
     h(
       "form",
       { class: "form", onsubmit: wait },
-      h("label", null, words.most, h("input", { name: "most", inputmode: "decimal", pattern: "[0-9]+([.,][0-9]+)?", placeholder: "12.50", required: true })),
+      h("label", null, words.most, h("input", { name: "most", inputmode: "decimal", required: true })),
       h("label", null, words.currency, h("input", { name: "currency", pattern: "[A-Za-z]{3}", maxlength: "3", value: trip.currency, required: true })),
       h("button", { class: "main", style: { "grid-column": "1 / -1" }, disabled: state.busy }, words.waitForCar),
     ),

@@ -1,4 +1,4 @@
-// Words, money, times and distances in the language of the browser.
+// Words, times and distances in the language of the browser.
 import en from "./words/en.js";
 import es from "./words/es.js";
 
@@ -9,14 +9,6 @@ export const words = known[code];
 /** The region decides how figures look, if the language is one that the app speaks. */
 const locale = navigator.languages.find(one => one.startsWith(code)) ?? code;
 document.documentElement.lang = code;
-
-const style = currency => new Intl.NumberFormat(locale, { style: "currency", currency });
-
-/** Minor units of a currency in one of its major units. */
-export const minor = currency => 10 ** style(currency).resolvedOptions().maximumFractionDigits;
-
-/** An amount of the API as text. */
-export const money = ({ amount, currency }) => style(currency).format(amount / minor(currency));
 
 const unit = (value, name, digits = 0) =>
   new Intl.NumberFormat(locale, {

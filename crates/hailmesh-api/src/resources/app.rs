@@ -38,6 +38,9 @@ pub(crate) async fn asset(Path(path): Path<String>) -> Response {
 /// A file of the web app, as it is served.
 #[must_use]
 pub fn file(path: &str) -> Response {
+    if path == "currency-digits.json" {
+        return Json(super::money::other_digits()).into_response();
+    }
     let Some(found) = Files::get(path) else {
         return Problem::new(Code::NotFound, "the app has no such file").into_response();
     };

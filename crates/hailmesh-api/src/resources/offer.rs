@@ -2,6 +2,7 @@
 
 use axum::Json;
 use axum::extract::State;
+use axum::http::{HeaderMap, HeaderName};
 use hailmesh_node::market::{Command, Role};
 
 use crate::app::App;
@@ -10,6 +11,8 @@ use crate::extract::{Body, Params};
 use crate::intake::profile_from_json;
 use crate::problem::{Code, Problem};
 use crate::types::{DoneJson, OfferQuery, OwnOfferJson, ProfileJson};
+
+const WARNING: HeaderName = HeaderName::from_static("hailmesh-warning");
 
 /// The offer of this node, published or not.
 #[utoipa::path(get, path = "/v1/offer", tag = "offers", responses(
@@ -24,18 +27,22 @@ pub(crate) async fn get(State(app): State<App>) -> Result<Json<OwnOfferJson>, Pr
 }
 
 /// Starts offering rides, or changes the offer. Missing fields stay unchanged. The offer
-/// outlasts a restart, until its configuration changes.
+/// outlasts a restart, until its configuration changes. Fees above their bounds are capped.
 #[utoipa::path(put, path = "/v1/offer", tag = "offers", params(OfferQuery), request_body = ProfileJson, responses(
-    (status = 200, description = "The whole offer", body = ProfileJson),
+    (status = 200, description = "The whole offer", body = ProfileJson,
+        headers(("Hailmesh-Warning" = String, description = "A sentence about a capped fee or unusual prices; it may be repeated"))),
     (status = 409, description = "Not a driver", body = Problem),
     (status = 422, description = "A value is not allowed", body = Problem)
 ))]
 pub(crate) async fn put(
     State(app): State<App>,
     Params(query): Params<OfferQuery>,
-    Body(body, _): Body<ProfileJson>,
-) -> Result<Json<ProfileJson>, Problem> {
-    let profile = profile_from_json(body, app.profile())?;
+    body: Body<ProfileJson>,
+) -> Result<(HeaderMap, Json<ProfileJson>), Problem> {
+    let before = app.profile();
+    let vehicle = before.as_ref().and_then(|before| profile_json(before).vehicle);
+    let change = body.over(&ProfileJson { vehicle, ..ProfileJson::default() })?;
+    let (profile, warnings) = profile_from_json(change, before)?;
     let now = app.node.status().await?.snapshot;
     let is_offline = now.role == Some(Role::Driver) && now.state == "offline";
     if query.online != Some(false) || !is_offline {
@@ -43,7 +50,8 @@ pub(crate) async fn put(
     }
     let offered = profile_json(&profile);
     app.set_profile(profile)?;
-    Ok(Json(offered))
+    let warnings = warnings.iter().filter_map(|sentence| Some((WARNING, sentence.parse().ok()?)));
+    Ok((warnings.collect(), Json(offered)))
 }
 
 /// Stops offering rides. A current ride goes on.

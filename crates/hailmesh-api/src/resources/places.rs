@@ -1,4 +1,4 @@
-//! The map of the town, places by name, and what the node knows of its user.
+//! The map of the town, places by name, and a driver's hours online.
 
 use axum::Json;
 use axum::body::HttpBody as _;
@@ -9,23 +9,16 @@ use hailmesh_region::{About, Region, RegionError, unpacked};
 use hailmesh_types::GeoPoint;
 
 use crate::app::App;
-use crate::extract::{Body, Params, Parts};
-use crate::intake::driver;
+use crate::extract::{Params, Parts};
 use crate::problem::{Code, Problem};
 use crate::town::{EXTRACT_MAX, too_large};
-use crate::types::{
-    DoneJson, HoursJson, MapJson, MeJson, PlaceJson, PlacesJson, PlacesQuery, PointQuery, SavedPlaceJson,
-    StreetJson,
-};
+use crate::types::{HoursJson, MapJson, PlaceJson, PlacesJson, PlacesQuery, PointQuery, StreetJson};
 
 /// Default and greatest number of places in an answer.
 const PLACES: u8 = 8;
 const PLACES_MAX: u8 = 50;
 /// Most characters of a search.
 const QUERY_MAX: usize = 200;
-/// Most entries of each list of the user, and most bytes of each text.
-const KEPT_MAX: usize = 20;
-const TEXT_MAX: usize = 128;
 
 /// What the map of the town covers.
 #[utoipa::path(get, path = "/v1/map", tag = "places", responses(
@@ -98,8 +91,8 @@ pub(crate) async fn places(
     Params(query): Params<PlacesQuery>,
 ) -> Result<Json<PlacesJson>, Problem> {
     let limit = query.limit.unwrap_or(PLACES);
-    if !(1..=PLACES_MAX).contains(&limit) || query.q.len() > QUERY_MAX {
-        let what = format!("expected 1 to {PLACES_MAX} places and at most {QUERY_MAX} bytes of text");
+    if !(1..=PLACES_MAX).contains(&limit) || query.q.chars().count() > QUERY_MAX {
+        let what = format!("expected 1 to {PLACES_MAX} places and at most {QUERY_MAX} characters");
         return Err(Problem::new(Code::BadParameter, what));
     }
     let region = region(&app).await?;
@@ -138,39 +131,6 @@ pub(crate) async fn street(
 #[utoipa::path(get, path = "/v1/hours", tag = "app", responses((status = 200, body = HoursJson)))]
 pub(crate) async fn hours(State(app): State<App>) -> Json<HoursJson> {
     Json(HoursJson { items: app.hours.all() })
-}
-
-/// What the node knows of its user.
-#[utoipa::path(get, path = "/v1/me", tag = "app", responses((status = 200, body = MeJson)))]
-pub(crate) async fn me(State(app): State<App>) -> Json<MeJson> {
-    Json(app.me())
-}
-
-/// Replaces what the node knows of its user.
-#[utoipa::path(put, path = "/v1/me", tag = "app", request_body = MeJson, responses(
-    (status = 200, body = DoneJson),
-    (status = 422, description = "A text or a list is too long, or a place is off the globe", body = Problem)
-))]
-pub(crate) async fn set_me(
-    State(app): State<App>,
-    Body(body, _): Body<MeJson>,
-) -> Result<Json<DoneJson>, Problem> {
-    let texts = [&body.name, &body.phone, &body.seen].into_iter().chain(&body.favourites);
-    let saved = || body.places.iter().chain(&body.recent);
-    let texts = texts.chain(saved().flat_map(|place| [&place.label, &place.name]));
-    let is_long = texts.into_iter().any(|text| text.len() > TEXT_MAX)
-        || [body.places.len(), body.recent.len(), body.favourites.len()].into_iter().any(|n| n > KEPT_MAX);
-    if is_long {
-        let what = format!("expected at most {KEPT_MAX} entries in a list and {TEXT_MAX} bytes in a text");
-        return Err(Problem::new(Code::BadValue, what));
-    }
-    for SavedPlaceJson { lat, lon, .. } in saved() {
-        GeoPoint::from_degrees(*lat, *lon)
-            .map_err(|error| Problem::new(Code::BadValue, error.to_string()))?;
-    }
-    body.favourites.iter().try_for_each(|key| driver(key).map(|_| ()))?;
-    app.set_me(body)?;
-    Ok(Json(DoneJson {}))
 }
 
 async fn region(app: &App) -> Result<Region, Problem> {

@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use crate::app::App;
 use crate::auth::Scope;
 use crate::convert::{base64, ride_json, summary_json};
-use crate::extract::{Body, PageQuery, Params, RidePath};
+use crate::extract::{Body, PageQuery, Params, RidePath, accepts_json};
 use crate::guard::Caller;
 use crate::intake::{completion_from_json, dispute_text, fare, rating_text, total_from_query};
 use crate::problem::{Code, Problem};
@@ -76,8 +76,7 @@ pub(crate) async fn receipt(
             None => Problem::new(Code::UnknownRide, format!("no ride {ride} on this node")),
         });
     };
-    let accept = headers.get(header::ACCEPT).and_then(|value| value.to_str().ok()).unwrap_or("");
-    if accept.split(',').any(|kind| kind.split(';').next().is_some_and(|k| k.trim() == "application/json")) {
+    if accepts_json(&headers) {
         let length = bytes.len() as u64;
         let receipt = ReceiptJson { ride_id: ride.to_string(), receipt: base64(&bytes), bytes: length };
         return Ok(Json(receipt).into_response());
@@ -92,7 +91,7 @@ pub(crate) async fn receipt(
     Ok(response)
 }
 
-/// Accepts: a driver a rider's request, a rider the final fare that it names.
+/// Accepts: a driver a rider's request, a rider the final fare.
 #[utoipa::path(post, path = "/v1/rides/{id}/accept", tag = "rides", params(("id" = String, Path, description = "Ride id"), AcceptQuery),
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
 pub(crate) async fn accept(

@@ -5,9 +5,10 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
-use hailmesh_node::market::{Answer, Command, Role};
+use hailmesh_node::market::{Answer, Command, Role, Wish};
 use hailmesh_types::Private;
 
+use super::me::fit_saved;
 use crate::app::App;
 use crate::auth::Scope;
 use crate::convert::{over_or_firm, quotes_json, ride_json};
@@ -63,9 +64,13 @@ pub(crate) async fn quotes(
     Body(body, _): Body<QuoteRequestJson>,
 ) -> Result<Json<QuotesJson>, Problem> {
     let known = app.known_near(body.from).await?;
-    let answer = app.node.quote(quote_from_json(body, &app.rider, known)?).await?;
+    quoted(&app, quote_from_json(body, &app.rider, known)?).await.map(Json)
+}
+
+async fn quoted(app: &App, wish: Wish) -> Result<QuotesJson, Problem> {
+    let answer = app.node.quote(wish).await?;
     let own = app.rider.hour_value().ok().flatten();
-    Ok(Json(quotes_json(&answer, own.map(|hour| hour.currency))))
+    Ok(quotes_json(&answer, own.map(|hour| hour.currency)))
 }
 
 /// Requests a ride. With `wait` the answer comes when the ride is firm or the search has
@@ -84,14 +89,20 @@ pub(crate) async fn request(
     Extension(Caller(scope)): Extension<Caller>,
     headers: HeaderMap,
     Params(wait): Params<WaitQuery>,
-    Body(body, bytes): Body<RideRequestJson>,
+    Body(mut body, bytes): Body<RideRequestJson>,
 ) -> Result<(StatusCode, Json<RideJson>), Problem> {
     let wait = wait.duration()?;
     let key = headers.get("idempotency-key").map(|value| value.to_str().unwrap_or_default());
     let key = key.ok_or_else(|| {
         Problem::new(Code::IdempotencyKeyMissing, "send a new random Idempotency-Key with every new request")
     })?;
-    let wish = wish_from_json(&body, &app.rider, app.known_near(body.from).await?)?;
+    fit_saved(&mut body, &app.me());
+    let known = app.known_near(body.from).await?;
+    if body.max_fare.is_some() && body.currency.is_none() {
+        let any_fare = RideRequestJson { max_fare: None, ..body.clone() };
+        body.currency = quoted(&app, wish_from_json(&any_fare, &app.rider, known)?).await?.currency;
+    }
+    let wish = wish_from_json(&body, &app.rider, known)?;
     check_long(&wish)?;
     let entry = app.keys.entry(key, &bytes)?;
     let ride = *entry

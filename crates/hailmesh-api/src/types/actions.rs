@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 #[into_params(parameter_in = Query)]
 pub struct AcceptQuery {
     /// For riders: the final fare that the user has seen, minor units. The node refuses if
-    /// the driver has changed it since.
+    /// the driver has changed it since. It may be left out while the driver has sent only one bill.
     pub total: Option<u64>,
 }
 
@@ -36,7 +36,7 @@ pub struct DisputedJson {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DisputeJson {
-    /// What happened, at most 256 bytes. The other side sees it, and the receipt keeps it.
+    /// What happened, at most 256 bytes of UTF-8. The other side sees it, and the receipt keeps it.
     pub text: String,
 }
 
@@ -85,7 +85,7 @@ pub struct RateJson {
     /// Stars, 1 to 5.
     #[schema(minimum = 1, maximum = 5)]
     pub stars: u8,
-    /// A comment, at most 140 bytes.
+    /// A comment, at most 140 bytes of UTF-8.
     #[serde(default)]
     pub text: String,
 }

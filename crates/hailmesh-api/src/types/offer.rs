@@ -61,7 +61,7 @@ pub struct TariffChangeJson {
     pub surge: Option<u16>,
 }
 
-/// The vehicle, shown to a rider once the ride is firm.
+/// The vehicle, shown to a rider once the ride is firm. In a change, missing fields stay unchanged.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct VehicleJson {

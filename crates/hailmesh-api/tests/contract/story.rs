@@ -294,6 +294,7 @@ async fn browser(node: &mut Party<'_>) {
     node.call("PUT", "/v1/me", "", Some(json!({ "name": "Ada" })), 200).await;
     node.call("GET", "/v1/me", "", None, 200).await;
     node.call("GET", "/v1/hours", "", None, 200).await;
+    node.call_with("GET", "/v1/money", "", "?typed=2.500&currency=IDR", &[], None, 200).await;
 }
 
 /// The rides: a complete one with all its operations, one that the driver counters and
@@ -339,6 +340,9 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
         party.call("GET", "/v1/rides/{id}/receipt", id, None, 200).await;
         let accept = [("accept", "application/json")];
         party.call_with("GET", "/v1/rides/{id}/receipt", id, "", &accept, None, 200).await;
+        party.call_with("GET", "/v1/export", "", "", &accept, None, 200).await;
+        party.call("GET", "/v1/export", "", None, 200).await;
+        party.call("DELETE", "/v1/contacts", "", None, 200).await;
     }
     driver.call("GET", "/v1/events", "", None, 200).await;
     rider.call_with("GET", "/v1/events", "", "?after=0", &[], None, 200).await;

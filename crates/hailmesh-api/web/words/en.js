@@ -24,6 +24,7 @@ export default {
   heardNone: "No driver is near. Your node goes on listening.",
   notConnected: "Your node has no connection to others. The page Node says why.",
   tooFar: "The nearest cars are too far away.", tooDear: price => `The other cars cost ${price} or more.`,
+  cheapestAsks: price => `The cheapest car asks ${price}`, checkPrice: "That is more than your node expects. You decide whether it is a fair price here.",
   declined: "The drivers near you did not take it.", noneFits: "Cars are near, but none of them takes such a ride now.",
   most: "The most that you pay", atMost: price => `at most ${price}`, samePlace: "You are there already: choose another place.",
   waitForCar: "Wait for a car", lookAgain: "Look again", payUpTo: price => `Pay up to ${price}`,

@@ -24,6 +24,7 @@ export default {
   heardNone: "No hay conductores cerca. Tu nodo sigue escuchando.",
   notConnected: "Tu nodo no tiene conexión con otros. La página Nodo dice por qué.",
   tooFar: "Los coches más cercanos están demasiado lejos.", tooDear: price => `Los demás coches cuestan ${price} o más.`,
+  cheapestAsks: price => `El coche más barato pide ${price}`, checkPrice: "Es más de lo que espera tu nodo. Tú decides si es un precio justo aquí.",
   declined: "Los conductores cercanos no lo aceptaron.", noneFits: "Hay coches cerca, pero ninguno acepta ahora un viaje así.",
   most: "Lo máximo que pagas", atMost: price => `como máximo ${price}`, samePlace: "Ya estás allí: elige otro lugar.",
   waitForCar: "Esperar un coche", lookAgain: "Buscar otra vez", payUpTo: price => `Pagar hasta ${price}`,

@@ -1,0 +1,123 @@
+//! Exports all rides, and erases other people's contact details from them.
+
+use axum::Json;
+use axum::extract::{Extension, State};
+use axum::http::{HeaderMap, header};
+use axum::response::{IntoResponse, Response};
+use hailmesh_node::RIDES_MAX;
+use hailmesh_node::contacts::EndedRides;
+use hailmesh_types::{Amount, Money, Timestamp, csv_field};
+
+use super::node::now;
+use crate::app::App;
+use crate::auth::Scope;
+use crate::convert::ride_json;
+use crate::extract::{Params, accepts_json};
+use crate::guard::Caller;
+use crate::problem::{Code, Problem};
+use crate::types::{self, EraseQuery, ErasedJson, ExportJson, ExportQuery, Point, RideJson};
+
+/// The heading of a column, and its value for a ride.
+type Column = (&'static str, fn(&RideJson) -> Option<String>);
+
+const COLUMNS: [Column; 9] = [
+    ("time", |ride| Some(ride.created.clone())),
+    ("ride", |ride| ride.summary.name.clone()),
+    ("total", |ride| number(total(ride)?)),
+    ("currency", |ride| total(ride).map(|total| total.currency.clone())),
+    ("signed_by_rider", |ride| total(ride).map(|_| ride.summary.claimed.is_none().to_string())),
+    ("disputed", |ride| Some(ride.summary.disputed.to_string())),
+    ("state", |ride| Some(ride.summary.state.clone())),
+    ("role", |ride| Some(ride.summary.role.clone())),
+    ("ride_id", |ride| Some(ride.summary.ride_id.clone())),
+];
+
+const PERSONAL_COLUMNS: [Column; 8] = [
+    ("pickup", |ride| ride.pickup.map(place)),
+    ("destination", |ride| ride.drop.map(place)),
+    ("name", |ride| Some(ride.contact.as_ref()?.name.clone())),
+    ("phone", |ride| Some(ride.contact.as_ref()?.phone.clone())),
+    ("note", |ride| Some(ride.contact.as_ref()?.note.clone())),
+    ("plate", |ride| Some(ride.vehicle.as_ref()?.plate.clone())),
+    ("model", |ride| Some(ride.vehicle.as_ref()?.model.clone())),
+    ("colour", |ride| Some(ride.vehicle.as_ref()?.colour.clone())),
+];
+
+/// All rides of this node, newest first, however many: a table for spreadsheets, or JSON if `Accept` asks for
+/// it. Totals in the table are in whole units.
+#[utoipa::path(get, path = "/v1/export", tag = "rides", params(ExportQuery), responses(
+    (status = 200, description = "All rides", content((String = "text/csv"), (ExportJson = "application/json")))
+))]
+pub(crate) async fn export(
+    State(app): State<App>,
+    Extension(Caller(scope)): Extension<Caller>,
+    headers: HeaderMap,
+    Params(query): Params<ExportQuery>,
+) -> Result<Response, Problem> {
+    let reveal = scope != Scope::Read && query.anonymous != Some(true);
+    let (mut items, mut before) = (Vec::new(), None);
+    loop {
+        let page = app.node.rides_page(before, RIDES_MAX).await?;
+        // An old ride that is still open comes with the first page, and again on its own.
+        let own = page.items.iter().filter(|ride| page.next.is_none_or(|last| ride.ride >= last));
+        items.extend(own.map(|ride| ride_json(ride, reveal)));
+        before = page.next;
+        if before.is_none() {
+            break;
+        }
+    }
+    if accepts_json(&headers) {
+        return Ok(Json(ExportJson { items }).into_response());
+    }
+    Ok(([(header::CONTENT_TYPE, "text/csv; charset=utf-8")], table(&items, reveal)).into_response())
+}
+
+/// Erases other people's contact details from rides that have ended: name, phone and note on a driver's node,
+/// the vehicle on a rider's. Rides, places, totals and receipts stay.
+#[utoipa::path(delete, path = "/v1/contacts", tag = "rides", params(EraseQuery), responses(
+    (status = 200, body = ErasedJson),
+    (status = 404, description = "No such ride", body = Problem),
+    (status = 409, description = "The ride has not ended", body = Problem)
+))]
+pub(crate) async fn erase(
+    State(app): State<App>,
+    Params(query): Params<EraseQuery>,
+) -> Result<Json<ErasedJson>, Problem> {
+    let bad = |what: String| Problem::new(Code::BadParameter, what);
+    let rides = match (query.ride_id, query.older_than_ms) {
+        (Some(_), Some(_)) => return Err(bad("expected ride_id or older_than_ms, not both".to_owned())),
+        (Some(ride), None) => {
+            EndedRides::One(ride.parse().map_err(|error| bad(format!("ride_id: {error}")))?)
+        }
+        (None, Some(age)) => EndedRides::Before(
+            Timestamp::from_millis(now().as_millis().saturating_sub(age)).unwrap_or(Timestamp::MIN),
+        ),
+        (None, None) => EndedRides::All,
+    };
+    let rides = app.node.erase_contacts(rides).await? as u64;
+    Ok(Json(ErasedJson { rides, forget_contacts_after: app.node.retention().to_string() }))
+}
+
+fn table(rides: &[RideJson], reveal: bool) -> String {
+    let columns = || COLUMNS.iter().chain(PERSONAL_COLUMNS.iter().filter(|_| reveal));
+    let line = |fields: Vec<String>| fields.join(",") + "\n";
+    let field = |value: Option<String>| csv_field(&value.unwrap_or_default()).into_owned();
+    let rows = rides.iter().map(|ride| line(columns().map(|(_, value)| field(value(ride))).collect()));
+    std::iter::once(line(columns().map(|(heading, _)| (*heading).to_owned()).collect())).chain(rows).collect()
+}
+
+fn total(ride: &RideJson) -> Option<&types::Money> {
+    ride.summary.claimed.as_ref().or(ride.summary.cost.as_ref())
+}
+
+fn number(money: &types::Money) -> Option<String> {
+    Some(
+        Money { amount: Amount::from_minor(money.amount).ok()?, currency: money.currency.parse().ok()? }
+            .number(),
+    )
+}
+
+/// A `geo:` URI (RFC 5870). A bare position could begin with a minus, like a formula.
+fn place(point: Point) -> String {
+    format!("geo:{},{}", point.lat, point.lon)
+}

@@ -1,0 +1,62 @@
+//! What the node knows of its user.
+
+use axum::Json;
+use axum::extract::State;
+use hailmesh_types::{GeoPoint, visible};
+
+use crate::app::App;
+use crate::extract::Body;
+use crate::intake::{driver, phone, text};
+use crate::problem::{Code, Problem};
+use crate::types::{DoneJson, MeJson, RideRequestJson};
+
+/// Most entries of each list, and most characters of the name of a place and of any other text.
+const KEPT_MAX: usize = 20;
+const TEXT_MAX: usize = 128;
+
+/// What the node knows of its user.
+#[utoipa::path(get, path = "/v1/me", tag = "app", responses((status = 200, body = MeJson)))]
+pub(crate) async fn me(State(app): State<App>) -> Json<MeJson> {
+    Json(app.me())
+}
+
+/// Changes what the node knows of its user. Missing fields stay unchanged.
+#[utoipa::path(put, path = "/v1/me", tag = "app", request_body = MeJson, responses(
+    (status = 200, body = DoneJson),
+    (status = 422, description = "A text or a list is too long, or a place is off the globe", body = Problem)
+))]
+pub(crate) async fn set_me(State(app): State<App>, body: Body<MeJson>) -> Result<Json<DoneJson>, Problem> {
+    let before = app.me();
+    let mut me = body.over(&before)?;
+    // What release 9cefeb8 has saved may be longer, and must not keep the rest from changing.
+    if me.name != before.name {
+        me.name = text::<32>("name", &me.name)?.to_string();
+    }
+    if me.phone != before.phone {
+        me.phone = phone(&me.phone)?.to_string();
+    }
+    if [me.places.len(), me.recent.len(), me.favourites.len()].into_iter().any(|n| n > KEPT_MAX) {
+        return Err(Problem::new(Code::BadValue, format!("expected at most {KEPT_MAX} entries in a list")));
+    }
+    text::<TEXT_MAX>("seen", &me.seen)?;
+    for place in me.places.iter_mut().chain(&mut me.recent) {
+        place.label = text::<TEXT_MAX>("label", &place.label)?.to_string();
+        place.name = text::<TEXT_MAX>("name of a place", &place.name)?.to_string();
+        GeoPoint::from_degrees(place.lat, place.lon)
+            .map_err(|error| Problem::new(Code::BadValue, error.to_string()))?;
+    }
+    me.favourites.iter().try_for_each(|key| driver(key).map(|_| ()))?;
+    app.set_me(me)?;
+    Ok(Json(DoneJson {}))
+}
+
+/// Cuts the name and the phone of a request to what a driver is shown, if they are the saved ones. Release
+/// 9cefeb8 saved longer ones, which must not block a ride.
+pub(crate) fn fit_saved(request: &mut RideRequestJson, me: &MeJson) {
+    for (given, saved, characters) in [(&mut request.name, &me.name, 32), (&mut request.phone, &me.phone, 24)]
+    {
+        if given == saved {
+            *given = visible(saved).chars().take(characters).collect();
+        }
+    }
+}

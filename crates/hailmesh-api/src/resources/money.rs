@@ -1,0 +1,42 @@
+//! Money as the node reads and shows it, so that no client needs rules of its own.
+
+use std::collections::BTreeMap;
+
+use axum::Json;
+use hailmesh_types::{Currency, Money, MoneyError};
+
+use crate::extract::Params;
+use crate::problem::{Code, Problem};
+use crate::types::{MoneyQuery, ReadMoneyJson};
+
+/// Most characters of a typed amount.
+const TYPED_MAX: usize = 64;
+
+/// Reads an amount as a user has typed it, by the same rules as the command line.
+#[utoipa::path(get, path = "/v1/money", tag = "app", params(MoneyQuery), responses(
+    (status = 200, body = ReadMoneyJson),
+    (status = 400, description = "No amount in that currency, or one that can mean two", body = Problem)
+))]
+pub(crate) async fn read(Params(query): Params<MoneyQuery>) -> Result<Json<ReadMoneyJson>, Problem> {
+    let bad = |what: String| Problem::new(Code::BadParameter, what);
+    if query.typed.chars().count() > TYPED_MAX {
+        return Err(bad(format!("typed: expected at most {TYPED_MAX} characters")));
+    }
+    let currency: Currency = query.currency.parse().map_err(|error: MoneyError| bad(error.to_string()))?;
+    let money = Money::read(&query.typed, Some(currency)).map_err(|error| bad(error.to_string()))?;
+    if money.currency != currency {
+        return Err(bad(format!("{money}: expected an amount in {currency}")));
+    }
+    Ok(Json(ReadMoneyJson {
+        amount: money.amount.minor(),
+        currency: query.currency,
+        digits: currency.digits(),
+        text: money.to_string(),
+    }))
+}
+
+/// The digits of each currency that has not two, for the app.
+pub(crate) fn other_digits() -> BTreeMap<&'static str, u32> {
+    let codes = |(digits, codes): (u32, &'static str)| codes.split(' ').map(move |code| (code, digits));
+    Currency::OTHER_DIGITS.into_iter().flat_map(codes).collect()
+}

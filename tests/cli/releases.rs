@@ -2,7 +2,7 @@
 //! releases from the history of the repository, which takes minutes, so they run only when asked for:
 //!
 //! ```text
-//! cargo build -p hailmesh && cargo test -p hailmesh-tests --test cli releases -- --ignored
+//! cargo test --workspace --test program --test cli releases:: -- --ignored
 //! ```
 //!
 //! `RELEASE_9CEFEB8` and `RELEASE_3337542` name programs that are built already.
@@ -19,7 +19,13 @@ use crate::process::{AT, FROM, Node, Place, TO, text, texts};
 fn release_9cefeb8_rides_with_this_program_in_both_roles() {
     let release = release("9cefeb8");
     for is_driver in [true, false] {
-        let (theirs, ours) = users(&release);
+        let (theirs, mut ours) = users(&release);
+        // Both are longer than the release allows.
+        ours.go_through(&[
+            "env",
+            "HAILMESH_DRIVER__VEHICLE__PLATE=品川 300 あ 12-34",
+            "HAILMESH_RIDER__NAME=Анастасия Александрова",
+        ]);
         let (driver, rider) = if is_driver { (&theirs, &ours) } else { (&ours, &theirs) };
         let _nodes = [driver.driver(&[]), joins(rider, "rider", driver)];
         rider.wait_offer(&rider.home("rider"));
@@ -36,6 +42,11 @@ fn release_9cefeb8_rides_with_this_program_in_both_roles() {
         for (user, role, ride) in [(rider, "rider", &at_rider), (driver, "driver", &at_driver)] {
             let completed = user.wait_state(&user.home(role), ride, "completed");
             assert_eq!(completed["total"], firm["fare"]);
+            match (is_driver, role) {
+                (true, "driver") => assert_eq!(completed["contact"]["name"], "Анастасия Алекс…"),
+                (false, "rider") => assert_eq!(completed["vehicle"]["plate"], "…300 あ 12-34"),
+                _ => {}
+            }
             let receipt = text(&user.path("receipt"));
             assert!(user.run(&["ride", "receipt", ride, "--out", &receipt]).status.success());
             for reader in [&theirs, &ours] {

@@ -17,7 +17,7 @@ fn fixture(release: &str, name: &str) -> PathBuf {
 }
 
 /// Unpacks the home of a role without its configuration, and returns its path.
-fn unpack(place: &Place, release: &str, role: &str) -> String {
+pub(crate) fn unpack(place: &Place, release: &str, role: &str) -> String {
     let mut tar = Command::new("tar");
     tar.arg("-xpzf").arg(fixture(release, &format!("{role}.tar.gz")));
     tar.args(["--no-same-owner", "--exclude=config.toml"]).current_dir(place.path(""));

@@ -1,7 +1,9 @@
 //! The command line and its help texts, for clap.
 
 pub mod app;
+pub mod history;
 pub mod offer;
+pub(crate) mod paths;
 pub mod place;
 pub mod sim;
 pub mod trip;
@@ -43,6 +45,8 @@ TRY AND TEST
 MANAGE
   key          new, show, export, import
   config       init, show, check
+  export       write all rides as a table: hailmesh export --out rides.csv
+  erase        erase other people's contact details: hailmesh erase --older-than 30d
   map          make the map of your town, for the app: hailmesh map import TOWN.osm.pbf
   completions  print completions for your shell
   man          print manual pages
@@ -193,6 +197,10 @@ pub enum Command {
     Key(KeyArgs),
     /// Manage the configuration.
     Config(ConfigArgs),
+    /// Write all rides as a table (CSV), or with --json all that the node knows of them.
+    Export(history::ExportArgs),
+    /// Erase other people's contact details from rides that have ended; rides and receipts stay.
+    Erase(history::EraseArgs),
     /// Manage the map of your town.
     Map(app::MapArgs),
     /// Print completions for a shell.
@@ -223,8 +231,8 @@ pub struct DriverArgs {
     /// wheelchair [env: HAILMESH_DRIVER__CLASS] [default: standard].
     #[arg(long, value_parser = class)]
     pub class: Option<Class>,
-    /// Prices: base=2.50,km=1.20,min=0.30,minimum=5.00,currency=USD. Prices and the flags
-    /// above hold until you change them, also after a restart [env:
+    /// Prices: base=2.50,km=1.20,min=0.30,minimum=5.00,currency=USD. Write them with their decimals: a
+    /// whole number counts the smallest unit. Prices and the flags above hold until you change them, also after a restart [env:
     /// HAILMESH_DRIVER__TARIFF__BASE and so on].
     #[arg(long, value_name = "TARIFF")]
     pub tariff: Option<String>,
@@ -318,7 +326,8 @@ pub enum RideAction {
         /// The ride.
         #[command(flatten)]
         ride: RideIdArg,
-        /// The final fare that you accept, as the ride shows it: 9.20USD (rider).
+        /// The final fare that you accept, as the ride shows it: 9.20USD (rider). Needed after more
+        /// than one bill.
         #[arg(long, value_name = "MONEY", env = "HAILMESH_TOTAL")]
         total: Option<String>,
     },

@@ -7,7 +7,8 @@ use futures::StreamExt as _;
 use hailmesh_api::types::{CheckJson, DiagnosticsJson, EventJson, LaggedJson, NodeJson, RideJson};
 use hailmesh_api::{Code, Problem, Token};
 use hailmesh_market::RideId;
-use hailmesh_node::home::Home;
+use hailmesh_node::home::{Home, SMALL_FILE_LIMIT, read_within};
+use hailmesh_types::plain_text;
 use reqwest::header;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -141,19 +142,19 @@ impl Client {
     fn from_home(home: &Path) -> Result<Self, Failure> {
         let gone = || nothing_runs(&[home.to_owned()]);
         let path = home.join("api.json");
-        let text = match std::fs::read_to_string(&path) {
+        let text = match read_within(&path, SMALL_FILE_LIMIT) {
             Ok(text) => text,
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Err(gone()),
             Err(error) => {
                 return Err(Failure::new(Exit::Unreachable, format!("{}: {error}", path.display())));
             }
         };
-        let file: ApiFile = serde_json::from_str(&text)
+        let file: ApiFile = serde_json::from_slice(&text)
             .map_err(|error| Failure::new(Exit::Unreachable, format!("{}: {error}", path.display())))?;
         let path = home.join("api-token");
-        let token = std::fs::read_to_string(&path)
+        let token = read_within(&path, SMALL_FILE_LIMIT)
             .map_err(|error| Failure::new(Exit::Unauthorised, format!("{}: {error}", path.display())))?;
-        let token = Token::parse(&token)
+        let token = Token::parse(&plain_text(&token))
             .map_err(|error| Failure::new(Exit::Unauthorised, format!("{}: {error}", path.display())))?;
         // A proxy from the environment must see neither the token nor the positions.
         let http = reqwest::Client::builder()
@@ -232,10 +233,7 @@ impl Client {
     }
 
     async fn answer<T: DeserializeOwned>(&self, request: reqwest::RequestBuilder) -> Result<T, Failure> {
-        let response = self.send(request).await?;
-        if !response.status().is_success() {
-            return Err(refusal(response).await);
-        }
+        let response = self.granted(request).await?;
         let bytes = response.bytes().await.map_err(|error| self.gone(&error.without_url().to_string()))?;
         serde_json::from_slice(&bytes)
             .map_err(|error| Failure::failed(format!("answer of the node: {error}")))
@@ -277,6 +275,21 @@ impl Client {
     /// As [`Client::get`].
     pub async fn put<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> Result<T, Failure> {
         self.answer(self.request(reqwest::Method::PUT, path).json(body)).await
+    }
+
+    /// As [`Client::put`], and returns the warnings of the node, too.
+    ///
+    /// # Errors
+    /// As [`Client::get`].
+    pub async fn put_with_warnings<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &impl Serialize,
+    ) -> Result<(T, Vec<String>), Failure> {
+        let response = self.granted(self.request(reqwest::Method::PUT, path).json(body)).await?;
+        let warnings = response.headers().get_all("hailmesh-warning").iter();
+        let warnings = warnings.filter_map(|warning| Some(warning.to_str().ok()?.to_owned())).collect();
+        Ok((response.json().await.map_err(|error| self.gone(&error.without_url().to_string()))?, warnings))
     }
 
     /// DELETE.
@@ -323,15 +336,22 @@ impl Client {
     /// # Errors
     /// As [`Client::get`].
     pub async fn receipt(&self, ride: &str) -> Result<Vec<u8>, Failure> {
-        let request = self
-            .request(reqwest::Method::GET, &format!("/v1/rides/{ride}/receipt"))
-            .header(header::ACCEPT, "application/octet-stream");
+        self.file_at(&format!("/v1/rides/{ride}/receipt"), "application/octet-stream", PATIENCE).await
+    }
+
+    /// GET of a file of this media type, which the node makes within this time.
+    ///
+    /// # Errors
+    /// As [`Client::get`].
+    pub async fn file_at(&self, path: &str, kind: &str, patience: Duration) -> Result<Vec<u8>, Failure> {
+        let request = self.request(reqwest::Method::GET, path).header(header::ACCEPT, kind).timeout(patience);
+        let bytes = self.granted(request).await?.bytes().await;
+        Ok(bytes.map_err(|error| self.gone(&error.without_url().to_string()))?.to_vec())
+    }
+
+    async fn granted(&self, request: reqwest::RequestBuilder) -> Result<reqwest::Response, Failure> {
         let response = self.send(request).await?;
-        if !response.status().is_success() {
-            return Err(refusal(response).await);
-        }
-        let bytes = response.bytes().await.map_err(|error| self.gone(&error.without_url().to_string()))?;
-        Ok(bytes.to_vec())
+        if response.status().is_success() { Ok(response) } else { Err(refusal(response).await) }
     }
 
     /// Calls `each` with every event until it fails or the node ends.
@@ -349,10 +369,7 @@ impl Client {
         if let Some(after) = after {
             request = request.header("last-event-id", after);
         }
-        let response = self.send(request).await?;
-        if !response.status().is_success() {
-            return Err(refusal(response).await);
-        }
+        let response = self.granted(request).await?;
         let mut chunks = response.bytes_stream();
         let mut frames = Frames::default();
         while let Some(chunk) = chunks.next().await {

@@ -36,7 +36,7 @@ pub mod telemetry;
 
 use std::process::ExitCode;
 
-use clap::Parser as _;
+use clap::{CommandFactory as _, FromArgMatches as _};
 
 use crate::cli::Cli;
 use crate::exit::{Exit, Failure};
@@ -45,7 +45,9 @@ use crate::exit::{Exit, Failure};
 #[must_use]
 pub fn main() -> ExitCode {
     // Usage errors exit here with code 2, help and version with 0.
-    let cli = Cli::parse_from(cli::place::joined(std::env::args_os()));
+    let matches =
+        cli::paths::with_home(Cli::command()).get_matches_from(cli::place::joined(std::env::args_os()));
+    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
     if let cli::Command::Sim(sim) = &cli.command
         && matches!(sim.action, cli::sim::SimAction::Run(_) | cli::sim::SimAction::Scale(_))

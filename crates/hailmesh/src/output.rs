@@ -14,7 +14,7 @@ use serde::Serialize;
 
 use crate::exit::Failure;
 
-pub use inert::{csv_field, one_line};
+pub use inert::one_line;
 
 /// The options for output.
 #[derive(Debug, Clone, Copy, Default)]

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use hailmesh_api::KeptOffer;
-use hailmesh_node::config::{Loaded, example_toml};
+use hailmesh_node::config::{DriverSettings, Loaded, example_toml};
 use hailmesh_node::home::{Existing, Home, OFFER_FILE, write_private};
 use serde_json::json;
 
@@ -48,9 +48,12 @@ pub(super) fn run(global: &Global, homes: &Homes, args: &ConfigArgs, out: Output
             }
         }
         ConfigAction::Check => {
-            settings::load(global, homes, &dir, settings::of_global(global))?;
+            let loaded = settings::load(global, homes, &dir, settings::of_global(global))?;
+            let (driver, _) = offer_in_force(&loaded, &dir)?;
+            let warnings = [loaded.warnings(), &driver.tariff.warnings()].concat();
+            warnings.iter().for_each(|warning| out.remark(format!("warning: {warning}")));
             if out.json {
-                out.document(&json!({ "ok": true }))?;
+                out.document(&json!({ "ok": true, "warnings": warnings }))?;
             } else {
                 out.line("ok")?;
             }
@@ -63,8 +66,7 @@ pub(super) fn run(global: &Global, homes: &Homes, args: &ConfigArgs, out: Output
 /// last one counts.
 fn in_force(loaded: &Loaded, dir: &Path) -> Result<Vec<(&'static str, String, String)>, Failure> {
     let file = dir.join(OFFER_FILE);
-    let kept = KeptOffer::open(file.clone(), &mut loaded.settings.driver.clone(), |key| loaded.is_said(key));
-    let kept = kept.map_err(|error| Failure::new(Exit::BadConfig, error))?;
+    let (_, kept) = offer_in_force(loaded, dir)?;
     let mut entries = loaded.entries();
     for (key, value) in kept.changed() {
         if let Some(entry) = entries.iter_mut().find(|(known, ..)| known == key) {
@@ -72,4 +74,11 @@ fn in_force(loaded: &Loaded, dir: &Path) -> Result<Vec<(&'static str, String, St
         }
     }
     Ok(entries)
+}
+
+/// The settings of a driver with its last offer applied.
+fn offer_in_force(loaded: &Loaded, dir: &Path) -> Result<(DriverSettings, KeptOffer), Failure> {
+    let mut driver = loaded.settings.driver.clone();
+    let kept = KeptOffer::open(dir.join(OFFER_FILE), &mut driver, |key| loaded.is_said(key));
+    Ok((driver, kept.map_err(|error| Failure::new(Exit::BadConfig, error))?))
 }

@@ -8,6 +8,7 @@ mod earnings;
 mod events;
 mod generate;
 mod here;
+mod history;
 mod key;
 mod network;
 mod node;
@@ -59,6 +60,8 @@ pub async fn run(cli: Cli) -> Result<Exit, Failure> {
         Command::Verify(args) => verify::run(&args, out),
         Command::Key(args) => key::run(&global, &homes()?, &args, out),
         Command::Config(args) => config::run(&global, &homes()?, &args, out),
+        Command::Export(args) => history::export(&homes()?, &args, out).await,
+        Command::Erase(args) => history::erase(&homes()?, &args, out).await,
         Command::Completions { shell } => generate::completions(shell, out),
         Command::Man { out: dir } => generate::man(dir.as_deref(), out),
         Command::Openapi => generate::openapi(out),

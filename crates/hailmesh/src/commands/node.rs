@@ -10,10 +10,10 @@ use hailmesh_api::types::RideJson;
 use hailmesh_api::{ApiConfig, KeptOffer, Outside, ServeError, Server, Token, numbered_event, profile_json};
 use hailmesh_market::{Command, RideView, Role};
 use hailmesh_node::config::{Loaded, Settings};
-use hailmesh_node::home::{Existing, Home, check_private, write_private};
+use hailmesh_node::home::{Existing, Home, SMALL_FILE_LIMIT, check_private, read_within, write_private};
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::{EventItem, Finding, Node, NodeConfig, NodeHandle, StartError};
-use hailmesh_types::{Place, Private};
+use hailmesh_types::{Place, Private, plain_text};
 use hailmesh_wire::RideState;
 use prometheus_client::registry::Registry;
 
@@ -52,10 +52,6 @@ pub(super) async fn driver(
     let flags = settings::of_driver(settings::of_global(global), &args)?;
     let home = homes.of(RoleArg::Driver);
     let loaded = settings::load(global, homes, &home, flags)?;
-    let currency = &loaded.settings.driver.tariff.currency;
-    if let Some(slip) = args.tariff.as_deref().and_then(|text| offer::slip(text, currency)) {
-        return Err(Failure::usage(format!("--tariff: {slip}")));
-    }
     let mut settings = loaded.settings.clone();
     if opens_app && !loaded.is_said("driver.accept") {
         // Someone sits in front of it.
@@ -124,6 +120,7 @@ impl Run<'_> {
         // From here on signals are caught: one that comes during the start ends the node
         // after it.
         let mut signals = Signals::new()?;
+        self.warn(self.loaded.warnings());
         let api_addr = self.api_addr()?;
         let home = Home::open(dir).map_err(|error| self.refused(&StartError::from(error)))?;
         let identity = self.identity(&home)?;
@@ -132,6 +129,7 @@ impl Run<'_> {
                 let is_said = |key: &str| self.loaded.is_said(key);
                 let kept = KeptOffer::open(home.offer(), &mut self.settings.driver, is_said);
                 let kept = kept.map_err(|error| Failure::new(Exit::BadConfig, error))?;
+                self.warn(&self.settings.driver.tariff.warnings());
                 self.keeps_offer = !kept.changed().is_empty();
                 Some(kept)
             }
@@ -203,6 +201,16 @@ impl Run<'_> {
             Ok(Ok(())) => Ok(Exit::Ok),
             Ok(Err(error)) => Err(Failure::failed(error)),
             Err(error) => Err(Failure::failed(format!("the node ended: {error}"))),
+        }
+    }
+
+    fn warn(&self, warnings: &[String]) {
+        for warning in warnings {
+            if self.settings.log.format == "json" {
+                tracing::warn!("{warning}");
+            } else {
+                self.out.remark(format!("warning: {warning}"));
+            }
         }
     }
 
@@ -319,7 +327,7 @@ impl Run<'_> {
         if let (RoleArg::Driver, Ok(profile)) = (self.role, self.settings.driver.profile()) {
             out.remark(format!("offer      {}", offer::in_words(&profile_json(&profile))));
             if self.keeps_offer {
-                out.remark("           as before the restart; `hailmesh offer` changes it");
+                out.remark("           what you have not changed is as before the restart");
             }
         }
         // After a restart during a ride the user sees its state.
@@ -412,9 +420,9 @@ fn remove_api_file(home: &Home) {
 /// could read it.
 fn token_of(home: &Home) -> std::io::Result<Token> {
     let path = home.api_token();
-    match std::fs::read_to_string(&path) {
-        Ok(text) => {
-            if let (Ok(token), Ok(())) = (Token::parse(&text), check_private(&path)) {
+    match read_within(&path, SMALL_FILE_LIMIT) {
+        Ok(bytes) => {
+            if let (Ok(token), Ok(())) = (Token::parse(&plain_text(&bytes)), check_private(&path)) {
                 return Ok(token);
             }
         }

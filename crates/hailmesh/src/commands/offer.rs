@@ -2,7 +2,7 @@
 
 use hailmesh_api::types::{DoneJson, Money, OwnOfferJson, ProfileJson, TariffChangeJson};
 use hailmesh_node::config;
-use hailmesh_types::{Currency, MoneyError};
+use hailmesh_types::MoneyError;
 use serde_json::{Map, Value};
 
 use crate::cli::offer::OfferArgs;
@@ -22,7 +22,7 @@ pub(super) async fn run(homes: &Homes, args: &OfferArgs, out: Output) -> Result<
         class: args.class.map(|class| class.to_string()),
         seats: args.seats,
         tariff: match &args.tariff {
-            Some(text) => Some(tariff(&node, text).await?),
+            Some(text) => Some(tariff(&node, text, out).await?),
             None => None,
         },
         accept: args.accept.map(|accept| accept.name().to_owned()),
@@ -35,7 +35,9 @@ pub(super) async fn run(homes: &Homes, args: &OfferArgs, out: Output) -> Result<
         }
         offer.profile.unwrap_or_default()
     } else {
-        node.put("/v1/offer", &change).await?
+        let (offered, warnings) = node.put_with_warnings("/v1/offer", &change).await?;
+        warnings.iter().for_each(|warning| out.remark(format!("warning: {warning}")));
+        offered
     };
     if out.json {
         out.document(&offered)?;
@@ -72,7 +74,7 @@ pub(super) fn in_words(offered: &ProfileJson) -> String {
 }
 
 /// The fields that `--tariff` names. Prices without a currency are in that of the node.
-async fn tariff(node: &Client, text: &str) -> Result<TariffChangeJson, Failure> {
+async fn tariff(node: &Client, text: &str, out: Output) -> Result<TariffChangeJson, Failure> {
     let bad = |error: &dyn std::fmt::Display| Failure::usage(format!("--tariff: {error}"));
     let named = config::tariff_overrides(text).map_err(|error| bad(&error))?;
     let mut currency = named.get("currency").and_then(|value| value.as_str()).map(str::to_owned);
@@ -82,9 +84,6 @@ async fn tariff(node: &Client, text: &str) -> Result<TariffChangeJson, Failure> 
         currency = offer.profile.and_then(|offered| offered.tariff?.currency);
     }
     let currency = currency.map(|code| code.parse()).transpose().map_err(|error: MoneyError| bad(&error))?;
-    if let Some(slip) = currency.and_then(|currency: Currency| slip(text, currency.as_str())) {
-        return Err(bad(&slip));
-    }
     let mut fields = Map::new();
     for (name, value) in named {
         let value = value.into_string().unwrap_or_default();
@@ -94,62 +93,15 @@ async fn tariff(node: &Client, text: &str) -> Result<TariffChangeJson, Failure> 
             let number = value.parse::<u32>();
             Value::from(number.map_err(|_| bad(&format!("{name}={value}: expected a whole number")))?)
         } else {
-            Value::from(config::price(&name, &value, currency).map_err(|error| bad(&error))?)
+            let price = config::price(&name, &value, currency).map_err(|error| bad(&error))?;
+            if let Some(warning) =
+                currency.and_then(|currency| config::price_warning(&name, &value, currency))
+            {
+                out.remark(format!("warning: {warning}"));
+            }
+            Value::from(price)
         };
         fields.insert(name, value);
     }
     serde_json::from_value(Value::Object(fields)).map_err(|error| bad(&error))
-}
-
-/// A slip in `--tariff`: `base=3` is three cents, and certainly three dollars were meant. The driver
-/// would give rides away.
-pub(super) fn slip(text: &str, currency: &str) -> Option<String> {
-    // Half of the world writes 2,50.
-    let parts: Vec<&str> = text.split(',').map(str::trim).collect();
-    let is_number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
-    let cut = parts.windows(2).find(|pair| {
-        pair[0].split_once('=').is_some_and(|(_, whole)| is_number(whole.trim())) && is_number(pair[1])
-    });
-    if let Some([whole, fraction]) = cut {
-        return Some(format!("{whole},{fraction}: write {whole}.{fraction}"));
-    }
-    let unit = 10_u64.pow(currency.parse::<Currency>().ok()?.digits());
-    let (name, number) = text.split(',').filter_map(|part| part.split_once('=')).find(|(name, value)| {
-        let usual = match name.trim() {
-            "base" | "minimum" | "cancel_fee" | "no_show_fee" => unit,
-            "km" | "per_km" | "min" | "per_min" | "wait" | "wait_per_min" => unit / 10,
-            _ => 0,
-        };
-        value.trim().parse::<u64>().is_ok_and(|minor| minor > 0 && minor < usual)
-    })?;
-    let minor = number.trim().parse().ok()?;
-    let money = |amount| output::money(&Money { amount, currency: currency.to_owned() });
-    let amount = |minor| money(minor).split(' ').next().unwrap_or_default().to_owned();
-    Some(format!(
-        "{name}={number} would be {}, since a whole number counts the smallest unit: write {name}={} for {}",
-        money(minor),
-        amount(minor * unit),
-        money(minor * unit)
-    ))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_price_that_was_meant_in_dollars_is_noticed() {
-        let told = slip("base=3,km=120", "USD").unwrap();
-        assert!(
-            told.contains("base=3 would be 0.03 USD") && told.contains("write base=3.00 for 3.00 USD"),
-            "{told}"
-        );
-        assert_eq!(slip("km=1.20, base=2,50", "USD").unwrap(), "base=2,50: write base=2.50");
-        assert!(slip("km=2", "USD").unwrap().contains("km=2 would be 0.02 USD"));
-        for right in ["base=250,km=120,min=30,minimum=500,currency=USD", "base=3.00", "base=0", "surge=1000"]
-        {
-            assert_eq!(slip(right, "USD"), None, "{right}");
-        }
-        assert_eq!(slip("km=5,base=90", "JPY"), None);
-    }
 }

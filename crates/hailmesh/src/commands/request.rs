@@ -12,7 +12,7 @@ use hailmesh_types::{GeoPoint, Money, MoneyError, Place};
 use serde_json::{Value, json};
 
 use super::here::position;
-use super::ride::{ask, called, eta, next_step, vehicle};
+use super::ride::{ask, called, confirm, eta, next_step, vehicle};
 use crate::cli::place::{self, Spot};
 use crate::cli::trip::{RequestArgs, TripArgs};
 use crate::client::{self, Client, Pick};
@@ -264,12 +264,26 @@ async fn limit(
         let currency = quotes.currency.as_deref().and_then(|currency| currency.parse().ok());
         args.max_fare.as_deref().map(|text| Money::read(text, currency)).transpose()
     };
-    let is_enough = |quotes: &QuotesJson| !matches!(read(quotes), Err(MoneyError::NoCurrency(_)));
+    let may_ask = args.max_fare.is_none() && io::stdin().is_terminal();
+    let is_enough = |quotes: &QuotesJson| match read(quotes) {
+        Err(MoneyError::NoCurrency(_)) => false,
+        _ => !may_ask || !quotes.items.is_empty(),
+    };
     let quotes = quotes(node, trip, args.wait, is_enough).await?;
     if let Some(line) = quotes.items.first().and_then(|first| output::terms(&first.tariff)) {
         out.remark(line);
     }
-    read(&quotes).map_err(|error| Failure::usage(format!("--max-fare: {error}")))
+    match quotes.explain.passed_over.as_ref().filter(|_| may_ask && quotes.items.is_empty()) {
+        Some(cheapest) => agreed(&output::money(cheapest)),
+        None => read(&quotes).map_err(|error| Failure::usage(format!("--max-fare: {error}"))),
+    }
+}
+
+/// Asks the user about a fare that the node does not take by itself. After a no, it looks for a cheaper car.
+fn agreed(fare: &str) -> Result<Option<Money>, Failure> {
+    let is_yes =
+        confirm(&format!("the cheapest car asks {fare}, more than your node expects; pay up to that?"))?;
+    is_yes.then(|| Money::read(fare, None).map_err(Failure::failed)).transpose()
 }
 
 fn is_open(ride: &RideJson) -> bool {

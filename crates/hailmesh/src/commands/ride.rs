@@ -221,17 +221,29 @@ fn unanswered(action: &str, after: &RideSummary) -> Result<(), Failure> {
     }
 }
 
-/// Accepts a final fare. The rider names the amount it has seen, because the driver may
-/// have changed it since.
+/// Accepts a request or a final fare. After more than one bill the rider names the amount that it has seen.
 async fn accept(homes: &Homes, ride: &RideIdArg, total: Option<&str>, out: Output) -> Result<(), Failure> {
     let found = which::find(homes, ride.ride.as_deref(), "accept").await?;
     let before: RideJson = found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
     let mut action = "accept".to_owned();
     if let Some(bill) = before.total.as_ref().filter(|_| before.summary.role == "rider") {
         let Some(total) = total else {
-            let doubt = before.doubt.map_or_else(String::new, |doubt| format!("{doubt}; "));
             let sum = output::money(bill).replace(' ', "");
-            return Err(Failure::usage(format!("{doubt}to accept it, add --total {sum}")));
+            let is_more = before.summary.fare.as_ref().is_none_or(|fare| bill.amount > fare.amount);
+            if is_more && io::stdin().is_terminal() {
+                let doubt = before.doubt.map_or_else(String::new, |doubt| format!("{doubt}; "));
+                if !confirm(&format!("{doubt}pay {}?", output::money(bill)))? {
+                    return Err(Failure::failed("the bill is not accepted")
+                        .hint("`hailmesh ride decline` tells the driver"));
+                }
+            }
+            return act_on(&found, &action, &json!({}), out).await.map_err(|refused| {
+                if refused.message.contains("more than one bill") {
+                    Failure::usage(format!("{}: add --total {sum}", refused.message))
+                } else {
+                    refused
+                }
+            });
         };
         let total = Money::read(total, bill.currency.parse().ok())
             .map_err(|error| Failure::usage(error.to_string()))?;
@@ -306,8 +318,10 @@ async fn post(found: &Found, action: &str, body: &impl Serialize) -> Result<Ride
 /// What changes a fare, in minor units: money as people write it.
 fn sum_for(flag: &str, text: &str, ride: &RideSummary) -> Result<u64, Failure> {
     let currency = ride.fare.as_ref().and_then(|fare| fare.currency.parse().ok());
-    let sum = Money::read(text, currency).ok().filter(|sum| currency.is_none_or(|own| own == sum.currency));
-    let sum = sum.ok_or_else(|| Failure::usage(format!("{flag} {text}: expected money such as 1.50")))?;
+    let sum = Money::read(text, currency).map_err(|error| Failure::usage(format!("{flag}: {error}")))?;
+    if let Some(own) = currency.filter(|own| *own != sum.currency) {
+        return Err(Failure::usage(format!("{flag} {text}: the ride is in {own}")));
+    }
     Ok(sum.amount.minor())
 }
 
@@ -329,8 +343,7 @@ async fn cancel(homes: &Homes, ride: &RideIdArg, agreed: Option<&str>, out: Outp
                 Money::read(text, fee.currency.parse().ok()).is_ok_and(|agreed| agreed.to_string() == sum)
             }
             None if io::stdin().is_terminal() => {
-                ask(&format!("cancelling now costs {sum}; cancel all the same? [y/N] "))?
-                    .eq_ignore_ascii_case("y")
+                confirm(&format!("cancelling now costs {sum}; cancel all the same?"))?
             }
             None => false,
         };
@@ -488,9 +501,14 @@ fn ask_code() -> Result<String, Failure> {
     ask("boarding code of the rider: ")
 }
 
+/// Asks the user at the terminal a question whose answer is no unless the user says yes.
+pub(super) fn confirm(question: &str) -> Result<bool, Failure> {
+    Ok(matches!(ask(&format!("{question} [y/N] "))?.to_lowercase().as_str(), "y" | "yes"))
+}
+
 /// Asks the user at the terminal.
 pub(super) fn ask(question: &str) -> Result<String, Failure> {
-    eprint!("{question}");
+    output::prompt(question);
     let mut line = String::new();
     io::stdin().read_line(&mut line).map_err(|error| Failure::failed(format!("terminal: {error}")))?;
     Ok(line.trim().to_owned())

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use figment::value::{Dict, Value};
-use hailmesh_node::config::{self, Loaded};
+use hailmesh_node::config::{self, ConfigError, Loaded, WHOLE_NUMBER};
 
 use crate::cli::{DriverArgs, Global, RiderArgs};
 use crate::exit::Failure;
@@ -13,7 +13,14 @@ use crate::homes::Homes;
 pub(super) fn load(global: &Global, homes: &Homes, home: &Path, flags: Dict) -> Result<Loaded, Failure> {
     let shared = homes.shared_config(home);
     let file = global.config.as_deref().or(shared.as_deref());
-    Ok(config::load(home, file, flags)?)
+    config::load(home, file, flags).map_err(|error| match &error {
+        ConfigError::Value { origin, allowed, .. }
+            if origin.starts_with("flag") && allowed.ends_with(WHOLE_NUMBER) =>
+        {
+            Failure::usage(error.to_string())
+        }
+        _ => error.into(),
+    })
 }
 
 /// The flags of all commands.

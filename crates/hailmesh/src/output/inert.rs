@@ -1,4 +1,4 @@
-//! Text that stays text: it cannot steer a terminal, reorder a line, or run in a spreadsheet.
+//! Text that stays text: it cannot steer a terminal or reorder a line.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
@@ -16,21 +16,6 @@ const LINES_MAX: usize = 60;
 #[must_use]
 pub fn one_line(text: &str) -> Cow<'_, str> {
     escaped(text, |_| false, |c, shown| shown.extend(c.escape_default()))
-}
-
-/// A field of text for a CSV file: quoted where it must be, and with `'` before what a spreadsheet would
-/// take for a formula. Numbers do not go through it, because their sign would be defused, too.
-#[must_use]
-pub fn csv_field(text: &str) -> String {
-    // Spreadsheets skip blanks before a formula, and those of East Asia take the wide signs, too.
-    let signs = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
-    let is_formula = text.starts_with(['\t', '\r']) || text.trim_start().starts_with(signs);
-    let field = format!("{}{}", if is_formula { "'" } else { "" }, lines(text));
-    if field.contains([',', ';', '"', '\t', '\n']) {
-        format!("\"{}\"", field.replace('"', "\"\""))
-    } else {
-        field
-    }
 }
 
 /// As [`one_line`], but line feeds and tabs stay. All text for stdout and stderr goes through it.
@@ -93,24 +78,6 @@ mod tests {
         let document = json(&serde_json::to_string(STEERING).unwrap()).into_owned();
         assert_eq!(one_line(&document), document);
         assert_eq!(serde_json::from_str::<String>(&document).unwrap(), STEERING);
-    }
-
-    #[test]
-    fn a_field_is_one_cell_and_no_formula() {
-        for (text, field) in [
-            ("Ann", "Ann"),
-            ("Smith, \"Jo\"", "\"Smith, \"\"Jo\"\"\""),
-            ("a;=1", "\"a;=1\""),
-            ("=1+1", "'=1+1"),
-            ("+1 202", "'+1 202"),
-            (" -2", "' -2"),
-            ("@A1", "'@A1"),
-            ("\tx", "\"'\tx\""),
-            ("\rx", "'\\rx"),
-            ("a\nb", "\"a\nb\""),
-        ] {
-            assert_eq!(csv_field(text), field);
-        }
     }
 
     #[test]

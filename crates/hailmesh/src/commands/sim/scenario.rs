@@ -4,6 +4,7 @@ use std::fs;
 use std::io::BufReader;
 use std::path::{Path, PathBuf};
 
+use hailmesh_node::config::expand_home;
 use hailmesh_node::home::{open_within, read_within};
 use hailmesh_sim::Scenario;
 use hailmesh_sim::scenario::{
@@ -32,7 +33,7 @@ pub(super) fn load(name: &str, uniform_speed_kmh: Option<f64>, out: Output) -> R
 }
 
 fn find(name: &str, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Failure> {
-    let path = &from_home(name);
+    let path = &expand_home(Path::new(name));
     if name == GRID {
         return grid(&GridCity::default(), uniform_speed_kmh);
     }
@@ -94,16 +95,9 @@ fn described(path: &Path, shown: &str, uniform_speed_kmh: Option<f64>) -> Result
     let scenario = match &description.source {
         Source::Grid(city) => grid(city, speed)?,
         Source::Folder(name) => {
-            let place: PathBuf = path.parent().unwrap_or(Path::new("")).join(from_home(name));
+            let place: PathBuf = path.parent().unwrap_or(Path::new("")).join(expand_home(Path::new(name)));
             folder(&place, &place.display().to_string(), speed)?
         }
     };
     Ok(description.adjust(scenario))
-}
-
-/// A path whose `~` is the home of the user.
-fn from_home(path: &str) -> PathBuf {
-    let path = Path::new(path);
-    let below = path.strip_prefix("~").ok().zip(std::env::home_dir());
-    below.map_or_else(|| path.to_owned(), |(rest, home)| home.join(rest))
 }

@@ -1,0 +1,33 @@
+//! `hailmesh export` and `hailmesh erase`.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::builder::FalseyValueParser;
+use clap::{ArgAction, ArgGroup, Args};
+
+/// `hailmesh export`.
+#[derive(Debug, Clone, Args)]
+pub struct ExportArgs {
+    /// File to write it to (mode 0600); without it, to stdout.
+    #[arg(long, value_name = "FILE", env = "HAILMESH_EXPORT_OUT")]
+    pub out: Option<PathBuf>,
+    /// Leave out places, names, phones, notes and vehicles.
+    #[arg(long, env = "HAILMESH_ANONYMOUS", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub anonymous: bool,
+}
+
+/// `hailmesh erase`.
+#[derive(Debug, Clone, Args)]
+#[command(group = ArgGroup::new("rides").required(true))]
+pub struct EraseArgs {
+    /// One ride: its name (amber-otter) or id, or the beginning of either.
+    #[arg(value_name = "RIDE", group = "rides")]
+    pub ride: Option<String>,
+    /// The rides that ended at least this long ago: 30d.
+    #[arg(long, value_name = "SPAN", env = "HAILMESH_ERASE_OLDER_THAN", group = "rides", value_parser = humantime::parse_duration)]
+    pub older_than: Option<Duration>,
+    /// All rides that have ended.
+    #[arg(long, env = "HAILMESH_ERASE_ALL", group = "rides", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub all: bool,
+}

@@ -1,0 +1,89 @@
+//! `hailmesh export` and `hailmesh erase`.
+
+use std::time::Duration;
+
+use hailmesh_api::types::{ErasedJson, ExportJson};
+use hailmesh_node::home::{Existing, write_private};
+
+use super::which;
+use crate::cli::history::{EraseArgs, ExportArgs};
+use crate::client::{self, Client};
+use crate::exit::{Exit, Failure};
+use crate::homes::Homes;
+use crate::output::Output;
+
+/// How long a node may take to read all its rides.
+const EXPORT_PATIENCE: Duration = Duration::from_secs(3_600);
+
+pub(super) async fn export(homes: &Homes, args: &ExportArgs, out: Output) -> Result<Exit, Failure> {
+    let path = format!("/v1/export?anonymous={}", args.anonymous);
+    let (mut table, mut items) = (String::new(), Vec::new());
+    // A driver and a rider may run on one machine: their rides go into one file.
+    for (node, _) in client::running(homes).await? {
+        if out.json {
+            let bytes = node.file_at(&path, "application/json", EXPORT_PATIENCE).await?;
+            items.extend(serde_json::from_slice::<ExportJson>(&bytes).map_err(Failure::failed)?.items);
+        } else {
+            let bytes = node.file_at(&path, "text/csv", EXPORT_PATIENCE).await?;
+            let headings = usize::from(!table.is_empty());
+            table.extend(String::from_utf8_lossy(&bytes).split_inclusive('\n').skip(headings));
+        }
+    }
+    let rides = if out.json { items.len() } else { table.lines().count().saturating_sub(1) };
+    let Some(file) = &args.out else {
+        if out.json {
+            out.document(&ExportJson { items })?
+        } else {
+            out.line(table.trim_end())?
+        }
+        return Ok(Exit::Ok);
+    };
+    let bytes = if out.json {
+        serde_json::to_vec(&ExportJson { items }).map_err(Failure::failed)?
+    } else {
+        // Without a byte order mark, Excel does not read the names as UTF-8.
+        format!("\u{feff}{table}").into_bytes()
+    };
+    write_private(file, &bytes, Existing::Keep).map_err(|error| match error.kind() {
+        std::io::ErrorKind::AlreadyExists => {
+            Failure::failed(format!("{} exists already and is not overwritten", file.display()))
+        }
+        _ => Failure::failed(format!("{}: {error}", file.display())),
+    })?;
+    out.remark(format!("wrote {} to {}", count(rides as u64), file.display()));
+    Ok(Exit::Ok)
+}
+
+pub(super) async fn erase(homes: &Homes, args: &EraseArgs, out: Output) -> Result<Exit, Failure> {
+    let (nodes, query): (Vec<Client>, String) = if let Some(ride) = &args.ride {
+        let found = which::find(homes, Some(ride), "erase").await?;
+        (vec![found.node], format!("?ride_id={}", found.ride.ride_id))
+    } else {
+        let older = args.older_than.map(|age| format!("?older_than_ms={}", age.as_millis()));
+        (client::running(homes).await?.into_iter().map(|(node, _)| node).collect(), older.unwrap_or_default())
+    };
+    let mut all = ErasedJson { rides: 0, forget_contacts_after: String::new() };
+    for node in nodes {
+        let erased = match node.delete::<ErasedJson>(&format!("/v1/contacts{query}")).await {
+            Ok(erased) => erased,
+            Err(failure) => return Err(node.named(failure).await),
+        };
+        if erased.forget_contacts_after == "never" {
+            out.remark(format!(
+                "the node in {} erases nothing by itself; for that, set store.forget_contacts_after = \"30d\"",
+                node.home().display()
+            ));
+        }
+        all = ErasedJson { rides: all.rides + erased.rides, ..erased };
+    }
+    if out.json {
+        out.document(&all)?;
+    } else {
+        out.line(format!("erased the other person's contact details from {}", count(all.rides)))?;
+    }
+    Ok(Exit::Ok)
+}
+
+fn count(rides: u64) -> String {
+    format!("{rides} {}", if rides == 1 { "ride" } else { "rides" })
+}

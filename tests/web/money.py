@@ -1,0 +1,152 @@
+"""Money in a real browser: a ride in rupiah, and the prices of every currency.
+
+    python3 tests/web/money.py PROGRAM HOMES PICTURES CURRENCIES
+
+HOMES holds the homes `driver` and `rider` of release 3337542, each with an open ride, and the driver's has a tariff
+in rupiah. CURRENCIES is a JSON list of codes with their digits. Exits with 1 at the first thing that is wrong.
+"""
+
+import csv
+import json
+import pathlib
+import re
+import shutil
+import sys
+
+from app import HERE, Node, Person
+from playwright.sync_api import expect, sync_playwright
+
+AT = f"{HERE['latitude']},{HERE['longitude']}"
+TO = "40.7284, -73.9857"
+# How each of these writes 1234.5.
+LOCALES = {"en-US": "1,234.5", "id-ID": "1.234,5", "fr-FR": "1 234,5", "en-IN": "1234.5"}
+
+
+def digits_of(text):
+    return re.sub(r"\D", "", text)
+
+
+def offered(driver):
+    return json.loads(driver.run("offer", "--json"))["tariff"]
+
+
+def set_prices(person, currency, price):
+    person.press("You charge")
+    person.page.get_by_label("Currency").fill(currency)
+    for label in ("Each ride", "Each km", "Each minute", "Least fare"):
+        person.page.get_by_label(label).fill(price)
+    person.press("^Save")
+
+
+def ride_in_rupiah(browser, driver, rider, folder):
+    """Both have upgraded. Terminal, app and receipt show one sum."""
+    d, r = (Person(browser, node, folder, locale="id-ID") for node in (driver, rider))
+    expect(d.find("button", "You charge")).to_contain_text(re.compile(r"Rp\s8\.000 \+ Rp\s2\.500/km"))
+    r.press("^Done")
+    r.sees("button", "^From")
+    r.page.get_by_role("searchbox").fill(TO)
+    r.press("^40.7284")
+    r.sees("radio", "^Soonest")
+    fare = json.loads(rider.run("quote", "--from", AT, "--to", TO, "--json"))["items"][0]["fare"]["amount"]
+    assert 2_000_000 < fare < 3_000_000, fare
+    shown = r.page.locator(".price").inner_text()
+    assert digits_of(shown) == str(fare), shown
+    r.look("rupiah-cars")
+    r.press("Ask for this ride")
+    r.sees("heading", "^Your car is")
+    d.press("I am here")
+    d.page.get_by_label("Boarding code").fill(json.loads(rider.run("ride", "show", "--json"))["boarding_code"])
+    d.press("Start the ride")
+    d.page.get_by_label("Toll or extra").fill("2.500")
+    d.press("Finish the ride")
+
+    total = fare + 250_000
+    in_terminal = f"{total // 100}.{total % 100:02}"
+    r.sees("heading", "^The driver asks")
+    assert digits_of(r.find("heading", "^The driver asks").inner_text()) == str(total)
+    assert f"{in_terminal} IDR" in rider.run("ride", "show")
+    rider.run("ride", "accept")
+    r.sees("heading", "Pay the driver")
+    assert digits_of(r.find("heading", "Pay the driver").inner_text()) == str(total)
+    r.look("rupiah-receipt")
+    receipt = folder / "rupiah.receipt"
+    d.sees("heading", "^Today")
+    driver.run("ride", "receipt", "--out", str(receipt))
+    assert f"total      {in_terminal} IDR, signed by both" in rider.run("verify", str(receipt))
+
+    d.press("Earnings")
+    with d.page.expect_download() as saved:
+        d.press("Save as a table")
+    rows = list(csv.DictReader(pathlib.Path(saved.value.path()).read_text().splitlines()))
+    assert (rows[0]["total"], rows[0]["currency"]) == (in_terminal, "IDR"), rows[0]
+    assert "phone" not in rows[0]
+    d.press("Back")
+
+    set_prices(d, "usd", "2.500")
+    expect(d.page.get_by_role("alert")).to_contain_text("can mean two sums")
+    expect(d.page.get_by_label("Each km")).to_have_value("2.500")
+    d.forgive("400")
+    d.look("unclear-price")
+    assert offered(driver)["currency"] == "IDR"
+    d.press("Back")
+    set_prices(d, "IDR", "2,5")
+    expect(d.page.get_by_text("far from the usual ones: base is 2.50 IDR")).to_be_visible()
+    d.look("unusual-price")
+    d.context.close()
+    r.context.close()
+
+
+def every_currency(browser, driver, folder, currencies):
+    """A typed price is saved as it was meant, is shown with all its digits, and comes back into the form."""
+    for turn, (locale, typed) in enumerate(LOCALES.items()):
+        person = Person(browser, driver, folder, locale=locale)
+        for code, digits in currencies[turn :: len(LOCALES)]:
+            minor = 12345 * 10 ** (digits - 1) if digits else 1234
+            set_prices(person, code, typed if digits else typed[:-2])
+            shown = person.find("button", "You charge").inner_text().split("+")[0]
+            tariff = offered(driver)
+            assert (tariff["currency"], tariff["per_km"]) == (code, minor), (locale, tariff)
+            assert digits_of(shown) == str(minor), (locale, code, shown)
+            again = person.page.evaluate(
+                """async sum => {
+                    const { editable, readMoney } = await import('/app/money.js');
+                    return readMoney(editable(sum), sum.currency);
+                }""",
+                {"amount": minor, "currency": code},
+            )
+            assert again == minor, (locale, code, again)
+        assert not person.wrong, person.wrong
+        person.context.close()
+
+
+def end_open_ride(node):
+    for ride in json.loads(node.run("ride", "list", "--json"))["items"]:
+        if ride["state"] in ("firm", "en_route"):
+            fee = json.loads(node.run("ride", "show", ride["ride_id"], "--json"))["cancel_fee"] or {"amount": 0}
+            node.run("ride", "cancel", ride["ride_id"], "--fee", f"{fee['amount'] / 100:.2f}")
+
+
+def main(program, homes, folder, currencies):
+    folder.mkdir(parents=True, exist_ok=True)
+    network = {"HAILMESH_NETWORK__NAME": "fixture"}
+    nodes = []
+    try:
+        nodes.append(Node(program, homes, "driver", "--at", AT, **network))
+        end_open_ride(nodes[0])
+        nodes.append(Node(program, homes, "rider", "--at", AT, **network))
+        end_open_ride(nodes[1])
+        nodes[1].run("peers", "add", nodes[0].run("invite"))
+        with sync_playwright() as play:
+            browser = play.chromium.launch(executable_path=shutil.which("chromium") or shutil.which("google-chrome"))
+            ride_in_rupiah(browser, *nodes, folder)
+            every_currency(browser, nodes[0], folder, currencies)
+            browser.close()
+    finally:
+        for node in nodes:
+            node.stop()
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 5:
+        sys.exit(__doc__)
+    main(sys.argv[1], pathlib.Path(sys.argv[2]), pathlib.Path(sys.argv[3]), json.loads(sys.argv[4]))

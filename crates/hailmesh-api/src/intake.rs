@@ -259,7 +259,13 @@ pub(crate) fn profile_from_json(
     }
     if let Some(json) = &json.tariff {
         profile.tariff = tariff(json, profile.tariff)?;
-        warnings = fit_tariff(&mut profile.tariff)
+        let fees = [
+            ("wait_per_min", json.wait_per_min),
+            ("cancel_fee", json.cancel_fee),
+            ("no_show_fee", json.no_show_fee),
+        ];
+        let kept: Vec<&str> = fees.iter().filter(|(_, said)| said.is_none()).map(|(name, _)| *name).collect();
+        warnings = fit_tariff(&mut profile.tariff, &kept)
             .map_err(|error| Problem::new(Code::BadValue, error.to_string()))?;
     }
     if let Some(mode) = &json.accept {

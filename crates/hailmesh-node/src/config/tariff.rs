@@ -31,7 +31,7 @@ impl TariffSettings {
     /// The first value outside its bounds.
     pub fn tariff(&self) -> Result<Tariff, ValueError> {
         let mut tariff = self.as_written()?;
-        fit_tariff(&mut tariff).map_err(|error| out_of_bounds(&error, tariff.currency))?;
+        fit_tariff(&mut tariff, &[]).map_err(|error| out_of_bounds(&error, tariff.currency))?;
         Ok(tariff)
     }
 
@@ -51,7 +51,7 @@ impl TariffSettings {
         ];
         let currency = tariff.currency;
         let doubtful = prices.into_iter().filter_map(|(name, text)| price_warning(name, text?, currency));
-        doubtful.chain(fit_tariff(&mut tariff).unwrap_or_default()).collect()
+        doubtful.chain(fit_tariff(&mut tariff, &[]).unwrap_or_default()).collect()
     }
 
     fn as_written(&self) -> Result<Tariff, ValueError> {
@@ -85,13 +85,15 @@ impl TariffSettings {
 /// that it has lowered, and one about prices that are far from the usual ones in the currency.
 ///
 /// # Errors
-/// The first field outside its bounds, or a fee that no release has allowed.
-pub fn fit_tariff(tariff: &mut Tariff) -> Result<Vec<String>, TariffError> {
+/// The first field outside its bounds, or a fee that no release has allowed. The fees named in `kept` come from
+/// an earlier tariff, and are lowered however high they are: the driver may have no way to name them.
+pub fn fit_tariff(tariff: &mut Tariff, kept: &[&str]) -> Result<Vec<String>, TariffError> {
     let capped = tariff.cap_fees();
     tariff.check()?;
     let (times, wait_max) = RELEASED_BOUNDS;
     let said = |fee: TariffError| {
-        if fee.value > if fee.field == "wait_per_min" { wait_max } else { times * fee.max } {
+        let released_max = if fee.field == "wait_per_min" { wait_max } else { times * fee.max };
+        if fee.value > released_max && !kept.contains(&fee.field) {
             return Err(fee);
         }
         let (asked, most) = (money(fee.value, tariff.currency), money(fee.max, tariff.currency));

@@ -30,7 +30,7 @@ pub(crate) async fn get(State(app): State<App>) -> Result<Json<OwnOfferJson>, Pr
 /// outlasts a restart, until its configuration changes. Fees above their bounds are capped.
 #[utoipa::path(put, path = "/v1/offer", tag = "offers", params(OfferQuery), request_body = ProfileJson, responses(
     (status = 200, description = "The whole offer", body = ProfileJson,
-        headers(("Hailmesh-Warning" = String, description = "A sentence about a capped fee or unusual prices; it may be repeated"))),
+        headers(("Hailmesh-Warning" = String, description = "What the driver should know about capped fees or unusual prices"))),
     (status = 409, description = "Not a driver", body = Problem),
     (status = 422, description = "A value is not allowed", body = Problem)
 ))]
@@ -50,8 +50,9 @@ pub(crate) async fn put(
     }
     let offered = profile_json(&profile);
     app.set_profile(profile)?;
-    let warnings = warnings.iter().filter_map(|sentence| Some((WARNING, sentence.parse().ok()?)));
-    Ok((warnings.collect(), Json(offered)))
+    // In one header, because a browser would join several with commas.
+    let warning = warnings.join("; ").parse().ok().filter(|_| !warnings.is_empty());
+    Ok((warning.map(|warning| (WARNING, warning)).into_iter().collect(), Json(offered)))
 }
 
 /// Stops offering rides. A current ride goes on.

@@ -8,7 +8,7 @@ use crate::files::{TextFile, Violations, root, text_file};
 
 /// The table of docs/architecture.md: a crate, and the crates of the workspace that it may
 /// use.
-const DIRECTION: [(&str, &[&str]); 13] = [
+const DIRECTION: [(&str, &[&str]); 15] = [
     ("hailmesh-types", &[]),
     ("hailmesh-wire", &["hailmesh-types"]),
     ("hailmesh-market", &["hailmesh-wire", "hailmesh-types"]),
@@ -16,12 +16,24 @@ const DIRECTION: [(&str, &[&str]); 13] = [
     ("hailmesh-net", &["hailmesh-wire", "hailmesh-types"]),
     (
         "hailmesh-node",
-        &["hailmesh-net", "hailmesh-store", "hailmesh-market", "hailmesh-wire", "hailmesh-types"],
+        &[
+            "hailmesh-net",
+            "hailmesh-store",
+            "hailmesh-roads",
+            "hailmesh-market",
+            "hailmesh-wire",
+            "hailmesh-types",
+        ],
     ),
     ("hailmesh-osm", &[]),
-    ("hailmesh-region", &["hailmesh-osm", "hailmesh-types"]),
+    ("hailmesh-places", &["hailmesh-types"]),
+    ("hailmesh-roads", &["hailmesh-osm", "hailmesh-types"]),
+    ("hailmesh-region", &["hailmesh-osm", "hailmesh-places", "hailmesh-roads", "hailmesh-types"]),
     ("hailmesh-api", &["hailmesh-node", "hailmesh-region", "hailmesh-types"]),
-    ("hailmesh-sim", &["hailmesh-market", "hailmesh-osm", "hailmesh-wire", "hailmesh-types"]),
+    (
+        "hailmesh-sim",
+        &["hailmesh-market", "hailmesh-osm", "hailmesh-roads", "hailmesh-wire", "hailmesh-types"],
+    ),
     ("hailmesh-model", &["hailmesh-market", "hailmesh-wire", "hailmesh-types"]),
     ("hailmesh-fuzz", &["hailmesh-sim", "hailmesh-market", "hailmesh-wire", "hailmesh-types"]),
     (
@@ -41,7 +53,14 @@ const DIRECTION: [(&str, &[&str]); 13] = [
 ];
 
 /// The crates without a clock, a network and a database.
-const PURE: [&str; 4] = ["hailmesh-types", "hailmesh-wire", "hailmesh-market", "hailmesh-sim"];
+const PURE: [&str; 6] = [
+    "hailmesh-types",
+    "hailmesh-wire",
+    "hailmesh-market",
+    "hailmesh-places",
+    "hailmesh-roads",
+    "hailmesh-sim",
+];
 
 /// Packages that a pure crate must not use through any path of normal or build
 /// dependencies. A `*` at the end matches any rest.

@@ -19,6 +19,15 @@ const LIST_MAX: usize = 1_000_000;
 /// Keys and values.
 pub type Tags<'b> = &'b [(&'b str, &'b str)];
 
+/// The value of a key.
+#[must_use]
+pub fn tag<'b>(tags: Tags<'b>, key: &str) -> Option<&'b str> {
+    tags.iter().find(|(known, _)| *known == key).map(|(_, value)| *value)
+}
+
+/// Members of a relation: their ids and roles.
+pub type Members<'b> = &'b [(i64, &'b str)];
+
 /// What an extract holds.
 #[derive(Debug)]
 pub enum Element<'b> {
@@ -76,6 +85,9 @@ type Found<T> = Result<T, PbfError>;
 /// What takes the elements of an extract; its error ends the reading.
 type Each<'e> = &'e mut dyn FnMut(Element<'_>) -> io::Result<()>;
 
+/// The same, with the places among the members of a relation.
+type EachWithPlaces<'e> = &'e mut dyn FnMut(Element<'_>, Members<'_>) -> io::Result<()>;
+
 /// Gives every element of an extract to `each`, in the order of the file. Places may follow ways, and may
 /// come more than once: extracts can be joined, and a way that holds the positions of its places
 /// (`LocationsOnWays`) gives them, without tags, before itself.
@@ -94,6 +106,14 @@ pub fn read(reader: impl Read, each: &mut dyn FnMut(Element<'_>)) -> Found<()> {
 /// # Errors
 /// Those of [`read`], and that of `each` as [`PbfError::Io`].
 pub fn try_read(reader: impl Read, each: Each<'_>) -> Found<()> {
+    try_read_with_places(reader, &mut |element, _| each(element))
+}
+
+/// As [`try_read`]; with a relation, `each` also gets the places among its members.
+///
+/// # Errors
+/// Those of [`try_read`].
+pub fn try_read_with_places(reader: impl Read, each: EachWithPlaces<'_>) -> Found<()> {
     let mut blobs = Blobs::new(reader);
     while let Some(bytes) = blobs.next_block()? {
         block(&bytes, each)?;
@@ -115,7 +135,7 @@ impl Grid {
     }
 }
 
-fn block(block: &[u8], each: Each<'_>) -> Found<()> {
+fn block(block: &[u8], each: EachWithPlaces<'_>) -> Found<()> {
     let mut strings: Vec<&str> = Vec::new();
     let mut grid = Grid { step: 100, lat: 0, lon: 0 };
     for field in Fields(block) {
@@ -136,10 +156,11 @@ fn block(block: &[u8], each: Each<'_>) -> Found<()> {
     for field in Fields(block) {
         let (2, Value::Bytes(group)) = field? else { continue };
         for member in Fields(group) {
+            let alone: Each<'_> = &mut |element| each(element, &[]);
             match member? {
-                (1, Value::Bytes(place)) => one_place(place, &grid, &strings, each)?,
-                (2, Value::Bytes(places)) => dense_places(places, &grid, &strings, each)?,
-                (3, Value::Bytes(way)) => one_way(way, &grid, &strings, each)?,
+                (1, Value::Bytes(place)) => one_place(place, &grid, &strings, alone)?,
+                (2, Value::Bytes(places)) => dense_places(places, &grid, &strings, alone)?,
+                (3, Value::Bytes(way)) => one_way(way, &grid, &strings, alone)?,
                 (4, Value::Bytes(relation)) => one_relation(relation, &strings, each)?,
                 _ => {}
             }
@@ -215,8 +236,9 @@ fn one_way(way: &[u8], grid: &Grid, strings: &[&str], each: Each<'_>) -> Found<(
     Ok(())
 }
 
-fn one_relation(relation: &[u8], strings: &[&str], each: Each<'_>) -> Found<()> {
-    /// The type of a member that is a way.
+fn one_relation(relation: &[u8], strings: &[&str], each: EachWithPlaces<'_>) -> Found<()> {
+    /// The types of members.
+    const PLACE: u64 = 0;
     const WAY: u64 = 1;
     let (mut keys, mut values) = (Vec::new(), Vec::new());
     let (mut roles, mut ids, mut types) = (Vec::new(), Vec::new(), Vec::new());
@@ -231,10 +253,11 @@ fn one_relation(relation: &[u8], strings: &[&str], each: Each<'_>) -> Found<()> 
         }
     }
     check_lists(&[keys.len(), ids.len()])?;
-    let members = ids.into_iter().zip(types).zip(roles).filter(|((_, kind), _)| *kind == WAY);
-    let ways: Vec<(i64, &str)> =
-        members.map(|((id, _), role)| (id, text(strings, role).unwrap_or_default())).collect();
-    each(Element::Relation { ways: &ways, tags: &tags(&keys, &values, strings) })?;
+    let members = |wanted: u64| -> Vec<(i64, &str)> {
+        let members = ids.iter().zip(&types).zip(&roles).filter(|((_, kind), _)| **kind == wanted);
+        members.map(|((id, _), role)| (*id, text(strings, *role).unwrap_or_default())).collect()
+    };
+    each(Element::Relation { ways: &members(WAY), tags: &tags(&keys, &values, strings) }, &members(PLACE))?;
     Ok(())
 }
 

@@ -3,7 +3,7 @@
 
 use miniz_oxide::deflate::compress_to_vec_zlib;
 
-use crate::Tags;
+use crate::{Members, Tags};
 
 fn varint(mut value: u64, out: &mut Vec<u8>) {
     while value >= 0x80 {
@@ -83,10 +83,25 @@ pub fn with_tags(
 /// A block with a relation of no members.
 #[must_use]
 pub fn relation() -> Vec<u8> {
+    relation_of(&[], &[], &[])
+}
+
+/// A block with a relation of these ways and places. [`extract`] numbers its ways from 0.
+#[must_use]
+pub fn relation_of(ways: Members<'_>, places: Members<'_>, tags: Tags<'_>) -> Vec<u8> {
+    let members = || ways.iter().chain(places);
+    let texts = tags.iter().flat_map(|(key, value)| [*key, *value]).chain(members().map(|(_, role)| *role));
+    let strings: Vec<String> = std::iter::once("").chain(texts).map(str::to_owned).collect();
     let (mut relation, mut group) = (Vec::new(), Vec::new());
     number(1, 1, &mut relation);
+    packed(2, (0..tags.len() as u64).map(|at| 1 + 2 * at), &mut relation);
+    packed(3, (0..tags.len() as u64).map(|at| 2 + 2 * at), &mut relation);
+    packed(8, 1 + 2 * tags.len() as u64..strings.len() as u64, &mut relation);
+    let deltas = members().scan(0, |before, &(id, _)| Some(zigzag(id - std::mem::replace(before, id))));
+    packed(9, deltas, &mut relation);
+    packed(10, ways.iter().map(|_| 1).chain(places.iter().map(|_| 0)), &mut relation);
     bytes(4, &relation, &mut group);
-    block(&[String::new()], &group)
+    block(&strings, &group)
 }
 
 /// The header of a file that requires these features.

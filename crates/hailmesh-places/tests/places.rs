@@ -1,0 +1,181 @@
+//! What people type, and the place that they mean.
+
+use hailmesh_places::{Entry, Fit, Gazetteer, LinkError, position};
+use hailmesh_types::GeoPoint;
+
+/// Kind, name, detail, and then other names after `|`. The name of an address has a `#` before its number.
+const TOWN: &str = "
+street; Park Avenue;
+address; Park Avenue#5;
+address; Park Avenue#9;
+address; Parkside Avenue#7;
+address; West 26th Street#30;
+address; East 26th Street#30;
+address; 5th Avenue#350;
+address; Ocean Boulevard#7;
+address; Saint Mark's Place#7;
+address; Gießereistraße#7;
+address; Mühlenweg#7;
+address; Kasseler Straße#7;
+address; Birkenallee#7; Neuhausen
+address; Lindenweg#12a;
+address; Lindenweg#120;
+address; Lindenweg#20-24;
+address; Eschenweg#17/3;
+address; Işıklar Caddesi#7;
+address; Łąkowa#7;
+address; Đường Điện Biên#7;
+address; улица Зелёная#7;
+address; شارع الأمير أحمد#7;
+address; Jalan Melati Raya#7;
+address; 解放东路#7;
+street; Hauptstraße; |Main Road
+address; Hauptstraße#3;
+hospital; 青山市第一人民医院;
+hospital; โรงพยาบาลบัวขาว;
+station; 桜川;
+station; रामपुर;
+station; Central;
+pharmacy; County Hospital Pharmacy;
+pharmacy; Green Cross; Canal Street
+supermarket; Freshway; Market Street
+supermarket; Freshway; Canal Street
+fuel; BP;
+cafe; Cafe am Stadtschloss;
+aerodrome; Midland International Airport; |MLX|Larkfield
+museum; Stadtschloss; |Town Palace";
+
+/// The places of the town lie in a row, 220 m apart.
+fn at(row: f64) -> GeoPoint {
+    GeoPoint::from_degrees(40.0 + row / 500.0, 10.0).unwrap()
+}
+
+fn town() -> Gazetteer {
+    let entry = |(row, line): (u8, &str)| {
+        let [kind, name, rest] = line.split(';').map(str::trim).collect::<Vec<_>>()[..] else {
+            panic!("{line}")
+        };
+        let mut rest = rest.split('|').map(str::to_owned);
+        Entry {
+            detail: rest.next().unwrap(),
+            other_names: rest.collect(),
+            number: name.split_once('#').unwrap_or_default().1.to_owned(),
+            ..Entry::new(&name.replace('#', " "), kind, at(row.into()), u8::from(kind == "address"))
+        }
+    };
+    Gazetteer::new((0..).zip(TOWN.trim().lines()).map(entry).collect())
+}
+
+fn first(town: &Gazetteer, text: &str) -> (String, Fit) {
+    let found = town.search(text, at(0.0), 1).pop().unwrap_or_else(|| panic!("nothing for {text}"));
+    (found.entry.name, found.fit)
+}
+
+#[test]
+fn a_place_is_sure_however_it_is_spelled() {
+    let town = town();
+    for (text, name) in [
+        ("park ave", "Park Avenue"),
+        ("30 W 26th St", "West 26th Street 30"),
+        ("350 Fifth Av", "5th Avenue 350"),
+        ("7 Ocean Blvd", "Ocean Boulevard 7"),
+        ("7 St Marks Pl", "Saint Mark's Place 7"),
+        ("Giessereistrasse 7", "Gießereistraße 7"),
+        ("Muehlenweg 7", "Mühlenweg 7"),
+        ("Mu\u{308}hlenweg 7", "Mühlenweg 7"),
+        ("Kasselerstr. 7", "Kasseler Straße 7"),
+        ("Birkenallee Nr. 7", "Birkenallee 7"),
+        ("Birkenallee 7, 97000 Neuhausen, Deutschland", "Birkenallee 7"),
+        ("Lindenweg 12 A", "Lindenweg 12a"),
+        ("Lindenweg 22", "Lindenweg 20-24"),
+        ("Eschenweg 17/3", "Eschenweg 17/3"),
+        ("ışıklar cd. 7", "Işıklar Caddesi 7"),
+        ("Lakowa 7", "Łąkowa 7"),
+        ("duong dien bien 7", "Đường Điện Biên 7"),
+        ("Зеленая 7", "улица Зелёная 7"),
+        ("ul. Zelenaya 7", "улица Зелёная 7"),
+        ("شارع الامير احمد ٧", "شارع الأمير أحمد 7"),
+        ("Jl. Melati Raya No. 7", "Jalan Melati Raya 7"),
+        ("解放东路7号", "解放东路 7"),
+        ("Hauptstrasse", "Hauptstraße"),
+        ("3 Main Rd", "Hauptstraße 3"),
+        ("第一人民医院", "青山市第一人民医院"),
+        ("บัวขาว", "โรงพยาบาลบัวขาว"),
+        ("桜川", "桜川"),
+        ("central station", "Central"),
+        ("pharmacy canal street", "Green Cross"),
+        ("Freshway, Canal St", "Freshway"),
+        ("bp", "BP"),
+        ("MLX", "Midland International Airport"),
+        ("Larkfield", "Midland International Airport"),
+        ("Flughafen", "Midland International Airport"),
+        ("Town Palace", "Stadtschloss"),
+    ] {
+        assert_eq!(first(&town, text), (name.to_owned(), Fit::Sure), "{text}");
+    }
+}
+
+#[test]
+fn a_doubtful_place_is_offered_and_never_sure() {
+    let town = town();
+    for (text, name, fit) in [
+        ("7 Park Avenue", "Park Avenue 7", Fit::Similar),
+        ("30 26th St", "West 26th Street 30", Fit::Possible),
+        ("Freshway", "Freshway", Fit::Possible),
+        ("pharmacy", "County Hospital Pharmacy", Fit::Possible),
+        ("County Hospital", "County Hospital Pharmacy", Fit::Possible),
+        ("Stadtschl", "Stadtschloss", Fit::Possible),
+        ("Stadtschlos", "Stadtschloss", Fit::Possible),
+        ("Statdschloss", "Stadtschloss", Fit::Similar),
+        ("7 Ocaen Blvd", "Ocean Boulevard 7", Fit::Similar),
+        ("Park Street", "Park Avenue", Fit::Similar),
+        ("7 Ocean Street", "Ocean Boulevard 7", Fit::Similar),
+        ("रोमपुर", "रामपुर", Fit::Similar),
+        ("Lindenweg 12", "Lindenweg 12a", Fit::Similar),
+        ("Birkenallee 7, Althausen", "Birkenallee 7", Fit::Similar),
+        ("Hauptstraße 4", "Hauptstraße", Fit::Similar),
+    ] {
+        assert_eq!(first(&town, text), (name.to_owned(), fit), "{text}");
+    }
+    let estimated = &town.search("7 Park Avenue", at(0.0), 1)[0].entry;
+    assert!(estimated.at.distance_m(at(1.5)) < 1.0, "between 5 and 9: {estimated:?}");
+    for text in ["Eschenweg 3", "Lindenweg 21", "Nowhere Road", "\" *) -", "", &"7 ".repeat(100)] {
+        assert!(town.search(text, at(0.0), 8).iter().all(|found| found.fit == Fit::Similar), "{text}");
+    }
+}
+
+#[test]
+fn a_link_gives_its_place_and_not_the_middle_of_its_view() {
+    let meant = GeoPoint::from_degrees(40.71, -73.99).unwrap();
+    for text in [
+        "40°42'36\"N 73°59'24\"W",
+        "40,7100 -73,9900",
+        "geo:40.7100,-73.9900?z=17",
+        "geo:40.7100,-73.9900,12;u=35",
+        "geo:0,0?q=40.7100,-73.9900(Cafe)",
+        "Cafe https://maps.google.com/maps?q=40.7100%2C-73.9900&z=17",
+        "https://www.google.com/maps/place/Cafe/@40.72,-74.01,15z/data=!4m6!3m5!8m2!3d40.7100!4d-73.9900!16s",
+        "https://www.google.com/maps/place/40%C2%B042'36.0%22N+73%C2%B059'24.0%22W/@40.72,-74.01,15z",
+        "https://www.google.com/maps/dir/40.7300,-73.9700/40.7100,-73.9900/@40.7200,-73.9800,14z",
+        "https://www.google.com/maps/dir/40.73,-73.97/Cafe/@40.72,-73.98,14z/data=!2m2!1d-73.99!2d40.71!3e0",
+        "https://www.google.com/maps/dir/?api=1&origin=40.73,-73.97&destination=40.71,-73.99",
+        "https://www.openstreetmap.org/?mlat=40.7100&mlon=-73.9900#map=17/40.7200/-74.0100",
+        "https://www.openstreetmap.org/directions?route=40.73%2C-73.97%3B40.71%2C-73.99",
+        "https://maps.apple.com/?ll=40.71,-73.99&q=Cafe",
+        "https://waze.com/ul?ll=40.71%2C-73.99&navigate=yes",
+        "https://yandex.com/maps/?ll=-74.01,40.72&pt=-73.99,40.71",
+    ] {
+        let found = position(text).unwrap_or_else(|_| panic!("{text}")).unwrap();
+        assert!(found.point.distance_m(meant) < 1.0, "{text}: {found}");
+    }
+    for text in [
+        "https://www.google.com/maps/@40.7200,-74.0100,15z",
+        "https://www.google.com/maps/dir/40.73,-73.97/Cafe/@40.72,-73.98,14z",
+        "https://www.openstreetmap.org/#map=17/40.7200/-74.0100",
+        "https://maps.app.goo.gl/abc123",
+        "geo:0,0?q=Cafe",
+    ] {
+        assert_eq!(position(text), Err(LinkError), "{text}");
+    }
+    assert_eq!(position("30 W 26th St"), Ok(None));
+}

@@ -1,0 +1,261 @@
+//! Makes a network from the elements of an extract.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use hailmesh_osm::{Members, Tags, tag};
+use hailmesh_types::GeoPoint;
+
+use crate::access::{is_barrier, rule};
+use crate::network::{Edge, LINKS_MAX, Link, Network, NetworkError, POINTS_MAX, Restriction, number};
+use crate::profile::{Profile, whole_kmh};
+use crate::{Speeds, Vehicle, Vehicles};
+
+/// Points of a road that are farther apart are a mistake in the extract, metres.
+const LEAP_M: f64 = 50_000.0;
+/// Most edges of a turn restriction; a longer one is left out.
+const RESTRICTION_EDGES_MAX: usize = 32;
+
+/// Collects the roads of an extract. Its elements may come in any order, and more than once.
+#[derive(Debug, Default)]
+pub struct Builder {
+    ways: Vec<Way>,
+    barriers: BTreeMap<i64, Vehicles>,
+    signs: Vec<Sign>,
+}
+
+/// A network, and how well the speeds fitted it.
+#[derive(Debug)]
+pub struct Built {
+    /// The network.
+    pub network: Network,
+    /// Speeds that belong to one of its roads.
+    pub known_speeds: usize,
+    /// The other speeds.
+    pub unknown_speeds: usize,
+}
+
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Way {
+    id: i64,
+    refs: Vec<i64>,
+    profile: Profile,
+}
+
+/// A turn restriction, by the ids of OpenStreetMap.
+#[derive(Debug)]
+struct Sign {
+    /// From, via and to.
+    ways: Vec<i64>,
+    via_point: Option<i64>,
+    is_only: bool,
+    vehicles: Vehicles,
+}
+
+impl Builder {
+    /// Takes a point.
+    pub fn point(&mut self, id: i64, tags: Tags<'_>) {
+        if tags.is_empty() {
+            return;
+        }
+        let stopped = Vehicle::all_that(|vehicle| is_barrier(tags, vehicle));
+        if stopped != 0 {
+            self.barriers.insert(id, stopped);
+        }
+    }
+
+    /// Takes a way, and says whether it is a road.
+    pub fn way(&mut self, id: i64, refs: &[i64], tags: Tags<'_>) -> bool {
+        let profile = Profile::of(tags);
+        self.ways.extend(profile.map(|profile| Way { id, refs: refs.to_vec(), profile }));
+        profile.is_some()
+    }
+
+    /// Takes a relation, and says whether it is a turn restriction.
+    pub fn relation(&mut self, ways: Members<'_>, points: Members<'_>, tags: Tags<'_>) -> bool {
+        let with_role = |members: Members<'_>, role: &str| -> Vec<i64> {
+            members.iter().filter(|member| member.1 == role).map(|member| member.0).collect()
+        };
+        let is_restriction = tag(tags, "type").is_some_and(|kind| kind.starts_with("restriction"));
+        if !is_restriction || ways.len() > RESTRICTION_EDGES_MAX {
+            return false;
+        }
+        let (via, via_point) = (with_role(ways, "via"), with_role(points, "via").first().copied());
+        for (prefix, is_only) in [("no_", false), ("only_", true)] {
+            let vehicles = Vehicle::all_that(|vehicle| {
+                restriction(tags, vehicle).is_some_and(|value| value.starts_with(prefix))
+            });
+            if vehicles == 0 || via.is_empty() && via_point.is_none() {
+                continue;
+            }
+            for from in with_role(ways, "from") {
+                for to in with_role(ways, "to") {
+                    self.signs.push(Sign {
+                        ways: [&[from], &via[..], &[to]].concat(),
+                        via_point,
+                        is_only,
+                        vehicles,
+                    });
+                }
+            }
+        }
+        true
+    }
+
+    /// Cuts the roads into links. A road ends where `position` does not know one of its points.
+    ///
+    /// # Errors
+    /// When there are no roads, or too many.
+    pub fn finish(
+        mut self,
+        position: &dyn Fn(i64) -> Option<GeoPoint>,
+        speeds: &Speeds,
+    ) -> Result<Built, NetworkError> {
+        self.ways.sort_unstable();
+        self.ways.dedup();
+        let mut all: Vec<i64> = self.ways.iter().flat_map(|way| &way.refs).copied().collect();
+        all.sort_unstable();
+        let shared: Vec<i64> = all.chunk_by(i64::eq).filter_map(|same| same.get(1).copied()).collect();
+        drop(all);
+        let mut cutter = Cutter {
+            builder: &self,
+            speeds,
+            is_used: vec![false; speeds.len()],
+            network: Network::default(),
+            junctions: BTreeMap::new(),
+            links_of: BTreeMap::new(),
+        };
+        for way in &self.ways {
+            cutter.cut(way, &shared, position);
+            if cutter.network.links.len() > LINKS_MAX || cutter.network.points.len() > POINTS_MAX {
+                return Err(NetworkError::TooLarge);
+            }
+        }
+        let mut restrictions: Vec<_> =
+            self.signs.iter().filter_map(|sign| cutter.restriction(sign)).collect();
+        restrictions.sort_unstable();
+        restrictions.dedup();
+        let known_speeds = cutter.is_used.iter().filter(|is_used| **is_used).count();
+        let network = Network { restrictions, ..cutter.network }.within_limits()?;
+        Ok(Built { network, known_speeds, unknown_speeds: speeds.len() - known_speeds })
+    }
+}
+
+/// What a turn restriction says to a vehicle, such as `no_left_turn`.
+fn restriction<'b>(tags: Tags<'b>, vehicle: Vehicle) -> Option<&'b str> {
+    let mut excepted = tag(tags, "except").unwrap_or_default().split(';');
+    let is_excepted = excepted.any(|who| vehicle.words().contains(&who.trim()));
+    rule(tags, vehicle, "restriction:", "").or(tag(tags, "restriction")).filter(|_| !is_excepted)
+}
+
+/// A network while it grows.
+struct Cutter<'a> {
+    builder: &'a Builder,
+    speeds: &'a Speeds,
+    /// For each of the speeds.
+    is_used: Vec<bool>,
+    network: Network,
+    /// By the ids of points and ways.
+    junctions: BTreeMap<i64, u32>,
+    links_of: BTreeMap<i64, Range<u32>>,
+}
+
+impl Cutter<'_> {
+    /// Cuts a way at barriers, and at the points that it shares.
+    fn cut(&mut self, way: &Way, shared: &[i64], position: &dyn Fn(i64) -> Option<GeoPoint>) {
+        let first = number(self.network.links.len());
+        let mut piece: Vec<(i64, GeoPoint)> = Vec::new();
+        for &id in &way.refs {
+            let point = position(id);
+            let goes_on =
+                point.is_some_and(|point| piece.last().is_none_or(|last| last.1.distance_m(point) < LEAP_M));
+            if !goes_on {
+                self.link(&std::mem::take(&mut piece), way.profile);
+            }
+            piece.extend(point.map(|point| (id, point)));
+            if shared.binary_search(&id).is_ok() || self.builder.barriers.contains_key(&id) {
+                self.link(&piece, way.profile);
+                piece.drain(..piece.len().saturating_sub(1));
+            }
+        }
+        self.link(&piece, way.profile);
+        self.links_of.insert(way.id, first..number(self.network.links.len()));
+    }
+
+    fn link(&mut self, piece: &[(i64, GeoPoint)], mut profile: Profile) {
+        let [(first, _), .., (last, _)] = *piece else { return };
+        let ends = [self.junction(first), self.junction(last)];
+        let start = number(self.network.points.len());
+        self.network.points.extend(piece.iter().map(|(_, point)| *point));
+        let typical = [0, 1].map(|direction| self.typical_kmh(piece, direction));
+        for (open, kmh) in profile.open.iter_mut().zip(typical) {
+            if kmh.is_some_and(|kmh| kmh <= 0.0) {
+                *open = 0;
+            }
+        }
+        let (shape, typical_kmh) =
+            (start..start + number(piece.len()), typical.map(|kmh| kmh.map_or(0, whole_kmh)));
+        self.network.links.push(Link { ends, shape, profile, typical_kmh });
+    }
+
+    fn junction(&mut self, id: i64) -> u32 {
+        *self.junctions.entry(id).or_insert_with(|| {
+            self.network.barriers.push(self.builder.barriers.get(&id).copied().unwrap_or(0));
+            number(self.network.barriers.len() - 1)
+        })
+    }
+
+    /// The mean speed over those parts of a link that have one.
+    fn typical_kmh(&mut self, piece: &[(i64, GeoPoint)], direction: usize) -> Option<f64> {
+        let (mut length, mut time) = (0.0, 0.0);
+        for pair in piece.windows(2) {
+            let Some((at, kmh)) = self.speeds.find(pair[direction].0, pair[1 - direction].0) else {
+                continue;
+            };
+            self.is_used[at] = true;
+            let metres = pair[0].1.distance_m(pair[1].1).max(1.0);
+            length += metres;
+            time += metres / kmh;
+        }
+        (length > 0.0).then(|| length / time)
+    }
+
+    /// The edges of a way in each direction.
+    fn along(&self, way: i64) -> Option<[impl DoubleEndedIterator<Item = Edge> + Clone + use<>; 2]> {
+        let Range { start, end } = self.links_of.get(&way).filter(|links| !links.is_empty())?.clone();
+        let edges = move |is_forward: bool| {
+            (start..end).map(move |link| {
+                if is_forward { Edge::both(link)[0] } else { Edge::both(start + end - 1 - link)[1] }
+            })
+        };
+        Some([edges(true), edges(false)])
+    }
+
+    /// None if the extract lacks a part of it, or its ways do not meet at their ends.
+    fn restriction(&self, sign: &Sign) -> Option<Restriction> {
+        let [from, via @ .., to] = &sign.ways[..] else { return None };
+        let via_junction = match sign.via_point {
+            Some(id) => Some(*self.junctions.get(&id)?),
+            None => None,
+        };
+        let network = &self.network;
+        let next = |way: i64, after: Edge| {
+            let follows =
+                |edge: Edge| network.tail(edge) == network.head(after) && network.open_to(edge) != 0;
+            self.along(way)?.into_iter().find(|edges| edges.clone().next().is_some_and(follows))
+        };
+        let from_edges = self.along(*from)?.into_iter().filter_map(|mut edges| edges.next_back());
+        let edges = from_edges
+            .filter(|edge| network.open_to(*edge) != 0)
+            .filter(|edge| via_junction.is_none_or(|junction| network.head(*edge) == junction))
+            .find_map(|first| {
+                let mut edges = vec![first];
+                for way in via {
+                    edges.extend(next(*way, *edges.last()?)?.take(RESTRICTION_EDGES_MAX));
+                }
+                edges.push(next(*to, *edges.last()?)?.next()?);
+                (edges.len() <= RESTRICTION_EDGES_MAX).then_some(edges)
+            })?;
+        Some(Restriction { edges, is_only: sign.is_only, vehicles: sign.vehicles })
+    }
+}

@@ -1,0 +1,150 @@
+//! A road network as it is stored: links between junctions, and the turns that are forbidden.
+
+use std::ops::Range;
+
+use hailmesh_types::GeoPoint;
+
+use crate::Vehicles;
+use crate::profile::Profile;
+
+/// Most links of a network. A town of a million people has about 100,000.
+pub const LINKS_MAX: usize = 3_000_000;
+/// Most turns, which grow with the square of the roads at a junction, and most points of all links.
+const TURNS_MAX: u64 = 30_000_000;
+pub(crate) const POINTS_MAX: usize = 30_000_000;
+
+/// Why a network cannot be made or read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum NetworkError {
+    /// No vehicle can drive anywhere.
+    #[error("it has no roads for cars or motorbikes")]
+    NoRoads,
+    /// It would not fit the memory of a small machine.
+    #[error(
+        "its roads are beyond the limit of {} million links, or {} million turns or points",
+        LINKS_MAX / 1_000_000,
+        TURNS_MAX / 1_000_000
+    )]
+    TooLarge,
+    /// The bytes are no network of this version.
+    #[error("its roads are damaged, or come from a newer version")]
+    Unreadable,
+}
+
+/// A piece of road between two junctions.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Link {
+    /// The junctions at its first and last point.
+    pub(crate) ends: [u32; 2],
+    /// Its points in [`Network::points`], at least two.
+    pub(crate) shape: Range<u32>,
+    pub(crate) profile: Profile,
+    /// The typical speed in each direction; 0 if it is not known.
+    pub(crate) typical_kmh: [u8; 2],
+}
+
+/// A link in one direction.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Edge(pub(crate) u32);
+
+impl Edge {
+    /// The link as it was drawn, and against that.
+    pub(crate) const fn both(link: u32) -> [Self; 2] {
+        [Self(2 * link), Self(2 * link + 1)]
+    }
+
+    pub(crate) const fn index(self) -> usize {
+        self.0 as usize
+    }
+
+    pub(crate) const fn link(self) -> u32 {
+        self.0 / 2
+    }
+
+    /// 0 as the link was drawn, 1 against that.
+    pub(crate) const fn direction(self) -> usize {
+        self.index() % 2
+    }
+
+    pub(crate) const fn reversed(self) -> Self {
+        Self(self.0 ^ 1)
+    }
+}
+
+/// A turn restriction.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Restriction {
+    /// At least two edges in a row.
+    pub(crate) edges: Vec<Edge>,
+    /// Whether the last edge is the only way on; otherwise it is forbidden.
+    pub(crate) is_only: bool,
+    pub(crate) vehicles: Vehicles,
+}
+
+/// The roads of a town.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Network {
+    pub(crate) links: Vec<Link>,
+    pub(crate) points: Vec<GeoPoint>,
+    /// For each junction, who cannot pass it.
+    pub(crate) barriers: Vec<Vehicles>,
+    pub(crate) restrictions: Vec<Restriction>,
+}
+
+impl Network {
+    /// The length of all roads, metres.
+    #[must_use]
+    pub fn length_m(&self) -> f64 {
+        (0..number(self.links.len())).map(|link| length_m(self.shape(link))).sum()
+    }
+
+    pub(crate) fn link(&self, link: u32) -> &Link {
+        &self.links[link as usize]
+    }
+
+    pub(crate) fn shape(&self, link: u32) -> &[GeoPoint] {
+        let Range { start, end } = self.link(link).shape;
+        &self.points[start as usize..end as usize]
+    }
+
+    pub(crate) fn edges(&self) -> impl Iterator<Item = Edge> + Clone + use<> {
+        (0..2 * number(self.links.len())).map(Edge)
+    }
+
+    /// The junction at which an edge begins.
+    pub(crate) fn tail(&self, edge: Edge) -> u32 {
+        self.link(edge.link()).ends[edge.direction()]
+    }
+
+    /// The junction at which an edge ends.
+    pub(crate) fn head(&self, edge: Edge) -> u32 {
+        self.tail(edge.reversed())
+    }
+
+    pub(crate) fn open_to(&self, edge: Edge) -> Vehicles {
+        self.link(edge.link()).profile.open[edge.direction()]
+    }
+
+    /// Refuses a network that is empty, or whose turns would not fit the memory.
+    pub(crate) fn within_limits(self) -> Result<Self, NetworkError> {
+        let mut degrees = vec![0_u64; self.barriers.len()];
+        self.edges().for_each(|edge| degrees[self.tail(edge) as usize] += 1);
+        let restricted = self.restrictions.iter().flat_map(|restriction| &restriction.edges);
+        let turns: u64 =
+            self.edges().chain(restricted.copied()).map(|edge| degrees[self.head(edge) as usize]).sum();
+        match self.links.len() {
+            0 => Err(NetworkError::NoRoads),
+            links if links > LINKS_MAX || turns > TURNS_MAX => Err(NetworkError::TooLarge),
+            _ => Ok(self),
+        }
+    }
+}
+
+pub(crate) fn length_m(line: &[GeoPoint]) -> f64 {
+    line.windows(2).map(|pair| pair[0].distance_m(pair[1])).sum()
+}
+
+/// An index as it is stored; the limits keep it far below the greatest.
+pub(crate) fn number(index: usize) -> u32 {
+    u32::try_from(index).unwrap_or(u32::MAX)
+}

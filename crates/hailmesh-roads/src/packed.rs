@@ -1,0 +1,98 @@
+//! The bytes of a network: a version, then columns of numbers as CBOR, packed with zlib.
+//!
+//! Positions and junctions are differences from the one before, which are small and pack well.
+
+use hailmesh_types::GeoPoint;
+use miniz_oxide::deflate::compress_to_vec_zlib;
+use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
+
+use crate::network::{Edge, LINKS_MAX, Link, Network, NetworkError, POINTS_MAX, Restriction, number};
+use crate::profile::Profile;
+
+const VERSION: u8 = 1;
+/// Most bytes of the columns, unpacked.
+const UNPACKED_MAX: usize = 192 << 20;
+/// Positions are kept to 1e-5 degree, about a metre: so many 1e-7 degrees.
+const STEP_E7: i32 = 100;
+
+/// Of a link: who may drive each way, its free and its typical speeds, and whether one can stop.
+type Properties = ([u8; 2], u8, [u8; 2], bool);
+/// The ends of links; their numbers of points; their properties; latitudes; longitudes; barriers; restrictions.
+type Columns = (Vec<i32>, Vec<u32>, Vec<Properties>, Vec<i32>, Vec<i32>, Vec<u8>, Vec<(Vec<u32>, bool, u8)>);
+
+impl Network {
+    /// The network as one small file.
+    #[must_use]
+    pub fn to_bytes(&self) -> Vec<u8> {
+        let properties = |link: &Link| {
+            let Profile { open, free_kmh, can_stop } = link.profile;
+            (open, free_kmh, link.typical_kmh, can_stop)
+        };
+        let restriction =
+            |one: &Restriction| (one.edges.iter().map(|edge| edge.0).collect(), one.is_only, one.vehicles);
+        let steps = |e7: i32| (e7 + STEP_E7 / 2).div_euclid(STEP_E7);
+        let columns: Columns = (
+            differences(self.links.iter().flat_map(|link| link.ends).map(u32::cast_signed)),
+            self.links.iter().map(|link| link.shape.end - link.shape.start).collect(),
+            self.links.iter().map(properties).collect(),
+            differences(self.points.iter().map(|point| steps(point.lat_e7()))),
+            differences(self.points.iter().map(|point| steps(point.lon_e7()))),
+            self.barriers.clone(),
+            self.restrictions.iter().map(restriction).collect(),
+        );
+        // Writing to memory cannot fail.
+        let columns = minicbor::to_vec(columns).unwrap_or_default();
+        [vec![VERSION], compress_to_vec_zlib(&columns, 6)].concat()
+    }
+
+    /// Reads what [`Network::to_bytes`] wrote.
+    ///
+    /// # Errors
+    /// When the bytes are something else, or the network is beyond a limit.
+    pub fn from_bytes(bytes: &[u8]) -> Result<Self, NetworkError> {
+        read(bytes).ok_or(NetworkError::Unreadable)?.within_limits()
+    }
+}
+
+/// None unless every index of the network is valid.
+fn read(bytes: &[u8]) -> Option<Network> {
+    let columns = decompress_to_vec_zlib_with_limit(bytes.strip_prefix(&[VERSION])?, UNPACKED_MAX).ok()?;
+    let (ends, sizes, properties, lats, lons, barriers, restrictions): Columns =
+        minicbor::decode(&columns).ok()?;
+    if sizes.len() > LINKS_MAX || lats.len() > POINTS_MAX || barriers.len() > 2 * sizes.len() {
+        return None;
+    }
+    let point =
+        |(lat, lon): (i32, i32)| GeoPoint::from_e7(lat.checked_mul(STEP_E7)?, lon.checked_mul(STEP_E7)?).ok();
+    let points: Vec<GeoPoint> = sums(lats).zip(sums(lons)).map(point).collect::<Option<_>>()?;
+    let mut ends = sums(ends).map(i32::cast_unsigned);
+    let mut end = || ends.next().filter(|junction| (*junction as usize) < barriers.len());
+    let mut links = Vec::with_capacity(sizes.len());
+    let mut start = 0_u32;
+    for (size, (open, free_kmh, typical_kmh, can_stop)) in sizes.into_iter().zip(properties) {
+        let shape = start..start.checked_add(size)?;
+        if size < 2 || shape.end > number(points.len()) || free_kmh == 0 {
+            return None;
+        }
+        start = shape.end;
+        let profile = Profile { open, free_kmh, can_stop };
+        links.push(Link { ends: [end()?, end()?], shape, profile, typical_kmh });
+    }
+    let restriction = |(edges, is_only, vehicles): (Vec<u32>, bool, u8)| {
+        let is_valid = edges.len() > 1 && edges.iter().all(|edge| (*edge as usize) < 2 * links.len());
+        is_valid.then(|| Restriction { edges: edges.into_iter().map(Edge).collect(), is_only, vehicles })
+    };
+    let restrictions = restrictions.into_iter().map(restriction).collect::<Option<_>>()?;
+    Some(Network { links, points, barriers, restrictions })
+}
+
+fn differences(values: impl Iterator<Item = i32>) -> Vec<i32> {
+    values.scan(0, |before, value| Some(value.wrapping_sub(std::mem::replace(before, value)))).collect()
+}
+
+fn sums(differences: Vec<i32>) -> impl Iterator<Item = i32> {
+    differences.into_iter().scan(0_i32, |sum, difference| {
+        *sum = sum.wrapping_add(difference);
+        Some(*sum)
+    })
+}

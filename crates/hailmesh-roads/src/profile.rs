@@ -1,0 +1,82 @@
+//! What a way of OpenStreetMap is as a road: who may use it, and how fast it is when it is empty.
+
+use hailmesh_osm::{Tags, tag};
+
+use crate::access::{directions, rule, signed_kmh};
+use crate::{Vehicle, Vehicles};
+
+/// Kinds of road, and their speeds where none is signed, km/h. A ramp has half of its road's.
+const CLASSES: [(&str, f64); 10] = [
+    ("motorway", 90.0),
+    ("trunk", 85.0),
+    ("primary", 65.0),
+    ("secondary", 55.0),
+    ("tertiary", 40.0),
+    ("unclassified", 25.0),
+    ("residential", 25.0),
+    ("road", 25.0),
+    ("service", 15.0),
+    ("living_street", 10.0),
+];
+/// Ways that are roads only for a vehicle that their tags let in, such as the alleys of motorbikes.
+const LANES: [&str; 4] = ["path", "track", "footway", "pedestrian"];
+/// The speed on those, and on roads that are no thoroughfare, km/h.
+const SLOW_KMH: f64 = 10.0;
+/// The highest speeds on rough surfaces, km/h.
+const SURFACES: [(&[&str], f64); 3] = [
+    (&["sett", "gravel", "unpaved", "ground", "dirt", "grass", "pebblestone"], 40.0),
+    (&["cobblestone", "unhewn_cobblestone", "clay"], 30.0),
+    (&["earth", "sand", "mud"], 20.0),
+];
+/// The share of a signed limit that traffic reaches.
+const OF_LIMIT: f64 = 0.8;
+/// A car does not fit through less, metres.
+const CAR_WIDTH_M: f64 = 1.9;
+
+/// The properties of a road that routes depend on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Profile {
+    /// Who may drive as it was drawn, and against that.
+    pub(crate) open: [Vehicles; 2],
+    /// At least 1.
+    pub(crate) free_kmh: u8,
+    /// Whether a ride can begin or end on it.
+    pub(crate) can_stop: bool,
+}
+
+impl Profile {
+    /// None for a way that no vehicle may use.
+    pub(crate) fn of(tags: Tags<'_>) -> Option<Self> {
+        let highway = tag(tags, "highway").filter(|_| tag(tags, "area") != Some("yes"))?;
+        let (class, share) = highway.strip_suffix("_link").map_or((highway, 1.0), |class| (class, 0.5));
+        let class_kmh = CLASSES.iter().find(|(name, _)| *name == class).map(|(_, kmh)| kmh * share);
+        if class_kmh.is_none() && !LANES.contains(&class) {
+            return None;
+        }
+        let width = ["maxwidth", "width"].iter().find_map(|key| tag(tags, key)?.parse::<f64>().ok());
+        let fits = |vehicle: Vehicle| match vehicle {
+            Vehicle::Car => class_kmh.is_some() && width.is_none_or(|width| width >= CAR_WIDTH_M),
+            Vehicle::Motorbike => class_kmh.is_some() || lets_motorbikes_in(tags),
+        };
+        let open =
+            [0, 1].map(|way| Vehicle::all_that(|vehicle| fits(vehicle) && directions(tags, vehicle)[way]));
+        let kmh = class_kmh.map_or(SLOW_KMH, |kmh| signed_kmh(tags).map_or(kmh, |limit| limit * OF_LIMIT));
+        let is_local = matches!(rule(tags, Vehicle::Car, "", ""), Some("destination" | "customers"))
+            || matches!(tag(tags, "service"), Some("parking_aisle" | "driveway" | "drive-through"));
+        let surface = tag(tags, "surface").unwrap_or_default();
+        let rough_kmh = SURFACES.iter().find(|(names, _)| names.contains(&surface)).map(|(_, kmh)| *kmh);
+        let kmh = rough_kmh.into_iter().chain(is_local.then_some(SLOW_KMH)).fold(kmh, f64::min);
+        let can_stop = class != "motorway" && tag(tags, "tunnel") != Some("yes");
+        (open != [0, 0]).then_some(Self { open, free_kmh: whole_kmh(kmh), can_stop })
+    }
+}
+
+fn lets_motorbikes_in(tags: Tags<'_>) -> bool {
+    matches!(tag(tags, "motorcycle"), Some("yes" | "designated" | "permissive"))
+}
+
+/// A speed as it is stored: 1 to 255.
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
+pub(crate) fn whole_kmh(kmh: f64) -> u8 {
+    (kmh.round() as u8).max(1)
+}

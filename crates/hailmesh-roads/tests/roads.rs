@@ -1,0 +1,221 @@
+//! Routes in small towns, made from the elements that an extract would give.
+
+use hailmesh_osm::{Members, Tags};
+use hailmesh_roads::{Builder, Built, Network, NetworkError, NoRoute, Roads, Speeds, SpeedsError, Vehicle};
+use hailmesh_types::{Duration, GeoPoint};
+
+const STREET: (&str, &str) = ("highway", "residential");
+
+/// So many blocks of 500 m east and north, on the equator.
+fn at(east: f64, north: f64) -> GeoPoint {
+    GeoPoint::from_degrees(north * 500.0 / 111_195.0, east * 500.0 / 111_195.0).unwrap()
+}
+
+/// Point 21 is two blocks east and one north. The extract lacks the points from 100 on.
+fn position(id: i64) -> Option<GeoPoint> {
+    let id = u8::try_from(id).ok().filter(|id| *id < 100)?;
+    Some(at(f64::from(id / 10), f64::from(id % 10)))
+}
+
+/// A ring of two blocks by one with a rung in the middle, and a tail at each end of its south side. Way 1020
+/// leads from point 10 to point 20; `special` gives one way more tags.
+fn town(special: i64, tags: Tags<'_>) -> Builder {
+    let mut builder = Builder::default();
+    for way in [10, 1020, 2030, 3040, 1011, 2021, 3031, 1121, 2131] {
+        let more = if way == special { tags } else { &[] };
+        assert!(builder.way(way, &[way / 100, way % 100], &[more, &[STREET]].concat()));
+    }
+    builder
+}
+
+fn built(builder: Builder, speeds: &Speeds) -> Built {
+    builder.finish(&position, speeds).unwrap()
+}
+
+/// Through the bytes, as a node gets them.
+fn roads_with(builder: Builder, speeds: &Speeds) -> Roads {
+    Roads::new(Network::from_bytes(&built(builder, speeds).network.to_bytes()).unwrap(), 20)
+}
+
+fn roads(builder: Builder) -> Roads {
+    roads_with(builder, &Speeds::default())
+}
+
+/// The length of a ride in half blocks.
+fn halves(roads: &Roads, from: GeoPoint, to: GeoPoint, vehicle: Vehicle) -> u32 {
+    (roads.ride(from, to, vehicle).unwrap().dist_m + 125) / 250
+}
+
+/// From the western tail to the eastern one and back: 6 half blocks straight, 10 by the north side.
+fn across(roads: &Roads, vehicle: Vehicle) -> [u32; 2] {
+    let (west, east) = (at(0.5, 0.0), at(3.5, 0.0));
+    [halves(roads, west, east, vehicle), halves(roads, east, west, vehicle)]
+}
+
+#[test]
+fn a_route_follows_the_roads_from_their_nearest_points() {
+    let roads = roads(town(0, &[]));
+    let route = roads.ride(at(0.5, -0.2), at(1.2, 0.5), Vehicle::Car).unwrap();
+    assert!(route.dist_m.abs_diff(500) < 5, "{route:?}");
+    assert_eq!(route.line.len(), 3);
+    for (point, expected) in route.line.iter().zip([at(0.5, 0.0), at(1.0, 0.0), at(1.0, 0.5)]) {
+        assert!(point.distance_m(expected) < 2.0, "{route:?}");
+    }
+    assert_eq!(halves(&roads, at(0.75, 0.0), at(0.25, 0.0), Vehicle::Car), 1);
+    let over_the_road = roads.ride(at(0.5, -0.2), at(0.5, 0.2), Vehicle::Car).unwrap();
+    assert!(over_the_road.dist_m >= 200, "never less than the great circle: {over_the_road:?}");
+}
+
+#[test]
+fn each_vehicle_keeps_to_its_roads() {
+    let cases: [(Tags<'_>, [u32; 2], [u32; 2]); 6] = [
+        (&[], [6, 6], [6, 6]),
+        (&[("oneway", "yes")], [6, 10], [6, 10]),
+        (&[("oneway", "-1"), ("oneway:motorcycle", "no")], [10, 6], [6, 6]),
+        (&[("motorcycle", "no")], [6, 6], [10, 10]),
+        (&[("width", "1.5")], [10, 10], [6, 6]),
+        (&[("highway", "path"), ("motorcycle", "yes")], [10, 10], [6, 6]),
+    ];
+    for (tags, car, motorbike) in cases {
+        let roads = roads(town(1020, tags));
+        assert_eq!(
+            [across(&roads, Vehicle::Car), across(&roads, Vehicle::Motorbike)],
+            [car, motorbike],
+            "{tags:?}"
+        );
+    }
+}
+
+#[test]
+fn a_barrier_stops_those_it_is_meant_for() {
+    let mut builder = town(0, &[]);
+    builder.point(20, &[("barrier", "bollard"), ("motorcycle", "yes")]);
+    let roads = roads(builder);
+    assert_eq!([across(&roads, Vehicle::Car), across(&roads, Vehicle::Motorbike)], [[10, 10], [6, 6]]);
+}
+
+#[test]
+fn turn_restrictions_hold_over_a_point_and_over_ways() {
+    let straight: Members<'_> = &[(10, "from"), (1020, "to")];
+    let left: Members<'_> = &[(10, "from"), (1011, "to")];
+    let far: Members<'_> = &[(10, "from"), (1020, "via"), (2030, "to")];
+    let point: Members<'_> = &[(10, "via")];
+    let cases: [(Members<'_>, Members<'_>, Tags<'_>, u32); 6] = [
+        (straight, point, &[("restriction", "no_straight_on")], 10),
+        (left, point, &[("restriction", "only_left_turn")], 10),
+        (far, &[], &[("restriction", "no_straight_on")], 10),
+        (straight, point, &[("restriction", "no_straight_on"), ("except", "bicycle;psv")], 6),
+        (straight, point, &[("restriction:hgv", "no_straight_on")], 6),
+        (&[(10, "from"), (9999, "to")], point, &[("restriction", "only_left_turn")], 6),
+    ];
+    for (ways, points, tags, eastward) in cases {
+        let mut builder = town(0, &[]);
+        builder.relation(ways, points, &[tags, &[("type", "restriction")]].concat());
+        let roads = roads(builder);
+        assert_eq!(across(&roads, Vehicle::Car), [eastward, 6], "{ways:?} {tags:?}");
+        assert_eq!(
+            halves(&roads, at(1.5, 0.0), at(3.5, 0.0), Vehicle::Car),
+            4,
+            "only for those who come that way"
+        );
+    }
+}
+
+#[test]
+fn a_lake_and_an_island_are_named_and_a_fragment_gives_way_to_a_road_nearby() {
+    let mut builder = town(0, &[]);
+    builder.way(1, &[77, 87, 100, 88], &[STREET]);
+    builder.point(20, &[("barrier", "block")]);
+    builder.point(21, &[("barrier", "block")]);
+    builder.way(2, &[11, 12, 32, 31], &[STREET]);
+    let roads = roads(builder);
+    let from_town = |to| roads.ride(at(0.5, 0.0), to, Vehicle::Car).map(|route| route.dist_m);
+    assert_eq!(from_town(at(6.0, 4.0)), Err(NoRoute::OffRoad));
+    assert_eq!(from_town(at(7.5, 7.0)), Err(NoRoute::NoConnection));
+    assert_eq!(
+        halves(&roads, at(7.0, 7.0), at(8.0, 7.0), Vehicle::Car),
+        2,
+        "an island has routes of its own"
+    );
+    assert_eq!(from_town(at(8.0, 8.0)), Err(NoRoute::OffRoad), "a road ends where the extract was cut");
+    let line = roads.ride(at(0.5, 0.0), at(2.0, 0.3), Vehicle::Car).unwrap().line;
+    assert!(line.last().is_some_and(|end| end.distance_m(at(2.0, 0.0)) < 2.0), "to the barrier: {line:?}");
+}
+
+#[test]
+fn one_search_gives_the_times_of_all_routes_to_a_pickup() {
+    let mut builder = town(1121, &[("oneway", "yes")]);
+    let tags = [("type", "restriction"), ("restriction", "no_straight_on")];
+    builder.relation(&[(10, "from"), (1020, "via"), (2030, "to")], &[], &tags);
+    let roads = roads(builder);
+    let places =
+        [(0.3, 0.0), (1.4, 0.0), (1.6, 0.0), (2.7, 0.0), (1.0, 0.6), (1.3, 1.0), (1.7, 1.0), (3.0, 0.4)];
+    for to in places.map(|(east, north)| at(east, north)) {
+        let approaches = roads.approaches(to, Vehicle::Car, Duration::from_secs(7_200)).unwrap();
+        for from in places.map(|(east, north)| at(east, north)) {
+            assert_eq!(
+                roads.approach(from, &approaches),
+                roads.ride(from, to, Vehicle::Car).map(|route| route.time)
+            );
+        }
+    }
+    let near = roads.approaches(at(3.5, 0.0), Vehicle::Car, Duration::from_secs(60)).unwrap();
+    assert_eq!(roads.approach(at(0.3, 0.0), &near), Err(NoRoute::NoConnection));
+}
+
+#[test]
+fn typical_speeds_give_times_and_choose_routes() {
+    let with = |text: &str| roads_with(town(0, &[]), &Speeds::parse(text.as_bytes()).unwrap());
+    let time = with("from,to,speed\n10,20,5\n10,20,18\n")
+        .ride(at(1.1, 0.0), at(1.9, 0.0), Vehicle::Car)
+        .unwrap()
+        .time;
+    assert!(time.as_millis().abs_diff(80_000) < 500, "400 m at 18 km/h: {time:?}");
+    assert_eq!(across(&with("sep=;\r\nvon;nach;km/h\r\n10;20;1,5\r\n"), Vehicle::Car), [10, 6], "a jam");
+    assert_eq!(across(&with("20.0,10.0,0\r,,\r"), Vehicle::Car), [6, 10], "a closed road");
+    let counted = built(town(0, &[]), &Speeds::parse(b"10,20,30\n10,30,30\n7,8,30").unwrap());
+    assert_eq!((counted.known_speeds, counted.unknown_speeds), (1, 2));
+    for (text, error) in [
+        ("1,2,30\nElm Street,30", SpeedsError::Line(2)),
+        ("1,2,NaN", SpeedsError::Line(1)),
+        ("1,2,-5", SpeedsError::Line(1)),
+        ("from,to,speed\n", SpeedsError::Empty),
+    ] {
+        assert_eq!(Speeds::parse(text.as_bytes()), Err(error), "{text}");
+    }
+}
+
+#[test]
+fn what_is_no_network_is_refused() {
+    let mut paths = Builder::default();
+    assert!(!paths.way(1, &[10, 20], &[("highway", "footway")]));
+    assert_eq!(paths.finish(&position, &Speeds::default()).unwrap_err(), NetworkError::NoRoads);
+    let mut star = Builder::default();
+    (0..6_000).for_each(|way| assert!(star.way(way, &[10, 20], &[STREET])));
+    assert_eq!(star.finish(&position, &Speeds::default()).unwrap_err(), NetworkError::TooLarge);
+}
+
+#[test]
+fn changed_bytes_are_refused_or_give_a_network_that_answers() {
+    let mut builder = town(0, &[]);
+    let tags = [("type", "restriction"), ("restriction", "only_straight_on")];
+    builder.relation(&[(10, "from"), (1020, "via"), (2030, "to")], &[], &tags);
+    let bytes = built(builder, &Speeds::default()).network.to_bytes();
+    assert_eq!(Network::from_bytes(&[&[2], &bytes[1..]].concat()), Err(NetworkError::Unreadable));
+    let columns = miniz_oxide::inflate::decompress_to_vec_zlib(&bytes[1..]).unwrap();
+    let (mut read, mut refused) = (0, 0);
+    for (index, value) in (0..columns.len()).flat_map(|index| [0, 1, 23, 0x37].map(|value| (index, value))) {
+        let mut changed = columns.clone();
+        changed[index] = value;
+        match Network::from_bytes(
+            &[vec![1], miniz_oxide::deflate::compress_to_vec_zlib(&changed, 1)].concat(),
+        ) {
+            Ok(network) => {
+                let _ = Roads::new(network, 20).ride(at(0.5, 0.0), at(3.5, 0.0), Vehicle::Car);
+                read += 1;
+            }
+            Err(_) => refused += 1,
+        }
+    }
+    assert!(read > 50 && refused > 50, "{read} read, {refused} refused");
+}

@@ -100,8 +100,13 @@ impl Marketplace {
     /// it before the first input.
     #[must_use]
     pub fn with_travel_time(mut self, travel: Arc<dyn TravelTime>) -> Self {
-        self.shared.travel = travel;
+        self.set_travel_time(travel);
         self
+    }
+
+    /// Uses these driving times from the next input on, as when a map is imported. What was agreed stays.
+    pub fn set_travel_time(&mut self, travel: Arc<dyn TravelTime>) {
+        self.shared.travel = travel;
     }
 
     /// Reads the offers that come in frames with this function instead of [`Heard::new`]. Many nodes in

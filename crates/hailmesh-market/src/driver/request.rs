@@ -14,7 +14,7 @@ use crate::exchange::Responder;
 use crate::handshake::{DriverEvent, DriverWrite, Guard};
 use crate::input::Origin;
 use crate::journal::{Bound, Record, RideId, SecretPurpose};
-use crate::matching::{Spot, StraightLine, TravelTime, may_offer};
+use crate::matching::{StraightLine, TravelTime, least_ride_time, may_offer};
 use crate::ride::Agreement;
 use crate::ride::agreement::opening_bytes;
 use crate::shared::Shared;
@@ -23,11 +23,6 @@ use crate::trust::certificates::Level;
 
 /// How much later than the estimate a pickup may be: half of it, and at least this.
 const PICKUP_SLACK: Duration = Duration::from_secs(180);
-/// A rider's estimate of the time under way is at least two thirds of the driver's: otherwise the rider
-/// pays for less time than the ride takes.
-const HURRY: (u32, u32) = (3, 2);
-/// The driver knows the destination only by its cell: its estimate may be wrong by this.
-const ROUGHLY: Duration = Duration::from_secs(300);
 /// Lapses remembered; more than this many in ten minutes change nothing further.
 const LAPSES_MAX: usize = 1_024;
 
@@ -213,10 +208,8 @@ impl Driver {
             return refuse(RejectReason::Bad);
         }
         // The centre of a cell may lie across a river, where a router of roads needs long: both must agree.
-        let is_hurried = |travel: &dyn TravelTime, drop| {
-            let least = travel.drive(Spot::Cell(body.pickup_cell), Spot::Cell(drop)).saturating_sub(ROUGHLY);
-            body.ride_time.saturating_mul(HURRY.0) < least.saturating_mul(HURRY.1)
-        };
+        let is_hurried =
+            |travel: &dyn TravelTime, drop| body.ride_time < least_ride_time(travel, body.pickup_cell, drop);
         let line = StraightLine { speed_kmh: shared.config.speed_kmh };
         if body.drop_cell.is_some_and(|drop| is_hurried(&line, drop) && is_hurried(&*shared.travel, drop)) {
             return refuse(RejectReason::Tariff);

@@ -213,7 +213,7 @@ pub fn search_drivers(
     query: &Query<'_, DriverWant>,
 ) -> SearchReport<DriverOffer> {
     search(book, now, query, query.want.min_level, |offer: &DriverOffer| match &offer.live {
-        Some(terms) => judge_driver(terms, &query.want),
+        Some(terms) => judge_driver(terms, &query.want, query.speed_kmh),
         None => Err((Exclusion::Busy, None)),
     })
 }
@@ -288,7 +288,11 @@ fn search<O: Offer, W>(
     SearchReport { candidates, explain }
 }
 
-fn judge_driver(terms: &DriverTerms, want: &DriverWant) -> Result<Option<Money>, (Exclusion, Option<Money>)> {
+fn judge_driver(
+    terms: &DriverTerms,
+    want: &DriverWant,
+    speed_kmh: u16,
+) -> Result<Option<Money>, (Exclusion, Option<Money>)> {
     let suits = || {
         check(want.class.is_none_or(|class| class == terms.class), Exclusion::Class)?;
         check(terms.seats >= want.seats, Exclusion::Seats)?;
@@ -300,7 +304,7 @@ fn judge_driver(terms: &DriverTerms, want: &DriverWant) -> Result<Option<Money>,
         (Some(dist_m), Some(ride_time)) => {
             let fare = terms.tariff.fare(dist_m, ride_time, Duration::ZERO);
             let fare = fare.map_err(|_| (Exclusion::Fare, None))?;
-            Some((Money { amount: fare.total, currency }, ride_time))
+            Some((Money { amount: fare.total, currency }, super::ride_length(dist_m, ride_time, speed_kmh)))
         }
         _ => None,
     };
@@ -313,9 +317,9 @@ fn judge_driver(terms: &DriverTerms, want: &DriverWant) -> Result<Option<Money>,
                 .and_then(|()| check(found.amount <= most.amount, Exclusion::Fare))
                 .map_err(|why| (why, Some(found)))?;
         }
-        (None, Some((fare, ride_time))) => match fare_as_time(want.hour_value, fare) {
+        (None, Some((fare, length))) => match fare_as_time(want.hour_value, fare) {
             None => return Err((Exclusion::Currency, Some(fare))),
-            Some(ms) if ms > dearest_ms(ride_time) => return Err((Exclusion::Fare, Some(fare))),
+            Some(ms) if ms > dearest_ms(length) => return Err((Exclusion::Fare, Some(fare))),
             Some(_) => {}
         },
         (None, None) => {}

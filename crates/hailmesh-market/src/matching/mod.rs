@@ -16,10 +16,10 @@ use hailmesh_types::{Amount, Duration};
 pub use candidates::{
     Candidate, DriverWant, Exclusion, Explain, Query, RiderWant, SearchReport, search_drivers, search_riders,
 };
-pub(crate) use price::{CARS_TO_COMPARE, GoingRate, inflated, is_high, usual_ms, with_headroom};
+pub(crate) use price::{CARS_TO_COMPARE, GoingRate, inflated, is_high, ride_length, usual_ms, with_headroom};
 pub use price::{fare_as_time, hour_value};
 pub use reach::Reach;
-pub(crate) use travel::DETOUR;
+pub(crate) use travel::{DETOUR, least_ride_time};
 pub use travel::{DRIVE_MAX, Spot, StraightLine, TravelTime};
 
 /// Statements give times in steps of 30 s (P14.6).

@@ -100,6 +100,13 @@ pub fn fare_as_time(own: Option<Money>, fare: Money) -> Option<u64> {
     Some(u64::try_from(ms).unwrap_or(u64::MAX))
 }
 
+/// The length of a ride by which its fare is judged: its time, or that of its distance at the mean speed. A ride
+/// on a motorway costs more for each minute, and is not dear for that.
+pub(crate) fn ride_length(dist_m: u32, ride_time: Duration, speed_kmh: u16) -> Duration {
+    let ms = u64::from(dist_m) * 3_600 / u64::from(speed_kmh.max(1));
+    ride_time.max(Duration::from_millis(u32::try_from(ms).unwrap_or(u32::MAX)))
+}
+
 /// What a ride of this length usually costs, as time.
 pub(crate) fn usual_ms(ride_time: Duration) -> u64 {
     RIDE_TIMES * u64::from(ride_time.as_millis()) + USUAL_MORE

@@ -1,11 +1,13 @@
 //! How long a car takes to a pickup, by public knowledge.
 
-use hailmesh_types::{Cell, Duration, GeoPoint};
+use hailmesh_types::{Cell, Class, Duration, GeoPoint};
 
 /// Roads are longer than great circles: the usual detour factor of a city.
 pub(crate) const DETOUR: f64 = 1.3;
 /// The longest time that a statement can hold (P4.6); longer drives count as this.
 pub const DRIVE_MAX: Duration = Duration::from_secs(7_200);
+/// A driver knows the destination only by its cell: its estimate may be wrong by this.
+const ROUGHLY: Duration = Duration::from_secs(300);
 
 /// An end of a drive, as exactly as the node that asks knows it.
 ///
@@ -38,6 +40,19 @@ impl Spot {
 pub trait TravelTime: Send + Sync {
     /// The time that a car at `from` is expected to take to `to`.
     fn drive(&self, from: Spot, to: Spot) -> Duration;
+
+    /// The length in metres and the time of a ride by road. Without them a ride is 1.3 times the great
+    /// circle, in the time of [`TravelTime::drive`].
+    fn ride(&self, _from: GeoPoint, _to: GeoPoint, _class: Class) -> Option<(u32, Duration)> {
+        None
+    }
+}
+
+/// The least `ride_time` that a driver with these times accepts (P6.20): two thirds of its own estimate.
+/// Otherwise the rider would pay for less time than the ride takes.
+pub(crate) fn least_ride_time(travel: &dyn TravelTime, pickup: Cell, drop: Cell) -> Duration {
+    let estimate = travel.drive(Spot::Cell(pickup), Spot::Cell(drop)).saturating_sub(ROUGHLY);
+    Duration::from_millis(estimate.saturating_mul(2).as_millis().div_ceil(3))
 }
 
 /// The default: 1.3 times the great circle between centres at one mean speed (P14.6).

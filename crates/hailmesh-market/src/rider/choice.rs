@@ -3,7 +3,7 @@
 
 use std::cell::{Cell, RefCell};
 
-use hailmesh_types::{Duration, Money, PublicKey, Role, Timestamp};
+use hailmesh_types::{Duration, Money, PublicKey, Resolution, Role, Timestamp};
 use hailmesh_wire::AcceptMode;
 
 use super::Rider;
@@ -13,13 +13,17 @@ use crate::book::BookedDriver;
 use crate::command::Wish;
 use crate::matching::{
     CARS_TO_COMPARE, DECISION_PERIOD, DETOUR, DRIVE_MAX, DriverWant, Exclusion, Explain, GoingRate, Query,
-    Spot, fare_as_time, inflated, is_high, search_drivers, usual_ms,
+    Spot, StraightLine, fare_as_time, inflated, is_high, least_ride_time, ride_length, search_drivers,
+    usual_ms,
 };
 use crate::shared::Shared;
 use crate::timers::Timer;
 use crate::trust::certificates::Level;
 use crate::view::{Choice, Quote};
 
+/// The longest ride that a REQUEST can state (P4.5).
+const RIDE_MAX_M: u32 = 500_000;
+const RIDE_MAX: Duration = Duration::from_secs(43_200);
 /// Most drivers that a rider compares while they answer.
 const VIEW_MAX: usize = 64;
 /// Distance assumed for a ride without a destination, metres: an hour in a city. It only caps the fare.
@@ -88,6 +92,8 @@ pub(super) struct Survey {
     pub(super) explain: Explain,
     pub(super) near: Option<Duration>,
     pub(super) rate: Option<GoingRate>,
+    /// The length of the ride that the rate is for.
+    pub(super) length: Duration,
 }
 
 /// The fare of a ride with each car that this node would ask, in that order, and why it would not
@@ -100,7 +106,7 @@ pub(crate) fn quotes(
 ) -> (Vec<Quote>, Explain) {
     let (dist_m, ride_time) = shared.trip(wish);
     let survey = rank(shared, experience, now, wish, None);
-    experience.note_rate(now, survey.rate, ride_time);
+    experience.note_rate(now, survey.rate, survey.length);
     let quote = |one: &Ranked| {
         let terms = one.booked.offer.body().live.as_ref()?;
         Some(Quote {
@@ -125,6 +131,7 @@ pub(super) fn rank(
 ) -> Survey {
     let (dist_m, ride_time) = shared.trip(wish);
     let config = &shared.config;
+    let length = ride_length(dist_m, ride_time, config.speed_kmh);
     let want = DriverWant {
         class: Some(wish.class),
         seats: wish.party,
@@ -167,7 +174,7 @@ pub(super) fn rank(
         report = search_drivers(&shared.book, now, &query);
     }
     let known_rate =
-        search.and_then(|search| search.rate).into_iter().chain(experience.rate(now, ride_time)).min();
+        search.and_then(|search| search.rate).into_iter().chain(experience.rate(now, length)).min();
     if report.candidates.is_empty()
         && wish.max_fare.is_none()
         && let Some(cheapest) = report.explain.passed_over
@@ -191,8 +198,7 @@ pub(super) fn rank(
     let near = shared.near(now, Role::Driver);
     let worth = |fare: Money| {
         // For a currency outside the table, the user's limit shows its value.
-        let by_limit =
-            || Some(usual_ms(ride_time) * fare.amount.minor() / wish.max_fare?.amount.minor().max(1));
+        let by_limit = || Some(usual_ms(length) * fare.amount.minor() / wish.max_fare?.amount.minor().max(1));
         fare_as_time(config.hour_value, fare).or_else(by_limit)
     };
     // Candidates come in the order in which they were looked at.
@@ -213,7 +219,7 @@ pub(super) fn rank(
     if wish.max_fare.is_none() {
         let known = rate.into_iter().chain(known_rate).min();
         ranked.retain(|one| {
-            let is_dear = known.is_some_and(|rate| rate.is_dear(one.fare_ms, ride_time));
+            let is_dear = known.is_some_and(|rate| rate.is_dear(one.fare_ms, length));
             if is_dear {
                 explain.pass_over(Exclusion::Fare, one.fare);
             }
@@ -243,29 +249,35 @@ pub(super) fn rank(
             one.due = shared.due(now, near, farther, search, one.booked.since);
             if is_first(one) {
                 one.due = now;
-            } else if wish.max_fare.is_none() && is_high(one.fare_ms, ride_time) {
+            } else if wish.max_fare.is_none() && is_high(one.fare_ms, length) {
                 one.due = one.due.max(search.has_looked_around());
             }
         }
     }
-    Survey { ranked, explain, near, rate }
+    Survey { ranked, explain, near, rate, length }
 }
 
 impl Shared {
     /// The rider's own estimate of the ride, metres and time (P4.5).
     pub(super) fn trip(&self, wish: &Wish) -> (u32, Duration) {
         let Some(to) = &wish.to else { return (OPEN_RIDE_M, OPEN_RIDE) };
+        if let Some((dist_m, time)) = self.travel.ride(*wish.from.expose(), *to.expose(), wish.class) {
+            // A driver without a map knows of no motorway, and must not take the time for a lie.
+            let pickup = hailmesh_types::Cell::at(*wish.from.expose(), Resolution::PICKUP);
+            let drop = hailmesh_types::Cell::at(*to.expose(), Resolution::TOPIC);
+            let least = least_ride_time(&StraightLine { speed_kmh: self.config.speed_kmh }, pickup, drop);
+            return (dist_m.clamp(1, RIDE_MAX_M), time.max(least).min(RIDE_MAX));
+        }
         let metres = wish.from.expose().distance_m(*to.expose()) * DETOUR;
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most half the globe")]
-        let dist_m = (metres.ceil() as u32).clamp(1, 500_000);
+        let dist_m = (metres.ceil() as u32).clamp(1, RIDE_MAX_M);
         let drive = self.travel.drive(Spot::Point(*wish.from.expose()), Spot::Point(*to.expose()));
         if drive < DRIVE_MAX {
             return (dist_m, drive);
         }
         // The travel time stops at the longest drive to a pickup, so a longer ride is estimated
         // here.
-        let ms = u64::from(dist_m) * 3_600 / u64::from(self.config.speed_kmh.max(1));
-        (dist_m, Duration::from_millis(u32::try_from(ms).unwrap_or(u32::MAX).min(43_200_000)))
+        (dist_m, ride_length(dist_m, Duration::ZERO, self.config.speed_kmh).min(RIDE_MAX))
     }
 
     /// The longest drive to the pickup that still helps.

@@ -291,8 +291,7 @@ impl Rider {
         let Some(search) = self.search.as_mut() else { return };
         search.looked = Some(now);
         search.rate = survey.rate;
-        let ride_time = shared.trip(&search.wish).1;
-        self.experience.note_rate(now, survey.rate, ride_time);
+        self.experience.note_rate(now, survey.rate, survey.length);
         let haste = search.haste(now);
         if search.silent.values().sum::<u32>() >= EERIE && !search.told {
             search.told = true;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
 use hailmesh_market::{Command, Config, RideId, Role, Wish};
-use hailmesh_types::{Duration, GeoPoint, Private, PublicKey, Resolution};
+use hailmesh_types::{Class, Duration, GeoPoint, Private, PublicKey, Resolution};
 use hailmesh_wire::{Kind, RideState, Subject, Topic};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -49,6 +49,35 @@ fn a_driver_takes_riders_whose_destination_has_its_centre_across_a_river() {
     world.hosts[driver].market = Some(Box::new(market.with_travel_time(Arc::new(River))));
     world.run(500);
     let ride = world.request(rider, NEAR, THERE);
+    world.run(3_000);
+    assert!(is_taken(&world, (rider, ride)), "{:?}", world.view(rider, ride));
+}
+
+/// Roads on which a ride of more than 5 km is 30 km of motorway in a minute, and a shorter one is a jam.
+struct Motorway;
+
+impl TravelTime for Motorway {
+    fn drive(&self, _: Spot, _: Spot) -> Duration {
+        Duration::from_secs(60)
+    }
+
+    fn ride(&self, from: GeoPoint, to: GeoPoint, _: Class) -> Option<(u32, Duration)> {
+        let (dist_m, secs) = if from.distance_m(to) > 5_000.0 { (30_000, 60) } else { (4_000, 900) };
+        Some((dist_m, Duration::from_secs(secs)))
+    }
+}
+
+#[test]
+fn a_ride_on_a_motorway_is_neither_a_lie_to_a_driver_without_a_map_nor_dear_after_a_slow_one() {
+    let mut world = World::of(331);
+    let (_, rider) = (world.driver(HERE), world.rider());
+    world.hosts[rider].market.as_mut().unwrap().set_travel_time(Arc::new(Motorway));
+    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.run(1_000);
+    let now = world.time(rider);
+    let (quotes, _) = world.hosts[rider].market.as_mut().unwrap().quotes(now, &wish(NEAR, THERE));
+    assert_eq!(quotes[0].dist_m, 4_000);
+    let ride = world.ask(rider, Wish { max_fare: None, ..wish(NEAR, &off(9_000.0, 0.0)) });
     world.run(3_000);
     assert!(is_taken(&world, (rider, ride)), "{:?}", world.view(rider, ride));
 }

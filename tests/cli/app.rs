@@ -5,7 +5,7 @@ use std::process::Command;
 
 use hailmesh_osm::{Tags, sample};
 
-use crate::process::{AT, Place, program, text};
+use crate::process::{AT, Place, finish, program, text, texts};
 
 /// Seven streets from west to east and seven avenues from north to south, some 1,500 m apart: a ride of minutes,
 /// also for a slow browser.
@@ -79,4 +79,49 @@ fn places_have_names_on_the_command_line() {
     assert!(refused.contains("may be one of") && refused.contains("Oak Street"), "{refused}");
     let refused = place.refused(2, &to("Nowhere Road"));
     assert!(refused.contains("no place is called"), "{refused}");
+}
+
+#[test]
+fn a_ride_is_priced_by_road_and_a_driver_without_a_map_takes_it() {
+    let place = Place::new("roads");
+    let _driver = place.driver(&[]);
+    let _rider = place.rider(&[]);
+    let home = text(&place.home("rider"));
+    // The corner two blocks north and two east, and a place 30 km outside of the town.
+    let (corner, outside) = ("https://maps.google.com/?q=40.785,-73.9499", "41.1,-73.9855");
+    let quote = |to| {
+        let quotes = place.json(0, &["--home", &home, "quote", "--from", AT, "--to", to]);
+        (quotes["items"][0]["dist_m"].as_u64().expect("a quote") / 100, quotes["fallback"].clone(), quotes)
+    };
+    let (by_line, fallback, _) = quote(corner);
+    assert_eq!((by_line, fallback.as_str()), (55, Some("no_map")));
+
+    let (extract, speeds) = (text(&town(&place.path(""))), text(&place.path("speeds.csv")));
+    let import = ["--home", &home, "map", "import", &extract, "--speeds", &speeds];
+    std::fs::write(&speeds, "25,26,50\nBirch Street,50\n").expect("written");
+    assert!(place.refused(2, &import).contains("line 2: expected FROM,TO,KM/H"));
+    std::fs::write(&speeds, "25,26,50\n1,49,50\n").expect("written");
+    let said = place.refused(0, &import);
+    assert!(said.contains("126 km of roads") && said.contains("left out: 1"), "{said}");
+    assert_eq!(quote(outside).1, "off_road");
+    let (by_road, fallback, quotes) = quote(corner);
+    assert!(fallback.is_null() && (59..=60).contains(&by_road), "{quotes}");
+    let ride = place.json(0, &["--home", &home, "ride", "request", "--from", AT, "--to", corner]);
+    assert_eq!(ride["fare"], quotes["items"][0]["fare"]);
+}
+
+#[test]
+#[cfg_attr(lacks = "script", ignore = "needs the program script, for a terminal")]
+fn a_doubtful_place_is_asked_about_at_a_terminal() {
+    let place = Place::new("doubt");
+    let _rider = place.node(&["rider", "--home", &text(&place.home("rider")), "--at", AT]);
+    let home = text(&place.home("rider"));
+    place.run(&["--home", &home, "map", "import", &text(&town(&place.path("")))]);
+    for (answer, result) in [("1", "now mean this place"), ("", "no place is chosen")] {
+        let save = format!("'{}' --home '{home}' map save work 'Mapel Street'", text(&program()));
+        let mut command = Command::new("sh");
+        command.args(["-c", "echo $0 | script -qec \"$1\" /dev/null", answer, &save]).env("SHELL", "/bin/sh");
+        let (screen, _) = texts(&finish(command));
+        assert!(screen.contains("1  Maple Street") && screen.contains(result), "{screen}");
+    }
 }

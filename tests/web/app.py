@@ -194,7 +194,9 @@ def ride(browser, driver, rider, folder, town):
     r.page.keyboard.type("lm str")
     r.sees("button", "^Elm Street")
     r.look("found")
-    r.key("button", "^Elm Street")
+    with r.page.expect_response(re.compile("/v1/route")) as route:
+        r.key("button", "^Elm Street")
+    assert route.value.json()["fallback"] is None, "the route is drawn by road"
     r.sees("radio", "^Soonest")
     price = re.search(r"\$[\d.]+", r.page.get_by_role("group", name="Choose a car").inner_text())[0]
     r.look("cars")

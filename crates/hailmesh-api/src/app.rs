@@ -84,7 +84,7 @@ impl App {
         let sessions = Arc::new(Sessions::open(config.home.as_ref().map(Home::sessions), &config.token));
         Self(Arc::new(Shared {
             sessions,
-            town: Town::new(config.maps),
+            town: Town::new(config.maps, node.clone()),
             hours: Hours::open(config.home.as_ref().map(Home::hours)),
             me: Mutex::new(me),
             me_file,

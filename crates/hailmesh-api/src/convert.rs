@@ -269,6 +269,7 @@ pub(crate) fn quotes_json(answer: &QuoteAnswer, own: Option<Currency>) -> Quotes
         items: answer.items.iter().map(quote).collect(),
         currency: own.or(first).map(|currency| currency.to_string()),
         explain: explain(&answer.explain, count(answer.peers), answer.now),
+        fallback: None,
     }
 }
 

@@ -22,6 +22,8 @@ enum Form {
     Amount,
 }
 
+/// Two values, in any of the accepted forms.
+const POSITION: Form = Form::Pattern("[0-9].*[0-9]");
 const RIDE: Form = Form::Pattern("^[0-7][0-9A-HJKMNP-TV-Za-hjkmnp-tv-z]{25}$");
 const KEY: Form = Form::Pattern("^[0-9a-f]{64}$");
 const CLASS: Form =
@@ -31,7 +33,7 @@ const FEATURE: Form = Form::Pattern("^(ramp|child-seat|pets|luggage|quiet|bit-[0
 const COMPASS: Form = Form::Pattern("^(north|south)?-?(east|west)?$");
 
 /// The formats by name, with the name of the schema in front where it differs.
-const FORMS: [(&str, Form); 62] = [
+const FORMS: [(&str, Form); 64] = [
     ("accept", Form::Words(&["auto", "ask"])),
     ("accused", KEY),
     // The limit of a body also limits a multiaddress.
@@ -70,13 +72,14 @@ const FORMS: [(&str, Form); 62] = [
     ("MeJson.seen", Form::Longest(26)),
     ("max_fare", Form::Amount),
     ("model", Form::Longest(32)),
-    // Two values, in any of the accepted forms.
-    ("near", Form::Pattern("[0-9].*[0-9]")),
+    ("near", POSITION),
+    ("from", POSITION),
+    ("to", POSITION),
     ("note", Form::Longest(200)),
     ("phone", Form::Longest(24)),
     ("plate", Form::Longest(16)),
-    ("point", Form::Pattern("[0-9].*[0-9]")),
-    ("q", Form::Longest(200)),
+    ("point", POSITION),
+    ("q", Form::Longest(2_000)),
     ("SavedPlaceJson.name", Form::Longest(128)),
     ("scope", Form::Words(&["read", "ride", "drive", "admin"])),
     ("SessionJson.id", Form::Pattern("^[0-9a-f]{12}$")),

@@ -47,7 +47,7 @@ pub(crate) fn point(point: Point, known: Option<GeoPoint>) -> Result<GeoPoint, P
     })
 }
 
-fn class(name: Option<&str>) -> Result<Class, Problem> {
+pub(crate) fn class(name: Option<&str>) -> Result<Class, Problem> {
     name.map_or(Ok(Class::STANDARD), |name| {
         name.parse()
             .map_err(|error: hailmesh_types::ClassError| Problem::new(Code::BadValue, error.to_string()))

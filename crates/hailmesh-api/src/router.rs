@@ -14,7 +14,7 @@ use crate::app::App;
 use crate::problem::{Code, Problem};
 use crate::resources::{
     app as web, diagnostics, events, health, history, me, money, network, node, offer, offers, places, rides,
-    trips,
+    routes, trips,
 };
 use crate::{document, guard};
 
@@ -84,7 +84,7 @@ operations! {
         web::link, web::sessions, web::leave,
         me::me, me::set_me, money::read,
         places::hours, places::map, places::square, places::places,
-        places::street,
+        places::street, routes::route,
         diagnostics::diagnostics,
         network::list, network::add, network::invite,
         offers::offers,

@@ -163,6 +163,7 @@ async fn serve_here(node: NodeHandle, config: ApiConfig) -> Result<Server, Serve
     if app.profile().is_some() {
         tokio::spawn(hours::watch(app.clone()));
     }
+    tokio::spawn(crate::town::watch(app.clone()));
     let service = router::router(app.clone());
     let doors = doors.into_iter().map(|door| answer(door, service.clone(), closing.clone()));
     let task = tokio::spawn(join_all(doors).map(drop));

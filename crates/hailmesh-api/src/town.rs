@@ -6,6 +6,8 @@ use std::time::{Duration, SystemTime};
 
 use axum::body::BodyDataStream;
 use futures::StreamExt as _;
+use hailmesh_node::NodeHandle;
+use hailmesh_node::roads::Roads;
 use hailmesh_region::{Region, RegionError};
 use tokio::fs::File;
 use tokio::io::AsyncWriteExt as _;
@@ -13,20 +15,31 @@ use tokio::runtime::Handle;
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 
+use crate::app::App;
 use crate::problem::{Code, Problem};
+use crate::types::Fallback;
 
 /// Most bytes of an extract that a node reads itself, beside its other work.
 pub(crate) const EXTRACT_MAX: u64 = 256 << 20;
 /// Longest pause of an extract that arrives.
 const SILENCE: Duration = Duration::from_secs(30);
+/// How often a node that nobody asks looks for a new map.
+const WATCH: Duration = Duration::from_secs(10);
 
-/// The map that is open, and what its file looked like then.
-type Open = (PathBuf, SystemTime, Region);
+/// The map that is open.
+#[derive(Clone)]
+struct Open {
+    /// Its file, and when that was written.
+    file: Option<(PathBuf, SystemTime)>,
+    region: Option<Region>,
+    roads: Result<Arc<Roads>, Fallback>,
+}
 
 /// The map of a node: the first of these files that exists. A new one is used as soon as it is there.
 pub(crate) struct Town {
     files: Vec<PathBuf>,
-    open: Mutex<Option<Open>>,
+    node: NodeHandle,
+    open: Arc<Mutex<Open>>,
     /// One map is made at a time.
     making: Arc<Mutex<()>>,
 }
@@ -41,8 +54,9 @@ impl Drop for Passing {
 }
 
 impl Town {
-    pub(crate) fn new(files: Vec<PathBuf>) -> Self {
-        Self { files, open: Mutex::new(None), making: Arc::default() }
+    pub(crate) fn new(files: Vec<PathBuf>, node: NodeHandle) -> Self {
+        let open = Open { file: None, region: None, roads: Err(Fallback::NoMap) };
+        Self { files, node, open: Arc::new(Mutex::new(open)), making: Arc::default() }
     }
 
     /// Makes a map from an extract, in place of an earlier one.
@@ -75,22 +89,61 @@ impl Town {
     }
 
     pub(crate) async fn region(&self) -> Option<Region> {
+        self.open().await?.region
+    }
+
+    /// The roads, which the node uses from now on, too.
+    pub(crate) async fn roads(&self) -> Result<Arc<Roads>, Fallback> {
+        self.open().await.ok_or(Fallback::NoMap)?.roads
+    }
+
+    async fn open(&self) -> Option<Open> {
         let written = |path: &PathBuf| Some((path.clone(), std::fs::metadata(path).ok()?.modified().ok()?));
-        let (path, at) = self.files.iter().find_map(written)?;
-        let mut open = self.open.lock().await;
-        if let Some((_, _, region)) = open.as_ref().filter(|(known, since, _)| *known == path && *since == at)
-        {
-            return Some(region.clone());
+        let mut open = Arc::clone(&self.open).lock_owned().await;
+        let file = self.files.iter().find_map(written);
+        if open.file == file {
+            return Some(open.clone());
         }
-        let region = match Region::open(&path).await {
-            Ok(region) => region,
-            Err(error) => {
-                tracing::warn!(%error, "the map cannot be used");
-                return None;
-            }
+        // In a task of its own, so that the node and this cannot differ when a caller leaves.
+        let node = self.node.clone();
+        let opening = async move {
+            *open = Open::read(file, &node).await;
+            open.clone()
         };
-        *open = Some((path, at, region.clone()));
-        Some(region)
+        tokio::spawn(opening).await.ok()
+    }
+}
+
+impl Open {
+    async fn read(file: Option<(PathBuf, SystemTime)>, node: &NodeHandle) -> Self {
+        let region = match &file {
+            Some((path, _)) => Region::open(path)
+                .await
+                .inspect_err(|error| tracing::warn!(%error, "the map cannot be used"))
+                .ok(),
+            None => None,
+        };
+        let (network, fallback) = match &region {
+            None => (None, Fallback::NoMap),
+            Some(region) => match region.roads().await {
+                Ok(network) => (network, Fallback::OldMap),
+                Err(error) => {
+                    tracing::warn!(%error, "the map has no routes");
+                    (None, Fallback::NoRoads)
+                }
+            },
+        };
+        Self { file, region, roads: node.use_roads(network).await.ok().flatten().ok_or(fallback) }
+    }
+}
+
+/// Gives the node each new map, also when nobody uses its API.
+pub(crate) async fn watch(app: App) {
+    loop {
+        app.town.open().await;
+        if app.closing.run_until_cancelled(tokio::time::sleep(WATCH)).await.is_none() {
+            return;
+        }
     }
 }
 

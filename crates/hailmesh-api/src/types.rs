@@ -8,6 +8,7 @@ mod app;
 mod history;
 mod money;
 mod offer;
+mod routes;
 mod steps;
 
 use std::collections::BTreeMap;
@@ -28,6 +29,7 @@ pub use app::{
 pub use history::{EraseQuery, ErasedJson, ExportJson, ExportQuery};
 pub use money::{MoneyQuery, ReadMoneyJson};
 pub use offer::{OfferQuery, OwnOfferJson, ProfileJson, TariffChangeJson, TariffJson, VehicleJson};
+pub use routes::{Fallback, RouteJson, RouteQuery};
 pub use steps::{NextJson, WantedJson};
 
 /// A position in degrees.
@@ -327,6 +329,9 @@ pub struct QuotesJson {
     pub currency: Option<String>,
     /// Why the node would not ask the others.
     pub explain: ExplainJson,
+    /// Why the ride is estimated by the straight line. Null if it is by road, or has no destination.
+    #[serde(default)]
+    pub fallback: Option<Fallback>,
 }
 
 /// The quote of a car.

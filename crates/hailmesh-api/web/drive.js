@@ -3,6 +3,7 @@ import { call, callWithWarning, file } from "./api.js";
 import { act, isOpen, mayNotify, set, show, state, step, streetAt, toStart } from "./main.js";
 import { editable, money, readMoney } from "./money.js";
 import { form, heading, icon, item, toggle } from "./parts.js";
+import { route } from "./route.js";
 import { countdown, day, hour, span, way, weekday, words } from "./say.js";
 import { h } from "./view.js";
 
@@ -226,7 +227,7 @@ const passenger = ({ contact, pickup, silent, fare, disputes }, key) => [
 ];
 
 const onTheWay = (point, scene) => ({
-  things: { cars: [here()].filter(Boolean), pins: point ? [point] : [], line: state.from && point ? [state.from, point] : [] },
+  things: { cars: [here()].filter(Boolean), pins: point ? [point] : [], ...route(state.from, point, { moving: true, changed: show }) },
   scene,
   points: [state.from, point].filter(Boolean),
 });

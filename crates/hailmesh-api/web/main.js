@@ -2,6 +2,7 @@
 import { Refused, call, events, signIn, signOut } from "./api.js";
 import { driveScreen } from "./drive.js";
 import { TownMap } from "./map.js";
+import { forgetRoute } from "./route.js";
 import { nodeScreen } from "./node.js";
 import { back, heading, icon } from "./parts.js";
 import { rideScreen } from "./ride.js";
@@ -219,6 +220,7 @@ export const mayLocate = async () =>
 export function useTown(town) {
   state.town = town;
   map.renew(town !== null);
+  forgetRoute();
 }
 
 /** Streets by their points, for screens that name a place again and again. */

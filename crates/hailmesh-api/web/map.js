@@ -312,7 +312,7 @@ export class TownMap {
     if (line.length > 1) {
       pen.beginPath();
       line.forEach((point, at) => pen[at ? "lineTo" : "moveTo"](...place(point)));
-      pen.setLineDash([2, 9]);
+      pen.setLineDash(this.things.isRoute ? [] : [2, 9]);
       pen.lineCap = "round";
       pen.lineWidth = 5;
       pen.strokeStyle = colour("act");

@@ -3,6 +3,7 @@ import { call, file } from "./api.js";
 import { act, isOpen, keepMe, leaveRide, locate, mapMiddle, mayNotify, nameOf, set, show, startAt, state, step } from "./main.js";
 import { money, readMoney } from "./money.js";
 import { back, heading, icon, item, toggle } from "./parts.js";
+import { route } from "./route.js";
 import { countdown, hour, span, way, words } from "./say.js";
 import { h } from "./view.js";
 
@@ -64,14 +65,14 @@ function where() {
           value: trip.query,
           oninput: event => search(event.target.value),
           onkeydown: event => {
-            if (event.key === "Enter" && trip.found[0]) choose(what, trip.found[0]);
+            if (event.key === "Enter" && trip.found[0]?.sure) choose(what, trip.found[0]);
           },
         }),
       ),
       isTyping
         ? [
             h("ul", { class: "list", "aria-label": words.found }, trip.found.map(one => item("pin", one.name, detail(one), () => choose(what, one)))),
-            trip.found.length === 0 && h("p", { class: "soft" }, state.town ? words.noPlace : words.noMap),
+            trip.found.length === 0 && h("p", { class: "soft" }, trip.query.includes("://") ? words.noLink : state.town ? words.noPlace : words.noMap),
             onMap,
             h("small", null, words.onlyHere),
           ]
@@ -93,7 +94,7 @@ function where() {
   };
 }
 
-const detail = one => [one.detail, away(one)].filter(Boolean).join(" · ");
+const detail = one => [!one.fits && words.onlySimilar, one.detail, away(one)].filter(Boolean).join(" · ");
 
 function metresTo(to) {
   const { from } = state;
@@ -103,17 +104,13 @@ function metresTo(to) {
 
 const away = to => (state.from ? way(metresTo(to)) : "");
 
-/** A typed position, such as one from another map, or a `geo:` link. */
-function typedPoint(text) {
-  const [, lat, lon] = text.match(/(-?\d+\.\d+)\s*[,;\s]\s*(-?\d+\.\d+)/) ?? [];
-  return lat && Math.abs(lat) <= 90 && Math.abs(lon) <= 180 ? [{ name: `${lat}, ${lon}`, lat: +lat, lon: +lon }] : null;
-}
-
 async function search(text) {
   trip.query = text;
   const near = state.from ? `&near=${state.from.lat},${state.from.lon}` : "";
   const asks = () => call("GET", `/v1/places?q=${encodeURIComponent(text)}${near}`);
-  const found = typedPoint(text) ?? (state.town && text.trim() ? (await asks().catch(() => ({ items: [] }))).items : []);
+  // Without a map, only a position or a link can be found.
+  const isWorthAsking = state.town ? text.trim() : /\d\D+\d|:\/\//.test(text);
+  const found = isWorthAsking ? (await asks().catch(() => ({ items: [] }))).items : [];
   // A slow answer may belong to what was typed before.
   if (trip.query === text) {
     trip.found = found;
@@ -233,14 +230,15 @@ function cars() {
       ),
     );
   const first = trip.quotes?.items[0];
+  const course = route(from, to, { moving: false, changed: show });
   return {
     bar: back(() => set({ to: null, error: "" })),
     chip: chip(),
-    things: { ...around(), pins: [from, { ...to, square: true }], line: [from, to] },
+    things: { ...around(), pins: [from, { ...to, square: true }], ...course },
     scene: `cars ${to.lat} ${to.lon}`,
-    points: [from, to],
+    points: [from, to, ...course.line],
     sheet: [
-      h("div", null, heading("cars", to.name), h("p", { class: "soft" }, words.from(from.name), first && ` · ${words.about(way(first.dist_m), span(first.ride_time_ms))}`)),
+      h("div", null, heading("cars", to.name), h("p", { class: "soft" }, words.from(from.name), first && ` · ${words.about(way(first.dist_m), span(first.ride_time_ms))}`), first && trip.quotes.fallback && h("small", null, trip.quotes.fallback === "old_map" ? words.byLineOldMap : words.byLine)),
       chosen
         ? [
             h("fieldset", { class: "choice" }, h("legend", { class: "soft" }, words.chooseCar), all.map(radio)),
@@ -350,7 +348,7 @@ function coming(ride) {
   const costs = fee?.amount > 0;
   return {
     chip: ride.name,
-    things: { cars: car ? [{ ...car, mine: true }] : [], pins: pickup ? [pickup] : [] },
+    things: { cars: car ? [{ ...car, mine: true }] : [], pins: pickup ? [pickup] : [], ...route(!isHere && car, pickup, { moving: true, changed: show }) },
     scene: `coming ${car ? "car" : ""}`,
     points: [car, pickup].filter(Boolean),
     sheet: [
@@ -395,7 +393,7 @@ function riding(ride) {
   const isRefused = total && !asks && ride.doubt;
   return {
     chip: ride.name,
-    things: { cars: car ? [{ ...car, mine: true }] : [], pins: drop ? [{ ...drop, square: true }] : [], line: drop && car ? [car, drop] : [] },
+    things: { cars: car ? [{ ...car, mine: true }] : [], pins: drop ? [{ ...drop, square: true }] : [], ...route(car ?? pickup, drop, { moving: true, changed: show }) },
     scene: "riding",
     points: [pickup, drop].filter(Boolean),
     sheet: asks

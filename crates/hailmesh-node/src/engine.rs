@@ -13,6 +13,7 @@ mod reading;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use hailmesh_market::matching::TravelTime;
 use hailmesh_market::{
     Answer, Command, CommandError, Config as MarketConfig, DriverProfile, Event, Input, Keys, Marketplace,
     OutboundId, Output, Record, Role,
@@ -68,6 +69,7 @@ pub(crate) enum Request {
     Read(Reading),
     EraseContacts(hailmesh_store::EndedRides, oneshot::Sender<Result<usize, NodeError>>),
     Dial(net::Multiaddr),
+    Travel(Arc<dyn TravelTime>),
     Shutdown,
 }
 
@@ -105,6 +107,7 @@ impl Identity {
 pub(crate) struct LastSaid {
     pub(crate) position: Option<GeoPoint>,
     pub(crate) profile: Option<DriverProfile>,
+    pub(crate) travel: Option<Arc<dyn TravelTime>>,
 }
 
 /// The state of the loop.
@@ -437,6 +440,10 @@ impl Engine {
             Request::Read(reading) => self.read(reading).await,
             Request::EraseContacts(rides, reply) => self.erase(rides, Some(reply)),
             Request::Dial(addr) => self.link.send(net::Command::Dial { addr }).await,
+            Request::Travel(travel) => {
+                self.market.set_travel_time(Arc::clone(&travel));
+                self.said.travel = Some(travel);
+            }
             Request::Shutdown => {}
         }
     }

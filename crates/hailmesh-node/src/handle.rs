@@ -35,6 +35,7 @@ pub(crate) struct Shared {
     pub(crate) network: NetworkName,
     pub(crate) bootstrap: usize,
     pub(crate) mdns: bool,
+    pub(crate) speed_kmh: u16,
     pub(crate) retention: Retention,
     /// For reading ended rides only.
     pub(crate) journal: Store,

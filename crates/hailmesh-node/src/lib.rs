@@ -50,6 +50,7 @@ mod start;
 mod start_mark;
 pub mod status;
 mod translate;
+mod travel;
 mod work;
 
 pub use error::{NodeError, StartError};
@@ -58,6 +59,7 @@ pub use fail_point::{FailPoint, FailPoints};
 pub use findings::Finding;
 pub use hailmesh_market as market;
 pub use hailmesh_net::{Multiaddr, PeerId, PeerInfo, peer_id};
+pub use hailmesh_roads as roads;
 pub use hailmesh_wire as wire;
 pub use handle::NodeHandle;
 pub use history::{RIDES_MAX, RidesPage};

@@ -265,6 +265,7 @@ impl Opening<'_> {
             network: market_config.network.clone(),
             bootstrap: settings.network.bootstrap.len(),
             mdns: settings.network.mdns,
+            speed_kmh: market_config.speed_kmh,
             retention,
             journal: journal.store().clone(),
             registry: Registry::default(),

@@ -1,10 +1,11 @@
 //! The map of a town, made from an extract of OpenStreetMap: one SQLite file that a node reads.
 //!
-//! [`import`] makes it. [`Region`] answers two questions: what is drawn in a square of the map, and
-//! where a place is. Nobody else learns what its user looks at.
+//! [`import`] makes it. [`Region`] says what is drawn in a square of the map, where a place is, and which
+//! roads there are. Nobody else learns what its user looks at.
 #![forbid(unsafe_code)]
 
 mod budget;
+mod houses;
 mod names;
 mod sea;
 mod squares;
@@ -13,9 +14,11 @@ mod town;
 
 use std::path::Path;
 
+use hailmesh_roads::{NetworkError, Speeds};
 use hailmesh_types::{FileLimit, GeoPoint};
 use serde::{Deserialize, Serialize};
 
+pub use hailmesh_places as places;
 pub use squares::{LEVELS, UNITS};
 pub use store::{Region, unpacked};
 
@@ -80,6 +83,37 @@ pub struct Place {
 /// When the extract cannot be read or is beyond a limit, or the map cannot be written. An earlier map stays
 /// then.
 pub async fn import(extract: &Path, map: &Path) -> Result<About, RegionError> {
-    let town = town::Town::read(extract)?;
-    store::write(map, &town).await
+    Ok(import_with_speeds(extract, &Speeds::default(), map).await?.about)
+}
+
+/// What an import has made.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Imported {
+    /// What is known of the map.
+    pub about: About,
+    /// The length of its roads in metres, or why it has no routes.
+    pub roads_m: Result<f64, NetworkError>,
+    /// Speeds that belong to none of its roads.
+    pub unknown_speeds: usize,
+}
+
+/// [`import`] with typical speeds of streets.
+///
+/// # Errors
+/// As [`import`], and when there are speeds but none belongs to a road of the extract.
+pub async fn import_with_speeds(
+    extract: &Path,
+    speeds: &Speeds,
+    map: &Path,
+) -> Result<Imported, RegionError> {
+    let (town, roads) = town::Town::read(extract, speeds)?;
+    if *speeds != Speeds::default() && roads.as_ref().is_ok_and(|roads| roads.known_speeds == 0) {
+        let what =
+            "none of the speeds belongs to one of its roads: they are for another town or an older map";
+        return Err(std::io::Error::new(std::io::ErrorKind::InvalidData, what).into());
+    }
+    let roads = roads.as_ref().map_err(|error| *error);
+    let about = store::write(map, &town, roads.ok().map(|roads| &roads.network)).await?;
+    let unknown_speeds = roads.map_or(0, |roads| roads.unknown_speeds);
+    Ok(Imported { about, roads_m: roads.map(|roads| roads.network.length_m()), unknown_speeds })
 }

@@ -2,12 +2,16 @@
 
 use std::path::{Path, PathBuf};
 use std::str::FromStr as _;
+use std::sync::Arc;
 
+use hailmesh_places::{Entry, Fit, Found, Gazetteer};
+use hailmesh_roads::{Network, NetworkError};
 use hailmesh_types::GeoPoint;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
 use sqlx::sqlite::{SqliteConnectOptions, SqliteJournalMode, SqlitePool, SqlitePoolOptions, SqliteRow};
 use sqlx::{ConnectOptions as _, Connection as _, Row as _};
+use tokio::sync::OnceCell;
 
 use crate::names::inert;
 use crate::squares::{LEVELS, Spot, Square, nearest_street};
@@ -19,28 +23,27 @@ const ATTRIBUTION: &str = "© OpenStreetMap contributors";
 const STREET_M: f64 = 150.0;
 /// Most bytes of a square; a dense one has 100 kB.
 const SQUARE_MAX: usize = 16 << 20;
-/// Most words of a search that count.
-const WORDS_MAX: usize = 8;
+/// Most places that a search knows, and most bytes of the roads. A town of a million people has a fifth as
+/// many places, and roads of 1 MB.
+const PLACES_MAX: u32 = 1_000_000;
+const ROADS_MAX: u32 = 128 << 20;
 
-const ALL: &str = "
-SELECT place.* FROM place_text JOIN place ON place.id = place_text.rowid WHERE place_text MATCH ?
-ORDER BY weight, abs(lat_e7 - ?) + abs(lon_e7 - ?) LIMIT ?";
-/// The same, with the best matches first.
-const ANY: &str = "
-SELECT place.* FROM place_text JOIN place ON place.id = place_text.rowid WHERE place_text MATCH ?
-ORDER BY round(rank, 1), weight, abs(lat_e7 - ?) + abs(lon_e7 - ?) LIMIT ?";
+/// Of too many places, the houses that are farthest away are left out.
+const PLACES: &str = "SELECT * FROM place ORDER BY weight, abs(lat_e7 - ?) + abs(lon_e7 - ?) LIMIT ?";
 
+/// Maps of release 9cefeb8 lack the table `roads` and the last three columns of `place`. A map without routes
+/// has no row in `roads`.
 const TABLES: &str = "
 CREATE TABLE about (text TEXT NOT NULL) STRICT;
 CREATE TABLE square (level INTEGER, x INTEGER, y INTEGER, data BLOB NOT NULL, PRIMARY KEY (level, x, y))
   STRICT, WITHOUT ROWID;
 CREATE TABLE place (id INTEGER PRIMARY KEY, name TEXT NOT NULL, kind TEXT NOT NULL, detail TEXT NOT NULL,
-  lat_e7 INTEGER NOT NULL, lon_e7 INTEGER NOT NULL, weight INTEGER NOT NULL) STRICT;
-CREATE VIRTUAL TABLE place_text USING fts5
-  (name, detail, content='', tokenize='unicode61 remove_diacritics 2', prefix='2 3');";
+  lat_e7 INTEGER NOT NULL, lon_e7 INTEGER NOT NULL, weight INTEGER NOT NULL,
+  other_names TEXT NOT NULL, number TEXT NOT NULL, postal TEXT NOT NULL) STRICT;
+CREATE TABLE roads (data BLOB NOT NULL) STRICT;";
 
 /// Writes a map beside its place, and moves it there once it is whole.
-pub(crate) async fn write(path: &Path, town: &Town) -> Result<About, RegionError> {
+pub(crate) async fn write(path: &Path, town: &Town, roads: Option<&Network>) -> Result<About, RegionError> {
     let mut unfinished = path.as_os_str().to_owned();
     unfinished.push(".part");
     let unfinished = PathBuf::from(unfinished);
@@ -48,7 +51,7 @@ pub(crate) async fn write(path: &Path, town: &Town) -> Result<About, RegionError
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error.into()),
         _ => {}
     }
-    let written = fill(&unfinished, town).await.and_then(|about| {
+    let written = fill(&unfinished, town, roads).await.and_then(|about| {
         std::fs::rename(&unfinished, path)?;
         Ok(about)
     });
@@ -59,7 +62,7 @@ pub(crate) async fn write(path: &Path, town: &Town) -> Result<About, RegionError
     written
 }
 
-async fn fill(path: &Path, town: &Town) -> Result<About, RegionError> {
+async fn fill(path: &Path, town: &Town, roads: Option<&Network>) -> Result<About, RegionError> {
     let options = SqliteConnectOptions::new()
         .filename(path)
         .create_if_missing(true)
@@ -73,24 +76,23 @@ async fn fill(path: &Path, town: &Town) -> Result<About, RegionError> {
         let insert = sqlx::query("INSERT INTO square VALUES (?, ?, ?, ?)").bind(level).bind(x).bind(y);
         insert.bind(compress_to_vec_zlib(&text, 6)).execute(&mut *all).await?;
     }
-    for (id, named) in (1_i64..).zip(&town.places) {
-        let place = &named.place;
-        sqlx::query("INSERT INTO place VALUES (?, ?, ?, ?, ?, ?, ?)")
+    for (id, place) in (1_i64..).zip(&town.places) {
+        sqlx::query("INSERT INTO place VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")
             .bind(id)
             .bind(&place.name)
             .bind(&place.kind)
             .bind(&place.detail)
             .bind(place.at.lat_e7())
             .bind(place.at.lon_e7())
-            .bind(named.weight)
+            .bind(place.weight)
+            .bind(place.other_names.join("\n"))
+            .bind(&place.number)
+            .bind(&place.postal)
             .execute(&mut *all)
             .await?;
-        sqlx::query("INSERT INTO place_text (rowid, name, detail) VALUES (?, ?, ?)")
-            .bind(id)
-            .bind(&place.name)
-            .bind(&place.detail)
-            .execute(&mut *all)
-            .await?;
+    }
+    if let Some(roads) = roads {
+        sqlx::query("INSERT INTO roads VALUES (?)").bind(roads.to_bytes()).execute(&mut *all).await?;
     }
     let bounds = town.corners.map_or([0.0; 4], |(low, high)| [low.lat(), low.lon(), high.lat(), high.lon()]);
     let about = About { attribution: ATTRIBUTION.to_owned(), bounds, places: town.places.len() as u64 };
@@ -106,6 +108,8 @@ async fn fill(path: &Path, town: &Town) -> Result<About, RegionError> {
 pub struct Region {
     pool: SqlitePool,
     about: About,
+    /// Made at the first search.
+    gazetteer: Arc<OnceCell<Arc<Gazetteer>>>,
 }
 
 impl Region {
@@ -122,7 +126,7 @@ impl Region {
             sqlx::query_scalar("SELECT text FROM about").fetch_one(&pool).await.map_err(|_| no_map())?;
         let mut about: About = serde_json::from_str(&text).map_err(|_| no_map())?;
         about.attribution = inert(&about.attribution);
-        Ok(Self { pool, about })
+        Ok(Self { pool, about, gazetteer: Arc::default() })
     }
 
     /// What is known of it.
@@ -140,48 +144,58 @@ impl Region {
         Ok(found.bind(level).bind(x).bind(y).fetch_optional(&self.pool).await?)
     }
 
-    /// Places whose names begin with these words, in any order: streets and stations first, then the
-    /// nearest. If there is none, those with most of the words.
+    /// The road network; none in a map that was made before maps had one.
+    ///
+    /// # Errors
+    /// Why the map has no routes.
+    pub async fn roads(&self) -> Result<Option<Network>, NetworkError> {
+        let tables = sqlx::query("SELECT 1 FROM sqlite_schema WHERE name = 'roads'");
+        if tables.fetch_optional(&self.pool).await.map_err(|_| NetworkError::Unreadable)?.is_none() {
+            return Ok(None);
+        }
+        let data = sqlx::query_scalar("SELECT data FROM roads WHERE length(data) <= ?").bind(ROADS_MAX);
+        let data: Option<Vec<u8>> =
+            data.fetch_optional(&self.pool).await.map_err(|_| NetworkError::Unreadable)?;
+        let data = data.ok_or(NetworkError::NoRoads)?;
+        let read = tokio::task::spawn_blocking(move || Network::from_bytes(&data)).await;
+        read.unwrap_or(Err(NetworkError::Unreadable)).map(Some)
+    }
+
+    /// The places that match a text best ([`Gazetteer::search`]).
+    ///
+    /// # Errors
+    /// When the file cannot be read.
+    pub async fn search(&self, text: &str, near: GeoPoint, limit: u8) -> Result<Vec<Found>, RegionError> {
+        // In a task of its own, so that the index is finished even if this caller does not wait for it.
+        let (region, text) = (self.clone(), text.to_owned());
+        let search = async move {
+            let gazetteer = Arc::clone(region.gazetteer.get_or_try_init(|| region.index(near)).await?);
+            let found = tokio::task::spawn_blocking(move || gazetteer.search(&text, near, limit.into()));
+            Ok(found.await.map_err(std::io::Error::other)?)
+        };
+        tokio::spawn(search).await.map_err(std::io::Error::other)?
+    }
+
+    /// [`Region::search`], without saying which place is sure.
     ///
     /// # Errors
     /// When the file cannot be read.
     pub async fn find(&self, text: &str, near: GeoPoint, limit: u8) -> Result<Vec<Place>, RegionError> {
-        let words: Vec<&str> = text
-            .split(|c: char| !c.is_alphanumeric())
-            .filter(|word| !word.is_empty())
-            .take(WORDS_MAX)
-            .collect();
-        if words.is_empty() {
-            return Ok(Vec::new());
-        }
-        // Words hold letters and digits only, so that nothing in them is an operator of the search.
-        let query: Vec<String> = words.iter().map(|word| format!("\"{word}\"*")).collect();
-        let mut found = self.matching(ALL, &query.join(" "), near, limit).await?;
-        for place in &mut found {
-            place.fits = has_numbers(place, &words);
-        }
-        if found.is_empty() {
-            found = self.matching(ANY, &query.join(" OR "), near, limit).await?;
-            found.iter_mut().for_each(|place| place.fits = false);
-        }
-        Ok(found)
+        let place = |Found { entry: Entry { name, kind, detail, at, .. }, fit }| Place {
+            name,
+            kind,
+            detail,
+            at,
+            fits: fit != Fit::Similar,
+        };
+        Ok(self.search(text, near, limit).await?.into_iter().map(place).collect())
     }
 
-    async fn matching(
-        &self,
-        sql: &'static str,
-        query: &str,
-        near: GeoPoint,
-        limit: u8,
-    ) -> Result<Vec<Place>, RegionError> {
-        let rows = sqlx::query(sql)
-            .bind(query)
-            .bind(near.lat_e7())
-            .bind(near.lon_e7())
-            .bind(limit)
-            .fetch_all(&self.pool)
-            .await?;
-        Ok(rows.iter().filter_map(place).collect())
+    async fn index(&self, near: GeoPoint) -> Result<Arc<Gazetteer>, RegionError> {
+        let places = sqlx::query(PLACES).bind(near.lat_e7()).bind(near.lon_e7()).bind(PLACES_MAX);
+        let places = places.map(|row| entry(&row)).fetch_all(&self.pool).await?;
+        let index = move || Arc::new(Gazetteer::new(places.into_iter().flatten().collect()));
+        Ok(tokio::task::spawn_blocking(index).await.map_err(std::io::Error::other)?)
     }
 
     /// The street of a place; none when it is at no street.
@@ -202,16 +216,6 @@ impl Region {
     }
 }
 
-/// Whether the numbers of a search are whole words of the place: house 1 is not house 12.
-fn has_numbers(place: &Place, words: &[&str]) -> bool {
-    let text = format!("{} {}", place.name, place.detail).to_lowercase();
-    let has = |word: &str| text.split(|c: char| !c.is_alphanumeric()).any(|known| known == word);
-    words
-        .iter()
-        .filter(|word| word.starts_with(|c: char| c.is_ascii_digit()))
-        .all(|word| has(&word.to_lowercase()))
-}
-
 /// The JSON of a square; empty if its bytes are damaged.
 #[must_use]
 pub fn unpacked(square: &[u8]) -> Vec<u8> {
@@ -219,12 +223,25 @@ pub fn unpacked(square: &[u8]) -> Vec<u8> {
 }
 
 /// A map may come from anywhere, so its texts are made inert when they are read, too.
-fn place(row: &SqliteRow) -> Option<Place> {
-    Some(Place {
-        name: inert(row.try_get("name").ok()?),
-        kind: inert(row.try_get("kind").ok()?),
-        detail: inert(row.try_get("detail").ok()?),
+fn entry(row: &SqliteRow) -> Option<Entry> {
+    let text = |column: &str| row.try_get(column).ok().map(inert);
+    let (name, kind) = (text("name")?, text("kind")?);
+    let number = text("number").or_else(|| (kind == "address").then(|| number_in(&name).to_owned()));
+    let other_names: &str = row.try_get("other_names").unwrap_or_default();
+    Some(Entry {
+        detail: text("detail")?,
         at: GeoPoint::from_e7(row.try_get("lat_e7").ok()?, row.try_get("lon_e7").ok()?).ok()?,
-        fits: true,
+        weight: row.try_get("weight").ok()?,
+        other_names: other_names.lines().map(inert).collect(),
+        number: number.unwrap_or_default(),
+        postal: text("postal").unwrap_or_default(),
+        name,
+        kind,
     })
+}
+
+/// The house number at the end of the name of an address: from the last word that begins with a digit.
+fn number_in(name: &str) -> &str {
+    let mut ends = name.rmatch_indices(' ').map(|(at, _)| &name[at + 1..]);
+    ends.find(|end| end.starts_with(char::is_numeric)).unwrap_or_default()
 }

@@ -1,31 +1,32 @@
-//! An extract as squares to draw and places to find.
+//! An extract as squares to draw, roads to drive on and places to find.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, BufReader, Read as _};
 use std::path::Path;
 
-use hailmesh_osm::{Element, PbfError, Tags, try_read};
+use hailmesh_osm::{Element, Members, PbfError, Tags, tag, try_read_with_places};
+use hailmesh_places::Entry;
+use hailmesh_roads::{Builder, Built, NetworkError, Speeds};
 use hailmesh_types::GeoPoint;
 
 use crate::budget::{Budget, DISTANCE, PLACE, POINT, SHAPE};
-use crate::names::{Named, STREET, inert, merged, named, value};
+use crate::houses::{Houses, Id};
+use crate::names::{inert, kind, locate, merged, named, street};
 use crate::sea::{sea, shores};
 use crate::squares::{LEAP_DEGREES, Spot, Squares};
-use crate::{EXTRACT_LIMIT, Place, RegionError};
+use crate::{EXTRACT_LIMIT, RegionError};
 
 /// Most points of an extract. Each takes 16 bytes of memory while the map is made.
 pub(crate) const POINTS_MAX: usize = 150_000_000;
-/// Parts of a town farther away than this do not name a street, metres.
-const PART_M: f64 = 3_000.0;
-/// A little more than that in latitude, 1e-7 degree.
-const PART_E7: i32 = 280_000;
+/// The middle of a larger area may be far from every road, so a point of its outline stands for it, metres.
+const SMALL_M: f64 = 500.0;
 
 /// The content of a map.
 #[derive(Debug, Default)]
 pub(crate) struct Town {
     pub(crate) squares: Squares,
-    pub(crate) places: Vec<Named>,
+    pub(crate) places: Vec<Entry>,
     /// The least and greatest latitude and longitude.
     pub(crate) corners: Option<(GeoPoint, GeoPoint)>,
 }
@@ -44,6 +45,8 @@ struct Survey {
 struct Reading {
     town: Town,
     budget: Budget,
+    roads: Builder,
+    houses: Houses,
     /// By id.
     points: Vec<(i64, GeoPoint)>,
     is_sorted: bool,
@@ -55,15 +58,18 @@ struct Reading {
 }
 
 /// Reads a file once.
-fn pass(path: &Path, each: &mut dyn FnMut(Element<'_>) -> io::Result<()>) -> Result<(), RegionError> {
-    Ok(try_read(BufReader::new(File::open(path)?.take(EXTRACT_LIMIT.bytes())), each)?)
+fn pass(
+    path: &Path,
+    each: &mut dyn FnMut(Element<'_>, Members<'_>) -> io::Result<()>,
+) -> Result<(), RegionError> {
+    Ok(try_read_with_places(BufReader::new(File::open(path)?.take(EXTRACT_LIMIT.bytes())), each)?)
 }
 
 impl Survey {
     /// Keeps no points, so that an extract with too many is refused before it fills the memory.
     fn of(path: &Path, budget: &mut Budget) -> Result<Self, RegionError> {
         let (mut survey, mut has_ways) = (Self::default(), false);
-        let read = pass(path, &mut |element| {
+        let read = pass(path, &mut |element, _| {
             match element {
                 Element::Place { .. } if survey.points > POINTS_MAX => {
                     return Err(io::ErrorKind::FileTooLarge.into());
@@ -73,7 +79,7 @@ impl Survey {
                     survey.is_mixed |= has_ways;
                 }
                 Element::Way { .. } => has_ways = true,
-                Element::Relation { ways, tags } if area(tags).is_some() => {
+                Element::Relation { ways, tags } if area(tags).is_some() || is_place(tags) => {
                     budget.spend(ways.len() * 2 * POINT)?;
                     survey.wanted.extend(ways.iter().map(|(id, _)| *id));
                 }
@@ -86,9 +92,23 @@ impl Survey {
 }
 
 impl Town {
+    fn keep(&mut self, places: impl IntoIterator<Item = Entry>, budget: &mut Budget) -> io::Result<()> {
+        for place in places {
+            let texts = [&place.name, &place.kind, &place.detail, &place.postal]
+                .into_iter()
+                .chain(&place.other_names);
+            budget.spend(PLACE + 2 * texts.map(String::len).sum::<usize>())?;
+            self.places.push(place);
+        }
+        Ok(())
+    }
+
     /// Reads the file twice: relations come last, and say which ways are their outlines. If points follow
     /// ways, it reads them first, in a pass of their own.
-    pub(crate) fn read(path: &Path) -> Result<Self, RegionError> {
+    pub(crate) fn read(
+        path: &Path,
+        speeds: &Speeds,
+    ) -> Result<(Self, Result<Built, NetworkError>), RegionError> {
         let bytes = std::fs::metadata(path)?.len();
         EXTRACT_LIMIT.check(bytes).map_err(PbfError::Io)?;
         let mut budget = Budget::of(bytes);
@@ -96,6 +116,8 @@ impl Town {
         let mut reading = Reading {
             town: Self::default(),
             budget,
+            roads: Builder::default(),
+            houses: Houses::default(),
             points: Vec::with_capacity(points),
             is_sorted: false,
             wanted,
@@ -104,19 +126,19 @@ impl Town {
             has_leaps: false,
         };
         if is_mixed {
-            pass(path, &mut |element| match element {
+            pass(path, &mut |element, _| match element {
                 Element::Place { id, lat, lon, tags } => reading.point(id, lat, lon, tags),
                 Element::Way { id, refs, .. } => reading.outline(id, refs),
                 Element::Relation { .. } => Ok(()),
             })?;
         }
-        pass(path, &mut |element| match element {
+        pass(path, &mut |element, points| match element {
             Element::Place { .. } if is_mixed => Ok(()),
             Element::Place { id, lat, lon, tags } => reading.point(id, lat, lon, tags),
             Element::Way { id, refs, tags } => {
-                reading.outline(id, refs).and_then(|()| reading.way(refs, tags))
+                reading.outline(id, refs).and_then(|()| reading.way(id, refs, tags))
             }
-            Element::Relation { ways, tags } => reading.relation(ways, tags),
+            Element::Relation { ways, tags } => reading.relation(ways, points, tags),
         })?;
         if reading.town.squares.0.is_empty() {
             let what = format!(
@@ -125,39 +147,10 @@ impl Town {
             let leaps = PbfError::Io(io::Error::new(io::ErrorKind::InvalidData, what));
             return Err(if reading.has_leaps { leaps.into() } else { RegionError::Empty });
         }
-        Ok(reading.finish().map_err(PbfError::Io)?)
-    }
-
-    /// Streets of the same name are told apart by the part of the town.
-    fn name_parts(&mut self, budget: &mut Budget) -> io::Result<()> {
-        let is_part = |named: &&Named| {
-            matches!(
-                named.place.kind.as_str(),
-                "suburb" | "quarter" | "neighbourhood" | "village" | "town" | "city" | "borough"
-            )
-        };
-        let mut parts: Vec<(GeoPoint, String)> = self
-            .places
-            .iter()
-            .filter(is_part)
-            .map(|named| (named.place.at, named.place.name.clone()))
-            .collect();
-        parts.sort_by_key(|part| part.0.lat_e7());
-        for named in self.places.iter_mut().filter(|named| named.place.detail.is_empty()) {
-            let south_of = |lat_e7: i32| parts.partition_point(|part| part.0.lat_e7() < lat_e7);
-            let lat_e7 = named.place.at.lat_e7();
-            let band = &parts[south_of(lat_e7 - PART_E7)..south_of(lat_e7 + PART_E7)];
-            budget.spend(band.len() * DISTANCE)?;
-            let nearest = band
-                .iter()
-                .filter(|part| part.1 != named.place.name)
-                .map(|part| (part.0.distance_m(named.place.at), &part.1))
-                .min_by(|a, b| a.0.total_cmp(&b.0).then_with(|| a.1.cmp(b.1)));
-            if let Some((_, part)) = nearest.filter(|(away, _)| *away < PART_M) {
-                named.place.detail.clone_from(part);
-            }
-        }
-        Ok(())
+        let roads = std::mem::take(&mut reading.roads);
+        reading.sort();
+        let roads = roads.finish(&|id| reading.position(id), speeds);
+        Ok((reading.finish().map_err(PbfError::Io)?, roads))
     }
 }
 
@@ -166,7 +159,7 @@ impl Reading {
         self.sea()?;
         let Self { mut town, mut budget, .. } = self;
         town.places = merged(town.places, &mut budget)?;
-        town.name_parts(&mut budget)?;
+        locate(&mut town.places, &mut budget)?;
         Ok(town)
     }
 
@@ -180,27 +173,35 @@ impl Reading {
             corner(low.lat_e7().min(at.lat_e7()), low.lon_e7().min(at.lon_e7())),
             corner(high.lat_e7().max(at.lat_e7()), high.lon_e7().max(at.lon_e7())),
         ));
-        self.name(tags, at)
+        self.roads.point(id, tags);
+        self.name(Some(Id::Point(id)), tags, at)
     }
 
-    fn name(&mut self, tags: Tags<'_>, at: GeoPoint) -> io::Result<()> {
-        let Some((name, kind, detail, weight)) = named(tags) else { return Ok(()) };
-        self.place(Place { name, kind, detail, at, fits: true }, weight)
+    /// Keeps a thing by its name and by its address.
+    fn name(&mut self, id: Option<Id>, tags: Tags<'_>, at: GeoPoint) -> io::Result<()> {
+        if tags.is_empty() {
+            return Ok(());
+        }
+        if tag(tags, "addr:housenumber").is_some() {
+            self.budget.spend(SHAPE)?;
+        }
+        let places = named(tags, at).into_iter().chain(self.houses.take(id, tags, at));
+        self.town.keep(places, &mut self.budget)
     }
 
-    fn place(&mut self, place: Place, weight: u8) -> io::Result<()> {
-        self.budget.spend(PLACE + 2 * (place.name.len() + place.kind.len() + place.detail.len()))?;
-        self.town.places.push(Named { place, weight });
-        Ok(())
+    fn sort(&mut self) {
+        if !std::mem::replace(&mut self.is_sorted, true) {
+            self.points.sort_unstable_by_key(|(id, _)| *id);
+        }
+    }
+
+    fn position(&self, id: i64) -> Option<GeoPoint> {
+        self.points.binary_search_by_key(&id, |(id, _)| *id).ok().map(|at| self.points[at].1)
     }
 
     fn line(&mut self, refs: &[i64]) -> Vec<GeoPoint> {
-        if !self.is_sorted {
-            self.points.sort_unstable_by_key(|(id, _)| *id);
-            self.is_sorted = true;
-        }
-        let find = |id: &i64| self.points.binary_search_by_key(id, |(id, _)| *id).ok();
-        refs.iter().filter_map(find).map(|at| self.points[at].1).collect()
+        self.sort();
+        refs.iter().filter_map(|id| self.position(*id)).collect()
     }
 
     /// Keeps a way that an area is made of.
@@ -212,12 +213,16 @@ impl Reading {
         Ok(())
     }
 
-    fn way(&mut self, refs: &[i64], tags: Tags<'_>) -> io::Result<()> {
+    fn way(&mut self, id: i64, refs: &[i64], tags: Tags<'_>) -> io::Result<()> {
         if tags.is_empty() {
             return Ok(());
         }
         self.budget.spend(refs.len() * POINT)?;
-        if value(tags, "natural") == Some("coastline") {
+        if self.roads.way(id, refs, tags) {
+            self.budget.spend(SHAPE + refs.len() * 4 * POINT)?;
+        }
+        self.town.keep(self.houses.in_row(refs, tags), &mut self.budget)?;
+        if tag(tags, "natural") == Some("coastline") {
             self.budget.spend(SHAPE + refs.len() * 2 * POINT)?;
             self.shores.push(refs.to_vec());
         }
@@ -226,19 +231,18 @@ impl Reading {
         let spots = || line.iter().copied().map(Spot::of).collect::<Vec<_>>();
         let is_closed = refs.len() > 3 && refs.first() == refs.last();
         if let Some(class) = road(tags).filter(|_| line.len() > 1) {
-            let name = inert(value(tags, "name").unwrap_or_default());
+            let name = inert(tag(tags, "name").unwrap_or_default());
             for stretch in spots().chunk_by(Spot::reaches) {
                 self.has_leaps |= stretch.len() < line.len();
                 self.town.squares.road(class, &name, stretch, &mut self.budget)?;
             }
             if !name.is_empty() && (1..7).contains(&class) {
-                let kind = "street".to_owned();
-                self.place(Place { name, kind, detail: String::new(), at: middle, fits: true }, STREET)?;
+                self.town.keep([street(&name, tags, middle)], &mut self.budget)?;
             }
         } else if let Some(kind) = area(tags).filter(|_| is_closed) {
             self.town.squares.area(kind, &[spots()], &mut self.budget)?;
         }
-        self.name(tags, middle)
+        self.name(Some(Id::Way(id)), tags, centre(&line).filter(|_| is_closed).unwrap_or(middle))
     }
 
     fn sea(&mut self) -> io::Result<()> {
@@ -258,9 +262,29 @@ impl Reading {
         self.town.squares.area("water", &rings, &mut self.budget)
     }
 
+    fn relation(&mut self, ways: Members<'_>, points: Members<'_>, tags: Tags<'_>) -> io::Result<()> {
+        if self.roads.relation(ways, points, tags) {
+            self.budget.spend(ways.len() * ways.len() * SHAPE)?;
+        }
+        self.town.keep(self.houses.of_street(ways, points, tags), &mut self.budget)?;
+        if is_place(tags) {
+            let mut outline = Vec::new();
+            for piece in
+                ways.iter().filter(|way| way.1 != "inner").filter_map(|way| self.outlines.get(&way.0))
+            {
+                self.budget.spend(piece.len() * 2 * POINT)?;
+                outline.extend(piece);
+            }
+            let outline = self.line(&outline);
+            if let Some(at) = centre(&outline).or_else(|| outline.get(outline.len() / 2).copied()) {
+                self.name(None, tags, at)?;
+            }
+        }
+        area(tags).map_or(Ok(()), |kind| self.multipolygon(kind, ways))
+    }
+
     /// An area with holes, or one whose outline has several pieces.
-    fn relation(&mut self, ways: &[(i64, &str)], tags: Tags<'_>) -> io::Result<()> {
-        let Some(kind) = area(tags) else { return Ok(()) };
+    fn multipolygon(&mut self, kind: &'static str, ways: Members<'_>) -> io::Result<()> {
         let (outer, holes) = (self.rings(ways, false)?, self.rings(ways, true)?);
         for ring in outer {
             self.budget.spend(holes.len())?;
@@ -285,6 +309,22 @@ impl Reading {
         let rings = joined(pieces.into_iter().cloned().collect());
         Ok(rings.iter().map(|ring| self.line(ring).into_iter().map(Spot::of).collect()).collect())
     }
+}
+
+/// Whether a relation is an area with a name or an address.
+fn is_place(tags: Tags<'_>) -> bool {
+    tag(tags, "type") == Some("multipolygon")
+        && (kind(tags).is_some() || tag(tags, "addr:housenumber").is_some())
+}
+
+/// The middle of a small area.
+fn centre(outline: &[GeoPoint]) -> Option<GeoPoint> {
+    let (lats, lons) = (outline.iter().map(|at| at.lat_e7()), outline.iter().map(|at| at.lon_e7()));
+    let low = GeoPoint::from_e7(lats.clone().min()?, lons.clone().min()?).ok()?;
+    let high = GeoPoint::from_e7(lats.max()?, lons.max()?).ok()?;
+    let centre =
+        GeoPoint::from_e7(low.lat_e7().midpoint(high.lat_e7()), low.lon_e7().midpoint(high.lon_e7()));
+    centre.ok().filter(|_| low.distance_m(high) < SMALL_M)
 }
 
 /// The north-west and the south-east corner around a ring.
@@ -317,13 +357,13 @@ fn joined(mut pieces: Vec<Vec<i64>>) -> Vec<Vec<i64>> {
 
 /// The class of a road or railway.
 fn road(tags: Tags<'_>) -> Option<u8> {
-    if let Some("rail" | "light_rail" | "subway" | "tram") = value(tags, "railway") {
-        return value(tags, "tunnel").is_none().then_some(7);
+    if let Some("rail" | "light_rail" | "subway" | "tram") = tag(tags, "railway") {
+        return tag(tags, "tunnel").is_none().then_some(7);
     }
-    if value(tags, "area") == Some("yes") {
+    if tag(tags, "area") == Some("yes") {
         return None;
     }
-    let class = value(tags, "highway")?;
+    let class = tag(tags, "highway")?;
     Some(match class.strip_suffix("_link").unwrap_or(class) {
         "motorway" | "trunk" => 6,
         "primary" => 5,
@@ -337,10 +377,10 @@ fn road(tags: Tags<'_>) -> Option<u8> {
 }
 
 fn area(tags: Tags<'_>) -> Option<&'static str> {
-    let is = |key: &str, values: &[&str]| value(tags, key).is_some_and(|value| values.contains(&value));
+    let is = |key: &str, values: &[&str]| tag(tags, key).is_some_and(|value| values.contains(&value));
     if is("natural", &["water", "bay"]) || is("waterway", &["riverbank", "dock"]) {
         Some("water")
-    } else if value(tags, "building").is_some_and(|value| value != "no") {
+    } else if tag(tags, "building").is_some_and(|value| value != "no") {
         Some("building")
     } else if is("leisure", &["park", "garden", "golf_course", "nature_reserve", "pitch"])
         || is("landuse", &["forest", "grass", "meadow", "cemetery", "recreation_ground", "village_green"])

@@ -3,7 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use hailmesh_osm::{Tags, sample};
-use hailmesh_region::{Region, RegionError, import};
+use hailmesh_region::places::Fit;
+use hailmesh_region::{Region, RegionError, import, import_with_speeds};
+use hailmesh_roads::{NetworkError, Roads, Speeds, Vehicle};
 use hailmesh_types::GeoPoint;
 
 /// Two streets that cross, a station, a house and a pond.
@@ -186,4 +188,113 @@ async fn names_are_one_line_of_text_also_in_a_map_that_holds_worse() {
         .unwrap();
     let found = region.find("elm", at(40.1, -74.0), 8).await.unwrap();
     assert_eq!([&found[0].name, &found[0].kind, &found[0].detail], [SHOWN; 3]);
+}
+
+/// The place that a text surely means, in thousandths of a degree from 40.1, -74.
+async fn sure(region: &Region, text: &str) -> Option<(i32, i32)> {
+    let found = region.search(text, at(40.1, -74.0), 8).await.unwrap();
+    let at = found.first().filter(|found| found.fit == Fit::Sure)?.entry.at;
+    Some(((at.lat_e7() - 401_000_000) / 10_000, (at.lon_e7() + 740_000_000) / 10_000))
+}
+
+fn point(id: i64, north: i64, east: i64) -> (i64, i64, i64) {
+    (id, 401_000_000 + north * 10_000, -740_000_000 + east * 10_000)
+}
+
+#[tokio::test]
+async fn areas_shops_and_houses_are_found_however_they_are_mapped() {
+    let points = [
+        [point(1, 0, 0), point(2, 0, 40), point(3, 10, 0), point(4, 10, 2), point(5, 12, 2), point(6, 12, 0)],
+        [
+            point(7, 1, 10),
+            point(8, 1, 20),
+            point(9, 1, 30),
+            point(10, 20, 0),
+            point(11, 22, 0),
+            point(12, 5, 5),
+        ],
+    ];
+    let house = |id, number| [(id, ("addr:street", "Elm Street")), (id, ("addr:housenumber", number))];
+    let shop =
+        |id, street| [(id, ("shop", "bakery")), (id, ("name", "Crumb")), (id, ("addr:street", street))];
+    let tagged = [
+        &house(7, "2")[..],
+        &house(8, "22"),
+        &[(9, ("addr:housenumber", "31")), (10, ("addr:housenumber", "4"))],
+        &shop(10, "Oak Street"),
+        &shop(11, "Ash Street"),
+        &[(12, ("place", "town")), (12, ("name", "Neustadt")), (12, ("name:en", "Newtown"))],
+    ];
+    let ways: [(&[i64], Tags<'_>); 4] = [
+        (&[1, 2], &[("highway", "residential"), ("name", "Elm Street"), ("name:es", "Calle del Olmo")]),
+        (&[3, 4, 5], &[]),
+        (&[5, 6, 3], &[]),
+        (&[7, 8], &[("addr:interpolation", "even")]),
+    ];
+    let hospital = [("type", "multipolygon"), ("amenity", "hospital"), ("name", "County Hospital")];
+    let parts = [
+        sample::with_tags(&points.concat(), &tagged.concat(), &ways),
+        sample::relation_of(&[(1, "outer"), (2, "outer")], &[], &hospital),
+        sample::relation_of(
+            &[(0, "street")],
+            &[(9, "house")],
+            &[("type", "associatedStreet"), ("name", "Elm Street")],
+        ),
+    ];
+    let dir = tempfile::tempdir().unwrap();
+    let region = imported(dir.path(), &parts.concat()).await.unwrap();
+    for (text, place) in [
+        ("County Hospital", Some((11, 1))),
+        ("12 Elm St, Neustadt", Some((1, 15))),
+        ("Calle del Olmo 31", Some((1, 30))),
+        ("4 Oak Street", Some((20, 0))),
+        ("Newtown", Some((5, 5))),
+        ("Crumb Ash Street", Some((22, 0))),
+        ("Crumb", None),
+        ("13 Elm Street", None),
+    ] {
+        assert_eq!(sure(&region, text).await, place, "{text}");
+    }
+}
+
+#[tokio::test]
+async fn a_map_has_the_roads_of_its_extract_or_says_why_not() {
+    let dir = tempfile::tempdir().unwrap();
+    let points = [point(1, 0, 0), point(2, 0, 10), point(3, 10, 10), point(4, 0, 20), point(5, 0, 11)];
+    let road: Tags<'_> = &[("highway", "residential")];
+    let ways: [(&[i64], Tags<'_>); 3] = [(&[1, 2], road), (&[2, 3], road), (&[2, 5, 4], road)];
+    let no_left = [("type", "restriction"), ("restriction", "no_left_turn")];
+    let town = sample::extract(&points, &ways);
+    let sign = sample::relation_of(&[(0, "from"), (1, "to")], &[(2, "via")], &no_left);
+    let mut metres = Vec::new();
+    for bytes in [town.clone(), [&town[..], &town, &sign].concat()] {
+        let network = imported(dir.path(), &bytes).await.unwrap().roads().await.unwrap().unwrap();
+        let route = Roads::new(network, 20).ride(at(40.1, -73.995), at(40.105, -73.99), Vehicle::Car);
+        metres.push(route.unwrap().dist_m / 100);
+    }
+    assert_eq!(metres, [9, 26], "to the end of the street and back");
+
+    let (extract, map) = (written(dir.path(), &town), dir.path().join("town.map"));
+    let with =
+        async |text: &str| import_with_speeds(&extract, &Speeds::parse(text.as_bytes()).unwrap(), &map).await;
+    assert_eq!(with("1,2,30\n8,9,30").await.unwrap().unknown_speeds, 1);
+    assert!(with("8,9,30").await.unwrap_err().to_string().contains("none of the speeds"));
+    let paths = sample::extract(&points, &[(&[1, 2], &[("highway", "footway")])]);
+    assert_eq!(imported(dir.path(), &paths).await.unwrap().roads().await, Err(NetworkError::NoRoads));
+}
+
+#[tokio::test]
+async fn a_map_with_the_tables_of_release_9cefeb8_finds_its_houses_and_has_no_roads() {
+    let dir = tempfile::tempdir().unwrap();
+    imported(dir.path(), &town()).await.unwrap();
+    let map = dir.path().join("town.map");
+    let file = sqlx::SqlitePool::connect_with(sqlx::sqlite::SqliteConnectOptions::new().filename(&map))
+        .await
+        .unwrap();
+    let back = "DROP TABLE roads; ALTER TABLE place DROP other_names; ALTER TABLE place DROP number;
+                ALTER TABLE place DROP postal;";
+    sqlx::raw_sql(back).execute(&file).await.unwrap();
+    let region = Region::open(&map).await.unwrap();
+    assert_eq!(sure(&region, "12 Elm St").await, Some((2, 2)));
+    assert_eq!(region.roads().await, Ok(None));
 }

@@ -13,4 +13,5 @@ pub(crate) mod offer;
 pub(crate) mod offers;
 pub(crate) mod places;
 pub(crate) mod rides;
+pub(crate) mod routes;
 pub(crate) mod trips;

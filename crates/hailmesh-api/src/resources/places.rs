@@ -5,6 +5,7 @@ use axum::body::HttpBody as _;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use hailmesh_region::places::{Entry, Fit, Found, position};
 use hailmesh_region::{About, Region, RegionError, unpacked};
 use hailmesh_types::GeoPoint;
 
@@ -17,8 +18,8 @@ use crate::types::{HoursJson, MapJson, PlaceJson, PlacesJson, PlacesQuery, Point
 /// Default and greatest number of places in an answer.
 const PLACES: u8 = 8;
 const PLACES_MAX: u8 = 50;
-/// Most characters of a search.
-const QUERY_MAX: usize = 200;
+/// Most characters of a search. Links of other maps have several hundred.
+const QUERY_MAX: usize = 2_000;
 
 /// What the map of the town covers.
 #[utoipa::path(get, path = "/v1/map", tag = "places", responses(
@@ -81,7 +82,8 @@ pub(crate) async fn square(
     })
 }
 
-/// Places by the beginnings of their names. Only this node learns what is looked for.
+/// The places that a text may mean. A position or a link needs no map. Only this node learns what is looked
+/// for: it opens no link, and refuses one that holds no position of a place.
 #[utoipa::path(get, path = "/v1/places", tag = "places", params(PlacesQuery), responses(
     (status = 200, body = PlacesJson),
     (status = 404, description = "There is no map", body = Problem)
@@ -95,6 +97,14 @@ pub(crate) async fn places(
         let what = format!("expected 1 to {PLACES_MAX} places and at most {QUERY_MAX} characters");
         return Err(Problem::new(Code::BadParameter, what));
     }
+    let typed = position(&query.q).map_err(|error| Problem::new(Code::BadParameter, error.to_string()))?;
+    // Two whole numbers may be a street and a house.
+    if let Some(typed) = typed.filter(|typed| typed.sure || query.q.contains(['.', ',', '°'])) {
+        let name = format!("{:.4}, {:.4}", typed.point.lat(), typed.point.lon());
+        let fit = if typed.check(None).is_ok() { Fit::Sure } else { Fit::Possible };
+        let found = Found { entry: Entry::new(&name, "position", typed.point, 0), fit };
+        return Ok(Json(PlacesJson { items: vec![place_json(found)] }));
+    }
     let region = region(&app).await?;
     let [south, west, north, east] = region.about().bounds;
     let middle = GeoPoint::from_degrees(f64::midpoint(south, north), f64::midpoint(west, east));
@@ -102,16 +112,21 @@ pub(crate) async fn places(
         Some(near) => point(near)?,
         None => middle.map_err(|error| Problem::new(Code::Internal, error.to_string()))?,
     };
-    let found = region.find(&query.q, near, limit).await.map_err(failed)?;
-    let place = |place: hailmesh_region::Place| PlaceJson {
-        name: place.name,
-        kind: place.kind,
-        detail: place.detail,
-        lat: place.at.lat(),
-        lon: place.at.lon(),
-        fits: place.fits,
-    };
-    Ok(Json(PlacesJson { items: found.into_iter().map(place).collect() }))
+    let found = region.search(&query.q, near, limit).await.map_err(failed)?;
+    Ok(Json(PlacesJson { items: found.into_iter().map(place_json).collect() }))
+}
+
+fn place_json(Found { entry, fit }: Found) -> PlaceJson {
+    let Entry { name, kind, detail, at, .. } = entry;
+    PlaceJson {
+        name,
+        kind,
+        detail,
+        lat: at.lat(),
+        lon: at.lon(),
+        fits: fit != Fit::Similar,
+        sure: fit == Fit::Sure,
+    }
 }
 
 /// The street of a point.
@@ -139,7 +154,7 @@ async fn region(app: &App) -> Result<Region, Problem> {
     })
 }
 
-fn point(text: &str) -> Result<GeoPoint, Problem> {
+pub(super) fn point(text: &str) -> Result<GeoPoint, Problem> {
     let place = text.parse::<hailmesh_types::Place>();
     place.map(|place| place.point).map_err(|error| Problem::new(Code::BadParameter, error.to_string()))
 }

@@ -6,9 +6,11 @@ use axum::Json;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
 use hailmesh_node::market::{Answer, Command, Role, Wish};
+use hailmesh_node::roads::Vehicle;
 use hailmesh_types::Private;
 
 use super::me::fit_saved;
+use super::routes::find;
 use crate::app::App;
 use crate::auth::Scope;
 use crate::convert::{over_or_firm, quotes_json, ride_json};
@@ -68,9 +70,14 @@ pub(crate) async fn quotes(
 }
 
 async fn quoted(app: &App, wish: Wish) -> Result<QuotesJson, Problem> {
+    let (from, vehicle) = (*wish.from.expose(), Vehicle::of(wish.class));
+    let fallback = match wish.to.as_ref().map(|to| *to.expose()) {
+        Some(to) => find(app, move |roads| roads.ride(from, to, vehicle)).await.err(),
+        None => None,
+    };
     let answer = app.node.quote(wish).await?;
     let own = app.rider.hour_value().ok().flatten();
-    Ok(quotes_json(&answer, own.map(|hour| hour.currency)))
+    Ok(QuotesJson { fallback, ..quotes_json(&answer, own.map(|hour| hour.currency)) })
 }
 
 /// Requests a ride. With `wait` the answer comes when the ride is firm or the search has
@@ -104,6 +111,8 @@ pub(crate) async fn request(
     }
     let wish = wish_from_json(&body, &app.rider, known)?;
     check_long(&wish)?;
+    // A map that was just imported counts for this ride.
+    app.town.region().await;
     let entry = app.keys.entry(key, &bytes)?;
     let ride = *entry
         .ride

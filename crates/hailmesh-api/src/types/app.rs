@@ -135,7 +135,7 @@ pub struct MapJson {
 #[serde(deny_unknown_fields, default)]
 #[into_params(parameter_in = Query)]
 pub struct PlacesQuery {
-    /// Beginnings of the words of its name, in any order.
+    /// A name, an address or a kind of place, whole or begun; a position; or the link of another map.
     pub q: String,
     /// `LAT,LON`: of equal places the nearest come first. The default is the middle of the map.
     pub near: Option<String>,
@@ -165,7 +165,8 @@ pub struct PlacesJson {
 pub struct PlaceJson {
     /// Its name.
     pub name: String,
-    /// `street`, `station`, `address`, or the word of OpenStreetMap.
+    /// `street`, `station`, `address`, `position`, `estimate` for a house between two known ones, or
+    /// the word of OpenStreetMap.
     pub kind: String,
     /// The street or the part of the town.
     pub detail: String,
@@ -175,6 +176,9 @@ pub struct PlaceJson {
     pub lon: f64,
     /// Whether it has all that was looked for. If not, it is only similar.
     pub fits: bool,
+    /// Whether it is surely meant, and may be taken without a question. At most the first place is.
+    #[serde(default)]
+    pub sure: bool,
 }
 
 /// The street of a point.

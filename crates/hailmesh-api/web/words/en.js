@@ -102,6 +102,8 @@ export default {
   inviteHow: "On the other machine, start Hailmesh with this line:", copy: "Copy", copied: "Copied",
   pair: "Pair a phone", scan: "Point the camera of your phone at this. The link works once, within 10 minutes.",
   pairHow: "This page is served to this machine only, so that no one in your Wi-Fi can read along. Install Hailmesh on the phone, and start it with the line of Invite others. Or give this node an address with a certificate: app.url in its configuration.",
+  onlySimilar: "Not an exact match", noLink: "This link holds no position. Open it, and copy the coordinates of the place or type its name.",
+  byLine: "Estimated by the straight line.", byLineOldMap: "Estimated by the straight line. Add the map of your town again to get routes.",
   townMap: "Map of your town", addMap: "Add the map of your town", addMapWhy: "With it you find streets by name. Nobody learns what you look for.",
   hasMap: n => `${n} places can be found by name.`, makingMap: "Reading the file. A large town takes some minutes.",
   chooseExtract: "Choose a file", extractHow: "An extract of OpenStreetMap, .osm.pbf: download.geofabrik.de and extract.bbbike.org have them.",

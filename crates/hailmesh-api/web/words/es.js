@@ -102,6 +102,8 @@ export default {
   inviteHow: "En la otra máquina, inicia Hailmesh con esta línea:", copy: "Copiar", copied: "Copiado",
   pair: "Vincular un teléfono", scan: "Apunta aquí con la cámara del teléfono. El enlace funciona una vez, durante 10 minutos.",
   pairHow: "Esta página solo se sirve a esta máquina, para que nadie en tu Wi-Fi pueda leerla. Instala Hailmesh en el teléfono e inícialo con la línea de Invitar a otros. O da a este nodo una dirección con certificado: app.url en su configuración.",
+  onlySimilar: "No coincide del todo", noLink: "Este enlace no contiene una posición. Ábrelo y copia las coordenadas del lugar, o escribe su nombre.",
+  byLine: "Estimado en línea recta.", byLineOldMap: "Estimado en línea recta. Vuelve a añadir el mapa de tu ciudad para tener rutas.",
   townMap: "Mapa de tu ciudad", addMap: "Añadir el mapa de tu ciudad", addMapWhy: "Con él encuentras calles por su nombre. Nadie sabe qué buscas.",
   hasMap: n => `Se encuentran ${n} lugares por su nombre.`, makingMap: "Leyendo el archivo. Una ciudad grande tarda unos minutos.",
   chooseExtract: "Elegir un archivo", extractHow: "Un extracto de OpenStreetMap, .osm.pbf: los hay en download.geofabrik.de y extract.bbbike.org.",

@@ -187,7 +187,10 @@ impl Engine {
 
     /// Gives a new marketplace the settings that the journal does not hold, and resumes.
     async fn go_on(&mut self, market: Marketplace) {
-        self.market = market;
+        self.market = match self.said.travel.clone() {
+            Some(travel) => market.with_travel_time(travel),
+            None => market,
+        };
         self.halt = None;
         self.link.forget_asks();
         let left: BTreeSet<Topic> = std::mem::take(&mut self.topics);

@@ -46,7 +46,7 @@ pub enum MapAction {
     Save {
         /// The name to keep it under.
         name: Kept,
-        /// The place: a name on the map, or a position in degrees.
+        /// The place: a name on the map, a position in degrees, or the link of another map.
         #[arg(value_name = "PLACE", allow_hyphen_values = true, value_parser = spot)]
         place: Spot,
     },
@@ -56,6 +56,10 @@ pub enum MapAction {
         /// extract.bbbike.org have them.
         #[arg(value_name = "TOWN.osm.pbf")]
         extract: PathBuf,
+        /// Typical speeds of streets, as OSRM reads them: lines of FROM,TO,KM/H, where FROM and TO are the
+        /// ids of neighbouring points in OpenStreetMap.
+        #[arg(long, value_name = "FILE", env = "HAILMESH_MAP_SPEEDS")]
+        speeds: Option<PathBuf>,
         /// Where to write the map [default: town.map in the data folder of the user, or in --home].
         #[arg(long, value_name = "FILE", env = "HAILMESH_MAP_OUT")]
         out: Option<PathBuf>,

@@ -42,20 +42,26 @@ impl fmt::Display for Spot {
     }
 }
 
-/// Reads a position or the name of a place.
+/// Reads a position, the link of another map, or the name of a place.
 ///
 /// # Errors
-/// As [`position`], for a text without a word.
+/// As [`position`], for a text without a word; and for a link that names no place.
 pub fn spot(text: &str) -> Result<Spot, String> {
-    // `inf` and `nan` are numbers, too.
-    let is_word =
-        |word: &str| word.chars().filter(|c| c.is_alphabetic()).count() > 2 && word.parse::<f64>().is_err();
-    match position(text) {
-        Ok(place) => Ok(Spot::Point(place)),
-        Err(_) if text.split(|c: char| !c.is_alphanumeric()).any(is_word) => {
+    // `inf` and `nan` are numbers, too, and N, S, E and W belong to positions.
+    let is_word = |word: &str| {
+        let letters = || word.chars().filter(|c| c.is_alphabetic());
+        word.parse::<f64>().is_err() && (letters().count() > 2 || letters().any(|c| !"NSEWnsewº".contains(c)))
+    };
+    let error = match position(text) {
+        Ok(place) => return Ok(Spot::Point(place)),
+        Err(error) => error,
+    };
+    match hailmesh_region::places::position(text).map_err(|error| error.to_string())? {
+        Some(place) if place.sure => Ok(Spot::Point(place)),
+        None if text.split(|c: char| !c.is_alphanumeric()).any(is_word) => {
             Ok(Spot::Named(text.trim().to_owned()))
         }
-        Err(error) => Err(error),
+        _ => Err(error),
     }
 }
 
@@ -137,7 +143,10 @@ mod tests {
     #[test]
     fn a_place_may_have_a_name() {
         assert_eq!(spot("Elm Street 12"), Ok(Spot::Named("Elm Street 12".to_owned())));
-        assert_eq!(spot("home"), Ok(Spot::Named("home".to_owned())));
+        for name in ["home", "30 W 26th St", "350 5th Av", "BP", "桜川"] {
+            assert_eq!(spot(name), Ok(Spot::Named(name.to_owned())));
+        }
+        assert_eq!(spot("geo:40.7580,-73.9855?z=17"), spot("40.7580N,73.9855W"));
         assert!(matches!(spot("40.7580N, 73.9855W"), Ok(Spot::Point(_))));
         assert!(spot("91,0").is_err() && spot("0,inf").is_err() && spot("40.7580N -73.9855W").is_err());
     }

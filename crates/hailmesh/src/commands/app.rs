@@ -1,11 +1,13 @@
 //! `hailmesh app` and `hailmesh map`.
 
+use std::path::Path;
+
 use hailmesh_api::types::{DoneJson, LinkJson, LinkRequestJson, MeJson, SavedPlaceJson};
-
 use hailmesh_node::home::Home;
+use hailmesh_node::roads::{SPEEDS_LIMIT, Speeds};
 
+use super::locate::locate;
 use super::node;
-use super::request::locate;
 use crate::cli::app::{AppArgs, Kept, MapAction};
 use crate::cli::place::Spot;
 use crate::cli::{DriverArgs, Global, RiderArgs, RoleArg};
@@ -87,8 +89,8 @@ async fn save(homes: &Homes, name: Kept, spot: &Spot, out: Output) -> Result<Exi
 }
 
 pub(super) async fn map(homes: &Homes, action: &MapAction, out: Output) -> Result<Exit, Failure> {
-    let (extract, target) = match action {
-        MapAction::Import { extract, out } => (extract, out),
+    let (extract, speeds, target) = match action {
+        MapAction::Import { extract, speeds, out } => (extract, speeds, out),
         MapAction::Save { name, place } => return save(homes, *name, place, out).await,
     };
     let target = target.clone().unwrap_or_else(|| homes.map());
@@ -100,13 +102,30 @@ pub(super) async fn map(homes: &Homes, action: &MapAction, out: Output) -> Resul
         let what = if extract.exists() { "this is no regular file" } else { "there is no such file" };
         return Err(Failure::usage(format!("{}: {what}", extract.display())));
     }
+    let speeds = speeds.as_deref().map(read_speeds).transpose()?.unwrap_or_default();
     if let Some(dir) = target.parent().filter(|dir| !dir.as_os_str().is_empty() && !dir.exists()) {
         // It may become the home of a node.
         Home::open(dir).map_err(Failure::failed)?;
     }
     out.remark(format!("reading {}; a large town takes a minute", extract.display()));
-    let about = hailmesh_region::import(extract, &target).await;
-    let about = about.map_err(|error| Failure::failed(format!("{}: {error}", extract.display())))?;
-    out.remark(format!("{} places can be found by name; the map is {}", about.places, target.display()));
+    let made = hailmesh_region::import_with_speeds(extract, &speeds, &target).await;
+    let made = made.map_err(|error| Failure::failed(format!("{}: {error}", extract.display())))?;
+    out.remark(match made.roads_m {
+        Ok(metres) => format!("fares and times follow {:.0} km of roads", metres / 1_000.0),
+        Err(why) => format!("fares and times follow the straight line: {why}"),
+    });
+    if made.unknown_speeds > 0 {
+        out.remark(format!(
+            "speeds that belong to no road of this map are left out: {}",
+            made.unknown_speeds
+        ));
+    }
+    out.remark(format!("{} places can be found by name; the map is {}", made.about.places, target.display()));
     Ok(Exit::Ok)
+}
+
+fn read_speeds(path: &Path) -> Result<Speeds, Failure> {
+    let refused = |why: &dyn std::fmt::Display| Failure::usage(format!("--speeds {}: {why}", path.display()));
+    let bytes = std::fs::File::open(path).and_then(|file| SPEEDS_LIMIT.read(file));
+    Speeds::parse(&bytes.map_err(|error| refused(&error))?).map_err(|error| refused(&error))
 }

@@ -3,7 +3,7 @@
 use hailmesh_api::types::{DoneJson, Point, PositionJson};
 use hailmesh_types::Place;
 
-use super::request::locate;
+use super::locate::locate;
 use crate::cli::place::Spot;
 use crate::client::{self, Pick};
 use crate::exit::{Exit, Failure};

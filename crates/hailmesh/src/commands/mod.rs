@@ -10,6 +10,7 @@ mod generate;
 mod here;
 mod history;
 mod key;
+mod locate;
 mod network;
 mod node;
 mod offer;

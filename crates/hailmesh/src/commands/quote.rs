@@ -1,6 +1,6 @@
 //! `hailmesh quote`: what a ride would cost.
 
-use hailmesh_api::types::{Money, QuoteJson};
+use hailmesh_api::types::{Fallback, Money, QuoteJson};
 
 use super::request::{asked, find, quotes};
 use super::ride::eta;
@@ -33,6 +33,9 @@ pub(super) async fn run(homes: &Homes, trip: &TripArgs, out: Output) -> Result<E
         Some(_) => format!("for about {} in {}; waiting is added", way.0, way.1),
         None => "without a destination: the most that the measured ride costs; waiting is added".to_owned(),
     });
+    if let Some(fallback) = quotes.fallback {
+        out.remark(format!("estimated by the straight line: {}", why(fallback)));
+    }
     for quote in &quotes.items {
         if let Some(terms) = output::terms(&quote.tariff) {
             out.remark(format!("driver {}: {terms}", output::short(&quote.driver)));
@@ -50,6 +53,16 @@ pub(super) async fn run(homes: &Homes, trip: &TripArgs, out: Output) -> Result<E
         out.remark("      with --driver KEY, that driver is asked first");
     }
     Ok(exit)
+}
+
+const fn why(fallback: Fallback) -> &'static str {
+    match fallback {
+        Fallback::NoMap => "`hailmesh map import TOWN.osm.pbf` brings routes",
+        Fallback::OldMap => "your map is from an earlier version; a new `hailmesh map import` brings routes",
+        Fallback::OffRoad => "a place is far from every road of your map",
+        Fallback::NoConnection => "no road of your map leads there",
+        _ => "your map has no roads that can be used",
+    }
 }
 
 fn row(quote: &QuoteJson) -> Vec<String> {

@@ -5,15 +5,16 @@ use std::time::{Duration, Instant};
 
 use base64::Engine as _;
 use hailmesh_api::types::{
-    CheckJson, DoneJson, ExplainJson, MeJson, NoMatchJson, PlaceJson, PlacesJson, QuoteRequestJson,
-    QuotesJson, RideJson, RideRequestJson, StateJson,
+    CheckJson, DoneJson, ExplainJson, NoMatchJson, QuoteRequestJson, QuotesJson, RideJson, RideRequestJson,
+    StateJson,
 };
-use hailmesh_types::{GeoPoint, Money, MoneyError, Place};
+use hailmesh_types::{Money, MoneyError, Place};
 use serde_json::{Value, json};
 
 use super::here::position;
+use super::locate::locate;
 use super::ride::{ask, called, confirm, eta, next_step, vehicle};
-use crate::cli::place::{self, Spot};
+use crate::cli::place;
 use crate::cli::trip::{RequestArgs, TripArgs};
 use crate::client::{self, Client, Pick};
 use crate::exit::{Exit, Failure};
@@ -143,59 +144,6 @@ pub(super) async fn find(node: &Client, args: TripArgs, out: Output) -> Result<T
         None => None,
     };
     Ok(Trip { args, from, to })
-}
-
-/// The place that a user means. A name that fits several places is not guessed: the ride would go to a
-/// wrong one.
-pub(super) async fn locate(
-    node: &Client,
-    spot: &Spot,
-    near: Option<Place>,
-    out: Output,
-) -> Result<Place, Failure> {
-    let name = match spot {
-        Spot::Point(place) => return Ok(*place),
-        Spot::Named(name) => name,
-    };
-    let place = |lat, lon| {
-        let point = GeoPoint::from_degrees(lat, lon).map_err(Failure::failed)?;
-        Ok(Place { point, sure: true })
-    };
-    let me: MeJson = node.get("/v1/me").await?;
-    if let Some(saved) = me.places.iter().find(|saved| saved.label.eq_ignore_ascii_case(name)) {
-        return place(saved.lat, saved.lon);
-    }
-    let words: String = name.chars().map(|c| if c.is_alphanumeric() { c } else { ' ' }).collect();
-    let mut query = vec![("q", words)];
-    query.extend(near.map(|near| ("near", near.to_string())));
-    let found: PlacesJson = node.query("/v1/places", &query).await?;
-    let is_exact = |one: &&PlaceJson| one.name.to_lowercase() == name.to_lowercase();
-    let exact: Vec<&PlaceJson> = found.items.iter().filter(is_exact).collect();
-    let fits = if exact.is_empty() { found.items.iter().filter(|one| one.fits).collect() } else { exact };
-    let line = |one: &PlaceJson| {
-        let detail = if one.detail.is_empty() { &one.kind } else { &one.detail };
-        format!("{} ({detail})  {:.5},{:.5}", one.name, one.lat, one.lon)
-    };
-    match fits[..] {
-        [] => {
-            let like: Vec<String> = found.items.iter().map(|one| format!("\n  {}", line(one))).collect();
-            let like = if like.is_empty() { String::new() } else { format!("; there is{}", like.concat()) };
-            let hint = match name.as_str() {
-                "home" | "work" => format!("`hailmesh map save {name} PLACE` keeps one"),
-                _ => "a position works as well: LAT,LON".to_owned(),
-            };
-            Err(Failure::usage(format!("no place is called {name:?}{like}")).hint(hint))
-        }
-        [one] => {
-            out.remark(line(one));
-            place(one.lat, one.lon)
-        }
-        _ => {
-            let all: Vec<String> = fits.into_iter().map(|one| format!("\n  {}", line(one))).collect();
-            let hint = "say more of the name, or take the position of one";
-            Err(Failure::usage(format!("{name:?} may be one of{}", all.concat())).hint(hint))
-        }
-    }
 }
 
 /// The whole key of the driver to ask first.

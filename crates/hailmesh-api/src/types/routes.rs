@@ -1,0 +1,51 @@
+//! Routes on the map of the town.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::Point;
+
+/// Why the straight line stands in for a route.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Fallback {
+    /// The node has no map.
+    NoMap,
+    /// Its map was made before maps had routes; a new import brings them.
+    OldMap,
+    /// Its map has no roads that can be used.
+    NoRoads,
+    /// A place is more than 300 m from every road of the map.
+    OffRoad,
+    /// No road of the map leads from one place to the other.
+    NoConnection,
+}
+
+/// The ends of a route.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct RouteQuery {
+    /// `LAT,LON`.
+    pub from: String,
+    /// `LAT,LON`.
+    pub to: String,
+    /// Class of vehicle; the default is standard.
+    pub class: Option<String>,
+    /// Whether the vehicle is under way, so that the route may begin on a motorway or in a tunnel.
+    pub moving: Option<bool>,
+}
+
+/// The quickest way between two places.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct RouteJson {
+    /// Its course; with a `fallback`, only the two places.
+    pub line: Vec<Point>,
+    /// Its length; null with a `fallback`.
+    pub dist_m: Option<u32>,
+    /// Its expected time; null with a `fallback`.
+    pub time_ms: Option<u32>,
+    /// Why there is no route by road.
+    pub fallback: Option<Fallback>,
+}

@@ -1,0 +1,78 @@
+//! Finds the place that a user names on the command line.
+
+use std::io::{self, IsTerminal as _};
+
+use hailmesh_api::types::{MeJson, PlaceJson, PlacesJson};
+use hailmesh_types::{GeoPoint, Place};
+
+use super::ride::ask;
+use crate::cli::place::Spot;
+use crate::client::Client;
+use crate::exit::Failure;
+use crate::output::Output;
+
+/// The place that a user means. A doubtful one is not guessed: the ride would go to a wrong place.
+pub(super) async fn locate(
+    node: &Client,
+    spot: &Spot,
+    near: Option<Place>,
+    out: Output,
+) -> Result<Place, Failure> {
+    let name = match spot {
+        Spot::Point(place) => return Ok(*place),
+        Spot::Named(name) => name,
+    };
+    let place = |lat, lon| {
+        let point = GeoPoint::from_degrees(lat, lon).map_err(Failure::failed)?;
+        Ok(Place { point, sure: true })
+    };
+    let me: MeJson = node.get("/v1/me").await?;
+    if let Some(saved) = me.places.iter().find(|saved| saved.label.eq_ignore_ascii_case(name)) {
+        return place(saved.lat, saved.lon);
+    }
+    let mut query = vec![("q", name.clone())];
+    query.extend(near.map(|near| ("near", near.to_string())));
+    let found: PlacesJson = node.query("/v1/places", &query).await?;
+    let one = match &found.items[..] {
+        [first, ..] if first.sure => first,
+        all @ [_, ..] if io::stdin().is_terminal() && !out.json => chosen(name, all, out)?,
+        all => return Err(doubt(name, all)),
+    };
+    out.remark(line(one));
+    place(one.lat, one.lon)
+}
+
+fn line(one: &PlaceJson) -> String {
+    let detail = match one.kind.as_str() {
+        "estimate" => "estimated between its neighbours",
+        kind if one.detail.is_empty() => kind,
+        _ => &one.detail,
+    };
+    format!("{} ({detail})  {:.5},{:.5}", one.name, one.lat, one.lon)
+}
+
+/// Asks the user at the terminal.
+fn chosen<'a>(name: &str, all: &'a [PlaceJson], out: Output) -> Result<&'a PlaceJson, Failure> {
+    out.remark(format!("\"{name}\" may be"));
+    for (number, one) in (1..).zip(all) {
+        out.remark(format!("  {number}  {}", line(one)));
+    }
+    let answer = ask("its number, or nothing if it is none of these: ")?;
+    let one = answer.parse().ok().and_then(|number: usize| all.get(number.checked_sub(1)?));
+    one.ok_or_else(|| Failure::usage("no place is chosen").hint("a position works as well: LAT,LON"))
+}
+
+fn doubt(name: &str, all: &[PlaceJson]) -> Failure {
+    let list: String = all.iter().map(|one| format!("\n  {}", line(one))).collect();
+    if all.iter().any(|one| one.fits || one.kind == "estimate") {
+        let one_of = if all.len() > 1 { " one of" } else { "" };
+        let hint = "say more of the name, or take the position of one";
+        return Failure::usage(format!("\"{name}\" may be{one_of}{list}")).hint(hint);
+    }
+    let there_is = if all.is_empty() { "" } else { "; there is" };
+    let hint = match name {
+        "home" | "work" => format!("`hailmesh map save {name} PLACE` keeps one"),
+        _ => "a position works as well: LAT,LON".to_owned(),
+    };
+    Failure::usage(format!("no place is called \"{name}\"{there_is}{list}")).hint(hint)
+}

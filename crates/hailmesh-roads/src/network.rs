@@ -8,10 +8,13 @@ use crate::Vehicles;
 use crate::profile::Profile;
 
 /// Most links of a network. A town of a million people has about 100,000.
-pub const LINKS_MAX: usize = 3_000_000;
-/// Most turns, which grow with the square of the roads at a junction, and most points of all links.
-const TURNS_MAX: u64 = 30_000_000;
-pub(crate) const POINTS_MAX: usize = 30_000_000;
+pub const LINKS_MAX: usize = 2_000_000;
+/// Most points of all links.
+pub(crate) const POINTS_MAX: usize = 15_000_000;
+/// Most turns for each link, and for a small network beyond those. They grow with the square of the roads at a
+/// junction.
+const TURNS_PER_LINK: u64 = 10;
+const TURNS_MORE: u64 = 1_000_000;
 
 /// Why a network cannot be made or read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -21,9 +24,9 @@ pub enum NetworkError {
     NoRoads,
     /// It would not fit the memory of a small machine.
     #[error(
-        "its roads are beyond the limit of {} million links, or {} million turns or points",
+        "its roads are beyond the limit of {} million links, {} million points or {TURNS_PER_LINK} turns a link",
         LINKS_MAX / 1_000_000,
-        TURNS_MAX / 1_000_000
+        POINTS_MAX / 1_000_000
     )]
     TooLarge,
     /// The bytes are no network of this version.
@@ -134,7 +137,9 @@ impl Network {
             self.edges().chain(restricted.copied()).map(|edge| degrees[self.head(edge) as usize]).sum();
         match self.links.len() {
             0 => Err(NetworkError::NoRoads),
-            links if links > LINKS_MAX || turns > TURNS_MAX => Err(NetworkError::TooLarge),
+            links if links > LINKS_MAX || turns > TURNS_PER_LINK * links as u64 + TURNS_MORE => {
+                Err(NetworkError::TooLarge)
+            }
             _ => Ok(self),
         }
     }

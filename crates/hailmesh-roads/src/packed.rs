@@ -11,7 +11,7 @@ use crate::profile::Profile;
 
 const VERSION: u8 = 1;
 /// Most bytes of the columns, unpacked.
-const UNPACKED_MAX: usize = 192 << 20;
+const UNPACKED_MAX: usize = 96 << 20;
 /// Positions are kept to 1e-5 degree, about a metre: so many 1e-7 degrees.
 const STEP_E7: i32 = 100;
 

@@ -191,7 +191,7 @@ fn what_is_no_network_is_refused() {
     assert!(!paths.way(1, &[10, 20], &[("highway", "footway")]));
     assert_eq!(paths.finish(&position, &Speeds::default()).unwrap_err(), NetworkError::NoRoads);
     let mut star = Builder::default();
-    (0..6_000).for_each(|way| assert!(star.way(way, &[10, 20], &[STREET])));
+    (0..1_000).for_each(|way| assert!(star.way(way, &[10, 20], &[STREET])));
     assert_eq!(star.finish(&position, &Speeds::default()).unwrap_err(), NetworkError::TooLarge);
 }
 

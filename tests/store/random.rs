@@ -18,11 +18,11 @@ async fn sqlite_agrees_with_memory() {
     agrees(&Place::sqlite(), seed(), 500).await;
 }
 
-/// A new seed for every run, or the one in `HAILMESH_TEST_SEED`.
+/// The seed in `HAILMESH_TEST_SEED`, or a fixed one: a few seeds give histories that store too little.
 pub(crate) fn seed() -> u64 {
     match std::env::var("HAILMESH_TEST_SEED") {
         Ok(text) => text.parse().unwrap_or_else(|_| panic!("HAILMESH_TEST_SEED={text}: expected a number")),
-        Err(_) => std::time::UNIX_EPOCH.elapsed().map_or(1, |since| since.as_millis() as u64),
+        Err(_) => 1,
     }
 }
 

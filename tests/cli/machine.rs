@@ -2,14 +2,13 @@
 //! files, and a restart while an app uses the node.
 
 use std::fs;
-use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
+use std::io::Write as _;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
-use crate::process::{AT, FROM, Node, Place, TO, text, texts};
+use crate::process::{AT, FROM, Node, Place, TO, get, text, texts};
 
 /// Waits until the book of this home is empty.
 fn wait_silence(place: &Place, home: &Path) {
@@ -162,10 +161,10 @@ fn machines_with_ipv6_only_find_each_other() {
     place.go_through(&["unshare", "-rn", "sh", "-c", network]);
     let common = ["--store", "memory", "--network", "ipv6", "--at", AT];
     let driver = Node::spawn(place.command(&[&["driver"], &common[..]].concat()));
-    driver.wait_line("Ready.");
+    driver.wait_ready();
     place.go_through(&["nsenter", "-t", driver.id(), "-U", "-n", "--preserve-credentials"]);
     let rider = Node::spawn(place.command(&[&["rider"], &common[..]].concat()));
-    rider.wait_line("Ready.");
+    rider.wait_ready();
     place.wait_offer(&place.home("rider"));
     let home = text(&place.home("driver"));
     let invite = place.json(0, &["--home", &home, "invite"])["invite"].to_string();
@@ -188,18 +187,6 @@ fn few_open_files_are_more_after_the_start_or_named() {
 fn ask(url: &str, token: &str) -> u16 {
     let answer = get(url, token, "/v1/state");
     answer.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status line")
-}
-
-fn get(url: &str, token: &str, path: &str) -> String {
-    let host = url.strip_prefix("http://").expect("plain HTTP on loopback");
-    let mut stream = TcpStream::connect(host).expect("it listens");
-    let request = format!(
-        "GET {path} HTTP/1.1\r\nHost: {host}\r\nAuthorization: Bearer {token}\r\nConnection: close\r\n\r\n"
-    );
-    stream.write_all(request.as_bytes()).expect("sent");
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).expect("an answer");
-    answer
 }
 
 #[test]

@@ -1,11 +1,11 @@
 //! Starts, watches and ends processes. No test sleeps: each waits for a line, an exit or a
 //! state, with a timeout.
 
-use std::io::{BufRead as _, BufReader, Read};
+use std::io::{BufRead as _, BufReader, Read, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
-use std::sync::{Arc, Mutex};
+use std::sync::mpsc::{Receiver, channel};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
@@ -115,7 +115,7 @@ impl Place {
     /// Starts a node on loopback in this user's network, without mDNS.
     pub(crate) fn node(&self, args: &[&str]) -> Node {
         let node = self.start(args);
-        node.wait_line("Ready.");
+        node.wait_ready();
         node
     }
 
@@ -199,6 +199,18 @@ pub(crate) fn texts(output: &Output) -> (String, String) {
     (text(&output.stdout), text(&output.stderr))
 }
 
+pub(crate) fn get(url: &str, token: &str, path: &str) -> String {
+    let host = url.strip_prefix("http://").expect("plain HTTP on loopback");
+    let mut stream = std::net::TcpStream::connect(host).expect("it listens");
+    let request = format!(
+        "GET {path} HTTP/1.1\r\nHost: {host}\r\nAuthorization: Bearer {token}\r\nConnection: close\r\n\r\n"
+    );
+    stream.write_all(request.as_bytes()).expect("sent");
+    let mut answer = String::new();
+    stream.read_to_string(&mut answer).expect("an answer");
+    answer
+}
+
 /// Runs a command until it ends, at most for [`DEADLINE`].
 pub(crate) fn finish(mut command: Command) -> Output {
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -254,46 +266,60 @@ pub(crate) struct Node {
     output: Lines,
 }
 
-/// The lines of a process: new ones, and all so far.
-struct Lines {
-    next: Mutex<Receiver<String>>,
-    all: Arc<Mutex<String>>,
+/// The lines of a process.
+struct Lines(Arc<(Mutex<Written>, Condvar)>);
+
+#[derive(Default)]
+struct Written {
+    lines: Vec<String>,
+    /// So many lines are consumed.
+    read: usize,
+    is_closed: bool,
 }
 
 impl Lines {
     fn of(pipe: Option<impl Read + Send + 'static>) -> Self {
-        let (send, next) = channel();
-        let all = Arc::new(Mutex::new(String::new()));
-        let kept = Arc::clone(&all);
-        if let Some(pipe) = pipe {
-            std::thread::spawn(move || {
-                for line in BufReader::new(pipe).lines().map_while(Result::ok) {
-                    let mut kept = kept.lock().expect("no reader panics");
-                    kept.push_str(&line);
-                    kept.push('\n');
-                    drop(kept);
-                    let _ = send.send(line);
-                }
-            });
-        }
-        Self { next: Mutex::new(next), all }
+        let lines = Arc::new((Mutex::new(Written::default()), Condvar::new()));
+        let shared = Arc::clone(&lines);
+        std::thread::spawn(move || {
+            let (written, changed) = &*shared;
+            for line in pipe.into_iter().flat_map(|pipe| BufReader::new(pipe).lines().map_while(Result::ok)) {
+                written.lock().expect("no reader panics").lines.push(line);
+                changed.notify_all();
+            }
+            written.lock().expect("no reader panics").is_closed = true;
+            changed.notify_all();
+        });
+        Self(lines)
     }
 
+    /// Waits for a line, and consumes all up to it.
     fn wait(&self, wanted: impl Fn(&str) -> bool) -> Result<String, String> {
-        let next = self.next.lock().expect("no reader panics");
-        let end = Instant::now() + DEADLINE;
+        let (mut written, at) = self.find(wanted)?;
+        written.read = at + 1;
+        Ok(written.lines[at].clone())
+    }
+
+    /// Waits for a line that is not consumed yet.
+    fn find(&self, wanted: impl Fn(&str) -> bool) -> Result<(MutexGuard<'_, Written>, usize), String> {
+        let (written, changed) = &*self.0;
+        let mut written = written.lock().expect("no reader panics");
+        let (mut at, end) = (written.read, Instant::now() + DEADLINE);
         loop {
-            match next.recv_timeout(end.saturating_duration_since(Instant::now())) {
-                Ok(line) if wanted(&line) => return Ok(line),
-                Ok(_) => {}
-                Err(RecvTimeoutError::Timeout) => return Err("the line does not come".to_owned()),
-                Err(RecvTimeoutError::Disconnected) => return Err("the process has ended".to_owned()),
+            match written.lines.get(at) {
+                Some(line) if wanted(line) => return Ok((written, at)),
+                Some(_) => at += 1,
+                None if written.is_closed => return Err("the process has ended".to_owned()),
+                None => {
+                    let left = end.checked_duration_since(Instant::now()).ok_or("the line does not come")?;
+                    written = changed.wait_timeout(written, left).expect("no reader panics").0;
+                }
             }
         }
     }
 
     fn all(&self) -> String {
-        self.all.lock().expect("no reader panics").clone()
+        self.0.0.lock().expect("no reader panics").lines.iter().flat_map(|line| [line, "\n"]).collect()
     }
 }
 
@@ -304,6 +330,12 @@ impl Node {
         let errors = Lines::of(child.stderr.take());
         let output = Lines::of(child.stdout.take());
         Self { id: child.id().to_string(), child: Mutex::new(Some(child)), errors, output }
+    }
+
+    /// Waits until the node serves. It consumes no line: a warning may come before `Ready.` or after it.
+    pub(crate) fn wait_ready(&self) {
+        let found = self.errors.find(|line| line.contains("Ready.")).map(drop);
+        found.unwrap_or_else(|why| panic!("the node is not ready: {why}\n{}", self.errors.all()));
     }
 
     /// Waits for a line on stderr.

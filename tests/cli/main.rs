@@ -9,6 +9,7 @@ mod exits;
 mod files;
 mod logs;
 mod machine;
+mod maps;
 mod money;
 mod names;
 mod package;

@@ -51,7 +51,7 @@ fn a_run_prints_the_document_of_the_contract_and_writes_its_report() {
     let document = place.json(0, &line);
     let fields =
         |value: &Value| value.as_object().expect("an object").keys().cloned().collect::<Vec<_>>().join(" ");
-    assert_eq!(fields(&document), "peak_rss_mib requests runs scenario wall_s");
+    assert_eq!(fields(&document), "knowledge peak_rss_mib requests runs scenario wall_s");
     assert_eq!(document["scenario"], "town");
     let runs = document["runs"].as_array().expect("runs");
     let named: Vec<(&str, u64)> = runs

@@ -27,7 +27,7 @@ const DIRECTION: [(&str, &[&str]); 15] = [
     ),
     ("hailmesh-osm", &[]),
     ("hailmesh-places", &["hailmesh-types"]),
-    ("hailmesh-roads", &["hailmesh-osm", "hailmesh-types"]),
+    ("hailmesh-roads", &["hailmesh-market", "hailmesh-osm", "hailmesh-types"]),
     ("hailmesh-region", &["hailmesh-osm", "hailmesh-places", "hailmesh-roads", "hailmesh-types"]),
     ("hailmesh-api", &["hailmesh-node", "hailmesh-region", "hailmesh-types"]),
     (
@@ -44,6 +44,7 @@ const DIRECTION: [(&str, &[&str]); 15] = [
             "hailmesh-net",
             "hailmesh-node",
             "hailmesh-region",
+            "hailmesh-roads",
             "hailmesh-sim",
             "hailmesh-store",
             "hailmesh-types",

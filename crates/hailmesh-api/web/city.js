@@ -16,7 +16,9 @@ document.getElementById("map").setAttribute("aria-label", words.map);
 const corner = (north, east) => ({ lat: MIDDLE.lat + north * BLOCK, lon: MIDDLE.lon + east * BLOCK });
 const far = COUNT + 0.4;
 const each = Array.from({ length: 2 * COUNT + 1 }, (_, n) => n - COUNT);
-map.streets = streets(each.flatMap(n => [[corner(n, -far), corner(n, far)], [corner(-far, n), corner(far, n)]]));
+const town = await fetch("/town.json").then(answer => answer.json()).catch(() => null);
+if (town) map.renew(true);
+else map.streets = streets(each.flatMap(n => [[corner(n, -far), corner(n, far)], [corner(-far, n), corner(far, n)]]));
 
 /** Cars glide from where they were seen to where they are now. */
 let [before, now, at] = [null, null, 0];
@@ -49,6 +51,7 @@ function panel() {
       { class: "list", "aria-label": words.latest },
       news.map(one => h("li", { class: "row ends" }, h("small", null, words.agreement(one.rider, one.driver)), h("b", { class: "wide sum" }, one.fare), h("small", { class: "sum" }, `${one.ms} ms`))),
     ),
+    town && h("small", { class: "soft" }, town.attribution),
   );
 }
 
@@ -65,7 +68,7 @@ async function look() {
   const isWide = innerWidth >= 760;
   map.free = { top: 0, left: isWide ? box.right : 0, bottom: isWide ? 0 : innerHeight - box.top };
   if (!map.wasMoved) {
-    map.show([corner(-COUNT, -COUNT), corner(COUNT, COUNT)]);
+    map.show(town?.corners ?? [corner(-COUNT, -COUNT), corner(COUNT, COUNT)]);
   }
   setTimeout(look, LOOK);
 }

@@ -63,7 +63,7 @@ pub use input::{InboundId, Input, MessageRef, Origin, OutboundId, WorkOrder};
 pub use journal::{Record, RecoverError, RideId, SlotRef};
 pub use marketplace::Marketplace;
 pub use output::{Event, Output, Verdict};
-pub use ride::StoredRide;
+pub use ride::{StoredRide, write_boarding_secret};
 pub use shared::Keys;
 pub use timers::Timer;
 pub use view::{Advice, Choice, Doubt, NoMatch, Quote, RideView, Snapshot, Step, Trip, Wanted};

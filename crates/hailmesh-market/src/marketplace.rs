@@ -107,6 +107,7 @@ impl Marketplace {
     /// Uses these driving times from the next input on, as when a map is imported. What was agreed stays.
     pub fn set_travel_time(&mut self, travel: Arc<dyn TravelTime>) {
         self.shared.travel = travel;
+        self.shared.relearn();
     }
 
     /// Reads the offers that come in frames with this function instead of [`Heard::new`]. Many nodes in
@@ -120,6 +121,7 @@ impl Marketplace {
     /// Handles one input. Never fails: bad bytes from a stranger become a verdict and a count.
     pub fn handle_input(&mut self, now: Timestamp, input: Input) {
         self.shared.now = now;
+        let may_open = matches!(input, Input::Request { .. } | Input::Response { .. });
         match input {
             Input::Gossip { message, topic, heard } => self.on_gossip(message, &topic, &heard),
             Input::Request { exchange, peer, frame } => self.on_request(exchange, peer, &frame),
@@ -139,6 +141,9 @@ impl Marketplace {
                 }
             }
             Input::Timeout => {}
+        }
+        if let (Side::Driver(driver), true) = (&mut self.side, may_open) {
+            driver.end_if_misstated(&mut self.shared);
         }
         self.run_timers();
     }

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
-use hailmesh_types::{Cell, Duration, PeerKey, PublicKey, Resolution, Role, Timestamp};
+use hailmesh_types::{Cell, Class, Duration, PeerKey, PublicKey, Resolution, Role, Timestamp};
 use hailmesh_wire::{Address, Body, Heard, NetworkId, Signatures, Verified};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -17,7 +17,7 @@ use crate::config::{Config, ConfigError};
 use crate::exchange::{Exchanges, Outbox};
 use crate::input::{Origin, WorkOrder};
 use crate::journal::{Record, RideId, SlotRef};
-use crate::matching::{Exclusion, Spot, StraightLine, TravelTime, rounded_up};
+use crate::matching::{Exclusion, Pace, StraightLine, TravelTime};
 use crate::output::{Event, Output};
 use crate::proof_of_work::{ProofsOfWork, next_hour};
 use crate::ride::{Agreement, Ride, Seen};
@@ -124,6 +124,9 @@ pub(crate) struct Shared {
     rng: ChaCha8Rng,
     pub(crate) hash_key: HashKey,
     pub(crate) travel: Arc<dyn TravelTime>,
+    pub(crate) pace: Pace,
+    /// The class of a driver's own vehicle.
+    pub(crate) class: Class,
     /// Reads an offer that has come in a frame.
     pub(crate) read_offer: fn(&[u8]) -> Heard,
     outputs: VecDeque<Output>,
@@ -187,6 +190,8 @@ impl Shared {
             hash_key,
             read_offer: |bytes| Heard::new(bytes),
             travel: Arc::new(StraightLine { speed_kmh: config.speed_kmh }),
+            pace: Pace::default(),
+            class: Class::STANDARD,
             outputs: VecDeque::new(),
             timers: Timers::default(),
             peers: SortedMap::new(),
@@ -360,16 +365,6 @@ impl Shared {
         } else {
             None
         }
-    }
-
-    /// The expected drive from one cell to another.
-    pub(crate) fn drive(&self, from: Cell, to: Cell) -> Duration {
-        self.travel.drive(Spot::Cell(from), Spot::Cell(to))
-    }
-
-    /// P14.6: the same, rounded up to 30 s.
-    pub(crate) fn eta(&self, from: Cell, to: Cell) -> Duration {
-        rounded_up(self.drive(from, to))
     }
 
     /// Whether the node still takes new business.

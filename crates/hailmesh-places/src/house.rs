@@ -45,6 +45,5 @@ pub(crate) fn estimated(
     let is_next = |(number, at): &(u32, GeoPoint)| *number > wanted && at.distance_m(from) <= NEIGHBOURS_M;
     let (high, to) = side.filter(is_next).min()?;
     let share = f64::from(wanted - low) / f64::from(high - low);
-    let between = |from: f64, to: f64| from + (to - from) * share;
-    GeoPoint::from_degrees(between(from.lat(), to.lat()), between(from.lon(), to.lon())).ok()
+    Some(from.part_way_to(to, share))
 }

@@ -55,11 +55,9 @@ impl Houses {
         let gaps = ends.clone().zip(ends.skip(1)).map(|(a, b)| if a.0 < b.0 { (a, b) } else { (b, a) });
         let gaps = gaps.filter(|((low, from), (high, _))| high - low <= GAP_MAX && !from.street.is_empty());
         gaps.flat_map(move |((low, from), (high, to))| {
-            (low..high).step_by(step.unwrap_or(1)).skip(1).filter_map(move |number| {
+            (low..high).step_by(step.unwrap_or(1)).skip(1).map(move |number| {
                 let share = f64::from(number - low) / f64::from(high - low);
-                let between = |from: f64, to: f64| from + (to - from) * share;
-                let (lat, lon) = (between(from.at.lat(), to.at.lat()), between(from.at.lon(), to.at.lon()));
-                Some(address(&from.street, &number.to_string(), &[], GeoPoint::from_degrees(lat, lon).ok()?))
+                address(&from.street, &number.to_string(), &[], from.at.part_way_to(to.at, share))
             })
         })
     }

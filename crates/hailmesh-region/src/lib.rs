@@ -1,12 +1,14 @@
 //! The map of a town, made from an extract of OpenStreetMap: one SQLite file that a node reads.
 //!
 //! [`import`] makes it. [`Region`] says what is drawn in a square of the map, where a place is, and which
-//! roads there are. Nobody else learns what its user looks at.
+//! roads there are. Nobody else learns what its user looks at. A [`Pack`] is the same town as one download.
 #![forbid(unsafe_code)]
 
 mod budget;
 mod houses;
 mod names;
+mod pack;
+mod region;
 mod sea;
 mod squares;
 mod store;
@@ -19,8 +21,9 @@ use hailmesh_types::{FileLimit, GeoPoint};
 use serde::{Deserialize, Serialize};
 
 pub use hailmesh_places as places;
+pub use pack::{PACK_LIMIT, Pack};
+pub use region::{Region, unpacked};
 pub use squares::{LEVELS, UNITS};
-pub use store::{Region, unpacked};
 
 /// The largest extract that [`import`] reads.
 pub const EXTRACT_LIMIT: FileLimit = FileLimit::mib(2_048);
@@ -60,6 +63,20 @@ pub struct About {
     pub bounds: [f64; 4],
     /// Places that can be found by name.
     pub places: u64,
+}
+
+impl About {
+    fn read(json: &str) -> Option<Self> {
+        let about: Self = serde_json::from_str(json).ok()?;
+        Some(Self { attribution: names::inert(&about.attribution), ..about })
+    }
+
+    /// The middle of its bounds.
+    #[must_use]
+    pub fn middle(&self) -> Option<GeoPoint> {
+        let [south, west, north, east] = self.bounds;
+        GeoPoint::from_degrees(f64::midpoint(south, north), f64::midpoint(west, east)).ok()
+    }
 }
 
 /// A place with a name.

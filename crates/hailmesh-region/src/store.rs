@@ -1,31 +1,22 @@
 //! The file of a map.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::str::FromStr as _;
-use std::sync::Arc;
 
-use hailmesh_places::{Entry, Fit, Found, Gazetteer};
+use hailmesh_places::Entry;
 use hailmesh_roads::{Network, NetworkError};
 use hailmesh_types::GeoPoint;
 use miniz_oxide::deflate::compress_to_vec_zlib;
-use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
 use sqlx::sqlite::{SqliteConnectOptions, SqliteJournalMode, SqlitePool, SqlitePoolOptions, SqliteRow};
 use sqlx::{ConnectOptions as _, Connection as _, Row as _};
-use tokio::sync::OnceCell;
 
 use crate::names::inert;
-use crate::squares::{LEVELS, Spot, Square, nearest_street};
+use crate::pack::{PLACES_MAX, TileKey};
 use crate::town::Town;
-use crate::{About, Place, RegionError};
+use crate::{About, RegionError};
 
 const ATTRIBUTION: &str = "© OpenStreetMap contributors";
-/// A place farther from every street than this has no street, metres.
-const STREET_M: f64 = 150.0;
-/// Most bytes of a square; a dense one has 100 kB.
-const SQUARE_MAX: usize = 16 << 20;
-/// Most places that a search knows, and most bytes of the roads. A town of a million people has a fifth as
-/// many places, and roads of 1 MB.
-const PLACES_MAX: u32 = 1_000_000;
+/// Most bytes of the roads. A town of a million people has 1 MB.
 const ROADS_MAX: u32 = 128 << 20;
 
 /// Of too many places, the houses that are farthest away are left out.
@@ -103,123 +94,44 @@ async fn fill(path: &Path, town: &Town, roads: Option<&Network>) -> Result<About
     Ok(about)
 }
 
-/// A map that is read.
+/// A map in its SQLite file.
 #[derive(Debug, Clone)]
-pub struct Region {
-    pool: SqlitePool,
-    about: About,
-    /// Made at the first search.
-    gazetteer: Arc<OnceCell<Arc<Gazetteer>>>,
-}
+pub(crate) struct MapFile(SqlitePool);
 
-impl Region {
-    /// Opens a map.
-    ///
-    /// # Errors
-    /// When there is none, or the file is something else.
-    pub async fn open(path: &Path) -> Result<Self, RegionError> {
-        let no_map = || RegionError::NoMap(path.display().to_string());
-        let options = SqliteConnectOptions::from_str("sqlite:")?.filename(path).read_only(true);
-        let pool = SqlitePoolOptions::new().max_connections(2).connect_with(options).await;
-        let pool = pool.map_err(|_| no_map())?;
-        let text: String =
-            sqlx::query_scalar("SELECT text FROM about").fetch_one(&pool).await.map_err(|_| no_map())?;
-        let mut about: About = serde_json::from_str(&text).map_err(|_| no_map())?;
-        about.attribution = inert(&about.attribution);
-        Ok(Self { pool, about, gazetteer: Arc::default() })
+impl MapFile {
+    /// None if the file is no map.
+    pub(crate) async fn open(path: &Path) -> Option<(Self, About)> {
+        let options = SqliteConnectOptions::new().filename(path).read_only(true);
+        let pool = SqlitePoolOptions::new().max_connections(2).connect_with(options).await.ok()?;
+        let text: String = sqlx::query_scalar("SELECT text FROM about").fetch_one(&pool).await.ok()?;
+        Some((Self(pool), About::read(&text)?))
     }
 
-    /// What is known of it.
-    #[must_use]
-    pub const fn about(&self) -> &About {
-        &self.about
-    }
-
-    /// What is drawn in a square: JSON, packed as HTTP's `deflate`. None where nothing is.
-    ///
-    /// # Errors
-    /// When the file cannot be read.
-    pub async fn square(&self, level: u8, x: u32, y: u32) -> Result<Option<Vec<u8>>, RegionError> {
+    pub(crate) async fn tile(&self, (level, x, y): TileKey) -> Result<Option<Vec<u8>>, RegionError> {
         let found = sqlx::query_scalar("SELECT data FROM square WHERE level = ? AND x = ? AND y = ?");
-        Ok(found.bind(level).bind(x).bind(y).fetch_optional(&self.pool).await?)
+        Ok(found.bind(level).bind(x).bind(y).fetch_optional(&self.0).await?)
     }
 
-    /// The road network; none in a map that was made before maps had one.
-    ///
-    /// # Errors
-    /// Why the map has no routes.
-    pub async fn roads(&self) -> Result<Option<Network>, NetworkError> {
+    pub(crate) async fn tiles(&self) -> Result<BTreeMap<TileKey, Vec<u8>>, RegionError> {
+        let rows = sqlx::query_as("SELECT level, x, y, data FROM square").fetch_all(&self.0).await?;
+        Ok(rows.into_iter().map(|(level, x, y, data)| ((level, x, y), data)).collect())
+    }
+
+    /// The bytes of the road network; none in a map of release 9cefeb8.
+    pub(crate) async fn roads(&self) -> Result<Option<Vec<u8>>, NetworkError> {
         let tables = sqlx::query("SELECT 1 FROM sqlite_schema WHERE name = 'roads'");
-        if tables.fetch_optional(&self.pool).await.map_err(|_| NetworkError::Unreadable)?.is_none() {
+        if tables.fetch_optional(&self.0).await.map_err(|_| NetworkError::Unreadable)?.is_none() {
             return Ok(None);
         }
         let data = sqlx::query_scalar("SELECT data FROM roads WHERE length(data) <= ?").bind(ROADS_MAX);
-        let data: Option<Vec<u8>> =
-            data.fetch_optional(&self.pool).await.map_err(|_| NetworkError::Unreadable)?;
-        let data = data.ok_or(NetworkError::NoRoads)?;
-        let read = tokio::task::spawn_blocking(move || Network::from_bytes(&data)).await;
-        read.unwrap_or(Err(NetworkError::Unreadable)).map(Some)
+        let data = data.fetch_optional(&self.0).await.map_err(|_| NetworkError::Unreadable)?;
+        data.ok_or(NetworkError::NoRoads).map(Some)
     }
 
-    /// The places that match a text best ([`Gazetteer::search`]).
-    ///
-    /// # Errors
-    /// When the file cannot be read.
-    pub async fn search(&self, text: &str, near: GeoPoint, limit: u8) -> Result<Vec<Found>, RegionError> {
-        // In a task of its own, so that the index is finished even if this caller does not wait for it.
-        let (region, text) = (self.clone(), text.to_owned());
-        let search = async move {
-            let gazetteer = Arc::clone(region.gazetteer.get_or_try_init(|| region.index(near)).await?);
-            let found = tokio::task::spawn_blocking(move || gazetteer.search(&text, near, limit.into()));
-            Ok(found.await.map_err(std::io::Error::other)?)
-        };
-        tokio::spawn(search).await.map_err(std::io::Error::other)?
-    }
-
-    /// [`Region::search`], without saying which place is sure.
-    ///
-    /// # Errors
-    /// When the file cannot be read.
-    pub async fn find(&self, text: &str, near: GeoPoint, limit: u8) -> Result<Vec<Place>, RegionError> {
-        let place = |Found { entry: Entry { name, kind, detail, at, .. }, fit }| Place {
-            name,
-            kind,
-            detail,
-            at,
-            fits: fit != Fit::Similar,
-        };
-        Ok(self.search(text, near, limit).await?.into_iter().map(place).collect())
-    }
-
-    async fn index(&self, near: GeoPoint) -> Result<Arc<Gazetteer>, RegionError> {
+    pub(crate) async fn places(&self, near: GeoPoint) -> Result<Vec<Entry>, RegionError> {
         let places = sqlx::query(PLACES).bind(near.lat_e7()).bind(near.lon_e7()).bind(PLACES_MAX);
-        let places = places.map(|row| entry(&row)).fetch_all(&self.pool).await?;
-        let index = move || Arc::new(Gazetteer::new(places.into_iter().flatten().collect()));
-        Ok(tokio::task::spawn_blocking(index).await.map_err(std::io::Error::other)?)
+        Ok(places.map(|row| entry(&row)).fetch_all(&self.0).await?.into_iter().flatten().collect())
     }
-
-    /// The street of a place; none when it is at no street.
-    ///
-    /// # Errors
-    /// When the file cannot be read.
-    pub async fn street(&self, place: GeoPoint) -> Result<Option<String>, RegionError> {
-        let (x, y) = Spot::of(place).square(LEVELS[1]);
-        let mut squares = Vec::new();
-        for at in (x - 1..=x + 1).flat_map(|x| (y - 1..=y + 1).map(move |y| (x, y))) {
-            let (Ok(x), Ok(y)) = (u32::try_from(at.0), u32::try_from(at.1)) else { continue };
-            let Some(packed) = self.square(LEVELS[1], x, y).await? else { continue };
-            squares
-                .extend(serde_json::from_slice::<Square>(&unpacked(&packed)).ok().map(|square| (at, square)));
-        }
-        let nearest = nearest_street(&squares, place).filter(|(away, _)| *away < STREET_M);
-        Ok(nearest.map(|(_, name)| inert(&name)))
-    }
-}
-
-/// The JSON of a square; empty if its bytes are damaged.
-#[must_use]
-pub fn unpacked(square: &[u8]) -> Vec<u8> {
-    decompress_to_vec_zlib_with_limit(square, SQUARE_MAX).unwrap_or_default()
 }
 
 /// A map may come from anywhere, so its texts are made inert when they are read, too.

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use hailmesh_osm::{Tags, sample};
 use hailmesh_region::places::Fit;
-use hailmesh_region::{Region, RegionError, import, import_with_speeds};
+use hailmesh_region::{Pack, Region, RegionError, import, import_with_speeds};
 use hailmesh_roads::{NetworkError, Roads, Speeds, Vehicle};
 use hailmesh_types::GeoPoint;
 
@@ -297,4 +297,25 @@ async fn a_map_with_the_tables_of_release_9cefeb8_finds_its_houses_and_has_no_ro
     let region = Region::open(&map).await.unwrap();
     assert_eq!(sure(&region, "12 Elm St").await, Some((2, 2)));
     assert_eq!(region.roads().await, Ok(None));
+}
+
+#[tokio::test]
+async fn a_pack_holds_the_whole_town() {
+    let dir = tempfile::tempdir().unwrap();
+    let map = imported(dir.path(), &town()).await.unwrap();
+    let bytes = map.pack().await.unwrap().to_bytes();
+    let file = dir.path().join("town.pack");
+    std::fs::write(&file, &bytes).unwrap();
+    let packed = Region::open(&file).await.unwrap();
+    assert_eq!(packed.about(), map.about());
+    assert_eq!(packed.roads().await, map.roads().await);
+    assert_eq!(packed.square(14, 4_824, 6_196).await.unwrap(), map.square(14, 4_824, 6_196).await.unwrap());
+    for text in ["12 elm st", "gare du nord", "station"] {
+        let found = map.search(text, at(40.1, -74.0), 8).await.unwrap();
+        assert!(!found.is_empty());
+        assert_eq!(packed.search(text, at(40.1, -74.0), 8).await.unwrap(), found);
+    }
+    for cut in 0..bytes.len() {
+        assert_eq!(Pack::from_bytes(&bytes[..cut]), None, "{cut} bytes");
+    }
 }

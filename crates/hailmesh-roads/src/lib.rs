@@ -2,13 +2,14 @@
 //!
 //! A [`Builder`] makes a [`Network`] from the elements of an extract of OpenStreetMap. Its bytes are what a
 //! map stores. [`Roads`] prepares a network for questions: the [`Route`] of a trip, and the [`Approaches`]
-//! of many cars to one pickup.
+//! of many cars to one pickup. [`ByRoad`] answers the questions of a marketplace with them.
 //!
 //! The crate uses no files, threads or database.
 #![forbid(unsafe_code)]
 
 pub mod access;
 mod builder;
+mod junctions;
 mod network;
 mod packed;
 mod profile;
@@ -16,18 +17,21 @@ mod roads;
 mod search;
 mod snap;
 mod speeds;
+mod travel;
 mod turns;
 
 use hailmesh_types::{Class, Duration, GeoPoint};
 
 pub use builder::{Builder, Built};
+pub use junctions::{JunctionGraph, Street};
 pub use network::{LINKS_MAX, Network, NetworkError};
 pub use roads::{Approaches, Roads};
 pub use snap::SNAP_M;
 pub use speeds::{SPEEDS_LIMIT, Speeds, SpeedsError};
+pub use travel::ByRoad;
 
 /// Whose rules of access apply.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Vehicle {
     /// A car with a passenger.
     Car,

@@ -101,6 +101,25 @@ impl Network {
         (0..number(self.links.len())).map(|link| length_m(self.shape(link))).sum()
     }
 
+    /// Whether any street has a typical speed.
+    #[must_use]
+    pub fn has_speeds(&self) -> bool {
+        self.links.iter().any(|link| link.typical_kmh != [0, 0])
+    }
+
+    /// The same roads without typical speeds.
+    #[must_use]
+    pub fn without_speeds(mut self) -> Self {
+        self.links.iter_mut().for_each(|link| link.typical_kmh = [0, 0]);
+        self
+    }
+
+    /// The position of the junction at which an edge begins.
+    pub(crate) fn start(&self, edge: Edge) -> GeoPoint {
+        let shape = self.shape(edge.link());
+        shape[edge.direction() * (shape.len() - 1)]
+    }
+
     pub(crate) fn link(&self, link: u32) -> &Link {
         &self.links[link as usize]
     }

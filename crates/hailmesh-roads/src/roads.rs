@@ -12,21 +12,23 @@ const SAMPLE_TRIPS: u32 = 100;
 const SAMPLE_DEGREES: f64 = 0.025;
 /// Their mean speed where the network is too small for such trips, km/h.
 const USUAL_FREE_KMH: f64 = 35.0;
+/// A drive that begins or ends so near to a junction may use any of its roads, metres.
+const CORNER_M: f64 = 10.0;
 
 /// A network that is ready for questions. The same question always gets the same answer.
 #[derive(Debug)]
 pub struct Roads {
-    graph: Graph,
+    pub(crate) graph: Graph,
     index: Index,
     /// For each link, the vehicles for which it is no fragment.
-    connected: Vec<Vehicles>,
+    pub(crate) connected: Vec<Vehicles>,
     /// How much longer a drive takes than the graph says.
     traffic: f64,
 }
 
 /// The driving times from everywhere to one place.
 #[derive(Debug)]
-pub struct Approaches(Tree);
+pub struct Approaches(pub(crate) Tree);
 
 /// The links that an end of a route may lie on.
 #[derive(Clone, Copy)]
@@ -54,7 +56,7 @@ impl Roads {
     /// # Errors
     /// When a place is off the road, or no road leads there.
     pub fn ride(&self, from: GeoPoint, to: GeoPoint, vehicle: Vehicle) -> Result<Route, NoRoute> {
-        self.route(from, to, Wanted { vehicle, can_stop: true, is_connected: false })
+        self.route(from, to, Wanted { vehicle, can_stop: true, is_connected: false }, |snap| snap)
     }
 
     /// The route of a vehicle that is under way, on any road.
@@ -62,7 +64,8 @@ impl Roads {
     /// # Errors
     /// As [`Roads::ride`].
     pub fn drive(&self, from: GeoPoint, to: GeoPoint, vehicle: Vehicle) -> Result<Route, NoRoute> {
-        self.route(from, to, Wanted { vehicle, can_stop: false, is_connected: false })
+        let start = Wanted { vehicle, can_stop: false, is_connected: false };
+        self.route(from, to, start, |snap| snap.or_corner(&self.graph.network, CORNER_M))
     }
 
     /// One search for the drives of many vehicles to a pickup, as far as they take at most `longest`.
@@ -75,8 +78,11 @@ impl Roads {
         vehicle: Vehicle,
         longest: Duration,
     ) -> Result<Approaches, NoRoute> {
-        let to = self.snap_connected_first(to, vehicle).ok_or(NoRoute::OffRoad)?;
-        Ok(Approaches(self.graph.tree(to, vehicle, whole(f64::from(longest.as_millis()) / self.traffic))))
+        Ok(self.approaches_to(self.kerb(to, vehicle).ok_or(NoRoute::OffRoad)?, vehicle, longest))
+    }
+
+    pub(crate) fn approaches_to(&self, to: Snap, vehicle: Vehicle, longest: Duration) -> Approaches {
+        Approaches(self.graph.tree(to, vehicle, whole(f64::from(longest.as_millis()) / self.traffic)))
     }
 
     /// The time of one of those drives, for a vehicle that waits at a place. The approaches must come from
@@ -84,15 +90,27 @@ impl Roads {
     ///
     /// # Errors
     /// When the place is off the road, or no road leads from there in time.
-    pub fn approach(&self, from: GeoPoint, approaches: &Approaches) -> Result<Duration, NoRoute> {
-        let from = self.snap_connected_first(from, approaches.0.vehicle).ok_or(NoRoute::OffRoad)?;
+    pub fn approach(&self, from: GeoPoint, approaches: &mut Approaches) -> Result<Duration, NoRoute> {
+        let from = self.kerb(from, approaches.0.vehicle).ok_or(NoRoute::OffRoad)?;
         approaches.0.ms_from(&self.graph, &from).map(|ms| self.time(ms)).ok_or(NoRoute::NoConnection)
     }
 
-    fn route(&self, from: GeoPoint, to: GeoPoint, start: Wanted) -> Result<Route, NoRoute> {
+    /// Whether any street has a typical speed.
+    #[must_use]
+    pub fn has_speeds(&self) -> bool {
+        self.graph.network.has_speeds()
+    }
+
+    fn route(
+        &self,
+        from: GeoPoint,
+        to: GeoPoint,
+        start: Wanted,
+        adjust: impl Fn(Snap) -> Snap,
+    ) -> Result<Route, NoRoute> {
         let ends = |is_connected: bool| {
             let start = Wanted { is_connected, ..start };
-            Some([self.snap(from, start)?, self.snap(to, Wanted { can_stop: true, ..start })?])
+            Some([self.snap(from, start)?, self.snap(to, Wanted { can_stop: true, ..start })?].map(&adjust))
         };
         let between = |ends: [Snap; 2]| Some((ends, self.graph.path(&ends[0], &ends[1], start.vehicle)?));
         let nearest = ends(false).ok_or(NoRoute::OffRoad)?;
@@ -103,7 +121,7 @@ impl Roads {
         Ok(Route { dist_m, time: self.time(path.ms), line })
     }
 
-    fn time(&self, ms: u32) -> Duration {
+    pub(crate) fn time(&self, ms: u32) -> Duration {
         Duration::from_millis(whole(f64::from(ms) * self.traffic))
     }
 
@@ -120,9 +138,10 @@ impl Roads {
         })
     }
 
-    fn snap_connected_first(&self, place: GeoPoint, vehicle: Vehicle) -> Option<Snap> {
+    /// Where a vehicle stops for a place.
+    pub(crate) fn kerb(&self, place: GeoPoint, vehicle: Vehicle) -> Option<Snap> {
         let snap = |is_connected| self.snap(place, Wanted { vehicle, can_stop: true, is_connected });
-        snap(true).or_else(|| snap(false))
+        Some(snap(true).or_else(|| snap(false))?.or_corner(&self.graph.network, CORNER_M))
     }
 
     fn line(&self, [from, to]: &[Snap; 2], path: &Path) -> Vec<GeoPoint> {
@@ -131,8 +150,9 @@ impl Roads {
             let shape = self.graph.network.shape(edge.link());
             // Where the path enters and leaves the link, as places between the points of its shape.
             let whole_link = [0, shape.len()];
-            let enters = if at == 0 { from.after } else { whole_link[edge.direction()] };
-            let leaves = if at + 1 == path.edges.len() { to.after } else { whole_link[1 - edge.direction()] };
+            let within = |end: &Snap, is_end: bool| (is_end && end.corner.is_none()).then_some(end.after);
+            let enters = within(from, at == 0).unwrap_or(whole_link[edge.direction()]);
+            let leaves = within(to, at + 1 == path.edges.len()).unwrap_or(whole_link[1 - edge.direction()]);
             let passed = &shape[enters.min(leaves)..enters.max(leaves)];
             if enters < leaves { line.extend(passed) } else { line.extend(passed.iter().rev()) }
         }

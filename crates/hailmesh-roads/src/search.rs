@@ -38,8 +38,7 @@ impl Graph {
     pub(crate) fn new(network: Network) -> Self {
         let mut junctions = vec![[0.0; 3]; network.barriers.len()];
         for edge in network.edges() {
-            let shape = network.shape(edge.link());
-            junctions[network.tail(edge) as usize] = position(shape[edge.direction() * (shape.len() - 1)]);
+            junctions[network.tail(edge) as usize] = position(network.start(edge));
         }
         let turns = Turns::of(&network);
         let mut graph = Self { network, turns, junctions, edge_ms: Vec::new(), least_ms_per_m: 0.0 };
@@ -61,26 +60,55 @@ impl Graph {
         }
     }
 
-    /// The edges through a point that a vehicle may use.
-    fn edges_at(&self, snap: &Snap, vehicle: Vehicle) -> impl Iterator<Item = Edge> {
-        Edge::both(snap.link).into_iter().filter(move |edge| self.network.open_to(*edge) & vehicle.bit() != 0)
-    }
-
     /// The time of a share of an edge.
-    fn part_ms(&self, edge: Edge, share: f64) -> u32 {
+    pub(crate) fn part_ms(&self, edge: Edge, share: f64) -> u32 {
         whole(f64::from(self.edge_ms[edge.index()]) * share)
     }
 
-    /// The path that stays on one link.
-    fn direct(&self, from: &Snap, to: &Snap, vehicle: Vehicle) -> Option<Path> {
-        let mut edges = self.edges_at(from, vehicle).filter(|edge| edge.link() == to.link);
-        let edge = edges.find(|edge| from.share_of(*edge) <= to.share_of(*edge))?;
-        Some(Path { ms: self.part_ms(edge, to.share_of(edge) - from.share_of(edge)), edges: vec![edge] })
+    fn is_open(&self, edge: Edge, vehicle: Vehicle) -> bool {
+        self.network.open_to(edge) & vehicle.bit() != 0
+    }
+
+    /// The edges on which a vehicle can leave a point, each with the share of it that comes before the point.
+    fn departures(&self, from: &Snap, vehicle: Vehicle) -> impl Iterator<Item = (Edge, f64)> {
+        let exits = from.corner.into_iter().flat_map(|junction| self.turns.exits(junction));
+        let along = Edge::both(from.link).into_iter().filter(|_| from.corner.is_none());
+        let all = exits.map(|edge| (*edge, 0.0)).chain(along.map(|edge| (edge, from.share_of(edge))));
+        all.filter(move |(edge, _)| self.is_open(*edge, vehicle))
+    }
+
+    /// The edges on which a vehicle can arrive at a point, likewise.
+    fn arrivals(&self, to: &Snap, vehicle: Vehicle) -> impl Iterator<Item = (Edge, f64)> {
+        let entries = to.corner.into_iter().flat_map(|junction| self.turns.exits(junction));
+        let along = Edge::both(to.link).into_iter().filter(|_| to.corner.is_none());
+        let entries = entries.map(|edge| (edge.reversed(), 1.0));
+        let all = entries.chain(along.map(|edge| (edge, to.share_of(edge))));
+        all.filter(move |(edge, _)| self.is_open(*edge, vehicle))
+    }
+
+    /// The quickest path that stays on one edge, or needs none.
+    fn direct(&self, from: &Snap, to: &Snap, vehicle: Vehicle) -> Option<(u32, Option<Edge>)> {
+        if from.corner.is_some() && from.corner == to.corner {
+            return Some((0, None));
+        }
+        let along = |(edge, start): (Edge, f64)| {
+            let end = self.share_to(edge, to).filter(|end| start <= *end)?;
+            Some((self.part_ms(edge, end - start), Some(edge)))
+        };
+        self.departures(from, vehicle).filter_map(along).min()
+    }
+
+    /// The share of an edge that is driven to a point, if it leads there.
+    fn share_to(&self, edge: Edge, to: &Snap) -> Option<f64> {
+        match to.corner {
+            Some(junction) => (self.network.head(edge) == junction).then_some(1.0),
+            None => (edge.link() == to.link).then(|| to.share_of(edge)),
+        }
     }
 
     pub(crate) fn path(&self, from: &Snap, to: &Snap, vehicle: Vehicle) -> Option<Path> {
-        if let Some(direct) = self.direct(from, to, vehicle) {
-            return Some(direct);
+        if let Some((ms, edge)) = self.direct(from, to, vehicle) {
+            return Some(Path { ms, edges: edge.into_iter().collect() });
         }
         let goal = position(to.point);
         let least_left = |edge: Edge| {
@@ -89,8 +117,8 @@ impl Graph {
         // For each state the time at the end of its edge, and the state before it.
         let mut reached = vec![(NONE, NONE); self.turns.states()];
         let mut queue = BinaryHeap::new();
-        for edge in self.edges_at(from, vehicle) {
-            let ms = self.part_ms(edge, 1.0 - from.share_of(edge));
+        for (edge, share) in self.departures(from, vehicle) {
+            let ms = self.part_ms(edge, 1.0 - share);
             reached[edge.index()].0 = ms;
             queue.push(Reverse((ms.saturating_add(least_left(edge)), ms, edge.0)));
         }
@@ -105,9 +133,8 @@ impl Graph {
             }
             for turn in self.turns.onward(state, vehicle) {
                 let (edge, entered) = (self.turns.edge(turn.state), ms.saturating_add(turn.ms.into()));
-                if edge.link() == to.link {
-                    let arrival =
-                        (entered.saturating_add(self.part_ms(edge, to.share_of(edge))), edge, state);
+                if let Some(share) = self.share_to(edge, to) {
+                    let arrival = (entered.saturating_add(self.part_ms(edge, share)), edge, state);
                     best = Some(best.map_or(arrival, |best| best.min(arrival)));
                 }
                 let left = entered.saturating_add(self.edge_ms[edge.index()]);
@@ -126,44 +153,57 @@ impl Graph {
         Some(Path { ms, edges })
     }
 
-    /// The times from everywhere to a point, up to `most_ms`.
+    /// Begins a search for the times from everywhere to a point, up to `most_ms`.
     pub(crate) fn tree(&self, to: Snap, vehicle: Vehicle, most_ms: u32) -> Tree {
-        let mut left_ms = vec![NONE; self.turns.states()];
-        // States, with the time from the start of their edges.
         let mut queue = BinaryHeap::new();
-        for edge in self.edges_at(&to, vehicle) {
-            let ms = self.part_ms(edge, to.share_of(edge));
+        for (edge, share) in self.arrivals(&to, vehicle) {
+            let ms = self.part_ms(edge, share);
             queue.extend(self.turns.states_on(edge).map(|state| Reverse((ms, state))));
         }
-        while let Some(Reverse((ms, state))) = queue.pop() {
-            for turn in self.turns.back(state, vehicle) {
-                let ms = ms.saturating_add(turn.ms.into());
-                if ms <= most_ms && ms < left_ms[turn.state as usize] {
-                    left_ms[turn.state as usize] = ms;
-                    let whole_edge = self.edge_ms[self.turns.edge(turn.state).index()];
-                    queue.push(Reverse((ms.saturating_add(whole_edge), turn.state)));
-                }
-            }
-        }
-        Tree { to, vehicle, left_ms }
+        Tree { to, vehicle, most_ms, left_ms: vec![NONE; self.turns.states()], queue }
     }
 }
 
-/// The quickest ways to one point.
+/// The quickest ways to one point. The search goes on only as far as a question needs.
 #[derive(Debug)]
 pub(crate) struct Tree {
     to: Snap,
     pub(crate) vehicle: Vehicle,
-    /// For each state the time from the end of its edge.
+    most_ms: u32,
+    /// For each state the least known time from the end of its edge.
     left_ms: Vec<u32>,
+    /// States, with the time from the start of their edges.
+    queue: BinaryHeap<Reverse<(u32, u32)>>,
 }
 
 impl Tree {
-    pub(crate) fn ms_from(&self, graph: &Graph, from: &Snap) -> Option<u32> {
-        let around = graph.edges_at(from, self.vehicle).filter_map(|edge| {
-            let left = Some(self.left_ms[edge.index()]).filter(|ms| *ms != NONE)?;
-            Some(left.saturating_add(graph.part_ms(edge, 1.0 - from.share_of(edge))))
-        });
-        graph.direct(from, &self.to, self.vehicle).map(|path| path.ms).or_else(|| around.min())
+    pub(crate) fn ms_from(&mut self, graph: &Graph, from: &Snap) -> Option<u32> {
+        if let Some((ms, _)) = graph.direct(from, &self.to, self.vehicle) {
+            return Some(ms);
+        }
+        let mut best = NONE;
+        for (edge, share) in graph.departures(from, self.vehicle) {
+            let first = graph.part_ms(edge, 1.0 - share);
+            // Each step gives a longer time than the one before.
+            while let Some(&Reverse((ms, state))) = self.queue.peek()
+                && ms < self.left_ms[edge.index()].min(best.saturating_sub(first))
+            {
+                self.queue.pop();
+                self.step(graph, ms, state);
+            }
+            best = best.min(self.left_ms[edge.index()].saturating_add(first));
+        }
+        (best != NONE).then_some(best)
+    }
+
+    fn step(&mut self, graph: &Graph, ms: u32, state: u32) {
+        for turn in graph.turns.back(state, self.vehicle) {
+            let ms = ms.saturating_add(turn.ms.into());
+            if ms <= self.most_ms && ms < self.left_ms[turn.state as usize] {
+                self.left_ms[turn.state as usize] = ms;
+                let whole_edge = graph.edge_ms[graph.turns.edge(turn.state).index()];
+                self.queue.push(Reverse((ms.saturating_add(whole_edge), turn.state)));
+            }
+        }
     }
 }

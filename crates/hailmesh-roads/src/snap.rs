@@ -39,10 +39,22 @@ pub(crate) struct Snap {
     pub(crate) after: usize,
     /// The share of the link that comes before it.
     share: f64,
+    /// The junction that it stands for. There a vehicle may come and go on any road.
+    pub(crate) corner: Option<u32>,
 }
 
 impl Snap {
-    /// The share of one of its two edges that comes before it.
+    /// The nearer end of its link, if that is within `most_m` and is no barrier; otherwise itself.
+    pub(crate) fn or_corner(self, network: &Network, most_m: f64) -> Self {
+        let edge = Edge::both(self.link)[usize::from(self.share > 0.5)];
+        let (junction, point) = (network.tail(edge), network.start(edge));
+        if network.barriers[junction as usize] != 0 || point.distance_m(self.point) > most_m {
+            return self;
+        }
+        Self { point, corner: Some(junction), ..self }
+    }
+
+    /// The share of one of the two edges of its link that comes before it.
     pub(crate) fn share_of(&self, edge: Edge) -> f64 {
         if edge.direction() == 0 { self.share } else { 1.0 - self.share }
     }
@@ -90,6 +102,7 @@ impl Index {
         let (link, after, on) = nearest?;
         let (shape, point) = (network.shape(link), point(on)?);
         let before_m = length_m(&shape[..after]) + shape[after - 1].distance_m(point);
-        Some(Snap { link, point, after, share: (before_m / length_m(shape).max(1e-3)).min(1.0) })
+        let share = (before_m / length_m(shape).max(1e-3)).min(1.0);
+        Some(Snap { link, point, after, share, corner: None })
     }
 }

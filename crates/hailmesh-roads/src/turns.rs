@@ -62,6 +62,8 @@ pub(crate) struct Turns {
     edges: u32,
     /// The edges of the further states.
     further: Vec<Edge>,
+    /// By junction.
+    exits: Lists<Edge>,
     onward: Lists<Turn>,
     back: Lists<Turn>,
 }
@@ -139,6 +141,7 @@ impl Turns {
         Self {
             edges: number(2 * network.links.len()),
             further: rules.further,
+            exits,
             onward: Lists::new(states, all.iter().copied()),
             back: Lists::new(states, all.iter().map(|&(state, turn)| (turn.state, Turn { state, ..turn }))),
         }
@@ -156,6 +159,11 @@ impl Turns {
     pub(crate) fn states_on(&self, edge: Edge) -> impl Iterator<Item = u32> {
         let further = (self.edges..).zip(&self.further).filter(move |(_, other)| **other == edge);
         further.map(|(state, _)| state).chain([edge.0])
+    }
+
+    /// The edges that begin at a junction.
+    pub(crate) fn exits(&self, junction: u32) -> &[Edge] {
+        self.exits.get(junction)
     }
 
     /// The turns out of a state.

@@ -1,8 +1,13 @@
 //! Routes in small towns, made from the elements that an extract would give.
 
+use std::sync::Arc;
+
+use hailmesh_market::matching::{Spot, StraightLine, TravelTime as _};
 use hailmesh_osm::{Members, Tags};
-use hailmesh_roads::{Builder, Built, Network, NetworkError, NoRoute, Roads, Speeds, SpeedsError, Vehicle};
-use hailmesh_types::{Duration, GeoPoint};
+use hailmesh_roads::{
+    Builder, Built, ByRoad, Network, NetworkError, NoRoute, Roads, Speeds, SpeedsError, Vehicle,
+};
+use hailmesh_types::{Cell, Class, Duration, GeoPoint, Resolution};
 
 const STREET: (&str, &str) = ("highway", "residential");
 
@@ -148,19 +153,21 @@ fn one_search_gives_the_times_of_all_routes_to_a_pickup() {
     let tags = [("type", "restriction"), ("restriction", "no_straight_on")];
     builder.relation(&[(10, "from"), (1020, "via"), (2030, "to")], &[], &tags);
     let roads = roads(builder);
-    let places =
+    let between =
         [(0.3, 0.0), (1.4, 0.0), (1.6, 0.0), (2.7, 0.0), (1.0, 0.6), (1.3, 1.0), (1.7, 1.0), (3.0, 0.4)];
-    for to in places.map(|(east, north)| at(east, north)) {
-        let approaches = roads.approaches(to, Vehicle::Car, Duration::from_secs(7_200)).unwrap();
-        for from in places.map(|(east, north)| at(east, north)) {
+    let corners = [(1.0, 0.0), (2.0, 0.0), (1.0, 1.0)];
+    let places: Vec<_> = between.into_iter().chain(corners).map(|(east, north)| at(east, north)).collect();
+    for to in places.iter().copied() {
+        let mut approaches = roads.approaches(to, Vehicle::Car, Duration::from_secs(7_200)).unwrap();
+        for from in places.iter().copied() {
             assert_eq!(
-                roads.approach(from, &approaches),
-                roads.ride(from, to, Vehicle::Car).map(|route| route.time)
+                roads.approach(from, &mut approaches),
+                roads.drive(from, to, Vehicle::Car).map(|route| route.time)
             );
         }
     }
-    let near = roads.approaches(at(3.5, 0.0), Vehicle::Car, Duration::from_secs(60)).unwrap();
-    assert_eq!(roads.approach(at(0.3, 0.0), &near), Err(NoRoute::NoConnection));
+    let mut near = roads.approaches(at(3.5, 0.0), Vehicle::Car, Duration::from_secs(60)).unwrap();
+    assert_eq!(roads.approach(at(0.3, 0.0), &mut near), Err(NoRoute::NoConnection));
 }
 
 #[test]
@@ -218,4 +225,41 @@ fn changed_bytes_are_refused_or_give_a_network_that_answers() {
         }
     }
     assert!(read > 50 && refused > 50, "{read} read, {refused} refused");
+}
+
+#[test]
+fn a_car_is_timed_by_its_own_roads_whatever_is_cached() {
+    let roads = Arc::new(roads(town(1020, &[("motorcar", "no")])));
+    let line = StraightLine { speed_kmh: 20 };
+    let (roomy, cramped) = (ByRoad::new(Arc::clone(&roads), line), ByRoad::with_memory(roads, line, 0));
+    let cell = |east, north| Spot::Cell(Cell::at(at(east, north), Resolution::DRIVER));
+    let spots = [cell(0.5, 0.0), cell(2.5, 0.0), cell(1.0, 1.0), Spot::Point(at(3.5, 0.0)), cell(9.0, 9.0)];
+    for (from, to) in spots.iter().flat_map(|from| spots.iter().rev().map(move |to| (*from, *to))) {
+        assert_eq!(roomy.drive(from, to), cramped.drive(from, to));
+    }
+    assert!(roomy.drive_by(Class::TWO_WHEELER, spots[0], spots[1]) < roomy.drive(spots[0], spots[1]));
+    assert_eq!(roomy.drive(spots[0], spots[4]), line.drive(spots[0], spots[4]), "off the map");
+}
+
+#[test]
+fn simulated_cars_obey_restrictions_and_barriers_too() {
+    let mut builder = town(0, &[]);
+    let tags = [("type", "restriction"), ("restriction", "no_straight_on")];
+    builder.relation(&[(10, "from"), (1020, "to")], &[(10, "via")], &tags);
+    builder.point(31, &[("barrier", "block")]);
+    let graph = roads(builder).junction_graph(Vehicle::Car);
+    let is_at =
+        |junction: u32, id| graph.junctions[junction as usize].distance_m(position(id).unwrap()) < 2.0;
+    let can_drive = |[from, via, to]: [i64; 3]| {
+        let mut entries =
+            graph.streets.iter().filter(|one| is_at(one.ends[0], from) && is_at(one.ends[1], via));
+        entries.any(|entry| {
+            graph.streets.iter().any(|one| one.ends[0] == entry.ends[1] && is_at(one.ends[1], to))
+        })
+    };
+    assert_eq!(
+        [[0, 10, 20], [0, 10, 11], [11, 10, 20], [20, 10, 0]].map(can_drive),
+        [false, true, true, true]
+    );
+    assert_eq!([[21, 31, 30], [21, 31, 21]].map(can_drive), [false, true]);
 }

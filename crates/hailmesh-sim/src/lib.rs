@@ -54,5 +54,5 @@ pub mod scenario;
 
 pub use outcome::{Moment, RideOutcome, RunOutcome, Traffic};
 pub use policy::{Policy, PolicyError, Rule};
-pub use roads::{Junction, Roads};
+pub use roads::{Junction, Knowledge, Roads};
 pub use scenario::Scenario;

@@ -114,6 +114,13 @@ impl GeoPoint {
         Haversine.distance(self.to_point(), other.to_point())
     }
 
+    /// The point at a share, 0 to 1, of the straight line to a place nearby.
+    #[must_use]
+    pub fn part_way_to(self, other: Self, share: f64) -> Self {
+        let between = |from: f64, to: f64| from + (to - from) * share.clamp(0.0, 1.0);
+        Self::from_degrees(between(self.lat(), other.lat()), between(self.lon(), other.lon())).unwrap_or(self)
+    }
+
     /// The direction in which `other` lies from here: one of the eight points of the
     /// compass.
     #[must_use]

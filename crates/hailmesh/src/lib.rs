@@ -27,6 +27,7 @@ pub mod exit;
 pub mod homes;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod huge_pages;
+mod map;
 pub mod output;
 mod page;
 pub mod proof;

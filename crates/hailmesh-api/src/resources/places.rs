@@ -106,11 +106,11 @@ pub(crate) async fn places(
         return Ok(Json(PlacesJson { items: vec![place_json(found)] }));
     }
     let region = region(&app).await?;
-    let [south, west, north, east] = region.about().bounds;
-    let middle = GeoPoint::from_degrees(f64::midpoint(south, north), f64::midpoint(west, east));
     let near = match &query.near {
         Some(near) => point(near)?,
-        None => middle.map_err(|error| Problem::new(Code::Internal, error.to_string()))?,
+        None => {
+            region.about().middle().ok_or_else(|| Problem::new(Code::Internal, "the map has no bounds"))?
+        }
     };
     let found = region.search(&query.q, near, limit).await.map_err(failed)?;
     Ok(Json(PlacesJson { items: found.into_iter().map(place_json).collect() }))

@@ -266,6 +266,8 @@ impl Driver {
         let firm = one.firm_at.is_some();
         let release = one.last_statement(Kind::Release, false).map(|stored| stored.id);
         let alone = outcome == Outcome::CompletedUnilateral;
+        let is_misstated = terms.reason == EndReason::PlaceMismatch;
+        let claims_fare = alone && !is_misstated;
         // After a RELEASE the VOID names that: it shows who ended the ride (P10.5).
         let behind = release.or(one.complete.as_ref().map(|complete| complete.id())).filter(|_| alone);
         let void = (outcome != Outcome::Completed).then(|| {
@@ -278,7 +280,7 @@ impl Driver {
                 slot: slot.slot,
                 outcome,
                 reason: terms.reason,
-                fee: if alone { one.owed(shared.now, shared.here.as_ref()) } else { terms.fee },
+                fee: if claims_fare { one.owed(shared.now, shared.here.as_ref()) } else { terms.fee },
                 ref_id: terms.ref_id.or(proof).or(behind),
                 board_secret: one.boarding_secret().filter(|_| alone),
                 ext: Extensions::NONE,
@@ -289,7 +291,8 @@ impl Driver {
         let origin = one.asked_from.or_else(|| shared.origin(Some(one.peer())));
         // Both sides of a ride on one machine belong to one person, who tries things out.
         let is_silent = terms.reason == EndReason::Unreachable;
-        if !firm || (is_silent || is_left(&one, outcome, shared.now)) && origin != Some(Origin::Loopback) {
+        let is_wasted = is_silent || is_misstated || is_left(&one, outcome, shared.now);
+        if !firm || is_wasted && origin != Some(Origin::Loopback) {
             let kept = Duration::between(one.bound.at, shared.now);
             let refused = self.idled.note(shared.now, origin, kept);
             if refused >= TOLD {
@@ -319,7 +322,7 @@ impl Driver {
         records.push(shared.close(slot, outcome, proof));
         if alone && release.is_some() {
             self.left_in_the_car(shared, &one);
-        } else if alone || outcome == Outcome::Completed {
+        } else if claims_fare || outcome == Outcome::Completed {
             self.brought(shared, one.boarded_at, one.destination());
         }
         if one.boarded_at.is_some() {

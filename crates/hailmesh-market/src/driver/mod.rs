@@ -10,6 +10,7 @@ mod advice;
 mod firm;
 mod idled;
 mod invite;
+mod misstated;
 mod offer;
 mod own_offers;
 mod pending;

@@ -53,6 +53,7 @@ impl Driver {
         }
         let exact = self.place();
         self.position.iter_mut().for_each(|position| position.set_resolution(precision));
+        shared.class = profile.class;
         self.profile = Some(profile);
         if !self.online {
             if self.offline_since.is_none_or(|since| shared.now >= since + BREAK_MAX) {

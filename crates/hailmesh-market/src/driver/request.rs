@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Amount, Currency, Duration, PublicKey, Role, StatementId, Timestamp};
+use hailmesh_types::{Amount, Currency, Duration, PublicKey, Resolution, Role, StatementId, Timestamp};
 use hailmesh_wire::{
     Accept, AcceptMode, Counter, DriverOffer, Extensions, FareKind, Frame, FrameContent, Kind, Opening,
     Outcome, Prev, Purpose, RejectReason, Request, RideState, Verified, agreement_id, commit, fare_limit,
@@ -202,8 +202,10 @@ impl Driver {
         if body.party > terms.seats {
             return refuse(RejectReason::Seats);
         }
+        // A coarser cell would hide the length of most rides.
         if let Some(drop) = body.drop_cell
-            && f64::from(body.dist) + 1.0 < body.pickup_cell.least_distance_m(drop)
+            && (drop.resolution() < Resolution::TOPIC
+                || f64::from(body.dist) + 1.0 < body.pickup_cell.least_distance_m(drop))
         {
             return refuse(RejectReason::Bad);
         }

@@ -44,8 +44,8 @@ impl Driver {
         let Some(one) = shared.agreements.get(&slot).filter(|one| one.is_firm()) else { return };
         if let (RideState::Firm, Some(pickup)) = (one.phase, one.pickup()) {
             // Both places are known exactly now; the ACCEPT estimated from cells.
-            let drive =
-                self.place().map(|here| shared.travel.drive(Spot::Point(here), Spot::Point(pickup.point)));
+            let (class, to) = (one.request.body().class, Spot::Point(pickup.point));
+            let drive = self.place().map(|here| shared.drive_by(class, Spot::Point(here), to));
             let eta = drive.or(one.eta).unwrap_or_default();
             say_en_route(shared, slot, eta);
         }
@@ -119,9 +119,11 @@ impl Driver {
             Attachment::BoardingSecret(secret) => Some(*secret),
             _ => None,
         });
-        match secret {
-            Some(secret) if self.boarded(shared, slot, secret) => shared.take_openings(slot, answer),
-            _ => shared.boarding_refused(slot, "the rider's node did not give the secret"),
+        // The destination first: nobody boards for a ride that was misstated.
+        shared.take_openings(slot, answer);
+        if !self.end_if_misstated(shared) && !secret.is_some_and(|secret| self.boarded(shared, slot, secret))
+        {
+            shared.boarding_refused(slot, "the rider's node did not give the secret");
         }
     }
 
@@ -213,7 +215,9 @@ impl Driver {
                 .min(RIDE_MAX),
             wait: one.waited(),
         };
-        let extra = figures.extra.unwrap_or(Amount::ZERO);
+        let is_plain = figures.extra.is_none() && figures.discount.is_none();
+        let shortfall = super::misstated::shortfall(shared, one).filter(|_| is_plain);
+        let extra = figures.extra.or(shortfall).unwrap_or(Amount::ZERO);
         let fare = final_fare(tariff, request, accept, one.counter.is_some(), measured, extra);
         let fare = fare.map_err(|error| CommandError::BadValue {
             what: "fare",

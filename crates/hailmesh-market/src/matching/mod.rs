@@ -7,6 +7,8 @@
 //! lost, never a booking.
 
 mod candidates;
+mod estimate;
+mod pace;
 mod price;
 mod reach;
 mod travel;
@@ -16,6 +18,8 @@ use hailmesh_types::{Amount, Duration};
 pub use candidates::{
     Candidate, DriverWant, Exclusion, Explain, Query, RiderWant, SearchReport, search_drivers, search_riders,
 };
+pub(crate) use estimate::RIDE_MAX_M;
+pub(crate) use pace::Pace;
 pub(crate) use price::{CARS_TO_COMPARE, GoingRate, inflated, is_high, ride_length, usual_ms, with_headroom};
 pub use price::{fare_as_time, hour_value};
 pub use reach::Reach;

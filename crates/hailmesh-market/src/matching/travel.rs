@@ -13,7 +13,7 @@ const ROUGHLY: Duration = Duration::from_secs(300);
 ///
 /// A node knows others by their published cells, and only its own place exactly. Only a rider may
 /// decide by its exact place: the decisions of a driver depend on its published cell alone (P6.20).
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Spot {
     /// Somewhere in this cell.
     Cell(Cell),
@@ -41,10 +41,20 @@ pub trait TravelTime: Send + Sync {
     /// The time that a car at `from` is expected to take to `to`.
     fn drive(&self, from: Spot, to: Spot) -> Duration;
 
+    /// The same for a class of vehicle.
+    fn drive_by(&self, _class: Class, from: Spot, to: Spot) -> Duration {
+        self.drive(from, to)
+    }
+
     /// The length in metres and the time of a ride by road. Without them a ride is 1.3 times the great
     /// circle, in the time of [`TravelTime::drive`].
     fn ride(&self, _from: GeoPoint, _to: GeoPoint, _class: Class) -> Option<(u32, Duration)> {
         None
+    }
+
+    /// Whether the speeds behind these times are guessed. Then a node corrects them by its own rides.
+    fn learns(&self) -> bool {
+        false
     }
 }
 

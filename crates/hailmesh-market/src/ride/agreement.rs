@@ -80,6 +80,8 @@ pub(crate) struct Agreement {
     pub(crate) positions: Bucket,
     /// When the last EN_ROUTE was signed, by this driver or that of this rider.
     pub(crate) en_route_at: Option<Timestamp>,
+    /// A place was opened that the driver has not compared with the REQUEST yet (P9.8).
+    pub(crate) has_new_place: bool,
 }
 
 /// The fault in the stored statements of a slot.
@@ -129,6 +131,7 @@ impl Agreement {
             told: None,
             positions: Bucket::default(),
             en_route_at: None,
+            has_new_place: false,
         }
     }
 

@@ -5,7 +5,8 @@
 const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
 /// The 26 characters that stand for a boarding secret.
-pub(super) fn write_boarding_secret(secret: &[u8; 16]) -> String {
+#[must_use]
+pub fn write_boarding_secret(secret: &[u8; 16]) -> String {
     let number = u128::from_be_bytes(*secret);
     let digit = |place: u32| {
         let index = usize::try_from((number >> (5 * place)) & 31).unwrap_or(0);

@@ -36,6 +36,7 @@ pub(crate) struct NoShowTerms {
 
 /// Why a driver's ride is over.
 const LOST_TO_NEARER: &str = "a nearer car took the rider, while cancelling was free by your tariff";
+const MISSTATED: &str = "the rider's request did not fit its real pickup or destination";
 
 impl Shared {
     /// P9.5: what it costs this side to cancel now, at most the agreed fare. Nothing if the car is or
@@ -79,9 +80,11 @@ impl Shared {
             }
             if role == Role::Driver {
                 let why = self.has_lost_to_nearer(&slot).then_some(LOST_TO_NEARER);
+                let why = why.or(self.is_ended_as_misstated(&slot).then_some(MISSTATED));
                 self.set_ride(ride, shown, why);
             }
         }
+        self.learn_from(slot);
         Record::Ended { slot, outcome, shown, proof, at }
     }
 
@@ -108,6 +111,12 @@ impl Shared {
         stored
             .and_then(decoded::<Release>)
             .is_some_and(|release| release.body().reason == EndReason::NearerCar)
+    }
+
+    /// Whether this driver has ended a ride because its places contradict the REQUEST (P9.8).
+    fn is_ended_as_misstated(&self, slot: &SlotRef) -> bool {
+        let stored = self.agreements.get(slot).and_then(|one| one.last_statement(Kind::Void, true));
+        stored.and_then(decoded::<Void>).is_some_and(|void| void.body().reason == EndReason::PlaceMismatch)
     }
 
     /// The outcome of a rider's slot in the driver's VOID.

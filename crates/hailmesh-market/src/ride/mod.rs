@@ -27,6 +27,7 @@ use crate::view::{Choice, NoMatch, Step};
 
 pub(crate) use agreement::{Agreement, Seen};
 pub(crate) use boarding_code::read_boarding_secret;
+pub use boarding_code::write_boarding_secret;
 pub(crate) use ending::{EndingTerms, NoShowTerms};
 pub use history::StoredRide;
 pub(crate) use history::{Draft, add_to_draft, made, restore_agreement};

@@ -109,6 +109,7 @@ impl Shared {
         for attachment in pickups.into_iter().chain(others.into_iter().rev()) {
             let Some((purpose, opening)) = one.lacking(attachment) else { continue };
             records.push(one.keep(purpose, opening_bytes(opening)));
+            one.has_new_place |= matches!(purpose, SecretPurpose::Pickup | SecretPurpose::Drop);
             if let Some(place) = one.pickup().filter(|_| purpose == SecretPurpose::Pickup) {
                 one.addrs = place.addrs;
                 self.timers.set(Timer::EnRoute(slot), self.now);

@@ -57,7 +57,8 @@ impl Shared {
         let car = if one.role() == Role::Driver { self.here } else { one.seen };
         let said_at = one.en_route_at.unwrap_or(one.bound.at);
         let seen = car.filter(|car| car.at > said_at).zip(one.pickup()).map(|(car, pickup)| {
-            (self.travel.drive(Spot::Point(*car.point.expose()), Spot::Point(pickup.point)), car.at)
+            let (from, to) = (Spot::Point(*car.point.expose()), Spot::Point(pickup.point));
+            (self.drive_by(one.request.body().class, from, to), car.at)
         });
         let (drive, at) = seen.or(Some((one.eta?, said_at)))?;
         let gone = Duration::between(at, now).as_millis() / 1_000 * 1_000;

@@ -3,7 +3,7 @@
 
 use std::cell::{Cell, RefCell};
 
-use hailmesh_types::{Duration, Money, PublicKey, Resolution, Role, Timestamp};
+use hailmesh_types::{Duration, Money, PublicKey, Role, Timestamp};
 use hailmesh_wire::AcceptMode;
 
 use super::Rider;
@@ -12,18 +12,14 @@ use super::standing::Standings;
 use crate::book::BookedDriver;
 use crate::command::Wish;
 use crate::matching::{
-    CARS_TO_COMPARE, DECISION_PERIOD, DETOUR, DRIVE_MAX, DriverWant, Exclusion, Explain, GoingRate, Query,
-    Spot, StraightLine, fare_as_time, inflated, is_high, least_ride_time, ride_length, search_drivers,
-    usual_ms,
+    CARS_TO_COMPARE, DECISION_PERIOD, DRIVE_MAX, DriverWant, Exclusion, Explain, GoingRate, Query, Spot,
+    fare_as_time, inflated, is_high, ride_length, search_drivers, usual_ms,
 };
 use crate::shared::Shared;
 use crate::timers::Timer;
 use crate::trust::certificates::Level;
 use crate::view::{Choice, Quote};
 
-/// The longest ride that a REQUEST can state (P4.5).
-const RIDE_MAX_M: u32 = 500_000;
-const RIDE_MAX: Duration = Duration::from_secs(43_200);
 /// Most drivers that a rider compares while they answer.
 const VIEW_MAX: usize = 64;
 /// Distance assumed for a ride without a destination, metres: an hour in a city. It only caps the fare.
@@ -261,23 +257,7 @@ impl Shared {
     /// The rider's own estimate of the ride, metres and time (P4.5).
     pub(super) fn trip(&self, wish: &Wish) -> (u32, Duration) {
         let Some(to) = &wish.to else { return (OPEN_RIDE_M, OPEN_RIDE) };
-        if let Some((dist_m, time)) = self.travel.ride(*wish.from.expose(), *to.expose(), wish.class) {
-            // A driver without a map knows of no motorway, and must not take the time for a lie.
-            let pickup = hailmesh_types::Cell::at(*wish.from.expose(), Resolution::PICKUP);
-            let drop = hailmesh_types::Cell::at(*to.expose(), Resolution::TOPIC);
-            let least = least_ride_time(&StraightLine { speed_kmh: self.config.speed_kmh }, pickup, drop);
-            return (dist_m.clamp(1, RIDE_MAX_M), time.max(least).min(RIDE_MAX));
-        }
-        let metres = wish.from.expose().distance_m(*to.expose()) * DETOUR;
-        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most half the globe")]
-        let dist_m = (metres.ceil() as u32).clamp(1, RIDE_MAX_M);
-        let drive = self.travel.drive(Spot::Point(*wish.from.expose()), Spot::Point(*to.expose()));
-        if drive < DRIVE_MAX {
-            return (dist_m, drive);
-        }
-        // The travel time stops at the longest drive to a pickup, so a longer ride is estimated
-        // here.
-        (dist_m, ride_length(dist_m, Duration::ZERO, self.config.speed_kmh).min(RIDE_MAX))
+        self.estimate_ride(*wish.from.expose(), *to.expose(), wish.class)
     }
 
     /// The longest drive to the pickup that still helps.
@@ -288,7 +268,7 @@ impl Shared {
 
     fn drive_to(&self, booked: &BookedDriver, wish: &Wish) -> Duration {
         let from = Spot::Cell(booked.offer.body().cell);
-        self.travel.drive(from, Spot::Point(*wish.from.expose()))
+        self.drive_by(wish.class, from, Spot::Point(*wish.from.expose()))
     }
 
     fn due(

@@ -10,6 +10,7 @@ mod clocks;
 mod common;
 mod currencies;
 mod edges;
+mod estimates;
 mod faults;
 mod ghosts;
 mod handshake;

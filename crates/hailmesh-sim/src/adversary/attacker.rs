@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use hailmesh_types::{PeerKey, Timestamp};
+use hailmesh_types::{AgreementId, PeerKey, Timestamp};
 use hailmesh_wire::{AnyStatement, Attachment, Frame, FrameContent, Heard, Topic};
 
 use super::stage::{Action, Reply, Setup, Stage};
@@ -13,6 +13,8 @@ use super::{Adversary, Behaviour};
 pub const TOLD: &str = "told who waits";
 /// What it counts when an attacker learns exactly where a rider waits.
 pub const SHOWN: &str = "shown the pickup";
+/// What it counts when a car has brought an attacker to its destination.
+pub const DRIVEN: &str = "driven to the destination";
 
 /// A program with its keys and its memory. It is driven like a marketplace: it is told what
 /// reaches it, and asked what it does.
@@ -102,6 +104,17 @@ impl Attacker {
         self.count("answered with", &frame);
         self.program.on_response(&mut self.stage, ask, &frame);
         self.stage.take_actions()
+    }
+
+    /// What it shows a driver that has come for it, if it rides.
+    #[must_use]
+    pub fn boarding_secret(&self, agreement: &AgreementId) -> Option<[u8; 16]> {
+        self.program.boarding_secret(agreement)
+    }
+
+    /// A car has brought it to its destination.
+    pub fn driven(&mut self) {
+        *self.heard.entry(DRIVEN.to_owned()).or_default() += 1;
     }
 
     fn count(&mut self, how: &str, frame: &Frame) {

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use hailmesh_wire::EvidenceKind;
 
-use super::{Adversary, bytes, chains, driving, evidence, gossip, riding};
+use super::{Adversary, bytes, chains, driving, evidence, fares, gossip, riding};
 
 /// Whether an attack leaves a proof.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -197,6 +197,12 @@ behaviours! {
         ["answered with VOID"];
     /// A counter-offer above the driver's own tariff.
     BaitCounter = "bait-counter", driving::Car<driving::BaitCounter>, UNSIGNED, ["asked with REQUEST"];
+
+    /// A ride of no length.
+    ZeroMetres = "zero-metres", fares::Cheat<fares::ZeroMetres>, UNSIGNED, ["asked with VOID"];
+    /// A destination far from the cell that it has asked for.
+    OtherDestination = "other-destination", fares::Cheat<fares::OtherDestination>, UNSIGNED,
+        ["asked with VOID"];
 }
 
 impl Behaviour {

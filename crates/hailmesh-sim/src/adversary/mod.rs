@@ -17,15 +17,16 @@ mod bytes;
 mod chains;
 mod driving;
 mod evidence;
+mod fares;
 mod gossip;
 mod riding;
 mod stage;
 mod statements;
 
-use hailmesh_types::{Duration, PeerKey};
+use hailmesh_types::{AgreementId, Duration, PeerKey};
 use hailmesh_wire::{Frame, Heard, Topic};
 
-pub use attacker::{Attacker, SHOWN, TOLD};
+pub use attacker::{Attacker, DRIVEN, SHOWN, TOLD};
 pub use behaviour::{Behaviour, Exposure, UnknownBehaviour};
 pub use stage::{Action, Reply, Setup, Stage};
 
@@ -58,4 +59,9 @@ pub trait Adversary: Send {
 
     /// The answer to [`Stage::send`] with this number.
     fn on_response(&mut self, _stage: &mut Stage, _ask: u64, _frame: &Frame) {}
+
+    /// What it shows a driver that has come for it. Without a secret nobody waits at the pickup.
+    fn boarding_secret(&self, _agreement: &AgreementId) -> Option<[u8; 16]> {
+        None
+    }
 }

@@ -336,7 +336,7 @@ impl Engine {
             What::Send { frame, .. } => (5, frame.len()),
             What::Reply { frame, .. } => (6, frame.len()),
             What::Fail { .. } => (7, 0),
-            What::Word { .. } | What::Call { .. } => (8, 0),
+            What::Word { .. } | What::Call { .. } | What::Waits(_) => (8, 0),
             What::Bound { live, .. } => (9, usize::from(*live)),
             What::Exposed { .. } => (10, 0),
             What::Violation(_, text) => (11, text.len()),
@@ -446,11 +446,12 @@ impl Engine {
             }
             What::Word { to, word } => self.deliver(shards, soon, to, Arrival::Word { from, word }),
             What::Call { agreement, word } => {
-                // An attacker that has called a car does not wait for it.
+                // Most attackers that have called a car do not wait for it.
                 if let Some(to) = self.passengers.get(&agreement).copied() {
                     self.deliver(shards, soon, to, Arrival::Word { from, word });
                 }
             }
+            What::Waits(agreement) => drop(self.passengers.insert(agreement, from)),
             What::Bound { role, agreement, live } => {
                 if role == Role::Rider && live {
                     self.passengers.insert(agreement, from);

@@ -107,6 +107,8 @@ pub(super) enum What {
         agreement: AgreementId,
         word: Word,
     },
+    /// An attacker waits for the car of this agreement.
+    Waits(AgreementId),
     /// Bound, or no longer, to an agreement.
     Bound {
         role: Role,
@@ -306,7 +308,7 @@ impl Host {
         let seed = seed_of(b"market", self.run);
         match Marketplace::recover_with(config, keys, seed, self.journal.clone(), now, signatures) {
             Ok(market) => {
-                let travel = Arc::clone(&shared.travel);
+                let travel = shared.travel(self.id);
                 self.market = Some(market.with_travel_time(travel).with_offer_reader(decoded::read));
             }
             Err(error) => {

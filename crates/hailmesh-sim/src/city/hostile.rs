@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hailmesh_market::OutboundId;
 use hailmesh_market::admission::Stop;
+use hailmesh_market::{OutboundId, write_boarding_secret};
 use hailmesh_wire::{AnyStatement, Frame, FrameContent, Heard, Signatures, Topic};
 
 use super::host::{Arrival, EXCHANGE_MS, Gossiped, Host, Person, What};
 use super::host_faults::address_of;
 use super::link::Draws;
+use super::people::Word;
 use super::settings::Settings;
 use super::shared::Shared;
 use crate::adversary::{Action, Attacker, Behaviour, Setup};
@@ -135,6 +136,12 @@ impl Host {
                 }
                 actions
             }
+            Arrival::Word { from, word: Word::Here(car) } => {
+                let Some(secret) = attacker.boarding_secret(&car.agreement) else { return };
+                let word = Word::Code { agreement: car.agreement, code: write_boarding_secret(&secret) };
+                return self.say(at_ms, What::Word { to: from, word });
+            }
+            Arrival::Word { word: Word::There { .. }, .. } => return attacker.driven(),
             Arrival::Response { ask, frame, .. } => attacker.response(now, ask.0, &frame),
             _ => return,
         };
@@ -146,13 +153,27 @@ impl Host {
         for action in actions {
             let what = match action {
                 Action::Publish { topic, bytes } => What::Publish { topic, bytes },
-                Action::Send { ask, to, frame } => What::Send { to, run, ask: OutboundId(ask), frame },
+                Action::Send { ask, to, frame } => {
+                    self.wait_if_riding(at_ms, &frame);
+                    What::Send { to, run, ask: OutboundId(ask), frame }
+                }
                 Action::Key(key) => What::HostileKey(key),
                 Action::Contradiction { accused, statements, .. } => {
                     What::Contradiction { accused, statements }
                 }
             };
             self.say(at_ms, what);
+        }
+    }
+
+    /// An attacker that confirms a ride and means to board waits at the pickup.
+    fn wait_if_riding(&mut self, at_ms: u64, frame: &[u8]) {
+        if let Ok(Frame { content: FrameContent::Statement(bytes), .. }) = Frame::decode(frame)
+            && let Ok(AnyStatement::Confirm(confirm)) = AnyStatement::decode(bytes)
+            && let Some(attacker) = &self.hostile().attacker
+            && attacker.boarding_secret(&confirm.body().agreement_id).is_some()
+        {
+            self.say(at_ms, What::Waits(confirm.body().agreement_id));
         }
     }
 

@@ -14,6 +14,7 @@
 //! * `host`: one marketplace with its journal, its clock and its failures.
 //! * `driver`, `rider`: what people do; `hostile`: what attackers do.
 //! * `shard`, `engine`: windows, threads, order; `shared`, `decoded`: what all hosts share.
+//! * `travel`: the driving times that nodes expect.
 //! * [`fault`], `host_faults`: what goes wrong, by a plan; `trial`: random plans.
 
 mod builder;

@@ -62,7 +62,7 @@ impl Host {
 
     pub(super) fn rider_starts(&mut self, shared: &Shared, at_ms: u64) {
         let request = self.rider().request;
-        let from = shared.request(request).from;
+        let from = shared.pickup(request);
         self.command(shared, at_ms, Command::Move(Private(from)));
         // A crash ends a search, but not an agreement.
         let open = match self.market.as_ref() {
@@ -170,7 +170,7 @@ impl Host {
         let patience = Duration::from_millis(u32::try_from(left).unwrap_or(u32::MAX));
         let trip = shared.request(self.rider().request);
         let wish = Wish {
-            from: Private(trip.from),
+            from: Private(shared.pickup(self.rider().request)),
             to: Some(Private(trip.to)),
             max_fare: None,
             class: Class::STANDARD,

@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hailmesh_market::Config;
-use hailmesh_types::Resolution;
+use hailmesh_market::matching::TravelTime;
+use hailmesh_types::GeoPoint;
 use hailmesh_wire::{Ed25519, Receipt, Signatures, SimulatedSignatures};
 
 use super::hostile::attackers;
 use super::link::Draws;
 use super::settings::{Settings, Signing};
-use super::travel::RoadTimes;
+use super::travel;
 use crate::adversary::Behaviour;
 use crate::roads::Roads;
 use crate::scenario::{Scenario, TripRequest};
@@ -25,7 +26,8 @@ pub(super) struct Shared {
     pub(super) boarding_ms: u64,
     pub(super) config: Arc<Config>,
     pub(super) signatures: Arc<dyn Signatures>,
-    pub(super) travel: Arc<RoadTimes>,
+    /// One for each thread.
+    travel: Vec<Arc<dyn TravelTime>>,
     /// What each attacker does. Their hosts come after all others.
     pub(super) attackers: Vec<Behaviour>,
     pub(super) first_hostile: u32,
@@ -50,13 +52,23 @@ impl Shared {
             boarding_ms: scenario.boarding_ms,
             config: Arc::new(config(settings)),
             signatures: signatures(settings.signing, seed),
-            travel: Arc::new(RoadTimes::new(&scenario.roads, &shown(settings))),
+            travel: travel::for_threads(&scenario.roads, &settings.node, settings.threads),
             scenario: Arc::clone(scenario),
         }
     }
 
     pub(super) fn roads(&self) -> &Roads {
         &self.scenario.roads
+    }
+
+    /// The driving times of a host.
+    pub(super) fn travel(&self, host: u32) -> Arc<dyn TravelTime> {
+        Arc::clone(&self.travel[host as usize % self.travel.len()])
+    }
+
+    /// Where a rider waits: at the junction where cars stop for its request.
+    pub(super) fn pickup(&self, request: u32) -> GeoPoint {
+        self.roads().point(self.request(request).from_junction)
     }
 
     pub(super) fn request(&self, index: u32) -> &TripRequest {
@@ -114,14 +126,6 @@ fn config(settings: &Settings) -> Config {
     let mut config = settings.node.clone();
     config.rider_precision = settings.rider_precision;
     config
-}
-
-/// The resolutions at which nodes show places: in offers, and as the pickup of a REQUEST.
-fn shown(settings: &Settings) -> Vec<Resolution> {
-    let mut shown = vec![settings.driver_precision, settings.rider_precision, Resolution::PICKUP];
-    shown.sort_unstable();
-    shown.dedup();
-    shown
 }
 
 fn signatures(signing: Signing, seed: u64) -> Arc<dyn Signatures> {

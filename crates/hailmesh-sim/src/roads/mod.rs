@@ -1,4 +1,5 @@
-//! Junctions, one-way links between them, and the fastest way from one to another.
+//! The roads on which simulated cars drive: junctions, one-way links between them, and the fastest way from one
+//! to another. Nodes do not see them: they have what [`Knowledge`] says, through `hailmesh-roads`.
 //!
 //! # Costs are whole numbers
 //!
@@ -21,18 +22,23 @@
 
 mod cost;
 mod hierarchy;
+mod knowledge;
 mod lattice;
 mod network;
 mod snap;
 mod table;
 
+use std::sync::Arc;
+
 use hailmesh_types::GeoPoint;
 
 use cost::Cost;
+pub use knowledge::{Knowledge, KnowledgeError};
 pub use lattice::Lattice;
 pub(crate) use network::MAX_JUNCTIONS;
 use network::Network;
 pub use network::{Link, MAX_LINK_KM, MAX_SPEED_KMH, MIN_SPEED_KMH};
+pub(crate) use snap::DEGREE_M;
 
 /// The largest network whose table of all pairs is computed: 8 bytes a pair, so 512 MiB.
 pub const TABLE_JUNCTIONS: usize = 8_192;
@@ -128,18 +134,21 @@ pub enum RoadsError {
 #[derive(Debug)]
 pub struct Roads {
     kind: Kind,
+    /// The map that the roads were made from.
+    map: Option<Arc<hailmesh_roads::Network>>,
+    knowledge: Knowledge,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum Kind {
-    Network { network: Network, snap: Box<snap::Snap>, routes: Routes },
+    Network { network: Arc<Network>, snap: Arc<snap::Snap>, routes: Routes },
     Lattice(Lattice),
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum Routes {
-    Table(table::Table),
-    Hierarchy(Box<hierarchy::Hierarchy>),
+    Table(Arc<table::Table>),
+    Hierarchy(Arc<hierarchy::Hierarchy>),
 }
 
 impl Roads {
@@ -167,18 +176,20 @@ impl Roads {
     /// Two-way streets and avenues in closed form.
     #[must_use]
     pub const fn lattice(lattice: Lattice) -> Self {
-        Self { kind: Kind::Lattice(lattice) }
+        Self { kind: Kind::Lattice(lattice), map: None, knowledge: Knowledge::NoMap }
     }
 
     fn of(network: Network, table_junctions: usize) -> Result<Self, RoadsError> {
         network.check_connected()?;
-        let snap = Box::new(snap::Snap::new(network.points()));
+        let snap = Arc::new(snap::Snap::new(network.points()));
         let routes = if network.points().len() <= table_junctions {
-            Routes::Table(table::Table::new(&network))
+            Routes::Table(Arc::new(table::Table::new(&network)))
         } else {
-            Routes::Hierarchy(Box::new(hierarchy::Hierarchy::new(&network)))
+            Routes::Hierarchy(Arc::new(hierarchy::Hierarchy::new(&network)))
         };
-        Ok(Self { kind: Kind::Network { network, snap, routes } })
+        let has_map = (1..=hailmesh_roads::LINKS_MAX).contains(&network.links().len());
+        let knowledge = if has_map { Knowledge::MapWithSpeeds } else { Knowledge::NoMap };
+        Ok(Self { kind: Kind::Network { network: Arc::new(network), snap, routes }, map: None, knowledge })
     }
 
     /// The same network with one speed everywhere.
@@ -318,7 +329,7 @@ impl Roads {
         let here = self.point(before.0);
         next.map_or(here, |(junction, at)| {
             let share = f64::from(ms - before.1) / f64::from((at - before.1).max(1));
-            along(here, self.point(junction), share)
+            here.part_way_to(self.point(junction), share)
         })
     }
 
@@ -354,12 +365,6 @@ fn between(
         *before = step;
     }
     None
-}
-
-/// The point at the given share (0 to 1) of the line from one point to another.
-fn along(from: GeoPoint, to: GeoPoint, share: f64) -> GeoPoint {
-    let mix = |a: f64, b: f64| a + (b - a) * share.clamp(0.0, 1.0);
-    GeoPoint::from_degrees(mix(from.lat(), to.lat()), mix(from.lon(), to.lon())).unwrap_or(from)
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use rstar::{PointDistance, RTree};
 use super::Junction;
 
 /// Metres of a degree of latitude on the sphere that [`GeoPoint::distance_m`] uses.
-pub(super) const DEGREE_M: f64 = 6_371_008.8 * std::f64::consts::PI / 180.0;
+pub(crate) const DEGREE_M: f64 = 6_371_008.8 * std::f64::consts::PI / 180.0;
 
 /// Squares of the grid for each junction, and at most in all.
 const SQUARES_EACH: usize = 4;

@@ -61,16 +61,27 @@ impl Scenario {
         files: Files<R>,
         uniform_speed_kmh: Option<f64>,
     ) -> Result<Self, ScenarioError> {
-        let path = |file: &str| match folder.trim_end_matches('/') {
-            "" => file.to_owned(),
-            folder => format!("{folder}/{file}"),
-        };
+        let path = |file: &str| path(folder, file);
         let nodes = Nodes::read(path(NODES), files.nodes)?;
         let links = read_links(path(EDGES), files.edges, &nodes, uniform_speed_kmh)?;
         let roads =
             Roads::new(nodes.points.clone(), links).map_err(|error| nodes.explain(path(EDGES), error))?;
-        let (requests, mut left_out) = read_requests(path(REQUESTS), files.requests, &roads)?;
-        let (vehicles, too_far) = read_vehicles(path(VEHICLES), files.vehicles, &roads)?;
+        Self::on_roads(name, folder, roads, files.requests, files.vehicles)
+    }
+
+    /// [`Scenario::from_files`] with other roads, such as those of a map ([`Roads::of_map`]).
+    ///
+    /// # Errors
+    /// As there.
+    pub fn on_roads<R: Read>(
+        name: &str,
+        folder: &str,
+        roads: Roads,
+        requests: R,
+        vehicles: R,
+    ) -> Result<Self, ScenarioError> {
+        let (requests, mut left_out) = read_requests(path(folder, REQUESTS), requests, &roads)?;
+        let (vehicles, too_far) = read_vehicles(path(folder, VEHICLES), vehicles, &roads)?;
         left_out.extend(too_far);
         let last = requests.last().map_or(0, |request| request.t_ms);
         Ok(Self {
@@ -84,6 +95,13 @@ impl Scenario {
             boarding_ms: BOARDING_MS,
             left_out,
         })
+    }
+}
+
+fn path(folder: &str, file: &str) -> String {
+    match folder.trim_end_matches('/') {
+        "" => file.to_owned(),
+        folder => format!("{folder}/{file}"),
     }
 }
 

@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use super::number::count;
 use super::{BOARDING_MS, DRAIN_MS, PATIENCE_MS, Scenario, ScenarioError, TripRequest, VehicleStart};
-use crate::roads::{Junction, Lattice, Link, Roads};
+use crate::roads::{DEGREE_M, Junction, Lattice, Link, Roads};
 
 /// A city of right angles. Everything has a default: a downtown of 6 × 4 km with 200 cars
 /// and 600 riders an hour.
@@ -141,6 +141,21 @@ impl GridCity {
     /// # Errors
     /// When a parameter is out of its range.
     pub fn generate(&self) -> Result<Scenario, ScenarioError> {
+        self.populate(None)
+    }
+
+    /// The same demand and cars around a place on other roads.
+    ///
+    /// # Errors
+    /// When a parameter is out of its range.
+    pub fn generate_on(&self, roads: Roads, centre: GeoPoint) -> Result<Scenario, ScenarioError> {
+        let half = |blocks: u32| f64::from(blocks) * f64::from(self.block_m) / 2.0 / DEGREE_M;
+        let lat = centre.lat() - half(self.blocks_y);
+        let lon = centre.lon() - half(self.blocks_x) / centre.lat().to_radians().cos();
+        Self { lat, lon, ..self.clone() }.populate(Some(roads))
+    }
+
+    fn populate(&self, roads: Option<Roads>) -> Result<Scenario, ScenarioError> {
         self.check()?;
         let mut rng = ChaCha8Rng::seed_from_u64(self.seed);
         let corner = GeoPoint::from_degrees(self.lat, self.lon)
@@ -148,8 +163,11 @@ impl GridCity {
         let size = (self.blocks_x + 1, self.blocks_y + 1);
         let speeds = (self.speed_kmh, self.speed_kmh * AVENUE);
         let lattice = Lattice::new(corner, size, self.block_m, speeds)?;
-        let roads =
-            if self.one_way { self.one_way_roads(&lattice, &mut rng)? } else { Roads::lattice(lattice) };
+        let roads = match roads {
+            Some(roads) => roads,
+            None if self.one_way => self.one_way_roads(&lattice, &mut rng)?,
+            None => Roads::lattice(lattice),
+        };
         let city = Places { city: self, lattice: &lattice, roads: &roads };
         let vehicles = (0..self.vehicles).map(|_| city.vehicle(&mut rng)).collect();
         let requests = city.requests(&mut rng);

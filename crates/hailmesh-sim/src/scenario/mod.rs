@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 use hailmesh_types::{FileLimit, GeoPoint};
 
-use crate::roads::{Junction, Roads, RoadsError};
+use crate::roads::{Junction, Knowledge, KnowledgeError, Roads, RoadsError};
 
 pub use description::{Description, Source};
 pub use error::ScenarioError;
@@ -124,6 +124,15 @@ impl Scenario {
     #[must_use]
     pub const fn end_ms(&self) -> u64 {
         self.hour_ms + self.drain_ms
+    }
+
+    /// The same scenario with nodes that know less of the roads.
+    ///
+    /// # Errors
+    /// When they are to know more than the scenario has.
+    pub fn with_knowledge(mut self, knowledge: Knowledge) -> Result<Self, KnowledgeError> {
+        self.roads = Arc::new(self.roads.with_knowledge(knowledge)?);
+        Ok(self)
     }
 
     /// The same scenario with one speed on all roads.

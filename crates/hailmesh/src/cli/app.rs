@@ -64,4 +64,10 @@ pub enum MapAction {
         #[arg(long, value_name = "FILE", env = "HAILMESH_MAP_OUT")]
         out: Option<PathBuf>,
     },
+    /// Write the map as one compact file to pass on. A node reads it in place of town.map.
+    Pack {
+        /// The file to write.
+        #[arg(value_name = "FILE")]
+        file: PathBuf,
+    },
 }

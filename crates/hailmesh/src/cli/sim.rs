@@ -4,16 +4,19 @@ use std::path::PathBuf;
 
 use clap::builder::FalseyValueParser;
 use clap::{ArgAction, Args, Subcommand, ValueEnum};
-use hailmesh_sim::Policy;
 use hailmesh_sim::import::Area;
 use hailmesh_sim::report::Assertion;
+use hailmesh_sim::{Knowledge, Policy};
 use hailmesh_types::GeoPoint;
 
 const RUN_HELP: &str = "\
-SCENARIO is a folder with nodes.csv, edges.csv, requests.csv and vehicles.csv, a TOML file that
-describes a city, or `grid`: a synthetic downtown with 200 cars and 600 riders an hour. Requests and
-cars more than 5 km from every junction are left out for all policies, counted and shown; when most
-are, the files do not belong together and the run is refused.
+SCENARIO is one of these:
+  grid     a synthetic downtown with 200 cars and 600 riders an hour
+  a .map   the same cars and riders in the middle of a town that `hailmesh map import` has made
+  a folder requests.csv and vehicles.csv, with nodes.csv and edges.csv or with town.map
+  a .toml  a file that describes a city
+Requests and cars more than 5 km from every junction are left out for all policies, counted and shown;
+when most are, the files do not belong together and the run is refused.
 
 Policies: p2p (every car and every rider is a node of its own) and dispatchers that see everything:
   first-come            each request takes the nearest idle car at once
@@ -135,7 +138,7 @@ pub enum SimAction {
 /// `hailmesh sim run`.
 #[derive(Debug, Clone, Args)]
 pub struct SimRunArgs {
-    /// Scenario folder, TOML file, or `grid`.
+    /// Scenario folder, TOML file, map, or `grid`.
     #[arg(value_name = "SCENARIO")]
     pub scenario: String,
     /// Number of cars; several with commas. Without it all cars of the scenario.
@@ -157,6 +160,9 @@ pub struct SimRunArgs {
     /// Use one speed on all roads, km/h, 1 to 300.
     #[arg(long, value_name = "KMH", env = "HAILMESH_SIM_UNIFORM_SPEED", value_parser = speed)]
     pub uniform_speed: Option<f64>,
+    /// What nodes know of the roads; dispatchers know everything. Without it all that the scenario has.
+    #[arg(long, env = "HAILMESH_SIM_KNOWLEDGE", value_enum)]
+    pub knowledge: Option<NodeKnowledge>,
     /// The conditions of links and nodes.
     #[command(flatten)]
     pub conditions: Conditions,
@@ -223,6 +229,27 @@ pub struct Conditions {
     /// core.
     #[arg(long, value_name = "N", env = "HAILMESH_SIM_THREADS", value_parser = clap::value_parser!(u8).range(1..=64))]
     pub threads: Option<u8>,
+}
+
+/// What simulated nodes know of the roads.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum NodeKnowledge {
+    /// Nothing: they estimate by the straight line.
+    NoMap,
+    /// The streets; they learn speeds from their own rides.
+    Map,
+    /// The streets and their typical speeds.
+    MapWithSpeeds,
+}
+
+impl From<NodeKnowledge> for Knowledge {
+    fn from(knowledge: NodeKnowledge) -> Self {
+        match knowledge {
+            NodeKnowledge::NoMap => Self::NoMap,
+            NodeKnowledge::Map => Self::Map,
+            NodeKnowledge::MapWithSpeeds => Self::MapWithSpeeds,
+        }
+    }
 }
 
 /// One-way latency, milliseconds.

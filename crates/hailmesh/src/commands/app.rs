@@ -4,7 +4,8 @@ use std::path::Path;
 
 use hailmesh_api::types::{DoneJson, LinkJson, LinkRequestJson, MeJson, SavedPlaceJson};
 use hailmesh_node::home::Home;
-use hailmesh_node::roads::{SPEEDS_LIMIT, Speeds};
+use hailmesh_region::{PACK_LIMIT, Region};
+use hailmesh_roads::{SPEEDS_LIMIT, Speeds};
 
 use super::locate::locate;
 use super::node;
@@ -92,6 +93,7 @@ pub(super) async fn map(homes: &Homes, action: &MapAction, out: Output) -> Resul
     let (extract, speeds, target) = match action {
         MapAction::Import { extract, speeds, out } => (extract, speeds, out),
         MapAction::Save { name, place } => return save(homes, *name, place, out).await,
+        MapAction::Pack { file } => return pack(homes, file, out).await,
     };
     let target = target.clone().unwrap_or_else(|| homes.map());
     if target.is_dir() {
@@ -121,6 +123,20 @@ pub(super) async fn map(homes: &Homes, action: &MapAction, out: Output) -> Resul
         ));
     }
     out.remark(format!("{} places can be found by name; the map is {}", made.about.places, target.display()));
+    Ok(Exit::Ok)
+}
+
+async fn pack(homes: &Homes, file: &Path, out: Output) -> Result<Exit, Failure> {
+    let map = homes.map();
+    if file.canonicalize().is_ok_and(|file| map.canonicalize().is_ok_and(|map| map == file)) {
+        return Err(Failure::usage(format!("{}: this is the map itself; name another file", file.display())));
+    }
+    let region = Region::open(&map).await.map_err(Failure::failed)?;
+    let bytes = region.pack().await.map_err(Failure::failed)?.to_bytes();
+    let failed = |why: &dyn std::fmt::Display| Failure::failed(format!("{}: {why}", file.display()));
+    PACK_LIMIT.check(bytes.len() as u64).map_err(|error| failed(&error))?;
+    std::fs::write(file, &bytes).map_err(|error| failed(&error))?;
+    out.remark(format!("{} holds the town in {:.1} MB", file.display(), bytes.len() as f64 / 1e6));
     Ok(Exit::Ok)
 }
 

@@ -3,8 +3,9 @@
 use tokio_util::sync::CancellationToken;
 
 use crate::cli::{DemoArgs, Global};
-use crate::demo::{self, DemoConfig, Report, Scene};
+use crate::demo::{self, DemoConfig, Report, Scene, Streets};
 use crate::exit::{Exit, Failure};
+use crate::homes::Homes;
 use crate::output::{self, Output};
 use crate::signals::Signals;
 use crate::telemetry;
@@ -40,10 +41,11 @@ pub(super) async fn run(global: &Global, args: &DemoArgs, out: Output) -> Result
         "a city of {} drivers and {} riders: real nodes on loopback, minutes of driving take seconds",
         config.drivers, config.riders
     ));
+    let streets = streets(global, out).await;
     if config.rides.is_none() {
         out.remark("press Ctrl-C to end it");
     }
-    let report = demo::run(config.clone(), stop.clone(), |scene| show(&scene, out)).await?;
+    let report = demo::run_on(streets, config.clone(), stop.clone(), |scene| show(&scene, out)).await?;
     if out.json {
         out.document(&report)?;
     } else {
@@ -58,6 +60,20 @@ pub(super) async fn run(global: &Global, args: &DemoArgs, out: Output) -> Result
     // Without a number of rides the user ends the demo, which is no failure.
     let is_short = config.rides.is_some_and(|rides| report.rides_completed < rides);
     Ok(if is_short { Exit::Interrupted } else { Exit::Ok })
+}
+
+/// The streets of the user's map, or else a grid.
+async fn streets(global: &Global, out: Output) -> Streets {
+    let Some(map) = Homes::new(global).ok().map(|homes| homes.map()).filter(|map| map.exists()) else {
+        out.remark("it drives on a grid; after `hailmesh map import` on the streets of your town");
+        return Streets::default();
+    };
+    let streets = Streets::of_map(&map).await;
+    out.remark(match &streets {
+        Ok(_) => format!("it drives on the streets of {}", map.display()),
+        Err(why) => format!("it drives on a grid: {why}"),
+    });
+    streets.unwrap_or_default()
 }
 
 /// Prints a line for each event: on stdout, or on stderr beside JSON.

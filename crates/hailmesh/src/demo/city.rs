@@ -17,17 +17,11 @@ use hailmesh_types::GeoPoint;
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
-use super::DemoConfig;
 use super::meter::Meter;
 use super::slow_link::SlowLink;
+use super::{DemoConfig, Streets};
 use crate::exit::Failure;
 
-/// Times Square: the middle of the city.
-const CENTRE: (f64, f64) = (40.758, -73.9855);
-/// From street to street, degrees: some 170 to 220 m. `city.js` draws the same streets.
-pub(super) const BLOCK: f64 = 0.002;
-/// Blocks from the middle of the city to its edge: about 2 km.
-const BLOCKS: i32 = 9;
 /// Nodes started before it that a node dials.
 const DIALS: usize = 5;
 /// Nodes that start at a time: each start makes keys and opens ports.
@@ -43,25 +37,20 @@ pub(super) struct City {
     pub(super) drivers: Vec<NodeHandle>,
     pub(super) riders: Vec<NodeHandle>,
     pub(super) meter: Meter,
+    pub(super) streets: Streets,
     slow_links: Vec<SlowLink>,
-}
-
-/// A corner somewhere in the city.
-pub(super) fn place(rng: &mut ChaCha8Rng) -> GeoPoint {
-    let lat = CENTRE.0 + BLOCK * f64::from(rng.random_range(-BLOCKS..=BLOCKS));
-    let lon = CENTRE.1 + BLOCK * f64::from(rng.random_range(-BLOCKS..=BLOCKS));
-    GeoPoint::from_degrees(lat, lon).expect("the city lies on the globe")
 }
 
 impl City {
     /// Starts all nodes, connects them, and waits until every rider sees a driver.
-    pub(super) async fn start(config: &DemoConfig) -> Result<Self, Failure> {
+    pub(super) async fn start(config: &DemoConfig, streets: Streets) -> Result<Self, Failure> {
         let mut rng = ChaCha8Rng::seed_from_u64(config.seed);
         let (drivers, riders) = (usize::from(config.drivers), usize::from(config.riders));
         let mut city = Self {
             drivers: Vec::with_capacity(drivers),
             riders: Vec::with_capacity(riders),
             meter: Meter::default(),
+            streets,
             slow_links: Vec::new(),
         };
         let mut started = 0;
@@ -74,7 +63,7 @@ impl City {
                 let starting = Starting {
                     role: *role,
                     home,
-                    at: place(&mut rng),
+                    at: city.streets.place(&mut rng),
                     bootstrap: some(&mut rng, &addresses),
                     tap: city.meter.tap(started),
                     links: config.latency_ms.map(|(least, most)| (least..=most, links(config.seed, started))),
@@ -83,6 +72,9 @@ impl City {
                 starting.start()
             });
             for (role, node, address, slow_link) in try_join_all(starts.collect::<Vec<_>>()).await? {
+                if let Some(travel) = city.streets.travel() {
+                    node.use_travel_time(travel).await.map_err(Failure::failed)?;
+                }
                 addresses.push(address);
                 city.slow_links.extend(slow_link);
                 match role {

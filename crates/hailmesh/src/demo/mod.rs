@@ -6,6 +6,7 @@
 //! What nodes do is not simulated at all.
 //!
 //! * `city`: starts the nodes and connects each with a few others;
+//! * `streets`: the user's map, or a grid;
 //! * `people`: what drivers and riders do;
 //! * `audit`: collects every receipt of both sides and looks for double bookings without
 //!   trusting any node;
@@ -20,6 +21,7 @@ mod figures;
 mod meter;
 mod people;
 mod slow_link;
+mod streets;
 mod watch;
 
 use std::path::PathBuf;
@@ -34,6 +36,7 @@ use tokio_util::sync::CancellationToken;
 pub use audit::Audit;
 pub use figures::{Delivery, Gossip, Percentiles, Report};
 pub use meter::Audience;
+pub use streets::Streets;
 
 use city::City;
 use figures::Settling;
@@ -120,16 +123,29 @@ pub enum Scene {
 pub async fn run(
     config: DemoConfig,
     stop: CancellationToken,
+    tell: impl FnMut(Scene),
+) -> Result<Report, Failure> {
+    run_on(Streets::default(), config, stop, tell).await
+}
+
+/// [`run`] on other streets than the grid.
+///
+/// # Errors
+/// As [`run`].
+pub async fn run_on(
+    streets: Streets,
+    config: DemoConfig,
+    stop: CancellationToken,
     mut tell: impl FnMut(Scene),
 ) -> Result<Report, Failure> {
     let begun = Instant::now();
     let now_ms = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or_default();
     let since = Timestamp::from_millis(now_ms).ok();
     let city = tokio::select! {
-        city = City::start(&config) => Arc::new(city?),
+        city = City::start(&config, streets.clone()) => Arc::new(city?),
         () = stop.cancelled() => return Err(Failure::new(crate::exit::Exit::Interrupted, "")),
     };
-    let watch = Watch::new(&config);
+    let watch = Watch::new(&config, streets);
     // A machine without a free port has a demo without a picture.
     let url = if config.is_watched { Arc::clone(&watch).serve().await.ok() } else { None };
     tell(Scene::Open { nodes: city.nodes().count(), took: begun.elapsed(), watch: url });

@@ -8,7 +8,7 @@ use std::time::Duration;
 use hailmesh_api::types::Money;
 use hailmesh_market::{Answer, Command, Completion, Doubt, Event, RideId, RideView, Wish};
 use hailmesh_node::{EventItem, NodeEvent, NodeHandle};
-use hailmesh_types::{AgreementId, Class, Features, GeoPoint, Private, Seats, Text};
+use hailmesh_types::{AgreementId, Class, Features, Private, Seats, Text};
 use hailmesh_wire::{Receipt, RideState};
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
@@ -17,7 +17,7 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::city::{BLOCK, City, place};
+use super::city::City;
 use super::watch::Watch;
 use super::{DemoConfig, Scene};
 
@@ -132,14 +132,14 @@ impl Stage {
     async fn drive(&self, number: usize) {
         let node = &self.city.drivers[number];
         let mut rng = self.rng(number as u64);
-        let mut at = place(&mut rng);
+        let mut at = self.city.streets.place(&mut rng);
         let mut events = node.events(None);
         self.watch.drive(number, at, Duration::ZERO, false);
         loop {
             let next = timeout(Duration::from_millis(rng.random_range(WANDER)), events.next()).await;
             let ride = match next {
                 Err(_) => {
-                    at = near(&mut rng, at);
+                    at = self.city.streets.near(&mut rng, at);
                     self.watch.drive(number, at, Duration::from_secs(2), false);
                     // This fails only when the node ends.
                     let _ = node.command(Command::Move(Private(at))).await;
@@ -153,6 +153,7 @@ impl Stage {
                 tracing::warn!(driver = number, %ride, why, "a driver of the demo gave up");
                 let _ = node.command(Command::Cancel(ride)).await;
             }
+            at = self.watch.goal(number).unwrap_or(at);
         }
     }
 
@@ -200,11 +201,11 @@ impl Stage {
     }
 
     async fn ride(&self, rider: usize, node: &NodeHandle, rng: &mut ChaCha8Rng) -> Result<(), String> {
-        let from = place(rng);
+        let from = self.city.streets.place(rng);
         self.watch.wait(rider, Some(from));
         let wish = Wish {
             from: Private(from),
-            to: Some(Private(place(rng))),
+            to: Some(Private(self.city.streets.place(rng))),
             max_fare: None,
             class: Class::STANDARD,
             party: Seats::ONE,
@@ -320,12 +321,6 @@ async fn reach(
     } else {
         Err(format!("the ride is {} after {} s", view.state, STEP.as_secs()))
     }
-}
-
-/// A step to the next corner.
-fn near(rng: &mut ChaCha8Rng, at: GeoPoint) -> GeoPoint {
-    let step = |rng: &mut ChaCha8Rng| BLOCK * f64::from(rng.random_range(-1..=1));
-    GeoPoint::from_degrees(at.lat() + step(rng), at.lon() + step(rng)).unwrap_or(at)
 }
 
 fn reasons(view: &RideView) -> String {

@@ -4,13 +4,16 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use axum::extract::State;
+use axum::extract::{Path, State};
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use axum::{Json, Router};
+use hailmesh_region::unpacked;
 use hailmesh_types::GeoPoint;
 use serde_json::{Value, json};
 
-use super::{DemoConfig, Scene};
+use super::{DemoConfig, Scene, Streets};
 use crate::{output, page};
 
 /// Agreements that the page lists.
@@ -23,22 +26,25 @@ const CALM: u32 = 6;
 /// A car on its way.
 #[derive(Debug)]
 struct Car {
-    from: GeoPoint,
-    to: GeoPoint,
+    /// At least one point.
+    line: Vec<GeoPoint>,
     since: Instant,
     takes: Duration,
     is_busy: bool,
 }
 
 impl Car {
-    /// Cars drive along the streets: first north or south, then east or west.
-    fn at(&self, now: Instant) -> (f64, f64) {
+    fn at(&self, now: Instant) -> GeoPoint {
         let part = now.duration_since(self.since).as_secs_f64() / self.takes.as_secs_f64().max(0.001);
-        let (lat, lon) = (self.to.lat() - self.from.lat(), self.to.lon() - self.from.lon());
-        let way = part.min(1.0) * (lat.abs() + lon.abs());
-        let north = way.min(lat.abs());
-        let east = (way - north).clamp(0.0, lon.abs());
-        (self.from.lat() + north * lat.signum(), self.from.lon() + east * lon.signum())
+        let legs = || self.line.windows(2).map(|leg| (leg[0], leg[1], leg[0].distance_m(leg[1])));
+        let mut left = part * legs().map(|(_, _, metres)| metres).sum::<f64>();
+        for (from, to, metres) in legs() {
+            if left < metres {
+                return from.part_way_to(to, left / metres);
+            }
+            left -= metres;
+        }
+        self.line[self.line.len() - 1]
     }
 }
 
@@ -55,18 +61,21 @@ struct Seen {
 
 /// What can be seen of the city.
 #[derive(Debug)]
-pub(super) struct Watch(Mutex<Seen>);
+pub(super) struct Watch {
+    seen: Mutex<Seen>,
+    streets: Streets,
+}
 
 impl Watch {
-    pub(super) fn new(config: &DemoConfig) -> Arc<Self> {
+    pub(super) fn new(config: &DemoConfig, streets: Streets) -> Arc<Self> {
         let mut seen = Seen::default();
         seen.cars.resize_with(config.drivers.into(), || None);
         seen.waiting.resize(config.riders.into(), None);
-        Arc::new(Self(Mutex::new(seen)))
+        Arc::new(Self { seen: Mutex::new(seen), streets })
     }
 
     fn with<T>(&self, look: impl FnOnce(&mut Seen) -> T) -> T {
-        look(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        look(&mut self.seen.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// How long people take for something.
@@ -80,10 +89,14 @@ impl Watch {
         self.with(|seen| {
             let Some(car) = seen.cars.get_mut(driver) else { return };
             let now = Instant::now();
-            let here = car.as_ref().map(|car| car.at(now));
-            let from = here.and_then(|(lat, lon)| GeoPoint::from_degrees(lat, lon).ok()).unwrap_or(to);
-            *car = Some(Car { from, to, since: now, takes, is_busy });
+            let from = car.as_ref().map_or(to, |car| car.at(now));
+            *car = Some(Car { line: self.streets.route(from, to), since: now, takes, is_busy });
         });
+    }
+
+    /// Where a car has driven last.
+    pub(super) fn goal(&self, driver: usize) -> Option<GeoPoint> {
+        self.with(|seen| seen.cars.get(driver)?.as_ref()?.line.last().copied())
     }
 
     /// A rider waits at a place, or not any more.
@@ -115,7 +128,6 @@ impl Watch {
         self.with(|seen| {
             let now = Instant::now();
             seen.asked_at = Some(now);
-            let point = |(lat, lon): (f64, f64)| json!({ "lat": lat, "lon": lon });
             let cars = seen.cars.iter().flatten().map(|car| {
                 let mut at = point(car.at(now));
                 at["busy"] = car.is_busy.into();
@@ -125,7 +137,7 @@ impl Watch {
             settle.sort_unstable();
             json!({
                 "cars": cars.collect::<Vec<_>>(),
-                "waiting": seen.waiting.iter().flatten().map(|at| point((at.lat(), at.lon()))).collect::<Vec<_>>(),
+                "waiting": seen.waiting.iter().flatten().copied().map(point).collect::<Vec<_>>(),
                 "riders": seen.waiting.len(),
                 "agreed": seen.agreed,
                 "completed": seen.completed,
@@ -138,7 +150,31 @@ impl Watch {
     /// Serves the page on this machine, and returns its address.
     pub(super) async fn serve(self: Arc<Self>) -> std::io::Result<String> {
         let now = get(async |State(watch): State<Arc<Self>>| Json(watch.now()));
-        page::serve("city.html", Router::new().route("/city.json", now).with_state(self)).await
+        let data = Router::new()
+            .route("/city.json", now)
+            .route("/town.json", get(town))
+            .route("/v1/map/squares/{level}/{x}/{y}", get(tile));
+        page::serve("city.html", data.with_state(self)).await
+    }
+}
+
+fn point(at: GeoPoint) -> Value {
+    json!({ "lat": at.lat(), "lon": at.lon() })
+}
+
+/// What the page shows of a map; null without one.
+async fn town(State(watch): State<Arc<Watch>>) -> Json<Option<Value>> {
+    let corners: Vec<Value> = watch.streets.corners().iter().copied().map(point).collect();
+    let region = watch.streets.region();
+    Json(region.map(|region| json!({ "corners": corners, "attribution": region.about().attribution })))
+}
+
+async fn tile(State(watch): State<Arc<Watch>>, Path((level, x, y)): Path<(u8, u32, u32)>) -> Response {
+    let Some(region) = watch.streets.region() else { return StatusCode::NOT_FOUND.into_response() };
+    match region.square(level, x, y).await {
+        Ok(Some(tile)) => ([(header::CONTENT_TYPE, "application/json")], unpacked(&tile)).into_response(),
+        Ok(None) => StatusCode::NO_CONTENT.into_response(),
+        Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
     }
 }
 
@@ -151,11 +187,15 @@ mod tests {
         let point = |lat, lon| GeoPoint::from_degrees(lat, lon).unwrap();
         let since = Instant::now();
         let takes = Duration::from_secs(3);
-        let car = Car { from: point(1.0, 1.0), to: point(0.0, 3.0), since, takes, is_busy: false };
-        let at = |seconds| car.at(since + Duration::from_secs(seconds));
-        assert_eq!(at(0), (1.0, 1.0));
-        assert!((at(1).0).abs() < 1e-9 && (at(1).1 - 1.0).abs() < 1e-9);
-        assert!((at(2).1 - 2.0).abs() < 1e-9);
-        assert_eq!(at(9), (0.0, 3.0));
+        let line = Streets::default().route(point(0.01, 0.01), point(0.0, 0.03));
+        let car = Car { line, since, takes, is_busy: false };
+        let places =
+            [point(0.01, 0.01), point(0.0, 0.01), point(0.0, 0.02), point(0.0, 0.03), point(0.0, 0.03)];
+        for (seconds, place) in (0..).zip(places) {
+            assert!(
+                car.at(since + Duration::from_secs(seconds)).distance_m(place) < 1.0,
+                "after {seconds} s"
+            );
+        }
     }
 }

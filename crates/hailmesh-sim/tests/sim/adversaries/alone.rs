@@ -1,7 +1,7 @@
 //! Every behaviour alone in a small city: the attack took place, honest people got what they were
 //! promised, and attackers that contradicted themselves were exposed.
 
-use hailmesh_sim::adversary::{Behaviour, Exposure, SHOWN, TOLD};
+use hailmesh_sim::adversary::{Behaviour, DRIVEN, Exposure, SHOWN, TOLD};
 use hailmesh_sim::city::{City, Report};
 
 /// A few drivers, a few riders, some attackers.
@@ -19,6 +19,10 @@ fn check(behaviour: Behaviour, report: &Report) {
     let met = tally.met_with(behaviour.met_with());
     assert!(met > 0, "no honest node met {behaviour}: {tally:?}");
     assert_eq!(tally.met_with(&[TOLD]), 0, "{behaviour} learned a name");
+    assert_eq!(tally.met_with(&[DRIVEN]), 0, "{behaviour} got its ride");
+    if matches!(behaviour, Behaviour::ZeroMetres | Behaviour::OtherDestination) {
+        assert!(tally.met_with(&["asked with BOARDED"]) > 0, "{behaviour} never reached a car: {tally:?}");
+    }
     // A driver that agrees and vanishes does not learn where to come. These go on talking.
     if !matches!(behaviour, Behaviour::Collector | Behaviour::LyingStatus) {
         assert_eq!(tally.met_with(&[SHOWN]), 0, "{behaviour} learned a place");
@@ -109,6 +113,8 @@ alone! {
     a_forged_cosign = ForgedCosign;
     contradictory_releases = ContradictoryReleases;
     a_counter_offer_above_the_tariff = BaitCounter;
+    a_ride_of_no_length = ZeroMetres;
+    another_destination = OtherDestination;
 }
 
 /// The attacks on the form of signatures once more, against real ones.

@@ -2,6 +2,8 @@
 
 use std::fmt::Write as _;
 
+use clap::ValueEnum as _;
+
 use crate::cli::sim::{Conditions, Latency, Signatures, SimRunArgs, SimScaleArgs};
 
 /// The command for these fleets, seeds and policies of a run, with everything that the
@@ -17,6 +19,9 @@ pub(super) fn command(args: &SimRunArgs, fleets: &[u32], seeds: &[u64], policies
     if let Some(kmh) = args.uniform_speed {
         // Writing to a String cannot fail.
         let _ = write!(line, " --uniform-speed {kmh}");
+    }
+    if let Some(knowledge) = args.knowledge.and_then(|knowledge| knowledge.to_possible_value()) {
+        let _ = write!(line, " --knowledge {}", knowledge.get_name());
     }
     line + &conditions(&args.conditions)
 }

@@ -13,7 +13,8 @@ use hailmesh_sim::city::settings::RunError;
 use hailmesh_sim::city::{self, Settings, Violation};
 use hailmesh_sim::policy::P2P_ALIASES;
 use hailmesh_sim::report::{self, Column, Curves, Failed, Figures, Group, Map, Replay, Report, Summary};
-use hailmesh_sim::{Policy, RunOutcome, Scenario};
+use hailmesh_sim::{Knowledge, Policy, RunOutcome, Scenario};
+use serde::Serialize;
 
 use super::{machine, progress, replay, scenario};
 use crate::cli::Cli;
@@ -33,6 +34,16 @@ pub(super) struct Case {
 pub(super) const REPLAY: &str = "replay.json";
 /// The largest fleet of the synthetic city.
 const FLEET_MAX: u32 = 1_000_000;
+
+/// What `--json` prints.
+#[derive(Serialize)]
+struct Printed<'a> {
+    #[serde(flatten)]
+    summary: &'a Summary,
+    /// What nodes knew of the roads; missing if only dispatchers ran.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    knowledge: Option<Knowledge>,
+}
 
 /// The common parts of all runs of a command.
 struct Bench<'a> {
@@ -57,11 +68,18 @@ pub(super) fn run(args: &SimRunArgs, out: Output) -> Result<Exit, Failure> {
     }
     let mut files = args.out.as_deref().map(Files::create).transpose()?;
     let mut scenario = scenario::load(&args.scenario, args.uniform_speed, out)?;
+    if let Some(knowledge) = args.knowledge {
+        scenario = scenario.with_knowledge(knowledge.into()).map_err(|error| {
+            Failure::usage(error)
+                .hint("a grid has a map with one_way = true; `map import --speeds` adds speeds")
+        })?;
+    }
+    let knowledge = policies.contains(&Policy::PeerToPeer).then(|| scenario.roads.knowledge());
     let all = u32::try_from(scenario.vehicles.len()).unwrap_or(u32::MAX);
     // A synthetic city has as many cars as you want: further ones start where the others do.
     // Whole copies of the list keep the cars of smaller fleets the same.
     let most = args.fleet.iter().copied().max().unwrap_or_default();
-    if args.scenario == scenario::GRID && (all..=FLEET_MAX).contains(&most) {
+    if scenario::is_synthetic(&args.scenario) && (all..=FLEET_MAX).contains(&most) {
         scenario.vehicles = scenario.vehicles.repeat(most.div_ceil(all) as usize);
     }
     let scenario = Arc::new(scenario);
@@ -112,14 +130,16 @@ pub(super) fn run(args: &SimRunArgs, out: Output) -> Result<Exit, Failure> {
         runs,
     };
     if out.json {
-        out.document(&summary)?;
+        out.document(&Printed { summary: &summary, knowledge })?;
     } else {
         print(&summary, out)?;
+        knowledge.map(|knowledge| out.line(format!("nodes had {knowledge}"))).transpose()?;
     }
     let failed: Vec<Failed> = args.assertions.iter().flat_map(|one| one.judge(&summary.runs)).collect();
     if let (Some(files), Some(replay)) = (files, replay) {
         let command = replay::command(args, &fleets, &seeds, &names);
-        let settings = described(args);
+        let mut settings = described(args);
+        settings.extend(knowledge.map(|knowledge| ("nodes had".to_owned(), knowledge.to_string())));
         files.report(&Report { summary, command, settings, curves, map }, &replay, out)?;
     }
     bench.verdict(&broken, &failed, &seeds, &names)

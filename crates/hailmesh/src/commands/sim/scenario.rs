@@ -5,12 +5,14 @@ use std::io::BufReader;
 use std::path::{Path, PathBuf};
 
 use hailmesh_node::config::expand_home;
-use hailmesh_node::home::{open_within, read_within};
-use hailmesh_sim::Scenario;
+use hailmesh_node::home::{MAP_FILE, open_within, read_within};
+use hailmesh_roads::Network;
+use hailmesh_sim::city::Settings;
 use hailmesh_sim::scenario::{
     DESCRIPTION_LIMIT, Description, EDGES, Files, GridCity, NODES, REQUESTS, ScenarioError, Source,
     TABLE_LIMIT, VEHICLES,
 };
+use hailmesh_sim::{Junction, Roads, Scenario};
 use hailmesh_types::plain_text;
 
 use crate::exit::{Exit, Failure};
@@ -44,12 +46,45 @@ fn find(name: &str, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Failure>
     if is_toml {
         return described(path, name, uniform_speed_kmh);
     }
-    let found = if path.exists() { "is neither a folder nor a .toml file" } else { "does not exist" };
+    if is_synthetic(name) && path.exists() {
+        let map = read_map(path)?;
+        let downtown = hailmesh_roads::Roads::new(map.clone(), mean_kmh()).downtown(0.0);
+        let roads = roads_of(map, uniform_speed_kmh)?;
+        let centre = downtown.first().copied().unwrap_or_else(|| roads.point(Junction(0)));
+        let scenario = GridCity::default().generate_on(roads, centre).map_err(bad)?;
+        return Ok(Scenario { name: name.to_owned(), ..scenario });
+    }
+    let found =
+        if path.exists() { "is neither a folder nor a .toml file nor a .map" } else { "does not exist" };
     Err(Failure::new(
         Exit::BadConfig,
-        format!("scenario \"{name}\" {found}: expected a scenario folder, a .toml file or {GRID}"),
+        format!("scenario \"{name}\" {found}: expected a scenario folder, a .toml file, a .map or {GRID}"),
     )
     .hint("`hailmesh sim run grid` needs no data; `hailmesh sim run --help` says what a folder holds"))
+}
+
+/// Whether the cars and riders of a scenario are made up.
+pub(super) fn is_synthetic(name: &str) -> bool {
+    let path = expand_home(Path::new(name));
+    name == GRID || !path.is_dir() && path.extension().is_some_and(|end| end.eq_ignore_ascii_case("map"))
+}
+
+fn mean_kmh() -> u16 {
+    Settings::default().node.speed_kmh
+}
+
+fn read_map(path: &Path) -> Result<Network, Failure> {
+    let roads = async { crate::map::roads_of(path).await.map(|(_, network)| network) };
+    tokio::runtime::Handle::current().block_on(roads).map_err(|why| Failure::new(Exit::BadConfig, why))
+}
+
+fn roads_of(map: Network, uniform_speed_kmh: Option<f64>) -> Result<Roads, Failure> {
+    let roads = Roads::of_map(map, mean_kmh());
+    let roads = match uniform_speed_kmh {
+        Some(kmh) => roads.and_then(|roads| roads.with_uniform_speed(kmh)),
+        None => roads,
+    };
+    roads.map_err(|error| bad(error.into()))
 }
 
 /// The failure for a wrong scenario, with its exit code.
@@ -72,18 +107,23 @@ fn folder(path: &Path, shown: &str, uniform_speed_kmh: Option<f64>) -> Result<Sc
             Ok(file) => Ok(BufReader::new(file)),
             Err(error) => {
                 Err(Failure::new(Exit::BadConfig, format!("{}: {error}", one_line(&path.to_string_lossy())))
-                    .hint(format!("a scenario folder holds {NODES}, {EDGES}, {REQUESTS} and {VEHICLES}")))
+                    .hint(format!("a scenario folder holds {NODES}, {EDGES}, {REQUESTS} and {VEHICLES}; {MAP_FILE} can replace the first two")))
             }
         }
     };
+    let whole = fs::canonicalize(path).unwrap_or_else(|_| path.to_path_buf());
+    let name = whole.file_name().map_or_else(|| shown.into(), |name| name.to_string_lossy());
+    if !path.join(NODES).exists() && path.join(MAP_FILE).exists() {
+        let (requests, vehicles) = (open(REQUESTS)?, open(VEHICLES)?);
+        let roads = roads_of(read_map(&path.join(MAP_FILE))?, uniform_speed_kmh)?;
+        return Scenario::on_roads(&name, &one_line(shown), roads, requests, vehicles).map_err(bad);
+    }
     let files = Files {
         nodes: open(NODES)?,
         edges: open(EDGES)?,
         requests: open(REQUESTS)?,
         vehicles: open(VEHICLES)?,
     };
-    let whole = fs::canonicalize(path).unwrap_or_else(|_| path.to_path_buf());
-    let name = whole.file_name().map_or_else(|| shown.into(), |name| name.to_string_lossy());
     Scenario::from_files(&name, &one_line(shown), files, uniform_speed_kmh).map_err(bad)
 }
 

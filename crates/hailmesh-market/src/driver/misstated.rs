@@ -1,0 +1,118 @@
+//! A driver compares the places that a rider opens with what it has asked for (P9.8).
+//!
+//! A fixed fare rests on the rider's own figures. No road is shorter than the great circle, so a smaller `dist`
+//! is a lie by every map, and so is a place outside its cell. Only that ends a ride or changes a bill. Where two
+//! maps merely differ, the driver is told.
+
+use hailmesh_types::{Amount, Cell, Duration, GeoPoint, Money};
+use hailmesh_wire::{EndReason, FareKind, tariff_of};
+
+use super::Driver;
+use crate::command::Completion;
+use crate::exchange::Responder;
+use crate::handshake::DriverEvent;
+use crate::matching::RIDE_MAX_M;
+use crate::output::Event;
+use crate::ride::{Agreement, EndingTerms};
+use crate::shared::Shared;
+
+/// How far a pickup and a destination may lie outside their cells, metres.
+const PICKUP_OUTSIDE_M: f64 = 100.0;
+const DROP_OUTSIDE_M: f64 = 1_000.0;
+/// How far `dist` may be below the great circle, for rounding, metres.
+const ROUNDING_M: f64 = 10.0;
+/// How far a car may stand from a destination that it was never shown, metres.
+const PARKED_M: f64 = 500.0;
+/// For so long after boarding the car is still at the pickup. Ending later would give a rider who holds back its
+/// destination a free ride.
+const AT_THE_KERB: Duration = Duration::from_secs(30);
+/// The driver is told of a fare below this many quarters of its own estimate.
+const LOW_QUARTERS: u64 = 3;
+
+impl Driver {
+    /// Checks newly opened places. Returns whether that has ended the ride.
+    pub(crate) fn end_if_misstated(&mut self, shared: &mut Shared) -> bool {
+        let slot = self.slot_ref(self.lane.slot);
+        let Some(one) = shared.agreements.get_mut(&slot).filter(|one| one.is_firm()) else { return false };
+        if !std::mem::take(&mut one.has_new_place) {
+            return false;
+        }
+        let one = one.clone();
+        let (name, is_misstated) = (shared.name_of(one.bound.ride), is_misstated(&one));
+        if !is_misstated || one.boarded_at.is_some_and(|at| shared.now > at + AT_THE_KERB) {
+            if let Some(text) = warning(shared, &one, is_misstated) {
+                shared.notify(Event::Notice(format!("{name}: {text}")));
+            }
+            return false;
+        }
+        shared.notify(Event::Notice(format!(
+            "{name}: the rider asked for a shorter or another ride than this one, so your node has ended it: do \
+             not drive, nobody owes anything"
+        )));
+        let mut event = DriverEvent::Cancel;
+        if one.is_boarded() {
+            // After boarding only a bill leads to an end (P6.18). It is for nothing.
+            let all = one.owed(shared.now, None);
+            let free = Completion { dist_m: Some(0), discount: Some(all), ..Completion::default() };
+            // It fails if the driver has sent all its bills; then one is there.
+            let _ = self.complete(shared, one.bound.ride, free);
+            event = DriverEvent::EndAlone;
+        }
+        let terms = EndingTerms { reason: EndReason::PlaceMismatch, ..EndingTerms::default() };
+        self.apply_with(shared, &mut Responder::none(), slot.key, event, None, terms);
+        true
+    }
+}
+
+/// Whether the opened places contradict the REQUEST.
+fn is_misstated(one: &Agreement) -> bool {
+    let request = one.request.body();
+    let is_outside = |cell: Cell, place: GeoPoint, by_m: f64| cell.bounds(place).lower_m > by_m;
+    let Some(pickup) = one.pickup().map(|pickup| pickup.point) else { return false };
+    is_outside(request.pickup_cell, pickup, PICKUP_OUTSIDE_M)
+        || request.drop_cell.zip(one.destination()).is_some_and(|(cell, drop)| {
+            is_outside(cell, drop, DROP_OUTSIDE_M) || is_beyond(one, pickup.distance_m(drop) - ROUNDING_M)
+        })
+}
+
+fn is_beyond(one: &Agreement, metres: f64) -> bool {
+    f64::from(one.request.body().dist) < metres.min(f64::from(RIDE_MAX_M))
+}
+
+/// The fare of the ride to a place by this node's estimate and by the rider's figures, and this node's metres.
+fn fares(shared: &Shared, one: &Agreement, to: GeoPoint) -> Option<(Amount, Amount, u32)> {
+    let (request, tariff) = (one.request.body(), tariff_of(one.offer.body())?);
+    let (dist_m, time) = shared.estimate_ride(one.pickup()?.point, to, request.class);
+    let fare = |dist_m, time| tariff.fare(dist_m, time, Duration::ZERO).ok().map(|fare| fare.total);
+    Some((fare(dist_m, time)?, fare(request.dist, request.ride_time)?, dist_m))
+}
+
+fn warning(shared: &Shared, one: &Agreement, is_misstated: bool) -> Option<String> {
+    let (own, stated, dist_m) = fares(shared, one, one.destination()?)?;
+    let more = Money { amount: own.saturating_sub(stated), currency: one.bound.currency };
+    let km = |metres: u32| f64::from(metres) / 1_000.0;
+    let (own_km, stated_km) = (km(dist_m), km(one.request.body().dist));
+    let facts =
+        format!("this ride is about {own_km:.1} km, and the rider's node has stated {stated_km:.1} km");
+    if is_misstated && own > stated {
+        Some(format!("{facts}, which cannot be true: your bill will ask for {more} more"))
+    } else {
+        (stated.minor() * 4 < own.minor() * LOW_QUARTERS).then(|| {
+            format!("{facts}: by your tariff it is worth {more} more, which you can ask for as an extra")
+        })
+    }
+}
+
+/// What a fixed fare lacks, if the ride was misstated. Without an opened destination, the car's place counts.
+pub(super) fn shortfall(shared: &Shared, one: &Agreement) -> Option<Amount> {
+    let pickup = one.pickup().filter(|_| one.accept.body().fare_kind == FareKind::Fixed)?.point;
+    let to = match one.destination() {
+        Some(drop) => Some(drop).filter(|_| is_misstated(one)),
+        None => {
+            let here = shared.here.filter(|here| one.boarded_at.is_some_and(|at| here.at > at));
+            here.map(|here| *here.point.expose())
+                .filter(|to| is_beyond(one, pickup.distance_m(*to) - PARKED_M))
+        }
+    };
+    fares(shared, one, to?).map(|(own, stated, _)| own.saturating_sub(stated))
+}

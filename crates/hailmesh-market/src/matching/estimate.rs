@@ -1,0 +1,76 @@
+//! A node's own estimates of drives and rides: its [`TravelTime`](super::TravelTime), corrected by its
+//! [`Pace`].
+
+use hailmesh_types::{Cell, Class, Duration, GeoPoint, Resolution};
+use hailmesh_wire::Outcome;
+
+use super::{DETOUR, DRIVE_MAX, Pace, Spot, StraightLine, least_ride_time, ride_length, rounded_up};
+use crate::journal::SlotRef;
+use crate::shared::Shared;
+
+/// The greatest length and time that a REQUEST can state (P4.5).
+pub(crate) const RIDE_MAX_M: u32 = 500_000;
+const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
+/// A node that starts, or gets a new map, learns from so many of its last rides. Each costs a route.
+const RELEARNED: usize = 64;
+
+impl Shared {
+    /// The expected drive of a vehicle.
+    pub(crate) fn drive_by(&self, class: Class, from: Spot, to: Spot) -> Duration {
+        let time = self.travel.drive_by(class, from, to);
+        // The longest drive stands for all that are too long.
+        if time < DRIVE_MAX { self.pace.correct(self.now, time).min(DRIVE_MAX) } else { time }
+    }
+
+    /// The expected drive of this node's vehicle from one cell to another.
+    pub(crate) fn drive(&self, from: Cell, to: Cell) -> Duration {
+        self.drive_by(self.class, Spot::Cell(from), Spot::Cell(to))
+    }
+
+    /// P14.6: the same, rounded up to 30 s.
+    pub(crate) fn eta(&self, from: Cell, to: Cell) -> Duration {
+        rounded_up(self.drive(from, to))
+    }
+
+    /// The expected length in metres and time of a ride (P4.5).
+    pub(crate) fn estimate_ride(&self, from: GeoPoint, to: GeoPoint, class: Class) -> (u32, Duration) {
+        let speed_kmh = self.config.speed_kmh;
+        if let Some((dist_m, time)) = self.travel.ride(from, to, class) {
+            // A driver without a map knows of no motorway, and must not take the time for a lie.
+            let (pickup, drop) = (Cell::at(from, Resolution::PICKUP), Cell::at(to, Resolution::TOPIC));
+            let least = least_ride_time(&StraightLine { speed_kmh }, pickup, drop);
+            return (dist_m.clamp(1, RIDE_MAX_M), self.pace.correct(self.now, time).max(least).min(RIDE_MAX));
+        }
+        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most half the globe")]
+        let dist_m = ((from.distance_m(to) * DETOUR).ceil() as u32).clamp(1, RIDE_MAX_M);
+        let drive = self.travel.drive(Spot::Point(from), Spot::Point(to));
+        if drive < DRIVE_MAX {
+            return (dist_m, drive);
+        }
+        // The travel time stops at the longest drive to a pickup, so a longer ride is estimated here.
+        (dist_m, ride_length(dist_m, Duration::ZERO, speed_kmh).min(RIDE_MAX))
+    }
+
+    /// Learns from a ride that has ended, if both sides have signed it as agreed.
+    pub(crate) fn learn_from(&mut self, slot: SlotRef) -> Option<()> {
+        let one = self.agreements.get(&slot).filter(|_| self.travel.learns())?;
+        let ended = one.ended.filter(|ended| ended.outcome == Outcome::Completed)?;
+        let bill = one.complete.as_ref().map(|bill| bill.body()).filter(|bill| !bill.amended)?;
+        let (from, to) = (one.pickup()?.point, one.destination()?);
+        let (_, expected) = self.travel.ride(from, to, one.request.body().class)?;
+        let boarded = one.boarded_at?;
+        self.pace.learn(boarded, expected, Duration::between(boarded, bill.issued.min(ended.at)));
+        Some(())
+    }
+
+    /// Learns anew from the last rides of the journal.
+    pub(crate) fn relearn(&mut self) {
+        self.pace = Pace::default();
+        let ridden = self.agreements.values().filter_map(|one| Some((one.boarded_at?, one.slot())));
+        let mut ridden: Vec<_> = ridden.collect();
+        ridden.sort_unstable();
+        for (_, slot) in &ridden[ridden.len().saturating_sub(RELEARNED)..] {
+            self.learn_from(*slot);
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! Estimates of a ride: between nodes with different maps, from a rider who lies (P9.8), and after rides that took
+//! longer than the map said.
+
+use std::sync::Arc;
+
+use hailmesh_market::matching::{Spot, TravelTime};
+use hailmesh_market::{Command, Completion, Doubt, RideId};
+use hailmesh_types::{Amount, Cell, Class, Duration, GeoPoint, Resolution};
+use hailmesh_wire::{
+    Boarded, Complete, EndReason, FrameContent, Receipt, Reject, RejectReason, Request, RideState, Signed,
+    Void,
+};
+
+use crate::matching::off;
+use crate::ride::{Pair, changed};
+use crate::scenarios::{HERE, NEAR, board, complete, receipt};
+use crate::world::*;
+
+/// Roads that are so many times the great circle, with so many seconds for each kilometre of it.
+struct Map(f64, f64);
+
+/// A changed node.
+const LIAR: Map = Map(0.0, 0.0);
+const PLAIN: Map = Map(1.3, 240.0);
+
+impl TravelTime for Map {
+    fn drive(&self, _: Spot, _: Spot) -> Duration {
+        Duration::from_secs(60)
+    }
+
+    fn ride(&self, from: GeoPoint, to: GeoPoint, _: Class) -> Option<(u32, Duration)> {
+        let metres = from.distance_m(to);
+        Some(((metres * self.0).ceil() as u32, Duration::from_millis((metres * self.1) as u32)))
+    }
+
+    fn learns(&self) -> bool {
+        true
+    }
+}
+
+fn give(world: &mut World, name: Name, map: Option<Map>) {
+    if let Some(map) = map {
+        world.hosts[name].market.as_mut().unwrap().set_travel_time(Arc::new(map));
+    }
+}
+
+fn book(world: &mut World, driver: Name, rider: Name, to: &str) -> (RideId, RideId) {
+    let ride = world.ask(rider, hailmesh_market::Wish { max_fare: None, ..wish(NEAR, to) });
+    let is_coming = |world: &World| world.state(rider, ride) == Some(RideState::EnRoute);
+    assert!(world.run_until(60_000, is_coming), "{}", world.transcript());
+    (world.last_ride(driver).unwrap().ride, ride)
+}
+
+fn pair(of_driver: Option<Map>, of_rider: Option<Map>, to: &str) -> Pair {
+    let mut world = World::of(360);
+    let (driver, rider) = (world.driver(HERE), world.rider());
+    give(&mut world, driver, of_driver);
+    give(&mut world, rider, of_rider);
+    world.run(500);
+    let (at_driver, ride) = book(&mut world, driver, rider, to);
+    Pair { world, driver, rider, at_driver, ride }
+}
+
+#[test]
+fn honest_nodes_ride_at_the_agreed_fare_whatever_their_maps() {
+    let maps = [|| None, || Some(Map(1.0, 30.0)), || Some(Map(5.0, 600.0))];
+    for (of_driver, of_rider) in maps.iter().flat_map(|one| maps.iter().map(move |other| (one, other))) {
+        for to in [off(1_000.0, 0.0), off(6_000.0, 3_000.0)] {
+            let is_short =
+                of_driver().is_some_and(|map| map.0 > 2.0) && of_rider().is_none_or(|map| map.0 < 2.0);
+            let Pair { mut world, driver, rider, ride, .. } = pair(of_driver(), of_rider(), &to);
+            board(&mut world, driver, rider, ride);
+            let request = world.statements::<Request>(rider, Whose::Own).pop().unwrap();
+            world.run(u64::from(request.body().ride_time.as_millis()) / 2);
+            complete(&mut world, driver, rider, ride);
+            let view = world.view(rider, ride);
+            assert_eq!(view.total, view.fare.map(|(fare, _)| fare));
+            assert!(!is_short || world.warned(driver, "you can ask for as an extra") == 1);
+        }
+    }
+}
+
+#[test]
+fn nobody_boards_by_the_code_for_a_ride_of_no_length() {
+    let mut pair = pair(None, Some(LIAR), &off(1_200.0, 0.0));
+    let code = pair.world.view(pair.rider, pair.ride).boarding_code.unwrap().0;
+    pair.drive(|ride| Command::Board(ride, code.clone())).unwrap();
+    pair.world.run(1_000);
+    assert_eq!(pair.world.state(pair.driver, pair.at_driver), Some(RideState::Cancelled));
+    assert!(pair.world.statements::<Boarded>(pair.driver, Whose::Own).is_empty());
+    let void = pair.said::<Void>();
+    assert_eq!((void.body().reason, void.body().fee), (EndReason::PlaceMismatch, Amount::ZERO));
+    assert_eq!(pair.world.warned(pair.driver, "do not drive"), 1);
+}
+
+#[test]
+fn after_the_secret_such_a_ride_ends_at_the_kerb_and_nobody_owes_anything() {
+    let mut pair = pair(None, Some(LIAR), &off(1_200.0, 0.0));
+    let secret = pair.secret();
+    pair.drive(|ride| Command::Board(ride, secret.clone())).unwrap();
+    pair.world.run(1_000);
+    let view = pair.world.view(pair.driver, pair.at_driver);
+    assert_eq!((view.state.is_over(), view.total, view.claimed), (true, Some(Amount::ZERO), None));
+    assert_eq!(pair.said::<Void>().body().reason, EndReason::PlaceMismatch);
+    let receipt: Receipt = receipt(&pair.world, pair.driver, pair.at_driver);
+    receipt.verify(&[]).unwrap();
+}
+
+#[test]
+fn a_rider_that_holds_back_its_destination_is_billed_for_the_real_ride() {
+    let to = off(1_200.0, 0.0);
+    let honest = pair(None, None, &to);
+    let worth = honest.world.view(honest.rider, honest.ride).fare.unwrap().0;
+    for is_opened_later in [true, false] {
+        let mut pair = pair(None, Some(LIAR), &to);
+        let secret = pair.secret();
+        pair.cut();
+        pair.world.network.cut.insert((pair.rider, pair.driver));
+        pair.drive(|ride| Command::Board(ride, secret.clone())).unwrap();
+        pair.world.run(40_000);
+        if is_opened_later {
+            pair.heal();
+        }
+        pair.world.run(60_000);
+        pair.world.command(pair.driver, Command::Move(place(&to))).unwrap();
+        assert_eq!(pair.world.warned(pair.driver, "cannot be true"), usize::from(is_opened_later));
+        pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+        assert_eq!(pair.said::<Complete>().body().total, worth);
+        pair.heal();
+        pair.world.run(30_000);
+        assert!(matches!(pair.world.view(pair.rider, pair.ride).doubt, Some(Doubt::Amended(_))));
+    }
+}
+
+#[test]
+fn a_fixed_fare_needs_a_fine_cell_of_the_destination() {
+    let mut pair = pair(None, None, &off(1_200.0, 0.0));
+    let request = pair.world.statements::<Request>(pair.rider, Whose::Own).pop().unwrap();
+    let key = pair.world.secret(pair.rider, request.signer());
+    pair.ride(Command::Cancel).unwrap();
+    pair.world.run(15_000);
+    let (driver, now, peer) = (pair.driver, pair.world.time(pair.driver), pair.world.peer(pair.rider));
+    let coarse = changed(&key, &request, |body| {
+        body.issued = now;
+        body.drop_cell = body.drop_cell.map(|cell: Cell| cell.parent(Resolution::PROVIDER));
+    });
+    let FrameContent::Statement(bytes) = pair.world.say(peer, driver, &coarse).unwrap().content else {
+        panic!("a REJECT is a statement");
+    };
+    assert_eq!(Signed::<Reject>::decode(bytes).unwrap().body().reason, RejectReason::Bad);
+}
+
+#[test]
+fn a_node_learns_from_its_rides_and_knows_it_after_a_restart() {
+    let to = off(2_500.0, 0.0);
+    let mut world = World::of(361);
+    let (driver, rider) = (world.driver(HERE), world.rider());
+    give(&mut world, rider, Some(PLAIN));
+    let ride_in = |world: &mut World, minutes: u64| {
+        world.run(1_000);
+        let (_, ride) = book(world, driver, rider, &to);
+        board(world, driver, rider, ride);
+        world.run(minutes * 60_000);
+        complete(world, driver, rider, ride);
+        world.command(driver, Command::Move(place(HERE))).unwrap();
+        world.statements::<Request>(rider, Whose::Own).pop().unwrap().body().ride_time.as_millis() / 1_000
+    };
+    let stated = [15, 15, 15].map(|minutes| ride_in(&mut world, minutes));
+    assert!(stated[0] + 60 < stated[1] && stated[1] < stated[2] && stated[2] < 900, "{stated:?}");
+    world.crash(rider);
+    world.start(rider);
+    give(&mut world, rider, Some(PLAIN));
+    assert!(ride_in(&mut world, 15) > stated[2]);
+}

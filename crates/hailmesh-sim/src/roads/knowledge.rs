@@ -1,0 +1,107 @@
+//! What simulated nodes know of the roads, and roads that come from the map of a real node.
+
+use std::sync::Arc;
+
+use hailmesh_roads::{JunctionGraph, Network, Street, Vehicle};
+use hailmesh_types::Duration;
+use petgraph::algo::kosaraju_scc;
+use petgraph::graph::DiGraph;
+use serde::Serialize;
+
+use super::{Junction, Link, MAX_LINK_KM, MAX_SPEED_KMH, MIN_SPEED_KMH, Roads, RoadsError};
+
+/// What the nodes of a run know. Cars drive on the true roads whatever their nodes know, and dispatchers know
+/// everything.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Knowledge {
+    /// They estimate by the straight line.
+    NoMap,
+    /// They know the streets, and learn speeds from their own rides.
+    Map,
+    /// They also know the typical speed of each street.
+    MapWithSpeeds,
+}
+
+impl std::fmt::Display for Knowledge {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            Self::NoMap => "no map",
+            Self::Map => "a map without speeds",
+            Self::MapWithSpeeds => "a map with speeds",
+        })
+    }
+}
+
+/// Nodes are to know more than a scenario has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("nodes cannot have {wanted}: this scenario has {has}")]
+pub struct KnowledgeError {
+    /// What was asked for.
+    pub wanted: Knowledge,
+    /// The most that is possible.
+    pub has: Knowledge,
+}
+
+impl Roads {
+    /// The roads for cars of a map: its largest part in which each junction can be reached from each other. A
+    /// street takes as long as a node with this mean speed expects, but turns take no time.
+    ///
+    /// # Errors
+    /// When the map has no such part.
+    pub fn of_map(map: Network, mean_kmh: u16) -> Result<Self, RoadsError> {
+        let graph = hailmesh_roads::Roads::new(map.clone(), mean_kmh).junction_graph(Vehicle::Car);
+        let ends = graph.streets.iter().map(|street| (street.ends[0], street.ends[1]));
+        let parts = kosaraju_scc(&DiGraph::<(), ()>::from_edges(ends));
+        let mut kept = parts.into_iter().max_by_key(Vec::len).unwrap_or_default();
+        kept.sort_unstable();
+        let junction = |end: u32| u32::try_from(kept.binary_search(&end.into()).ok()?).ok().map(Junction);
+        let link = |street: &Street| {
+            let length_km = (street.length_m / 1_000.0).clamp(0.001, MAX_LINK_KM);
+            let speed_kmh = length_km * 3_600_000.0 / f64::from(street.time.as_millis().max(1));
+            let (from, to) = (junction(street.ends[0])?, junction(street.ends[1])?);
+            Some(Link { from, to, length_km, speed_kmh: speed_kmh.clamp(MIN_SPEED_KMH, MAX_SPEED_KMH) })
+        };
+        let points = kept.iter().map(|node| graph.junctions[node.index()]).collect();
+        let roads = Self::new(points, graph.streets.iter().filter_map(link).collect())?;
+        let knowledge = if map.has_speeds() { Knowledge::MapWithSpeeds } else { Knowledge::Map };
+        Ok(Self { map: Some(Arc::new(map)), knowledge, ..roads })
+    }
+
+    /// What nodes know of these roads: at first all that there is. A lattice has no map.
+    #[must_use]
+    pub const fn knowledge(&self) -> Knowledge {
+        self.knowledge
+    }
+
+    /// The same roads, of which nodes know less.
+    ///
+    /// # Errors
+    /// When they are to know more.
+    pub fn with_knowledge(&self, wanted: Knowledge) -> Result<Self, KnowledgeError> {
+        if wanted > self.knowledge {
+            return Err(KnowledgeError { wanted, has: self.knowledge });
+        }
+        Ok(Self { kind: self.kind.clone(), map: self.map.clone(), knowledge: wanted })
+    }
+
+    /// The map that nodes have.
+    pub(crate) fn known_map(&self) -> Option<Network> {
+        let whole = || self.map.as_deref().cloned().or_else(|| self.junction_graph().to_network().ok());
+        match self.knowledge {
+            Knowledge::NoMap => None,
+            Knowledge::Map => whole().map(Network::without_speeds),
+            Knowledge::MapWithSpeeds => whole(),
+        }
+    }
+
+    fn junction_graph(&self) -> JunctionGraph {
+        let street = |link: Link| Street {
+            ends: [link.from.0, link.to.0],
+            length_m: link.length_km * 1_000.0,
+            time: Duration::from_millis(link.cost().drive().ms),
+        };
+        let junctions = (0..).take(self.len()).map(|number| self.point(Junction(number))).collect();
+        JunctionGraph { junctions, streets: self.links().map(street).collect() }
+    }
+}

@@ -1,0 +1,18 @@
+//! Reads the roads of a map for the simulator and the demo.
+
+use std::path::Path;
+
+use hailmesh_region::Region;
+use hailmesh_roads::Network;
+
+/// A map and its roads, or a sentence that says why it has none.
+pub(crate) async fn roads_of(path: &Path) -> Result<(Region, Network), String> {
+    let region = Region::open(path).await.map_err(|error| error.to_string())?;
+    match region.roads().await {
+        Ok(Some(network)) => Ok((region, network)),
+        Ok(None) => {
+            Err(format!("{}: it has no routes; a new `hailmesh map import` brings them", path.display()))
+        }
+        Err(why) => Err(format!("{}: {why}", path.display())),
+    }
+}

@@ -1,0 +1,81 @@
+//! One map for nodes, the simulator and the demo.
+
+use hailmesh_osm::{Tags, sample};
+use serde_json::Value;
+
+use crate::process::{Node, Place, get, text};
+
+/// Streets in each direction, and 1e-7 degrees from one to the next.
+const STREETS: i64 = 9;
+const BLOCK_E7: i64 = 40_000;
+const CORNER_E7: (i64, i64) = (-62_000_000, 1_068_000_000);
+
+/// Imports a grid of streets with a river from north to south, and one bridge. Returns the map.
+fn import(place: &Place, more: &[&str]) -> String {
+    let id = |row: i64, column: i64| 1 + row * STREETS + column;
+    let all = || (0..STREETS).flat_map(|row| (0..STREETS).map(move |column| (row, column)));
+    let point =
+        |(row, column)| (id(row, column), CORNER_E7.0 + row * BLOCK_E7, CORNER_E7.1 + column * BLOCK_E7);
+    let north = all().filter(|(row, _)| *row > 0).map(|(row, column)| [id(row - 1, column), id(row, column)]);
+    let east = all().filter(|(row, column)| *column > 0 && (*column != STREETS / 2 || *row == 0));
+    let links: Vec<_> =
+        north.chain(east.map(|(row, column)| [id(row, column - 1), id(row, column)])).collect();
+    let street: Tags<'_> = &[("highway", "residential")];
+    let ways: Vec<_> = links.iter().map(|link| (&link[..], street)).collect();
+    std::fs::write(place.path("town.osm.pbf"), sample::extract(&all().map(point).collect::<Vec<_>>(), &ways))
+        .expect("written");
+    place.refused(0, &[&["map", "import", "town.osm.pbf"], more].concat());
+    text(&place.path("data/hailmesh/town.map"))
+}
+
+#[test]
+fn simulated_nodes_know_what_the_map_has_and_never_more() {
+    let place = Place::new("maps-sim");
+    let map = import(&place, &[]);
+    place.refused(0, &["map", "pack", "packed.map"]);
+    std::fs::create_dir(place.path("city")).expect("a folder");
+    std::fs::copy(place.path("packed.map"), place.path("city/town.map")).expect("copied");
+    // The car over the river is nearer by air, and 6 km away by road.
+    let cars = "vehicle_id,lat,lon,seats\n0,-6.168,106.816,4\n1,-6.168,106.804,4\n";
+    let requests = "request_id,t_s,o_lat,o_lon,d_lat,d_lon,passengers\n0,10,-6.168,106.812,-6.18,106.8,1\n";
+    std::fs::write(place.path("city/vehicles.csv"), cars).expect("written");
+    std::fs::write(place.path("city/requests.csv"), requests).expect("written");
+    let run = |more: &[&str]| place.json(0, &[&["sim", "run", "city"], more].concat());
+    let wait = |run: &Value| run["runs"][0]["wait_s"]["all_mean"].as_f64().expect("a wait");
+    let (with, without) = (run(&[]), run(&["--knowledge", "no-map"]));
+    assert_eq!([&with["knowledge"], &without["knowledge"]], ["map", "no_map"]);
+    assert!(wait(&with) < 200.0 && wait(&without) > wait(&with), "{with}\n{without}");
+    let refusal = place.refused(2, &["sim", "run", &map, "--knowledge", "map-with-speeds"]);
+    assert!(refusal.contains("this scenario has a map without speeds"), "{refusal}");
+
+    std::fs::write(place.path("speeds.csv"), "1,2,12\n").expect("written");
+    import(&place, &["--speeds", "speeds.csv"]);
+    let town = place.json(0, &["sim", "run", &map, "--fleet", "5"]);
+    assert_eq!(town["knowledge"], "map_with_speeds");
+    assert!(town["runs"][0]["served"].as_u64() > Some(0), "{town}");
+}
+
+#[test]
+fn the_demo_drives_on_the_streets_of_the_map() {
+    let place = Place::new("maps-demo");
+    import(&place, &[]);
+    let demo = Node::spawn(place.command(&["demo", "--drivers", "4", "--riders", "2"]));
+    demo.wait_line("it drives on the streets of");
+    let url = demo.wait_line("watch the city").rsplit(' ').next().expect("a link").to_owned();
+    for _ in 0..2 {
+        demo.wait_stdout(|line| line.contains("agreed in"));
+        let answer = get(&url, "", "/city.json");
+        let city: Value =
+            serde_json::from_str(answer.split_once("\r\n\r\n").expect("a body").1).expect("JSON");
+        for car in city["cars"].as_array().expect("cars") {
+            let blocks = |key: &str, corner: i64| {
+                (car[key].as_f64().expect("degrees") * 1e7 - corner as f64) / BLOCK_E7 as f64
+            };
+            let at = [blocks("lat", CORNER_E7.0), blocks("lon", CORNER_E7.1)];
+            assert!(at.iter().all(|at| (-0.01..8.01).contains(at)), "{car} is not in the town");
+            assert!(at.iter().any(|at| (at - at.round()).abs() < 0.01), "{car} is on no street");
+        }
+    }
+    demo.wait_stdout(|line| line.contains("receipt verified"));
+    assert_eq!(demo.interrupt(), Some(0));
+}

@@ -143,6 +143,10 @@ impl Network {
         self.tail(edge.reversed())
     }
 
+    pub(crate) fn is_barrier(&self, junction: u32) -> bool {
+        self.barriers[junction as usize] != 0
+    }
+
     pub(crate) fn open_to(&self, edge: Edge) -> Vehicles {
         self.link(edge.link()).profile.open[edge.direction()]
     }

@@ -1,8 +1,8 @@
 //! Questions to a road network, between any two places.
 
-use hailmesh_types::{Duration, GeoPoint};
+use hailmesh_types::{Cell, Duration, GeoPoint};
 
-use crate::network::{Network, length_m, number};
+use crate::network::{Edge, Network, length_m, number};
 use crate::search::{Graph, Path, Tree, whole};
 use crate::snap::{Index, Snap};
 use crate::{NoRoute, Route, Vehicle, Vehicles};
@@ -142,6 +142,27 @@ impl Roads {
     pub(crate) fn kerb(&self, place: GeoPoint, vehicle: Vehicle) -> Option<Snap> {
         let snap = |is_connected| self.snap(place, Wanted { vehicle, can_stop: true, is_connected });
         Some(snap(true).or_else(|| snap(false))?.or_corner(&self.graph.network, CORNER_M))
+    }
+
+    /// Up to `most` junctions, evenly spread, that stand for a cell. Without any, the road nearest to it.
+    pub(crate) fn kerbs_in(&self, cell: Cell, vehicle: Vehicle, most: usize) -> Vec<Snap> {
+        let network = &self.graph.network;
+        let is_usable = |link: &u32| {
+            self.connected[*link as usize] & vehicle.bit() != 0 && network.link(*link).profile.can_stop
+        };
+        let links = self.index.links_near(cell.centre(), cell.radius_m()).filter(is_usable);
+        let mut edges: Vec<Edge> = links.flat_map(Edge::both).collect();
+        edges.sort_unstable_by_key(|edge| (network.start(*edge), network.tail(*edge), *edge));
+        edges.dedup_by_key(|edge| network.tail(*edge));
+        edges.retain(|edge| {
+            !network.is_barrier(network.tail(*edge)) && Cell::at(network.start(*edge), cell.resolution()) == cell
+        });
+        let count = edges.len().min(most);
+        if count == 0 {
+            let mut places = [cell.centre()].into_iter().chain(cell.vertices());
+            return places.find_map(|place| self.kerb(place, vehicle)).into_iter().collect();
+        }
+        (0..count).map(|n| Snap::at_start(network, edges[(2 * n + 1) * edges.len() / (2 * count)])).collect()
     }
 
     fn line(&self, [from, to]: &[Snap; 2], path: &Path) -> Vec<GeoPoint> {

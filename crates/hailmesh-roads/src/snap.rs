@@ -44,14 +44,17 @@ pub(crate) struct Snap {
 }
 
 impl Snap {
+    /// The junction at which an edge begins.
+    pub(crate) fn at_start(network: &Network, edge: Edge) -> Self {
+        let (point, corner) = (network.start(edge), Some(network.tail(edge)));
+        Self { link: edge.link(), point, after: 0, share: 0.0, corner }
+    }
+
     /// The nearer end of its link, if that is within `most_m` and is no barrier; otherwise itself.
     pub(crate) fn or_corner(self, network: &Network, most_m: f64) -> Self {
         let edge = Edge::both(self.link)[usize::from(self.share > 0.5)];
-        let (junction, point) = (network.tail(edge), network.start(edge));
-        if network.barriers[junction as usize] != 0 || point.distance_m(self.point) > most_m {
-            return self;
-        }
-        Self { point, corner: Some(junction), ..self }
+        let is_near = network.start(edge).distance_m(self.point) <= most_m;
+        if is_near && !network.is_barrier(network.tail(edge)) { Self::at_start(network, edge) } else { self }
     }
 
     /// The share of one of the two edges of its link that comes before it.
@@ -71,6 +74,11 @@ impl Index {
             GeomWithData::new(Rectangle::from_aabb(rstar::AABB::from_points(&positions)), link)
         };
         Self(RTree::bulk_load((0..number(network.links.len())).map(bounded).collect()))
+    }
+
+    /// The links that may come within a distance of a place.
+    pub(crate) fn links_near(&self, place: GeoPoint, metres: f64) -> impl Iterator<Item = u32> {
+        self.0.locate_within_distance(position(place), metres * metres).map(|bounds| bounds.data)
     }
 
     /// The nearest point of a link that `fits`, within [`SNAP_M`].

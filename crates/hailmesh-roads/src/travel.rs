@@ -14,10 +14,9 @@ use crate::{Approaches, Roads, Vehicle};
 /// The memory for searches that one node keeps, bytes.
 const NODE_BYTES: usize = 16 << 20;
 /// For so many bytes of that, one small answer of each kind is kept.
-const BYTES_PER_ANSWER: usize = 4_096;
-/// A drive to a cell ends at a junction if one is so near to its centre, metres: which way a one-way street
-/// runs there says nothing about the cell.
-const CENTRE_M: f64 = 150.0;
+const BYTES_PER_ANSWER: usize = 1_024;
+/// A time from or to a cell is the mean over so many of its junctions.
+const JUNCTIONS: usize = 4;
 
 /// By road where there is a route, and otherwise by the straight line.
 pub struct ByRoad {
@@ -31,10 +30,13 @@ pub struct ByRoad {
 struct Cache {
     rides: Recent<(GeoPoint, GeoPoint, Vehicle), Option<(u32, Duration)>>,
     drives: Recent<(GeoPoint, GeoPoint, Vehicle), Option<Duration>>,
-    /// Where a vehicle in a cell may be.
-    starts: Recent<(Cell, Vehicle), [Option<Snap>; 4]>,
-    searches: Recent<(Spot, Vehicle), Option<Approaches>>,
+    approaches: Recent<(Cell, Spot, Vehicle), Option<Duration>>,
+    kerbs: Recent<(Spot, Vehicle), Arc<[Snap]>>,
+    searches: Recent<(End, Vehicle), Approaches>,
 }
+
+/// Where a search ends: at a junction, or else at a point of a link.
+type End = Result<u32, (u32, GeoPoint)>;
 
 impl ByRoad {
     /// For one node. Off the roads, cars have the speed of `line`.
@@ -50,8 +52,9 @@ impl ByRoad {
         let cache = Cache {
             rides: Recent::new(answers),
             drives: Recent::new(answers),
-            starts: Recent::new(answers),
-            searches: Recent::new(answers.min(bytes / (roads.graph.turns.states() * size_of::<u32>()))),
+            approaches: Recent::new(answers),
+            kerbs: Recent::new(answers),
+            searches: Recent::new(bytes / (roads.graph.turns.states() * size_of::<u32>() + BYTES_PER_ANSWER)),
         };
         Self { has_speeds: roads.has_speeds(), roads, line, cache: Mutex::new(cache) }
     }
@@ -60,30 +63,26 @@ impl ByRoad {
         self.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Where the roads come nearest to the centre of a cell and to three of its corners.
-    fn kerbs(&self, cell: Cell, vehicle: Vehicle) -> [Option<Snap>; 4] {
-        let mut places = [cell.centre()].into_iter().chain(cell.vertices().step_by(2));
-        std::array::from_fn(|_| self.roads.kerb(places.next()?, vehicle))
-    }
-
-    /// The mean time from the kerbs of a cell.
+    /// The mean time from the junctions of a cell.
     fn approach(&self, from: Cell, to: Spot, vehicle: Vehicle) -> Option<Duration> {
-        let Cache { starts, searches, .. } = &mut *self.cache();
-        let search = searches.get((to, vehicle), || {
-            let end = match to {
-                Spot::Point(point) => self.roads.kerb(point, vehicle)?,
-                Spot::Cell(cell) => {
-                    let kerb = self.kerbs(cell, vehicle).into_iter().flatten().next()?;
-                    kerb.or_corner(&self.roads.graph.network, CENTRE_M)
+        let Cache { approaches, kerbs, searches, .. } = &mut *self.cache();
+        *approaches.get((from, to, vehicle), || {
+            let [starts, ends] = [Spot::Cell(from), to].map(|spot| {
+                Arc::clone(kerbs.get((spot, vehicle), || match spot {
+                    Spot::Cell(cell) => self.roads.kerbs_in(cell, vehicle, JUNCTIONS).into(),
+                    Spot::Point(point) => self.roads.kerb(point, vehicle).into_iter().collect(),
+                }))
+            });
+            let (mut sum, mut count) = (0_u32, 0);
+            for end in &*ends {
+                let key = (end.corner.ok_or((end.link, end.point)), vehicle);
+                let Approaches(tree) = searches.get(key, || self.roads.approaches_to(*end, vehicle, DRIVE_MAX));
+                for ms in starts.iter().filter_map(|start| tree.ms_from(&self.roads.graph, start)) {
+                    (sum, count) = (sum.saturating_add(ms), count + 1);
                 }
-            };
-            Some(self.roads.approaches_to(end, vehicle, DRIVE_MAX))
-        });
-        let Approaches(tree) = search.as_mut()?;
-        let starts = starts.get((from, vehicle), || self.kerbs(from, vehicle)).iter().flatten();
-        let times = starts.filter_map(|start| tree.ms_from(&self.roads.graph, start));
-        let (sum, count) = times.fold((0_u32, 0), |(sum, count), ms| (sum.saturating_add(ms), count + 1));
-        sum.checked_div(count).map(|ms| self.roads.time(ms))
+            }
+            sum.checked_div(count).map(|ms| self.roads.time(ms))
+        })
     }
 }
 

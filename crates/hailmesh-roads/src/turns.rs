@@ -131,6 +131,8 @@ impl Turns {
                 let ms = match exits.len() {
                     _ if is_u_turn => U_TURN_MS,
                     ..=2 => 0,
+                    // A typical speed includes the time at junctions.
+                    _ if network.link(next.link()).typical_kmh[next.direction()] > 0 => 0,
                     _ => turn_ms(bearings[edge.reversed().index()], bearings[next.index()]),
                 };
                 let deeper = [state, edge.0].iter().find_map(|state| rules.deeper.get(&(*state, next)));

@@ -10,7 +10,7 @@ use hailmesh_types::{Cell, Duration, Resolution};
 use crate::roads::Roads;
 
 /// The memory for cached searches of all nodes of a run, bytes.
-const CACHE_BYTES: usize = 256 << 20;
+const CACHE_BYTES: usize = 512 << 20;
 
 /// Driving times for the nodes of each thread. All give the same answers, and none waits for another.
 pub(super) fn for_threads(roads: &Roads, config: &Config, threads: usize) -> Vec<Arc<dyn TravelTime>> {

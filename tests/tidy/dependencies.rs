@@ -8,17 +8,19 @@ use crate::files::{TextFile, Violations, root, text_file};
 
 /// The table of docs/architecture.md: a crate, and the crates of the workspace that it may
 /// use.
-const DIRECTION: [(&str, &[&str]); 15] = [
+const DIRECTION: [(&str, &[&str]); 16] = [
     ("hailmesh-types", &[]),
     ("hailmesh-wire", &["hailmesh-types"]),
     ("hailmesh-market", &["hailmesh-wire", "hailmesh-types"]),
     ("hailmesh-store", &["hailmesh-market", "hailmesh-wire", "hailmesh-types"]),
-    ("hailmesh-net", &["hailmesh-wire", "hailmesh-types"]),
+    ("hailmesh-rt", &[]),
+    ("hailmesh-net", &["hailmesh-rt", "hailmesh-wire", "hailmesh-types"]),
     (
         "hailmesh-node",
         &[
             "hailmesh-net",
             "hailmesh-store",
+            "hailmesh-rt",
             "hailmesh-roads",
             "hailmesh-market",
             "hailmesh-wire",
@@ -28,8 +30,11 @@ const DIRECTION: [(&str, &[&str]); 15] = [
     ("hailmesh-osm", &[]),
     ("hailmesh-places", &["hailmesh-types"]),
     ("hailmesh-roads", &["hailmesh-market", "hailmesh-osm", "hailmesh-types"]),
-    ("hailmesh-region", &["hailmesh-osm", "hailmesh-places", "hailmesh-roads", "hailmesh-types"]),
-    ("hailmesh-api", &["hailmesh-node", "hailmesh-region", "hailmesh-types"]),
+    (
+        "hailmesh-region",
+        &["hailmesh-osm", "hailmesh-places", "hailmesh-roads", "hailmesh-rt", "hailmesh-types"],
+    ),
+    ("hailmesh-api", &["hailmesh-node", "hailmesh-region", "hailmesh-rt", "hailmesh-types"]),
     (
         "hailmesh-sim",
         &["hailmesh-market", "hailmesh-osm", "hailmesh-roads", "hailmesh-wire", "hailmesh-types"],
@@ -45,6 +50,7 @@ const DIRECTION: [(&str, &[&str]); 15] = [
             "hailmesh-node",
             "hailmesh-region",
             "hailmesh-roads",
+            "hailmesh-rt",
             "hailmesh-sim",
             "hailmesh-store",
             "hailmesh-types",

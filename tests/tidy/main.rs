@@ -7,5 +7,6 @@
 mod dependencies;
 mod documents;
 mod files;
+mod modules;
 mod skips;
 mod sources;

@@ -1,33 +1,74 @@
 //! The state that all resources share.
 
 use std::ops::Deref;
-use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hailmesh_node::config::RiderSettings;
-use hailmesh_node::home::{Existing, Home, write_private};
 use hailmesh_node::market::DriverProfile;
 use hailmesh_node::{NodeError, NodeHandle, SearchRequest};
+use hailmesh_rt::time::{Duration, sleep};
 use hailmesh_types::GeoPoint;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
+use crate::auth::sessions::Sessions;
 use crate::auth::{Scope, Token, Tokens};
-use crate::config::ApiConfig;
-use crate::hours::Hours;
-use crate::idempotency::Table;
-use crate::kept::KeptOffer;
-use crate::problem::{Code, Problem};
-use crate::sessions::Sessions;
-use crate::state_file;
-use crate::town::Town;
+use crate::clock::now;
+use crate::http::idempotency::Table;
+use crate::http::problem::{Code, Problem};
+use crate::map::{Map, MapSource};
+use crate::storage::{Document, Storage};
 use crate::types::{MeJson, Point};
+use crate::user::online_time::{self, OnlineTime};
+use crate::user::saved_offer::SavedOffer;
 
 /// Most event streams at the same time.
 pub(crate) const STREAMS_MAX: usize = 64;
 
 /// Distance within which the offers of others confirm a position, metres.
 const AROUND_M: u32 = 100_000;
+
+/// How often a node that nobody asks looks for a new map.
+const MAP_WATCH: Duration = Duration::from_secs(10);
+
+/// What an API needs besides its node, on any platform.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Setup {
+    /// The administrator's token.
+    pub token: Token,
+    /// The values of `Host` to accept.
+    pub hosts: Vec<String>,
+    /// The values of `Origin` to accept; the first is that of the app on this device.
+    pub origins: Vec<String>,
+    /// The origin of the app on other devices.
+    pub public_origin: Option<String>,
+    /// The driver's profile at the start.
+    pub profile: Option<DriverProfile>,
+    /// Where changes of the offer are saved.
+    pub saved_offer: Option<SavedOffer>,
+    /// Defaults for the fields of a ride request.
+    pub rider: RiderSettings,
+    /// Where sessions, time online and the user's details are saved.
+    pub storage: Option<Arc<dyn Storage>>,
+}
+
+impl Setup {
+    /// For requests to one host, with nothing saved.
+    #[must_use]
+    pub fn new(token: Token, host: &str) -> Self {
+        Self {
+            token,
+            hosts: vec![host.to_owned()],
+            origins: Vec::new(),
+            public_origin: None,
+            profile: None,
+            saved_offer: None,
+            rider: RiderSettings::default(),
+            storage: None,
+        }
+    }
+}
 
 /// The administrator's token and the tokens derived from it.
 #[derive(Debug)]
@@ -53,53 +94,81 @@ pub(crate) struct Shared {
     /// Accepted `Origin` values; the first is that of the app on this machine.
     pub(crate) origins: Vec<String>,
     /// That of the app on phones.
-    outside: Option<String>,
+    public_origin: Option<String>,
     granted: Mutex<Arc<Keys>>,
     pub(crate) keys: Table,
     profile: Mutex<Option<DriverProfile>>,
-    kept: Option<KeptOffer>,
+    saved_offer: Option<SavedOffer>,
     /// Defaults for the fields of a rider's request.
     pub(crate) rider: RiderSettings,
     pub(crate) sessions: Arc<Sessions>,
-    pub(crate) town: Town,
-    pub(crate) hours: Hours,
+    pub(crate) map: Map,
+    pub(crate) hours: OnlineTime,
     me: Mutex<MeJson>,
-    me_file: Option<PathBuf>,
+    me_document: Document,
     pub(crate) streams: Arc<Semaphore>,
     /// Ends the streams when the server stops.
     pub(crate) closing: CancellationToken,
 }
 
 impl App {
-    /// The state of a server with these accepted names.
-    pub(crate) fn new(
+    /// The state of an API. Its background tasks run until `closing`.
+    pub(crate) fn start(
         node: NodeHandle,
-        config: ApiConfig,
-        hosts: Vec<String>,
-        origins: Vec<String>,
+        setup: Setup,
+        map: Arc<dyn MapSource>,
         closing: CancellationToken,
     ) -> Self {
-        let me_file = config.home.as_ref().map(Home::me);
-        let me = me_file.as_deref().and_then(state_file::read).unwrap_or_default();
-        let sessions = Arc::new(Sessions::open(config.home.as_ref().map(Home::sessions), &config.token));
-        Self(Arc::new(Shared {
-            sessions,
-            town: Town::new(config.maps, node.clone()),
-            hours: Hours::open(config.home.as_ref().map(Home::hours)),
-            me: Mutex::new(me),
-            me_file,
+        if let (Some(saved), Some(profile)) = (&setup.saved_offer, &setup.profile)
+            && let Err(error) = saved.renew(profile)
+        {
+            tracing::warn!(error, "storing the offer failed");
+        }
+        let document = |name: &str| Document::new(setup.storage.clone(), name);
+        let app = Self(Arc::new(Shared {
+            sessions: Arc::new(Sessions::open(document("sessions.json"), &setup.token)),
+            map: Map::new(map, node.clone()),
+            hours: OnlineTime::open(document("hours.json")),
+            me: Mutex::new(document("me.json").read().unwrap_or_default()),
+            me_document: document("me.json"),
             node,
-            hosts,
-            origins,
-            outside: config.outside.and_then(|it| it.host().ok()).map(|(host, _)| format!("https://{host}")),
-            granted: Mutex::new(Keys::of(config.token)),
+            hosts: setup.hosts,
+            origins: setup.origins,
+            public_origin: setup.public_origin,
+            granted: Mutex::new(Keys::of(setup.token)),
             keys: Table::default(),
-            profile: Mutex::new(config.profile),
-            kept: config.kept,
-            rider: config.rider,
+            profile: Mutex::new(setup.profile),
+            saved_offer: setup.saved_offer,
+            rider: setup.rider,
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             closing,
-        }))
+        }));
+        if app.profile().is_some() {
+            hailmesh_rt::spawn(app.clone().count_online_time());
+        }
+        hailmesh_rt::spawn(app.clone().watch_map());
+        app
+    }
+
+    async fn count_online_time(self) {
+        while let Ok(status) = self.node.status().await {
+            if status.snapshot.state != "offline" {
+                self.hours.note(now().as_millis());
+            }
+            if self.closing.run_until_cancelled(sleep(online_time::STEP)).await.is_none() {
+                return;
+            }
+        }
+    }
+
+    /// Gives the node each new map, also when nobody uses its API.
+    async fn watch_map(self) {
+        loop {
+            self.map.region().await;
+            if self.closing.run_until_cancelled(sleep(MAP_WATCH)).await.is_none() {
+                return;
+            }
+        }
     }
 }
 
@@ -147,11 +216,10 @@ impl Shared {
 
     /// A link that signs one browser in, on this machine or on a phone.
     pub(crate) fn link(&self, scope: Scope, is_phone: bool) -> Result<String, Problem> {
-        let app = if is_phone { self.outside.as_ref() } else { self.origins.first() };
+        let app = if is_phone { self.public_origin.as_ref() } else { self.origins.first() };
         let Some(app) = app else {
             let what = "phones need an address with a certificate: set app.url, app.cert and app.key in the \
-                        configuration (`hailmesh config init` writes one) and start the node again; or \
-                        install Hailmesh on the phone";
+                        configuration (`hailmesh config init` writes one) and start the node again";
             return Err(Problem::new(Code::NoAddress, what));
         };
         Ok(format!("{app}/#join={}", self.sessions.invite(scope)?))
@@ -168,11 +236,7 @@ impl Shared {
     /// When the file cannot be written.
     pub(crate) fn set_me(&self, me: MeJson) -> Result<(), Problem> {
         let mut known = self.me.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(path) = &self.me_file {
-            let text = serde_json::to_vec(&me).unwrap_or_default();
-            write_private(path, &text, Existing::Replace)
-                .map_err(|error| Problem::new(Code::Internal, format!("{}: {error}", path.display())))?;
-        }
+        self.me_document.write(&me).map_err(|error| Problem::new(Code::Internal, error))?;
         *known = me;
         Ok(())
     }
@@ -187,9 +251,9 @@ impl Shared {
     /// # Errors
     /// When it is not stored for the next start.
     pub(crate) fn set_profile(&self, profile: DriverProfile) -> Result<(), Problem> {
-        let kept = self.kept.as_ref().map_or(Ok(()), |kept| kept.keep(&profile));
+        let saved = self.saved_offer.as_ref().map_or(Ok(()), |offer| offer.save(&profile));
         *self.profile.lock().unwrap_or_else(PoisonError::into_inner) = Some(profile);
-        kept.map_err(|error| {
+        saved.map_err(|error| {
             Problem::new(Code::Internal, format!("changed now, but not for the next start: {error}"))
         })
     }

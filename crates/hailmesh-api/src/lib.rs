@@ -1,11 +1,12 @@
 //! The local HTTP API of a node, and its tokens.
 //!
 //! One server belongs to one [`NodeHandle`](hailmesh_node::NodeHandle) and calls only its
-//! methods, so a test can do without HTTP everything that a program can do with it.
+//! methods, so a test can do without HTTP everything that a program can do with it. [`serve`] listens on a
+//! socket; [`embedded()`] gives the same resources without one, on any platform.
 //!
 //! # Who may call
 //!
-//! The server speaks plain HTTP on loopback only; phones come over TLS ([`Outside`]). A loopback port is
+//! The server speaks plain HTTP on loopback only; phones come over TLS ([`PublicAddress`]). A loopback port is
 //! still reachable by every program and every web page of the machine, so that each request
 //! has to pass, in this order:
 //!
@@ -32,35 +33,35 @@
 
 mod app;
 mod auth;
-mod config;
-mod convert;
-mod document;
-mod event;
-mod extract;
-mod forms;
-mod guard;
-mod hours;
-mod idempotency;
-mod intake;
-mod kept;
-mod next;
-mod outside;
-mod problem;
+mod clock;
+mod embedded;
+mod http;
+mod json;
+mod map;
+mod openapi;
 mod resources;
 mod router;
-mod server;
-mod sessions;
-mod state_file;
-mod town;
+mod storage;
 pub mod types;
+mod user;
 
+// The one place of this crate that knows the platform.
+#[cfg(not(target_family = "wasm"))]
+mod native;
+#[cfg(not(target_family = "wasm"))]
+pub use native::*;
+
+pub use app::Setup;
 pub use auth::{Scope, Token, TokenError, Tokens};
-pub use config::ApiConfig;
-pub use convert::{numbered_event, profile_json, ride_json};
-pub use kept::KeptOffer;
-pub use next::NAMED_ON_THE_WAY;
-pub use outside::Outside;
-pub use problem::{Code, Problem};
-pub use resources::app::file as app_file;
+pub use embedded::embedded;
+pub use http::problem::{Code, Problem};
+pub use json::event::numbered_event;
+pub use json::next::NAMED_ON_THE_WAY;
+pub use json::to_json::{profile_json, ride_json};
 pub use router::openapi_json;
-pub use server::{ServeError, Server, serve};
+pub use storage::Storage;
+pub use user::saved_offer::SavedOffer;
+
+/// [`SavedOffer`].
+#[deprecated(note = "use `SavedOffer`")]
+pub type KeptOffer = SavedOffer;

@@ -6,6 +6,7 @@ use std::io;
 use std::time::Duration;
 
 use futures::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use hailmesh_rt::time::Instant;
 use hailmesh_wire::limits::{FRAME_BYTES_MAX, FRAME_SIZES};
 use hailmesh_wire::{pad, unpad};
 use libp2p::request_response::{
@@ -14,10 +15,9 @@ use libp2p::request_response::{
 };
 use libp2p::{Multiaddr, PeerId, StreamProtocol};
 use prometheus_client::metrics::counter::Counter;
-use tokio::time::Instant;
 
+use crate::config::limits::Limits;
 use crate::event::SendFailure;
-use crate::limits::Limits;
 
 /// The protocol of exchanges.
 pub const MATCH_PROTOCOL: &str = "/hailmesh/match/1";
@@ -56,7 +56,7 @@ impl Codec for FrameCodec {
     where
         T: AsyncRead + Unpin + Send,
     {
-        let read = tokio::time::timeout(self.read, read_frame(io)).await;
+        let read = hailmesh_rt::time::timeout(self.read, read_frame(io)).await;
         self.counted(read.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())))
     }
 
@@ -70,7 +70,7 @@ impl Codec for FrameCodec {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
         let mut io = start.as_slice().chain(io);
-        let read = tokio::time::timeout(self.read, read_frame(&mut io)).await;
+        let read = hailmesh_rt::time::timeout(self.read, read_frame(&mut io)).await;
         // An incomplete frame counts as no frame.
         self.counted(read.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))).map_err(no_frame)
     }

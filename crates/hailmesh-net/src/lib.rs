@@ -38,39 +38,39 @@
 #![forbid(unsafe_code)]
 
 mod address;
-mod areas;
-mod behaviour;
-mod compatibility;
 mod config;
-mod confirmed;
-mod direct;
 mod discovery;
-mod doubt;
+mod error;
 mod event;
 mod exchange;
-pub mod files;
 mod gossip;
-mod handle;
-mod keys;
-mod limits;
-mod listen;
 mod metrics;
-mod names;
-mod punch;
-mod relays;
-mod router_metrics;
+mod nat;
 mod service;
-mod swarm_events;
 mod tap;
-mod unproven;
 
+// The one place of this crate that knows the platform.
+#[cfg(target_family = "wasm")]
+mod browser;
+#[cfg(not(target_family = "wasm"))]
+mod native;
+#[cfg(target_family = "wasm")]
+use browser as platform;
+#[cfg(not(target_family = "wasm"))]
+use native as platform;
+
+pub use address::{peer_id, peer_key};
+pub use config::limits::Limits;
 pub use config::{Config, ConfigError, DiscoveryConfig, GossipConfig, LISTEN, ScoreConfig};
+pub use error::{Error, ListenReason};
 pub use event::{Command, Event, MessageToken, PeerInfo, PublishOutcome, Report, SendFailure, Verdict};
 pub use exchange::{FRAME_CONTENT_BYTES_MAX, MATCH_PROTOCOL};
-pub use handle::{Closed, Events, Handle, NotTaken};
-pub use keys::{peer_id, peer_key};
 pub use libp2p::{Multiaddr, PeerId};
-pub use limits::Limits;
-pub use listen::ListenReason;
-pub use service::{Error, Service, Started};
+pub use service::{Closed, Events, Handle, NotTaken, Service, Started};
 pub use tap::{Tap, Tapped};
+
+/// [`hailmesh_rt::fd_limit`].
+#[deprecated(note = "use `hailmesh_rt::fd_limit`")]
+pub mod files {
+    pub use hailmesh_rt::fd_limit::*;
+}

@@ -3,9 +3,7 @@
 //! No label holds a topic: a topic names a cell, and with it where this node is. For the
 //! same reason only sums of the router's own metrics are shown, which are per topic.
 
-use libp2p::gossipsub;
-use libp2p::metrics::{Metrics as Libp2p, Recorder};
-use libp2p::swarm::SwarmEvent;
+use libp2p::metrics::Metrics as Libp2p;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -13,7 +11,6 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 
-use crate::behaviour::BehaviourEvent;
 use crate::event::{PublishOutcome, SendFailure, Verdict};
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -23,7 +20,7 @@ struct Outcome {
 
 /// The counters. Without a registry they count, but are not shown.
 pub(crate) struct Metrics {
-    libp2p: Option<Libp2p>,
+    pub(crate) libp2p: Option<Libp2p>,
     /// Received messages handed to the node.
     pub(crate) gossip: Counter,
     verdicts: Family<Outcome, Counter>,
@@ -42,13 +39,13 @@ pub(crate) struct Metrics {
     pub(crate) strangers: Counter,
     /// Messages dropped because a peer was slow.
     pub(crate) dropped: Counter,
-    /// Relays at which this node has a place.
+    /// Relays at which this node has a reservation.
     pub(crate) relays: Gauge,
-    /// Peers that have a place at this node.
+    /// Peers that have a reservation at this node.
     pub(crate) relay_peers: Gauge,
     /// Connections that this node passes on.
     pub(crate) relay_connections: Gauge,
-    /// Places and connections that this node has refused.
+    /// Reservations and connections that this node has refused.
     pub(crate) relay_refused: Counter,
     /// Connected peers.
     pub(crate) peers: Gauge,
@@ -107,12 +104,12 @@ impl Metrics {
         let refused = self.areas_refused.clone();
         net.register("areas_refused", "Entries in the table of areas that this node has refused", refused);
         net.register("peers_wrong_network", "Peers of other networks, disconnected", self.strangers.clone());
-        net.register("relays", "Relays at which this node has a place", self.relays.clone());
-        net.register("relay_peers", "Peers that have a place at this node", self.relay_peers.clone());
+        net.register("relays", "Relays at which this node has a reservation", self.relays.clone());
+        net.register("relay_peers", "Peers that have a reservation at this node", self.relay_peers.clone());
         let connections = self.relay_connections.clone();
         net.register("relay_connections", "Connections that this node passes on", connections);
         let refused = self.relay_refused.clone();
-        net.register("relay_refused", "Places and connections that this node has refused", refused);
+        net.register("relay_refused", "Reservations and connections that this node has refused", refused);
         net.register("peers", "Connected peers", self.peers.clone());
         net.register("topics", "Subscribed topics", self.topics.clone());
         net.register("events_backlog", "Events waiting beyond the queue", self.backlog.clone());
@@ -138,19 +135,5 @@ impl Metrics {
 
     pub(crate) fn failed(&self, reason: SendFailure) {
         self.asks.get_or_create(&Outcome { outcome: reason.as_str() }).inc();
-    }
-
-    /// Passes an event to libp2p's own metrics.
-    pub(crate) fn record(&self, event: &SwarmEvent<BehaviourEvent>) {
-        let Some(libp2p) = &self.libp2p else { return };
-        match event {
-            SwarmEvent::Behaviour(BehaviourEvent::Gossip(gossipsub::Event::Message { .. })) => {}
-            SwarmEvent::Behaviour(BehaviourEvent::Identify(event)) => libp2p.record(event),
-            SwarmEvent::Behaviour(BehaviourEvent::Ping(event)) => libp2p.record(event),
-            SwarmEvent::Behaviour(BehaviourEvent::Relay(event)) => libp2p.record(event),
-            SwarmEvent::Behaviour(BehaviourEvent::Punch(event)) => libp2p.record(event),
-            SwarmEvent::Behaviour(_) => {}
-            event => libp2p.record(event),
-        }
     }
 }

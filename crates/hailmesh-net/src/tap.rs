@@ -3,9 +3,9 @@
 use std::fmt;
 use std::sync::Arc;
 
+use hailmesh_rt::time::Instant;
 use hailmesh_types::PeerKey;
 use hailmesh_wire::Topic;
-use tokio::time::Instant;
 
 use crate::event::Verdict;
 

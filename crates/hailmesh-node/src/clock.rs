@@ -6,8 +6,9 @@
 //! gets a new anchor, and [`Clock::check`] returns the difference.
 #![expect(clippy::disallowed_methods, reason = "this is the place that the ban points to")]
 
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
+use hailmesh_rt::clock::{Instant, SystemTime};
 use hailmesh_types::Timestamp;
 
 /// Differences up to this are drift, not a jump, milliseconds.
@@ -22,7 +23,7 @@ pub struct Clock {
     /// How far this clock is ahead of the machine's, milliseconds.
     offset_ms: i64,
     #[cfg(test)]
-    faults: std::sync::Arc<crate::journal::Faults>,
+    faults: std::sync::Arc<crate::faults::Faults>,
 }
 
 /// The wall clock has jumped.
@@ -48,7 +49,7 @@ impl Clock {
     }
 
     /// A clock that is this many milliseconds ahead of the machine's, or behind it when
-    /// negative. Simulations and tests use it for wrong clocks. See
+    /// negative. Simulations and tests use it for wrong skew. See
     /// [`Node::start_with_clock`](crate::Node::start_with_clock).
     #[must_use]
     pub fn with_offset(ms: i64) -> Self {
@@ -58,7 +59,7 @@ impl Clock {
 
     /// The same clock with a wall clock that tests can set.
     #[cfg(test)]
-    pub(crate) fn faulty(self, faults: &std::sync::Arc<crate::journal::Faults>) -> Self {
+    pub(crate) fn faulty(self, faults: &std::sync::Arc<crate::faults::Faults>) -> Self {
         Self { faults: std::sync::Arc::clone(faults), ..self }
     }
 
@@ -128,7 +129,7 @@ impl Stopwatch {
 /// Milliseconds since 1970 by the wall clock; negative before.
 fn wall_ms() -> i64 {
     let ms = |span: Duration| i64::try_from(span.as_millis()).unwrap_or(i64::MAX);
-    match SystemTime::now().duration_since(UNIX_EPOCH) {
+    match SystemTime::now().duration_since(SystemTime::UNIX_EPOCH) {
         Ok(since) => ms(since),
         Err(before) => -ms(before.duration()),
     }

@@ -1,19 +1,11 @@
-//! Erasing other people's contact details from rides that have ended: at a caller's word, and
-//! after the retention period.
+//! How long a node keeps other people's contact details after a ride.
 
 use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use hailmesh_market::CommandError;
 pub use hailmesh_store::{CONTACTS_KEPT, EndedRides};
 use hailmesh_types::Timestamp;
-use hailmesh_wire::RideState;
-use tokio::sync::oneshot;
-
-use crate::engine::Request;
-use crate::error::NodeError;
-use crate::handle::NodeHandle;
 
 const DAY_S: u64 = 24 * 3_600;
 
@@ -68,39 +60,6 @@ impl fmt::Display for Retention {
             }
             Self::Limited(period) => write!(f, "{}", humantime::format_duration(period)),
         }
-    }
-}
-
-impl NodeHandle {
-    /// Erases other people's contact details from rides that have ended: a rider's name, phone
-    /// and note on a driver's node, the car's plate, model and colour on a rider's. Returns how
-    /// many rides had some. Afterwards neither the journal nor this node has them; the rides,
-    /// their places, totals and receipts stay.
-    ///
-    /// # Errors
-    /// [`NodeError::Command`] when [`EndedRides::One`] names a ride that is unknown or open;
-    /// [`NodeError::Store`] while the store does not work.
-    pub async fn erase_contacts(&self, rides: EndedRides) -> Result<usize, NodeError> {
-        // Both questions are answered when the store has every end that the node knows of.
-        if let EndedRides::One(ride) = rides {
-            let state = self.ride(ride).await?.ok_or(CommandError::UnknownRide(ride))?.state;
-            if !state.is_over() {
-                let allowed = vec![RideState::Completed, RideState::Cancelled];
-                return Err(CommandError::WrongState { ride, state, allowed }.into());
-            }
-        } else {
-            self.rides().await?;
-        }
-        let (reply, answer) = oneshot::channel();
-        self.send(Request::EraseContacts(rides, reply)).await?;
-        answer.await.unwrap_or(Err(NodeError::Stopped))
-    }
-
-    /// The retention period in force: the one that the node was started with, or else the
-    /// default of its journal.
-    #[must_use]
-    pub fn retention(&self) -> Retention {
-        self.shared.retention
     }
 }
 

@@ -2,9 +2,9 @@
 
 use hailmesh_market::{CommandError, RecoverError};
 
-use crate::config::{ConfigError, ValueError};
-use crate::home::HomeError;
+use crate::home_types::HomeError;
 use crate::keys::KeyFileError;
+use crate::settings::{ConfigError, ValueError};
 
 /// Why a running node has not done what a caller asked.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -24,6 +24,16 @@ pub enum NodeError {
     /// The input is invalid.
     #[error("{0}")]
     BadInput(String),
+}
+
+impl NodeError {
+    /// A failure of the store while it is read.
+    pub(crate) fn of_store(error: hailmesh_store::Error) -> Self {
+        match error {
+            hailmesh_store::Error::Corrupt { .. } => Self::History(error.to_string()),
+            error => Self::Store(error.to_string()),
+        }
+    }
 }
 
 /// Why a node does not start.
@@ -68,7 +78,7 @@ pub enum StartError {
 }
 
 impl StartError {
-    /// The exit code of the program (interface, section 1): 6 already running, 7 bad
+    /// The exit code of the program: 6 already running, 7 bad
     /// configuration, 1 otherwise.
     #[must_use]
     pub const fn exit_code(&self) -> u8 {

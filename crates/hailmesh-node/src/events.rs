@@ -254,7 +254,7 @@ mod tests {
         let log = log_of(0);
         let closed = watch::Sender::new(false);
         let mut stream = log.stream(None, closed.subscribe());
-        let reader = tokio::spawn(async move { ids(&mut stream, 2).await });
+        let reader = hailmesh_rt::spawn(async move { ids(&mut stream, 2).await });
         tokio::task::yield_now().await;
         log.push(Timestamp::MIN, NodeEvent::PeerUp { peers: 1 });
         log.push(Timestamp::MIN, NodeEvent::PeerDown { peers: 0 });

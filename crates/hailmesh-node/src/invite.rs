@@ -5,7 +5,7 @@
 
 use hailmesh_net::Multiaddr;
 
-use crate::config::{INVITE_PREFIX, ValueError, dialable};
+use crate::settings::{INVITE_PREFIX, ValueError, dialable};
 
 /// Most addresses in a line.
 const ADDRESSES_MAX: usize = 8;

@@ -28,41 +28,42 @@
 #![forbid(unsafe_code)]
 
 pub mod clock;
-mod clocks;
 pub mod config;
 pub mod contacts;
 mod engine;
 mod error;
 mod events;
-mod fail_point;
-mod findings;
+#[cfg(test)]
+mod faults;
 mod handle;
-mod history;
-pub mod home;
-mod host_mark;
+mod home_types;
 pub mod invite;
-mod journal;
 pub mod keys;
-mod metrics;
-mod queue;
 mod search;
+mod settings;
 mod start;
-mod start_mark;
 pub mod status;
-mod translate;
-mod travel;
-mod work;
 
+#[cfg(target_family = "wasm")]
+mod browser;
+#[cfg(not(target_family = "wasm"))]
+mod native;
+#[cfg(target_family = "wasm")]
+use browser as platform;
+#[cfg(not(target_family = "wasm"))]
+use native as platform;
+
+pub use engine::fail_point::{FailPoint, FailPoints};
 pub use error::{NodeError, StartError};
 pub use events::{EVENTS_KEPT, EventItem, EventStream, NodeEvent, Numbered, RideTag};
-pub use fail_point::{FailPoint, FailPoints};
-pub use findings::Finding;
 pub use hailmesh_market as market;
 pub use hailmesh_net::{Multiaddr, PeerId, PeerInfo, peer_id};
 pub use hailmesh_roads as roads;
 pub use hailmesh_wire as wire;
 pub use handle::NodeHandle;
-pub use history::{RIDES_MAX, RidesPage};
+pub use handle::history::{RIDES_MAX, RidesPage};
+pub use platform::home;
 pub use search::{QuoteAnswer, SearchAnswer, SearchItem, SearchRequest};
 pub use start::{Node, NodeConfig, Started};
+pub use status::diagnostics::Finding;
 pub use status::{NodeStatus, Problem};

@@ -1,32 +1,38 @@
 //! The map of a town, made from an extract of OpenStreetMap: one SQLite file that a node reads.
 //!
-//! [`import`] makes it. [`Region`] says what is drawn in a square of the map, where a place is, and which
+//! [`import`] makes it. [`Region`] says what is drawn in a tile of the map, where a place is, and which
 //! roads there are. Nobody else learns what its user looks at. A [`Pack`] is the same town as one download.
 #![forbid(unsafe_code)]
 
-mod budget;
-mod houses;
-mod names;
 mod pack;
 mod region;
-mod sea;
-mod squares;
-mod store;
-mod town;
+mod text;
+mod tiles;
 
-use std::path::Path;
+// The one place of this crate that knows the platform.
+#[cfg(target_family = "wasm")]
+mod browser;
+#[cfg(not(target_family = "wasm"))]
+mod native;
+#[cfg(target_family = "wasm")]
+use browser as platform;
+#[cfg(not(target_family = "wasm"))]
+use native as platform;
 
-use hailmesh_roads::{NetworkError, Speeds};
 use hailmesh_types::{FileLimit, GeoPoint};
 use serde::{Deserialize, Serialize};
 
 pub use hailmesh_places as places;
+#[cfg(not(target_family = "wasm"))]
+pub use native::{Imported, import, import_with_speeds};
 pub use pack::{PACK_LIMIT, Pack};
 pub use region::{Region, unpacked};
-pub use squares::{LEVELS, UNITS};
+pub use tiles::{LEVELS, UNITS};
 
 /// The largest extract that [`import`] reads.
 pub const EXTRACT_LIMIT: FileLimit = FileLimit::mib(2_048);
+/// Most points of an extract. Each takes 16 bytes of memory while the map is made.
+const POINTS_MAX: usize = 150_000_000;
 
 /// Why a map cannot be made or read.
 #[derive(Debug, thiserror::Error)]
@@ -40,7 +46,7 @@ pub enum RegionError {
     /// The extract is too large for the memory of most machines.
     #[error(
         "it has more than {} million points: take an extract of a town or a small country",
-        town::POINTS_MAX / 1_000_000
+        POINTS_MAX / 1_000_000
     )]
     TooLarge,
     /// The file is no map, or is damaged.
@@ -48,7 +54,7 @@ pub enum RegionError {
     NoMap(String),
     /// The database fails.
     #[error("map: {0}")]
-    Store(#[from] sqlx::Error),
+    Store(#[from] platform::StoreError),
     /// The file cannot be written.
     #[error("{0}")]
     Io(#[from] std::io::Error),
@@ -68,7 +74,7 @@ pub struct About {
 impl About {
     fn read(json: &str) -> Option<Self> {
         let about: Self = serde_json::from_str(json).ok()?;
-        Some(Self { attribution: names::inert(&about.attribution), ..about })
+        Some(Self { attribution: text::inert(&about.attribution), ..about })
     }
 
     /// The middle of its bounds.
@@ -84,7 +90,7 @@ impl About {
 pub struct Place {
     /// Its name: like all texts of a map, one line without control or direction characters.
     pub name: String,
-    /// `street`, `station`, `address`, or the word of OpenStreetMap, such as `cafe`.
+    /// `street`, `station`, `address`, or the tag value of OpenStreetMap, such as `cafe`.
     pub kind: String,
     /// The street or the part of the town.
     pub detail: String,
@@ -92,45 +98,4 @@ pub struct Place {
     pub at: GeoPoint,
     /// Whether it has all that was looked for. If not, it is only similar.
     pub fits: bool,
-}
-
-/// Makes a map of an extract, in place of an earlier one.
-///
-/// # Errors
-/// When the extract cannot be read or is beyond a limit, or the map cannot be written. An earlier map stays
-/// then.
-pub async fn import(extract: &Path, map: &Path) -> Result<About, RegionError> {
-    Ok(import_with_speeds(extract, &Speeds::default(), map).await?.about)
-}
-
-/// What an import has made.
-#[derive(Debug, Clone, PartialEq)]
-pub struct Imported {
-    /// What is known of the map.
-    pub about: About,
-    /// The length of its roads in metres, or why it has no routes.
-    pub roads_m: Result<f64, NetworkError>,
-    /// Speeds that belong to none of its roads.
-    pub unknown_speeds: usize,
-}
-
-/// [`import`] with typical speeds of streets.
-///
-/// # Errors
-/// As [`import`], and when there are speeds but none belongs to a road of the extract.
-pub async fn import_with_speeds(
-    extract: &Path,
-    speeds: &Speeds,
-    map: &Path,
-) -> Result<Imported, RegionError> {
-    let (town, roads) = town::Town::read(extract, speeds)?;
-    if *speeds != Speeds::default() && roads.as_ref().is_ok_and(|roads| roads.known_speeds == 0) {
-        let what =
-            "none of the speeds belongs to one of its roads: they are for another town or an older map";
-        return Err(std::io::Error::new(std::io::ErrorKind::InvalidData, what).into());
-    }
-    let roads = roads.as_ref().map_err(|error| *error);
-    let about = store::write(map, &town, roads.ok().map(|roads| &roads.network)).await?;
-    let unknown_speeds = roads.map_or(0, |roads| roads.unknown_speeds);
-    Ok(Imported { about, roads_m: roads.map(|roads| roads.network.length_m()), unknown_speeds })
 }

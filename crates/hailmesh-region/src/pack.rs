@@ -9,11 +9,10 @@ use hailmesh_places::Entry;
 use hailmesh_roads::{Network, NetworkError};
 use hailmesh_types::{FileLimit, GeoPoint};
 use minicbor::bytes::ByteVec;
-use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
 
 use crate::About;
-use crate::names::inert;
+use crate::text::inert;
 
 /// The first bytes; the last of them is the version.
 pub(crate) const MAGIC: &[u8; 16] = b"hailmesh town\n\0\x01";
@@ -24,20 +23,20 @@ pub(crate) const PLACES_MAX: u32 = 1_000_000;
 /// Most bytes of the places, unpacked.
 const UNPACKED_MAX: usize = 128 << 20;
 /// Places are kept to 1e-6 degree, a decimetre: so many 1e-7 degrees.
-const STEP_E7: i32 = 10;
+pub(crate) const STEP_E7: i32 = 10;
 
 /// A tile's level, column and row.
 pub(crate) type TileKey = (u8, u32, u32);
 type Parts = (String, Option<ByteVec>, ByteVec, Vec<(TileKey, ByteVec)>);
 /// Six columns of texts, each one text with a line for each place; latitudes; longitudes; weights.
-type Columns = ([String; 6], Vec<i32>, Vec<i32>, Vec<u8>);
+pub(crate) type Columns = ([String; 6], Vec<i32>, Vec<i32>, Vec<u8>);
 
 /// A town in memory.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Pack {
     pub(crate) about: About,
     pub(crate) roads: Option<Vec<u8>>,
-    /// As [`pack_places`] gives them.
+    /// [`Columns`], packed.
     pub(crate) places: Vec<u8>,
     pub(crate) tiles: BTreeMap<TileKey, Vec<u8>>,
 }
@@ -100,25 +99,4 @@ impl Pack {
         };
         lats.into_iter().zip(lons).zip(weights).take(PLACES_MAX as usize).map(entry).collect()
     }
-}
-
-/// The texts of places must be inert, so that they hold no line break and no tab.
-pub(crate) fn pack_places(mut places: Vec<Entry>) -> Vec<u8> {
-    // The houses of a street are then neighbours, and differ little.
-    places.sort_by(|a, b| (&a.kind, &a.detail, &a.name, a.at).cmp(&(&b.kind, &b.detail, &b.name, b.at)));
-    let mut columns = Columns::default();
-    let mut before = (0, 0);
-    for Entry { name, kind, detail, at, weight, other_names, number, postal } in places {
-        for (column, text) in
-            columns.0.iter_mut().zip([name, kind, detail, other_names.join("\t"), number, postal])
-        {
-            column.extend([&text, "\n"]);
-        }
-        let here = (at.lat_e7() / STEP_E7, at.lon_e7() / STEP_E7);
-        columns.1.push(here.0 - before.0);
-        columns.2.push(here.1 - before.1);
-        columns.3.push(weight);
-        before = here;
-    }
-    compress_to_vec_zlib(&minicbor::to_vec(columns).unwrap_or_default(), 9)
 }

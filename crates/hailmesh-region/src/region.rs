@@ -1,7 +1,8 @@
 //! Questions to a map, in its file or in memory.
 
-use std::io::Read as _;
-use std::path::Path;
+use std::fmt::Debug;
+use std::future::ready;
+use std::pin::Pin;
 use std::sync::Arc;
 
 use hailmesh_places::{Entry, Fit, Found, Gazetteer};
@@ -10,53 +11,65 @@ use hailmesh_types::GeoPoint;
 use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
 use tokio::sync::OnceCell;
 
-use crate::names::inert;
-use crate::pack::{MAGIC, PACK_LIMIT, Pack, pack_places};
-use crate::squares::{LEVELS, Spot, Square, nearest_street};
-use crate::store::MapFile;
+use crate::pack::{Pack, TileKey};
+use crate::text::inert;
+use crate::tiles::{LEVELS, Spot, Tile, nearest_street};
 use crate::{About, Place, RegionError};
 
 /// A place farther from every street than this has no street, metres.
 const STREET_M: f64 = 150.0;
-/// Most bytes of a square; a dense one has 100 kB.
-const SQUARE_MAX: usize = 16 << 20;
+/// Most bytes of a tile; a dense one has 100 kB.
+const TILE_MAX: usize = 16 << 20;
 
 /// A map that is read.
 #[derive(Debug, Clone)]
 pub struct Region {
-    source: Source,
+    source: Arc<dyn Source>,
     about: About,
     /// Made at the first search.
     gazetteer: Arc<OnceCell<Arc<Gazetteer>>>,
 }
 
-#[derive(Debug, Clone)]
-enum Source {
-    File(MapFile),
-    Memory(Arc<Pack>),
+pub(crate) type Reply<'a, T, E> = Pin<Box<dyn Future<Output = Result<T, E>> + Send + 'a>>;
+
+/// Where the parts of a map are kept.
+pub(crate) trait Source: Debug + Send + Sync {
+    fn tile(&self, key: TileKey) -> Reply<'_, Option<Vec<u8>>, RegionError>;
+    /// The bytes of the road network; none in a map of release 9cefeb8.
+    fn roads(&self) -> Reply<'_, Option<Vec<u8>>, NetworkError>;
+    /// Of too many places, those near this one.
+    fn places(&self, near: GeoPoint) -> Reply<'_, Vec<Entry>, RegionError>;
+    fn pack<'a>(&'a self, about: &'a About) -> Reply<'a, Pack, RegionError>;
+}
+
+impl Source for Pack {
+    fn tile(&self, key: TileKey) -> Reply<'_, Option<Vec<u8>>, RegionError> {
+        Box::pin(ready(Ok(self.tiles.get(&key).cloned())))
+    }
+
+    fn roads(&self) -> Reply<'_, Option<Vec<u8>>, NetworkError> {
+        Box::pin(ready(self.roads.clone().ok_or(NetworkError::NoRoads).map(Some)))
+    }
+
+    fn places(&self, _: GeoPoint) -> Reply<'_, Vec<Entry>, RegionError> {
+        Box::pin(ready(Self::places(self).ok_or_else(|| RegionError::NoMap("its places".to_owned()))))
+    }
+
+    fn pack<'a>(&'a self, _: &'a About) -> Reply<'a, Pack, RegionError> {
+        Box::pin(ready(Ok(self.clone())))
+    }
 }
 
 impl From<Pack> for Region {
     fn from(pack: Pack) -> Self {
-        Self { about: pack.about.clone(), source: Source::Memory(Arc::new(pack)), gazetteer: Arc::default() }
+        let about = pack.about.clone();
+        Self::new(Arc::new(pack), about)
     }
 }
 
 impl Region {
-    /// Opens a map, or a [`Pack`].
-    ///
-    /// # Errors
-    /// When there is none, or the file is something else.
-    pub async fn open(path: &Path) -> Result<Self, RegionError> {
-        let no_map = || RegionError::NoMap(path.display().to_string());
-        let mut start = [0; MAGIC.len()];
-        let mut file = path.is_file().then(|| std::fs::File::open(path).ok()).flatten().ok_or_else(no_map)?;
-        if file.read_exact(&mut start).is_ok() && start == *MAGIC {
-            let bytes = PACK_LIMIT.read(start.chain(file))?;
-            return Pack::from_bytes(&bytes).map(Self::from).ok_or_else(no_map);
-        }
-        let (file, about) = MapFile::open(path).await.ok_or_else(no_map)?;
-        Ok(Self { source: Source::File(file), about, gazetteer: Arc::default() })
+    pub(crate) fn new(source: Arc<dyn Source>, about: About) -> Self {
+        Self { source, about, gazetteer: Arc::default() }
     }
 
     /// The whole town for one download.
@@ -64,13 +77,7 @@ impl Region {
     /// # Errors
     /// When the file cannot be read.
     pub async fn pack(&self) -> Result<Pack, RegionError> {
-        let file = match &self.source {
-            Source::Memory(pack) => return Ok(Pack::clone(pack)),
-            Source::File(file) => file,
-        };
-        let middle = self.about.middle().ok_or_else(|| RegionError::NoMap("its bounds".to_owned()))?;
-        let (roads, places) = (file.roads().await.ok().flatten(), pack_places(file.places(middle).await?));
-        Ok(Pack { about: self.about.clone(), roads, places, tiles: file.tiles().await? })
+        self.source.pack(&self.about).await
     }
 
     /// What is known of it.
@@ -79,15 +86,21 @@ impl Region {
         &self.about
     }
 
-    /// What is drawn in a square: JSON, packed as HTTP's `deflate`. None where nothing is.
+    /// What is drawn in a tile: JSON, packed as HTTP's `deflate`. None where nothing is.
     ///
     /// # Errors
     /// When the file cannot be read.
+    pub async fn tile(&self, level: u8, x: u32, y: u32) -> Result<Option<Vec<u8>>, RegionError> {
+        self.source.tile((level, x, y)).await
+    }
+
+    /// [`Region::tile`].
+    ///
+    /// # Errors
+    /// As there.
+    #[deprecated(note = "use `tile`")]
     pub async fn square(&self, level: u8, x: u32, y: u32) -> Result<Option<Vec<u8>>, RegionError> {
-        match &self.source {
-            Source::File(file) => file.tile((level, x, y)).await,
-            Source::Memory(pack) => Ok(pack.tiles.get(&(level, x, y)).cloned()),
-        }
+        self.tile(level, x, y).await
     }
 
     /// The road network; none in a map that was made before maps had one.
@@ -95,12 +108,9 @@ impl Region {
     /// # Errors
     /// Why the map has no routes.
     pub async fn roads(&self) -> Result<Option<Network>, NetworkError> {
-        let bytes = match &self.source {
-            Source::File(file) => file.roads().await?,
-            Source::Memory(pack) => Some(pack.roads.clone().ok_or(NetworkError::NoRoads)?),
-        };
+        let bytes = self.source.roads().await?;
         let read = move || bytes.map(|bytes| Network::from_bytes(&bytes)).transpose();
-        tokio::task::spawn_blocking(read).await.unwrap_or(Err(NetworkError::Unreadable))
+        hailmesh_rt::spawn_blocking(read).await.unwrap_or(Err(NetworkError::Unreadable))
     }
 
     /// The places that match a text best ([`Gazetteer::search`]).
@@ -112,10 +122,10 @@ impl Region {
         let (region, text) = (self.clone(), text.to_owned());
         let search = async move {
             let gazetteer = Arc::clone(region.gazetteer.get_or_try_init(|| region.index(near)).await?);
-            let found = tokio::task::spawn_blocking(move || gazetteer.search(&text, near, limit.into()));
-            Ok(found.await.map_err(std::io::Error::other)?)
+            let found = hailmesh_rt::spawn_blocking(move || gazetteer.search(&text, near, limit.into()));
+            Ok(found.await.map_err(|error| std::io::Error::other(error.to_string()))?)
         };
-        tokio::spawn(search).await.map_err(std::io::Error::other)?
+        hailmesh_rt::spawn(search).await.map_err(|error| std::io::Error::other(error.to_string()))?
     }
 
     /// [`Region::search`], without saying which place is sure.
@@ -134,14 +144,11 @@ impl Region {
     }
 
     async fn index(&self, near: GeoPoint) -> Result<Arc<Gazetteer>, RegionError> {
-        let places = match &self.source {
-            Source::File(file) => file.places(near).await?,
-            Source::Memory(pack) => {
-                pack.places().ok_or_else(|| RegionError::NoMap("its places".to_owned()))?
-            }
-        };
+        let places = self.source.places(near).await?;
         let index = move || Arc::new(Gazetteer::new(places));
-        Ok(tokio::task::spawn_blocking(index).await.map_err(std::io::Error::other)?)
+        Ok(hailmesh_rt::spawn_blocking(index)
+            .await
+            .map_err(|error| std::io::Error::other(error.to_string()))?)
     }
 
     /// The street of a place; none when it is at no street.
@@ -149,21 +156,20 @@ impl Region {
     /// # Errors
     /// When the file cannot be read.
     pub async fn street(&self, place: GeoPoint) -> Result<Option<String>, RegionError> {
-        let (x, y) = Spot::of(place).square(LEVELS[1]);
-        let mut squares = Vec::new();
+        let (x, y) = Spot::of(place).tile(LEVELS[1]);
+        let mut tiles = Vec::new();
         for at in (x - 1..=x + 1).flat_map(|x| (y - 1..=y + 1).map(move |y| (x, y))) {
             let (Ok(x), Ok(y)) = (u32::try_from(at.0), u32::try_from(at.1)) else { continue };
-            let Some(packed) = self.square(LEVELS[1], x, y).await? else { continue };
-            squares
-                .extend(serde_json::from_slice::<Square>(&unpacked(&packed)).ok().map(|square| (at, square)));
+            let Some(packed) = self.tile(LEVELS[1], x, y).await? else { continue };
+            tiles.extend(serde_json::from_slice::<Tile>(&unpacked(&packed)).ok().map(|tile| (at, tile)));
         }
-        let nearest = nearest_street(&squares, place).filter(|(away, _)| *away < STREET_M);
+        let nearest = nearest_street(&tiles, place).filter(|(away, _)| *away < STREET_M);
         Ok(nearest.map(|(_, name)| inert(&name)))
     }
 }
 
-/// The JSON of a square; empty if its bytes are damaged.
+/// The JSON of a tile; empty if its bytes are damaged.
 #[must_use]
-pub fn unpacked(square: &[u8]) -> Vec<u8> {
-    decompress_to_vec_zlib_with_limit(square, SQUARE_MAX).unwrap_or_default()
+pub fn unpacked(tile: &[u8]) -> Vec<u8> {
+    decompress_to_vec_zlib_with_limit(tile, TILE_MAX).unwrap_or_default()
 }

@@ -63,8 +63,8 @@ async fn a_town_is_drawn_and_its_places_are_found() {
     assert_eq!(region.street(at(40.1001, -73.9998)).await.unwrap().as_deref(), Some("Elm Street"));
     assert_eq!(region.street(at(40.2, -73.9998)).await.unwrap(), None);
     // The column and row of the town at this level.
-    assert!(region.square(14, 4_824, 6_196).await.unwrap().is_some_and(|packed| packed.len() > 50));
-    assert_eq!(region.square(14, 0, 0).await.unwrap(), None);
+    assert!(region.tile(14, 4_824, 6_196).await.unwrap().is_some_and(|packed| packed.len() > 50));
+    assert_eq!(region.tile(14, 0, 0).await.unwrap(), None);
 }
 
 #[tokio::test]
@@ -91,7 +91,7 @@ async fn a_town_without_names_has_a_map_all_the_same() {
     let about = import(&written(dir.path(), &sample::extract(&places, &nameless)), &map).await.unwrap();
     assert_eq!(about.places, 0);
     let region = Region::open(&map).await.unwrap();
-    assert!(region.square(14, 4_824, 6_196).await.unwrap().is_some());
+    assert!(region.tile(14, 4_824, 6_196).await.unwrap().is_some());
     assert!(region.find("elm", at(40.1, -74.0), 8).await.unwrap().is_empty());
     assert_eq!(region.street(at(40.1, -73.9998)).await.unwrap(), None);
 }
@@ -167,9 +167,9 @@ async fn an_ocean_is_drawn_near_its_shore_and_a_stray_point_costs_only_its_piece
     let ways: [(&[i64], Tags<'_>); 2] = [(&[1, 2, 4], road), (&[1, 2, 3, 1], &[("natural", "coastline")])];
     let region = imported(dir.path(), &sample::extract(&places, &ways)).await.unwrap();
     assert_eq!(region.street(at(40.1, -73.995)).await.unwrap().as_deref(), Some("Shore Road"));
-    let beside = region.square(14, 4_825, 6_197).await.unwrap().unwrap();
+    let beside = region.tile(14, 4_825, 6_197).await.unwrap().unwrap();
     assert!(String::from_utf8(hailmesh_region::unpacked(&beside)).unwrap().contains("water"));
-    assert_eq!(region.square(14, 8_000, 8_000).await.unwrap(), None);
+    assert_eq!(region.tile(14, 8_000, 8_000).await.unwrap(), None);
 }
 
 #[tokio::test]
@@ -309,7 +309,7 @@ async fn a_pack_holds_the_whole_town() {
     let packed = Region::open(&file).await.unwrap();
     assert_eq!(packed.about(), map.about());
     assert_eq!(packed.roads().await, map.roads().await);
-    assert_eq!(packed.square(14, 4_824, 6_196).await.unwrap(), map.square(14, 4_824, 6_196).await.unwrap());
+    assert_eq!(packed.tile(14, 4_824, 6_196).await.unwrap(), map.tile(14, 4_824, 6_196).await.unwrap());
     for text in ["12 elm st", "gare du nord", "station"] {
         let found = map.search(text, at(40.1, -74.0), 8).await.unwrap();
         assert!(!found.is_empty());

@@ -73,9 +73,4 @@ impl Error {
             other => other,
         }
     }
-
-    /// Whether the store must connect again after this error.
-    pub(crate) fn breaks_connection(&self) -> bool {
-        !matches!(self, Self::Conflict { .. })
-    }
 }

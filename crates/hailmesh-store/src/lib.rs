@@ -44,21 +44,26 @@
 
 mod contacts;
 mod error;
-mod inspection;
+mod journal;
 mod memory;
-mod migrations;
-#[cfg(feature = "postgres")]
-mod postgres;
 mod rows;
-mod sql;
-mod sqlite;
 mod store;
 mod url;
 
+// The one place of this crate that knows the platform.
+#[cfg(target_family = "wasm")]
+mod browser;
+#[cfg(not(target_family = "wasm"))]
+mod native;
+#[cfg(target_family = "wasm")]
+use browser as platform;
+#[cfg(not(target_family = "wasm"))]
+use native as platform;
+
 pub use contacts::{CONTACTS_KEPT, EndedRides};
 pub use error::Error;
-pub use inspection::{Condition, Inspection};
+#[cfg(not(target_family = "wasm"))]
+pub use native::{Condition, Inspection, Tls, room_beside};
 pub use rows::{BANS_KEPT, ERASED_KEYS_KEPT, EVIDENCE_KEPT, PEER_ADDRESS_BYTES_MAX, PEERS_KEPT};
-pub use sqlite::room_beside;
 pub use store::{Options, Store};
-pub use url::{StoreUrl, Tls};
+pub use url::StoreUrl;

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hailmesh_market::journal::{Bound, Record, SecretPurpose, SlotRef};
-use hailmesh_types::Role;
 use hailmesh_types::{Private, PublicKey, StatementId, Timestamp};
 use hailmesh_wire::{Kind, Outcome, RideState};
 
@@ -95,25 +94,6 @@ impl SlotRow {
             at: end.at,
         }));
     }
-}
-
-pub(crate) const fn role_code(role: Role) -> i64 {
-    match role {
-        Role::Driver => 1,
-        Role::Rider => 2,
-    }
-}
-
-pub(crate) const fn role_from_code(code: i64) -> Option<Role> {
-    match code {
-        1 => Some(Role::Driver),
-        2 => Some(Role::Rider),
-        _ => None,
-    }
-}
-
-pub(crate) fn state_from_name(name: &str) -> Option<RideState> {
-    RideState::ALL.iter().copied().find(|state| state.name() == name)
 }
 
 /// The phases a firm ride can be in.

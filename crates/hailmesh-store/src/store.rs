@@ -7,10 +7,9 @@ use std::time::Duration;
 use hailmesh_market::journal::{Record, RideId};
 use hailmesh_types::{PeerKey, PublicKey};
 
+use crate::journal::Journal;
 use crate::memory::Memory;
-use crate::sql::Database;
-use crate::sqlite::Sqlite;
-use crate::{CONTACTS_KEPT, EndedRides, Error, StoreUrl};
+use crate::{EndedRides, Error, StoreUrl, platform};
 
 /// The options for opening a store.
 #[derive(Debug, Clone)]
@@ -37,26 +36,8 @@ impl Default for Options {
 /// journal cannot be opened again for a moment. No data is lost either way.
 #[derive(Clone)]
 pub struct Store {
-    place: Arc<Place>,
-}
-
-enum Place {
-    Memory(tokio::sync::Mutex<Memory>),
-    Sqlite(Database<Sqlite>),
-    #[cfg(feature = "postgres")]
-    Postgres(Database<crate::postgres::Postgres>),
-}
-
-/// Runs the same call on any kind of journal.
-macro_rules! on_place {
-    ($store:expr, $memory:ident => $in_memory:expr, $database:ident => $in_database:expr) => {
-        match &*$store.place {
-            Place::Memory($memory) => $in_memory,
-            Place::Sqlite($database) => $in_database,
-            #[cfg(feature = "postgres")]
-            Place::Postgres($database) => $in_database,
-        }
-    };
+    journal: Arc<dyn Journal>,
+    kind: &'static str,
 }
 
 impl Store {
@@ -68,28 +49,20 @@ impl Store {
     /// # Errors
     /// Any but [`Error::Conflict`]. Existing data is never removed or replaced.
     pub async fn open(url: &StoreUrl, identity: &PublicKey, options: Options) -> Result<Self, Error> {
-        let identity = *identity.as_bytes();
-        let place = match url {
-            StoreUrl::Memory => Place::Memory(tokio::sync::Mutex::default()),
-            StoreUrl::Sqlite(path) => {
-                Place::Sqlite(Database::open(Sqlite::new(path, options.max_bytes)?, identity).await?)
-            }
-            #[cfg(feature = "postgres")]
+        let (journal, kind) = match url {
+            StoreUrl::Memory => return Ok(Self::memory()),
+            StoreUrl::Sqlite(path) => (platform::open_sqlite(path, identity, &options).await?, "sqlite"),
             StoreUrl::Postgres(address) => {
-                let server =
-                    crate::postgres::Postgres::new(address.expose(), url, &identity, options.timeout)?;
-                Place::Postgres(Database::open(server, identity).await?)
+                (platform::open_postgres(address.expose(), url, identity, &options).await?, "postgres")
             }
-            #[cfg(not(feature = "postgres"))]
-            StoreUrl::Postgres(_) => return Err(without_postgres(url)),
         };
-        Ok(Self { place: Arc::new(place) })
+        Ok(Self { journal, kind })
     }
 
     /// A journal in memory, which is lost at the end of the process (P11.7).
     #[must_use]
     pub fn memory() -> Self {
-        Self { place: Arc::new(Place::Memory(tokio::sync::Mutex::default())) }
+        Self { journal: Arc::new(tokio::sync::Mutex::new(Memory::default())), kind: "memory" }
     }
 
     /// Everything that a marketplace needs to continue, in the order of [`Record`].
@@ -104,7 +77,7 @@ impl Store {
     /// [`Error::Corrupt`] when a row is invalid; [`Error::Unavailable`]; [`Error::InUse`]
     /// when another node took the journal over meanwhile.
     pub async fn load(&self) -> Result<Vec<Record>, Error> {
-        on_place!(self, memory => Ok(memory.lock().await.load()), database => database.load().await)
+        self.journal.load().await
     }
 
     /// Stores a batch, all of it or nothing; durable when this returns.
@@ -133,7 +106,7 @@ impl Store {
         if batches.iter().all(|batch| batch.is_empty()) {
             return Ok(());
         }
-        on_place!(self, memory => memory.lock().await.append(batches), database => database.append(batches).await)
+        self.journal.append(batches).await
     }
 
     /// Rides all of whose slots have ended, newest ride first, at most `limit`, only
@@ -143,7 +116,7 @@ impl Store {
     /// # Errors
     /// As [`Store::load`].
     pub async fn ended(&self, before: Option<RideId>, limit: usize) -> Result<Vec<Vec<Record>>, Error> {
-        on_place!(self, memory => Ok(memory.lock().await.ended(before, limit)), database => database.ended(before, limit).await)
+        self.journal.ended(before, limit).await
     }
 
     /// All slots of one ride, ended or not, oldest first; empty for an unknown ride.
@@ -151,7 +124,7 @@ impl Store {
     /// # Errors
     /// As [`Store::load`].
     pub async fn ride(&self, ride: RideId) -> Result<Vec<Record>, Error> {
-        on_place!(self, memory => Ok(memory.lock().await.ride(ride)), database => database.ride(ride).await)
+        self.journal.ride(ride).await
     }
 
     /// Erases other people's contact details
@@ -165,19 +138,17 @@ impl Store {
     /// # Errors
     /// As [`Store::append`].
     pub async fn erase_contacts(&self, rides: EndedRides, spared: &[RideId]) -> Result<Vec<RideId>, Error> {
-        on_place!(self,
-            memory => Ok(memory.lock().await.erase_contacts(rides, spared)),
-            database => database.erase_contacts(rides, spared).await)
+        self.journal.erase_contacts(rides, spared).await
     }
 
     /// How long this journal keeps other people's contact details unless its user sets a period:
-    /// [`CONTACTS_KEPT`] if it was created with that default, and none (for ever) if release
+    /// [`CONTACTS_KEPT`](crate::CONTACTS_KEPT) if it was created with that default, and none (for ever) if release
     /// 3337542 or 9cefeb8 created it. The store has no clock, so its caller does the erasing.
     ///
     /// # Errors
     /// As [`Store::load`].
     pub async fn contacts_kept(&self) -> Result<Option<Duration>, Error> {
-        on_place!(self, _memory => Ok(Some(CONTACTS_KEPT)), database => database.contacts_kept().await)
+        self.journal.contacts_kept().await
     }
 
     /// Addresses of good peers, the most recently good ones first (P15.1).
@@ -185,7 +156,7 @@ impl Store {
     /// # Errors
     /// As [`Store::load`].
     pub async fn peers(&self) -> Result<Vec<(PeerKey, String)>, Error> {
-        on_place!(self, memory => Ok(memory.lock().await.peers()), database => database.peers().await)
+        self.journal.peers().await
     }
 
     /// Stores addresses as the most recently good ones, the last one first. The oldest
@@ -200,9 +171,7 @@ impl Store {
         if peers.is_empty() {
             return Ok(());
         }
-        on_place!(self,
-            memory => { memory.lock().await.remember_peers(&peers); Ok(()) },
-            database => database.remember_peers(&peers).await)
+        self.journal.remember_peers(&peers).await
     }
 
     /// The mark of the last start (P11.8); none in a new journal.
@@ -210,7 +179,7 @@ impl Store {
     /// # Errors
     /// As [`Store::load`].
     pub async fn start_mark(&self) -> Result<Option<[u8; 32]>, Error> {
-        on_place!(self, memory => Ok(memory.lock().await.start_mark), database => database.start_mark().await)
+        self.journal.start_mark().await
     }
 
     /// Replaces the mark of the last start (P11.8); durable when this returns.
@@ -218,9 +187,7 @@ impl Store {
     /// # Errors
     /// As [`Store::append`].
     pub async fn set_start_mark(&self, mark: [u8; 32]) -> Result<(), Error> {
-        on_place!(self,
-            memory => { memory.lock().await.start_mark = Some(mark); Ok(()) },
-            database => database.set_start_mark(mark).await)
+        self.journal.set_start_mark(mark).await
     }
 
     /// Whether the disk has room for new promises and their later records, as far as the
@@ -229,7 +196,7 @@ impl Store {
     /// # Errors
     /// [`Error::Unavailable`] when the disk is nearly full.
     pub fn room(&self) -> Result<(), Error> {
-        on_place!(self, _memory => Ok(()), database => database.room())
+        self.journal.room()
     }
 
     /// Whether the store works: writes as much as a ride does, durably, and removes it
@@ -239,31 +206,20 @@ impl Store {
     /// As [`Store::append`]. [`Error::Unavailable`] also when there is so little room that
     /// [`Store::room`] would soon fail.
     pub async fn check(&self) -> Result<(), Error> {
-        on_place!(self, _memory => Ok(()), database => database.check().await)
+        self.journal.check().await
     }
 
     /// `memory`, `sqlite` or `postgres`.
     #[must_use]
     pub fn kind(&self) -> &'static str {
-        match &*self.place {
-            Place::Memory(_) => "memory",
-            Place::Sqlite(_) => "sqlite",
-            #[cfg(feature = "postgres")]
-            Place::Postgres(_) => "postgres",
-        }
+        self.kind
     }
 
     /// Closes the store for this and all its clones, and frees its lock. Later calls fail
     /// with [`Error::Unavailable`]; a journal in memory continues to work.
     pub async fn close(&self) {
-        on_place!(self, _memory => (), database => database.close().await);
+        self.journal.close().await;
     }
-}
-
-#[cfg(not(feature = "postgres"))]
-pub(crate) fn without_postgres(url: &StoreUrl) -> Error {
-    let detail = "this program was built without Postgres (cargo feature `postgres`)".to_owned();
-    Error::BadUrl { value: url.to_string(), detail }
 }
 
 impl fmt::Debug for Store {

@@ -55,7 +55,7 @@ impl Failure {
     pub fn new(exit: Exit, message: impl fmt::Display) -> Self {
         let message = shortened(&message.to_string());
         // Anything may fail for want of open files.
-        let hint = hailmesh_net::files::are_lacking(&message).then(|| {
+        let hint = hailmesh_rt::fd_limit::are_lacking(&message).then(|| {
             "raise the limit with `ulimit -n` before the start, or LimitNOFILE= of the service".to_owned()
         });
         Self { exit, message, hint }

@@ -55,8 +55,8 @@ pub fn main() -> ExitCode {
     {
         huge_pages::start_again();
     }
-    hailmesh_net::files::raise_limit();
-    hailmesh_net::files::forbid_core_dumps();
+    hailmesh_rt::fd_limit::raise_limit();
+    hailmesh_rt::fd_limit::forbid_core_dumps();
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
     if cli.global.saver {
         // Two threads wake each other.

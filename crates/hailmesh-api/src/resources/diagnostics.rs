@@ -5,7 +5,7 @@ use axum::extract::State;
 use hailmesh_node::NodeStatus;
 
 use crate::app::App;
-use crate::problem::Problem;
+use crate::http::problem::Problem;
 use crate::types::{CheckJson, DiagnosticsJson};
 
 /// Checks the parts of the node and gives a hint for each problem.

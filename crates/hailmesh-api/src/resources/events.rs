@@ -5,19 +5,23 @@ use std::time::Duration;
 
 use axum::extract::{Extension, State};
 use axum::http::HeaderMap;
-use axum::response::sse::{Event, KeepAlive, Sse};
+use axum::response::sse::{Event, Sse};
 use futures::future::Either;
 use futures::{Stream, StreamExt};
 use hailmesh_node::EventItem;
+use hailmesh_rt::time::timeout;
 use serde::Deserialize;
 use utoipa::IntoParams;
 
 use crate::app::{App, STREAMS_MAX};
-use crate::convert::numbered_event;
-use crate::extract::Params;
-use crate::guard::OwnSession;
-use crate::problem::{Code, Problem};
+use crate::auth::OwnSession;
+use crate::http::extract::Params;
+use crate::http::problem::{Code, Problem};
+use crate::json::to_json::numbered_event;
 use crate::types::LaggedJson;
+
+/// The longest silence of a stream.
+const KEEP_ALIVE: Duration = Duration::from_secs(15);
 
 /// The start of the stream.
 #[derive(Debug, Deserialize, IntoParams)]
@@ -67,7 +71,17 @@ pub(crate) async fn events(
         Some(id) => Either::Left(app.sessions.clone().over(id)),
         None => Either::Right(std::future::pending()),
     });
-    Ok(Sse::new(stream).keep_alive(KeepAlive::new().interval(Duration::from_secs(15))))
+    Ok(Sse::new(kept_alive(stream)))
+}
+
+/// Adds a comment after each [`KEEP_ALIVE`] of silence. axum's own needs tokio's timers.
+fn kept_alive(
+    events: impl Stream<Item = Result<Event, Infallible>>,
+) -> impl Stream<Item = Result<Event, Infallible>> {
+    futures::stream::unfold(Box::pin(events), async |mut events| {
+        let next = timeout(KEEP_ALIVE, events.next()).await.unwrap_or(Some(Ok(Event::DEFAULT_KEEP_ALIVE)));
+        Some((next?, events))
+    })
 }
 
 fn sse(item: &EventItem) -> Event {

@@ -8,13 +8,13 @@ use hailmesh_node::RIDES_MAX;
 use hailmesh_node::contacts::EndedRides;
 use hailmesh_types::{Amount, Money, Timestamp, csv_field};
 
-use super::node::now;
 use crate::app::App;
+use crate::auth::Caller;
 use crate::auth::Scope;
-use crate::convert::ride_json;
-use crate::extract::{Params, accepts_json};
-use crate::guard::Caller;
-use crate::problem::{Code, Problem};
+use crate::clock::now;
+use crate::http::extract::{Params, accepts_json};
+use crate::http::problem::{Code, Problem};
+use crate::json::to_json::ride_json;
 use crate::types::{self, EraseQuery, ErasedJson, ExportJson, ExportQuery, Point, RideJson};
 
 /// The heading of a column, and its value for a ride.

@@ -5,9 +5,9 @@ use axum::extract::State;
 use hailmesh_types::{GeoPoint, visible};
 
 use crate::app::App;
-use crate::extract::Body;
-use crate::intake::{driver, phone, text};
-use crate::problem::{Code, Problem};
+use crate::http::extract::Body;
+use crate::http::problem::{Code, Problem};
+use crate::json::from_json::{driver, phone, text};
 use crate::types::{DoneJson, MeJson, RideRequestJson};
 
 /// Most entries of each list, and most characters of the name of a place and of any other text.

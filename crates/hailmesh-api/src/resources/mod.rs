@@ -1,6 +1,5 @@
 //! The resources of the API, by subject.
 
-pub(crate) mod app;
 pub(crate) mod diagnostics;
 pub(crate) mod events;
 pub(crate) mod health;
@@ -14,4 +13,5 @@ pub(crate) mod offers;
 pub(crate) mod places;
 pub(crate) mod rides;
 pub(crate) mod routes;
+pub(crate) mod sessions;
 pub(crate) mod trips;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use axum::Json;
 use hailmesh_types::{Currency, Money, MoneyError};
 
-use crate::extract::Params;
-use crate::problem::{Code, Problem};
+use crate::http::extract::Params;
+use crate::http::problem::{Code, Problem};
 use crate::types::{MoneyQuery, ReadMoneyJson};
 
 /// Most characters of a typed amount.

@@ -5,9 +5,9 @@ use axum::extract::State;
 use axum::http::StatusCode;
 
 use crate::app::App;
-use crate::convert::peer_json;
-use crate::extract::Body;
-use crate::problem::{Code, Problem};
+use crate::http::extract::Body;
+use crate::http::problem::{Code, Problem};
+use crate::json::to_json::peer_json;
 use crate::types::{AddPeerJson, DoneJson, InviteJson, PeersJson};
 
 /// The connected peers.

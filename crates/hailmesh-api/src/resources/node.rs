@@ -4,13 +4,13 @@ use axum::Json;
 use axum::extract::{Extension, State};
 
 use hailmesh_node::NodeError;
-use hailmesh_types::Timestamp;
 
 use crate::app::App;
+use crate::auth::Caller;
 use crate::auth::Scope;
-use crate::convert::{node_json, state_json};
-use crate::guard::Caller;
-use crate::problem::Problem;
+use crate::clock::now;
+use crate::http::problem::Problem;
+use crate::json::to_json::{node_json, state_json};
 use crate::types::{NodeJson, StateJson, TokensJson};
 
 /// The identity and the connections of this node.
@@ -36,11 +36,6 @@ pub(crate) async fn state(
     let profile = app.profile();
     let reveal = scope != Scope::Read;
     Ok(Json(state_json(as_of_event, now(), &status, &rides, profile.as_ref(), reveal)))
-}
-
-pub(crate) fn now() -> Timestamp {
-    let ms = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0);
-    Timestamp::from_millis(ms).unwrap_or(Timestamp::MIN)
 }
 
 /// Tokens of lesser scope for other programs. Only an administrator gets them.

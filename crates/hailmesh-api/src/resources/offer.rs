@@ -6,10 +6,10 @@ use axum::http::{HeaderMap, HeaderName};
 use hailmesh_node::market::{Command, Role};
 
 use crate::app::App;
-use crate::convert::{own_offer_json, profile_json};
-use crate::extract::{Body, Params};
-use crate::intake::profile_from_json;
-use crate::problem::{Code, Problem};
+use crate::http::extract::{Body, Params};
+use crate::http::problem::{Code, Problem};
+use crate::json::from_json::profile_from_json;
+use crate::json::to_json::{own_offer_json, profile_json};
 use crate::types::{DoneJson, OfferQuery, OwnOfferJson, ProfileJson};
 
 const WARNING: HeaderName = HeaderName::from_static("hailmesh-warning");

@@ -6,10 +6,10 @@ use axum::extract::State;
 use hailmesh_types::Place;
 
 use crate::app::App;
-use crate::convert::offers_json;
-use crate::extract::Params;
-use crate::intake::search_from_query;
-use crate::problem::Problem;
+use crate::http::extract::Params;
+use crate::http::problem::Problem;
+use crate::json::from_json::search_from_query;
+use crate::json::to_json::offers_json;
 use crate::types::{OffersJson, OffersQuery};
 
 /// Offers near a place, nearest first, with the reasons why others are missing. The answer

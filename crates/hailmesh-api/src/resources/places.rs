@@ -10,9 +10,9 @@ use hailmesh_region::{About, Region, RegionError, unpacked};
 use hailmesh_types::GeoPoint;
 
 use crate::app::App;
-use crate::extract::{Params, Parts};
-use crate::problem::{Code, Problem};
-use crate::town::{EXTRACT_MAX, too_large};
+use crate::http::extract::{Params, Parts};
+use crate::http::problem::{Code, Problem};
+use crate::map::{EXTRACT_MAX, too_large};
 use crate::types::{HoursJson, MapJson, PlaceJson, PlacesJson, PlacesQuery, PointQuery, StreetJson};
 
 /// Default and greatest number of places in an answer.
@@ -27,7 +27,7 @@ const QUERY_MAX: usize = 2_000;
     (status = 204, description = "There is no map")
 ))]
 pub(crate) async fn map(State(app): State<App>) -> Response {
-    match app.town.region().await {
+    match app.map.region().await {
         Some(region) => Json(map_json(&region)).into_response(),
         None => StatusCode::NO_CONTENT.into_response(),
     }
@@ -53,11 +53,11 @@ pub(crate) async fn set_map(State(app): State<App>, request: Request) -> Result<
     if request.body().size_hint().lower() > EXTRACT_MAX {
         return Err(too_large());
     }
-    app.town.replace(request.into_body().into_data_stream()).await?;
+    app.map.replace(request.into_body().into_data_stream()).await?;
     Ok(Json(map_json(&region(&app).await?)))
 }
 
-/// What is drawn in a square of the map. `level` is 11 or 14; x and y count as in other web maps.
+/// What is drawn in a tile of the map. `level` is 11 or 14; x and y count as in other web maps.
 #[utoipa::path(get, path = "/v1/map/squares/{level}/{x}/{y}", tag = "places",
     params(("level" = u8, Path, description = "11 or 14"), ("x" = u32, Path, description = "Column"), ("y" = u32, Path, description = "Row")),
     responses(
@@ -65,12 +65,12 @@ pub(crate) async fn set_map(State(app): State<App>, request: Request) -> Result<
         (status = 204, description = "Nothing is there"),
         (status = 404, description = "There is no map", body = Problem)
     ))]
-pub(crate) async fn square(
+pub(crate) async fn tile(
     State(app): State<App>,
     headers: HeaderMap,
     Parts((level, x, y)): Parts<(u8, u32, u32)>,
 ) -> Result<Response, Problem> {
-    let found = region(&app).await?.square(level, x, y).await.map_err(failed)?;
+    let found = region(&app).await?.tile(level, x, y).await.map_err(failed)?;
     let Some(packed) = found else { return Ok(StatusCode::NO_CONTENT.into_response()) };
     let accepts = headers.get(header::ACCEPT_ENCODING).and_then(|value| value.to_str().ok());
     let kind = (header::CONTENT_TYPE, "application/json");
@@ -149,7 +149,7 @@ pub(crate) async fn hours(State(app): State<App>) -> Json<HoursJson> {
 }
 
 async fn region(app: &App) -> Result<Region, Problem> {
-    app.town.region().await.ok_or_else(|| {
+    app.map.region().await.ok_or_else(|| {
         Problem::new(Code::NoMap, "this node has no map: `hailmesh map import TOWN.osm.pbf` makes one")
     })
 }

@@ -7,16 +7,16 @@ use axum::response::{IntoResponse, Response};
 use hailmesh_node::market::{Command, Event, RideId, RideView};
 use hailmesh_node::wire::RideState;
 use hailmesh_node::{EventItem, NodeEvent};
+use hailmesh_rt::time::timeout;
 use hailmesh_types::{Duration, Money};
-use tokio::time::timeout;
 
 use crate::app::App;
+use crate::auth::Caller;
 use crate::auth::Scope;
-use crate::convert::{base64, ride_json, summary_json};
-use crate::extract::{Body, PageQuery, Params, RidePath, accepts_json};
-use crate::guard::Caller;
-use crate::intake::{completion_from_json, dispute_text, fare, rating_text, total_from_query};
-use crate::problem::{Code, Problem};
+use crate::http::extract::{Body, PageQuery, Params, RidePath, accepts_json};
+use crate::http::problem::{Code, Problem};
+use crate::json::from_json::{completion_from_json, dispute_text, fare, rating_text, total_from_query};
+use crate::json::to_json::{base64, ride_json, summary_json};
 use crate::types::{
     AcceptQuery, BoardJson, CancelQuery, CompleteJson, CounterJson, DisputeJson, EnRouteJson, RateJson,
     ReceiptJson, RideJson, RidesJson,

@@ -7,9 +7,9 @@ use hailmesh_types::GeoPoint;
 
 use super::places::point;
 use crate::app::App;
-use crate::extract::Params;
-use crate::intake::class;
-use crate::problem::Problem;
+use crate::http::extract::Params;
+use crate::http::problem::Problem;
+use crate::json::from_json::class;
 use crate::types::{Fallback, Point, RouteJson, RouteQuery};
 
 /// The quickest way between two places, by the map of this node. Nobody else learns of it.
@@ -40,8 +40,8 @@ pub(super) async fn find(
     app: &App,
     search: impl FnOnce(&Roads) -> Result<Route, NoRoute> + Send + 'static,
 ) -> Result<Route, Fallback> {
-    let roads = app.town.roads().await?;
-    match tokio::task::spawn_blocking(move || search(&roads)).await {
+    let roads = app.map.roads().await?;
+    match hailmesh_rt::spawn_blocking(move || search(&roads)).await {
         Ok(Ok(route)) => Ok(route),
         Ok(Err(NoRoute::OffRoad)) => Err(Fallback::OffRoad),
         Ok(Err(NoRoute::NoConnection)) | Err(_) => Err(Fallback::NoConnection),

@@ -12,12 +12,12 @@ use hailmesh_types::Private;
 use super::me::fit_saved;
 use super::routes::find;
 use crate::app::App;
+use crate::auth::Caller;
 use crate::auth::Scope;
-use crate::convert::{over_or_firm, quotes_json, ride_json};
-use crate::extract::{Body, Params, WaitQuery};
-use crate::guard::Caller;
-use crate::intake::{check_long, point, quote_from_json, wish_from_json};
-use crate::problem::{Code, Problem};
+use crate::http::extract::{Body, Params, WaitQuery};
+use crate::http::problem::{Code, Problem};
+use crate::json::from_json::{check_long, point, quote_from_json, request_from_json};
+use crate::json::to_json::{over_or_firm, quotes_json, ride_json};
 use crate::types::{DoneJson, Point, PositionJson, QuoteRequestJson, QuotesJson, RideJson, RideRequestJson};
 
 /// Sets the position of this node. `share` says whether the driver of a rider's firm ride
@@ -69,13 +69,13 @@ pub(crate) async fn quotes(
     quoted(&app, quote_from_json(body, &app.rider, known)?).await.map(Json)
 }
 
-async fn quoted(app: &App, wish: Wish) -> Result<QuotesJson, Problem> {
-    let (from, vehicle) = (*wish.from.expose(), Vehicle::of(wish.class));
-    let fallback = match wish.to.as_ref().map(|to| *to.expose()) {
+async fn quoted(app: &App, trip: Wish) -> Result<QuotesJson, Problem> {
+    let (from, vehicle) = (*trip.from.expose(), Vehicle::of(trip.class));
+    let fallback = match trip.to.as_ref().map(|to| *to.expose()) {
         Some(to) => find(app, move |roads| roads.ride(from, to, vehicle)).await.err(),
         None => None,
     };
-    let answer = app.node.quote(wish).await?;
+    let answer = app.node.quote(trip).await?;
     let own = app.rider.hour_value().ok().flatten();
     Ok(QuotesJson { fallback, ..quotes_json(&answer, own.map(|hour| hour.currency)) })
 }
@@ -107,17 +107,17 @@ pub(crate) async fn request(
     let known = app.known_near(body.from).await?;
     if body.max_fare.is_some() && body.currency.is_none() {
         let any_fare = RideRequestJson { max_fare: None, ..body.clone() };
-        body.currency = quoted(&app, wish_from_json(&any_fare, &app.rider, known)?).await?.currency;
+        body.currency = quoted(&app, request_from_json(&any_fare, &app.rider, known)?).await?.currency;
     }
-    let wish = wish_from_json(&body, &app.rider, known)?;
-    check_long(&wish)?;
+    let trip = request_from_json(&body, &app.rider, known)?;
+    check_long(&trip)?;
     // A map that was just imported counts for this ride.
-    app.town.region().await;
+    app.map.region().await;
     let entry = app.keys.entry(key, &bytes)?;
     let ride = *entry
         .ride
         .get_or_try_init(|| async {
-            match app.node.command(Command::RequestRide(Box::new(wish))).await? {
+            match app.node.command(Command::RequestRide(Box::new(trip))).await? {
                 Answer::Ride(ride) => Ok(ride),
                 Answer::Done => Err(Problem::new(Code::Internal, "the node has returned no ride")),
             }

@@ -166,7 +166,7 @@ pub struct PlaceJson {
     /// Its name.
     pub name: String,
     /// `street`, `station`, `address`, `position`, `estimate` for a house between two known ones, or
-    /// the word of OpenStreetMap.
+    /// the tag value of OpenStreetMap.
     pub kind: String,
     /// The street or the part of the town.
     pub detail: String,

@@ -5,6 +5,7 @@
 
 mod check;
 mod document;
+mod embedded;
 mod generate;
 mod openapi;
 mod server;

@@ -1,11 +1,11 @@
 //! Erases contact details: first from the store, beside the loop, then from the marketplace.
 
 use hailmesh_market::{Event, RideId};
+use hailmesh_rt::JoinSet;
+use hailmesh_rt::time::Duration;
 use hailmesh_store::{EndedRides, Error};
 use hailmesh_types::Timestamp;
 use tokio::sync::oneshot;
-use tokio::task::JoinSet;
-use tokio::time::Duration;
 
 use super::Engine;
 use crate::contacts::Retention;
@@ -81,7 +81,7 @@ impl Engine {
         }
         match (result.map(|rides| rides.len()), reply) {
             // The caller may be gone: then the answer is dropped.
-            (count, Some(reply)) => drop(reply.send(count.map_err(crate::history::store))),
+            (count, Some(reply)) => drop(reply.send(count.map_err(NodeError::of_store))),
             (Ok(0), None) => {}
             (Ok(count), None) => self.notify(Event::Notice(format!(
                 "erased other people's contact details from {count} {} that ended more than {} ago",

@@ -8,11 +8,11 @@
 use std::collections::BTreeSet;
 
 use hailmesh_market::{Command, Input, Marketplace, Record, Snapshot};
+use hailmesh_rt::time::Duration;
 use hailmesh_store::Error;
 use hailmesh_types::Private;
 use hailmesh_wire::Topic;
 use tokio::sync::oneshot;
-use tokio::time::Duration;
 
 use super::{Effect, Engine};
 use crate::error::NodeError;
@@ -131,8 +131,8 @@ impl Engine {
     fn attempt(&mut self, pause: Duration) {
         let (tell, told) = oneshot::channel();
         let (journal, mark) = (self.journal.clone(), self.mark);
-        tokio::spawn(async move {
-            tokio::time::sleep(pause).await;
+        hailmesh_rt::spawn(async move {
+            hailmesh_rt::time::sleep(pause).await;
             // The loop may have ended.
             let _ = tell.send(journal.reload(mark).await);
         });
@@ -187,7 +187,7 @@ impl Engine {
 
     /// Gives a new marketplace the settings that the journal does not hold, and resumes.
     async fn go_on(&mut self, market: Marketplace) {
-        self.market = match self.said.travel.clone() {
+        self.market = match self.last.travel.clone() {
             Some(travel) => market.with_travel_time(travel),
             None => market,
         };
@@ -200,7 +200,7 @@ impl Engine {
             self.input(Input::PeerConnected { peer, origin }).await;
         }
         self.input(Input::Addresses(self.link.offered())).await;
-        self.say_again().await;
+        self.reapply_settings().await;
         for topic in left.difference(&self.topics.clone()) {
             self.link.send(hailmesh_net::Command::Unsubscribe(topic.clone())).await;
         }
@@ -210,9 +210,9 @@ impl Engine {
     }
 
     /// Sets position and profile again.
-    pub(super) async fn say_again(&mut self) {
-        let position = self.said.position.map(|point| Command::Move(Private(point)));
-        let profile = self.said.profile.clone().map(Command::GoOnline);
+    pub(super) async fn reapply_settings(&mut self) {
+        let position = self.last.position.map(|point| Command::Move(Private(point)));
+        let profile = self.last.profile.clone().map(Command::GoOnline);
         for command in position.into_iter().chain(profile) {
             if self.halt.is_some() {
                 return;

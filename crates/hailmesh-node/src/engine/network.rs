@@ -8,17 +8,17 @@ use std::collections::BTreeMap;
 
 use hailmesh_market::{InboundId, Input, OutboundId};
 use hailmesh_net::{self as net, Event, Report, Service};
+use hailmesh_rt::JoinHandle;
 use hailmesh_types::{PeerKey, Timestamp};
 use hailmesh_wire::{Address, AnyStatement, Heard};
 use prometheus_client::registry::Registry;
 use std::sync::Arc;
 use tokio::sync::watch;
-use tokio::task::JoinHandle;
 use zeroize::Zeroizing;
 
 use super::Engine;
+use super::translate;
 use crate::events::NodeEvent;
-use crate::translate;
 
 /// The state of the network that outlives a service.
 pub(crate) struct Link {
@@ -216,7 +216,7 @@ impl Engine {
                     heard.statement()
                     && let Some(issued) = said.issued()
                 {
-                    self.clocks.hear(self.clock.now(), said.signer().to_peer_key(), issued);
+                    self.skew.hear(self.clock.now(), said.signer().to_peer_key(), issued);
                 }
             }
             Event::Request { exchange, peer, frame } => {
@@ -253,7 +253,7 @@ impl Engine {
                 self.replace_service(seed).await;
             }
             Event::ListenFailed { reason, .. } | Event::DialFailed { reason, .. }
-                if net::files::are_lacking(&reason) =>
+                if hailmesh_rt::fd_limit::are_lacking(&reason) =>
             {
                 self.seen.files = Some(self.clock.now());
             }

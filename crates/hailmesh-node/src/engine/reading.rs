@@ -8,10 +8,10 @@ use hailmesh_wire::{DriverOffer, RiderOffer};
 use tokio::sync::oneshot;
 
 use super::{Effect, Engine};
-use crate::clocks::Clocks;
 use crate::error::NodeError;
 use crate::search::{QuoteAnswer, SearchAnswer, SearchItem, SearchRequest};
-use crate::status::{Problem, Seen};
+use crate::status::clock_skew::ClockSkew;
+use crate::status::{Observations, Problem};
 
 /// Most answers to a search.
 const ITEMS_MAX: usize = 500;
@@ -19,7 +19,7 @@ const ITEMS_MAX: usize = 500;
 type Reply<T> = oneshot::Sender<Result<T, NodeError>>;
 
 /// A query.
-pub(crate) enum Reading {
+pub(crate) enum Lookup {
     Core(oneshot::Sender<Core>),
     Search(Box<SearchRequest>, Reply<SearchAnswer>),
     Quote(Box<Wish>, Reply<QuoteAnswer>),
@@ -37,23 +37,23 @@ pub(crate) struct Core {
     /// Why the store does not work, if so.
     pub(crate) store_error: Option<String>,
     pub(crate) last_error: Option<Problem>,
-    pub(crate) seen: Seen,
-    pub(crate) clocks: Clocks,
+    pub(crate) seen: Observations,
+    pub(crate) skew: ClockSkew,
     pub(crate) positioned: bool,
 }
 
 impl Engine {
-    pub(super) async fn read(&mut self, reading: Reading) {
+    pub(super) async fn read(&mut self, reading: Lookup) {
         // The caller may be gone: then the answer is dropped.
         match reading {
-            Reading::Core(reply) => drop(reply.send(self.core())),
-            Reading::Search(request, reply) => drop(reply.send(self.search(&request))),
-            Reading::Quote(wish, reply) => drop(reply.send(Ok(self.quote(&wish)))),
-            Reading::Rides(reply) => self.when_durable(reply, |engine, now| engine.market.rides(now)).await,
-            Reading::Ride(ride, reply) => {
+            Lookup::Core(reply) => drop(reply.send(self.core())),
+            Lookup::Search(request, reply) => drop(reply.send(self.search(&request))),
+            Lookup::Quote(wish, reply) => drop(reply.send(Ok(self.quote(&wish)))),
+            Lookup::Rides(reply) => self.when_durable(reply, |engine, now| engine.market.rides(now)).await,
+            Lookup::Ride(ride, reply) => {
                 self.when_durable(reply, |engine, now| engine.market.ride(ride, now)).await
             }
-            Reading::Receipt(ride, reply) => {
+            Lookup::Receipt(ride, reply) => {
                 self.when_durable(reply, |engine, _| engine.market.receipt(ride)).await
             }
         }
@@ -87,13 +87,13 @@ impl Engine {
             store_error: self.halt.as_ref().map(|halt| halt.text().to_owned()),
             last_error: self.last_error.clone(),
             seen: self.seen.clone(),
-            clocks: self.clocks.clone(),
-            positioned: self.said.position.is_some(),
+            skew: self.skew.clone(),
+            positioned: self.last.position.is_some(),
         }
     }
 
     fn place(&self, near: Option<GeoPoint>) -> Result<GeoPoint, NodeError> {
-        near.or(self.said.position).ok_or_else(|| {
+        near.or(self.last.position).ok_or_else(|| {
             NodeError::BadInput("near: this node has no position yet, so LAT,LON is needed".to_owned())
         })
     }

@@ -1,0 +1,6 @@
+//! Converts between the types of the node and the JSON of the API.
+
+pub(crate) mod event;
+pub(crate) mod from_json;
+pub(crate) mod next;
+pub(crate) mod to_json;

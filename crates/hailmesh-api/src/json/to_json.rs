@@ -1,0 +1,437 @@
+//! Converts the types of the node to the JSON of the API.
+
+use base64::Engine as _;
+use hailmesh_node::market::matching::Explain;
+use hailmesh_node::market::{DriverProfile, Quote, RideView, Role, Snapshot, Wanted};
+use hailmesh_node::wire::{RideState, VehicleCard};
+use hailmesh_node::{NodeStatus, PeerInfo, Problem, QuoteAnswer, SearchAnswer, SearchItem};
+use hailmesh_types::{Amount, Currency, Features, GeoPoint, Place, Tariff, Timestamp};
+
+use crate::json::next::next_step;
+use crate::types::{
+    AdviceJson, ContactJson, DisputedJson, ErrorJson, ExplainJson, Money, NoMatchJson, NodeJson, OfferJson,
+    OffersJson, OwnOfferJson, PeerJson, Point, ProfileJson, QuoteJson, QuotesJson, RideJson, RideSummary,
+    StateJson, StepJson, TariffChangeJson, TariffJson, VehicleJson, WantedJson,
+};
+
+/// Names of the features, by bit.
+pub(crate) const FEATURES: [(&str, Features); 5] = [
+    ("ramp", Features::RAMP),
+    ("child-seat", Features::CHILD_SEAT),
+    ("pets", Features::PETS),
+    ("luggage", Features::LUGGAGE),
+    ("quiet", Features::QUIET),
+];
+
+/// RFC 3339 UTC with milliseconds.
+pub(crate) fn time(at: Timestamp) -> String {
+    let ms = i64::try_from(at.as_millis()).unwrap_or(i64::MAX);
+    match jiff::Timestamp::from_millisecond(ms) {
+        Ok(at) => format!("{at:.3}"),
+        // Times of the protocol end in 2099, so this never happens.
+        Err(_) => String::new(),
+    }
+}
+
+pub(crate) fn base64(bytes: &[u8]) -> String {
+    base64::engine::general_purpose::STANDARD.encode(bytes)
+}
+
+pub(crate) fn money(amount: Amount, currency: Currency) -> Money {
+    Money { amount: amount.minor(), currency: currency.to_string() }
+}
+
+fn point(point: GeoPoint) -> Point {
+    Place { point, sure: false }.into()
+}
+
+fn count(n: usize) -> u64 {
+    n as u64
+}
+
+fn features(features: Features) -> Vec<String> {
+    let known = FEATURES.iter().filter(|(_, bit)| features.contains(*bit));
+    let mut names: Vec<String> = known.map(|(name, _)| (*name).to_owned()).collect();
+    let all = FEATURES.iter().fold(Features::NONE, |all, (_, bit)| all.union(*bit));
+    let others = features.bits() & !all.bits();
+    names.extend((0..32).filter(|bit| others & (1 << bit) != 0).map(|bit| format!("bit-{bit}")));
+    names
+}
+
+fn tariff(tariff: &Tariff) -> TariffJson {
+    TariffJson {
+        currency: tariff.currency.to_string(),
+        base: tariff.base,
+        per_km: tariff.per_km,
+        per_min: tariff.per_min,
+        minimum: tariff.minimum,
+        wait_per_min: tariff.wait_per_min,
+        wait_free_ms: tariff.wait_free.as_millis(),
+        cancel_fee: tariff.cancel_fee,
+        cancel_free_ms: tariff.cancel_free.as_millis(),
+        no_show_fee: tariff.no_show_fee,
+        surge: tariff.surge,
+    }
+}
+
+/// A complete tariff in the form of a change.
+fn whole(tariff: TariffJson) -> TariffChangeJson {
+    TariffChangeJson {
+        currency: Some(tariff.currency),
+        base: Some(tariff.base),
+        per_km: Some(tariff.per_km),
+        per_min: Some(tariff.per_min),
+        minimum: Some(tariff.minimum),
+        wait_per_min: Some(tariff.wait_per_min),
+        wait_free_ms: Some(tariff.wait_free_ms),
+        cancel_fee: Some(tariff.cancel_fee),
+        cancel_free_ms: Some(tariff.cancel_free_ms),
+        no_show_fee: Some(tariff.no_show_fee),
+        surge: Some(tariff.surge),
+    }
+}
+
+fn vehicle(card: &VehicleCard) -> VehicleJson {
+    VehicleJson {
+        plate: card.plate.to_string(),
+        model: card.model.to_string(),
+        colour: card.colour.to_string(),
+    }
+}
+
+/// The profile of a driver.
+#[must_use]
+pub fn profile_json(profile: &DriverProfile) -> ProfileJson {
+    ProfileJson {
+        class: Some(profile.class.to_string()),
+        seats: Some(profile.seats.get()),
+        features: Some(features(profile.features)),
+        tariff: Some(whole(tariff(&profile.tariff))),
+        accept: Some(profile.accept_mode.name().to_owned()),
+        precision: Some(profile.precision.get()),
+        discount: Some(profile.discount),
+        vehicle: Some(vehicle(&profile.vehicle)),
+    }
+}
+
+fn error(problem: &Problem) -> ErrorJson {
+    ErrorJson { at: time(problem.at), what: problem.what.clone(), hint: problem.hint.clone() }
+}
+
+pub(crate) fn node_json(status: &NodeStatus) -> NodeJson {
+    NodeJson {
+        version: status.version.to_owned(),
+        role: status.role.map_or("relay", Role::name).to_owned(),
+        network: status.network.to_string(),
+        peer_id: status.peer_id.to_string(),
+        key: status.key.map(|key| key.to_string()),
+        listen: status.listen.iter().map(ToString::to_string).collect(),
+        addresses: status.addresses.iter().map(ToString::to_string).collect(),
+        reachability: status.reachability.clone(),
+        hindrance: status.hindrance.map(str::to_owned),
+        peers: count(status.peers),
+        mesh_peers: count(status.mesh_peers),
+        connected_ms: status.connected_ms,
+        uptime_ms: status.uptime_ms,
+        store: if status.store_healthy {
+            status.store.to_owned()
+        } else {
+            format!("{} (unavailable)", status.store)
+        },
+        store_healthy: status.store_healthy,
+        transport_note: status.transport_note.clone(),
+        last_error: status.last_error.as_ref().map(error),
+        hints: status.hints(),
+    }
+}
+
+pub(crate) fn own_offer_json(snapshot: &Snapshot, offered: Option<&DriverProfile>) -> Option<OwnOfferJson> {
+    let offered = offered.filter(|_| snapshot.role == Some(Role::Driver));
+    let (seq, issued) = snapshot.offer.map(|(seq, issued)| (seq, time(issued))).unzip();
+    (seq.is_some() || offered.is_some()).then(|| OwnOfferJson {
+        seq,
+        issued,
+        profile: offered.map(profile_json),
+    })
+}
+
+pub(crate) fn state_json(
+    as_of_event: u64,
+    now: Timestamp,
+    status: &NodeStatus,
+    rides: &[RideView],
+    offered: Option<&DriverProfile>,
+    reveal: bool,
+) -> StateJson {
+    let snapshot = &status.snapshot;
+    let mut open: Vec<RideSummary> =
+        rides.iter().filter(|ride| ride.state.is_open()).map(summary_json).collect();
+    open.sort_by_key(|ride| std::cmp::Reverse(ride.created_ms));
+    StateJson {
+        as_of_event,
+        state: snapshot.state.to_owned(),
+        slot: snapshot.slot,
+        offer: own_offer_json(snapshot, offered).filter(|offer| offer.seq.is_some()),
+        cell: snapshot.cell.filter(|_| reveal).map(|cell| format!("{:x}", cell.expose().index())),
+        advice: snapshot.advice.filter(|_| reveal).map(|advice| AdviceJson {
+            lat: advice.cell.centre().lat(),
+            lon: advice.cell.centre().lon(),
+            drive_ms: advice.drive.as_millis(),
+            riders: advice.riders,
+        }),
+        drivers: count(snapshot.drivers),
+        riders: count(snapshot.riders),
+        heard: snapshot.heard,
+        stopped: snapshot.stopped.iter().map(|(step, n)| ((*step).to_owned(), *n)).collect(),
+        last_offer_ms: snapshot.last_offer.map(|at| now.millis_since(at)),
+        topics: count(snapshot.topics),
+        peers: count(status.peers),
+        outbox: count(snapshot.outbox),
+        bans: count(snapshot.bans),
+        halted: snapshot.halted.map(str::to_owned),
+        rides: open,
+    }
+}
+
+/// Whether a search has ended or has found a firm ride.
+pub(crate) fn over_or_firm(ride: &RideView) -> bool {
+    !matches!(ride.state, RideState::Requested | RideState::Held | RideState::Committed)
+}
+
+fn explain(explain: &Explain, peers: u64, now: Timestamp) -> ExplainJson {
+    ExplainJson {
+        heard: count(explain.heard),
+        in_range: count(explain.in_range),
+        excluded: explain
+            .excluded_by_name()
+            .into_iter()
+            .map(|(name, n)| (name.to_owned(), n.into()))
+            .collect(),
+        peers,
+        last_offer_ms: explain.last_offer.map(|at| now.millis_since(at)),
+        nearest_m: explain.nearest_m.map(u64::from),
+        passed_over: explain.passed_over.map(|fare| money(fare.amount, fare.currency)),
+    }
+}
+
+pub(crate) fn offers_json(answer: &SearchAnswer) -> OffersJson {
+    OffersJson {
+        items: answer.items.iter().map(offer).collect(),
+        explain: explain(&answer.explain, count(answer.peers), answer.now),
+        hint: answer.hint.clone(),
+    }
+}
+
+fn offer(item: &SearchItem) -> OfferJson {
+    OfferJson {
+        author: item.author.to_string(),
+        side: match item.side {
+            Role::Driver => "driver",
+            Role::Rider => "rider",
+        }
+        .to_owned(),
+        cell: format!("{:x}", item.cell.index()),
+        centre: point(item.cell.centre()),
+        distance_min_m: metres(item.bounds.lower_m),
+        distance_max_m: metres(item.bounds.upper_m),
+        eta_ms: item.eta.map(|eta| eta.as_millis().into()),
+        class: item.class.to_string(),
+        seats: item.seats.get(),
+        features: features(item.features),
+        accept: item.accept_mode.map(|mode| mode.name().to_owned()),
+        tariff: item.tariff.as_ref().map(tariff),
+        max_fare: item.max_fare.map(|(amount, currency)| money(amount, currency)),
+        age_ms: item.age_ms,
+        expires_ms: item.expires_ms,
+    }
+}
+
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "0 to half the globe")]
+fn metres(metres: f64) -> u64 {
+    metres.max(0.0).round() as u64
+}
+
+pub(crate) fn quotes_json(answer: &QuoteAnswer, own: Option<Currency>) -> QuotesJson {
+    let quote = |quote: &Quote| QuoteJson {
+        driver: quote.driver.to_string(),
+        fare: money(quote.fare.amount, quote.fare.currency),
+        tariff: tariff(&quote.tariff),
+        eta_ms: quote.drive.as_millis().into(),
+        accept: quote.accept_mode.name().to_owned(),
+        dist_m: quote.dist_m,
+        ride_time_ms: quote.ride_time.as_millis().into(),
+    };
+    let mut currencies = answer.items.iter().map(|quote| quote.fare.currency);
+    let first = currencies.next().filter(|first| currencies.all(|other| other == *first));
+    QuotesJson {
+        items: answer.items.iter().map(quote).collect(),
+        currency: own.or(first).map(|currency| currency.to_string()),
+        explain: explain(&answer.explain, count(answer.peers), answer.now),
+        fallback: None,
+    }
+}
+
+pub(crate) fn peer_json(peer: &PeerInfo) -> PeerJson {
+    PeerJson {
+        peer_id: hailmesh_node::peer_id(&peer.key).to_string(),
+        addresses: peer.addrs.iter().map(ToString::to_string).collect(),
+        agent: peer.agent.clone(),
+        connected_ms: peer.connected_ms,
+        inbound: peer.inbound,
+        mesh_topics: count(peer.mesh_topics),
+    }
+}
+
+pub(crate) fn summary_json(ride: &RideView) -> RideSummary {
+    RideSummary {
+        ride_id: ride.ride.to_string(),
+        name: ride.name.clone(),
+        role: ride.role.name().to_owned(),
+        state: ride.state.name().to_owned(),
+        cancelled_by: ride.cancelled_by.map(|role| role.name().to_owned()),
+        counterparty: ride.counterparty.map(|key| key.to_string()),
+        agreement: ride.agreement.map(|id| id.to_string()),
+        fare: ride.fare.map(|(amount, currency)| money(amount, currency)),
+        cost: cost(ride),
+        claimed: claimed(ride),
+        disputed: !ride.disputes.is_empty(),
+        created_ms: ride.created.as_millis(),
+    }
+}
+
+/// What a ride that is over costs, as far as the rider has signed it.
+fn cost(ride: &RideView) -> Option<Money> {
+    let (_, currency) = ride.fare.filter(|_| ride.state.is_over())?;
+    let signed = ride.total.filter(|_| ride.signed).or(ride.conceded);
+    // Without a signature, a ride after boarding is at the driver's claim, which may be on its way.
+    let is_open = ride.claimed.is_some() || ride.state == RideState::Completed;
+    let amount = signed.or_else(|| (!is_open).then_some(Amount::ZERO))?;
+    Some(money(amount, currency))
+}
+
+/// What only the driver of a ride that is over has signed.
+fn claimed(ride: &RideView) -> Option<Money> {
+    let (_, currency) = ride.fare?;
+    let more = ride.claimed.filter(|claimed| *claimed > ride.conceded.unwrap_or_default());
+    Some(money(more?, currency))
+}
+
+/// A ride as its user may see it. Without `reveal` it has no places, contacts and codes.
+#[must_use]
+pub fn ride_json(ride: &RideView, reveal: bool) -> RideJson {
+    let currency = ride.fare.map(|(_, currency)| currency);
+    let in_currency = |amount: Option<Amount>| Some(money(amount?, currency?));
+    let last = ride.history.last().map_or(ride.created, |step| step.at);
+    RideJson {
+        summary: summary_json(ride),
+        history: ride
+            .history
+            .iter()
+            .map(|step| StepJson {
+                at: time(step.at),
+                state: step.state.name().to_owned(),
+                reason: step.reason.clone(),
+            })
+            .collect(),
+        created: time(ride.created),
+        total: in_currency(ride.total),
+        doubt: ride.doubt.map(|doubt| doubt.to_string()),
+        disputes: ride
+            .disputes
+            .iter()
+            .map(|(role, text)| DisputedJson { by: role.name().to_owned(), text: text.clone() })
+            .collect(),
+        tariff: ride.tariff.as_ref().map(tariff),
+        eta_ms: ride.eta.map(|eta| eta.as_millis().into()),
+        settle_ms: ride.settle_ms,
+        asked: ride.asked,
+        boarding_code: ride.boarding_code.as_ref().filter(|_| reveal).map(|code| code.expose().clone()),
+        boarding_secret: ride
+            .boarding_secret
+            .as_ref()
+            .filter(|_| reveal)
+            .map(|secret| secret.expose().clone()),
+        pickup: ride.pickup.filter(|_| reveal).map(|place| point(*place.expose())),
+        drop: ride.drop.filter(|_| reveal).map(|place| point(*place.expose())),
+        contact: ride.contact.as_ref().filter(|_| reveal).map(|contact| {
+            let [name, phone, note] = contact.expose().clone();
+            ContactJson { name, phone, note }
+        }),
+        vehicle: ride.vehicle.as_ref().filter(|_| reveal).map(|card| vehicle(card.expose())),
+        seen_at: ride.seen_at.filter(|_| reveal).map(|(place, _)| point(*place.expose())),
+        seen: ride.seen_at.filter(|_| reveal).map(|(_, at)| time(at)),
+        sharing: ride.sharing,
+        silent: ride.silent,
+        relayed: ride.relayed,
+        has_receipt: ride.has_receipt,
+        cancel_fee: in_currency(ride.cancel_fee),
+        late_at: ride.late_at.map(time),
+        no_match: ride.no_match.as_ref().map(|no_match| NoMatchJson {
+            explain: explain(&no_match.explain, no_match.peers.into(), last),
+            asked: no_match.asked,
+            answers: no_match.answers.clone(),
+            countered: no_match.countered.map(|fare| money(fare.amount, fare.currency)),
+        }),
+        wanted: ride.wanted.as_ref().map(wanted_json),
+        next: next_step(ride, reveal),
+    }
+}
+
+pub(crate) fn wanted_json(wanted: &Wanted) -> WantedJson {
+    let trip = wanted.trip;
+    WantedJson {
+        fare: money(wanted.fare, wanted.currency),
+        tariff_fare: money(wanted.by_tariff, wanted.currency),
+        seats: wanted.seats.get(),
+        pickup_ms: wanted.pickup.as_millis().into(),
+        dist_m: trip.map(|trip| trip.dist_m),
+        ride_time_ms: trip.map(|trip| trip.ride_time.as_millis().into()),
+        away_m: trip.map(|trip| trip.away_m),
+        towards: trip.and_then(|trip| trip.towards).map(str::to_owned),
+        until: time(wanted.until),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hailmesh_node::market::Event;
+    use hailmesh_node::{NodeEvent, Numbered, RideTag};
+    use serde_json::json;
+
+    use super::*;
+    use crate::numbered_event;
+
+    #[test]
+    fn times_are_rfc_3339_in_utc() {
+        let at = Timestamp::from_millis(1_763_823_845_007).unwrap();
+        assert_eq!(time(at), "2025-11-22T15:04:05.007Z");
+    }
+
+    #[test]
+    fn features_have_names_and_strange_ones_their_bit() {
+        let both = Features::RAMP.union(Features::from_bits(1 << 9));
+        assert_eq!(features(both), ["ramp", "bit-9"]);
+        assert!(features(Features::NONE).is_empty());
+    }
+
+    #[test]
+    fn an_event_is_flat() {
+        let event = Event::Ride {
+            ride: "01J00000000000000000000000".parse().unwrap(),
+            role: Role::Rider,
+            state: RideState::Firm,
+            reason: None,
+        };
+        let ride = RideTag { name: Some("amber-otter".to_owned()), cancelled_by: None };
+        let numbered = Numbered { id: 7, at: Timestamp::MIN, event: NodeEvent::Market(event), ride };
+        let value = serde_json::to_value(numbered_event(&numbered)).unwrap();
+        assert_eq!(
+            value,
+            json!({
+                "id": 7, "at": "2020-09-13T12:26:40.000Z", "type": "ride",
+                "ride_id": "01J00000000000000000000000", "name": "amber-otter", "role": "rider",
+                "state": "firm", "cancelled_by": null, "reason": null
+            })
+        );
+    }
+}

@@ -1,0 +1,58 @@
+//! What a server is told at its start.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+use hailmesh_node::config::RiderSettings;
+use hailmesh_node::home::Home;
+use hailmesh_node::market::DriverProfile;
+
+use super::tls::PublicAddress;
+use crate::auth::Token;
+use crate::user::saved_offer::SavedOffer;
+
+/// The configuration of a server.
+#[derive(Debug)]
+pub struct ApiConfig {
+    /// The address to listen on; loopback only. The default is `127.0.0.1:0`. Port 0 means
+    /// a port derived from the token, so that programs find the node again after a restart,
+    /// or any free port if that one is in use.
+    pub addr: SocketAddr,
+    /// Further values of `Host` to accept, exactly as sent (`node.local:8080`).
+    pub allow_hosts: Vec<String>,
+    /// Further values of `Origin` to accept, exactly as sent (`http://node.local`).
+    pub allow_origins: Vec<String>,
+    /// The administrator's token.
+    pub token: Token,
+    /// The driver's profile at the start, which `PUT /v1/offer` can change in part.
+    pub profile: Option<DriverProfile>,
+    /// The file for changes of the offer, if they should outlast the process.
+    pub kept: Option<SavedOffer>,
+    /// Defaults for the fields of a rider's request.
+    pub rider: RiderSettings,
+    /// The folder for signed-in browsers and the places of the user, if they should outlast the process.
+    pub home: Option<Home>,
+    /// Where a map of the town may be; the first one counts.
+    pub maps: Vec<PathBuf>,
+    /// Where phones open the app, if they can.
+    pub outside: Option<PublicAddress>,
+}
+
+impl ApiConfig {
+    /// Loopback, a free port, no further names.
+    #[must_use]
+    pub fn new(token: Token) -> Self {
+        Self {
+            addr: SocketAddr::from(([127, 0, 0, 1], 0)),
+            allow_hosts: Vec::new(),
+            allow_origins: Vec::new(),
+            token,
+            profile: None,
+            kept: None,
+            rider: RiderSettings::default(),
+            home: None,
+            maps: Vec::new(),
+            outside: None,
+        }
+    }
+}

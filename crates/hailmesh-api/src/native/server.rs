@@ -1,0 +1,219 @@
+//! The HTTP server.
+
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Router;
+use futures::FutureExt as _;
+use futures::future::{BoxFuture, join_all};
+use hailmesh_node::NodeHandle;
+use hailmesh_rt::JoinHandle;
+use hyper::server::conn::http1;
+use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::server::graceful::GracefulShutdown;
+use hyper_util::service::TowerToHyperService;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+
+use super::config::ApiConfig;
+use super::error::ServeError;
+use super::map_files::MapFiles;
+use super::tls::Certificate;
+use super::{folder, web_files};
+use crate::app::{App, Setup};
+use crate::auth::{Scope, Token};
+use crate::http::problem::Problem;
+use crate::router::router;
+
+/// Most connections at a time. Further ones wait, so that a program on this machine cannot use up the
+/// files that the node needs for its network.
+const CONNECTIONS_MAX: usize = 256;
+/// The same for connections from other machines, so that strangers leave enough of the others.
+const PUBLIC_MAX: usize = 64;
+/// How long a client may take to send the head of a request.
+const HEAD_WITHIN: Duration = Duration::from_secs(5);
+/// Pause after a connection could not be taken: there may be no file left for it.
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// A running server. Dropping it does not stop it; [`Server::stop`] does.
+pub struct Server {
+    addr: SocketAddr,
+    app: App,
+    closing: CancellationToken,
+    task: JoinHandle<()>,
+}
+
+impl std::fmt::Debug for Server {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Server").field("addr", &self.addr).finish_non_exhaustive()
+    }
+}
+
+impl Server {
+    /// The address it listens on, with the real port.
+    #[must_use]
+    pub const fn addr(&self) -> SocketAddr {
+        self.addr
+    }
+
+    /// `http://` and the address.
+    #[must_use]
+    pub fn url(&self) -> String {
+        format!("http://{}", self.addr)
+    }
+
+    /// Accepts only this administrator's token and those derived from it from now on.
+    /// Returns whether the token is new. Open streams continue.
+    pub fn replace_token(&self, token: Token) -> bool {
+        self.app.replace_token(token)
+    }
+
+    /// A link that signs one browser of this machine in as an administrator.
+    ///
+    /// # Errors
+    /// When the operating system gives no random numbers.
+    pub fn link(&self) -> Result<String, Problem> {
+        self.app.link(Scope::Admin, false)
+    }
+
+    /// Ends event streams, lets requests in flight finish for at most two seconds, stops.
+    pub async fn stop(mut self) {
+        self.closing.cancel();
+        let grace = Duration::from_secs(2);
+        if timeout(grace, &mut self.task).await.is_err() {
+            self.task.abort();
+        }
+    }
+}
+
+/// Serves the API of `node`.
+///
+/// # Errors
+/// When the address is not a loopback address or cannot be bound.
+#[must_use]
+pub fn serve(node: NodeHandle, config: ApiConfig) -> BoxFuture<'static, Result<Server, ServeError>> {
+    // Boxed, so that the program does not compile the whole router again.
+    Box::pin(serve_here(node, config))
+}
+
+async fn serve_here(node: NodeHandle, config: ApiConfig) -> Result<Server, ServeError> {
+    if !config.addr.ip().is_loopback() {
+        return Err(ServeError::NotLoopback(config.addr));
+    }
+    let bind = |source| ServeError::Bind { addr: config.addr, source };
+    let listener = match config.addr.port() {
+        0 => match TcpListener::bind(SocketAddr::new(config.addr.ip(), config.token.port())).await {
+            Ok(listener) => Ok(listener),
+            Err(_) => TcpListener::bind(config.addr).await,
+        },
+        _ => TcpListener::bind(config.addr).await,
+    };
+    let listener = listener.map_err(bind)?;
+    let addr = listener.local_addr().map_err(bind)?;
+    let mut hosts: Vec<String> =
+        ["127.0.0.1", "localhost", "[::1]"].iter().map(|name| format!("{name}:{}", addr.port())).collect();
+    let own = addr.to_string();
+    if !hosts.contains(&own) {
+        hosts.push(own);
+    }
+    let mut origins: Vec<String> = hosts.iter().map(|host| format!("http://{host}")).collect();
+    hosts.extend(config.allow_hosts.iter().cloned());
+    origins.extend(config.allow_origins.iter().cloned());
+    let mut public_origin = None;
+    let mut endpoints = vec![Endpoint { listener, slots: slots(CONNECTIONS_MAX), certificate: None }];
+    if let Some(outside) = &config.outside {
+        let (host, port) = outside.host()?;
+        origins.push(format!("https://{host}"));
+        public_origin = Some(format!("https://{host}"));
+        hosts.push(host);
+        if let Some(files) = &outside.certificate {
+            let certificate = Some(Certificate::open(files)?);
+            endpoints.push(Endpoint {
+                listener: everywhere(port).await?,
+                slots: slots(PUBLIC_MAX),
+                certificate,
+            });
+        }
+    }
+    let closing = CancellationToken::new();
+    let ApiConfig { token, profile, kept: saved_offer, rider, home, maps, .. } = config;
+    let storage = home.map(|home| folder(home.dir()));
+    let setup = Setup { token, hosts, origins, public_origin, profile, saved_offer, rider, storage };
+    let app = App::start(node, setup, Arc::new(MapFiles::new(maps)), closing.clone());
+    let service = router(app.clone(), web_files::routes());
+    let endpoints = endpoints.into_iter().map(|endpoint| answer(endpoint, service.clone(), closing.clone()));
+    let task = hailmesh_rt::spawn(join_all(endpoints).map(drop));
+    tracing::debug!(%addr, "api serves");
+    Ok(Server { addr, app, closing, task })
+}
+
+/// Where connections come in.
+struct Endpoint {
+    listener: TcpListener,
+    slots: Arc<Semaphore>,
+    /// None on loopback.
+    certificate: Option<Certificate>,
+}
+
+fn slots(most: usize) -> Arc<Semaphore> {
+    Arc::new(Semaphore::new(most))
+}
+
+/// Listens on all addresses of this machine.
+async fn everywhere(port: u16) -> Result<TcpListener, ServeError> {
+    // This takes IPv4 as well, unless the system has no IPv6.
+    let both = SocketAddr::from((Ipv6Addr::UNSPECIFIED, port));
+    if let Ok(listener) = TcpListener::bind(both).await {
+        return Ok(listener);
+    }
+    let addr = SocketAddr::from((Ipv4Addr::UNSPECIFIED, port));
+    TcpListener::bind(addr).await.map_err(|source| ServeError::Bind { addr, source })
+}
+
+trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
+
+/// Answers requests until `closing`, and then those in flight.
+async fn answer(endpoint: Endpoint, service: Router, closing: CancellationToken) {
+    let connections = GracefulShutdown::new();
+    let mut http = http1::Builder::new();
+    http.timer(TokioTimer::new()).header_read_timeout(HEAD_WITHIN);
+    while let Some(Some((stream, slot))) = closing.run_until_cancelled(next(&endpoint)).await {
+        let acceptor = endpoint.certificate.as_ref().map(Certificate::acceptor);
+        let service = TowerToHyperService::new(service.clone());
+        let (http, connections) = (http.clone(), connections.watcher());
+        hailmesh_rt::spawn(async move {
+            let stream: Box<dyn Stream> = match acceptor {
+                None => Box::new(stream),
+                Some(acceptor) => match timeout(HEAD_WITHIN, acceptor.accept(stream)).await {
+                    Ok(Ok(stream)) => Box::new(stream),
+                    _ => return,
+                },
+            };
+            // How a connection ends is the client's affair.
+            let _ = connections.watch(http.serve_connection(TokioIo::new(stream), service)).await;
+            drop(slot);
+        });
+    }
+    drop(endpoint);
+    connections.shutdown().await;
+}
+
+/// The next connection, once there is a slot for it.
+async fn next(endpoint: &Endpoint) -> Option<(TcpStream, OwnedSemaphorePermit)> {
+    let slot = Arc::clone(&endpoint.slots).acquire_owned().await.ok()?;
+    loop {
+        match endpoint.listener.accept().await {
+            Ok((stream, _)) => return Some((stream, slot)),
+            Err(error) => {
+                tracing::debug!(%error, "a connection to the api was not taken");
+                hailmesh_rt::time::sleep(PAUSE).await;
+            }
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! The files of the web app.
+
+use axum::extract::Path;
+use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
+use axum::response::{IntoResponse, Response};
+use axum::routing::get;
+use axum::{Json, Router};
+use rust_embed::RustEmbed;
+
+use crate::app::App;
+use crate::http::problem::{Code, Problem};
+
+/// A debug build reads them from the folder, so that a change needs no build.
+#[derive(RustEmbed)]
+#[folder = "web/"]
+struct Files;
+
+/// The page may load and ask its own node only.
+const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; \
+                      connect-src 'self'; manifest-src 'self'; form-action 'none'; base-uri 'none'; \
+                      frame-ancestors 'none'";
+
+/// The page and what it loads.
+pub(super) fn routes() -> Router<App> {
+    let asset = async |Path(path): Path<String>| file(&path);
+    Router::new().route("/", get(async || file("index.html"))).route("/app/{*path}", get(asset))
+}
+
+/// A file of the web app, as it is served.
+#[must_use]
+pub fn file(path: &str) -> Response {
+    if path == "currency-digits.json" {
+        return Json(crate::resources::money::other_digits()).into_response();
+    }
+    let Some(found) = Files::get(path) else {
+        return Problem::new(Code::NotFound, "the app has no such file").into_response();
+    };
+    let kind = match path.rsplit_once('.').map_or("", |(_, ending)| ending) {
+        "html" => "text/html; charset=utf-8",
+        "css" => "text/css; charset=utf-8",
+        "js" => "text/javascript; charset=utf-8",
+        "svg" => "image/svg+xml",
+        _ => "application/manifest+json",
+    };
+    let headers: [(HeaderName, HeaderValue); 5] = [
+        (header::CONTENT_TYPE, HeaderValue::from_static(kind)),
+        (header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY)),
+        (header::REFERRER_POLICY, HeaderValue::from_static("no-referrer")),
+        (header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
+        (header::CACHE_CONTROL, HeaderValue::from_static("no-cache")),
+    ];
+    (HeaderMap::from_iter(headers), found.data.into_owned()).into_response()
+}

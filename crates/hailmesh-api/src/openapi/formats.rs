@@ -1,0 +1,168 @@
+//! The formats of string fields and parameters, by name. A name means the same in the whole
+//! API, so a new field with a known name needs no description of its format.
+
+use std::collections::BTreeMap;
+
+use hailmesh_types::AMOUNT_MAX;
+use utoipa::openapi::schema::{ArrayItems, KnownFormat, SchemaFormat, SchemaType};
+use utoipa::openapi::{Object, OpenApi, RefOr, Schema, Type};
+
+/// A format.
+#[derive(Debug, Clone, Copy)]
+enum Format {
+    /// A regular expression for the whole value.
+    Pattern(&'static str),
+    /// One of these.
+    OneOf(&'static [&'static str]),
+    /// At most this many characters. Where the node counts bytes, the description of the field says so.
+    Longest(usize),
+    /// RFC 3339.
+    Time,
+    /// Minor units of money.
+    Amount,
+}
+
+/// Two values, in any of the accepted forms.
+const POSITION: Format = Format::Pattern("[0-9].*[0-9]");
+const RIDE: Format = Format::Pattern("^[0-7][0-9A-HJKMNP-TV-Za-hjkmnp-tv-z]{25}$");
+const KEY: Format = Format::Pattern("^[0-9a-f]{64}$");
+const CLASS: Format =
+    Format::Pattern("^(standard|large|premium|two-wheeler|three-wheeler|wheelchair|[0-9]{1,3})$");
+const FEATURE: Format = Format::Pattern("^(ramp|child-seat|pets|luggage|quiet|bit-[0-9]{1,2})$");
+
+const COMPASS: Format = Format::Pattern("^(north|south)?-?(east|west)?$");
+
+/// The formats by name, with the name of the schema in front where it differs.
+const FORMS: [(&str, Format); 64] = [
+    ("accept", Format::OneOf(&["auto", "ask"])),
+    ("accused", KEY),
+    // The limit of a body also limits a multiaddress.
+    ("address", Format::Longest(4_096)),
+    ("agreement", KEY),
+    ("at", Format::Time),
+    ("author", KEY),
+    ("before", RIDE),
+    ("boarding_code", Format::Pattern("^[0-9]{6}$")),
+    ("boarding_secret", Format::Pattern("^[0-9A-Za-z]{26}$")),
+    ("BoardJson.code", Format::Pattern("^([0-9]{6}|[0-9A-Za-z]{26})$")),
+    ("cell", Format::Pattern("^[0-9a-f]{15}$")),
+    ("class", CLASS),
+    ("colour", Format::Longest(16)),
+    ("by", Format::OneOf(&["driver", "rider"])),
+    ("cancelled_by", Format::OneOf(&["driver", "rider"])),
+    ("counterparty", KEY),
+    ("created", Format::Time),
+    ("currency", Format::Pattern("^[A-Z]{3}$")),
+    ("TokensJson.drive", KEY),
+    ("driver", KEY),
+    ("CompleteJson.discount", Format::Amount),
+    ("extra", Format::Amount),
+    ("fare", Format::Amount),
+    ("favourites", KEY),
+    ("fee", Format::Amount),
+    ("features", FEATURE),
+    ("id", RIDE),
+    ("Idempotency-Key", Format::Pattern("^[!-~]{1,128}$")),
+    ("issued", Format::Time),
+    ("key", KEY),
+    ("JoinJson.code", Format::Pattern("^[0-9a-f]{32}$")),
+    ("device", Format::Longest(64)),
+    ("label", Format::Longest(16)),
+    ("MeJson.name", Format::Longest(32)),
+    ("MeJson.seen", Format::Longest(26)),
+    ("max_fare", Format::Amount),
+    ("model", Format::Longest(32)),
+    ("near", POSITION),
+    ("from", POSITION),
+    ("to", POSITION),
+    ("note", Format::Longest(200)),
+    ("phone", Format::Longest(24)),
+    ("plate", Format::Longest(16)),
+    ("point", POSITION),
+    ("q", Format::Longest(2_000)),
+    ("SavedPlaceJson.name", Format::Longest(128)),
+    ("scope", Format::OneOf(&["read", "ride", "drive", "admin"])),
+    ("SessionJson.id", Format::Pattern("^[0-9a-f]{12}$")),
+    ("token", KEY),
+    ("TokensJson.read", KEY),
+    ("TokensJson.ride", KEY),
+    ("ride_id", RIDE),
+    ("RideRequestJson.name", Format::Longest(32)),
+    ("role", Format::OneOf(&["driver", "rider", "relay"])),
+    ("seen", Format::Time),
+    ("side", Format::OneOf(&["drivers", "riders"])),
+    ("OfferJson.side", Format::OneOf(&["driver", "rider"])),
+    ("RateJson.text", Format::Longest(140)),
+    ("text", Format::Longest(256)),
+    ("total", Format::Amount),
+    ("towards", COMPASS),
+    ("typed", Format::Longest(64)),
+    ("until", Format::Time),
+    ("wait", Format::Pattern("^[0-9]{1,9}(ms|s|m)$")),
+];
+
+/// Adds the formats to all fields and parameters with a known name.
+pub(crate) fn describe(document: &mut OpenApi) {
+    let forms = BTreeMap::from(FORMS);
+    for (owner, schema) in document.components.iter_mut().flat_map(|all| &mut all.schemas) {
+        visit(owner, "", schema, &forms);
+    }
+    for operation in document.paths.paths.values_mut().flat_map(super::operations) {
+        for parameter in operation.1.parameters.iter_mut().flatten() {
+            if let RefOr::T(parameter) = parameter
+                && let Some(schema) = &mut parameter.schema
+            {
+                visit("", &parameter.name, schema, &forms);
+            }
+        }
+    }
+}
+
+fn visit(owner: &str, name: &str, schema: &mut RefOr<Schema>, forms: &BTreeMap<&str, Format>) {
+    let RefOr::T(schema) = schema else { return };
+    match schema {
+        Schema::Object(object) => {
+            for (name, property) in &mut object.properties {
+                visit(owner, name, property, forms);
+            }
+            let own = format!("{owner}.{name}");
+            if let Some(form) = forms.get(own.as_str()).or_else(|| forms.get(name)) {
+                apply(object, *form);
+            }
+        }
+        Schema::Array(array) => {
+            if let ArrayItems::RefOrSchema(items) = &mut array.items {
+                visit(owner, name, items, forms);
+            }
+        }
+        Schema::AllOf(all) => all.items.iter_mut().for_each(|one| visit(owner, name, one, forms)),
+        Schema::OneOf(all) => all.items.iter_mut().for_each(|one| visit(owner, name, one, forms)),
+        _ => {}
+    }
+}
+
+fn apply(object: &mut Object, form: Format) {
+    let is = |kind: &Type| match &object.schema_type {
+        SchemaType::Type(one) => one == kind,
+        SchemaType::Array(all) => all.contains(kind),
+        SchemaType::AnyValue => false,
+    };
+    if is(&Type::Integer) {
+        if let Format::Amount = form {
+            object.maximum = Some(utoipa::Number::UInt(usize::try_from(AMOUNT_MAX).unwrap_or(usize::MAX)));
+        }
+        return;
+    }
+    if !is(&Type::String) || object.enum_values.is_some() {
+        return;
+    }
+    match form {
+        Format::Pattern(pattern) => object.pattern = Some(pattern.to_owned()),
+        // Generators of clients handle an enumeration with null badly.
+        Format::OneOf(words) if is(&Type::Null) => object.pattern = Some(format!("^({})$", words.join("|"))),
+        Format::OneOf(words) => object.enum_values = Some(words.iter().map(|word| (*word).into()).collect()),
+        Format::Longest(length) => object.max_length = Some(length),
+        Format::Time => object.format = Some(SchemaFormat::KnownFormat(KnownFormat::DateTime)),
+        Format::Amount => {}
+    }
+}

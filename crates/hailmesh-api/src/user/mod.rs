@@ -1,0 +1,4 @@
+//! What a node keeps for its user beside the journal.
+
+pub(crate) mod online_time;
+pub(crate) mod saved_offer;

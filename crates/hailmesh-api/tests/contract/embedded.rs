@@ -1,0 +1,70 @@
+//! The resources without a socket and without files, as a browser has them.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::{Arc, Mutex};
+
+use axum::Router;
+use axum::body::{Body, to_bytes};
+use axum::http::Request;
+use hailmesh_api::{Setup, Storage, Token, embedded};
+use hailmesh_node::config::Settings;
+use hailmesh_node::market::Role;
+use hailmesh_node::{Node, NodeConfig};
+use serde_json::{Value, json};
+use tokio_util::sync::CancellationToken;
+use tower::ServiceExt as _;
+
+const HOST: &str = "app.test";
+
+#[derive(Debug, Default)]
+struct InMemory(Mutex<BTreeMap<String, Vec<u8>>>);
+
+impl Storage for InMemory {
+    fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
+        Ok(self.0.lock().unwrap().get(name).cloned())
+    }
+
+    fn write(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        self.0.lock().unwrap().insert(name.to_owned(), bytes.to_vec());
+        Ok(())
+    }
+
+    fn describe(&self, name: &str) -> String {
+        name.to_owned()
+    }
+}
+
+async fn me(api: &Router, token: &Token, method: &str, body: Body) -> (u16, Value) {
+    let request = Request::builder()
+        .method(method)
+        .uri("/v1/me")
+        .header("host", HOST)
+        .header("authorization", format!("Bearer {}", token.expose()))
+        .header("content-type", "application/json");
+    let response = api.clone().oneshot(request.body(body).unwrap()).await.unwrap();
+    let status = response.status().as_u16();
+    (status, serde_json::from_slice(&to_bytes(response.into_body(), usize::MAX).await.unwrap()).unwrap())
+}
+
+#[tokio::test]
+async fn an_api_in_the_process_checks_tokens_and_saves_to_the_given_storage() {
+    let mut settings = Settings::default();
+    settings.network.listen = vec!["/ip4/127.0.0.1/tcp/0".into()];
+    settings.network.mdns = false;
+    settings.store.url = Some("memory".into());
+    let (node, _task) =
+        Node::start(NodeConfig::ephemeral(Some(Role::Rider), settings).unwrap()).await.unwrap();
+    let (token, storage) = (Token::random().unwrap(), Arc::new(InMemory::default()));
+    let start = || {
+        let mut setup = Setup::new(token.clone(), HOST);
+        setup.storage = Some(storage.clone());
+        embedded(node.clone(), setup, None, CancellationToken::new())
+    };
+
+    let first = start();
+    assert_eq!(me(&first, &Token::random().unwrap(), "GET", Body::empty()).await.0, 401);
+    assert_eq!(me(&first, &token, "PUT", json!({ "name": "Ana" }).to_string().into()).await.0, 200);
+    assert_eq!(me(&start(), &token, "GET", Body::empty()).await.1["name"], "Ana");
+    node.shutdown().await;
+}

@@ -1,0 +1,4 @@
+//! How nodes behind NAT are reached: through relays, and then directly.
+
+pub(crate) mod punch;
+pub(crate) mod relays;

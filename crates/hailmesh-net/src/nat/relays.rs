@@ -1,0 +1,182 @@
+//! Relays (P15.8): how a node that others cannot dial is reached, and when it helps others.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use hailmesh_rt::time::Instant;
+use libp2p::core::transport::ListenerId;
+use libp2p::{Multiaddr, PeerId, relay};
+
+use crate::address;
+use crate::config::limits::Limits;
+
+/// How many relays a node wants: one may vanish.
+pub(crate) const WANTED: usize = 2;
+/// How long a relay that refused is left alone.
+pub(crate) const REFUSED: Duration = Duration::from_secs(30);
+/// The same for one that has ended a reservation: most often the connection had died, and there is a new one.
+const LOST: Duration = Duration::from_millis(500);
+
+/// The limits of a relay. A ride that cannot become direct needs half of this in an hour.
+pub(crate) fn behaviour(local: PeerId, limits: &Limits) -> relay::Behaviour {
+    let config = relay::Config {
+        max_reservations: limits.relayed_peers,
+        max_reservations_per_peer: 2,
+        reservation_duration: Duration::from_secs(3_600),
+        reservation_rate_limiters: Vec::new(),
+        max_circuits: limits.circuits,
+        max_circuits_per_peer: 16,
+        max_circuit_duration: Duration::from_secs(3_600),
+        max_circuit_bytes: 2 << 20,
+        circuit_src_rate_limiters: Vec::new(),
+    };
+    // Thousands of phones may share the address of their carrier.
+    let of_peer = NonZeroU32::new(60).unwrap_or(NonZeroU32::MIN);
+    let of_address = NonZeroU32::new(1_000).unwrap_or(NonZeroU32::MIN);
+    let config = config
+        .reservation_rate_per_peer(of_peer, Duration::from_secs(10))
+        .reservation_rate_per_ip(of_address, Duration::from_millis(100))
+        .circuit_src_per_peer(of_peer, Duration::from_secs(2))
+        .circuit_src_per_ip(of_address, Duration::from_millis(100));
+    let mut behaviour = relay::Behaviour::new(local, config);
+    // It would call every node with a reservation a relay.
+    behaviour.set_status(Some(relay::Status::Disable));
+    behaviour
+}
+
+/// A reservation at a relay.
+#[derive(Debug)]
+pub(crate) struct Reservation {
+    pub(crate) listener: ListenerId,
+    /// This node's address behind the relay.
+    pub(crate) addr: Multiaddr,
+    pub(crate) is_granted: bool,
+}
+
+/// What this node passes on for others.
+#[derive(Debug, Default)]
+pub(crate) struct Served {
+    pub(crate) peers: BTreeSet<PeerId>,
+    pub(crate) connections: u32,
+}
+
+/// The reservations of this node at relays.
+#[derive(Debug, Default)]
+pub(crate) struct Reservations {
+    pub(crate) by_relay: BTreeMap<PeerId, Reservation>,
+    pub(crate) refused: BTreeMap<PeerId, Instant>,
+}
+
+impl Reservations {
+    /// This node's addresses behind relays.
+    pub(crate) fn addrs(&self) -> Vec<Multiaddr> {
+        self.by_relay
+            .values()
+            .filter(|reservation| reservation.is_granted)
+            .map(|reservation| reservation.addr.clone())
+            .collect()
+    }
+
+    /// The relay of a listener that has closed, if it was one of these. It is not asked for a while.
+    pub(crate) fn close(&mut self, listener: ListenerId, now: Instant) -> bool {
+        let relay = self
+            .by_relay
+            .iter()
+            .find(|(_, reservation)| reservation.listener == listener)
+            .map(|(relay, _)| *relay);
+        let Some(relay) = relay else { return false };
+        let was_granted = self.by_relay.remove(&relay).is_some_and(|reservation| reservation.is_granted);
+        self.refused.retain(|_, until| *until > now);
+        self.refused.insert(relay, now + if was_granted { LOST } else { REFUSED });
+        true
+    }
+
+    /// The best of these relays to ask for a reservation, if one is missing: first one at another address
+    /// than the others, then a bootstrap node, then the one that has been connected for longest.
+    pub(crate) fn choose(
+        &self,
+        candidates: impl Iterator<Item = Candidate>,
+        now: Instant,
+    ) -> Option<Candidate> {
+        if self.by_relay.len() >= WANTED {
+            return None;
+        }
+        let homes: Vec<Option<IpAddr>> =
+            self.by_relay.values().map(|reservation| address::household(&reservation.addr)).collect();
+        candidates
+            .filter(|candidate| !self.by_relay.contains_key(&candidate.relay))
+            .filter(|candidate| self.refused.get(&candidate.relay).is_none_or(|until| *until <= now))
+            .min_by_key(|candidate| {
+                (
+                    homes.contains(&address::household(&candidate.addr)),
+                    !candidate.is_bootstrap,
+                    candidate.since,
+                    candidate.relay,
+                )
+            })
+    }
+}
+
+/// A peer that passes connections on.
+pub(crate) struct Candidate {
+    pub(crate) relay: PeerId,
+    pub(crate) addr: Multiaddr,
+    pub(crate) is_bootstrap: bool,
+    pub(crate) since: Instant,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn candidate(host: &str, is_bootstrap: bool, since: Instant) -> Candidate {
+        Candidate { relay: PeerId::random(), addr: host.parse().unwrap(), is_bootstrap, since }
+    }
+
+    #[test]
+    fn a_lost_reservation_is_replaced_and_a_refused_one_not_asked_for_again() {
+        let now = Instant::now();
+        let mut reservations = Reservations::default();
+        let all = || {
+            [
+                candidate("/ip4/203.0.113.1/tcp/1", false, now),
+                candidate("/ip4/203.0.113.1/tcp/2", true, now),
+                candidate("/ip4/203.0.113.2/tcp/1", false, now),
+            ]
+        };
+        let take = |reservations: &mut Reservations, candidate: &Candidate, is_granted| {
+            let listener = ListenerId::next();
+            let addr = address::behind(&candidate.addr, candidate.relay);
+            reservations.by_relay.insert(candidate.relay, Reservation { listener, addr, is_granted });
+            listener
+        };
+        let candidates = all();
+        let choose = |reservations: &Reservations, now| {
+            let copies =
+                candidates.iter().map(|candidate| Candidate { addr: candidate.addr.clone(), ..*candidate });
+            reservations.choose(copies, now).map(|candidate| candidate.relay)
+        };
+        assert_eq!(choose(&reservations, now), Some(candidates[1].relay), "a bootstrap node first");
+        let first = take(&mut reservations, &candidates[1], true);
+        assert_eq!(choose(&reservations, now), Some(candidates[2].relay), "then one at another address");
+        let second = take(&mut reservations, &candidates[2], false);
+        assert_eq!((choose(&reservations, now), reservations.addrs().len()), (None, 1));
+        assert!(
+            reservations.close(first, now)
+                && reservations.close(second, now)
+                && !reservations.close(first, now)
+        );
+        assert_eq!(choose(&reservations, now), Some(candidates[0].relay));
+        let later = now + LOST;
+        assert_eq!(
+            choose(&reservations, later),
+            Some(candidates[1].relay),
+            "the lost one is as good as before"
+        );
+        take(&mut reservations, &candidates[1], true);
+        assert_eq!(choose(&reservations, later), Some(candidates[0].relay), "the other one has refused");
+        assert_eq!(choose(&reservations, now + REFUSED), Some(candidates[2].relay));
+    }
+}

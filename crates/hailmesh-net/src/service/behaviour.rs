@@ -1,0 +1,125 @@
+//! The swarm: its transports and the protocols on each connection.
+
+use std::num::NonZeroU8;
+use std::time::Duration;
+
+use libp2p::core::muxing::StreamMuxerBox;
+use libp2p::core::transport::timeout::TransportTimeout;
+use libp2p::core::transport::{Boxed, OrTransport};
+use libp2p::core::upgrade::Version;
+use libp2p::identity::Keypair;
+use libp2p::swarm::behaviour::toggle::Toggle;
+use libp2p::swarm::{self, NetworkBehaviour, Swarm};
+use libp2p::{PeerId, Transport, connection_limits, identify, noise, ping, relay, yamux};
+use prometheus_client::registry::Registry;
+
+use crate::config::Config;
+use crate::config::limits::Ed25519Only;
+use crate::discovery::areas::Areas;
+use crate::exchange::{self, Exchange};
+use crate::gossip;
+use crate::gossip::no_relayed_gossip::DirectOnly;
+use crate::metrics::Metrics;
+use crate::nat::punch::Punch;
+use crate::nat::relays;
+use crate::platform::{self, Mdns, MemoryLimit, UserNames};
+
+/// Time for a connection to be established.
+const CONNECT: Duration = Duration::from_secs(10);
+/// Time for a peer to answer a ping, which goes out every 15 s.
+const PING: Duration = Duration::from_secs(10);
+/// Most addresses of one peer that are dialled at the same time.
+const DIAL_CONCURRENCY: NonZeroU8 = NonZeroU8::new(4).unwrap();
+
+/// The protocols on each connection. Those that can refuse connections come first.
+#[derive(NetworkBehaviour)]
+pub(crate) struct Behaviour {
+    connections: connection_limits::Behaviour,
+    pub(crate) identities: Ed25519Only,
+    memory: Toggle<MemoryLimit>,
+    pub(crate) gossip: DirectOnly,
+    pub(crate) exchange: Exchange,
+    identify: identify::Behaviour,
+    ping: ping::Behaviour,
+    mdns: Toggle<Mdns>,
+    /// The same over IPv6, because one behaviour supports only one family.
+    mdns6: Toggle<Mdns>,
+    /// Passes connections on for others.
+    pub(crate) relay: relay::Behaviour,
+    /// Reaches others, and is reached, through relays.
+    relayed: relay::client::Behaviour,
+    pub(crate) punch: Punch,
+    pub(crate) areas: Areas,
+}
+
+/// The protocol version that nodes of this network announce.
+pub(crate) fn protocol_version(config: &Config) -> String {
+    format!("/hailmesh/1/{}", config.network)
+}
+
+/// Builds the swarm.
+///
+/// # Errors
+/// The part that cannot be built, as text.
+pub(crate) fn swarm(
+    config: &Config,
+    keypair: &Keypair,
+    metrics: &Metrics,
+    registry: Option<&mut Registry>,
+    names: UserNames,
+) -> Result<Swarm<Behaviour>, String> {
+    let local = keypair.public().to_peer_id();
+    let mut registry = registry;
+    let limits = &config.limits;
+    let agent = format!("hailmesh/{}", env!("CARGO_PKG_VERSION"));
+    let identify = identify::Config::new(protocol_version(config), keypair.public())
+        .with_agent_version(agent)
+        .with_cache_size(0)
+        .with_hide_listen_addrs(!config.tell_listeners)
+        .with_push_listen_addr_updates(true);
+    let (circuits, relayed) = relay::client::new(local);
+    let behaviour = Behaviour {
+        connections: connection_limits::Behaviour::new(limits.connection_limits()),
+        identities: Ed25519Only,
+        memory: limits.memory_bytes.and_then(platform::memory_limit).into(),
+        gossip: DirectOnly::new(gossip::metrics::count(
+            gossip::behaviour(&config.network, &config.gossip)?,
+            registry.as_deref_mut(),
+        )),
+        exchange: exchange::behaviour(limits, metrics.frames_refused.clone()),
+        identify: identify::Behaviour::new(identify),
+        ping: ping::Behaviour::new(ping::Config::new().with_timeout(PING)),
+        mdns: platform::mdns(config, local, false).into(),
+        mdns6: platform::mdns(config, local, true).into(),
+        relay: relays::behaviour(local, limits),
+        relayed,
+        punch: Punch::new(local),
+        areas: Areas::new(local, metrics.areas_refused.clone()),
+    };
+    let swarm_config = swarm::Config::with_executor(|task| drop(hailmesh_rt::spawn(task)))
+        .with_idle_connection_timeout(limits.idle)
+        .with_dial_concurrency_factor(DIAL_CONCURRENCY)
+        // An exchange takes one round trip instead of two: the request travels with the
+        // negotiation of its protocol.
+        .with_substream_upgrade_protocol_override(Version::V1Lazy);
+    let transport = transport(keypair, registry, circuits, names)?;
+    Ok(Swarm::new(transport, behaviour, local, swarm_config))
+}
+
+/// Circuits over relays, and the transports of the platform.
+fn transport(
+    keypair: &Keypair,
+    registry: Option<&mut Registry>,
+    circuits: relay::client::Transport,
+    names: UserNames,
+) -> Result<Boxed<(PeerId, StreamMuxerBox)>, String> {
+    let noise = noise::Config::new(keypair).map_err(|error| error.to_string())?;
+    let direct = platform::transport(keypair, &noise, registry, names);
+    let circuits = circuits
+        .upgrade(Version::V1Lazy)
+        .authenticate(noise)
+        .multiplex(yamux::Config::default())
+        .map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
+    let all = OrTransport::new(circuits, direct).map(|either, _| either.into_inner());
+    Ok(TransportTimeout::new(all, CONNECT).boxed())
+}

@@ -1,0 +1,216 @@
+//! The handle of the service, and the receiver of its events.
+
+use std::sync::Arc;
+
+use hailmesh_types::PeerKey;
+use libp2p::Multiaddr;
+use libp2p::multiaddr::Protocol;
+use tokio::sync::{mpsc, oneshot, watch};
+
+use super::Reach;
+use crate::address::peer_id;
+use crate::address::{self, Scope};
+use crate::event::{Command, Event, PeerInfo, Report};
+
+/// The orders that the service accepts.
+#[derive(Debug)]
+pub(crate) enum Order {
+    Command(Command),
+    Peers(oneshot::Sender<Vec<PeerInfo>>),
+    GoodPeers(oneshot::Sender<Vec<(PeerKey, Multiaddr)>>),
+    Shutdown(oneshot::Sender<()>),
+}
+
+/// Controls the service. Clones are cheap; the service ends when the last one is dropped.
+#[derive(Debug, Clone)]
+pub struct Handle {
+    shared: Arc<Shared>,
+}
+
+#[derive(Debug)]
+struct Shared {
+    local: PeerKey,
+    external: Vec<Multiaddr>,
+    tell_listeners: bool,
+    orders: mpsc::Sender<Order>,
+    reach: watch::Receiver<Reach>,
+}
+
+/// The service has ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("the network service has ended")]
+pub struct Closed;
+
+/// A refused command, which is returned.
+#[derive(Debug, thiserror::Error)]
+pub enum NotTaken {
+    /// The queue is full.
+    #[error("the network service has too many commands waiting")]
+    Full(Command),
+    /// The service has ended.
+    #[error("the network service has ended")]
+    Closed(Command),
+}
+
+impl Handle {
+    pub(crate) fn new(
+        local: PeerKey,
+        external: Vec<Multiaddr>,
+        tell_listeners: bool,
+        orders: mpsc::Sender<Order>,
+        reach: watch::Receiver<Reach>,
+    ) -> Self {
+        Self { shared: Arc::new(Shared { local, external, tell_listeners, orders, reach }) }
+    }
+
+    /// The key of this node's transport identity.
+    #[must_use]
+    pub fn local_peer(&self) -> PeerKey {
+        self.shared.local
+    }
+
+    /// Sends a command, and waits while the queue is full.
+    ///
+    /// # Errors
+    /// [`Closed`] when the service has ended.
+    pub async fn send(&self, command: Command) -> Result<(), Closed> {
+        self.shared.orders.send(Order::Command(command)).await.map_err(|_| Closed)
+    }
+
+    /// Sends a command if the queue has room.
+    ///
+    /// # Errors
+    /// The command, when the queue is full or the service has ended.
+    pub fn try_send(&self, command: Command) -> Result<(), NotTaken> {
+        self.shared.orders.try_send(Order::Command(command)).map_err(|error| match error {
+            mpsc::error::TrySendError::Full(Order::Command(command)) => NotTaken::Full(command),
+            mpsc::error::TrySendError::Closed(Order::Command(command)) => NotTaken::Closed(command),
+            _ => unreachable!("a command was sent"),
+        })
+    }
+
+    /// The addresses on which this node listens now, one for each interface.
+    #[must_use]
+    pub fn listeners(&self) -> Vec<Multiaddr> {
+        self.shared.reach.borrow().listeners.clone()
+    }
+
+    /// The addresses of this node behind relays: `/ip4/…/p2p/<relay>/p2p-circuit`.
+    #[must_use]
+    pub fn relayed(&self) -> Vec<Multiaddr> {
+        self.shared.reach.borrow().relayed.clone()
+    }
+
+    /// Whether others can dial this node at a public address: the configuration says so, or a stranger
+    /// has done it.
+    #[must_use]
+    pub fn is_dialled(&self) -> bool {
+        self.shared.reach.borrow().is_dialled
+    }
+
+    /// Whether this node's router takes another port for every peer. Then many connections with others
+    /// behind routers stay on a relay.
+    #[must_use]
+    pub fn is_port_new_for_each(&self) -> bool {
+        self.shared.reach.borrow().is_port_new_for_each
+    }
+
+    /// The addresses for offers: at most 3 of at most 80 bytes each, binary, without the
+    /// peer; configured ones first, then those with the widest range and those behind relays,
+    /// loopback only when there is nothing else; only configured ones and relays without
+    /// [`crate::Config::tell_listeners`].
+    #[must_use]
+    pub fn addresses(&self) -> Vec<Vec<u8>> {
+        let reach = self.shared.reach.borrow();
+        let told: &[Multiaddr] = if self.shared.tell_listeners { &reach.listeners } else { &[] };
+        address::offered(&self.shared.external, told, &reach.relayed)
+    }
+
+    /// Where a newcomer enters the network, each address with its peer: this node, if the address works
+    /// from everywhere, and its relays; without either, what this node has.
+    #[must_use]
+    pub fn entrances(&self) -> Vec<Multiaddr> {
+        let own = self.addresses().into_iter().filter_map(|bytes| Multiaddr::try_from(bytes).ok());
+        let own: Vec<Multiaddr> = own.filter(|addr| !address::is_relayed(addr)).collect();
+        let me = peer_id(&self.shared.local);
+        let public = own.iter().filter(|addr| address::scope(addr) == Scope::Global);
+        let relays = self.relayed();
+        let relays = relays.iter().filter_map(address::relay);
+        let known: Vec<_> = public.map(|addr| (addr.clone(), me)).chain(relays).collect();
+        let all = if known.is_empty() { own.into_iter().map(|addr| (addr, me)).collect() } else { known };
+        all.into_iter().map(|(addr, peer)| addr.with(Protocol::P2p(peer))).collect()
+    }
+
+    /// Waits until [`Self::listeners`] changes.
+    ///
+    /// # Errors
+    /// [`Closed`] when the service has ended.
+    pub async fn listeners_changed(&self) -> Result<(), Closed> {
+        self.shared.reach.clone().changed().await.map_err(|_| Closed)
+    }
+
+    /// The connected peers, in order of their keys; none when the service has ended.
+    pub async fn peers(&self) -> Vec<PeerInfo> {
+        self.ask(Order::Peers).await.unwrap_or_default()
+    }
+
+    /// Peers and addresses for [`crate::Config::remembered`] of the next run, the best
+    /// first, several addresses of one peer in a row; at most 3,000.
+    pub async fn good_peers(&self) -> Vec<(PeerKey, Multiaddr)> {
+        self.ask(Order::GoodPeers).await.unwrap_or_default()
+    }
+
+    /// Closes all connections and ends the service, which takes less than a second.
+    pub async fn shutdown(&self) {
+        let _ended = self.ask(Order::Shutdown).await;
+    }
+
+    async fn ask<T>(&self, order: impl FnOnce(oneshot::Sender<T>) -> Order) -> Option<T> {
+        let (reply, answer) = oneshot::channel();
+        self.shared.orders.send(order(reply)).await.ok()?;
+        answer.await.ok()
+    }
+}
+
+/// The events of the service, in order. Dropping it ends the service.
+#[derive(Debug)]
+pub struct Events {
+    queue: mpsc::Receiver<Report>,
+}
+
+impl Events {
+    pub(crate) fn new(queue: mpsc::Receiver<Report>) -> Self {
+        Self { queue }
+    }
+
+    /// The next event; none when the service has ended. Cancelling loses nothing.
+    pub async fn next(&mut self) -> Option<Event> {
+        loop {
+            if let Some(event) = event_of(self.queue.recv().await?) {
+                return Some(event);
+            }
+        }
+    }
+
+    /// Waits for an event, appends up to `limit` of those that are there, and returns their
+    /// number; 0 when the service has ended. Cancelling loses nothing.
+    pub async fn next_many(&mut self, events: &mut Vec<Event>, limit: usize) -> usize {
+        let Some(first) = self.next().await else { return 0 };
+        let before = events.len();
+        let more = std::iter::from_fn(|| self.queue.try_recv().ok()).filter_map(event_of);
+        events.extend(std::iter::once(first).chain(more).take(limit.max(1)));
+        events.len() - before
+    }
+
+    /// As [`Self::next_many`], with the reports that are no events.
+    pub async fn next_reports(&mut self, reports: &mut Vec<Report>, limit: usize) -> usize {
+        self.queue.recv_many(reports, limit.max(1)).await
+    }
+}
+
+fn event_of(report: Report) -> Option<Event> {
+    match report {
+        Report::Event(event) => Some(event),
+        Report::Identified { .. } => None,
+    }
+}

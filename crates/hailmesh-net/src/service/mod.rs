@@ -1,0 +1,648 @@
+//! The task that owns the swarm.
+
+mod areas;
+mod behaviour;
+mod compatibility;
+mod handle;
+mod redial;
+mod relays;
+mod swarm_events;
+
+use std::collections::{BTreeMap, VecDeque};
+
+use futures::StreamExt;
+use futures::future::BoxFuture;
+use hailmesh_rt::JoinHandle;
+use hailmesh_rt::time::{Duration, Instant, sleep_until, timeout_at};
+use hailmesh_types::PeerKey;
+use hailmesh_wire::limits::EVIDENCE_BYTES_MAX;
+use hailmesh_wire::{Topic, message_id};
+use libp2p::core::transport::ListenerId;
+use libp2p::gossipsub::{MessageAcceptance, MessageId, TopicHash};
+use libp2p::identity::Keypair;
+use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
+use libp2p::swarm::{ConnectionId, Swarm, SwarmEvent};
+use libp2p::{Multiaddr, PeerId, TransportError};
+use prometheus_client::registry::Registry;
+use tokio::sync::{mpsc, oneshot, watch};
+
+use crate::address::unproven::Unproven;
+use crate::address::{self, Carrier, Scope};
+use crate::address::{peer_id, peer_key};
+use crate::config::{Config, SUBSCRIPTIONS_MAX};
+use crate::discovery::Discovery;
+use crate::error::{Error, ListenReason};
+use crate::event::{Command, Event, PeerInfo, PublishOutcome, Report, SendFailure, Verdict};
+use crate::exchange::{Asks, Requests};
+use crate::gossip::{self, Scores, Unsent};
+use crate::metrics::Metrics;
+use crate::nat::relays::{Reservations, Served};
+use crate::platform::{UserNames, listenable};
+use crate::tap::Tapped;
+use behaviour::Behaviour;
+use handle::Order;
+pub use handle::{Closed, Events, Handle, NotTaken};
+use redial::Redial;
+
+/// Most orders in one turn of the loop.
+const ORDERS_PER_TURN: usize = 64;
+/// How long an unspecified address may take to find its interfaces.
+const LISTEN: Duration = Duration::from_secs(2);
+/// How long the other listeners may take after the first: the machine may lack a family.
+const LISTEN_OTHERS: Duration = Duration::from_millis(250);
+/// So many peers that listen already are told to a node that joins a topic.
+const LISTENERS_TOLD: usize = 4;
+/// Least time between two requests for more peers.
+const PEERS_WANTED: Duration = Duration::from_secs(10);
+/// How long closing the connections may take.
+const CLOSE_WITHIN: Duration = Duration::from_millis(500);
+
+/// The network service of a node.
+#[derive(Debug)]
+pub struct Service;
+
+/// A running service: how to order something, what happens, and the task itself.
+pub type Started = (Handle, Events, JoinHandle<()>);
+
+impl Service {
+    /// Starts the service on the current tokio runtime with the identity of `secret`, the
+    /// 32-byte Ed25519 seed, and returns when every listen address is bound. Metrics go
+    /// into `registry`, under `net` and `libp2p`.
+    ///
+    /// The task ends after [`Handle::shutdown`], when every handle is dropped, or when
+    /// the events are.
+    ///
+    /// # Errors
+    /// The value that is not allowed, or the address that cannot be used, with the reason.
+    #[must_use]
+    pub fn start<'a>(
+        config: Config,
+        secret: &'a [u8; 32],
+        registry: Option<&'a mut Registry>,
+    ) -> BoxFuture<'a, Result<Started, Error>> {
+        // Boxed, so that the crates that start services do not compile libp2p's part of it again.
+        Box::pin(Self::start_here(config, secret, registry))
+    }
+
+    async fn start_here(
+        config: Config,
+        secret: &[u8; 32],
+        registry: Option<&mut Registry>,
+    ) -> Result<Started, Error> {
+        config.validate()?;
+        let config = Config { listen: listenable(&config.listen)?, ..config };
+        // libp2p erases its copy.
+        let mut copy = *secret;
+        let keypair =
+            Keypair::ed25519_from_bytes(&mut copy).map_err(|error| Error::Build(error.to_string()))?;
+        let mut registry = registry;
+        let metrics = Metrics::new(registry.as_deref_mut());
+        let names = UserNames::new(&config.bootstrap);
+        let swarm =
+            behaviour::swarm(&config, &keypair, &metrics, registry, names.clone()).map_err(Error::Build)?;
+        let local_peer = *swarm.local_peer_id();
+        let local =
+            peer_key(&local_peer).ok_or_else(|| Error::Build("not an Ed25519 identity".to_owned()))?;
+        let (orders, inbox) = mpsc::channel(config.limits.commands);
+        let (outbox, events) = mpsc::channel(config.limits.events);
+        let (reach, reached) = watch::channel(Reach::default());
+        let handle = Handle::new(local, config.external.clone(), config.tell_listeners, orders, reached);
+        let now = Instant::now();
+        let memory = config.listen.iter().any(|addr| address::carrier(addr) == Some(Carrier::Memory));
+        let mut running = Running {
+            swarm,
+            memory,
+            local_peer,
+            protocol_version: behaviour::protocol_version(&config),
+            topics: BTreeMap::new(),
+            unsent: Unsent::new(&config.limits),
+            scores: Scores::default(),
+            asks: Asks::new(&config.limits),
+            requests: Requests::default(),
+            discovery: Discovery::new(&config, local_peer, memory, now),
+            unproven: Unproven::default(),
+            names,
+            peers: BTreeMap::new(),
+            metrics,
+            backlog: VecDeque::new(),
+            outbox,
+            reach,
+            is_dialled: false,
+            reservations: Reservations::default(),
+            served: Served::default(),
+            listener_ids: Vec::new(),
+            leaving: Vec::new(),
+            next_tick: now,
+            peers_wanted_at: now + PEERS_WANTED / 5,
+            has_moved: false,
+            config,
+        };
+        running.listen().await?;
+        let task = hailmesh_rt::spawn(running.run(inbox));
+        Ok((handle, Events::new(events), task))
+    }
+}
+
+/// A connected peer.
+pub(crate) struct Peer {
+    pub(crate) since: Instant,
+    pub(crate) inbound: bool,
+    pub(crate) agent: Option<String>,
+    /// Whether it can ride with this node (P25.3); none until it has identified itself.
+    pub(crate) is_compatible: Option<bool>,
+    /// Its requests that wait for that, with their numbers.
+    pub(crate) held: Vec<(u64, Vec<u8>)>,
+    /// The remote ends, by connection.
+    pub(crate) links: BTreeMap<ConnectionId, Multiaddr>,
+    /// When the newest connection was made.
+    pub(crate) newest: Instant,
+    /// Whether it has ever answered a question.
+    pub(crate) has_answered: bool,
+    /// Whether its connections may be dead, so that this node dials it again.
+    pub(crate) redial: Option<Redial>,
+    /// Whether it says that it passes connections on.
+    pub(crate) is_relay: bool,
+    /// When the last exchange with it began.
+    pub(crate) used: Instant,
+}
+
+/// How others reach this node.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Reach {
+    /// The addresses that this node listens on.
+    pub(crate) listeners: Vec<Multiaddr>,
+    /// Those behind relays.
+    pub(crate) relayed: Vec<Multiaddr>,
+    /// Whether others can dial it at a public address.
+    pub(crate) is_dialled: bool,
+    /// Whether this node's router takes another port for every peer.
+    pub(crate) is_port_new_for_each: bool,
+}
+
+/// The running service.
+pub(crate) struct Running {
+    pub(crate) swarm: Swarm<Behaviour>,
+    pub(crate) config: Config,
+    pub(crate) memory: bool,
+    pub(crate) local_peer: PeerId,
+    pub(crate) protocol_version: String,
+    pub(crate) topics: BTreeMap<Topic, TopicHash>,
+    pub(crate) unsent: Unsent,
+    pub(crate) scores: Scores,
+    pub(crate) asks: Asks,
+    pub(crate) requests: Requests,
+    pub(crate) discovery: Discovery,
+    pub(crate) unproven: Unproven,
+    names: UserNames,
+    pub(crate) peers: BTreeMap<PeerId, Peer>,
+    pub(crate) metrics: Metrics,
+    /// Events that do not fit into the node's queue. If there are more than the queue can
+    /// hold, the service stops reading from the network, so that only commands can add
+    /// events.
+    pub(crate) backlog: VecDeque<Report>,
+    outbox: mpsc::Sender<Report>,
+    pub(crate) reach: watch::Sender<Reach>,
+    /// Whether others can dial this node at a public address.
+    pub(crate) is_dialled: bool,
+    pub(crate) reservations: Reservations,
+    pub(crate) served: Served,
+    /// Listeners without an address.
+    pub(crate) listener_ids: Vec<ListenerId>,
+    /// Peers of other networks, which are disconnected at the next tick. Until then they
+    /// learn that this node is in another network.
+    pub(crate) leaving: Vec<PeerId>,
+    next_tick: Instant,
+    /// When the node may be asked for more peers again.
+    peers_wanted_at: Instant,
+    /// Whether an address of this machine is gone.
+    pub(crate) has_moved: bool,
+}
+
+impl Running {
+    /// Opens all listeners, and waits until each has an address.
+    async fn listen(&mut self) -> Result<(), Error> {
+        for addr in self.config.external.clone() {
+            self.swarm.add_external_address(address::split_peer(&addr).0);
+        }
+        let public = self.config.external.iter().any(|addr| address::scope(addr) == Scope::Global);
+        for addr in self.config.listen.clone() {
+            let id = self.swarm.listen_on(addr.clone()).map_err(|error| {
+                let reason = match error {
+                    TransportError::MultiaddrNotSupported(_) => ListenReason::Unsupported,
+                    TransportError::Other(error) => error.into(),
+                };
+                Error::Listen { addr, reason }
+            })?;
+            self.listener_ids.push(id);
+        }
+        let mut deadline = Instant::now() + LISTEN;
+        while !self.listener_ids.is_empty() {
+            let Ok(event) = timeout_at(deadline, self.swarm.select_next_some()).await else {
+                if self.swarm.listeners().next().is_none() {
+                    tracing::warn!("no network interface to listen on yet");
+                }
+                break;
+            };
+            if let SwarmEvent::ListenerClosed { reason: Err(error), .. } = event {
+                let addr = self.config.listen.first().cloned().unwrap_or_else(Multiaddr::empty);
+                return Err(Error::Listen { addr, reason: error.into() });
+            }
+            self.on_swarm_event(event);
+            if self.swarm.listeners().next().is_some() {
+                deadline = deadline.min(Instant::now() + LISTEN_OTHERS);
+            }
+        }
+        if public || self.config.is_relay {
+            self.serve();
+        }
+        Ok(())
+    }
+
+    async fn run(mut self, mut inbox: mpsc::Receiver<Order>) {
+        let outbox = self.outbox.clone();
+        let mut orders = Vec::with_capacity(ORDERS_PER_TURN);
+        let alarm = sleep_until(self.next_tick);
+        tokio::pin!(alarm);
+        loop {
+            self.hand_over();
+            let deadline = self.asks.deadline().map_or(self.next_tick, |ask| ask.min(self.next_tick));
+            if alarm.deadline() != deadline {
+                alarm.as_mut().reset(deadline);
+            }
+            let reading = self.backlog.len() <= self.config.limits.events;
+            tokio::select! {
+                count = inbox.recv_many(&mut orders, ORDERS_PER_TURN) => {
+                    if count == 0 {
+                        break self.close().await;
+                    }
+                    let mut ended = None;
+                    for order in orders.drain(..) {
+                        if let Some(reply) = self.on_order(order) {
+                            ended = Some(reply);
+                        }
+                    }
+                    if let Some(reply) = ended {
+                        self.close().await;
+                        let _gone = reply.send(());
+                        break;
+                    }
+                }
+                permit = outbox.reserve(), if !self.backlog.is_empty() => match permit {
+                    Ok(permit) => if let Some(event) = self.backlog.pop_front() {
+                        permit.send(event);
+                    },
+                    Err(_) => break self.close().await,
+                },
+                event = self.swarm.select_next_some(), if reading => self.on_swarm_event(event),
+                () = &mut alarm => self.on_time(Instant::now()),
+                () = outbox.closed() => break self.close().await,
+            }
+        }
+    }
+
+    /// Moves as many events to the node's queue as fit.
+    fn hand_over(&mut self) {
+        while let Some(event) = self.backlog.pop_front() {
+            match self.outbox.try_send(event) {
+                Ok(()) => {}
+                Err(mpsc::error::TrySendError::Full(event)) => {
+                    self.backlog.push_front(event);
+                    break;
+                }
+                Err(mpsc::error::TrySendError::Closed(_)) => break,
+            }
+        }
+        self.metrics.backlog.set(i64::try_from(self.backlog.len()).unwrap_or(i64::MAX));
+    }
+
+    pub(crate) fn emit(&mut self, event: Event) {
+        self.backlog.push_back(Report::Event(event));
+    }
+
+    /// Closes all connections, and waits until the last data is sent.
+    async fn close(&mut self) {
+        for peer in self.peers.keys() {
+            let _was_connected = self.swarm.disconnect_peer_id(*peer);
+        }
+        let deadline = Instant::now() + CLOSE_WITHIN;
+        while !self.peers.is_empty() {
+            let Ok(event) = timeout_at(deadline, self.swarm.select_next_some()).await else { break };
+            if let SwarmEvent::ConnectionClosed { peer_id, num_established: 0, .. } = event {
+                self.peers.remove(&peer_id);
+            }
+        }
+    }
+
+    /// Carries out an order. For a shutdown it returns the channel that signals the end.
+    fn on_order(&mut self, order: Order) -> Option<oneshot::Sender<()>> {
+        match order {
+            Order::Command(command) => self.on_command(command),
+            Order::Peers(reply) => {
+                let _gone = reply.send(self.peer_infos());
+            }
+            Order::GoodPeers(reply) => {
+                let _gone = reply.send(self.discovery.good_peers());
+            }
+            Order::Shutdown(reply) => return Some(reply),
+        }
+        None
+    }
+
+    fn on_command(&mut self, command: Command) {
+        let now = Instant::now();
+        match command {
+            Command::Publish { topic, data } => self.publish(topic, data, now),
+            Command::Subscribe(topic) => self.subscribe(topic),
+            Command::Unsubscribe(topic) => {
+                if self.topics.remove(&topic).is_some() {
+                    if let Some(tap) = &self.config.tap {
+                        tap.see(Tapped::Left(&topic));
+                    }
+                    let router = &mut self.swarm.behaviour_mut().gossip;
+                    router.unsubscribe(&gossip::ident(&topic));
+                    gossip::weigh_topics(router, &self.topics, &self.config.gossip.score);
+                    self.count_topics();
+                }
+            }
+            Command::Judge { message, verdict } => {
+                let acceptance = match verdict {
+                    Verdict::Accept => MessageAcceptance::Accept,
+                    Verdict::Ignore => MessageAcceptance::Ignore,
+                    Verdict::Reject => MessageAcceptance::Reject,
+                };
+                let (id, source) = (MessageId::new(&message.id), peer_id(&message.source));
+                let router = &mut self.swarm.behaviour_mut().gossip;
+                self.metrics.verdict(verdict);
+                if !router.report_message_validation_result(&id, &source, acceptance) {
+                    self.metrics.verdicts_late.inc();
+                }
+            }
+            Command::Send { ask, peer, addrs, frame } => self.ask(ask, peer, &addrs, frame, now),
+            Command::Reply { exchange, frame } => self.reply(exchange, frame),
+            Command::Reach { peer, addrs } => {
+                let peer = peer_id(&peer);
+                let addrs = self.addresses_of(&peer, &addrs, now);
+                // An earlier dial may wait for a relay that is gone.
+                let opts = DialOpts::peer_id(peer).condition(PeerCondition::Disconnected);
+                self.dial(opts.addresses(addrs).build(), now);
+            }
+            Command::Dial { addr } => {
+                self.names.add(&addr);
+                let opts = self.discovery.asked(addr);
+                self.dial(opts, now);
+            }
+            Command::Learn { peer, addrs } => {
+                let peer = peer_id(&peer);
+                let mut known = address::hints(&addrs, &peer, self.memory);
+                known.retain(|addr| {
+                    let is_public = address::scope(addr) == Scope::Global && !address::is_relayed(addr);
+                    is_public && self.unproven.allows(addr, &peer, now)
+                });
+                self.discovery.learn(peer, &known, Scope::Global, now);
+            }
+            Command::Disconnect { peer } => {
+                let _was_connected = self.swarm.disconnect_peer_id(peer_id(&peer));
+            }
+            Command::SetScore { peer, score } => {
+                let peer = peer_id(&peer);
+                let peers = &self.peers;
+                self.scores.give(peer, score, |other| peers.contains_key(other));
+                self.apply_score(&peer);
+            }
+        }
+    }
+
+    fn subscribe(&mut self, topic: Topic) {
+        if self.topics.contains_key(&topic) {
+            return;
+        }
+        if self.topics.len() >= SUBSCRIPTIONS_MAX || *topic.network() != self.config.network {
+            tracing::warn!(topics = self.topics.len(), network = %topic.network(), "subscription refused");
+            return;
+        }
+        let ident = gossip::ident(&topic);
+        let hash = ident.hash();
+        self.topics.insert(topic.clone(), hash);
+        let router = &mut self.swarm.behaviour_mut().gossip;
+        // The scores come first: libp2p does not score messages on a topic without
+        // parameters.
+        gossip::weigh_topics(router, &self.topics, &self.config.gossip.score);
+        if let Err(error) = router.subscribe(&ident) {
+            tracing::warn!(%error, "subscription failed");
+            self.topics.remove(&topic);
+        } else if let Some(tap) = &self.config.tap {
+            tap.see(Tapped::Joined(&topic));
+        }
+        let router = &self.swarm.behaviour().gossip;
+        let hash = gossip::ident(&topic).hash();
+        let listeners: Vec<PeerId> = router
+            .all_peers()
+            .filter(|(_, topics)| topics.contains(&&hash))
+            .map(|(peer, _)| *peer)
+            .take(LISTENERS_TOLD)
+            .collect();
+        for peer in listeners.iter().filter_map(peer_key) {
+            self.emit(Event::Subscribed { peer, topic: topic.clone() });
+        }
+        self.count_topics();
+    }
+
+    fn count_topics(&self) {
+        self.metrics.topics.set(i64::try_from(self.topics.len()).unwrap_or(i64::MAX));
+        tracing::debug!(topics = self.topics.len(), "subscriptions changed");
+    }
+
+    fn publish(&mut self, topic: Topic, data: Vec<u8>, now: Instant) {
+        let possible = *topic.network() == self.config.network && data.len() <= EVIDENCE_BYTES_MAX;
+        let outcome = if possible {
+            let kept = data.clone();
+            let at = Instant::now();
+            let outcome = gossip::publish(&mut self.swarm.behaviour_mut().gossip, &topic, data);
+            if let Some(tap) = self.config.tap.as_ref().filter(|_| outcome == PublishOutcome::Sent) {
+                let id = message_id(&topic.to_string(), &kept);
+                let peers = gossip::peers_in(&self.swarm.behaviour().gossip, &topic);
+                tap.see(Tapped::Published { topic: &topic, id, at, peers });
+            }
+            if outcome == PublishOutcome::Kept {
+                self.unsent.keep(topic.clone(), kept, now);
+            }
+            outcome
+        } else {
+            PublishOutcome::Refused
+        };
+        self.metrics.published(outcome);
+        self.emit(Event::Published { topic, outcome });
+    }
+
+    /// Publishes the stored messages for `topic`, which has just got a subscriber.
+    pub(crate) fn publish_unsent(&mut self, topic: &Topic, now: Instant) {
+        for data in self.unsent.take(topic, now) {
+            self.publish(topic.clone(), data, now);
+        }
+    }
+
+    fn ask(&mut self, ask: u64, key: PeerKey, addrs: &[Vec<u8>], frame: Vec<u8>, now: Instant) {
+        let peer = peer_id(&key);
+        if let Some(state) = self.peers.get_mut(&peer) {
+            state.used = now;
+        }
+        let known = self.addresses_of(&peer, addrs, now);
+        let begun = if peer == self.local_peer {
+            Err(SendFailure::Unreachable)
+        } else {
+            self.asks.begin(ask, peer, known, frame, now)
+        };
+        match begun {
+            Ok(sending) => self.send(sending),
+            Err(reason) => self.send_failed(ask, key, reason),
+        }
+    }
+
+    /// Where to dial a peer: at the addresses that statements name, as far as a stranger may aim this node
+    /// there; where it was before; and at the relays of this node.
+    fn addresses_of(&mut self, peer: &PeerId, named: &[Vec<u8>], now: Instant) -> Vec<Multiaddr> {
+        let mut known = address::hints(named, peer, self.memory);
+        if !self.peers.contains_key(peer) {
+            known.retain(|addr| match address::relay(addr) {
+                Some((_, relay)) if self.peers.contains_key(&relay) => true,
+                Some((at, relay)) => self.is_near(&at) && self.unproven.allows(&at, &relay, now),
+                None => self.is_near(addr) && self.unproven.allows(addr, peer, now),
+            });
+        }
+        for addr in self.discovery.addresses(peer) {
+            if !known.contains(addr) {
+                known.push(addr.clone());
+            }
+        }
+        if known.iter().all(|addr| address::scope(addr) < Scope::Global) && !self.peers.contains_key(peer) {
+            known.extend(self.common_relays());
+        }
+        known
+    }
+
+    /// Whether an address that a stranger has named can mean the same machine here (P20.3). A private one
+    /// does so only in a network in which this node is itself or knows a peer, and loopback only for
+    /// nodes that others do not reach from outside.
+    fn is_near(&self, addr: &Multiaddr) -> bool {
+        let scope = address::scope(addr);
+        let reach = self.reach.borrow();
+        let own = || self.config.external.iter().chain(&reach.listeners);
+        let is_beside = |other: &Multiaddr| address::are_neighbours(addr, other);
+        let mut links = self.peers.values().flat_map(|peer| peer.links.values());
+        let is_here = match scope {
+            Scope::Loopback => own().all(|own| address::scope(own) == scope),
+            Scope::Private => own().any(is_beside),
+            Scope::Global => true,
+        };
+        is_here || links.any(is_beside) || self.discovery.any_address(is_beside)
+    }
+
+    pub(crate) fn reply(&mut self, exchange: u64, frame: Vec<u8>) {
+        if let Some(channel) = self.requests.answer(exchange) {
+            // If the peer is gone, its own timeout handles that.
+            let _gone = self.swarm.behaviour_mut().exchange.send_response(channel, frame);
+        }
+    }
+
+    pub(crate) fn send_failed(&mut self, ask: u64, peer: PeerKey, reason: SendFailure) {
+        self.metrics.failed(reason);
+        self.emit(Event::SendFailed { ask, peer, reason });
+    }
+
+    pub(crate) fn dial(&mut self, opts: DialOpts, now: Instant) {
+        let connection = opts.connection_id();
+        if let Err(error) = self.swarm.dial(opts) {
+            self.dial_failed(connection, &error, now);
+        }
+    }
+
+    pub(crate) fn dial_failed(
+        &mut self,
+        connection: ConnectionId,
+        error: &libp2p::swarm::DialError,
+        now: Instant,
+    ) {
+        if let Some(failed) = self.discovery.failed(connection, error, now) {
+            self.emit(Event::DialFailed {
+                addr: Some(failed.addr),
+                peer: failed.peer,
+                reason: failed.reason,
+            });
+        }
+    }
+
+    /// Dials the addresses that are due.
+    pub(crate) fn look_for_peers(&mut self, now: Instant) {
+        let peers = &self.peers;
+        // Those that dialled this node may all be one stranger.
+        let chosen = peers.values().filter(|peer| !peer.inbound).count();
+        let due = self.discovery.due(now, chosen, peers.is_empty(), |peer| peers.contains_key(peer));
+        let is_short = due.is_empty() && chosen < self.config.discovery.peers_wanted && !peers.is_empty();
+        if is_short && !self.discovery.is_dialling() && now >= self.peers_wanted_at {
+            self.peers_wanted_at = now + PEERS_WANTED;
+            self.emit(Event::PeersWanted);
+        }
+        for opts in due {
+            self.dial(opts, now);
+        }
+    }
+
+    fn on_time(&mut self, now: Instant) {
+        for peer in self.asks.overdue(now) {
+            self.suspect_half_open(peer, now);
+        }
+        while let Some((ask, next)) = self.asks.expire(now) {
+            if let Some(peer) = peer_key(&ask.peer) {
+                self.send_failed(ask.ask, peer, SendFailure::Timeout);
+            }
+            self.send(next);
+        }
+        if now >= self.next_tick {
+            self.next_tick = now + self.config.tick;
+            for peer in std::mem::take(&mut self.leaving) {
+                let _was_connected = self.swarm.disconnect_peer_id(peer);
+            }
+            self.look_for_peers(now);
+            self.look_for_relays(now);
+            self.look_around(now);
+            self.redial_due(now);
+            let is_outside = |addr: &Multiaddr| address::scope(addr) > Scope::Loopback;
+            if self.has_moved && self.reach.borrow().listeners.iter().any(is_outside) {
+                self.has_moved = false;
+                self.emit(Event::Moved);
+            }
+            self.close_circuits(now);
+            self.unsent.expire(now);
+        }
+    }
+
+    /// Sets the application's part of a peer's score in the router.
+    pub(crate) fn apply_score(&mut self, peer: &PeerId) {
+        let score = self.scores.of(peer, self.discovery.is_bootstrap(peer), &self.config.gossip.score);
+        self.swarm.behaviour_mut().gossip.set_application_score(peer, score);
+    }
+
+    fn peer_infos(&self) -> Vec<PeerInfo> {
+        let router = &self.swarm.behaviour().gossip;
+        let mut meshes: BTreeMap<PeerId, usize> = BTreeMap::new();
+        for hash in self.topics.values() {
+            for peer in router.mesh_peers(hash) {
+                *meshes.entry(*peer).or_default() += 1;
+            }
+        }
+        let infos = self.peers.iter().filter_map(|(peer, state)| {
+            Some(PeerInfo {
+                key: peer_key(peer)?,
+                addrs: state.links.values().cloned().collect(),
+                connected_ms: u64::try_from(state.since.elapsed().as_millis()).unwrap_or(u64::MAX),
+                inbound: state.inbound,
+                mesh_topics: meshes.get(peer).copied().unwrap_or(0),
+                score: router.peer_score(peer).unwrap_or(0.0),
+                agent: state.agent.clone(),
+            })
+        });
+        let mut infos: Vec<PeerInfo> = infos.collect();
+        infos.sort_by_key(|info| info.key);
+        infos
+    }
+}

@@ -1,0 +1,169 @@
+//! Keeps this node's reservations at relays, and makes it a relay once others can dial it (P15.8).
+
+use hailmesh_rt::time::{Duration, Instant};
+use libp2p::core::ConnectedPoint;
+use libp2p::core::transport::ListenerId;
+use libp2p::swarm::ConnectionId;
+use libp2p::{Multiaddr, PeerId, relay};
+
+use super::{Peer, Running};
+use crate::address::{self, Scope};
+use crate::event::Event;
+use crate::nat::relays::{Candidate, REFUSED, Reservation, WANTED};
+
+/// A relayed connection without an exchange is closed after this time.
+const IDLE: Duration = Duration::from_secs(60);
+/// The same when there is a direct one, too. An exchange that the other side has just begun on it
+/// would be lost, so it is not closed in the middle of a handshake.
+const IDLE_REPLACED: Duration = Duration::from_secs(1);
+
+impl Running {
+    /// Whether a node that is behind NAT can use this peer as a relay: it says that it is one, and
+    /// this node has dialled it at a public address. What a relay says about its own addresses does
+    /// not count, since it could name those of a third party.
+    fn candidate(&self, peer: &PeerId, state: &Peer) -> Option<Candidate> {
+        let is_dialled = state.is_relay && !state.inbound;
+        let addr = state.links.values().find(|addr| address::is_public(addr)).filter(|_| is_dialled)?;
+        Some(Candidate {
+            relay: *peer,
+            addr: addr.clone(),
+            is_bootstrap: self.discovery.is_bootstrap(peer),
+            since: state.since,
+        })
+    }
+
+    /// The relays at which this node has a reservation.
+    pub(crate) fn relays(&self) -> Vec<PeerId> {
+        self.reservations.by_relay.keys().copied().collect()
+    }
+
+    /// Where to look for a peer that has named no address which works here: at the relays of this node.
+    /// Its offer may be older than its reservation at a relay.
+    pub(crate) fn common_relays(&self) -> Vec<Multiaddr> {
+        let mut candidates: Vec<Candidate> =
+            self.peers.iter().filter_map(|(peer, state)| self.candidate(peer, state)).collect();
+        candidates.sort_unstable_by_key(|candidate| (!candidate.is_bootstrap, candidate.since));
+        candidates
+            .iter()
+            .take(WANTED)
+            .map(|candidate| address::behind(&candidate.addr, candidate.relay))
+            .collect()
+    }
+
+    /// Asks for a reservation at a relay while others cannot dial this node.
+    pub(crate) fn look_for_relays(&mut self, now: Instant) {
+        if self.is_dialled {
+            return;
+        }
+        let candidates = self.peers.iter().filter_map(|(peer, state)| self.candidate(peer, state));
+        let Some(Candidate { relay, addr, .. }) = self.reservations.choose(candidates, now) else { return };
+        let addr = address::behind(&addr, relay);
+        match self.swarm.listen_on(addr.clone()) {
+            Ok(listener) => {
+                let reservation = Reservation { listener, addr, is_granted: false };
+                self.reservations.by_relay.insert(relay, reservation);
+            }
+            Err(error) => {
+                tracing::debug!(%error, "no reservation at a relay");
+                self.reservations.refused.insert(relay, now + REFUSED);
+            }
+        }
+    }
+
+    pub(crate) fn on_relay_client(&mut self, event: &relay::client::Event) {
+        if let relay::client::Event::ReservationReqAccepted { relay_peer_id, renewal: false, .. } = event
+            && let Some(reservation) = self.reservations.by_relay.get_mut(relay_peer_id)
+        {
+            reservation.is_granted = true;
+            tracing::debug!(relays = self.reservations.addrs().len(), "reachable through a relay");
+            self.tell_addresses();
+        }
+    }
+
+    /// Counts what this node passes on for others.
+    pub(crate) fn on_relay(&mut self, event: &relay::Event) {
+        let served = &mut self.served;
+        match event {
+            relay::Event::ReservationReqAccepted { src_peer_id, .. } => {
+                served.peers.insert(*src_peer_id);
+            }
+            // libp2p reports the first one for every connection that closes.
+            relay::Event::ReservationClosed { src_peer_id }
+            | relay::Event::ReservationTimedOut { src_peer_id } => {
+                served.peers.remove(src_peer_id);
+            }
+            relay::Event::CircuitReqAccepted { .. } => served.connections += 1,
+            relay::Event::CircuitClosed { .. } => served.connections = served.connections.saturating_sub(1),
+            relay::Event::ReservationReqDenied { .. } | relay::Event::CircuitReqDenied { .. } => {
+                self.metrics.relay_refused.inc();
+            }
+            _ => {}
+        }
+        self.metrics.relay_peers.set(i64::try_from(served.peers.len()).unwrap_or(i64::MAX));
+        self.metrics.relay_connections.set(served.connections.into());
+    }
+
+    /// A listener has closed. Returns whether it was a reservation at a relay.
+    pub(crate) fn on_reservation_lost(&mut self, listener: ListenerId, now: Instant) -> bool {
+        let was_one = self.reservations.close(listener, now);
+        if was_one {
+            self.tell_addresses();
+            self.look_for_relays(now);
+        }
+        was_one
+    }
+
+    fn tell_addresses(&mut self) {
+        let (relayed, is_dialled) = (self.reservations.addrs(), self.is_dialled);
+        self.metrics.relays.set(i64::try_from(relayed.len()).unwrap_or(i64::MAX));
+        self.reach.send_modify(|reach| (reach.relayed, reach.is_dialled) = (relayed, is_dialled));
+        self.emit(Event::Addresses);
+    }
+
+    /// A peer that this node did not know has dialled it.
+    pub(crate) fn note_dialled(&mut self, endpoint: &ConnectedPoint) {
+        let is_from_afar = address::scope(endpoint.get_remote_address()) == Scope::Global;
+        if endpoint.is_listener() && !endpoint.is_relayed() && is_from_afar {
+            self.serve();
+        }
+    }
+
+    /// Others can dial this node at a public address: it needs no relay, and can be one.
+    pub(crate) fn serve(&mut self) {
+        let own = self.config.external.iter().chain(self.swarm.listeners());
+        let public: Vec<Multiaddr> = own.filter(|addr| address::is_public(addr)).cloned().collect();
+        if self.is_dialled || public.is_empty() {
+            return;
+        }
+        tracing::info!("others can dial this node");
+        self.is_dialled = true;
+        for addr in public {
+            self.swarm.add_external_address(addr);
+        }
+        self.swarm.behaviour_mut().relay.set_status(Some(relay::Status::Enable));
+        self.swarm.behaviour_mut().areas.serve();
+        for reservation in std::mem::take(&mut self.reservations.by_relay).into_values() {
+            let _was_open = self.swarm.remove_listener(reservation.listener);
+        }
+        self.tell_addresses();
+    }
+
+    /// Closes relayed connections that are of no more use: a direct one has taken their place, or
+    /// nothing has been said for a while.
+    pub(crate) fn close_circuits(&mut self, now: Instant) {
+        let mut idle: Vec<ConnectionId> = Vec::new();
+        for (peer, state) in &self.peers {
+            let relayed = || state.links.iter().filter(|(_, addr)| address::is_relayed(addr));
+            if relayed().next().is_none() || self.asks.is_busy(peer) || self.requests.is_busy(peer) {
+                continue;
+            }
+            let is_replaced = relayed().count() < state.links.len();
+            if now.duration_since(state.used) > if is_replaced { IDLE_REPLACED } else { IDLE } {
+                idle.extend(relayed().map(|(connection, _)| *connection));
+            }
+        }
+        for connection in idle {
+            let _was_open = self.swarm.close_connection(connection);
+        }
+    }
+}

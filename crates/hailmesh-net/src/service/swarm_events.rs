@@ -1,0 +1,396 @@
+//! Handles the events of the swarm.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+
+use hailmesh_rt::time::Instant;
+use hailmesh_wire::limits::EVIDENCE_BYTES_MAX;
+use libp2p::core::ConnectedPoint;
+use libp2p::metrics::Recorder as _;
+use libp2p::request_response::{self, Message};
+use libp2p::swarm::{ConnectionId, DialError, SwarmEvent};
+use libp2p::{Multiaddr, PeerId, gossipsub, identify, ping, relay};
+
+use super::behaviour::BehaviourEvent;
+use super::compatibility;
+use super::{Peer, Running};
+use crate::address::peer_key;
+use crate::address::{self, Scope};
+use crate::event::{Event, SendFailure, Verdict};
+use crate::exchange;
+use crate::{gossip, platform};
+
+/// Most characters stored of a text that a peer sends about itself.
+const TEXT_CHARS_MAX: usize = 64;
+/// Most addresses used of those that a peer announces.
+const SAID_ADDRS_MAX: usize = 16;
+/// Connection slots that are free for newcomers, or a quarter of all if that is less.
+const FREE_SLOTS: usize = 8;
+
+impl Running {
+    pub(crate) fn on_swarm_event(&mut self, event: SwarmEvent<BehaviourEvent>) {
+        self.record(&event);
+        let now = Instant::now();
+        match event {
+            SwarmEvent::Behaviour(event) => self.on_behaviour_event(event, now),
+            SwarmEvent::ConnectionEstablished { peer_id, connection_id, endpoint, .. } => {
+                self.on_connected(peer_id, connection_id, &endpoint, now);
+            }
+            SwarmEvent::ConnectionClosed { peer_id, connection_id, .. } => {
+                self.on_closed(peer_id, connection_id, now);
+            }
+            SwarmEvent::OutgoingConnectionError { connection_id, error, peer_id } => {
+                tracing::debug!(reason = %chain(&error), "dial failed");
+                if let DialError::WrongPeerId { obtained, address } = &error {
+                    self.unproven.answers(&address::split_peer(address).0, obtained, now);
+                }
+                self.dial_failed(connection_id, &error, now);
+                if let Some(peer) = peer_id {
+                    self.fail_undialled(peer, &error);
+                }
+            }
+            SwarmEvent::IncomingConnectionError { error, .. } => {
+                tracing::debug!(reason = %chain(&error), "inbound connection failed");
+            }
+            // What a relay says about its addresses does not count: see `relays`.
+            SwarmEvent::NewListenAddr { address, .. } | SwarmEvent::ExpiredListenAddr { address, .. }
+                if address::is_relayed(&address) => {}
+            SwarmEvent::NewListenAddr { listener_id, address } => {
+                self.listener_ids.retain(|id| *id != listener_id);
+                tracing::info!(%address, "listening");
+                if self.is_dialled && address::is_public(&address) {
+                    self.swarm.add_external_address(address.clone());
+                }
+                self.publish_listeners();
+                self.emit(Event::Listening { addr: address });
+            }
+            SwarmEvent::ExpiredListenAddr { address, .. } => {
+                tracing::info!(%address, "no longer listening");
+                if !self.config.external.iter().any(|own| address::split_peer(own).0 == address) {
+                    self.swarm.remove_external_address(&address);
+                }
+                // Virtual machines and containers come and go with link-local ones.
+                self.has_moved |=
+                    address::scope(&address) > Scope::Loopback && address::dialable(&address, false);
+                self.publish_listeners();
+            }
+            SwarmEvent::ListenerClosed { listener_id, .. } if self.on_reservation_lost(listener_id, now) => {}
+            SwarmEvent::ListenerClosed { addresses, reason, .. } => {
+                self.publish_listeners();
+                if let Err(error) = reason {
+                    self.emit(Event::ListenFailed {
+                        addr: addresses.into_iter().next(),
+                        reason: error.to_string(),
+                    });
+                }
+            }
+            SwarmEvent::ListenerError { error, .. } => {
+                self.emit(Event::ListenFailed { addr: None, reason: error.to_string() });
+            }
+            _ => {}
+        }
+    }
+
+    /// Passes an event to libp2p's own metrics.
+    fn record(&self, event: &SwarmEvent<BehaviourEvent>) {
+        let Some(libp2p) = &self.metrics.libp2p else { return };
+        match event {
+            SwarmEvent::Behaviour(BehaviourEvent::Gossip(gossipsub::Event::Message { .. })) => {}
+            SwarmEvent::Behaviour(BehaviourEvent::Identify(event)) => libp2p.record(event),
+            SwarmEvent::Behaviour(BehaviourEvent::Ping(event)) => libp2p.record(event),
+            SwarmEvent::Behaviour(BehaviourEvent::Relay(event)) => libp2p.record(event),
+            SwarmEvent::Behaviour(BehaviourEvent::Punch(event)) => libp2p.record(event),
+            SwarmEvent::Behaviour(_) => {}
+            event => libp2p.record(event),
+        }
+    }
+
+    fn publish_listeners(&mut self) {
+        let own = self.swarm.listeners().filter(|addr| !address::is_relayed(addr));
+        let mut listeners: Vec<Multiaddr> = own.cloned().collect();
+        listeners.sort_unstable();
+        self.reach.send_modify(|reach| reach.listeners = listeners);
+    }
+
+    fn on_behaviour_event(&mut self, event: BehaviourEvent, now: Instant) {
+        match event {
+            BehaviourEvent::Gossip(event) => self.on_gossip(event, now),
+            BehaviourEvent::Exchange(event) => self.on_exchange(event, now),
+            BehaviourEvent::Identify(identify::Event::Received { peer_id, connection_id, info }) => {
+                self.on_identified(peer_id, connection_id, &info, now);
+            }
+            // The incompatible release always answers.
+            BehaviourEvent::Identify(identify::Event::Error { peer_id, .. })
+                if self.peers.get(&peer_id).is_some_and(|state| state.is_compatible.is_none()) =>
+            {
+                self.identified(peer_id, true);
+            }
+            BehaviourEvent::Areas(event) => self.on_areas(&event, now),
+            BehaviourEvent::Relay(event) => self.on_relay(&event),
+            BehaviourEvent::Relayed(event) => self.on_relay_client(&event),
+            // Without the ping a peer that vanished would count as connected until the
+            // system closes its socket, a quarter of an hour later.
+            BehaviourEvent::Ping(ping::Event {
+                connection,
+                result: Err(ping::Failure::Timeout | ping::Failure::Other { .. }),
+                ..
+            }) => {
+                let _was_open = self.swarm.close_connection(connection);
+            }
+            BehaviourEvent::Mdns(event) | BehaviourEvent::Mdns6(event) => {
+                let Some(found) = platform::discovered(event) else { return };
+                for (peer, addr) in found {
+                    self.discovery.discovered(peer, &addr, now);
+                }
+                self.look_for_peers(now);
+            }
+            _ => {}
+        }
+    }
+
+    fn on_connected(
+        &mut self,
+        peer: PeerId,
+        connection: ConnectionId,
+        endpoint: &ConnectedPoint,
+        now: Instant,
+    ) {
+        let inbound = endpoint.is_listener();
+        let is_relayed = endpoint.is_relayed();
+        // A peer that comes through a relay has no other address than that of the relay.
+        let addr = match endpoint {
+            ConnectedPoint::Listener { local_addr, .. } if is_relayed => address::split_peer(local_addr).0,
+            _ => address::split_peer(endpoint.get_remote_address()).0,
+        };
+        self.unproven.found(&addr, &peer);
+        self.discovery.established(connection, peer, (!inbound).then_some(&addr), now);
+        let first = !self.peers.contains_key(&peer);
+        if first {
+            self.note_dialled(endpoint);
+        }
+        let state = self.peers.entry(peer).or_insert_with(|| Peer {
+            since: now,
+            inbound,
+            agent: None,
+            is_compatible: None,
+            held: Vec::new(),
+            links: Default::default(),
+            newest: now,
+            has_answered: false,
+            redial: None,
+            is_relay: false,
+            used: now,
+        });
+        let is_upgrade = !first && !is_relayed && state.links.values().all(address::is_relayed);
+        // Nobody dials a peer that it is connected to, except when both dial at the same time. So
+        // this peer has lost the connections of before, for example because it was killed and
+        // started again. They would swallow what this node sends until they time out.
+        // Only hole punching makes a second one: the relayed one closes when nothing is under way.
+        let is_new = now.duration_since(state.newest) > self.config.discovery.redial_min;
+        let is_lost = state.redial.take().is_some() || is_new && !is_upgrade;
+        let lost: Vec<_> = state.links.keys().copied().filter(|_| is_lost).collect();
+        if is_lost {
+            // It may have been upgraded.
+            state.is_compatible = None;
+        }
+        state.newest = now;
+        state.links.insert(connection, addr.clone());
+        for old in lost {
+            let _was_open = self.swarm.close_connection(old);
+        }
+        self.apply_score(&peer);
+        self.count_peers();
+        if first && inbound {
+            self.make_room(&peer);
+        }
+        if (first || is_upgrade || is_lost)
+            && let Some(peer) = peer_key(&peer)
+        {
+            self.emit(Event::Connected { peer, addr, inbound });
+        }
+        // The incompatible release cannot use a relay, so the handshake need not wait.
+        if is_relayed {
+            self.identified(peer, true);
+        }
+    }
+
+    fn on_closed(&mut self, peer: PeerId, connection: ConnectionId, now: Instant) {
+        let Some(state) = self.peers.get_mut(&peer) else { return };
+        state.links.remove(&connection);
+        if state.links.is_empty() {
+            self.peers.remove(&peer);
+            self.discovery.disconnected(&peer, now);
+            if let Some(peer) = peer_key(&peer) {
+                self.emit(Event::Disconnected { peer });
+            }
+            self.fail_held(peer, SendFailure::Closed);
+            self.look_for_peers(now);
+        }
+        self.count_peers();
+    }
+
+    /// Keeps slots free for peers that dial this node (P20.4). The one that leaves has listened to
+    /// nothing for the longest time: it may be there only to keep others out. If all listen, it comes
+    /// from the address with the most peers.
+    fn make_room(&mut self, newcomer: &PeerId) {
+        let most = usize::try_from(self.config.limits.connections_inbound).unwrap_or(usize::MAX);
+        let inbound: Vec<(&PeerId, &Peer)> = self.peers.iter().filter(|(_, peer)| peer.inbound).collect();
+        if inbound.len() + FREE_SLOTS.min(most / 4) <= most {
+            return;
+        }
+        let home = |peer: &Peer| peer.links.values().find_map(address::household);
+        let mut crowds: BTreeMap<IpAddr, usize> = BTreeMap::new();
+        for home in inbound.iter().filter_map(|(_, peer)| home(peer)) {
+            *crowds.entry(home).or_default() += 1;
+        }
+        let router = self.swarm.behaviour().gossip.all_peers();
+        let listening: BTreeSet<&PeerId> =
+            router.filter(|(_, topics)| !topics.is_empty()).map(|(peer, _)| peer).collect();
+        let others = inbound.iter().filter(|(peer, _)| *peer != newcomer).map(|(peer, state)| {
+            let crowd = home(state).and_then(|home| crowds.get(&home)).copied().unwrap_or(1);
+            let crowd = if listening.contains(peer) { crowd } else { usize::MAX };
+            (Reverse(crowd), state.since, **peer)
+        });
+        if let Some((Reverse(crowd), _, peer)) = others.min()
+            && crowd > 1
+        {
+            tracing::debug!("a peer makes room for another");
+            let _was_connected = self.swarm.disconnect_peer_id(peer);
+        }
+    }
+
+    fn count_peers(&self) {
+        self.metrics.peers.set(i64::try_from(self.peers.len()).unwrap_or(i64::MAX));
+    }
+
+    /// Handles a peer's announcement of its protocol, software and addresses.
+    fn on_identified(&mut self, peer: PeerId, connection: ConnectionId, info: &identify::Info, now: Instant) {
+        let Some(key) = peer_key(&peer) else { return };
+        let is_stranger = info.protocol_version != self.protocol_version;
+        // For a peer of another network, the network is the reason to report.
+        self.identified(peer, is_stranger || compatibility::is_compatible(&info.agent_version));
+        if is_stranger {
+            if self.leaving.contains(&peer) {
+                return;
+            }
+            self.metrics.strangers.inc();
+            self.discovery.mark_foreign(peer, now);
+            self.leaving.push(peer);
+            self.emit(Event::WrongNetwork { peer: key, theirs: printable(&info.protocol_version) });
+            return;
+        }
+        self.discovery.confirmed(&peer);
+        let Some(state) = self.peers.get_mut(&peer) else { return };
+        state.agent = Some(printable(&info.agent_version));
+        state.is_relay = info.protocols.contains(&relay::HOP_PROTOCOL_NAME);
+        let dialled =
+            state.links.values().find(|addr| !address::is_relayed(addr)).filter(|_| !state.inbound).cloned();
+        let seen_from = state.links.values().map(address::scope).min().unwrap_or(Scope::Global);
+        let said = &info.listen_addrs[..info.listen_addrs.len().min(SAID_ADDRS_MAX)];
+        self.discovery.learn(peer, said, seen_from, now);
+        if let Some(addr) = dialled {
+            self.swarm.behaviour_mut().areas.add(&peer, &info.protocols, &addr);
+        }
+        let punch = &mut self.swarm.behaviour_mut().punch;
+        if state.links.contains_key(&connection) {
+            punch.observed(connection, &info.observed_addr);
+        }
+        let is_new = punch.is_port_new_for_each();
+        self.reach
+            .send_if_modified(|reach| std::mem::replace(&mut reach.is_port_new_for_each, is_new) != is_new);
+        self.look_for_relays(now);
+    }
+
+    fn on_gossip(&mut self, event: gossipsub::Event, now: Instant) {
+        match event {
+            gossipsub::Event::Message { propagation_source, message_id, message } => {
+                if message.data.len() > EVIDENCE_BYTES_MAX {
+                    // No statement is that large (P4.1), so the forwarding peer is at
+                    // fault.
+                    let router = &mut self.swarm.behaviour_mut().gossip;
+                    let reject = gossipsub::MessageAcceptance::Reject;
+                    router.report_message_validation_result(&message_id, &propagation_source, reject);
+                    self.metrics.verdict(Verdict::Reject);
+                    return;
+                }
+                let token = gossip::token(&message_id, &propagation_source);
+                if let (Some(token), Some(topic)) = (token, gossip::parse(&message.topic)) {
+                    self.metrics.gossip.inc();
+                    self.emit(Event::Gossip { message: token, topic, data: message.data });
+                }
+            }
+            gossipsub::Event::Subscribed { peer_id, topic } => {
+                if let (Some(peer), Some(topic)) = (peer_key(&peer_id), gossip::parse(&topic)) {
+                    self.publish_unsent(&topic, now);
+                    self.emit(Event::Subscribed { peer, topic });
+                }
+            }
+            gossipsub::Event::SlowPeer { peer_id, failed_messages } => {
+                let dropped = failed_messages.priority + failed_messages.non_priority;
+                self.metrics.dropped.inc_by(dropped as u64);
+                if let Some(peer) = peer_key(&peer_id) {
+                    self.emit(Event::SlowPeer { peer, dropped });
+                }
+            }
+            gossipsub::Event::Unsubscribed { .. } | gossipsub::Event::GossipsubNotSupported { .. } => {}
+        }
+    }
+
+    fn on_exchange(&mut self, event: request_response::Event<Vec<u8>, Vec<u8>>, now: Instant) {
+        match event {
+            request_response::Event::Message { peer: asker, message, .. } => match message {
+                Message::Request { request_id, request, channel } => {
+                    if let Some(state) = self.peers.get_mut(&asker) {
+                        state.used = now;
+                    }
+                    self.metrics.requests.inc();
+                    let exchange = self.requests.begin(asker, request_id, channel);
+                    self.receive(asker, exchange, request);
+                }
+                Message::Response { request_id, response } => {
+                    if let Some((ask, next)) = self.asks.end(request_id) {
+                        if let Some(state) = self.peers.get_mut(&asker) {
+                            state.has_answered = true;
+                        }
+                        self.metrics.answered((now - ask.begun).as_secs_f64());
+                        self.send(next);
+                        if let Some(peer) = peer_key(&ask.peer) {
+                            self.emit(Event::Response { ask: ask.ask, peer, frame: response });
+                        }
+                    }
+                }
+            },
+            request_response::Event::OutboundFailure { request_id, error, .. } => {
+                if let Some((ask, next)) = self.asks.end(request_id) {
+                    if let Some(peer) = peer_key(&ask.peer) {
+                        self.send_failed(ask.ask, peer, exchange::failure(&error));
+                    }
+                    self.send(next);
+                }
+            }
+            request_response::Event::InboundFailure { request_id, .. }
+            | request_response::Event::ResponseSent { request_id, .. } => self.requests.end(request_id),
+        }
+    }
+}
+
+/// Makes a text from a peer safe for logs.
+fn printable(text: &str) -> String {
+    text.chars()
+        .take(TEXT_CHARS_MAX)
+        .map(|c| if c.is_ascii_graphic() || c == ' ' { c } else { '?' })
+        .collect()
+}
+
+/// The whole chain of an error; libp2p's own `Display` leaves out most of it.
+fn chain(error: &dyn std::error::Error) -> String {
+    let mut text = error.to_string();
+    let mut error = error;
+    while let Some(source) = error.source() {
+        text.push_str(": ");
+        text.push_str(&source.to_string());
+        error = source;
+    }
+    text
+}

@@ -1,0 +1,38 @@
+//! A node in a browser has no files: its caller gives it settings and a key.
+
+/// The folder with the files of a node, which a browser does not have.
+pub mod home {
+    use std::path::Path;
+
+    use crate::error::StartError;
+    use crate::home_types::Mark;
+    pub use crate::home_types::{HomeError, STORE_FILE};
+
+    /// No home exists here.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub enum Home {}
+
+    pub(crate) type HomeLock = Box<Home>;
+
+    impl Home {
+        pub(crate) const fn dir(&self) -> &Path {
+            match *self {}
+        }
+
+        pub(crate) const fn lock(&self) -> Result<HomeLock, HomeError> {
+            match *self {}
+        }
+
+        pub(crate) const fn is_on_new_host(&self) -> Result<bool, StartError> {
+            match *self {}
+        }
+
+        pub(crate) const fn start_marks(&self) -> Result<Vec<Mark>, StartError> {
+            match *self {}
+        }
+
+        pub(crate) const fn set_start_marks(&self, _: &[Mark]) -> Result<(), StartError> {
+            match *self {}
+        }
+    }
+}

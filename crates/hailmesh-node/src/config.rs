@@ -1,0 +1,14 @@
+//! The configuration of a node, with the origin of each value.
+//!
+//! Four layers, the later one wins: the embedded defaults, `config.toml` in the home (or
+//! the file named with `--config`), variables `HAILMESH_<SECTION>__<KEY>`, flags. An
+//! unknown key is an error, and so is a value that is not allowed. The error names the key,
+//! the value, its origin and what is allowed.
+
+#[cfg(not(target_family = "wasm"))]
+pub use crate::native::config::{Loaded, expand_home, load, load_with};
+pub use crate::settings::{
+    ApiSettings, ConfigError, DriverSettings, ENV_PREFIX, KEYS, Key, LogSettings, NetworkSettings,
+    PolicySettings, RiderSettings, Settings, StoreSettings, TariffSettings, TimerSettings, ValueError,
+    VehicleSettings, WHOLE_NUMBER, example_toml, fit_tariff, price, price_warning, tariff_overrides,
+};

@@ -1,0 +1,118 @@
+//! The writer: a task that makes batches of records durable, in order, and reports each
+//! commit.
+
+use std::time::Duration;
+
+use hailmesh_market::Record;
+use hailmesh_store::{Error, Store};
+use tokio::sync::mpsc;
+
+use super::fail_point::{FailPoint, FailPoints};
+use crate::clock::Stopwatch;
+use crate::home_types::Mark;
+
+/// The store as the loop uses it. Tests of this crate can make it fail.
+#[derive(Debug, Clone)]
+pub(crate) struct Journal {
+    store: Store,
+    points: Option<FailPoints>,
+    #[cfg(test)]
+    pub(crate) faults: std::sync::Arc<crate::faults::Faults>,
+}
+
+/// A message of the writer.
+#[derive(Debug)]
+pub(crate) enum WriterEvent {
+    /// The result of a commit, and its duration.
+    Commit(Result<(), Error>, Duration),
+    /// The store has no room for new promises.
+    Full(Error),
+}
+
+impl Journal {
+    pub(crate) fn new(store: Store, points: Option<FailPoints>) -> Self {
+        Self {
+            store,
+            points,
+            #[cfg(test)]
+            faults: std::sync::Arc::default(),
+        }
+    }
+
+    /// The store, for everything except new records.
+    pub(crate) fn store(&self) -> &Store {
+        &self.store
+    }
+
+    fn fault(&self) -> Result<(), Error> {
+        #[cfg(test)]
+        if self.faults.store.load(std::sync::atomic::Ordering::SeqCst) {
+            let detail = "a fault caused by the test".to_owned();
+            return Err(Error::Unavailable { what: "the journal".to_owned(), detail });
+        }
+        Ok(())
+    }
+
+    pub(crate) async fn append_all(&self, batches: Vec<Vec<Record>>) -> Result<(), Error> {
+        self.fault()?;
+        self.reach(FailPoint::BeforeCommit(&batches));
+        self.store.append_all(&batches).await?;
+        self.reach(FailPoint::AfterCommit(&batches));
+        Ok(())
+    }
+
+    /// Calls the callback of the fail points, if there is one.
+    pub(crate) fn reach(&self, point: FailPoint<'_>) {
+        if let Some(points) = &self.points {
+            points.reach(point);
+        }
+    }
+
+    /// Checks that the store can hold new records.
+    pub(crate) async fn check(&self) -> Result<(), Error> {
+        self.fault()?;
+        self.store.check().await
+    }
+
+    /// Checks the store again and reads the journal.
+    pub(crate) async fn reload(&self, mark: Option<Mark>) -> Result<Vec<Record>, Error> {
+        self.check().await?;
+        if let Some(mark) = mark {
+            self.store.set_start_mark(mark).await?;
+        }
+        self.store.load().await
+    }
+}
+
+/// Starts the writer, which looks for room on the disk so often. It ends when the sender of commits is
+/// dropped.
+pub(crate) fn spawn_writer(
+    journal: Journal,
+    look: Duration,
+) -> (mpsc::Sender<Vec<Vec<Record>>>, mpsc::Receiver<WriterEvent>) {
+    let (commits, mut inbox) = mpsc::channel::<Vec<Vec<Record>>>(1);
+    let (events, outbox) = mpsc::channel(1);
+    hailmesh_rt::spawn(async move {
+        let mut looks = hailmesh_rt::time::interval(look);
+        looks.set_missed_tick_behavior(hailmesh_rt::time::MissedTickBehavior::Delay);
+        loop {
+            let event = tokio::select! {
+                biased;
+                batches = inbox.recv() => {
+                    let Some(batches) = batches else { break };
+                    let watch = Stopwatch::start();
+                    let result = journal.append_all(batches).await;
+                    WriterEvent::Commit(result, watch.elapsed())
+                }
+                _ = looks.tick() => match journal.store.room() {
+                    Ok(()) => continue,
+                    Err(error) => WriterEvent::Full(error),
+                },
+            };
+            if events.send(event).await.is_err() {
+                break;
+            }
+        }
+    });
+    (commits, outbox)
+}

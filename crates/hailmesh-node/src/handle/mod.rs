@@ -1,0 +1,305 @@
+//! The handle of a node, for all code outside the loop.
+
+mod contacts;
+pub(crate) mod history;
+mod travel;
+
+use std::sync::Arc;
+
+use hailmesh_market::{Answer, Command, RideId, RideView, Role, Wish};
+use hailmesh_net::{Multiaddr, PeerId, PeerInfo, peer_id};
+use hailmesh_rt::time::{Duration, timeout};
+use hailmesh_store::Store;
+use hailmesh_types::NetworkName;
+use prometheus_client::registry::Registry;
+use tokio::sync::{mpsc, oneshot, watch};
+
+use crate::contacts::Retention;
+use crate::engine::{Core, Current, Lookup, Request};
+use crate::error::NodeError;
+use crate::events::{EventItem, EventLog, EventStream, NodeEvent};
+use crate::search::{QuoteAnswer, SearchAnswer, SearchRequest};
+use crate::status::diagnostics::{Facts, findings};
+use crate::status::{self, NodeStatus};
+use history::lacks_statements;
+
+/// How long a node may take to find a relay before its user hears that it has none, milliseconds.
+const RESERVED_MS: u64 = 10_000;
+
+/// Controls a node. Clones are cheap; the node ends when the last one is dropped.
+#[derive(Clone)]
+pub struct NodeHandle {
+    pub(crate) requests: mpsc::Sender<Request>,
+    pub(crate) shared: Arc<Shared>,
+}
+
+/// State that can be read without asking the loop.
+pub(crate) struct Shared {
+    pub(crate) role: Option<Role>,
+    pub(crate) network: NetworkName,
+    pub(crate) bootstrap: usize,
+    pub(crate) mdns: bool,
+    pub(crate) speed_kmh: u16,
+    pub(crate) retention: Retention,
+    /// For reading ended rides only.
+    pub(crate) journal: Store,
+    pub(crate) registry: Registry,
+    pub(crate) log: Arc<EventLog>,
+    pub(crate) current: watch::Receiver<Current>,
+    pub(crate) closed: watch::Receiver<bool>,
+}
+
+impl std::fmt::Debug for NodeHandle {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("NodeHandle").field("role", &self.shared.role).finish_non_exhaustive()
+    }
+}
+
+impl NodeHandle {
+    /// Passes a command to the marketplace. The answer comes when all its effects are
+    /// durable.
+    ///
+    /// # Errors
+    /// Why the command is refused; [`NodeError::Store`] when its effects may not be
+    /// durable.
+    pub async fn command(&self, command: Command) -> Result<Answer, NodeError> {
+        let (reply, answer) = oneshot::channel();
+        self.send(Request::Command(Box::new(command), reply)).await?;
+        answer.await.unwrap_or(Err(NodeError::Stopped))
+    }
+
+    /// Searches the book. It sends no messages.
+    ///
+    /// # Errors
+    /// [`NodeError::BadInput`] when there is no place to search around.
+    pub async fn search(&self, request: SearchRequest) -> Result<SearchAnswer, NodeError> {
+        let mut answer = self.read(|reply| Lookup::Search(Box::new(request), reply)).await?;
+        if answer.items.is_empty() {
+            answer.hint = self.status().await?.obstacle().map(ToString::to_string);
+        }
+        Ok(answer)
+    }
+
+    /// The fare of a ride with each car that this node would ask. It sends no messages.
+    ///
+    /// # Errors
+    /// [`NodeError::Stopped`].
+    pub async fn quote(&self, wish: Wish) -> Result<QuoteAnswer, NodeError> {
+        self.read(|reply| Lookup::Quote(Box::new(wish), reply)).await
+    }
+
+    /// Every ride that this node has in memory, newest first: all that are not over, and
+    /// the latest others. [`NodeHandle::rides_page`] knows older ones.
+    ///
+    /// # Errors
+    /// [`NodeError::Store`] while the store does not work.
+    pub async fn rides(&self) -> Result<Vec<RideView>, NodeError> {
+        self.read(Lookup::Rides).await
+    }
+
+    /// One ride; none when it is not known here.
+    ///
+    /// # Errors
+    /// [`NodeError::Store`] while the store does not work.
+    pub async fn ride(&self, ride: RideId) -> Result<Option<RideView>, NodeError> {
+        let view = self.read(|reply| Lookup::Ride(ride, reply)).await?;
+        if view.as_ref().is_some_and(|view| !lacks_statements(view)) {
+            return Ok(view);
+        }
+        let stored = self.stored_ride(ride).await?;
+        Ok(stored.map(|stored| stored.view()).or(view))
+    }
+
+    /// The receipt of a ride as a file; none when there is none (yet).
+    ///
+    /// # Errors
+    /// [`NodeError::Store`] while the store does not work.
+    pub async fn receipt(&self, ride: RideId) -> Result<Option<Vec<u8>>, NodeError> {
+        let receipt = self.read(|reply| Lookup::Receipt(ride, reply)).await?;
+        if receipt.is_some() {
+            return Ok(receipt);
+        }
+        let stored = self.stored_ride(ride).await?;
+        Ok(stored.and_then(|stored| stored.receipt(&self.shared.network)))
+    }
+
+    /// Waits until `wanted` is true of a ride, or until the time is over. Returns the ride
+    /// in its last state, or none when the node does not know it.
+    ///
+    /// # Errors
+    /// [`NodeError::Store`] while the store does not work.
+    pub async fn wait_ride(
+        &self,
+        ride: RideId,
+        wanted: impl Fn(&RideView) -> bool,
+        wait: Duration,
+    ) -> Result<Option<RideView>, NodeError> {
+        // The stream begins before the first check, so that no event is missed.
+        let mut events = self.events(Some(self.last_event_id()));
+        let waiting = async {
+            loop {
+                match self.ride(ride).await? {
+                    Some(view) if !wanted(&view) => {}
+                    known => return Ok(known),
+                }
+                while !concerns(&events.next().await.ok_or(NodeError::Stopped)?, ride) {}
+            }
+        };
+        match timeout(wait, waiting).await {
+            Ok(outcome) => outcome,
+            Err(_) => self.ride(ride).await,
+        }
+    }
+
+    /// The status of the node, with its problems.
+    ///
+    /// # Errors
+    /// [`NodeError::Stopped`].
+    pub async fn status(&self) -> Result<NodeStatus, NodeError> {
+        let (reply, answer) = oneshot::channel();
+        self.send(Request::Read(Lookup::Core(reply))).await?;
+        let core = answer.await.map_err(|_| NodeError::Stopped)?;
+        let peers = self.peers().await;
+        let mesh_peers = peers.iter().filter(|peer| peer.mesh_topics > 0).count();
+        Ok(self.complete(core, &peers, mesh_peers))
+    }
+
+    fn complete(&self, core: Core, peers: &[PeerInfo], mesh_peers: usize) -> NodeStatus {
+        let shared = &*self.shared;
+        let net = self.net();
+        let addresses: Vec<Multiaddr> =
+            net.addresses().into_iter().filter_map(|bytes| Multiaddr::try_from(bytes).ok()).collect();
+        let reachability = status::reachability(&net, &addresses);
+        let hindrance = status::hindrance(&net, peers);
+        let is_far = peers.iter().flat_map(|peer| &peer.addrs).any(status::is_far);
+        let findings = findings(&Facts {
+            network: &shared.network,
+            snapshot: &core.snapshot,
+            store_error: core.store_error.as_deref(),
+            seen: &core.seen,
+            skew: &core.skew,
+            reachability: &reachability,
+            is_far: is_far && core.connected_ms.is_some_and(|ms| ms > RESERVED_MS),
+            link_local: net.listeners().iter().any(|address| address.to_string().starts_with("/ip6/fe80:")),
+            peers: peers.len(),
+            mesh_peers,
+            bootstrap: shared.bootstrap,
+            mdns: shared.mdns,
+            positioned: core.positioned,
+            now: core.now,
+        });
+        NodeStatus {
+            version: env!("CARGO_PKG_VERSION"),
+            role: shared.role,
+            network: shared.network.clone(),
+            peer_id: peer_id(&net.local_peer()),
+            key: core.snapshot.key,
+            listen: net.listeners(),
+            reachability,
+            hindrance,
+            addresses,
+            peers: peers.len(),
+            mesh_peers,
+            connected_ms: core.connected_ms,
+            uptime_ms: core.uptime_ms,
+            store: shared.journal.kind(),
+            store_healthy: core.store_error.is_none(),
+            transport_note: (shared.role == Some(Role::Rider)).then(|| status::TRANSPORT_NOTE.to_owned()),
+            last_error: core.last_error,
+            findings,
+            snapshot: core.snapshot,
+        }
+    }
+
+    /// The connected peers, in order of their keys; none when the node has ended.
+    pub async fn peers(&self) -> Vec<PeerInfo> {
+        self.net().peers().await
+    }
+
+    /// Dials an address. [`NodeHandle::peers`] shows whether it succeeds; the node keeps
+    /// good peers over restarts.
+    ///
+    /// # Errors
+    /// [`NodeError::Stopped`].
+    pub async fn add_peer(&self, address: Multiaddr) -> Result<(), NodeError> {
+        self.send(Request::Dial(address)).await
+    }
+
+    /// One line for `--bootstrap` on another machine.
+    ///
+    /// # Errors
+    /// [`NodeError::BadInput`] when this node has no address to give.
+    pub async fn invite(&self) -> Result<String, NodeError> {
+        crate::invite::line(&self.net().entrances()).ok_or_else(|| {
+            NodeError::BadInput("this node listens on no address that others could dial".to_owned())
+        })
+    }
+
+    /// Events after the one with this id, as far as they are kept; without it those to
+    /// come.
+    #[must_use]
+    pub fn events(&self, after: Option<u64>) -> EventStream {
+        self.shared.log.stream(after, self.shared.closed.clone())
+    }
+
+    /// The id of the latest event; 0 before the first.
+    #[must_use]
+    pub fn last_event_id(&self) -> u64 {
+        self.shared.log.last_id()
+    }
+
+    /// All metrics in the text format of OpenMetrics.
+    #[must_use]
+    pub fn metrics_text(&self) -> String {
+        let current = self.shared.current.borrow().registry.clone();
+        crate::status::metrics::text(&[&self.shared.registry, &current])
+    }
+
+    /// Ends the node: withdraws its offer, finishes the handshake in flight (at most 5 s),
+    /// closes the store. Returns after that.
+    pub async fn shutdown(&self) {
+        // An error means that the node has ended already.
+        let _ = self.send(Request::Shutdown).await;
+        let _ = self.shared.closed.clone().wait_for(|closed| *closed).await;
+    }
+
+    /// Driver, rider, or neither: a relay.
+    #[must_use]
+    pub fn role(&self) -> Option<Role> {
+        self.shared.role
+    }
+
+    /// The transport identity now; a driver's changes with its shift key.
+    #[must_use]
+    pub fn peer_id(&self) -> PeerId {
+        peer_id(&self.net().local_peer())
+    }
+
+    fn net(&self) -> hailmesh_net::Handle {
+        self.shared.current.borrow().handle.clone()
+    }
+
+    pub(crate) async fn send(&self, request: Request) -> Result<(), NodeError> {
+        self.requests.send(request).await.map_err(|_| NodeError::Stopped)
+    }
+
+    async fn read<T>(
+        &self,
+        reading: impl FnOnce(oneshot::Sender<Result<T, NodeError>>) -> Lookup,
+    ) -> Result<T, NodeError> {
+        let (reply, answer) = oneshot::channel();
+        self.send(Request::Read(reading(reply))).await?;
+        answer.await.unwrap_or(Err(NodeError::Stopped))
+    }
+}
+
+/// Whether an event may have changed a ride.
+fn concerns(item: &EventItem, ride: RideId) -> bool {
+    match item {
+        EventItem::Lagged { .. } => true,
+        EventItem::Numbered(numbered) => match &numbered.event {
+            NodeEvent::Market(event) => event.ride() == Some(ride),
+            _ => false,
+        },
+    }
+}

@@ -1,0 +1,74 @@
+//! What all platforms know of a home: its errors, and the marks that reveal a restored journal (P11.8).
+
+use std::io;
+use std::path::PathBuf;
+
+/// Name of the journal.
+pub const STORE_FILE: &str = "hailmesh.db";
+
+/// Why a home cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum HomeError {
+    /// Another process uses the home.
+    #[error("{path} is in use by process {}", pid.map_or_else(|| "(unknown)".to_owned(), |pid| pid.to_string()))]
+    AlreadyRunning {
+        /// The home.
+        path: PathBuf,
+        /// The other process, if known.
+        pid: Option<u32>,
+    },
+    /// Other users could read secret files.
+    #[error("{path} has mode {mode:o}: others could read it; run `chmod {wanted:o} {path}`", path = path.display())]
+    Loose {
+        /// The file or folder.
+        path: PathBuf,
+        /// Its permissions.
+        mode: u32,
+        /// What they must be.
+        wanted: u32,
+    },
+    /// An error of the system.
+    #[error("{action} {path}: {source}", path = path.display())]
+    Io {
+        /// The failed action.
+        action: &'static str,
+        /// Its file or folder.
+        path: PathBuf,
+        /// The error.
+        source: io::Error,
+    },
+    /// The system has no default place for a home.
+    #[error("no home directory is known: set HAILMESH_HOME or give --home DIR")]
+    Nowhere,
+}
+
+pub(crate) const MARK_BYTES: usize = 32;
+
+/// A start mark.
+pub(crate) type Mark = [u8; MARK_BYTES];
+
+/// The mark for "no journal yet".
+pub(crate) const ABSENT: Mark = [0; MARK_BYTES];
+
+/// Whether the marks of journal and file agree.
+pub(crate) fn agree(journal: Option<Mark>, file: &[Mark]) -> bool {
+    file.contains(&journal.unwrap_or(ABSENT))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_crash_between_the_writes_is_forgiven() {
+        let (old, new, other) = ([1; 32], [2; 32], [3; 32]);
+        assert!(agree(None, &[ABSENT]));
+        assert!(agree(Some(old), &[old]));
+        assert!(agree(None, &[ABSENT, new]));
+        assert!(agree(Some(old), &[old, new]) && agree(Some(new), &[old, new]));
+        assert!(!agree(Some(other), &[old, new]));
+        assert!(!agree(Some(old), &[]) && !agree(None, &[old]));
+        // An identity without a known history.
+        assert!(!agree(None, &[]));
+    }
+}

@@ -1,0 +1,67 @@
+//! Reads the configuration file.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use hailmesh_types::{FileLimit, plain_text};
+use serde::Deserialize;
+
+use super::layers;
+use crate::settings::{ConfigError, clipped};
+
+/// The file that `config init` writes has 12 KiB.
+const LIMIT: FileLimit = FileLimit::kib(256);
+
+/// The file that the user names, or that of the home if there is one.
+pub(super) fn read(home: &Path, named: Option<&Path>) -> Result<Option<layers::File>, ConfigError> {
+    let path = named.map_or_else(|| home.join(crate::native::home::CONFIG_FILE), Path::to_path_buf);
+    match std::fs::File::open(&path).and_then(|file| LIMIT.read(file)) {
+        Ok(bytes) => parse(path, &plain_text(&bytes)).map(Some),
+        Err(error) if named.is_none() && error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(source) => Err(ConfigError::Unreadable { path, source }),
+    }
+}
+
+fn parse(path: PathBuf, text: &str) -> Result<layers::File, ConfigError> {
+    let refuse = |at: usize, what: &str| {
+        let before = &text[..text.floor_char_boundary(at)];
+        let start = before.rfind('\n').map_or(0, |end| end + 1);
+        let line = clipped(text[start..].lines().next().unwrap_or_default());
+        let is_comma =
+            before.ends_with(|c: char| c.is_ascii_digit()) && text[before.len()..].starts_with(',');
+        let what = if is_comma { "a number with a comma needs quotes".to_owned() } else { clipped(what) };
+        let message = format!("line {}: {what}: {line:?}", before.matches('\n').count() + 1);
+        ConfigError::Syntax { path: path.clone(), message }
+    };
+    if let Some(at) = text.find(char::REPLACEMENT_CHARACTER) {
+        return Err(refuse(at, "a letter cannot be read; save the file as UTF-8"));
+    }
+    let mut table: toml::Table = toml::from_str(text)
+        .map_err(|error| refuse(error.span().map_or(0, |span| span.start), error.message()))?;
+    keep_prices_as_written(&mut table, text);
+    Ok(layers::File { path, table })
+}
+
+#[derive(Deserialize)]
+struct Prices {
+    driver: DriverPrices,
+}
+
+#[derive(Deserialize)]
+struct DriverPrices {
+    tariff: BTreeMap<String, toml::Spanned<toml::Value>>,
+}
+
+/// To TOML `4.500` is four and a half, to a driver in Colombia 4500. As text it is read like any other price.
+fn keep_prices_as_written(table: &mut toml::Table, text: &str) {
+    let Ok(Prices { driver }) = toml::from_str(text) else { return };
+    let Some(tariff) = table.get_mut("driver").and_then(|driver| driver.get_mut("tariff")) else { return };
+    for (name, value) in driver.tariff {
+        let written = text.get(value.span()).unwrap_or_default();
+        let has_three_decimals = written.split_once('.').is_some_and(|(_, decimals)| decimals.len() == 3);
+        if value.get_ref().is_float() && has_three_decimals {
+            tariff[&name] = written.into();
+        }
+    }
+}

@@ -1,0 +1,21 @@
+//! Keys of release 3337542 that no longer act. A configuration that names one still loads, with a warning.
+
+use crate::settings::template::RETIRED;
+
+pub(super) fn is_retired(key: &str) -> bool {
+    RETIRED.iter().any(|(retired, _)| *retired == key)
+}
+
+/// Takes these keys out of a file, and returns those that it had.
+pub(super) fn remove(table: &mut toml::Table) -> Vec<&'static str> {
+    let mut take = |key: &str| {
+        let (section, name) = key.split_once('.')?;
+        table.get_mut(section)?.as_table_mut()?.remove(name)
+    };
+    RETIRED.into_iter().map(|(key, _)| key).filter(|key| take(key).is_some()).collect()
+}
+
+pub(super) fn warning(keys: &[&str], origin: &str) -> String {
+    let (have, them) = if keys.len() == 1 { ("has", "it") } else { ("have", "them") };
+    format!("{} ({origin}) {have} no effect in this version; you can remove {them}", keys.join(", "))
+}

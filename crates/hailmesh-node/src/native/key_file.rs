@@ -1,0 +1,253 @@
+//! The file of the identity key (P17).
+//!
+//! By default the file is plain text that only its owner may read, as in Syncthing and
+//! kubo, so that the first start needs no input. With a passphrase it is an age file
+//! (scrypt). A damaged or weakly encrypted file is refused.
+
+use std::fs;
+use std::io;
+use std::path::Path;
+
+use ed25519_dalek::SigningKey;
+use hailmesh_types::plain_text;
+use secrecy::{ExposeSecret, SecretString};
+use zeroize::{Zeroize, Zeroizing};
+
+use super::home::{Existing, Home, check_private, read_within, write_private};
+use super::start_mark;
+use crate::home_types::ABSENT;
+use crate::keys::{IdentityKey, KEY_FILE_LIMIT, KeyFileError, WORK_LOG2_MAX, WORK_LOG2_MIN};
+
+/// First line of a plain key file.
+const MAGIC: &str = "hailmesh-key-v1";
+/// First bytes of every age file.
+const AGE_MAGIC: &[u8] = b"age-encryption.org/v1";
+/// Work factor of scrypt for writing, as a power of two: about a second.
+const WORK_LOG2: u8 = 18;
+/// Editors of Windows put it before the text of a passphrase file.
+const BYTE_ORDER_MARK: char = '\u{feff}';
+const TOO_LARGE: &str = "it is larger than the limit of 16 KiB";
+
+impl KeyFileError {
+    fn io(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
+        move |source| Self::Io { action, path: path.to_owned(), source }
+    }
+}
+
+impl IdentityKey {
+    /// The key of a home. If there is none, makes one, encrypted if there is a passphrase.
+    ///
+    /// # Errors
+    /// Any [`KeyFileError`] but [`KeyFileError::Missing`].
+    pub fn load_or_create(home: &Home, passphrase: Option<SecretString>) -> Result<Self, KeyFileError> {
+        match Self::load(home, passphrase.clone()) {
+            Err(KeyFileError::Missing { .. }) => Self::create(home, passphrase),
+            other => other,
+        }
+    }
+
+    /// The key of a home.
+    ///
+    /// # Errors
+    /// Any [`KeyFileError`].
+    pub fn load(home: &Home, passphrase: Option<SecretString>) -> Result<Self, KeyFileError> {
+        let path = home.key();
+        check_private(&path)?;
+        let bytes = read(&path)?;
+        Self::open(&bytes, passphrase, &path)
+    }
+
+    /// A new key in a home that has none.
+    ///
+    /// # Errors
+    /// [`KeyFileError::Exists`] when it has one.
+    pub fn create(home: &Home, passphrase: Option<SecretString>) -> Result<Self, KeyFileError> {
+        let key = Self::ephemeral()?;
+        key.save(home, passphrase)?;
+        // The mark says that the key has signed nothing yet. An imported key has no mark,
+        // because it may have signed statements elsewhere.
+        let path = home.start_mark();
+        start_mark::write(&path, &[ABSENT]).map_err(KeyFileError::io("write", &path))?;
+        Ok(key)
+    }
+
+    /// Puts an exported key into a home that has none. The passphrase opens `exported` if
+    /// that is encrypted, and protects the file in the home. This node does not know what
+    /// the key has signed elsewhere, so its first start reports that as lost (P16.3).
+    ///
+    /// # Errors
+    /// [`KeyFileError::Exists`] when the home has a key, otherwise the error in `exported`.
+    pub fn import(
+        home: &Home,
+        exported: &[u8],
+        passphrase: Option<SecretString>,
+    ) -> Result<Self, KeyFileError> {
+        if home.key().exists() {
+            return Err(KeyFileError::Exists { path: home.key() });
+        }
+        let key = Self::open(exported, passphrase.clone(), Path::new("(import)"))?;
+        let mark = home.start_mark();
+        match fs::remove_file(&mark) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => {
+                return Err(KeyFileError::io("remove", &mark)(error));
+            }
+            _ => {}
+        }
+        key.save(home, passphrase)?;
+        Ok(key)
+    }
+
+    /// The content of a key file, encrypted if there is a passphrase.
+    ///
+    /// # Errors
+    /// [`KeyFileError::Io`] when encryption fails.
+    pub fn export(&self, passphrase: Option<SecretString>) -> Result<Zeroizing<Vec<u8>>, KeyFileError> {
+        let plain = self.to_text();
+        let Some(passphrase) = passphrase else {
+            return Ok(Zeroizing::new(plain.as_bytes().to_vec()));
+        };
+        let mut recipient = age::scrypt::Recipient::new(unmarked(&passphrase).unwrap_or(passphrase));
+        recipient.set_work_factor(WORK_LOG2);
+        let sealed = age::encrypt(&recipient, plain.as_bytes())
+            .map_err(|error| KeyFileError::io("encrypt", Path::new("(export)"))(io::Error::other(error)))?;
+        Ok(Zeroizing::new(sealed))
+    }
+
+    /// Whether the key file of a home is encrypted; false when there is none.
+    ///
+    /// # Errors
+    /// When the file cannot be read.
+    pub fn is_encrypted(home: &Home) -> Result<bool, KeyFileError> {
+        match read(&home.key()) {
+            Ok(bytes) => Ok(bytes.starts_with(AGE_MAGIC)),
+            Err(KeyFileError::Missing { .. }) => Ok(false),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn save(&self, home: &Home, passphrase: Option<SecretString>) -> Result<(), KeyFileError> {
+        let path = home.key();
+        if path.exists() {
+            return Err(KeyFileError::Exists { path });
+        }
+        let bytes = self.export(passphrase)?;
+        write_private(&path, &bytes, Existing::Keep).map_err(|source| match source.kind() {
+            io::ErrorKind::AlreadyExists => KeyFileError::Exists { path },
+            _ => KeyFileError::Io { action: "write", path, source },
+        })
+    }
+
+    /// The file also holds the public key, so that damage to the secret is noticed.
+    fn to_text(&self) -> Zeroizing<String> {
+        let mut secret = self.0.to_bytes();
+        let text = Zeroizing::new(format!("{MAGIC}\nsecret {}\npublic {}\n", *hex(&secret), self.public()));
+        secret.zeroize();
+        text
+    }
+
+    fn open(bytes: &[u8], passphrase: Option<SecretString>, path: &Path) -> Result<Self, KeyFileError> {
+        if bytes.starts_with(AGE_MAGIC) {
+            let passphrase = passphrase.filter(|passphrase| !passphrase.expose_secret().is_empty());
+            let passphrase =
+                passphrase.ok_or_else(|| KeyFileError::PassphraseNeeded { path: path.to_owned() })?;
+            // A file may have been encrypted with the mark as a part of its passphrase.
+            let plain = match unmarked(&passphrase).map(|typed| decrypt(bytes, typed, path)) {
+                None | Some(Err(KeyFileError::WrongPassphrase { .. })) => decrypt(bytes, passphrase, path)?,
+                Some(plain) => plain?,
+            };
+            return Self::parse(&plain, path);
+        }
+        Self::parse(bytes, path)
+    }
+
+    fn parse(bytes: &[u8], path: &Path) -> Result<Self, KeyFileError> {
+        let corrupt = |what| KeyFileError::Corrupt { path: path.to_owned(), what };
+        // A key may have passed through an editor, a mail or the `>` of PowerShell, which writes UTF-16.
+        let text = Zeroizing::new(plain_text(bytes).into_owned());
+        let mut lines = text.split(['\n', '\r']).map(str::trim).filter(|line| !line.is_empty());
+        if lines.next() != Some(MAGIC) {
+            return Err(corrupt("the first line is not hailmesh-key-v1"));
+        }
+        let mut field = |name: &str| {
+            let line = lines.next().ok_or_else(|| corrupt("a line is missing"))?;
+            let value = line.strip_prefix(name).and_then(|rest| rest.strip_prefix(char::is_whitespace));
+            value.map(str::trim_start).ok_or_else(|| corrupt("a line has another name than expected"))
+        };
+        let secret = unhex(field("secret")?).ok_or_else(|| corrupt("the secret is not 64 digits"))?;
+        let public = field("public")?;
+        if lines.next().is_some() {
+            return Err(corrupt("there is something after the key"));
+        }
+        let key = Self(SigningKey::from_bytes(&secret));
+        if key.public().to_string() == public {
+            Ok(key)
+        } else {
+            Err(corrupt("secret and public do not fit"))
+        }
+    }
+}
+
+fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, KeyFileError> {
+    let explain = |source: io::Error| match source.kind() {
+        io::ErrorKind::NotFound => KeyFileError::Missing { path: path.to_owned() },
+        io::ErrorKind::FileTooLarge => KeyFileError::Corrupt { path: path.to_owned(), what: TOO_LARGE },
+        _ => KeyFileError::io("read", path)(source),
+    };
+    read_within(path, KEY_FILE_LIMIT).map(Zeroizing::new).map_err(explain)
+}
+
+/// A passphrase without the byte order mark before it, which no user can type; none if it has no mark.
+fn unmarked(passphrase: &SecretString) -> Option<SecretString> {
+    let typed = passphrase.expose_secret().strip_prefix(BYTE_ORDER_MARK)?;
+    (!typed.is_empty()).then(|| typed.into())
+}
+
+fn decrypt(bytes: &[u8], passphrase: SecretString, path: &Path) -> Result<Zeroizing<Vec<u8>>, KeyFileError> {
+    let corrupt = |what| KeyFileError::Corrupt { path: path.to_owned(), what };
+    let log2 = work_of(bytes).ok_or_else(|| corrupt("it is not encrypted with a passphrase"))?;
+    if !(WORK_LOG2_MIN..=WORK_LOG2_MAX).contains(&log2) {
+        return Err(KeyFileError::Work { path: path.to_owned(), log2 });
+    }
+    let mut identity = age::scrypt::Identity::new(passphrase);
+    identity.set_max_work_factor(WORK_LOG2_MAX);
+    match age::decrypt(&identity, bytes) {
+        Ok(plain) => Ok(Zeroizing::new(plain)),
+        Err(age::DecryptError::DecryptionFailed | age::DecryptError::KeyDecryptionFailed) => {
+            Err(KeyFileError::WrongPassphrase { path: path.to_owned() })
+        }
+        Err(age::DecryptError::NoMatchingKeys) => {
+            Err(KeyFileError::WrongPassphrase { path: path.to_owned() })
+        }
+        Err(_) => Err(corrupt("its encrypted part is damaged")),
+    }
+}
+
+/// The work factor in the header of an age file: `-> scrypt SALT LOG2`.
+fn work_of(bytes: &[u8]) -> Option<u8> {
+    let head = bytes.get(..bytes.len().min(512))?;
+    let line = head.split(|byte| *byte == b'\n').find(|line| line.starts_with(b"-> scrypt "))?;
+    std::str::from_utf8(line).ok()?.split(' ').nth(3)?.trim().parse().ok()
+}
+
+fn hex(bytes: &[u8; 32]) -> Zeroizing<String> {
+    use std::fmt::Write;
+    let mut out = Zeroizing::new(String::with_capacity(64));
+    for byte in bytes {
+        let _ = write!(out, "{byte:02x}");
+    }
+    out
+}
+
+fn unhex(text: &str) -> Option<Zeroizing<[u8; 32]>> {
+    let digits = text.as_bytes();
+    if digits.len() != 64 {
+        return None;
+    }
+    let mut out = Zeroizing::new([0; 32]);
+    for (byte, pair) in out.iter_mut().zip(digits.chunks_exact(2)) {
+        let high = char::from(pair[0]).to_digit(16)?;
+        let low = char::from(pair[1]).to_digit(16)?;
+        *byte = u8::try_from(high * 16 + low).ok()?;
+    }
+    Some(out)
+}

@@ -1,0 +1,7 @@
+//! A node on an operating system: its home, its key file and its configuration file.
+
+pub(crate) mod config;
+pub mod home;
+mod host_mark;
+mod key_file;
+mod start_mark;

@@ -1,0 +1,62 @@
+//! Errors in the configuration.
+
+use std::path::PathBuf;
+
+/// Most characters of a key, a value or a line that an error repeats.
+const QUOTED_MAX: usize = 160;
+
+/// An error in the configuration.
+#[derive(Debug, thiserror::Error)]
+pub enum ConfigError {
+    /// The file named with `--config` or found in the home cannot be read.
+    #[error("configuration file {path}: {source}")]
+    Unreadable {
+        /// Which file.
+        path: PathBuf,
+        /// The error of the system.
+        source: std::io::Error,
+    },
+    /// The file is not TOML.
+    #[error("configuration file {path}: {message}")]
+    Syntax {
+        /// Which file.
+        path: PathBuf,
+        /// The error, with its line.
+        message: String,
+    },
+    /// The key does not exist.
+    #[error("unknown key {key} ({origin}){}", did_you_mean(suggestion.as_deref()))]
+    Unknown {
+        /// The key as it was written.
+        key: String,
+        /// Its origin.
+        origin: String,
+        /// The existing key with the most similar name.
+        suggestion: Option<String>,
+    },
+    /// A value that is not allowed.
+    #[error("{key} = {value} ({origin}): expected {allowed}")]
+    Value {
+        /// The key.
+        key: String,
+        /// What was given.
+        value: String,
+        /// What is allowed.
+        allowed: String,
+        /// The origin of the value.
+        origin: String,
+    },
+}
+
+fn did_you_mean(suggestion: Option<&str>) -> String {
+    suggestion.map(|key| format!(": did you mean {key}?")).unwrap_or_default()
+}
+
+/// The beginning of a user's text, for an error.
+pub(crate) fn clipped(text: impl std::fmt::Display) -> String {
+    let text = text.to_string();
+    match text.char_indices().nth(QUOTED_MAX) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text,
+    }
+}

@@ -1,0 +1,260 @@
+//! Reads a tariff as a driver writes it, in a flag, a variable or the file.
+
+use std::fmt::Display;
+
+use figment::value::{Dict, Value};
+use hailmesh_market::matching::hour_value;
+use hailmesh_types::{Amount, Currency, Money, MoneyError, Tariff, TariffError};
+
+use super::KEYS;
+use super::TariffSettings;
+use super::convert::{ValueError, small, span};
+
+/// Ends what an error or a warning says about a price without a decimal point.
+pub const WHOLE_NUMBER: &str = "a whole number counts the smallest unit";
+/// A whole number is refused if, in minor units, it is less than the usual price divided by this: as whole
+/// units it is then nearer to the usual price.
+const REFUSED_BELOW: u64 = 10;
+/// The same for a warning.
+const WARNED_BELOW: u64 = 3;
+/// Any price gets a warning below the usual one divided by the first of these, and above it times the second.
+const UNUSUAL: (u64, u64) = (20, 100);
+/// Release 3337542 allowed fees of so many times the least fare, and this price of waiting in minor units.
+/// Up to these, a fee is capped instead of refused.
+const RELEASED_BOUNDS: (u64, u64) = (5, 10_000_000);
+
+impl TariffSettings {
+    /// What a ride costs, checked against the bounds of P4.4. [`TariffSettings::warnings`] names the fees that
+    /// are capped.
+    ///
+    /// # Errors
+    /// The first value outside its bounds.
+    pub fn tariff(&self) -> Result<Tariff, ValueError> {
+        let mut tariff = self.as_written()?;
+        fit_tariff(&mut tariff, &[]).map_err(|error| out_of_bounds(&error, tariff.currency))?;
+        Ok(tariff)
+    }
+
+    /// What the driver should know of how this tariff is read: the sentences of [`fit_tariff`], and one for each
+    /// whole number that may have been meant as whole units.
+    #[must_use]
+    pub fn warnings(&self) -> Vec<String> {
+        let Ok(mut tariff) = self.as_written() else { return Vec::new() };
+        let prices = [
+            ("base", Some(&self.base)),
+            ("per_km", Some(&self.per_km)),
+            ("per_min", Some(&self.per_min)),
+            ("minimum", Some(&self.minimum)),
+            ("wait_per_min", self.wait_per_min.as_ref()),
+            ("cancel_fee", self.cancel_fee.as_ref()),
+            ("no_show_fee", self.no_show_fee.as_ref()),
+        ];
+        let currency = tariff.currency;
+        let doubtful = prices.into_iter().filter_map(|(name, text)| price_warning(name, text?, currency));
+        doubtful.chain(fit_tariff(&mut tariff, &[]).unwrap_or_default()).collect()
+    }
+
+    fn as_written(&self) -> Result<Tariff, ValueError> {
+        let currency = self.currency.parse().map_err(|_| {
+            let allowed = "three upper-case letters (ISO 4217)";
+            ValueError::new("driver.tariff.currency", &self.currency, allowed)
+        })?;
+        let rate = |name: &str, text: &String| price(name, text, Some(currency));
+        let given =
+            |name: &str, text: &Option<String>| text.as_ref().map(|text| rate(name, text)).transpose();
+        let (base, per_km) = (rate("base", &self.base)?, rate("per_km", &self.per_km)?);
+        let (per_min, minimum) = (rate("per_min", &self.per_min)?, rate("minimum", &self.minimum)?);
+        let fees = Tariff::usual_fees(base, per_min, minimum);
+        Ok(Tariff {
+            currency,
+            base,
+            per_km,
+            per_min,
+            minimum,
+            wait_per_min: given("wait_per_min", &self.wait_per_min)?.unwrap_or(fees.wait_per_min),
+            wait_free: span("driver.tariff.wait_free_ms", self.wait_free_ms)?,
+            cancel_fee: given("cancel_fee", &self.cancel_fee)?.unwrap_or(fees.cancel_fee),
+            cancel_free: span("driver.tariff.cancel_free_ms", self.cancel_free_ms)?,
+            no_show_fee: given("no_show_fee", &self.no_show_fee)?.unwrap_or(fees.no_show_fee),
+            surge: small("driver.tariff.surge", self.surge, "1000 to 5000")?,
+        })
+    }
+}
+
+/// Lowers the fees of a tariff to their bounds, and checks the rest (P4.4). Returns a sentence for each fee
+/// that it has lowered, and one about prices that are far from the usual ones in the currency.
+///
+/// # Errors
+/// The first field outside its bounds, or a fee that no release has allowed. The fees named in `kept` come from
+/// an earlier tariff, and are lowered however high they are: the driver may have no way to name them.
+pub fn fit_tariff(tariff: &mut Tariff, kept: &[&str]) -> Result<Vec<String>, TariffError> {
+    let capped = tariff.cap_fees();
+    tariff.check()?;
+    let (times, wait_max) = RELEASED_BOUNDS;
+    let said = |fee: TariffError| {
+        let released_max = if fee.field == "wait_per_min" { wait_max } else { times * fee.max };
+        if fee.value > released_max && !kept.contains(&fee.field) {
+            return Err(fee);
+        }
+        let (asked, most) = (money(fee.value, tariff.currency), money(fee.max, tariff.currency));
+        Ok(format!("{} of {asked} is capped at {most}, the most that the other prices allow", fee.field))
+    };
+    capped.into_iter().map(said).chain(unusual_prices(tariff).map(Ok)).collect()
+}
+
+fn unusual_prices(tariff: &Tariff) -> Option<String> {
+    let Tariff { currency, base, per_km, per_min, minimum, .. } = *tariff;
+    let unusual = |(name, minor): (&str, u32)| {
+        let (minor, usual) = (u64::from(minor), usual_price(name, currency));
+        let is_unusual = minor > 0 && (minor * UNUSUAL.0 < usual || minor > usual * UNUSUAL.1);
+        is_unusual.then(|| format!("{name} is {}", money(minor, currency)))
+    };
+    let prices = [("base", base), ("per_km", per_km), ("per_min", per_min), ("minimum", minimum)];
+    let found: Vec<String> = prices.into_iter().filter_map(unusual).collect();
+    (!found.is_empty())
+        .then(|| format!("check your prices, which are far from the usual ones: {}", found.join(", ")))
+}
+
+fn out_of_bounds(error: &TariffError, currency: Currency) -> ValueError {
+    let key = format!("driver.tariff.{}", error.field);
+    let range = format!("{} to {}", error.min, error.max);
+    match error.field {
+        "wait_free" | "cancel_free" => ValueError::new(key + "_ms", error.value, range),
+        "surge" => ValueError::new(key, error.value, range),
+        _ => {
+            let allowed =
+                format!("at most {}, which follows from the other prices", money(error.max, currency));
+            ValueError::new(key, money(error.value, currency), allowed)
+        }
+    }
+}
+
+/// Reads a price of a tariff, in minor units: money as people write it, such as `2.50` or
+/// `2.50USD`. A whole number is one of the smallest unit: `250` for 2.50 USD.
+///
+/// # Errors
+/// When it is neither, or in another currency than that of the tariff, if that is known. Also for a whole
+/// number that makes sense only as whole units, such as `3` for USD or `2500` for IDR.
+pub fn price(name: &str, text: &str, currency: Option<Currency>) -> Result<u32, ValueError> {
+    let key = format!("driver.tariff.{name}");
+    let bad = |why: &dyn Display| {
+        let example = if currency.is_some_and(|currency| currency.digits() == 0) { "250" } else { "2.50" };
+        ValueError::new(&key, text, format!("a price such as {example} ({why})"))
+    };
+    let minor = match (whole_number(text), currency) {
+        (Some(number), Some(currency)) if is_too_low(name, number, currency, REFUSED_BELOW) => {
+            return Err(ValueError::new(&key, text, both_readings(number, currency)));
+        }
+        (Some(number), _) => number,
+        (None, _) => {
+            let money = decimal(name, text, currency).map_err(|error| bad(&error))?;
+            if let Some(other) = currency.filter(|currency| *currency != money.currency) {
+                return Err(bad(&format!("the tariff is in {other}")));
+            }
+            money.amount.minor()
+        }
+    };
+    small(&key, minor, "0 to 4000000000 of the smallest unit")
+}
+
+/// A sentence about a [`price`] that is a whole number, and makes sense both in minor and in whole units.
+#[must_use]
+pub fn price_warning(name: &str, text: &str, currency: Currency) -> Option<String> {
+    let number = whole_number(text).filter(|number| is_too_low(name, *number, currency, WARNED_BELOW))?;
+    let read = money(number, currency);
+    Some(format!("{name} = {number} is read as {read}; write {}", both_readings(number, currency)))
+}
+
+/// Money as it is read everywhere. A tariff also tells what `1.200` USD means: 1.20 is a price there.
+fn decimal(name: &str, text: &str, currency: Option<Currency>) -> Result<Money, MoneyError> {
+    Money::read(text, currency).or_else(|error| {
+        let is_price = |money: &Money| !is_too_low(name, money.amount.minor(), money.currency, REFUSED_BELOW);
+        let is_unclear_point = matches!(error, MoneyError::Unclear(_)) && text.contains('.');
+        let as_decimal = Money::read(&format!("{}0", text.trim()), currency).ok();
+        as_decimal.filter(|money| is_unclear_point && is_price(money)).ok_or(error)
+    })
+}
+
+fn whole_number(text: &str) -> Option<u64> {
+    let digits = text.trim().replace('_', "");
+    digits.bytes().all(|byte| byte.is_ascii_digit()).then(|| digits.parse().ok())?
+}
+
+/// Whether so many minor units are less than the usual price divided by `part`. Nothing is a price, too.
+fn is_too_low(name: &str, minor: u64, currency: Currency, part: u64) -> bool {
+    currency.digits() > 0 && minor > 0 && minor.saturating_mul(part) < usual_price(name, currency)
+}
+
+/// The usual value of the price of this name, in minor units. A fee is like the flat charge.
+fn usual_price(name: &str, currency: Currency) -> u64 {
+    let default = Tariff::default();
+    let cents = match name {
+        "per_km" => default.per_km,
+        "per_min" | "wait_per_min" => default.per_min,
+        "minimum" => default.minimum,
+        _ => default.base,
+    };
+    usual(cents, currency).amount.minor()
+}
+
+fn both_readings(number: u64, currency: Currency) -> String {
+    let (whole, minor) = (money(number.saturating_mul(currency.unit()), currency), money(number, currency));
+    format!("{} if you mean {whole}, or {}: {WHOLE_NUMBER}", whole.number(), minor.number())
+}
+
+/// A price in US cents as one in another currency, by what an hour is worth there: 1.20 of another money for a
+/// kilometre would be next to nothing, or a fortune. A currency of unknown value counts like the dollar.
+pub(super) fn usual(cents: u32, currency: Currency) -> Money {
+    let hour = |currency| hour_value(None, currency).map(Amount::minor);
+    let (from, to) =
+        hour(Currency::USD).zip(hour(currency)).unwrap_or((Currency::USD.unit(), currency.unit()));
+    money(u64::from(cents) * to / from, currency)
+}
+
+fn money(minor: u64, currency: Currency) -> Money {
+    Money { amount: Amount::from_minor(minor).unwrap_or(Amount::MAX), currency }
+}
+
+/// Reads the value of `--tariff`, such as `base=2.50,km=1.20,min=0.30,minimum=5.00`, into the
+/// section `driver.tariff` of the overrides. `km`, `min`, `wait` are short for `per_km`,
+/// `per_min`, `wait_per_min`. A price with a currency sets that of the tariff.
+///
+/// # Errors
+/// When a part is not NAME=VALUE or a name is unknown.
+pub fn tariff_overrides(text: &str) -> Result<Dict, ValueError> {
+    let mut tariff: Vec<(String, String)> = Vec::new();
+    for part in text.split(',').map(str::trim).filter(|part| !part.is_empty()) {
+        let bad = || {
+            let allowed = "NAME=VALUE of base, km, min, minimum, currency, wait, wait_free_ms, cancel_fee, \
+                           cancel_free_ms, no_show_fee, surge, such as base=2.50,km=1.20";
+            ValueError::new("driver.tariff", part, allowed)
+        };
+        // `base=2,50` and `base=2.500,-`: a decimal comma.
+        if let Some((_, before)) = tariff.last_mut()
+            && part.starts_with(|c: char| c.is_numeric() || c == '-')
+            && !part.contains('=')
+        {
+            before.push(',');
+            before.push_str(part);
+            continue;
+        }
+        let (name, value) = part.split_once('=').ok_or_else(bad)?;
+        let name = match name.trim().to_ascii_lowercase().as_str() {
+            "km" => "per_km".to_owned(),
+            "min" => "per_min".to_owned(),
+            "wait" => "wait_per_min".to_owned(),
+            same => same.to_owned(),
+        };
+        if !KEYS.iter().any(|key| key.path.strip_prefix("driver.tariff.") == Some(&name)) {
+            return Err(bad());
+        }
+        let value =
+            if name == "currency" { value.trim().to_ascii_uppercase() } else { value.trim().to_owned() };
+        tariff.push((name, value));
+    }
+    if !tariff.iter().any(|(name, _)| name == "currency") {
+        let named = tariff.iter().find_map(|(_, value)| Money::read(value, None).ok());
+        tariff.extend(named.map(|money| ("currency".to_owned(), money.currency.to_string())));
+    }
+    Ok(tariff.into_iter().map(|(name, value)| (name, Value::from(value))).collect())
+}

@@ -1,0 +1,413 @@
+//! Starts a node from its settings.
+
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+use hailmesh_market::{Command, Marketplace, Role};
+use hailmesh_net as net;
+use hailmesh_rt::JoinHandle;
+use hailmesh_store::{Store, StoreUrl};
+use hailmesh_types::{PeerKey, Private};
+use hailmesh_wire::limits::TOPICS_MAX;
+use prometheus_client::registry::Registry;
+use tokio::sync::{mpsc, watch};
+use zeroize::Zeroizing;
+
+use crate::clock::Clock;
+use crate::contacts::Retention;
+use crate::engine::fail_point::FailPoints;
+use crate::engine::journal::{Journal, spawn_writer};
+use crate::engine::proof_of_work::spawn_worker;
+use crate::engine::queue::Queue;
+use crate::engine::{Engine, Erasing, Identity, LastSettings, Link, TICK, TICK_SAVING};
+use crate::error::{NodeError, StartError};
+use crate::events::EventLog;
+use crate::handle::{NodeHandle, Shared};
+use crate::home_types::{ABSENT, Mark, agree};
+use crate::keys::IdentityKey;
+use crate::platform::home::{Home, HomeLock};
+use crate::settings::Settings;
+use crate::status::Observations;
+use crate::status::clock_skew::ClockSkew;
+use crate::status::metrics::Metrics;
+
+/// Most requests that may wait for the loop.
+const REQUESTS: usize = 256;
+
+/// The configuration of a node's start.
+#[derive(Debug)]
+pub struct NodeConfig {
+    /// Driver or rider; none for a relay, which only forwards gossip.
+    pub role: Option<Role>,
+    /// The settings.
+    pub settings: Settings,
+    /// The folder of the node; without it nothing is on disk unless the settings name a
+    /// store.
+    pub home: Option<Home>,
+    /// The identity of its user.
+    pub identity: IdentityKey,
+    /// The registry of the metrics.
+    pub registry: Registry,
+}
+
+impl NodeConfig {
+    /// A node that stores nothing, with a new identity.
+    ///
+    /// # Errors
+    /// When the system gives no random numbers.
+    pub fn ephemeral(role: Option<Role>, settings: Settings) -> Result<Self, StartError> {
+        let identity = IdentityKey::ephemeral()?;
+        Ok(Self { role, settings, home: None, identity, registry: Registry::default() })
+    }
+}
+
+/// The node.
+#[derive(Debug, Clone, Copy)]
+pub struct Node;
+
+/// What a start gives: a handle, and the task that the node runs in.
+pub type Started = Result<(NodeHandle, JoinHandle<Result<(), NodeError>>), StartError>;
+
+/// Changes the configuration of the network before the node uses it.
+type Change = Box<dyn FnOnce(&mut net::Config) + Send>;
+
+// Every start gives a boxed future: an `async fn` would be compiled again, with all that it
+// awaits, in each crate that starts nodes.
+impl Node {
+    /// Starts a node: locks its home, reads its journal, opens its ports and applies its
+    /// settings. Returns a handle and the task of the node, which ends after
+    /// [`NodeHandle::shutdown`] or when every handle is dropped.
+    ///
+    /// # Errors
+    /// [`StartError`]; no node runs then, and no ride on disk has changed.
+    #[must_use]
+    pub fn start(config: NodeConfig) -> BoxFuture<'static, Started> {
+        Self::start_with_clock(config, Clock::start())
+    }
+
+    /// [`Node::start`] with a clock of the caller, for simulations and for tests of wrong
+    /// skew.
+    ///
+    /// # Errors
+    /// As [`Node::start`].
+    #[must_use]
+    pub fn start_with_clock(config: NodeConfig, clock: Clock) -> BoxFuture<'static, Started> {
+        boxed(config, clock, None, Box::new(|_| {}))
+    }
+
+    /// [`Node::start`] with `change` applied to the configuration of the network, for
+    /// options that are not settings: external addresses of the node, a [`Tap`](net::Tap)
+    /// on its gossip.
+    ///
+    /// # Errors
+    /// As [`Node::start`].
+    #[must_use]
+    pub fn start_with_network(
+        config: NodeConfig,
+        change: impl FnOnce(&mut net::Config) + Send + 'static,
+    ) -> BoxFuture<'static, Started> {
+        boxed(config, Clock::start(), None, Box::new(change))
+    }
+
+    /// [`Node::start_with_network`] with a callback for its commits, for tests that kill
+    /// the process at one of them.
+    ///
+    /// # Errors
+    /// As [`Node::start`].
+    #[must_use]
+    pub fn start_with_fail_points(
+        config: NodeConfig,
+        points: FailPoints,
+        change: impl FnOnce(&mut net::Config) + Send + 'static,
+    ) -> BoxFuture<'static, Started> {
+        boxed(config, Clock::start(), Some(points), Box::new(change))
+    }
+}
+
+fn boxed(
+    config: NodeConfig,
+    clock: Clock,
+    points: Option<FailPoints>,
+    change: Change,
+) -> BoxFuture<'static, Started> {
+    Box::pin(async move {
+        let (handle, task, _) = start(config, clock, points, change).await?;
+        Ok((handle, task))
+    })
+}
+
+/// [`Node::start`] with a journal, which tests of this crate can make fail.
+pub(crate) async fn start(
+    config: NodeConfig,
+    clock: Clock,
+    points: Option<FailPoints>,
+    change: Change,
+) -> Result<(NodeHandle, JoinHandle<Result<(), NodeError>>, Journal), StartError> {
+    let NodeConfig { role, settings, home, identity, mut registry } = config;
+    settings.check()?;
+    let mut market_config = settings.market_config()?;
+    if role.is_none() {
+        market_config.limits.topics = TOPICS_MAX;
+    }
+    let lock = home.as_ref().map(Home::lock).transpose()?;
+    let url: StoreUrl = settings.store_url(home.as_ref().map(Home::dir)).parse()?;
+    let store = Store::open(&url, &identity.public(), settings.store.options()).await?;
+    let journal = Journal::new(store, points);
+    let closed = watch::Sender::new(false);
+    let opening =
+        Opening { role, settings: &settings, home: home.as_ref(), journal: &journal, closed: &closed };
+    let opened = opening.open(identity, clock, market_config, &mut registry, change).await;
+    let (engine, shared, requests) = match opened {
+        Ok(opened) => opened,
+        Err(error) => {
+            // The next attempt needs the store.
+            journal.store().close().await;
+            return Err(error);
+        }
+    };
+    let handle = NodeHandle { requests, shared: Arc::new(Shared { registry, ..shared }) };
+    let task = hailmesh_rt::spawn(run(engine, lock, closed));
+    Ok((handle, task, journal))
+}
+
+/// Runs the loop and holds the lock of the home; then it signals the end.
+async fn run(engine: Engine, lock: Option<HomeLock>, closed: watch::Sender<bool>) -> Result<(), NodeError> {
+    let outcome = engine.run().await;
+    drop(lock);
+    closed.send_replace(true);
+    outcome
+}
+
+type Opened = (Engine, Shared, mpsc::Sender<crate::engine::Request>);
+
+/// The parts of a node that is starting.
+struct Opening<'a> {
+    role: Option<Role>,
+    settings: &'a Settings,
+    home: Option<&'a Home>,
+    journal: &'a Journal,
+    closed: &'a watch::Sender<bool>,
+}
+
+impl Opening<'_> {
+    async fn open(
+        &self,
+        key: IdentityKey,
+        clock: Clock,
+        market_config: hailmesh_market::Config,
+        registry: &mut Registry,
+        change: Change,
+    ) -> Result<Opened, StartError> {
+        let Self { role, settings, home, journal, closed } = *self;
+        #[cfg(test)]
+        let clock = clock.faulty(&journal.faults);
+        let marks = Marks::compare(home, journal.store()).await?;
+        let lost = marks.as_ref().is_some_and(|marks| marks.lost);
+        if lost {
+            tracing::warn!(
+                "the journal is not that of the last run (restored, copied, lost, or kept in memory): the \
+                 node replaces every shift and ride key (P11.8)"
+            );
+        }
+        let new_host = home.map(Home::is_on_new_host).transpose()?.unwrap_or(false);
+        if new_host {
+            tracing::warn!(
+                "this home comes from another host: the node offers no rides for two refresh periods (P11.9)"
+            );
+        }
+        let records = journal.store().load().await?;
+        let by_default = journal.store().contacts_kept().await?;
+        let retention = settings
+            .store
+            .retention()?
+            .or(by_default.map(Retention::Limited))
+            .unwrap_or(Retention::Unlimited);
+        // A relay keeps its transport key, so that others find it again; it has no rides
+        // that the key could link.
+        let own_seed = if role.is_none() { key.relay_seed() } else { random()? };
+        let transport = (role != Some(Role::Driver)).then(|| peer_of(&own_seed));
+        let identity = Identity { role, key, transport };
+        let now = clock.now();
+        let market = Marketplace::recover(
+            market_config.clone(),
+            identity.keys(lost, new_host),
+            *random()?,
+            records,
+            now,
+        )
+        .map_err(StartError::Recover)?;
+        let seed = market.transport_seed().map_or(own_seed, |seed| Zeroizing::new(seed.0));
+        let tick = if settings.network.saver { TICK_SAVING } else { TICK };
+        let (commits, written) = spawn_writer(journal.clone(), tick);
+        let (work, work_done) = spawn_worker();
+        let (requests, inbox) = mpsc::channel(REQUESTS);
+        let log = EventLog::new();
+        let mut start = Start { market, queue: Queue::default() };
+        // A key may sign or be named only when it is durable (W9).
+        start.settle(journal).await?;
+        // The mark comes only now: if this start fails before it has replaced the keys, the
+        // next one must see the difference again.
+        if let Some(marks) = &marks {
+            marks.write(journal.store()).await?;
+        }
+        let mut network = network_config(role, settings, journal.store()).await?;
+        change(&mut network);
+        let link = Link::start(network, seed).await?;
+        let Start { market, queue } = start;
+        let shared = Shared {
+            role,
+            network: market_config.network.clone(),
+            bootstrap: settings.network.bootstrap.len(),
+            mdns: settings.network.mdns,
+            speed_kmh: market_config.speed_kmh,
+            retention,
+            journal: journal.store().clone(),
+            registry: Registry::default(),
+            log: Arc::clone(&log),
+            current: link.watch(),
+            closed: closed.subscribe(),
+        };
+        let mut engine = Engine {
+            identity,
+            config: market_config,
+            clock,
+            market,
+            halt: None,
+            journal: journal.clone(),
+            mark: marks.map(|marks| marks.mark),
+            commits,
+            written,
+            work,
+            work_done,
+            queue,
+            erasing: Erasing::new(retention, now),
+            link,
+            peers: std::collections::BTreeMap::new(),
+            connected_since: None,
+            topics: std::collections::BTreeSet::new(),
+            remember_at: hailmesh_rt::time::Instant::now() + crate::engine::REMEMBER_SOON,
+            key_replaced: false,
+            rebuild_due: false,
+            seen: Observations::default(),
+            skew: ClockSkew::default(),
+            reported: Vec::new(),
+            last: LastSettings::default(),
+            offer_out: None,
+            last_error: None,
+            log,
+            metrics: Metrics::register(registry),
+            tick,
+            requests: inbox,
+        };
+        if let Err(error) = engine.begin(first_commands(role, settings)?).await {
+            engine.abandon().await;
+            return Err(error.into());
+        }
+        Ok((engine, shared, requests))
+    }
+}
+
+/// A marketplace before its first message.
+struct Start {
+    market: Marketplace,
+    queue: Queue<crate::engine::Effect>,
+}
+
+impl Start {
+    /// Makes the records of recovery durable, and keeps the effects for later.
+    async fn settle(&mut self, journal: &Journal) -> Result<(), StartError> {
+        while let Some(output) = self.market.poll_output() {
+            match output {
+                hailmesh_market::Output::Persist(records) => self.queue.push_batch(records),
+                output => self.queue.push(crate::engine::Effect::Output(output)),
+            }
+        }
+        if let Some(batches) = self.queue.begin_commit() {
+            journal.append_all(batches).await?;
+            self.queue.committed();
+        }
+        Ok(())
+    }
+}
+
+/// The first commands to the marketplace: position and profile from the settings.
+fn first_commands(role: Option<Role>, settings: &Settings) -> Result<Vec<Command>, StartError> {
+    let position = match role {
+        Some(Role::Driver) => settings.driver.position()?,
+        Some(Role::Rider) => settings.rider.position()?,
+        None => None,
+    };
+    let position = position.map(|point| Command::Move(Private(point)));
+    let profile = match role {
+        Some(Role::Driver) => Some(Command::GoOnline(settings.driver.profile()?)),
+        _ => None,
+    };
+    Ok(position.into_iter().chain(profile).collect())
+}
+
+async fn network_config(
+    role: Option<Role>,
+    settings: &Settings,
+    store: &Store,
+) -> Result<net::Config, StartError> {
+    let remembered = store.peers().await?;
+    let remembered =
+        remembered.into_iter().filter_map(|(key, addr)| Some((key, addr.parse().ok()?))).collect();
+    let is_relay = role.is_none();
+    let config = net::Config {
+        network: settings.network.network_name()?,
+        listen: settings.network.listen_addrs()?,
+        external: settings.network.external_addrs()?,
+        bootstrap: settings.network.bootstrap_addrs()?,
+        mdns: settings.network.mdns,
+        remembered,
+        is_relay,
+        limits: if is_relay { net::Limits::of_a_relay() } else { net::Limits::default() },
+        gossip: if is_relay { net::GossipConfig::of_a_relay() } else { net::GossipConfig::default() },
+        ..net::Config::default()
+    };
+    Ok(if settings.network.saver { config.saving() } else { config })
+}
+
+/// The mark of this start, and the marks of the last one.
+struct Marks<'a> {
+    home: &'a Home,
+    journal: Option<Mark>,
+    mark: Mark,
+    /// Whether the marks of journal and file differ.
+    lost: bool,
+}
+
+impl<'a> Marks<'a> {
+    /// Compares the mark in the journal with the one beside it (P11.8). Without a home
+    /// there are none. A journal in memory has no mark either, so it counts as lost from
+    /// the second start on.
+    async fn compare(home: Option<&'a Home>, store: &Store) -> Result<Option<Self>, StartError> {
+        let Some(home) = home else { return Ok(None) };
+        let file = home.start_marks()?;
+        let journal = store.start_mark().await?;
+        let lost = !agree(journal, &file);
+        Ok(Some(Self { home, journal, mark: *random()?, lost }))
+    }
+
+    /// Writes the new mark to both. The file keeps the old one until the journal has the
+    /// new one.
+    async fn write(&self, store: &Store) -> Result<(), StartError> {
+        self.home.set_start_marks(&[self.journal.unwrap_or(ABSENT), self.mark])?;
+        store.set_start_mark(self.mark).await?;
+        self.home.set_start_marks(&[self.mark])
+    }
+}
+
+fn random() -> Result<Zeroizing<[u8; 32]>, StartError> {
+    let mut bytes = Zeroizing::new([0; 32]);
+    getrandom::fill(bytes.as_mut()).map_err(|error| StartError::Random(error.to_string()))?;
+    Ok(bytes)
+}
+
+fn peer_of(seed: &[u8; 32]) -> PeerKey {
+    PeerKey::from_bytes(ed25519_dalek::SigningKey::from_bytes(seed).verifying_key().to_bytes())
+}
+
+#[cfg(test)]
+mod tests;

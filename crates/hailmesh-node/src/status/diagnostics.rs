@@ -1,0 +1,506 @@
+//! The problems of a node, with a hint for each. All reports of problems come from here.
+//!
+//! `hailmesh status`, `doctor`, the lines at a node's start, an empty `offers` and an empty
+//! `ride request` all show these findings. A new problem is a new function in the list of
+//! [`findings`], with a name of its own.
+
+use std::fmt;
+
+use hailmesh_market::admission::Stop;
+use hailmesh_market::{Role, Snapshot};
+use hailmesh_types::{NetworkName, Timestamp};
+
+use crate::status::Observations;
+use crate::status::clock_skew::ClockSkew;
+
+/// A problem of this node, and what to do about it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Finding {
+    /// Its stable name: `store`, `files`, `clock`, `reach`, `peers` and others.
+    pub name: &'static str,
+    /// Whether the node cannot find others, or be found by them, until it is solved.
+    pub blocks: bool,
+    /// The problem.
+    pub what: String,
+    /// What to do.
+    pub hint: String,
+}
+
+impl Finding {
+    fn new(name: &'static str, what: impl Into<String>, hint: impl Into<String>) -> Self {
+        Self { name, blocks: false, what: what.into(), hint: hint.into() }
+    }
+
+    fn blocking(name: &'static str, what: impl Into<String>, hint: impl Into<String>) -> Self {
+        Self { blocks: true, ..Self::new(name, what, hint) }
+    }
+}
+
+impl fmt::Display for Finding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}; {}", self.what, self.hint)
+    }
+}
+
+/// The data that findings are derived from.
+pub(crate) struct Facts<'a> {
+    pub(crate) network: &'a NetworkName,
+    pub(crate) snapshot: &'a Snapshot,
+    /// Why the store does not work, as the store says.
+    pub(crate) store_error: Option<&'a str>,
+    pub(crate) seen: &'a Observations,
+    pub(crate) skew: &'a ClockSkew,
+    pub(crate) reachability: &'a str,
+    /// Whether it has had peers on the internet for a while.
+    pub(crate) is_far: bool,
+    /// Whether the node has a link-local IPv6 address, which is valid on one network
+    /// interface only.
+    pub(crate) link_local: bool,
+    pub(crate) peers: usize,
+    pub(crate) mesh_peers: usize,
+    pub(crate) bootstrap: usize,
+    pub(crate) mdns: bool,
+    pub(crate) positioned: bool,
+    pub(crate) now: Timestamp,
+}
+
+/// How long a lack of file descriptors is reported, milliseconds.
+const FILES_MS: u64 = 60_000;
+/// After this long without an offer the node reports it, milliseconds.
+const QUIET_MS: u64 = 120_000;
+
+/// How long a peer of another release is reported after it has gone, milliseconds.
+const RELEASE_MS: u64 = 600_000;
+
+/// Every node listens to evidence.
+const EVIDENCE_TOPICS: usize = 1;
+
+/// All problems, the most important first.
+pub(crate) fn findings(facts: &Facts<'_>) -> Vec<Finding> {
+    let mut found: Vec<Finding> = store(facts).into_iter().collect();
+    found.extend(urgent(facts.seen, facts.skew, facts.now));
+    found.extend(older_release(facts));
+    found.extend(later_release(facts));
+    peers(facts, &mut found);
+    found.extend(reach(facts));
+    found.extend(other_networks(facts));
+    found.extend(refused(facts.snapshot));
+    found.extend(position(facts));
+    found.extend(resting(facts));
+    found.extend(away(facts.snapshot));
+    found.extend(quiet(facts));
+    found
+}
+
+/// The problems that the user must see at once, without asking for the status.
+pub(crate) fn urgent(seen: &Observations, skew: &ClockSkew, now: Timestamp) -> Vec<Finding> {
+    files(seen, now).into_iter().chain(clock(skew, now)).collect()
+}
+
+fn store(facts: &Facts<'_>) -> Option<Finding> {
+    let why = facts.snapshot.halted?;
+    let (name, why, hint) = match facts.store_error {
+        Some(why) => ("store", why, "the node continues by itself as soon as it can write to the store"),
+        None => ("signing", why, "see the last error for what to do"),
+    };
+    Some(Finding::blocking(name, format!("this node signs and offers nothing: {why}"), hint))
+}
+
+fn files(seen: &Observations, now: Timestamp) -> Option<Finding> {
+    seen.files.filter(|at| now.millis_since(*at) < FILES_MS)?;
+    let limit =
+        hailmesh_rt::fd_limit::limit().map_or_else(String::new, |limit| format!(" ({limit} are allowed)"));
+    let hint = "raise the limit with `ulimit -n` before the start, or LimitNOFILE= of the service";
+    Some(Finding::blocking("files", format!("this process has too many open files{limit}"), hint))
+}
+
+fn clock(skew: &ClockSkew, now: Timestamp) -> Option<Finding> {
+    let apart = skew.apart(now)?;
+    let by = span(apart.ahead_ms.unsigned_abs());
+    let side = if apart.ahead_ms > 0 { "ahead of" } else { "behind" };
+    let (whose, hint) = match apart.authors {
+        1 => ("that of the only other node that offers", "set the one that is wrong, best with NTP"),
+        _ => ("those of the others", "set it, best with NTP"),
+    };
+    Some(Finding::blocking(
+        "clock",
+        format!("the clock of this machine is {by} {side} {whose}, so others reject its statements"),
+        hint,
+    ))
+}
+
+/// P25.3.
+fn older_release(facts: &Facts<'_>) -> Option<Finding> {
+    let all = || facts.seen.incompatible.values();
+    let lately = all().filter(|gone| gone.is_none_or(|at| facts.now.millis_since(at) < RELEASE_MS)).count();
+    let whose = match lately {
+        0 => return None,
+        1 => "1 peer runs".to_owned(),
+        peers => format!("{peers} peers run"),
+    };
+    let what = format!(
+        "{whose} hailmesh 0.0.0, an older version that is incompatible with this one: the two cannot ride \
+         together, so they are not matched"
+    );
+    let blocks = match facts.snapshot.role {
+        Some(Role::Rider) => facts.snapshot.drivers == 0 && !facts.snapshot.away,
+        Some(Role::Driver) => facts.peers > 0 && all().filter(|gone| gone.is_none()).count() >= facts.peers,
+        None => false,
+    };
+    let hint =
+        "ask their users to upgrade hailmesh; `hailmesh peers list --json` shows the agent of each peer";
+    Some(Finding { blocks, ..Finding::new("release", what, hint) })
+}
+
+/// P25.5: a later release says that this one cannot follow it.
+fn later_release(facts: &Facts<'_>) -> Option<Finding> {
+    let version = facts.seen.other_version.filter(|(_, at)| facts.now.millis_since(*at) < RELEASE_MS);
+    let stopped = |stop: Stop| facts.snapshot.stopped.contains_key(stop.name());
+    let what = match version {
+        Some((version, _)) => format!("a peer speaks version {version} of the protocol"),
+        None if stopped(Stop::CriticalExtension) || stopped(Stop::Unsupported) => {
+            "this node has heard offers of a later release".to_owned()
+        }
+        None => return None,
+    };
+    let what = format!("{what}, which is incompatible with this one: the two are not matched");
+    Some(Finding::new("version", what, "upgrade hailmesh on this machine, if there is a later release"))
+}
+
+fn reach(facts: &Facts<'_>) -> Option<Finding> {
+    let what = match facts.reachability {
+        "nowhere" => "this node listens on no address that others could dial",
+        "this machine" => "this node can be reached from this machine only",
+        "this network" if facts.is_far => {
+            return Some(Finding::blocking(
+                "reach",
+                "no node outside of its network can reach this one: none of its peers is a relay",
+                "run `hailmesh relay` on a machine with a public address, and pass the line that `hailmesh invite` \
+                 prints there with --bootstrap",
+            ));
+        }
+        _ => return None,
+    };
+    let hint = if facts.link_local {
+        "its network gives it nothing but a link-local IPv6 address (fe80::…), which others cannot dial: add another one, \
+         for example with `ip addr add fd00:77::1/64 dev eth0`, and fd00:77::2 on the next machine"
+    } else {
+        "for others, leave --listen at its default and connect this machine to a network"
+    };
+    // With a connected peer this problem does not block the node itself.
+    Some(Finding { blocks: facts.peers == 0, ..Finding::new("reach", what, hint) })
+}
+
+fn peers(facts: &Facts<'_>, found: &mut Vec<Finding>) {
+    if facts.peers > 0 {
+        if facts.snapshot.topics > EVIDENCE_TOPICS && facts.mesh_peers == 0 {
+            found.push(Finding::new(
+                "mesh",
+                format!(
+                    "{} connected, but none exchanges gossip with this node yet",
+                    count(facts.peers, "peer")
+                ),
+                "wait a few seconds; peers that are far away never do",
+            ));
+        }
+        return;
+    }
+    for (address, reason) in &facts.seen.bootstrap_failed {
+        found.push(Finding::blocking(
+            "peers",
+            format!("bootstrap address {address} does not answer ({reason})"),
+            "check that its node runs",
+        ));
+    }
+    let invite = "run `hailmesh invite` on another node and pass the line here with --bootstrap";
+    if facts.bootstrap == 0 && !facts.mdns {
+        let what = "this node cannot find the network: mDNS is off and there is no bootstrap address";
+        found.push(Finding::blocking("peers", what, invite));
+    } else if facts.bootstrap == 0 {
+        found.push(Finding::blocking("peers", "no peer was found on the local network", invite));
+    } else if facts.seen.bootstrap_failed.is_empty() {
+        let what = "no peer is connected yet";
+        found.push(Finding::blocking("peers", what, "the bootstrap addresses are being dialled"));
+    }
+}
+
+fn other_networks(facts: &Facts<'_>) -> Option<Finding> {
+    let names: Vec<&str> = facts.seen.other_networks.iter().map(String::as_str).collect();
+    // A node with peers of its own need not know about others.
+    (facts.peers == 0 && !names.is_empty()).then(|| {
+        let (names, network) = (names.join(", "), facts.network);
+        Finding::new(
+            "network",
+            format!("some peers are in other networks ({names}); this node is in {network}"),
+            "use the same --network on all nodes",
+        )
+    })
+}
+
+/// The node has refused all offers that it has heard.
+fn refused(snapshot: &Snapshot) -> Option<Finding> {
+    let stopped: u64 = snapshot.stopped.values().sum();
+    if snapshot.heard == 0 || stopped < snapshot.heard {
+        return None;
+    }
+    let by_step: Vec<String> = snapshot.stopped.iter().map(|(step, n)| format!("{step} {n}")).collect();
+    let heard = count(usize::try_from(snapshot.heard).unwrap_or(usize::MAX), "offer");
+    Some(Finding::new(
+        "refused",
+        format!("{heard} heard, and this node has refused all of them"),
+        format!("by reason: {}", by_step.join(", ")),
+    ))
+}
+
+fn position(facts: &Facts<'_>) -> Option<Finding> {
+    (facts.snapshot.role == Some(Role::Driver) && !facts.positioned).then(|| {
+        let hint = "`hailmesh here LAT,LON` says where the car is";
+        Finding::blocking("position", "this node has no position, so it offers no rides", hint)
+    })
+}
+
+fn resting(facts: &Facts<'_>) -> Option<Finding> {
+    let snapshot = facts.snapshot;
+    let could = snapshot.state == "free" && facts.positioned && facts.store_error.is_none();
+    (could && snapshot.offer.is_none() && snapshot.halted.is_none()).then(|| {
+        Finding::new(
+            "offer",
+            "this car offers no rides for some minutes: its last passenger may still be on board, or its node \
+             has new keys",
+            "after a ride, `hailmesh offer --seats 4` (or any other change) offers rides at once",
+        )
+    })
+}
+
+fn away(snapshot: &Snapshot) -> Option<Finding> {
+    snapshot.away.then(|| {
+        let (whose, why) = match (snapshot.role, snapshot.state) {
+            (Some(Role::Driver), "free" | "held") => ("of other drivers", "many cars are free"),
+            _ => ("of others", "a ride is under way"),
+        };
+        Finding::new(
+            "away",
+            format!("this node does not listen to offers {whose} for a while, because {why}"),
+            "it knows few offers until then, but others still hear its own offer",
+        )
+    })
+}
+
+fn quiet(facts: &Facts<'_>) -> Option<Finding> {
+    let snapshot = facts.snapshot;
+    let listens = facts.peers > 0 && snapshot.topics > EVIDENCE_TOPICS && !snapshot.away;
+    if !listens || refused(snapshot).is_some() {
+        return None;
+    }
+    let what = match snapshot.last_offer.map(|at| facts.now.millis_since(at)) {
+        None => "this node has heard no offers".to_owned(),
+        Some(ms) if ms > QUIET_MS => format!("this node has heard no offers for {}", span(ms)),
+        Some(_) => return None,
+    };
+    let hint = match snapshot.role {
+        Some(Role::Driver) => {
+            "no other car is near; if that surprises you, check the position, and move with `hailmesh here LAT,LON`"
+        }
+        _ => "no car is near: check the position",
+    };
+    Some(Finding::new("offers", what, hint))
+}
+
+fn count(n: usize, what: &str) -> String {
+    if n == 1 { format!("1 {what}") } else { format!("{n} {what}s") }
+}
+
+/// A span of time for people.
+fn span(ms: u64) -> String {
+    match ms / 1_000 {
+        seconds @ 0..120 => format!("{seconds} s"),
+        seconds @ 120..7_200 => format!("{} min", (seconds + 30) / 60),
+        seconds @ 7_200..172_800 => format!("{} h", (seconds + 1_800) / 3_600),
+        seconds => format!("{} days", (seconds + 43_200) / 86_400),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use hailmesh_types::{Duration, PeerKey};
+
+    use super::*;
+
+    fn snapshot() -> Snapshot {
+        Snapshot {
+            role: Some(Role::Rider),
+            key: None,
+            peer: PeerKey::from_bytes([1; 32]),
+            advice: None,
+            cell: None,
+            state: "idle",
+            slot: 0,
+            offer: None,
+            drivers: 0,
+            riders: 0,
+            heard: 0,
+            stopped: BTreeMap::new(),
+            late: 0,
+            accepted: 0,
+            last_offer: None,
+            topics: 8,
+            away: false,
+            peers: 0,
+            outbox: 0,
+            bans: 0,
+            evidence: 0,
+            open_rides: 0,
+            started: Timestamp::MIN,
+            halted: None,
+        }
+    }
+
+    fn found(
+        snapshot: &Snapshot,
+        seen: &Observations,
+        peers: usize,
+        change: impl FnOnce(&mut Facts<'_>),
+    ) -> Vec<Finding> {
+        let (network, skew) = (NetworkName::default(), ClockSkew::default());
+        let mut facts = Facts {
+            network: &network,
+            snapshot,
+            store_error: None,
+            seen,
+            skew: &skew,
+            reachability: "this network",
+            is_far: false,
+            link_local: false,
+            peers,
+            mesh_peers: peers,
+            bootstrap: 0,
+            mdns: true,
+            positioned: true,
+            now: Timestamp::MIN,
+        };
+        change(&mut facts);
+        findings(&facts)
+    }
+
+    fn told(
+        snapshot: &Snapshot,
+        seen: &Observations,
+        peers: usize,
+        change: impl FnOnce(&mut Facts<'_>),
+    ) -> String {
+        let found = found(snapshot, seen, peers, change);
+        found.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
+    }
+
+    #[test]
+    fn an_empty_neighbourhood_explains_itself() {
+        let (snapshot, mut seen) = (snapshot(), Observations::default());
+        assert!(told(&snapshot, &seen, 0, |facts| facts.mdns = false).contains("mDNS is off"));
+        assert!(told(&snapshot, &seen, 0, |facts| facts.bootstrap = 1).contains("being dialled"));
+        assert!(told(&snapshot, &seen, 2, |facts| facts.mesh_peers = 0).contains("none exchanges gossip"));
+        seen.bootstrap_failed.insert("/ip4/192.0.2.1/tcp/4001".to_owned(), "refused".to_owned());
+        let text = told(&snapshot, &seen, 0, |facts| facts.bootstrap = 1);
+        assert!(text.contains("/ip4/192.0.2.1/tcp/4001") && text.contains("refused"), "{text}");
+        seen.other_network("test".to_owned());
+        assert!(told(&snapshot, &seen, 0, |_| ()).contains("(test); this node is in main"));
+    }
+
+    #[test]
+    fn an_older_release_is_named_until_it_is_upgraded_or_long_gone() {
+        let (mut seen, peer) = (Observations::default(), PeerKey::from_bytes([2; 32]));
+        let blocks = |seen: &Observations, drivers: usize, after_s: u32| {
+            let now = Timestamp::MIN + Duration::from_secs(after_s);
+            let all = found(&Snapshot { drivers, ..snapshot() }, seen, 1, |facts| facts.now = now);
+            all.iter().find(|found| found.name == "release").map(|found| found.blocks)
+        };
+        seen.identified(peer, false);
+        assert_eq!((blocks(&seen, 0, 3_600), blocks(&seen, 1, 0)), (Some(true), Some(false)));
+        seen.disconnected(&peer, Timestamp::MIN);
+        assert_eq!((blocks(&seen, 0, 599), blocks(&seen, 0, 600)), (Some(true), None));
+        seen.identified(peer, true);
+        assert_eq!(blocks(&seen, 0, 0), None);
+        for n in 0..1_000_u16 {
+            let mut key = [0; 32];
+            key[..2].copy_from_slice(&n.to_le_bytes());
+            seen.identified(PeerKey::from_bytes(key), false);
+        }
+        assert!(told(&snapshot(), &seen, 1, |_| ()).contains("256 peers run hailmesh 0.0.0"));
+    }
+
+    #[test]
+    fn a_later_release_is_named_and_another_network_is_not_taken_for_one() {
+        let of = |protocol: &str| {
+            let mut seen = Observations::default();
+            seen.stranger(protocol, &NetworkName::default(), Timestamp::MIN);
+            told(&snapshot(), &seen, 0, |_| ())
+        };
+        assert!(of("/hailmesh/2/main").contains("speaks version 2 of the protocol"));
+        assert!(of("/hailmesh/2/test").contains("(test)") && of("/hailmesh/1/test").contains("(test)"));
+        assert!(of("/ipfs/0.1.0").contains("(not Hailmesh)"));
+        let stopped = BTreeMap::from([("critical_extension", 1)]);
+        let heard = told(&Snapshot { stopped, ..snapshot() }, &Observations::default(), 1, |_| ());
+        assert!(heard.contains("offers of a later release"), "{heard}");
+    }
+
+    #[test]
+    fn what_stops_everything_comes_first() {
+        let later = Timestamp::MIN + Duration::from_secs(3_600);
+        let mut clocks = ClockSkew::default();
+        skew.hear(later, PeerKey::from_bytes([2; 32]), Timestamp::MIN);
+        let seen = Observations { files: Some(later), ..Observations::default() };
+        let halted = Snapshot { halted: Some("the store is unavailable"), ..snapshot() };
+        let all = found(&halted, &seen, 0, |facts| {
+            facts.store_error = Some("the disk is full");
+            facts.reachability = "this machine";
+            facts.now = later + Duration::from_secs(10);
+        });
+        let names: Vec<&str> = all.iter().filter(|found| found.blocks).map(|found| found.name).collect();
+        assert_eq!(names, ["store", "files", "peers", "reach"]);
+        assert!(all[0].what.contains("offers nothing: the disk is full"), "{all:?}");
+        let clock = urgent(&Observations::default(), &skew, later + Duration::from_secs(10)).remove(0);
+        assert!(clock.what.contains("60 min ahead") && clock.hint.contains("NTP"), "{clock}");
+    }
+
+    #[test]
+    fn a_link_local_address_alone_is_named() {
+        let text = told(&snapshot(), &Observations::default(), 0, |facts| {
+            (facts.reachability, facts.link_local) = ("this machine", true);
+        });
+        assert!(text.contains("this machine only") && text.contains("fe80::"), "{text}");
+    }
+
+    #[test]
+    fn a_node_that_only_its_own_network_reaches_is_told_what_to_do() {
+        let found = found(&snapshot(), &Observations::default(), 2, |facts| facts.is_far = true);
+        let reach = found.iter().find(|found| found.name == "reach").unwrap();
+        assert!(reach.blocks && reach.what.contains("relay") && reach.hint.contains("hailmesh relay"));
+    }
+
+    #[test]
+    fn refused_offers_are_counted_by_reason() {
+        let mut snapshot = snapshot();
+        snapshot.heard = 12;
+        snapshot.stopped = BTreeMap::from([("stale", 11), ("signature", 1)]);
+        let text = told(&snapshot, &Observations::default(), 1, |_| ());
+        assert!(text.contains("signature 1, stale 11"), "{text}");
+    }
+
+    #[test]
+    fn a_node_that_does_not_listen_says_why() {
+        let mut snapshot = Snapshot { role: Some(Role::Driver), state: "free", away: true, ..snapshot() };
+        assert!(told(&snapshot, &Observations::default(), 1, |_| ()).contains("many cars are free"));
+        snapshot.state = "firm";
+        assert!(told(&snapshot, &Observations::default(), 1, |_| ()).contains("a ride is under way"));
+        snapshot.away = false;
+        assert!(!told(&snapshot, &Observations::default(), 1, |_| ()).contains("does not listen"));
+    }
+
+    #[test]
+    fn a_driver_without_a_position_is_told() {
+        let snapshot = Snapshot { role: Some(Role::Driver), ..snapshot() };
+        let text = told(&snapshot, &Observations::default(), 1, |facts| facts.positioned = false);
+        assert!(text.contains("hailmesh here LAT,LON"), "{text}");
+    }
+}

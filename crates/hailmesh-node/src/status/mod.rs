@@ -1,0 +1,204 @@
+//! The status of a node, with its problems.
+
+pub(crate) mod clock_skew;
+pub(crate) mod diagnostics;
+pub(crate) mod metrics;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hailmesh_market::{Role, Snapshot};
+use hailmesh_net::{Handle, Multiaddr, PeerId, PeerInfo};
+use hailmesh_types::{NetworkName, PeerKey, PublicKey, Timestamp};
+
+use crate::status::diagnostics::Finding;
+
+/// A problem of this node.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Problem {
+    /// When the node noticed it.
+    pub at: Timestamp,
+    /// The problem.
+    pub what: String,
+    /// What the user can do about it.
+    pub hint: String,
+}
+
+/// The status of a node.
+#[derive(Debug, Clone, PartialEq)]
+pub struct NodeStatus {
+    /// Version of the program.
+    pub version: &'static str,
+    /// Driver, rider, or neither: a relay.
+    pub role: Option<Role>,
+    /// The network it is in.
+    pub network: NetworkName,
+    /// Its transport identity as libp2p writes it.
+    pub peer_id: PeerId,
+    /// The key that signs now, if any.
+    pub key: Option<PublicKey>,
+    /// The addresses it listens on, one for each interface.
+    pub listen: Vec<Multiaddr>,
+    /// The addresses that it gives to others, at most three.
+    pub addresses: Vec<Multiaddr>,
+    /// From where those can be reached, as far as the addresses tell: `nowhere`, `this
+    /// machine`, `this network`, `public address`.
+    pub reachability: String,
+    /// Why connections with others behind routers stay on relays, if they do.
+    pub hindrance: Option<&'static str>,
+    /// Peers connected.
+    pub peers: usize,
+    /// Number of them that exchange gossip directly with this node.
+    pub mesh_peers: usize,
+    /// How long the node has had at least one peer without a break.
+    pub connected_ms: Option<u64>,
+    /// Since the start of the process.
+    pub uptime_ms: u64,
+    /// The state of the marketplace.
+    pub snapshot: Snapshot,
+    /// The kind of store: `memory`, `sqlite`, `postgres`.
+    pub store: &'static str,
+    /// Whether the store works; if not, the node signs nothing.
+    pub store_healthy: bool,
+    /// What other nodes can link through the transport identity.
+    pub transport_note: Option<String>,
+    /// The last problem.
+    pub last_error: Option<Problem>,
+    /// The problems, the most important first.
+    pub findings: Vec<Finding>,
+}
+
+impl NodeStatus {
+    /// The findings as text.
+    #[must_use]
+    pub fn hints(&self) -> Vec<String> {
+        self.findings.iter().map(ToString::to_string).collect()
+    }
+
+    /// The problem to solve first: until then the node cannot find others, or be found by
+    /// them.
+    #[must_use]
+    pub fn obstacle(&self) -> Option<&Finding> {
+        self.findings.iter().find(|found| found.blocks)
+    }
+}
+
+/// The note for riders about their transport identity (P3.1).
+pub(crate) const TRANSPORT_NOTE: &str =
+    "one transport identity serves this whole run: peers can link the rides of one run with each other";
+
+/// How others reach this node.
+pub(crate) fn reachability(net: &Handle, addresses: &[Multiaddr]) -> String {
+    match net.relayed().len() {
+        _ if net.is_dialled() => "directly".to_owned(),
+        0 => range(addresses).to_owned(),
+        1 => "through 1 relay".to_owned(),
+        relays => format!("through {relays} relays"),
+    }
+}
+
+/// Why this node's connections with others behind routers stay on relays, if they do.
+pub(crate) fn hindrance(net: &Handle, peers: &[PeerInfo]) -> Option<&'static str> {
+    let mut far = peers.iter().flat_map(|peer| &peer.addrs).filter(|addr| is_far(addr)).peekable();
+    if net.is_dialled() || far.peek().is_none() {
+        None
+    } else if far.all(|addr| addr.to_string().contains("/tcp/")) {
+        Some("this network lets no UDP through")
+    } else {
+        net.is_port_new_for_each().then_some("its router takes another port for every peer")
+    }
+}
+
+/// Whether an address is on the internet.
+pub(crate) fn is_far(address: &Multiaddr) -> bool {
+    range(std::slice::from_ref(address)) == "public address"
+}
+
+/// From where the best of these addresses can be reached, as far as the addresses tell: the
+/// node does not know whether a router lets connections in.
+fn range(addresses: &[Multiaddr]) -> &'static str {
+    let reach = |address: &Multiaddr| {
+        let text = address.to_string();
+        let ip = text.split('/').nth(2).and_then(|host| host.parse::<std::net::IpAddr>().ok());
+        match ip.map(|ip| ip.to_canonical()) {
+            None if text.starts_with("/memory/") => 0,
+            Some(ip) if ip.is_loopback() => 0,
+            Some(std::net::IpAddr::V4(v4)) if v4.is_private() || v4.is_link_local() || is_shared(v4) => 1,
+            Some(std::net::IpAddr::V6(v6)) if v6.is_unique_local() || v6.is_unicast_link_local() => 1,
+            _ => 2,
+        }
+    };
+    match addresses.iter().map(reach).max() {
+        None => "nowhere",
+        Some(0) => "this machine",
+        Some(1) => "this network",
+        Some(_) => "public address",
+    }
+}
+
+/// Whether the address is in the range that providers share between customers (RFC 6598).
+const fn is_shared(ip: std::net::Ipv4Addr) -> bool {
+    let [a, b, ..] = ip.octets();
+    a == 100 && b >= 64 && b < 128
+}
+
+/// Observations of the network since the start that explain problems.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Observations {
+    /// Configured bootstrap addresses that do not answer now, with the reason.
+    pub(crate) bootstrap_failed: BTreeMap<String, String>,
+    /// Networks of other peers.
+    pub(crate) other_networks: BTreeSet<String>,
+    /// Peers of the incompatible release (P25.3), each with the time at which its connection ended.
+    pub(crate) incompatible: BTreeMap<PeerKey, Option<Timestamp>>,
+    /// The protocol version of the last peer of this network that speaks another one, and when it came.
+    pub(crate) other_version: Option<(u8, Timestamp)>,
+    /// When this process last ran out of file descriptors.
+    pub(crate) files: Option<Timestamp>,
+}
+
+/// Names of other networks that are remembered.
+const OTHER_NETWORKS_MAX: usize = 16;
+/// Incompatible peers that are remembered.
+const INCOMPATIBLE_MAX: usize = 256;
+/// The protocol version of this node, as peers announce it (P25.1).
+const VERSION: u8 = 1;
+
+impl Observations {
+    /// A connected peer has shown whether it can ride with this node.
+    pub(crate) fn identified(&mut self, peer: PeerKey, is_compatible: bool) {
+        self.incompatible.remove(&peer);
+        if !is_compatible {
+            if self.incompatible.len() >= INCOMPATIBLE_MAX {
+                let oldest = self.incompatible.iter().min_by_key(|(_, gone)| gone.unwrap_or(Timestamp::MAX));
+                oldest.map(|(peer, _)| *peer).and_then(|peer| self.incompatible.remove(&peer));
+            }
+            self.incompatible.insert(peer, None);
+        }
+    }
+
+    pub(crate) fn disconnected(&mut self, peer: &PeerKey, now: Timestamp) {
+        if let Some(gone) = self.incompatible.get_mut(peer) {
+            gone.get_or_insert(now);
+        }
+    }
+
+    /// A peer announces another protocol than `/hailmesh/1/<own>`. Version and network tell the user
+    /// something, but a stranger may send any text.
+    pub(crate) fn stranger(&mut self, protocol: &str, own: &NetworkName, now: Timestamp) {
+        let parts = protocol.strip_prefix("/hailmesh/").and_then(|rest| rest.split_once('/'));
+        let parsed = parts.and_then(|(version, name)| version.parse::<u8>().ok().zip(name.parse().ok()));
+        match parsed {
+            Some((version, name)) if version != VERSION && *own == name => {
+                self.other_version = Some((version, now));
+            }
+            Some((_, name)) if *own != name => self.other_network(NetworkName::to_string(&name)),
+            _ => self.other_network("not Hailmesh".to_owned()),
+        }
+    }
+
+    pub(crate) fn other_network(&mut self, theirs: String) {
+        if self.other_networks.len() < OTHER_NETWORKS_MAX {
+            self.other_networks.insert(theirs);
+        }
+    }
+}

@@ -1,0 +1,405 @@
+//! An extract as tiles to draw, roads to drive on and places to find.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::{self, BufReader, Read as _};
+use std::path::Path;
+
+use hailmesh_osm::{Element, Members, PbfError, Tags, tag, try_read_with_places};
+use hailmesh_places::Entry;
+use hailmesh_roads::{Builder, Built, NetworkError, Speeds};
+use hailmesh_types::GeoPoint;
+
+use super::budget::{Budget, DISTANCE, PLACE, POINT, SHAPE};
+use super::houses::{Houses, Id};
+use super::names::{kind, locate, merged, named, street};
+use super::sea::{sea, shores};
+use super::tiles::{LEAP_DEGREES, Tiles};
+use crate::text::inert;
+use crate::tiles::Spot;
+use crate::{EXTRACT_LIMIT, POINTS_MAX, RegionError};
+
+/// The middle of a larger area may be far from every road, so a point of its outline stands for it, metres.
+const SMALL_M: f64 = 500.0;
+
+/// The content of a map.
+#[derive(Debug, Default)]
+pub(crate) struct Town {
+    pub(crate) tiles: Tiles,
+    pub(crate) places: Vec<Entry>,
+    /// The least and greatest latitude and longitude.
+    pub(crate) corners: Option<(GeoPoint, GeoPoint)>,
+}
+
+/// What must be known of an extract before it is drawn.
+#[derive(Default)]
+struct Survey {
+    points: usize,
+    /// Whether points follow ways, as in extracts that were joined.
+    is_mixed: bool,
+    /// The ways that areas with several outlines are made of.
+    wanted: BTreeSet<i64>,
+}
+
+/// What an extract holds while it is read.
+struct Reading {
+    town: Town,
+    budget: Budget,
+    roads: Builder,
+    houses: Houses,
+    /// By id.
+    points: Vec<(i64, GeoPoint)>,
+    is_sorted: bool,
+    wanted: BTreeSet<i64>,
+    outlines: BTreeMap<i64, Vec<i64>>,
+    shores: Vec<Vec<i64>>,
+    /// Whether a road leaps too far to be drawn.
+    has_leaps: bool,
+}
+
+/// Reads a file once.
+fn pass(
+    path: &Path,
+    each: &mut dyn FnMut(Element<'_>, Members<'_>) -> io::Result<()>,
+) -> Result<(), RegionError> {
+    Ok(try_read_with_places(BufReader::new(File::open(path)?.take(EXTRACT_LIMIT.bytes())), each)?)
+}
+
+impl Survey {
+    /// Keeps no points, so that an extract with too many is refused before it fills the memory.
+    fn of(path: &Path, budget: &mut Budget) -> Result<Self, RegionError> {
+        let (mut survey, mut has_ways) = (Self::default(), false);
+        let read = pass(path, &mut |element, _| {
+            match element {
+                Element::Place { .. } if survey.points > POINTS_MAX => {
+                    return Err(io::ErrorKind::FileTooLarge.into());
+                }
+                Element::Place { .. } => {
+                    survey.points += 1;
+                    survey.is_mixed |= has_ways;
+                }
+                Element::Way { .. } => has_ways = true,
+                Element::Relation { ways, tags } if area(tags).is_some() || is_place(tags) => {
+                    budget.spend(ways.len() * 2 * POINT)?;
+                    survey.wanted.extend(ways.iter().map(|(id, _)| *id));
+                }
+                Element::Relation { .. } => {}
+            }
+            Ok(())
+        });
+        if survey.points > POINTS_MAX { Err(RegionError::TooLarge) } else { read.map(|()| survey) }
+    }
+}
+
+impl Town {
+    fn keep(&mut self, places: impl IntoIterator<Item = Entry>, budget: &mut Budget) -> io::Result<()> {
+        for place in places {
+            let texts = [&place.name, &place.kind, &place.detail, &place.postal]
+                .into_iter()
+                .chain(&place.other_names);
+            budget.spend(PLACE + 2 * texts.map(String::len).sum::<usize>())?;
+            self.places.push(place);
+        }
+        Ok(())
+    }
+
+    /// Reads the file twice: relations come last, and say which ways are their outlines. If points follow
+    /// ways, it reads them first, in a pass of their own.
+    pub(crate) fn read(
+        path: &Path,
+        speeds: &Speeds,
+    ) -> Result<(Self, Result<Built, NetworkError>), RegionError> {
+        let bytes = std::fs::metadata(path)?.len();
+        EXTRACT_LIMIT.check(bytes).map_err(PbfError::Io)?;
+        let mut budget = Budget::of(bytes);
+        let Survey { points, is_mixed, wanted } = Survey::of(path, &mut budget)?;
+        let mut reading = Reading {
+            town: Self::default(),
+            budget,
+            roads: Builder::default(),
+            houses: Houses::default(),
+            points: Vec::with_capacity(points),
+            is_sorted: false,
+            wanted,
+            outlines: BTreeMap::new(),
+            shores: Vec::new(),
+            has_leaps: false,
+        };
+        if is_mixed {
+            pass(path, &mut |element, _| match element {
+                Element::Place { id, lat, lon, tags } => reading.point(id, lat, lon, tags),
+                Element::Way { id, refs, .. } => reading.outline(id, refs),
+                Element::Relation { .. } => Ok(()),
+            })?;
+        }
+        pass(path, &mut |element, points| match element {
+            Element::Place { .. } if is_mixed => Ok(()),
+            Element::Place { id, lat, lon, tags } => reading.point(id, lat, lon, tags),
+            Element::Way { id, refs, tags } => {
+                reading.outline(id, refs).and_then(|()| reading.way(id, refs, tags))
+            }
+            Element::Relation { ways, tags } => reading.relation(ways, points, tags),
+        })?;
+        if reading.town.tiles.0.is_empty() {
+            let what = format!(
+                "it has no streets: the points of its roads are farther apart than the limit of {LEAP_DEGREES} degrees"
+            );
+            let leaps = PbfError::Io(io::Error::new(io::ErrorKind::InvalidData, what));
+            return Err(if reading.has_leaps { leaps.into() } else { RegionError::Empty });
+        }
+        let roads = std::mem::take(&mut reading.roads);
+        reading.sort();
+        let roads = roads.finish(&|id| reading.position(id), speeds);
+        Ok((reading.finish().map_err(PbfError::Io)?, roads))
+    }
+}
+
+impl Reading {
+    fn finish(mut self) -> io::Result<Town> {
+        self.sea()?;
+        let Self { mut town, mut budget, .. } = self;
+        town.places = merged(town.places, &mut budget)?;
+        locate(&mut town.places, &mut budget)?;
+        Ok(town)
+    }
+
+    fn point(&mut self, id: i64, lat: i64, lon: i64, tags: Tags<'_>) -> io::Result<()> {
+        let e7 = i32::try_from(lat).ok().zip(i32::try_from(lon).ok());
+        let Some(at) = e7.and_then(|(lat, lon)| GeoPoint::from_e7(lat, lon).ok()) else { return Ok(()) };
+        self.points.push((id, at));
+        let (low, high) = self.town.corners.unwrap_or((at, at));
+        let corner = |lat, lon| GeoPoint::from_e7(lat, lon).unwrap_or(at);
+        self.town.corners = Some((
+            corner(low.lat_e7().min(at.lat_e7()), low.lon_e7().min(at.lon_e7())),
+            corner(high.lat_e7().max(at.lat_e7()), high.lon_e7().max(at.lon_e7())),
+        ));
+        self.roads.point(id, tags);
+        self.name(Some(Id::Point(id)), tags, at)
+    }
+
+    /// Keeps a thing by its name and by its address.
+    fn name(&mut self, id: Option<Id>, tags: Tags<'_>, at: GeoPoint) -> io::Result<()> {
+        if tags.is_empty() {
+            return Ok(());
+        }
+        if tag(tags, "addr:housenumber").is_some() {
+            self.budget.spend(SHAPE)?;
+        }
+        let places = named(tags, at).into_iter().chain(self.houses.take(id, tags, at));
+        self.town.keep(places, &mut self.budget)
+    }
+
+    fn sort(&mut self) {
+        if !std::mem::replace(&mut self.is_sorted, true) {
+            self.points.sort_unstable_by_key(|(id, _)| *id);
+        }
+    }
+
+    fn position(&self, id: i64) -> Option<GeoPoint> {
+        self.points.binary_search_by_key(&id, |(id, _)| *id).ok().map(|at| self.points[at].1)
+    }
+
+    fn line(&mut self, refs: &[i64]) -> Vec<GeoPoint> {
+        self.sort();
+        refs.iter().filter_map(|id| self.position(*id)).collect()
+    }
+
+    /// Keeps a way that an area is made of.
+    fn outline(&mut self, id: i64, refs: &[i64]) -> io::Result<()> {
+        if self.wanted.contains(&id) {
+            self.budget.spend(refs.len() * POINT)?;
+            self.outlines.insert(id, refs.to_vec());
+        }
+        Ok(())
+    }
+
+    fn way(&mut self, id: i64, refs: &[i64], tags: Tags<'_>) -> io::Result<()> {
+        if tags.is_empty() {
+            return Ok(());
+        }
+        self.budget.spend(refs.len() * POINT)?;
+        if self.roads.way(id, refs, tags) {
+            self.budget.spend(SHAPE + refs.len() * 4 * POINT)?;
+        }
+        self.town.keep(self.houses.in_row(refs, tags), &mut self.budget)?;
+        if tag(tags, "natural") == Some("coastline") {
+            self.budget.spend(SHAPE + refs.len() * 2 * POINT)?;
+            self.shores.push(refs.to_vec());
+        }
+        let line = self.line(refs);
+        let Some(middle) = line.get(line.len() / 2).copied() else { return Ok(()) };
+        let spots = || line.iter().copied().map(Spot::of).collect::<Vec<_>>();
+        let is_closed = refs.len() > 3 && refs.first() == refs.last();
+        if let Some(class) = road(tags).filter(|_| line.len() > 1) {
+            let name = inert(tag(tags, "name").unwrap_or_default());
+            for stretch in spots().chunk_by(Spot::reaches) {
+                self.has_leaps |= stretch.len() < line.len();
+                self.town.tiles.road(class, &name, stretch, &mut self.budget)?;
+            }
+            if !name.is_empty() && (1..7).contains(&class) {
+                self.town.keep([street(&name, tags, middle)], &mut self.budget)?;
+            }
+        } else if let Some(kind) = area(tags).filter(|_| is_closed) {
+            self.town.tiles.area(kind, &[spots()], &mut self.budget)?;
+        }
+        self.name(Some(Id::Way(id)), tags, centre(&line).filter(|_| is_closed).unwrap_or(middle))
+    }
+
+    fn sea(&mut self) -> io::Result<()> {
+        let Some((low, high)) = self.town.corners.map(|(low, high)| (Spot::of(low), Spot::of(high))) else {
+            return Ok(());
+        };
+        let shores = shores(std::mem::take(&mut self.shores));
+        let point = |point| (Spot::of(point).x, Spot::of(point).y);
+        let shores: Vec<Vec<_>> =
+            shores.iter().map(|shore| self.line(shore).into_iter().map(point).collect()).collect();
+        // Each open shore looks for its successor among all others, by its distances from the four edges.
+        let open = shores.iter().filter(|shore| shore.len() > 2 && shore.first() != shore.last()).count();
+        self.budget.spend(open.saturating_mul(open).saturating_mul(4 * DISTANCE))?;
+        let outlines = sea(shores, [low.x, high.y, high.x, low.y]);
+        let spots = |ring: Vec<_>| ring.into_iter().map(|(x, y)| Spot { x, y }).collect();
+        let rings: Vec<Vec<Spot>> = outlines.into_iter().map(spots).collect();
+        self.town.tiles.area("water", &rings, &mut self.budget)
+    }
+
+    fn relation(&mut self, ways: Members<'_>, points: Members<'_>, tags: Tags<'_>) -> io::Result<()> {
+        if self.roads.relation(ways, points, tags) {
+            self.budget.spend(ways.len() * ways.len() * SHAPE)?;
+        }
+        self.town.keep(self.houses.of_street(ways, points, tags), &mut self.budget)?;
+        if is_place(tags) {
+            let mut outline = Vec::new();
+            for piece in
+                ways.iter().filter(|way| way.1 != "inner").filter_map(|way| self.outlines.get(&way.0))
+            {
+                self.budget.spend(piece.len() * 2 * POINT)?;
+                outline.extend(piece);
+            }
+            let outline = self.line(&outline);
+            if let Some(at) = centre(&outline).or_else(|| outline.get(outline.len() / 2).copied()) {
+                self.name(None, tags, at)?;
+            }
+        }
+        area(tags).map_or(Ok(()), |kind| self.multipolygon(kind, ways))
+    }
+
+    /// An area with holes, or one whose outline has several pieces.
+    fn multipolygon(&mut self, kind: &'static str, ways: Members<'_>) -> io::Result<()> {
+        let (outer, holes) = (self.rings(ways, false)?, self.rings(ways, true)?);
+        for ring in outer {
+            self.budget.spend(holes.len())?;
+            let (low, high) = corners(&ring);
+            let is_within = |at: &Spot| (low.x..=high.x).contains(&at.x) && (low.y..=high.y).contains(&at.y);
+            let own = holes.iter().filter(|hole| hole.get(hole.len() / 2).is_some_and(is_within));
+            let rings: Vec<Vec<Spot>> = std::iter::once(ring).chain(own.cloned()).collect();
+            self.town.tiles.area(kind, &rings, &mut self.budget)?;
+        }
+        Ok(())
+    }
+
+    /// The outer rings of a relation, or its holes.
+    fn rings(&mut self, ways: &[(i64, &str)], is_hole: bool) -> io::Result<Vec<Vec<Spot>>> {
+        let of_role = ways.iter().filter(|(_, role)| (*role == "inner") == is_hole);
+        let pieces: Vec<&Vec<i64>> = of_role.filter_map(|(id, _)| self.outlines.get(id)).collect();
+        let points: usize = pieces.iter().map(|piece| piece.len()).sum();
+        // Each open piece looks for its successor among all others.
+        let open = pieces.iter().filter(|piece| piece.first() != piece.last()).count();
+        self.budget
+            .spend(points.saturating_mul(2 * POINT).saturating_add(open.saturating_mul(pieces.len())))?;
+        let rings = joined(pieces.into_iter().cloned().collect());
+        Ok(rings.iter().map(|ring| self.line(ring).into_iter().map(Spot::of).collect()).collect())
+    }
+}
+
+/// Whether a relation is an area with a name or an address.
+fn is_place(tags: Tags<'_>) -> bool {
+    tag(tags, "type") == Some("multipolygon")
+        && (kind(tags).is_some() || tag(tags, "addr:housenumber").is_some())
+}
+
+/// The middle of a small area.
+fn centre(outline: &[GeoPoint]) -> Option<GeoPoint> {
+    let (lats, lons) = (outline.iter().map(|at| at.lat_e7()), outline.iter().map(|at| at.lon_e7()));
+    let low = GeoPoint::from_e7(lats.clone().min()?, lons.clone().min()?).ok()?;
+    let high = GeoPoint::from_e7(lats.max()?, lons.max()?).ok()?;
+    let centre =
+        GeoPoint::from_e7(low.lat_e7().midpoint(high.lat_e7()), low.lon_e7().midpoint(high.lon_e7()));
+    centre.ok().filter(|_| low.distance_m(high) < SMALL_M)
+}
+
+/// The north-west and the south-east corner around a ring.
+fn corners(ring: &[Spot]) -> (Spot, Spot) {
+    ring.iter().fold((Spot { x: 1.0, y: 1.0 }, Spot { x: 0.0, y: 0.0 }), |(low, high), at| {
+        (Spot { x: low.x.min(at.x), y: low.y.min(at.y) }, Spot { x: high.x.max(at.x), y: high.y.max(at.y) })
+    })
+}
+
+/// Joins pieces of outlines at their ends. What does not close is left out: the extract was cut there.
+fn joined(mut pieces: Vec<Vec<i64>>) -> Vec<Vec<i64>> {
+    let mut rings = Vec::new();
+    while let Some(mut ring) = pieces.pop() {
+        while ring.first() != ring.last() {
+            let end = ring.last();
+            let next = pieces.iter().position(|piece| piece.first() == end || piece.last() == end);
+            let Some(next) = next else { break };
+            let mut piece = pieces.swap_remove(next);
+            if piece.first() != end {
+                piece.reverse();
+            }
+            ring.extend(piece.into_iter().skip(1));
+        }
+        if ring.len() > 3 && ring.first() == ring.last() {
+            rings.push(ring);
+        }
+    }
+    rings
+}
+
+/// The class of a road or railway.
+fn road(tags: Tags<'_>) -> Option<u8> {
+    if let Some("rail" | "light_rail" | "subway" | "tram") = tag(tags, "railway") {
+        return tag(tags, "tunnel").is_none().then_some(7);
+    }
+    if tag(tags, "area") == Some("yes") {
+        return None;
+    }
+    let class = tag(tags, "highway")?;
+    Some(match class.strip_suffix("_link").unwrap_or(class) {
+        "motorway" | "trunk" => 6,
+        "primary" => 5,
+        "secondary" => 4,
+        "tertiary" => 3,
+        "residential" | "unclassified" | "living_street" | "road" => 2,
+        "service" | "pedestrian" => 1,
+        "footway" | "path" | "cycleway" | "steps" | "track" | "bridleway" => 0,
+        _ => return None,
+    })
+}
+
+fn area(tags: Tags<'_>) -> Option<&'static str> {
+    let is = |key: &str, values: &[&str]| tag(tags, key).is_some_and(|value| values.contains(&value));
+    if is("natural", &["water", "bay"]) || is("waterway", &["riverbank", "dock"]) {
+        Some("water")
+    } else if tag(tags, "building").is_some_and(|value| value != "no") {
+        Some("building")
+    } else if is("leisure", &["park", "garden", "golf_course", "nature_reserve", "pitch"])
+        || is("landuse", &["forest", "grass", "meadow", "cemetery", "recreation_ground", "village_green"])
+        || is("natural", &["wood", "scrub", "heath", "grassland"])
+    {
+        Some("green")
+    } else {
+        None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn outlines_are_joined_whichever_way_their_pieces_run() {
+        let rings = joined(vec![vec![1, 2, 3], vec![1, 5, 4], vec![3, 4], vec![7, 8]]);
+        assert_eq!(rings.len(), 1);
+        assert_eq!(rings[0].len(), 6);
+    }
+}

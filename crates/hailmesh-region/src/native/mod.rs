@@ -1,0 +1,7 @@
+//! Maps as SQLite files.
+
+mod file;
+mod import;
+
+pub use import::{Imported, import, import_with_speeds};
+pub(crate) use sqlx::Error as StoreError;

@@ -1,0 +1,37 @@
+//! What a node needs from its platform: tasks, timers, clocks and the limit of open files.
+//!
+//! Natively these are the items of tokio and `std`. In a browser they have the same names and run on its event
+//! loop. Portable code takes them from here; tokio's channels and `select!` work on both.
+#![forbid(unsafe_code)]
+
+// The one place of this crate that knows the platform.
+#[cfg(target_family = "wasm")]
+mod browser;
+#[cfg(not(target_family = "wasm"))]
+mod native;
+#[cfg(target_family = "wasm")]
+use browser as platform;
+#[cfg(not(target_family = "wasm"))]
+use native as platform;
+
+pub use platform::{JoinHandle, JoinSet, fd_limit, spawn, spawn_blocking};
+
+/// Timers.
+pub mod time {
+    pub use std::time::Duration;
+
+    pub use crate::platform::{
+        Elapsed, Instant, MissedTickBehavior, interval, sleep, sleep_until, timeout, timeout_at,
+    };
+}
+
+/// The machine's clocks. Those of `std` panic in a browser.
+pub mod clock {
+    pub use crate::platform::{Monotonic as Instant, SystemTime};
+
+    /// The timer's instant for a reading of the monotonic clock.
+    #[must_use]
+    pub fn deadline(at: Instant) -> crate::time::Instant {
+        crate::platform::deadline(at)
+    }
+}

@@ -1,0 +1,13 @@
+//! tokio, and the operating system.
+
+pub mod fd_limit;
+
+pub use std::time::{Instant as Monotonic, SystemTime};
+
+pub use tokio::task::{JoinHandle, JoinSet, spawn, spawn_blocking};
+pub use tokio::time::error::Elapsed;
+pub use tokio::time::{Instant, MissedTickBehavior, interval, sleep, sleep_until, timeout, timeout_at};
+
+pub(crate) fn deadline(at: Monotonic) -> Instant {
+    at.into()
+}

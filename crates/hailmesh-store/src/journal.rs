@@ -1,0 +1,89 @@
+//! What every kind of journal does. [`Store`](crate::Store) describes each call.
+
+use std::pin::Pin;
+use std::time::Duration;
+
+use hailmesh_market::journal::{Record, RideId};
+use hailmesh_types::PeerKey;
+use tokio::sync::Mutex;
+
+use crate::memory::Memory;
+use crate::{CONTACTS_KEPT, EndedRides, Error};
+
+pub(crate) type Reply<'a, T> = Pin<Box<dyn Future<Output = Result<T, Error>> + Send + 'a>>;
+
+pub(crate) trait Journal: Send + Sync {
+    fn load(&self) -> Reply<'_, Vec<Record>>;
+    fn append<'a>(&'a self, batches: &'a [&'a [Record]]) -> Reply<'a, ()>;
+    fn ended(&self, before: Option<RideId>, limit: usize) -> Reply<'_, Vec<Vec<Record>>>;
+    fn ride(&self, ride: RideId) -> Reply<'_, Vec<Record>>;
+    fn erase_contacts<'a>(&'a self, rides: EndedRides, spared: &'a [RideId]) -> Reply<'a, Vec<RideId>>;
+    fn contacts_kept(&self) -> Reply<'_, Option<Duration>>;
+    fn peers(&self) -> Reply<'_, Vec<(PeerKey, String)>>;
+    fn remember_peers<'a>(&'a self, peers: &'a [(PeerKey, String)]) -> Reply<'a, ()>;
+    fn start_mark(&self) -> Reply<'_, Option<[u8; 32]>>;
+    fn set_start_mark(&self, mark: [u8; 32]) -> Reply<'_, ()>;
+    fn check(&self) -> Reply<'_, ()>;
+    fn room(&self) -> Result<(), Error>;
+    fn close(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
+}
+
+impl Journal for Mutex<Memory> {
+    fn load(&self) -> Reply<'_, Vec<Record>> {
+        Box::pin(async move { Ok(self.lock().await.load()) })
+    }
+
+    fn append<'a>(&'a self, batches: &'a [&'a [Record]]) -> Reply<'a, ()> {
+        Box::pin(async move { self.lock().await.append(batches) })
+    }
+
+    fn ended(&self, before: Option<RideId>, limit: usize) -> Reply<'_, Vec<Vec<Record>>> {
+        Box::pin(async move { Ok(self.lock().await.ended(before, limit)) })
+    }
+
+    fn ride(&self, ride: RideId) -> Reply<'_, Vec<Record>> {
+        Box::pin(async move { Ok(self.lock().await.ride(ride)) })
+    }
+
+    fn erase_contacts<'a>(&'a self, rides: EndedRides, spared: &'a [RideId]) -> Reply<'a, Vec<RideId>> {
+        Box::pin(async move { Ok(self.lock().await.erase_contacts(rides, spared)) })
+    }
+
+    fn contacts_kept(&self) -> Reply<'_, Option<Duration>> {
+        Box::pin(async move { Ok(Some(CONTACTS_KEPT)) })
+    }
+
+    fn peers(&self) -> Reply<'_, Vec<(PeerKey, String)>> {
+        Box::pin(async move { Ok(self.lock().await.peers()) })
+    }
+
+    fn remember_peers<'a>(&'a self, peers: &'a [(PeerKey, String)]) -> Reply<'a, ()> {
+        Box::pin(async move {
+            self.lock().await.remember_peers(peers);
+            Ok(())
+        })
+    }
+
+    fn start_mark(&self) -> Reply<'_, Option<[u8; 32]>> {
+        Box::pin(async move { Ok(self.lock().await.start_mark) })
+    }
+
+    fn set_start_mark(&self, mark: [u8; 32]) -> Reply<'_, ()> {
+        Box::pin(async move {
+            self.lock().await.start_mark = Some(mark);
+            Ok(())
+        })
+    }
+
+    fn check(&self) -> Reply<'_, ()> {
+        Box::pin(async move { Ok(()) })
+    }
+
+    fn room(&self) -> Result<(), Error> {
+        Ok(())
+    }
+
+    fn close(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        Box::pin(async {})
+    }
+}

@@ -1,0 +1,65 @@
+//! A database as a [`Journal`].
+
+use std::pin::Pin;
+use std::time::Duration;
+
+use hailmesh_market::journal::{Record, RideId};
+use hailmesh_types::PeerKey;
+
+use super::sql::{Backend, Database};
+use crate::journal::{Journal, Reply};
+use crate::{EndedRides, Error};
+
+impl<B: Backend> Journal for Database<B> {
+    fn load(&self) -> Reply<'_, Vec<Record>> {
+        Box::pin(Self::load(self))
+    }
+
+    fn append<'a>(&'a self, batches: &'a [&'a [Record]]) -> Reply<'a, ()> {
+        Box::pin(Self::append(self, batches))
+    }
+
+    fn ended(&self, before: Option<RideId>, limit: usize) -> Reply<'_, Vec<Vec<Record>>> {
+        Box::pin(Self::ended(self, before, limit))
+    }
+
+    fn ride(&self, ride: RideId) -> Reply<'_, Vec<Record>> {
+        Box::pin(Self::ride(self, ride))
+    }
+
+    fn erase_contacts<'a>(&'a self, rides: EndedRides, spared: &'a [RideId]) -> Reply<'a, Vec<RideId>> {
+        Box::pin(Self::erase_contacts(self, rides, spared))
+    }
+
+    fn contacts_kept(&self) -> Reply<'_, Option<Duration>> {
+        Box::pin(Self::contacts_kept(self))
+    }
+
+    fn peers(&self) -> Reply<'_, Vec<(PeerKey, String)>> {
+        Box::pin(Self::peers(self))
+    }
+
+    fn remember_peers<'a>(&'a self, peers: &'a [(PeerKey, String)]) -> Reply<'a, ()> {
+        Box::pin(Self::remember_peers(self, peers))
+    }
+
+    fn start_mark(&self) -> Reply<'_, Option<[u8; 32]>> {
+        Box::pin(Self::start_mark(self))
+    }
+
+    fn set_start_mark(&self, mark: [u8; 32]) -> Reply<'_, ()> {
+        Box::pin(Self::set_start_mark(self, mark))
+    }
+
+    fn check(&self) -> Reply<'_, ()> {
+        Box::pin(Self::check(self))
+    }
+
+    fn room(&self) -> Result<(), Error> {
+        Self::room(self)
+    }
+
+    fn close(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        Box::pin(Self::close(self))
+    }
+}

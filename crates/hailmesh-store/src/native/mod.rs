@@ -1,0 +1,52 @@
+//! Journals in a file and on a database server, through sqlx.
+
+mod inspection;
+mod journal;
+mod migrations;
+#[cfg(feature = "postgres")]
+mod postgres;
+mod sql;
+mod sqlite;
+mod tls;
+
+use std::path::Path;
+use std::sync::Arc;
+
+use hailmesh_types::PublicKey;
+
+use crate::journal::Journal;
+use crate::{Error, Options, StoreUrl};
+use sql::Database;
+
+pub use inspection::{Condition, Inspection};
+pub use sqlite::room_beside;
+pub use tls::Tls;
+
+type Opened = Result<Arc<dyn Journal>, Error>;
+
+pub(crate) async fn open_sqlite(path: &Path, identity: &PublicKey, options: &Options) -> Opened {
+    let file = sqlite::Sqlite::new(path, options.max_bytes)?;
+    Ok(Arc::new(Database::open(file, *identity.as_bytes()).await?))
+}
+
+#[cfg(feature = "postgres")]
+pub(crate) async fn open_postgres(
+    address: &str,
+    url: &StoreUrl,
+    identity: &PublicKey,
+    options: &Options,
+) -> Opened {
+    let server = postgres::Postgres::new(address, url, identity.as_bytes(), options.timeout)?;
+    Ok(Arc::new(Database::open(server, *identity.as_bytes()).await?))
+}
+
+#[cfg(not(feature = "postgres"))]
+pub(crate) async fn open_postgres(_: &str, url: &StoreUrl, _: &PublicKey, _: &Options) -> Opened {
+    Err(without_postgres(url))
+}
+
+#[cfg(not(feature = "postgres"))]
+fn without_postgres(url: &StoreUrl) -> Error {
+    let detail = "this program was built without Postgres (cargo feature `postgres`)".to_owned();
+    Error::BadUrl { value: url.to_string(), detail }
+}

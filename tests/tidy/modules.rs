@@ -1,0 +1,187 @@
+//! Rules for the modules of a crate: which may import which, and which may know the platform.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::files::{TextFile, Violations, rust_files};
+
+/// The crates that build for a browser too.
+const PORTABLE: [&str; 6] = ["api", "net", "node", "region", "rt", "store"];
+
+/// The path of a module or an item from the root of its crate.
+type Path = Vec<String>;
+/// For each module, the modules that it imports from.
+type Imports = BTreeMap<Path, BTreeSet<Path>>;
+
+#[test]
+fn only_a_module_and_its_children_import_each_other() {
+    let mut violations = Violations::default();
+    for name in ["api", "net", "node"] {
+        for cycle in cycles(&imports(&sources(name))) {
+            violations.add(format!("crates/hailmesh-{name}/src"), 1, format!("an import cycle of {cycle}"));
+        }
+    }
+    violations.assert_none();
+}
+
+#[test]
+fn driver_and_rider_do_not_import_each_other() {
+    let imports = imports(&sources("market"));
+    let mut violations = Violations::default();
+    for (side, other) in [("driver", "rider"), ("rider", "driver")] {
+        assert!(imports.contains_key(&[side.to_owned()][..]), "the market has no {side}");
+        for (module, used) in imports.iter().filter(|(module, _)| module[0] == side) {
+            if used.iter().any(|used| used[0] == other) {
+                violations.add(module.join("::"), 1, format!("imports from {other}"));
+            }
+        }
+    }
+    violations.assert_none();
+}
+
+#[test]
+fn sockets_files_and_sql_are_in_folders_named_native() {
+    // Most of these compile for a browser, and fail when they run.
+    let native = [
+        "std::fs",
+        "std::env",
+        "std::process",
+        "std::thread",
+        "std::time::Instant",
+        "SystemTime::now",
+        "tokio::fs",
+        "tokio::net",
+        "tokio::spawn",
+        "tokio::time",
+        "sqlx",
+        "TcpListener",
+        "UdpSocket",
+    ];
+    let mut violations = Violations::default();
+    for file in PORTABLE.into_iter().flat_map(sources).filter(|file| !file.path.contains("/native/")) {
+        for (number, line) in code(&file) {
+            for word in native.iter().filter(|word| line.contains(**word)) {
+                violations.add(&file.path, number, format!("{word} belongs in native/"));
+            }
+        }
+    }
+    violations.assert_none();
+}
+
+#[test]
+fn the_root_of_a_crate_alone_asks_for_the_platform() {
+    // The exception is a public module that has parts of both kinds.
+    let may = |path: &str| path.ends_with("/src/lib.rs") || path == "crates/hailmesh-node/src/config.rs";
+    let mut violations = Violations::default();
+    for file in PORTABLE.into_iter().flat_map(sources).filter(|file| !may(&file.path)) {
+        for (number, _) in code(&file).filter(|(_, line)| line.contains("\"wasm")) {
+            violations.add(&file.path, number, "use `platform`, which lib.rs chooses");
+        }
+    }
+    violations.assert_none();
+}
+
+#[test]
+fn a_cycle_is_found_through_groups_and_re_exports() {
+    let file = |path: &str, text: &str| TextFile { path: format!("c/src/{path}"), text: text.to_owned() };
+    let mut files = vec![
+        file("lib.rs", "pub use a::{A, child::Child};"),
+        file("a/mod.rs", "use self::child::Child;"),
+        file("a/child.rs", "use super::A;\nuse crate::{b::{self, B}, c::C};"),
+        file("b.rs", "// crate::A"),
+    ];
+    assert_eq!(cycles(&imports(&files)), BTreeSet::new());
+    files[3] = file("b.rs", "fn make() -> crate::A {}");
+    assert_eq!(cycles(&imports(&files)), BTreeSet::from(["a, a::child, b".to_owned()]));
+}
+
+fn sources(name: &str) -> Vec<TextFile> {
+    let folder = format!("crates/hailmesh-{name}/src/");
+    let mut files = rust_files();
+    files.retain(|file| file.path.starts_with(&folder) && !file.path.ends_with("/tests.rs"));
+    assert!(!files.is_empty(), "{folder} has no sources");
+    files
+}
+
+/// The numbered lines of a file without comments and unit tests.
+fn code(file: &TextFile) -> impl Iterator<Item = (usize, &str)> {
+    let lines = file.lines().take_while(|(_, line)| *line != "mod tests {");
+    lines.filter(|(_, line)| !line.trim_start().starts_with("//"))
+}
+
+fn module_of(file: &TextFile) -> Path {
+    let (_, inside) = file.path.split_once("/src/").expect("a source file");
+    let parts = inside.trim_end_matches(".rs").split('/');
+    parts.filter(|part| !["lib", "mod"].contains(part)).map(str::to_owned).collect()
+}
+
+fn imports(files: &[TextFile]) -> Imports {
+    let mut named: BTreeMap<Path, Vec<Path>> =
+        files.iter().map(|file| (module_of(file), paths_in(file))).collect();
+    let exported = named.remove(&Path::new()).expect("a crate has a root");
+    let module_at = |path: &Path| {
+        let prefixes = (1..=path.len()).rev().map(|length| path[..length].to_vec());
+        prefixes.into_iter().find(|prefix| named.contains_key(prefix))
+    };
+    let home = |path: &Path| {
+        module_at(path).or_else(|| module_at(exported.iter().find(|export| export.last() == path.first())?))
+    };
+    named.iter().map(|(module, paths)| (module.clone(), paths.iter().filter_map(home).collect())).collect()
+}
+
+/// Every path with `::` in a file, as if it began at the root of the crate.
+fn paths_in(file: &TextFile) -> Vec<Path> {
+    let module = module_of(file);
+    let text: Vec<&str> = code(file).map(|(_, line)| line).collect();
+    let (mut paths, mut groups, mut word) = (Vec::new(), vec![String::new()], String::new());
+    for letter in text.join("\n").chars().chain(['\n']) {
+        if letter.is_alphanumeric() || "_:".contains(letter) {
+            word.push(letter);
+            continue;
+        }
+        let whole = groups.last().cloned().unwrap_or_default() + &std::mem::take(&mut word);
+        if whole.contains("::") && !whole.ends_with("::") {
+            paths.push(absolute(&module, &whole));
+        }
+        match letter {
+            '{' => groups.push(if whole.ends_with("::") { whole } else { String::new() }),
+            '}' => drop(groups.pop()),
+            _ => {}
+        }
+    }
+    paths
+}
+
+fn absolute(module: &Path, written: &str) -> Path {
+    let mut path = module.clone();
+    for part in written.split("::") {
+        match part {
+            "crate" => path.clear(),
+            "super" => drop(path.pop()),
+            "self" => {}
+            _ => path.push(part.to_owned()),
+        }
+    }
+    path
+}
+
+/// The groups of modules that import each other, unless one of them contains all the others.
+fn cycles(imports: &Imports) -> BTreeSet<String> {
+    let reached: BTreeMap<_, _> = imports.keys().map(|module| (module, reachable(imports, module))).collect();
+    let groups = reached.iter().map(|(module, others)| {
+        others.iter().filter(|other| reached[**other].contains(module)).collect::<Vec<_>>()
+    });
+    groups
+        .filter(|group| !group.iter().all(|member| member.starts_with(group[0])))
+        .map(|group| group.iter().map(|module| module.join("::")).collect::<Vec<_>>().join(", "))
+        .collect()
+}
+
+fn reachable<'a>(imports: &'a Imports, start: &'a Path) -> BTreeSet<&'a Path> {
+    let (mut seen, mut waiting) = (BTreeSet::new(), vec![start]);
+    while let Some(module) = waiting.pop() {
+        if seen.insert(module) {
+            waiting.extend(&imports[module]);
+        }
+    }
+    seen
+}

@@ -13,7 +13,7 @@ use hailmesh_wire::{
 
 use crate::command::{Answer, Command, CommandError};
 use crate::config::{Config, ConfigError};
-use crate::driver::{Driver, Shifts};
+use crate::driver::{Driver, NO_MORE_CODES, Shifts, boarding_refused};
 use crate::exchange::{About, Responder};
 use crate::input::{InboundId, Input, Origin, OutboundId};
 use crate::journal::SecretSeed;
@@ -422,7 +422,9 @@ impl Marketplace {
             (Side::Rider(rider), About::Request(request)) => {
                 rider.on_request_failed(&mut self.shared, request, why);
             }
-            (_, About::Board(slot)) => self.shared.boarding_refused(slot, "the rider cannot be reached"),
+            (_, About::Board(slot)) => {
+                boarding_refused(&mut self.shared, slot, "the rider cannot be reached")
+            }
             _ => {}
         }
     }
@@ -453,9 +455,9 @@ impl Marketplace {
                 rider.on_request_refused(&mut self.shared, request, reason, Default::default());
             }
             (_, About::Board(slot)) if reason == RejectReason::Rate => {
-                self.shared.boarding_refused(slot, crate::driver::NO_MORE_CODES);
+                boarding_refused(&mut self.shared, slot, NO_MORE_CODES);
             }
-            (_, About::Board(slot)) => self.shared.boarding_refused(slot, "the rider's node refused"),
+            (_, About::Board(slot)) => boarding_refused(&mut self.shared, slot, "the rider's node refused"),
             _ => {}
         }
     }

@@ -45,7 +45,7 @@ impl Marketplace {
         let slot = self.shared.rides.get(&ride)?.slot?;
         let one = self.shared.agreements.get(&slot)?;
         let own = match &self.side {
-            Side::Driver(driver) if driver.key == slot.key => driver.cert.as_ref(),
+            Side::Driver(driver) if driver.shift.key == slot.key => driver.shift.cert.as_ref(),
             _ => None,
         };
         let shown = || self.shared.admission.certificates().bytes_of(&one.offer.body().cert_id?);
@@ -119,7 +119,7 @@ impl Marketplace {
                     LaneState::Free => "offline",
                 };
                 let away = driver.away || now < driver.crowded_until;
-                (state, Some(driver.key), driver.lane.slot, driver.live_offer(), driver.cell(), away)
+                (state, Some(driver.shift.key), driver.lane.slot, driver.live_offer(), driver.cell(), away)
             }
             Side::Rider(rider) => {
                 let key = rider.search.as_ref().map(|search| search.key);

@@ -5,6 +5,7 @@
 use hailmesh_types::{Cell, Duration, PublicKey, Role, Timestamp};
 use hailmesh_wire::{Attachment, DriverOffer, Extensions, Frame, Invite, RiderOffer, Verified};
 
+use super::request::rider_level;
 use super::{Driver, OpenInvite};
 use crate::book::BookedRider;
 use crate::exchange::{About, Responder};
@@ -34,12 +35,10 @@ struct Waiting {
     due: Timestamp,
 }
 
-impl Shared {
-    /// Whether a pickup is within the longest drive that this driver makes for one.
-    pub(super) fn is_near(&self, here: Cell, pickup: Cell) -> bool {
-        let drive = self.drive(here, pickup);
-        drive <= self.config.pickup_max && drive < DRIVE_MAX
-    }
+/// Whether a pickup is within the longest drive that this driver makes for one.
+pub(super) fn is_near(shared: &Shared, here: Cell, pickup: Cell) -> bool {
+    let drive = shared.drive(here, pickup);
+    drive <= shared.config.pickup_max && drive < DRIVE_MAX
 }
 
 impl Driver {
@@ -53,10 +52,10 @@ impl Driver {
             return; // looked at again when that changes
         }
         let slot = self.lane.slot;
-        self.invites.retain(|invite| invite.until > now || invite.slot == slot);
+        self.requests.invites.retain(|invite| invite.until > now || invite.slot == slot);
         let is_open = |invite: &&OpenInvite| invite.until > now && invite.slot == slot;
-        let open = self.invites.iter().filter(is_open).count();
-        let engaged = !self.pending.is_empty() || !self.collected.is_empty();
+        let open = self.requests.invites.iter().filter(is_open).count();
+        let engaged = !self.requests.pending.is_empty() || !self.requests.collected.is_empty();
         if engaged || open >= limit || now < self.quiet_until(shared) {
             return shared.timers.set(Timer::Invite, later.max(self.quiet_until(shared)));
         }
@@ -82,7 +81,7 @@ impl Driver {
     ) -> Vec<Candidate<RiderOffer>> {
         let Some(profile) = self.profile.as_ref() else { return Vec::new() };
         let exclude = |key: &PublicKey| {
-            if self.declined.contains(key) { Some(Exclusion::Busy) } else { shared.never(key, now) }
+            if self.requests.declined.contains(key) { Some(Exclusion::Busy) } else { shared.never(key, now) }
         };
         let query = Query {
             near: here.centre(),
@@ -93,7 +92,7 @@ impl Driver {
                 seats: profile.seats,
                 features: profile.features,
                 tariff: Some(profile.tariff),
-                min_level: shared.rider_level(),
+                min_level: rider_level(shared),
             },
             speed_kmh: shared.config.speed_kmh,
             exclude: &exclude,
@@ -109,7 +108,7 @@ impl Driver {
             .iter()
             .filter_map(|one| {
                 let terms = one.booked.offer.body().live.as_ref()?;
-                if self.idled.is_refused(now, || shared.origin(Some(terms.peer))) {
+                if self.abuse.hold_budget.is_refused(now, || shared.origin(Some(terms.peer))) {
                     return None;
                 }
                 let (drive, due) = self.turn_of(shared, here, near, &one.booked);
@@ -124,7 +123,10 @@ impl Driver {
 
     fn was_invited(&self, rider: &PublicKey, attempt: u16) -> bool {
         let slot = self.lane.slot;
-        self.invites.iter().any(|one| one.rider == *rider && one.attempt == attempt && one.slot == slot)
+        self.requests
+            .invites
+            .iter()
+            .any(|one| one.rider == *rider && one.attempt == attempt && one.slot == slot)
     }
 
     /// The expected drive to a rider who waits, and from when on it would be invited.
@@ -165,13 +167,13 @@ impl Driver {
             valid: INVITE_VALID,
             ext: Extensions::NONE,
         };
-        let invite = shared.sign(&self.signer, body);
+        let invite = shared.sign(&self.shift.signer, body);
         // A car that stands for an hour goes on inviting; the first riders are long gone.
-        if self.invites.len() >= INVITED_MAX {
-            self.invites.remove(0);
+        if self.requests.invites.len() >= INVITED_MAX {
+            self.requests.invites.remove(0);
         }
         let until = shared.now + INVITE_VALID;
-        self.invites.push(OpenInvite { rider: *rider, attempt: terms.attempt, slot, until });
+        self.requests.invites.push(OpenInvite { rider: *rider, attempt: terms.attempt, slot, until });
         let frame = Frame::statement(invite.bytes()).with(Attachment::DriverOffer(own.bytes().to_vec()));
         // Anybody can publish a wish, so it names no address. The node is connected, or has met the rider's
         // before, or both are at one relay. Otherwise the rider asks, as it does without an INVITE.
@@ -181,18 +183,18 @@ impl Driver {
     /// The published offer, or the next one (P5.11): the invited rider need not have heard it.
     fn offer_to_show(&mut self, shared: &mut Shared, cell: Cell) -> Option<Verified<DriverOffer>> {
         let lasts = shared.now + INVITE_VALID;
-        let out = self.offers.last().filter(|own| {
+        let out = self.offer.history.last().filter(|own| {
             let body = own.body();
-            self.live && body.slot == self.lane.slot && body.cell == cell && body.expires() > lasts
+            self.offer.live && body.slot == self.lane.slot && body.cell == cell && body.expires() > lasts
         });
         if let Some(out) = out {
             return Some(out.clone());
         }
-        if !shared.has_worked_for_offer(&self.key, cell) {
+        if !shared.has_worked_for_offer(&self.shift.key, cell) {
             return None;
         }
         let own = self.current_offer(shared, cell)?;
-        self.drafted = true;
+        self.offer.drafted = true;
         Some(own)
     }
 
@@ -201,7 +203,7 @@ impl Driver {
         let Some(here) = self.cell() else { return i64::MIN };
         let drive = |from: Cell| shared.drive(from, pickup);
         let others = shared.book.nearest_drivers(pickup.centre(), shared.now);
-        let others = others.filter(|(booked, _)| *booked.key() != self.key).take(NEXT_BEST_OF);
+        let others = others.filter(|(booked, _)| *booked.key() != self.shift.key).take(NEXT_BEST_OF);
         let next = others.map(|(booked, _)| drive(booked.offer.body().cell)).min();
         worth(drive(here), next)
     }

@@ -2,59 +2,58 @@
 //!
 //! * `offer`, `own_offers`: what it publishes; `invite`: which waiting rider it asks to ask.
 //! * `request`: what a REQUEST gets, `pending` when not at once; `firm`: from there to the end.
-//! * `ride`: what its user says on the way. `shift_key`: the key it signs with.
-//! * `advice`: where it would be of more use; `wishes`: whether it believes that riders wait there.
-//! * `rest`: when it stops listening. `idled`: riders that keep it for nothing.
+//! * `transition`: signs, stores and sends what the handshake's table asks for.
+//! * `ride`: the user's commands on the way; `misstated`: a ride that is not the one that was requested.
+//! * `shift_key`: the key it signs with. `listening`: when it stops listening to offers.
+//! * `repositioning`: where it would be of more use; `fake_demand`: whether riders really wait there.
+//! * `abuse_limits`, `hold_budget`: rate limits, and riders that hold the car without riding.
 
-mod advice;
+mod abuse_limits;
+mod fake_demand;
 mod firm;
-mod idled;
+mod hold_budget;
 mod invite;
+mod listening;
 mod misstated;
 mod offer;
 mod own_offers;
 mod pending;
+mod repositioning;
 mod request;
-mod rest;
 mod ride;
 mod shift_key;
-mod wishes;
+mod transition;
 
 use std::collections::{BTreeMap, VecDeque};
 
 use hailmesh_types::{Cell, GeoPoint, PeerKey, PublicKey, StatementId, Tariff, Timestamp};
-use hailmesh_wire::{Counter, Request, ShiftCert, Verified};
+use hailmesh_wire::{Counter, Request, Verified};
 
 use crate::command::{Answer, Command, CommandError, DriverProfile};
 use crate::handshake::{DriverLane, LaneState};
-use crate::input::{InboundId, Origin};
+use crate::input::InboundId;
 use crate::journal::{RideId, SlotRef};
 use crate::limits::Limits;
-use crate::shared::{Shared, Signer};
+use crate::shared::Shared;
 use crate::tables::HashKey;
-use crate::tables::rates::{Bucket, Buckets};
 use crate::timers::Timer;
 use crate::topics::published_cell::PublishedPosition;
 use crate::view::Wanted;
 
-use idled::Idled;
-use own_offers::OwnOffers;
-use request::Lapse;
-pub(crate) use ride::NO_MORE_CODES;
+use abuse_limits::AbuseLimits;
+use fake_demand::DemandCheck;
+use offer::OwnOffer;
+pub(crate) use ride::{NO_MORE_CODES, boarding_refused};
+use shift_key::Shift;
 pub(crate) use shift_key::Shifts;
-use wishes::Wishes;
 
 /// Everything a driver has beyond its agreements.
 pub(crate) struct Driver {
-    signer: Signer,
-    pub(crate) key: PublicKey,
-    pub(crate) cert: Option<Verified<ShiftCert>>,
-    /// The window of its certificate.
-    from: Timestamp,
-    until: Timestamp,
-    replaces_lost: bool,
-    /// When other shift keys of this journal were certified.
-    shifts: Shifts,
+    pub(crate) shift: Shift,
+    offer: OwnOffer,
+    requests: Requests,
+    abuse: AbuseLimits,
+    demand: DemandCheck,
     pub(crate) lane: DriverLane,
     /// Lanes of earlier shift keys, which sign nothing new.
     retired: BTreeMap<PublicKey, DriverLane>,
@@ -63,23 +62,10 @@ pub(crate) struct Driver {
     /// When the user last went offline.
     offline_since: Option<Timestamp>,
     position: Option<PublishedPosition>,
-    offers: OwnOffers,
-    /// Whether the newest of these is out.
-    live: bool,
-    seq: u64,
-    seq_limit: u64,
-    bucket: Bucket,
-    published: u64,
-    pending: BTreeMap<RideId, Pending>,
-    collected: Vec<Collected>,
-    counters: BTreeMap<StatementId, Verified<Counter>>,
-    invites: Vec<OpenInvite>,
     /// Since when it has waited for a ride.
     free_since: Timestamp,
     /// Since when the open slot can be taken.
     open_since: Timestamp,
-    /// The newest own offer was shown with an INVITE and is not gossiped yet.
-    drafted: bool,
     /// When the ride under way is expected to end.
     ride_ends: Option<Timestamp>,
     /// Until then a passenger that has ended its ride may still be in the car.
@@ -88,18 +74,20 @@ pub(crate) struct Driver {
     pub(crate) away: bool,
     /// Until then it does not listen to other cars, because many are free.
     pub(crate) crowded_until: Timestamp,
+    /// The tariff that was compared with those of others.
+    compared: Option<Tariff>,
+}
+
+/// Negotiations with riders that have not led to an ACCEPT.
+#[derive(Default)]
+struct Requests {
+    pending: BTreeMap<RideId, Pending>,
+    collected: Vec<Collected>,
+    counters: BTreeMap<StatementId, Verified<Counter>>,
+    invites: Vec<OpenInvite>,
     /// Ride keys whose ride the user has declined or cancelled: the node neither invites them nor
     /// agrees, and the phone does not ring again for the same ride.
     declined: VecDeque<PublicKey>,
-    by_identity: Buckets<PublicKey>,
-    by_origin: Buckets<Origin>,
-    lapses: VecDeque<Lapse>,
-    idled: Idled,
-    wishes: Wishes,
-    /// The user knows that no offer goes out from here.
-    told_home: bool,
-    /// The tariff that was compared with those of others.
-    compared: Option<Tariff>,
 }
 
 /// A REQUEST that waits for a human (P5.9).
@@ -125,62 +113,36 @@ struct OpenInvite {
 }
 
 impl Driver {
-    fn new(
-        signer: Signer,
-        (from, until): (Timestamp, Timestamp),
-        shifts: Shifts,
-        limits: &Limits,
-        hash_key: HashKey,
-    ) -> Self {
+    fn new(shift: Shift, limits: &Limits, hash_key: HashKey) -> Self {
         Self {
-            key: PublicKey::from(signer.verifying_key()),
-            signer,
-            cert: None,
-            from,
-            until,
-            replaces_lost: false,
-            shifts,
+            shift,
+            offer: OwnOffer::default(),
+            requests: Requests::default(),
+            abuse: AbuseLimits::new(limits, hash_key),
+            demand: DemandCheck::default(),
             lane: DriverLane::default(),
             retired: BTreeMap::new(),
             profile: None,
             online: false,
             offline_since: None,
             position: None,
-            offers: OwnOffers::default(),
-            live: false,
-            seq: 0,
-            seq_limit: 0,
-            bucket: Bucket::default(),
-            published: 0,
-            pending: BTreeMap::new(),
-            collected: Vec::new(),
-            counters: BTreeMap::new(),
-            invites: Vec::new(),
             free_since: Timestamp::MIN,
             open_since: Timestamp::MIN,
-            drafted: false,
             ride_ends: None,
             occupied_until: Timestamp::MIN,
             away: false,
             crowded_until: Timestamp::MIN,
-            declined: VecDeque::new(),
-            by_identity: Buckets::new(limits.requests_per_identity, limits.request_buckets, hash_key),
-            by_origin: Buckets::new(limits.requests_per_origin, limits.request_buckets, hash_key),
-            lapses: VecDeque::new(),
-            idled: Idled::default(),
-            wishes: Wishes::default(),
-            told_home: false,
             compared: None,
         }
     }
 
     /// The lane that a statement to `key` belongs to.
     fn lane_of(&mut self, key: &PublicKey) -> Option<&mut DriverLane> {
-        if self.key == *key { Some(&mut self.lane) } else { self.retired.get_mut(key) }
+        if self.shift.key == *key { Some(&mut self.lane) } else { self.retired.get_mut(key) }
     }
 
     const fn slot_ref(&self, slot: u64) -> SlotRef {
-        SlotRef { key: self.key, lane: 0, slot }
+        SlotRef { key: self.shift.key, lane: 0, slot }
     }
 
     pub(crate) const fn is_free(&self) -> bool {
@@ -216,18 +178,18 @@ impl Driver {
 
     /// Sequence number and time of the offer that is out.
     pub(crate) fn live_offer(&self) -> Option<(u64, Timestamp)> {
-        let offer = self.offers.last().filter(|_| self.live)?;
+        let offer = self.offer.live_offer()?;
         Some((offer.body().seq, offer.body().issued))
     }
 
     /// Who asks for a ride that waits for the user, and for what.
     pub(crate) fn wanted(&self, ride: RideId) -> Option<(PublicKey, Wanted)> {
-        let pending = self.pending.get(&ride)?;
+        let pending = self.requests.pending.get(&ride)?;
         Some((*pending.request.signer(), pending.wanted))
     }
 
     pub(crate) fn signing_key(&self) -> [u8; 32] {
-        self.signer.to_bytes()
+        self.shift.signer.to_bytes()
     }
 
     /// Carries out a command of the user that is not the same for both sides.

@@ -1,14 +1,16 @@
 //! The driver's own offer: where, when and what is published (P13.9, P14).
 
-use hailmesh_types::{Cell, Duration, GeoPoint, Private, Resolution, Role, Timestamp};
+use hailmesh_types::{Cell, Duration, GeoPoint, Private, PublicKey, Resolution, Role, Timestamp};
 use hailmesh_wire::{AnyStatement, DriverOffer, DriverTerms, Extensions, Verified};
 
 use super::Driver;
+use super::own_offers::OwnOffers;
 use crate::command::{Answer, CommandError, DriverProfile};
 use crate::journal::Record;
 use crate::matching::DECISION_PERIOD;
 use crate::output::{Event, Output};
 use crate::shared::{SEQ_BLOCK, Shared, spare_seq};
+use crate::tables::rates::Bucket;
 use crate::timers::Timer;
 use crate::topics::published_cell::PublishedPosition;
 
@@ -31,6 +33,43 @@ const BREAK_MAX: Duration = Duration::from_secs(3_600);
 /// A driver that has named its home waits there in vain.
 const AT_HOME: &str = "no offer goes out near the home that you have named (`driver.home`): drive on, and riders see \
                        you again";
+
+/// What the driver has offered under its present shift key.
+#[derive(Default)]
+pub(super) struct OwnOffer {
+    pub(super) history: OwnOffers,
+    /// Whether the newest offer has not been withdrawn.
+    pub(super) live: bool,
+    /// The newest offer was sent with an INVITE and is not gossiped yet.
+    pub(super) drafted: bool,
+    /// The last sequence number that was used.
+    pub(super) seq: u64,
+    /// Sequence numbers below this one are reserved in the store (W10).
+    pub(super) seq_limit: u64,
+    /// The limit that peers apply to each author (P13.9).
+    rate_limit: Bucket,
+    /// How many offers were gossiped.
+    published: u64,
+    /// The user knows that no offer goes out near its home.
+    told_home: bool,
+}
+
+impl OwnOffer {
+    /// The newest offer, unless it was withdrawn.
+    pub(super) fn live_offer(&self) -> Option<&Verified<DriverOffer>> {
+        self.history.last().filter(|_| self.live)
+    }
+
+    /// The next sequence number, with a block reserved in the store (W10).
+    fn next_seq(&mut self, shared: &mut Shared, key: PublicKey) -> u64 {
+        self.seq += 1;
+        if self.seq >= self.seq_limit {
+            self.seq_limit = self.seq + SEQ_BLOCK;
+            shared.persist([Record::SeqReserved { key, below: self.seq_limit }]);
+        }
+        self.seq
+    }
+}
 
 impl Driver {
     pub(super) fn go_online(
@@ -60,7 +99,7 @@ impl Driver {
                 shared.begin_shift();
             }
             self.free_since = shared.now;
-            self.wishes.end_wait();
+            self.demand.end_wait();
         }
         self.online = true;
         self.occupied_until = Timestamp::MIN;
@@ -119,7 +158,7 @@ impl Driver {
     /// does not show what happened (P13.9).
     pub(crate) fn offer_changed(&self, shared: &mut Shared) {
         let most = shared.config.timers.offer_change;
-        let delay = if self.published == 0 { Duration::ZERO } else { shared.jitter(most) };
+        let delay = if self.offer.published == 0 { Duration::ZERO } else { shared.jitter(most) };
         self.publish_after(shared, delay);
     }
 
@@ -158,7 +197,7 @@ impl Driver {
     /// Publishes the offer of the open or held slot, as far as the author's rate allows.
     pub(crate) fn publish(&mut self, shared: &mut Shared) {
         let now = shared.now;
-        let refresh = if self.published < FIRST_REFRESHES {
+        let refresh = if self.offer.published < FIRST_REFRESHES {
             now + APART.saturating_add(shared.jitter(Duration::from_secs(2)))
         } else {
             shared.refresh_after()
@@ -168,31 +207,31 @@ impl Driver {
             return;
         };
         if self.is_home(shared) {
-            if !std::mem::replace(&mut self.told_home, true) {
+            if !std::mem::replace(&mut self.offer.told_home, true) {
                 shared.notify(Event::Notice(AT_HOME.to_owned()));
             }
             return self.withdraw(shared);
         }
-        self.told_home = false;
+        self.offer.told_home = false;
         let quiet_until = self.quiet_until(shared);
         if now < quiet_until {
             return shared.timers.set(Timer::Publish, quiet_until);
         }
-        if !shared.has_worked_for_offer(&self.key, cell) {
+        if !shared.has_worked_for_offer(&self.shift.key, cell) {
             return;
         }
         // A car that is held before its offer is out publishes nothing, unless the hold takes long
         // (P6.21).
         let told_by = self.free_since + QUIET_WHILE_HELD;
-        if !self.is_free() && (self.drafted || !self.live) && now < told_by {
+        if !self.is_free() && (self.offer.drafted || !self.offer.live) && now < told_by {
             return shared.timers.set(Timer::Publish, told_by);
         }
         let Some(offer) = self.current_offer(shared, cell) else {
             return shared.timers.set(Timer::Publish, now + APART);
         };
         let seq = offer.body().seq;
-        self.drafted = false;
-        self.published += 1;
+        self.offer.drafted = false;
+        self.offer.published += 1;
         shared.publish_offer(cell, offer.bytes(), true);
         shared.notify(Event::OfferPublished { role: Role::Driver, seq });
         shared.timers.set(Timer::Publish, refresh);
@@ -204,18 +243,18 @@ impl Driver {
         if self.is_home(shared) {
             return None;
         }
-        let drafted = self.drafted && shared.now < self.free_since + APART;
-        let draft = self.offers.last().filter(|_| drafted);
+        let drafted = self.offer.drafted && shared.now < self.free_since + APART;
+        let draft = self.offer.history.last().filter(|_| drafted);
         if let Some(draft) = draft.filter(|own| own.body().slot == self.lane.slot && own.body().cell == cell)
         {
             return Some(draft.clone());
         }
-        if !self.bucket.take(shared.config.limits.author, shared.now) {
+        if !self.offer.rate_limit.take(shared.config.limits.author, shared.now) {
             return None;
         }
         let offer = self.draft_offer(shared, cell, true)?;
-        self.offers.push(offer.clone(), shared.now);
-        self.live = true;
+        self.offer.history.push(offer.clone(), shared.now);
+        self.offer.live = true;
         Some(offer)
     }
 
@@ -229,18 +268,18 @@ impl Driver {
     /// Withdraws the offer, if one is out.
     pub(crate) fn withdraw(&mut self, shared: &mut Shared) {
         shared.timers.clear(Timer::Publish);
-        let Some(cell) = self.offers.last().filter(|_| self.live).map(|offer| offer.body().cell) else {
+        let Some(cell) = self.offer.live_offer().map(|offer| offer.body().cell) else {
             return;
         };
         let Some(offer) = self.draft_offer(shared, cell, false) else { return };
-        self.live = false;
-        self.drafted = false;
+        self.offer.live = false;
+        self.offer.drafted = false;
         shared.publish_offer(cell, offer.bytes(), false);
         shared.notify(Event::OfferWithdrawn { role: Role::Driver });
     }
 
     fn draft_offer(&mut self, shared: &mut Shared, cell: Cell, live: bool) -> Option<Verified<DriverOffer>> {
-        let seq = self.next_seq(shared);
+        let seq = self.offer.next_seq(shared, self.shift.key);
         let profile = self.profile.as_ref()?;
         // While held, still the held slot; once firm, the one after (P4.2).
         let slot = self.lane.slot + u64::from(self.is_firm());
@@ -252,9 +291,9 @@ impl Driver {
         if head.is_none() && slot > 0 {
             return None;
         }
-        let inline = self.published < INLINE_FIRST || self.published.is_multiple_of(INLINE_EVERY);
+        let inline = self.offer.published < INLINE_FIRST || self.offer.published.is_multiple_of(INLINE_EVERY);
         // Where no issuer vouches for anybody, a certificate only tells listeners who drives today.
-        let cert = self.cert.as_ref().filter(|_| !shared.config.issuers.is_empty());
+        let cert = self.shift.cert.as_ref().filter(|_| !shared.config.issuers.is_empty());
         let certs = cert.iter().filter(|_| live && inline).map(|cert| cert.bytes().to_vec());
         let body = DriverOffer {
             seq,
@@ -272,21 +311,11 @@ impl Driver {
             addrs: if live { shared.addresses.clone() } else { Vec::new() },
             cert_id: cert.map(|cert| cert.id()),
             certs: certs.collect(),
-            pow: shared.work_for_offer(&self.key, cell),
+            pow: shared.work_for_offer(&self.shift.key, cell),
             head,
             ext: Extensions::NONE,
         };
-        Some(shared.sign(&self.signer, body))
-    }
-
-    /// The next sequence number, with a block reserved in the store (W10).
-    fn next_seq(&mut self, shared: &mut Shared) -> u64 {
-        self.seq += 1;
-        if self.seq >= self.seq_limit {
-            self.seq_limit = self.seq + SEQ_BLOCK;
-            shared.persist([Record::SeqReserved { key: self.key, below: self.seq_limit }]);
-        }
-        self.seq
+        Some(shared.sign(&self.shift.signer, body))
     }
 
     /// The withdrawal of the offer that was sent last, see
@@ -294,20 +323,20 @@ impl Driver {
     pub(crate) fn final_withdrawal(&mut self, shared: &Shared, sent: &AnyStatement) -> Option<Output> {
         let AnyStatement::DriverOffer(offer) = sent else { return None };
         let body = offer.body();
-        if body.live.is_none() || *offer.signer() != self.key {
+        if body.live.is_none() || *offer.signer() != self.shift.key {
             return None;
         }
         let withdrawn = DriverOffer {
-            seq: spare_seq(&mut self.seq, self.seq_limit, body.seq)?,
+            seq: spare_seq(&mut self.offer.seq, self.offer.seq_limit, body.seq)?,
             issued: shared.now,
             live: None,
             addrs: Vec::new(),
             certs: Vec::new(),
-            pow: shared.work_for_offer(&self.key, body.cell),
+            pow: shared.work_for_offer(&self.shift.key, body.cell),
             ext: Extensions::NONE,
             ..body.clone()
         };
-        let bytes = shared.sign(&self.signer, withdrawn).bytes().clone();
+        let bytes = shared.sign(&self.shift.signer, withdrawn).bytes().clone();
         Some(Output::Publish { topic: shared.offer_topic(Role::Driver, body.cell), bytes })
     }
 }

@@ -1,11 +1,11 @@
 //! REQUESTs that are not answered at once: another fare, a human, a short collection
 //! (P5.9, P5.10, P6.22).
 
-use hailmesh_types::{Amount, Duration, PublicKey, Role, Timestamp};
+use hailmesh_types::{Amount, Duration, PublicKey, Role, StatementId, Timestamp};
 use hailmesh_wire::{Counter, Extensions, Frame, FrameContent, RejectReason, Request, RideState, Verified};
 
 use super::request::Plan;
-use super::{Collected, Driver, Pending};
+use super::{Collected, Driver, Pending, Requests};
 use crate::command::{Answer, CommandError};
 use crate::exchange::{About, Refusal, Responder};
 use crate::handshake::{DriverEvent, Guard};
@@ -22,12 +22,36 @@ const COUNTER_VALID: Duration = Duration::from_secs(20);
 /// How long a driver collects REQUESTs when several riders may want it (P6.22).
 const COLLECT: Duration = Duration::from_millis(150);
 
-impl Driver {
+impl Requests {
     /// COUNTERs to this rider that still stand.
     pub(super) fn counters_to(&self, rider: &PublicKey) -> usize {
         self.counters.values().filter(|counter| counter.body().to == *rider).count()
     }
 
+    fn take_pending(&mut self, shared: &mut Shared, ride: RideId) -> Result<Pending, CommandError> {
+        let pending = self.pending.remove(&ride);
+        let pending = pending.ok_or_else(|| shared.wrong_state(ride, &[RideState::Requested]))?;
+        shared.timers.clear(Timer::Pending(ride));
+        Ok(pending)
+    }
+
+    /// The user does not drive this ride, whatever its rider's node asks.
+    pub(super) fn decline_for_good(&mut self, rider: PublicKey) {
+        self.declined.truncate(DECLINED_MAX - 1);
+        self.declined.push_front(rider);
+    }
+
+    /// The ride under which the user saw this REQUEST, or a new one.
+    pub(super) fn ride_for_request(&mut self, shared: &mut Shared, request: &StatementId) -> RideId {
+        let shown = self.pending.iter().find(|(_, pending)| pending.request.id() == *request);
+        let Some(ride) = shown.map(|(ride, _)| *ride) else { return shared.new_ride(Role::Driver) };
+        self.pending.remove(&ride);
+        shared.timers.clear(Timer::Pending(ride));
+        ride
+    }
+}
+
+impl Driver {
     /// P5.10: proposes another fare.
     pub(super) fn counter(
         &mut self,
@@ -42,19 +66,19 @@ impl Driver {
             to: rider,
             issued: now,
             request_id: request.id(),
-            n: u8::try_from(self.counters_to(&rider) + 1).unwrap_or(3).min(3),
+            n: u8::try_from(self.requests.counters_to(&rider) + 1).unwrap_or(3).min(3),
             fare,
             eta: shared.eta(cell, request.body().pickup_cell),
             valid: COUNTER_VALID,
             ext: Extensions::NONE,
         };
-        let counter = shared.sign(&self.signer, body);
+        let counter = shared.sign(&self.shift.signer, body);
         let frame = Frame::statement(counter.bytes());
         let limits = &shared.config.limits;
         shared.exchanges.replies.put(now, request.id(), frame.encode(), limits);
-        self.counters.retain(|_, counter| now <= counter.body().issued + counter.body().valid);
-        if self.counters.len() < limits.sticky_answers {
-            self.counters.insert(counter.id(), counter);
+        self.requests.counters.retain(|_, counter| now <= counter.body().issued + counter.body().valid);
+        if self.requests.counters.len() < limits.sticky_answers {
+            self.requests.counters.insert(counter.id(), counter);
         }
         if let Some(peer) = to.peer {
             shared.send(to, peer, Vec::new(), frame, About::Once);
@@ -71,7 +95,7 @@ impl Driver {
     ) {
         let (rider, about, slot) = (*request.signer(), request.id(), Some(self.lane.slot));
         let refusal = Refusal { to: rider, about, reason, slot, retry: Duration::ZERO };
-        shared.reject(to, &self.signer, &refusal);
+        shared.reject(to, &self.shift.signer, &refusal);
     }
 
     /// P5.9: a human decides.
@@ -82,7 +106,7 @@ impl Driver {
         request: Verified<Request>,
         plan: &Plan,
     ) {
-        if self.pending.len() >= shared.config.limits.pending_asks {
+        if self.requests.pending.len() >= shared.config.limits.pending_asks {
             return self.turn_down(shared, to, &request, RejectReason::Busy);
         }
         let Some(peer) = to.peer else { return };
@@ -93,7 +117,7 @@ impl Driver {
         }
         let until = shared.now + ttl;
         let wanted = self.what_is_wanted(shared, request.body(), plan, until);
-        self.pending.insert(ride, Pending { request, peer, wanted });
+        self.requests.pending.insert(ride, Pending { request, peer, wanted });
         shared.timers.set(Timer::Pending(ride), until);
         shared.notify(Event::Asked { ride, wanted });
         to.answer(Frame::new(FrameContent::Wait { ms: ttl.as_millis() }));
@@ -125,16 +149,9 @@ impl Driver {
     }
 
     pub(super) fn on_pending_overdue(&mut self, shared: &mut Shared, ride: RideId) {
-        if self.pending.remove(&ride).is_some() {
+        if self.requests.pending.remove(&ride).is_some() {
             shared.set_ride(ride, RideState::Expired, Some("no answer in time"));
         }
-    }
-
-    fn take_pending(&mut self, shared: &mut Shared, ride: RideId) -> Result<Pending, CommandError> {
-        let pending = self.pending.remove(&ride);
-        let pending = pending.ok_or_else(|| shared.wrong_state(ride, &[RideState::Requested]))?;
-        shared.timers.clear(Timer::Pending(ride));
-        Ok(pending)
     }
 
     /// The user agrees to a REQUEST that waits (P5.9).
@@ -154,7 +171,7 @@ impl Driver {
             }
             return Err(CommandError::Busy(live.unwrap_or(ride)));
         }
-        let pending = self.pending.get(&ride);
+        let pending = self.requests.pending.get(&ride);
         let pending = pending.ok_or_else(|| shared.wrong_state(ride, &[RideState::Requested]))?;
         let (request, peer) = (pending.request.clone(), pending.peer);
         let mut to = Responder::toward(peer, *request.signer());
@@ -162,15 +179,9 @@ impl Driver {
             self.bind(shared, &mut to, &request, plan);
             return Ok(Answer::Ride(ride));
         }
-        self.take_pending(shared, ride)?;
+        self.requests.take_pending(shared, ride)?;
         shared.set_ride(ride, RideState::Expired, Some("the request no longer fits the offer"));
         Err(shared.wrong_state(ride, &[RideState::Requested]))
-    }
-
-    /// The user does not drive this ride, whatever its rider's node asks.
-    pub(super) fn decline_for_good(&mut self, rider: PublicKey) {
-        self.declined.truncate(DECLINED_MAX - 1);
-        self.declined.push_front(rider);
     }
 
     /// The user does not agree.
@@ -179,8 +190,8 @@ impl Driver {
         shared: &mut Shared,
         ride: RideId,
     ) -> Result<Answer, CommandError> {
-        let Pending { request, peer, .. } = self.take_pending(shared, ride)?;
-        self.decline_for_good(*request.signer());
+        let Pending { request, peer, .. } = self.requests.take_pending(shared, ride)?;
+        self.requests.decline_for_good(*request.signer());
         let mut to = Responder::toward(peer, *request.signer());
         self.turn_down(shared, &mut to, &request, RejectReason::Policy);
         shared.set_ride(ride, RideState::Declined, None);
@@ -195,7 +206,7 @@ impl Driver {
         fare: Amount,
     ) -> Result<Answer, CommandError> {
         // A rider's node never takes more than the signed tariff by itself (P5.10).
-        if let Some(by_tariff) = self.pending.get(&ride).map(|pending| pending.wanted.by_tariff)
+        if let Some(by_tariff) = self.requests.pending.get(&ride).map(|pending| pending.wanted.by_tariff)
             && fare > by_tariff
         {
             return Err(CommandError::BadValue {
@@ -204,7 +215,7 @@ impl Driver {
                 expected: "at most what your tariff says; to ask more, change the prices of your offer",
             });
         }
-        let Pending { request, peer, .. } = self.take_pending(shared, ride)?;
+        let Pending { request, peer, .. } = self.requests.take_pending(shared, ride)?;
         let mut to = Responder::toward(peer, *request.signer());
         self.counter(shared, &mut to, &request, fare);
         shared.set_ride(ride, RideState::Declined, Some("another fare was proposed"));
@@ -214,16 +225,16 @@ impl Driver {
     /// P6.22: waits a little for other REQUESTs.
     pub(super) fn collect(&mut self, shared: &mut Shared, to: &mut Responder, request: Verified<Request>) {
         let Some(peer) = to.peer else { return };
-        if self.collected.len() >= shared.config.limits.pending_asks.max(16) {
+        if self.requests.collected.len() >= shared.config.limits.pending_asks.max(16) {
             return to.refuse(RejectReason::Busy);
         }
-        self.collected.push(Collected { exchange: to.defer(), peer, request });
+        self.requests.collected.push(Collected { exchange: to.defer(), peer, request });
         shared.timers.set_by(Timer::Collect, shared.now + COLLECT);
     }
 
     /// Answers the REQUEST that is worth most first; the table refuses the others.
     pub(super) fn on_collected(&mut self, shared: &mut Shared) {
-        let collected = std::mem::take(&mut self.collected);
+        let collected = std::mem::take(&mut self.requests.collected);
         // Equal worth: by the number of the request, which no rider chooses freely.
         let mut ranked: Vec<(i64, Collected)> = collected
             .into_iter()
@@ -242,7 +253,7 @@ impl Driver {
                 Ok(plan) => self.bind(shared, &mut to, &request, plan),
                 Err(guard) => {
                     let event = DriverEvent::Request { request: id, rider, guard, accept: id };
-                    self.apply(shared, &mut to, self.key, event);
+                    self.apply(shared, &mut to, self.shift.key, event);
                 }
             }
             shared.conclude(to);

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Amount, Currency, Duration, PublicKey, Resolution, Role, StatementId, Timestamp};
+use hailmesh_types::{Amount, Currency, Duration, PublicKey, Resolution, Role};
 use hailmesh_wire::{
     Accept, AcceptMode, Counter, DriverOffer, Extensions, FareKind, Frame, FrameContent, Kind, Opening,
     Outcome, Prev, Purpose, RejectReason, Request, RideState, Verified, agreement_id, commit, fare_limit,
@@ -10,10 +10,10 @@ use hailmesh_wire::{
 };
 
 use super::Driver;
+use super::invite::is_near;
 use crate::exchange::Responder;
 use crate::handshake::{DriverEvent, DriverWrite, Guard};
-use crate::input::Origin;
-use crate::journal::{Bound, Record, RideId, SecretPurpose};
+use crate::journal::{Bound, Record, SecretPurpose};
 use crate::matching::{StraightLine, TravelTime, least_ride_time, may_offer};
 use crate::ride::Agreement;
 use crate::ride::agreement::opening_bytes;
@@ -23,16 +23,6 @@ use crate::trust::certificates::Level;
 
 /// How much later than the estimate a pickup may be: half of it, and at least this.
 const PICKUP_SLACK: Duration = Duration::from_secs(180);
-/// Lapses remembered; more than this many in ten minutes change nothing further.
-const LAPSES_MAX: usize = 1_024;
-
-/// A hold that has lapsed (P20).
-pub(super) struct Lapse {
-    at: Timestamp,
-    held_ms: u32,
-    identity: Option<PublicKey>,
-    credentialed: bool,
-}
 
 /// The terms of an ACCEPT, if the driver agrees.
 pub(super) struct Plan {
@@ -52,24 +42,21 @@ impl Plan {
     }
 }
 
-impl Shared {
-    /// P16.5: the least level of riders that a driver serves; L0 without issuers.
-    pub(super) fn rider_level(&self) -> Level {
-        if self.config.issuers.is_empty() { Level::L0 } else { self.config.rider_level }
-    }
+/// P16.5: the least level of riders that a driver serves; L0 without issuers.
+pub(super) fn rider_level(shared: &Shared) -> Level {
+    if shared.config.issuers.is_empty() { Level::L0 } else { shared.config.rider_level }
+}
 
-    /// Whether an issuer may stand behind the rider. Without issuers, no certificate replaces the
-    /// work (P20.1).
-    fn may_be_vouched(&self, request: &Request) -> bool {
-        request.cert_id.is_some() && !self.config.issuers.is_empty()
-    }
+/// Whether an issuer may stand behind the rider. Without issuers, no certificate replaces the
+/// work (P20.1).
+fn may_be_vouched(shared: &Shared, request: &Request) -> bool {
+    request.cert_id.is_some() && !shared.config.issuers.is_empty()
+}
 
-    /// Whether a REQUEST shows the proof of work of its signer (P16.6).
-    fn has_worked(&self, request: &Request, signer: &PublicKey) -> bool {
-        let bits = self.config.pow_bits;
-        bits == 0
-            || request.pow.is_some_and(|pow| pow_ok(self.network, signer, 0, request.issued, &pow, bits))
-    }
+/// Whether a REQUEST shows the proof of work of its signer (P16.6).
+fn has_worked(shared: &Shared, request: &Request, signer: &PublicKey) -> bool {
+    let bits = shared.config.pow_bits;
+    bits == 0 || request.pow.is_some_and(|pow| pow_ok(shared.network, signer, 0, request.issued, &pow, bits))
 }
 
 impl Driver {
@@ -82,20 +69,13 @@ impl Driver {
         request: &Request,
         signer: &PublicKey,
     ) -> Result<(), RejectReason> {
-        if shared.may_be_vouched(request) {
+        if may_be_vouched(shared, request) {
             return Ok(());
         }
-        if !shared.has_worked(request, signer) {
+        if !has_worked(shared, request, signer) {
             return Err(RejectReason::Credential);
         }
-        if self.allows_origin(shared, from) { Ok(()) } else { Err(RejectReason::Rate) }
-    }
-
-    fn allows_origin(&mut self, shared: &Shared, from: &Responder) -> bool {
-        match shared.origin(from.peer) {
-            None | Some(Origin::Loopback) => true,
-            Some(origin) => self.by_origin.take(&origin, shared.now),
-        }
+        if self.abuse.allows_origin(shared, from) { Ok(()) } else { Err(RejectReason::Rate) }
     }
 
     /// Answers a REQUEST with a valid signature.
@@ -104,16 +84,16 @@ impl Driver {
         let refused = |guard| DriverEvent::Request { request: id, rider, guard, accept: id };
         // The driver is bound, or knows this REQUEST: the table has the answer without any check.
         let known = !self.is_free() || self.lane.past.values().any(|past| past.held.request == id);
-        if self.key != key || known {
+        if self.shift.key != key || known {
             return self.apply(shared, to, key, refused(Guard::Refuse(RejectReason::Unknown)));
         }
         // One of each rider is collected: otherwise one could keep the others out.
-        let is_collected = self.collected.iter().any(|one| one.request.signer() == &rider);
-        if is_collected || self.pending.values().any(|pending| pending.request.id() == id) {
+        let is_collected = self.requests.collected.iter().any(|one| one.request.signer() == &rider);
+        if is_collected || self.requests.pending.values().any(|pending| pending.request.id() == id) {
             let ms = request.body().ttl.as_millis();
             return to.answer(Frame::new(FrameContent::Wait { ms }));
         }
-        if self.declined.contains(&rider) {
+        if self.requests.declined.contains(&rider) {
             return self.turn_down(shared, to, &request, RejectReason::Policy);
         }
         let plan = match self.plan(shared, &request) {
@@ -122,10 +102,11 @@ impl Driver {
             Err(guard) => return self.apply(shared, to, key, refused(guard)),
         };
         let is_allowed = match plan.identity {
-            Some(identity) => self.by_identity.take(&identity, shared.now),
+            Some(identity) => self.abuse.by_identity.take(&identity, shared.now),
             None => {
-                let is_refused = self.idled.is_refused(shared.now, || shared.origin(to.peer));
-                !is_refused && (!shared.may_be_vouched(request.body()) || self.allows_origin(shared, to))
+                let is_refused = self.abuse.hold_budget.is_refused(shared.now, || shared.origin(to.peer));
+                !is_refused
+                    && (!may_be_vouched(shared, request.body()) || self.abuse.allows_origin(shared, to))
             }
         };
         if !is_allowed {
@@ -148,7 +129,7 @@ impl Driver {
         if self.is_resting(shared) {
             return false;
         }
-        if self.invites.iter().filter(|invite| invite.until > shared.now).count() > 1 {
+        if self.requests.invites.iter().filter(|invite| invite.until > shared.now).count() > 1 {
             return true;
         }
         // The node listens to one topic of drivers, and to more of riders.
@@ -176,19 +157,19 @@ impl Driver {
         if shared.admission.is_banned(request.signer(), standing.identity.as_ref(), now) {
             return refuse(RejectReason::Policy);
         }
-        let is_vouched = standing.level.is_credentialed() || shared.has_worked(body, request.signer());
-        if standing.level < shared.rider_level() || !is_vouched {
+        let is_vouched = standing.level.is_credentialed() || has_worked(shared, body, request.signer());
+        if standing.level < rider_level(shared) || !is_vouched {
             return refuse(RejectReason::Credential);
         }
-        let hold = self.hold_for(shared, standing.level, standing.identity)?;
-        if self.cell().is_some_and(|here| !shared.is_near(here, body.pickup_cell)) {
+        let hold = self.abuse.hold_for(shared, standing.level, standing.identity)?;
+        if self.cell().is_some_and(|here| !is_near(shared, here, body.pickup_cell)) {
             return refuse(RejectReason::TooFar);
         }
         // P8.9: a signature outside the certificate's time proves nothing later.
-        if !self.online || now < self.from.max(self.quiet_until(shared)) || now >= self.until {
+        if !self.online || now < self.shift.from.max(self.quiet_until(shared)) || now >= self.shift.until {
             return refuse(RejectReason::Busy);
         }
-        let offer = match self.offers.honoured(&body.offer_id, now, &*shared.signatures) {
+        let offer = match self.offer.history.honoured(&body.offer_id, now, &*shared.signatures) {
             Ok(offer) => offer,
             Err(reason) => return refuse(reason),
         };
@@ -218,7 +199,7 @@ impl Driver {
         }
         let counter = match body.counter_id {
             None => None,
-            Some(id) => match self.counters.get(&id) {
+            Some(id) => match self.requests.counters.get(&id) {
                 Some(counter) if counter.body().to == *request.signer() => Some(counter.clone()),
                 _ => return refuse(RejectReason::Unknown),
             },
@@ -233,7 +214,8 @@ impl Driver {
         if counter.is_none() && ask.total > body.max_fare && !is_offer {
             let discount = u64::from(profile.map_or(0, |profile| profile.discount.min(1_000)));
             let least = ask.total.minor() - ask.total.minor() * discount / 1_000;
-            let more = self.counters_to(request.signer()) < usize::from(shared.config.limits.counters);
+            let more =
+                self.requests.counters_to(request.signer()) < usize::from(shared.config.limits.counters);
             return Err(if discount > 0 && body.max_fare.minor() >= least && more {
                 Guard::Counter
             } else {
@@ -249,60 +231,6 @@ impl Driver {
         }
     }
 
-    /// How long this rider may hold the lane, by the budgets of P20 and P20.1.
-    fn hold_for(
-        &self,
-        shared: &Shared,
-        level: Level,
-        identity: Option<PublicKey>,
-    ) -> Result<Duration, Guard> {
-        let limits = &shared.config.limits;
-        let span = u64::from(limits.lapse_span.as_millis());
-        let recent = || self.lapses.iter().filter(|lapse| shared.now.millis_since(lapse.at) <= span);
-        if let Some(identity) = identity {
-            let lapsed = recent().filter(|lapse| lapse.identity == Some(identity)).count();
-            if lapsed >= limits.lapsed_holds_per_identity as usize {
-                return Err(Guard::Refuse(RejectReason::Rate));
-            }
-        }
-        let separate = !shared.config.issuers.is_empty() && level < Level::L2;
-        if separate {
-            let used: u64 = recent().filter(|one| !one.credentialed).map(|one| u64::from(one.held_ms)).sum();
-            if used >= u64::from(limits.lapsed_uncredentialed.as_millis()) {
-                return Err(Guard::Refuse(RejectReason::Rate));
-            }
-        }
-        let used: u64 = recent().map(|lapse| u64::from(lapse.held_ms)).sum();
-        if used >= u64::from(limits.lapsed_all.as_millis()) && level < Level::L3 {
-            return Ok(limits.hold_short);
-        }
-        let timers = &shared.config.timers;
-        Ok(if separate { timers.hold_uncredentialed } else { timers.hold })
-    }
-
-    /// A hold has lapsed: it counts against the budgets of P20.
-    pub(super) fn note_lapse(&mut self, shared: &mut Shared, agreement: &Agreement) {
-        let request = &agreement.request;
-        let body = request.body();
-        let standing = shared.admission.verify_certificates(
-            shared.now,
-            request.signer(),
-            Role::Rider,
-            body.issued,
-            body.cert_id,
-            &body.certs,
-        );
-        self.lapses.push_back(Lapse {
-            at: shared.now,
-            held_ms: agreement.accept.body().hold.as_millis(),
-            identity: standing.as_ref().ok().and_then(|standing| standing.identity),
-            credentialed: standing.is_ok_and(|standing| standing.level >= Level::L2),
-        });
-        if self.lapses.len() > LAPSES_MAX {
-            self.lapses.pop_front();
-        }
-    }
-
     /// P6.1: signs the ACCEPT that uses up the open slot.
     pub(super) fn bind(
         &mut self,
@@ -313,7 +241,7 @@ impl Driver {
     ) {
         let Some(peer) = to.peer else { return };
         let mut plan = plan;
-        if plan.identity.is_none() && self.idled.is_known(shared.now, shared.origin(to.peer)) {
+        if plan.identity.is_none() && self.abuse.hold_budget.is_known(shared.now, shared.origin(to.peer)) {
             plan.hold = plan.hold.min(shared.config.limits.hold_short);
         }
         let Some((accept, vehicle)) = self.draft_accept(shared, request, &plan) else {
@@ -324,7 +252,7 @@ impl Driver {
         let step = self.lane.transition(event);
         let [DriverWrite::Bind { slot, .. }] = step.writes.as_slice() else { return };
         let slot = self.slot_ref(*slot);
-        let ride = self.ride_for_request(shared, &id);
+        let ride = self.requests.ride_for_request(shared, &id);
         let bound = Bound {
             slot,
             role: Role::Driver,
@@ -361,15 +289,6 @@ impl Driver {
         self.carry_out(shared, to, slot.key, &step.sends);
     }
 
-    /// The ride under which the user saw this REQUEST, or a new one.
-    fn ride_for_request(&mut self, shared: &mut Shared, request: &StatementId) -> RideId {
-        let shown = self.pending.iter().find(|(_, pending)| pending.request.id() == *request);
-        let Some(ride) = shown.map(|(ride, _)| *ride) else { return shared.new_ride(Role::Driver) };
-        self.pending.remove(&ride);
-        shared.timers.clear(Timer::Pending(ride));
-        ride
-    }
-
     fn draft_accept(
         &self,
         shared: &mut Shared,
@@ -401,7 +320,7 @@ impl Driver {
             vehicle_commit: commit(Purpose::Vehicle, &vehicle),
             ext: Extensions::NONE,
         };
-        Some((shared.sign(&self.signer, body), vehicle))
+        Some((shared.sign(&self.shift.signer, body), vehicle))
     }
 
     /// P3.5: how the slot before `slot` ended. None if that is unknown, which only a damaged store
@@ -409,7 +328,7 @@ impl Driver {
     fn prev(&self, shared: &Shared, slot: u64) -> Option<Prev> {
         let Some(before) = slot.checked_sub(1) else {
             let lost = Prev { outcome: Outcome::KeyReplaced, ..Prev::FIRST };
-            return Some(if self.replaces_lost { lost } else { Prev::FIRST });
+            return Some(if self.shift.replaces_lost { lost } else { Prev::FIRST });
         };
         let past = self.lane.past.get(&before)?;
         let one = shared.agreements.get(&self.slot_ref(before));

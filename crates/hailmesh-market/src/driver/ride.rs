@@ -107,7 +107,7 @@ impl Driver {
             code,
             ext: Extensions::NONE,
         };
-        let ask = shared.sign(&self.signer, body);
+        let ask = shared.sign(&self.shift.signer, body);
         let frame = Frame::statement(ask.bytes());
         shared.send(&mut Responder::none(), peer, addrs, frame, About::Board(slot));
         Ok(Answer::Ride(ride))
@@ -123,7 +123,7 @@ impl Driver {
         shared.take_openings(slot, answer);
         if !self.end_if_misstated(shared) && !secret.is_some_and(|secret| self.boarded(shared, slot, secret))
         {
-            shared.boarding_refused(slot, "the rider's node did not give the secret");
+            boarding_refused(shared, slot, "the rider's node did not give the secret");
         }
     }
 
@@ -143,7 +143,7 @@ impl Driver {
                     2 => "wrong code: 2 tries are left",
                     _ => "wrong code",
                 };
-                shared.boarding_refused(slot, reason);
+                boarding_refused(shared, slot, reason);
             }
             _ => from.nothing(),
         }
@@ -265,7 +265,7 @@ impl Driver {
         match shared.slot_to_cancel(ride)? {
             Some(slot) => {
                 let rider = shared.agreements.get(&slot).map(Agreement::counterparty);
-                rider.into_iter().for_each(|rider| self.decline_for_good(rider));
+                rider.into_iter().for_each(|rider| self.requests.decline_for_good(rider));
                 self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::Cancel);
                 Ok(Answer::Ride(ride))
             }
@@ -321,11 +321,10 @@ impl Driver {
     }
 }
 
-impl Shared {
-    pub(crate) fn boarding_refused(&mut self, slot: SlotRef, reason: &'static str) {
-        if let Some(ride) = self.agreements.get(&slot).map(|one| one.bound.ride) {
-            self.notify(Event::BoardingRefused { ride, reason });
-        }
+/// Tells the user why the boarding code was not taken.
+pub(crate) fn boarding_refused(shared: &mut Shared, slot: SlotRef, reason: &'static str) {
+    if let Some(ride) = shared.agreements.get(&slot).map(|one| one.bound.ride) {
+        shared.notify(Event::BoardingRefused { ride, reason });
     }
 }
 

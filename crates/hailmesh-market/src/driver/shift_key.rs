@@ -46,81 +46,37 @@ impl Shifts {
     }
 }
 
-impl Driver {
-    /// The driver of a new journal, with its first shift key. If an older journal was lost, the key
-    /// replaces all keys in it. Otherwise their certificates would be evidence against their owner
-    /// (E7).
-    pub(crate) fn first(shared: &mut Shared, shifts: Shifts, lost: bool) -> Self {
-        let driver = Self::certified(shared, shifts, None, lost);
-        shared.persist([Record::Key(driver.record(shared.now))]);
-        driver.take_over(shared);
-        driver
-    }
+/// The shift key that the driver signs with, and its certificate.
+pub(crate) struct Shift {
+    pub(super) signer: Signer,
+    pub(crate) key: PublicKey,
+    pub(crate) cert: Option<Verified<ShiftCert>>,
+    /// The window of the certificate.
+    pub(super) from: Timestamp,
+    pub(super) until: Timestamp,
+    /// Whether the certificate replaces all keys of a lost journal.
+    pub(super) replaces_lost: bool,
+    /// When the shift keys of this journal were certified.
+    windows: Shifts,
+}
 
-    /// The driver of an existing journal, with the key that it used last.
-    pub(crate) fn restore(shared: &Shared, shifts: Shifts, key: &KeyRecord, seq: u64) -> Self {
-        let signer = Arc::new(SigningKey::from_bytes(&key.secret.0));
-        let window = (key.created, key.until);
-        let mut driver = Self::new(signer, window, shifts, &shared.config.limits, shared.hash_key);
-        driver.replaces_lost = key.replaces_lost;
+impl Shift {
+    /// A shift key of the journal.
+    fn restore(shared: &Shared, windows: Shifts, record: &KeyRecord) -> Self {
+        let signer = Arc::new(SigningKey::from_bytes(&record.secret.0));
         let read = |cert: &Arc<[u8]>| Verified::from_own_journal(Arc::clone(cert), &*shared.signatures).ok();
-        driver.cert = key.cert.as_ref().and_then(read);
-        driver.lane = lane_of_agreements(shared, &key.key);
-        (driver.seq, driver.seq_limit) = (seq, seq);
-        for one in shared.agreements.values().filter(|one| one.role() == Role::Driver) {
-            let of = one.slot().key;
-            if of == driver.key {
-                driver.offers.push(one.offer.clone(), Timestamp::MIN);
-            } else {
-                driver.retired.entry(of).or_insert_with(|| lane_of_agreements(shared, &of));
-            }
+        Self {
+            key: PublicKey::from(signer.verifying_key()),
+            signer,
+            cert: record.cert.as_ref().and_then(read),
+            from: record.created,
+            until: record.until,
+            replaces_lost: record.replaces_lost,
+            windows,
         }
-        driver
     }
 
-    /// The node starts: makes sure that the key can be used.
-    pub(crate) fn start(&mut self, shared: &mut Shared, keys: &Keys) {
-        if keys.lost {
-            self.replace_key(shared, true);
-        } else if keys.new_host {
-            // The key was in use before. A copy of this home may still use it.
-            shared.quiet_until = shared.now + shared.config.timers.offer_refresh.saturating_mul(2);
-        } else if !self.is_usable(shared.now) && self.is_free() {
-            self.replace_key(shared, false);
-        }
-        self.arm_rotation(shared);
-    }
-
-    /// From now on the node signs with this driver's key, and peers reach it by that key.
-    pub(crate) fn take_over(&self, shared: &mut Shared) {
-        for key in self.retired.keys() {
-            shared.keys.retire(*key);
-        }
-        shared.keys.add(self.key, &self.signer);
-        shared.keys.transport = self.key.to_peer_key();
-    }
-
-    pub(crate) fn arm_rotation(&self, shared: &mut Shared) {
-        let now = shared.now;
-        let due = if self.is_usable(now) { self.rotate_at() } else { now };
-        shared.timers.set(Timer::Rotate, due.max(now + ROTATE_RETRY));
-    }
-
-    /// When to replace the shift key: before its end, or exactly at its end if another key begins
-    /// there.
-    fn rotate_at(&self) -> Timestamp {
-        let cut = self.shifts.known.iter().any(|(from, _)| *from == self.until);
-        if cut { self.until } else { self.until - ROTATE_BEFORE }
-    }
-
-    /// Whether the shift key can stay in use: it has enough life left, and its certificate has
-    /// begun. If the clock was ahead at the start, no peer takes the certificate yet, and it covers
-    /// nothing that is signed now (P8.9).
-    fn is_usable(&self, now: Timestamp) -> bool {
-        now < self.rotate_at() && self.from <= now + AHEAD
-    }
-
-    /// A driver with a new shift key in place of `old`, certified by this node's identity (P16.2).
+    /// A new shift key in place of `old`, certified by this node's identity (P16.2).
     /// The certificate must not overlap with one that it does not replace (P16.7). After a wrong clock
     /// there may be others than `old`: if one of them begins later, the new one ends there; if one
     /// is still valid, the new one replaces them all, as if they were lost.
@@ -146,12 +102,12 @@ impl Driver {
         };
         shifts.known.retain(|(_, end)| *end > now);
         shifts.known.push((now, until));
-        let mut driver = Self::new(signer, (now, until), shifts, &shared.config.limits, shared.hash_key);
-        driver.replaces_lost = replaces.as_ref().is_some_and(|one| one.how == Replacement::Lost);
+        let replaces_lost = replaces.as_ref().is_some_and(|one| one.how == Replacement::Lost);
+        let key = PublicKey::from(signer.verifying_key());
         let body = ShiftCert {
             serial: u64::from_le_bytes(shared.random()),
             issued: now,
-            subject: driver.key,
+            subject: key,
             role: Role::Driver,
             from: now,
             until,
@@ -159,8 +115,22 @@ impl Driver {
             replaces,
             ext: Extensions::NONE,
         };
-        driver.cert = Some(shared.sign(&shared.keys.identity, body));
-        driver
+        let cert = Some(shared.sign(&shared.keys.identity, body));
+        Self { signer, key, cert, from: now, until, replaces_lost, windows: shifts }
+    }
+
+    /// When to replace the shift key: before its end, or exactly at its end if another key begins
+    /// there.
+    fn rotate_at(&self) -> Timestamp {
+        let cut = self.windows.known.iter().any(|(from, _)| *from == self.until);
+        if cut { self.until } else { self.until - ROTATE_BEFORE }
+    }
+
+    /// Whether the shift key can stay in use: it has enough life left, and its certificate has
+    /// begun. If the clock was ahead at the start, no peer takes the certificate yet, and it covers
+    /// nothing that is signed now (P8.9).
+    fn is_usable(&self, now: Timestamp) -> bool {
+        now < self.rotate_at() && self.from <= now + AHEAD
     }
 
     fn record(&self, now: Timestamp) -> KeyRecord {
@@ -174,35 +144,94 @@ impl Driver {
             replaces_lost: self.replaces_lost,
         }
     }
+}
+
+impl Driver {
+    /// The driver of a new journal, with its first shift key. If an older journal was lost, the key
+    /// replaces all keys in it. Otherwise their certificates would be evidence against their owner
+    /// (E7).
+    pub(crate) fn first(shared: &mut Shared, shifts: Shifts, lost: bool) -> Self {
+        let shift = Shift::certified(shared, shifts, None, lost);
+        let driver = Self::new(shift, &shared.config.limits, shared.hash_key);
+        shared.persist([Record::Key(driver.shift.record(shared.now))]);
+        driver.take_over(shared);
+        driver
+    }
+
+    /// The driver of an existing journal, with the key that it used last.
+    pub(crate) fn restore(shared: &Shared, shifts: Shifts, key: &KeyRecord, seq: u64) -> Self {
+        let shift = Shift::restore(shared, shifts, key);
+        let mut driver = Self::new(shift, &shared.config.limits, shared.hash_key);
+        driver.lane = lane_of_agreements(shared, &key.key);
+        (driver.offer.seq, driver.offer.seq_limit) = (seq, seq);
+        for one in shared.agreements.values().filter(|one| one.role() == Role::Driver) {
+            let of = one.slot().key;
+            if of == driver.shift.key {
+                driver.offer.history.push(one.offer.clone(), Timestamp::MIN);
+            } else {
+                driver.retired.entry(of).or_insert_with(|| lane_of_agreements(shared, &of));
+            }
+        }
+        driver
+    }
+
+    /// The node starts: makes sure that the key can be used.
+    pub(crate) fn start(&mut self, shared: &mut Shared, keys: &Keys) {
+        if keys.lost {
+            self.replace_key(shared, true);
+        } else if keys.new_host {
+            // The key was in use before. A copy of this home may still use it.
+            shared.quiet_until = shared.now + shared.config.timers.offer_refresh.saturating_mul(2);
+        } else if !self.shift.is_usable(shared.now) && self.is_free() {
+            self.replace_key(shared, false);
+        }
+        self.arm_rotation(shared);
+    }
+
+    /// From now on the node signs with this driver's key, and peers reach it by that key.
+    pub(crate) fn take_over(&self, shared: &mut Shared) {
+        for key in self.retired.keys() {
+            shared.keys.retire(*key);
+        }
+        shared.keys.add(self.shift.key, &self.shift.signer);
+        shared.keys.transport = self.shift.key.to_peer_key();
+    }
+
+    pub(crate) fn arm_rotation(&self, shared: &mut Shared) {
+        let now = shared.now;
+        let due = if self.shift.is_usable(now) { self.shift.rotate_at() } else { now };
+        shared.timers.set(Timer::Rotate, due.max(now + ROTATE_RETRY));
+    }
 
     /// P16.3: replaces the shift key. The node still answers for what continues under the old one.
     fn replace_key(&mut self, shared: &mut Shared, lost: bool) {
-        let shifts = std::mem::take(&mut self.shifts);
-        let mut new = Self::certified(shared, shifts, Some(self), lost);
+        let shifts = std::mem::take(&mut self.shift.windows);
+        let shift = Shift::certified(shared, shifts, Some(&self.shift), lost);
+        let mut new = Self::new(shift, &shared.config.limits, shared.hash_key);
         new.profile = self.profile.take();
         new.online = self.online;
         new.offline_since = self.offline_since;
         new.free_since = self.free_since;
-        new.wishes = self.wishes;
+        new.demand = self.demand;
         new.position = self.position.take();
         new.retired = std::mem::take(&mut self.retired);
-        shared.book.unpin(&self.key);
+        shared.book.unpin(&self.shift.key);
         let mut records = if lost { shared.give_up_live() } else { Vec::new() };
         // As the agreements show it now: nothing under the old key is live any more.
-        new.retired.insert(self.key, lane_of_agreements(shared, &self.key));
-        records.push(Record::Key(new.record(shared.now)));
-        records.push(Record::KeyErased { key: self.key });
+        new.retired.insert(self.shift.key, lane_of_agreements(shared, &self.shift.key));
+        records.push(Record::Key(new.shift.record(shared.now)));
+        records.push(Record::KeyErased { key: self.shift.key });
         shared.persist(records);
         *self = new;
         self.take_over(shared);
-        shared.notify(Event::KeyReplaced { key: self.key });
+        shared.notify(Event::KeyReplaced { key: self.shift.key });
         self.arm_rotation(shared);
         self.offer_changed(shared);
     }
 
     /// The shift key nears its end: planned replacement happens only in FREE (P16.3).
     pub(super) fn rotate_key(&mut self, shared: &mut Shared) {
-        if !self.is_free() || !self.pending.is_empty() || shared.halted == Some(Halt::Shutdown) {
+        if !self.is_free() || !self.requests.pending.is_empty() || shared.halted == Some(Halt::Shutdown) {
             return shared.timers.set(Timer::Rotate, shared.now + ROTATE_RETRY);
         }
         // The old offer goes first, so that riders do not ask a key that is gone.
@@ -215,8 +244,8 @@ impl Driver {
     /// new key, which admits what was live under the old.
     pub(crate) fn check_own_offer(&mut self, shared: &mut Shared, seq: u64, slot: u64) {
         let open = self.lane.slot + u64::from(!self.is_free());
-        if seq > self.seq || slot > open {
-            shared.notify(Event::Cloned { key: self.key });
+        if seq > self.offer.seq || slot > open {
+            shared.notify(Event::Cloned { key: self.shift.key });
             self.replace_key(shared, true);
         }
     }

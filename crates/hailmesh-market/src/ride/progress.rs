@@ -1,7 +1,5 @@
 //! Statements about an agreement: signed, stored, and sent until they arrive.
 
-use std::sync::Arc;
-
 use hailmesh_types::{AgreementId, PeerKey, Role, StatementId, Text, Timestamp};
 use hailmesh_wire::{Body, Dispute, Extensions, Kind, Rating, RejectReason, RideState, Verified};
 
@@ -33,23 +31,6 @@ impl Shared {
         self.persist(records);
         self.send_stored(&mut Responder::none(), slot, statement.id());
         Some(statement)
-    }
-
-    /// Puts a statement of ours into the outbox and gives its record. It is first sent at `due`.
-    pub(crate) fn queue(
-        &mut self,
-        slot: SlotRef,
-        kind: Kind,
-        statement: StatementId,
-        bytes: &Arc<[u8]>,
-        due: Timestamp,
-    ) -> Option<Record> {
-        let one = self.agreements.get(&slot)?;
-        let (to, peer) = (one.counterparty(), one.peer());
-        let periods = self.config.timers;
-        self.outbox.put(slot, statement, kind, peer, Arc::clone(bytes), due, &periods);
-        self.arm_outbox();
-        Some(Record::OutboxPut { slot, statement, to, peer, bytes: Arc::clone(bytes), at: due })
     }
 
     /// The ride is in another phase, which neither binds nor frees a slot.

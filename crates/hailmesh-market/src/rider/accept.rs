@@ -1,19 +1,19 @@
-//! From an ACCEPT to the end of a slot on the rider's side (P7), and how transitions of the
-//! chain are carried out.
+//! From an ACCEPT to the end of a slot on the rider's side (P7).
 
-use hailmesh_types::{Duration, Money, PublicKey, Role, StatementId, Text};
+use hailmesh_types::{Money, Role, Tariff, Text};
 use hailmesh_wire::{
-    Accept, Ack, Attachment, Confirm, ContactCard, Cosign, DropPlace, EndReason, Extensions, Frame, Kind,
-    Opening, Outcome, PickupPlace, Prev, Purpose, RejectReason, Release, RideState, Verified, Void,
-    agreement_id, board_hash, commit, fare_limit, tariff_hash, tariff_of,
+    Accept, Ack, Attachment, Confirm, ContactCard, DropPlace, EndReason, Extensions, Kind, Opening, Outcome,
+    PickupPlace, Prev, Purpose, RejectReason, RideState, Verified, Void, agreement_id, board_hash, commit,
+    fare_limit, tariff_hash, tariff_of,
 };
 
 use super::change::NEARER_COMES;
-use super::search::REFUSED;
+use super::choice::longest_drive;
+use super::search::Search;
 use super::{Asked, Rider};
 use crate::command::{Answer, CommandError};
-use crate::exchange::{About, Responder, outlives_end};
-use crate::handshake::{RiderEvent, RiderSend, RiderWrite};
+use crate::exchange::{About, Responder};
+use crate::handshake::{RiderEvent, RiderWrite};
 use crate::journal::{Bound, Record, RideId, SecretPurpose, SlotRef};
 use crate::matching::ETA_STEP;
 use crate::output::Event;
@@ -21,10 +21,6 @@ use crate::ride::agreement::opening_bytes;
 use crate::ride::{Agreement, EndingTerms, NoShowTerms};
 use crate::shared::Shared;
 use crate::timers::Timer;
-
-/// Two drivers learned where the rider waits, and did not come.
-const LEFT_TWICE: &str = "two drivers have cancelled after they learned where you wait; if that worries you, wait \
-                          somewhere else and ask for a ride from there";
 
 /// What a CONFIRM needs before it is sent.
 struct Draft {
@@ -36,63 +32,18 @@ struct Draft {
     code: String,
 }
 
-impl Rider {
-    /// An ACCEPT that is addressed to one of our ride keys (P7.2, P7.3, P7.7, P7.8).
-    pub(crate) fn on_accept(&mut self, shared: &mut Shared, to: &mut Responder, accept: &Verified<Accept>) {
-        let body = accept.body();
-        let driver = *accept.signer();
-        let asked = self.take_ask(shared, &body.to, &body.request_id, &driver);
-        // A late ACCEPT is not taken, but it is still an answer.
-        let late = if asked.is_none() { self.asked_lately(&body.request_id, &driver) } else { None };
-        let behind = asked.as_ref().or(late.as_ref());
-        let found = shared.witness.observe_accept(
-            shared.now,
-            accept,
-            behind.map(|asked| &asked.offer.offer),
-            behind.map(|asked| &asked.request),
-            behind.and_then(|asked| asked.counter.as_ref()),
-        );
-        shared.accuse(found);
-        self.take_accept(shared, to, asked.as_ref(), accept);
-        if asked.is_some() {
-            self.continue_search(shared);
-        }
-    }
-
-    /// Takes an ACCEPT if it is valid and no other is taken yet; otherwise declines it.
-    fn take_accept(
+impl Search {
+    /// The ride is firm on these terms. Returns those of the car before, if there was one.
+    fn note_firm(
         &mut self,
         shared: &mut Shared,
-        to: &mut Responder,
-        asked: Option<&Asked>,
-        accept: &Verified<Accept>,
-    ) {
-        let (driver, key, id) = (*accept.signer(), accept.body().to, accept.id());
-        let verdict = match asked {
-            Some(asked) => self.check_accept(shared, asked, accept),
-            None => Err("not asked"),
-        };
-        // P7.23: while another ACCEPT is taken, the rider does not even draft a CONFIRM.
-        let draft = match (&verdict, asked) {
-            (Ok(()), Some(asked)) if self.is_shopping() || self.is_better(shared, accept) => {
-                self.draft_confirm(shared, asked, accept)
-            }
-            _ => None,
-        };
-        let Some(chain) = self.chains.get_mut(&key) else { return to.refuse(RejectReason::Unknown) };
-        let confirm = draft.as_ref().map_or(id, |draft| draft.confirm.id());
-        let event = RiderEvent::Accept { accept: id, driver, chosen: draft.is_some(), confirm };
-        let step = chain.chain.transition(event);
-        let slot = SlotRef { key, lane: 0, slot: chain.chain.slot };
-        if let ([left @ .., RiderWrite::Bind { .. }], Some(draft), Some(asked)) =
-            (step.writes.as_slice(), draft, asked)
-        {
-            let records = if left.is_empty() { Vec::new() } else { self.leave_for_nearer(shared) };
-            self.commit(shared, slot, asked, accept, draft, records);
-        } else if let (Err(why), Some(_)) = (&verdict, asked) {
-            self.note_answer(shared, &driver, why);
+        ride: RideId,
+        terms: Option<(Money, Tariff)>,
+    ) -> Option<(Money, Tariff)> {
+        if let (Some(since), Some(entry)) = (self.first_request, shared.rides.get_mut(&ride)) {
+            entry.settle_ms = Some(shared.now.millis_since(since));
         }
-        self.carry_out(shared, to, slot, &step.sends);
+        std::mem::replace(&mut self.agreed, terms)
     }
 
     /// P7.20. The error is the reason that the user sees.
@@ -129,16 +80,77 @@ impl Rider {
         if shared.admission.is_banned(accept.signer(), asked.offer.identity(), shared.now) {
             return Err("banned");
         }
-        let search = self.search.as_ref();
-        let most = search.map(|search| shared.longest_drive(shared.now, &search.wish, Some(search)));
+        let most = longest_drive(shared, shared.now, &self.wish, Some(self));
         // Times are rounded up on the wire, so the least possible time counts.
-        if most.is_some_and(|most| body.eta.saturating_sub(ETA_STEP) > most) {
+        if body.eta.saturating_sub(ETA_STEP) > most {
             return Err("a pickup too late");
         }
         Ok(())
     }
+}
 
-    fn draft_confirm(&self, shared: &mut Shared, asked: &Asked, accept: &Verified<Accept>) -> Option<Draft> {
+impl Rider {
+    /// An ACCEPT that is addressed to one of our ride keys (P7.2, P7.3, P7.7, P7.8).
+    pub(crate) fn on_accept(&mut self, shared: &mut Shared, to: &mut Responder, accept: &Verified<Accept>) {
+        let body = accept.body();
+        let driver = *accept.signer();
+        let search = self.search.as_mut();
+        let asked = search.and_then(|search| search.take_ask(shared, &body.to, &body.request_id, &driver));
+        // A late ACCEPT is not taken, but it is still an answer.
+        let late = if asked.is_none() { self.asked_lately(&body.request_id, &driver) } else { None };
+        let behind = asked.as_ref().or(late.as_ref());
+        let found = shared.witness.observe_accept(
+            shared.now,
+            accept,
+            behind.map(|asked| &asked.offer.offer),
+            behind.map(|asked| &asked.request),
+            behind.and_then(|asked| asked.counter.as_ref()),
+        );
+        shared.accuse(found);
+        self.take_accept(shared, to, asked.as_ref(), accept);
+        if asked.is_some() {
+            self.continue_search(shared);
+        }
+    }
+
+    /// Takes an ACCEPT if it is valid and no other is taken yet; otherwise declines it.
+    fn take_accept(
+        &mut self,
+        shared: &mut Shared,
+        to: &mut Responder,
+        asked: Option<&Asked>,
+        accept: &Verified<Accept>,
+    ) {
+        let (driver, key, id) = (*accept.signer(), accept.body().to, accept.id());
+        let open = self.search.as_ref().zip(asked);
+        let misfit = open.and_then(|(search, asked)| search.check_accept(shared, asked, accept).err());
+        // P7.23: while another ACCEPT is taken, the rider does not even draft a CONFIRM.
+        let draft = open
+            .filter(|_| misfit.is_none() && (self.is_shopping() || self.is_better(shared, accept)))
+            .and_then(|(search, asked)| self.draft_confirm(shared, search, asked, accept));
+        let Some(chain) = self.chains.get_mut(&key) else { return to.refuse(RejectReason::Unknown) };
+        let confirm = draft.as_ref().map_or(id, |draft| draft.confirm.id());
+        let event = RiderEvent::Accept { accept: id, driver, chosen: draft.is_some(), confirm };
+        let step = chain.chain.transition(event);
+        let slot = SlotRef { key, lane: 0, slot: chain.chain.slot };
+        if let ([left @ .., RiderWrite::Bind { .. }], Some(draft), Some(asked)) =
+            (step.writes.as_slice(), draft, asked)
+        {
+            let records = if left.is_empty() { Vec::new() } else { self.leave_for_nearer(shared) };
+            self.commit(shared, slot, asked, accept, draft, records);
+        } else if let (Some(why), Some(search)) = (misfit, self.search.as_mut()) {
+            search.note_misfit(shared.now, driver, why);
+        }
+        self.carry_out(shared, to, slot, &step.sends);
+    }
+
+    fn draft_confirm(
+        &self,
+        shared: &mut Shared,
+        search: &Search,
+        asked: &Asked,
+        accept: &Verified<Accept>,
+    ) -> Option<Draft> {
         let (pickup_salt, drop_salt, contact_salt) = (shared.random(), shared.random(), shared.random());
         let secret: [u8; 16] = shared.random();
         let fresh = u64::from_le_bytes(shared.random()) % 1_000_000;
@@ -150,7 +162,7 @@ impl Rider {
             |code| String::from_utf8_lossy(code.expose()).into_owned(),
         );
         let chain = self.chains.get(asked.request.signer())?;
-        let wish = &self.search.as_ref()?.wish;
+        let wish = &search.wish;
         let slot = chain.chain.next_slot();
         let before = match (chain.chain.binding(), slot.checked_sub(1)) {
             // P7.24: the same write ends the slot before.
@@ -314,11 +326,7 @@ impl Rider {
         shared.timers.clear(Timer::Doubt(slot));
         shared.timers.set(Timer::Status(slot), now + silence.half());
         shared.begin_sharing();
-        let before = self.search.as_mut().and_then(|search| std::mem::replace(&mut search.agreed, known));
-        let since = self.search.as_ref().and_then(|search| search.first_request);
-        if let (Some(since), Some(entry)) = (since, shared.rides.get_mut(&ride)) {
-            entry.settle_ms = Some(now.millis_since(since));
-        }
+        let before = self.search.as_mut().and_then(|search| search.note_firm(shared, ride, known));
         self.end_asking(shared);
         let news = before.map(|_| format!("another car comes, for {agreed}"));
         shared.set_ride(ride, RideState::Firm, news.as_deref());
@@ -356,216 +364,6 @@ impl Rider {
         let record = shared.note_theirs(slot, void);
         let terms = EndingTerms { ref_id: Some(void.id()), ..EndingTerms::default() };
         self.apply(shared, to, slot, RiderEvent::Void { accept, driver }, record, terms);
-    }
-
-    // ---- carrying out transitions ----
-
-    /// Applies an event to the chain of a slot and does what it asks for.
-    pub(super) fn apply(
-        &mut self,
-        shared: &mut Shared,
-        to: &mut Responder,
-        slot: SlotRef,
-        event: RiderEvent,
-        record: Option<Record>,
-        terms: EndingTerms,
-    ) {
-        let Some(chain) = self.chains.get_mut(&slot.key) else { return };
-        let was_firm = shared.agreements.get(&slot).is_some_and(|one| one.firm_at.is_some());
-        let step = chain.chain.transition(event);
-        let mut records: Vec<Record> = record.into_iter().collect();
-        let mut ended = None;
-        for write in &step.writes {
-            if let RiderWrite::End { slot: number, outcome } = *write {
-                let slot = SlotRef { slot: number, ..slot };
-                records.extend(self.end_slot(shared, slot, outcome, to.is_asked(), terms));
-                ended = Some((slot, outcome));
-            }
-        }
-        if !records.is_empty() {
-            shared.persist(records);
-        }
-        // P5.5: without a change, the stored end would be answered by the other side's
-        // stored end, and that by ours, for ever.
-        if !(to.is_answer() && step.writes.is_empty()) {
-            self.carry_out(shared, to, slot, &step.sends);
-        }
-        if let Some((slot, outcome)) = ended {
-            self.after_end(shared, slot, outcome, was_firm, terms.reason);
-        }
-    }
-
-    pub(super) fn end_slot(
-        &self,
-        shared: &mut Shared,
-        slot: SlotRef,
-        outcome: Outcome,
-        answered: bool,
-        terms: EndingTerms,
-    ) -> Vec<Record> {
-        let Some(chain) = self.chains.get(&slot.key) else { return Vec::new() };
-        let Some(one) = shared.agreements.get(&slot) else { return Vec::new() };
-        let (to, issued) = (one.counterparty(), shared.now);
-        let (kind, id, bytes) = match (outcome, one.complete.as_ref()) {
-            (Outcome::Completed, Some(complete)) => {
-                let body = Cosign {
-                    to,
-                    issued,
-                    agreement_id: one.bound.agreement,
-                    accept_id: one.bound.accept,
-                    complete_id: complete.id(),
-                    slot: slot.slot,
-                    total: complete.body().total,
-                    ext: Extensions::NONE,
-                };
-                let cosign = shared.sign(&chain.signer, body);
-                (Kind::Cosign, cosign.id(), cosign.bytes().clone())
-            }
-            _ => {
-                let body = Release {
-                    to,
-                    issued,
-                    accept_id: one.bound.accept,
-                    agreement_id: Some(one.bound.agreement),
-                    slot: Some(slot.slot),
-                    outcome,
-                    reason: terms.reason,
-                    fee: terms.fee,
-                    ref_id: terms.ref_id,
-                    ext: Extensions::NONE,
-                };
-                let release = shared.sign(&chain.signer, body);
-                (Kind::Release, release.id(), release.bytes().clone())
-            }
-        };
-        shared.outbox.done_where(&slot, |kind| !outlives_end(kind));
-        let mut records = Vec::new();
-        records
-            .extend(shared.agreements.get_mut(&slot).and_then(|one| one.note_bytes(kind, id, true, &bytes)));
-        // Also when it goes as an answer: one that is lost with this process could not be
-        // asked for again, since a rider that comes back has another transport identity.
-        let due = if answered { issued + shared.config.timers.outbox } else { issued };
-        records.extend(shared.queue(slot, kind, id, &bytes, due));
-        records.push(shared.close(slot, outcome, None));
-        records
-    }
-
-    /// Sends the stored statements that a transition asks for.
-    fn carry_out(&mut self, shared: &mut Shared, to: &mut Responder, slot: SlotRef, sends: &[RiderSend]) {
-        for send in sends {
-            let at = |number: u64| SlotRef { slot: number, ..slot };
-            match *send {
-                RiderSend::Confirm(number) => shared.send_last(to, at(number), Kind::Confirm),
-                RiderSend::End(number) => {
-                    let own_end = shared.agreements.get(&at(number)).and_then(Agreement::own_end);
-                    if let Some(id) = own_end.map(|stored| stored.id) {
-                        shared.send_stored(to, at(number), id);
-                    }
-                }
-                RiderSend::NoShow(number) => shared.send_last(to, at(number), Kind::NoShow),
-                RiderSend::Dispute(number) => shared.send_last(to, at(number), Kind::Dispute),
-                RiderSend::NotChosen(accept, driver) => self.turn_down(shared, to, slot, accept, driver),
-                RiderSend::WithdrawOffer => self.withdraw(shared),
-                RiderSend::Nothing => to.nothing(),
-            }
-        }
-    }
-
-    /// Declines an ACCEPT (P7.3, P7.7). The rider stores nothing: it declines a repeated ACCEPT
-    /// again.
-    fn turn_down(
-        &mut self,
-        shared: &mut Shared,
-        to: &mut Responder,
-        slot: SlotRef,
-        accept: StatementId,
-        driver: PublicKey,
-    ) {
-        let Some(chain) = self.chains.get(&slot.key) else { return };
-        if !self.unasked.take(shared.config.limits.unasked_releases, shared.now) {
-            return;
-        }
-        let body = Release {
-            to: driver,
-            issued: shared.now,
-            accept_id: accept,
-            agreement_id: None,
-            slot: None,
-            outcome: Outcome::NotChosen,
-            reason: EndReason::User,
-            fee: hailmesh_types::Amount::ZERO,
-            ref_id: None,
-            ext: Extensions::NONE,
-        };
-        let release = shared.sign(&chain.signer, body);
-        let addrs = shared.book.driver(&driver).map(|booked| booked.offer.body().addrs.clone());
-        let frame = Frame::statement(release.bytes());
-        shared.send(to, driver.to_peer_key(), addrs.unwrap_or_default(), frame, About::Once);
-    }
-
-    /// After its slot has ended, the ride is over, or the rider searches again.
-    fn after_end(
-        &mut self,
-        shared: &mut Shared,
-        slot: SlotRef,
-        outcome: Outcome,
-        was_firm: bool,
-        why: EndReason,
-    ) {
-        let Some(one) = shared.agreements.get(&slot) else { return };
-        let (ride, driver) = (one.bound.ride, one.counterparty());
-        // A rider who gets out early still owes a fixed fare, so the node signs the bill, and says so.
-        let on_board = one.boarded_at.map(|at| Duration::between(at, shared.now));
-        let early = on_board.filter(|span| outcome == Outcome::Completed && one.is_early(*span));
-        let theirs = shared.drivers_end(&slot);
-        let mut was_left = false;
-        if was_firm && outcome == Outcome::CounterpartyVoid && theirs == Some(Outcome::DriverCancelled) {
-            // The next one may only want to know where people wait: then the user decides.
-            was_left = self.experience.standings.left(shared.now, driver);
-            if self.experience.standings.leavers(shared.now) == 2 {
-                shared.notify(Event::Notice(LEFT_TWICE.to_owned()));
-            }
-        }
-        if let Some(search) = self.search.as_mut().filter(|_| was_left) {
-            search.deadline = shared.now + search.wish.patience;
-        }
-        let was_alone = was_firm && outcome == Outcome::RiderCancelled && why == EndReason::Unreachable;
-        if outcome == Outcome::NoAck || was_alone {
-            self.experience.standings.stayed_silent(shared.now, driver, REFUSED);
-            if let (Some(search), Some(booked)) = (self.search.as_mut(), shared.book.driver(&driver)) {
-                search.note_silent(booked, true);
-            }
-        }
-        let reason = match outcome {
-            Outcome::RiderCancelled if was_alone => {
-                Some("the driver's node has said nothing since it agreed")
-            }
-            Outcome::NoAck => Some("the driver did not acknowledge in time"),
-            Outcome::CounterpartyVoid => theirs.map(|theirs| match theirs {
-                Outcome::HoldLapsed => "the driver's hold had run out",
-                Outcome::DriverCancelled => "the driver cancelled",
-                Outcome::NoShowClaimed => "the driver says that you did not come",
-                Outcome::CompletedUnilateral => "the driver ended the ride alone",
-                _ => "the driver ended the agreement",
-            }),
-            _ => None,
-        };
-        let again = matches!(outcome, Outcome::NoAck | Outcome::CounterpartyVoid) && !was_firm;
-        if (again || was_alone || was_left) && self.search_again(shared, ride, Some(driver)) {
-            return shared.set_ride(ride, RideState::Requested, reason);
-        }
-        let shown = shared.shown(&slot, outcome);
-        // The view of a cancelled ride already says who cancelled, see `RideView::cancelled_by`.
-        let reason = reason.filter(|_| shown != RideState::Cancelled || was_alone);
-        self.drop_search(shared, ride);
-        shared.set_ride(ride, shown, reason);
-        if let Some(span) = early {
-            shared.notify(Event::Notice(format!(
-                "{}: completed {} s after you boarded; if you are not where you wanted to go, dispute the ride",
-                shared.name_of(ride),
-                span.as_millis() / 1_000
-            )));
-        }
     }
 
     /// P8.15: no car will come.

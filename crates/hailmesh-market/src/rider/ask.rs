@@ -7,7 +7,8 @@ use hailmesh_wire::{
 };
 
 use super::Rider;
-use super::search::REFUSED;
+use super::choice::estimate_trip;
+use super::search::{REFUSED, Search};
 use crate::book::BookedDriver;
 use crate::exchange::{About, Responder};
 use crate::matching::with_headroom;
@@ -75,6 +76,27 @@ impl Why {
     }
 }
 
+impl Search {
+    /// Takes out an open REQUEST of this key to this driver.
+    pub(super) fn take_ask(
+        &mut self,
+        shared: &mut Shared,
+        key: &PublicKey,
+        request: &StatementId,
+        driver: &PublicKey,
+    ) -> Option<Asked> {
+        self.asks.get(request).filter(|asked| self.key == *key && asked.is(request, driver))?;
+        self.close_ask(shared, request)
+    }
+
+    /// Takes out an open REQUEST and clears its timer.
+    fn close_ask(&mut self, shared: &mut Shared, request: &StatementId) -> Option<Asked> {
+        let asked = self.asks.remove(request)?;
+        shared.timers.clear(Timer::Ask(*request));
+        Some(asked)
+    }
+}
+
 impl Rider {
     /// Signs and sends one REQUEST.
     pub(super) fn ask(
@@ -94,7 +116,7 @@ impl Rider {
         let offer = driver.offer.body();
         let Some(terms) = offer.live.as_ref() else { return };
         let wish = &search.wish;
-        let (dist, ride_time) = shared.trip(wish);
+        let (dist, ride_time) = estimate_trip(shared, wish);
         let Ok(fare) = terms.tariff.fare(dist, ride_time, Duration::ZERO) else { return };
         // What this node will sign by itself in the end, waiting included (P9.4).
         let max_fare = wish.max_fare.map_or_else(|| with_headroom(fare.total), |most| most.amount);
@@ -144,20 +166,6 @@ impl Rider {
         shared.send(&mut Responder::none(), peer, addrs, frame, About::Request(id));
     }
 
-    /// Takes out an open REQUEST of this key to this driver.
-    pub(super) fn take_ask(
-        &mut self,
-        shared: &mut Shared,
-        key: &PublicKey,
-        request: &StatementId,
-        driver: &PublicKey,
-    ) -> Option<Asked> {
-        let search = self.search.as_mut().filter(|search| search.key == *key)?;
-        search.asks.get(request).filter(|asked| asked.is(request, driver))?;
-        shared.timers.clear(Timer::Ask(*request));
-        search.asks.remove(request)
-    }
-
     /// A REQUEST to this driver, open or not any more.
     pub(super) fn asked_lately(&self, request: &StatementId, driver: &PublicKey) -> Option<Asked> {
         self.lately.iter().find(|asked| asked.is(request, driver)).cloned()
@@ -197,8 +205,7 @@ impl Rider {
     /// nor a refusal.
     pub(crate) fn on_request_withheld(&mut self, shared: &mut Shared, request: StatementId) {
         let Some(search) = self.search.as_mut() else { return };
-        let Some(asked) = search.asks.remove(&request) else { return };
-        shared.timers.clear(Timer::Ask(request));
+        let Some(asked) = search.close_ask(shared, &request) else { return };
         shared.book.remove(asked.offer.key());
         if let Some(entry) = shared.rides.get_mut(&search.ride) {
             entry.asked = entry.asked.saturating_sub(1);
@@ -235,8 +242,7 @@ impl Rider {
         is_over: bool,
     ) {
         let Some(search) = self.search.as_mut() else { return };
-        let Some(asked) = search.asks.remove(request) else { return };
-        shared.timers.clear(Timer::Ask(*request));
+        let Some(asked) = search.close_ask(shared, request) else { return };
         let (driver, now) = (*asked.offer.key(), shared.now);
         let standings = &mut self.experience.standings;
         let pause = if why.is_silence() && !asked.waits {
@@ -250,13 +256,6 @@ impl Rider {
         let over = is_over.then(|| asked.offer.offer.body().seq);
         search.refuse(now, driver, why, pause, over);
         self.continue_search(shared);
-    }
-
-    /// An answer that does not fit counts as a refusal.
-    pub(super) fn note_answer(&mut self, shared: &Shared, driver: &PublicKey, why: &'static str) {
-        if let Some(search) = self.search.as_mut() {
-            search.refuse(shared.now, *driver, Why::Misfit(why), REFUSED, None);
-        }
     }
 
     /// A refusal (P7.4).
@@ -285,10 +284,11 @@ impl Rider {
         counter: Verified<Counter>,
     ) {
         let driver = *counter.signer();
-        let asked = self.take_ask(shared, &counter.body().to, &counter.body().request_id, &driver);
         from.nothing();
+        let Some(search) = self.search.as_mut() else { return };
+        let asked = search.take_ask(shared, &counter.body().to, &counter.body().request_id, &driver);
         let Some(asked) = asked else { return };
-        let limit = self.search.as_ref().and_then(|search| search.wish.max_fare);
+        let limit = search.wish.max_fare;
         let (fare, request) = (counter.body().fare, asked.request.body());
         let tariff = tariff_of(asked.offer.offer.body());
         // Never above the signed tariff: the REQUEST shows the driver how far the limit goes.
@@ -299,10 +299,10 @@ impl Rider {
         if agreeable && asked.counter.is_none() {
             return self.ask(shared, asked.offer, Some(counter), None);
         }
-        if let (Some(search), Some(tariff)) = (self.search.as_mut(), tariff) {
+        if let Some(tariff) = tariff {
             search.note_countered(Money { amount: fare, currency: tariff.currency });
         }
-        self.note_answer(shared, &driver, "another fare");
+        search.note_misfit(shared.now, driver, "another fare");
         self.continue_search(shared);
         self.stop_if_alone(shared);
     }
@@ -329,14 +329,14 @@ impl Rider {
             let judged = shared.admission.admit_direct(&mut shared.book, now, peer, &heard);
             self.on_news(shared, judged.news);
         }
-        let survey = self.rank_drivers(shared);
+        let Some(search) = self.search.as_ref() else { return };
+        let survey = search.rank_drivers(shared, &self.experience);
         let is_it = |booked: &BookedDriver| *booked.key() == driver && booked.offer.id() == body.offer_id;
         let Some(one) = survey.ranked.iter().find(|one| is_it(&one.booked)) else { return };
-        let Some(search) = self.search.as_ref() else { return };
         if one.due > now {
             shared.timers.set_by(Timer::Decide, one.due);
         } else if search.asks.len() < usize::from(shared.config.timers.hedge_max) {
-            self.note_choice(shared, one, &survey);
+            search.note_choice(shared, one, &survey);
             self.ask(shared, one.booked.clone(), None, Some(invite.id()));
         }
     }

@@ -21,6 +21,7 @@ use crate::shared::Shared;
 use crate::view::Doubt;
 
 use super::Rider;
+use super::ride::rider_slot;
 
 /// Greatest difference between two nodes that count the same wait, since each starts when it hears
 /// of it.
@@ -122,7 +123,7 @@ impl Rider {
         complete: &Verified<Complete>,
     ) {
         let body = complete.body();
-        let Some(slot) = shared.rider_slot(to, &body.agreement_id, complete.signer()) else { return };
+        let Some(slot) = rider_slot(shared, to, &body.agreement_id, complete.signer()) else { return };
         let most = usize::from(shared.config.limits.complete);
         let Some(one) = shared.agreements.get(&slot) else { return };
         let (accept, driver) = (one.bound.accept, *complete.signer());

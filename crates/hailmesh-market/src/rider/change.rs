@@ -9,7 +9,7 @@ use hailmesh_types::{Amount, Duration, Timestamp};
 use hailmesh_wire::{Accept, EndReason, Outcome, Verified};
 
 use super::Rider;
-use super::choice::{Ranked, rank};
+use super::choice::Ranked;
 use super::search::CHANGES_MAX;
 use crate::book::BookedDriver;
 use crate::journal::{Record, SlotRef};
@@ -67,7 +67,7 @@ impl Rider {
         let Some(agreed) = shared.agreements.get(&car.slot) else { return };
         let now = shared.now;
         let level = shared.book.driver(&agreed.counterparty()).map_or(Level::L0, |booked| booked.level);
-        let survey = rank(shared, &self.experience, now, &search.wish, Some(search));
+        let survey = search.rank_drivers(shared, &self.experience);
         let is_better = |one: &&Ranked| {
             let is_no_dearer = one.fare.is_some_and(|fare| {
                 fare.currency == agreed.bound.currency && fare.amount <= agreed.bound.fare

@@ -81,7 +81,6 @@ impl Ranked {
 }
 
 /// What a rider sees of the drivers around it.
-#[derive(Default)]
 pub(super) struct Survey {
     /// In the order in which the rider asks them.
     pub(super) ranked: Vec<Ranked>,
@@ -100,7 +99,7 @@ pub(crate) fn quotes(
     now: Timestamp,
     wish: &Wish,
 ) -> (Vec<Quote>, Explain) {
-    let (dist_m, ride_time) = shared.trip(wish);
+    let (dist_m, ride_time) = estimate_trip(shared, wish);
     let survey = rank(shared, experience, now, wish, None);
     experience.note_rate(now, survey.rate, survey.length);
     let quote = |one: &Ranked| {
@@ -118,14 +117,14 @@ pub(crate) fn quotes(
     (survey.ranked.iter().filter_map(quote).collect(), survey.explain)
 }
 
-pub(super) fn rank(
+fn rank(
     shared: &Shared,
     experience: &Experience,
     now: Timestamp,
     wish: &Wish,
     search: Option<&Search>,
 ) -> Survey {
-    let (dist_m, ride_time) = shared.trip(wish);
+    let (dist_m, ride_time) = estimate_trip(shared, wish);
     let config = &shared.config;
     let length = ride_length(dist_m, ride_time, config.speed_kmh);
     let want = DriverWant {
@@ -140,7 +139,7 @@ pub(super) fn rank(
         min_level: if config.issuers.is_empty() { Level::L0 } else { config.driver_level },
     };
     let newest = |key: &PublicKey| shared.book.driver(key).map_or(0, |booked| booked.offer.body().seq);
-    let most = shared.longest_drive(now, wish, search);
+    let most = longest_drive(shared, now, wish, search);
     let shuns = Cell::new(search.is_some_and(Search::shuns));
     // The drive is computed once for each car, before other reasons exclude it.
     let drives = RefCell::new(Vec::new());
@@ -152,7 +151,7 @@ pub(super) fn rank(
         if shuns.get() && booked.zip(search).is_some_and(|(booked, search)| search.is_shunned(booked)) {
             return Some(Exclusion::Unreachable);
         }
-        let drive = booked.map_or(DRIVE_MAX, |booked| shared.drive_to(booked, wish));
+        let drive = booked.map_or(DRIVE_MAX, |booked| drive_to(shared, booked, wish));
         drives.borrow_mut().push((*key, drive));
         let is_far = drive > most || drive >= DRIVE_MAX;
         shared.never(key, now).or(is_far.then_some(Exclusion::TooFar))
@@ -242,7 +241,7 @@ pub(super) fn rank(
         for one in &mut ranked {
             let surplus = rate.map_or(Duration::ZERO, |rate| rate.surplus(one.fare_ms));
             let farther = one.drive.saturating_add(surplus);
-            one.due = shared.due(now, near, farther, search, one.booked.since);
+            one.due = due_at(shared, now, near, farther, search, one.booked.since);
             if is_first(one) {
                 one.due = now;
             } else if wish.max_fare.is_none() && is_high(one.fare_ms, length) {
@@ -253,72 +252,54 @@ pub(super) fn rank(
     Survey { ranked, explain, near, rate, length }
 }
 
-impl Shared {
-    /// The rider's own estimate of the ride, metres and time (P4.5).
-    pub(super) fn trip(&self, wish: &Wish) -> (u32, Duration) {
-        let Some(to) = &wish.to else { return (OPEN_RIDE_M, OPEN_RIDE) };
-        self.estimate_ride(*wish.from.expose(), *to.expose(), wish.class)
-    }
-
-    /// The longest drive to the pickup that still helps.
-    pub(super) fn longest_drive(&self, now: Timestamp, wish: &Wish, search: Option<&Search>) -> Duration {
-        let waited = search.map_or(Duration::ZERO, |search| Duration::between(search.started, now));
-        wish.pickup_within.map_or(self.config.pickup_max, |within| within.saturating_sub(waited))
-    }
-
-    fn drive_to(&self, booked: &BookedDriver, wish: &Wish) -> Duration {
-        let from = Spot::Cell(booked.offer.body().cell);
-        self.drive_by(wish.class, from, Spot::Point(*wish.from.expose()))
-    }
-
-    fn due(
-        &self,
-        now: Timestamp,
-        near: Option<Duration>,
-        drive: Duration,
-        search: &Search,
-        since: Timestamp,
-    ) -> Timestamp {
-        let together = search.started.max(since).min(now);
-        self.config.reach().due(self.aged(near, search, together), drive, together)
-    }
-
-    fn aged(&self, near: Option<Duration>, search: &Search, since: Timestamp) -> Option<Duration> {
-        Some(self.config.reach().aged(near?, Duration::between(search.started, since)))
-    }
+/// The rider's own estimate of the ride, metres and time (P4.5).
+pub(super) fn estimate_trip(shared: &Shared, wish: &Wish) -> (u32, Duration) {
+    let Some(to) = &wish.to else { return (OPEN_RIDE_M, OPEN_RIDE) };
+    shared.estimate_ride(*wish.from.expose(), *to.expose(), wish.class)
 }
 
-impl Rider {
-    /// The drivers that could be asked, in order, and why the others are not.
-    pub(super) fn rank_drivers(&self, shared: &Shared) -> Survey {
-        let search = self.search.as_ref();
-        search.map_or_else(Survey::default, |search| {
-            rank(shared, &self.experience, shared.now, &search.wish, Some(search))
-        })
-    }
+/// The longest drive to the pickup that still helps.
+pub(super) fn longest_drive(
+    shared: &Shared,
+    now: Timestamp,
+    wish: &Wish,
+    search: Option<&Search>,
+) -> Duration {
+    let waited = search.map_or(Duration::ZERO, |search| Duration::between(search.started, now));
+    wish.pickup_within.map_or(shared.config.pickup_max, |within| within.saturating_sub(waited))
+}
 
-    /// A driver's offer came in while this rider searches. This computes only when that driver's
-    /// turn comes.
-    pub(crate) fn on_driver_heard(&self, shared: &mut Shared, booked: &BookedDriver) {
-        let now = shared.now;
-        let Some(search) = self.search.as_ref() else { return };
-        let drive = shared.drive_to(booked, &search.wish);
-        if !self.is_shopping() {
-            return self.on_nearer_heard(shared, booked, drive);
-        }
-        if drive > shared.longest_drive(now, &search.wish, Some(search)) {
-            return;
-        }
-        let due = shared.due(now, shared.near(now, Role::Driver), drive, search, booked.since);
-        let soonest = search.looked.map_or(now, |looked| looked + DECISION_PERIOD);
-        shared.timers.set_by(Timer::Decide, due.max(soonest).max(now));
+fn drive_to(shared: &Shared, booked: &BookedDriver, wish: &Wish) -> Duration {
+    let from = Spot::Cell(booked.offer.body().cell);
+    shared.drive_by(wish.class, from, Spot::Point(*wish.from.expose()))
+}
+
+fn due_at(
+    shared: &Shared,
+    now: Timestamp,
+    near: Option<Duration>,
+    drive: Duration,
+    search: &Search,
+    since: Timestamp,
+) -> Timestamp {
+    let together = search.started.max(since).min(now);
+    shared.config.reach().due(aged(shared, near, search, together), drive, together)
+}
+
+fn aged(shared: &Shared, near: Option<Duration>, search: &Search, since: Timestamp) -> Option<Duration> {
+    Some(shared.config.reach().aged(near?, Duration::between(search.started, since)))
+}
+
+impl Search {
+    /// The drivers that could be asked, in order, and why the others are not.
+    pub(super) fn rank_drivers(&self, shared: &Shared, experience: &Experience) -> Survey {
+        rank(shared, experience, shared.now, &self.wish, Some(self))
     }
 
     /// Remembers why this driver is asked.
     pub(super) fn note_choice(&self, shared: &mut Shared, chosen: &Ranked, survey: &Survey) {
-        let Some(search) = self.search.as_ref() else { return };
-        let together = Duration::between(search.started.max(chosen.booked.since), shared.now);
-        let near = shared.aged(survey.near, search, chosen.booked.since);
+        let together = Duration::between(self.started.max(chosen.booked.since), shared.now);
+        let near = aged(shared, survey.near, self, chosen.booked.since);
         let choice = Choice {
             driver: *chosen.booked.key(),
             drive: chosen.drive,
@@ -326,8 +307,27 @@ impl Rider {
             candidates: survey.ranked.len(),
             explain: survey.explain.clone(),
         };
-        if let Some(entry) = shared.rides.get_mut(&search.ride) {
+        if let Some(entry) = shared.rides.get_mut(&self.ride) {
             entry.choice = Some(choice);
         }
+    }
+}
+
+impl Rider {
+    /// A driver's offer came in while this rider searches. This computes only when that driver's
+    /// turn comes.
+    pub(crate) fn on_driver_heard(&self, shared: &mut Shared, booked: &BookedDriver) {
+        let now = shared.now;
+        let Some(search) = self.search.as_ref() else { return };
+        let drive = drive_to(shared, booked, &search.wish);
+        if !self.is_shopping() {
+            return self.on_nearer_heard(shared, booked, drive);
+        }
+        if drive > longest_drive(shared, now, &search.wish, Some(search)) {
+            return;
+        }
+        let due = due_at(shared, now, shared.near(now, Role::Driver), drive, search, booked.since);
+        let soonest = search.looked.map_or(now, |looked| looked + DECISION_PERIOD);
+        shared.timers.set_by(Timer::Decide, due.max(soonest).max(now));
     }
 }

@@ -3,6 +3,7 @@
 //! * `search`: when to ask and when to give up; `choice`: which driver; `ask`: the REQUEST and
 //!   its answers; `standing`: what is known of drivers; `offer`: how drivers hear of a rider who waits.
 //! * `accept`: from an ACCEPT to the end of the ride. `ride`: what the driver says on the way.
+//! * `transition`: signs, stores and sends what the handshake's table asks for.
 //! * `change`: a nearer car while the first one is on its way.
 //! * `bill`: what the driver asks in the end. `ride_key`: the key of one wanted ride.
 
@@ -16,6 +17,7 @@ mod ride;
 mod ride_key;
 mod search;
 mod standing;
+mod transition;
 
 use std::collections::VecDeque;
 

@@ -15,29 +15,27 @@ use crate::output::Event;
 use crate::ride::{EndingTerms, Stage};
 use crate::shared::Shared;
 
-impl Shared {
-    /// The slot of ours that a driver's statement about an agreement belongs to.
-    pub(super) fn rider_slot(
-        &self,
-        to: &mut Responder,
-        agreement: &AgreementId,
-        signer: &PublicKey,
-    ) -> Option<SlotRef> {
-        let slot = self.slot_by_agreement(agreement).filter(|slot| {
-            let one = self.agreements.get(slot);
-            one.is_some_and(|one| one.role() == Role::Rider && one.counterparty() == *signer)
-        });
-        if slot.is_none() {
-            to.refuse(RejectReason::Unknown);
-        }
-        slot
+/// The slot of ours that a driver's statement about an agreement belongs to.
+pub(super) fn rider_slot(
+    shared: &Shared,
+    to: &mut Responder,
+    agreement: &AgreementId,
+    signer: &PublicKey,
+) -> Option<SlotRef> {
+    let slot = shared.slot_by_agreement(agreement).filter(|slot| {
+        let one = shared.agreements.get(slot);
+        one.is_some_and(|one| one.role() == Role::Rider && one.counterparty() == *signer)
+    });
+    if slot.is_none() {
+        to.refuse(RejectReason::Unknown);
     }
+    slot
 }
 
 impl Rider {
     pub(crate) fn on_en_route(&self, shared: &mut Shared, to: &mut Responder, en_route: &Verified<EnRoute>) {
         let body = en_route.body();
-        let Some(slot) = shared.rider_slot(to, &body.agreement_id, en_route.signer()) else { return };
+        let Some(slot) = rider_slot(shared, to, &body.agreement_id, en_route.signer()) else { return };
         let most = usize::from(shared.config.limits.en_route);
         let Some(one) = shared.agreements.get_mut(&slot) else { return };
         if one.ended.is_some() || one.knows(&en_route.id()) {
@@ -64,7 +62,7 @@ impl Rider {
     }
 
     pub(crate) fn on_arrived(&self, shared: &mut Shared, to: &mut Responder, arrived: &Verified<Arrived>) {
-        let Some(slot) = shared.rider_slot(to, &arrived.body().agreement_id, arrived.signer()) else {
+        let Some(slot) = rider_slot(shared, to, &arrived.body().agreement_id, arrived.signer()) else {
             return;
         };
         let most = usize::from(shared.config.limits.arrived);
@@ -103,7 +101,7 @@ impl Rider {
 
     /// P8.6: the driver typed what the rider said.
     pub(crate) fn on_board_ask(&self, shared: &mut Shared, to: &mut Responder, ask: &Verified<BoardAsk>) {
-        let Some(slot) = shared.rider_slot(to, &ask.body().agreement_id, ask.signer()) else { return };
+        let Some(slot) = rider_slot(shared, to, &ask.body().agreement_id, ask.signer()) else { return };
         let (most, now) = (shared.config.limits.wrong_codes, shared.now);
         let Some(one) = shared.agreements.get_mut(&slot).filter(|one| one.is_firm()) else {
             return to.refuse(RejectReason::Ended);
@@ -150,7 +148,7 @@ impl Rider {
         boarded: &Verified<Boarded>,
     ) {
         let body = boarded.body();
-        let Some(slot) = shared.rider_slot(to, &body.agreement_id, boarded.signer()) else { return };
+        let Some(slot) = rider_slot(shared, to, &body.agreement_id, boarded.signer()) else { return };
         let Some(one) = shared.agreements.get(&slot) else { return };
         if one.firm_at.is_none() {
             return to.refuse(RejectReason::Busy);

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use hailmesh_types::{Duration, Money, PublicKey, Role, StatementId, Tariff, Timestamp};
 use hailmesh_wire::{Address, RideState, RiderOffer, Verified};
 
+use super::choice::{Ranked, Survey};
 use super::{Asked, Chain, Rider, Why};
 use crate::book::BookedDriver;
 use crate::command::{Answer, CommandError, Wish};
@@ -227,6 +228,35 @@ impl Search {
         self.refused.remove(driver);
     }
 
+    /// Tells the user, once, that many drivers do not answer.
+    fn warn_of_silence(&mut self, shared: &mut Shared) {
+        if self.silent.values().sum::<u32>() >= EERIE && !self.told {
+            self.told = true;
+            let text = format!(
+                "{EERIE} cars near you do not answer and may not exist; keep waiting while your node asks others"
+            );
+            shared.notify(Event::Notice(text));
+        }
+    }
+
+    /// Tells the user, once, that the chosen car costs far more than the others.
+    fn warn_of_fare(&mut self, shared: &mut Shared, chosen: &Ranked, survey: &Survey) {
+        let is_dear = survey.rate.is_some_and(|rate| rate.is_exceeded_tenfold(chosen.fare_ms));
+        if let Some(fare) = chosen.fare.filter(|_| is_dear && !self.warned) {
+            self.warned = true;
+            let text = format!(
+                "your node asks a car for {fare}, more than ten times what others near you take: your \
+                 limit allows it, so cancel the ride if that is too much"
+            );
+            shared.notify(Event::Notice(text));
+        }
+    }
+
+    /// An answer that does not fit counts as a refusal.
+    pub(super) fn note_misfit(&mut self, now: Timestamp, driver: PublicKey, why: &'static str) {
+        self.refuse(now, driver, Why::Misfit(why), REFUSED, None);
+    }
+
     /// Remembers the fare that a driver proposes. Only the user can agree to it.
     pub(super) fn note_countered(&mut self, fare: Money) {
         let is_less = |least: Money| least.currency == fare.currency && fare.amount < least.amount;
@@ -286,20 +316,14 @@ impl Rider {
             return self.look_for_nearer(shared);
         }
         let now = shared.now;
-        let survey = self.rank_drivers(shared);
         let timers = shared.config.timers;
         let Some(search) = self.search.as_mut() else { return };
+        let survey = search.rank_drivers(shared, &self.experience);
         search.looked = Some(now);
         search.rate = survey.rate;
         self.experience.note_rate(now, survey.rate, survey.length);
         let haste = search.haste(now);
-        if search.silent.values().sum::<u32>() >= EERIE && !search.told {
-            search.told = true;
-            let text = format!(
-                "{EERIE} cars near you do not answer and may not exist; keep waiting while your node asks others"
-            );
-            shared.notify(Event::Notice(text));
-        }
+        search.warn_of_silence(shared);
         let most = usize::from(timers.hedge_max) << haste;
         let pause = Duration::from_millis(timers.hedge_step.as_millis() >> haste);
         // Each REQUEST to a driver who decides makes a phone ring, so there is one at a time (P5.8).
@@ -332,16 +356,8 @@ impl Rider {
                 shared.timers.set(Timer::Hedge, due);
             }
             (Some(chosen), _) if room => {
-                let is_dear = survey.rate.is_some_and(|rate| rate.is_exceeded_tenfold(chosen.fare_ms));
-                if let Some(fare) = chosen.fare.filter(|_| is_dear && !search.warned) {
-                    search.warned = true;
-                    let text = format!(
-                        "your node asks a car for {fare}, more than ten times what others near you take: your \
-                         limit allows it, so cancel the ride if that is too much"
-                    );
-                    shared.notify(Event::Notice(text));
-                }
-                self.note_choice(shared, chosen, &survey);
+                search.warn_of_fare(shared, chosen, &survey);
+                search.note_choice(shared, chosen, &survey);
                 self.ask(shared, chosen.booked.clone(), None, None);
                 let step = if chosen.is_human() { HUMAN_FIRST } else { pause };
                 shared.timers.set(Timer::Hedge, now + step);
@@ -364,8 +380,8 @@ impl Rider {
     /// Ends a search if there is no other driver to ask, and only the user can agree to a proposed
     /// fare.
     pub(super) fn stop_if_alone(&mut self, shared: &mut Shared) {
-        let is_idle = self.search.as_ref().is_some_and(|search| search.asks.is_empty());
-        if is_idle && self.rank_drivers(shared).ranked.is_empty() {
+        let Some(search) = self.search.as_ref() else { return };
+        if search.asks.is_empty() && search.rank_drivers(shared, &self.experience).ranked.is_empty() {
             self.stop_search(shared, RideState::Declined, Some("a driver proposed another fare"));
         }
     }
@@ -381,9 +397,9 @@ impl Rider {
         if !self.is_shopping() {
             return;
         }
-        let explain = self.rank_drivers(shared).explain;
-        let peers = u32::try_from(shared.peers.len()).unwrap_or(u32::MAX);
         let Some(search) = self.search.as_ref() else { return };
+        let explain = search.rank_drivers(shared, &self.experience).explain;
+        let peers = u32::try_from(shared.peers.len()).unwrap_or(u32::MAX);
         let (ride, key) = (search.ride, search.key);
         let (answers, countered) = (search.answers.clone(), search.countered);
         let declined = shown == RideState::Expired && !answers.is_empty() && search.all_answered;
@@ -442,7 +458,7 @@ impl Rider {
         search.attempt = search.attempt.saturating_add(1);
         search.asks.clear();
         if let Some(driver) = failed {
-            search.refuse(now, driver, Why::Misfit("fell through"), REFUSED, None);
+            search.note_misfit(now, driver, "fell through");
         }
         if search.changes > 0 {
             // The nearer car has failed, and cars that do so may be many.

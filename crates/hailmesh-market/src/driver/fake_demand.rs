@@ -9,7 +9,7 @@ use hailmesh_types::{Cell, Duration, Timestamp};
 use hailmesh_wire::RiderOffer;
 
 use super::Driver;
-use super::advice::NEAR;
+use super::repositioning::NEAR;
 use crate::matching::Candidate;
 use crate::output::Event;
 use crate::shared::Shared;
@@ -33,7 +33,7 @@ const NOT_TAKEN: &str = "riders seem to wait around you, but none has taken your
 
 /// What a driver has seen of wishes.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Wishes {
+pub(super) struct DemandCheck {
     wait: Option<Wait>,
     doubted_until: Option<Timestamp>,
 }
@@ -61,7 +61,7 @@ enum Trip {
     InVain,
 }
 
-impl Wishes {
+impl DemandCheck {
     pub(super) fn are_doubted(&self, now: Timestamp) -> bool {
         self.doubted_until.is_some_and(|until| now < until)
     }
@@ -72,12 +72,10 @@ impl Wishes {
     }
 }
 
-impl Shared {
-    /// Whether several of these riders wait nearby.
-    pub(super) fn are_nearby(&self, here: Cell, riders: &[Candidate<RiderOffer>]) -> bool {
-        let drives = riders.iter().map(|rider| self.drive(here, rider.booked.offer.body().cell));
-        drives.filter(|drive| *drive <= NEARBY).take(SEVERAL).count() == SEVERAL
-    }
+/// Whether several of these riders wait nearby.
+pub(super) fn are_nearby(shared: &Shared, here: Cell, riders: &[Candidate<RiderOffer>]) -> bool {
+    let drives = riders.iter().map(|rider| shared.drive(here, rider.booked.offer.body().cell));
+    drives.filter(|drive| *drive <= NEARBY).take(SEVERAL).count() == SEVERAL
 }
 
 impl Driver {
@@ -85,26 +83,26 @@ impl Driver {
     pub(super) fn judge_wishes(&mut self, shared: &mut Shared, here: Cell, riders: &[Candidate<RiderOffer>]) {
         let now = shared.now;
         let new = Wait { start: here, last: here, nearby_since: None, trip: Trip::None };
-        let mut wait = self.wishes.wait.unwrap_or(new);
+        let mut wait = self.demand.wait.unwrap_or(new);
         if wait.last != here {
             (wait.trip, wait.last) = (self.trip_after_move(shared, &wait, here), here);
         }
-        wait.nearby_since = shared.are_nearby(here, riders).then(|| wait.nearby_since.unwrap_or(now));
+        wait.nearby_since = are_nearby(shared, here, riders).then(|| wait.nearby_since.unwrap_or(now));
         let is_left_standing = wait.nearby_since.is_some_and(|since| now >= since + TAKEN_NEARBY);
         if is_left_standing || matches!(wait.trip, Trip::Followed(by) if now >= by) {
-            if !self.wishes.are_doubted(now) {
+            if !self.demand.are_doubted(now) {
                 shared.notify(Event::Notice(NOT_TAKEN.to_owned()));
                 wait.trip = if shared.drive(here, wait.start) > NEAR { Trip::InVain } else { Trip::None };
             }
-            self.wishes.doubted_until = Some(now + DOUBTED);
+            self.demand.doubted_until = Some(now + DOUBTED);
         }
-        self.wishes.wait = Some(wait);
+        self.demand.wait = Some(wait);
     }
 
     /// The car was booked for so long, and nobody has boarded. That time shows nothing: no other rider
     /// could take the car, and it did not drive by advice.
     pub(super) fn skip_booking(&mut self, shared: &Shared, booked: Duration) {
-        let (Some(here), Some(wait)) = (self.cell(), &mut self.wishes.wait) else { return };
+        let (Some(here), Some(wait)) = (self.cell(), &mut self.demand.wait) else { return };
         // A booking of a moment must not hide a drive before it.
         if shared.drive(wait.last, here).half() <= booked {
             wait.last = here;
@@ -117,7 +115,7 @@ impl Driver {
 
     fn trip_after_move(&self, shared: &Shared, wait: &Wait, here: Cell) -> Trip {
         let left = |advice: &Advice| shared.drive(here, advice.cell);
-        let is_doubting = self.wishes.are_doubted(shared.now);
+        let is_doubting = self.demand.are_doubted(shared.now);
         let advice = match wait.trip {
             Trip::Followed(_) => return wait.trip,
             Trip::InVain if is_doubting && shared.drive(here, wait.start) > NEAR => return wait.trip,
@@ -136,7 +134,7 @@ impl Driver {
 
     /// The way to where the car stood before it drove in vain.
     pub(super) fn way_back(&self, shared: &Shared, here: Cell) -> Option<Advice> {
-        let cell = self.wishes.wait.filter(|wait| matches!(wait.trip, Trip::InVain))?.start;
+        let cell = self.demand.wait.filter(|wait| matches!(wait.trip, Trip::InVain))?.start;
         Some(Advice { cell, drive: shared.drive(here, cell), riders: 0 })
     }
 }

@@ -60,7 +60,7 @@ impl Driver {
         // Where riders wait, the cars need to know of each other to share them out (`advice`).
         let crowd = shared.config.idle_crowd + shared.book.live_count(Role::Rider, shared.now);
         let few = || shared.count_near::<DriverOffer>(cell.centre()) < crowd;
-        let pause = if stays || !self.live || few() {
+        let pause = if stays || !self.offer.live || few() {
             LOOK
         } else {
             let pause = REST.saturating_add(shared.jitter(REST_VARIES));
@@ -97,7 +97,7 @@ impl Driver {
         }
         // An offer that is still out is withdrawn first.
         let Some(until) = self.ride_ends.map(|ends| ends - ahead) else { return };
-        if self.is_free() || self.live || self.away || until < shared.now + AWAY_LEAST {
+        if self.is_free() || self.offer.live || self.away || until < shared.now + AWAY_LEAST {
             return;
         }
         self.away = true;

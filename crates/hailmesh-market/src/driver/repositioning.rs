@@ -10,6 +10,8 @@ use hailmesh_types::{Cell, Duration, Timestamp};
 use itertools::Itertools as _;
 
 use super::Driver;
+use super::fake_demand::are_nearby;
+use super::invite::is_near;
 use crate::shared::Shared;
 use crate::view::Advice;
 
@@ -30,7 +32,7 @@ impl Driver {
     /// Where this car is to go, if it is free.
     pub(crate) fn advice(&self, shared: &Shared, now: Timestamp) -> Option<Advice> {
         let here = self.cell().filter(|_| self.online && self.is_free())?;
-        if self.wishes.are_doubted(now) {
+        if self.demand.are_doubted(now) {
             self.way_back(shared, here)
         } else if now >= self.free_since + STOOD {
             self.shortage(shared, here, now)
@@ -50,7 +52,7 @@ impl Driver {
         }
         let riders = self.suited(shared, here, now, COUNTED_MAX);
         // They are about to take the car, or to show that wishes are false.
-        if shared.are_nearby(here, &riders) {
+        if are_nearby(shared, here, &riders) {
             return None;
         }
         let mut waiting: BTreeMap<Cell, u32> = BTreeMap::new();
@@ -62,7 +64,7 @@ impl Driver {
             waiting.iter().map(|(place, riders)| (*place, riders.div_ceil(RIDERS_PER_CAR).min(most)));
         let cell = self.place_of(shared, here, wanted.filter(|(_, cars)| *cars > 0).collect(), now)?;
         let drive = shared.drive(here, cell);
-        let goes = drive > NEAR && shared.is_near(here, cell);
+        let goes = drive > NEAR && is_near(shared, here, cell);
         goes.then(|| Advice { cell, drive, riders: waiting[&cell] })
     }
 
@@ -78,7 +80,7 @@ impl Driver {
         let pairs = wanted.keys().copied().collect_vec().into_iter().map(|place| {
             let centre = place.centre();
             // The bits of numbers that are not negative have the order of the numbers.
-            let own = (here.distance_m(centre).to_bits(), self.key, place);
+            let own = (here.distance_m(centre).to_bits(), self.shift.key, place);
             let others =
                 shared.book.nearest_drivers(centre, now).filter(move |(car, _)| now >= car.since + STOOD);
             let others = others.map(move |(car, far)| (far.centre_m.to_bits(), *car.key(), place));
@@ -88,7 +90,7 @@ impl Driver {
         for (_, car, place) in pairs.kmerge() {
             let cars = wanted.get_mut(&place)?;
             if *cars > 0 && sent.insert(car) {
-                if car == self.key {
+                if car == self.shift.key {
                     return Some(place);
                 }
                 *cars -= 1;

@@ -28,7 +28,7 @@ const KNOWN_MAX: usize = 1_024;
 
 /// Addresses whose riders did not confirm or did not board, and those whose riders came along.
 #[derive(Default)]
-pub(super) struct Idled {
+pub(super) struct HoldBudget {
     known: SortedMap<Option<Origin>, Idle>,
     /// When the brief holds so far will be made up for. They are common, so one count serves all addresses.
     made_up: Option<Timestamp>,
@@ -44,7 +44,7 @@ struct Idle {
     ridden: Duration,
 }
 
-impl Idled {
+impl HoldBudget {
     /// A rider from there has kept the driver for so long and taken no ride. The first time may be bad
     /// luck. Returns for how long the driver refuses riders from there.
     pub(super) fn note(&mut self, now: Timestamp, from: Option<Origin>, kept: Duration) -> Duration {

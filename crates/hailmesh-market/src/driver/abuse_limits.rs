@@ -1,0 +1,111 @@
+//! What protects a driver from riders that flood it with REQUESTs or hold it without riding (P20).
+
+use std::collections::VecDeque;
+
+use hailmesh_types::{Duration, PublicKey, Role, Timestamp};
+use hailmesh_wire::RejectReason;
+
+use super::hold_budget::HoldBudget;
+use crate::exchange::Responder;
+use crate::handshake::Guard;
+use crate::input::Origin;
+use crate::limits::Limits;
+use crate::ride::Agreement;
+use crate::shared::Shared;
+use crate::tables::HashKey;
+use crate::tables::rates::Buckets;
+use crate::trust::certificates::Level;
+
+/// Lapses remembered; more than this many in ten minutes change nothing further.
+const LAPSES_MAX: usize = 1_024;
+
+/// A hold that has lapsed (P20).
+struct Lapse {
+    at: Timestamp,
+    held_ms: u32,
+    identity: Option<PublicKey>,
+    credentialed: bool,
+}
+
+/// Rate limits of REQUESTs, and budgets of holds that lead to no ride.
+pub(super) struct AbuseLimits {
+    /// The rate limit of riders that an issuer vouches for.
+    pub(super) by_identity: Buckets<PublicKey>,
+    /// The rate limit of all others, by their address.
+    by_origin: Buckets<Origin>,
+    lapses: VecDeque<Lapse>,
+    pub(super) hold_budget: HoldBudget,
+}
+
+impl AbuseLimits {
+    pub(super) fn new(limits: &Limits, hash_key: HashKey) -> Self {
+        Self {
+            by_identity: Buckets::new(limits.requests_per_identity, limits.request_buckets, hash_key),
+            by_origin: Buckets::new(limits.requests_per_origin, limits.request_buckets, hash_key),
+            lapses: VecDeque::new(),
+            hold_budget: HoldBudget::default(),
+        }
+    }
+
+    /// Counts a REQUEST against the rate limit of its sender's address. Returns whether it is within it.
+    pub(super) fn allows_origin(&mut self, shared: &Shared, from: &Responder) -> bool {
+        match shared.origin(from.peer) {
+            None | Some(Origin::Loopback) => true,
+            Some(origin) => self.by_origin.take(&origin, shared.now),
+        }
+    }
+
+    /// How long this rider may hold the lane, by the budgets of P20 and P20.1.
+    pub(super) fn hold_for(
+        &self,
+        shared: &Shared,
+        level: Level,
+        identity: Option<PublicKey>,
+    ) -> Result<Duration, Guard> {
+        let limits = &shared.config.limits;
+        let span = u64::from(limits.lapse_span.as_millis());
+        let recent = || self.lapses.iter().filter(|lapse| shared.now.millis_since(lapse.at) <= span);
+        if let Some(identity) = identity {
+            let lapsed = recent().filter(|lapse| lapse.identity == Some(identity)).count();
+            if lapsed >= limits.lapsed_holds_per_identity as usize {
+                return Err(Guard::Refuse(RejectReason::Rate));
+            }
+        }
+        let separate = !shared.config.issuers.is_empty() && level < Level::L2;
+        if separate {
+            let used: u64 = recent().filter(|one| !one.credentialed).map(|one| u64::from(one.held_ms)).sum();
+            if used >= u64::from(limits.lapsed_uncredentialed.as_millis()) {
+                return Err(Guard::Refuse(RejectReason::Rate));
+            }
+        }
+        let used: u64 = recent().map(|lapse| u64::from(lapse.held_ms)).sum();
+        if used >= u64::from(limits.lapsed_all.as_millis()) && level < Level::L3 {
+            return Ok(limits.hold_short);
+        }
+        let timers = &shared.config.timers;
+        Ok(if separate { timers.hold_uncredentialed } else { timers.hold })
+    }
+
+    /// A hold has lapsed: it counts against the budgets of P20.
+    pub(super) fn note_lapse(&mut self, shared: &mut Shared, agreement: &Agreement) {
+        let request = &agreement.request;
+        let body = request.body();
+        let standing = shared.admission.verify_certificates(
+            shared.now,
+            request.signer(),
+            Role::Rider,
+            body.issued,
+            body.cert_id,
+            &body.certs,
+        );
+        self.lapses.push_back(Lapse {
+            at: shared.now,
+            held_ms: agreement.accept.body().hold.as_millis(),
+            identity: standing.as_ref().ok().and_then(|standing| standing.identity),
+            credentialed: standing.is_ok_and(|standing| standing.level >= Level::L2),
+        });
+        if self.lapses.len() > LAPSES_MAX {
+            self.lapses.pop_front();
+        }
+    }
+}

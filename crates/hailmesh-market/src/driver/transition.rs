@@ -1,0 +1,201 @@
+//! Carries out the transitions of the driver's lane (P6): the table in `handshake` decides, and this module
+//! signs, stores and sends what it asks for.
+
+use hailmesh_types::{Duration, Money, PublicKey, StatementId, Timestamp};
+use hailmesh_wire::{EndReason, Extensions, Kind, Outcome, RejectReason, Void};
+
+use super::Driver;
+use crate::exchange::{Refusal, Responder, outlives_end};
+use crate::handshake::{DriverEvent, DriverSend, DriverWrite};
+use crate::input::Origin;
+use crate::journal::{Record, SlotRef};
+use crate::output::Event;
+use crate::ride::{Agreement, EndingTerms};
+use crate::shared::Shared;
+use crate::timers::Timer;
+
+/// The user is told that its node refuses an address if the refusal lasts at least this long.
+const REFUSAL_NOTICE: Duration = Duration::from_secs(60);
+
+impl Driver {
+    /// Applies an event to the lane of `key` and does what it asks for.
+    pub(super) fn apply(
+        &mut self,
+        shared: &mut Shared,
+        to: &mut Responder,
+        key: PublicKey,
+        event: DriverEvent,
+    ) {
+        self.apply_with(shared, to, key, event, None, EndingTerms::default());
+    }
+
+    /// The same, with a record that belongs into the same transaction, and the terms of an end.
+    pub(super) fn apply_with(
+        &mut self,
+        shared: &mut Shared,
+        to: &mut Responder,
+        key: PublicKey,
+        event: DriverEvent,
+        record: Option<Record>,
+        terms: EndingTerms,
+    ) {
+        let Some(lane) = self.lane_of(&key) else { return to.refuse(RejectReason::Unknown) };
+        let step = lane.transition(event);
+        let mut records: Vec<Record> = record.into_iter().collect();
+        for write in &step.writes {
+            if let DriverWrite::End { slot, outcome, proof } = *write {
+                let slot = SlotRef { key, lane: 0, slot };
+                records.extend(self.end_slot(shared, slot, outcome, proof, to.is_asked(), terms));
+            }
+        }
+        if !records.is_empty() {
+            shared.persist(records);
+        }
+        // P5.5: an answer that changes nothing is not answered.
+        if !(to.is_answer() && step.writes.is_empty()) {
+            self.carry_out(shared, to, key, &step.sends);
+        }
+    }
+
+    /// Sends the stored statements that a transition asks for.
+    pub(super) fn carry_out(
+        &self,
+        shared: &mut Shared,
+        to: &mut Responder,
+        key: PublicKey,
+        sends: &[DriverSend],
+    ) {
+        for send in sends {
+            let at = |slot: u64| SlotRef { key, lane: 0, slot };
+            match *send {
+                DriverSend::Accept(slot) => shared.send_last(to, at(slot), Kind::Accept),
+                DriverSend::Ack(slot) => shared.send_last(to, at(slot), Kind::Ack),
+                DriverSend::Void(slot) => shared.send_last(to, at(slot), Kind::Void),
+                DriverSend::NoShow(slot) => shared.send_last(to, at(slot), Kind::NoShow),
+                DriverSend::Reject(about, reason) => self.refuse(shared, to, about, reason),
+                DriverSend::Counter(_) => {}
+                DriverSend::WithdrawOffer => {
+                    let delay = shared.jitter(shared.config.timers.withdraw);
+                    shared.timers.set(Timer::Withdraw, shared.now + delay);
+                }
+                DriverSend::Nothing => to.nothing(),
+            }
+        }
+    }
+
+    fn refuse(&self, shared: &mut Shared, to: &mut Responder, about: StatementId, reason: RejectReason) {
+        let Some(rider) = to.signer else { return };
+        // A rider that asks now has missed the withdrawal. An offer from before a ride or from an
+        // ended shift is over for good; a hold may end soon.
+        let is_over = reason == RejectReason::Busy && (self.is_firm() || !self.online);
+        let retry = if is_over { shared.config.timers.offer_ttl } else { Duration::ZERO };
+        let refusal = Refusal { to: rider, about, reason, slot: Some(self.lane.slot), retry };
+        shared.reject(to, &self.shift.signer, &refusal);
+    }
+
+    /// Ends a slot: signs the VOID, unless both signed the end, and gives the records for one
+    /// transaction. `answered`: the end itself goes as the answer to the rider.
+    fn end_slot(
+        &mut self,
+        shared: &mut Shared,
+        slot: SlotRef,
+        outcome: Outcome,
+        proof: Option<StatementId>,
+        answered: bool,
+        terms: EndingTerms,
+    ) -> Vec<Record> {
+        let Some(one) = shared.agreements.get(&slot).cloned() else { return Vec::new() };
+        let firm = one.firm_at.is_some();
+        let release = one.last_statement(Kind::Release, false).map(|stored| stored.id);
+        let alone = outcome == Outcome::CompletedUnilateral;
+        let is_misstated = terms.reason == EndReason::PlaceMismatch;
+        let claims_fare = alone && !is_misstated;
+        // After a RELEASE the VOID names that: it shows who ended the ride (P10.5).
+        let behind = release.or(one.complete.as_ref().map(|complete| complete.id())).filter(|_| alone);
+        let void = (outcome != Outcome::Completed).then(|| {
+            let body = Void {
+                to: one.counterparty(),
+                issued: shared.now,
+                accept_id: one.bound.accept,
+                agreement_id: firm.then_some(one.bound.agreement),
+                lane: 0,
+                slot: slot.slot,
+                outcome,
+                reason: terms.reason,
+                fee: if claims_fare { one.owed(shared.now, shared.here.as_ref()) } else { terms.fee },
+                ref_id: terms.ref_id.or(proof).or(behind),
+                board_secret: one.boarding_secret().filter(|_| alone),
+                ext: Extensions::NONE,
+            };
+            shared.sign(&self.shift.signer, body)
+        });
+        // Its peer may have gone, so that nobody can blame it.
+        let origin = one.asked_from.or_else(|| shared.origin(Some(one.peer())));
+        // Both sides of a ride on one machine belong to one person, who tries things out.
+        let is_silent = terms.reason == EndReason::Unreachable;
+        let is_wasted = is_silent || is_misstated || is_left(&one, outcome, shared.now);
+        if !firm || is_wasted && origin != Some(Origin::Loopback) {
+            let kept = Duration::between(one.bound.at, shared.now);
+            let refused = self.abuse.hold_budget.note(shared.now, origin, kept);
+            if refused >= REFUSAL_NOTICE {
+                shared.notify(Event::Notice(format!(
+                    "riders who share an address have booked this car and left it again, so your node \
+                     refuses riders from there for {} min",
+                    refused.as_millis().div_ceil(60_000)
+                )));
+            }
+        }
+        if let Some(boarded) = one.boarded_at.filter(|_| outcome == Outcome::Completed) {
+            self.abuse.hold_budget.ridden(origin, Duration::between(boarded, shared.now));
+        }
+        if outcome == Outcome::HoldLapsed {
+            self.abuse.note_lapse(shared, &one);
+        }
+        shared.outbox.done_where(&slot, |kind| !outlives_end(kind));
+        let mut records = Vec::new();
+        if let Some(void) = &void {
+            records.extend(shared.agreements.get_mut(&slot).and_then(|one| one.note(void, true)));
+            // P5.5: only a firm rider needs to be told. Another rider, or one that has signed an
+            // end itself, repeats its own statement until this VOID answers it.
+            if firm && release.is_none() && !answered {
+                records.extend(shared.queue(slot, Kind::Void, void.id(), void.bytes(), shared.now));
+            }
+        }
+        records.push(shared.close(slot, outcome, proof));
+        if alone && release.is_some() {
+            self.left_in_the_car(shared, &one);
+        } else if claims_fare || outcome == Outcome::Completed {
+            self.brought(shared, one.boarded_at, one.destination());
+        }
+        if one.boarded_at.is_some() {
+            self.demand.end_wait();
+        } else if firm {
+            self.skip_booking(shared, Duration::between(one.bound.at, shared.now));
+        }
+        if self.shift.key == slot.key {
+            self.slot_opened(shared, firm);
+        }
+        records
+    }
+
+    /// The rider has ended a ride after boarding and may still sit in the car. So the next offer waits
+    /// until the ride would have ended, but no longer than the driver waits for a signature.
+    fn left_in_the_car(&mut self, shared: &mut Shared, one: &Agreement) {
+        self.withdraw(shared);
+        let wait = shared.config.timers.cosign;
+        self.occupied_until = self.ride_ends.unwrap_or(shared.now).min(shared.now + wait);
+        let fare = Money { amount: one.owed(shared.now, shared.here.as_ref()), currency: one.bound.currency };
+        let name = shared.name_of(one.bound.ride);
+        shared.notify(Event::Notice(format!(
+            "{name}: the rider ended the ride without signing a bill, and the receipt claims {fare}; your next \
+             offer goes out in at most {} s, or as soon as you offer rides again",
+            wait.as_millis() / 1_000
+        )));
+    }
+}
+
+/// Whether a rider has left this car, or has not come to it, although it was not late.
+fn is_left(one: &Agreement, outcome: Outcome, now: Timestamp) -> bool {
+    let is_late = one.arrived_at.is_none() && now > one.accept.body().pickup_by;
+    outcome != Outcome::DriverCancelled && !one.is_boarded() && !is_late
+}

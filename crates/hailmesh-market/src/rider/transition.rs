@@ -1,0 +1,234 @@
+//! Carries out the transitions of a ride key's chain (P7): the table in `handshake` decides, and this module
+//! signs, stores and sends what it asks for.
+
+use hailmesh_types::{Duration, PublicKey, StatementId};
+use hailmesh_wire::{Cosign, EndReason, Extensions, Frame, Kind, Outcome, Release, RideState};
+
+use super::Rider;
+use super::search::REFUSED;
+use crate::exchange::{About, Responder, outlives_end};
+use crate::handshake::{RiderEvent, RiderSend, RiderWrite};
+use crate::journal::{Record, SlotRef};
+use crate::output::Event;
+use crate::ride::{Agreement, EndingTerms};
+use crate::shared::Shared;
+
+/// Two drivers learned where the rider waits, and did not come.
+const LEFT_TWICE: &str = "two drivers have cancelled after they learned where you wait; if that worries you, wait \
+                          somewhere else and ask for a ride from there";
+
+impl Rider {
+    /// Applies an event to the chain of a slot and does what it asks for.
+    pub(super) fn apply(
+        &mut self,
+        shared: &mut Shared,
+        to: &mut Responder,
+        slot: SlotRef,
+        event: RiderEvent,
+        record: Option<Record>,
+        terms: EndingTerms,
+    ) {
+        let Some(chain) = self.chains.get_mut(&slot.key) else { return };
+        let was_firm = shared.agreements.get(&slot).is_some_and(|one| one.firm_at.is_some());
+        let step = chain.chain.transition(event);
+        let mut records: Vec<Record> = record.into_iter().collect();
+        let mut ended = None;
+        for write in &step.writes {
+            if let RiderWrite::End { slot: number, outcome } = *write {
+                let slot = SlotRef { slot: number, ..slot };
+                records.extend(self.end_slot(shared, slot, outcome, to.is_asked(), terms));
+                ended = Some((slot, outcome));
+            }
+        }
+        if !records.is_empty() {
+            shared.persist(records);
+        }
+        // P5.5: without a change, the stored end would be answered by the other side's
+        // stored end, and that by ours, for ever.
+        if !(to.is_answer() && step.writes.is_empty()) {
+            self.carry_out(shared, to, slot, &step.sends);
+        }
+        if let Some((slot, outcome)) = ended {
+            self.after_end(shared, slot, outcome, was_firm, terms.reason);
+        }
+    }
+
+    pub(super) fn end_slot(
+        &self,
+        shared: &mut Shared,
+        slot: SlotRef,
+        outcome: Outcome,
+        answered: bool,
+        terms: EndingTerms,
+    ) -> Vec<Record> {
+        let Some(chain) = self.chains.get(&slot.key) else { return Vec::new() };
+        let Some(one) = shared.agreements.get(&slot) else { return Vec::new() };
+        let (to, issued) = (one.counterparty(), shared.now);
+        let (kind, id, bytes) = match (outcome, one.complete.as_ref()) {
+            (Outcome::Completed, Some(complete)) => {
+                let body = Cosign {
+                    to,
+                    issued,
+                    agreement_id: one.bound.agreement,
+                    accept_id: one.bound.accept,
+                    complete_id: complete.id(),
+                    slot: slot.slot,
+                    total: complete.body().total,
+                    ext: Extensions::NONE,
+                };
+                let cosign = shared.sign(&chain.signer, body);
+                (Kind::Cosign, cosign.id(), cosign.bytes().clone())
+            }
+            _ => {
+                let body = Release {
+                    to,
+                    issued,
+                    accept_id: one.bound.accept,
+                    agreement_id: Some(one.bound.agreement),
+                    slot: Some(slot.slot),
+                    outcome,
+                    reason: terms.reason,
+                    fee: terms.fee,
+                    ref_id: terms.ref_id,
+                    ext: Extensions::NONE,
+                };
+                let release = shared.sign(&chain.signer, body);
+                (Kind::Release, release.id(), release.bytes().clone())
+            }
+        };
+        shared.outbox.done_where(&slot, |kind| !outlives_end(kind));
+        let mut records = Vec::new();
+        records
+            .extend(shared.agreements.get_mut(&slot).and_then(|one| one.note_bytes(kind, id, true, &bytes)));
+        // Also when it goes as an answer: one that is lost with this process could not be
+        // asked for again, since a rider that comes back has another transport identity.
+        let due = if answered { issued + shared.config.timers.outbox } else { issued };
+        records.extend(shared.queue(slot, kind, id, &bytes, due));
+        records.push(shared.close(slot, outcome, None));
+        records
+    }
+
+    /// Sends the stored statements that a transition asks for.
+    pub(super) fn carry_out(
+        &mut self,
+        shared: &mut Shared,
+        to: &mut Responder,
+        slot: SlotRef,
+        sends: &[RiderSend],
+    ) {
+        for send in sends {
+            let at = |number: u64| SlotRef { slot: number, ..slot };
+            match *send {
+                RiderSend::Confirm(number) => shared.send_last(to, at(number), Kind::Confirm),
+                RiderSend::End(number) => {
+                    let own_end = shared.agreements.get(&at(number)).and_then(Agreement::own_end);
+                    if let Some(id) = own_end.map(|stored| stored.id) {
+                        shared.send_stored(to, at(number), id);
+                    }
+                }
+                RiderSend::NoShow(number) => shared.send_last(to, at(number), Kind::NoShow),
+                RiderSend::Dispute(number) => shared.send_last(to, at(number), Kind::Dispute),
+                RiderSend::NotChosen(accept, driver) => self.turn_down(shared, to, slot, accept, driver),
+                RiderSend::WithdrawOffer => self.withdraw(shared),
+                RiderSend::Nothing => to.nothing(),
+            }
+        }
+    }
+
+    /// Declines an ACCEPT (P7.3, P7.7). The rider stores nothing: it declines a repeated ACCEPT
+    /// again.
+    fn turn_down(
+        &mut self,
+        shared: &mut Shared,
+        to: &mut Responder,
+        slot: SlotRef,
+        accept: StatementId,
+        driver: PublicKey,
+    ) {
+        let Some(chain) = self.chains.get(&slot.key) else { return };
+        if !self.unasked.take(shared.config.limits.unasked_releases, shared.now) {
+            return;
+        }
+        let body = Release {
+            to: driver,
+            issued: shared.now,
+            accept_id: accept,
+            agreement_id: None,
+            slot: None,
+            outcome: Outcome::NotChosen,
+            reason: EndReason::User,
+            fee: hailmesh_types::Amount::ZERO,
+            ref_id: None,
+            ext: Extensions::NONE,
+        };
+        let release = shared.sign(&chain.signer, body);
+        let addrs = shared.book.driver(&driver).map(|booked| booked.offer.body().addrs.clone());
+        let frame = Frame::statement(release.bytes());
+        shared.send(to, driver.to_peer_key(), addrs.unwrap_or_default(), frame, About::Once);
+    }
+
+    /// After its slot has ended, the ride is over, or the rider searches again.
+    fn after_end(
+        &mut self,
+        shared: &mut Shared,
+        slot: SlotRef,
+        outcome: Outcome,
+        was_firm: bool,
+        why: EndReason,
+    ) {
+        let Some(one) = shared.agreements.get(&slot) else { return };
+        let (ride, driver) = (one.bound.ride, one.counterparty());
+        // A rider who gets out early still owes a fixed fare, so the node signs the bill, and says so.
+        let on_board = one.boarded_at.map(|at| Duration::between(at, shared.now));
+        let early = on_board.filter(|span| outcome == Outcome::Completed && one.is_early(*span));
+        let theirs = shared.drivers_end(&slot);
+        let mut was_left = false;
+        if was_firm && outcome == Outcome::CounterpartyVoid && theirs == Some(Outcome::DriverCancelled) {
+            // The next one may only want to know where people wait: then the user decides.
+            was_left = self.experience.standings.left(shared.now, driver);
+            if self.experience.standings.leavers(shared.now) == 2 {
+                shared.notify(Event::Notice(LEFT_TWICE.to_owned()));
+            }
+        }
+        if let Some(search) = self.search.as_mut().filter(|_| was_left) {
+            search.deadline = shared.now + search.wish.patience;
+        }
+        let was_alone = was_firm && outcome == Outcome::RiderCancelled && why == EndReason::Unreachable;
+        if outcome == Outcome::NoAck || was_alone {
+            self.experience.standings.stayed_silent(shared.now, driver, REFUSED);
+            if let (Some(search), Some(booked)) = (self.search.as_mut(), shared.book.driver(&driver)) {
+                search.note_silent(booked, true);
+            }
+        }
+        let reason = match outcome {
+            Outcome::RiderCancelled if was_alone => {
+                Some("the driver's node has said nothing since it agreed")
+            }
+            Outcome::NoAck => Some("the driver did not acknowledge in time"),
+            Outcome::CounterpartyVoid => theirs.map(|theirs| match theirs {
+                Outcome::HoldLapsed => "the driver's hold had run out",
+                Outcome::DriverCancelled => "the driver cancelled",
+                Outcome::NoShowClaimed => "the driver says that you did not come",
+                Outcome::CompletedUnilateral => "the driver ended the ride alone",
+                _ => "the driver ended the agreement",
+            }),
+            _ => None,
+        };
+        let again = matches!(outcome, Outcome::NoAck | Outcome::CounterpartyVoid) && !was_firm;
+        if (again || was_alone || was_left) && self.search_again(shared, ride, Some(driver)) {
+            return shared.set_ride(ride, RideState::Requested, reason);
+        }
+        let shown = shared.shown(&slot, outcome);
+        // The view of a cancelled ride already says who cancelled, see `RideView::cancelled_by`.
+        let reason = reason.filter(|_| shown != RideState::Cancelled || was_alone);
+        self.drop_search(shared, ride);
+        shared.set_ride(ride, shown, reason);
+        if let Some(span) = early {
+            shared.notify(Event::Notice(format!(
+                "{}: completed {} s after you boarded; if you are not where you wanted to go, dispute the ride",
+                shared.name_of(ride),
+                span.as_millis() / 1_000
+            )));
+        }
+    }
+}

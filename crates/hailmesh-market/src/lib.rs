@@ -66,4 +66,4 @@ pub use output::{Event, Output, Verdict};
 pub use ride::{StoredRide, write_boarding_secret};
 pub use shared::Keys;
 pub use timers::Timer;
-pub use view::{Advice, Choice, Doubt, NoMatch, Quote, RideView, Snapshot, Step, Trip, Wanted};
+pub use view::{Advice, Choice, Doubt, NoMatch, Quote, RideView, SideState, Snapshot, Step, Trip, Wanted};

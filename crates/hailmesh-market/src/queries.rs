@@ -14,7 +14,7 @@ use crate::matching::{DriverWant, Explain, Query, RiderWant, SearchReport, searc
 use crate::ride::receipt_of;
 use crate::rider::{Experience, quotes};
 use crate::shared::Halt;
-use crate::view::{Advice, Quote, RideView, Snapshot};
+use crate::view::{Advice, Quote, RideView, SideState, Snapshot};
 
 /// Most peers that [`Marketplace::offerers`] names.
 const OFFERERS_MAX: usize = 32;
@@ -113,10 +113,10 @@ impl Marketplace {
         let (state, key, slot, offer, cell, away) = match &self.side {
             Side::Driver(driver) => {
                 let state = match driver.lane.state {
-                    LaneState::Held(_) => "held",
-                    LaneState::Firm { .. } => "firm",
-                    LaneState::Free if driver.online => "free",
-                    LaneState::Free => "offline",
+                    LaneState::Held(_) => SideState::Held,
+                    LaneState::Firm { .. } => SideState::Firm,
+                    LaneState::Free if driver.online => SideState::Free,
+                    LaneState::Free => SideState::Offline,
                 };
                 let away = driver.away || now < driver.crowded_until;
                 (state, Some(driver.shift.key), driver.lane.slot, driver.live_offer(), driver.cell(), away)
@@ -125,7 +125,7 @@ impl Marketplace {
                 let key = rider.search.as_ref().map(|search| search.key);
                 (rider.state(), key, 0, rider.live_offer(), None, rider.away)
             }
-            Side::Relay => ("relay", None, 0, None, None, false),
+            Side::Relay => (SideState::Relay, None, 0, None, None, false),
         };
         let stats = shared.admission.stats();
         Snapshot {
@@ -134,7 +134,7 @@ impl Marketplace {
             peer: shared.keys.transport,
             advice: self.advice(now),
             cell: cell.map(Private),
-            state,
+            state: state.name(),
             slot,
             offer,
             drivers: shared.book.live_count(Role::Driver, now),

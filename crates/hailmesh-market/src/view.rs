@@ -285,6 +285,55 @@ pub struct Advice {
     pub riders: u32,
 }
 
+/// The state of a driver's lane or of a rider's chain.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum SideState {
+    /// A driver is online and can be booked.
+    Free,
+    /// A driver has signed an ACCEPT and waits for the CONFIRM.
+    Held,
+    /// A driver or a rider has a firm ride.
+    Firm,
+    /// A driver offers no rides and has none.
+    Offline,
+    /// A rider wants no ride.
+    Idle,
+    /// A rider looks for a driver.
+    Shopping,
+    /// A rider has signed a CONFIRM and waits for the ACK.
+    Committed,
+    /// The node neither drives nor rides.
+    Relay,
+}
+
+impl SideState {
+    const ALL: [Self; 8] = [
+        Self::Free,
+        Self::Held,
+        Self::Firm,
+        Self::Offline,
+        Self::Idle,
+        Self::Shopping,
+        Self::Committed,
+        Self::Relay,
+    ];
+
+    /// The stable name, as in [`Snapshot::state`].
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Free => "free",
+            Self::Held => "held",
+            Self::Firm => "firm",
+            Self::Offline => "offline",
+            Self::Idle => "idle",
+            Self::Shopping => "shopping",
+            Self::Committed => "committed",
+            Self::Relay => "relay",
+        }
+    }
+}
+
 /// A marketplace at a glance.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Snapshot {
@@ -298,8 +347,7 @@ pub struct Snapshot {
     pub advice: Option<Advice>,
     /// The published cell of a driver, the searched cell of a rider.
     pub cell: Option<Private<Cell>>,
-    /// State of the driver's lane or the rider's chain: `free`, `held`, `firm`, `idle`,
-    /// `shopping`, `committed`, `offline`.
+    /// The [name](SideState::name) of the state. To compare it, use [`Snapshot::side_state`].
     pub state: &'static str,
     /// Open or bound slot.
     pub slot: u64,
@@ -339,4 +387,12 @@ pub struct Snapshot {
     pub open_rides: usize,
     /// Why nothing is signed, when nothing is.
     pub halted: Option<&'static str>,
+}
+
+impl Snapshot {
+    /// [`Snapshot::state`] as a type. A name that no marketplace gives counts as [`SideState::Offline`].
+    #[must_use]
+    pub fn side_state(&self) -> SideState {
+        SideState::ALL.into_iter().find(|state| state.name() == self.state).unwrap_or(SideState::Offline)
+    }
 }

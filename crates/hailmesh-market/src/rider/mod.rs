@@ -32,6 +32,7 @@ use crate::tables::rates::{Bucket, Buckets};
 use crate::tables::sorted::SortedMap;
 use crate::timers::Timer;
 use crate::topics::Width;
+use crate::view::SideState;
 
 pub(crate) use ask::{Asked, Why};
 pub(crate) use choice::{Experience, quotes};
@@ -97,15 +98,15 @@ impl Rider {
         chain.is_some_and(|chain| chain.chain.state == RiderState::Shopping)
     }
 
-    /// The state of the rider, as a word.
-    pub(crate) fn state(&self) -> &'static str {
+    /// The state of the chain that is in use.
+    pub(crate) fn state(&self) -> SideState {
         let states = self.chains.values().map(|chain| &chain.chain.state);
         let live = states.into_iter().find(|state| **state != RiderState::Idle);
         match live {
-            None | Some(RiderState::Idle) => "idle",
-            Some(RiderState::Shopping) => "shopping",
-            Some(RiderState::Committed(_)) => "committed",
-            Some(RiderState::Firm { .. }) => "firm",
+            None | Some(RiderState::Idle) => SideState::Idle,
+            Some(RiderState::Shopping) => SideState::Shopping,
+            Some(RiderState::Committed(_)) => SideState::Committed,
+            Some(RiderState::Firm { .. }) => SideState::Firm,
         }
     }
 

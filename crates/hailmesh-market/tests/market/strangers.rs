@@ -1,6 +1,6 @@
 //! Cars that do not exist, beside some that do (P5.14), and riders that do not want a car (P20.2).
 
-use hailmesh_market::{Command, Config, Input, Origin, Role};
+use hailmesh_market::{Command, Config, Input, Origin, Role, SideState};
 use hailmesh_sim::adversary::{Attacker, Behaviour, SHOWN, Setup};
 use hailmesh_types::{Cell, Duration, NetworkName, Resolution};
 use hailmesh_wire::{Address, AnyStatement, DriverOffer, Kind, RideState, Signed};
@@ -144,7 +144,7 @@ fn firm_after(world: &mut World, rider: Name) -> u64 {
 }
 
 fn is_held(world: &World, driver: Name) -> bool {
-    world.hosts[driver].market.as_ref().unwrap().snapshot(world.time(driver)).state == "held"
+    world.hosts[driver].market.as_ref().unwrap().snapshot(world.time(driver)).side_state() == SideState::Held
 }
 
 /// Another rider asks every second. Returns the share of the time that the drivers are held, per cent.
@@ -225,8 +225,8 @@ fn nor_do_riders_that_confirm_and_vanish() {
     }
     world.run(10_000);
     let is_bound = |world: &World| {
-        let state = world.hosts[driver].market.as_ref().unwrap().snapshot(world.time(driver)).state;
-        ["held", "firm"].contains(&state)
+        let state = world.hosts[driver].market.as_ref().unwrap().snapshot(world.time(driver)).side_state();
+        matches!(state, SideState::Held | SideState::Firm)
     };
     let (mut bound, looks) = (0, 1_200);
     for look in 0..looks {

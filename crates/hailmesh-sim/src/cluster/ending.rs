@@ -1,6 +1,6 @@
 //! The end of a run: nothing goes wrong any more, people end their rides, and both sides agree.
 
-use hailmesh_market::Role;
+use hailmesh_market::{Role, SideState};
 
 use super::Cluster;
 use crate::checker::sides;
@@ -71,8 +71,10 @@ impl Cluster {
         let (drivers, riders) = sides(journals);
         self.checker.check_endings(&drivers, &riders);
         for name in self.names(Role::Driver) {
-            let state = self.hosts[name].market.as_ref().map(|market| market.snapshot(self.time(name)).state);
-            if state.is_some_and(|state| !matches!(state, "free" | "offline")) {
+            let market = self.hosts[name].market.as_ref();
+            let state = market.map(|market| market.snapshot(self.time(name)).side_state());
+            if state.is_some_and(|state| !matches!(state, SideState::Free | SideState::Offline)) {
+                let state = state.map(SideState::name);
                 self.checker.violation("L1", format!("the lane of host {name} is {state:?}"));
             }
         }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use hailmesh_market::SideState;
+
 use super::{Engine, WARM_MS};
 use crate::city::shard::Shard;
 use crate::outcome::Moment;
@@ -30,7 +32,7 @@ impl Engine {
                     continue;
                 }
                 let snapshot = market.snapshot(host.clock.reads(at_ms));
-                if snapshot.state == "held" {
+                if snapshot.side_state() == SideState::Held {
                     if self.held.get(&host.id) == Some(&snapshot.slot) {
                         let text = format!("driver {} holds slot {} for ever", host.id, snapshot.slot);
                         self.checker.violation("P6.10", text);

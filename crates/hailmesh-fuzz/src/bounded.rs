@@ -59,7 +59,7 @@ pub fn caught(check: &dyn Fn(&[u8]) -> Checked, bytes: &[u8]) -> Checked {
         Ok(checked) => checked,
         Err(payload) => {
             let text = payload.downcast_ref::<String>().map(String::as_str);
-            let text = text.or_else(|| payload.downcast_ref::<&str>().copied()).unwrap_or("(no words)");
+            let text = text.or_else(|| payload.downcast_ref::<&str>().copied()).unwrap_or("(no message)");
             Err(Finding(format!("a panic: {text}")))
         }
     }

@@ -71,9 +71,9 @@ where
             ensure(again.as_ref() == Some(&read), || format!("{what} {text:?} is written {written:?}"))
         }
         Err(error) => {
-            let words = error.to_string();
-            ensure(!words.is_empty() && words.len() <= 400 + 6 * text.len(), || {
-                format!("{what}: a refusal of {} bytes for {} bytes", words.len(), text.len())
+            let message = error.to_string();
+            ensure(!message.is_empty() && message.len() <= 400 + 6 * text.len(), || {
+                format!("{what}: a refusal of {} bytes for {} bytes", message.len(), text.len())
             })
         }
     }

@@ -96,7 +96,7 @@ fn check(bytes: &[u8], input: &mut Input<'_>, read: Reader<'_>) -> Checked {
     Ok(())
 }
 
-/// What the facts say of the parties, looked up in the bytes with nothing but the places of
+/// What the facts say of the parties, looked up in the bytes with nothing but the offsets of
 /// the parts.
 fn both_have_signed(receipt: &Receipt, facts: &ReceiptFacts) -> Checked {
     let mut signers: BTreeSet<[u8; 32]> = BTreeSet::new();

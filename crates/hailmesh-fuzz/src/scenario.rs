@@ -87,29 +87,29 @@ fn whole(input: &mut Input<'_>, loader: Loader<'_>) -> Checked {
 fn load(texts: &[Vec<u8>; 4], loader: Loader<'_>) -> Checked {
     match loader(texts.each_ref().map(Vec::as_slice)) {
         Ok(scenario) => runnable(&scenario),
-        Err(words) => {
+        Err(message) => {
             let files = [NODES, EDGES, REQUESTS, VEHICLES];
-            names_its_place(&words, &files.map(|file| format!("city/{file}")), texts)
+            names_its_place(&message, &files.map(|file| format!("city/{file}")), texts)
         }
     }
 }
 
 /// An error names a file, and a line of it that is there.
-fn names_its_place(words: &str, files: &[String], texts: &[Vec<u8>]) -> Checked {
-    ensure(words.len() <= QUOTED_MAX, || format!("an error of {} bytes", words.len()))?;
-    let named = files.iter().position(|file| words.starts_with(file.as_str()));
-    let Some(named) = named else { return Err(Finding(format!("no file is named: {words}"))) };
-    let rest = &words[files[named].len()..];
+fn names_its_place(message: &str, files: &[String], texts: &[Vec<u8>]) -> Checked {
+    ensure(message.len() <= QUOTED_MAX, || format!("an error of {} bytes", message.len()))?;
+    let named = files.iter().position(|file| message.starts_with(file.as_str()));
+    let Some(named) = named else { return Err(Finding(format!("no file is named: {message}"))) };
+    let rest = &message[files[named].len()..];
     let Some(rest) = rest.strip_prefix(", line ") else {
         // What concerns a whole file: it is empty, not text, or the roads do not hang together.
-        return ensure(rest.starts_with(": "), || format!("neither a line nor a file: {words}"));
+        return ensure(rest.starts_with(": "), || format!("neither a line nor a file: {message}"));
     };
     let digits = rest.split(|c: char| !c.is_ascii_digit()).next().unwrap_or_default();
-    let line: usize = digits.parse().map_err(|_| Finding(format!("no line: {words}")))?;
+    let line: usize = digits.parse().map_err(|_| Finding(format!("no line: {message}")))?;
     // A row may end in the middle of the file only if a line break comes after it.
     let lines = texts[named].iter().filter(|byte| matches!(byte, b'\n' | b'\r')).count() + 1;
-    ensure((1..=lines).contains(&line), || format!("line {line} of {lines}: {words}"))?;
-    ensure(rest.contains(": "), || format!("nothing is said to be wrong: {words}"))
+    ensure((1..=lines).contains(&line), || format!("line {line} of {lines}: {message}"))?;
+    ensure(rest.contains(": "), || format!("nothing is said to be wrong: {message}"))
 }
 
 /// What loads can be run, and what came of it makes sense.
@@ -141,9 +141,9 @@ fn description(input: &mut Input<'_>) -> Checked {
     let description = match Description::from_toml("town.toml", &text) {
         Ok(description) => description,
         Err(error) => {
-            let words = error.to_string();
-            let named = words.starts_with("town.toml: ") && words.len() <= QUOTED_MAX;
-            return ensure(named, || format!("an error of a description: {words}"));
+            let message = error.to_string();
+            let named = message.starts_with("town.toml: ") && message.len() <= QUOTED_MAX;
+            return ensure(named, || format!("an error of a description: {message}"));
         }
     };
     let Source::Grid(city) = &description.source else { return Ok(()) };
@@ -162,11 +162,11 @@ fn description(input: &mut Input<'_>) -> Checked {
     });
     match made {
         Ok(Ok(scenario)) => runnable(&description.adjust(scenario)),
-        Ok(Err(words)) => ensure(!words.is_empty(), || "a refusal without words".to_owned()),
+        Ok(Err(message)) => ensure(!message.is_empty(), || "a refusal without a message".to_owned()),
         Err(error) => {
-            let words = error.to_string();
-            let named = words.contains("expected") && words.len() <= QUOTED_MAX;
-            ensure(named, || format!("a parameter that is refused without a reason: {words}"))
+            let message = error.to_string();
+            let named = message.contains("expected") && message.len() <= QUOTED_MAX;
+            ensure(named, || format!("a parameter that is refused without a reason: {message}"))
         }
     }
 }
@@ -181,11 +181,11 @@ fn records(input: &mut Input<'_>) -> Checked {
     let files = match trips("trips.csv", text.as_slice(), &window) {
         Ok(files) => files,
         Err(error) => {
-            let words = error.to_string();
-            if words.starts_with("hours = ") {
-                return ensure(hours > 168, || format!("{hours} hours: {words}"));
+            let message = error.to_string();
+            if message.starts_with("hours = ") {
+                return ensure(hours > 168, || format!("{hours} hours: {message}"));
             }
-            return names_its_place(&words, &["trips.csv".to_owned()], &[text]);
+            return names_its_place(&message, &["trips.csv".to_owned()], &[text]);
         }
     };
     let roads = &*ROADS;

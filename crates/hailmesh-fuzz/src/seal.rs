@@ -61,7 +61,7 @@ pub(crate) fn signed(key: &SigningKey, kind: u8, network: NetworkId, body: &[u8]
 }
 
 /// Whether an envelope carries its signer's signature, found out without any of our types
-/// but the places of its parts.
+/// but the offsets of its parts.
 pub(crate) fn fits(bytes: &[u8]) -> bool {
     let Ok(header) = Header::peek(bytes) else { return false };
     let Ok(key) = VerifyingKey::from_bytes(&header.signer) else { return false };

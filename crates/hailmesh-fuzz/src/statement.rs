@@ -85,7 +85,7 @@ fn check(
     signatures(bytes, &statement, input, decode)
 }
 
-/// A verified statement does not verify with a bit flipped, nor by another's word.
+/// A verified statement does not verify with a bit flipped, nor under another key.
 fn signatures(
     bytes: &[u8],
     statement: &AnyStatement,

@@ -100,7 +100,7 @@ fn offer(signer: &SigningKey, seq: u64, issued: Timestamp, cell: Cell) -> Vec<u8
     Verified::sign(signer, NetworkId::of(&network()), offer).bytes().to_vec()
 }
 
-/// No rates: the cost of admission is asked for, not its refusals.
+/// No rate limits: the cost of admission is asked for, not its refusals.
 fn limits() -> Limits {
     let free = Rate { every_us: 1, burst: 1_000_000_000 };
     Limits { author: free, peer: free, peer_topic: free, verifications_per_s: u32::MAX, ..Limits::default() }

@@ -6,7 +6,7 @@ use hailmesh_types::{
 use hailmesh_wire::{AcceptMode, RideState, VehicleCard};
 
 use crate::journal::RideId;
-use crate::view::Doubt;
+use crate::view::BillObjection;
 
 /// What a driver offers.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -19,7 +19,7 @@ pub struct DriverProfile {
     pub features: Features,
     /// What it costs.
     pub tariff: Tariff,
-    /// Whether the node agrees by itself or asks its user.
+    /// Whether the node auto-accepts or asks its user.
     pub accept_mode: AcceptMode,
     /// How finely the position is published, resolution 7 to 10.
     pub precision: Resolution,
@@ -30,14 +30,18 @@ pub struct DriverProfile {
     pub vehicle: VehicleCard,
 }
 
-/// A rider's wish for a ride.
+/// [`RideRequest`].
+#[deprecated(note = "use `RideRequest`")]
+pub type Wish = RideRequest;
+
+/// The ride that a rider's user asks for. From it the node makes its REQUESTs and its rider offer.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Wish {
+pub struct RideRequest {
     /// The pickup.
     pub from: Private<GeoPoint>,
     /// The destination; without it the ride is metered as directed.
     pub to: Option<Private<GeoPoint>>,
-    /// The most that the node agrees to by itself, waiting included, and the only accepted
+    /// The most that the node auto-accepts, waiting included, and the only accepted
     /// currency. None: the usual fare of such a ride, and a quarter more for waiting. If no tariff
     /// is that low, the node offers the amount to drivers who decide themselves.
     pub max_fare: Option<Money>,
@@ -82,7 +86,7 @@ pub enum Command {
     /// [`Config::share_position`](crate::Config::share_position) decides.
     SharePosition(bool),
     /// Look for a ride (riders).
-    RequestRide(Box<Wish>),
+    RequestRide(Box<RideRequest>),
     /// Agree to a ride that waits for an answer (drivers, mode `ask`), or to the final fare while the driver
     /// has sent only one bill (riders).
     Accept(RideId),
@@ -172,7 +176,7 @@ pub enum CommandError {
     },
     /// The rider cannot agree to a bill like this: the receipt would be invalid.
     #[error("{0}: decline it, and the driver can correct it")]
-    Bill(Doubt),
+    Bill(BillObjection),
     /// The boarding code is wrong or can no longer be tried.
     #[error("{0}")]
     Boarding(&'static str),

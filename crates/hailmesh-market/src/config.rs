@@ -56,7 +56,7 @@ pub struct Config {
 /// Time constants of P12; the default is the protocol's, bounds as there.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timers {
-    /// How long a rider waits for an ACCEPT of a node that decides by itself, 1–30 s.
+    /// How long a rider waits for an ACCEPT of a node that auto-accepts, 1–30 s.
     pub ask_auto: Duration,
     /// The same when a human is asked, 1–30 s.
     pub ask_human: Duration,
@@ -72,7 +72,7 @@ pub struct Timers {
     pub confirm_retry: Duration,
     /// Longest pause before a CONFIRM is sent again.
     pub confirm_retry_max: Duration,
-    /// How long a rider stays committed without an ACK, 2–30 s.
+    /// The ACK timeout: how long a rider stays committed without an ACK, 2–30 s.
     pub doubt: Duration,
     /// STATUS period while firm.
     pub status: Duration,

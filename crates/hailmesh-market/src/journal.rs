@@ -143,7 +143,7 @@ pub struct Bound {
     pub currency: Currency,
     /// When it was bound.
     pub at: Timestamp,
-    /// Until when an unanswered binding is kept: hold (driver), doubt (rider).
+    /// Until when an unanswered binding is kept: hold (driver), ACK timeout (rider).
     pub deadline: Timestamp,
 }
 

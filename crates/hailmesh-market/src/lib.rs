@@ -16,7 +16,7 @@
 //!
 //! # Where to find what
 //!
-//! * `marketplace`: the door; `shared`: what both sides of the market use; `driver`, `rider`:
+//! * `marketplace`: the entry point; `shared`: what both sides of the market use; `driver`, `rider`:
 //!   the two sides, which do not know each other.
 //! * `ride`: an agreement from its first signature to its receipt; `exchange`: frames to and from
 //!   one peer; `gossip`: what is heard; [`topics`]: how far around.
@@ -56,7 +56,7 @@ pub mod topics;
 pub mod trust;
 pub mod view;
 
-pub use command::{Answer, Command, CommandError, Completion, DriverProfile, Wish};
+pub use command::{Answer, Command, CommandError, Completion, DriverProfile, RideRequest};
 pub use config::{Config, ConfigError, Timers};
 pub use hailmesh_types::Role;
 pub use input::{InboundId, Input, MessageRef, Origin, OutboundId, WorkOrder};
@@ -66,4 +66,12 @@ pub use output::{Event, Output, Verdict};
 pub use ride::{StoredRide, write_boarding_secret};
 pub use shared::Keys;
 pub use timers::Timer;
-pub use view::{Advice, Choice, Doubt, NoMatch, Quote, RideView, SideState, Snapshot, Step, Trip, Wanted};
+pub use view::{
+    BillObjection, Choice, NoMatch, Quote, Repositioning, RideView, SideState, Snapshot, Step, Trip, Wanted,
+};
+
+#[expect(deprecated, reason = "the former names stay available")]
+pub use {
+    command::Wish,
+    view::{Advice, Doubt},
+};

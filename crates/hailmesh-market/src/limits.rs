@@ -2,7 +2,7 @@
 
 use hailmesh_types::Duration;
 
-/// A rate with a burst: on average one event per `every`, at most `burst` at once.
+/// A rate limit with a burst: on average one event per `every`, at most `burst` at once.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Rate {
     /// Mean time between two events, microseconds, at least 1.
@@ -37,7 +37,7 @@ pub struct Limits {
     pub offers: usize,
     /// Greatest share of a cell's offers that may be uncredentialed, percent, 0 to 100.
     pub uncredentialed_percent: u8,
-    /// Places in a cell that uncredentialed offers always have, beyond their share.
+    /// How many uncredentialed offers a cell always has room for, beyond their share.
     pub uncredentialed_places: usize,
     /// Authors in the sequence table.
     pub authors: usize,

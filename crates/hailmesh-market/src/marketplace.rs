@@ -1,4 +1,4 @@
-//! The door of a marketplace: inputs, commands and timers in, outputs out.
+//! The entry point of a marketplace: inputs, commands and timers in, outputs out.
 //!
 //! The contract is in the crate's first paragraph: drain [`Marketplace::poll_output`] after
 //! every input, in order, and make what is to be persisted durable before what follows it.

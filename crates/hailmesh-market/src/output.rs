@@ -7,7 +7,7 @@ use hailmesh_wire::{Address, RideState, Topic};
 
 use crate::input::{InboundId, MessageRef, OutboundId, WorkOrder};
 use crate::journal::{Record, RideId};
-use crate::view::{Doubt, Wanted};
+use crate::view::{BillObjection, Wanted};
 
 /// The verdict on a gossip message (P13.6).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -109,8 +109,8 @@ pub enum Event {
         ride: RideId,
         /// The total that the driver asks, minor units.
         total: Amount,
-        /// What is odd about it.
-        doubt: Doubt,
+        /// Why the node does not auto-accept it.
+        doubt: BillObjection,
     },
     /// The other side of a firm ride has told where it is (P8.10) or what is due at this stage (P8.7). The ride
     /// holds that, the event does not.

@@ -6,7 +6,7 @@ use hailmesh_types::{PeerKey, Private, PublicKey, Role, Text, Timestamp};
 use hailmesh_wire::{Address, DriverOffer, RiderOffer};
 
 use crate::admission::AdmissionStats;
-use crate::command::Wish;
+use crate::command::RideRequest;
 use crate::handshake::LaneState;
 use crate::journal::RideId;
 use crate::marketplace::{Marketplace, Side};
@@ -14,7 +14,7 @@ use crate::matching::{DriverWant, Explain, Query, RiderWant, SearchReport, searc
 use crate::ride::receipt_of;
 use crate::rider::{Experience, quotes};
 use crate::shared::Halt;
-use crate::view::{Advice, Quote, RideView, SideState, Snapshot};
+use crate::view::{Quote, Repositioning, RideView, SideState, Snapshot};
 
 /// Most peers that [`Marketplace::offerers`] names.
 const OFFERERS_MAX: usize = 32;
@@ -55,13 +55,13 @@ impl Marketplace {
 
     /// The fare of a ride with each car that this node would ask, in that order, and why it would
     /// not ask the others. A rider remembers the going rate for its next searches.
-    pub fn quotes(&mut self, now: Timestamp, wish: &Wish) -> (Vec<Quote>, Explain) {
+    pub fn quotes(&mut self, now: Timestamp, ride_request: &RideRequest) -> (Vec<Quote>, Explain) {
         let mut none = Experience::default();
         let experience = match &mut self.side {
             Side::Rider(rider) => &mut rider.experience,
             _ => &mut none,
         };
-        quotes(&self.shared, experience, now, wish)
+        quotes(&self.shared, experience, now, ride_request)
     }
 
     /// Drivers around a place, and why others are excluded.
@@ -83,9 +83,16 @@ impl Marketplace {
     /// Where riders wait who are too far away for this driver to be asked: it is free, and of more use there.
     /// None for most drivers at most times, and for riders.
     #[must_use]
-    pub fn advice(&self, now: Timestamp) -> Option<Advice> {
+    pub fn repositioning(&self, now: Timestamp) -> Option<Repositioning> {
         let Side::Driver(driver) = &self.side else { return None };
-        driver.advice(&self.shared, now)
+        driver.repositioning(&self.shared, now)
+    }
+
+    /// [`Marketplace::repositioning`].
+    #[deprecated(note = "use `repositioning`")]
+    #[must_use]
+    pub fn advice(&self, now: Timestamp) -> Option<Repositioning> {
+        self.repositioning(now)
     }
 
     /// Where some drivers can be dialled, as they say: for a node that needs more peers.
@@ -132,7 +139,7 @@ impl Marketplace {
             role: shared.role,
             key,
             peer: shared.keys.transport,
-            advice: self.advice(now),
+            advice: self.repositioning(now),
             cell: cell.map(Private),
             state: state.name(),
             slot,
@@ -159,7 +166,7 @@ impl Marketplace {
         }
     }
 
-    /// The name of the rider, if the wish has none.
+    /// The name of the rider, if the ride request has none.
     #[must_use]
     pub fn rider_name(&self) -> &Text<32> {
         &self.shared.config.rider_name

@@ -9,7 +9,7 @@ use crate::journal::{RideId, SlotRef};
 pub enum Timer {
     /// A driver's hold ends (P6.10).
     Hold(SlotRef),
-    /// A rider's doubt ends (P7.11).
+    /// A rider's ACK timeout ends (P7.11).
     Doubt(SlotRef),
     /// The outbox has something due (P11.3).
     Outbox,

@@ -46,8 +46,8 @@ pub struct RideView {
     pub tariff: Option<Tariff>,
     /// The driver's final fare.
     pub total: Option<Amount>,
-    /// Why the rider's node does not agree to that by itself, if it does not.
-    pub doubt: Option<Doubt>,
+    /// Why the rider's node does not auto-accept that fare, if it does not.
+    pub doubt: Option<BillObjection>,
     /// Whether the rider has declined that fare.
     pub declined: bool,
     /// Whether the rider has signed it.
@@ -138,9 +138,9 @@ pub struct Trip {
     pub towards: Option<&'static str>,
 }
 
-/// What is odd about a driver's bill, so that only the user can agree to it (P9.4).
+/// Why a rider's node does not auto-accept a bill, so that only the user can agree to it (P9.4).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum Doubt {
+pub enum BillObjection {
     /// The items do not make the total: the user cannot agree to it as it is.
     #[error("the items of the bill do not make its total")]
     Sum,
@@ -214,6 +214,10 @@ pub enum Doubt {
     },
 }
 
+/// [`BillObjection`].
+#[deprecated(note = "use `BillObjection`")]
+pub type Doubt = BillObjection;
+
 fn minutes(span: &Duration) -> String {
     let seconds = span.as_millis() / 1_000;
     format!("{}:{:02}", seconds / 60, seconds % 60)
@@ -276,7 +280,7 @@ pub struct Choice {
 
 /// Where a free driver would be of more use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Advice {
+pub struct Repositioning {
     /// The cell that riders who wait there have published, or the one that the car has left.
     pub cell: Cell,
     /// The drive there.
@@ -284,6 +288,10 @@ pub struct Advice {
     /// How many riders wait there. Zero: this is the way back, because no rider has taken the car (P20.5).
     pub riders: u32,
 }
+
+/// [`Repositioning`].
+#[deprecated(note = "use `Repositioning`")]
+pub type Advice = Repositioning;
 
 /// The state of a driver's lane or of a rider's chain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -344,7 +352,7 @@ pub struct Snapshot {
     /// The transport identity.
     pub peer: PeerKey,
     /// Where a free driver would be of more use.
-    pub advice: Option<Advice>,
+    pub advice: Option<Repositioning>,
     /// The published cell of a driver, the searched cell of a rider.
     pub cell: Option<Private<Cell>>,
     /// The [name](SideState::name) of the state. To compare it, use [`Snapshot::side_state`].

@@ -6,18 +6,18 @@ use std::process::ExitCode;
 use hailmesh_model::{Mutant, check, configurations};
 
 fn main() -> ExitCode {
-    let words: Vec<String> = std::env::args().skip(1).collect();
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
     let mut deep = false;
     let mut mutants = false;
     let mut only: Option<&str> = None;
-    let mut rest = words.iter();
-    while let Some(word) = rest.next() {
-        match word.as_str() {
+    let mut rest = arguments.iter();
+    while let Some(argument) = rest.next() {
+        match argument.as_str() {
             "--deep" => deep = true,
             "--mutants" => mutants = true,
             "--only" => only = rest.next().map(String::as_str),
             other => {
-                eprintln!("unknown word {other:?}: expected --deep, --mutants or --only NAME");
+                eprintln!("unknown argument {other:?}: expected --deep, --mutants or --only NAME");
                 return ExitCode::from(2);
             }
         }

@@ -15,7 +15,7 @@ pub enum Mutant {
     SilentLapse,
     /// M4: a slot is used again after a lapse.
     SlotReused,
-    /// M5: a rider in doubt moves on without signing RELEASE.
+    /// M5: a rider that gets no ACK moves on without signing RELEASE.
     NoRelease,
     /// M6: a driver accepts while it is HELD.
     AcceptWhileHeld,

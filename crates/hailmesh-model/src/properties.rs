@@ -235,7 +235,7 @@ impl World {
     }
 
     /// L1: when all messages are delivered, both sides of every pair agree; when all timers
-    /// have expired, too, no driver is held and no rider is in doubt.
+    /// have expired, too, no driver is held and no rider waits for an ACK.
     fn all_agree_in_the_end(&self, city: &City) -> bool {
         let settled = self.settled(city);
         if !self.agrees(&settled, false) {

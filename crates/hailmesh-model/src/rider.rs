@@ -18,7 +18,7 @@ pub enum RiderOwn {
     Want,
     /// The user stops the search.
     Stop,
-    /// No ACK and no VOID for T_doubt.
+    /// The ACK timeout has passed without an ACK or a VOID.
     DoubtEnded,
     /// The user cancels.
     Cancel,

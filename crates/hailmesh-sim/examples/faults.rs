@@ -9,7 +9,7 @@ use std::process::ExitCode;
 
 use hailmesh_sim::city::{Tally, trials};
 
-/// So many seeds between two words about how far it is.
+/// So many seeds between two progress reports.
 const AT_ONCE: u64 = 1_000;
 const USAGE: &str = "usage: faults --seeds FROM..TO [--threads N]";
 

@@ -1,4 +1,5 @@
-//! What an hour of false wishes costs a quiet town whose drivers follow half of their advice (P20.5).
+//! What an hour of fake rider offers costs a quiet town whose drivers reposition half of the times that their
+//! nodes suggest it (P20.5).
 //!
 //! `cargo run --release -p hailmesh-sim --example lures`; it takes some minutes.
 
@@ -8,7 +9,7 @@ use hailmesh_sim::adversary::Behaviour;
 use hailmesh_sim::city::City;
 
 const CARS: u32 = 140;
-/// Each publishes 20 wishes at its place.
+/// Each publishes 20 rider offers at its place.
 const ATTACKERS: u32 = 12;
 const THIRD_MS: u64 = 1_200_000;
 

@@ -15,7 +15,7 @@
 //! what their clocks say ([`city`]).
 //!
 //! Beside the nodes stand dispatchers that see everything ([`baseline`]). They show how good
-//! matches could be with one place in charge.
+//! matches could be with central control.
 //!
 //! # In tests of your own crate
 //!

@@ -16,7 +16,7 @@ pub struct RideOutcome {
     pub request: u32,
     /// When it was made.
     pub requested_ms: u64,
-    /// The car that served it, by its place in the fleet.
+    /// The car that served it, by its index in the fleet.
     pub vehicle: Option<u32>,
     /// When a car was sent (a dispatcher) or both sides were firm (nodes).
     pub matched_ms: Option<u64>,

@@ -116,7 +116,7 @@ fn journals<'l>(ledgers: &[&'l Ledger]) -> Vec<&'l Journal> {
 
 /// Other names for a part of [`cluster::people`](crate::cluster::people).
 pub mod cast {
-    use hailmesh_market::{Keys, Role, Wish};
+    use hailmesh_market::{Keys, RideRequest, Role};
 
     use crate::cluster::people;
     pub use crate::cluster::people::{HERE, NEAR, THERE, place, profile};
@@ -127,8 +127,13 @@ pub mod cast {
     /// # Panics
     /// When nothing costs that much.
     #[must_use]
-    pub fn wish(max_fare: Option<u64>, open: bool) -> Wish {
-        Wish { max_fare: max_fare.map(people::usd), open, change_car: false, ..people::wish(NEAR, THERE) }
+    pub fn wish(max_fare: Option<u64>, open: bool) -> RideRequest {
+        RideRequest {
+            max_fare: max_fare.map(people::usd),
+            open,
+            change_car: false,
+            ..people::ride_request(NEAR, THERE)
+        }
     }
 
     /// The keys of a host: one identity for ever, and a transport identity for each process.

@@ -13,8 +13,8 @@ const ROOM: usize = 64;
 /// The most room for valid keys: 528 KiB, for a thread that has read some thousands.
 const ROOM_MAX: usize = 16_384;
 
-/// Each key has one place in each table, and the next key of that place replaces it. An attacker who
-/// makes keys for one place only causes cache misses.
+/// Each key has one slot in each table, and the next key of that slot replaces it. An attacker who
+/// makes keys for one slot only causes cache misses.
 struct Known {
     points: Vec<Option<VerifyingKey>>,
     /// Doubles when half of it is taken.
@@ -27,15 +27,15 @@ impl Known {
         let room = self.valid.len();
         if self.taken >= room / 2 && room < ROOM_MAX {
             for known in std::mem::replace(&mut self.valid, vec![None; 2 * room]).into_iter().flatten() {
-                self.valid[place(&known, 2 * room)] = Some(known);
+                self.valid[slot(&known, 2 * room)] = Some(known);
             }
         }
-        let place = place(&bytes, self.valid.len());
-        self.taken += usize::from(self.valid[place].replace(bytes).is_none());
+        let slot = slot(&bytes, self.valid.len());
+        self.taken += usize::from(self.valid[slot].replace(bytes).is_none());
     }
 }
 
-fn place(bytes: &[u8; 32], room: usize) -> usize {
+fn slot(bytes: &[u8; 32], room: usize) -> usize {
     usize::from(u16::from_le_bytes([bytes[0], bytes[1]])) % room
 }
 
@@ -46,7 +46,7 @@ thread_local! {
 
 /// Whether [`remembered`] has found a point for these bytes lately.
 pub(crate) fn is_known(bytes: &[u8; 32]) -> bool {
-    KNOWN.with_borrow(|known| known.valid[place(bytes, known.valid.len())] == Some(*bytes))
+    KNOWN.with_borrow(|known| known.valid[slot(bytes, known.valid.len())] == Some(*bytes))
 }
 
 /// The point of these bytes, from the cache or from `find`. Keys that `find` refuses are
@@ -55,13 +55,13 @@ pub(crate) fn remembered<E>(
     bytes: &[u8; 32],
     find: impl FnOnce() -> Result<VerifyingKey, E>,
 ) -> Result<VerifyingKey, E> {
-    let place = place(bytes, ROOM);
-    if let Some(key) = KNOWN.with_borrow(|known| known.points[place].filter(|key| key.as_bytes() == bytes)) {
+    let slot = slot(bytes, ROOM);
+    if let Some(key) = KNOWN.with_borrow(|known| known.points[slot].filter(|key| key.as_bytes() == bytes)) {
         return Ok(key);
     }
     let key = find()?;
     KNOWN.with_borrow_mut(|known| {
-        known.points[place] = Some(key);
+        known.points[slot] = Some(key);
         known.note_valid(*bytes);
     });
     Ok(key)
@@ -93,12 +93,12 @@ mod tests {
     #[test]
     fn a_key_is_found_once_until_another_takes_its_place() {
         let first = key(1);
-        let place = |key: &VerifyingKey| key.as_bytes()[..2].to_vec();
-        let same_place = |other: &VerifyingKey| *other != first && place(other) == place(&first);
-        let second = (2..).map(key).find(same_place).unwrap();
+        let slot = |key: &VerifyingKey| key.as_bytes()[..2].to_vec();
+        let same_slot = |other: &VerifyingKey| *other != first && slot(other) == slot(&first);
+        let second = (2..).map(key).find(same_slot).unwrap();
         assert!(is_found_anew(first) && !is_found_anew(first));
         assert!(is_found_anew(second) && !is_found_anew(second));
-        assert!(is_found_anew(first), "the place is of one key");
+        assert!(is_found_anew(first), "the slot is of one key");
     }
 
     #[test]

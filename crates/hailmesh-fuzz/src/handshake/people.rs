@@ -1,7 +1,7 @@
 //! What people do: any command, and what ends their rides.
 
-use hailmesh_market::{Command, Completion, RideId, RideView, Role, Wish};
-use hailmesh_sim::cluster::people::{HERE, NEAR, THERE, place, profile, usd, wish};
+use hailmesh_market::{Command, Completion, RideId, RideRequest, RideView, Role};
+use hailmesh_sim::cluster::people::{HERE, NEAR, THERE, place, profile, ride_request, usd};
 use hailmesh_sim::cluster::{Cluster, Name};
 use hailmesh_types::{Duration, Text};
 use hailmesh_wire::{AcceptMode, RideState};
@@ -53,7 +53,11 @@ pub(super) fn any_command(cluster: &Cluster, name: Name, input: &mut Input<'_>) 
         3 => Command::SharePosition(input.chance(128)),
         4 => {
             let max_fare = input.chance(128).then(|| usd(u64::from(input.short())));
-            Command::RequestRide(Box::new(Wish { max_fare, open: input.chance(128), ..wish(NEAR, THERE) }))
+            Command::RequestRide(Box::new(RideRequest {
+                max_fare,
+                open: input.chance(128),
+                ..ride_request(NEAR, THERE)
+            }))
         }
         5 | 6 => Command::Cancel(id),
         7 => Command::Accept(id),

@@ -31,8 +31,8 @@ fn finds(what: &str, name: &str, check: &dyn Fn(&[u8]) -> Checked) {
     match bounded::run(&counted, target(name), 1, u64::MAX, TIME) {
         Ok(ran) => panic!("{what}: not noticed in {} inputs", ran.drawn),
         Err(found) => {
-            let words: String = found.finding.0.chars().take(120).collect();
-            println!("{name}, {what}: {words} ({} bytes, {} inputs)", found.bytes.len(), count.borrow());
+            let message: String = found.finding.0.chars().take(120).collect();
+            println!("{name}, {what}: {message} ({} bytes, {} inputs)", found.bytes.len(), count.borrow());
         }
     }
 }
@@ -167,10 +167,10 @@ fn a_loader_that_takes_or_tells_too_little() {
         Scenario::from_files("fuzzed", "city", files, None).map_err(|error| error.to_string())
     };
     finds("errors name no file", "scenario", &|bytes| {
-        scenario::run_with(bytes, &|files| load(files).map_err(|words| words.replace("city/", "")))
+        scenario::run_with(bytes, &|files| load(files).map_err(|message| message.replace("city/", "")))
     });
     finds("lines are counted from the end", "scenario", &|bytes| {
-        scenario::run_with(bytes, &|files| load(files).map_err(|words| words.replace("line ", "line 99")))
+        scenario::run_with(bytes, &|files| load(files).map_err(|message| message.replace("line ", "line 99")))
     });
     finds("cars are forgotten", "scenario", &|bytes| {
         scenario::run_with(bytes, &|files| {

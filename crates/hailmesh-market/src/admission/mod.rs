@@ -2,7 +2,7 @@
 //!
 //! It makes every check of P13.7 and P13.8 in the order of the protocol, the cheap ones first. **No
 //! state changes before the signature is checked** (P2.9), except the bucket of the peer that
-//! forwarded the message: otherwise a forger could use up its victim's sequence numbers or rate. A
+//! forwarded the message: otherwise a forger could use up its victim's sequence numbers or rate limit. A
 //! message costs no more than the checks up to the one that stops it.
 //!
 //! The verdict follows P13.6: reject a message if the forwarding peer could see the fault in the
@@ -448,7 +448,7 @@ impl Admission {
             if !(self.peers.take(&peer, now) && in_topic) {
                 return Err(Stop::PeerRate);
             }
-            // The rate of INVITEs already bounds these offers. So riders can still find a driver
+            // The rate limit of INVITEs already bounds these offers. So riders can still find a driver
             // that has just restarted and had offered before.
             if !may_speak {
                 return Err(Stop::AuthorRate);

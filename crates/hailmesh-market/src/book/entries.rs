@@ -146,7 +146,7 @@ impl Entries {
         ids.zip(&self.rows).filter_map(|(id, entry)| Some((id, entry.as_ref()?)))
     }
 
-    /// How an offer relates to the last one of its author, and whether the author's rate allows it
+    /// How an offer relates to the last one of its author, and whether the author's rate limit allows it
     /// now. One withdrawal per slot is free (P20). Changes nothing.
     pub(super) fn look(
         &self,

@@ -59,7 +59,7 @@ pub struct SideIndex {
     last_heard: Option<Timestamp>,
 }
 
-/// Why an offer found no place.
+/// Why the book has no room for an offer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Full {
     /// Its author is uncredentialed, and their share of the cell is taken.
@@ -359,7 +359,7 @@ impl OfferBook {
         self.entries.find(author)
     }
 
-    /// How an offer relates to the last one of its author, and whether the author's rate allows it
+    /// How an offer relates to the last one of its author, and whether the author's rate limit allows it
     /// now.
     pub(crate) fn look<O: Offer>(
         &self,

@@ -1,9 +1,9 @@
-//! The standing of wishes: whether riders who seem to wait take a car that comes (P20.5).
+//! Detects fake demand: whether riders who seem to wait take a car that comes (P20.5).
 //!
-//! Wishes cost nothing, and from afar false ones look like a shortage. But real riders take a free car. So
-//! a car that is still free after a while beside them, or after it has followed its advice, shows that
-//! the wishes are false. The node then advises the way back, and nothing else for an hour. It looks at no
-//! key and at no answer, and only a rider who boards has taken the car: an attacker can book from afar.
+//! Rider offers cost nothing, and from afar fake ones look like a shortage. But real riders take a free car.
+//! So a car that is still free after a while beside them, or after it has repositioned, shows that the offers
+//! are fake. The node then suggests the way back, and no other repositioning for an hour. It looks at no key
+//! and at no answer, and only a rider who boards has taken the car: an attacker can book from afar.
 
 use hailmesh_types::{Cell, Duration, Timestamp};
 use hailmesh_wire::RiderOffer;
@@ -13,29 +13,29 @@ use super::repositioning::NEAR;
 use crate::matching::Candidate;
 use crate::output::Event;
 use crate::shared::Shared;
-use crate::view::Advice;
+use crate::view::Repositioning;
 
 /// Within this drive, a pair's turn comes in about half a minute ([`Reach`](crate::matching::Reach)).
 const NEARBY: Duration = Duration::from_secs(240);
-/// So many riders nearby need the car. One or two may have left without a word.
+/// So many riders nearby need the car. One or two may have left without withdrawing their offers.
 const SEVERAL: usize = 3;
 /// Riders nearby take a car within this time, if they exist.
 const TAKEN_NEARBY: Duration = Duration::from_secs(60);
-/// A car that has followed its advice is taken within this time after it should be there. The riders that
+/// A car that has repositioned is taken within this time after it should be there. The riders that
 /// it came for may have other cars by then, so it waits for the next ones.
 const TAKEN_THERE: Duration = Duration::from_secs(120);
-/// How long the node believes no wishes after they have failed.
-const DOUBTED: Duration = Duration::from_secs(3_600);
+/// How long the node distrusts rider offers after they have proved fake.
+const DISTRUST: Duration = Duration::from_secs(3_600);
 
 /// What the driver is told then.
 const NOT_TAKEN: &str = "riders seem to wait around you, but none has taken your car: they may not exist, so \
                          wait where you usually find rides";
 
-/// What a driver has seen of wishes.
+/// What a driver has seen of whether waiting riders exist.
 #[derive(Clone, Copy, Default)]
 pub(super) struct DemandCheck {
     wait: Option<Wait>,
-    doubted_until: Option<Timestamp>,
+    distrusted_until: Option<Timestamp>,
 }
 
 /// The time from one ride to the next.
@@ -49,12 +49,12 @@ struct Wait {
     trip: Trip,
 }
 
-/// What a free car does about its advice. The node sees that by the car's cell.
+/// How far a free car has followed a suggested repositioning. The node sees that by the car's cell.
 #[derive(Clone, Copy)]
 enum Trip {
     None,
-    /// It has moved while it had this advice.
-    Begun(Advice),
+    /// It has moved while this was suggested.
+    Begun(Repositioning),
     /// It has come half of the way, and should have a ride by then.
     Followed(Timestamp),
     /// It has found none, and is not back at its start.
@@ -62,8 +62,8 @@ enum Trip {
 }
 
 impl DemandCheck {
-    pub(super) fn are_doubted(&self, now: Timestamp) -> bool {
-        self.doubted_until.is_some_and(|until| now < until)
+    pub(super) fn is_distrusted(&self, now: Timestamp) -> bool {
+        self.distrusted_until.is_some_and(|until| now < until)
     }
 
     /// A rider has boarded, or the driver has come back from a break.
@@ -80,7 +80,7 @@ pub(super) fn are_nearby(shared: &Shared, here: Cell, riders: &[Candidate<RiderO
 
 impl Driver {
     /// The car is still free, and these are the nearest riders that it suits.
-    pub(super) fn judge_wishes(&mut self, shared: &mut Shared, here: Cell, riders: &[Candidate<RiderOffer>]) {
+    pub(super) fn check_demand(&mut self, shared: &mut Shared, here: Cell, riders: &[Candidate<RiderOffer>]) {
         let now = shared.now;
         let new = Wait { start: here, last: here, nearby_since: None, trip: Trip::None };
         let mut wait = self.demand.wait.unwrap_or(new);
@@ -90,17 +90,17 @@ impl Driver {
         wait.nearby_since = are_nearby(shared, here, riders).then(|| wait.nearby_since.unwrap_or(now));
         let is_left_standing = wait.nearby_since.is_some_and(|since| now >= since + TAKEN_NEARBY);
         if is_left_standing || matches!(wait.trip, Trip::Followed(by) if now >= by) {
-            if !self.demand.are_doubted(now) {
+            if !self.demand.is_distrusted(now) {
                 shared.notify(Event::Notice(NOT_TAKEN.to_owned()));
                 wait.trip = if shared.drive(here, wait.start) > NEAR { Trip::InVain } else { Trip::None };
             }
-            self.demand.doubted_until = Some(now + DOUBTED);
+            self.demand.distrusted_until = Some(now + DISTRUST);
         }
         self.demand.wait = Some(wait);
     }
 
     /// The car was booked for so long, and nobody has boarded. That time shows nothing: no other rider
-    /// could take the car, and it did not drive by advice.
+    /// could take the car, and it was not repositioning.
     pub(super) fn skip_booking(&mut self, shared: &Shared, booked: Duration) {
         let (Some(here), Some(wait)) = (self.cell(), &mut self.demand.wait) else { return };
         // A booking of a moment must not hide a drive before it.
@@ -114,27 +114,27 @@ impl Driver {
     }
 
     fn trip_after_move(&self, shared: &Shared, wait: &Wait, here: Cell) -> Trip {
-        let left = |advice: &Advice| shared.drive(here, advice.cell);
-        let is_doubting = self.demand.are_doubted(shared.now);
-        let advice = match wait.trip {
+        let left = |target: &Repositioning| shared.drive(here, target.cell);
+        let is_distrusted = self.demand.is_distrusted(shared.now);
+        let target = match wait.trip {
             Trip::Followed(_) => return wait.trip,
-            Trip::InVain if is_doubting && shared.drive(here, wait.start) > NEAR => return wait.trip,
-            _ if is_doubting => None,
+            Trip::InVain if is_distrusted && shared.drive(here, wait.start) > NEAR => return wait.trip,
+            _ if is_distrusted => None,
             // One-way streets may lead away from the place at first.
-            Trip::Begun(advice) if left(&advice) <= advice.drive.saturating_add(NEAR) => Some(advice),
+            Trip::Begun(target) if left(&target) <= target.drive.saturating_add(NEAR) => Some(target),
             _ => self.shortage(shared, wait.last, shared.now),
         };
-        match advice {
-            Some(advice) if left(&advice) <= advice.drive.half() => {
-                Trip::Followed(shared.now + left(&advice) + TAKEN_THERE)
+        match target {
+            Some(target) if left(&target) <= target.drive.half() => {
+                Trip::Followed(shared.now + left(&target) + TAKEN_THERE)
             }
-            advice => advice.map_or(Trip::None, Trip::Begun),
+            target => target.map_or(Trip::None, Trip::Begun),
         }
     }
 
     /// The way to where the car stood before it drove in vain.
-    pub(super) fn way_back(&self, shared: &Shared, here: Cell) -> Option<Advice> {
+    pub(super) fn way_back(&self, shared: &Shared, here: Cell) -> Option<Repositioning> {
         let cell = self.demand.wait.filter(|wait| matches!(wait.trip, Trip::InVain))?.start;
-        Some(Advice { cell, drive: shared.drive(here, cell), riders: 0 })
+        Some(Repositioning { cell, drive: shared.drive(here, cell), riders: 0 })
     }
 }

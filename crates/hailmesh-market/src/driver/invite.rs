@@ -61,7 +61,7 @@ impl Driver {
         }
         let waiting = self.cell().map_or_else(Vec::new, |here| {
             let riders = self.suited(shared, here, now, VIEW_MAX);
-            self.judge_wishes(shared, here, &riders);
+            self.check_demand(shared, here, &riders);
             self.waiting(shared, here, &riders)
         });
         let next = waiting.iter().map(|one| one.due).filter(|due| *due > now).min();
@@ -153,8 +153,8 @@ impl Driver {
 
     fn send_invite(&mut self, shared: &mut Shared, rider: &PublicKey) {
         let Some(booked) = shared.book.rider(rider).cloned() else { return };
-        let wish = booked.offer.body();
-        let (Some(terms), Some(cell)) = (wish.live.as_ref(), self.cell()) else { return };
+        let rider_offer = booked.offer.body();
+        let (Some(terms), Some(cell)) = (rider_offer.live.as_ref(), self.cell()) else { return };
         let Some(own) = self.offer_to_show(shared, cell) else { return };
         let slot = self.lane.slot;
         let body = Invite {
@@ -163,7 +163,7 @@ impl Driver {
             rider_offer_id: booked.offer.id(),
             offer_id: own.id(),
             slot,
-            eta: shared.eta(cell, wish.cell),
+            eta: shared.eta(cell, rider_offer.cell),
             valid: INVITE_VALID,
             ext: Extensions::NONE,
         };
@@ -175,8 +175,8 @@ impl Driver {
         let until = shared.now + INVITE_VALID;
         self.requests.invites.push(OpenInvite { rider: *rider, attempt: terms.attempt, slot, until });
         let frame = Frame::statement(invite.bytes()).with(Attachment::DriverOffer(own.bytes().to_vec()));
-        // Anybody can publish a wish, so it names no address. The node is connected, or has met the rider's
-        // before, or both are at one relay. Otherwise the rider asks, as it does without an INVITE.
+        // Anybody can publish a rider offer, so it names no address. The node is connected, or has met the
+        // rider's before, or both are at one relay. Otherwise the rider asks, as it does without an INVITE.
         shared.send(&mut Responder::none(), terms.peer, Vec::new(), frame, About::Once);
     }
 

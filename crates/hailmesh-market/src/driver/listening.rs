@@ -17,10 +17,10 @@ use crate::topics::Width;
 const AWAY_LEAST: Duration = Duration::from_secs(60);
 /// How long a free driver among many does not listen to the others, and by how much that
 /// varies.
-const REST: Duration = Duration::from_secs(180);
-const REST_VARIES: Duration = Duration::from_secs(60);
+const CROWD_PAUSE: Duration = Duration::from_secs(180);
+const CROWD_PAUSE_JITTER: Duration = Duration::from_secs(60);
 /// How long it listens before it counts the others.
-const LOOK: Duration = Duration::from_secs(15);
+const COUNT_AFTER: Duration = Duration::from_secs(15);
 /// Prices are compared for a ride of this length, in metres and time.
 const USUAL_M: u32 = 5_000;
 const USUAL: Duration = Duration::from_secs(900);
@@ -33,37 +33,37 @@ impl Driver {
             let is_free = self.online && self.is_free();
             let width = if is_free { Width::Wide } else { shared.width(cell) };
             shared.hear_partners(cell, width);
-            shared.hear_own_side((!self.is_resting(shared)).then(|| cell.parent(Resolution::TOPIC)));
+            shared.hear_own_side((!self.ignores_other_cars(shared)).then(|| cell.parent(Resolution::TOPIC)));
         }
     }
 
     /// Whether this is one of so many free cars that it does not listen to them.
-    pub(crate) fn is_resting(&self, shared: &Shared) -> bool {
+    pub(crate) fn ignores_other_cars(&self, shared: &Shared) -> bool {
         shared.now < self.crowded_until
     }
 
     /// More offers are known than before: perhaps enough to listen less.
     pub(crate) fn on_more_known(&mut self, shared: &mut Shared) {
         if shared.book.live_count(Role::Driver, shared.now) >= shared.config.idle_crowd {
-            self.rest_from_crowd(shared);
+            self.leave_if_crowded(shared);
         }
         // A driver that restarted in the middle of a ride knew no offers then.
-        self.rest(shared);
+        self.leave_if_busy(shared);
         self.listen(shared);
     }
 
     /// A car among many free cars leaves their topics for a while, and still hears riders. When
     /// [`Timer::Listen`] is due, it joins them again and counts.
-    fn rest_from_crowd(&mut self, shared: &mut Shared) {
+    fn leave_if_crowded(&mut self, shared: &mut Shared) {
         let Some(cell) = self.cell().filter(|_| self.online && self.is_free()) else { return };
         let stays = shared.config.timers.listen_ahead == Duration::ZERO;
-        // Where riders wait, the cars need to know of each other to share them out (`advice`).
+        // Where riders wait, the cars need to know of each other to share them out (`repositioning`).
         let crowd = shared.config.idle_crowd + shared.book.live_count(Role::Rider, shared.now);
         let few = || shared.count_near::<DriverOffer>(cell.centre()) < crowd;
         let pause = if stays || !self.offer.live || few() {
-            LOOK
+            COUNT_AFTER
         } else {
-            let pause = REST.saturating_add(shared.jitter(REST_VARIES));
+            let pause = CROWD_PAUSE.saturating_add(shared.jitter(CROWD_PAUSE_JITTER));
             self.crowded_until = shared.now + pause;
             shared.hear_own_side(None);
             pause
@@ -84,13 +84,13 @@ impl Driver {
             let ahead = shared.config.timers.listen_ahead;
             shared.timers.set(Timer::Listen, (ends - ahead).max(shared.now));
         } else if boarded {
-            self.rest(shared);
+            self.leave_if_busy(shared);
         }
     }
 
     /// Leaves the offer topics if the ride lasts long enough and other nodes can pass gossip on.
     /// The driver still hears evidence.
-    pub(super) fn rest(&mut self, shared: &mut Shared) {
+    pub(super) fn leave_if_busy(&mut self, shared: &mut Shared) {
         let ahead = shared.config.timers.listen_ahead;
         if ahead == Duration::ZERO || shared.book.len() < shared.config.listen_crowd {
             return;
@@ -118,7 +118,7 @@ impl Driver {
     /// Sets when a free driver checks whether it has to listen to other cars.
     pub(super) fn judge_crowd_later(&self, shared: &mut Shared) {
         if self.is_free() {
-            shared.timers.set(Timer::Listen, shared.now + LOOK);
+            shared.timers.set(Timer::Listen, shared.now + COUNT_AFTER);
         }
     }
 
@@ -128,7 +128,7 @@ impl Driver {
             self.listen_again(shared);
         } else {
             self.compare_price(shared);
-            self.rest_from_crowd(shared);
+            self.leave_if_crowded(shared);
             self.listen(shared);
         }
     }

@@ -24,8 +24,8 @@ const QUIET_WHILE_HELD: Duration = Duration::from_secs(1);
 const APART: Duration = Duration::from_secs(10);
 /// Several new addresses come within this time of each other.
 const ADDRESSES_COME: Duration = Duration::from_millis(100);
-/// Number of offers after a start that are refreshed early. Peers may have used up this author's
-/// rate just before its restart, and then they pass nothing on (P13.9).
+/// Number of offers after a start that are refreshed early. Peers may have used up this author's rate limit
+/// just before its restart, and then they pass nothing on (P13.9).
 const FIRST_REFRESHES: u64 = 2;
 /// After a longer break a new shift begins (P14.9).
 const BREAK_MAX: Duration = Duration::from_secs(3_600);
@@ -145,7 +145,12 @@ impl Driver {
 
     /// A ride has brought the driver to this place. It counts unless the user has set another one
     /// after `since`, when the driver set out.
-    pub(super) fn brought(&mut self, shared: &mut Shared, since: Option<Timestamp>, place: Option<GeoPoint>) {
+    pub(super) fn move_with_ride(
+        &mut self,
+        shared: &mut Shared,
+        since: Option<Timestamp>,
+        place: Option<GeoPoint>,
+    ) {
         if let (Some(since), Some(place)) = (since, place)
             && shared.here.is_none_or(|seen| seen.at <= since)
         {
@@ -194,7 +199,7 @@ impl Driver {
         }
     }
 
-    /// Publishes the offer of the open or held slot, as far as the author's rate allows.
+    /// Publishes the offer of the open or held slot, as far as the author's rate limit allows.
     pub(crate) fn publish(&mut self, shared: &mut Shared) {
         let now = shared.now;
         let refresh = if self.offer.published < FIRST_REFRESHES {
@@ -237,7 +242,7 @@ impl Driver {
         shared.timers.set(Timer::Publish, refresh);
     }
 
-    /// The present offer: the one that only went with an INVITE, or a new one if the author's rate
+    /// The present offer: the one that only went with an INVITE, or a new one if the author's rate limit
     /// allows.
     pub(super) fn current_offer(&mut self, shared: &mut Shared, cell: Cell) -> Option<Verified<DriverOffer>> {
         if self.is_home(shared) {
@@ -261,7 +266,7 @@ impl Driver {
     pub(super) fn withdraw_due(&mut self, shared: &mut Shared) {
         if self.is_firm() {
             self.withdraw(shared);
-            self.rest(shared);
+            self.leave_if_busy(shared);
         }
     }
 

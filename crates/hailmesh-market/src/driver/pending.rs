@@ -205,7 +205,7 @@ impl Driver {
         ride: RideId,
         fare: Amount,
     ) -> Result<Answer, CommandError> {
-        // A rider's node never takes more than the signed tariff by itself (P5.10).
+        // A rider's node never auto-accepts more than the signed tariff (P5.10).
         if let Some(by_tariff) = self.requests.pending.get(&ride).map(|pending| pending.wanted.by_tariff)
             && fare > by_tariff
         {

@@ -1,7 +1,7 @@
-//! Where a free driver is of more use than where it stands.
+//! Repositioning: where a free driver is of more use than where it stands.
 //!
 //! When cars are short in one district, others often stand in the next. Riders who wait at a few places
-//! are no shortage: they take a far car by themselves ([`Reach`](crate::matching::Reach)), or they do not
+//! are no shortage: they ask a far car anyway ([`Reach`](crate::matching::Reach)), or they do not
 //! exist. So the more places there are at which riders wait, the more cars each of them may draw.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +13,7 @@ use super::Driver;
 use super::fake_demand::are_nearby;
 use super::invite::is_near;
 use crate::shared::Shared;
-use crate::view::Advice;
+use crate::view::Repositioning;
 
 /// How long a car has stood before it is sent elsewhere: most find a rider sooner.
 const STOOD: Duration = Duration::from_secs(10);
@@ -30,9 +30,9 @@ const FEW_PLACES: u32 = 3;
 
 impl Driver {
     /// Where this car is to go, if it is free.
-    pub(crate) fn advice(&self, shared: &Shared, now: Timestamp) -> Option<Advice> {
+    pub(crate) fn repositioning(&self, shared: &Shared, now: Timestamp) -> Option<Repositioning> {
         let here = self.cell().filter(|_| self.online && self.is_free())?;
-        if self.demand.are_doubted(now) {
+        if self.demand.is_distrusted(now) {
             self.way_back(shared, here)
         } else if now >= self.free_since + STOOD {
             self.shortage(shared, here, now)
@@ -45,13 +45,13 @@ impl Driver {
     ///
     /// The node pairs the places where people wait with the cars that stand, the nearest first. Its
     /// neighbours hear nearly the same offers and come to nearly the same pairs, without a message.
-    pub(super) fn shortage(&self, shared: &Shared, here: Cell, now: Timestamp) -> Option<Advice> {
+    pub(super) fn shortage(&self, shared: &Shared, here: Cell, now: Timestamp) -> Option<Repositioning> {
         // In a crowd the node does not hear where the others are.
-        if self.is_resting(shared) {
+        if self.ignores_other_cars(shared) {
             return None;
         }
         let riders = self.suited(shared, here, now, COUNTED_MAX);
-        // They are about to take the car, or to show that wishes are false.
+        // They are about to take the car, or to show that their offers are fake.
         if are_nearby(shared, here, &riders) {
             return None;
         }
@@ -65,7 +65,7 @@ impl Driver {
         let cell = self.place_of(shared, here, wanted.filter(|(_, cars)| *cars > 0).collect(), now)?;
         let drive = shared.drive(here, cell);
         let goes = drive > NEAR && is_near(shared, here, cell);
-        goes.then(|| Advice { cell, drive, riders: waiting[&cell] })
+        goes.then(|| Repositioning { cell, drive, riders: waiting[&cell] })
     }
 
     /// The place that still wants a car when all nearer pairs of a place and a car are made.

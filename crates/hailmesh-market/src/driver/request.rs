@@ -60,7 +60,7 @@ fn has_worked(shared: &Shared, request: &Request, signer: &PublicKey) -> bool {
 }
 
 impl Driver {
-    /// The checks before the signature of a REQUEST: proof of work, and the rates of P20. What a
+    /// The checks before the signature of a REQUEST: proof of work, and the rate limits of P20. What a
     /// REQUEST says of its certificates is checked after the signature, in [`Driver::plan`].
     pub(crate) fn admits(
         &mut self,
@@ -126,7 +126,7 @@ impl Driver {
     /// Whether several riders may want this car: it has invited them, or more riders wait than drivers
     /// are free in an area of the same size, as far as this node hears.
     fn has_choice(&self, shared: &Shared) -> bool {
-        if self.is_resting(shared) {
+        if self.ignores_other_cars(shared) {
             return false;
         }
         if self.requests.invites.iter().filter(|invite| invite.until > shared.now).count() > 1 {

@@ -58,7 +58,7 @@ impl Driver {
         let pickup = one.pickup().map(|pickup| pickup.point);
         let pickup_cell = one.request.body().pickup_cell;
         let (to, agreement_id) = (one.counterparty(), one.bound.agreement);
-        self.brought(shared, one.firm_at, pickup);
+        self.move_with_ride(shared, one.firm_at, pickup);
         let cell = self.place().or(pickup).map_or(pickup_cell, |point| Cell::at(point, Resolution::PICKUP));
         if let Some(one) = shared.agreements.get_mut(&slot) {
             one.arrived_at = Some(shared.now);

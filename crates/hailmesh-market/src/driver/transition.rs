@@ -165,7 +165,7 @@ impl Driver {
         if alone && release.is_some() {
             self.left_in_the_car(shared, &one);
         } else if claims_fare || outcome == Outcome::Completed {
-            self.brought(shared, one.boarded_at, one.destination());
+            self.move_with_ride(shared, one.boarded_at, one.destination());
         }
         if one.boarded_at.is_some() {
             self.demand.end_wait();

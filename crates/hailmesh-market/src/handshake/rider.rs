@@ -105,7 +105,7 @@ pub enum RiderEvent {
         /// Its signer.
         driver: PublicKey,
     },
-    /// No ACK and no VOID for T_doubt.
+    /// The ACK timeout has passed without an ACK or a VOID.
     DoubtEnded,
     /// The user cancels.
     Cancel,

@@ -101,7 +101,7 @@ pub fn fare_as_time(own: Option<Money>, fare: Money) -> Option<u64> {
 }
 
 /// The length of a ride by which its fare is judged: its time, or that of its distance at the mean speed. A ride
-/// on a motorway costs more for each minute, and is not dear for that.
+/// on a motorway costs more for each minute, and is not expensive for that.
 pub(crate) fn ride_length(dist_m: u32, ride_time: Duration, speed_kmh: u16) -> Duration {
     let ms = u64::from(dist_m) * 3_600 / u64::from(speed_kmh.max(1));
     ride_time.max(Duration::from_millis(u32::try_from(ms).unwrap_or(u32::MAX)))
@@ -161,14 +161,14 @@ impl GoingRate {
         fare_ms < self.0 / 10
     }
 
-    /// How much farther away a car counts because it is dearer than others.
+    /// How much farther away a car counts because it is more expensive than others.
     #[must_use]
     pub(crate) fn surplus(&self, fare_ms: u64) -> Duration {
         Duration::from_millis(u32::try_from(fare_ms.saturating_sub(self.0)).unwrap_or(u32::MAX))
     }
 }
 
-/// The most that a node signs by itself for a ride whose agreed fare is this, waiting
+/// The most that a node auto-accepts for a ride whose agreed fare is this, waiting
 /// included, where the user has named no limit.
 #[must_use]
 pub(crate) fn with_headroom(fare: Amount) -> Amount {

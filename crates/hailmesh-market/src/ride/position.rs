@@ -43,7 +43,7 @@ impl Agreement {
     }
 
     /// A rider hears ARRIVED. Waiting begins with the first one of a car that can be there. Returns the
-    /// record of that: positions are not stored, and the time in the statement is only the driver's word.
+    /// record of that: positions are not stored, and the time in the statement is only the driver's claim.
     pub(crate) fn note_arrival(&mut self, now: Timestamp) -> Option<Record> {
         let elsewhere_m = self.elsewhere(now);
         let has_come = self.elsewhere_m.is_some() && elsewhere_m.is_none() && !self.is_boarded();

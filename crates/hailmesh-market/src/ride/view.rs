@@ -26,7 +26,7 @@ impl Shared {
         view.agreement = last.map(|one| one.bound.agreement);
         view.doubt = agreement
             .filter(|one| one.ended.is_none() && one.role() == Role::Rider)
-            .and_then(|one| one.doubt(self.origin(Some(one.peer()))));
+            .and_then(|one| one.objection(self.origin(Some(one.peer()))));
         view.eta = agreement.and_then(|one| self.eta_left(now, one)).or(view.eta);
         view.sharing = agreement.is_some_and(|one| self.shares_with(one));
         view.silent = agreement

@@ -80,7 +80,7 @@ impl Search {
         if shared.admission.is_banned(accept.signer(), asked.offer.identity(), shared.now) {
             return Err("banned");
         }
-        let most = longest_drive(shared, shared.now, &self.wish, Some(self));
+        let most = longest_drive(shared, shared.now, &self.ride_request, Some(self));
         // Times are rounded up on the wire, so the least possible time counts.
         if body.eta.saturating_sub(ETA_STEP) > most {
             return Err("a pickup too late");
@@ -162,7 +162,7 @@ impl Rider {
             |code| String::from_utf8_lossy(code.expose()).into_owned(),
         );
         let chain = self.chains.get(asked.request.signer())?;
-        let wish = &search.wish;
+        let ride_request = &search.ride_request;
         let slot = chain.chain.next_slot();
         let before = match (chain.chain.binding(), slot.checked_sub(1)) {
             // P7.24: the same write ends the slot before.
@@ -178,17 +178,21 @@ impl Rider {
             accept_id: Some(accept),
             proof: None,
         });
-        let name = if wish.name.is_empty() { &shared.config.rider_name } else { &wish.name };
-        let contact = ContactCard { name: name.clone(), phone: wish.phone.clone(), note: wish.note.clone() };
+        let name = if ride_request.name.is_empty() { &shared.config.rider_name } else { &ride_request.name };
+        let contact = ContactCard {
+            name: name.clone(),
+            phone: ride_request.phone.clone(),
+            note: ride_request.note.clone(),
+        };
         let contact = contact.to_opening(contact_salt);
         let place = PickupPlace {
-            point: *wish.from.expose(),
+            point: *ride_request.from.expose(),
             contact: commit(Purpose::Contact, &contact),
             peer: shared.keys.transport,
             addrs: shared.addresses.clone(),
         };
         let pickup = place.to_opening(pickup_salt);
-        let drop = wish
+        let drop = ride_request
             .to
             .as_ref()
             .map(|to| DropPlace { point: *to.expose(), note: Text::default() }.to_opening(drop_salt));
@@ -222,7 +226,7 @@ impl Rider {
         let (ride, now) = (search.ride, shared.now);
         let why = (!records.is_empty()).then_some(NEARER_COMES);
         search.paused = true;
-        let doubt = search.doubt(shared);
+        let ack_timeout = search.ack_timeout(shared);
         let driver = *accept.signer();
         let currency = asked.offer.offer.body().live.as_ref().map(|terms| terms.tariff.currency);
         let bound = Bound {
@@ -237,7 +241,7 @@ impl Rider {
             fare: accept.body().fare,
             currency: currency.unwrap_or(hailmesh_types::Currency::USD),
             at: now,
-            deadline: now + doubt,
+            deadline: now + ack_timeout,
         };
         let Asked { offer, request, counter, .. } = asked;
         let mut one = Agreement::new(
@@ -272,7 +276,7 @@ impl Rider {
         for timer in [Timer::Hedge, Timer::Decide, Timer::OpenAfter, Timer::Patience] {
             shared.timers.clear(timer);
         }
-        shared.timers.set(Timer::Doubt(slot), now + doubt);
+        shared.timers.set(Timer::Doubt(slot), now + ack_timeout);
         shared.set_ride(ride, RideState::Committed, why);
     }
 
@@ -303,7 +307,8 @@ impl Rider {
 
     fn become_firm(&mut self, shared: &mut Shared, from: &Responder, slot: SlotRef, ack: &Verified<Ack>) {
         let now = shared.now;
-        let silence = self.search.as_ref().map_or(shared.config.timers.doubt, |search| search.doubt(shared));
+        let silence =
+            self.search.as_ref().map_or(shared.config.timers.doubt, |search| search.ack_timeout(shared));
         let vehicle = from.attachments.iter().rev().find_map(|attachment| match attachment {
             Attachment::VehicleOpening(opening) => Some(opening.clone()),
             _ => None,
@@ -331,7 +336,7 @@ impl Rider {
         let news = before.map(|_| format!("another car comes, for {agreed}"));
         shared.set_ride(ride, RideState::Firm, news.as_deref());
         self.experience.standings.answered(ack.signer());
-        self.rest(shared);
+        self.leave_if_firm(shared);
     }
 
     /// P7.10, P7.13.
@@ -424,7 +429,7 @@ impl Rider {
         Ok(Answer::Ride(ride))
     }
 
-    pub(super) fn on_doubt_ended(&mut self, shared: &mut Shared, slot: SlotRef) {
+    pub(super) fn on_ack_timeout(&mut self, shared: &mut Shared, slot: SlotRef) {
         let terms = EndingTerms { reason: EndReason::Unreachable, ..EndingTerms::default() };
         self.apply(shared, &mut Responder::none(), slot, RiderEvent::DoubtEnded, None, terms);
     }

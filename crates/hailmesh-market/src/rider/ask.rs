@@ -56,7 +56,7 @@ pub(crate) enum Why {
     NoAnswer,
     Unreachable,
     Refused(RejectReason),
-    /// Its answer did not fit, or it did not keep its word.
+    /// Its answer did not fit, or it did not do what it agreed to.
     Misfit(&'static str),
 }
 
@@ -115,11 +115,11 @@ impl Rider {
         let now = shared.now;
         let offer = driver.offer.body();
         let Some(terms) = offer.live.as_ref() else { return };
-        let wish = &search.wish;
-        let (dist, ride_time) = estimate_trip(shared, wish);
+        let ride_request = &search.ride_request;
+        let (dist, ride_time) = estimate_trip(shared, ride_request);
         let Ok(fare) = terms.tariff.fare(dist, ride_time, Duration::ZERO) else { return };
-        // What this node will sign by itself in the end, waiting included (P9.4).
-        let max_fare = wish.max_fare.map_or_else(|| with_headroom(fare.total), |most| most.amount);
+        // What this node will auto-accept in the end, waiting included (P9.4).
+        let max_fare = ride_request.max_fare.map_or_else(|| with_headroom(fare.total), |most| most.amount);
         let human = terms.accept_mode == AcceptMode::Ask;
         let timers = &shared.config.timers;
         let ttl = if human { timers.ask_human } else { timers.ask_auto };
@@ -131,13 +131,13 @@ impl Rider {
             rider_slot: chain.chain.next_slot(),
             attempt: search.attempt,
             nonce,
-            pickup_cell: Cell::at(*wish.from.expose(), Resolution::PICKUP),
-            drop_cell: wish.to.as_ref().map(|to| Cell::at(*to.expose(), Resolution::TOPIC)),
+            pickup_cell: Cell::at(*ride_request.from.expose(), Resolution::PICKUP),
+            drop_cell: ride_request.to.as_ref().map(|to| Cell::at(*to.expose(), Resolution::TOPIC)),
             dist,
             ride_time,
-            party: wish.party,
-            class: wish.class,
-            features: wish.features,
+            party: ride_request.party,
+            class: ride_request.class,
+            features: ride_request.features,
             max_fare,
             ttl,
             counter_id: counter.as_ref().map(|counter| counter.id()),
@@ -288,7 +288,7 @@ impl Rider {
         let Some(search) = self.search.as_mut() else { return };
         let asked = search.take_ask(shared, &counter.body().to, &counter.body().request_id, &driver);
         let Some(asked) = asked else { return };
-        let limit = search.wish.max_fare;
+        let limit = search.ride_request.max_fare;
         let (fare, request) = (counter.body().fare, asked.request.body());
         let tariff = tariff_of(asked.offer.offer.body());
         // Never above the signed tariff: the REQUEST shows the driver how far the limit goes.

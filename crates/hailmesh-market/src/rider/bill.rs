@@ -1,6 +1,6 @@
 //! The bill: the driver's final fare, and how the rider's node checks it (P7.15, P7.16, P9.4).
 //!
-//! A node signs by itself only what it can vouch for: the agreed fare, the waiting that it has
+//! A node auto-accepts only what it can vouch for: the agreed fare, the waiting that it has
 //! counted itself, and a total within its user's limit. In all other cases it asks the user and
 //! says what is odd.
 
@@ -18,7 +18,7 @@ use crate::output::Event;
 use crate::ride::agreement::decoded;
 use crate::ride::{Agreement, EndingTerms};
 use crate::shared::Shared;
-use crate::view::Doubt;
+use crate::view::BillObjection;
 
 use super::Rider;
 use super::ride::rider_slot;
@@ -35,40 +35,40 @@ const EARLY: Duration = Duration::from_secs(60);
 const EARLY_AT_HOME: Duration = Duration::from_secs(420);
 
 impl Agreement {
-    /// What is odd about the driver's bill, if anything is. None without a bill. `from` is where the driver's
-    /// connection comes from.
-    pub(crate) fn doubt(&self, from: Option<Origin>) -> Option<Doubt> {
+    /// Why the driver's bill needs the user's consent, if it does. None without a bill. `from` is where the
+    /// driver's connection comes from.
+    pub(crate) fn objection(&self, from: Option<Origin>) -> Option<BillObjection> {
         let bill = self.complete.as_ref()?.body();
         let (request, accept) = (self.request.body(), self.accept.body());
         let tariff = tariff_of(self.offer.body())?;
         let currency = tariff.currency;
         let money = |amount| Money { amount, currency };
         let agreed = match check_complete(tariff, request, accept, self.counter.is_some(), bill) {
-            Err(_) => return Some(Doubt::Sum),
+            Err(_) => return Some(BillObjection::Sum),
             Ok(agreed) => agreed,
         };
         let waiting = bill.items.iter().find(|item| item.code == ItemCode::Waiting);
         let waiting = waiting.map_or(Amount::ZERO, |item| item.amount);
         if waiting > Amount::ZERO && self.arrived_at.is_none() {
-            return Some(Doubt::NotArrived(money(waiting)));
+            return Some(BillObjection::NotArrived(money(waiting)));
         }
         if !self.is_boarded() {
-            return Some(Doubt::NotBoarded);
+            return Some(BillObjection::NotBoarded);
         }
         // A discount needs no question.
         let extra = bill.items.iter().find(|item| item.code == ItemCode::Extra);
         let extra = extra.map_or(Amount::ZERO, |item| item.amount);
         let more = extra.max(bill.total.saturating_sub(accept.fare));
         if !agreed && more > Amount::ZERO {
-            return Some(Doubt::Amended(money(more)));
+            return Some(BillObjection::Amended(money(more)));
         }
         let counted = self.waited();
         let fair = tariff.fare(0, Duration::ZERO, counted.saturating_add(SLACK)).ok()?.waiting;
         if waiting > fair {
-            return Some(Doubt::Waiting { charged: bill.wait, counted });
+            return Some(BillObjection::Waiting { charged: bill.wait, counted });
         }
         if let Some(away_m) = self.elsewhere_m.filter(|_| waiting > Amount::ZERO) {
-            return Some(Doubt::Elsewhere { charged: money(waiting), away_m });
+            return Some(BillObjection::Elsewhere { charged: money(waiting), away_m });
         }
         // A driver can date its bill ahead, but not later than this node has heard it.
         let billed_at = bill.issued.min(self.heard);
@@ -76,7 +76,7 @@ impl Agreement {
         let early = if from == Some(Origin::Loopback) { EARLY_AT_HOME } else { EARLY };
         let is_early = self.is_early(on_board) && on_board.saturating_add(early) < request.ride_time;
         if is_early && accept.fare_kind == FareKind::Fixed {
-            return Some(Doubt::Early { planned: request.ride_time, on_board });
+            return Some(BillObjection::Early { planned: request.ride_time, on_board });
         }
         // A driver that repeats its bill until enough time has passed would be paid for a ride that
         // the user has left.
@@ -87,15 +87,15 @@ impl Agreement {
         if let Some(least) = declined.filter(fits).map(|earlier| earlier.body().total).min()
             && bill.total >= least
         {
-            return Some(Doubt::Declined(money(least)));
+            return Some(BillObjection::Declined(money(least)));
         }
         if self.declined().any(|id| self.bills().all(|earlier| earlier.id() != id)) {
-            return Some(Doubt::Disputed);
+            return Some(BillObjection::Disputed);
         }
         if bill.total > request.max_fare {
-            return Some(Doubt::AboveLimit(money(request.max_fare)));
+            return Some(BillObjection::AboveLimit(money(request.max_fare)));
         }
-        let metered = Doubt::Metered { dist_m: bill.dist, billed: bill.ride_time, on_board };
+        let metered = BillObjection::Metered { dist_m: bill.dist, billed: bill.ride_time, on_board };
         (accept.fare_kind == FareKind::Metered).then_some(metered)
     }
 
@@ -150,20 +150,20 @@ impl Rider {
         one.heard = shared.now;
         one.complete = Some(complete.clone());
         let ride = one.bound.ride;
-        let doubt = one.doubt(from);
+        let objection = one.objection(from);
         let record = shared.note_theirs(slot, complete);
-        let Some(doubt) = doubt else {
+        let Some(objection) = objection else {
             let event = RiderEvent::Complete { accept, driver, agreed: true };
             return self.apply(shared, to, slot, event, record, EndingTerms::default());
         };
         shared.persist(record);
         to.nothing();
-        let is_news = match doubt {
-            Doubt::Sum => shared.dispute(slot, why("the items do not make this fare")),
+        let is_news = match objection {
+            BillObjection::Sum => shared.dispute(slot, why("the items do not make this fare")),
             _ => !known,
         };
         if is_news {
-            shared.notify(Event::FareDisputed { ride, total: body.total, doubt });
+            shared.notify(Event::FareDisputed { ride, total: body.total, doubt: objection });
         }
     }
 
@@ -187,9 +187,10 @@ impl Rider {
                 "this is not the total that the driver asks for: look at the ride again",
             ));
         }
-        if let Some(doubt @ (Doubt::Sum | Doubt::NotArrived(_))) = one.doubt(shared.origin(Some(one.peer())))
+        if let Some(objection @ (BillObjection::Sum | BillObjection::NotArrived(_))) =
+            one.objection(shared.origin(Some(one.peer())))
         {
-            return Err(CommandError::Bill(doubt));
+            return Err(CommandError::Bill(objection));
         }
         let event =
             RiderEvent::Complete { accept: one.bound.accept, driver: one.counterparty(), agreed: true };

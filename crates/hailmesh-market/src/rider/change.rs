@@ -44,8 +44,10 @@ pub(super) struct Leavable {
 impl Rider {
     /// The agreement that the rider can leave for a nearer car, if it has one.
     pub(super) fn leavable(&self, shared: &Shared) -> Option<Leavable> {
-        let search =
-            self.search.as_ref().filter(|search| search.wish.change_car && search.changes < CHANGES_MAX)?;
+        let search = self
+            .search
+            .as_ref()
+            .filter(|search| search.ride_request.change_car && search.changes < CHANGES_MAX)?;
         let one = shared.agreements.get(&self.bound()?).filter(|one| one.is_firm() && !one.is_boarded())?;
         let is_free = shared.fee_to_cancel(shared.now, one) == Amount::ZERO;
         let left = shared.eta_left(shared.now, one).filter(|_| is_free)?;
@@ -115,8 +117,8 @@ impl Rider {
             search.changes += 1;
             search.attempt = search.attempt.saturating_add(1);
             // If the nearer car fails, the rider asks the first one again before any other.
-            search.wish.first.get_or_insert(driver);
-            search.deadline = now + search.wish.patience;
+            search.ride_request.first.get_or_insert(driver);
+            search.deadline = now + search.ride_request.patience;
         }
         let terms = EndingTerms { reason: EndReason::NearerCar, ..EndingTerms::default() };
         self.end_slot(shared, slot, Outcome::RiderCancelled, false, terms)

@@ -10,7 +10,7 @@ use super::Rider;
 use super::search::Search;
 use super::standing::Standings;
 use crate::book::BookedDriver;
-use crate::command::Wish;
+use crate::command::RideRequest;
 use crate::matching::{
     CARS_TO_COMPARE, DECISION_PERIOD, DRIVE_MAX, DriverWant, Exclusion, Explain, GoingRate, Query, Spot,
     fare_as_time, inflated, is_high, ride_length, search_drivers, usual_ms,
@@ -97,10 +97,10 @@ pub(crate) fn quotes(
     shared: &Shared,
     experience: &mut Experience,
     now: Timestamp,
-    wish: &Wish,
+    ride_request: &RideRequest,
 ) -> (Vec<Quote>, Explain) {
-    let (dist_m, ride_time) = estimate_trip(shared, wish);
-    let survey = rank(shared, experience, now, wish, None);
+    let (dist_m, ride_time) = estimate_trip(shared, ride_request);
+    let survey = rank(shared, experience, now, ride_request, None);
     experience.note_rate(now, survey.rate, survey.length);
     let quote = |one: &Ranked| {
         let terms = one.booked.offer.body().live.as_ref()?;
@@ -121,17 +121,17 @@ fn rank(
     shared: &Shared,
     experience: &Experience,
     now: Timestamp,
-    wish: &Wish,
+    ride_request: &RideRequest,
     search: Option<&Search>,
 ) -> Survey {
-    let (dist_m, ride_time) = estimate_trip(shared, wish);
+    let (dist_m, ride_time) = estimate_trip(shared, ride_request);
     let config = &shared.config;
     let length = ride_length(dist_m, ride_time, config.speed_kmh);
     let want = DriverWant {
-        class: Some(wish.class),
-        seats: wish.party,
-        features: wish.features,
-        max_fare: wish.max_fare,
+        class: Some(ride_request.class),
+        seats: ride_request.party,
+        features: ride_request.features,
+        max_fare: ride_request.max_fare,
         hour_value: config.hour_value,
         dist_m: Some(dist_m),
         ride_time: Some(ride_time),
@@ -139,7 +139,7 @@ fn rank(
         min_level: if config.issuers.is_empty() { Level::L0 } else { config.driver_level },
     };
     let newest = |key: &PublicKey| shared.book.driver(key).map_or(0, |booked| booked.offer.body().seq);
-    let most = longest_drive(shared, now, wish, search);
+    let most = longest_drive(shared, now, ride_request, search);
     let shuns = Cell::new(search.is_some_and(Search::shuns));
     // The drive is computed once for each car, before other reasons exclude it.
     let drives = RefCell::new(Vec::new());
@@ -151,15 +151,15 @@ fn rank(
         if shuns.get() && booked.zip(search).is_some_and(|(booked, search)| search.is_shunned(booked)) {
             return Some(Exclusion::Unreachable);
         }
-        let drive = booked.map_or(DRIVE_MAX, |booked| drive_to(shared, booked, wish));
+        let drive = booked.map_or(DRIVE_MAX, |booked| drive_to(shared, booked, ride_request));
         drives.borrow_mut().push((*key, drive));
         let is_far = drive > most || drive >= DRIVE_MAX;
         shared.never(key, now).or(is_far.then_some(Exclusion::TooFar))
     };
     let query = Query {
-        near: *wish.from.expose(),
+        near: *ride_request.from.expose(),
         radius_m: None,
-        limit: VIEW_MAX << search.map_or(0, |search| search.haste(now)),
+        limit: VIEW_MAX << search.map_or(0, |search| search.escalation(now)),
         want,
         speed_kmh: config.speed_kmh,
         exclude: &exclude,
@@ -171,7 +171,7 @@ fn rank(
     let known_rate =
         search.and_then(|search| search.rate).into_iter().chain(experience.rate(now, length)).min();
     if report.candidates.is_empty()
-        && wish.max_fare.is_none()
+        && ride_request.max_fare.is_none()
         && let Some(cheapest) = report.explain.passed_over
         && let Some(hour) = inflated(config.hour_value, cheapest.currency)
     {
@@ -182,7 +182,7 @@ fn rank(
             report = around;
         }
     }
-    if let (true, Some(_), Some(offered)) = (report.candidates.is_empty(), search, wish.max_fare) {
+    if let (true, Some(_), Some(offered)) = (report.candidates.is_empty(), search, ride_request.max_fare) {
         // No tariff is low enough, so the rider may offer its limit to drivers who decide
         // themselves.
         let want = DriverWant { max_fare: None, ..query.want.clone() };
@@ -193,7 +193,8 @@ fn rank(
     let near = shared.near(now, Role::Driver);
     let worth = |fare: Money| {
         // For a currency outside the table, the user's limit shows its value.
-        let by_limit = || Some(usual_ms(length) * fare.amount.minor() / wish.max_fare?.amount.minor().max(1));
+        let by_limit =
+            || Some(usual_ms(length) * fare.amount.minor() / ride_request.max_fare?.amount.minor().max(1));
         fare_as_time(config.hour_value, fare).or_else(by_limit)
     };
     // Candidates come in the order in which they were looked at.
@@ -211,7 +212,7 @@ fn rank(
     let mut ranked: Vec<Ranked> = candidates.collect();
     let seen = (!ranked.is_empty()).then(|| GoingRate::of(ranked.iter().map(|one| one.fare_ms).collect()));
     let rate = seen.into_iter().chain(search.and_then(|search| search.rate)).min();
-    if wish.max_fare.is_none() {
+    if ride_request.max_fare.is_none() {
         let known = rate.into_iter().chain(known_rate).min();
         ranked.retain(|one| {
             let is_dear = known.is_some_and(|rate| rate.is_dear(one.fare_ms, length));
@@ -235,7 +236,7 @@ fn rank(
     if !ranked.iter().all(is_poor) {
         ranked.retain(|one| !is_poor(one));
     }
-    let is_first = |one: &Ranked| wish.first.as_ref() == Some(one.booked.key());
+    let is_first = |one: &Ranked| ride_request.first.as_ref() == Some(one.booked.key());
     ranked.sort_by_key(|one| (!is_first(one), one.cost(), *one.booked.key().as_bytes()));
     if let Some(search) = search {
         for one in &mut ranked {
@@ -244,7 +245,7 @@ fn rank(
             one.due = due_at(shared, now, near, farther, search, one.booked.since);
             if is_first(one) {
                 one.due = now;
-            } else if wish.max_fare.is_none() && is_high(one.fare_ms, length) {
+            } else if ride_request.max_fare.is_none() && is_high(one.fare_ms, length) {
                 one.due = one.due.max(search.has_looked_around());
             }
         }
@@ -253,25 +254,25 @@ fn rank(
 }
 
 /// The rider's own estimate of the ride, metres and time (P4.5).
-pub(super) fn estimate_trip(shared: &Shared, wish: &Wish) -> (u32, Duration) {
-    let Some(to) = &wish.to else { return (OPEN_RIDE_M, OPEN_RIDE) };
-    shared.estimate_ride(*wish.from.expose(), *to.expose(), wish.class)
+pub(super) fn estimate_trip(shared: &Shared, ride_request: &RideRequest) -> (u32, Duration) {
+    let Some(to) = &ride_request.to else { return (OPEN_RIDE_M, OPEN_RIDE) };
+    shared.estimate_ride(*ride_request.from.expose(), *to.expose(), ride_request.class)
 }
 
 /// The longest drive to the pickup that still helps.
 pub(super) fn longest_drive(
     shared: &Shared,
     now: Timestamp,
-    wish: &Wish,
+    ride_request: &RideRequest,
     search: Option<&Search>,
 ) -> Duration {
     let waited = search.map_or(Duration::ZERO, |search| Duration::between(search.started, now));
-    wish.pickup_within.map_or(shared.config.pickup_max, |within| within.saturating_sub(waited))
+    ride_request.pickup_within.map_or(shared.config.pickup_max, |within| within.saturating_sub(waited))
 }
 
-fn drive_to(shared: &Shared, booked: &BookedDriver, wish: &Wish) -> Duration {
+fn drive_to(shared: &Shared, booked: &BookedDriver, ride_request: &RideRequest) -> Duration {
     let from = Spot::Cell(booked.offer.body().cell);
-    shared.drive_by(wish.class, from, Spot::Point(*wish.from.expose()))
+    shared.drive_by(ride_request.class, from, Spot::Point(*ride_request.from.expose()))
 }
 
 fn due_at(
@@ -293,7 +294,7 @@ fn aged(shared: &Shared, near: Option<Duration>, search: &Search, since: Timesta
 impl Search {
     /// The drivers that could be asked, in order, and why the others are not.
     pub(super) fn rank_drivers(&self, shared: &Shared, experience: &Experience) -> Survey {
-        rank(shared, experience, shared.now, &self.wish, Some(self))
+        rank(shared, experience, shared.now, &self.ride_request, Some(self))
     }
 
     /// Remembers why this driver is asked.
@@ -319,11 +320,11 @@ impl Rider {
     pub(crate) fn on_driver_heard(&self, shared: &mut Shared, booked: &BookedDriver) {
         let now = shared.now;
         let Some(search) = self.search.as_ref() else { return };
-        let drive = drive_to(shared, booked, &search.wish);
+        let drive = drive_to(shared, booked, &search.ride_request);
         if !self.is_shopping() {
             return self.on_nearer_heard(shared, booked, drive);
         }
-        if drive > longest_drive(shared, now, &search.wish, Some(search)) {
+        if drive > longest_drive(shared, now, &search.ride_request, Some(search)) {
             return;
         }
         let due = due_at(shared, now, shared.near(now, Role::Driver), drive, search, booked.since);

@@ -113,7 +113,7 @@ impl Rider {
     /// Carries out a command of the user that is not the same for both sides.
     pub(crate) fn command(&mut self, shared: &mut Shared, command: Command) -> Result<Answer, CommandError> {
         match command {
-            Command::RequestRide(wish) => self.request_ride(shared, *wish),
+            Command::RequestRide(ride_request) => self.request_ride(shared, *ride_request),
             Command::Accept(ride) => self.agree_to_fare(shared, ride, None),
             Command::AcceptFare(ride, total) => self.agree_to_fare(shared, ride, Some(total)),
             Command::Decline(ride) => self.dispute_fare(shared, ride),
@@ -150,7 +150,7 @@ impl Rider {
 
     pub(crate) fn on_timer(&mut self, shared: &mut Shared, timer: Timer) {
         match timer {
-            Timer::Doubt(slot) => self.on_doubt_ended(shared, slot),
+            Timer::Doubt(slot) => self.on_ack_timeout(shared, slot),
             Timer::Ask(request) => self.on_ask_overdue(shared, request),
             Timer::Hedge | Timer::Decide => self.continue_search(shared),
             Timer::OpenAfter => self.open_search(shared),
@@ -185,7 +185,7 @@ impl Rider {
     pub(crate) fn on_more_known(&mut self, shared: &mut Shared) {
         let bound = self.bound().and_then(|slot| shared.agreements.get(&slot));
         if bound.is_some_and(|one| one.is_firm()) {
-            self.rest(shared);
+            self.leave_if_firm(shared);
         }
         self.listen(shared);
     }
@@ -193,7 +193,7 @@ impl Rider {
     /// A firm rider looks for no car. It leaves the offer topics under the same conditions as a
     /// driver, and joins them again when it is no longer bound. STATUS tells it what its driver
     /// does (P8.8).
-    fn rest(&mut self, shared: &mut Shared) {
+    fn leave_if_firm(&mut self, shared: &mut Shared) {
         if self.leavable(shared).is_some() {
             return shared.timers.set_by(Timer::Listen, shared.now + LISTEN_PERIOD);
         }

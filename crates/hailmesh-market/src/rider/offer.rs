@@ -10,13 +10,14 @@ use crate::shared::{SEQ_BLOCK, Shared, spare_seq};
 use crate::timers::Timer;
 
 impl Rider {
-    /// Publishes the search, unless the wish forbids it.
+    /// Publishes the search, unless the ride request forbids it.
     pub(super) fn open_search(&mut self, shared: &mut Shared) {
         if !self.is_shopping() {
             return;
         }
         shared.timers.clear(Timer::OpenAfter);
-        if let Some(search) = self.search.as_mut().filter(|search| search.wish.open && !search.opened) {
+        if let Some(search) = self.search.as_mut().filter(|search| search.ride_request.open && !search.opened)
+        {
             search.opened = true;
             self.publish(shared);
         }
@@ -33,12 +34,12 @@ impl Rider {
         Some((offer.body().seq, offer.body().issued))
     }
 
-    /// Publishes the wish, coarsely (P14.1): cell, class, seats, and the limit if there is one.
+    /// Publishes the rider offer, which is coarse (P14.1): cell, class, seats, and the limit if there is one.
     pub(crate) fn publish(&mut self, shared: &mut Shared) {
         let Some(search) = self.search.as_mut().filter(|_| shared.halted.is_none()) else { return };
         let Some(chain) = self.chains.get_mut(&search.key) else { return };
-        let wish = &search.wish;
-        let cell = Cell::at(*wish.from.expose(), shared.config.rider_precision);
+        let ride_request = &search.ride_request;
+        let cell = Cell::at(*ride_request.from.expose(), shared.config.rider_precision);
         if !shared.has_worked_for_offer(&search.key, cell) {
             return;
         }
@@ -53,11 +54,11 @@ impl Rider {
             cell,
             slot: chain.chain.slot,
             live: Some(RiderTerms {
-                class: wish.class,
-                seats: wish.party,
-                features: wish.features,
+                class: ride_request.class,
+                seats: ride_request.party,
+                features: ride_request.features,
                 attempt: search.attempt,
-                max_fare: wish.max_fare.map(|most| (most.amount, most.currency)),
+                max_fare: ride_request.max_fare.map(|most| (most.amount, most.currency)),
                 peer: shared.keys.transport,
             }),
             cert_id: None,
@@ -73,7 +74,7 @@ impl Rider {
         shared.timers.set(Timer::Publish, refresh);
     }
 
-    /// Withdraws the wish if it is out.
+    /// Withdraws the rider offer if it is out.
     pub(super) fn withdraw(&mut self, shared: &mut Shared) {
         let Some(search) = self.search.as_mut().filter(|_| shared.halted.is_none()) else { return };
         let Some(live) = search.offer.clone() else { return };

@@ -8,7 +8,7 @@ use hailmesh_wire::{Address, RideState, RiderOffer, Verified};
 use super::choice::{Ranked, Survey};
 use super::{Asked, Chain, Rider, Why};
 use crate::book::BookedDriver;
-use crate::command::{Answer, CommandError, Wish};
+use crate::command::{Answer, CommandError, RideRequest};
 use crate::handshake::{RiderChain, RiderEvent};
 use crate::journal::RideId;
 use crate::matching::{DECISION_PERIOD, DETOUR, GoingRate};
@@ -25,25 +25,25 @@ pub(super) const CHANGES_MAX: u32 = 2;
 const LOOKS_IDLE: u32 = 50;
 /// Most drivers remembered as having declined.
 const REFUSALS_MAX: usize = 1_000;
-/// How long a driver who decides has the rider to itself. Then a car that agrees by itself is asked,
+/// How long a driver who decides has the rider to itself. Then a car that auto-accepts is asked,
 /// too.
 const HUMAN_FIRST: Duration = Duration::from_secs(5);
 /// A driver that agrees and vanishes counts for so many silent ones.
-const VANISHED: u32 = 3;
-/// How long the rider waits for a driver's next word after another one of this search has failed it or was left: cars
+const VANISHED_WEIGHT: u32 = 3;
+/// The ACK timeout after another driver of this search has failed or was left: cars
 /// that agree and vanish may be many.
-const DOUBT_AGAIN: Duration = Duration::from_secs(2);
+const ACK_TIMEOUT_AGAIN: Duration = Duration::from_secs(2);
 /// After so many silent drivers the user is told.
-const EERIE: u32 = 5;
-/// Among so many drivers a rider looks for another one, four times as many with each haste.
-const LOOKED_AT: usize = 8;
-/// From this haste on the rider asks every second driver at random.
-const LOST: u32 = 4;
+const SILENT_DRIVERS_WARNING: u32 = 5;
+/// How many drivers a rider chooses among, quadrupled per escalation.
+const CANDIDATES: usize = 8;
+/// From this escalation on the rider asks every second driver at random.
+const RANDOM_FROM: u32 = 4;
 /// Of cars farther away than this, fewer are drawn, in proportion.
 const AT_HAND: Duration = Duration::from_secs(120);
-/// Silence doubles the number of REQUESTs that are open, and halves the pause between them, at most so
-/// often (P5.14).
-const HASTE_MAX: u32 = 4;
+/// The highest escalation. Each one doubles the number of open REQUESTs and halves the pause between them
+/// (P5.14).
+const ESCALATION_MAX: u32 = 4;
 /// How long a rider looks for other cars before it takes one with a high fare: a node that has just
 /// started has not heard of all.
 const LOOK_AROUND: Duration = Duration::from_secs(10);
@@ -55,7 +55,7 @@ const NO_OTHER: &str = "no other car was found at that price";
 pub(crate) struct Search {
     pub(super) ride: RideId,
     pub(crate) key: PublicKey,
-    pub(super) wish: Wish,
+    pub(super) ride_request: RideRequest,
     /// When the user asked for the ride.
     pub(super) started: Timestamp,
     pub(super) attempt: u16,
@@ -72,7 +72,7 @@ pub(crate) struct Search {
     answers: BTreeMap<String, u32>,
     /// Every driver that was asked has said something.
     all_answered: bool,
-    /// How many drivers have not answered at all, by their neighbourhood.
+    /// How many drivers have not answered at all, by the neighbourhood of their network address.
     silent: BTreeMap<Option<[u8; 7]>, u32>,
     /// Where drivers have agreed and then vanished.
     vanished: BTreeSet<[u8; 7]>,
@@ -105,14 +105,14 @@ struct Refusal {
 }
 
 impl Search {
-    fn new(ride: RideId, key: PublicKey, wish: Wish, now: Timestamp) -> Self {
+    fn new(ride: RideId, key: PublicKey, ride_request: RideRequest, now: Timestamp) -> Self {
         Self {
             ride,
             key,
             started: now,
             attempt: 1,
-            deadline: now + wish.patience,
-            wish,
+            deadline: now + ride_request.patience,
+            ride_request,
             first_request: None,
             last_request: None,
             asks: BTreeMap::new(),
@@ -135,25 +135,25 @@ impl Search {
         }
     }
 
-    /// How long the rider waits for the ACK of a driver (P7.11), and then for its first word (P8.15).
-    pub(super) fn doubt(&self, shared: &Shared) -> Duration {
-        let doubt = shared.config.timers.doubt;
-        if self.attempt > 1 { doubt.min(DOUBT_AGAIN) } else { doubt }
+    /// How long the rider waits for the ACK of a driver (P7.11), and then for its first message (P8.15).
+    pub(super) fn ack_timeout(&self, shared: &Shared) -> Duration {
+        let ack_timeout = shared.config.timers.doubt;
+        if self.attempt > 1 { ack_timeout.min(ACK_TIMEOUT_AGAIN) } else { ack_timeout }
     }
 
     /// P8.16: whether the user would have to be asked about this car, since it knows of a better one: it costs
     /// more, or waiting and cancelling cost more than there and than usual.
     pub(super) fn is_worse(&self, fare: Option<Money>, tariff: &Tariff) -> bool {
         let Some((agreed, known)) = &self.agreed else { return false };
-        // A limit of the user's own is its word.
-        let is_dearer = self.wish.max_fare.is_none()
+        // An explicit maximum fare is consent.
+        let is_dearer = self.ride_request.max_fare.is_none()
             && fare.is_none_or(|fare| fare.currency != agreed.currency || fare.amount > agreed.amount);
         is_dearer || !tariff.has_known_fees(known)
     }
 
     /// From when on the rider knows the cars around it: after [`LOOK_AROUND`], or half its patience.
     pub(super) fn has_looked_around(&self) -> Timestamp {
-        self.started + self.wish.patience.half().min(LOOK_AROUND)
+        self.started + self.ride_request.patience.half().min(LOOK_AROUND)
     }
 
     /// Whether the rider does not ask a driver, whose newest offer has this number, for now.
@@ -163,11 +163,11 @@ impl Search {
             || refusal.is_some_and(|refusal| refusal.over.is_none_or(|over| newest() <= over))
     }
 
-    /// How often silence has made the rider ask faster. One lost message is no reason yet.
-    pub(super) fn haste(&self, now: Timestamp) -> u32 {
+    /// The escalation: how often silence has made the rider ask faster. One lost message is no reason yet.
+    pub(super) fn escalation(&self, now: Timestamp) -> u32 {
         let late = self.asks.values().filter(|asked| asked.is_silent(now)).count();
         let late = u32::try_from(late).unwrap_or(u32::MAX);
-        self.unanswered.saturating_add(late).saturating_sub(1).min(HASTE_MAX)
+        self.unanswered.saturating_add(late).saturating_sub(1).min(ESCALATION_MAX)
     }
 
     /// A driver has answered, so there are some.
@@ -175,21 +175,21 @@ impl Search {
         self.unanswered = 0;
     }
 
-    /// A driver has not answered: not at all, or not after it had agreed. That costs a whole doubt, and
+    /// A driver has not answered: not at all, or not after it had agreed. That costs a whole ACK timeout, and
     /// so it counts for several.
     pub(super) fn note_silent(&mut self, driver: &BookedDriver, had_agreed: bool) {
-        self.unanswered = self.unanswered.saturating_add(if had_agreed { VANISHED } else { 1 });
-        let place = neighbourhood(driver);
+        self.unanswered = self.unanswered.saturating_add(if had_agreed { VANISHED_WEIGHT } else { 1 });
+        let area = neighbourhood(driver);
         if self.silent.len() < REFUSALS_MAX {
-            *self.silent.entry(place).or_default() += 1;
-            self.vanished.extend(place.filter(|_| had_agreed));
+            *self.silent.entry(area).or_default() += 1;
+            self.vanished.extend(area.filter(|_| had_agreed));
         }
     }
 
-    /// Whether a driver beside this one has agreed and then vanished. Thousands of others may do the same,
-    /// so the rider looks past them.
+    /// Whether a driver at a neighbouring address has agreed and then vanished. Thousands of others may do
+    /// the same, so the rider looks past them.
     pub(super) fn is_shunned(&self, driver: &BookedDriver) -> bool {
-        neighbourhood(driver).is_some_and(|place| self.vanished.contains(&place))
+        neighbourhood(driver).is_some_and(|area| self.vanished.contains(&area))
     }
 
     /// Whether there are such drivers.
@@ -197,12 +197,12 @@ impl Search {
         !self.vanished.is_empty()
     }
 
-    /// How many drivers beside this one, or still to be heard from there, are silent.
+    /// How many drivers at neighbouring addresses are silent, those with an open REQUEST included.
     fn silent_beside(&self, driver: &BookedDriver, now: Timestamp) -> u32 {
-        let place = neighbourhood(driver);
-        let late = |asked: &&Asked| asked.is_silent(now) && neighbourhood(&asked.offer) == place;
+        let area = neighbourhood(driver);
+        let late = |asked: &&Asked| asked.is_silent(now) && neighbourhood(&asked.offer) == area;
         let late = u32::try_from(self.asks.values().filter(late).count()).unwrap_or(u32::MAX);
-        self.silent.get(&place).copied().unwrap_or(0).saturating_add(late)
+        self.silent.get(&area).copied().unwrap_or(0).saturating_add(late)
     }
 
     /// Remembers that a driver did not agree, and why.
@@ -230,10 +230,11 @@ impl Search {
 
     /// Tells the user, once, that many drivers do not answer.
     fn warn_of_silence(&mut self, shared: &mut Shared) {
-        if self.silent.values().sum::<u32>() >= EERIE && !self.told {
+        if self.silent.values().sum::<u32>() >= SILENT_DRIVERS_WARNING && !self.told {
             self.told = true;
             let text = format!(
-                "{EERIE} cars near you do not answer and may not exist; keep waiting while your node asks others"
+                "{SILENT_DRIVERS_WARNING} cars near you do not answer and may not exist; keep waiting while \
+                 your node asks others"
             );
             shared.notify(Event::Notice(text));
         }
@@ -268,7 +269,11 @@ impl Search {
 
 impl Rider {
     /// P7.1: the user wants a ride. It gets one at a time (P3.4).
-    pub(super) fn request_ride(&mut self, shared: &mut Shared, wish: Wish) -> Result<Answer, CommandError> {
+    pub(super) fn request_ride(
+        &mut self,
+        shared: &mut Shared,
+        ride_request: RideRequest,
+    ) -> Result<Answer, CommandError> {
         if let Some(search) = &self.search {
             return Err(CommandError::Busy(search.ride));
         }
@@ -276,15 +281,15 @@ impl Rider {
             let ride = shared.agreements.get(&slot).map(|one| one.bound.ride);
             return Err(ride.map_or(CommandError::StoreUnavailable, CommandError::Busy));
         }
-        if wish.patience.as_millis() < 1_000 {
+        if ride_request.patience.as_millis() < 1_000 {
             return Err(CommandError::BadValue {
                 what: "patience",
-                value: format!("{} ms", wish.patience.as_millis()),
+                value: format!("{} ms", ride_request.patience.as_millis()),
                 expected: "at least 1 s",
             });
         }
-        if let Some(to) = &wish.to
-            && to.expose().distance_m(*wish.from.expose()) * DETOUR > 500_000.0
+        if let Some(to) = &ride_request.to
+            && to.expose().distance_m(*ride_request.from.expose()) * DETOUR > 500_000.0
         {
             return Err(CommandError::BadValue {
                 what: "destination",
@@ -299,8 +304,8 @@ impl Rider {
         chain.chain.transition(RiderEvent::Want);
         shared.keys.add(key, &chain.signer);
         self.chains.insert(key, chain);
-        self.here = Some(wish.from);
-        let search = Search::new(ride, key, wish, shared.now);
+        self.here = Some(ride_request.from);
+        let search = Search::new(ride, key, ride_request, shared.now);
         let deadline = search.deadline;
         self.search = Some(search);
         shared.timers.set(Timer::Patience, deadline);
@@ -322,32 +327,32 @@ impl Rider {
         search.looked = Some(now);
         search.rate = survey.rate;
         self.experience.note_rate(now, survey.rate, survey.length);
-        let haste = search.haste(now);
+        let escalation = search.escalation(now);
         search.warn_of_silence(shared);
-        let most = usize::from(timers.hedge_max) << haste;
-        let pause = Duration::from_millis(timers.hedge_step.as_millis() >> haste);
+        let most = usize::from(timers.hedge_max) << escalation;
+        let pause = Duration::from_millis(timers.hedge_step.as_millis() >> escalation);
         // Each REQUEST to a driver who decides makes a phone ring, so there is one at a time (P5.8).
         let mut heard = search.asks.values().filter(|asked| !asked.is_silent(now));
         let idle = heard.clone().next().is_none();
         let step = if heard.any(|asked| asked.human) { HUMAN_FIRST } else { pause };
         let step_over = search.last_request.map(|last| last + step);
         let mut could = survey.ranked.iter().filter(|one| idle || !one.is_human());
-        let pick = if haste == 0 {
+        let pick = if escalation == 0 {
             could.find(|one| one.due <= now)
         } else {
             // The cheapest may all be fakes. After so many, look farther and leave it to chance.
-            let is_lost = haste >= LOST && search.asks.len() % 2 == 1;
+            let is_random = escalation >= RANDOM_FROM && search.asks.len() % 2 == 1;
             let salt = u64::from_le_bytes(shared.random());
-            could.take(LOOKED_AT << (2 * haste)).min_by_key(|one| {
+            could.take(CANDIDATES << (2 * escalation)).min_by_key(|one| {
                 let key = one.booked.key();
-                let is_unknown = is_lost && !shared.peers.contains_key(&key.to_peer_key());
+                let is_unknown = is_random && !shared.peers.contains_key(&key.to_peer_key());
                 let far = u64::from(one.drive.max(AT_HAND).as_millis());
                 // A cell is drawn first, so hundreds of cars at one corner count as one.
                 let cell = shuffled(one.booked.offer.body().cell.index(), salt).saturating_mul(far);
                 let [a, b, c, d, e, f, g, h, ..] = *key.as_bytes();
-                let place =
-                    is_lost.then(|| (cell, shuffled(u64::from_le_bytes([a, b, c, d, e, f, g, h]), salt)));
-                (is_unknown, search.silent_beside(&one.booked, now), place)
+                let draw =
+                    is_random.then(|| (cell, shuffled(u64::from_le_bytes([a, b, c, d, e, f, g, h]), salt)));
+                (is_unknown, search.silent_beside(&one.booked, now), draw)
             })
         };
         let room = search.asks.len() < most;
@@ -424,7 +429,7 @@ impl Rider {
         }
     }
 
-    /// The rider needs no other car. What it wished stays known until the ride is over.
+    /// The rider needs no other car. Its ride request stays known until the ride is over.
     pub(super) fn end_asking(&mut self, shared: &mut Shared) {
         self.withdraw(shared);
         let asks = self.search.as_mut().map(|search| std::mem::take(&mut search.asks)).unwrap_or_default();
@@ -472,12 +477,12 @@ impl Rider {
     }
 }
 
-/// Where a driver says that it can be reached; drivers of one place may be one person.
+/// Where a driver says that it can be reached; drivers with neighbouring addresses may be one person.
 fn neighbourhood(driver: &BookedDriver) -> Option<[u8; 7]> {
     driver.offer.body().addrs.first().and_then(Address::neighbourhood)
 }
 
-/// The place of a number in a random order that no stranger can foresee.
+/// The rank of a number in a random order that no stranger can foresee.
 fn shuffled(number: u64, salt: u64) -> u64 {
     (number ^ salt).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32
 }

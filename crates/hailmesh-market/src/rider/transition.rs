@@ -191,7 +191,7 @@ impl Rider {
             }
         }
         if let Some(search) = self.search.as_mut().filter(|_| was_left) {
-            search.deadline = shared.now + search.wish.patience;
+            search.deadline = shared.now + search.ride_request.patience;
         }
         let was_alone = was_firm && outcome == Outcome::RiderCancelled && why == EndReason::Unreachable;
         if outcome == Outcome::NoAck || was_alone {

@@ -43,7 +43,7 @@ impl Bucket {
         free
     }
 
-    /// When a token can be taken that leaves `kept` others, at most the burst of the rate.
+    /// When a token can be taken that leaves `kept` others, at most the burst of the rate limit.
     #[must_use]
     pub fn ready_at(self, rate: Rate, kept: u32, now: Timestamp) -> Timestamp {
         let others = rate.burst.saturating_sub(1).saturating_sub(kept);

@@ -629,7 +629,7 @@ fn a_flood_of_throwaway_keys_is_bounded_and_leaves_room_for_the_credentialed() {
         accepted += u32::from(node.hear_on(&offers(), peer((number % 20) as u8), &bytes).stop == Stop::None);
         assert!(node.book.len() <= 100 && node.book.authors() <= 300);
     }
-    // The pool gives 20 at once and 10 a second for 4 seconds; the share is 64 places.
+    // The pool gives 20 at once and 10 a second for 4 seconds; the share is 64 offers.
     assert!((55..=64).contains(&accepted), "{accepted}");
     let offer = certify(driver_offer(1, node.now, home()), &key(9_001), &key(9_002), &issuer());
     assert_eq!(node.hear_on(&offers(), peer(99), &sign(&key(9_001), offer)).stop, Stop::None);

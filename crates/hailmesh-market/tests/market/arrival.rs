@@ -1,6 +1,6 @@
 //! When a rider's node believes that its car has come (P8.10), before and after a restart.
 
-use hailmesh_market::{Command, Completion, Doubt};
+use hailmesh_market::{BillObjection, Command, Completion};
 use hailmesh_types::{Amount, Duration};
 use hailmesh_wire::{Arrived, Boarded, Kind, RideState};
 
@@ -23,12 +23,12 @@ impl Pair {
     }
 
     /// Ends the ride. Returns why the rider's node does not sign the bill.
-    fn bill(&mut self) -> Option<Doubt> {
+    fn bill(&mut self) -> Option<BillObjection> {
         self.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
         self.world.run(1_000);
-        let [at_driver, doubt] = self.both(|view| view.doubt);
+        let [at_driver, objection] = self.both(|view| view.doubt);
         assert_eq!(at_driver, None);
-        doubt
+        objection
     }
 }
 
@@ -42,9 +42,9 @@ fn a_restart_does_not_make_a_false_arrival_true() {
     assert!(pair.both(|view| view.contact)[0].is_none(), "a car that is elsewhere gets no name");
     assert_eq!(pair.both(|view| view.cancel_fee)[1], Some(Amount::ZERO));
     pair.board();
-    // Nor does a word of the driver once the rider is in the car.
+    // Nor does a message of the driver once the rider is in the car.
     pair.arrive_again();
-    assert!(matches!(pair.bill(), Some(Doubt::Elsewhere { .. })));
+    assert!(matches!(pair.bill(), Some(BillObjection::Elsewhere { .. })));
 }
 
 #[test]
@@ -96,7 +96,8 @@ fn a_rider_boards_once() {
 #[test]
 fn a_car_is_seen_where_its_shift_began_only_from_close_by() {
     for (from, is_seen) in [(off(150.0, 0.0), true), (NEAR.to_owned(), false)] {
-        let mut pair = Pair::of(704, |config| config.hide_start = true, |wish| wish.from = place(&from));
+        let mut pair =
+            Pair::of(704, |config| config.hide_start = true, |request| request.from = place(&from));
         pair.world.run(6_000);
         assert_eq!(pair.both(|view| view.seen_at.is_some())[1], is_seen);
     }

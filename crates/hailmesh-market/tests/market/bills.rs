@@ -1,6 +1,6 @@
-//! Which bills a rider's node signs by itself, and which ones it shows to its user (P9.4).
+//! Which bills a rider's node auto-accepts, and which ones it shows to its user (P9.4).
 
-use hailmesh_market::{Command, Completion, Doubt, Event, RideId};
+use hailmesh_market::{BillObjection, Command, Completion, Event, RideId};
 use hailmesh_types::{Amount, Duration, Tariff, Text};
 use hailmesh_wire::{AcceptMode, Arrived, Complete, Cosign, FareItem, ItemCode, RideState};
 
@@ -18,13 +18,13 @@ fn charge_waiting(bill: &mut Complete, minor: u64, wait: Duration) {
     bill.wait = wait;
 }
 
-fn doubts(pair: &Pair) -> Vec<Doubt> {
+fn objections(pair: &Pair) -> Vec<BillObjection> {
     let events = &pair.world.hosts[pair.rider].events;
-    let doubt = |event: &Event| match event {
-        Event::FareDisputed { doubt, .. } => Some(*doubt),
+    let objection = |event: &Event| match event {
+        Event::FareDisputed { doubt: objection, .. } => Some(*objection),
         _ => None,
     };
-    events.iter().filter_map(doubt).collect()
+    events.iter().filter_map(objection).collect()
 }
 
 #[test]
@@ -39,7 +39,7 @@ fn waiting_without_an_arrival_is_never_signed() {
     let hour = Duration::from_secs(3_600);
     let invented = pair.sign(&honest, |bill| charge_waiting(bill, 57 * 30, hour));
     pair.say(&invented);
-    assert_eq!(doubts(&pair), [Doubt::NotArrived(usd(1_710))]);
+    assert_eq!(objections(&pair), [BillObjection::NotArrived(usd(1_710))]);
     assert_eq!((pair.state(), pair.replies::<Cosign>()), (RideState::InProgress, 0));
     // The user cannot agree to it, either: its receipt would be invalid.
     let total = invented.body().total;
@@ -84,12 +84,12 @@ fn a_node_counts_the_waiting_itself() {
     let honest = pair.said::<Complete>();
     pair.heal();
     pair.say(&pair.sign(&honest, |bill| charge_waiting(bill, 57 * 30, Duration::from_secs(3_600))));
-    let [doubt @ Doubt::Waiting { charged, counted }] = doubts(&pair)[..] else {
-        panic!("{:?}", doubts(&pair))
+    let [objection @ BillObjection::Waiting { charged, counted }] = objections(&pair)[..] else {
+        panic!("{:?}", objections(&pair))
     };
     assert_eq!(charged, Duration::from_secs(3_600));
     assert!((59_500..61_000).contains(&counted.as_millis()), "{counted:?}");
-    assert!(doubt.to_string().starts_with("the bill charges 60:00 min of waiting, but"), "{doubt}");
+    assert!(objection.to_string().starts_with("the bill charges 60:00 min of waiting, but"), "{objection}");
     assert_eq!(pair.replies::<Cosign>(), 0);
 }
 
@@ -119,10 +119,10 @@ fn honest_waiting_is_paid_up_to_the_limit() {
         pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
         pair.world.run(2_000);
         let expected = if asked { RideState::InProgress } else { RideState::Completed };
-        assert_eq!(pair.state(), expected, "{wait_s} s: {:?}", doubts(&pair));
+        assert_eq!(pair.state(), expected, "{wait_s} s: {:?}", objections(&pair));
         if asked {
             let view = pair.world.view(pair.rider, pair.ride);
-            assert!(matches!(view.doubt, Some(Doubt::AboveLimit(_))), "{:?}", view.doubt);
+            assert!(matches!(view.doubt, Some(BillObjection::AboveLimit(_))), "{:?}", view.doubt);
             pair.ride(|ride| Command::AcceptFare(ride, view.total.unwrap())).unwrap();
             pair.world.run(1_000);
             assert_eq!(pair.state(), RideState::Completed);
@@ -144,10 +144,14 @@ fn an_arrival_that_comes_late_is_in_the_receipt_and_starts_no_clock() {
     let bill = pair.said::<Complete>();
     pair.heal();
     pair.say(&bill);
-    assert!(matches!(doubts(&pair)[..], [Doubt::NotArrived(_)]), "{:?}", doubts(&pair));
+    assert!(matches!(objections(&pair)[..], [BillObjection::NotArrived(_)]), "{:?}", objections(&pair));
     pair.say(&arrived);
     let view = pair.world.view(pair.rider, pair.ride);
-    assert!(matches!(view.doubt, Some(Doubt::Waiting { counted: Duration::ZERO, .. })), "{:?}", view.doubt);
+    assert!(
+        matches!(view.doubt, Some(BillObjection::Waiting { counted: Duration::ZERO, .. })),
+        "{:?}",
+        view.doubt
+    );
     pair.ride(|ride| Command::AcceptFare(ride, view.total.unwrap())).unwrap();
     pair.world.run(1_000);
     let facts = crate::scenarios::receipt(&pair.world, pair.rider, pair.ride).verify(&[]).unwrap();
@@ -156,7 +160,7 @@ fn an_arrival_that_comes_late_is_in_the_receipt_and_starts_no_clock() {
 
 #[test]
 fn a_node_asks_its_user_about_a_total_above_the_limit() {
-    let mut pair = Pair::with_wish(304, |wish| wish.max_fare = Some(usd(700)));
+    let mut pair = Pair::with_request(304, |request| request.max_fare = Some(usd(700)));
     pair.world.run(180_000);
     pair.drive(Command::Arrive).unwrap();
     pair.world.run(300_000);
@@ -164,12 +168,12 @@ fn a_node_asks_its_user_about_a_total_above_the_limit() {
     pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
     // 6.86 and two minutes of waiting.
-    assert_eq!(doubts(&pair), [Doubt::AboveLimit(usd(700))]);
+    assert_eq!(objections(&pair), [BillObjection::AboveLimit(usd(700))]);
 }
 
 #[test]
 fn the_user_confirms_the_fare_of_a_ride_without_a_destination() {
-    let mut pair = Pair::with_wish(305, |wish| wish.to = None);
+    let mut pair = Pair::with_request(305, |request| request.to = None);
     pair.board();
     // The driver's node knows no distance, either.
     let error = pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap_err();
@@ -179,12 +183,12 @@ fn the_user_confirms_the_fare_of_a_ride_without_a_destination() {
     let figures = Completion { dist_m: Some(29_000), ride_time: hour, ..Completion::default() };
     pair.drive(|ride| Command::Complete(ride, figures)).unwrap();
     pair.world.run(1_000);
-    let [doubt @ Doubt::Metered { dist_m: 29_000, .. }] = doubts(&pair)[..] else {
-        panic!("{:?}", doubts(&pair))
+    let [objection @ BillObjection::Metered { dist_m: 29_000, .. }] = objections(&pair)[..] else {
+        panic!("{:?}", objections(&pair))
     };
     assert!(
-        doubt.to_string().ends_with("60:00 min are billed, and you were on board for 10:00 min"),
-        "{doubt}"
+        objection.to_string().ends_with("60:00 min are billed, and you were on board for 10:00 min"),
+        "{objection}"
     );
     assert_eq!(pair.state(), RideState::InProgress);
 }
@@ -211,9 +215,9 @@ fn waiting_of_a_car_that_was_elsewhere_is_questioned() {
     pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
     assert!(
-        matches!(doubts(&pair)[..], [Doubt::Elsewhere { away_m: 500..2_000, .. }]),
+        matches!(objections(&pair)[..], [BillObjection::Elsewhere { away_m: 500..2_000, .. }]),
         "{:?}",
-        doubts(&pair)
+        objections(&pair)
     );
     assert_eq!(notices(&pair, "but its car was"), 1);
 }
@@ -235,7 +239,7 @@ fn after_a_dispute_the_user_decides_on_the_bill() {
     pair.world.run(1_000);
     pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
-    assert_eq!((doubts(&pair), pair.state()), (vec![Doubt::Disputed], RideState::InProgress));
+    assert_eq!((objections(&pair), pair.state()), (vec![BillObjection::Disputed], RideState::InProgress));
     let view = pair.world.view(pair.driver, pair.at_driver);
     assert_eq!(view.disputes, [(hailmesh_market::Role::Rider, "he drove off without me".to_owned())]);
 }
@@ -247,7 +251,7 @@ fn a_bill_that_was_declined_is_not_signed_when_it_comes_again() {
     pair.board();
     pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
-    assert!(matches!(doubts(&pair)[..], [Doubt::Early { .. }]), "{:?}", doubts(&pair));
+    assert!(matches!(objections(&pair)[..], [BillObjection::Early { .. }]), "{:?}", objections(&pair));
     pair.ride(Command::Decline).unwrap();
     // The rider has got out, but for its node the time on board goes on.
     let again = Completion { extra: Some(Amount::ZERO), ..Completion::default() };
@@ -256,7 +260,7 @@ fn a_bill_that_was_declined_is_not_signed_when_it_comes_again() {
         pair.drive(|ride| Command::Complete(ride, again)).unwrap();
     }
     pair.world.run(1_000);
-    assert!(matches!(doubts(&pair).last(), Some(Doubt::Declined(_))), "{:?}", doubts(&pair));
+    assert!(matches!(objections(&pair).last(), Some(BillObjection::Declined(_))), "{:?}", objections(&pair));
     let discount = Completion { discount: Amount::from_minor(300).ok(), ..Completion::default() };
     pair.drive(|ride| Command::Complete(ride, discount)).unwrap();
     pair.world.run(1_000);
@@ -330,14 +334,14 @@ fn a_ride_that_ends_long_before_its_time_is_questioned() {
     for (to, on_board_s, asked) in
         [(near, 2, true), (near, 130, false), (far, 2, true), (far, 480, true), (far, 540, false)]
     {
-        let mut pair = Pair::with_wish(311, |wish| wish.to = Some(place(to)));
+        let mut pair = Pair::with_request(311, |request| request.to = Some(place(to)));
         pair.part();
         pair.board();
         pair.world.run(on_board_s * 1_000);
         pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
         pair.world.run(1_000);
-        let told = doubts(&pair);
-        assert_eq!(matches!(told[..], [Doubt::Early { .. }]), asked, "{on_board_s} s: {told:?}");
+        let told = objections(&pair);
+        assert_eq!(matches!(told[..], [BillObjection::Early { .. }]), asked, "{on_board_s} s: {told:?}");
         assert_eq!(pair.replies::<Cosign>(), usize::from(!asked));
     }
 }
@@ -350,7 +354,7 @@ fn a_driver_may_charge_less() {
         pair.board();
         pair.drive(|ride| Command::Complete(ride, figures)).unwrap();
         pair.world.run(1_000);
-        assert_eq!((pair.state(), doubts(&pair)), (RideState::Completed, vec![]));
+        assert_eq!((pair.state(), objections(&pair)), (RideState::Completed, vec![]));
         let facts = crate::scenarios::receipt(&pair.world, pair.rider, pair.ride).verify(&[]).unwrap();
         assert_eq!(facts.total.map(Amount::minor), Some(total));
     }
@@ -398,13 +402,13 @@ fn a_driver_claims_only_what_was_agreed() {
     let figures = Completion { extra: Amount::from_minor(50_000).ok(), ..Completion::default() };
     pair.drive(|ride| Command::Complete(ride, figures)).unwrap();
     pair.world.run(1_000);
-    assert!(matches!(doubts(&pair)[..], [Doubt::Amended(more)] if more == usd(50_000)));
+    assert!(matches!(objections(&pair)[..], [BillObjection::Amended(more)] if more == usd(50_000)));
     pair.drive(Command::EndAlone).unwrap();
     pair.world.run(1_000);
     assert_eq!(pair.world.view(pair.rider, pair.ride).claimed.map(Amount::minor), Some(686));
     assert!(pair.drive(Command::EndAlone).is_err(), "it has ended");
 
-    let mut pair = Pair::with_wish(321, |wish| wish.to = None);
+    let mut pair = Pair::with_request(321, |request| request.to = None);
     pair.board();
     pair.world.run(60_000);
     pair.ride(Command::EndAlone).unwrap();
@@ -412,7 +416,7 @@ fn a_driver_claims_only_what_was_agreed() {
     let minimum = pair.world.view(pair.rider, pair.ride).claimed.map(Amount::minor);
     assert_eq!(minimum, Some(500), "for a minute on board");
     // The car has driven 9 km, and its rider leaves before the driver can write that down.
-    let mut pair = Pair::with_wish(321, |wish| wish.to = None);
+    let mut pair = Pair::with_request(321, |request| request.to = None);
     pair.board();
     pair.world.run(600_000);
     pair.world.command(pair.driver, Command::Move(place("40.8396,-73.9845"))).unwrap();
@@ -444,9 +448,9 @@ fn leaving_never_costs_more_than_the_ride() {
     );
     let rider = world.rider();
     world.run(500);
-    let mut wish = wish(NEAR, THERE);
-    wish.max_fare = Some(usd(686));
-    let ride = world.ask(rider, wish);
+    let mut request = ride_request(NEAR, THERE);
+    request.max_fare = Some(usd(686));
+    let ride = world.ask(rider, request);
     world.run(1_000);
     let asked = world.last_ride(driver).unwrap().ride;
     world.command(driver, Command::Accept(asked)).unwrap();
@@ -463,14 +467,14 @@ fn leaving_never_costs_more_than_the_ride() {
 
 #[test]
 fn a_bill_that_is_dated_ahead_is_still_early() {
-    let mut pair = Pair::with_wish(314, |wish| wish.to = Some(place("40.6413,-73.7781")));
+    let mut pair = Pair::with_request(314, |request| request.to = Some(place("40.6413,-73.7781")));
     pair.board();
     pair.cut();
     pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
     let honest = pair.said::<Complete>();
     pair.heal();
     pair.say(&pair.sign(&honest, |bill| bill.issued = bill.issued + Duration::from_secs(7_200)));
-    assert!(matches!(doubts(&pair)[..], [Doubt::Early { .. }]), "{:?}", doubts(&pair));
+    assert!(matches!(objections(&pair)[..], [BillObjection::Early { .. }]), "{:?}", objections(&pair));
     assert_eq!(pair.replies::<Cosign>(), 0);
 }
 
@@ -486,6 +490,8 @@ fn a_second_arrival_does_not_hide_that_the_first_was_false() {
     pair.board();
     pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
-    let [Doubt::Waiting { counted, .. }] = doubts(&pair)[..] else { panic!("{:?}", doubts(&pair)) };
+    let [BillObjection::Waiting { counted, .. }] = objections(&pair)[..] else {
+        panic!("{:?}", objections(&pair))
+    };
     assert!(counted < Duration::from_secs(10), "{counted:?}");
 }

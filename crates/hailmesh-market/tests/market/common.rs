@@ -166,7 +166,7 @@ pub(crate) fn any_evidence(_: &Evidence) -> Result<(), DecodeError> {
     Ok(())
 }
 
-/// Limits without rates, for tests of something else.
+/// Limits without rate limits, for tests of something else.
 pub(crate) fn unhurried() -> Limits {
     let free = Rate { every_us: 1, burst: 1_000_000 };
     Limits {

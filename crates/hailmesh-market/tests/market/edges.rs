@@ -95,13 +95,13 @@ fn a_drivers_certificate_is_news_once_and_a_riders_never() {
     let vouched = Verified::sign(&issuer(), network_id(), vouched);
     let cert = ShiftCert { role: Role::Rider, ..shift_cert(&public(&key(3)), Some(&vouched)) };
     let cert = Verified::sign(&key(4), network_id(), cert);
-    let wish = RiderOffer {
+    let offer = RiderOffer {
         cert_id: Some(cert.id()),
         certs: vec![cert.bytes().to_vec(), vouched.bytes().to_vec()],
         ..rider_offer(1, start(), cell_at(times_square(), 8))
     };
     let topic = Topic::riders(&network(), home());
-    let judgement = node.hear_on(&topic, peer(1), &sign(&key(3), wish));
+    let judgement = node.hear_on(&topic, peer(1), &sign(&key(3), offer));
     assert_eq!((judgement.stop, shifts(&judgement.news)), (Stop::None, 0));
     assert!(matches!(judgement.news[..], [News::Rider(_)]), "{:?}", judgement.news);
 }

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use hailmesh_market::matching::{Spot, TravelTime};
-use hailmesh_market::{Command, Completion, Doubt, RideId};
+use hailmesh_market::{BillObjection, Command, Completion, RideId};
 use hailmesh_types::{Amount, Cell, Class, Duration, GeoPoint, Resolution};
 use hailmesh_wire::{
     Boarded, Complete, EndReason, FrameContent, Receipt, Reject, RejectReason, Request, RideState, Signed,
@@ -45,7 +45,7 @@ fn give(world: &mut World, name: Name, map: Option<Map>) {
 }
 
 fn book(world: &mut World, driver: Name, rider: Name, to: &str) -> (RideId, RideId) {
-    let ride = world.ask(rider, hailmesh_market::Wish { max_fare: None, ..wish(NEAR, to) });
+    let ride = world.ask(rider, hailmesh_market::RideRequest { max_fare: None, ..ride_request(NEAR, to) });
     let is_coming = |world: &World| world.state(rider, ride) == Some(RideState::EnRoute);
     assert!(world.run_until(60_000, is_coming), "{}", world.transcript());
     (world.last_ride(driver).unwrap().ride, ride)
@@ -128,7 +128,7 @@ fn a_rider_that_holds_back_its_destination_is_billed_for_the_real_ride() {
         assert_eq!(pair.said::<Complete>().body().total, worth);
         pair.heal();
         pair.world.run(30_000);
-        assert!(matches!(pair.world.view(pair.rider, pair.ride).doubt, Some(Doubt::Amended(_))));
+        assert!(matches!(pair.world.view(pair.rider, pair.ride).doubt, Some(BillObjection::Amended(_))));
     }
 }
 

@@ -59,8 +59,8 @@ fn a_crash_at_every_output_of_either_side_leaves_both_agreed() {
 }
 
 fn request_if_up(world: &mut World, rider: Name) -> Option<RideId> {
-    let wish = wish(NEAR, THERE);
-    match world.command(rider, Command::RequestRide(Box::new(wish))) {
+    let request = ride_request(NEAR, THERE);
+    match world.command(rider, Command::RequestRide(Box::new(request))) {
         Ok(hailmesh_market::Answer::Ride(ride)) => Some(ride),
         _ => None,
     }
@@ -188,7 +188,7 @@ fn loss_and_duplication_cost_time_and_nothing_else() {
 
 #[test]
 fn a_partition_after_the_confirm_ends_in_agreement() {
-    // The CONFIRM gets through, no ACK comes back: the rider is in doubt, releases, and
+    // The CONFIRM gets through, no ACK comes back: the rider reaches its ACK timeout, releases, and
     // the driver, firm meanwhile, learns of it when the network heals.
     let mut world = World::of(31);
     let driver = world.driver(HERE);
@@ -198,7 +198,7 @@ fn a_partition_after_the_confirm_ends_in_agreement() {
     assert!(world.run_until(2_000, |world| world.state(rider, ride) == Some(RideState::Committed)));
     world.network.cut.insert((driver, rider));
     world.run(30_000);
-    assert_ne!(world.state(rider, ride), Some(RideState::Committed), "doubt has an end");
+    assert_ne!(world.state(rider, ride), Some(RideState::Committed), "the ACK timeout ends it");
     world.network.cut.clear();
     assert!(world.run_until(60_000, settled));
     check_promises(&world);

@@ -38,7 +38,7 @@ fn states(view: &hailmesh_market::RideView) -> Vec<RideState> {
 fn the_history_survives_a_restart_and_can_be_read_from_the_store() {
     let mut world = World::of(81);
     let (driver, rider, ride) = firm_pair(&mut world);
-    // EN_ROUTE is said by itself after a second (P8.2).
+    // EN_ROUTE is sent automatically after a second (P8.2).
     world.run(2_000);
     finish(&mut world, driver, rider, ride);
     world.run(15_000);

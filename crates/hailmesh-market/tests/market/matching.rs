@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
-use hailmesh_market::{Command, Config, RideId, Role, Wish};
+use hailmesh_market::{Command, Config, RideId, RideRequest, Role};
 use hailmesh_types::{Class, Duration, GeoPoint, Private, PublicKey, Resolution};
 use hailmesh_wire::{Kind, RideState, Subject, Topic};
 use rand::{RngExt, SeedableRng};
@@ -22,8 +22,8 @@ pub(crate) fn off(north_m: f64, east_m: f64) -> String {
 /// A rider who has begun to wait for up to ten minutes.
 fn waiting(world: &mut World, from: &str) -> (Name, RideId) {
     let rider = world.rider();
-    let wish = Wish { patience: Duration::from_secs(600), ..wish(from, THERE) };
-    let ride = world.ask(rider, wish);
+    let request = RideRequest { patience: Duration::from_secs(600), ..ride_request(from, THERE) };
+    let ride = world.ask(rider, request);
     (rider, ride)
 }
 
@@ -75,9 +75,9 @@ fn a_ride_on_a_motorway_is_neither_a_lie_to_a_driver_without_a_map_nor_dear_afte
     world.command(rider, Command::Move(place(NEAR))).unwrap();
     world.run(1_000);
     let now = world.time(rider);
-    let (quotes, _) = world.hosts[rider].market.as_mut().unwrap().quotes(now, &wish(NEAR, THERE));
+    let (quotes, _) = world.hosts[rider].market.as_mut().unwrap().quotes(now, &ride_request(NEAR, THERE));
     assert_eq!(quotes[0].dist_m, 4_000);
-    let ride = world.ask(rider, Wish { max_fare: None, ..wish(NEAR, &off(9_000.0, 0.0)) });
+    let ride = world.ask(rider, RideRequest { max_fare: None, ..ride_request(NEAR, &off(9_000.0, 0.0)) });
     world.run(3_000);
     assert!(is_taken(&world, (rider, ride)), "{:?}", world.view(rider, ride));
 }
@@ -174,13 +174,13 @@ fn a_car_that_cannot_be_there_in_time_is_not_asked() {
     world.command(rider, Command::Move(place(NEAR))).unwrap();
     world.run(1_000);
     // The drive takes about four minutes.
-    let hurried = Wish { pickup_within: Some(Duration::from_secs(120)), ..wish(NEAR, THERE) };
+    let hurried = RideRequest { pickup_within: Some(Duration::from_secs(120)), ..ride_request(NEAR, THERE) };
     let ride = world.ask(rider, hurried);
     world.run(61_000);
     let view = world.view(rider, ride);
     assert_eq!((view.state, view.asked), (RideState::Expired, 0));
     assert_eq!(view.no_match.unwrap().explain.excluded_by_name().get("too_far"), Some(&1));
-    let content = Wish { pickup_within: Some(Duration::from_secs(300)), ..wish(NEAR, THERE) };
+    let content = RideRequest { pickup_within: Some(Duration::from_secs(300)), ..ride_request(NEAR, THERE) };
     let ride = world.ask(rider, content);
     assert!(world.run_until(2_000, |world| is_taken(world, (rider, ride))));
 }
@@ -210,8 +210,9 @@ fn the_smaller_side_is_served_over_a_lossy_network() {
         let waiting: Vec<(Name, RideId)> = (0..riders)
             .map(|_| {
                 let rider = world.join(Some(Role::Rider), Config::default());
-                let wish = Wish { patience: Duration::from_secs(600), ..wish(&place(), THERE) };
-                let ride = world.ask(rider, wish);
+                let request =
+                    RideRequest { patience: Duration::from_secs(600), ..ride_request(&place(), THERE) };
+                let ride = world.ask(rider, request);
                 (rider, ride)
             })
             .collect();
@@ -326,9 +327,12 @@ fn a_car_that_ignores_other_cars_still_takes_riders() {
     let rider = waiting(&mut world, NEAR);
     assert!(world.run_until(5_000, |world| is_taken(world, rider)), "{}", world.transcript());
     // A rider whom no car reaches in time does not ask: it is invited.
-    let hasty = world.rider();
-    let wish = Wish { pickup_within: Some(Duration::from_secs(1)), ..wish(&off(3_000.0, 0.0), THERE) };
-    world.ask(hasty, wish);
+    let impatient = world.rider();
+    let request = RideRequest {
+        pickup_within: Some(Duration::from_secs(1)),
+        ..ride_request(&off(3_000.0, 0.0), THERE)
+    };
+    world.ask(impatient, request);
     let invites = |world: &World| cars.iter().map(|car| world.times_sent(*car, Kind::Invite)).sum::<usize>();
     let before = invites(&world);
     assert!(world.run_until(50_000, |world| invites(world) > before), "{}", world.transcript());
@@ -342,9 +346,9 @@ fn a_car_that_stands_for_long_goes_on_inviting() {
     for _ in 0..6 {
         for i in 0..50 {
             let rider = world.rider();
-            let hasty = wish(&off(3_000.0, f64::from(i) * 20.0 - 500.0), THERE);
+            let impatient = ride_request(&off(3_000.0, f64::from(i) * 20.0 - 500.0), THERE);
             let (patience, pickup_within) = (Duration::from_secs(140), Some(Duration::from_secs(1)));
-            world.ask(rider, Wish { patience, pickup_within, ..hasty });
+            world.ask(rider, RideRequest { patience, pickup_within, ..impatient });
         }
         world.run(150_000);
     }
@@ -374,7 +378,13 @@ fn in_a_small_network_every_node_listens() {
 /// A rider at this place who does not wait for a car that is 15 minutes away.
 fn impatient(world: &mut World, from: &str) -> (Name, RideId) {
     let (rider, minutes) = (world.rider(), Duration::from_secs(400));
-    (rider, world.ask(rider, Wish { patience: minutes, pickup_within: Some(minutes), ..wish(from, THERE) }))
+    (
+        rider,
+        world.ask(
+            rider,
+            RideRequest { patience: minutes, pickup_within: Some(minutes), ..ride_request(from, THERE) },
+        ),
+    )
 }
 
 #[test]
@@ -382,14 +392,15 @@ fn free_cars_are_sent_toward_a_shortage_and_not_toward_a_few_places() {
     let mut world = World::of(340);
     // So many that they would not listen to each other if no rider waited.
     let cars: Vec<Name> = (0..26).map(|_| world.driver(HERE)).collect();
-    let advice = |world: &World, car: Name| world.hosts[car].market.as_ref().unwrap().advice(world.time(car));
+    let repositioning =
+        |world: &World, car: Name| world.hosts[car].market.as_ref().unwrap().repositioning(world.time(car));
     let sent = |world: &World| -> Vec<_> {
-        cars.iter().filter_map(|car| Some((*car, advice(world, *car)?))).collect()
+        cars.iter().filter_map(|car| Some((*car, repositioning(world, *car)?))).collect()
     };
     let places = [off(3_500.0, 0.0), off(-3_500.0, 0.0), off(0.0, 3_500.0), off(0.0, -3_500.0)];
     let mut riders: Vec<_> = (0..12).map(|n| impatient(&mut world, &places[n % 3])).collect();
     world.run(40_000);
-    assert_eq!(sent(&world), [], "false wishes at a few places must not empty a district");
+    assert_eq!(sent(&world), [], "fake riders at a few places must not empty a district");
     riders.push(impatient(&mut world, &places[3]));
     world.run(20_000);
     let sent = sent(&world);
@@ -399,7 +410,7 @@ fn free_cars_are_sent_toward_a_shortage_and_not_toward_a_few_places() {
     let (car, told) = sent[0];
     world.command(car, Command::Move(Private(told.cell.centre()))).unwrap();
     assert!(world.run_until(90_000, |world| riders.iter().any(|rider| is_taken(world, *rider))));
-    assert_eq!(advice(&world, car), None, "it has a ride");
+    assert_eq!(repositioning(&world, car), None, "it has a ride");
 }
 
 #[test]
@@ -407,7 +418,10 @@ fn a_rider_that_has_waited_for_minutes_comes_before_a_somewhat_nearer_one() {
     let mut world = World::of(341);
     let join = |world: &mut World, from: &str| {
         let rider = world.rider();
-        (rider, world.ask(rider, Wish { patience: Duration::from_secs(900), ..wish(from, THERE) }))
+        (
+            rider,
+            world.ask(rider, RideRequest { patience: Duration::from_secs(900), ..ride_request(from, THERE) }),
+        )
     };
     let early = join(&mut world, &off(1_500.0, 0.0));
     world.run(400_000);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_market::matching::{Spot, TravelTime};
-use hailmesh_market::{Command, DriverProfile, Role, Wish};
+use hailmesh_market::{Command, DriverProfile, RideRequest, Role};
 use hailmesh_types::{Amount, Duration};
 use hailmesh_wire::RideState;
 
@@ -57,7 +57,7 @@ fn changes(later_ms: u64, nearer: fn(&mut DriverProfile), wants: bool) -> bool {
     let coming = world.driver_with(HERE, |_| {}, |car| car.tariff.cancel_free = Duration::from_secs(30));
     let rider = world.rider();
     world.run(500);
-    world.ask(rider, Wish { change_car: wants, ..wish(NEAR, THERE) });
+    world.ask(rider, RideRequest { change_car: wants, ..ride_request(NEAR, THERE) });
     assert!(world.run_until(5_000, |world| is_under_way(world, coming)), "{}", world.transcript());
     world.run(later_ms);
     let nearer = world.driver_with(NEAR, |_| {}, nearer);

@@ -1,6 +1,6 @@
 //! What a car costs and how far it is away decide whether it is asked at all.
 
-use hailmesh_market::{Command, Config, Event, RideView, Role, Wish};
+use hailmesh_market::{Command, Config, Event, RideRequest, RideView, Role};
 use hailmesh_types::{Currency, Duration, Money, Tariff};
 use hailmesh_wire::RideState;
 
@@ -20,15 +20,15 @@ fn absurd() -> Tariff {
 }
 
 /// What becomes of a ride that is asked for when every car is heard.
-pub(crate) fn ride(world: &mut World, wish: Wish, ms: u64) -> RideView {
+pub(crate) fn ride(world: &mut World, request: RideRequest, ms: u64) -> RideView {
     let cars = world.hosts.iter().filter(|host| host.role == Some(Role::Driver)).count();
     let rider = world.rider();
-    world.command(rider, Command::Move(wish.from)).unwrap();
+    world.command(rider, Command::Move(request.from)).unwrap();
     let heard = |world: &World| {
         world.hosts[rider].market.as_ref().unwrap().snapshot(world.time(rider)).drivers == cars
     };
     assert!(world.run_until(60_000, heard), "{}", world.transcript());
-    let ride = world.ask(rider, wish);
+    let ride = world.ask(rider, request);
     world.run_until(ms, |world| world.state(rider, ride) != Some(RideState::Requested));
     world.view(rider, ride)
 }
@@ -40,7 +40,7 @@ fn a_cheap_car_beside_an_absurd_one_is_taken_every_time() {
         priced(&mut world, DOOR, absurd());
         priced(&mut world, HERE, Tariff::default());
         world.run(500);
-        let view = ride(&mut world, wish(NEAR, THERE), 10_000);
+        let view = ride(&mut world, ride_request(NEAR, THERE), 10_000);
         assert_eq!(view.fare.map(|(fare, _)| fare.minor()), Some(686), "seed {seed}");
     }
 }
@@ -54,7 +54,7 @@ fn a_rider_pays_only_so_much_for_a_nearer_car() {
         priced(&mut world, DOOR, near);
         priced(&mut world, HERE, Tariff::default());
         world.run(500);
-        let view = ride(&mut world, wish(NEAR, THERE), 10_000);
+        let view = ride(&mut world, ride_request(NEAR, THERE), 10_000);
         let is_near = view.fare.unwrap().0.minor() > 686;
         assert_eq!(if is_near { "the near one" } else { "the cheap one" }, taken);
     }
@@ -66,7 +66,7 @@ fn an_absurd_fare_needs_the_users_limit() {
         let mut world = World::of(331);
         priced(&mut world, DOOR, absurd());
         priced(&mut world, HERE, Tariff { currency: "XAU".parse().unwrap(), ..Tariff::default() });
-        let wanted = Wish { patience: Duration::from_secs(20), max_fare, ..wish(NEAR, THERE) };
+        let wanted = RideRequest { patience: Duration::from_secs(20), max_fare, ..ride_request(NEAR, THERE) };
         ride(&mut world, wanted, 30_000)
     };
     let view = asked(None);
@@ -92,7 +92,11 @@ fn a_fare_far_above_the_others_needs_the_users_limit() {
     }
     world.run(500);
     // The two ordinary drivers let the phone ring.
-    let view = ride(&mut world, Wish { patience: Duration::from_secs(25), ..wish(NEAR, THERE) }, 40_000);
+    let view = ride(
+        &mut world,
+        RideRequest { patience: Duration::from_secs(25), ..ride_request(NEAR, THERE) },
+        40_000,
+    );
     assert_eq!(view.state, RideState::Expired, "{:?}", view.fare);
     assert_eq!(
         view.no_match.unwrap().explain.passed_over.map(|fare| fare.amount.minor() > 2_500),
@@ -109,7 +113,7 @@ fn a_rider_whose_limit_allows_ten_times_the_usual_fare_is_told() {
             world.driver_with(at, |_| {}, |profile| profile.accept_mode = hailmesh_wire::AcceptMode::Ask)
         });
         world.run(500);
-        ride(&mut world, Wish { max_fare: Some(usd(50_000)), ..wish(NEAR, THERE) }, 1_000);
+        ride(&mut world, RideRequest { max_fare: Some(usd(50_000)), ..ride_request(NEAR, THERE) }, 1_000);
         for other in others {
             world.command(other, Command::GoOffline).unwrap();
         }
@@ -128,7 +132,7 @@ fn the_quoted_fare_is_the_agreed_fare() {
     world.command(rider, Command::Move(place(NEAR))).unwrap();
     world.run(1_000);
     let now = world.time(rider);
-    let wanted = wish(NEAR, "40.7484,-73.9857");
+    let wanted = ride_request(NEAR, "40.7484,-73.9857");
     let (quotes, _) = world.hosts[rider].market.as_mut().unwrap().quotes(now, &wanted);
     assert_eq!(quotes.len(), 3);
     let ride = world.ask(rider, wanted);
@@ -148,7 +152,8 @@ fn a_car_in_another_town_is_neither_asked_nor_does_it_come() {
     let rider = world.rider();
     world.command(rider, Command::Move(place(HERE))).unwrap();
     world.run(1_000);
-    let wanted = Wish { patience: Duration::from_secs(20), ..wish(boston, "42.3501,-71.0789") };
+    let wanted =
+        RideRequest { patience: Duration::from_secs(20), ..ride_request(boston, "42.3501,-71.0789") };
     let ride = world.ask(rider, wanted.clone());
     world.run(30_000);
     let view = world.view(rider, ride);
@@ -167,7 +172,8 @@ fn a_car_in_another_town_is_neither_asked_nor_does_it_come() {
     let rider = world.join(Some(Role::Rider), careless);
     world.command(rider, Command::Move(place(NEAR))).unwrap();
     world.run(1_000);
-    let ride = world.ask(rider, Wish { patience: Duration::from_secs(20), ..wish(NEAR, THERE) });
+    let ride =
+        world.ask(rider, RideRequest { patience: Duration::from_secs(20), ..ride_request(NEAR, THERE) });
     world.run(30_000);
     let view = world.view(rider, ride);
     assert_eq!(view.no_match.unwrap().answers.get("too_far"), Some(&1), "{}", world.transcript());
@@ -184,7 +190,8 @@ fn a_price_raised_after_the_quote_needs_the_users_limit() {
         world.run(1_000);
         let now = world.time(rider);
         if has_quote {
-            let (quotes, _) = world.hosts[rider].market.as_mut().unwrap().quotes(now, &wish(NEAR, THERE));
+            let (quotes, _) =
+                world.hosts[rider].market.as_mut().unwrap().quotes(now, &ride_request(NEAR, THERE));
             assert_eq!(quotes[0].fare, usd(686));
         }
         let raised = Tariff { base: 1_600, minimum: 1_600, ..Tariff::default() };
@@ -192,7 +199,7 @@ fn a_price_raised_after_the_quote_needs_the_users_limit() {
         world.command(driver, Command::GoOnline(profile)).unwrap();
         world.run(5_000);
         let started = world.now_ms;
-        let ride = world.ask(rider, wish(NEAR, THERE));
+        let ride = world.ask(rider, ride_request(NEAR, THERE));
         let is_firm = |world: &World| world.state(rider, ride) == Some(RideState::Firm);
         assert_eq!(world.run_until(29_000, is_firm), !has_quote, "{}", world.transcript());
         // Such a fare is high for the ride: the rider looked for others first.
@@ -208,7 +215,7 @@ fn drivers_who_let_the_phone_ring_do_not_hold_a_rider_up() {
     }
     let honest = world.driver(HERE);
     world.run(500);
-    let view = ride(&mut world, wish(NEAR, THERE), 7_000);
+    let view = ride(&mut world, ride_request(NEAR, THERE), 7_000);
     assert!(view.state != RideState::Requested, "{}", world.transcript());
     assert!(world.last_state(honest).is_some());
 }
@@ -268,7 +275,7 @@ fn instead_of_a_car_that_cancels_no_worse_one_comes_unasked() {
         let rider = world.rider();
         world.command(rider, Command::Move(place(NEAR))).unwrap();
         world.run(20_000);
-        let ride = world.ask(rider, Wish { max_fare, ..wish(NEAR, THERE) });
+        let ride = world.ask(rider, RideRequest { max_fare, ..ride_request(NEAR, THERE) });
         let is_firm = |world: &World| world.state(rider, ride) == Some(RideState::Firm);
         assert!(world.run_until(20_000, is_firm), "{}", world.transcript());
         let at_driver = world.last_ride(first).unwrap().ride;
@@ -301,12 +308,12 @@ fn a_driver_that_has_cancelled_does_not_get_the_ride_again() {
 fn a_rider_pays_for_the_time_that_the_ride_takes() {
     let mut world = World::of(339);
     world.driver(HERE);
-    let hasty = world.join(Some(Role::Rider), Config { speed_kmh: 200, ..Config::default() });
-    world.command(hasty, Command::Move(place(NEAR))).unwrap();
+    let optimist = world.join(Some(Role::Rider), Config { speed_kmh: 200, ..Config::default() });
+    world.command(optimist, Command::Move(place(NEAR))).unwrap();
     world.run(1_000);
-    let ride = world.ask(hasty, wish(NEAR, "40.7061,-74.0087"));
+    let ride = world.ask(optimist, ride_request(NEAR, "40.7061,-74.0087"));
     world.run(70_000);
-    let answers = world.view(hasty, ride).no_match.unwrap().answers;
+    let answers = world.view(optimist, ride).no_match.unwrap().answers;
     assert!(answers.contains_key("tariff"), "{answers:?}");
 }
 

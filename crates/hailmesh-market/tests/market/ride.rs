@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
 use hailmesh_market::{
-    Command, CommandError, Completion, Config, Event, Input, Origin, Record, RideId, Wish,
+    Command, CommandError, Completion, Config, Event, Input, Origin, Record, RideId, RideRequest,
 };
 use hailmesh_types::{AgreementId, Amount, Cell, Duration, PeerKey, StatementId, Text};
 use hailmesh_wire::{
@@ -31,18 +31,18 @@ impl Pair {
         Self::of(seed, configure, |_| {})
     }
 
-    pub(crate) fn with_wish(seed: u64, change: impl Fn(&mut Wish)) -> Self {
+    pub(crate) fn with_request(seed: u64, change: impl Fn(&mut RideRequest)) -> Self {
         Self::of(seed, |_| {}, change)
     }
 
-    pub(crate) fn of(seed: u64, configure: impl Fn(&mut Config), change: impl Fn(&mut Wish)) -> Self {
+    pub(crate) fn of(seed: u64, configure: impl Fn(&mut Config), change: impl Fn(&mut RideRequest)) -> Self {
         let mut world = World::of(seed);
         let driver = world.driver_with(HERE, &configure, |_| {});
         let mut config = Config::default();
         configure(&mut config);
         let rider = world.join(Some(hailmesh_market::Role::Rider), config);
         world.run(500);
-        let mut wanted = wish(NEAR, THERE);
+        let mut wanted = ride_request(NEAR, THERE);
         change(&mut wanted);
         let ride = world.ask(rider, wanted);
         let is_firm = |world: &World, name| world.last_state(name) == Some(RideState::Firm);
@@ -141,7 +141,7 @@ impl Pair {
 
 #[test]
 fn the_driver_learns_who_waits_when_it_is_there() {
-    let mut pair = Pair::with_wish(305, |wish| wish.name = Text::new("Ada").unwrap());
+    let mut pair = Pair::with_request(305, |request| request.name = Text::new("Ada").unwrap());
     let name = |pair: &Pair| {
         let contact = pair.world.view(pair.driver, pair.at_driver).contact;
         contact.map(|contact| contact.expose()[0].clone())
@@ -153,7 +153,7 @@ fn the_driver_learns_who_waits_when_it_is_there() {
     pair.world.run(100);
     assert_eq!(name(&pair).as_deref(), Some("Ada"));
     // At a rank they board at once.
-    let mut pair = Pair::with_wish(306, |wish| wish.name = Text::new("Ada").unwrap());
+    let mut pair = Pair::with_request(306, |request| request.name = Text::new("Ada").unwrap());
     pair.board();
     assert_eq!(name(&pair).as_deref(), Some("Ada"));
 }
@@ -180,7 +180,7 @@ fn refused(reason: RejectReason) -> FrameContent {
     FrameContent::Refused(reason)
 }
 
-/// A COMPLETE that needs the rider's word.
+/// A COMPLETE that needs the rider's consent.
 fn with_toll(minor: u64) -> Completion {
     Completion { extra: Some(Amount::from_minor(minor).unwrap()), ..Completion::default() }
 }

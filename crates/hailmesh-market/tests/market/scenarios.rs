@@ -264,15 +264,15 @@ fn a_limit_below_the_fare_is_refused_or_countered() {
         world.driver_with(HERE, |_| {}, |profile| profile.discount = discount);
         let rider = world.rider();
         world.run(500);
-        let mut wish = wish(NEAR, THERE);
+        let mut request = ride_request(NEAR, THERE);
         // The fare is 622: a limit of 560 is a tenth below it.
-        wish.max_fare = Some(usd(560));
-        let ride = world.ask(rider, wish);
+        request.max_fare = Some(usd(560));
+        let ride = world.ask(rider, request);
         world.run(3_000);
         let view = world.view(rider, ride);
         println!("{:?}", view.fare);
         if agreed {
-            // The book leaves out what is too dear: only an INVITE leads to a counter.
+            // The book leaves out what is too expensive: only an INVITE leads to a counter.
             assert!(matches!(view.state, RideState::Requested | RideState::Firm | RideState::EnRoute));
         } else {
             assert_eq!(view.state, RideState::Requested);
@@ -288,9 +288,9 @@ fn a_driver_who_decides_may_be_offered_less_and_answers_once() {
     let rider = world.rider();
     world.run(500);
     let offer = |world: &mut World, fare| {
-        let mut wish = wish(NEAR, THERE);
-        wish.max_fare = Some(usd(fare));
-        let ride = world.ask(rider, wish);
+        let mut request = ride_request(NEAR, THERE);
+        request.max_fare = Some(usd(fare));
+        let ride = world.ask(rider, request);
         world.run(1_000);
         (ride, world.last_ride(driver).filter(|asked| asked.state == RideState::Requested))
     };
@@ -447,7 +447,7 @@ fn wrong_commands_say_what_would_be_right() {
     assert!(error.to_string().contains("when it is in progress"), "{error}");
     let error = world.command(rider, Command::Arrive(ride)).unwrap_err();
     assert!(error.to_string().contains("this node rides"), "{error}");
-    let error = world.command(rider, Command::RequestRide(Box::new(wish(NEAR, THERE)))).unwrap_err();
+    let error = world.command(rider, Command::RequestRide(Box::new(ride_request(NEAR, THERE)))).unwrap_err();
     assert_eq!(error, CommandError::Busy(ride));
     let error = world.command(driver, Command::Board(at_driver, "12".to_owned())).unwrap_err();
     assert!(error.to_string().contains("six digits"), "{error}");
@@ -506,7 +506,7 @@ fn a_starting_driver_soon_offers_again() {
 }
 
 #[test]
-fn a_rider_keeps_its_wish_to_itself_for_ten_seconds() {
+fn a_rider_gossips_no_offer_for_ten_seconds() {
     let published = |knows_car: bool, ms: u64| {
         let mut world = World::of(34);
         let rider = world.rider();
@@ -581,7 +581,7 @@ fn a_patient_rider_takes_the_first_driver_that_becomes_free() {
     let mut world = World::of(20);
     let (driver, rider, ride) = firm_pair(&mut world);
     let second = world.rider();
-    let mut patient = wish(NEAR, THERE);
+    let mut patient = ride_request(NEAR, THERE);
     patient.patience = Duration::from_secs(300);
     let waiting = world.ask(second, patient);
     world.run(20_000);
@@ -601,7 +601,8 @@ fn a_silent_driver_costs_one_hedge_step() {
     world.run(1_000);
     world.network.cut.insert((silent, rider));
     let begun = world.now_ms;
-    let ride = world.ask(rider, hailmesh_market::Wish { change_car: false, ..wish(NEAR, THERE) });
+    let ride =
+        world.ask(rider, hailmesh_market::RideRequest { change_car: false, ..ride_request(NEAR, THERE) });
     assert!(world.run_until(3_000, |world| world.state(rider, ride) == Some(RideState::Firm)));
     let took = world.now_ms - begun;
     assert!((400..1_000).contains(&took), "{took} ms");

@@ -44,7 +44,7 @@ fn street(seed: u64, fakes: usize, radius_m: f64) -> (World, Name) {
 fn search(seed: u64, fakes: usize, radius_m: f64) -> u64 {
     let (mut world, rider) = street(seed, fakes, radius_m);
     let asked_ms = world.now_ms;
-    world.ask(rider, wish(HERE, THERE));
+    world.ask(rider, ride_request(HERE, THERE));
     let is_firm = |world: &World| world.last_state(rider) == Some(RideState::Firm);
     assert!(world.run_until(60_000, is_firm), "seed {seed}: no car found");
     world.now_ms - asked_ms
@@ -78,7 +78,7 @@ fn nor_do_silent_cars_all_over_the_district() {
 fn a_rider_whom_silent_cars_keep_waiting_is_told_once() {
     let (mut world, rider) = street(410, 40, 0.0);
     world.network.cut.extend((1..=HONEST.len()).map(|honest| (rider, rider + honest)));
-    world.ask(rider, wish(HERE, THERE));
+    world.ask(rider, ride_request(HERE, THERE));
     assert!(world.run_until(5_000, |world| world.warned(rider, "may not exist") > 0));
     world.run(20_000);
     assert_eq!(world.warned(rider, "may not exist"), 1);
@@ -110,7 +110,7 @@ fn search_among_vanishing(behaviour: Behaviour, cars: u32, addresses: u8) -> (u6
     }
     world.run(1_000);
     let asked_ms = world.now_ms;
-    let ride = world.ask(rider, wish(HERE, THERE));
+    let ride = world.ask(rider, ride_request(HERE, THERE));
     let honest = rider + 1..world.hosts.len();
     let comes = |world: &World| {
         world.state(rider, ride) == Some(RideState::Firm)
@@ -137,7 +137,7 @@ fn cars_that_agree_and_vanish_do_not_hold_a_rider_up_for_long() {
 /// How long a rider takes to be firm, milliseconds.
 fn firm_after(world: &mut World, rider: Name) -> u64 {
     let asked_ms = world.now_ms;
-    world.ask(rider, wish(HERE, THERE));
+    world.ask(rider, ride_request(HERE, THERE));
     let is_firm = |world: &World| world.last_state(rider) == Some(RideState::Firm);
     assert!(world.run_until(10_000, is_firm), "{}", world.transcript());
     world.now_ms - asked_ms
@@ -152,7 +152,7 @@ fn held_for_a_minute(world: &mut World, drivers: &[Name], riders: &[Name]) -> us
     let (mut held, looks) = (0, 600);
     for look in 0..looks {
         if look % 10 == 0 {
-            world.ask(riders[look / 10], wish(HERE, THERE));
+            world.ask(riders[look / 10], ride_request(HERE, THERE));
         }
         world.run(100);
         held += drivers.iter().filter(|driver| is_held(world, **driver)).count();
@@ -177,7 +177,7 @@ fn kept_busy(seed: u64) -> (usize, u64) {
     // A rider from another address asks at the worst moment: when the driver has just been held again.
     let (peer, origin) = (world.peer(honest), Origin::Prefix([192, 0, 2, 7, 0, 0, 0, 0]));
     world.input(driver, Input::PeerConnected { peer, origin });
-    world.ask(riders[60], wish(HERE, THERE));
+    world.ask(riders[60], ride_request(HERE, THERE));
     assert!(world.run_until(30_000, |world| is_held(world, driver)), "{}", world.transcript());
     let took = firm_after(&mut world, honest);
     let mut quiet = World::of(seed);
@@ -231,7 +231,7 @@ fn nor_do_riders_that_confirm_and_vanish() {
     let (mut bound, looks) = (0, 1_200);
     for look in 0..looks {
         if look % 20 == 0 {
-            world.ask(riders[look / 20], wish(HERE, THERE));
+            world.ask(riders[look / 20], ride_request(HERE, THERE));
         }
         world.run(100);
         for rider in &riders[..=look / 20] {
@@ -262,7 +262,7 @@ fn booked_and_cancelled(after_ms: u64) -> (u64, bool) {
     let began_ms = world.now_ms;
     let mut held_ms = 0;
     for rider in riders.iter().copied() {
-        let ride = world.ask(rider, wish(HERE, THERE));
+        let ride = world.ask(rider, ride_request(HERE, THERE));
         if world.run_until(15_000, |world| world.state(rider, ride) == Some(RideState::Firm)) {
             // The next one does not wait for a new offer.
             world.network.deaf.extend(&riders);
@@ -402,14 +402,14 @@ fn bad_luck_is_not_malice() {
     // The car is in a tunnel when it is asked.
     let (mut world, driver, rider) = pair(460);
     world.network.cut.insert((rider, driver));
-    world.ask(rider, wish(HERE, THERE));
+    world.ask(rider, ride_request(HERE, THERE));
     world.run(5_000);
     world.network.cut.clear();
     assert!(is_served(&mut world, rider), "{}", world.transcript());
     // Its node starts again at that moment.
     let (mut world, driver, rider) = pair(461);
     world.down_ms = Some(3_000);
-    world.ask(rider, wish(HERE, THERE));
+    world.ask(rider, ride_request(HERE, THERE));
     world.crash(driver);
     world.run(3_500);
     world.go_online_at(driver, HERE, profile());
@@ -417,7 +417,7 @@ fn bad_luck_is_not_malice() {
     // Every answer takes longer than a silent car is given.
     let (mut world, _, rider) = pair(462);
     world.network.latency_ms = (600, 900);
-    world.ask(rider, wish(HERE, THERE));
+    world.ask(rider, ride_request(HERE, THERE));
     assert!(is_served(&mut world, rider), "{}", world.transcript());
     // Two riders have one address, and the phone of the first dies as soon as a car is held for it.
     let (mut world, driver, unlucky) = pair(463);
@@ -428,9 +428,9 @@ fn bad_luck_is_not_malice() {
         world.input(driver, Input::PeerConnected { peer, origin });
     }
     world.network.cut.insert((driver, unlucky));
-    world.ask(unlucky, wish(HERE, THERE));
+    world.ask(unlucky, ride_request(HERE, THERE));
     assert!(world.run_until(20_000, |world| world.last_state(driver) == Some(RideState::Expired)));
-    world.ask(rider, wish(HERE, THERE));
+    world.ask(rider, ride_request(HERE, THERE));
     assert!(is_served(&mut world, rider), "{}", world.transcript());
 }
 
@@ -446,7 +446,7 @@ fn riders_behind_one_address_pay_for_each_other() {
     }
     world.run(10_000);
     for (turn, rider) in riders.into_iter().enumerate() {
-        let ride = world.ask(rider, wish(HERE, THERE));
+        let ride = world.ask(rider, ride_request(HERE, THERE));
         let is_firm = |world: &World| world.state(rider, ride) == Some(RideState::Firm);
         assert!(world.run_until(5_000, is_firm), "rider {turn} gets no car\n{}", world.transcript());
         // Some find a nearer car a minute later, now and then two in a row.

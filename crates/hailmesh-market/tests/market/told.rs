@@ -154,7 +154,7 @@ fn a_no_show_counts_from_the_arrival_and_reaches_a_rider_who_was_away() {
     let claim = pair.said::<NoShow>();
     assert_eq!(pair.heard::<NoShow>(), 1);
     assert_eq!(pair.both(|view| view.claimed), [Some(claim.body().fee); 2]);
-    // P9.7: the rider's own word shows that it knew of the car.
+    // P9.7: the rider's own statement shows that it knew of the car.
     let knew = Signed::<Status>::decode(claim.body().heard.clone().unwrap()).unwrap();
     assert_eq!(knew.body().entries[0].heard_last, Some(pair.said::<Arrived>().id()));
     assert_eq!(pair.world.statements::<Status>(pair.driver, Whose::Theirs).len(), 1);
@@ -199,7 +199,7 @@ fn a_driver_hears_how_many_tries_are_left() {
 
 #[test]
 fn a_metered_ride_is_billed_for_the_time_on_board() {
-    let mut pair = Pair::with_wish(609, |wish| wish.to = None);
+    let mut pair = Pair::with_request(609, |request| request.to = None);
     pair.board();
     pair.world.run(59_900);
     pair.drive(|ride| Command::Complete(ride, Completion { dist_m: Some(400), ..Completion::default() }))

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
 use hailmesh_market::{
-    Answer, Command, Config, DriverProfile, Event, Input, Record, RideId, RideView, Role, Wish, WorkOrder,
+    Answer, Command, Config, DriverProfile, Event, Input, Record, RideId, RideRequest, RideView, Role,
+    WorkOrder,
 };
 use hailmesh_types::{PeerKey, PublicKey};
 use hailmesh_wire::{
@@ -13,7 +14,7 @@ use hailmesh_wire::{
 };
 
 use hailmesh_sim::checker::Violation;
-pub(crate) use hailmesh_sim::cluster::people::{place, usd, wish};
+pub(crate) use hailmesh_sim::cluster::people::{place, ride_request, usd};
 pub(crate) use hailmesh_sim::cluster::{Cluster as World, Name, StoreFault};
 
 /// Who signed a statement.
@@ -23,7 +24,7 @@ pub(crate) enum Whose {
     Theirs,
 }
 
-/// An ordinary car whose node accepts by itself.
+/// An ordinary car whose node auto-accepts.
 pub(crate) fn profile() -> DriverProfile {
     hailmesh_sim::cluster::people::profile(AcceptMode::Auto)
 }
@@ -45,9 +46,9 @@ pub(crate) trait Shorthand {
 
     /// The rider asks for a ride from place to place.
     fn request(&mut self, rider: Name, from: &str, to: &str) -> RideId {
-        self.ask(rider, wish(from, to))
+        self.ask(rider, ride_request(from, to))
     }
-    fn ask(&mut self, rider: Name, wish: Wish) -> RideId;
+    fn ask(&mut self, rider: Name, request: RideRequest) -> RideId;
 
     fn view(&self, name: Name, ride: RideId) -> RideView;
     fn state(&self, name: Name, ride: RideId) -> Option<RideState>;
@@ -121,8 +122,8 @@ impl Shorthand for World {
         self.command(driver, Command::GoOnline(profile)).unwrap();
     }
 
-    fn ask(&mut self, rider: Name, wish: Wish) -> RideId {
-        match self.command(rider, Command::RequestRide(Box::new(wish))).unwrap() {
+    fn ask(&mut self, rider: Name, request: RideRequest) -> RideId {
+        match self.command(rider, Command::RequestRide(Box::new(request))).unwrap() {
             Answer::Ride(ride) => ride,
             Answer::Done => panic!("a request gives a ride"),
         }

@@ -72,7 +72,7 @@ const TIME: Exposure = Never("no rule of evidence rests on time (P24.2)");
 behaviours! {
     /// Two offers of a driver under one sequence number.
     TwoStories = "two-stories", gossip::TwoStories, Proof(E6), ["equivocation"];
-    /// Two wishes of a rider under one sequence number.
+    /// Two offers of a rider under one sequence number.
     RiderTwoStories = "rider-two-stories", gossip::RiderTwoStories, Proof(E6), ["equivocation"];
     /// Two offers with one slot and different ACCEPTs before it.
     ForkedHeads = "forked-heads", gossip::ForkedHeads, Proof(E9), ["banned"];
@@ -92,8 +92,8 @@ behaviours! {
     /// Thirty drivers who are not there, of one node.
     Sybils = "sybils", gossip::Sybils, Never("every key keeps its word; only issuers bound their number (P24.6)"),
         ["accepted"];
-    /// Wishes of riders who do not exist.
-    FalseWishes = "false-wishes", gossip::FalseWishes, UNSIGNED, ["accepted"];
+    /// Offers of riders who do not exist.
+    FalseWishes = "false-wishes", gossip::FakeDemand, UNSIGNED, ["accepted"];
     /// Stands around a victim and passes nothing on.
     Eclipse = "eclipse", gossip::Eclipse, Never("what is not said leaves no trace (P24.11)"), ["accepted"];
     /// INVITEs to all waiting riders, again and again.

@@ -290,15 +290,15 @@ impl Adversary for InviteSpam {
     fn on_timer(&mut self, stage: &mut Stage) {
         let offer = self.chain.offer(stage, 0);
         stage.publish_here(offer.bytes().clone());
-        for wish in stage.riders().into_iter().take(8) {
-            let Some(peer) = wish.body().live.as_ref().map(|terms| terms.peer) else { continue };
+        for rider_offer in stage.riders().into_iter().take(8) {
+            let Some(peer) = rider_offer.body().live.as_ref().map(|terms| terms.peer) else { continue };
             for _ in 0..6 {
-                let to: PublicKey = *wish.signer();
+                let to: PublicKey = *rider_offer.signer();
                 let offer_id = if stage.draw(2) == 0 { offer.id() } else { stage.no_id() };
                 let body = hailmesh_wire::Invite {
                     to,
                     issued: stage.now(),
-                    rider_offer_id: wish.id(),
+                    rider_offer_id: rider_offer.id(),
                     offer_id,
                     slot: stage.draw(4),
                     eta: Duration::from_secs(30),
@@ -313,26 +313,26 @@ impl Adversary for InviteSpam {
     }
 }
 
-/// Wishes of riders who do not exist.
+/// Offers of riders who do not exist.
 #[derive(Default)]
-pub(super) struct FalseWishes {
+pub(super) struct FakeDemand {
     turn: u64,
 }
 
-impl FalseWishes {
+impl FakeDemand {
     const CROWD: u32 = 20;
 }
 
-impl Adversary for FalseWishes {
+impl Adversary for FakeDemand {
     fn on_timer(&mut self, stage: &mut Stage) {
         self.turn += 1;
         for key in 1..=Self::CROWD {
             let mut body = stage.rider_offer(self.turn);
             let peer = stage.public(key).to_peer_key();
             body.live.iter_mut().for_each(|terms| terms.peer = peer);
-            let wish = stage.sign(key, body);
+            let rider_offer = stage.sign(key, body);
             stage.attempt();
-            stage.publish_here(wish.bytes().clone());
+            stage.publish_here(rider_offer.bytes().clone());
         }
     }
 }

@@ -84,7 +84,7 @@ impl Stage {
         }
     }
 
-    /// A wish of a rider at its place.
+    /// An offer of a rider at its place.
     pub(super) fn rider_offer(&mut self, seq: u64) -> RiderOffer {
         let peer = self.public(0).to_peer_key();
         RiderOffer {

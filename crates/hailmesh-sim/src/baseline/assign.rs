@@ -9,9 +9,9 @@ use petgraph::unionfind::UnionFind;
 pub(super) struct Pair {
     /// Time until the car is at the pickup, milliseconds, and what makes the pair worse.
     pub(super) cost: u64,
-    /// Place of the request among those of the batch.
+    /// Index of the request among those of the batch.
     pub(super) request: u32,
-    /// Place of the car among those of the batch.
+    /// Index of the car among those of the batch.
     pub(super) car: u32,
 }
 
@@ -100,10 +100,10 @@ fn solve(group: &[(u32, Pair)]) -> Vec<Pair> {
     let most = group.iter().map(|(_, pair)| -weight(pair)).max().unwrap_or(0);
     let left_out = -(most + 1) * (few.len() as i64 + 1);
     let mut weights = Matrix::new(few.len(), many.len(), left_out);
-    let place = |of: &[u32], one: u32| of.binary_search(&one).expect("a member");
+    let index = |of: &[u32], one: u32| of.binary_search(&one).expect("a member");
     for (_, pair) in group {
         let (row, column) = if by_request { (pair.request, pair.car) } else { (pair.car, pair.request) };
-        weights[(place(few, row), place(many, column))] = weight(pair);
+        weights[(index(few, row), index(many, column))] = weight(pair);
     }
     let (_, columns) = kuhn_munkres(&weights);
     let mut chosen = Vec::with_capacity(few.len());
@@ -154,9 +154,9 @@ mod tests {
             // Small drives make ties, and most of the pairs may be missing.
             let drives = prop::collection::vec(prop::option::weighted(0.6, 0..12_u64), requests * cars);
             drives.prop_map(move |drives| {
-                let pairs = drives.into_iter().zip(0_u32..).filter_map(|(cost, place)| {
+                let pairs = drives.into_iter().zip(0_u32..).filter_map(|(cost, index)| {
                     let cars = u32::try_from(cars).unwrap();
-                    Some(Pair { cost: cost?, request: place / cars, car: place % cars })
+                    Some(Pair { cost: cost?, request: index / cars, car: index % cars })
                 });
                 (requests, cars, pairs.collect())
             })
@@ -164,9 +164,9 @@ mod tests {
     }
 
     fn assert_valid(chosen: &[Pair], pairs: &[Pair]) {
-        for (place, one) in chosen.iter().enumerate() {
+        for (index, one) in chosen.iter().enumerate() {
             assert!(pairs.contains(one), "{one:?} was not there");
-            for other in &chosen[..place] {
+            for other in &chosen[..index] {
                 assert!(one.request != other.request && one.car != other.car, "{one:?} and {other:?}");
             }
         }

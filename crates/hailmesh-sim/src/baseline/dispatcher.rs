@@ -213,8 +213,8 @@ impl<'a> Dispatcher<'a> {
         self.next_look = Some(now + LOOK_MS);
         let waited = |number: &&u32| self.request(**number).t_ms + WAITED_MS <= now;
         let waited: Vec<u32> = self.waiting.iter().filter(waited).copied().collect();
-        for place in 0..self.idle.len() {
-            let car = self.idle[place];
+        for index in 0..self.idle.len() {
+            let car = self.idle[index];
             if self.fleet.is_moving(car) || now < self.idle_since[car as usize] + LOOK_MS {
                 continue;
             }

@@ -1,4 +1,4 @@
-//! Dispatchers that see everything: how good matches could be with one place in charge.
+//! Dispatchers that see everything: how good matches could be with central control.
 //!
 //! # The rules
 //!
@@ -24,7 +24,7 @@
 //!   rider to whom it drives, so that riders do not change for nothing. A car that is not needed
 //!   any more stops at the next junction and is idle.
 //!
-//! Ties go to the older request, then to the car with the lower place in the fleet. A
+//! Ties go to the older request, then to the car with the lower index in the fleet. A
 //! batch is the best *per batch*: nothing here looks ahead, so none is best over time.
 //!
 //! An idle car stands. With **+move** behind any of these names, every 20 s each car that

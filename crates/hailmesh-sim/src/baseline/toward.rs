@@ -5,7 +5,7 @@ const HALF_MS: u32 = 280_000;
 /// A rider farther away than this draws no car, milliseconds.
 const FAR_MS: u32 = 1_200_000;
 
-/// The rider toward whom an idle car drives, by the place in `drives_ms`; none: it stays.
+/// The rider toward whom an idle car drives, as an index into `drives_ms`; none: it stays.
 ///
 /// `drives_ms` are the car's drives to all who wait. Of `idle` cars about as many set out
 /// as people wait, each toward one whom it draws, near ones more often than far ones. So

@@ -14,7 +14,7 @@ use super::{Checker, Violation};
 /// milliseconds. Without faults a statement needs a round trip; an outbox that has waited
 /// through faults pauses for 30 s at most.
 const DIFFER_MS: u64 = 60_000;
-/// How long a slot may be held, or a rider in doubt, milliseconds. T_doubt is the longer time.
+/// How long a slot may be held, or a rider wait for an ACK, milliseconds. The ACK timeout is the longer time.
 const HELD_MS: u64 = 20_000;
 /// How long the destination or the car may take to be shown, milliseconds: a period of
 /// STATUS, an exchange that fails, and one more.
@@ -197,13 +197,13 @@ impl Judge {
         let sides = [(driver_host, driver), (rider_host, rider)];
         let sides = sides.iter().filter_map(|(host, slot)| Some((*host, (*slot)?)));
         let changed_ms = sides.clone().map(|(_, slot)| slot.changed_ms).max().unwrap_or(0);
-        let in_doubt = sides.clone().any(|(_, slot)| slot.ended.is_none() && !slot.firm);
+        let is_unconfirmed = sides.clone().any(|(_, slot)| slot.ended.is_none() && !slot.firm);
         let is_live = |slot: Option<&Slot>| slot.is_some_and(|slot| slot.ended.is_none());
         let same = match (is_live(driver), is_live(rider)) {
             (false, false) => agree(driver, rider),
             (one, other) => one == other,
         };
-        if same && !in_doubt {
+        if same && !is_unconfirmed {
             self.settled.agreed += 1;
             self.settled.firm += u64::from(is_live(driver));
             for (host, slot) in sides.filter(|(_, slot)| slot.ended.is_none() && !slot.is_shown) {
@@ -215,10 +215,10 @@ impl Judge {
             }
             return;
         }
-        let allowed_ms = if in_doubt { HELD_MS } else { DIFFER_MS };
+        let allowed_ms = if is_unconfirmed { HELD_MS } else { DIFFER_MS };
         if changed_ms.max(calm_ms) + allowed_ms > self.end_ms {
             self.settled.young += 1;
-        } else if met_ms.is_none() && !in_doubt {
+        } else if met_ms.is_none() && !is_unconfirmed {
             self.settled.apart += 1;
         } else {
             let what = format!(

@@ -47,7 +47,7 @@ pub(super) struct Statements {
     seen: BTreeSet<StatementId>,
     accepts: BTreeMap<(PublicKey, u8, u64), StatementId>,
     confirms: BTreeMap<(PublicKey, u64), StatementId>,
-    /// Slots that were acknowledged, and slots that lapsed by the word of their driver.
+    /// Slots that were acknowledged, and slots that lapsed according to their driver.
     acked: BTreeSet<(PublicKey, u64)>,
     lapsed: BTreeSet<(PublicKey, u64)>,
     ends: BTreeMap<(PublicKey, StatementId), Outcome>,

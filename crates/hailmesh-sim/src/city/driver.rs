@@ -7,7 +7,7 @@ use hailmesh_wire::{AcceptMode, RideState, VehicleCard};
 
 use super::host::{Host, Person, What};
 use super::link::Draws;
-use super::people::{Arrival, REPEAT_MS, Word};
+use super::people::{Arrival, REPEAT_MS, Remark};
 use super::shared::Shared;
 use crate::roads::Junction;
 
@@ -16,7 +16,7 @@ const FIX_EVERY_MS: u64 = 15_000;
 /// How long a driver waits at a pickup for a rider whose node is silent, milliseconds.
 const GIVE_UP_MS: u64 = 300_000;
 /// How often a free driver looks whether it is of more use elsewhere, milliseconds.
-const ADVICE_MS: u64 = 20_000;
+const REPOSITION_MS: u64 = 20_000;
 /// How long a driver looks at a request before it answers, milliseconds.
 const LOOK_MS: (u32, u32) = (2_000, 8_000);
 
@@ -241,23 +241,23 @@ impl Host {
     /// A free driver waits until it wants a break, or looks where it is of more use.
     fn rest_or_wait(&mut self, shared: &Shared, at_ms: u64) {
         let driver = self.driver();
-        let look = if shared.settings.follow > 0.0 { at_ms + ADVICE_MS } else { u64::MAX };
+        let look = if shared.settings.follow > 0.0 { at_ms + REPOSITION_MS } else { u64::MAX };
         let next = driver.break_ms.max(at_ms).min(look);
         driver.next_ms = (next < u64::MAX).then_some(next);
     }
 
-    /// A free driver wants a break, or follows the advice of its node.
-    fn rest_or_roam(&mut self, shared: &Shared, at_ms: u64) {
+    /// A free driver wants a break, or repositions as its node suggests.
+    fn rest_or_reposition(&mut self, shared: &Shared, at_ms: u64) {
         if self.driver().break_ms <= at_ms {
             return self.take_break(shared, at_ms);
         }
         let now = self.clock.reads(at_ms);
-        let advice = self.market.as_ref().and_then(|market| market.advice(now));
-        let Some(advice) = advice.filter(|_| self.driver_draws(shared).chance(shared.settings.follow)) else {
+        let target = self.market.as_ref().and_then(|market| market.repositioning(now));
+        let Some(target) = target.filter(|_| self.driver_draws(shared).chance(shared.settings.follow)) else {
             return self.rest_or_wait(shared, at_ms);
         };
         let from = self.driver().at(shared, at_ms);
-        let leg = Leg::new(shared, from, shared.roads().snap(advice.cell.centre()), at_ms);
+        let leg = Leg::new(shared, from, shared.roads().snap(target.cell.centre()), at_ms);
         let driver = self.driver();
         driver.task = Task::Roaming(leg);
         driver.next_ms = Some(leg.next_fix(at_ms));
@@ -366,23 +366,23 @@ impl Host {
     }
 
     /// A rider at the car says something.
-    pub(super) fn driver_is_told(&mut self, shared: &Shared, at_ms: u64, _from: u32, word: Word) {
-        match word {
-            Word::Code { agreement, code } => {
+    pub(super) fn driver_is_told(&mut self, shared: &Shared, at_ms: u64, _from: u32, remark: Remark) {
+        match remark {
+            Remark::Code { agreement, code } => {
                 let Task::Boarding { trip, code: known, .. } = &mut self.driver().task else { return };
                 if trip.agreement == agreement && known.is_none() {
                     *known = Some(code);
                     self.proceed(shared, at_ms);
                 }
             }
-            Word::Gone { agreement } => {
+            Remark::Gone { agreement } => {
                 let Task::Boarding { trip, .. } = &self.driver().task else { return };
                 let (ride, same) = (trip.ride, trip.agreement == agreement);
                 if same {
                     self.command(shared, at_ms, Command::Cancel(ride));
                 }
             }
-            Word::Here(_) | Word::There { .. } => {}
+            Remark::Here(_) | Remark::There { .. } => {}
         }
     }
 
@@ -398,7 +398,7 @@ impl Host {
         let here = self.driver().at(shared, at_ms);
         let place = shared.roads().point(here);
         match &mut self.driver().task {
-            Task::Idle { .. } => self.rest_or_roam(shared, at_ms),
+            Task::Idle { .. } => self.rest_or_reposition(shared, at_ms),
             Task::Break { .. } => self.end_break(shared, at_ms),
             Task::Roaming(leg) => {
                 let leg = *leg;
@@ -435,7 +435,7 @@ impl Host {
                 person.full_m += u64::from(trip.leg.drive_m);
                 person.task = Task::Paying(trip);
                 person.next_ms = Some(at_ms + REPEAT_MS);
-                self.say(at_ms, What::Call { agreement: trip.agreement, word: Word::There { at_ms } });
+                self.say(at_ms, What::Call { agreement: trip.agreement, remark: Remark::There { at_ms } });
                 self.move_to(shared, at_ms, place);
                 self.command(shared, at_ms, Command::Complete(trip.ride, Completion::default()));
             }
@@ -463,7 +463,7 @@ impl Host {
             show_secret: *refused > 0,
         };
         let agreement = trip.agreement;
-        self.say(at_ms, What::Call { agreement, word: Word::Here(arrival) });
+        self.say(at_ms, What::Call { agreement, remark: Remark::Here(arrival) });
         self.driver().next_ms = Some(at_ms + REPEAT_MS);
     }
 

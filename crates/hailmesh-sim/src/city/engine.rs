@@ -336,7 +336,7 @@ impl Engine {
             What::Send { frame, .. } => (5, frame.len()),
             What::Reply { frame, .. } => (6, frame.len()),
             What::Fail { .. } => (7, 0),
-            What::Word { .. } | What::Call { .. } | What::Waits(_) => (8, 0),
+            What::Remark { .. } | What::Call { .. } | What::Waits(_) => (8, 0),
             What::Bound { live, .. } => (9, usize::from(*live)),
             What::Exposed { .. } => (10, 0),
             What::Violation(_, text) => (11, text.len()),
@@ -444,11 +444,11 @@ impl Engine {
                 let peer = self.peer(from);
                 self.deliver(shards, soon, to, Arrival::Failed { run, ask, peer });
             }
-            What::Word { to, word } => self.deliver(shards, soon, to, Arrival::Word { from, word }),
-            What::Call { agreement, word } => {
+            What::Remark { to, remark } => self.deliver(shards, soon, to, Arrival::Remark { from, remark }),
+            What::Call { agreement, remark } => {
                 // Most attackers that have called a car do not wait for it.
                 if let Some(to) = self.passengers.get(&agreement).copied() {
-                    self.deliver(shards, soon, to, Arrival::Word { from, word });
+                    self.deliver(shards, soon, to, Arrival::Remark { from, remark });
                 }
             }
             What::Waits(agreement) => drop(self.passengers.insert(agreement, from)),

@@ -17,7 +17,7 @@ use super::driver::DriverPerson;
 use super::host_faults::{HostFaults, origin_of};
 use super::hostile::{Hostile, Judged};
 use super::link::Draws;
-use super::people::Word;
+use super::people::Remark;
 use super::rider::RiderPerson;
 use super::shared::Shared;
 
@@ -49,7 +49,7 @@ pub(super) enum Arrival {
     Request { from: u32, peer: PeerKey, run: u32, ask: OutboundId, frame: Vec<u8> },
     Response { from: u32, run: u32, ask: OutboundId, peer: PeerKey, frame: Vec<u8> },
     Failed { run: u32, ask: OutboundId, peer: PeerKey },
-    Word { from: u32, word: Word },
+    Remark { from: u32, remark: Remark },
 }
 
 /// Something that a host does and that others notice.
@@ -98,14 +98,14 @@ pub(super) enum What {
         run: u32,
         ask: OutboundId,
     },
-    Word {
+    Remark {
         to: u32,
-        word: Word,
+        remark: Remark,
     },
     /// The driver says something to its passenger, whom it finds at the car.
     Call {
         agreement: AgreementId,
-        word: Word,
+        remark: Remark,
     },
     /// An attacker waits for the car of this agreement.
     Waits(AgreementId),
@@ -323,7 +323,7 @@ impl Host {
         self.market.is_some()
     }
 
-    /// A ride may have ended just before a failure, without a word to the user. Now the user sees it.
+    /// A ride may have ended just before a failure, without an event for the user. Now the user sees it.
     fn recall_ends(&mut self, at_ms: u64) {
         let Some(market) = self.market.as_ref().filter(|_| self.host_faults.is_some()) else { return };
         let rides = market.rides(self.clock.reads(at_ms));
@@ -447,7 +447,7 @@ impl Host {
             }
         }
         match arrival {
-            Arrival::Word { from, word } => self.hear(shared, at_ms, from, word),
+            Arrival::Remark { from, remark } => self.hear(shared, at_ms, from, remark),
             Arrival::Request { from, run, ask, .. } if !is_up => {
                 self.say(at_ms + EXCHANGE_MS, What::Fail { to: from, run, ask });
             }
@@ -640,10 +640,10 @@ impl Host {
         }
     }
 
-    fn hear(&mut self, shared: &Shared, at_ms: u64, from: u32, word: Word) {
+    fn hear(&mut self, shared: &Shared, at_ms: u64, from: u32, remark: Remark) {
         match self.person {
-            Person::Driver(_) => self.driver_is_told(shared, at_ms, from, word),
-            Person::Rider(_) => self.rider_is_told(shared, at_ms, from, word),
+            Person::Driver(_) => self.driver_is_told(shared, at_ms, from, remark),
+            Person::Rider(_) => self.rider_is_told(shared, at_ms, from, remark),
             Person::Hostile(_) => {}
         }
     }

@@ -9,7 +9,7 @@ use hailmesh_wire::{AnyStatement, Frame, FrameContent, Heard, Signatures, Topic}
 use super::host::{Arrival, EXCHANGE_MS, Gossiped, Host, Person, What};
 use super::host_faults::address_of;
 use super::link::Draws;
-use super::people::Word;
+use super::people::Remark;
 use super::settings::Settings;
 use super::shared::Shared;
 use crate::adversary::{Action, Attacker, Behaviour, Setup};
@@ -136,12 +136,12 @@ impl Host {
                 }
                 actions
             }
-            Arrival::Word { from, word: Word::Here(car) } => {
+            Arrival::Remark { from, remark: Remark::Here(car) } => {
                 let Some(secret) = attacker.boarding_secret(&car.agreement) else { return };
-                let word = Word::Code { agreement: car.agreement, code: write_boarding_secret(&secret) };
-                return self.say(at_ms, What::Word { to: from, word });
+                let remark = Remark::Code { agreement: car.agreement, code: write_boarding_secret(&secret) };
+                return self.say(at_ms, What::Remark { to: from, remark });
             }
-            Arrival::Word { word: Word::There { .. }, .. } => return attacker.driven(),
+            Arrival::Remark { remark: Remark::There { .. }, .. } => return attacker.driven(),
             Arrival::Response { ask, frame, .. } => attacker.response(now, ask.0, &frame),
             _ => return,
         };

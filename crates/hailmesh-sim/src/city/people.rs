@@ -6,7 +6,7 @@ use crate::roads::Junction;
 
 /// Something one person tells or shows another.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Word {
+pub(super) enum Remark {
     /// A driver to the rider it came for: I am here.
     Here(Arrival),
     /// The rider to the driver: what its node says is the boarding code, or the secret

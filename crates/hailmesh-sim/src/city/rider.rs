@@ -1,12 +1,12 @@
 //! What a rider does: it asks for a ride, waits, boards, and leaves at the destination.
 
-use hailmesh_market::{Answer, Command, Record, RideId, Role, Wish};
+use hailmesh_market::{Answer, Command, Record, RideId, RideRequest, Role};
 use hailmesh_types::{AgreementId, Class, Duration, Features, Private, Seats, Text};
 use hailmesh_wire::RideState;
 
 use super::host::{Host, Person, What};
 use super::link::Draws;
-use super::people::{Arrival, Word};
+use super::people::{Arrival, Remark};
 use super::shared::Shared;
 use crate::outcome::RideOutcome;
 
@@ -169,7 +169,7 @@ impl Host {
         }
         let patience = Duration::from_millis(u32::try_from(left).unwrap_or(u32::MAX));
         let trip = shared.request(self.rider().request);
-        let wish = Wish {
+        let request = RideRequest {
             from: Private(shared.pickup(self.rider().request)),
             to: Some(Private(trip.to)),
             max_fare: None,
@@ -185,7 +185,7 @@ impl Host {
             phone: Text::default(),
             note: Text::default(),
         };
-        let answer = self.command(shared, at_ms, Command::RequestRide(Box::new(wish)));
+        let answer = self.command(shared, at_ms, Command::RequestRide(Box::new(request)));
         match answer {
             Some(Ok(Answer::Ride(ride))) => {
                 let person = self.rider();
@@ -199,10 +199,10 @@ impl Host {
         }
     }
 
-    pub(super) fn rider_is_told(&mut self, shared: &Shared, at_ms: u64, from: u32, word: Word) {
-        match word {
-            Word::Here(arrival) => self.greet(shared, at_ms, from, arrival),
-            Word::There { at_ms: there } => {
+    pub(super) fn rider_is_told(&mut self, shared: &Shared, at_ms: u64, from: u32, remark: Remark) {
+        match remark {
+            Remark::Here(arrival) => self.greet(shared, at_ms, from, arrival),
+            Remark::There { at_ms: there } => {
                 let person = self.rider();
                 if person.mood == Mood::Riding {
                     person.outcome.dropped_ms = Some(there);
@@ -210,7 +210,7 @@ impl Host {
                     person.next_ms = Some(at_ms + LINGER_MS);
                 }
             }
-            Word::Code { .. } | Word::Gone { .. } => {}
+            Remark::Code { .. } | Remark::Gone { .. } => {}
         }
     }
 
@@ -222,21 +222,21 @@ impl Host {
         let waits =
             person.mood == Mood::Riding || (person.mood == Mood::Waiting && arrival.at_ms <= deadline);
         if !waits {
-            return self.say(at_ms, What::Word { to: from, word: Word::Gone { agreement } });
+            return self.say(at_ms, What::Remark { to: from, remark: Remark::Gone { agreement } });
         }
         let ride = person.ride;
         // A node that is down cannot show its code: the driver asks again.
         let Some(view) = ride.and_then(|ride| self.ride(at_ms, ride)) else { return };
         if view.agreement != Some(agreement) {
-            return self.say(at_ms, What::Word { to: from, word: Word::Gone { agreement } });
+            return self.say(at_ms, What::Remark { to: from, remark: Remark::Gone { agreement } });
         }
         // Half of the people read six digits aloud, the others show the QR code.
         let by_code = Draws::of(shared.seed, 0xc0de, self.id.into(), 0).next() & 1 == 0;
         let by_code = by_code && !arrival.show_secret;
         let code = if by_code { view.boarding_code } else { view.boarding_secret };
         let Some(code) = code else { return };
-        let word = Word::Code { agreement, code: code.expose().clone() };
-        self.say(at_ms, What::Word { to: from, word });
+        let remark = Remark::Code { agreement, code: code.expose().clone() };
+        self.say(at_ms, What::Remark { to: from, remark });
         let person = self.rider();
         person.mood = Mood::Riding;
         person.next_ms = None;

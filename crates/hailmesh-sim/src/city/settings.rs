@@ -70,7 +70,7 @@ pub struct Settings {
     /// Share of the requests that a driver agrees to, 0 to 1. Below 1 drivers decide
     /// themselves, within seconds; otherwise their nodes answer for them.
     pub acceptance: f64,
-    /// Share of the advice to drive toward waiting riders that free drivers follow, 0 to 1.
+    /// Share of the suggestions to reposition toward waiting riders that free drivers follow, 0 to 1.
     pub follow: f64,
     /// Whether riders take a nearer car while leaving is free (P7.24).
     pub change_car: bool,
@@ -169,7 +169,7 @@ impl Settings {
             return refuse("down time", value, "at most an hour, the smaller first");
         }
         share("acceptance", self.acceptance, 1.0, "a share from 0 to 1")?;
-        share("advice that drivers follow", self.follow, 1.0, "a share from 0 to 1")?;
+        share("repositioning that drivers follow", self.follow, 1.0, "a share from 0 to 1")?;
         if !(0.0..=60.0).contains(&self.breaks_per_h) {
             return refuse("breaks an hour", self.breaks_per_h.to_string(), "0 to 60");
         }

@@ -64,7 +64,7 @@ impl Trial {
             down_ms: (500, 20_000),
             verify_receipts: true,
             node: node(),
-            // Some of these cities show faults that were found before drivers followed advice.
+            // Some of these cities reproduce faults that were found without repositioning.
             follow: 0.0,
             ..Settings::default()
         };

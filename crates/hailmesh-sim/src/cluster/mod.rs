@@ -26,7 +26,7 @@
 //! assert_eq!(cluster.checker.violations, []);
 //! ```
 //!
-//! * `people`: places, wishes, and what a person does next;
+//! * `people`: places, ride requests, and what a person does next;
 //! * `network`: how long messages take, and which are lost, doubled or late;
 //! * `storage`: journals, how they fail, and bugs that the tests must find;
 //! * `host`: how a host starts and crashes;

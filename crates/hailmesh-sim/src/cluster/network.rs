@@ -206,8 +206,8 @@ impl Network {
             return;
         }
         self.troubled_ms.insert(name, troubled_ms);
-        let is_its_word = |flight: &Flight| flight.from == Some(name) && flight.arrival.is_direct();
-        let said: Vec<_> = self.queue.extract_if(.., |_, flight| is_its_word(flight)).collect();
+        let is_its_message = |flight: &Flight| flight.from == Some(name) && flight.arrival.is_direct();
+        let said: Vec<_> = self.queue.extract_if(.., |_, flight| is_its_message(flight)).collect();
         for (key, flight) in said {
             let left_ms = flight.at_ms - now_ms;
             match self.around_crash {
@@ -258,24 +258,24 @@ impl Network {
         self.queue.values().all(|flight| matches!(flight.arrival, Arrival::Gossip { .. }))
     }
 
-    fn nth(&self, place: usize) -> Option<(u64, u64)> {
+    fn nth(&self, index: usize) -> Option<(u64, u64)> {
         let mut keys: Vec<(u64, u64)> = self.queue.keys().copied().collect();
         keys.sort_unstable_by_key(|(_, sequence)| *sequence);
-        keys.get(place).copied()
+        keys.get(index).copied()
     }
 
-    /// Takes out the message at this place in the order of sending. The return of a host and a
+    /// Takes out the message at this index in the order of sending. The return of a host and a
     /// failed request stay.
-    pub fn take(&mut self, place: usize) -> Option<Flight> {
-        let key = self.nth(place)?;
+    pub fn take(&mut self, index: usize) -> Option<Flight> {
+        let key = self.nth(index)?;
         let is_message = !matches!(self.queue[&key].arrival, Arrival::Back | Arrival::Failed { .. });
         if is_message { self.queue.remove(&key) } else { None }
     }
 
-    /// The gossip or request at this place in the order of sending arrives again, so much later.
+    /// The gossip or request at this index in the order of sending arrives again, so much later.
     /// A transport takes one answer to a request, so that answers do not.
-    pub fn repeat(&mut self, place: usize, later_ms: u64) {
-        let Some(flight) = self.nth(place).map(|key| self.queue[&key].clone()) else { return };
+    pub fn repeat(&mut self, index: usize, later_ms: u64) {
+        let Some(flight) = self.nth(index).map(|key| self.queue[&key].clone()) else { return };
         if matches!(flight.arrival, Arrival::Gossip { .. } | Arrival::Request { .. }) {
             self.fly(Flight { at_ms: flight.at_ms + later_ms, ..flight });
         }

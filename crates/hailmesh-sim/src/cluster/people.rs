@@ -2,7 +2,7 @@
 
 use ed25519_dalek::SigningKey;
 use hailmesh_market::Keys;
-use hailmesh_market::{Command, Completion, DriverProfile, RideView, Role, Wish};
+use hailmesh_market::{Command, Completion, DriverProfile, RideRequest, RideView, Role};
 use hailmesh_types::{
     Amount, Class, Currency, Duration, Features, GeoPoint, Money, PeerKey, Private, Resolution, Seats,
     Tariff, Text,
@@ -69,8 +69,8 @@ pub fn profile(accept_mode: AcceptMode) -> DriverProfile {
 /// # Panics
 /// When a text is not a place.
 #[must_use]
-pub fn wish(from: &str, to: &str) -> Wish {
-    Wish {
+pub fn ride_request(from: &str, to: &str) -> RideRequest {
+    RideRequest {
         from: place(from),
         to: Some(place(to)),
         max_fare: None,
@@ -86,6 +86,13 @@ pub fn wish(from: &str, to: &str) -> Wish {
         phone: Text::default(),
         note: Text::default(),
     }
+}
+
+/// [`ride_request`].
+#[deprecated(note = "use `ride_request`")]
+#[must_use]
+pub fn wish(from: &str, to: &str) -> RideRequest {
+    ride_request(from, to)
 }
 
 /// Whether both sides were ever bound to a ride.
@@ -147,7 +154,7 @@ impl DriverHabit {
     pub fn next(self, ride: &RideView, erred: bool, code: Option<String>) -> Option<Command> {
         let id = ride.ride;
         let command = match (ride.state, self) {
-            // A rider's node takes no fare above the tariff by itself.
+            // A rider's node auto-accepts no fare above the tariff.
             (RideState::Requested, Self::Haggles) if !erred => {
                 Command::Counter(id, cents_of(ride.wanted?.by_tariff.minor() - 50))
             }
@@ -217,7 +224,7 @@ impl Cluster {
             (Some(Role::Driver), Some(ride)) => {
                 DriverHabit::Drives.next(ride, false, self.boarding_code(ride))
             }
-            (Some(Role::Rider), None) => Some(Command::RequestRide(Box::new(wish(NEAR, THERE)))),
+            (Some(Role::Rider), None) => Some(Command::RequestRide(Box::new(ride_request(NEAR, THERE)))),
             (Some(Role::Rider), Some(ride)) => RiderHabit::Rides.next(ride, false),
             (None, _) => None,
         };

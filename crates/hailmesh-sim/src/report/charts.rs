@@ -256,7 +256,7 @@ fn axes(
 }
 
 type Chart<'a, 'b> = ChartContext<'a, SVGBackend<'b>, Cartesian2d<RangedCoordf64, RangedCoordf64>>;
-/// What stands below a place of the x axis.
+/// The label of a position on the x axis.
 type Name<'a> = &'a dyn Fn(&f64) -> String;
 type Area<'a> = DrawingArea<SVGBackend<'a>, plotters::coord::Shift>;
 type DrawError = Box<dyn std::error::Error>;

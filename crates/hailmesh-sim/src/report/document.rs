@@ -90,7 +90,7 @@ impl Report {
     /// From JSON.
     ///
     /// # Errors
-    /// Text that is no report, with the place of the fault.
+    /// Text that is no report, with the position of the fault.
     pub fn from_json(text: &str) -> Result<Self, ReportError> {
         let explain = |error: serde_json::Error| ReportError::Json {
             line: error.line(),

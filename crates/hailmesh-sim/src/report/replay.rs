@@ -19,7 +19,7 @@ pub struct Replay {
     patience: f64,
     /// Latitude and longitude, in 1e-5 degrees.
     points: Vec<[i32; 2]>,
-    /// The ends of each piece of street, as places in `points`.
+    /// The ends of each piece of street, as indices into `points`.
     streets: Vec<[usize; 2]>,
     runs: Vec<ReplayRun>,
     #[serde(skip)]

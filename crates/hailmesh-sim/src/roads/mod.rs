@@ -82,7 +82,7 @@ pub enum RoadsError {
     /// A link that ends nowhere.
     #[error("link {link}: junction {junction}: expected one of the {junctions} junctions")]
     Endpoint {
-        /// Place of the link in the list, from 0.
+        /// Index of the link in the list, from 0.
         link: usize,
         /// The number that is no junction.
         junction: u32,
@@ -92,7 +92,7 @@ pub enum RoadsError {
     /// A length out of range or not a number.
     #[error("link {link}: length {value} km: expected more than 0 and at most 100")]
     Length {
-        /// Place of the link in the list, from 0.
+        /// Index of the link in the list, from 0.
         link: usize,
         /// The length.
         value: f64,
@@ -100,7 +100,7 @@ pub enum RoadsError {
     /// A speed out of range or not a number.
     #[error("link {link}: speed {value} km/h: expected 1 to 300")]
     LinkSpeed {
-        /// Place of the link in the list, from 0.
+        /// Index of the link in the list, from 0.
         link: usize,
         /// The speed.
         value: f64,

@@ -9,16 +9,16 @@ use super::Junction;
 /// Metres of a degree of latitude on the sphere that [`GeoPoint::distance_m`] uses.
 pub(crate) const DEGREE_M: f64 = 6_371_008.8 * std::f64::consts::PI / 180.0;
 
-/// Squares of the grid for each junction, and at most in all.
-const SQUARES_EACH: usize = 4;
-const SQUARES_MAX: usize = 250_000;
-/// A square with more junctions lists none, and the tree answers there. One junction far from a town makes
-/// the squares so large that thousands of them would list the whole town.
+/// Tiles of the grid for each junction, and at most in all.
+const TILES_EACH: usize = 4;
+const TILES_MAX: usize = 250_000;
+/// A tile with more junctions lists none, and the tree answers there. One junction far from a town makes
+/// the tiles so large that thousands of them would list the whole town.
 const LISTED_MAX: usize = 64;
 
 type Placed = GeomWithData<[f64; 2], Junction>;
 
-/// An index over the junctions of a network on a plane, in metres. Each square of a grid lists the
+/// An index over the junctions of a network on a plane, in metres. Each tile of a grid lists the
 /// junctions that can be the nearest one to a place in it; the tree answers outside the grid.
 #[derive(Debug)]
 pub(super) struct Snap {
@@ -26,10 +26,10 @@ pub(super) struct Snap {
     tree: RTree<Placed>,
     /// South-west corner of the grid.
     corner: [f64; 2],
-    /// Length of a square's side.
+    /// Length of a tile's side.
     side: f64,
     columns: usize,
-    /// Where the junctions of each square end in `listed`.
+    /// Where the junctions of each tile end in `listed`.
     ends: Vec<u32>,
     listed: Vec<Placed>,
 }
@@ -44,16 +44,16 @@ impl Snap {
         let tree = RTree::bulk_load(placed.collect());
         let (corner, far) = (tree.root().envelope().lower(), tree.root().envelope().upper());
         let [width, height] = [far[0] - corner[0], far[1] - corner[1]];
-        let squares = (points.len() * SQUARES_EACH).min(SQUARES_MAX);
+        let tiles = (points.len() * TILES_EACH).min(TILES_MAX);
         // A network may be one junction, or one straight road.
-        let side = (width * height / squares as f64).sqrt().max(width.max(height) / squares as f64).max(1.0);
+        let side = (width * height / tiles as f64).sqrt().max(width.max(height) / tiles as f64).max(1.0);
         let count = |length: f64| (length / side) as usize + 1;
         let (columns, rows) = (count(width), count(height));
         let mut snap = Self { plane, tree, corner, side, columns, ends: Vec::new(), listed: Vec::new() };
         let diagonal = side * std::f64::consts::SQRT_2;
-        for square in 0..columns * rows {
+        for tile in 0..columns * rows {
             let at = |number: usize, low: f64| low + (number as f64 + 0.5) * side;
-            let middle = [at(square % columns, corner[0]), at(square / columns, corner[1])];
+            let middle = [at(tile % columns, corner[0]), at(tile / columns, corner[1])];
             let nearest = snap.tree.nearest_neighbor(middle).expect("a network has a junction");
             // No place is farther than half a diagonal from the middle. A millimetre is for rounding.
             let reach = nearest.distance_2(&middle).sqrt() + diagonal + 0.001;
@@ -62,7 +62,7 @@ impl Snap {
             if snap.listed.len() - start > LISTED_MAX {
                 snap.listed.truncate(start);
             }
-            snap.ends.push(u32::try_from(snap.listed.len()).expect("some for each square"));
+            snap.ends.push(u32::try_from(snap.listed.len()).expect("some for each tile"));
         }
         snap
     }
@@ -74,20 +74,20 @@ impl Snap {
             let nearest = found.map(|one| (one.distance_2(&place), one.data));
             nearest.min_by(|a, b| a.0.total_cmp(&b.0).then(a.1.cmp(&b.1))).map(|(_, junction)| junction)
         };
-        let listed = self.square(place).and_then(|listed| first(&mut listed.iter()));
+        let listed = self.tile(place).and_then(|listed| first(&mut listed.iter()));
         let found = listed.or_else(|| first(&mut self.tree.nearest_neighbors(&place).into_iter()));
         found.expect("a network has a junction")
     }
 
     /// The junctions that can be the nearest one to a place in the grid.
-    fn square(&self, place: [f64; 2]) -> Option<&[Placed]> {
+    fn tile(&self, place: [f64; 2]) -> Option<&[Placed]> {
         let [column, row] = [0, 1].map(|axis| (place[axis] - self.corner[axis]) / self.side);
         if column < 0.0 || row < 0.0 || column >= self.columns as f64 {
             return None;
         }
-        let square = row as usize * self.columns + column as usize;
-        let end = *self.ends.get(square)?;
-        let start = square.checked_sub(1).map_or(0, |before| self.ends[before]);
+        let tile = row as usize * self.columns + column as usize;
+        let end = *self.ends.get(tile)?;
+        let start = tile.checked_sub(1).map_or(0, |before| self.ends[before]);
         Some(&self.listed[start as usize..end as usize])
     }
 }

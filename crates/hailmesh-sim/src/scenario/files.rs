@@ -155,7 +155,7 @@ impl Nodes {
         })
     }
 
-    /// Says an error of the roads in the words of the files.
+    /// Restates an error of the road network in terms of the files.
     fn explain(&self, file: String, error: RoadsError) -> ScenarioError {
         let RoadsError::Disconnected { from, to } = error else { return error.into() };
         let find = |junction: Junction| {

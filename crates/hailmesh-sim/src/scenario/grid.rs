@@ -65,9 +65,9 @@ pub struct GridCity {
 #[derive(Debug, Clone, Copy, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Centre {
-    /// Place from west to east as a share of the city, 0 to 1.
+    /// Position from west to east as a share of the city, 0 to 1.
     pub x: f64,
-    /// Place from south to north as a share of the city, 0 to 1.
+    /// Position from south to north as a share of the city, 0 to 1.
     pub y: f64,
     /// Share of the demand that is here; those of all centres add up to at most 1, what
     /// is left is spread evenly.
@@ -216,11 +216,11 @@ impl GridCity {
                 &expected,
             ));
         }
-        for (place, centre) in self.centres.iter().enumerate() {
-            in_range(&format!("centres[{place}].x"), centre.x, 0.0, 1.0)?;
-            in_range(&format!("centres[{place}].y"), centre.y, 0.0, 1.0)?;
-            in_range(&format!("centres[{place}].weight"), centre.weight, 0.0, 1.0)?;
-            in_range(&format!("centres[{place}].spread_m"), centre.spread_m, 1.0, 100_000.0)?;
+        for (index, centre) in self.centres.iter().enumerate() {
+            in_range(&format!("centres[{index}].x"), centre.x, 0.0, 1.0)?;
+            in_range(&format!("centres[{index}].y"), centre.y, 0.0, 1.0)?;
+            in_range(&format!("centres[{index}].weight"), centre.weight, 0.0, 1.0)?;
+            in_range(&format!("centres[{index}].spread_m"), centre.spread_m, 1.0, 100_000.0)?;
         }
         let weight: f64 = self.centres.iter().map(|centre| centre.weight).sum();
         if weight > 1.0 + 1e-9 {
@@ -275,12 +275,12 @@ enum Ways {
 }
 
 impl Ways {
-    /// Of street or avenue number `place` of `count`: the outer ones go both ways, so that
+    /// Of street or avenue number `index` of `count`: the outer ones go both ways, so that
     /// there is always a way round; those between alternate.
-    const fn of(place: u32, count: u32) -> Self {
-        if place == 0 || place + 1 == count {
+    const fn of(index: u32, count: u32) -> Self {
+        if index == 0 || index + 1 == count {
             Self::Both
-        } else if place.is_multiple_of(2) {
+        } else if index.is_multiple_of(2) {
             Self::Forward
         } else {
             Self::Backward

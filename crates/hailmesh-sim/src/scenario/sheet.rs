@@ -22,8 +22,8 @@ pub(crate) struct Sheet<'a> {
     file: String,
     lines: Lines<'a>,
     splitter: Splitter,
-    /// Names and places of the wanted columns.
-    places: Vec<(&'static str, usize)>,
+    /// Names and indices of the wanted columns.
+    indices: Vec<(&'static str, usize)>,
     columns: usize,
     /// The line of the header, which tables that were joined repeat.
     header: String,
@@ -54,7 +54,7 @@ impl Header {
             }
             let mut splitter = Splitter::of(&text, separator);
             splitter.split(&text);
-            let names: Vec<String> = (0..splitter.fields).map(|place| name(splitter.field(place))).collect();
+            let names: Vec<String> = (0..splitter.fields).map(|index| name(splitter.field(index))).collect();
             let is_there = |column: &&Column<'_>| names.iter().any(|name| column.1.contains(&name.as_str()));
             let found = columns.iter().filter(is_there).count();
             if best.as_ref().is_none_or(|(most, _)| found > *most) {
@@ -125,12 +125,12 @@ impl<'a> Sheet<'a> {
             return Err(ScenarioError::Empty { file: file.to_owned(), columns: names });
         };
         let names = &header.names;
-        let mut places = Vec::new();
+        let mut indices = Vec::new();
         let needed = columns.iter().map(|column| (column, true));
         for (&(column, spellings), needed) in needed.chain(optional.iter().map(|column| (column, false))) {
-            let mut found = (0..names.len()).filter(|&place| spellings.contains(&names[place].as_str()));
+            let mut found = (0..names.len()).filter(|&index| spellings.contains(&names[index].as_str()));
             match (found.next(), found.next()) {
-                (Some(place), None) => places.push((column, place)),
+                (Some(index), None) => indices.push((column, index)),
                 (Some(_), Some(_)) => {
                     return Err(header.locate(ScenarioError::DuplicateColumn {
                         file: file.to_owned(),
@@ -152,7 +152,7 @@ impl<'a> Sheet<'a> {
             file: file.to_owned(),
             lines,
             splitter,
-            places,
+            indices,
             columns: names.len(),
             header: text,
             rows: 0,
@@ -179,14 +179,14 @@ impl<'a> Sheet<'a> {
             }
         }
         if self.rows == 0 {
-            let columns = self.places.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(",");
+            let columns = self.indices.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(",");
             return Err(ScenarioError::Empty { file: self.file.clone(), columns });
         }
         Ok(None)
     }
 
     fn row(&self) -> Result<Row<'_>, ScenarioError> {
-        let Self { file, lines, splitter, places, columns, .. } = self;
+        let Self { file, lines, splitter, indices, columns, .. } = self;
         let line = lines.number();
         // A row that is too short was cut off; one with more than empty fields beyond the
         // header has a separator too many, and who knows where.
@@ -194,7 +194,7 @@ impl<'a> Sheet<'a> {
             let found = splitter.written as u64;
             return Err(ScenarioError::Fields { file: file.clone(), line, found, expected: *columns as u64 });
         }
-        Ok(Row { file, line, places, fields: splitter })
+        Ok(Row { file, line, indices, fields: splitter })
     }
 }
 
@@ -227,17 +227,17 @@ impl Splitter {
         // Nothing more comes: that ends the last field.
         let (_, _, _, last) = self.reader.read_record(&[], &mut self.text[text..], &mut self.ends[ends..]);
         self.written = ends + last;
-        let is_filled = |place: &usize| !self.field(*place).is_empty();
-        self.fields = (0..self.written).rev().find(is_filled).map_or(0, |place| place + 1);
+        let is_filled = |index: &usize| !self.field(*index).is_empty();
+        self.fields = (0..self.written).rev().find(is_filled).map_or(0, |index| index + 1);
     }
 
     /// A field without blanks around it; nothing where there is none.
-    fn field(&self, place: usize) -> &str {
-        if place >= self.written {
+    fn field(&self, index: usize) -> &str {
+        if index >= self.written {
             return "";
         }
-        let start = if place == 0 { 0 } else { self.ends[place - 1] };
-        let text = std::str::from_utf8(&self.text[start..self.ends[place]]).unwrap_or_default();
+        let start = if index == 0 { 0 } else { self.ends[index - 1] };
+        let text = std::str::from_utf8(&self.text[start..self.ends[index]]).unwrap_or_default();
         // A quote after a blank is none for the reader.
         text.trim().trim_matches('"').trim()
     }
@@ -247,15 +247,15 @@ impl Splitter {
 pub(crate) struct Row<'a> {
     pub(crate) file: &'a str,
     pub(crate) line: u64,
-    places: &'a [(&'static str, usize)],
+    indices: &'a [(&'static str, usize)],
     fields: &'a Splitter,
 }
 
 impl Row<'_> {
     /// What is written in a column, without blanks around it; nothing if it is missing.
     pub(crate) fn text(&self, column: &str) -> &str {
-        let place = self.places.iter().find(|(name, _)| *name == column);
-        place.map_or("", |&(_, place)| self.fields.field(place))
+        let index = self.indices.iter().find(|(name, _)| *name == column);
+        index.map_or("", |&(_, index)| self.fields.field(index))
     }
 
     /// The error of a value.
@@ -296,7 +296,7 @@ impl Row<'_> {
 
     /// The decimal mark of the row, if its numbers show just one.
     fn mark(&self) -> Option<Mark> {
-        let mut marks = self.places.iter().filter_map(|&(_, place)| Mark::of(self.fields.field(place)));
+        let mut marks = self.indices.iter().filter_map(|&(_, index)| Mark::of(self.fields.field(index)));
         marks.next().filter(|first| marks.all(|mark| mark == *first))
     }
 

@@ -498,9 +498,9 @@ mod deprecated_names {
 
     #[test]
     fn the_cast_is_the_same() {
-        let wish = cast::wish(Some(900), false);
-        assert_eq!((wish.max_fare.unwrap().to_string().as_str(), wish.open), ("9.00 USD", false));
-        assert_eq!((wish.from, wish.to), (cast::place(cast::NEAR), Some(cast::place(cast::THERE))));
+        let request = cast::wish(Some(900), false);
+        assert_eq!((request.max_fare.unwrap().to_string().as_str(), request.open), ("9.00 USD", false));
+        assert_eq!((request.from, request.to), (cast::place(cast::NEAR), Some(cast::place(cast::THERE))));
         assert_ne!(cast::HERE, cast::NEAR);
         assert_eq!(cast::profile(AcceptMode::Auto).accept_mode, AcceptMode::Auto);
         assert_eq!(cast::randomness(7, 1)[..11], [3, 7, 1, 0, 0, 0, 0, 0, 0, 0, 3]);

@@ -94,7 +94,7 @@ macro_rules! codes {
                 }
             }
 
-            /// The word for it.
+            /// Its stable name.
             #[must_use]
             $vis const fn name(self) -> &'static str {
                 match self {
@@ -166,7 +166,7 @@ macro_rules! open_codes {
                 }
             }
 
-            /// The word for it.
+            /// Its stable name.
             #[must_use]
             $vis const fn name(self) -> &'static str {
                 match self {

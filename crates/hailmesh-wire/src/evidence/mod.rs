@@ -2,7 +2,7 @@
 //!
 //! Evidence accuses a key and never depends on timing; [`check`] judges it from its bytes
 //! alone. The accused has signed every statement in it, or names it by id in a signed one;
-//! otherwise a stranger could frame an honest party. For the same reason doubtful
+//! otherwise a stranger could frame an honest party. For the same reason ambiguous
 //! statements are not evidence: never accepting evidence against an honest party (S6)
 //! matters more than catching every dishonest one.
 

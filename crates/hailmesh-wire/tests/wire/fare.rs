@@ -139,7 +139,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 512, ..ProptestConfig::default() })]
 
     /// Items add up, no ride costs more than was agreed plus waiting plus extras, and a
-    /// fare that is not amended is co-signed by itself.
+    /// fare that is not amended is co-signed automatically.
     #[test]
     fn final_fares_keep_what_was_agreed(
         tariff in any_tariff(),

@@ -37,8 +37,8 @@ impl Dispatcher<'_> {
             } else if made == Some(now) {
                 let request = self.receive(now);
                 match self.nearest_idle(now, request) {
-                    Some(place) => {
-                        let car = self.idle.swap_remove(place);
+                    Some(index) => {
+                        let car = self.idle.swap_remove(index);
                         self.send(now, request, car);
                     }
                     None => self.waiting.push(request),
@@ -49,21 +49,21 @@ impl Dispatcher<'_> {
         }
     }
 
-    /// The place in `idle` of the car that is there first, if that is in time.
+    /// The index in `idle` of the car that is there first, if that is in time.
     fn nearest_idle(&self, now: u64, number: u32) -> Option<usize> {
         let drives = self
             .idle
             .iter()
             .zip(0..)
-            .filter_map(|(&car, place)| Some((self.in_time(now, car, number)?, car, place)));
-        drives.min().map(|(_, _, place)| place)
+            .filter_map(|(&car, index)| Some((self.in_time(now, car, number)?, car, index)));
+        drives.min().map(|(_, _, index)| index)
     }
 
     /// Sends a car that got idle to the oldest request that it reaches in time.
     fn take_oldest(&mut self, now: u64, car: u32) {
         match self.waiting.iter().position(|&number| self.in_time(now, car, number).is_some()) {
-            Some(place) => {
-                let request = self.waiting.remove(place);
+            Some(index) => {
+                let request = self.waiting.remove(index);
                 self.send(now, request, car);
             }
             None => self.idle.push(car),
@@ -99,7 +99,7 @@ impl Dispatcher<'_> {
             coming.iter().filter_map(|&number| self.rides[number as usize].vehicle).collect();
         self.waiting.extend(coming);
         self.idle.extend(&called);
-        // Ties go to the older request and the lower place.
+        // Ties go to the older request and the lower index.
         self.waiting.sort_unstable();
         self.idle.sort_unstable();
         let chosen = self.choose(now);
@@ -151,11 +151,11 @@ impl Dispatcher<'_> {
     }
 }
 
-/// Removes what is at the given places and keeps the order of the rest.
-fn strike_out(list: &mut Vec<u32>, places: impl Iterator<Item = u32>) {
+/// Removes what is at the given indices and keeps the order of the rest.
+fn strike_out(list: &mut Vec<u32>, indices: impl Iterator<Item = u32>) {
     let mut struck = vec![false; list.len()];
-    for place in places {
-        struck[place as usize] = true;
+    for index in indices {
+        struck[index as usize] = true;
     }
     let mut struck = struck.into_iter();
     list.retain(|_| !struck.next().unwrap_or(false));

@@ -2,5 +2,5 @@
 //! together. Each test prints its seed and a line for each behaviour.
 
 mod alone;
-mod lures;
+mod fake_demand;
 mod together;

@@ -1,9 +1,9 @@
 //! The people of a scenario. They look at their nodes, remember what they have done, and try
 //! again what did not work, also after a crash.
 
-use hailmesh_market::{Answer, Command, RideView, Role, Wish};
+use hailmesh_market::{Answer, Command, RideRequest, RideView, Role};
 use hailmesh_sim::cluster::people::{
-    DriverHabit, HERE, NEAR, RiderHabit, THERE, profile, rides_had, usd, wish,
+    DriverHabit, HERE, NEAR, RiderHabit, THERE, profile, ride_request, rides_had, usd,
 };
 use hailmesh_sim::cluster::{Cluster, Name};
 use hailmesh_types::Text;
@@ -117,8 +117,8 @@ impl Person {
         }
         if cluster.now_ms >= scenario.wanted_ms && self.may_try(cluster.now_ms) {
             let max_fare = (scenario.driver == DriverHabit::Haggles).then(|| usd(900));
-            let wish = Wish { max_fare, ..wish(NEAR, THERE) };
-            if let Ok(Answer::Ride(_)) = cluster.command(name, Command::RequestRide(Box::new(wish))) {
+            let request = RideRequest { max_fare, ..ride_request(NEAR, THERE) };
+            if let Ok(Answer::Ride(_)) = cluster.command(name, Command::RequestRide(Box::new(request))) {
                 self.tries += 1;
             }
         }

@@ -1,14 +1,14 @@
-//! False wishes at many places, in a quiet town whose drivers follow half of their advice (P20.5).
-//! `examples/lures.rs` measures a whole hour, and wishes in one corner.
+//! Fake rider offers at many places, in a quiet town whose drivers follow half of the suggestions to
+//! reposition (P20.5). `examples/lures.rs` measures a whole hour, and fake offers in one corner.
 
 use hailmesh_sim::adversary::Behaviour;
 use hailmesh_sim::city::City;
 
 #[test]
-fn false_wishes_all_over_a_town_hardly_delay_its_riders() {
+fn fake_demand_all_over_a_town_hardly_delays_its_riders() {
     let town = || City::grid().drivers(140).riders_per_hour(300.0).minutes(20).seed(0);
     let (fair, report) = (town().run(), town().adversary(Behaviour::FalseWishes, 12).run());
-    println!("without attackers: {fair}\nwith false wishes: {report}");
+    println!("without attackers: {fair}\nwith fake demand: {report}");
     report.assert_sound();
     assert_eq!(report.served(), fair.served());
     assert!(report.mean_wait_s() < 1.2 * fair.mean_wait_s());

@@ -1,6 +1,6 @@
-//! False wishes that lure a free car away (P20.5).
+//! Fake rider offers that draw a free car away (P20.5).
 
-use hailmesh_market::{Advice, Command, RideId, Wish};
+use hailmesh_market::{Command, Repositioning, RideId, RideRequest};
 use hailmesh_types::{Duration, GeoPoint, Private};
 use hailmesh_wire::RideState;
 
@@ -27,12 +27,16 @@ impl Street {
     }
 
     /// Riders begin to wait at these places, and take no car: they hear of none.
-    fn wish_falsely(&mut self, places: &[(f64, f64)]) -> Vec<(Name, RideId)> {
+    fn fake_riders(&mut self, places: &[(f64, f64)]) -> Vec<(Name, RideId)> {
         let patience = Duration::from_secs(600);
         let one = |(north_m, east_m): &(f64, f64)| {
             let rider = self.world.rider();
             self.world.network.cut.insert((self.car, rider));
-            (rider, self.world.ask(rider, Wish { patience, ..wish(&off(*north_m, *east_m), THERE) }))
+            (
+                rider,
+                self.world
+                    .ask(rider, RideRequest { patience, ..ride_request(&off(*north_m, *east_m), THERE) }),
+            )
         };
         let riders = places.iter().map(one).collect();
         self.world.run(15_000);
@@ -46,14 +50,14 @@ impl Street {
         self.world.run(5_000);
     }
 
-    fn advice(&self) -> Option<Advice> {
-        self.world.hosts[self.car].market.as_ref().unwrap().advice(self.world.time(self.car))
+    fn repositioning(&self) -> Option<Repositioning> {
+        self.world.hosts[self.car].market.as_ref().unwrap().repositioning(self.world.time(self.car))
     }
 
-    /// Whether a new shortage gets the driver the advice to go there.
+    /// Whether a new shortage makes the node suggest that the driver go there.
     fn is_drawn(&mut self) -> bool {
-        let riders = self.wish_falsely(&FAR);
-        let is_drawn = self.advice().is_some_and(|advice| advice.riders > 0);
+        let riders = self.fake_riders(&FAR);
+        let is_drawn = self.repositioning().is_some_and(|target| target.riders > 0);
         self.withdraw(riders);
         is_drawn
     }
@@ -73,10 +77,10 @@ impl Street {
         self.world.command(self.car, Command::Move(Private(at.unwrap()))).unwrap();
     }
 
-    /// Follows the advice to a shortage that is over before the car comes near. Returns where that was.
-    fn drive_to_wishes_that_vanish(&mut self) -> GeoPoint {
-        let riders = self.wish_falsely(&FAR);
-        let there = self.advice().expect("a shortage").cell.centre();
+    /// Repositions to a shortage that is over before the car comes near. Returns where that was.
+    fn drive_to_riders_that_vanish(&mut self) -> GeoPoint {
+        let riders = self.fake_riders(&FAR);
+        let there = self.repositioning().expect("a shortage").cell.centre();
         self.drive(there, 1..=2);
         self.withdraw(riders);
         self.drive(there, 3..=10);
@@ -110,19 +114,19 @@ impl Street {
 }
 
 #[test]
-fn riders_nearby_who_leave_a_car_standing_end_the_advice_for_an_hour() {
+fn riders_nearby_who_leave_a_car_standing_end_repositioning_for_an_hour() {
     let mut street = Street::new(700);
     assert!(street.is_drawn());
     // New keys each time, none of them older than 40 s.
-    let mut riders = street.wish_falsely(&[NEARBY; 3]);
+    let mut riders = street.fake_riders(&[NEARBY; 3]);
     assert!(!street.is_drawn(), "they are about to take the car");
     assert_eq!(street.warnings(), 0);
     for _ in 0..4 {
-        let next = street.wish_falsely(&[NEARBY; 3]);
+        let next = street.fake_riders(&[NEARBY; 3]);
         street.withdraw(std::mem::replace(&mut riders, next));
     }
     street.withdraw(riders);
-    assert_eq!((street.warnings(), street.advice()), (1, None));
+    assert_eq!((street.warnings(), street.repositioning()), (1, None));
     street.world.run(3_400_000);
     assert!(!street.is_drawn());
     street.world.run(200_000);
@@ -130,26 +134,26 @@ fn riders_nearby_who_leave_a_car_standing_end_the_advice_for_an_hour() {
 }
 
 #[test]
-fn a_car_that_has_followed_its_advice_in_vain_is_sent_back_and_not_away_again() {
+fn a_car_that_has_repositioned_in_vain_is_sent_back_and_not_away_again() {
     let mut street = Street::new(701);
-    let there = street.drive_to_wishes_that_vanish();
+    let there = street.drive_to_riders_that_vanish();
     assert_eq!(street.warnings(), 0, "other riders may come");
     street.world.run(420_000);
     assert_eq!(street.warnings(), 1);
-    let back = street.advice().expect("the way back");
+    let back = street.repositioning().expect("the way back");
     assert_eq!(back.riders, 0);
     assert!(back.cell.centre().distance_m(*place(HERE).expose()) < 200.0, "{back:?}");
     street.drive(there, (1..10).rev());
     street.drive(back.cell.centre(), [10, 10]);
-    assert_eq!(street.advice(), None, "it is back");
+    assert_eq!(street.repositioning(), None, "it is back");
     assert!(!street.is_drawn());
 }
 
 #[test]
-fn riders_who_book_and_cancel_do_not_make_wishes_true() {
+fn riders_who_book_and_cancel_do_not_prove_demand() {
     let mut street = Street::new(704);
-    let riders = street.wish_falsely(&FAR);
-    let there = street.advice().expect("a shortage").cell.centre();
+    let riders = street.fake_riders(&FAR);
+    let there = street.repositioning().expect("a shortage").cell.centre();
     // The car is booked whenever its node learns that it has moved.
     for tenth in 1..=6 {
         let (rider, ride) = street.book(*place(HERE).expose());
@@ -164,21 +168,21 @@ fn riders_who_book_and_cancel_do_not_make_wishes_true() {
         street.book_and_cancel(there, 500);
     }
     assert_eq!(street.warnings(), 1);
-    let back = street.advice().expect("the way back, also right after a booking");
+    let back = street.repositioning().expect("the way back, also right after a booking");
     assert!(back.cell.centre().distance_m(*place(HERE).expose()) < 200.0, "{back:?}");
     street.drive(there, (0..10).rev());
     assert!(!street.is_drawn());
 }
 
 #[test]
-fn a_drive_to_a_rider_who_cancels_is_not_taken_for_following_the_advice() {
+fn a_drive_to_a_rider_who_cancels_is_not_taken_for_repositioning() {
     let mut street = Street::new(705);
-    let riders = street.wish_falsely(&FAR);
-    let there = street.advice().expect("a shortage").cell.centre();
+    let riders = street.fake_riders(&FAR);
+    let there = street.repositioning().expect("a shortage").cell.centre();
     let (rider, ride) = street.book(*place(HERE).expose());
     street.withdraw(riders);
     street.drive(there, (1..=7).flat_map(|tenth| [tenth; 2]));
-    let riders = street.wish_falsely(&FAR);
+    let riders = street.fake_riders(&FAR);
     street.cancel(rider, ride);
     street.world.run(30_000);
     street.withdraw(riders);
@@ -187,9 +191,9 @@ fn a_drive_to_a_rider_who_cancels_is_not_taken_for_following_the_advice() {
 }
 
 #[test]
-fn a_ride_at_the_end_of_the_way_keeps_the_advice_going() {
+fn a_ride_at_the_end_of_the_way_keeps_repositioning_going() {
     let mut street = Street::new(702);
-    let there = street.drive_to_wishes_that_vanish();
+    let there = street.drive_to_riders_that_vanish();
     // The first rider finds a nearer car. The time that it has kept this one does not count.
     street.book_and_cancel(there, 420_000);
     street.world.run(5_000);
@@ -208,11 +212,11 @@ fn a_ride_at_the_end_of_the_way_keeps_the_advice_going() {
 #[test]
 fn two_riders_who_have_gone_and_a_drive_of_ones_own_prove_nothing() {
     let mut street = Street::new(703);
-    let gone = street.wish_falsely(&[NEARBY; 2]);
+    let gone = street.fake_riders(&[NEARBY; 2]);
     street.world.run(120_000);
     street.withdraw(gone);
-    let riders = street.wish_falsely(&FAR);
-    assert!(street.advice().is_some());
+    let riders = street.fake_riders(&FAR);
+    assert!(street.repositioning().is_some());
     // Between two of the places.
     let elsewhere = *place(&off(1_500.0, 1_500.0)).expose();
     street.drive(elsewhere, 1..=10);

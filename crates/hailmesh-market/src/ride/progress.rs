@@ -1,6 +1,6 @@
 //! Statements about an agreement: signed, stored, and sent until they arrive.
 
-use hailmesh_types::{AgreementId, PeerKey, Role, StatementId, Text, Timestamp};
+use hailmesh_types::{AgreementId, PeerKey, Role, Text};
 use hailmesh_wire::{Body, Dispute, Extensions, Kind, Rating, RejectReason, RideState, Verified};
 
 use crate::command::{Answer, CommandError};

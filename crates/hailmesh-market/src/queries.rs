@@ -6,7 +6,7 @@ use hailmesh_types::{PeerKey, Private, PublicKey, Role, Text, Timestamp};
 use hailmesh_wire::{Address, DriverOffer, RiderOffer};
 
 use crate::admission::AdmissionStats;
-use crate::command::Wish;
+use crate::command::RideRequest;
 use crate::handshake::LaneState;
 use crate::journal::RideId;
 use crate::marketplace::{Marketplace, Side};
@@ -14,7 +14,7 @@ use crate::matching::{DriverWant, Explain, Query, RiderWant, SearchReport, searc
 use crate::ride::receipt_of;
 use crate::rider::{Experience, quotes};
 use crate::shared::Halt;
-use crate::view::{Advice, Quote, RideView, Snapshot};
+use crate::view::{Quote, Repositioning, RideView, SideState, Snapshot};
 
 /// Most peers that [`Marketplace::offerers`] names.
 const OFFERERS_MAX: usize = 32;
@@ -45,7 +45,7 @@ impl Marketplace {
         let slot = self.shared.rides.get(&ride)?.slot?;
         let one = self.shared.agreements.get(&slot)?;
         let own = match &self.side {
-            Side::Driver(driver) if driver.key == slot.key => driver.cert.as_ref(),
+            Side::Driver(driver) if driver.shift.key == slot.key => driver.shift.cert.as_ref(),
             _ => None,
         };
         let shown = || self.shared.admission.certificates().bytes_of(&one.offer.body().cert_id?);
@@ -55,13 +55,13 @@ impl Marketplace {
 
     /// The fare of a ride with each car that this node would ask, in that order, and why it would
     /// not ask the others. A rider remembers the going rate for its next searches.
-    pub fn quotes(&mut self, now: Timestamp, wish: &Wish) -> (Vec<Quote>, Explain) {
+    pub fn quotes(&mut self, now: Timestamp, ride_request: &RideRequest) -> (Vec<Quote>, Explain) {
         let mut none = Experience::default();
         let experience = match &mut self.side {
             Side::Rider(rider) => &mut rider.experience,
             _ => &mut none,
         };
-        quotes(&self.shared, experience, now, wish)
+        quotes(&self.shared, experience, now, ride_request)
     }
 
     /// Drivers around a place, and why others are excluded.
@@ -83,9 +83,16 @@ impl Marketplace {
     /// Where riders wait who are too far away for this driver to be asked: it is free, and of more use there.
     /// None for most drivers at most times, and for riders.
     #[must_use]
-    pub fn advice(&self, now: Timestamp) -> Option<Advice> {
+    pub fn repositioning(&self, now: Timestamp) -> Option<Repositioning> {
         let Side::Driver(driver) = &self.side else { return None };
-        driver.advice(&self.shared, now)
+        driver.repositioning(&self.shared, now)
+    }
+
+    /// [`Marketplace::repositioning`].
+    #[deprecated(note = "use `repositioning`")]
+    #[must_use]
+    pub fn advice(&self, now: Timestamp) -> Option<Repositioning> {
+        self.repositioning(now)
     }
 
     /// Where some drivers can be dialled, as they say: for a node that needs more peers.
@@ -113,28 +120,28 @@ impl Marketplace {
         let (state, key, slot, offer, cell, away) = match &self.side {
             Side::Driver(driver) => {
                 let state = match driver.lane.state {
-                    LaneState::Held(_) => "held",
-                    LaneState::Firm { .. } => "firm",
-                    LaneState::Free if driver.online => "free",
-                    LaneState::Free => "offline",
+                    LaneState::Held(_) => SideState::Held,
+                    LaneState::Firm { .. } => SideState::Firm,
+                    LaneState::Free if driver.online => SideState::Free,
+                    LaneState::Free => SideState::Offline,
                 };
                 let away = driver.away || now < driver.crowded_until;
-                (state, Some(driver.key), driver.lane.slot, driver.live_offer(), driver.cell(), away)
+                (state, Some(driver.shift.key), driver.lane.slot, driver.live_offer(), driver.cell(), away)
             }
             Side::Rider(rider) => {
                 let key = rider.search.as_ref().map(|search| search.key);
                 (rider.state(), key, 0, rider.live_offer(), None, rider.away)
             }
-            Side::Relay => ("relay", None, 0, None, None, false),
+            Side::Relay => (SideState::Relay, None, 0, None, None, false),
         };
         let stats = shared.admission.stats();
         Snapshot {
             role: shared.role,
             key,
             peer: shared.keys.transport,
-            advice: self.advice(now),
+            advice: self.repositioning(now),
             cell: cell.map(Private),
-            state,
+            state: state.name(),
             slot,
             offer,
             drivers: shared.book.live_count(Role::Driver, now),
@@ -159,7 +166,7 @@ impl Marketplace {
         }
     }
 
-    /// The name of the rider, if the wish has none.
+    /// The name of the rider, if the ride request has none.
     #[must_use]
     pub fn rider_name(&self) -> &Text<32> {
         &self.shared.config.rider_name

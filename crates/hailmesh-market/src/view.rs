@@ -46,8 +46,8 @@ pub struct RideView {
     pub tariff: Option<Tariff>,
     /// The driver's final fare.
     pub total: Option<Amount>,
-    /// Why the rider's node does not agree to that by itself, if it does not.
-    pub doubt: Option<Doubt>,
+    /// Why the rider's node does not auto-accept that fare, if it does not.
+    pub doubt: Option<BillObjection>,
     /// Whether the rider has declined that fare.
     pub declined: bool,
     /// Whether the rider has signed it.
@@ -138,9 +138,9 @@ pub struct Trip {
     pub towards: Option<&'static str>,
 }
 
-/// What is odd about a driver's bill, so that only the user can agree to it (P9.4).
+/// Why a rider's node does not auto-accept a bill, so that only the user can agree to it (P9.4).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum Doubt {
+pub enum BillObjection {
     /// The items do not make the total: the user cannot agree to it as it is.
     #[error("the items of the bill do not make its total")]
     Sum,
@@ -214,6 +214,10 @@ pub enum Doubt {
     },
 }
 
+/// [`BillObjection`].
+#[deprecated(note = "use `BillObjection`")]
+pub type Doubt = BillObjection;
+
 fn minutes(span: &Duration) -> String {
     let seconds = span.as_millis() / 1_000;
     format!("{}:{:02}", seconds / 60, seconds % 60)
@@ -276,13 +280,66 @@ pub struct Choice {
 
 /// Where a free driver would be of more use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Advice {
+pub struct Repositioning {
     /// The cell that riders who wait there have published, or the one that the car has left.
     pub cell: Cell,
     /// The drive there.
     pub drive: Duration,
     /// How many riders wait there. Zero: this is the way back, because no rider has taken the car (P20.5).
     pub riders: u32,
+}
+
+/// [`Repositioning`].
+#[deprecated(note = "use `Repositioning`")]
+pub type Advice = Repositioning;
+
+/// The state of a driver's lane or of a rider's chain.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum SideState {
+    /// A driver is online and can be booked.
+    Free,
+    /// A driver has signed an ACCEPT and waits for the CONFIRM.
+    Held,
+    /// A driver or a rider has a firm ride.
+    Firm,
+    /// A driver offers no rides and has none.
+    Offline,
+    /// A rider wants no ride.
+    Idle,
+    /// A rider looks for a driver.
+    Shopping,
+    /// A rider has signed a CONFIRM and waits for the ACK.
+    Committed,
+    /// The node neither drives nor rides.
+    Relay,
+}
+
+impl SideState {
+    const ALL: [Self; 8] = [
+        Self::Free,
+        Self::Held,
+        Self::Firm,
+        Self::Offline,
+        Self::Idle,
+        Self::Shopping,
+        Self::Committed,
+        Self::Relay,
+    ];
+
+    /// The stable name, as in [`Snapshot::state`].
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Free => "free",
+            Self::Held => "held",
+            Self::Firm => "firm",
+            Self::Offline => "offline",
+            Self::Idle => "idle",
+            Self::Shopping => "shopping",
+            Self::Committed => "committed",
+            Self::Relay => "relay",
+        }
+    }
 }
 
 /// A marketplace at a glance.
@@ -295,11 +352,10 @@ pub struct Snapshot {
     /// The transport identity.
     pub peer: PeerKey,
     /// Where a free driver would be of more use.
-    pub advice: Option<Advice>,
+    pub advice: Option<Repositioning>,
     /// The published cell of a driver, the searched cell of a rider.
     pub cell: Option<Private<Cell>>,
-    /// State of the driver's lane or the rider's chain: `free`, `held`, `firm`, `idle`,
-    /// `shopping`, `committed`, `offline`.
+    /// The [name](SideState::name) of the state. To compare it, use [`Snapshot::side_state`].
     pub state: &'static str,
     /// Open or bound slot.
     pub slot: u64,
@@ -339,4 +395,12 @@ pub struct Snapshot {
     pub open_rides: usize,
     /// Why nothing is signed, when nothing is.
     pub halted: Option<&'static str>,
+}
+
+impl Snapshot {
+    /// [`Snapshot::state`] as a type. A name that no marketplace gives counts as [`SideState::Offline`].
+    #[must_use]
+    pub fn side_state(&self) -> SideState {
+        SideState::ALL.into_iter().find(|state| state.name() == self.state).unwrap_or(SideState::Offline)
+    }
 }

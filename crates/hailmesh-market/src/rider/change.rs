@@ -9,7 +9,7 @@ use hailmesh_types::{Amount, Duration, Timestamp};
 use hailmesh_wire::{Accept, EndReason, Outcome, Verified};
 
 use super::Rider;
-use super::choice::{Ranked, rank};
+use super::choice::Ranked;
 use super::search::CHANGES_MAX;
 use crate::book::BookedDriver;
 use crate::journal::{Record, SlotRef};
@@ -44,8 +44,10 @@ pub(super) struct Leavable {
 impl Rider {
     /// The agreement that the rider can leave for a nearer car, if it has one.
     pub(super) fn leavable(&self, shared: &Shared) -> Option<Leavable> {
-        let search =
-            self.search.as_ref().filter(|search| search.wish.change_car && search.changes < CHANGES_MAX)?;
+        let search = self
+            .search
+            .as_ref()
+            .filter(|search| search.ride_request.change_car && search.changes < CHANGES_MAX)?;
         let one = shared.agreements.get(&self.bound()?).filter(|one| one.is_firm() && !one.is_boarded())?;
         let is_free = shared.fee_to_cancel(shared.now, one) == Amount::ZERO;
         let left = shared.eta_left(shared.now, one).filter(|_| is_free)?;
@@ -67,7 +69,7 @@ impl Rider {
         let Some(agreed) = shared.agreements.get(&car.slot) else { return };
         let now = shared.now;
         let level = shared.book.driver(&agreed.counterparty()).map_or(Level::L0, |booked| booked.level);
-        let survey = rank(shared, &self.experience, now, &search.wish, Some(search));
+        let survey = search.rank_drivers(shared, &self.experience);
         let is_better = |one: &&Ranked| {
             let is_no_dearer = one.fare.is_some_and(|fare| {
                 fare.currency == agreed.bound.currency && fare.amount <= agreed.bound.fare
@@ -115,8 +117,8 @@ impl Rider {
             search.changes += 1;
             search.attempt = search.attempt.saturating_add(1);
             // If the nearer car fails, the rider asks the first one again before any other.
-            search.wish.first.get_or_insert(driver);
-            search.deadline = now + search.wish.patience;
+            search.ride_request.first.get_or_insert(driver);
+            search.deadline = now + search.ride_request.patience;
         }
         let terms = EndingTerms { reason: EndReason::NearerCar, ..EndingTerms::default() };
         self.end_slot(shared, slot, Outcome::RiderCancelled, false, terms)

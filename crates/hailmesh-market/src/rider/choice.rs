@@ -10,7 +10,7 @@ use super::Rider;
 use super::search::Search;
 use super::standing::Standings;
 use crate::book::BookedDriver;
-use crate::command::Wish;
+use crate::command::RideRequest;
 use crate::matching::{
     CARS_TO_COMPARE, DECISION_PERIOD, DRIVE_MAX, DriverWant, Exclusion, Explain, GoingRate, Query, Spot,
     fare_as_time, inflated, is_high, ride_length, search_drivers, usual_ms,
@@ -81,7 +81,6 @@ impl Ranked {
 }
 
 /// What a rider sees of the drivers around it.
-#[derive(Default)]
 pub(super) struct Survey {
     /// In the order in which the rider asks them.
     pub(super) ranked: Vec<Ranked>,
@@ -98,10 +97,10 @@ pub(crate) fn quotes(
     shared: &Shared,
     experience: &mut Experience,
     now: Timestamp,
-    wish: &Wish,
+    ride_request: &RideRequest,
 ) -> (Vec<Quote>, Explain) {
-    let (dist_m, ride_time) = shared.trip(wish);
-    let survey = rank(shared, experience, now, wish, None);
+    let (dist_m, ride_time) = estimate_trip(shared, ride_request);
+    let survey = rank(shared, experience, now, ride_request, None);
     experience.note_rate(now, survey.rate, survey.length);
     let quote = |one: &Ranked| {
         let terms = one.booked.offer.body().live.as_ref()?;
@@ -118,21 +117,21 @@ pub(crate) fn quotes(
     (survey.ranked.iter().filter_map(quote).collect(), survey.explain)
 }
 
-pub(super) fn rank(
+fn rank(
     shared: &Shared,
     experience: &Experience,
     now: Timestamp,
-    wish: &Wish,
+    ride_request: &RideRequest,
     search: Option<&Search>,
 ) -> Survey {
-    let (dist_m, ride_time) = shared.trip(wish);
+    let (dist_m, ride_time) = estimate_trip(shared, ride_request);
     let config = &shared.config;
     let length = ride_length(dist_m, ride_time, config.speed_kmh);
     let want = DriverWant {
-        class: Some(wish.class),
-        seats: wish.party,
-        features: wish.features,
-        max_fare: wish.max_fare,
+        class: Some(ride_request.class),
+        seats: ride_request.party,
+        features: ride_request.features,
+        max_fare: ride_request.max_fare,
         hour_value: config.hour_value,
         dist_m: Some(dist_m),
         ride_time: Some(ride_time),
@@ -140,7 +139,7 @@ pub(super) fn rank(
         min_level: if config.issuers.is_empty() { Level::L0 } else { config.driver_level },
     };
     let newest = |key: &PublicKey| shared.book.driver(key).map_or(0, |booked| booked.offer.body().seq);
-    let most = shared.longest_drive(now, wish, search);
+    let most = longest_drive(shared, now, ride_request, search);
     let shuns = Cell::new(search.is_some_and(Search::shuns));
     // The drive is computed once for each car, before other reasons exclude it.
     let drives = RefCell::new(Vec::new());
@@ -152,15 +151,15 @@ pub(super) fn rank(
         if shuns.get() && booked.zip(search).is_some_and(|(booked, search)| search.is_shunned(booked)) {
             return Some(Exclusion::Unreachable);
         }
-        let drive = booked.map_or(DRIVE_MAX, |booked| shared.drive_to(booked, wish));
+        let drive = booked.map_or(DRIVE_MAX, |booked| drive_to(shared, booked, ride_request));
         drives.borrow_mut().push((*key, drive));
         let is_far = drive > most || drive >= DRIVE_MAX;
         shared.never(key, now).or(is_far.then_some(Exclusion::TooFar))
     };
     let query = Query {
-        near: *wish.from.expose(),
+        near: *ride_request.from.expose(),
         radius_m: None,
-        limit: VIEW_MAX << search.map_or(0, |search| search.haste(now)),
+        limit: VIEW_MAX << search.map_or(0, |search| search.escalation(now)),
         want,
         speed_kmh: config.speed_kmh,
         exclude: &exclude,
@@ -172,7 +171,7 @@ pub(super) fn rank(
     let known_rate =
         search.and_then(|search| search.rate).into_iter().chain(experience.rate(now, length)).min();
     if report.candidates.is_empty()
-        && wish.max_fare.is_none()
+        && ride_request.max_fare.is_none()
         && let Some(cheapest) = report.explain.passed_over
         && let Some(hour) = inflated(config.hour_value, cheapest.currency)
     {
@@ -183,7 +182,7 @@ pub(super) fn rank(
             report = around;
         }
     }
-    if let (true, Some(_), Some(offered)) = (report.candidates.is_empty(), search, wish.max_fare) {
+    if let (true, Some(_), Some(offered)) = (report.candidates.is_empty(), search, ride_request.max_fare) {
         // No tariff is low enough, so the rider may offer its limit to drivers who decide
         // themselves.
         let want = DriverWant { max_fare: None, ..query.want.clone() };
@@ -194,7 +193,8 @@ pub(super) fn rank(
     let near = shared.near(now, Role::Driver);
     let worth = |fare: Money| {
         // For a currency outside the table, the user's limit shows its value.
-        let by_limit = || Some(usual_ms(length) * fare.amount.minor() / wish.max_fare?.amount.minor().max(1));
+        let by_limit =
+            || Some(usual_ms(length) * fare.amount.minor() / ride_request.max_fare?.amount.minor().max(1));
         fare_as_time(config.hour_value, fare).or_else(by_limit)
     };
     // Candidates come in the order in which they were looked at.
@@ -212,7 +212,7 @@ pub(super) fn rank(
     let mut ranked: Vec<Ranked> = candidates.collect();
     let seen = (!ranked.is_empty()).then(|| GoingRate::of(ranked.iter().map(|one| one.fare_ms).collect()));
     let rate = seen.into_iter().chain(search.and_then(|search| search.rate)).min();
-    if wish.max_fare.is_none() {
+    if ride_request.max_fare.is_none() {
         let known = rate.into_iter().chain(known_rate).min();
         ranked.retain(|one| {
             let is_dear = known.is_some_and(|rate| rate.is_dear(one.fare_ms, length));
@@ -236,16 +236,16 @@ pub(super) fn rank(
     if !ranked.iter().all(is_poor) {
         ranked.retain(|one| !is_poor(one));
     }
-    let is_first = |one: &Ranked| wish.first.as_ref() == Some(one.booked.key());
+    let is_first = |one: &Ranked| ride_request.first.as_ref() == Some(one.booked.key());
     ranked.sort_by_key(|one| (!is_first(one), one.cost(), *one.booked.key().as_bytes()));
     if let Some(search) = search {
         for one in &mut ranked {
             let surplus = rate.map_or(Duration::ZERO, |rate| rate.surplus(one.fare_ms));
             let farther = one.drive.saturating_add(surplus);
-            one.due = shared.due(now, near, farther, search, one.booked.since);
+            one.due = due_at(shared, now, near, farther, search, one.booked.since);
             if is_first(one) {
                 one.due = now;
-            } else if wish.max_fare.is_none() && is_high(one.fare_ms, length) {
+            } else if ride_request.max_fare.is_none() && is_high(one.fare_ms, length) {
                 one.due = one.due.max(search.has_looked_around());
             }
         }
@@ -253,72 +253,54 @@ pub(super) fn rank(
     Survey { ranked, explain, near, rate, length }
 }
 
-impl Shared {
-    /// The rider's own estimate of the ride, metres and time (P4.5).
-    pub(super) fn trip(&self, wish: &Wish) -> (u32, Duration) {
-        let Some(to) = &wish.to else { return (OPEN_RIDE_M, OPEN_RIDE) };
-        self.estimate_ride(*wish.from.expose(), *to.expose(), wish.class)
-    }
-
-    /// The longest drive to the pickup that still helps.
-    pub(super) fn longest_drive(&self, now: Timestamp, wish: &Wish, search: Option<&Search>) -> Duration {
-        let waited = search.map_or(Duration::ZERO, |search| Duration::between(search.started, now));
-        wish.pickup_within.map_or(self.config.pickup_max, |within| within.saturating_sub(waited))
-    }
-
-    fn drive_to(&self, booked: &BookedDriver, wish: &Wish) -> Duration {
-        let from = Spot::Cell(booked.offer.body().cell);
-        self.drive_by(wish.class, from, Spot::Point(*wish.from.expose()))
-    }
-
-    fn due(
-        &self,
-        now: Timestamp,
-        near: Option<Duration>,
-        drive: Duration,
-        search: &Search,
-        since: Timestamp,
-    ) -> Timestamp {
-        let together = search.started.max(since).min(now);
-        self.config.reach().due(self.aged(near, search, together), drive, together)
-    }
-
-    fn aged(&self, near: Option<Duration>, search: &Search, since: Timestamp) -> Option<Duration> {
-        Some(self.config.reach().aged(near?, Duration::between(search.started, since)))
-    }
+/// The rider's own estimate of the ride, metres and time (P4.5).
+pub(super) fn estimate_trip(shared: &Shared, ride_request: &RideRequest) -> (u32, Duration) {
+    let Some(to) = &ride_request.to else { return (OPEN_RIDE_M, OPEN_RIDE) };
+    shared.estimate_ride(*ride_request.from.expose(), *to.expose(), ride_request.class)
 }
 
-impl Rider {
-    /// The drivers that could be asked, in order, and why the others are not.
-    pub(super) fn rank_drivers(&self, shared: &Shared) -> Survey {
-        let search = self.search.as_ref();
-        search.map_or_else(Survey::default, |search| {
-            rank(shared, &self.experience, shared.now, &search.wish, Some(search))
-        })
-    }
+/// The longest drive to the pickup that still helps.
+pub(super) fn longest_drive(
+    shared: &Shared,
+    now: Timestamp,
+    ride_request: &RideRequest,
+    search: Option<&Search>,
+) -> Duration {
+    let waited = search.map_or(Duration::ZERO, |search| Duration::between(search.started, now));
+    ride_request.pickup_within.map_or(shared.config.pickup_max, |within| within.saturating_sub(waited))
+}
 
-    /// A driver's offer came in while this rider searches. This computes only when that driver's
-    /// turn comes.
-    pub(crate) fn on_driver_heard(&self, shared: &mut Shared, booked: &BookedDriver) {
-        let now = shared.now;
-        let Some(search) = self.search.as_ref() else { return };
-        let drive = shared.drive_to(booked, &search.wish);
-        if !self.is_shopping() {
-            return self.on_nearer_heard(shared, booked, drive);
-        }
-        if drive > shared.longest_drive(now, &search.wish, Some(search)) {
-            return;
-        }
-        let due = shared.due(now, shared.near(now, Role::Driver), drive, search, booked.since);
-        let soonest = search.looked.map_or(now, |looked| looked + DECISION_PERIOD);
-        shared.timers.set_by(Timer::Decide, due.max(soonest).max(now));
+fn drive_to(shared: &Shared, booked: &BookedDriver, ride_request: &RideRequest) -> Duration {
+    let from = Spot::Cell(booked.offer.body().cell);
+    shared.drive_by(ride_request.class, from, Spot::Point(*ride_request.from.expose()))
+}
+
+fn due_at(
+    shared: &Shared,
+    now: Timestamp,
+    near: Option<Duration>,
+    drive: Duration,
+    search: &Search,
+    since: Timestamp,
+) -> Timestamp {
+    let together = search.started.max(since).min(now);
+    shared.config.reach().due(aged(shared, near, search, together), drive, together)
+}
+
+fn aged(shared: &Shared, near: Option<Duration>, search: &Search, since: Timestamp) -> Option<Duration> {
+    Some(shared.config.reach().aged(near?, Duration::between(search.started, since)))
+}
+
+impl Search {
+    /// The drivers that could be asked, in order, and why the others are not.
+    pub(super) fn rank_drivers(&self, shared: &Shared, experience: &Experience) -> Survey {
+        rank(shared, experience, shared.now, &self.ride_request, Some(self))
     }
 
     /// Remembers why this driver is asked.
     pub(super) fn note_choice(&self, shared: &mut Shared, chosen: &Ranked, survey: &Survey) {
-        let Some(search) = self.search.as_ref() else { return };
-        let together = Duration::between(search.started.max(chosen.booked.since), shared.now);
-        let near = shared.aged(survey.near, search, chosen.booked.since);
+        let together = Duration::between(self.started.max(chosen.booked.since), shared.now);
+        let near = aged(shared, survey.near, self, chosen.booked.since);
         let choice = Choice {
             driver: *chosen.booked.key(),
             drive: chosen.drive,
@@ -326,8 +308,27 @@ impl Rider {
             candidates: survey.ranked.len(),
             explain: survey.explain.clone(),
         };
-        if let Some(entry) = shared.rides.get_mut(&search.ride) {
+        if let Some(entry) = shared.rides.get_mut(&self.ride) {
             entry.choice = Some(choice);
         }
+    }
+}
+
+impl Rider {
+    /// A driver's offer came in while this rider searches. This computes only when that driver's
+    /// turn comes.
+    pub(crate) fn on_driver_heard(&self, shared: &mut Shared, booked: &BookedDriver) {
+        let now = shared.now;
+        let Some(search) = self.search.as_ref() else { return };
+        let drive = drive_to(shared, booked, &search.ride_request);
+        if !self.is_shopping() {
+            return self.on_nearer_heard(shared, booked, drive);
+        }
+        if drive > longest_drive(shared, now, &search.ride_request, Some(search)) {
+            return;
+        }
+        let due = due_at(shared, now, shared.near(now, Role::Driver), drive, search, booked.since);
+        let soonest = search.looked.map_or(now, |looked| looked + DECISION_PERIOD);
+        shared.timers.set_by(Timer::Decide, due.max(soonest).max(now));
     }
 }

@@ -3,6 +3,7 @@
 //! * `search`: when to ask and when to give up; `choice`: which driver; `ask`: the REQUEST and
 //!   its answers; `standing`: what is known of drivers; `offer`: how drivers hear of a rider who waits.
 //! * `accept`: from an ACCEPT to the end of the ride. `ride`: what the driver says on the way.
+//! * `transition`: signs, stores and sends what the handshake's table asks for.
 //! * `change`: a nearer car while the first one is on its way.
 //! * `bill`: what the driver asks in the end. `ride_key`: the key of one wanted ride.
 
@@ -16,6 +17,7 @@ mod ride;
 mod ride_key;
 mod search;
 mod standing;
+mod transition;
 
 use std::collections::VecDeque;
 
@@ -30,6 +32,7 @@ use crate::tables::rates::{Bucket, Buckets};
 use crate::tables::sorted::SortedMap;
 use crate::timers::Timer;
 use crate::topics::Width;
+use crate::view::SideState;
 
 pub(crate) use ask::{Asked, Why};
 pub(crate) use choice::{Experience, quotes};
@@ -95,22 +98,22 @@ impl Rider {
         chain.is_some_and(|chain| chain.chain.state == RiderState::Shopping)
     }
 
-    /// The state of the rider, as a word.
-    pub(crate) fn state(&self) -> &'static str {
+    /// The state of the chain that is in use.
+    pub(crate) fn state(&self) -> SideState {
         let states = self.chains.values().map(|chain| &chain.chain.state);
         let live = states.into_iter().find(|state| **state != RiderState::Idle);
         match live {
-            None | Some(RiderState::Idle) => "idle",
-            Some(RiderState::Shopping) => "shopping",
-            Some(RiderState::Committed(_)) => "committed",
-            Some(RiderState::Firm { .. }) => "firm",
+            None | Some(RiderState::Idle) => SideState::Idle,
+            Some(RiderState::Shopping) => SideState::Shopping,
+            Some(RiderState::Committed(_)) => SideState::Committed,
+            Some(RiderState::Firm { .. }) => SideState::Firm,
         }
     }
 
     /// Carries out a command of the user that is not the same for both sides.
     pub(crate) fn command(&mut self, shared: &mut Shared, command: Command) -> Result<Answer, CommandError> {
         match command {
-            Command::RequestRide(wish) => self.request_ride(shared, *wish),
+            Command::RequestRide(ride_request) => self.request_ride(shared, *ride_request),
             Command::Accept(ride) => self.agree_to_fare(shared, ride, None),
             Command::AcceptFare(ride, total) => self.agree_to_fare(shared, ride, Some(total)),
             Command::Decline(ride) => self.dispute_fare(shared, ride),
@@ -147,7 +150,7 @@ impl Rider {
 
     pub(crate) fn on_timer(&mut self, shared: &mut Shared, timer: Timer) {
         match timer {
-            Timer::Doubt(slot) => self.on_doubt_ended(shared, slot),
+            Timer::Doubt(slot) => self.on_ack_timeout(shared, slot),
             Timer::Ask(request) => self.on_ask_overdue(shared, request),
             Timer::Hedge | Timer::Decide => self.continue_search(shared),
             Timer::OpenAfter => self.open_search(shared),
@@ -182,7 +185,7 @@ impl Rider {
     pub(crate) fn on_more_known(&mut self, shared: &mut Shared) {
         let bound = self.bound().and_then(|slot| shared.agreements.get(&slot));
         if bound.is_some_and(|one| one.is_firm()) {
-            self.rest(shared);
+            self.leave_if_firm(shared);
         }
         self.listen(shared);
     }
@@ -190,7 +193,7 @@ impl Rider {
     /// A firm rider looks for no car. It leaves the offer topics under the same conditions as a
     /// driver, and joins them again when it is no longer bound. STATUS tells it what its driver
     /// does (P8.8).
-    fn rest(&mut self, shared: &mut Shared) {
+    fn leave_if_firm(&mut self, shared: &mut Shared) {
         if self.leavable(shared).is_some() {
             return shared.timers.set_by(Timer::Listen, shared.now + LISTEN_PERIOD);
         }

@@ -1,17 +1,15 @@
-//! Starts, watches and ends processes. No test sleeps: each waits for a line, an exit or a
+//! Runs the `hailmesh` program as a user does. No test sleeps: each waits for a line, an exit or a
 //! state, with a timeout.
 
-use std::io::{BufRead as _, BufReader, Read, Write as _};
+use std::io::{Read as _, Write as _};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitStatus, Output, Stdio};
-use std::sync::mpsc::{Receiver, channel};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard};
-use std::time::{Duration, Instant};
+use std::process::{Command, Output, Stdio};
+use std::sync::Mutex;
 
+use hailmesh_tests::lines::Lines;
+pub(crate) use hailmesh_tests::process::{DEADLINE, finish};
+use hailmesh_tests::process::{Process, Signal, built_program, clear_env};
 use serde_json::Value;
-
-/// Timeout of every step.
-pub(crate) const DEADLINE: Duration = Duration::from_secs(60);
 
 /// The position and the trip of the examples.
 pub(crate) const AT: &str = "40.7580,-73.9855";
@@ -20,9 +18,7 @@ pub(crate) const TO: &str = "40.7484,-73.9857";
 
 /// The program under test, which is beside the tests.
 pub(crate) fn program() -> PathBuf {
-    let test = std::env::current_exe().expect("a test knows itself");
-    let folder = test.parent().and_then(Path::parent).expect("target/PROFILE/deps/TEST");
-    let program = folder.join(format!("hailmesh{}", std::env::consts::EXE_SUFFIX));
+    let program = built_program();
     assert!(program.exists(), "{} is missing: run `cargo build -p hailmesh` first", program.display());
     program
 }
@@ -65,12 +61,7 @@ impl Place {
             }
             None => Command::new(program()),
         };
-        command.env_clear();
-        for name in ["PATH", "SystemRoot", "TMPDIR"] {
-            if let Some(value) = std::env::var_os(name) {
-                command.env(name, value);
-            }
-        }
+        clear_env(&mut command);
         command.env("HOME", self.folder.path()).env("XDG_DATA_HOME", self.folder.path().join("data"));
         command.env("XDG_CONFIG_HOME", self.folder.path().join("config"));
         command.current_dir(self.folder.path()).args(args).stdin(Stdio::null());
@@ -211,165 +202,61 @@ pub(crate) fn get(url: &str, token: &str, path: &str) -> String {
     answer
 }
 
-/// Runs a command until it ends, at most for [`DEADLINE`].
-pub(crate) fn finish(mut command: Command) -> Output {
-    command.stdout(Stdio::piped()).stderr(Stdio::piped());
-    let mut child = command.spawn().expect("the program starts");
-    let stdout = drain(child.stdout.take());
-    let stderr = drain(child.stderr.take());
-    let status = wait(&mut child, DEADLINE).unwrap_or_else(|| panic!("{command:?} does not end"));
-    let all = |lines: Receiver<Vec<u8>>| lines.recv_timeout(DEADLINE).unwrap_or_default();
-    Output { status, stdout: all(stdout), stderr: all(stderr) }
-}
-
-fn drain(pipe: Option<impl Read + Send + 'static>) -> Receiver<Vec<u8>> {
-    let (done, all) = channel();
-    std::thread::spawn(move || {
-        let mut bytes = Vec::new();
-        if let Some(mut pipe) = pipe {
-            let _ = pipe.read_to_end(&mut bytes);
-        }
-        let _ = done.send(bytes);
-    });
-    all
-}
-
-/// Waits for a process to end; none after the timeout. A thread waits for the process, and
-/// this one for the thread.
-fn wait(child: &mut Child, deadline: Duration) -> Option<ExitStatus> {
-    let id = child.id().to_string();
-    let (done, ended) = channel();
-    std::thread::scope(|scope| {
-        scope.spawn(|| {
-            let _ = done.send(child.wait().expect("a child can be waited for"));
-        });
-        match ended.recv_timeout(deadline) {
-            Ok(status) => Some(status),
-            Err(_) => {
-                signal("KILL", &id);
-                None
-            }
-        }
-    })
-}
-
-fn signal(name: &str, id: &str) {
-    let done = Command::new("kill").args([&format!("-{name}"), id]).stderr(Stdio::null()).status();
-    assert!(done.is_ok(), "`kill` is there");
-}
-
-/// A running process.
+/// A running process whose stdout and stderr are collected. It is killed when this value is dropped.
 pub(crate) struct Node {
-    child: Mutex<Option<Child>>,
+    /// None once a test has waited for its exit.
+    process: Mutex<Option<Process>>,
     id: String,
     errors: Lines,
     output: Lines,
 }
 
-/// The lines of a process.
-struct Lines(Arc<(Mutex<Written>, Condvar)>);
-
-#[derive(Default)]
-struct Written {
-    lines: Vec<String>,
-    /// So many lines are consumed.
-    read: usize,
-    is_closed: bool,
-}
-
-impl Lines {
-    fn of(pipe: Option<impl Read + Send + 'static>) -> Self {
-        let lines = Arc::new((Mutex::new(Written::default()), Condvar::new()));
-        let shared = Arc::clone(&lines);
-        std::thread::spawn(move || {
-            let (written, changed) = &*shared;
-            for line in pipe.into_iter().flat_map(|pipe| BufReader::new(pipe).lines().map_while(Result::ok)) {
-                written.lock().expect("no reader panics").lines.push(line);
-                changed.notify_all();
-            }
-            written.lock().expect("no reader panics").is_closed = true;
-            changed.notify_all();
-        });
-        Self(lines)
-    }
-
-    /// Waits for a line, and consumes all up to it.
-    fn wait(&self, wanted: impl Fn(&str) -> bool) -> Result<String, String> {
-        let (mut written, at) = self.find(wanted)?;
-        written.read = at + 1;
-        Ok(written.lines[at].clone())
-    }
-
-    /// Waits for a line that is not consumed yet.
-    fn find(&self, wanted: impl Fn(&str) -> bool) -> Result<(MutexGuard<'_, Written>, usize), String> {
-        let (written, changed) = &*self.0;
-        let mut written = written.lock().expect("no reader panics");
-        let (mut at, end) = (written.read, Instant::now() + DEADLINE);
-        loop {
-            match written.lines.get(at) {
-                Some(line) if wanted(line) => return Ok((written, at)),
-                Some(_) => at += 1,
-                None if written.is_closed => return Err("the process has ended".to_owned()),
-                None => {
-                    let left = end.checked_duration_since(Instant::now()).ok_or("the line does not come")?;
-                    written = changed.wait_timeout(written, left).expect("no reader panics").0;
-                }
-            }
-        }
-    }
-
-    fn all(&self) -> String {
-        self.0.0.lock().expect("no reader panics").lines.iter().flat_map(|line| [line, "\n"]).collect()
-    }
-}
-
 impl Node {
     pub(crate) fn spawn(mut command: Command) -> Self {
         command.stdout(Stdio::piped()).stderr(Stdio::piped());
-        let mut child = command.spawn().expect("the program starts");
-        let errors = Lines::of(child.stderr.take());
-        let output = Lines::of(child.stdout.take());
-        Self { id: child.id().to_string(), child: Mutex::new(Some(child)), errors, output }
+        let mut process = Process::spawn(&mut command).expect("the program starts");
+        let (errors, output) = (Lines::of(process.stderr()), Lines::of(process.stdout()));
+        Self { id: process.id().to_string(), process: Mutex::new(Some(process)), errors, output }
     }
 
     /// Waits until the node serves. It consumes no line: a warning may come before `Ready.` or after it.
     pub(crate) fn wait_ready(&self) {
-        let found = self.errors.find(|line| line.contains("Ready.")).map(drop);
-        found.unwrap_or_else(|why| panic!("the node is not ready: {why}\n{}", self.errors.all()));
+        let found = self.errors.peek(|line| line.contains("Ready."));
+        found.unwrap_or_else(|why| panic!("the node is not ready: {why}\n{}", self.errors.text()));
     }
 
     /// Waits for a line on stderr.
     pub(crate) fn wait_line(&self, wanted: &str) -> String {
         let found = self.errors.wait(|line| line.contains(wanted));
-        found.unwrap_or_else(|why| panic!("{wanted:?}: {why}\n{}", self.errors.all()))
+        found.unwrap_or_else(|why| panic!("{wanted:?}: {why}\n{}", self.errors.text()))
     }
 
     /// Waits for a line on stdout.
     pub(crate) fn wait_stdout(&self, wanted: impl Fn(&str) -> bool) -> String {
         let found = self.output.wait(wanted);
         found.unwrap_or_else(|why| {
-            panic!("{why}\nstdout: {}\nstderr: {}", self.output.all(), self.errors.all())
+            panic!("{why}\nstdout: {}\nstderr: {}", self.output.text(), self.errors.text())
         })
     }
 
     /// Everything on stderr so far.
     pub(crate) fn stderr(&self) -> String {
-        self.errors.all()
+        self.errors.text()
     }
 
     /// Kills the process with SIGKILL.
     pub(crate) fn kill(&self) {
-        self.end("KILL");
+        self.end(Signal::Kill);
     }
 
     /// Sends SIGTERM; returns the exit code.
     pub(crate) fn terminate(&self) -> Option<i32> {
-        self.end("TERM")
+        self.end(Signal::Terminate)
     }
 
     /// Sends SIGHUP, as a closing terminal does.
     pub(crate) fn hang_up(&self) {
-        signal("HUP", &self.id);
+        self.signal(Signal::HangUp);
     }
 
     /// The process id.
@@ -379,28 +266,23 @@ impl Node {
 
     /// Sends SIGINT; returns the exit code.
     pub(crate) fn interrupt(&self) -> Option<i32> {
-        self.end("INT")
+        self.end(Signal::Interrupt)
     }
 
     /// Waits for the end; returns the exit code.
     pub(crate) fn ended(&self) -> Option<i32> {
-        let mut child = self.child.lock().expect("no reader panics").take().expect("it has not ended before");
-        wait(&mut child, DEADLINE).unwrap_or_else(|| panic!("it does not end\n{}", self.stderr())).code()
+        let mut process =
+            self.process.lock().expect("no test panics").take().expect("it has not ended before");
+        process.wait().unwrap_or_else(|error| panic!("{error}\n{}", self.stderr())).code()
     }
 
-    fn end(&self, name: &str) -> Option<i32> {
-        signal(name, &self.id);
+    fn end(&self, signal: Signal) -> Option<i32> {
+        self.signal(signal);
         self.ended()
     }
-}
 
-impl Drop for Node {
-    fn drop(&mut self) {
-        if let Ok(mut child) = self.child.lock()
-            && let Some(child) = child.as_mut()
-        {
-            let _ = child.kill();
-            let _ = child.wait();
-        }
+    fn signal(&self, signal: Signal) {
+        let mut process = self.process.lock().expect("no test panics");
+        process.as_mut().expect("it has not ended before").signal(signal).expect("the signal is sent");
     }
 }

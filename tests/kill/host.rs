@@ -1,10 +1,9 @@
-//! A process as its watcher sees it: how it is started, what it says, how it is killed.
+//! A node of a case as the test sees it: its process, its reports and its journal.
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
+use std::process::{Command, ExitStatus, Stdio};
 use std::sync::mpsc::Sender;
 use std::time::Instant;
 
@@ -13,6 +12,8 @@ use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_sim::checker::Journal;
 use hailmesh_store::{Options, Store, StoreUrl};
+use hailmesh_tests::lines::whole_lines;
+use hailmesh_tests::process::{Process, Signal};
 use hailmesh_types::PeerKey;
 use serde::Deserialize;
 
@@ -60,7 +61,7 @@ pub(crate) struct Host {
     home: PathBuf,
     /// Where the journal is, when it is not a file in the home.
     store: Option<String>,
-    process: Option<(Child, ChildStdin)>,
+    process: Option<Process>,
     /// How often it was started.
     pub(crate) starts: usize,
     pub(crate) peer: Option<PeerKey>,
@@ -135,24 +136,20 @@ impl Host {
                 command.env(child::KEEP_BEFORE, "yes");
             }
         }
-        let mut process = command.spawn().expect("this program can be started again");
-        let (stdin, stdout) = (process.stdin.take(), process.stdout.take());
-        self.process = Some((process, stdin.expect("it is piped")));
+        let mut process = Process::spawn(&mut command).expect("this program can be started again");
+        let lines = whole_lines(process.stdout());
+        self.process = Some(process);
         self.starts += 1;
         self.invite = None;
         self.is_dismissed = false;
         self.look = Look::default();
         let (name, news) = (self.name, news.clone());
-        let mut lines = BufReader::new(stdout.expect("it is piped"));
         std::thread::spawn(move || {
-            let mut line = String::new();
-            // The watcher may be gone: then nobody is told. A line that a kill cut off is
-            // none.
-            while lines.read_line(&mut line).is_ok_and(|read| read > 0) {
-                if let Some(said) = line.strip_prefix(child::MARK).and_then(|said| said.strip_suffix('\n')) {
-                    news.send((name, Some(said.to_owned()))).ok();
+            // Sending fails once the case has ended.
+            for line in lines {
+                if let Some(report) = line.strip_prefix(child::MARK) {
+                    news.send((name, Some(report.to_owned()))).ok();
                 }
-                line.clear();
             }
             news.send((name, None)).ok();
         });
@@ -167,25 +164,23 @@ impl Host {
         std::fs::read_to_string(self.log()).unwrap_or_default()
     }
 
-    /// Tells it something; one that is just dying does not listen.
+    /// Writes a line to its stdin; a process that is just exiting misses it.
     pub(crate) fn tell(&mut self, line: &str) {
-        if let Some((_, stdin)) = &mut self.process {
-            writeln!(stdin, "{line}").and_then(|()| stdin.flush()).ok();
+        if let Some(process) = &mut self.process {
+            process.write_line(line).ok();
         }
     }
 
-    /// SIGKILL.
+    /// Sends SIGKILL.
     pub(crate) fn kill(&mut self) {
-        if let Some((process, _)) = &mut self.process {
-            process.kill().expect("it can be killed");
+        if let Some(process) = &mut self.process {
+            process.signal(Signal::Kill).expect("it can be killed");
         }
     }
 
-    /// Waits for the end of a process that says nothing any more.
-    pub(crate) fn buried(&mut self) -> Option<ExitStatus> {
-        let (mut process, stdin) = self.process.take()?;
-        drop(stdin);
-        Some(process.wait().expect("it ends"))
+    /// Waits for the exit of a process that was killed or has closed its stdout.
+    pub(crate) fn reap(&mut self) -> Option<ExitStatus> {
+        Some(self.process.take()?.wait().expect("it ends"))
     }
 
     pub(crate) const fn is_up(&self) -> bool {
@@ -211,14 +206,5 @@ impl Host {
         store.close().await;
         std::fs::remove_dir_all(&copy).ok();
         records.map(Journal::of).map_err(|error| format!("the journal cannot be read: {error}"))
-    }
-}
-
-impl Drop for Host {
-    fn drop(&mut self) {
-        if let Some((mut process, _)) = self.process.take() {
-            process.kill().ok();
-            process.wait().ok();
-        }
     }
 }

@@ -89,7 +89,7 @@ pub(crate) fn run(plan: &Plan, folder: &Path, postgres: Option<&str>, is_told: b
     for host in &mut stage.hosts {
         if host.is_up() {
             host.kill();
-            host.buried();
+            host.reap();
         }
     }
     let ledgers: Vec<_> = stage
@@ -224,7 +224,7 @@ impl Stage<'_> {
 
     /// Handles the end of a process.
     fn silent(&mut self, name: Name, runtime: &tokio::runtime::Runtime) {
-        let status = self.hosts[name].buried();
+        let status = self.hosts[name].reap();
         self.note(|| format!("{name} is dead: {status:?}"));
         let is_victim = self.is_killed && self.plan.kill.as_ref().is_some_and(|(victim, _)| *victim == name);
         let has_left = std::mem::take(&mut self.hosts[name].leaves);

@@ -1,11 +1,12 @@
 //! A process that is killed at any moment has lost no record that the store has
 //! acknowledged.
 
-use std::io::{BufRead, BufReader};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
 use hailmesh_store::{Error, Options, Store, StoreUrl};
+use hailmesh_tests::lines::{Lines, NoLine};
+use hailmesh_tests::process::{Process, Signal};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
@@ -47,50 +48,38 @@ async fn child() {
 
 /// A child process and its output.
 struct Writer {
-    process: Child,
-    lines: BufReader<std::process::ChildStdout>,
+    process: Process,
+    lines: Lines,
 }
 
 impl Writer {
     fn start(path: &Path) -> Self {
-        let mut process = Command::new(std::env::current_exe().expect("this program has a name"))
+        let mut command = Command::new(std::env::current_exe().expect("this program has a name"));
+        command
             .args(["--exact", "crash::child", "--ignored", "--nocapture", "--test-threads=1"])
             .env(CHILD, path)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            .stderr(Stdio::null())
-            .spawn()
-            .expect("this program can be started again");
-        let lines = BufReader::new(process.stdout.take().expect("it is piped"));
-        Self { process, lines }
+            .stderr(Stdio::null());
+        let mut process = Process::spawn(&mut command).expect("this program can be started again");
+        Self { lines: Lines::of(process.stdout()), process }
     }
 
     /// The next line of its output; none at the end.
     fn says(&mut self) -> Option<String> {
-        let mut line = String::new();
-        while self.lines.read_line(&mut line).expect("it speaks") > 0 {
-            let said = line.trim();
-            if ["OPEN", "STORED", "DONE", "REFUSED"].iter().any(|word| said.starts_with(word)) {
-                return Some(said.to_owned());
-            }
-            line.clear();
+        let is_report =
+            |line: &str| ["OPEN", "STORED", "DONE", "REFUSED"].iter().any(|word| line.starts_with(word));
+        match self.lines.wait(is_report) {
+            Ok(line) => Some(line),
+            Err(NoLine::Closed) => None,
+            Err(why @ NoLine::TimedOut) => panic!("{why}\n{}", self.lines.text()),
         }
-        None
     }
 
     /// Kills it, as a power failure would, and returns its output.
     fn kill(mut self) -> Vec<String> {
-        self.process.kill().expect("it can be killed");
-        let said = std::iter::from_fn(|| self.says()).collect();
-        self.process.wait().expect("it ends");
-        said
-    }
-}
-
-impl Drop for Writer {
-    fn drop(&mut self) {
-        self.process.kill().ok();
-        self.process.wait().ok();
+        self.process.stop(Signal::Kill).expect("it can be killed");
+        std::iter::from_fn(|| self.says()).collect()
     }
 }
 

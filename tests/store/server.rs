@@ -1,19 +1,18 @@
 //! A private Postgres server for a test.
 
-use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 use std::{env, fs};
 
+use hailmesh_tests::lines::Lines;
+use hailmesh_tests::process::{DEADLINE, Process, Signal};
 use sqlx::postgres::PgConnectOptions;
 use sqlx::{ConnectOptions, Connection};
 use tempfile::TempDir;
 
 /// Address of a server to use instead of a private one.
 const URL: &str = "HAILMESH_TEST_POSTGRES_URL";
-/// How long a server may take to start or to stop.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A server that is stopped, and its files removed, when this is dropped.
 pub(crate) struct Server {
@@ -25,13 +24,13 @@ struct Private {
     programs: PathBuf,
     folder: TempDir,
     owner: Option<(u32, u32)>,
-    process: Option<Child>,
+    process: Option<Process>,
 }
 
 /// PgBouncer in front of a private server, with a pool for each of its modes. It is killed when
 /// this is dropped.
 pub(crate) struct Pooler {
-    process: Child,
+    _process: Process,
     folder: PathBuf,
     port: u16,
 }
@@ -40,13 +39,6 @@ impl Pooler {
     /// The address of the pool `session`, `transaction` or `statement`.
     pub(crate) fn url(&self, pool: &str) -> String {
         format!("postgres://hailmesh@localhost:{}/{pool}?host={}", self.port, self.folder.display())
-    }
-}
-
-impl Drop for Pooler {
-    fn drop(&mut self) {
-        self.process.kill().ok();
-        self.process.wait().ok();
     }
 }
 
@@ -84,23 +76,18 @@ impl Server {
         );
         fs::write(folder.join("pgbouncer.ini"), settings).expect("written");
         let mut command = private.command(program);
-        let mut process = command.arg("pgbouncer.ini").stderr(Stdio::piped()).spawn().expect("it can be run");
-        let mut log =
-            BufReader::new(process.stderr.take().expect("it is piped")).lines().map_while(Result::ok);
-        let pooler = Pooler { process, folder: folder.to_owned(), port };
-        let (up, is_up) = std::sync::mpsc::channel();
-        std::thread::spawn(move || {
-            up.send(log.any(|line| line.contains("process up"))).ok();
-            log.for_each(drop);
-        });
-        assert_eq!(is_up.recv_timeout(PATIENCE), Ok(true), "pgbouncer has not started");
-        pooler
+        command.arg("pgbouncer.ini").stderr(Stdio::piped());
+        let mut process = Process::spawn(&mut command).expect("it can be run");
+        let log = Lines::of(process.stderr());
+        let is_up = log.wait(|line| line.contains("process up"));
+        is_up.unwrap_or_else(|why| panic!("pgbouncer has not started: {why}\n{}", log.text()));
+        Pooler { _process: process, folder: folder.to_owned(), port }
     }
 
     /// Kills a private server.
     pub(crate) fn crash(&mut self) {
         if let Some(private) = &mut self.private {
-            private.stop("-QUIT");
+            private.stop(Signal::Quit);
         }
     }
 
@@ -114,14 +101,13 @@ impl Server {
 
     async fn wait(&mut self) {
         let options: PgConnectOptions = self.url.parse().expect("an address");
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + DEADLINE;
         loop {
             match options.clone().disable_statement_logging().connect().await {
                 Ok(connection) => return connection.close().await.expect("closed"),
                 Err(error) => {
                     let private = self.private.as_mut().expect("only our own server is waited for");
-                    let ended =
-                        private.process.as_mut().map(|process| process.try_wait().expect("a process"));
+                    let ended = private.process.as_mut().map(Process::exited);
                     assert!(ended == Some(None), "the server ended: {ended:?}\n{}", private.log());
                     assert!(Instant::now() < deadline, "no server: {error}\n{}", private.log());
                     tokio::time::sleep(Duration::from_millis(20)).await;
@@ -201,27 +187,20 @@ impl Private {
         command.arg("-D").arg(self.files()).arg("-k").arg(self.folder.path());
         command.args(["-c", "listen_addresses=", "-c", "max_connections=40", "-c", "shared_buffers=16MB"]);
         command.stdout(Stdio::null()).stderr(log);
-        self.process = Some(command.spawn().expect("postgres can be run"));
+        self.process = Some(Process::spawn(&mut command).expect("postgres can be run"));
     }
 
-    fn stop(&mut self, signal: &str) {
-        let Some(mut process) = self.process.take() else { return };
-        let sent = Command::new("kill").args([signal, &process.id().to_string()]).status();
-        let deadline = Instant::now() + PATIENCE;
-        while sent.as_ref().is_ok_and(|status| status.success()) && Instant::now() < deadline {
-            if matches!(process.try_wait(), Ok(Some(_))) {
-                return;
-            }
-            std::thread::sleep(Duration::from_millis(10));
+    fn stop(&mut self, signal: Signal) {
+        if let Some(mut process) = self.process.take() {
+            // A server that does not stop is killed when `process` is dropped.
+            process.stop(signal).ok();
         }
-        process.kill().ok();
-        process.wait().ok();
     }
 }
 
 impl Drop for Private {
     fn drop(&mut self) {
-        self.stop("-INT");
+        self.stop(Signal::Interrupt);
     }
 }
 

@@ -1,9 +1,11 @@
 //! The common parts of the benches: the machine, percentiles, and a second process.
 #![expect(dead_code, reason = "each bench uses a part of it")]
 
-use std::io::{BufRead, BufReader};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::Duration;
+
+use hailmesh_tests::lines::Lines;
+use hailmesh_tests::process::Process;
 
 /// Set in processes that a bench starts from its own program.
 const PART: &str = "BENCH_PART";
@@ -22,47 +24,31 @@ pub(crate) fn command(part: &str) -> Command {
 
 /// A child process that is killed when this value is dropped.
 pub(crate) struct Other {
-    child: Child,
-    lines: BufReader<std::process::ChildStdout>,
+    process: Process,
+    lines: Lines,
 }
 
 impl Other {
     /// Starts it with pipes to its input and from its output.
     pub(crate) fn start(mut command: Command) -> Self {
-        let mut child = command
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .spawn()
-            .expect("this program can be started again");
-        let lines = BufReader::new(child.stdout.take().expect("a pipe"));
-        Self { child, lines }
+        command.stdin(Stdio::piped()).stdout(Stdio::piped());
+        let mut process = Process::spawn(&mut command).expect("this program can be started again");
+        Self { lines: Lines::of(process.stdout()), process }
     }
 
     pub(crate) fn id(&self) -> u32 {
-        self.child.id()
+        self.process.id()
     }
 
     /// Its next line.
     pub(crate) fn line(&mut self) -> String {
-        let mut line = String::new();
-        let read = self.lines.read_line(&mut line).expect("its output can be read");
-        assert!(read > 0, "the other process has ended: {:?}", self.child.wait());
-        line.trim_end().to_owned()
+        self.lines.wait(|_| true).unwrap_or_else(|why| panic!("{why}: {:?}", self.process.wait()))
     }
 
     /// Closes its input, which tells it to end, and waits for the end.
     pub(crate) fn stop(mut self) {
-        drop(self.child.stdin.take());
-        let status = self.child.wait().expect("it can be waited for");
+        let status = self.process.wait().expect("the other process ends");
         assert!(status.success(), "the other process ended with {status}");
-    }
-}
-
-impl Drop for Other {
-    fn drop(&mut self) {
-        // After `stop` the process has ended already.
-        let _ended = self.child.kill();
-        let _status = self.child.wait();
     }
 }
 

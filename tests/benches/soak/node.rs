@@ -1,20 +1,20 @@
 //! A home and its process, if it runs.
 
 use std::collections::VecDeque;
-use std::io::{BufRead as _, BufReader, Write as _};
+use std::io::Write as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use hailmesh::client::Client;
+use hailmesh_tests::lines::all_lines;
+use hailmesh_tests::process::{DEADLINE, Process, Signal, built_program, clear_env};
 use serde_json::Value;
 use tokio::sync::{Notify, mpsc, oneshot};
 
-/// Timeout of a node's start until `Ready.`, and of its end after a SIGTERM.
-const DEADLINE: Duration = Duration::from_secs(60);
 /// Number of last lines of stderr that are kept for error reports.
 const LAST_LINES: usize = 20;
 
@@ -51,24 +51,15 @@ pub(crate) enum Told {
 
 /// The program: that of `HAILMESH_PROGRAM`, or the one beside this bench.
 pub(crate) fn program() -> PathBuf {
-    if let Some(named) = std::env::var_os("HAILMESH_PROGRAM") {
-        return PathBuf::from(named);
-    }
-    let bench = std::env::current_exe().expect("a bench knows itself");
-    let folder = bench.parent().and_then(Path::parent).expect("target/PROFILE/deps/BENCH");
-    folder.join(format!("hailmesh{}", std::env::consts::EXE_SUFFIX))
+    std::env::var_os("HAILMESH_PROGRAM").map_or_else(built_program, PathBuf::from)
 }
 
 /// The program with an environment without any of the user's variables.
 pub(crate) fn command() -> Command {
     let mut command = Command::new(program());
     // The bench handles an interrupt from the terminal, and ends the nodes itself.
-    command.process_group(0).env_clear().stdin(Stdio::null());
-    for name in ["PATH", "SystemRoot", "TMPDIR"] {
-        if let Some(value) = std::env::var_os(name) {
-            command.env(name, value);
-        }
-    }
+    command.process_group(0).stdin(Stdio::null());
+    clear_env(&mut command);
     command
 }
 
@@ -92,7 +83,7 @@ pub(crate) struct Node {
 }
 
 struct Alive {
-    child: Child,
+    process: Process,
     client: Option<Client>,
 }
 
@@ -130,11 +121,12 @@ impl Node {
         let mut command = command();
         command.arg("--home").arg(&self.home).args(&self.args).arg("--json");
         command.env("HOME", &self.home).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let mut child = command.spawn().map_err(|error| format!("{}: {error}", program().display()))?;
+        let mut process =
+            Process::spawn(&mut command).map_err(|error| format!("{}: {error}", program().display()))?;
         let (ready, is_ready) = oneshot::channel();
-        let last = self.read_errors(&mut child, ready);
-        self.read_events(&mut child, life);
-        *self.alive() = Some(Alive { child, client: None });
+        let last = self.read_errors(&mut process, ready);
+        self.read_events(&mut process, life);
+        *self.alive() = Some(Alive { process, client: None });
         let took = match tokio::time::timeout(DEADLINE, is_ready).await {
             Ok(Ok(())) => begun.elapsed(),
             Ok(Err(_)) => return Err(format!("it ended before it was ready: {}", joined(&last))),
@@ -149,15 +141,15 @@ impl Node {
     }
 
     /// Copies stderr to a file beside the home, and reports when the node is ready.
-    fn read_errors(&self, child: &mut Child, ready: oneshot::Sender<()>) -> Arc<Mutex<VecDeque<String>>> {
+    fn read_errors(&self, process: &mut Process, ready: oneshot::Sender<()>) -> Arc<Mutex<VecDeque<String>>> {
         let last = Arc::new(Mutex::new(VecDeque::new()));
         let (kept, tell, index) = (Arc::clone(&last), self.tell.clone(), self.index);
         let path = self.home.with_extension("log");
         let mut log = std::fs::File::options().create(true).append(true).open(path).expect("a log");
-        let pipe = child.stderr.take().expect("it is piped");
+        let pipe = process.stderr();
         std::thread::spawn(move || {
             let mut ready = Some(ready);
-            for line in BufReader::new(pipe).lines().map_while(Result::ok) {
+            for line in all_lines(pipe) {
                 if line == "Ready."
                     && let Some(ready) = ready.take()
                 {
@@ -177,11 +169,11 @@ impl Node {
         last
     }
 
-    fn read_events(&self, child: &mut Child, life: u32) {
+    fn read_events(&self, process: &mut Process, life: u32) {
         let (tell, index, lives) = (self.tell.clone(), self.index, Arc::clone(&self.life));
-        let pipe = child.stdout.take().expect("it is piped");
+        let pipe = process.stdout();
         std::thread::spawn(move || {
-            for line in BufReader::new(pipe).lines().map_while(Result::ok) {
+            for line in all_lines(pipe) {
                 // A kill may have cut the last line.
                 if let Ok(event) = serde_json::from_str(&line) {
                     let _at_the_end = tell.send(Told::Event(index, event));
@@ -199,7 +191,7 @@ impl Node {
     }
 
     pub(crate) fn pid(&self) -> Option<u32> {
-        self.alive().as_ref().map(|alive| alive.child.id())
+        self.alive().as_ref().map(|alive| alive.process.id())
     }
 
     /// Number of starts.
@@ -220,14 +212,10 @@ impl Node {
         self.taken.load(Ordering::SeqCst)
     }
 
-    /// Kills the process with SIGKILL.
+    /// Kills the process with SIGKILL, by dropping it.
     pub(crate) fn kill(&self) {
         self.life.fetch_add(1, Ordering::SeqCst);
-        if let Some(mut alive) = self.alive().take() {
-            // This fails if the process has ended by itself.
-            let _gone = alive.child.kill();
-            let _status = alive.child.wait();
-        }
+        *self.alive() = None;
     }
 
     /// Does what P24.8 forbids: copies the home of a stopped node, and restores that old
@@ -244,21 +232,13 @@ impl Node {
     /// Sends SIGTERM; returns the exit code, or the reason why there is none.
     pub(crate) async fn terminate(&self) -> Result<i32, String> {
         self.life.fetch_add(1, Ordering::SeqCst);
-        let Some(Alive { mut child, .. }) = self.alive().take() else {
+        let Some(Alive { mut process, .. }) = self.alive().take() else {
             return Err("it does not run".to_owned());
         };
-        let id = child.id();
-        let signal = |name: &str| Command::new("kill").args([name, &id.to_string()]).status();
-        signal("-TERM").map_err(|error| format!("kill: {error}"))?;
-        let ending = tokio::task::spawn_blocking(move || child.wait());
-        match tokio::time::timeout(DEADLINE, ending).await {
-            Ok(Ok(Ok(status))) => status.code().ok_or_else(|| format!("ended with {status}")),
-            Ok(_) => Err("it cannot be waited for".to_owned()),
-            Err(_) => {
-                let _gone = signal("-KILL");
-                Err(format!("it goes on {} s after a SIGTERM", DEADLINE.as_secs()))
-            }
-        }
+        let stopped = tokio::task::spawn_blocking(move || process.stop(Signal::Terminate)).await;
+        let status =
+            stopped.map_err(|error| error.to_string())?.map_err(|error| format!("SIGTERM: {error}"))?;
+        status.code().ok_or_else(|| format!("ended with {status}"))
     }
 
     fn alive(&self) -> std::sync::MutexGuard<'_, Option<Alive>> {

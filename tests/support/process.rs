@@ -1,0 +1,172 @@
+//! Starts, signals and ends child processes. Nothing sleeps: a wait blocks until the process exits or
+//! [`DEADLINE`] passes.
+
+use std::io::{self, Read, Write as _};
+use std::path::{Path, PathBuf};
+use std::process::{Child, ChildStderr, ChildStdout, Command, ExitStatus, Output, Stdio};
+use std::sync::mpsc::{Receiver, channel};
+use std::time::Duration;
+
+/// Timeout of every wait for a process or for a line of its output.
+pub const DEADLINE: Duration = Duration::from_secs(60);
+
+/// Where Cargo puts the `hailmesh` program of the profile of the running test or bench.
+#[must_use]
+pub fn built_program() -> PathBuf {
+    let this = std::env::current_exe().expect("this program has a path");
+    let folder = this.parent().and_then(Path::parent).expect("target/PROFILE/deps/PROGRAM");
+    folder.join(format!("hailmesh{}", std::env::consts::EXE_SUFFIX))
+}
+
+/// Removes all environment variables except those that any program needs.
+pub fn clear_env(command: &mut Command) {
+    command.env_clear();
+    for name in ["PATH", "SystemRoot", "TMPDIR"] {
+        if let Some(value) = std::env::var_os(name) {
+            command.env(name, value);
+        }
+    }
+}
+
+/// A Unix signal.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Signal {
+    /// SIGHUP, as from a terminal that closes.
+    HangUp,
+    /// SIGINT, as from Ctrl-C.
+    Interrupt,
+    /// SIGKILL.
+    Kill,
+    /// SIGQUIT.
+    Quit,
+    /// SIGTERM.
+    Terminate,
+}
+
+impl Signal {
+    /// The standard library sends only SIGKILL, so this runs `kill`.
+    fn send(self, id: u32) -> io::Result<()> {
+        let flag = match self {
+            Self::HangUp => "-HUP",
+            Self::Interrupt => "-INT",
+            Self::Kill => "-KILL",
+            Self::Quit => "-QUIT",
+            Self::Terminate => "-TERM",
+        };
+        let ran = Command::new("kill").args([flag, &id.to_string()]).stderr(Stdio::null()).status();
+        ran.map(drop).map_err(|error| io::Error::new(error.kind(), format!("`kill` cannot be run: {error}")))
+    }
+}
+
+/// A child process. Dropping this value kills it and waits for its exit.
+#[derive(Debug)]
+pub struct Process(Child);
+
+impl Process {
+    /// Starts a command with the standard streams that it specifies.
+    ///
+    /// # Errors
+    /// When the program cannot be started.
+    pub fn spawn(command: &mut Command) -> io::Result<Self> {
+        command.spawn().map(Self)
+    }
+
+    /// The process id.
+    #[must_use]
+    pub fn id(&self) -> u32 {
+        self.0.id()
+    }
+
+    /// Takes its stdout, which must be piped.
+    pub fn stdout(&mut self) -> ChildStdout {
+        self.0.stdout.take().expect("stdout is piped, and taken once")
+    }
+
+    /// Takes its stderr, which must be piped.
+    pub fn stderr(&mut self) -> ChildStderr {
+        self.0.stderr.take().expect("stderr is piped, and taken once")
+    }
+
+    /// Writes a line to its stdin.
+    ///
+    /// # Errors
+    /// When stdin is not piped, or closed at either end.
+    pub fn write_line(&mut self, line: &str) -> io::Result<()> {
+        let stdin = self.0.stdin.as_mut().ok_or(io::ErrorKind::BrokenPipe)?;
+        writeln!(stdin, "{line}")
+    }
+
+    /// Its exit status if it has exited; does not block.
+    pub fn exited(&mut self) -> Option<ExitStatus> {
+        self.0.try_wait().expect("a child can be waited for")
+    }
+
+    /// Sends a signal unless it has exited: its id may then belong to another process.
+    ///
+    /// # Errors
+    /// When the signal cannot be sent.
+    pub fn signal(&mut self, signal: Signal) -> io::Result<()> {
+        match signal {
+            _ if self.exited().is_some() => Ok(()),
+            // Without the delay of starting `kill`: crash tests aim at a moment.
+            Signal::Kill => self.0.kill(),
+            _ => signal.send(self.id()),
+        }
+    }
+
+    /// Closes its stdin and waits for its exit.
+    ///
+    /// # Errors
+    /// When it still runs after [`DEADLINE`]; it is then killed.
+    pub fn wait(&mut self) -> io::Result<ExitStatus> {
+        let id = self.id();
+        let (done, exited) = channel();
+        // `Child::wait` has no timeout, so another thread calls it.
+        std::thread::scope(|scope| {
+            scope.spawn(|| done.send(self.0.wait()).ok());
+            exited.recv_timeout(DEADLINE).unwrap_or_else(|_| {
+                Signal::Kill.send(id)?;
+                let text = format!("the process has not exited within {} s", DEADLINE.as_secs());
+                Err(io::Error::new(io::ErrorKind::TimedOut, text))
+            })
+        })
+    }
+
+    /// Sends a signal and waits for the exit.
+    ///
+    /// # Errors
+    /// As [`Process::signal`] and [`Process::wait`].
+    pub fn stop(&mut self, signal: Signal) -> io::Result<ExitStatus> {
+        self.signal(signal)?;
+        self.wait()
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        self.0.kill().ok();
+        self.0.wait().ok();
+    }
+}
+
+/// Runs a command until it exits, at most for [`DEADLINE`], and returns its output.
+#[must_use]
+pub fn finish(mut command: Command) -> Output {
+    command.stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut process = Process::spawn(&mut command).expect("the program starts");
+    let (stdout, stderr) = (drain(process.stdout()), drain(process.stderr()));
+    let status = process.wait().unwrap_or_else(|error| panic!("{command:?}: {error}"));
+    let all = |bytes: Receiver<Vec<u8>>| bytes.recv_timeout(DEADLINE).unwrap_or_default();
+    Output { status, stdout: all(stdout), stderr: all(stderr) }
+}
+
+/// Reads a pipe to its end on another thread, so that the process never blocks on it.
+fn drain(mut pipe: impl Read + Send + 'static) -> Receiver<Vec<u8>> {
+    let (done, all) = channel();
+    std::thread::spawn(move || {
+        let mut bytes = Vec::new();
+        pipe.read_to_end(&mut bytes).ok();
+        done.send(bytes).ok();
+    });
+    all
+}

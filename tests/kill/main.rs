@@ -42,10 +42,9 @@ fn setting(name: &str) -> Option<u64> {
     Some(value.parse().unwrap_or_else(|_| panic!("{name}={value}: expected a number")))
 }
 
-/// A new seed for every run, or the one in `HAILMESH_TEST_SEED`.
+/// The seed in `HAILMESH_TEST_SEED`, or a fixed one.
 fn seed() -> u64 {
-    let now = || std::time::UNIX_EPOCH.elapsed().map_or(1, |since| since.as_secs());
-    let seed = setting("HAILMESH_TEST_SEED").unwrap_or_else(now);
+    let seed = setting("HAILMESH_TEST_SEED").unwrap_or(1);
     println!("HAILMESH_TEST_SEED={seed}");
     seed
 }

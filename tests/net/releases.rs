@@ -1,9 +1,8 @@
-//! Nodes keep apart from release 0.0.0, which cannot ride with them (P25.3, P25.4). A bare swarm speaks
+//! Nodes keep apart from release 0.0.0, which cannot ride with them (P25.3, P25.4). A raw peer speaks
 //! as that release does; `tests/cli/releases.rs` uses the real programs.
 
 use ed25519_dalek::SigningKey;
-use futures::StreamExt;
-use hailmesh_net::{MATCH_PROTOCOL, Multiaddr, peer_id};
+use hailmesh_net::{Multiaddr, peer_id};
 use hailmesh_node::Finding;
 use hailmesh_node::clock::Clock;
 use hailmesh_node::market::Wish;
@@ -12,15 +11,13 @@ use hailmesh_wire::{
     Address, DriverOffer, DriverTerms, Extensions, Frame, FrameContent, Kind, Near, NetworkId, RejectReason,
     Request, RideState, Signed, Topic, Verified, pad, unpad,
 };
-use libp2p::gossipsub::{self, IdentTopic, MessageAuthenticity, ValidationMode};
-use libp2p::request_response::{self, Message, ProtocolSupport};
-use libp2p::swarm::{NetworkBehaviour, Swarm, SwarmEvent};
-use libp2p::{StreamProtocol, SwarmBuilder, identify, identity, noise, tcp, yamux};
+use libp2p::gossipsub::IdentTopic;
+use libp2p::request_response::{self, Message};
+use libp2p::swarm::{Swarm, SwarmEvent};
 use rand::RngExt as _;
-use tokio::time::timeout;
 
-use crate::city::{DEADLINE, HERE, NEAR, NETWORK, Person, Ride, Spec, eventually, point, wish};
-use crate::raw::Anything;
+use crate::city::{HERE, NEAR, NETWORK, Person, Ride, Spec, eventually, point, wish};
+use crate::raw::{self, Protocols, ProtocolsEvent};
 
 const OLD: &str = "hailmesh/0.0.0";
 /// The first release that rides with all later ones.
@@ -151,13 +148,6 @@ fn request(offer: &Signed<DriverOffer>) -> Frame {
     Frame::statement(Verified::sign(&new_key(), NetworkId::of(&network()), body).bytes())
 }
 
-#[derive(NetworkBehaviour)]
-struct Protocols {
-    exchange: request_response::Behaviour<Anything>,
-    gossip: gossipsub::Behaviour,
-    identify: identify::Behaviour,
-}
-
 /// A peer that names itself as a release does. It runs only while one of its methods does.
 struct Release {
     swarm: Swarm<Protocols>,
@@ -169,29 +159,7 @@ struct Release {
 impl Release {
     async fn start(agent: &str) -> Self {
         let key = new_key();
-        let keypair = identity::Keypair::ed25519_from_bytes(key.to_bytes()).unwrap();
-        let protocols = [(StreamProtocol::new(MATCH_PROTOCOL), ProtocolSupport::Full)];
-        let gossip = gossipsub::ConfigBuilder::default()
-            .protocol_id_prefix("/hailmesh/gossip")
-            .validation_mode(ValidationMode::Anonymous)
-            .message_id_fn(|message| message.data.clone().into())
-            .build()
-            .unwrap();
-        let identify = identify::Config::new(format!("/hailmesh/1/{NETWORK}"), keypair.public());
-        let protocols = Protocols {
-            exchange: request_response::Behaviour::new(protocols, request_response::Config::default()),
-            gossip: gossipsub::Behaviour::new(MessageAuthenticity::Anonymous, gossip).unwrap(),
-            identify: identify::Behaviour::new(identify.with_agent_version(agent.to_owned())),
-        };
-        let mut swarm = SwarmBuilder::with_existing_identity(keypair)
-            .with_tokio()
-            .with_tcp(tcp::Config::default(), noise::Config::new, yamux::Config::default)
-            .unwrap()
-            .with_behaviour(|_| protocols)
-            .unwrap()
-            .with_swarm_config(|config| config.with_idle_connection_timeout(DEADLINE))
-            .build();
-        swarm.listen_on("/ip4/127.0.0.1/tcp/0".parse().unwrap()).unwrap();
+        let swarm = raw::release(key.to_bytes(), agent);
         let mut release = Self { swarm, key, asked: Vec::new() };
         while release.swarm.listeners().next().is_none() {
             release.step().await;
@@ -201,7 +169,7 @@ impl Release {
 
     /// Handles one event; returns it if it is an answer.
     async fn step(&mut self) -> Option<Frame> {
-        let event = timeout(DEADLINE, self.swarm.select_next_some()).await.expect("an event in time");
+        let event = raw::until(&mut self.swarm, Some).await;
         let SwarmEvent::Behaviour(ProtocolsEvent::Exchange(request_response::Event::Message {
             message, ..
         })) = event
@@ -242,10 +210,10 @@ impl Release {
     async fn publish(&mut self, topic: &Topic, bytes: Vec<u8>) {
         let topic = IdentTopic::new(topic.to_string());
         let hash = topic.hash();
-        while !self.swarm.behaviour().gossip.all_peers().any(|(_, topics)| topics.contains(&&hash)) {
+        while !self.swarm.behaviour_mut().gossip().all_peers().any(|(_, topics)| topics.contains(&&hash)) {
             self.step().await;
         }
-        self.swarm.behaviour_mut().gossip.publish(topic, bytes).unwrap();
+        self.swarm.behaviour_mut().gossip().publish(topic, bytes).unwrap();
     }
 
     /// Connects to a node and offers a car, naming a certificate as release 0.0.0 always does.

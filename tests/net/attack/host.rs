@@ -17,7 +17,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep_until};
 
 use super::checker::TownChecker;
-use super::wire::{Protocols, ProtocolsEvent, swarm};
+use crate::raw::{self, Protocols, ProtocolsEvent};
 
 /// How often it looks whether all its victims are connected.
 const REDIAL: Duration = Duration::from_millis(500);
@@ -84,7 +84,7 @@ impl RunningAttacker {
             checker.disguise(number);
         }
         let (end, ended) = watch::channel(false);
-        let swarm = swarm(attacker.transport());
+        let swarm = raw::attacker(attacker.transport());
         let peer = *swarm.local_peer_id();
         let host = Host {
             number,
@@ -145,7 +145,7 @@ impl Host {
     async fn run(mut self, mut ended: watch::Receiver<bool>) -> Attacker {
         for topic in self.attacker.topics() {
             let topic = IdentTopic::new(topic.to_string());
-            self.swarm.behaviour_mut().gossip.subscribe(&topic).unwrap();
+            self.swarm.behaviour_mut().gossip().subscribe(&topic).unwrap();
         }
         // The keys that it has from the beginning.
         self.perform(Vec::new());
@@ -212,7 +212,7 @@ impl Host {
                 Action::Publish { topic, bytes } => {
                     let topic = IdentTopic::new(topic.to_string());
                     // Before anybody has joined it is lost, as on a real network.
-                    let _ = self.swarm.behaviour_mut().gossip.publish(topic, bytes.to_vec());
+                    let _ = self.swarm.behaviour_mut().gossip().publish(topic, bytes.to_vec());
                 }
                 Action::Send { ask, to, frame } => {
                     self.ask(Ask { ask, to: peer_id(&to), frame, tries: 0 });
@@ -237,7 +237,7 @@ impl Host {
             })) => {
                 let passes = self.on_gossip(&message);
                 let verdict = if passes { MessageAcceptance::Accept } else { MessageAcceptance::Ignore };
-                self.swarm.behaviour_mut().gossip.report_message_validation_result(
+                self.swarm.behaviour_mut().gossip().report_message_validation_result(
                     &message_id,
                     &propagation_source,
                     verdict,

@@ -1,7 +1,7 @@
 //! Attackers against real nodes: every program of [`hailmesh_sim::adversary`] over real
 //! connections, beside honest people with real stores and clocks who go on riding.
 //!
-//! * `wire`, `host`: an attacker's node.
+//! * `host`: runs an attacker on a raw peer.
 //! * `checker`: collects what happens in a town and asks [`hailmesh_sim::checker`] about it.
 //! * `town`, `people`: honest nodes and what their users do.
 //! * `eclipse`, `slow`: two attacks on connections themselves, which a simulated city cannot
@@ -16,7 +16,6 @@ mod people;
 mod proof;
 mod slow;
 mod town;
-mod wire;
 
 use futures::future::join_all;
 use hailmesh_node::market::admission::Stop;

@@ -6,22 +6,21 @@ use std::io;
 use std::time::Duration;
 
 use futures::{AsyncRead, AsyncWrite, AsyncWriteExt, StreamExt};
-use hailmesh_net::{MATCH_PROTOCOL, Multiaddr, PeerId};
+use hailmesh_net::{Multiaddr, PeerId};
 use hailmesh_node::wire::{Frame, FrameContent, Topic, pad};
+use libp2p::StreamProtocol;
 use libp2p::gossipsub::IdentTopic;
 use libp2p::multiaddr::Protocol;
-use libp2p::request_response::{self, Codec, ProtocolSupport};
-use libp2p::swarm::{Swarm, SwarmEvent};
-use libp2p::{StreamProtocol, SwarmBuilder, noise, tcp, yamux};
+use libp2p::request_response::{self, Codec};
+use libp2p::swarm::Swarm;
 use rand::RngExt as _;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::time::{interval, timeout};
 
-use super::wire;
-use crate::city::{DEADLINE, Person, Ride, Spec, eventually};
-use crate::raw::Raw;
+use crate::city::{Person, Ride, Spec, eventually};
+use crate::raw::{self, Raw};
 
 /// Streams that a node takes at a time on one connection (P20), and three times as many
 /// that are opened.
@@ -33,7 +32,7 @@ const SIP: usize = 1;
 const SIP_EVERY: Duration = Duration::from_millis(250);
 
 /// Writes half a frame and waits, or a whole one whose answer it never reads.
-#[derive(Clone, Default)]
+#[derive(Clone)]
 struct Stalling;
 
 impl Codec for Stalling {
@@ -84,20 +83,7 @@ async fn stall(addr: Multiaddr, peer: PeerId) -> Slow {
     let config = request_response::Config::default()
         .with_request_timeout(Duration::from_secs(120))
         .with_max_concurrent_streams(1_000);
-    let protocols = [(StreamProtocol::new(MATCH_PROTOCOL), ProtocolSupport::Full)];
-    let mut swarm = SwarmBuilder::with_new_identity()
-        .with_tokio()
-        .with_tcp(tcp::Config::default(), noise::Config::new, yamux::Config::default)
-        .unwrap()
-        .with_behaviour(|_| request_response::Behaviour::<Stalling>::new(protocols, config))
-        .unwrap()
-        .with_swarm_config(|config| config.with_idle_connection_timeout(DEADLINE))
-        .build();
-    swarm.dial(addr).unwrap();
-    let connected = async {
-        while !matches!(swarm.select_next_some().await, SwarmEvent::ConnectionEstablished { .. }) {}
-    };
-    timeout(DEADLINE, connected).await.expect("a connection");
+    let mut swarm = raw::connected(raw::exchange(Stalling, config), addr).await;
     let frame = pad(&Frame::new(FrameContent::None).encode()).unwrap();
     for number in 0..STREAMS {
         let request = if number % 4 == 0 {
@@ -202,12 +188,12 @@ pub(super) async fn a_peer_that_reads_a_few_bytes_a_second_is_closed_and_delays_
     let driver = Spec::driver().start().await;
     let rider = Spec::rider().knows(&driver).await.start().await;
     let status = driver.status().await;
-    let mut swarm = wire::swarm(rand::rng().random());
+    let mut swarm = raw::attacker(rand::rng().random());
     let slow = *swarm.local_peer_id();
     // It wants to hear everything.
     let network = crate::city::NETWORK.parse().unwrap();
     let topic = IdentTopic::new(Topic::evidence(&network).to_string());
-    swarm.behaviour_mut().gossip.subscribe(&topic).unwrap();
+    swarm.behaviour_mut().gossip().subscribe(&topic).unwrap();
     let (slow_down, slowly) = watch::channel(false);
     swarm.dial(slow_line(status.listen[0].clone(), slowly).await).unwrap();
     let task = tokio::spawn(async move {

@@ -30,10 +30,26 @@ mod huge_pages;
 mod map;
 pub mod output;
 mod page;
-pub mod proof;
-pub mod route;
+pub mod receipt_report;
 pub mod signals;
 pub mod telemetry;
+pub mod track;
+
+/// An alias of [`receipt_report`].
+#[deprecated(note = "use `receipt_report`")]
+pub mod proof {
+    pub use crate::receipt_report::{Proof, Refuted, broken, check, document, in_words, refutation};
+}
+
+/// An alias of [`track`].
+#[deprecated(note = "use `track`")]
+pub mod route {
+    pub use crate::track::{SPEED_KMH, Stop};
+
+    /// An alias of [`Track`](crate::track::Track).
+    #[deprecated(note = "use `track::Track`")]
+    pub type Route = crate::track::Track;
+}
 
 use std::process::ExitCode;
 

@@ -9,7 +9,7 @@ use crate::client::{self, Pick, StreamItem};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
-use crate::proof;
+use crate::receipt_report;
 
 pub(super) async fn run(homes: &Homes, args: &EventsArgs, out: Output) -> Result<Exit, Failure> {
     let node = client::find(homes, Pick::Rider, out).await?;
@@ -59,7 +59,7 @@ pub(super) fn in_words(event: &EventJson) -> String {
         "evidence" => format!(
             "key {} broke a rule, and others now refuse it: {}",
             output::short(&text("accused")),
-            proof::broken(&text("code"))
+            receipt_report::broken(&text("code"))
         ),
         "cloned" => "this home was copied or rolled back: its key signs nothing any more".to_owned(),
         "key_replaced" => "the shift key was replaced".to_owned(),

@@ -5,7 +5,7 @@ use std::time::Duration;
 use hailmesh_api::types::{ErasedJson, ExportJson};
 use hailmesh_node::home::{Existing, write_private};
 
-use super::which;
+use super::select_ride;
 use crate::cli::history::{EraseArgs, ExportArgs};
 use crate::client::{self, Client};
 use crate::exit::{Exit, Failure};
@@ -56,7 +56,7 @@ pub(super) async fn export(homes: &Homes, args: &ExportArgs, out: Output) -> Res
 
 pub(super) async fn erase(homes: &Homes, args: &EraseArgs, out: Output) -> Result<Exit, Failure> {
     let (nodes, query): (Vec<Client>, String) = if let Some(ride) = &args.ride {
-        let found = which::find(homes, Some(ride), "erase").await?;
+        let found = select_ride::find(homes, Some(ride), "erase").await?;
         (vec![found.node], format!("?ride_id={}", found.ride.ride_id))
     } else {
         let older = args.older_than.map(|age| format!("?older_than_ms={}", age.as_millis()));

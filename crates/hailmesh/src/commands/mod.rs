@@ -19,12 +19,12 @@ mod passphrase;
 mod quote;
 mod request;
 mod ride;
+mod select_ride;
 mod settings;
 mod show;
 mod sim;
 mod status;
 mod verify;
-mod which;
 
 use crate::cli::{Cli, Command, RoleArg};
 use crate::exit::{Exit, Failure};

@@ -24,9 +24,9 @@ use crate::client::ApiFile;
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
-use crate::route::Route;
 use crate::signals::Signals;
 use crate::telemetry;
+use crate::track::Track;
 
 /// How often a driver on a track reports its position.
 const DRIVE_STEP: Duration = Duration::from_secs(2);
@@ -41,12 +41,12 @@ pub(super) async fn driver(
     out: Output,
 ) -> Result<Exit, Failure> {
     let known = args.at.map(|at| at.point);
-    let route = args.route.as_deref().map(|path| Route::read(path, args.speed, known)).transpose()?;
+    let track = args.route.as_deref().map(|path| Track::read(path, args.speed, known)).transpose()?;
     let mut args = args.clone();
-    if let (None, Some(route)) = (args.at, &route) {
-        args.at = Some(Place { point: route.start(), sure: true });
+    if let (None, Some(track)) = (args.at, &track) {
+        args.at = Some(Place { point: track.start(), sure: true });
     }
-    for remark in route.iter().flat_map(Route::remarks) {
+    for remark in track.iter().flat_map(Track::remarks) {
         out.remark(format!("track      {remark}"));
     }
     let flags = settings::of_driver(settings::of_global(global), &args)?;
@@ -58,7 +58,7 @@ pub(super) async fn driver(
         settings.driver.accept = "ask".to_owned();
     }
     let role = RoleArg::Driver;
-    Run { global, homes, out, role, settings, loaded, keeps_offer: false, route, opens_app }.run(&home).await
+    Run { global, homes, out, role, settings, loaded, keeps_offer: false, track, opens_app }.run(&home).await
 }
 
 pub(super) async fn rider(
@@ -87,7 +87,7 @@ async fn plain(
     let home = homes.of(role);
     let loaded = settings::load(global, homes, &home, flags)?;
     let settings = loaded.settings.clone();
-    Run { global, homes, out, role, settings, loaded, keeps_offer: false, route: None, opens_app }
+    Run { global, homes, out, role, settings, loaded, keeps_offer: false, track: None, opens_app }
         .run(&home)
         .await
 }
@@ -102,7 +102,7 @@ struct Run<'a> {
     loaded: Loaded,
     /// Whether a part of the offer is that of the last run.
     keeps_offer: bool,
-    route: Option<Route>,
+    track: Option<Track>,
     /// Whether the node opens in a browser once it runs.
     opens_app: bool,
 }
@@ -164,7 +164,7 @@ impl Run<'_> {
         self.banner(&node, server.as_ref(), &home).await;
         let url = server.as_ref().map(Server::url);
         let teller = tokio::spawn(tell(node.clone(), events, home.clone(), url, self.out));
-        let drive = self.route.map(|route| tokio::spawn(drive(node.clone(), route)));
+        let drive = self.track.map(|track| tokio::spawn(drive(node.clone(), track)));
         output::say("Ready.");
         if let Some(link) = server.as_ref().filter(|_| self.opens_app).and_then(|server| server.link().ok()) {
             app::open(&link, self.out);
@@ -517,17 +517,17 @@ fn shown(ride: &RideView) -> RideJson {
 }
 
 /// Drives along a track.
-async fn drive(node: NodeHandle, route: Route) {
+async fn drive(node: NodeHandle, track: Track) {
     let start = Instant::now();
     let mut steps = tokio::time::interval(DRIVE_STEP);
     steps.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         steps.tick().await;
         let gone = u64::try_from(start.elapsed().as_millis()).unwrap_or(u64::MAX);
-        if let Err(error) = node.command(Command::Move(Private(route.at(gone)))).await {
+        if let Err(error) = node.command(Command::Move(Private(track.at(gone)))).await {
             tracing::warn!(%error, "the node refused the position");
         }
-        if gone >= route.duration_ms() {
+        if gone >= track.duration_ms() {
             tracing::info!("the driver has reached the end of the track");
             return;
         }

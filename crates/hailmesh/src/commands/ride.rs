@@ -14,14 +14,14 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::here::position;
-use super::which::{self, Found};
+use super::select_ride::{self, Found};
 use super::{quote, request, show, verify};
 use crate::cli::{ListArgs, RideAction, RideIdArg};
 use crate::client;
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
-use crate::proof;
+use crate::receipt_report;
 
 pub(super) async fn run(homes: &Homes, action: RideAction, out: Output) -> Result<Exit, Failure> {
     let nothing = json!({});
@@ -30,16 +30,16 @@ pub(super) async fn run(homes: &Homes, action: RideAction, out: Output) -> Resul
         RideAction::Quote(trip) => return quote::run(homes, &trip, out).await,
         RideAction::List(args) => list(homes, &args, out).await?,
         RideAction::Show(ride) => {
-            show::run(&which::find(homes, ride.ride.as_deref(), "show").await?, out).await?
+            show::run(&select_ride::find(homes, ride.ride.as_deref(), "show").await?, out).await?
         }
         RideAction::Watch(ride) => {
-            return show::watch(&which::find(homes, ride.ride.as_deref(), "show").await?, out).await;
+            return show::watch(&select_ride::find(homes, ride.ride.as_deref(), "show").await?, out).await;
         }
         RideAction::Receipt { ride, out: file } => receipt(homes, &ride, file.as_deref(), out).await?,
         RideAction::Cancel { ride, fee } => cancel(homes, &ride, fee.as_deref(), out).await?,
         RideAction::Accept { ride, total } => accept(homes, &ride, total.as_deref(), out).await?,
         RideAction::Decline(ride) => {
-            let found = which::find(homes, ride.ride.as_deref(), "decline").await?;
+            let found = select_ride::find(homes, ride.ride.as_deref(), "decline").await?;
             act_on(&found, "decline", &nothing, out).await?;
             if found.ride.role == "rider" {
                 out.remark("the driver may send another bill; `hailmesh ride end` ends the ride without it");
@@ -65,7 +65,7 @@ pub(super) async fn run(homes: &Homes, action: RideAction, out: Output) -> Resul
                 .map(|span| u32::try_from(span.as_millis()))
                 .transpose()
                 .map_err(|_| Failure::usage("--duration: expected at most 12 hours"))?;
-            let found = which::find(homes, ride.ride.as_deref(), "complete").await?;
+            let found = select_ride::find(homes, ride.ride.as_deref(), "complete").await?;
             let sum = |flag: &str, text: Option<String>| {
                 text.map(|text| sum_for(flag, &text, &found.ride)).transpose()
             };
@@ -181,7 +181,7 @@ async fn act(
     body: &impl Serialize,
     out: Output,
 ) -> Result<(), Failure> {
-    act_on(&which::find(homes, ride.ride.as_deref(), action).await?, action, body, out).await
+    act_on(&select_ride::find(homes, ride.ride.as_deref(), action).await?, action, body, out).await
 }
 
 async fn act_on(found: &Found, action: &str, body: &impl Serialize, out: Output) -> Result<(), Failure> {
@@ -223,7 +223,7 @@ fn unanswered(action: &str, after: &RideSummary) -> Result<(), Failure> {
 
 /// Accepts a request or a final fare. After more than one bill the rider names the amount that it has seen.
 async fn accept(homes: &Homes, ride: &RideIdArg, total: Option<&str>, out: Output) -> Result<(), Failure> {
-    let found = which::find(homes, ride.ride.as_deref(), "accept").await?;
+    let found = select_ride::find(homes, ride.ride.as_deref(), "accept").await?;
     let before: RideJson = found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
     let mut action = "accept".to_owned();
     if let Some(bill) = before.total.as_ref().filter(|_| before.summary.role == "rider") {
@@ -263,7 +263,7 @@ async fn accept(homes: &Homes, ride: &RideIdArg, total: Option<&str>, out: Outpu
 
 /// Proposes another fare, in the currency of the tariff.
 async fn counter(homes: &Homes, ride: &RideIdArg, fare: &str, out: Output) -> Result<(), Failure> {
-    let found = which::find(homes, ride.ride.as_deref(), "counter").await?;
+    let found = select_ride::find(homes, ride.ride.as_deref(), "counter").await?;
     let before: RideJson = found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
     let Some(wanted) = &before.wanted else {
         let ride = &before.summary;
@@ -302,7 +302,7 @@ async fn post(found: &Found, action: &str, body: &impl Serialize) -> Result<Ride
         return Err(refused);
     }
     let Ok(now) = node.get::<RideJson>(&path).await else { return Err(refused) };
-    if action == "board" && which::fits("board", &now.summary) {
+    if action == "board" && select_ride::fits("board", &now.summary) {
         return Err(refused.hint("ask the rider for the code again"));
     }
     Err(match next_step(&now) {
@@ -327,7 +327,7 @@ fn sum_for(flag: &str, text: &str, ride: &RideSummary) -> Result<u64, Failure> {
 
 /// Cancels a ride. The user must have seen the fee before paying it.
 async fn cancel(homes: &Homes, ride: &RideIdArg, agreed: Option<&str>, out: Output) -> Result<(), Failure> {
-    let found = which::find(homes, ride.ride.as_deref(), "cancel").await?;
+    let found = select_ride::find(homes, ride.ride.as_deref(), "cancel").await?;
     let before: RideJson = found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
     if before.summary.state == "in_progress" {
         let text = format!("ride {} is in progress: it can no longer be cancelled", called(&before.summary));
@@ -378,7 +378,7 @@ async fn cancel(homes: &Homes, ride: &RideIdArg, agreed: Option<&str>, out: Outp
 
 /// Shows the rider's position to the driver, or stops doing so without a position.
 async fn share(homes: &Homes, ride: &RideIdArg, at: Option<Place>, out: Output) -> Result<(), Failure> {
-    let Found { node, ride } = which::find(homes, ride.ride.as_deref(), "share").await?;
+    let Found { node, ride } = select_ride::find(homes, ride.ride.as_deref(), "share").await?;
     let _: DoneJson = match at {
         Some(at) => node.put("/v1/position", &position(at, Some(true))).await?,
         None => node.delete("/v1/position").await?,
@@ -399,7 +399,7 @@ async fn share(homes: &Homes, ride: &RideIdArg, at: Option<Place>, out: Output) 
 }
 
 async fn receipt(homes: &Homes, ride: &RideIdArg, file: Option<&Path>, out: Output) -> Result<(), Failure> {
-    let Found { node, ride } = which::find(homes, ride.ride.as_deref(), "receipt").await?;
+    let Found { node, ride } = select_ride::find(homes, ride.ride.as_deref(), "receipt").await?;
     let bytes = node.receipt(&ride.ride_id).await?;
     if let Some(path) = file {
         std::fs::write(path, &bytes)
@@ -413,8 +413,8 @@ async fn receipt(homes: &Homes, ride: &RideIdArg, file: Option<&Path>, out: Outp
     }
     if out.json {
         // The node has checked the receipt; this checks it again.
-        return match proof::check(&bytes, &[]) {
-            Ok(proof) => out.document(&proof::document(&proof)),
+        return match receipt_report::check(&bytes, &[]) {
+            Ok(proof) => out.document(&receipt_report::document(&proof)),
             Err(refuted) => Err(verify::refusal(&refuted)),
         };
     }

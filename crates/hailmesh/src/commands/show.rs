@@ -5,7 +5,7 @@ use std::time::Duration;
 use hailmesh_api::types::{ContactJson, RideJson};
 
 use super::ride::{called, cost, eta, is_open, next_step, state, state_in_words, vehicle, wanted};
-use super::which::Found;
+use super::select_ride::Found;
 use crate::exit::{Exit, Failure};
 use crate::output::{self, Output};
 use crate::signals::Signals;

@@ -8,7 +8,7 @@ use hailmesh_types::FileLimit;
 use crate::cli::VerifyArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::Output;
-use crate::proof::{self, Refuted};
+use crate::receipt_report::{self, Refuted};
 
 /// The longest file that can be a receipt or evidence.
 const FILE_LIMIT: FileLimit = FileLimit::kib(64);
@@ -22,12 +22,12 @@ pub(super) fn run(args: &VerifyArgs, out: Output) -> Result<Exit, Failure> {
         ),
         _ => Failure::failed(format!("{}: {error}", path.display())),
     })?;
-    match proof::check(&bytes, &args.issuer) {
+    match receipt_report::check(&bytes, &args.issuer) {
         Ok(proof) => {
             if out.json {
-                out.document(&proof::document(&proof))?;
+                out.document(&receipt_report::document(&proof))?;
             } else {
-                for line in proof::in_words(&proof) {
+                for line in receipt_report::in_words(&proof) {
                     out.line(line)?;
                 }
             }
@@ -35,7 +35,7 @@ pub(super) fn run(args: &VerifyArgs, out: Output) -> Result<Exit, Failure> {
         }
         Err(refuted) => {
             if out.json {
-                out.document(&proof::refutation(&refuted))?;
+                out.document(&receipt_report::refutation(&refuted))?;
             }
             Err(refusal(&refuted))
         }

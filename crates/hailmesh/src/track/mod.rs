@@ -29,7 +29,7 @@ pub struct Stop {
 
 /// A drive: at least one stop, in the order of their times, the first at 0.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Route {
+pub struct Track {
     stops: Vec<Stop>,
     remarks: Vec<String>,
 }
@@ -78,7 +78,7 @@ impl LeftOut {
     }
 }
 
-impl Route {
+impl Track {
     /// Reads a file. The drive keeps the times of the file; it goes at `speed_kmh` when
     /// that is given, and at [`SPEED_KMH`] where times are missing. `known` is the driver's
     /// position as the user gives it: a track near it is accepted without the check for

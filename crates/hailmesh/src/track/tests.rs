@@ -1,17 +1,17 @@
 use super::*;
 
-fn read_bytes(bytes: &[u8], speed: Option<u16>, known: Option<&str>) -> Result<Route, String> {
+fn read_bytes(bytes: &[u8], speed: Option<u16>, known: Option<&str>) -> Result<Track, String> {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("track.txt");
     std::fs::write(&path, bytes).unwrap();
     let known = known.map(|known| known.parse().unwrap());
-    Route::read(&path, speed, known).map_err(|failure| {
+    Track::read(&path, speed, known).map_err(|failure| {
         assert_eq!(failure.exit, crate::exit::Exit::Usage);
         failure.message
     })
 }
 
-fn read(text: &str) -> Route {
+fn read(text: &str) -> Track {
     read_bytes(text.as_bytes(), None, None).unwrap()
 }
 
@@ -49,10 +49,10 @@ fn corner() -> String {
     ])
 }
 
-fn is_corner(route: &Route) -> bool {
+fn is_corner(drive: &Track) -> bool {
     let places =
         [(0, "40,-74"), (5_000, "40.0005,-74"), (15_000, "40.001,-74.001"), (99_000, "40.001,-74.002")];
-    route.duration_ms() == 20_000 && places.iter().all(|(ms, place)| route.at(*ms) == place.parse().unwrap())
+    drive.duration_ms() == 20_000 && places.iter().all(|(ms, place)| drive.at(*ms) == place.parse().unwrap())
 }
 
 #[test]
@@ -108,8 +108,8 @@ fn files_are_read_as_programs_write_them() {
 #[test]
 fn geojson_with_and_without_times() {
     let line = r#"{"type":"LineString","coordinates":[[-74.0,40.0],[-74.0,40.01]]}"#;
-    let route = read_bytes(line.as_bytes(), Some(40), None).unwrap();
-    assert!((99_000..101_500).contains(&route.duration_ms()), "{}", route.duration_ms());
+    let drive = read_bytes(line.as_bytes(), Some(40), None).unwrap();
+    assert!((99_000..101_500).contains(&drive.duration_ms()), "{}", drive.duration_ms());
     let feature = |kind: &str, coordinates: &str, properties: &str| {
         format!(
             r#"{{"type":"Feature","properties":{{{properties}}},"geometry":{{"type":"{kind}","coordinates":{coordinates}}}}}"#
@@ -132,8 +132,8 @@ fn geojson_with_and_without_times() {
     }
     // One missing time does not affect the others.
     let gap = feature("LineString", corner, r#""coordTimes":[1800000000000,null,1800000020000]"#);
-    let route = read(&gap);
-    assert_eq!(route.duration_ms(), 20_000);
+    let drive = read(&gap);
+    assert_eq!(drive.duration_ms(), 20_000);
     // Two documents.
     let lines = format!("\u{1e}{line}\n\u{1e}{}\n", line.replace("40.01", "40.02"));
     assert_eq!(read(&lines).at(u64::MAX), "40.02,-74".parse().unwrap());
@@ -141,24 +141,24 @@ fn geojson_with_and_without_times() {
 
 #[test]
 fn a_drive_takes_the_short_way_across_180_degrees() {
-    let route = read(&track(&["-16.8 179.999 2026-03-01T10:00:00Z", "-16.8 -179.999 2026-03-01T10:10:00Z"]));
-    assert_eq!(route.at(150_000), "-16.8,179.9995".parse().unwrap());
-    assert_eq!(route.at(450_000), "-16.8,-179.9995".parse().unwrap());
+    let drive = read(&track(&["-16.8 179.999 2026-03-01T10:00:00Z", "-16.8 -179.999 2026-03-01T10:10:00Z"]));
+    assert_eq!(drive.at(150_000), "-16.8,179.9995".parse().unwrap());
+    assert_eq!(drive.at(450_000), "-16.8,-179.9995".parse().unwrap());
     let west = read(&track(&["-16.8 -179.999 2026-03-01T10:00:00Z", "-16.8 179.999 2026-03-01T10:10:00Z"]));
     assert_eq!(west.at(450_000), "-16.8,179.9995".parse().unwrap());
 }
 
 #[test]
 fn a_receiver_that_does_not_know_where_it_is_says_0_0() {
-    let route = read(&track(&[
+    let drive = read(&track(&[
         "0.0 0.0 2026-03-01T09:59:20Z",
         "40.75 -73.99 2026-03-01T10:00:00Z",
         "0 0 2026-03-01T10:00:10Z",
         "40.76 -73.99 2026-03-01T10:00:20Z",
     ]));
-    assert_eq!(route.start(), "40.75,-73.99".parse().unwrap());
-    assert_eq!(route.at(10_000), "40.755,-73.99".parse().unwrap());
-    assert!(route.remarks()[0].contains("left out point 1: it is at 0,0"), "{:?}", route.remarks());
+    assert_eq!(drive.start(), "40.75,-73.99".parse().unwrap());
+    assert_eq!(drive.at(10_000), "40.755,-73.99".parse().unwrap());
+    assert!(drive.remarks()[0].contains("left out point 1: it is at 0,0"), "{:?}", drive.remarks());
     // A user who is there can confirm the position.
     let ship = read(&track(&["0 0 2026-03-01T10:00:00Z", "0.01 0 2026-03-01T10:01:00Z"]));
     assert_eq!((ship.start(), ship.remarks().len()), ("0,0".parse().unwrap(), 0));
@@ -166,15 +166,15 @@ fn a_receiver_that_does_not_know_where_it_is_says_0_0() {
 
 #[test]
 fn a_stop_lasts_as_long_as_it_was_recorded() {
-    let route = read(&track(&[
+    let drive = read(&track(&[
         "40.75 -73.99 2026-03-01T10:00:00Z",
         "40.75 -73.99 2026-03-01T10:10:00Z",
         "40.7505 -73.9895 -",
         "40.76 -73.98 2026-03-01T10:12:00Z",
     ]));
-    assert_eq!(route.at(599_000), "40.75,-73.99".parse().unwrap());
-    assert_ne!(route.at(605_000), route.start());
-    assert_eq!((route.duration_ms(), route.remarks().len()), (720_000, 0));
+    assert_eq!(drive.at(599_000), "40.75,-73.99".parse().unwrap());
+    assert_ne!(drive.at(605_000), drive.start());
+    assert_eq!((drive.duration_ms(), drive.remarks().len()), (720_000, 0));
 }
 
 #[test]
@@ -192,11 +192,11 @@ fn a_time_that_cannot_be_true_costs_its_point() {
             format!("40.77 -73.99 {third}"),
             "40.78 -73.99 2026-03-01T10:02:00Z".to_owned(),
         ];
-        let route = read(&track(&points.each_ref().map(String::as_str)));
+        let drive = read(&track(&points.each_ref().map(String::as_str)));
         let named = format!("left out point {number}: its time {}", broken[number - 1]);
-        assert_eq!(route.remarks().len(), 1, "{:?}", route.remarks());
-        assert!(route.remarks()[0].contains(&named), "{:?}", route.remarks());
-        assert!((60_000..=120_000).contains(&route.duration_ms()));
+        assert_eq!(drive.remarks().len(), 1, "{:?}", drive.remarks());
+        assert!(drive.remarks()[0].contains(&named), "{:?}", drive.remarks());
+        assert!((60_000..=120_000).contains(&drive.duration_ms()));
     }
 }
 
@@ -204,12 +204,12 @@ fn a_time_that_cannot_be_true_costs_its_point() {
 fn tracks_are_driven_in_the_order_of_their_times() {
     let today = segment(&["40.75 -73.99 2026-03-01T10:00:00Z", "40.751 -73.99 2026-03-01T10:01:00Z"]);
     let yesterday = segment(&["40.76 -73.99 2026-02-28T10:00:00Z", "40.761 -73.99 2026-02-28T10:01:00Z"]);
-    let route = read(&gpx(&[today, yesterday]));
-    assert_eq!(route.start(), "40.76,-73.99".parse().unwrap());
-    assert_eq!(route.at(u64::MAX), "40.751,-73.99".parse().unwrap());
+    let drive = read(&gpx(&[today, yesterday]));
+    assert_eq!(drive.start(), "40.76,-73.99".parse().unwrap());
+    assert_eq!(drive.at(u64::MAX), "40.751,-73.99".parse().unwrap());
     // The replay skips the night: 1.2 km at 25 km/h lie between them.
-    assert!((280_000..310_000).contains(&route.duration_ms()), "{}", route.duration_ms());
-    assert!(route.remarks()[0].contains("pauses"), "{:?}", route.remarks());
+    assert!((280_000..310_000).contains(&drive.duration_ms()), "{}", drive.duration_ms());
+    assert!(drive.remarks()[0].contains("pauses"), "{:?}", drive.remarks());
 }
 
 #[test]
@@ -261,6 +261,6 @@ fn what_a_file_can_cost_is_bounded() {
     assert!(refused(&wide).contains("more objects than the limit of 1000000"));
     let many = format!("<gpx><trk><trkseg>{}", "<trkpt lat='1' lon='1'/>".repeat(200_001));
     assert!(refused(&many).contains("more than 200000 points"));
-    let endless = Route::read(Path::new("/dev/zero"), None, None).unwrap_err();
+    let endless = Track::read(Path::new("/dev/zero"), None, None).unwrap_err();
     assert!(endless.message.contains("limit of 64 MiB"), "{}", endless.message);
 }

@@ -1,7 +1,7 @@
 //! Attackers against real nodes: every program of [`hailmesh_sim::adversary`] over real
 //! connections, beside honest people with real stores and clocks who go on riding.
 //!
-//! * `wire`, `host`: an attacker's node.
+//! * `host`: runs an attacker on a raw peer.
 //! * `checker`: collects what happens in a town and asks [`hailmesh_sim::checker`] about it.
 //! * `town`, `people`: honest nodes and what their users do.
 //! * `eclipse`, `slow`: two attacks on connections themselves, which a simulated city cannot
@@ -16,7 +16,6 @@ mod people;
 mod proof;
 mod slow;
 mod town;
-mod wire;
 
 use futures::future::join_all;
 use hailmesh_node::market::admission::Stop;
@@ -30,7 +29,7 @@ use self::town::Town;
 const TOWNS: usize = 6;
 /// Steps of admission that everybody meets with.
 const COMMON: [&str; 2] = [Stop::None.name(), Stop::Banned.name()];
-/// Who uses up what strangers may say in a cell: what is not read there contradicts nothing.
+/// Attacks that exhaust the rate limit of a cell for unknown keys: a dropped offer yields no evidence.
 const FLOODS: [Behaviour; 2] = [Behaviour::Sybils, Behaviour::SignatureFlood];
 
 /// Whether two attacks must not come to one town, because it could not be told what was
@@ -98,7 +97,7 @@ async fn forty_silent_cars_hide_no_honest_one() {
     fakes::silent_cars_hide_no_honest_one().await;
 }
 
-/// Side by side, because most of each is waiting for nodes to lose patience.
+/// In parallel, because each mostly waits for timeouts.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn attacks_on_connections_harm_no_honest_node() {
     tokio::join!(

@@ -6,34 +6,33 @@ use std::io;
 use std::time::Duration;
 
 use futures::{AsyncRead, AsyncWrite, AsyncWriteExt, StreamExt};
-use hailmesh_net::{MATCH_PROTOCOL, Multiaddr, PeerId};
+use hailmesh_net::{Multiaddr, PeerId};
 use hailmesh_node::wire::{Frame, FrameContent, Topic, pad};
+use libp2p::StreamProtocol;
 use libp2p::gossipsub::IdentTopic;
 use libp2p::multiaddr::Protocol;
-use libp2p::request_response::{self, Codec, ProtocolSupport};
-use libp2p::swarm::{Swarm, SwarmEvent};
-use libp2p::{StreamProtocol, SwarmBuilder, noise, tcp, yamux};
+use libp2p::request_response::{self, Codec};
+use libp2p::swarm::Swarm;
 use rand::RngExt as _;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::time::{interval, timeout};
 
-use super::wire;
-use crate::city::{DEADLINE, Person, Ride, Spec, eventually};
-use crate::raw::Raw;
+use crate::city::{Person, Ride, Spec, eventually};
+use crate::raw::{self, Raw};
 
 /// Streams that a node takes at a time on one connection (P20), and three times as many
 /// that are opened.
 const TAKEN: usize = 32;
 const STREAMS: usize = 3 * TAKEN;
-/// Bytes that the slow reader takes at a time, and how often: of the 60 that a ping takes
-/// with its envelopes not all in the 10 s that a node waits for the answer.
-const SIP: usize = 1;
-const SIP_EVERY: Duration = Duration::from_millis(250);
+/// Bytes that the slow reader takes at a time, and how often: too slow for the 60 bytes of a ping to
+/// arrive within the 10 s that a node waits for the answer.
+const SLOW_READ_BYTES: usize = 1;
+const SLOW_READ_PERIOD: Duration = Duration::from_millis(250);
 
 /// Writes half a frame and waits, or a whole one whose answer it never reads.
-#[derive(Clone, Default)]
+#[derive(Clone)]
 struct Stalling;
 
 impl Codec for Stalling {
@@ -84,20 +83,7 @@ async fn stall(addr: Multiaddr, peer: PeerId) -> Slow {
     let config = request_response::Config::default()
         .with_request_timeout(Duration::from_secs(120))
         .with_max_concurrent_streams(1_000);
-    let protocols = [(StreamProtocol::new(MATCH_PROTOCOL), ProtocolSupport::Full)];
-    let mut swarm = SwarmBuilder::with_new_identity()
-        .with_tokio()
-        .with_tcp(tcp::Config::default(), noise::Config::new, yamux::Config::default)
-        .unwrap()
-        .with_behaviour(|_| request_response::Behaviour::<Stalling>::new(protocols, config))
-        .unwrap()
-        .with_swarm_config(|config| config.with_idle_connection_timeout(DEADLINE))
-        .build();
-    swarm.dial(addr).unwrap();
-    let connected = async {
-        while !matches!(swarm.select_next_some().await, SwarmEvent::ConnectionEstablished { .. }) {}
-    };
-    timeout(DEADLINE, connected).await.expect("a connection");
+    let mut swarm = raw::connected(raw::exchange(Stalling, config), addr).await;
     let frame = pad(&Frame::new(FrameContent::None).encode()).unwrap();
     for number in 0..STREAMS {
         let request = if number % 4 == 0 {
@@ -111,12 +97,11 @@ async fn stall(addr: Multiaddr, peer: PeerId) -> Slow {
     swarm
 }
 
-/// Within this time a node must be rid of it: two pings, 15 s apart, that find no answer in
+/// Within this time a node must disconnect it: two pings, 15 s apart, that find no answer in
 /// 10 s each, and what a crowded machine takes.
-const LET_GO: Duration = Duration::from_secs(90);
+const DISCONNECTED_WITHIN: Duration = Duration::from_secs(90);
 
-/// Stands between a peer and a node; once told to, it lets through what the node says by
-/// sips only.
+/// A TCP proxy between a peer and a node; once told to, it throttles the node's bytes.
 async fn slow_line(node: Multiaddr, mut slowly: watch::Receiver<bool>) -> Multiaddr {
     let port = node.iter().find_map(|part| match part {
         Protocol::Tcp(port) => Some(port),
@@ -135,10 +120,10 @@ async fn slow_line(node: Multiaddr, mut slowly: watch::Receiver<bool>) -> Multia
             let _ = to_node.shutdown().await;
         };
         let down = async {
-            let (mut bytes, mut every) = (vec![0; 4_096], interval(SIP_EVERY));
+            let (mut bytes, mut every) = (vec![0; 4_096], interval(SLOW_READ_PERIOD));
             loop {
                 let slow = *slowly.borrow();
-                let most = if slow { SIP } else { bytes.len() };
+                let most = if slow { SLOW_READ_BYTES } else { bytes.len() };
                 if slow {
                     every.tick().await;
                 }
@@ -202,12 +187,12 @@ pub(super) async fn a_peer_that_reads_a_few_bytes_a_second_is_closed_and_delays_
     let driver = Spec::driver().start().await;
     let rider = Spec::rider().knows(&driver).await.start().await;
     let status = driver.status().await;
-    let mut swarm = wire::swarm(rand::rng().random());
+    let mut swarm = raw::attacker(rand::rng().random());
     let slow = *swarm.local_peer_id();
     // It wants to hear everything.
     let network = crate::city::NETWORK.parse().unwrap();
     let topic = IdentTopic::new(Topic::evidence(&network).to_string());
-    swarm.behaviour_mut().gossip.subscribe(&topic).unwrap();
+    swarm.behaviour_mut().gossip().subscribe(&topic).unwrap();
     let (slow_down, slowly) = watch::channel(false);
     swarm.dial(slow_line(status.listen[0].clone(), slowly).await).unwrap();
     let task = tokio::spawn(async move {
@@ -226,7 +211,7 @@ pub(super) async fn a_peer_that_reads_a_few_bytes_a_second_is_closed_and_delays_
             events.next().await.expect("the node runs");
         }
     };
-    timeout(LET_GO, gone).await.expect("it is let go");
+    timeout(DISCONNECTED_WITHIN, gone).await.expect("it is let go");
     ride(&driver, &rider).await;
     assert!(driver.status().await.store_healthy);
     task.abort();

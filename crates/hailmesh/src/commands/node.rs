@@ -17,16 +17,16 @@ use hailmesh_types::{Place, Private, plain_text};
 use hailmesh_wire::RideState;
 use prometheus_client::registry::Registry;
 
-use super::ride::{called, is_open, next_step, state};
+use super::ride::{called, next_step, state};
 use super::{app, events, offer, passphrase, settings};
 use crate::cli::{DriverArgs, Global, RiderArgs, RoleArg};
 use crate::client::ApiFile;
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
-use crate::route::Route;
 use crate::signals::Signals;
 use crate::telemetry;
+use crate::track::Track;
 
 /// How often a driver on a track reports its position.
 const DRIVE_STEP: Duration = Duration::from_secs(2);
@@ -41,12 +41,12 @@ pub(super) async fn driver(
     out: Output,
 ) -> Result<Exit, Failure> {
     let known = args.at.map(|at| at.point);
-    let route = args.route.as_deref().map(|path| Route::read(path, args.speed, known)).transpose()?;
+    let track = args.route.as_deref().map(|path| Track::read(path, args.speed, known)).transpose()?;
     let mut args = args.clone();
-    if let (None, Some(route)) = (args.at, &route) {
-        args.at = Some(Place { point: route.start(), sure: true });
+    if let (None, Some(track)) = (args.at, &track) {
+        args.at = Some(Place { point: track.start(), sure: true });
     }
-    for remark in route.iter().flat_map(Route::remarks) {
+    for remark in track.iter().flat_map(Track::remarks) {
         out.remark(format!("track      {remark}"));
     }
     let flags = settings::of_driver(settings::of_global(global), &args)?;
@@ -54,11 +54,11 @@ pub(super) async fn driver(
     let loaded = settings::load(global, homes, &home, flags)?;
     let mut settings = loaded.settings.clone();
     if opens_app && !loaded.is_said("driver.accept") {
-        // Someone sits in front of it.
+        // A user is at this machine.
         settings.driver.accept = "ask".to_owned();
     }
     let role = RoleArg::Driver;
-    Run { global, homes, out, role, settings, loaded, keeps_offer: false, route, opens_app }.run(&home).await
+    Run { global, homes, out, role, settings, loaded, keeps_offer: false, track, opens_app }.run(&home).await
 }
 
 pub(super) async fn rider(
@@ -87,7 +87,7 @@ async fn plain(
     let home = homes.of(role);
     let loaded = settings::load(global, homes, &home, flags)?;
     let settings = loaded.settings.clone();
-    Run { global, homes, out, role, settings, loaded, keeps_offer: false, route: None, opens_app }
+    Run { global, homes, out, role, settings, loaded, keeps_offer: false, track: None, opens_app }
         .run(&home)
         .await
 }
@@ -102,7 +102,7 @@ struct Run<'a> {
     loaded: Loaded,
     /// Whether a part of the offer is that of the last run.
     keeps_offer: bool,
-    route: Option<Route>,
+    track: Option<Track>,
     /// Whether the node opens in a browser once it runs.
     opens_app: bool,
 }
@@ -164,7 +164,7 @@ impl Run<'_> {
         self.banner(&node, server.as_ref(), &home).await;
         let url = server.as_ref().map(Server::url);
         let teller = tokio::spawn(tell(node.clone(), events, home.clone(), url, self.out));
-        let drive = self.route.map(|route| tokio::spawn(drive(node.clone(), route)));
+        let drive = self.track.map(|track| tokio::spawn(drive(node.clone(), track)));
         output::say("Ready.");
         if let Some(link) = server.as_ref().filter(|_| self.opens_app).and_then(|server| server.link().ok()) {
             app::open(&link, self.out);
@@ -332,7 +332,7 @@ impl Run<'_> {
         }
         // After a restart during a ride the user sees its state.
         let open: Vec<RideJson> = node.rides().await.unwrap_or_default().iter().map(shown).collect();
-        let open = open.iter().filter(|ride| is_open(&ride.summary));
+        let open = open.iter().filter(|ride| ride.summary.is_open());
         let steps: Vec<(&RideJson, String)> =
             open.filter_map(|ride| Some((ride, next_step(ride)?))).collect();
         for (ride, next) in &steps {
@@ -382,7 +382,7 @@ async fn warn_of_rides(node: &NodeHandle, out: Output) {
     let mut rides = node.rides().await.unwrap_or_default();
     rides.retain(|ride| agreed.contains(&ride.state));
     for ride in rides {
-        let other = if ride.role == Role::Driver { "rider" } else { "driver" };
+        let other = ride.role.other();
         let name = ride.name.unwrap_or_default();
         out.remark(format!(
             "ride {name} stays agreed, and the {other} counts on you: start this node again soon"
@@ -504,10 +504,9 @@ async fn next(node: &NodeHandle, event: &hailmesh_api::types::EventJson) -> Opti
     next_step(&shown(&node.ride(ride).await.ok()??))
 }
 
-/// Events that another line already tells.
+/// Events that would repeat another line.
 fn is_noise(event: &hailmesh_api::types::EventJson) -> bool {
-    let is = |key: &str, value: &str| event.fields.get(key).is_some_and(|found| found == value);
-    event.kind == "ride" && is("role", "driver") && is("state", "requested")
+    event.kind == "ride" && event.role() == Some(Role::Driver) && event.state() == Some(RideState::Requested)
 }
 
 /// A ride for the terminal. It leaves out codes when stderr is not a terminal, because it
@@ -517,17 +516,17 @@ fn shown(ride: &RideView) -> RideJson {
 }
 
 /// Drives along a track.
-async fn drive(node: NodeHandle, route: Route) {
+async fn drive(node: NodeHandle, track: Track) {
     let start = Instant::now();
     let mut steps = tokio::time::interval(DRIVE_STEP);
     steps.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         steps.tick().await;
         let gone = u64::try_from(start.elapsed().as_millis()).unwrap_or(u64::MAX);
-        if let Err(error) = node.command(Command::Move(Private(route.at(gone)))).await {
+        if let Err(error) = node.command(Command::Move(Private(track.at(gone)))).await {
             tracing::warn!(%error, "the node refused the position");
         }
-        if gone >= route.duration_ms() {
+        if gone >= track.duration_ms() {
             tracing::info!("the driver has reached the end of the track");
             return;
         }

@@ -7,8 +7,10 @@
 
 use hailmesh_api::types::{RideSummary, RidesJson};
 use hailmesh_market::RideId;
+use hailmesh_types::Role;
+use hailmesh_wire::RideState;
 
-use super::ride::{called, is_open, row_of};
+use super::ride::{called, row_of};
 use crate::client::{self, Client};
 use crate::exit::Failure;
 use crate::homes::Homes;
@@ -23,13 +25,13 @@ pub(super) struct Found<N = Client> {
     pub(super) ride: RideSummary,
 }
 
-/// Finds the ride that `said` names for this action, the last part of its path in the API.
+/// Finds the ride that `given` names for this action, the last part of its path in the API.
 ///
 /// # Errors
 /// When no ride matches, or several do: then with a list of them.
-pub(super) async fn find(homes: &Homes, said: Option<&str>, action: &str) -> Result<Found, Failure> {
+pub(super) async fn find(homes: &Homes, given: Option<&str>, action: &str) -> Result<Found, Failure> {
     let nodes = client::running(homes).await?;
-    if let Some(id) = said.and_then(|said| said.parse::<RideId>().ok()) {
+    if let Some(id) = given.and_then(|given| given.parse::<RideId>().ok()) {
         for (node, _) in nodes {
             if let Some(ride) = node.ride(id).await? {
                 return Ok(Found { node, ride: ride.summary });
@@ -48,33 +50,33 @@ pub(super) async fn find(homes: &Homes, said: Option<&str>, action: &str) -> Res
             before = page.next;
             // Without a name the command is for one of the latest rides, which are on the
             // first page.
-            if said.is_none() || before.is_none() {
+            if given.is_none() || before.is_none() {
                 break;
             }
         }
     }
-    choose(rides, said, action)
+    choose(rides, given, action)
 }
 
-fn choose<N>(mut rides: Vec<Found<N>>, said: Option<&str>, action: &str) -> Result<Found<N>, Failure> {
-    if let Some(said) = said {
-        rides.retain(|found| is_meant(&found.ride, said));
+fn choose<N>(mut rides: Vec<Found<N>>, given: Option<&str>, action: &str) -> Result<Found<N>, Failure> {
+    if let Some(given) = given {
+        rides.retain(|found| is_meant(&found.ride, given));
         if rides.is_empty() {
-            return Err(unknown(said));
+            return Err(unknown(given));
         }
     }
     // If both sides run on one machine, some actions fit only one of them in any state.
     if let Some(side) = side(action)
-        && rides.iter().any(|found| found.ride.role == side)
+        && rides.iter().any(|found| found.ride.role() == Some(side))
     {
-        rides.retain(|found| found.ride.role == side);
+        rides.retain(|found| found.ride.role() == Some(side));
     }
-    let open = |found: &Found<N>| is_open(&found.ride);
+    let open = |found: &Found<N>| found.ride.is_open();
     let fits = |found: &Found<N>| fits(action, &found.ride);
     let mut chosen = take(&mut rides, |found| open(found) && fits(found));
     if chosen.is_empty() {
         chosen = one_side(take(&mut rides, fits));
-        if said.is_none() {
+        if given.is_none() {
             // Of the ended rides the last one counts: to rate it, or for its receipt.
             chosen.sort_by_key(|found| std::cmp::Reverse(found.ride.created_ms));
             chosen.truncate(1);
@@ -86,7 +88,7 @@ fn choose<N>(mut rides: Vec<Found<N>>, said: Option<&str>, action: &str) -> Resu
     }
     if chosen.is_empty() {
         let needs_open = !matches!(action, "show" | "watch" | "rate" | "receipt" | "dispute");
-        if said.is_none() && needs_open {
+        if given.is_none() && needs_open {
             return Err(
                 Failure::failed("no ride is under way").hint("`hailmesh ride list` shows earlier ones")
             );
@@ -97,7 +99,7 @@ fn choose<N>(mut rides: Vec<Found<N>>, said: Option<&str>, action: &str) -> Resu
     if chosen.len() > 1 {
         let list: Vec<String> = chosen.iter().map(|found| row_of(&found.ride).join("  ")).collect();
         let what =
-            said.map_or_else(|| "which ride?".to_owned(), |said| format!("{said} matches several rides:"));
+            given.map_or_else(|| "which ride?".to_owned(), |given| format!("{given} matches several rides:"));
         let text = format!("{what} Give more of the name or id:\n  {}", list.join("\n  "));
         return Err(Failure::usage(text));
     }
@@ -122,43 +124,44 @@ fn take<N>(rides: &mut Vec<Found<N>>, which: impl Fn(&Found<N>) -> bool) -> Vec<
     rides.extract_if(.., |found| which(found)).collect()
 }
 
-fn is_meant(ride: &RideSummary, said: &str) -> bool {
+fn is_meant(ride: &RideSummary, given: &str) -> bool {
     // People say `amber otter` for `amber-otter`.
-    let said = said.trim().to_lowercase().replace(' ', "-");
-    ride.ride_id.to_lowercase().starts_with(&said) || called(ride).starts_with(&said)
+    let given = given.trim().to_lowercase().replace(' ', "-");
+    ride.ride_id.to_lowercase().starts_with(&given) || called(ride).starts_with(&given)
 }
 
 /// The side that an action belongs to; none if both have it.
-fn side(action: &str) -> Option<&'static str> {
+fn side(action: &str) -> Option<Role> {
     match action {
-        "counter" | "en-route" | "arrive" | "board" | "complete" => Some("driver"),
-        "share" => Some("rider"),
+        "counter" | "en-route" | "arrive" | "board" | "complete" => Some(Role::Driver),
+        "share" => Some(Role::Rider),
         _ => None,
     }
 }
 
 /// Whether an action fits a ride in this state.
 pub(super) fn fits(action: &str, ride: &RideSummary) -> bool {
-    let (driver, state) = (ride.role == "driver", ride.state.as_str());
-    let coming = matches!(state, "firm" | "en_route");
+    let driver = ride.role() == Some(Role::Driver);
+    let is = |state: RideState| ride.state() == Some(state);
+    let coming = is(RideState::Firm) || is(RideState::EnRoute);
     match action {
-        "accept" | "decline" => state == if driver { "requested" } else { "in_progress" },
-        "counter" => state == "requested",
+        "accept" | "decline" => is(if driver { RideState::Requested } else { RideState::InProgress }),
+        "counter" => is(RideState::Requested),
         "en-route" | "arrive" => coming,
-        "board" => coming || state == "arrived",
-        "complete" | "end" => state == "in_progress",
-        "cancel" => is_open(ride) && state != "in_progress",
-        "share" => is_open(ride),
-        "no-show" if driver => state == "arrived",
+        "board" => coming || is(RideState::Arrived),
+        "complete" | "end" => is(RideState::InProgress),
+        "cancel" => ride.is_open() && !is(RideState::InProgress),
+        "share" => ride.is_open(),
+        "no-show" if driver => is(RideState::Arrived),
         "no-show" => coming,
-        "rate" => state == "completed",
+        "rate" => is(RideState::Completed),
         "receipt" | "dispute" => ride.agreement.is_some(),
         _ => true,
     }
 }
 
-fn unknown(said: &str) -> Failure {
-    Failure::failed(format!("no ride {said} on the nodes that run here")).hint(
+fn unknown(given: &str) -> Failure {
+    Failure::failed(format!("no ride {given} on the nodes that run here")).hint(
         "`hailmesh ride list` shows all rides; for one on another node, add --home with that node's home",
     )
 }
@@ -168,17 +171,20 @@ mod tests {
     use super::*;
 
     /// A ride of a node: its name, side and state. The newest come last.
-    fn rides(of: &[(&'static str, &str, &str)]) -> Vec<Found<&'static str>> {
+    fn rides(of: &[(&'static str, Role, RideState)]) -> Vec<Found<&'static str>> {
         let found = of.iter().enumerate().map(|(place, (name, role, state))| Found {
             node: *name,
             ride: RideSummary {
                 ride_id: format!("01M8223K7D{place:016}"),
                 name: Some((*name).to_owned()),
-                role: (*role).to_owned(),
-                state: (*state).to_owned(),
+                role: role.name().to_owned(),
+                state: state.name().to_owned(),
                 cancelled_by: None,
                 counterparty: None,
-                agreement: Some(format!("{name}{}", if *state == "requested" { role } else { "" })),
+                agreement: Some(format!(
+                    "{name}{}",
+                    if *state == RideState::Requested { role.name() } else { "" }
+                )),
                 fare: None,
                 cost: None,
                 claimed: None,
@@ -189,14 +195,21 @@ mod tests {
         found.collect()
     }
 
-    fn chosen(of: &[(&'static str, &str, &str)], said: Option<&str>, action: &str) -> Result<String, String> {
-        let found = choose(rides(of), said, action);
+    fn chosen(
+        of: &[(&'static str, Role, RideState)],
+        given: Option<&str>,
+        action: &str,
+    ) -> Result<String, String> {
+        let found = choose(rides(of), given, action);
         found.map(|found| format!("{} {}", found.ride.role, found.node)).map_err(|failure| failure.message)
     }
 
     #[test]
-    fn one_ride_that_it_can_be_needs_no_name() {
-        let of = [("old-oak", "driver", "completed"), ("amber-otter", "driver", "en_route")];
+    fn the_only_candidate_needs_no_name() {
+        let of = [
+            ("old-oak", Role::Driver, RideState::Completed),
+            ("amber-otter", Role::Driver, RideState::EnRoute),
+        ];
         assert_eq!(chosen(&of, None, "arrive").as_deref(), Ok("driver amber-otter"));
         assert_eq!(chosen(&of, None, "rate").as_deref(), Ok("driver old-oak"), "only that one is over");
         // The node handles an action that is not possible now, and gives the reason.
@@ -208,21 +221,30 @@ mod tests {
     }
 
     #[test]
-    fn of_two_sides_on_one_machine_the_one_that_can_is_meant() {
-        let of = [("amber-otter", "rider", "arrived"), ("amber-otter", "driver", "arrived")];
+    fn the_action_selects_among_two_sides_on_one_machine() {
+        let of = [
+            ("amber-otter", Role::Rider, RideState::Arrived),
+            ("amber-otter", Role::Driver, RideState::Arrived),
+        ];
         for action in ["board", "complete"] {
             assert_eq!(chosen(&of, None, action).as_deref(), Ok("driver amber-otter"), "{action}");
         }
         assert_eq!(chosen(&of, Some("amber"), "show").as_deref(), Ok("rider amber-otter"));
-        let of = [("amber-otter", "rider", "completed"), ("amber-otter", "driver", "completed")];
+        let of = [
+            ("amber-otter", Role::Rider, RideState::Completed),
+            ("amber-otter", Role::Driver, RideState::Completed),
+        ];
         assert_eq!(chosen(&of, None, "rate").as_deref(), Ok("rider amber-otter"));
     }
 
     #[test]
-    fn where_it_is_open_which_is_meant_all_are_named() {
-        let of = [("amber-otter", "driver", "requested"), ("amber-owl", "driver", "requested")];
-        for said in [None, Some("amber")] {
-            let message = chosen(&of, said, "accept").unwrap_err();
+    fn an_ambiguous_choice_lists_all_candidates() {
+        let of = [
+            ("amber-otter", Role::Driver, RideState::Requested),
+            ("amber-owl", Role::Driver, RideState::Requested),
+        ];
+        for given in [None, Some("amber")] {
+            let message = chosen(&of, given, "accept").unwrap_err();
             assert!(message.contains("amber-otter") && message.contains("amber-owl"), "{message}");
         }
         assert_eq!(chosen(&of, Some("amber-ow"), "accept").as_deref(), Ok("driver amber-owl"));

@@ -22,7 +22,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use common::{Other, Times, judge, machine};
-use hailmesh_market::{Answer, Command, Event, RideId, Role, Wish};
+use hailmesh_market::{Answer, Command, Event, RideId, RideRequest, Role};
 use hailmesh_net::{self as net, Multiaddr, Service};
 use hailmesh_node::config::Settings;
 use hailmesh_node::home::Home;
@@ -355,9 +355,9 @@ impl Bare {
 
 // ---- one ride ----
 
-fn ride_request() -> Box<Wish> {
+fn ride_request() -> Box<RideRequest> {
     let point = |text: &str| Private(text.parse::<GeoPoint>().expect("a place"));
-    Box::new(Wish {
+    Box::new(RideRequest {
         from: point(NEAR),
         to: Some(point(THERE)),
         max_fare: None,

@@ -4,9 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use hailmesh_market::{Command, RideView, Role, Snapshot, Wish};
+use hailmesh_market::{Command, RideRequest, RideView, Role, Snapshot};
 use hailmesh_node::{NodeError, NodeHandle};
-use hailmesh_sim::cluster::people::{DriverHabit, RiderHabit, THERE, rides_had, usd, was_firm, wish};
+use hailmesh_sim::cluster::people::{DriverHabit, RiderHabit, THERE, ride_request, rides_had, usd, was_firm};
 use hailmesh_types::Text;
 use hailmesh_wire::RideState;
 use serde_json::{Value, json};
@@ -155,7 +155,10 @@ impl Person {
     fn ask_or_rate(&self, rides: &[RideView]) -> Option<Command> {
         if !self.is_satisfied(rides) {
             let max_fare = (self.scenario.driver == DriverHabit::Haggles).then(|| usd(900));
-            return Some(Command::RequestRide(Box::new(Wish { max_fare, ..wish(CORNER, THERE) })));
+            return Some(Command::RequestRide(Box::new(RideRequest {
+                max_fare,
+                ..ride_request(CORNER, THERE)
+            })));
         }
         if !self.scenario.rates || self.rated {
             return None;

@@ -3,7 +3,7 @@
 
 use ed25519_dalek::SigningKey;
 use hailmesh_node::NodeEvent;
-use hailmesh_node::market::{Command, Completion, Doubt, Event, Role};
+use hailmesh_node::market::{BillObjection, Command, Completion, Event, Role};
 use hailmesh_node::wire::{
     Complete, FareItem, Frame, FrameContent, ItemCode, Kind, RideState, Signed, Verified,
 };
@@ -60,12 +60,12 @@ async fn an_hour_that_never_was(arrives: bool) {
         .await;
     if arrives {
         assert!(
-            matches!(objection, Doubt::Waiting { counted, .. } if counted < Duration::from_secs(60)),
+            matches!(objection, BillObjection::Waiting { counted, .. } if counted < Duration::from_secs(60)),
             "{objection:?}"
         );
     } else {
         assert!(
-            matches!(objection, Doubt::NotArrived(charged) if charged.amount.minor() == HOUR),
+            matches!(objection, BillObjection::NotArrived(charged) if charged.amount.minor() == HOUR),
             "{objection:?}"
         );
     }

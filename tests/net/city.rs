@@ -9,7 +9,7 @@ use hailmesh_node::clock::Clock;
 use hailmesh_node::config::Settings;
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
-use hailmesh_node::market::{Answer, Command, Completion, Event, RideId, RideView, Role, Wish};
+use hailmesh_node::market::{Answer, Command, Completion, Event, RideId, RideRequest, RideView, Role};
 use hailmesh_node::wire::{Receipt, ReceiptFacts, RideState};
 use hailmesh_node::{
     EventItem, Node, NodeConfig, NodeError, NodeEvent, NodeHandle, NodeStatus, SearchRequest,
@@ -200,7 +200,7 @@ impl Person {
         self.request_as(ride_request()).await
     }
 
-    pub(crate) async fn request_as(&self, request: Wish) -> RideId {
+    pub(crate) async fn request_as(&self, request: RideRequest) -> RideId {
         match self.command(Command::RequestRide(Box::new(request))).await {
             Answer::Ride(ride) => ride,
             Answer::Done => panic!("a ride was asked for"),
@@ -330,8 +330,8 @@ impl Person {
 }
 
 /// A request from `NEAR` to `THERE` with a long search.
-pub(crate) fn ride_request() -> Wish {
-    Wish {
+pub(crate) fn ride_request() -> RideRequest {
+    RideRequest {
         from: point(NEAR),
         to: Some(point(THERE)),
         max_fare: None,

@@ -4,7 +4,7 @@ use std::ops::Deref;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hailmesh_node::config::RiderSettings;
-use hailmesh_node::market::DriverProfile;
+use hailmesh_node::market::{DriverProfile, SideState};
 use hailmesh_node::{NodeError, NodeHandle, SearchRequest};
 use hailmesh_rt::time::{Duration, sleep};
 use hailmesh_types::GeoPoint;
@@ -152,7 +152,7 @@ impl App {
 
     async fn count_online_time(self) {
         while let Ok(status) = self.node.status().await {
-            if status.snapshot.state != "offline" {
+            if status.snapshot.side_state() != SideState::Offline {
                 self.hours.note(now().as_millis());
             }
             if self.closing.run_until_cancelled(sleep(online_time::STEP)).await.is_none() {

@@ -102,7 +102,7 @@ impl Marketplace {
         let drivers = self.shared.book.drivers();
         let drivers = drivers.map(|booked| (booked.key().to_peer_key(), &booked.offer.body().addrs));
         let all: Vec<_> = drivers.filter(|(_, addrs)| !addrs.is_empty()).collect();
-        let first = usize::try_from(now.as_millis()).unwrap_or(0) % all.len().max(1);
+        let first = usize::try_from(now.as_millis() % all.len().max(1) as u64).unwrap_or(0);
         let turned = all.iter().cycle().skip(first).take(all.len().min(OFFERERS_MAX));
         turned.map(|(peer, addrs)| (*peer, (*addrs).clone())).collect()
     }

@@ -155,7 +155,8 @@ impl Roads {
         edges.sort_unstable_by_key(|edge| (network.start(*edge), network.tail(*edge), *edge));
         edges.dedup_by_key(|edge| network.tail(*edge));
         edges.retain(|edge| {
-            !network.is_barrier(network.tail(*edge)) && Cell::at(network.start(*edge), cell.resolution()) == cell
+            !network.is_barrier(network.tail(*edge))
+                && Cell::at(network.start(*edge), cell.resolution()) == cell
         });
         let count = edges.len().min(most);
         if count == 0 {

@@ -76,7 +76,8 @@ impl ByRoad {
             let (mut sum, mut count) = (0_u32, 0);
             for end in &*ends {
                 let key = (end.corner.ok_or((end.link, end.point)), vehicle);
-                let Approaches(tree) = searches.get(key, || self.roads.approaches_to(*end, vehicle, DRIVE_MAX));
+                let Approaches(tree) =
+                    searches.get(key, || self.roads.approaches_to(*end, vehicle, DRIVE_MAX));
                 for ms in starts.iter().filter_map(|start| tree.ms_from(&self.roads.graph, start)) {
                     (sum, count) = (sum.saturating_add(ms), count + 1);
                 }

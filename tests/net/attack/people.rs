@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hailmesh_node::market::{Answer, Command, Event, RideId, Wish};
+use hailmesh_node::market::{Answer, Command, Event, RideId, RideRequest};
 use hailmesh_node::wire::RideState;
 use hailmesh_node::{EventItem, NodeEvent};
 use hailmesh_types::{GeoPoint, Private};
@@ -51,7 +51,7 @@ impl People<'_> {
         }
     }
 
-    async fn one_ride(&self, rider: &Person, trap: Option<u32>, request: Wish) {
+    async fn one_ride(&self, rider: &Person, trap: Option<u32>, request: RideRequest) {
         let ride = match rider.node.command(Command::RequestRide(Box::new(request))).await {
             Ok(Answer::Ride(ride)) => ride,
             other => return self.checker.wrong(format!("a rider cannot ask: {other:?}")),
@@ -118,8 +118,8 @@ impl People<'_> {
 }
 
 /// A ride of a kilometre: nobody is asked whether one so short ended too early.
-fn patient(from: GeoPoint) -> Wish {
+fn patient(from: GeoPoint) -> RideRequest {
     let to = GeoPoint::from_e7(from.lat_e7() + 90_000, from.lon_e7()).expect("a place");
     let patience = hailmesh_types::Duration::from_secs(20);
-    Wish { from: Private(from), to: Some(Private(to)), patience, ..ride_request() }
+    RideRequest { from: Private(from), to: Some(Private(to)), patience, ..ride_request() }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures::future::{join, join_all};
 use hailmesh_node::NodeStatus;
 use hailmesh_node::config::Settings;
-use hailmesh_node::market::{Command, Record, Wish};
+use hailmesh_node::market::{Command, Record, RideRequest};
 use hailmesh_node::wire::{Ed25519, RideState};
 use hailmesh_sim::adversary::{Attacker, Behaviour, Setup};
 use hailmesh_sim::checker::{AttackTally, EXPOSED_WITHIN_MS};
@@ -249,7 +249,7 @@ pub(crate) fn setup(mut seed: [u8; 32], number: u32) -> Setup {
 /// Requests a ride that no car can serve.
 async fn ask_in_vain(checker: &TownChecker, rider: &Person) {
     let patience = hailmesh_types::Duration::from_secs(600);
-    let request = Wish { features: Features::RAMP, patience, ..ride_request() };
+    let request = RideRequest { features: Features::RAMP, patience, ..ride_request() };
     if let Err(error) = rider.node.command(Command::RequestRide(Box::new(request))).await {
         checker.wrong(format!("a rider cannot ask: {error}"));
     }

@@ -4,7 +4,7 @@
 use hailmesh_node::SearchRequest;
 use hailmesh_node::config::{RiderSettings, fit_tariff};
 use hailmesh_node::market::Role;
-use hailmesh_node::market::{Completion, DriverProfile, Wish};
+use hailmesh_node::market::{Completion, DriverProfile, RideRequest};
 use hailmesh_node::wire::{AcceptMode, VehicleCard};
 use hailmesh_types::{
     Amount, Class, Currency, Duration, Features, GeoError, GeoPoint, Money, Place, Private, PublicKey,
@@ -128,7 +128,7 @@ pub(crate) fn quote_from_json(
     json: QuoteRequestJson,
     rider: &RiderSettings,
     known: Option<GeoPoint>,
-) -> Result<Wish, Problem> {
+) -> Result<RideRequest, Problem> {
     let QuoteRequestJson { from, to, class, seats, features, pickup_within_ms } = json;
     let request =
         RideRequestJson { to, class, seats, features, pickup_within_ms, ..RideRequestJson::at(from) };
@@ -157,7 +157,7 @@ pub(crate) fn request_from_json(
     json: &RideRequestJson,
     rider: &RiderSettings,
     known: Option<GeoPoint>,
-) -> Result<Wish, Problem> {
+) -> Result<RideRequest, Problem> {
     let patience_ms = json.patience_ms.unwrap_or(PATIENCE_MS);
     if !(1_000..=PATIENCE_MAX_MS).contains(&patience_ms) {
         return Err(Problem::new(
@@ -171,7 +171,7 @@ pub(crate) fn request_from_json(
     if let Some(to) = to {
         check_trip(from.distance_m(to))?;
     }
-    Ok(Wish {
+    Ok(RideRequest {
         from: Private(from),
         to: to.map(Private),
         max_fare: limit(json)?,
@@ -207,7 +207,7 @@ fn check_trip(metres: f64) -> Result<(), Problem> {
 }
 
 /// A long ride is dear, and a place far away is often a slip, so the user names a limit.
-pub(crate) fn check_long(trip: &Wish) -> Result<(), Problem> {
+pub(crate) fn check_long(trip: &RideRequest) -> Result<(), Problem> {
     let Some(to) = &trip.to else { return Ok(()) };
     let metres = trip.from.expose().distance_m(*to.expose());
     if trip.max_fare.is_none() && metres > LONG_M {
@@ -375,7 +375,7 @@ pub(crate) fn rating_text(json: &RateJson) -> Result<Text<140>, Problem> {
 mod tests {
     use super::*;
 
-    fn request(change: impl FnOnce(&mut RideRequestJson)) -> Result<Wish, Problem> {
+    fn request(change: impl FnOnce(&mut RideRequestJson)) -> Result<RideRequest, Problem> {
         let mut json: RideRequestJson =
             serde_json::from_str(r#"{"from":{"lat":40.758,"lon":-73.9855},"to":{"lat":40.7,"lon":-74.0}}"#)
                 .unwrap();

@@ -173,11 +173,11 @@ pub(crate) fn state_json(
         slot: snapshot.slot,
         offer: own_offer_json(snapshot, offered).filter(|offer| offer.seq.is_some()),
         cell: snapshot.cell.filter(|_| reveal).map(|cell| format!("{:x}", cell.expose().index())),
-        advice: snapshot.advice.filter(|_| reveal).map(|advice| AdviceJson {
-            lat: advice.cell.centre().lat(),
-            lon: advice.cell.centre().lon(),
-            drive_ms: advice.drive.as_millis(),
-            riders: advice.riders,
+        advice: snapshot.advice.filter(|_| reveal).map(|target| AdviceJson {
+            lat: target.cell.centre().lat(),
+            lon: target.cell.centre().lon(),
+            drive_ms: target.drive.as_millis(),
+            riders: target.riders,
         }),
         drivers: count(snapshot.drivers),
         riders: count(snapshot.riders),
@@ -335,7 +335,7 @@ pub fn ride_json(ride: &RideView, reveal: bool) -> RideJson {
             .collect(),
         created: time(ride.created),
         total: in_currency(ride.total),
-        doubt: ride.doubt.map(|doubt| doubt.to_string()),
+        doubt: ride.doubt.map(|objection| objection.to_string()),
         disputes: ride
             .disputes
             .iter()

@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderName};
-use hailmesh_node::market::{Command, Role};
+use hailmesh_node::market::{Command, Role, SideState};
 
 use crate::app::App;
 use crate::http::extract::{Body, Params};
@@ -44,7 +44,7 @@ pub(crate) async fn put(
     let change = body.over(&ProfileJson { vehicle, ..ProfileJson::default() })?;
     let (profile, warnings) = profile_from_json(change, before)?;
     let now = app.node.status().await?.snapshot;
-    let is_offline = now.role == Some(Role::Driver) && now.state == "offline";
+    let is_offline = now.role == Some(Role::Driver) && now.side_state() == SideState::Offline;
     if query.online != Some(false) || !is_offline {
         app.node.command(Command::GoOnline(profile.clone())).await?;
     }

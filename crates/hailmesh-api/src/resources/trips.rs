@@ -5,7 +5,7 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
-use hailmesh_node::market::{Answer, Command, Role, Wish};
+use hailmesh_node::market::{Answer, Command, RideRequest, Role};
 use hailmesh_node::roads::Vehicle;
 use hailmesh_types::Private;
 
@@ -69,7 +69,7 @@ pub(crate) async fn quotes(
     quoted(&app, quote_from_json(body, &app.rider, known)?).await.map(Json)
 }
 
-async fn quoted(app: &App, trip: Wish) -> Result<QuotesJson, Problem> {
+async fn quoted(app: &App, trip: RideRequest) -> Result<QuotesJson, Problem> {
     let (from, vehicle) = (*trip.from.expose(), Vehicle::of(trip.class));
     let fallback = match trip.to.as_ref().map(|to| *to.expose()) {
         Some(to) => find(app, move |roads| roads.ride(from, to, vehicle)).await.err(),

@@ -220,9 +220,9 @@ async fn bad_requests_are_named() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_search_without_drivers_explains_itself() {
     let rider = Fixture::start(Role::Rider, &[]).await;
-    let mut wish = trip();
-    wish["patience_ms"] = json!(1_000);
-    let ride: RideJson = rider.request("one", &wish, "?wait=10s").await.json().await.unwrap();
+    let mut request = trip();
+    request["patience_ms"] = json!(1_000);
+    let ride: RideJson = rider.request("one", &request, "?wait=10s").await.json().await.unwrap();
     let why = ride.no_match.expect("a reason");
     assert_eq!((why.explain.heard, why.explain.peers, why.asked), (0, 0, 0));
     assert_eq!(why.explain.last_offer_ms, None);

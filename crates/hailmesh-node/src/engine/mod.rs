@@ -21,7 +21,7 @@ use std::sync::Arc;
 use hailmesh_market::matching::TravelTime;
 use hailmesh_market::{
     Answer, Command, CommandError, Config as MarketConfig, DriverProfile, Event, Input, Keys, Marketplace,
-    OutboundId, Output, Record, Role,
+    OutboundId, Output, Record, Role, SideState,
 };
 use hailmesh_net as net;
 use hailmesh_rt::time::{Duration, Instant, MissedTickBehavior, interval, sleep_until};
@@ -555,7 +555,7 @@ impl Engine {
         if self.halt.is_some() {
             return true;
         }
-        let bound = matches!(self.snapshot().state, "held" | "committed");
+        let bound = matches!(self.snapshot().side_state(), SideState::Held | SideState::Committed);
         !bound && self.queue.is_empty()
     }
 

@@ -2,7 +2,7 @@
 
 use hailmesh_market::Role;
 use hailmesh_market::matching::{Candidate, DRIVE_MAX, DriverWant, Query, RiderWant};
-use hailmesh_market::{RideId, RideView, Snapshot, Wish};
+use hailmesh_market::{RideId, RideRequest, RideView, Snapshot};
 use hailmesh_types::{GeoPoint, SEATS_MAX, Seats, Timestamp};
 use hailmesh_wire::{DriverOffer, RiderOffer};
 use tokio::sync::oneshot;
@@ -22,7 +22,7 @@ type Reply<T> = oneshot::Sender<Result<T, NodeError>>;
 pub(crate) enum Lookup {
     Core(oneshot::Sender<Core>),
     Search(Box<SearchRequest>, Reply<SearchAnswer>),
-    Quote(Box<Wish>, Reply<QuoteAnswer>),
+    Quote(Box<RideRequest>, Reply<QuoteAnswer>),
     Rides(Reply<Vec<RideView>>),
     Ride(RideId, Reply<Option<RideView>>),
     Receipt(RideId, Reply<Option<Vec<u8>>>),
@@ -48,7 +48,7 @@ impl Engine {
         match reading {
             Lookup::Core(reply) => drop(reply.send(self.core())),
             Lookup::Search(request, reply) => drop(reply.send(self.search(&request))),
-            Lookup::Quote(wish, reply) => drop(reply.send(Ok(self.quote(&wish)))),
+            Lookup::Quote(request, reply) => drop(reply.send(Ok(self.quote(&request)))),
             Lookup::Rides(reply) => self.when_durable(reply, |engine, now| engine.market.rides(now)).await,
             Lookup::Ride(ride, reply) => {
                 self.when_durable(reply, |engine, now| engine.market.ride(ride, now)).await
@@ -141,9 +141,9 @@ impl Engine {
         Ok(SearchAnswer { items, explain, peers: self.peers.len(), now, hint: None })
     }
 
-    fn quote(&mut self, wish: &Wish) -> QuoteAnswer {
+    fn quote(&mut self, request: &RideRequest) -> QuoteAnswer {
         let now = self.clock.now();
-        let (items, explain) = self.market.quotes(now, wish);
+        let (items, explain) = self.market.quotes(now, request);
         QuoteAnswer { items, explain, peers: self.peers.len(), now }
     }
 }

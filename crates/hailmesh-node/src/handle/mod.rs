@@ -6,7 +6,7 @@ mod travel;
 
 use std::sync::Arc;
 
-use hailmesh_market::{Answer, Command, RideId, RideView, Role, Wish};
+use hailmesh_market::{Answer, Command, RideId, RideRequest, RideView, Role};
 use hailmesh_net::{Multiaddr, PeerId, PeerInfo, peer_id};
 use hailmesh_rt::time::{Duration, timeout};
 use hailmesh_store::Store;
@@ -84,8 +84,8 @@ impl NodeHandle {
     ///
     /// # Errors
     /// [`NodeError::Stopped`].
-    pub async fn quote(&self, wish: Wish) -> Result<QuoteAnswer, NodeError> {
-        self.read(|reply| Lookup::Quote(Box::new(wish), reply)).await
+    pub async fn quote(&self, request: RideRequest) -> Result<QuoteAnswer, NodeError> {
+        self.read(|reply| Lookup::Quote(Box::new(request), reply)).await
     }
 
     /// Every ride that this node has in memory, newest first: all that are not over, and

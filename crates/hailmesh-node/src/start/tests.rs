@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use hailmesh_market::{Answer, Command, CommandError, Record, RideId, RideView, Role, SlotRef, Wish};
+use hailmesh_market::{Answer, Command, CommandError, Record, RideId, RideRequest, RideView, Role, SlotRef};
 use hailmesh_rt::JoinHandle;
 use hailmesh_rt::time::{Duration, timeout};
 use hailmesh_types::{Class, Features, Private, Seats, StatementId, Text, Timestamp};
@@ -66,7 +66,7 @@ impl Running {
     }
 
     async fn request(&self) -> RideId {
-        let wish = Wish {
+        let request = RideRequest {
             from: Private(HERE.parse().unwrap()),
             to: Some(Private("40.7484,-73.9857".parse().unwrap())),
             max_fare: None,
@@ -82,7 +82,7 @@ impl Running {
             phone: Text::default(),
             note: Text::default(),
         };
-        match self.node.command(Command::RequestRide(Box::new(wish))).await.unwrap() {
+        match self.node.command(Command::RequestRide(Box::new(request))).await.unwrap() {
             Answer::Ride(ride) => ride,
             Answer::Done => panic!("a ride was asked for"),
         }

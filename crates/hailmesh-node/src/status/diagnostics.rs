@@ -7,7 +7,7 @@
 use std::fmt;
 
 use hailmesh_market::admission::Stop;
-use hailmesh_market::{Role, Snapshot};
+use hailmesh_market::{Role, SideState, Snapshot};
 use hailmesh_types::{NetworkName, Timestamp};
 
 use crate::status::Observations;
@@ -261,7 +261,7 @@ fn position(facts: &Facts<'_>) -> Option<Finding> {
 
 fn resting(facts: &Facts<'_>) -> Option<Finding> {
     let snapshot = facts.snapshot;
-    let could = snapshot.state == "free" && facts.positioned && facts.store_error.is_none();
+    let could = snapshot.side_state() == SideState::Free && facts.positioned && facts.store_error.is_none();
     (could && snapshot.offer.is_none() && snapshot.halted.is_none()).then(|| {
         Finding::new(
             "offer",
@@ -274,8 +274,8 @@ fn resting(facts: &Facts<'_>) -> Option<Finding> {
 
 fn away(snapshot: &Snapshot) -> Option<Finding> {
     snapshot.away.then(|| {
-        let (whose, why) = match (snapshot.role, snapshot.state) {
-            (Some(Role::Driver), "free" | "held") => ("of other drivers", "many cars are free"),
+        let (whose, why) = match snapshot.side_state() {
+            SideState::Free | SideState::Held => ("of other drivers", "many cars are free"),
             _ => ("of others", "a ride is under way"),
         };
         Finding::new(

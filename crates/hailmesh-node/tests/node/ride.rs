@@ -5,7 +5,7 @@ use std::time::Duration;
 use hailmesh_node::config::Settings;
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
-use hailmesh_node::market::{Answer, Command, Completion, RideId, RideView, Role, Wish};
+use hailmesh_node::market::{Answer, Command, Completion, RideId, RideRequest, RideView, Role};
 use hailmesh_node::wire::{Receipt, RideState};
 use hailmesh_node::{EventItem, Node, NodeConfig, NodeError, NodeEvent, NodeHandle, StartError};
 use hailmesh_types::{Class, Features, GeoPoint, Private, Seats, Text};
@@ -61,8 +61,8 @@ fn point(text: &str) -> Private<GeoPoint> {
     Private(text.parse().unwrap())
 }
 
-fn wish() -> Box<Wish> {
-    Box::new(Wish {
+fn ride_request() -> Box<RideRequest> {
+    Box::new(RideRequest {
         from: point(NEAR),
         to: Some(point(THERE)),
         max_fare: None,
@@ -81,7 +81,7 @@ fn wish() -> Box<Wish> {
 }
 
 async fn request(rider: &NodeHandle) -> RideId {
-    match rider.command(Command::RequestRide(wish())).await.unwrap() {
+    match rider.command(Command::RequestRide(ride_request())).await.unwrap() {
         Answer::Ride(ride) => ride,
         Answer::Done => panic!("a ride was asked for"),
     }
@@ -325,7 +325,7 @@ async fn the_book_is_searched_and_quoted() {
         let mut look = tokio::time::interval(Duration::from_millis(20));
         loop {
             look.tick().await;
-            if let Some(quote) = rider.quote(*wish()).await.unwrap().items.first() {
+            if let Some(quote) = rider.quote(*ride_request()).await.unwrap().items.first() {
                 return quote.clone();
             }
         }

@@ -2,7 +2,7 @@
 
 use hailmesh_types::{PublicKey, Role, StatementId};
 
-use super::Outside;
+use super::Header;
 use crate::{
     Accept, Ack, AnyVerified, Body, Confirm, Cosign, Counter, DecodeError, DriverOffer, EvidenceKind, Kind,
     Outcome, Release, Request, RiderOffer, ShiftCert, Signatures, Signed, Verified, Void, board_hash,
@@ -18,7 +18,7 @@ fn refuse<T>(what: impl Into<String>) -> Result<T, DecodeError> {
 pub(super) fn check_shape(
     kind: EvidenceKind,
     accused: &PublicKey,
-    statements: &[Outside<'_>],
+    statements: &[Header<'_>],
 ) -> Result<(), DecodeError> {
     let expected = match kind {
         EvidenceKind::E4d => 1,

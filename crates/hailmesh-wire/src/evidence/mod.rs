@@ -98,8 +98,8 @@ pub fn check(
         })
         .collect::<Result<Vec<_>, DecodeError>>()?;
     // Cheap checks come before signature checks, which take 40 µs a statement.
-    let outsides: Vec<Outside<'_>> = statements.iter().map(Outside::of).collect();
-    kinds::check_shape(evidence.kind, &evidence.accused, &outsides)?;
+    let headers: Vec<Header<'_>> = statements.iter().map(Header::of).collect();
+    kinds::check_shape(evidence.kind, &evidence.accused, &headers)?;
     let statements = statements
         .into_iter()
         .map(|statement| statement.verify_with(signatures))
@@ -126,8 +126,8 @@ pub fn contradicts(
     statements: &[AnyVerified],
     signatures: &dyn Signatures,
 ) -> bool {
-    let outsides: Vec<Outside<'_>> = statements.iter().map(Outside::of_verified).collect();
-    kinds::check_shape(kind, accused, &outsides).is_ok()
+    let headers: Vec<Header<'_>> = statements.iter().map(Header::of_verified).collect();
+    kinds::check_shape(kind, accused, &headers).is_ok()
         && kinds::check(kind, accused, statements, signatures).is_ok()
 }
 
@@ -160,13 +160,13 @@ pub fn build(
 }
 
 /// The parts of a statement that the rules need before they decode it.
-struct Outside<'s> {
+struct Header<'s> {
     kind: Kind,
     signer: &'s PublicKey,
     id: StatementId,
 }
 
-impl<'s> Outside<'s> {
+impl<'s> Header<'s> {
     fn of(statement: &'s AnyStatement) -> Self {
         Self { kind: statement.kind(), signer: statement.signer(), id: statement.id() }
     }

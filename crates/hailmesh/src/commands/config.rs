@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use hailmesh_api::KeptOffer;
+use hailmesh_api::SavedOffer;
 use hailmesh_node::config::{DriverSettings, Loaded, example_toml};
 use hailmesh_node::home::{Existing, Home, OFFER_FILE, write_private};
 use serde_json::json;
@@ -66,9 +66,9 @@ pub(super) fn run(global: &Global, homes: &Homes, args: &ConfigArgs, out: Output
 /// last one counts.
 fn in_force(loaded: &Loaded, dir: &Path) -> Result<Vec<(&'static str, String, String)>, Failure> {
     let file = dir.join(OFFER_FILE);
-    let (_, kept) = offer_in_force(loaded, dir)?;
+    let (_, saved) = offer_in_force(loaded, dir)?;
     let mut entries = loaded.entries();
-    for (key, value) in kept.changed() {
+    for (key, value) in saved.changed() {
         if let Some(entry) = entries.iter_mut().find(|(known, ..)| known == key) {
             (entry.1, entry.2) = (value.to_string(), format!("the last offer, {}", file.display()));
         }
@@ -77,8 +77,8 @@ fn in_force(loaded: &Loaded, dir: &Path) -> Result<Vec<(&'static str, String, St
 }
 
 /// The settings of a driver with its last offer applied.
-fn offer_in_force(loaded: &Loaded, dir: &Path) -> Result<(DriverSettings, KeptOffer), Failure> {
+fn offer_in_force(loaded: &Loaded, dir: &Path) -> Result<(DriverSettings, SavedOffer), Failure> {
     let mut driver = loaded.settings.driver.clone();
-    let kept = KeptOffer::open(dir.join(OFFER_FILE), &mut driver, |key| loaded.is_said(key));
-    Ok((driver, kept.map_err(|error| Failure::new(Exit::BadConfig, error))?))
+    let saved = SavedOffer::open(dir.join(OFFER_FILE), &mut driver, |key| loaded.is_said(key));
+    Ok((driver, saved.map_err(|error| Failure::new(Exit::BadConfig, error))?))
 }

@@ -7,7 +7,9 @@ use std::time::{Duration, Instant};
 
 use figment::value::Dict;
 use hailmesh_api::types::RideJson;
-use hailmesh_api::{ApiConfig, KeptOffer, Outside, ServeError, Server, Token, numbered_event, profile_json};
+use hailmesh_api::{
+    ApiConfig, PublicAddress, SavedOffer, ServeError, Server, Token, numbered_event, profile_json,
+};
 use hailmesh_market::{Command, RideView, Role};
 use hailmesh_node::config::{Loaded, Settings};
 use hailmesh_node::home::{Existing, Home, SMALL_FILE_LIMIT, check_private, read_within, write_private};
@@ -124,14 +126,14 @@ impl Run<'_> {
         let api_addr = self.api_addr()?;
         let home = Home::open(dir).map_err(|error| self.refused(&StartError::from(error)))?;
         let identity = self.identity(&home)?;
-        let kept = match self.role {
+        let saved = match self.role {
             RoleArg::Driver => {
                 let is_said = |key: &str| self.loaded.is_said(key);
-                let kept = KeptOffer::open(home.offer(), &mut self.settings.driver, is_said);
-                let kept = kept.map_err(|error| Failure::new(Exit::BadConfig, error))?;
+                let saved = SavedOffer::open(home.offer(), &mut self.settings.driver, is_said);
+                let saved = saved.map_err(|error| Failure::new(Exit::BadConfig, error))?;
                 self.warn(&self.settings.driver.tariff.warnings());
-                self.keeps_offer = !kept.changed().is_empty();
-                Some(kept)
+                self.keeps_offer = !saved.changed().is_empty();
+                Some(saved)
             }
             RoleArg::Rider | RoleArg::Relay => None,
         };
@@ -148,7 +150,7 @@ impl Run<'_> {
         };
         let (node, mut task) = Node::start(config).await.map_err(|error| self.refused(&error))?;
         let events = node.events(Some(0));
-        let server = match self.serve(&node, &home, api_addr, kept).await {
+        let server = match self.serve(&node, &home, api_addr, saved).await {
             Ok(server) => server,
             Err(failure) => {
                 // The user has asked for the API, so the node must not run without it.
@@ -240,7 +242,7 @@ impl Run<'_> {
     }
 
     /// Where phones open the app.
-    fn outside(&self) -> Result<Option<Outside>, Failure> {
+    fn public_address(&self) -> Result<Option<PublicAddress>, Failure> {
         let app = &self.settings.app;
         let certificate = match (&app.cert, &app.key) {
             (Some(chain), Some(key)) => Some((chain.into(), key.into())),
@@ -248,7 +250,7 @@ impl Run<'_> {
             _ => return Err(Failure::new(Exit::BadConfig, "app.cert and app.key belong together: set both")),
         };
         match &app.url {
-            Some(url) => Ok(Some(Outside { url: url.clone(), certificate })),
+            Some(url) => Ok(Some(PublicAddress { url: url.clone(), certificate })),
             None if certificate.is_some() => {
                 Err(Failure::new(Exit::BadConfig, "app.cert needs app.url, the address of the certificate"))
             }
@@ -261,7 +263,7 @@ impl Run<'_> {
         node: &NodeHandle,
         home: &Home,
         addr: Option<SocketAddr>,
-        kept: Option<KeptOffer>,
+        saved: Option<SavedOffer>,
     ) -> Result<Option<Server>, Failure> {
         let Some(addr) = addr else { return Ok(None) };
         // The token comes before the server: a program that finds api.json needs it.
@@ -278,14 +280,14 @@ impl Run<'_> {
                 }
                 RoleArg::Rider | RoleArg::Relay => None,
             },
-            kept,
+            kept: saved,
             rider: self.settings.rider.clone(),
             home: Some(home.clone()),
             maps: match &self.settings.app.map {
                 Some(map) => vec![map.into()],
                 None => vec![home.map(), self.homes.map()],
             },
-            outside: self.outside()?,
+            outside: self.public_address()?,
             token,
         };
         let server = hailmesh_api::serve(node.clone(), config).await.map_err(Failure::failed)?;

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use hailmesh_api::types::Money;
-use hailmesh_market::{Answer, Command, Completion, Doubt, Event, RideId, RideView, Wish};
+use hailmesh_market::{Answer, BillObjection, Command, Completion, Event, RideId, RideRequest, RideView};
 use hailmesh_node::{EventItem, NodeEvent, NodeHandle};
 use hailmesh_types::{AgreementId, Class, Features, Private, Seats, Text};
 use hailmesh_wire::{Receipt, RideState};
@@ -203,7 +203,7 @@ impl Stage {
     async fn ride(&self, rider: usize, node: &NodeHandle, rng: &mut ChaCha8Rng) -> Result<(), String> {
         let from = self.city.streets.place(rng);
         self.watch.wait(rider, Some(from));
-        let request = Wish {
+        let request = RideRequest {
             from: Private(from),
             to: Some(Private(self.city.streets.place(rng))),
             max_fare: None,
@@ -262,7 +262,7 @@ impl Stage {
         // In compressed time every longer ride ends too early for the node, so it asks its user.
         let billed = |view: &RideView| view.state == RideState::Completed || view.doubt.is_some();
         let bill = reach(node, ride, billed).await?;
-        if let (Some(Doubt::Early { .. }), Some(total)) = (bill.doubt, bill.total) {
+        if let (Some(BillObjection::Early { .. }), Some(total)) = (bill.doubt, bill.total) {
             node.command(Command::AcceptFare(ride, total)).await.map_err(said)?;
         }
         let done = reach(node, ride, |view| view.state == RideState::Completed).await?;

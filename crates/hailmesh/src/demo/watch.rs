@@ -171,7 +171,7 @@ async fn town(State(watch): State<Arc<Watch>>) -> Json<Option<Value>> {
 
 async fn tile(State(watch): State<Arc<Watch>>, Path((level, x, y)): Path<(u8, u32, u32)>) -> Response {
     let Some(region) = watch.streets.region() else { return StatusCode::NOT_FOUND.into_response() };
-    match region.square(level, x, y).await {
+    match region.tile(level, x, y).await {
         Ok(Some(tile)) => ([(header::CONTENT_TYPE, "application/json")], unpacked(&tile)).into_response(),
         Ok(None) => StatusCode::NO_CONTENT.into_response(),
         Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),

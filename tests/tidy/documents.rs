@@ -62,6 +62,29 @@ fn every_clause_that_is_cited_exists() {
 }
 
 #[test]
+fn the_architecture_names_the_files_of_the_rules_as_they_are() {
+    let page = text_file("docs/architecture.md");
+    let section = page.lines().skip_while(|(_, line)| *line != "## Where does a rule live?").skip(1);
+    let rows =
+        section.take_while(|(_, line)| !line.starts_with("## ")).filter(|(_, line)| line.starts_with('|'));
+    let (mut violations, mut count) = (Violations::default(), 0);
+    for (number, row) in rows {
+        let is_path = |code: &&str| code.contains(".rs") || code.ends_with('/');
+        for path in row.split('`').skip(1).step_by(2).filter(is_path) {
+            count += 1;
+            if !["crates/hailmesh-market/src", "crates", ""]
+                .iter()
+                .any(|base| root().join(base).join(path).exists())
+            {
+                violations.add(&page.path, number, format!("{path} does not exist"));
+            }
+        }
+    }
+    assert!(count > 10, "the table names {count} paths");
+    violations.assert_none();
+}
+
+#[test]
 fn both_databases_have_the_same_migrations() {
     let names = |folder: &str| -> BTreeSet<String> {
         let entries = fs::read_dir(root().join(folder)).unwrap_or_else(|error| panic!("{folder}: {error}"));

@@ -8,10 +8,37 @@ use hailmesh_region::Region;
 use tokio_util::sync::CancellationToken;
 
 use crate::app::{App, Setup};
+use crate::auth::Token;
 use crate::router::router;
 
-/// The resources of a node, without the files of the web app. Event streams and background tasks end with
-/// `closing`.
-pub fn embedded(node: NodeHandle, setup: Setup, map: Option<Region>, closing: CancellationToken) -> Router {
-    router(App::start(node, setup, Arc::new(map), closing), Router::new())
+/// The resources of a node, without the files of the web app.
+pub struct Embedded {
+    app: App,
+    router: Router,
+}
+
+impl Embedded {
+    /// Event streams and background tasks end with `closing`.
+    #[must_use]
+    pub fn start(node: NodeHandle, setup: Setup, map: Option<Region>, closing: CancellationToken) -> Self {
+        let app = App::start(node, setup, Arc::new(map), closing);
+        Self { router: router(app.clone(), Router::new()), app }
+    }
+
+    /// The service that answers requests.
+    pub fn router(&self) -> Router {
+        self.router.clone()
+    }
+
+    /// Accepts only this administrator's token and those derived from it from now on. Returns whether the token
+    /// is new.
+    pub fn replace_token(&self, token: Token) -> bool {
+        self.app.replace_token(token)
+    }
+}
+
+impl std::fmt::Debug for Embedded {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Embedded").finish_non_exhaustive()
+    }
 }

@@ -2,7 +2,7 @@
 //!
 //! One server belongs to one [`NodeHandle`](hailmesh_node::NodeHandle) and calls only its
 //! methods, so a test can do without HTTP everything that a program can do with it. [`serve`] listens on a
-//! socket; [`embedded()`] gives the same resources without one, on any platform.
+//! socket; [`Embedded`] gives the same resources without one, on any platform.
 //!
 //! # Who may call
 //!
@@ -53,7 +53,7 @@ pub use native::*;
 
 pub use app::Setup;
 pub use auth::{Scope, Token, TokenError, Tokens};
-pub use embedded::embedded;
+pub use embedded::Embedded;
 pub use http::problem::{Code, Problem};
 pub use json::event::numbered_event;
 pub use json::next::NAMED_ON_THE_WAY;

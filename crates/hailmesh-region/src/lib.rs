@@ -1,4 +1,4 @@
-//! The map of a town, made from an extract of OpenStreetMap: one SQLite file that a node reads.
+//! The map of a town, made from an extract of OpenStreetMap.
 //!
 //! [`import`] makes it. [`Region`] says what is drawn in a tile of the map, where a place is, and which
 //! roads there are. Nobody else learns what its user looks at. A [`Pack`] is the same town as one download.

@@ -109,14 +109,6 @@ impl Token {
         &self.0
     }
 
-    /// The default port of a server with this token: always the same, and below the range
-    /// that systems use for outgoing connections.
-    #[must_use]
-    pub(crate) fn port(&self) -> u16 {
-        let [high, low, ..] = digest(&format!("port {}", self.0));
-        20_000 + u16::from_be_bytes([high, low]) % 12_000
-    }
-
     /// The token of a lesser scope, derived from this administrator's token. It is always
     /// the same, and does not reveal the administrator's token.
     #[must_use]

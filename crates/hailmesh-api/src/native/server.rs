@@ -25,7 +25,7 @@ use super::map_files::MapFiles;
 use super::tls::Certificate;
 use super::{folder, web_files};
 use crate::app::{App, Setup};
-use crate::auth::{Scope, Token};
+use crate::auth::{Scope, Token, digest};
 use crate::http::problem::Problem;
 use crate::router::router;
 
@@ -106,7 +106,7 @@ async fn serve_here(node: NodeHandle, config: ApiConfig) -> Result<Server, Serve
     }
     let bind = |source| ServeError::Bind { addr: config.addr, source };
     let listener = match config.addr.port() {
-        0 => match TcpListener::bind(SocketAddr::new(config.addr.ip(), config.token.port())).await {
+        0 => match TcpListener::bind(SocketAddr::new(config.addr.ip(), default_port(&config.token))).await {
             Ok(listener) => Ok(listener),
             Err(_) => TcpListener::bind(config.addr).await,
         },
@@ -216,4 +216,11 @@ async fn next(endpoint: &Endpoint) -> Option<(TcpStream, OwnedSemaphorePermit)> 
             }
         }
     }
+}
+
+/// The default port of a server with this token: always the same, and below the range that systems use for
+/// outgoing connections.
+fn default_port(token: &Token) -> u16 {
+    let [high, low, ..] = digest(&format!("port {}", token.expose()));
+    20_000 + u16::from_be_bytes([high, low]) % 12_000
 }

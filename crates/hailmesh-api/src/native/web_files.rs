@@ -1,10 +1,13 @@
 //! The files of the web app.
 
+use std::collections::BTreeMap;
+
 use axum::extract::Path;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Json, Router};
+use hailmesh_types::Currency;
 use rust_embed::RustEmbed;
 
 use crate::app::App;
@@ -30,7 +33,7 @@ pub(super) fn routes() -> Router<App> {
 #[must_use]
 pub fn file(path: &str) -> Response {
     if path == "currency-digits.json" {
-        return Json(crate::resources::money::other_digits()).into_response();
+        return Json(other_digits()).into_response();
     }
     let Some(found) = Files::get(path) else {
         return Problem::new(Code::NotFound, "the app has no such file").into_response();
@@ -50,4 +53,10 @@ pub fn file(path: &str) -> Response {
         (header::CACHE_CONTROL, HeaderValue::from_static("no-cache")),
     ];
     (HeaderMap::from_iter(headers), found.data.into_owned()).into_response()
+}
+
+/// The digits of each currency that has not two, for the app.
+fn other_digits() -> BTreeMap<&'static str, u32> {
+    let codes = |(digits, codes): (u32, &'static str)| codes.split(' ').map(move |code| (code, digits));
+    Currency::OTHER_DIGITS.into_iter().flat_map(codes).collect()
 }

@@ -17,7 +17,7 @@ use crate::app::{App, STREAMS_MAX};
 use crate::auth::OwnSession;
 use crate::http::extract::Params;
 use crate::http::problem::{Code, Problem};
-use crate::json::to_json::numbered_event;
+use crate::json::event::numbered_event;
 use crate::types::LaggedJson;
 
 /// The longest silence of a stream.

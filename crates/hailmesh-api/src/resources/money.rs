@@ -1,7 +1,5 @@
 //! Money as the node reads and shows it, so that no client needs rules of its own.
 
-use std::collections::BTreeMap;
-
 use axum::Json;
 use hailmesh_types::{Currency, Money, MoneyError};
 
@@ -33,10 +31,4 @@ pub(crate) async fn read(Params(query): Params<MoneyQuery>) -> Result<Json<ReadM
         digits: currency.digits(),
         text: money.to_string(),
     }))
-}
-
-/// The digits of each currency that has not two, for the app.
-pub(crate) fn other_digits() -> BTreeMap<&'static str, u32> {
-    let codes = |(digits, codes): (u32, &'static str)| codes.split(' ').map(move |code| (code, digits));
-    Currency::OTHER_DIGITS.into_iter().flat_map(codes).collect()
 }

@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex};
 
-use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::http::Request;
-use hailmesh_api::{Setup, Storage, Token, embedded};
+use hailmesh_api::{Embedded, Setup, Storage, Token};
 use hailmesh_node::config::Settings;
 use hailmesh_node::market::Role;
 use hailmesh_node::{Node, NodeConfig};
@@ -35,14 +34,14 @@ impl Storage for InMemory {
     }
 }
 
-async fn me(api: &Router, token: &Token, method: &str, body: Body) -> (u16, Value) {
+async fn me(api: &Embedded, token: &Token, method: &str, body: Body) -> (u16, Value) {
     let request = Request::builder()
         .method(method)
         .uri("/v1/me")
         .header("host", HOST)
         .header("authorization", format!("Bearer {}", token.expose()))
         .header("content-type", "application/json");
-    let response = api.clone().oneshot(request.body(body).unwrap()).await.unwrap();
+    let response = api.router().oneshot(request.body(body).unwrap()).await.unwrap();
     let status = response.status().as_u16();
     (status, serde_json::from_slice(&to_bytes(response.into_body(), usize::MAX).await.unwrap()).unwrap())
 }
@@ -59,12 +58,14 @@ async fn an_api_in_the_process_checks_tokens_and_saves_to_the_given_storage() {
     let start = || {
         let mut setup = Setup::new(token.clone(), HOST);
         setup.storage = Some(storage.clone());
-        embedded(node.clone(), setup, None, CancellationToken::new())
+        Embedded::start(node.clone(), setup, None, CancellationToken::new())
     };
 
     let first = start();
     assert_eq!(me(&first, &Token::random().unwrap(), "GET", Body::empty()).await.0, 401);
     assert_eq!(me(&first, &token, "PUT", json!({ "name": "Ana" }).to_string().into()).await.0, 200);
     assert_eq!(me(&start(), &token, "GET", Body::empty()).await.1["name"], "Ana");
+    assert!(first.replace_token(Token::random().unwrap()));
+    assert_eq!(me(&first, &token, "GET", Body::empty()).await.0, 401);
     node.shutdown().await;
 }

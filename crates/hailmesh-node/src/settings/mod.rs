@@ -279,7 +279,7 @@ impl Default for TariffSettings {
 
 impl TariffSettings {
     /// The default prices in a currency.
-    fn usual(currency: Currency) -> Self {
+    pub(crate) fn usual(currency: Currency) -> Self {
         let tariff = Tariff::default();
         let price = |cents: u32| tariff::usual(cents, currency).number();
         Self {

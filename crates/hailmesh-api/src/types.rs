@@ -3,6 +3,7 @@
 //! Server and clients use the same structs. The server refuses unknown fields in requests.
 //! Answers may gain fields, and clients ignore those they do not know.
 
+mod accessors;
 mod actions;
 mod app;
 mod history;

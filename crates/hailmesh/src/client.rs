@@ -8,7 +8,7 @@ use hailmesh_api::types::{CheckJson, DiagnosticsJson, EventJson, LaggedJson, Nod
 use hailmesh_api::{Code, Problem, Token};
 use hailmesh_market::RideId;
 use hailmesh_node::home::{Home, SMALL_FILE_LIMIT, read_within};
-use hailmesh_types::plain_text;
+use hailmesh_types::{Role, plain_text};
 use reqwest::header;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -86,7 +86,7 @@ pub async fn running(homes: &Homes) -> Result<Vec<(Client, NodeJson)>, Failure> 
 pub async fn find(homes: &Homes, pick: Pick, out: Output) -> Result<Client, Failure> {
     let mut running = running(homes).await?;
     if matches!(pick, Pick::Driver) {
-        running.sort_by_key(|(_, node)| node.role != "driver");
+        running.sort_by_key(|(_, node)| node.role() != Some(Role::Driver));
     }
     if running.len() > 1 {
         let list: Vec<String> = running

@@ -1,8 +1,9 @@
-//! `hailmesh earnings`: what a driver's rides have brought.
+//! `hailmesh earnings`: a driver's earnings by day.
 
 use std::collections::BTreeMap;
 
 use hailmesh_api::types::{HoursJson, Money, RidesJson};
+use hailmesh_types::Role;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
@@ -18,7 +19,7 @@ pub(super) async fn run(homes: &Homes, days: u16, out: Output) -> Result<Exit, F
     let node = client::find(homes, Pick::Driver, out).await?;
     let today = jiff::Zoned::now().date();
     let first = today.checked_sub(jiff::Span::new().days(i64::from(days) - 1)).map_err(Failure::usage)?;
-    // By day and currency: rides, and in minor units what both sides have signed and what is open.
+    // By day and currency: rides, and in minor units what both sides have signed and what is unsigned or disputed.
     let mut sums: BTreeMap<(Date, String), (u32, u64, u64)> = BTreeMap::new();
     let mut before = None;
     'pages: loop {
@@ -30,12 +31,13 @@ pub(super) async fn run(homes: &Homes, days: u16, out: Output) -> Result<Exit, F
             if day < first {
                 break 'pages;
             }
-            let is_open = ride.claimed.is_some() || ride.disputed;
-            let money = ride.claimed.or(ride.cost).filter(|money| ride.role == "driver" && money.amount > 0);
+            let is_driver = ride.role() == Some(Role::Driver);
+            let is_unsettled = ride.claimed.is_some() || ride.disputed;
+            let money = ride.claimed.or(ride.cost).filter(|money| is_driver && money.amount > 0);
             let Some(money) = money else { continue };
             let sum = sums.entry((day, money.currency)).or_default();
             sum.0 += 1;
-            *(if is_open { &mut sum.2 } else { &mut sum.1 }) += money.amount;
+            *(if is_unsettled { &mut sum.2 } else { &mut sum.1 }) += money.amount;
         }
         before = page.next;
         if before.is_none() {

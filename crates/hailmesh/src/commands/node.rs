@@ -17,7 +17,7 @@ use hailmesh_types::{Place, Private, plain_text};
 use hailmesh_wire::RideState;
 use prometheus_client::registry::Registry;
 
-use super::ride::{called, is_open, next_step, state};
+use super::ride::{called, next_step, state};
 use super::{app, events, offer, passphrase, settings};
 use crate::cli::{DriverArgs, Global, RiderArgs, RoleArg};
 use crate::client::ApiFile;
@@ -332,7 +332,7 @@ impl Run<'_> {
         }
         // After a restart during a ride the user sees its state.
         let open: Vec<RideJson> = node.rides().await.unwrap_or_default().iter().map(shown).collect();
-        let open = open.iter().filter(|ride| is_open(&ride.summary));
+        let open = open.iter().filter(|ride| ride.summary.is_open());
         let steps: Vec<(&RideJson, String)> =
             open.filter_map(|ride| Some((ride, next_step(ride)?))).collect();
         for (ride, next) in &steps {
@@ -382,7 +382,7 @@ async fn warn_of_rides(node: &NodeHandle, out: Output) {
     let mut rides = node.rides().await.unwrap_or_default();
     rides.retain(|ride| agreed.contains(&ride.state));
     for ride in rides {
-        let other = if ride.role == Role::Driver { "rider" } else { "driver" };
+        let other = ride.role.other();
         let name = ride.name.unwrap_or_default();
         out.remark(format!(
             "ride {name} stays agreed, and the {other} counts on you: start this node again soon"
@@ -506,8 +506,7 @@ async fn next(node: &NodeHandle, event: &hailmesh_api::types::EventJson) -> Opti
 
 /// Events that another line already tells.
 fn is_noise(event: &hailmesh_api::types::EventJson) -> bool {
-    let is = |key: &str, value: &str| event.fields.get(key).is_some_and(|found| found == value);
-    event.kind == "ride" && is("role", "driver") && is("state", "requested")
+    event.kind == "ride" && event.role() == Some(Role::Driver) && event.state() == Some(RideState::Requested)
 }
 
 /// A ride for the terminal. It leaves out codes when stderr is not a terminal, because it

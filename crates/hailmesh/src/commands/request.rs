@@ -6,14 +6,15 @@ use std::time::{Duration, Instant};
 use base64::Engine as _;
 use hailmesh_api::types::{
     CheckJson, DoneJson, ExplainJson, NoMatchJson, QuoteRequestJson, QuotesJson, RideJson, RideRequestJson,
-    StateJson,
+    RideSummary, StateJson,
 };
-use hailmesh_types::{Money, MoneyError, Place};
+use hailmesh_types::{Money, MoneyError, Place, Role};
+use hailmesh_wire::RideState;
 use serde_json::{Value, json};
 
 use super::here::position;
 use super::locate::locate;
-use super::ride::{ask, called, confirm, eta, next_step, vehicle};
+use super::ride::{ask, called, confirm, eta, is_firm, next_step, vehicle};
 use crate::cli::place;
 use crate::cli::trip::{RequestArgs, TripArgs};
 use crate::client::{self, Client, Pick};
@@ -80,7 +81,7 @@ pub(super) async fn run(homes: &Homes, args: &RequestArgs, out: Output) -> Resul
         () = patient => return Ok(Exit::NoMatch),
         () = stop.next() => {
             let now = call_off(&node, &ride).await?;
-            if is_firm(&now) {
+            if is_firm(&now.summary) {
                 out.remark("the ride was firm before the search could stop, and it goes on:");
                 firm(&node, &now, out).await?;
                 out.remark("if you do not want it: `hailmesh ride cancel`");
@@ -91,8 +92,8 @@ pub(super) async fn run(homes: &Homes, args: &RequestArgs, out: Output) -> Resul
             return Ok(Exit::Interrupted);
         }
     };
-    let settled = if is_open(&settled) { call_off(&node, &ride).await? } else { settled };
-    if is_firm(&settled) {
+    let settled = if is_searching(&settled.summary) { call_off(&node, &ride).await? } else { settled };
+    if is_firm(&settled.summary) {
         firm(&node, &settled, out).await?;
         if driver.is_some() && driver != settled.summary.counterparty {
             out.remark("the driver of your choice did not take the ride: this is the next one");
@@ -234,19 +235,16 @@ fn agreed(fare: &str) -> Result<Option<Money>, Failure> {
     is_yes.then(|| Money::read(fare, None).map_err(Failure::failed)).transpose()
 }
 
-fn is_open(ride: &RideJson) -> bool {
-    matches!(ride.summary.state.as_str(), "requested" | "held" | "committed")
-}
-
-fn is_firm(ride: &RideJson) -> bool {
-    matches!(ride.summary.state.as_str(), "firm" | "en_route" | "arrived" | "in_progress" | "completed")
+/// Whether the search for a driver still runs.
+fn is_searching(ride: &RideSummary) -> bool {
+    matches!(ride.state(), Some(RideState::Requested | RideState::Held | RideState::Committed))
 }
 
 /// Stops a search. If the ride has become firm in the meantime, it stays.
 async fn call_off(node: &Client, ride: &str) -> Result<RideJson, Failure> {
     let path = format!("/v1/rides/{ride}");
     let now: RideJson = node.get(&path).await?;
-    if is_open(&now)
+    if is_searching(&now.summary)
         && let Err(failure) = node.post::<RideJson>(&format!("{path}/cancel"), &json!({})).await
         && failure.exit != Exit::Failed
     {
@@ -262,7 +260,7 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
         return out.document(&json!({
             "ride_id": summary.ride_id,
             "name": summary.name,
-            "state": "firm",
+            "state": RideState::Firm.name(),
             "driver": summary.counterparty,
             "fare": summary.fare,
             "eta_s": ride.eta_ms.map(|ms| ms / 1_000),
@@ -291,16 +289,14 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
     Ok(())
 }
 
-/// The result of a search without a ride.
-fn verdict(ride: &RideJson) -> &str {
+/// The state in which a search ended without a ride; none if no driver matched.
+fn verdict(ride: &RideJson) -> Option<RideState> {
     let asked = ride.asked.max(ride.no_match.as_ref().map_or(0, |no_match| no_match.asked));
-    match ride.summary.state.as_str() {
-        "declined" if asked > 0 => "declined",
-        "expired" if asked > 0 => "expired",
-        "cancelled" if ride.summary.cancelled_by.as_deref() == Some("driver") => "cancelled",
-        "released" if asked > 0 => "released",
-        _ => "no_match",
-    }
+    ride.summary.state().filter(|state| match state {
+        RideState::Declined | RideState::Expired | RideState::Released => asked > 0,
+        RideState::Cancelled => ride.summary.cancelled_by() == Some(Role::Driver),
+        _ => false,
+    })
 }
 
 async fn refused(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure> {
@@ -324,15 +320,16 @@ async fn refused(node: &Client, ride: &RideJson, out: Output) -> Result<(), Fail
     if out.json {
         return out.document(&document(ride, verdict, &no_match, &obstacles));
     }
-    if ride.summary.state == "cancelled" && ride.summary.cancelled_by.as_deref() == Some("rider") {
+    if ride.summary.state() == Some(RideState::Cancelled) && ride.summary.cancelled_by() == Some(Role::Rider)
+    {
         out.remark("you have stopped the search");
         return Ok(());
     }
     let why = match verdict {
-        "declined" => "no driver agreed",
-        "expired" => "the time ran out before a driver agreed",
-        "cancelled" => "the driver cancelled",
-        "released" => "the driver did not confirm in time",
+        Some(RideState::Declined) => "no driver agreed",
+        Some(RideState::Expired) => "the time ran out before a driver agreed",
+        Some(RideState::Cancelled) => "the driver cancelled",
+        Some(RideState::Released) => "the driver did not confirm in time",
         _ => "no match",
     };
     out.remark(format!("{why}; drivers asked: {}", no_match.asked));
@@ -362,17 +359,22 @@ async fn refused(node: &Client, ride: &RideJson, out: Output) -> Result<(), Fail
         _ if no_match.answers.keys().eq(["busy"]) => {
             "each car near you has another rider now: try again in some minutes".to_owned()
         }
-        (None, "no_match") => output::advice(&no_match.explain),
+        (None, None) => output::advice(&no_match.explain),
         _ => "try again; a higher --max-fare or a longer --wait may help".to_owned(),
     };
     out.remark(format!("next: {next}"));
     Ok(())
 }
 
-fn document(ride: &RideJson, verdict: &str, no_match: &NoMatchJson, obstacles: &[CheckJson]) -> Value {
+fn document(
+    ride: &RideJson,
+    verdict: Option<RideState>,
+    no_match: &NoMatchJson,
+    obstacles: &[CheckJson],
+) -> Value {
     json!({
         "ride_id": ride.summary.ride_id,
-        "state": verdict,
+        "state": verdict.map_or("no_match", RideState::name),
         "reasons": {
             "heard": no_match.explain.heard,
             "in_range": no_match.explain.in_range,

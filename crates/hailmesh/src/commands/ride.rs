@@ -9,7 +9,8 @@ use hailmesh_api::types::{
     BoardJson, CompleteJson, CounterJson, DisputeJson, DoneJson, EnRouteJson, NextJson, RateJson, RideJson,
     RideSummary, RidesJson, VehicleJson, WantedJson,
 };
-use hailmesh_types::{Money, Place};
+use hailmesh_types::{Money, Place, Role};
+use hailmesh_wire::RideState;
 use serde::Serialize;
 use serde_json::json;
 
@@ -41,7 +42,7 @@ pub(super) async fn run(homes: &Homes, action: RideAction, out: Output) -> Resul
         RideAction::Decline(ride) => {
             let found = select_ride::find(homes, ride.ride.as_deref(), "decline").await?;
             act_on(&found, "decline", &nothing, out).await?;
-            if found.ride.role == "rider" {
+            if found.ride.role() == Some(Role::Rider) {
                 out.remark("the driver may send another bill; `hailmesh ride end` ends the ride without it");
             }
         }
@@ -111,7 +112,7 @@ async fn list(homes: &Homes, args: &ListArgs, out: Output) -> Result<(), Failure
     if args.all {
         next = None;
     } else if let Some(oldest) = &next {
-        items.retain(|ride| ride.ride_id >= *oldest || is_open(ride));
+        items.retain(|ride| ride.ride_id >= *oldest || ride.is_open());
     }
     if out.json {
         return out.document(&RidesJson { items, next });
@@ -127,10 +128,10 @@ async fn list(homes: &Homes, args: &ListArgs, out: Output) -> Result<(), Failure
     Ok(())
 }
 
-/// Whether a ride is requested or under way.
-pub(super) fn is_open(ride: &RideSummary) -> bool {
-    let open = ["requested", "held", "committed", "firm", "en_route", "arrived", "in_progress"];
-    open.contains(&ride.state.as_str())
+/// Whether a ride is firm or further on its way to completion.
+pub(super) fn is_firm(ride: &RideSummary) -> bool {
+    use RideState::{Arrived, Completed, EnRoute, Firm, InProgress};
+    matches!(ride.state(), Some(Firm | EnRoute | Arrived | InProgress | Completed))
 }
 
 /// The name of a ride, or its id before it has a name.
@@ -166,7 +167,7 @@ pub(super) fn cost(ride: &RideSummary) -> String {
         (Some(cost), None) => output::money(cost),
         (_, Some(claimed)) => format!("{} claimed", output::money(claimed)),
         (None, None) => {
-            let none = if is_open(ride) { "" } else { "nothing" };
+            let none = if ride.is_open() { "" } else { "nothing" };
             ride.fare.as_ref().map_or_else(|| none.to_owned(), output::money)
         }
     };
@@ -204,17 +205,16 @@ async fn act_on(found: &Found, action: &str, body: &impl Serialize, out: Output)
 /// The failure of an action that the node has accepted, but that the other side has not
 /// answered as it must.
 fn unanswered(action: &str, after: &RideSummary) -> Result<(), Failure> {
-    let is_firm = ["firm", "en_route", "arrived", "in_progress", "completed"].contains(&after.state.as_str());
     match action {
-        "board" if !matches!(after.state.as_str(), "in_progress" | "completed") => {
+        "board" if !matches!(after.state(), Some(RideState::InProgress | RideState::Completed)) => {
             Err(Failure::failed("the rider's node has not confirmed the code yet")
                 .hint("your node asks again by itself; `hailmesh ride show` says when it has the answer"))
         }
-        "accept" if after.state == "released" => Err(Failure::new(
+        "accept" if after.state() == Some(RideState::Released) => Err(Failure::new(
             Exit::NoMatch,
             "the rider does not need your car any more, and has perhaps taken another: you are free again",
         )),
-        "accept" if !is_firm && !is_open(after) => {
+        "accept" if !is_firm(after) && !after.is_open() => {
             Err(Failure::new(Exit::NoMatch, "the rider has not confirmed in time: you are free again"))
         }
         _ => Ok(()),
@@ -226,7 +226,7 @@ async fn accept(homes: &Homes, ride: &RideIdArg, total: Option<&str>, out: Outpu
     let found = select_ride::find(homes, ride.ride.as_deref(), "accept").await?;
     let before: RideJson = found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
     let mut action = "accept".to_owned();
-    if let Some(bill) = before.total.as_ref().filter(|_| before.summary.role == "rider") {
+    if let Some(bill) = before.total.as_ref().filter(|_| before.summary.role() == Some(Role::Rider)) {
         let Some(total) = total else {
             let sum = output::money(bill).replace(' ', "");
             let is_more = before.summary.fare.as_ref().is_none_or(|fare| bill.amount > fare.amount);
@@ -251,7 +251,7 @@ async fn accept(homes: &Homes, ride: &RideIdArg, total: Option<&str>, out: Outpu
             return Err(Failure::usage(format!("--total {total}: the bill is in {}", bill.currency)));
         }
         action = format!("accept?total={}", total.amount.minor());
-    } else if before.summary.role == "rider" {
+    } else if before.summary.role() == Some(Role::Rider) {
         let failure = Failure::failed("the driver has not proposed a final fare yet");
         return Err(match next_step(&before) {
             Some(next) => failure.hint(next),
@@ -307,10 +307,10 @@ async fn post(found: &Found, action: &str, body: &impl Serialize) -> Result<Ride
     }
     Err(match next_step(&now) {
         Some(next) => refused.hint(next),
-        None if now.summary.state == "in_progress" => {
+        None if now.summary.state() == Some(RideState::InProgress) => {
             refused.hint("the driver ends the ride; `hailmesh ride end` ends it without the driver")
         }
-        None if is_open(&now.summary) => refused.hint("`hailmesh ride show` says how it stands"),
+        None if now.summary.is_open() => refused.hint("`hailmesh ride show` says how it stands"),
         None => refused.hint("it is over; `hailmesh ride list` shows all rides"),
     })
 }
@@ -329,7 +329,7 @@ fn sum_for(flag: &str, text: &str, ride: &RideSummary) -> Result<u64, Failure> {
 async fn cancel(homes: &Homes, ride: &RideIdArg, agreed: Option<&str>, out: Output) -> Result<(), Failure> {
     let found = select_ride::find(homes, ride.ride.as_deref(), "cancel").await?;
     let before: RideJson = found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
-    if before.summary.state == "in_progress" {
+    if before.summary.state() == Some(RideState::InProgress) {
         let text = format!("ride {} is in progress: it can no longer be cancelled", called(&before.summary));
         return Err(Failure::failed(text).hint(
             "the driver can complete it with a discount; `hailmesh ride end` ends it without the other side, \
@@ -351,7 +351,7 @@ async fn cancel(homes: &Homes, ride: &RideIdArg, agreed: Option<&str>, out: Outp
             let sum = sum.replace(' ', "");
             let failure =
                 Failure::usage(format!("cancelling now costs {sum}: to accept it, add --fee {sum}"));
-            return Err(if before.summary.state == "arrived" {
+            return Err(if before.summary.state() == Some(RideState::Arrived) {
                 failure.hint(
                     "if no car is there, say so first, and cancelling is free: \
                      `hailmesh ride dispute --text \"no car is here\"`",
@@ -366,7 +366,7 @@ async fn cancel(homes: &Homes, ride: &RideIdArg, agreed: Option<&str>, out: Outp
     if out.json {
         return out.document(&after);
     }
-    if before.summary.role == "rider" && before.summary.state == "requested" {
+    if before.summary.role() == Some(Role::Rider) && before.summary.state() == Some(RideState::Requested) {
         return out.line("your node has stopped looking for a car; you owe nothing");
     }
     let cost = after.summary.cost.as_ref().map_or_else(String::new, |cost| match cost.amount {
@@ -468,7 +468,7 @@ pub(super) fn next_step(ride: &RideJson) -> Option<String> {
     let name = called(&ride.summary);
     let bill = ride.total.as_ref().map(|total| output::money(total).replace(' ', ""));
     Some(match (action.as_deref(), bill) {
-        (None, _) if ride.summary.role == "rider" && ride.boarding_code.is_none() => {
+        (None, _) if ride.summary.role() == Some(Role::Rider) && ride.boarding_code.is_none() => {
             format!("{text}; `hailmesh ride show` has it")
         }
         (None, _) => text.clone(),

@@ -7,8 +7,10 @@
 
 use hailmesh_api::types::{RideSummary, RidesJson};
 use hailmesh_market::RideId;
+use hailmesh_types::Role;
+use hailmesh_wire::RideState;
 
-use super::ride::{called, is_open, row_of};
+use super::ride::{called, row_of};
 use crate::client::{self, Client};
 use crate::exit::Failure;
 use crate::homes::Homes;
@@ -65,11 +67,11 @@ fn choose<N>(mut rides: Vec<Found<N>>, said: Option<&str>, action: &str) -> Resu
     }
     // If both sides run on one machine, some actions fit only one of them in any state.
     if let Some(side) = side(action)
-        && rides.iter().any(|found| found.ride.role == side)
+        && rides.iter().any(|found| found.ride.role() == Some(side))
     {
-        rides.retain(|found| found.ride.role == side);
+        rides.retain(|found| found.ride.role() == Some(side));
     }
-    let open = |found: &Found<N>| is_open(&found.ride);
+    let open = |found: &Found<N>| found.ride.is_open();
     let fits = |found: &Found<N>| fits(action, &found.ride);
     let mut chosen = take(&mut rides, |found| open(found) && fits(found));
     if chosen.is_empty() {
@@ -129,29 +131,30 @@ fn is_meant(ride: &RideSummary, said: &str) -> bool {
 }
 
 /// The side that an action belongs to; none if both have it.
-fn side(action: &str) -> Option<&'static str> {
+fn side(action: &str) -> Option<Role> {
     match action {
-        "counter" | "en-route" | "arrive" | "board" | "complete" => Some("driver"),
-        "share" => Some("rider"),
+        "counter" | "en-route" | "arrive" | "board" | "complete" => Some(Role::Driver),
+        "share" => Some(Role::Rider),
         _ => None,
     }
 }
 
 /// Whether an action fits a ride in this state.
 pub(super) fn fits(action: &str, ride: &RideSummary) -> bool {
-    let (driver, state) = (ride.role == "driver", ride.state.as_str());
-    let coming = matches!(state, "firm" | "en_route");
+    let driver = ride.role() == Some(Role::Driver);
+    let is = |state: RideState| ride.state() == Some(state);
+    let coming = is(RideState::Firm) || is(RideState::EnRoute);
     match action {
-        "accept" | "decline" => state == if driver { "requested" } else { "in_progress" },
-        "counter" => state == "requested",
+        "accept" | "decline" => is(if driver { RideState::Requested } else { RideState::InProgress }),
+        "counter" => is(RideState::Requested),
         "en-route" | "arrive" => coming,
-        "board" => coming || state == "arrived",
-        "complete" | "end" => state == "in_progress",
-        "cancel" => is_open(ride) && state != "in_progress",
-        "share" => is_open(ride),
-        "no-show" if driver => state == "arrived",
+        "board" => coming || is(RideState::Arrived),
+        "complete" | "end" => is(RideState::InProgress),
+        "cancel" => ride.is_open() && !is(RideState::InProgress),
+        "share" => ride.is_open(),
+        "no-show" if driver => is(RideState::Arrived),
         "no-show" => coming,
-        "rate" => state == "completed",
+        "rate" => is(RideState::Completed),
         "receipt" | "dispute" => ride.agreement.is_some(),
         _ => true,
     }
@@ -168,17 +171,20 @@ mod tests {
     use super::*;
 
     /// A ride of a node: its name, side and state. The newest come last.
-    fn rides(of: &[(&'static str, &str, &str)]) -> Vec<Found<&'static str>> {
+    fn rides(of: &[(&'static str, Role, RideState)]) -> Vec<Found<&'static str>> {
         let found = of.iter().enumerate().map(|(place, (name, role, state))| Found {
             node: *name,
             ride: RideSummary {
                 ride_id: format!("01M8223K7D{place:016}"),
                 name: Some((*name).to_owned()),
-                role: (*role).to_owned(),
-                state: (*state).to_owned(),
+                role: role.name().to_owned(),
+                state: state.name().to_owned(),
                 cancelled_by: None,
                 counterparty: None,
-                agreement: Some(format!("{name}{}", if *state == "requested" { role } else { "" })),
+                agreement: Some(format!(
+                    "{name}{}",
+                    if *state == RideState::Requested { role.name() } else { "" }
+                )),
                 fare: None,
                 cost: None,
                 claimed: None,
@@ -189,14 +195,21 @@ mod tests {
         found.collect()
     }
 
-    fn chosen(of: &[(&'static str, &str, &str)], said: Option<&str>, action: &str) -> Result<String, String> {
+    fn chosen(
+        of: &[(&'static str, Role, RideState)],
+        said: Option<&str>,
+        action: &str,
+    ) -> Result<String, String> {
         let found = choose(rides(of), said, action);
         found.map(|found| format!("{} {}", found.ride.role, found.node)).map_err(|failure| failure.message)
     }
 
     #[test]
     fn one_ride_that_it_can_be_needs_no_name() {
-        let of = [("old-oak", "driver", "completed"), ("amber-otter", "driver", "en_route")];
+        let of = [
+            ("old-oak", Role::Driver, RideState::Completed),
+            ("amber-otter", Role::Driver, RideState::EnRoute),
+        ];
         assert_eq!(chosen(&of, None, "arrive").as_deref(), Ok("driver amber-otter"));
         assert_eq!(chosen(&of, None, "rate").as_deref(), Ok("driver old-oak"), "only that one is over");
         // The node handles an action that is not possible now, and gives the reason.
@@ -209,18 +222,27 @@ mod tests {
 
     #[test]
     fn of_two_sides_on_one_machine_the_one_that_can_is_meant() {
-        let of = [("amber-otter", "rider", "arrived"), ("amber-otter", "driver", "arrived")];
+        let of = [
+            ("amber-otter", Role::Rider, RideState::Arrived),
+            ("amber-otter", Role::Driver, RideState::Arrived),
+        ];
         for action in ["board", "complete"] {
             assert_eq!(chosen(&of, None, action).as_deref(), Ok("driver amber-otter"), "{action}");
         }
         assert_eq!(chosen(&of, Some("amber"), "show").as_deref(), Ok("rider amber-otter"));
-        let of = [("amber-otter", "rider", "completed"), ("amber-otter", "driver", "completed")];
+        let of = [
+            ("amber-otter", Role::Rider, RideState::Completed),
+            ("amber-otter", Role::Driver, RideState::Completed),
+        ];
         assert_eq!(chosen(&of, None, "rate").as_deref(), Ok("rider amber-otter"));
     }
 
     #[test]
     fn where_it_is_open_which_is_meant_all_are_named() {
-        let of = [("amber-otter", "driver", "requested"), ("amber-owl", "driver", "requested")];
+        let of = [
+            ("amber-otter", Role::Driver, RideState::Requested),
+            ("amber-owl", Role::Driver, RideState::Requested),
+        ];
         for said in [None, Some("amber")] {
             let message = chosen(&of, said, "accept").unwrap_err();
             assert!(message.contains("amber-otter") && message.contains("amber-owl"), "{message}");

@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use hailmesh_api::types::{ContactJson, RideJson};
+use hailmesh_types::Role;
+use hailmesh_wire::RideState;
 
-use super::ride::{called, cost, eta, is_open, next_step, state, state_in_words, vehicle, wanted};
+use super::ride::{called, cost, eta, next_step, state, state_in_words, vehicle, wanted};
 use super::select_ride::Found;
 use crate::exit::{Exit, Failure};
 use crate::output::{self, Output};
@@ -30,13 +32,13 @@ pub(super) async fn run(found: &Found, out: Output) -> Result<(), Failure> {
     add("with", summary.counterparty.clone());
     add("agreement", summary.agreement.clone());
     add("fare", summary.fare.as_ref().map(output::money));
-    add("total", ride.total.as_ref().map(output::money).filter(|_| is_open(summary)));
-    add("cost", Some(cost(summary)).filter(|_| !is_open(summary)));
+    add("total", ride.total.as_ref().map(output::money).filter(|_| summary.is_open()));
+    add("cost", Some(cost(summary)).filter(|_| !summary.is_open()));
     add("question", ride.doubt.clone());
     for dispute in &ride.disputes {
         add("disputed", Some(format!("by the {}: {}", dispute.by, output::theirs(&dispute.text))));
     }
-    add("eta", arrival(ride).filter(|_| is_open(summary)));
+    add("eta", arrival(ride).filter(|_| summary.is_open()));
     let relayed = ride.relayed.then_some("over a relay, which cannot read it");
     add("connection", silence(ride).or(relayed).map(str::to_owned));
     add("asked for", ride.wanted.as_ref().map(wanted));
@@ -45,7 +47,7 @@ pub(super) async fn run(found: &Found, out: Output) -> Result<(), Failure> {
         ride.boarding_code
             .as_ref()
             .or(ride.boarding_secret.as_ref())
-            .filter(|_| is_open(summary))
+            .filter(|_| summary.is_open())
             .map(|code| format!("{code} (tell it only to your driver)")),
     );
     add("vehicle", ride.vehicle.as_ref().map(vehicle));
@@ -103,15 +105,16 @@ fn arrival(ride: &RideJson) -> Option<String> {
         0 => eta(0),
         minutes => format!("in {minutes} min"),
     };
-    Some(if ride.summary.role == "rider" { format!("the car is there {left}") } else { left })
+    Some(if ride.summary.role() == Some(Role::Rider) { format!("the car is there {left}") } else { left })
 }
 
 /// What a user must know while the node of the other side is not connected.
 fn silence(ride: &RideJson) -> Option<&'static str> {
-    ride.silent.then_some(if ride.summary.role == "rider" && ride.summary.state == "in_progress" {
+    let is_rider = ride.summary.role() == Some(Role::Rider);
+    ride.silent.then_some(if is_rider && ride.summary.state() == Some(RideState::InProgress) {
         "the driver's node does not answer now.\n\
          When you are there, `hailmesh ride end` ends the ride without it"
-    } else if ride.summary.role == "rider" {
+    } else if is_rider {
         "the driver's node does not answer now.\n\
          The ride stays agreed: wait, or use `hailmesh ride cancel`"
     } else {
@@ -139,7 +142,7 @@ pub(super) async fn watch(found: &Found, out: Output) -> Result<Exit, Failure> {
         }
         let ride: RideJson = found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
         let mut line = format!("ride {} is {}", called(&ride.summary), state(&ride.summary));
-        let fare = ride.summary.fare.as_ref().filter(|_| ride.summary.state == "firm");
+        let fare = ride.summary.fare.as_ref().filter(|_| ride.summary.state() == Some(RideState::Firm));
         line.extend(fare.map(|fare| format!(", for {}", output::money(fare))));
         line.extend(arrival(&ride).map(|arrival| format!("; {arrival}")));
         line.extend(silence(&ride).map(|silence| format!("\n{silence}")));
@@ -152,7 +155,7 @@ pub(super) async fn watch(found: &Found, out: Output) -> Result<Exit, Failure> {
             }
             before = line;
         }
-        if !is_open(&ride.summary) {
+        if !ride.summary.is_open() {
             return Ok(Exit::Ok);
         }
     }

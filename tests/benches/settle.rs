@@ -107,7 +107,7 @@ impl Figures {
         let Sizes { request, accept, confirm, ack } = self.sizes;
         println!("\n{transport}, {store} store on both sides");
         Times::head();
-        self.settle.print("settlement, wish to firm");
+        self.settle.print("settlement, request to firm");
         self.bare.print("bare exchange of the same sizes");
         self.bare_pair.print("two of them in a row");
         if *store == "sqlite" {
@@ -355,7 +355,7 @@ impl Bare {
 
 // ---- one ride ----
 
-fn wish() -> Box<Wish> {
+fn ride_request() -> Box<Wish> {
     let point = |text: &str| Private(text.parse::<GeoPoint>().expect("a place"));
     Box::new(Wish {
         from: point(NEAR),
@@ -377,7 +377,7 @@ fn wish() -> Box<Wish> {
 }
 
 async fn request(rider: &NodeHandle) -> RideId {
-    match rider.command(Command::RequestRide(wish())).await.expect("a rider that is free may ask") {
+    match rider.command(Command::RequestRide(ride_request())).await.expect("a rider that is free may ask") {
         Answer::Ride(ride) => ride,
         Answer::Done => panic!("a ride was asked for"),
     }

@@ -1,4 +1,4 @@
-//! Cities with misfortune: it costs rides, and never a promise.
+//! Cities with faults, which may cost rides but never break a guarantee.
 
 use hailmesh_sim::RideOutcome;
 use hailmesh_sim::city::{City, Report};

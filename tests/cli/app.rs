@@ -112,8 +112,8 @@ fn a_ride_is_priced_by_road_and_a_driver_without_a_map_takes_it() {
 
 #[test]
 #[cfg_attr(lacks = "script", ignore = "needs the program script, for a terminal")]
-fn a_doubtful_place_is_asked_about_at_a_terminal() {
-    let place = Place::new("doubt");
+fn an_ambiguous_place_is_asked_about_at_a_terminal() {
+    let place = Place::new("ambiguous");
     let _rider = place.node(&["rider", "--home", &text(&place.home("rider")), "--at", AT]);
     let home = text(&place.home("rider"));
     place.run(&["--home", &home, "map", "import", &text(&town(&place.path("")))]);

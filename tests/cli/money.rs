@@ -58,7 +58,7 @@ async fn every_currency_is_read_and_shown_alike_by_flag_file_and_api() {
 #[test]
 fn a_whole_number_is_never_silently_a_hundredth() {
     let place = Place::new("whole");
-    for (tariff, advice) in [
+    for (tariff, hint) in [
         ("base=8000,km=2500,min=300,minimum=10000,currency=IDR", "8000.00 if you mean 8000.00 IDR, or 80.00"),
         ("base=500,km=150,min=20,minimum=800,currency=NGN", "500.00 if you mean 500.00 NGN"),
         ("base=54,km=36,min=3,minimum=175,currency=TRY", "54.00 if you mean 54.00 TRY"),
@@ -66,7 +66,7 @@ fn a_whole_number_is_never_silently_a_hundredth() {
         ("base=3", "3.00 if you mean 3.00 USD"),
     ] {
         let refused = place.refused(2, &["driver", "--tariff", tariff]);
-        assert!(refused.contains(advice), "{refused}");
+        assert!(refused.contains(hint), "{refused}");
     }
     let rupiah = "base=8000.00,km=2.500,min=30000,minimum=Rp 10.000,-,currency=idr";
     let driver = place.driver(&["--tariff", rupiah]);

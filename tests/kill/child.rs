@@ -1,8 +1,8 @@
 //! The process that is killed: a node as it ships, its person, and a watch over its fail
 //! points. It is this very test program, started again.
 //!
-//! What it has to say goes out as lines that begin with [`MARK`]; what the others have to
-//! tell its person comes in as lines.
+//! It reports on stdout in lines that begin with [`MARK`], and reads messages for its simulated user
+//! from stdin.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -82,7 +82,7 @@ async fn child() {
         let (settings, registry) = (settings.clone(), Registry::default());
         let config = NodeConfig { role: Some(role), settings, home: Some(home), identity, registry };
         let started = Node::start_with_fail_points(config, watch.points(), |network| {
-            // Gossip as everywhere, with less time between two looks at who is there.
+            // The default network, with shorter heartbeat and redial intervals.
             network.gossip.heartbeat = Duration::from_millis(200);
             network.gossip.heartbeat_delay = Duration::from_millis(50);
             network.discovery.redial_min = Duration::from_millis(200);

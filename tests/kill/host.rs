@@ -21,7 +21,7 @@ use crate::child;
 use crate::fault::copy_journal;
 use crate::plan::{Name, Plan};
 
-/// Something that a process has said; none when it says nothing any more.
+/// A report line of a process; none when its stdout has closed.
 pub(crate) type News = (Name, Option<String>);
 
 /// A ride as a node shows it.
@@ -33,7 +33,7 @@ pub(crate) struct Shown {
     pub(crate) firm: bool,
 }
 
-/// How a node says that it stands. All of it is durable.
+/// The state that a node reports. All of it is durable.
 #[derive(Debug, Clone, Default, Deserialize)]
 pub(crate) struct Look {
     pub(crate) rides: Vec<Shown>,
@@ -159,7 +159,7 @@ impl Host {
         self.home.with_extension("log")
     }
 
-    /// What it complained about.
+    /// Its stderr.
     pub(crate) fn complaints(&self) -> String {
         std::fs::read_to_string(self.log()).unwrap_or_default()
     }

@@ -32,7 +32,7 @@ const SLOWEST_SHOWN: usize = 8;
 static RUNNING: Mutex<usize> = Mutex::new(0);
 static ENDED: Condvar = Condvar::new();
 
-/// Waits for a free place, then runs a case.
+/// Waits until the number of running cases allows another, then runs it.
 pub(crate) fn run_in_turn(plan: &Plan, postgres: Option<&str>, is_told: bool) -> Ran {
     let mut running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
     while *running >= AT_A_TIME {

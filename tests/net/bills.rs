@@ -52,19 +52,22 @@ async fn an_hour_that_never_was(arrives: bool) {
     driver.forge(Some(an_hour_more));
     let seen = rider.node.last_event_id();
     driver.command(Command::Complete(theirs, Completion::default())).await;
-    let doubt = rider
+    let objection = rider
         .event("a question", seen, |event| match event {
-            NodeEvent::Market(Event::FareDisputed { doubt, .. }) => Some(*doubt),
+            NodeEvent::Market(Event::FareDisputed { doubt: objection, .. }) => Some(*objection),
             _ => None,
         })
         .await;
     if arrives {
         assert!(
-            matches!(doubt, Doubt::Waiting { counted, .. } if counted < Duration::from_secs(60)),
-            "{doubt:?}"
+            matches!(objection, Doubt::Waiting { counted, .. } if counted < Duration::from_secs(60)),
+            "{objection:?}"
         );
     } else {
-        assert!(matches!(doubt, Doubt::NotArrived(charged) if charged.amount.minor() == HOUR), "{doubt:?}");
+        assert!(
+            matches!(objection, Doubt::NotArrived(charged) if charged.amount.minor() == HOUR),
+            "{objection:?}"
+        );
     }
     let asked = rider.node.ride(ride).await.unwrap().unwrap();
     assert_eq!(asked.state, RideState::InProgress);

@@ -16,7 +16,7 @@ use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use tokio::time::{Instant, timeout};
 
-use crate::city::{DEADLINE, NEAR, NETWORK, Person, Spec, eventually, point, wish};
+use crate::city::{DEADLINE, NEAR, NETWORK, Person, Spec, eventually, point, ride_request};
 use crate::puppet::net_config;
 
 /// Offers with the shortest life that the protocol allows.
@@ -39,7 +39,7 @@ async fn the_offer_of_a_driver_that_is_gone_expires() {
     rider.sees_drivers(0).await;
     let after = killed.elapsed();
     assert!(after < Duration::from_secs(12), "an offer of 10 s was kept for {after:?}");
-    let mut brief = wish();
+    let mut brief = ride_request();
     brief.patience = hailmesh_types::Duration::from_secs(1);
     let ride = rider.request_as(brief).await;
     let why = rider.until(ride, &[RideState::Expired]).await.no_match.expect("the rider is told why");
@@ -85,7 +85,7 @@ async fn a_driver_that_moves_away_is_seen_where_it_is_and_then_no_more() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_free_driver_that_does_not_listen_is_heard_and_settles() {
     let crowded = |settings: &mut Settings| {
-        // As often as P20 allows an author.
+        // At the rate limit of an author (P20).
         settings.timers.offer_refresh_ms = 10_000;
         settings.policy.idle_crowd = 1;
     };

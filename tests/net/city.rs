@@ -197,11 +197,11 @@ impl Person {
 
     /// Requests a ride.
     pub(crate) async fn request(&self) -> RideId {
-        self.request_as(wish()).await
+        self.request_as(ride_request()).await
     }
 
-    pub(crate) async fn request_as(&self, wish: Wish) -> RideId {
-        match self.command(Command::RequestRide(Box::new(wish))).await {
+    pub(crate) async fn request_as(&self, request: Wish) -> RideId {
+        match self.command(Command::RequestRide(Box::new(request))).await {
             Answer::Ride(ride) => ride,
             Answer::Done => panic!("a ride was asked for"),
         }
@@ -330,7 +330,7 @@ impl Person {
 }
 
 /// A request from `NEAR` to `THERE` with a long search.
-pub(crate) fn wish() -> Wish {
+pub(crate) fn ride_request() -> Wish {
     Wish {
         from: point(NEAR),
         to: Some(point(THERE)),

@@ -3,7 +3,7 @@
 
 use hailmesh_node::wire::RideState;
 
-use crate::city::{Person, Spec, eventually, wish};
+use crate::city::{Person, Spec, eventually, ride_request};
 
 async fn hinted(person: &Person, word: &str) -> String {
     let what = format!("a hint about {word}");
@@ -23,7 +23,7 @@ async fn another_network_is_named_to_both() {
     let (here, there) = tokio::join!(hinted(&driver, "elsewhere"), hinted(&stranger, "(test)"));
     assert!(here.contains("this node is in test") && here.contains("--network"), "{here}");
     assert!(there.contains("this node is in elsewhere"), "{there}");
-    let mut brief = wish();
+    let mut brief = ride_request();
     brief.patience = hailmesh_types::Duration::from_secs(1);
     let ride = stranger.request_as(brief).await;
     let why = stranger.until(ride, &[RideState::Expired]).await.no_match.unwrap();
@@ -36,7 +36,7 @@ async fn another_network_is_named_to_both() {
 async fn two_minutes(ahead_ms: i64) {
     let driver = Spec::driver().ahead(ahead_ms).start().await;
     let rider = Spec::rider().knows(&driver).await.start().await;
-    let mut brief = wish();
+    let mut brief = ride_request();
     brief.patience = hailmesh_types::Duration::from_secs(8);
     let ride = rider.request_as(brief).await;
     let (here, there) = tokio::join!(hinted(&driver, "clock"), hinted(&rider, "clock"));

@@ -7,7 +7,7 @@ use hailmesh_types::{Amount, Resolution};
 use std::time::Duration;
 use tokio::time::Instant;
 
-use crate::city::{Person, Ride, Spec, eventually, point, wish};
+use crate::city::{Person, Ride, Spec, eventually, point, ride_request};
 
 async fn pair() -> (Person, Person) {
     let driver = Spec::driver().start().await;
@@ -62,7 +62,7 @@ async fn asked() -> (Person, Person, RideId, RideId) {
     let driver = Spec::driver().with(|settings| settings.driver.accept = "ask".to_owned());
     let driver = driver.start().await;
     let rider = Spec::rider().knows(&driver).await.start().await;
-    let mut short = wish();
+    let mut short = ride_request();
     short.patience = hailmesh_types::Duration::from_secs(5);
     let at_rider = rider.request_as(short).await;
     let at_driver = driver

@@ -74,7 +74,7 @@ impl Puppet {
         assert!(self.pulls.send(Pull::Mute(BTreeSet::new())).is_ok(), "the puppet runs");
     }
 
-    /// From now on this has a hand in every frame that it sends by itself.
+    /// From now on the forger may replace every request frame that the puppet sends.
     pub(crate) fn forge(&self, forger: Option<Forger>) {
         assert!(self.pulls.send(Pull::Forge(forger)).is_ok(), "the puppet runs");
     }

@@ -16,7 +16,7 @@ use libp2p::request_response::{self, Message};
 use libp2p::swarm::{Swarm, SwarmEvent};
 use rand::RngExt as _;
 
-use crate::city::{HERE, NEAR, NETWORK, Person, Ride, Spec, eventually, point, wish};
+use crate::city::{HERE, NEAR, NETWORK, Person, Ride, Spec, eventually, point, ride_request};
 use crate::raw::{self, Protocols, ProtocolsEvent};
 
 const OLD: &str = "hailmesh/0.0.0";
@@ -34,7 +34,7 @@ async fn an_old_car_is_neither_quoted_nor_asked() {
         assert!(finding.blocks && finding.what.contains("hailmesh 0.0.0"), "{finding}");
         let heard = async || (rider.status().await.snapshot.accepted > 0).then_some(());
         old.during(eventually("the offer", heard)).await;
-        assert!(rider.node.quote(wish()).await.unwrap().items.is_empty());
+        assert!(rider.node.quote(ride_request()).await.unwrap().items.is_empty());
         assert!(rider.search().await.items.is_empty());
 
         let driver = old.during(Spec::driver().knows(&rider).await.start()).await;
@@ -56,7 +56,7 @@ async fn a_request_for_an_old_car_is_withheld_and_counts_against_no_one() {
     let mut old = Release::start(OLD).await;
     old.offer_to(&relay).await;
     old.during(rider.sees_drivers(1)).await;
-    let ride = rider.request_as(Wish { patience: Duration::from_secs(60), ..wish() }).await;
+    let ride = rider.request_as(Wish { patience: Duration::from_secs(60), ..ride_request() }).await;
     old.during(finding(&rider)).await;
     let is_withheld = async || rider.node.ride(ride).await.unwrap().filter(|view| view.asked == 0);
     old.during(eventually("the end of the REQUEST", is_withheld)).await;
@@ -87,8 +87,8 @@ async fn an_old_rider_binds_no_driver_and_is_not_blamed() {
     // Its RIDER_OFFER has another form than that of P4.3.
     let (network, key) = (NetworkId::of(&network()), old.key.verifying_key().to_bytes());
     let head = [&[0x86, 1, 2, 0x48], &network.as_bytes()[..], &[0x58, 32], &key].concat();
-    let wish = [head, vec![0x41, 0x80, 0x58, 64], vec![0; 64]].concat();
-    old.publish(&Topic::riders(&self::network(), cell(HERE, Resolution::TOPIC)), wish).await;
+    let rider_offer = [head, vec![0x41, 0x80, 0x58, 64], vec![0; 64]].concat();
+    old.publish(&Topic::riders(&self::network(), cell(HERE, Resolution::TOPIC)), rider_offer).await;
     let judged = async || driver.status().await.snapshot.stopped.get("body").copied();
     old.during(eventually("the verdict", judged)).await;
     let peers = driver.node.peers().await;
@@ -120,7 +120,7 @@ fn new_key() -> SigningKey {
 
 /// A REQUEST that the driver of this offer accepts.
 fn request(offer: &Signed<DriverOffer>) -> Frame {
-    let wish = wish();
+    let wanted = ride_request();
     let body = Request {
         to: *offer.signer(),
         issued: Clock::start().now(),
@@ -133,9 +133,9 @@ fn request(offer: &Signed<DriverOffer>) -> Frame {
         drop_cell: None,
         dist: 2_000,
         ride_time: Duration::from_secs(300),
-        party: wish.party,
-        class: wish.class,
-        features: wish.features,
+        party: wanted.party,
+        class: wanted.class,
+        features: wanted.features,
         max_fare: Amount::from_minor(100_000).unwrap(),
         ttl: Duration::from_secs(30),
         counter_id: None,

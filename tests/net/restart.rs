@@ -6,7 +6,7 @@ use hailmesh_node::market::{Answer, Command, Completion, Event, RideView, Role};
 use hailmesh_node::wire::{Kind, RideState};
 use hailmesh_types::Amount;
 
-use crate::city::{HERE, Person, Ride, Spec, eventually, point, wish};
+use crate::city::{HERE, Person, Ride, Spec, eventually, point, ride_request};
 use crate::puppet::Puppet;
 
 /// When the victim is killed.
@@ -147,7 +147,7 @@ async fn a_driver_that_is_held() {
     let driver = spec.start().await;
     let spec = Spec::rider().knows(&relay).await.with(patient);
     let mut rider = Puppet::start(Role::Rider, &spec, [Kind::Confirm]).await;
-    let Answer::Ride(at_rider) = rider.command(Command::RequestRide(Box::new(wish()))).await else {
+    let Answer::Ride(at_rider) = rider.command(Command::RequestRide(Box::new(ride_request()))).await else {
         panic!("a ride was asked for")
     };
     let held = driver.any("is held", |view| view.state == RideState::Held).await;

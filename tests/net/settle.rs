@@ -82,7 +82,7 @@ async fn a_rider_who_is_first_is_found_by_a_driver_who_comes_later() {
     let rider = Spec::rider().knows(&relay).await.start().await;
     let ride = rider.request().await;
     rider
-        .event("the wish is made known", 0, |event| match event {
+        .event("the rider offer is published", 0, |event| match event {
             hailmesh_node::NodeEvent::Market(hailmesh_node::market::Event::OfferPublished { .. }) => Some(()),
             _ => None,
         })

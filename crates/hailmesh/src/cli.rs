@@ -31,7 +31,7 @@ USE A RUNNING NODE
   ride         request, show, watch, list, cancel, receipt, arrive, board, complete …
   quote        what a ride would cost: hailmesh quote --from home --to work
   offer        show or change the driver's offer: price, seats, who decides
-  earnings     what the driver's rides have brought, by day
+  earnings     show the driver's earnings by day
   offers       list the offers near a place, or the reasons why there are none
   status       identity, reachability, peers, offers heard, current ride, last error
   peers        list or add peers
@@ -168,7 +168,7 @@ pub enum Command {
     Quote(trip::TripArgs),
     /// Show the driver's offer, or change it with flags; changes outlast a restart.
     Offer(offer::OfferArgs),
-    /// Show what the driver's rides have brought, by day.
+    /// Show the driver's earnings by day.
     Earnings {
         /// How many days back, today included.
         #[arg(long, env = "HAILMESH_DAYS", default_value_t = 7, value_parser = clap::value_parser!(u16).range(1..=3_660))]

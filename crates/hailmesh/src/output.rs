@@ -270,9 +270,16 @@ pub fn explain(explain: &ExplainJson) -> Vec<String> {
 /// hours, the longest time allowed.
 const REACHABLE_M: u64 = 30_000;
 
-/// The next step for a user whose search found no offer.
+/// An alias of [`no_match_hint`].
+#[deprecated(note = "use `no_match_hint`")]
 #[must_use]
 pub fn advice(explain: &ExplainJson) -> String {
+    no_match_hint(explain)
+}
+
+/// The next step for a user whose search found no offer.
+#[must_use]
+pub fn no_match_hint(explain: &ExplainJson) -> String {
     let fixed = if explain.peers == 0 {
         "no peer is connected: run `hailmesh invite` on a node of the network and pass the line here with --bootstrap; \
          `hailmesh doctor` finds other problems"
@@ -331,18 +338,18 @@ mod tests {
     }
 
     #[test]
-    fn advice_follows_the_first_thing_that_is_missing() {
+    fn the_hint_follows_the_first_thing_that_is_missing() {
         let mut found = ExplainJson::default();
-        assert!(advice(&found).contains("invite"));
+        assert!(no_match_hint(&found).contains("invite"));
         found.peers = 1;
-        assert!(advice(&found).contains("no offers near"));
+        assert!(no_match_hint(&found).contains("no offers near"));
         found.heard = 1;
-        assert!(advice(&found).contains("too far"));
+        assert!(no_match_hint(&found).contains("too far"));
         found.nearest_m = Some(12_000);
-        assert!(advice(&found).contains("--pickup-within"));
+        assert!(no_match_hint(&found).contains("--pickup-within"));
         found.nearest_m = Some(42_000);
-        assert!(advice(&found).contains("42.0 km"));
+        assert!(no_match_hint(&found).contains("42.0 km"));
         found.in_range = 1;
-        assert!(advice(&found).contains("none fits"));
+        assert!(no_match_hint(&found).contains("none fits"));
     }
 }

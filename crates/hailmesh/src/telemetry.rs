@@ -110,8 +110,8 @@ impl Write for Redacted {
         // The subscriber hands over whole lines.
         let text = String::from_utf8_lossy(bytes);
         let text = if self.json { inert::json(&text) } else { text.as_ref().into() };
-        // A terminal that is closed takes nothing. Told so, the subscriber would complain on
-        // stderr, and panic over that.
+        // Writing to a closed terminal fails. The subscriber would report that error on stderr, and
+        // panic when this fails, too.
         let _ = io::stderr().lock().write_all(redact(&text).as_bytes());
         Ok(bytes.len())
     }

@@ -74,7 +74,7 @@ impl Strike {
             89..97 => Aim::Both,
             _ => Aim::Relay,
         };
-        // Mostly a quick restart; often one after holds and doubts have expired (15 s), if
+        // Mostly a quick restart; often one after holds and ACK timeouts have expired (15 s), if
         // there may be one; sometimes one after the other side has given up (60 s).
         let is_settling = matches!(aim, Aim::Asking(_) | Aim::Accepting(_));
         let down = match rng.random_range(0..100) {

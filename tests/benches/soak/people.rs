@@ -252,18 +252,18 @@ impl<'a> Person<'a> {
     async fn ask(&mut self, client: &Client) {
         if self.asking.is_none() {
             let ((lat, lon), (to_lat, to_lon)) = (place(&mut self.rng), place(&mut self.rng));
-            let wish = json!({
+            let request = json!({
                 "from": { "lat": lat, "lon": lon },
                 "to": { "lat": to_lat, "lon": to_lon },
                 "patience_ms": SEARCH_MS,
             });
             self.asked += 1;
-            self.asking = Some((format!("{}-{}", self.node.name, self.asked), wish));
+            self.asking = Some((format!("{}-{}", self.node.name, self.asked), request));
         }
-        let Some((key, wish)) = self.asking.clone() else { return };
+        let Some((key, request)) = self.asking.clone() else { return };
         // Sent before the answer, because a kill may wait for this moment.
         let _unheard = self.stage.moments.send(Moment::Asked(self.node.index));
-        match client.post_once::<Value>("/v1/rides", &wish, &key, Duration::ZERO).await {
+        match client.post_once::<Value>("/v1/rides", &request, &key, Duration::ZERO).await {
             Ok(view) => {
                 self.asking = None;
                 if let Some(id) = view["ride_id"].as_str() {

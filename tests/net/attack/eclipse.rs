@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use super::checker::TownChecker;
 use super::host::{RunningAttacker, Victims};
 use super::town::{listen, quick, setup};
-use crate::city::{Person, Ride, Spec, eventually, point, wish};
+use crate::city::{Person, Ride, Spec, eventually, point, ride_request};
 
 /// Those around the victim.
 const RING: u32 = 4;
@@ -19,7 +19,7 @@ const RING: u32 = 4;
 /// How long offers of the driver live.
 const TTL_MS: u64 = 10_000;
 
-/// Offers as short as they may be, so that what the ring says again is stale before long.
+/// The shortest offer lifetime, so that what the attackers replay is soon stale.
 fn brief(settings: &mut hailmesh_node::config::Settings) {
     quick(settings);
     settings.timers.offer_ttl_ms = TTL_MS;
@@ -38,7 +38,7 @@ pub(super) async fn a_surrounded_node_is_bound_to_no_attacker_and_served_once_it
     let mut around = Victims::new();
     listen(&mut around, &driver, None).await;
     let (tell, victims) = watch::channel(around.clone());
-    // Where the victim is, and keen on what it asks for.
+    // At the position of the victim, and subscribed to its topics.
     let mut ring = Vec::new();
     let mut peers = BTreeSet::new();
     for number in 0..RING {
@@ -70,9 +70,9 @@ pub(super) async fn a_surrounded_node_is_bound_to_no_attacker_and_served_once_it
     victim.sees_drivers(RING as usize).await;
     assert_eq!(others(&victim, &peers).await, 0, "all of its peers are attackers");
 
-    let mut hasty = wish();
-    hasty.patience = Duration::from_secs(5);
-    let alone = victim.request_as(hasty).await;
+    let mut short = ride_request();
+    short.patience = Duration::from_secs(5);
+    let alone = victim.request_as(short).await;
     // Meanwhile honest people do not notice.
     let second = Ride::agreed(&driver, &rider, rider.request().await).await;
     second.finish(&driver, &rider).await;

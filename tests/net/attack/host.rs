@@ -19,18 +19,18 @@ use tokio::time::{Instant, sleep_until};
 use super::checker::TownChecker;
 use crate::raw::{self, Protocols, ProtocolsEvent};
 
-/// How often it looks whether all its victims are connected.
+/// How often it dials the victims that are not connected.
 const REDIAL: Duration = Duration::from_millis(500);
-/// Where nothing is gossiped in its name it does not wait longer than this for its turn,
-/// until the attack has been met.
+/// The longest pause between two turns of an attacker that publishes nothing, until a node has stopped
+/// the attack.
 const IMPATIENT: Duration = Duration::from_secs(3);
 /// How long somebody who gets no answer is kept waiting: longer than nodes wait (P5.1).
 const KEPT_WAITING: Duration = Duration::from_secs(12);
 
-/// How often it asks again when its stream is refused: a node takes so many at a time.
+/// Retries of a request whose stream is refused: a node limits concurrent streams.
 const TRIES: u32 = 8;
 
-/// Whom attackers stand next to.
+/// The honest nodes that attackers connect to.
 pub(crate) type Victims = BTreeMap<PeerId, Victim>;
 
 /// One of them.
@@ -112,7 +112,7 @@ impl RunningAttacker {
     }
 }
 
-/// A question under way.
+/// A pending outbound request.
 struct Ask {
     ask: u64,
     to: PeerId,
@@ -120,7 +120,7 @@ struct Ask {
     tries: u32,
 }
 
-/// Somebody who asked and is kept waiting.
+/// An inbound request whose response is delayed.
 struct Waiting {
     until: Instant,
     channel: ResponseChannel<Vec<u8>>,
@@ -268,7 +268,7 @@ impl Host {
         let heard: Heard = message.data.clone().into();
         let Ok(statement) = heard.statement() else { return false };
         let sound = statement.clone().verify_with(&Ed25519).is_ok();
-        // Attackers leave each other alone: whom they are after are honest nodes.
+        // Attackers target only honest nodes.
         if !self.checker.is_hostile(statement.signer()) {
             if matches!(statement, AnyStatement::DriverOffer(_)) && self.next.is_none() {
                 self.next = Some(Instant::now());

@@ -29,7 +29,7 @@ use self::town::Town;
 const TOWNS: usize = 6;
 /// Steps of admission that everybody meets with.
 const COMMON: [&str; 2] = [Stop::None.name(), Stop::Banned.name()];
-/// Who uses up what strangers may say in a cell: what is not read there contradicts nothing.
+/// Attacks that exhaust the rate limit of a cell for unknown keys: a dropped offer yields no evidence.
 const FLOODS: [Behaviour; 2] = [Behaviour::Sybils, Behaviour::SignatureFlood];
 
 /// Whether two attacks must not come to one town, because it could not be told what was
@@ -97,7 +97,7 @@ async fn forty_silent_cars_hide_no_honest_one() {
     fakes::silent_cars_hide_no_honest_one().await;
 }
 
-/// Side by side, because most of each is waiting for nodes to lose patience.
+/// In parallel, because each mostly waits for timeouts.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn attacks_on_connections_harm_no_honest_node() {
     tokio::join!(

@@ -8,7 +8,7 @@ use hailmesh_node::{EventItem, NodeEvent};
 use hailmesh_types::{GeoPoint, Private};
 
 use super::checker::TownChecker;
-use crate::city::{DEADLINE, HERE, NEAR, Person, Ride, point, wish};
+use crate::city::{DEADLINE, HERE, NEAR, Person, Ride, point, ride_request};
 
 /// How long a rider waits for a car that does not come, unless it has served its purpose.
 const COMES_NOT: Duration = Duration::from_secs(12);
@@ -51,8 +51,8 @@ impl People<'_> {
         }
     }
 
-    async fn one_ride(&self, rider: &Person, trap: Option<u32>, wish: Wish) {
-        let ride = match rider.node.command(Command::RequestRide(Box::new(wish))).await {
+    async fn one_ride(&self, rider: &Person, trap: Option<u32>, request: Wish) {
+        let ride = match rider.node.command(Command::RequestRide(Box::new(request))).await {
             Ok(Answer::Ride(ride)) => ride,
             other => return self.checker.wrong(format!("a rider cannot ask: {other:?}")),
         };
@@ -121,5 +121,5 @@ impl People<'_> {
 fn patient(from: GeoPoint) -> Wish {
     let to = GeoPoint::from_e7(from.lat_e7() + 90_000, from.lon_e7()).expect("a place");
     let patience = hailmesh_types::Duration::from_secs(20);
-    Wish { from: Private(from), to: Some(Private(to)), patience, ..wish() }
+    Wish { from: Private(from), to: Some(Private(to)), patience, ..ride_request() }
 }

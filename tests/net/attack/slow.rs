@@ -26,10 +26,10 @@ use crate::raw::{self, Raw};
 /// that are opened.
 const TAKEN: usize = 32;
 const STREAMS: usize = 3 * TAKEN;
-/// Bytes that the slow reader takes at a time, and how often: of the 60 that a ping takes
-/// with its envelopes not all in the 10 s that a node waits for the answer.
-const SIP: usize = 1;
-const SIP_EVERY: Duration = Duration::from_millis(250);
+/// Bytes that the slow reader takes at a time, and how often: too slow for the 60 bytes of a ping to
+/// arrive within the 10 s that a node waits for the answer.
+const SLOW_READ_BYTES: usize = 1;
+const SLOW_READ_PERIOD: Duration = Duration::from_millis(250);
 
 /// Writes half a frame and waits, or a whole one whose answer it never reads.
 #[derive(Clone)]
@@ -97,12 +97,11 @@ async fn stall(addr: Multiaddr, peer: PeerId) -> Slow {
     swarm
 }
 
-/// Within this time a node must be rid of it: two pings, 15 s apart, that find no answer in
+/// Within this time a node must disconnect it: two pings, 15 s apart, that find no answer in
 /// 10 s each, and what a crowded machine takes.
-const LET_GO: Duration = Duration::from_secs(90);
+const DISCONNECTED_WITHIN: Duration = Duration::from_secs(90);
 
-/// Stands between a peer and a node; once told to, it lets through what the node says by
-/// sips only.
+/// A TCP proxy between a peer and a node; once told to, it throttles the node's bytes.
 async fn slow_line(node: Multiaddr, mut slowly: watch::Receiver<bool>) -> Multiaddr {
     let port = node.iter().find_map(|part| match part {
         Protocol::Tcp(port) => Some(port),
@@ -121,10 +120,10 @@ async fn slow_line(node: Multiaddr, mut slowly: watch::Receiver<bool>) -> Multia
             let _ = to_node.shutdown().await;
         };
         let down = async {
-            let (mut bytes, mut every) = (vec![0; 4_096], interval(SIP_EVERY));
+            let (mut bytes, mut every) = (vec![0; 4_096], interval(SLOW_READ_PERIOD));
             loop {
                 let slow = *slowly.borrow();
-                let most = if slow { SIP } else { bytes.len() };
+                let most = if slow { SLOW_READ_BYTES } else { bytes.len() };
                 if slow {
                     every.tick().await;
                 }
@@ -212,7 +211,7 @@ pub(super) async fn a_peer_that_reads_a_few_bytes_a_second_is_closed_and_delays_
             events.next().await.expect("the node runs");
         }
     };
-    timeout(LET_GO, gone).await.expect("it is let go");
+    timeout(DISCONNECTED_WITHIN, gone).await.expect("it is let go");
     ride(&driver, &rider).await;
     assert!(driver.status().await.store_healthy);
     task.abort();

@@ -22,7 +22,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
 use super::checker::TownChecker;
 use super::host::{RunningAttacker, Victim, Victims};
 use super::people::{DURING, People};
-use crate::city::{DEADLINE, HERE, NETWORK, Person, Spec, eventually, wish};
+use crate::city::{DEADLINE, HERE, NETWORK, Person, Spec, eventually, ride_request};
 
 /// Drivers, riders with somewhere to go, and a rider whom nobody serves.
 const DRIVERS: usize = 3;
@@ -85,7 +85,7 @@ pub(crate) struct Town {
     pub(crate) checker: TownChecker,
     drivers: Vec<Person>,
     riders: Vec<Person>,
-    /// A rider who wants what nobody has, and says so.
+    /// A rider whom no car can serve, so that it keeps publishing a rider offer.
     waiter: Person,
     newcomers: Vec<Person>,
     followers: Vec<JoinHandle<()>>,
@@ -182,7 +182,7 @@ impl Town {
     async fn judge(self, ended: BTreeMap<u32, Attacker>) -> Outcome {
         let checker = self.checker.clone();
         let within = Duration::from_millis(EXPOSED_WITHIN_MS);
-        // Whatever is not is said at the close.
+        // The final check reports what is still missing.
         checker.until(within, |checker| checker.unexposed() == 0).await;
         for (host, person) in self.people() {
             bounds(&checker, host, &person.status().await);
@@ -246,11 +246,11 @@ pub(crate) fn setup(mut seed: [u8; 32], number: u32) -> Setup {
     Setup { network, signatures: Arc::new(Ed25519), seed, place: beside(number), addrs: Vec::new() }
 }
 
-/// A wish that no car can fulfil.
+/// Requests a ride that no car can serve.
 async fn ask_in_vain(checker: &TownChecker, rider: &Person) {
     let patience = hailmesh_types::Duration::from_secs(600);
-    let wish = Wish { features: Features::RAMP, patience, ..wish() };
-    if let Err(error) = rider.node.command(Command::RequestRide(Box::new(wish))).await {
+    let request = Wish { features: Features::RAMP, patience, ..ride_request() };
+    if let Err(error) = rider.node.command(Command::RequestRide(Box::new(request))).await {
         checker.wrong(format!("a rider cannot ask: {error}"));
     }
 }

@@ -204,8 +204,8 @@ pub struct Conditions {
     /// decide, within 2 to 8 s.
     #[arg(long, value_name = "SHARE", env = "HAILMESH_SIM_ACCEPTANCE", default_value = "1", value_parser = share)]
     pub acceptance: f64,
-    /// Share of its node's advice that a free driver follows, 0 to 1: to drive toward riders who wait too
-    /// far away.
+    /// Share of repositioning suggestions that a free driver follows, 0 to 1: to drive toward riders who
+    /// wait too far away.
     #[arg(long, value_name = "SHARE", env = "HAILMESH_SIM_FOLLOW", default_value = "0.5", value_parser = share)]
     pub follow: f64,
     /// Riders keep their first car, also when a nearer one becomes free.

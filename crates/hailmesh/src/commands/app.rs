@@ -27,7 +27,7 @@ pub(super) async fn run(
     let node = match Client::open(&homes.of(role)).await {
         Ok((node, _)) => node,
         Err(failure) if failure.exit != Exit::Unreachable || args.print || args.phone => return Err(failure),
-        // There is none yet: this process becomes it.
+        // No node runs yet, so this process runs one.
         Err(_) if args.drive => return node::driver(global, homes, &DriverArgs::default(), true, out).await,
         Err(_) => return node::rider(global, homes, &RiderArgs::default(), true, out).await,
     };

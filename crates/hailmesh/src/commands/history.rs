@@ -70,7 +70,7 @@ pub(super) async fn erase(homes: &Homes, args: &EraseArgs, out: Output) -> Resul
         };
         if erased.forget_contacts_after == "never" {
             out.remark(format!(
-                "the node in {} erases nothing by itself; for that, set store.forget_contacts_after = \"30d\"",
+                "the node in {} erases nothing automatically; for that, set store.forget_contacts_after = \"30d\"",
                 node.home().display()
             ));
         }

@@ -1,4 +1,4 @@
-//! Finds the place that a user names on the command line.
+//! Resolves a place name on the command line, by the saved places or the node's geocoder.
 
 use std::io::{self, IsTerminal as _};
 
@@ -11,7 +11,7 @@ use crate::client::Client;
 use crate::exit::Failure;
 use crate::output::Output;
 
-/// The place that a user means. A doubtful one is not guessed: the ride would go to a wrong place.
+/// The place that a user means. An ambiguous name is not guessed: the ride would go to a wrong place.
 pub(super) async fn locate(
     node: &Client,
     spot: &Spot,
@@ -36,7 +36,7 @@ pub(super) async fn locate(
     let one = match &found.items[..] {
         [first, ..] if first.sure => first,
         all @ [_, ..] if io::stdin().is_terminal() && !out.json => chosen(name, all, out)?,
-        all => return Err(doubt(name, all)),
+        all => return Err(unresolved(name, all)),
     };
     out.remark(line(one));
     place(one.lat, one.lon)
@@ -62,7 +62,8 @@ fn chosen<'a>(name: &str, all: &'a [PlaceJson], out: Output) -> Result<&'a Place
     one.ok_or_else(|| Failure::usage("no place is chosen").hint("a position works as well: LAT,LON"))
 }
 
-fn doubt(name: &str, all: &[PlaceJson]) -> Failure {
+/// The failure for a name that is ambiguous or unknown, with the candidates.
+fn unresolved(name: &str, all: &[PlaceJson]) -> Failure {
     let list: String = all.iter().map(|one| format!("\n  {}", line(one))).collect();
     if all.iter().any(|one| one.fits || one.kind == "estimate") {
         let one_of = if all.len() > 1 { " one of" } else { "" };

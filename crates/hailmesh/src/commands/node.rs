@@ -54,7 +54,7 @@ pub(super) async fn driver(
     let loaded = settings::load(global, homes, &home, flags)?;
     let mut settings = loaded.settings.clone();
     if opens_app && !loaded.is_said("driver.accept") {
-        // Someone sits in front of it.
+        // A user is at this machine.
         settings.driver.accept = "ask".to_owned();
     }
     let role = RoleArg::Driver;
@@ -504,7 +504,7 @@ async fn next(node: &NodeHandle, event: &hailmesh_api::types::EventJson) -> Opti
     next_step(&shown(&node.ride(ride).await.ok()??))
 }
 
-/// Events that another line already tells.
+/// Events that would repeat another line.
 fn is_noise(event: &hailmesh_api::types::EventJson) -> bool {
     event.kind == "ride" && event.role() == Some(Role::Driver) && event.state() == Some(RideState::Requested)
 }

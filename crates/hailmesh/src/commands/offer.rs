@@ -69,7 +69,7 @@ pub(super) fn in_words(offered: &ProfileJson) -> String {
         money(tariff.per_km),
         money(tariff.per_min),
         money(tariff.minimum),
-        if offered.accept.as_deref() == Some("ask") { "you are asked each time" } else { "agrees by itself" },
+        if offered.accept.as_deref() == Some("ask") { "you are asked each time" } else { "auto-accept" },
     )
 }
 

@@ -69,8 +69,8 @@ fn print(offers: &OffersJson, out: Output) -> Result<(), Failure> {
         out.remark(line);
     }
     if offers.items.is_empty() {
-        let advice = offers.hint.clone().unwrap_or_else(|| output::advice(&offers.explain));
-        out.remark(format!("next: {}", advice.replace("--pickup-within", "--radius")));
+        let hint = offers.hint.clone().unwrap_or_else(|| output::no_match_hint(&offers.explain));
+        out.remark(format!("next: {}", hint.replace("--pickup-within", "--radius")));
     }
     Ok(())
 }

@@ -24,7 +24,7 @@ pub(super) async fn run(homes: &Homes, trip: &TripArgs, out: Output) -> Result<E
         for line in output::explain(&quotes.explain) {
             out.remark(line);
         }
-        out.remark(format!("next: {}", output::advice(&quotes.explain)));
+        out.remark(format!("next: {}", output::no_match_hint(&quotes.explain)));
         return Ok(exit);
     };
     out.table(&["FARE", "PICKUP IN", "WHO AGREES", "DRIVER"], quotes.items.iter().map(row).collect())?;
@@ -41,7 +41,7 @@ pub(super) async fn run(homes: &Homes, trip: &TripArgs, out: Output) -> Result<E
             out.remark(format!("driver {}: {terms}", output::short(&quote.driver)));
         }
     }
-    // The limit keeps the ride at what the user has just read. A far dearer car needs a word of its own.
+    // The limit keeps the ride at what the user has just read. A far dearer car needs explicit consent.
     let near = |fare: &&Money| {
         fare.currency == first.fare.currency
             && fare.amount <= first.fare.amount.saturating_add(first.fare.amount / 4)

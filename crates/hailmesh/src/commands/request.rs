@@ -228,7 +228,7 @@ async fn limit(
     }
 }
 
-/// Asks the user about a fare that the node does not take by itself. After a no, it looks for a cheaper car.
+/// Asks the user about a fare above what the node auto-accepts. After a no, it looks for a cheaper car.
 fn agreed(fare: &str) -> Result<Option<Money>, Failure> {
     let is_yes =
         confirm(&format!("the cheapest car asks {fare}, more than your node expects; pay up to that?"))?;
@@ -359,7 +359,7 @@ async fn refused(node: &Client, ride: &RideJson, out: Output) -> Result<(), Fail
         _ if no_match.answers.keys().eq(["busy"]) => {
             "each car near you has another rider now: try again in some minutes".to_owned()
         }
-        (None, None) => output::advice(&no_match.explain),
+        (None, None) => output::no_match_hint(&no_match.explain),
         _ => "try again; a higher --max-fare or a longer --wait may help".to_owned(),
     };
     out.remark(format!("next: {next}"));

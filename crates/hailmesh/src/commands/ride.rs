@@ -208,7 +208,7 @@ fn unanswered(action: &str, after: &RideSummary) -> Result<(), Failure> {
     match action {
         "board" if !matches!(after.state(), Some(RideState::InProgress | RideState::Completed)) => {
             Err(Failure::failed("the rider's node has not confirmed the code yet")
-                .hint("your node asks again by itself; `hailmesh ride show` says when it has the answer"))
+                .hint("your node retries automatically; `hailmesh ride show` says when it has the answer"))
         }
         "accept" if after.state() == Some(RideState::Released) => Err(Failure::new(
             Exit::NoMatch,
@@ -231,8 +231,8 @@ async fn accept(homes: &Homes, ride: &RideIdArg, total: Option<&str>, out: Outpu
             let sum = output::money(bill).replace(' ', "");
             let is_more = before.summary.fare.as_ref().is_none_or(|fare| bill.amount > fare.amount);
             if is_more && io::stdin().is_terminal() {
-                let doubt = before.doubt.map_or_else(String::new, |doubt| format!("{doubt}; "));
-                if !confirm(&format!("{doubt}pay {}?", output::money(bill)))? {
+                let objection = before.doubt.map_or_else(String::new, |text| format!("{text}; "));
+                if !confirm(&format!("{objection}pay {}?", output::money(bill)))? {
                     return Err(Failure::failed("the bill is not accepted")
                         .hint("`hailmesh ride decline` tells the driver"));
                 }
@@ -297,7 +297,7 @@ async fn post(found: &Found, action: &str, body: &impl Serialize) -> Result<Ride
     if refused.exit != Exit::Failed || refused.hint.is_some() {
         return Err(refused);
     }
-    // What comes next has nothing to do with stars.
+    // The ride's next step is no hint for a refused rating.
     if action == "rate" {
         return Err(refused);
     }
@@ -315,7 +315,7 @@ async fn post(found: &Found, action: &str, body: &impl Serialize) -> Result<Ride
     })
 }
 
-/// What changes a fare, in minor units: money as people write it.
+/// Parses an extra or a discount into minor units of the currency of the ride.
 fn sum_for(flag: &str, text: &str, ride: &RideSummary) -> Result<u64, Failure> {
     let currency = ride.fare.as_ref().and_then(|fare| fare.currency.parse().ok());
     let sum = Money::read(text, currency).map_err(|error| Failure::usage(format!("{flag}: {error}")))?;

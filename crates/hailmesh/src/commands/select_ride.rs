@@ -25,13 +25,13 @@ pub(super) struct Found<N = Client> {
     pub(super) ride: RideSummary,
 }
 
-/// Finds the ride that `said` names for this action, the last part of its path in the API.
+/// Finds the ride that `given` names for this action, the last part of its path in the API.
 ///
 /// # Errors
 /// When no ride matches, or several do: then with a list of them.
-pub(super) async fn find(homes: &Homes, said: Option<&str>, action: &str) -> Result<Found, Failure> {
+pub(super) async fn find(homes: &Homes, given: Option<&str>, action: &str) -> Result<Found, Failure> {
     let nodes = client::running(homes).await?;
-    if let Some(id) = said.and_then(|said| said.parse::<RideId>().ok()) {
+    if let Some(id) = given.and_then(|given| given.parse::<RideId>().ok()) {
         for (node, _) in nodes {
             if let Some(ride) = node.ride(id).await? {
                 return Ok(Found { node, ride: ride.summary });
@@ -50,19 +50,19 @@ pub(super) async fn find(homes: &Homes, said: Option<&str>, action: &str) -> Res
             before = page.next;
             // Without a name the command is for one of the latest rides, which are on the
             // first page.
-            if said.is_none() || before.is_none() {
+            if given.is_none() || before.is_none() {
                 break;
             }
         }
     }
-    choose(rides, said, action)
+    choose(rides, given, action)
 }
 
-fn choose<N>(mut rides: Vec<Found<N>>, said: Option<&str>, action: &str) -> Result<Found<N>, Failure> {
-    if let Some(said) = said {
-        rides.retain(|found| is_meant(&found.ride, said));
+fn choose<N>(mut rides: Vec<Found<N>>, given: Option<&str>, action: &str) -> Result<Found<N>, Failure> {
+    if let Some(given) = given {
+        rides.retain(|found| is_meant(&found.ride, given));
         if rides.is_empty() {
-            return Err(unknown(said));
+            return Err(unknown(given));
         }
     }
     // If both sides run on one machine, some actions fit only one of them in any state.
@@ -76,7 +76,7 @@ fn choose<N>(mut rides: Vec<Found<N>>, said: Option<&str>, action: &str) -> Resu
     let mut chosen = take(&mut rides, |found| open(found) && fits(found));
     if chosen.is_empty() {
         chosen = one_side(take(&mut rides, fits));
-        if said.is_none() {
+        if given.is_none() {
             // Of the ended rides the last one counts: to rate it, or for its receipt.
             chosen.sort_by_key(|found| std::cmp::Reverse(found.ride.created_ms));
             chosen.truncate(1);
@@ -88,7 +88,7 @@ fn choose<N>(mut rides: Vec<Found<N>>, said: Option<&str>, action: &str) -> Resu
     }
     if chosen.is_empty() {
         let needs_open = !matches!(action, "show" | "watch" | "rate" | "receipt" | "dispute");
-        if said.is_none() && needs_open {
+        if given.is_none() && needs_open {
             return Err(
                 Failure::failed("no ride is under way").hint("`hailmesh ride list` shows earlier ones")
             );
@@ -99,7 +99,7 @@ fn choose<N>(mut rides: Vec<Found<N>>, said: Option<&str>, action: &str) -> Resu
     if chosen.len() > 1 {
         let list: Vec<String> = chosen.iter().map(|found| row_of(&found.ride).join("  ")).collect();
         let what =
-            said.map_or_else(|| "which ride?".to_owned(), |said| format!("{said} matches several rides:"));
+            given.map_or_else(|| "which ride?".to_owned(), |given| format!("{given} matches several rides:"));
         let text = format!("{what} Give more of the name or id:\n  {}", list.join("\n  "));
         return Err(Failure::usage(text));
     }
@@ -124,10 +124,10 @@ fn take<N>(rides: &mut Vec<Found<N>>, which: impl Fn(&Found<N>) -> bool) -> Vec<
     rides.extract_if(.., |found| which(found)).collect()
 }
 
-fn is_meant(ride: &RideSummary, said: &str) -> bool {
+fn is_meant(ride: &RideSummary, given: &str) -> bool {
     // People say `amber otter` for `amber-otter`.
-    let said = said.trim().to_lowercase().replace(' ', "-");
-    ride.ride_id.to_lowercase().starts_with(&said) || called(ride).starts_with(&said)
+    let given = given.trim().to_lowercase().replace(' ', "-");
+    ride.ride_id.to_lowercase().starts_with(&given) || called(ride).starts_with(&given)
 }
 
 /// The side that an action belongs to; none if both have it.
@@ -160,8 +160,8 @@ pub(super) fn fits(action: &str, ride: &RideSummary) -> bool {
     }
 }
 
-fn unknown(said: &str) -> Failure {
-    Failure::failed(format!("no ride {said} on the nodes that run here")).hint(
+fn unknown(given: &str) -> Failure {
+    Failure::failed(format!("no ride {given} on the nodes that run here")).hint(
         "`hailmesh ride list` shows all rides; for one on another node, add --home with that node's home",
     )
 }
@@ -197,15 +197,15 @@ mod tests {
 
     fn chosen(
         of: &[(&'static str, Role, RideState)],
-        said: Option<&str>,
+        given: Option<&str>,
         action: &str,
     ) -> Result<String, String> {
-        let found = choose(rides(of), said, action);
+        let found = choose(rides(of), given, action);
         found.map(|found| format!("{} {}", found.ride.role, found.node)).map_err(|failure| failure.message)
     }
 
     #[test]
-    fn one_ride_that_it_can_be_needs_no_name() {
+    fn the_only_candidate_needs_no_name() {
         let of = [
             ("old-oak", Role::Driver, RideState::Completed),
             ("amber-otter", Role::Driver, RideState::EnRoute),
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn of_two_sides_on_one_machine_the_one_that_can_is_meant() {
+    fn the_action_selects_among_two_sides_on_one_machine() {
         let of = [
             ("amber-otter", Role::Rider, RideState::Arrived),
             ("amber-otter", Role::Driver, RideState::Arrived),
@@ -238,13 +238,13 @@ mod tests {
     }
 
     #[test]
-    fn where_it_is_open_which_is_meant_all_are_named() {
+    fn an_ambiguous_choice_lists_all_candidates() {
         let of = [
             ("amber-otter", Role::Driver, RideState::Requested),
             ("amber-owl", Role::Driver, RideState::Requested),
         ];
-        for said in [None, Some("amber")] {
-            let message = chosen(&of, said, "accept").unwrap_err();
+        for given in [None, Some("amber")] {
+            let message = chosen(&of, given, "accept").unwrap_err();
             assert!(message.contains("amber-otter") && message.contains("amber-owl"), "{message}");
         }
         assert_eq!(chosen(&of, Some("amber-ow"), "accept").as_deref(), Ok("driver amber-owl"));

@@ -85,7 +85,7 @@ pub(super) async fn run(found: &Found, out: Output) -> Result<(), Failure> {
         for line in output::explain(&no_match.explain) {
             out.line(line)?;
         }
-        let next = next_step(ride).unwrap_or_else(|| output::advice(&no_match.explain));
+        let next = next_step(ride).unwrap_or_else(|| output::no_match_hint(&no_match.explain));
         out.remark(format!("next: {next}"));
     } else if let Some(next) = next_step(ride) {
         out.remark(format!("next: {next}"));

@@ -64,16 +64,16 @@ pub(super) async fn run(homes: &Homes, out: Output) -> Result<Exit, Failure> {
             format!("{terms} (published {})", output::clock(offer.issued.as_deref().unwrap_or_default())),
         ));
     }
-    if let Some(advice) = &state.advice {
-        let who = match advice.riders {
+    if let Some(target) = &state.advice {
+        let who = match target.riders {
             0 => "no rider has asked for you here, and you came from".to_owned(),
             1 => "a rider waits".to_owned(),
             riders => format!("{riders} riders wait"),
         };
-        let drive = output::span(advice.drive_ms.into());
+        let drive = output::span(target.drive_ms.into());
         lines.push((
-            "advice",
-            format!("{who} {drive} away, around {:.4},{:.4}: drive there", advice.lat, advice.lon),
+            "repositioning",
+            format!("{who} {drive} away, around {:.4},{:.4}: drive there", target.lat, target.lon),
         ));
     }
     if state.outbox > 0 {

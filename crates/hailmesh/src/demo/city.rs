@@ -190,7 +190,7 @@ impl Starting {
         settings
     }
 
-    /// Starts it: with its address, and its slow link if links take their time.
+    /// Starts it: with its address, and its slow link if links have latency.
     async fn start(self) -> Result<(Role, NodeHandle, Multiaddr, Option<SlowLink>), Failure> {
         let mut config = NodeConfig::ephemeral(Some(self.role), self.settings()).map_err(Failure::failed)?;
         if let Some(dir) = self.home {
@@ -240,7 +240,7 @@ fn unreadable(error: impl std::fmt::Display) -> Failure {
     Failure::failed(format!("address of a node: {error}"))
 }
 
-/// Returns when this rider's book holds a driver. Offers are no events, so it looks.
+/// Returns when this rider's book holds a driver. Offers cause no events, so it polls.
 async fn sees_a_driver(node: &NodeHandle) -> Result<(), Failure> {
     let mut looks = tokio::time::interval(Duration::from_millis(50));
     loop {

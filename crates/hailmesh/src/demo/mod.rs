@@ -10,7 +10,7 @@
 //! * `people`: what drivers and riders do;
 //! * `audit`: collects every receipt of both sides and looks for double bookings without
 //!   trusting any node;
-//! * `slow_link`: links that take their time;
+//! * `slow_link`: links with latency;
 //! * `meter`: how long gossip takes, and whom it reaches;
 //! * `watch`: the city in a browser;
 //! * `figures`: percentiles, and what gossip cost.
@@ -49,7 +49,7 @@ use crate::exit::Failure;
 const STANDSTILL: Duration = Duration::from_secs(60);
 /// How long the last receipts may take to the other side.
 const RECEIPTS: Duration = Duration::from_secs(3);
-/// How often is looked whether they have come.
+/// How often the demo polls for them.
 const LOOK: Duration = Duration::from_millis(100);
 
 /// How big the city is and for how long it lives.
@@ -73,7 +73,7 @@ pub struct DemoConfig {
     pub is_watched: bool,
 }
 
-/// Something to tell the one who watches.
+/// A progress event for the user.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Scene {
     /// So many nodes run, and riders see drivers.
@@ -107,7 +107,7 @@ pub enum Scene {
         /// What was paid.
         total: Option<Money>,
     },
-    /// A search or ride that came to nothing.
+    /// A search or ride that failed.
     Failed {
         /// Number of the rider.
         rider: usize,

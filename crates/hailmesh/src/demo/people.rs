@@ -203,7 +203,7 @@ impl Stage {
     async fn ride(&self, rider: usize, node: &NodeHandle, rng: &mut ChaCha8Rng) -> Result<(), String> {
         let from = self.city.streets.place(rng);
         self.watch.wait(rider, Some(from));
-        let wish = Wish {
+        let request = Wish {
             from: Private(from),
             to: Some(Private(self.city.streets.place(rng))),
             max_fare: None,
@@ -219,13 +219,12 @@ impl Stage {
             phone: Text::default(),
             note: Text::default(),
         };
-        let answer = node.command(Command::RequestRide(Box::new(wish))).await.map_err(said)?;
+        let answer = node.command(Command::RequestRide(Box::new(request))).await.map_err(said)?;
         let Answer::Ride(ride) = answer else { return Err("a request without a ride".to_owned()) };
         let outcome = self.see_through(rider, node, ride).await;
         self.watch.wait(rider, None);
         if outcome.is_err() {
-            // The next request needs the slot; a ride that has ended by itself refuses
-            // this.
+            // The next request needs the slot; this fails if the ride has already ended.
             let _ = node.command(Command::Cancel(ride)).await;
         }
         outcome

@@ -59,7 +59,7 @@ impl SlowLink {
 
 impl Drop for SlowLink {
     fn drop(&mut self) {
-        // With it go its connections.
+        // The task owns the connections.
         self.task.abort();
     }
 }
@@ -102,11 +102,11 @@ async fn carry(near: TcpStream, mut target: watch::Receiver<Option<SocketAddr>>,
         return;
     }
     let ((near_read, near_write), (far_read, far_write)) = (near.into_split(), far.into_split());
-    // One direction that fails takes the other along.
+    // A failure in one direction closes the other.
     let _ = tokio::try_join!(delay(near_read, far_write, latency), delay(far_read, near_write, latency));
 }
 
-/// Passes on what comes, so much later, and then the end.
+/// Forwards bytes after this delay, and then the end of the stream.
 async fn delay(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, latency: Duration) -> std::io::Result<()> {
     let (chunks, mut waiting) = mpsc::channel::<(Instant, Vec<u8>)>(CHUNKS_MAX);
     let take = async move {

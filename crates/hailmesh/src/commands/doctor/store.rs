@@ -1,4 +1,4 @@
-//! What the next start of a node will make of its journal. The checks change nothing.
+//! Checks whether the next start can open the journal. The checks change nothing.
 
 use std::path::Path;
 

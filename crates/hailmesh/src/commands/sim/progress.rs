@@ -79,7 +79,7 @@ fn work(share: f64) -> f64 {
     (share + share * share * (3.0 - 2.0 * share)) / 2.0
 }
 
-/// In words that do not promise more than is known.
+/// As text, no more precise than the estimate.
 fn in_words(left_s: f64) -> String {
     match left_s / 60.0 {
         minutes if minutes < 0.75 => "less than a minute left".to_owned(),
@@ -97,7 +97,7 @@ pub(super) fn bar(out: Output, case: Case, outlook: Outlook) -> ProgressBar {
     let left = move |state: &ProgressState, text: &mut dyn std::fmt::Write| {
         let share = state.len().filter(|len| *len > 0).map_or(0.0, |len| state.pos() as f64 / len as f64);
         let left_s = outlook.left_s(state.elapsed().as_secs_f64(), share);
-        // A terminal takes everything.
+        // Writing progress is best effort.
         let _ = left_s.map_or(Ok(()), |left_s| write!(text, ", {}", in_words(left_s)));
     };
     let style = ProgressStyle::with_template("{msg} {bar:30} {elapsed}{left}");

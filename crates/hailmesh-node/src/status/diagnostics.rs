@@ -447,7 +447,7 @@ mod tests {
     #[test]
     fn what_stops_everything_comes_first() {
         let later = Timestamp::MIN + Duration::from_secs(3_600);
-        let mut clocks = ClockSkew::default();
+        let mut skew = ClockSkew::default();
         skew.hear(later, PeerKey::from_bytes([2; 32]), Timestamp::MIN);
         let seen = Observations { files: Some(later), ..Observations::default() };
         let halted = Snapshot { halted: Some("the store is unavailable"), ..snapshot() };

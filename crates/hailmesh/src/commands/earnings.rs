@@ -31,11 +31,9 @@ pub(super) async fn run(homes: &Homes, days: u16, out: Output) -> Result<Exit, F
             if day < first {
                 break 'pages;
             }
+            let is_driver = ride.role() == Some(Role::Driver);
             let is_unsettled = ride.claimed.is_some() || ride.disputed;
-            let money = ride
-                .claimed
-                .or(ride.cost)
-                .filter(|money| ride.role() == Some(Role::Driver) && money.amount > 0);
+            let money = ride.claimed.or(ride.cost).filter(|money| is_driver && money.amount > 0);
             let Some(money) = money else { continue };
             let sum = sums.entry((day, money.currency)).or_default();
             sum.0 += 1;

@@ -21,6 +21,8 @@ use crate::cluster::SeededBug;
 use crate::policy::Policy;
 use crate::scenario::{GridCity, Scenario};
 
+/// The speed of the streets, and that which nodes expect. It is high so that rides end within the trial.
+const SPEED_KMH: u16 = 80;
 /// How long riders ask for rides, milliseconds.
 const DEMAND_MS: u32 = 90_000;
 /// How long a rider waits for a car, milliseconds.
@@ -104,7 +106,7 @@ impl Trial {
             blocks_x: 6,
             blocks_y: 6,
             block_m: 200,
-            speed_kmh: 80.0,
+            speed_kmh: SPEED_KMH.into(),
             one_way: false,
             centres: Vec::new(),
             // More than wanted, because the number of a Poisson process varies. The rest is cut off.
@@ -133,7 +135,7 @@ impl Trial {
 }
 
 fn node() -> Config {
-    let mut node = Config::default();
+    let mut node = Config { speed_kmh: SPEED_KMH, ..Config::default() };
     node.timers.cosign = Duration::from_secs(30);
     node.timers.unreach = Duration::from_secs(30);
     node

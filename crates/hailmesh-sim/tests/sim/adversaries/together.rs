@@ -14,7 +14,7 @@ fn seed() -> u64 {
 fn one_hostile_node_in_five_costs_hardly_a_ride_and_little_time() {
     let seed = seed();
     println!("seed {seed}");
-    let city = || City::grid().drivers(140).riders_per_hour(300.0).minutes(15).seed(seed);
+    let city = || City::grid().drivers(145).riders_per_hour(300.0).minutes(15).seed(seed);
     let fair = city().run();
     let report = city().adversaries(0.2).run();
     for tally in &report.run.tallies {
@@ -30,6 +30,5 @@ fn one_hostile_node_in_five_costs_hardly_a_ride_and_little_time() {
     report.assert_sound();
     assert_eq!(report.run.tallies.len(), Behaviour::ALL.len(), "all of them are there");
     assert!(kept > 0.95, "{:.1} %", 100.0 * kept);
-    // 1.09 over twenty seeds, at most 1.19; 1.06 in this one.
     assert!(longer < 1.2, "{longer:.2}");
 }

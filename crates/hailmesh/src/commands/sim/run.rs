@@ -35,6 +35,9 @@ pub(super) const REPLAY: &str = "replay.json";
 /// The largest fleet of the synthetic city.
 const FLEET_MAX: u32 = 1_000_000;
 
+/// The name of the setting in a report that says what nodes knew.
+pub(super) const KNOWLEDGE: &str = "nodes had";
+
 /// What `--json` prints.
 #[derive(Serialize)]
 struct Printed<'a> {
@@ -129,20 +132,24 @@ pub(super) fn run(args: &SimRunArgs, out: Output) -> Result<Exit, Failure> {
         peak_rss_mib: machine::peak_rss_mib(),
         runs,
     };
-    if out.json {
-        out.document(&Printed { summary: &summary, knowledge })?;
-    } else {
-        print(&summary, out)?;
-        knowledge.map(|knowledge| out.line(format!("nodes had {knowledge}"))).transpose()?;
-    }
+    show(&summary, knowledge, out)?;
     let failed: Vec<Failed> = args.assertions.iter().flat_map(|one| one.judge(&summary.runs)).collect();
     if let (Some(files), Some(replay)) = (files, replay) {
         let command = replay::command(args, &fleets, &seeds, &names);
         let mut settings = described(args);
-        settings.extend(knowledge.map(|knowledge| ("nodes had".to_owned(), knowledge.to_string())));
+        settings.extend(knowledge.map(|knowledge| (KNOWLEDGE.to_owned(), knowledge.to_string())));
         files.report(&Report { summary, command, settings, curves, map }, &replay, out)?;
     }
     bench.verdict(&broken, &failed, &seeds, &names)
+}
+
+/// Prints the result, as a table or as JSON.
+pub(super) fn show(summary: &Summary, knowledge: Option<Knowledge>, out: Output) -> Result<(), Failure> {
+    if out.json {
+        return out.document(&Printed { summary, knowledge });
+    }
+    print(summary, out)?;
+    knowledge.map_or(Ok(()), |knowledge| out.line(format!("{KNOWLEDGE} {knowledge}")))
 }
 
 /// The other names of `p2p` that the user gave; a parsed policy no longer shows them.
@@ -238,7 +245,7 @@ impl Bench<'_> {
 }
 
 /// The figures as text: each run, and the mean of several seeds.
-pub(super) fn print(summary: &Summary, out: Output) -> Result<(), Failure> {
+fn print(summary: &Summary, out: Output) -> Result<(), Failure> {
     let groups = report::groups(&summary.runs);
     table(&report::PEOPLE, &groups, out)?;
     let nodes: Vec<Group<'_>> = groups.into_iter().filter(Group::is_nodes).collect();

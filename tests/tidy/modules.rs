@@ -47,7 +47,7 @@ fn sockets_files_and_sql_are_in_folders_named_native() {
         "std::process",
         "std::thread",
         "std::time::Instant",
-        "SystemTime::now",
+        "std::time::SystemTime",
         "tokio::fs",
         "tokio::net",
         "tokio::spawn",

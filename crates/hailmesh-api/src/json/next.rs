@@ -7,7 +7,7 @@ use hailmesh_types::{Amount, GeoPoint, Money, Private};
 
 use crate::types::NextJson;
 
-/// Where a ride goes that has no destination in the agreement. Its driver says how far it went.
+/// The text shown as the destination when none was agreed. The driver then says how far the ride went.
 pub const NAMED_ON_THE_WAY: &str = "the destination that the rider names";
 
 /// The next step of a ride's user, if there is one. Without `reveal` it has no code and no place.

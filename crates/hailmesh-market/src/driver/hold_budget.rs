@@ -4,8 +4,8 @@
 //! at first. Keys are free, so one person could hold it for ever. The driver counts the time that each
 //! address has cost it, and keeps the rest for others.
 //!
-//! Thousands of honest riders may share an address, and some of them cancel, too. So time that riders from
-//! there have spent in the car pays for it. A stranger cannot make that up: the driver was there.
+//! Thousands of honest riders may share an address, and some of them cancel, too. So the time of real rides
+//! from an address offsets the time that it has wasted. A stranger cannot fake those: the driver drove them.
 
 use hailmesh_types::{Duration, Timestamp};
 

@@ -1,5 +1,5 @@
-//! When a driver stops listening to offers: a busy one until shortly before its ride ends, and
-//! one of very many free ones, which then hears riders only (P13.2).
+//! When a driver stops listening to offers (P13.2). A busy one ignores them until shortly before its ride ends.
+//! Where very many are free, a driver listens only to riders.
 
 use hailmesh_types::{Duration, Money, Resolution, Role, Tariff, Timestamp};
 use hailmesh_wire::DriverOffer;

@@ -1,4 +1,4 @@
-//! A driver compares the places that a rider opens with what it has asked for (P9.8).
+//! Checks the exact places that a rider reveals against the cells and the distance in its REQUEST (P9.8).
 //!
 //! A fixed fare rests on the rider's own figures. No road is shorter than the great circle, so a smaller `dist`
 //! is a lie by every map, and so is a place outside its cell. Only that ends a ride or changes a bill. Where two

@@ -1,6 +1,6 @@
 //! The driver's side: it offers rides, answers REQUESTs, and drives.
 //!
-//! * `offer`, `own_offers`: what it publishes; `invite`: which waiting rider it asks to ask.
+//! * `offer`, `own_offers`: what it publishes; `invite`: which waiting rider it invites to send a REQUEST.
 //! * `request`: what a REQUEST gets, `pending` when not at once; `firm`: from there to the end.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
 //! * `ride`: the user's commands on the way; `misstated`: a ride that is not the one that was requested.

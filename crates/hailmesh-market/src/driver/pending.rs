@@ -1,5 +1,5 @@
-//! REQUESTs that are not answered at once: another fare, a human, a short collection
-//! (P5.9, P5.10, P6.22).
+//! REQUESTs that are not answered at once: they get a counter-offer, or wait for the user's decision, or briefly
+//! for competing REQUESTs (P5.9, P5.10, P6.22).
 
 use hailmesh_types::{Amount, Duration, PublicKey, Role, StatementId, Timestamp};
 use hailmesh_wire::{Counter, Extensions, Frame, FrameContent, RejectReason, Request, RideState, Verified};

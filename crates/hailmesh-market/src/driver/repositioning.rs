@@ -1,8 +1,8 @@
 //! Repositioning: where a free driver is of more use than where it stands.
 //!
-//! When cars are short in one district, others often stand in the next. Riders who wait at a few places
-//! are no shortage: they ask a far car anyway ([`Reach`](crate::matching::Reach)), or they do not
-//! exist. So the more places there are at which riders wait, the more cars each of them may draw.
+//! When cars are short in one district, others often stand in the next. Demand at only a few places is no
+//! shortage: it may be fake, and real riders ask a distant car anyway ([`Reach`](crate::matching::Reach)). So the
+//! more places have waiting riders, the more cars are sent to each.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,5 @@
-//! Carries out the transitions of the driver's lane (P6): the table in `handshake` decides, and this module
-//! signs, stores and sends what it asks for.
+//! Changes the state of the driver's current slot (P6): the table in `handshake` decides, and this module signs,
+//! stores and sends what it asks for.
 
 use hailmesh_types::{Duration, Money, PublicKey, StatementId, Timestamp};
 use hailmesh_wire::{EndReason, Extensions, Kind, Outcome, RejectReason, Void};

@@ -1,5 +1,5 @@
-//! Which driver a rider asks, and when (P14.7): what each car costs in time and money, and how far
-//! the pair reaches.
+//! Which driver a rider asks, and when (P14.7): what each car costs in time and money, and the longest
+//! drive to the pickup that is allowed so far.
 
 use std::cell::{Cell, RefCell};
 

@@ -1,4 +1,4 @@
-//! Ride keys: one for each wanted ride, durable ahead of time (P3, P17, W9).
+//! Ride keys: one signing key for each ride request, stored before it is needed (P3, P17).
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Carries out the transitions of a ride key's chain (P7): the table in `handshake` decides, and this module
+//! Changes the state of the rider's slots for one ride (P7): the table in `handshake` decides, and this module
 //! signs, stores and sends what it asks for.
 
 use hailmesh_types::{Duration, PublicKey, StatementId};

@@ -11,8 +11,8 @@ use libp2p::{Multiaddr, PeerId};
 
 use crate::address::{self, Carrier};
 
-/// So many peers may be looked for at one address at a time. An honest address has one. Where as many were
-/// looked for on one machine over QUIC, only TCP is left: a dial to a machine that does not answer sends it
+/// Most peer ids that are dialled at one unverified address at a time; an honest address has one. Once as many
+/// were tried on a host over QUIC, only TCP is used: a dial to a machine that does not answer sends it
 /// 8,400 bytes over QUIC and next to nothing over TCP.
 const PEERS_MAX: usize = 2;
 /// How long a peer counts that was not found there.

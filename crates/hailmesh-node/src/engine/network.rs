@@ -1,8 +1,8 @@
 //! The network side of the loop, which may replace the network service.
 //!
 //! A driver's transport identity is its shift key (P3.1), so a new shift key means a new
-//! service. Exchanges are numbered anew by each service, and asks by each marketplace. This
-//! module adds an offset to both, so that a late answer never matches the wrong one.
+//! service. Each new service restarts its exchange numbers, and each new marketplace its request
+//! numbers. This module adds an offset to both, so that a late answer never matches the wrong one.
 
 use std::collections::BTreeMap;
 

@@ -12,8 +12,7 @@ use super::convert::{ValueError, small, span};
 
 /// Ends what an error or a warning says about a price without a decimal point.
 pub const WHOLE_NUMBER: &str = "a whole number counts the smallest unit";
-/// A whole number is refused if, in minor units, it is less than the usual price divided by this: as whole
-/// units it is then nearer to the usual price.
+/// A whole number below a tenth of the usual price is refused: the user probably meant euros, not cents.
 const REFUSED_BELOW: u64 = 10;
 /// The same for a warning.
 const WARNED_BELOW: u64 = 3;

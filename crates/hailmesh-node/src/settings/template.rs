@@ -8,7 +8,7 @@ use super::{Settings, TimerSettings};
 /// Every environment variable of ours begins with this.
 pub const ENV_PREFIX: &str = "HAILMESH_";
 
-/// Keys of release 3337542 that no longer act, each with the value that was its default.
+/// Settings of release 3337542 that are now ignored, each with the value that was its default.
 pub(crate) const RETIRED: [(&str, &str); 11] = [
     ("policy.matching", "\"nearest\""),
     ("policy.seniority", "200"),

@@ -1,4 +1,4 @@
-//! Keys of release 3337542 that no longer act. A configuration that names one still loads, with a warning.
+//! Settings of release 3337542 that are now ignored. A configuration that names one still loads, with a warning.
 
 use crate::settings::template::RETIRED;
 

@@ -235,6 +235,13 @@ def ride(browser, driver, rider, folder, town):
     expect(d.page.get_by_role("alert")).to_contain_text("code")
     d.forgive("409")
     d.look("board")
+    for person in (r, d):
+        person.key("button", "Use the long code")
+    expect(d.page.get_by_label("Boarding code")).to_have_attribute("inputmode", "text")
+    r.look("long-code")
+    d.look("board-long")
+    code = r.page.get_by_role("status", name="Boarding code").inner_text()
+    assert len(code.replace(" ", "")) == 26, code
     d.write("^Boarding code", code)
     d.key("button", "Start the ride")
     r.sees("heading", "On the way")

@@ -8,6 +8,8 @@ import { countdown, day, hour, span, way, weekday, words } from "./say.js";
 import { h } from "./view.js";
 
 const DAY = 86_400_000;
+// The ride whose rider gives the long code, which has letters.
+let longFor = null;
 
 export function driveScreen() {
   const { ride, page } = state;
@@ -245,6 +247,7 @@ function toPickup(ride) {
 }
 
 function boarding(ride) {
+  const isLong = longFor === ride.ride_id;
   const start = event => {
     event.preventDefault();
     step("board", { code: new FormData(event.target).get("code").replaceAll(" ", "") });
@@ -257,9 +260,10 @@ function boarding(ride) {
       h(
         "form",
         { class: "stack", onsubmit: start },
-        h("label", { class: "field code-field" }, h("input", { name: "code", inputmode: "numeric", autocomplete: "one-time-code", maxlength: "30", required: true, "aria-label": words.boardingCode, placeholder: "000 000" })),
-        h("small", null, words.codeHow),
+        h("label", { class: isLong ? "field" : "field code-field" }, h("input", { name: "code", inputmode: isLong ? "text" : "numeric", autocapitalize: "characters", autocomplete: "one-time-code", maxlength: "40", required: true, "aria-label": words.boardingCode, placeholder: isLong ? "" : "000 000" })),
+        h("small", null, isLong ? words.longOffline : words.codeHow),
         h("button", { class: "main", disabled: state.busy }, words.start),
+        h("button", { type: "button", class: "quiet", onclick: () => { longFor = isLong ? null : ride.ride_id; show(); } }, isLong ? words.useShort : words.useLong),
       ),
       h(
         "div",

@@ -337,7 +337,9 @@ const cancel = ride =>
 
 function coming(ride) {
   const isHere = ride.state === "arrived";
-  const title = isHere ? words.carHere : ride.eta_ms ? words.carAway(span(ride.eta_ms)) : words.carComes;
+  // Until the driver is on its way it may lack the pickup, and a phone that sleeps now loses the ride (P8.17).
+  const isConfirming = ride.state === "firm";
+  const title = isHere ? words.carHere : isConfirming ? words.confirming : ride.eta_ms ? words.carAway(span(ride.eta_ms)) : words.carComes;
   const { vehicle, seen_at: car, pickup, cancel_fee: fee } = ride;
   const asked = ride.history.findLastIndex(one => one.state === "requested");
   const agreed = ride.history.slice(asked + 1).filter(one => one.state === "firm");
@@ -353,6 +355,7 @@ function coming(ride) {
     points: [car, pickup].filter(Boolean),
     sheet: [
       h("div", null, heading(`coming ${isHere}`, title), state.from && h("p", { class: "soft" }, state.from.name === words.here ? words.stopsHere : words.stopsAt(state.from.name))),
+      isConfirming && h("p", { role: "status" }, words.stayAwake),
       agreed.length > 1 && h("p", { role: "status" }, words.nearerCar),
       ride.silent && h("p", { role: "status" }, words.silent),
       h(
@@ -363,10 +366,11 @@ function coming(ride) {
         vehicle?.plate && h("span", { class: "plate" }, vehicle.plate),
       ),
       // After wrong codes only the long one counts.
-      !ride.boarding_code && ride.boarding_secret
-        ? h("div", { class: "code long" }, h("span", null, h("b", null, words.boardingCode), h("small", null, words.longCode)), h("output", { "aria-label": words.boardingCode }, ride.boarding_secret.match(/.{1,4}/g).join(" ")))
+      (!ride.boarding_code || trip.longFor === ride.ride_id) && ride.boarding_secret
+        ? h("div", { class: "code long" }, h("span", null, h("b", null, words.boardingCode), h("small", null, ride.boarding_code ? words.longOffline : words.longCode)), h("output", { "aria-label": words.boardingCode }, ride.boarding_secret.match(/.{1,4}/g).join(" ")))
         : h("div", { class: "code" }, h("span", null, h("b", null, words.boardingCode), h("small", null, words.sayCode)), h("output", { "aria-label": words.boardingCode }, spaced(ride.boarding_code))),
       h("small", null, words.twoWords(ride.name)),
+      ride.boarding_code && ride.boarding_secret && (isHere || ride.silent) && h("button", { class: "quiet", onclick: () => { trip.longFor = trip.longFor === ride.ride_id ? null : ride.ride_id; show(); } }, trip.longFor === ride.ride_id ? words.useShort : words.useLong),
       isHere && fee?.amount > 0 && h("button", { disabled: state.busy, onclick: () => step("dispute", { text: words.noCarHere }) }, words.noCarHere),
       toggle(words.showMe, ride.sharing, share),
       trip.sure && costs

@@ -44,6 +44,7 @@ pub mod limits;
 mod marketplace;
 pub mod matching;
 pub mod output;
+mod presence;
 mod proof_of_work;
 mod queries;
 mod recover;

@@ -120,7 +120,7 @@ impl Marketplace {
 
     /// Handles one input. Never fails: bad bytes from a stranger become a verdict and a count.
     pub fn handle_input(&mut self, now: Timestamp, input: Input) {
-        self.shared.now = now;
+        self.shared.advance_to(now);
         let may_open = matches!(input, Input::Request { .. } | Input::Response { .. });
         match input {
             Input::Gossip { message, topic, heard } => self.on_gossip(message, &topic, &heard),
@@ -128,11 +128,7 @@ impl Marketplace {
             Input::Response { ask, peer, frame } => self.on_response(ask, peer, &frame),
             Input::SendFailed { ask, .. } => self.on_send_failed(ask),
             Input::PeerConnected { peer, origin } => self.on_peer_connected(peer, origin),
-            Input::PeerGone { peer } => {
-                self.shared.peers.remove(&peer);
-                self.shared.compatibility.disconnected(&peer, now);
-                self.shared.forget_listener(&peer);
-            }
+            Input::PeerGone { peer } => self.shared.disconnected(&peer),
             Input::PeerSubscribed { peer, topic } => self.on_peer_subscribed(peer, topic),
             Input::Addresses(addresses) => self.on_addresses(addresses),
             Input::Work { order, pow } => {
@@ -155,7 +151,7 @@ impl Marketplace {
     /// # Errors
     /// Why it cannot be done; nothing has changed then.
     pub fn command(&mut self, now: Timestamp, command: Command) -> Result<Answer, CommandError> {
-        self.shared.now = now;
+        self.shared.advance_to(now);
         if let Command::Shutdown = command {
             self.shut_down();
             return Ok(Answer::Done);

@@ -19,6 +19,7 @@ use crate::input::{Origin, WorkOrder};
 use crate::journal::{Record, RideId, SlotRef};
 use crate::matching::{Exclusion, Pace, StraightLine, TravelTime};
 use crate::output::{Event, Output};
+use crate::presence::Presence;
 use crate::proof_of_work::{ProofsOfWork, next_hour};
 use crate::ride::{Agreement, Ride, Seen};
 use crate::tables::HashKey;
@@ -132,6 +133,7 @@ pub(crate) struct Shared {
     outputs: VecDeque<Output>,
     pub(crate) timers: Timers,
     pub(crate) peers: SortedMap<PeerKey, Peer>,
+    pub(crate) presence: Presence,
     pub(crate) compatibility: Compatibility,
     pub(crate) addresses: Vec<Address>,
     pub(crate) book: OfferBook,
@@ -195,6 +197,7 @@ impl Shared {
             outputs: VecDeque::new(),
             timers: Timers::default(),
             peers: SortedMap::new(),
+            presence: Presence::default(),
             compatibility: Compatibility::default(),
             addresses: Vec::new(),
             book: OfferBook::with_hash_key(limits, hash_key),
@@ -338,6 +341,21 @@ impl Shared {
 
     pub(crate) fn connected(&mut self, peer: PeerKey, origin: Origin) {
         self.peers.get_or_insert_with(peer, || Peer { origin, abuse: 0 }).origin = origin;
+        self.presence.got_peer(self.now);
+    }
+
+    pub(crate) fn disconnected(&mut self, peer: &PeerKey) {
+        if self.peers.remove(peer).is_some() && self.peers.is_empty() {
+            self.presence.lost_last_peer();
+        }
+        self.compatibility.disconnected(peer, self.now);
+        self.forget_listener(peer);
+    }
+
+    /// Sets the time of the present input.
+    pub(crate) fn advance_to(&mut self, now: Timestamp) {
+        self.presence.runs(now, self.timers.next().map(|(due, _)| due));
+        self.now = now;
     }
 
     pub(crate) fn origin(&self, peer: Option<PeerKey>) -> Option<Origin> {

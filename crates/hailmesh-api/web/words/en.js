@@ -40,6 +40,8 @@ export default {
   noCarHere: "There is no car here", longCode: "Wrong codes were typed. Now the driver needs this one.",
   stopsAt: name => `It comes to ${name}`, agreed: price => `${price}, agreed and signed`,
   boardingCode: "Boarding code", sayCode: "Say it when you get in",
+  useLong: "Use the long code", useShort: "Use the six digits", longOffline: "The long code works without a connection.",
+  confirming: "Confirming with the driver", stayAwake: "Keep the screen on for a moment.",
   showMe: "Show the driver where I am", cancelRide: "Cancel ride", cancelFree: "Cancelling is free now",
   cancelFor: time => `Free to cancel for ${time}`, cancelCosts: price => `Cancelling now costs ${price}`, cancelLate: time => `If no car has come by ${time}, it is free`,
   cancelSure: price => `Cancel and pay ${price}`, keepRide: "Keep the ride",

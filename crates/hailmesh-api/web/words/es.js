@@ -40,6 +40,8 @@ export default {
   noCarHere: "Aquí no hay ningún coche", longCode: "Se escribieron códigos erróneos. Ahora el conductor necesita este.",
   stopsAt: name => `Viene a ${name}`, agreed: price => `${price}, acordado y firmado`,
   boardingCode: "Código de subida", sayCode: "Dilo al subir",
+  useLong: "Usar el código largo", useShort: "Usar las seis cifras", longOffline: "El código largo funciona sin conexión.",
+  confirming: "Confirmando con el conductor", stayAwake: "Deja la pantalla encendida un momento.",
   showMe: "Mostrar al conductor dónde estoy", cancelRide: "Cancelar el viaje", cancelFree: "Cancelar es gratis ahora",
   cancelFor: time => `Cancelar es gratis durante ${time}`, cancelCosts: price => `Cancelar ahora cuesta ${price}`, cancelLate: time => `Si el coche no ha llegado a las ${time}, es gratis`,
   cancelSure: price => `Cancelar y pagar ${price}`, keepRide: "Mantener el viaje",

@@ -317,6 +317,10 @@ impl Driver {
     }
 
     pub(super) fn on_cosign_overdue(&mut self, shared: &mut Shared, slot: SlotRef) {
+        // The COSIGN may have waited for this node (P8.17).
+        if let Some(until) = shared.presence.grace_until(shared.now) {
+            return shared.timers.set(Timer::Cosign(slot), until);
+        }
         self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::EndAlone);
     }
 }

@@ -39,7 +39,7 @@ impl Shared {
         };
         let before = Duration::between(one.heard, now).saturating_sub(periods.status);
         // The notice comes once, in the period in which it becomes true.
-        if silent && before <= periods.unreach {
+        if silent && before <= periods.unreach && self.presence.grace_until(now).is_none() {
             self.notify(Event::Notice(format!(
                 "{}: the other side has been out of reach for {} s; before boarding you can cancel without blame",
                 self.name_of(ride),
@@ -66,7 +66,9 @@ impl Shared {
             // After a restart it asks first.
             Role::Driver => one.heard < self.now && one.pickup().is_none(),
         };
-        is_alone && one.firm_at.is_some_and(|at| self.now >= at + one.silence_max)
+        is_alone
+            && self.presence.can_judge(self.now)
+            && one.firm_at.is_some_and(|at| self.now >= at + one.silence_max)
     }
 
     /// The other side has answered this statement.

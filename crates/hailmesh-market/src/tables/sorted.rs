@@ -28,6 +28,10 @@ impl<K, V> SortedMap<K, V> {
         self.rows.len()
     }
 
+    pub(crate) const fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+
     pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = (&K, &V)> + Clone {
         self.rows.iter().map(|(key, value)| (key, value))
     }

@@ -25,6 +25,7 @@ mod ride;
 mod scenarios;
 mod sharing;
 mod signatures;
+mod sleep;
 mod strangers;
 mod tables;
 mod told;

@@ -55,6 +55,8 @@ pub struct Host {
     pub offer: Option<Arc<[u8]>>,
     /// What the node showed just before a crash, when all of it was durable.
     pub(super) shown: Vec<RideView>,
+    /// While the host is frozen, the inputs that wait for it.
+    pub(super) waiting: Option<Vec<Input>>,
 }
 
 impl Host {
@@ -88,6 +90,7 @@ impl Cluster {
             is_moved: false,
             offer: None,
             shown: Vec::new(),
+            waiting: None,
         });
         self.hosts.len() - 1
     }
@@ -117,6 +120,12 @@ impl Cluster {
         self.check_recovered(name);
         self.learn_identity(name);
         self.drain(name);
+        self.connect(name);
+        self.check_receipts(name);
+    }
+
+    /// Connects a host to all others that are up.
+    pub(super) fn connect(&mut self, name: Name) {
         let own = self.hosts[name].peer;
         for other in self.others(name) {
             if self.hosts[other].is_up() {
@@ -128,7 +137,6 @@ impl Cluster {
                 }
             }
         }
-        self.check_receipts(name);
     }
 
     /// A host goes on under another key, so the others connect to it anew.
@@ -177,6 +185,7 @@ impl Cluster {
     pub(super) fn stop(&mut self, name: Name) {
         let host = &mut self.hosts[name];
         host.market = None;
+        host.waiting = None;
         host.offer = None;
         host.storage.forget();
         host.topics.clear();

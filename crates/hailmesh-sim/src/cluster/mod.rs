@@ -29,7 +29,7 @@
 //! * `people`: places, ride requests, and what a person does next;
 //! * `network`: how long messages take, and which are lost, doubled or late;
 //! * `storage`: journals, how they fail, and bugs that the tests must find;
-//! * `host`: how a host starts and crashes;
+//! * `host`: how a host starts and crashes; `sleep`: how it freezes;
 //! * `ending`: how a run comes to its end.
 //!
 //! Every cluster has a [`Checker`], which sees all statements and all journals. The crash tests,
@@ -40,6 +40,7 @@ mod ending;
 mod host;
 mod network;
 pub mod people;
+mod sleep;
 mod storage;
 
 use std::collections::BTreeMap;
@@ -176,7 +177,7 @@ impl Cluster {
     /// The next timer of all hosts, and whose it is.
     fn next_timer(&self) -> Option<(u64, Name)> {
         let due = |(name, host): (Name, &Host)| {
-            let (at, _) = host.market.as_ref()?.poll_timeout()?;
+            let (at, _) = host.market.as_ref().filter(|_| host.waiting.is_none())?.poll_timeout()?;
             Some((at.as_millis().saturating_add_signed(-host.skew_ms).saturating_sub(START_MS), name))
         };
         self.hosts.iter().enumerate().filter_map(due).min()
@@ -204,6 +205,9 @@ impl Cluster {
 
     /// Tells a marketplace something. Nothing happens while the host is down.
     pub fn input(&mut self, name: Name, input: Input) {
+        if let Some(waiting) = &mut self.hosts[name].waiting {
+            return waiting.push(input);
+        }
         let now = self.time(name);
         if let Some(market) = self.hosts[name].market.as_mut() {
             market.handle_input(now, input);

@@ -1,0 +1,46 @@
+//! Since when this node could have heard from others (P8.17). A phone or a laptop sleeps, and loses its
+//! connections; the silence of that time is nobody's fault.
+
+use hailmesh_types::{Duration, Timestamp};
+
+/// A timer that is so late shows that the node did not run.
+const LATE: Duration = Duration::from_secs(1);
+/// How long a node that is back listens before it judges: enough to dial through a relay and get an answer.
+const GRACE: Duration = Duration::from_secs(10);
+
+#[derive(Debug, Default)]
+pub(crate) struct Presence {
+    /// When the node last woke, or got a peer after it had lost all.
+    back_at: Option<Timestamp>,
+    /// It has lost its last peer.
+    is_cut_off: bool,
+}
+
+impl Presence {
+    /// Takes the time of an input, and that of the first timer.
+    pub(crate) fn runs(&mut self, now: Timestamp, due: Option<Timestamp>) {
+        if due.is_some_and(|due| now >= due + LATE) {
+            self.back_at = Some(now);
+        }
+    }
+
+    pub(crate) const fn lost_last_peer(&mut self) {
+        self.is_cut_off = true;
+    }
+
+    pub(crate) fn got_peer(&mut self, now: Timestamp) {
+        if std::mem::take(&mut self.is_cut_off) {
+            self.back_at = Some(now);
+        }
+    }
+
+    /// The end of the grace, if the node has only just come back.
+    pub(crate) fn grace_until(&self, now: Timestamp) -> Option<Timestamp> {
+        self.back_at.filter(|at| *at <= now).map(|at| at + GRACE).filter(|until| now < *until)
+    }
+
+    /// Whether silence says something about the other side.
+    pub(crate) fn can_judge(&self, now: Timestamp) -> bool {
+        !self.is_cut_off && self.grace_until(now).is_none()
+    }
+}

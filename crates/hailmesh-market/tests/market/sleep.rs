@@ -1,0 +1,135 @@
+//! A phone's screen is locked at any moment of a ride (P8.17).
+
+use hailmesh_market::{Command, Completion, RideId};
+use hailmesh_wire::{Kind, RideState};
+
+use crate::scenarios::{HERE, NEAR, THERE, board, finish};
+use crate::world::*;
+
+const SHORT_MS: u64 = 7_000;
+const LONG_MS: u64 = 300_000;
+/// How long a phone needs for its connections after it wakes.
+const RECONNECT_MS: u64 = 3_000;
+
+struct Trip {
+    world: World,
+    driver: Name,
+    rider: Name,
+    ride: RideId,
+}
+
+impl Trip {
+    /// A ride that has just reached a state at the rider. A relay keeps both sides company.
+    fn at(state: RideState) -> Self {
+        let mut world = World::of(700);
+        world.join(None, hailmesh_market::Config::default());
+        let (driver, rider) = (world.driver(HERE), world.rider());
+        let ride = world.request(rider, NEAR, THERE);
+        assert!(world.run_until(20_000, |world| world.state(rider, ride) == Some(state)));
+        Self { world, driver, rider, ride }
+    }
+
+    fn drivers_ride(&self) -> RideId {
+        self.world.last_ride(self.driver).unwrap().ride
+    }
+
+    fn sleep(&mut self, name: Name, ms: u64) {
+        self.world.freeze(name);
+        self.world.run(ms);
+        self.wake(name);
+    }
+
+    fn wake(&mut self, name: Name) {
+        self.world.thaw(name);
+        self.world.run(RECONNECT_MS);
+        self.world.reconnect(name);
+        self.world.run(30_000);
+    }
+
+    fn assert_both(&self, state: RideState) {
+        let Self { world, driver, rider, ride } = self;
+        let states = [world.state(*rider, *ride), world.last_state(*driver)];
+        assert_eq!(states, [Some(state); 2], "{}", world.transcript());
+        assert_eq!(world.times_sent(*rider, Kind::Release), 0, "{}", world.transcript());
+        assert_eq!(world.checker.violations, []);
+    }
+
+    fn finish(mut self) {
+        self.assert_both(RideState::EnRoute);
+        finish(&mut self.world, self.driver, self.rider, self.ride);
+        self.assert_both(RideState::Completed);
+    }
+}
+
+#[test]
+fn a_rider_that_sleeps_when_the_ride_is_firm_does_not_blame_its_driver() {
+    let mut trip = Trip::at(RideState::Firm);
+    trip.sleep(trip.rider, 6_000);
+    trip.finish();
+}
+
+#[test]
+fn once_the_car_is_on_its_way_either_side_may_sleep_at_any_moment() {
+    for (is_rider, ms) in [(true, SHORT_MS), (true, LONG_MS), (false, SHORT_MS), (false, LONG_MS)] {
+        for steps in 0..30 {
+            let mut trip = Trip::at(RideState::EnRoute);
+            (0..steps).for_each(|_| assert!(trip.world.step(u64::MAX)));
+            let name = if is_rider { trip.rider } else { trip.driver };
+            trip.sleep(name, ms);
+            assert_eq!(trip.world.warned(name, "out of reach"), 0, "{}", trip.world.transcript());
+            trip.finish();
+        }
+    }
+}
+
+#[test]
+fn a_node_that_wakes_still_leaves_a_driver_that_is_gone() {
+    let mut trip = Trip::at(RideState::Firm);
+    trip.world.freeze(trip.rider);
+    trip.world.network.deaf.insert(trip.rider);
+    trip.world.down_ms = None;
+    trip.world.crash(trip.driver);
+    trip.world.network.drops = Some(|_, _| true);
+    trip.world.run(SHORT_MS);
+    trip.wake(trip.rider);
+    assert_eq!(trip.world.warned(trip.rider, "has said nothing"), 1, "{}", trip.world.transcript());
+}
+
+#[test]
+fn a_rider_boards_with_the_long_code_and_sleeps_through_the_ride() {
+    let mut trip = Trip::at(RideState::EnRoute);
+    let (driver, rider, ride) = (trip.driver, trip.rider, trip.drivers_ride());
+    let code = trip.world.view(rider, trip.ride).boarding_secret.unwrap().0;
+    trip.world.freeze(rider);
+    trip.world.run(60_000);
+    trip.world.command(driver, Command::Arrive(ride)).unwrap();
+    trip.world.command(driver, Command::Board(ride, code)).unwrap();
+    trip.world.run(LONG_MS);
+    trip.world.command(driver, Command::Complete(ride, Completion::default())).unwrap();
+    trip.world.run(SHORT_MS);
+    trip.wake(rider);
+    // Its node saw nothing of the ride, so it may ask the user.
+    let view = trip.world.view(rider, trip.ride);
+    if let (Some(_), Some(total)) = (view.doubt, view.total) {
+        trip.world.command(rider, Command::AcceptFare(trip.ride, total)).unwrap();
+        trip.world.run(1_000);
+    }
+    trip.assert_both(RideState::Completed);
+}
+
+#[test]
+fn a_bill_is_signed_by_both_when_either_side_sleeps_through_its_deadline() {
+    for is_rider in [false, true] {
+        let mut trip = Trip::at(RideState::EnRoute);
+        let (driver, rider, ride) = (trip.driver, trip.rider, trip.drivers_ride());
+        board(&mut trip.world, driver, rider, trip.ride);
+        trip.world.run(LONG_MS);
+        trip.world.command(driver, Command::Complete(ride, Completion::default())).unwrap();
+        trip.sleep(if is_rider { rider } else { driver }, LONG_MS);
+        trip.assert_both(RideState::Completed);
+        assert_eq!(trip.world.times_sent(rider, Kind::Cosign).min(1), 1, "{}", trip.world.transcript());
+        if !is_rider {
+            assert_eq!(trip.world.times_sent(driver, Kind::Void), 0, "{}", trip.world.transcript());
+        }
+    }
+}

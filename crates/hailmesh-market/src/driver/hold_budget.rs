@@ -96,7 +96,7 @@ impl HoldBudget {
 
     /// Whether riders from there have to wait. Most drivers remember no address, and ask for none.
     pub(super) fn is_refused(&self, now: Timestamp, from: impl Fn() -> Option<Origin>) -> bool {
-        let until = (self.known.len() > 0)
+        let until = (!self.known.is_empty())
             .then(|| self.known.get(&from()))
             .flatten()
             .and_then(|account| account.until);

@@ -50,8 +50,10 @@ fn simulated_nodes_know_what_the_map_has_and_never_more() {
 
     std::fs::write(place.path("speeds.csv"), "1,2,12\n").expect("written");
     import(&place, &["--speeds", "speeds.csv"]);
-    let town = place.json(0, &["sim", "run", &map, "--fleet", "5"]);
-    assert_eq!(town["knowledge"], "map_with_speeds");
+    std::fs::copy(&map, place.path("city/town.map")).expect("copied");
+    assert_eq!(run(&[])["knowledge"], "map_with_speeds");
+    // A map alone gets an hour of riders, which a dispatcher simulates quickly.
+    let town = place.json(0, &["sim", "run", &map, "--fleet", "5", "--policy", "first-come"]);
     assert!(town["runs"][0]["served"].as_u64() > Some(0), "{town}");
 }
 

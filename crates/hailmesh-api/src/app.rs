@@ -28,7 +28,7 @@ pub(crate) const STREAMS_MAX: usize = 64;
 /// Distance within which the offers of others confirm a position, metres.
 const AROUND_M: u32 = 100_000;
 
-/// How often a node that nobody asks looks for a new map.
+/// How often an idle node looks for a new map.
 const MAP_WATCH: Duration = Duration::from_secs(10);
 
 /// What an API needs besides its node, on any platform.
@@ -161,7 +161,7 @@ impl App {
         }
     }
 
-    /// Gives the node each new map, also when nobody uses its API.
+    /// Gives the node each new map, also while the API gets no requests.
     async fn watch_map(self) {
         loop {
             self.map.region().await;

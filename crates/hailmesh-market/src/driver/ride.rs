@@ -119,7 +119,7 @@ impl Driver {
             Attachment::BoardingSecret(secret) => Some(*secret),
             _ => None,
         });
-        // The destination first: nobody boards for a ride that was misstated.
+        // The destination first: a rider who has misstated the ride must not board.
         shared.take_openings(slot, answer);
         if !self.end_if_misstated(shared) && !secret.is_some_and(|secret| self.boarded(shared, slot, secret))
         {

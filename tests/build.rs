@@ -10,7 +10,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, UNIX_EPOCH};
 use std::{env, fs};
 
-use Thing::{ContainerEngine, Module, Namespaces, Postgres, PostgresPrograms, Program, RushHour};
+use Thing::{Bundle, ContainerEngine, Module, Namespaces, Postgres, PostgresPrograms, Program, RushHour};
 
 /// The names of the needs, and what each consists of.
 const NEEDS: &[(&str, &[Thing])] = &[
@@ -22,6 +22,8 @@ const NEEDS: &[(&str, &[Thing])] = &[
     ("initdb", &[PostgresPrograms]),
     ("mmdebstrap", &[Program("dpkg-deb"), Program("mmdebstrap"), Program("unshare"), Namespaces]),
     ("namespaces", &[Program("unshare"), Program("nsenter"), Program("ip"), Namespaces]),
+    ("pebble", &[Program("pebble"), Module("playwright")]),
+    ("phone", &[Program("chromium"), Module("playwright"), Bundle]),
     ("pgbouncer", &[PostgresPrograms, Program("pgbouncer")]),
     ("postgres", &[Postgres]),
     ("routers", &[Program("unshare"), Program("nsenter"), Program("ip"), Program("nft"), Namespaces]),
@@ -41,6 +43,8 @@ const POSTGRES_VERSIONS: &str = "/usr/lib/postgresql";
 enum Thing {
     /// A program in `PATH`.
     Program(&'static str),
+    /// What `deploy/bundle` makes.
+    Bundle,
     /// A module of [`python`].
     Module(&'static str),
     /// `initdb` and `postgres`, and for root a way to run them as another user.
@@ -75,6 +79,7 @@ fn main() {
         println!("cargo::rustc-cfg=lacks=\"{name}\"");
     }
     println!("cargo::rustc-env=LACKS={}", survey.lacks.join(" "));
+    println!("cargo::rustc-env=BUNDLE={}", bundle().display());
     println!("cargo::rustc-env=PYTHON={}", python());
     println!("cargo::rustc-env=RUSH_HOUR={}", rush_hour().display());
     println!("cargo::rustc-env=SURVEY={}", env::current_exe().expect("a program has a path").display());
@@ -111,6 +116,12 @@ fn python() -> String {
     env::var(PYTHON).unwrap_or_else(|_| "python3".to_owned())
 }
 
+/// The folder of the bundle.
+fn bundle() -> PathBuf {
+    let builds = env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into());
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(builds).join("bundle")
+}
+
 /// The folder of the recorded rush hour.
 fn rush_hour() -> PathBuf {
     let beside = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/manhattan-rush-hour");
@@ -128,6 +139,11 @@ impl Survey {
         match thing {
             Program(name) => self.finds_in(path(), name),
             Module(name) => self.finds_module(name),
+            Bundle => {
+                // An empty folder can be watched, and one that does not exist cannot.
+                let _there = fs::create_dir_all(bundle());
+                self.finds_in(vec![bundle()], "SHA256SUMS")
+            }
             PostgresPrograms => {
                 let versions = fs::read_dir(POSTGRES_VERSIONS).into_iter().flatten().flatten();
                 let mut folders = path();

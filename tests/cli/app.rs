@@ -9,7 +9,7 @@ use crate::process::{AT, Place, finish, program, text, texts};
 
 /// Seven streets from west to east and seven avenues from north to south, some 1,500 m apart: a ride of minutes,
 /// also for a slow browser.
-fn town(dir: &Path) -> PathBuf {
+pub(crate) fn town(dir: &Path) -> PathBuf {
     const STREETS: [&str; 7] = ["Elm", "Oak", "Ash", "Birch", "Cedar", "Maple", "Pine"];
     const AVENUES: [&str; 7] = ["First", "Second", "Third", "Fourth", "Fifth", "Sixth", "Seventh"];
     let corner = |row: i64, column: i64| {
@@ -37,14 +37,19 @@ fn town(dir: &Path) -> PathBuf {
     path
 }
 
+/// Writes cert.pem and key.pem, for localhost.
+pub(crate) fn certificate(dir: &Path) {
+    let signed = rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("a certificate");
+    std::fs::write(dir.join("cert.pem"), signed.cert.pem()).expect("the folder is there");
+    std::fs::write(dir.join("key.pem"), signed.key_pair.serialize_pem()).expect("the folder is there");
+}
+
 #[test]
 #[cfg_attr(lacks = "browser", ignore = "needs chromium and the Python package playwright")]
 fn a_ride_without_a_terminal() {
     let place = Place::new("web");
     let dir = place.path("");
-    let signed = rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("a certificate");
-    std::fs::write(dir.join("cert.pem"), signed.cert.pem()).expect("the folder is there");
-    std::fs::write(dir.join("key.pem"), signed.key_pair.serialize_pem()).expect("the folder is there");
+    certificate(&dir);
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("web/app.py");
     let pictures = Path::new(env!("CARGO_TARGET_TMPDIR")).join("app");
     let run = Command::new(env!("PYTHON"))

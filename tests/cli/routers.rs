@@ -57,14 +57,14 @@ RULES
 "#;
 
 /// An internet of its own.
-struct Internet {
+pub(crate) struct Internet {
     place: Place,
     holder: Node,
 }
 
 impl Internet {
     /// With these machines.
-    fn new(name: &str, machines: &str) -> Self {
+    pub(crate) fn new(name: &str, machines: &str) -> Self {
         let place = Place::new(name);
         let mut command = Command::new("unshare");
         command.args(["-rnm", "sh", "-c", &format!("{INTERNET}\n{machines}\necho made\nexec sleep 1000")]);
@@ -74,7 +74,7 @@ impl Internet {
     }
 
     /// What runs a program on a machine.
-    fn way(&self, machine: &str) -> [String; 8] {
+    pub(crate) fn way(&self, machine: &str) -> [String; 8] {
         let net = format!("--net=/run/netns/{machine}");
         ["nsenter", "-t", self.holder.id(), "-m", "-U", "--preserve-credentials", "nsenter", &net]
             .map(str::to_owned)

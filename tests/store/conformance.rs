@@ -31,6 +31,15 @@ macro_rules! suite {
             )*
         }
 
+        mod browser {
+            $(
+                #[tokio::test]
+                async fn $name() {
+                    super::$name(&super::Place::Browser(Default::default())).await;
+                }
+            )*
+        }
+
         mod sqlite {
             $(
                 #[tokio::test]
@@ -70,7 +79,7 @@ async fn a_new_journal_is_empty(place: &Place) {
     assert_eq!(store.start_mark().await, Ok(None));
     store.append(&[]).await.expect("nothing to store");
     store.check().await.expect("it answers");
-    assert!(["memory", "sqlite", "postgres"].contains(&store.kind()));
+    assert!(["memory", "browser", "sqlite", "postgres"].contains(&store.kind()));
     if place.is_kept() {
         store.close().await;
         assert!(matches!(store.load().await, Err(Error::Unavailable { .. })), "closed is closed");

@@ -1,6 +1,6 @@
-//! The tests of the journal in memory, SQLite and Postgres.
+//! The tests of the journal in memory, a key-value store, SQLite and Postgres.
 //!
-//! `conformance` is the suite that memory, SQLite and Postgres pass alike; `random`
+//! `conformance` is the suite that all four pass alike; `random`
 //! compares the databases with memory over long random histories. `raw` tests the schema
 //! itself, without our code. The rest tests the errors of a single kind: torn, cut or
 //! locked files, killed processes, lost servers. `upgrade` opens journals of other versions;
@@ -15,6 +15,7 @@ mod conformance;
 mod contacts;
 mod crash;
 mod files;
+mod key_value;
 mod place;
 mod pooler;
 mod postgres;

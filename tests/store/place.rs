@@ -4,12 +4,15 @@ use hailmesh_store::{Error, Options, Store, StoreUrl};
 use hailmesh_types::PublicKey;
 use tempfile::TempDir;
 
+use crate::key_value::Values;
 use crate::sample::key;
 
 /// A place for one journal, empty at first.
 pub(crate) enum Place {
     /// In memory, for one opening.
     Memory,
+    /// A key-value store, as a browser has one.
+    Browser(Values),
     /// A file in a folder that is removed with this value.
     Sqlite(TempDir),
     /// A server, and a unique identity.
@@ -23,7 +26,7 @@ impl Place {
 
     pub(crate) fn url(&self) -> StoreUrl {
         match self {
-            Self::Memory => StoreUrl::Memory,
+            Self::Memory | Self::Browser(_) => StoreUrl::Memory,
             Self::Sqlite(folder) => StoreUrl::Sqlite(folder.path().join("home").join("hailmesh.db")),
             Self::Postgres(url, _) => url.parse().expect("an address"),
         }
@@ -37,7 +40,10 @@ impl Place {
     }
 
     pub(crate) async fn try_open(&self) -> Result<Store, Error> {
-        Store::open(&self.url(), &self.identity(), Options::default()).await
+        match self {
+            Self::Browser(values) => Store::open_key_value(Box::new(values.clone()), &self.identity()).await,
+            _ => Store::open(&self.url(), &self.identity(), Options::default()).await,
+        }
     }
 
     pub(crate) async fn open(&self) -> Store {

@@ -8,7 +8,7 @@ use crate::files::{TextFile, Violations, root, text_file};
 
 /// The table of docs/architecture.md: a crate, and the crates of the workspace that it may
 /// use.
-const DIRECTION: [(&str, &[&str]); 16] = [
+const DIRECTION: [(&str, &[&str]); 18] = [
     ("hailmesh-types", &[]),
     ("hailmesh-wire", &["hailmesh-types"]),
     ("hailmesh-market", &["hailmesh-wire", "hailmesh-types"]),
@@ -35,6 +35,8 @@ const DIRECTION: [(&str, &[&str]); 16] = [
         &["hailmesh-osm", "hailmesh-places", "hailmesh-roads", "hailmesh-rt", "hailmesh-types"],
     ),
     ("hailmesh-api", &["hailmesh-node", "hailmesh-region", "hailmesh-rt", "hailmesh-types"]),
+    ("hailmesh-web", &["hailmesh-api", "hailmesh-node", "hailmesh-region", "hailmesh-store"]),
+    ("hailmesh-site", &["hailmesh-api", "hailmesh-net", "hailmesh-node", "hailmesh-region", "hailmesh-types"]),
     (
         "hailmesh-sim",
         &["hailmesh-market", "hailmesh-osm", "hailmesh-roads", "hailmesh-wire", "hailmesh-types"],
@@ -52,6 +54,7 @@ const DIRECTION: [(&str, &[&str]); 16] = [
             "hailmesh-roads",
             "hailmesh-rt",
             "hailmesh-sim",
+            "hailmesh-site",
             "hailmesh-store",
             "hailmesh-types",
             "hailmesh-wire",

@@ -1,6 +1,6 @@
 //! The API without a socket, for a program that calls it in its own process.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use axum::Router;
 use hailmesh_node::NodeHandle;
@@ -15,14 +15,22 @@ use crate::router::router;
 pub struct Embedded {
     app: App,
     router: Router,
+    map: Arc<OnceLock<Region>>,
 }
 
 impl Embedded {
     /// Event streams and background tasks end with `closing`.
     #[must_use]
     pub fn start(node: NodeHandle, setup: Setup, map: Option<Region>, closing: CancellationToken) -> Self {
-        let app = App::start(node, setup, Arc::new(map), closing);
-        Self { router: router(app.clone(), Router::new()), app }
+        let map = Arc::new(map.map(OnceLock::from).unwrap_or_default());
+        let app = App::start(node, setup, Arc::<OnceLock<Region>>::clone(&map), closing);
+        Self { router: router(app.clone(), Router::new()), app, map }
+    }
+
+    /// Gives a node that has no map one, and returns when it routes by it.
+    pub async fn add_map(&self, map: Region) {
+        self.map.get_or_init(|| map);
+        self.app.map.region().await;
     }
 
     /// The service that answers requests.

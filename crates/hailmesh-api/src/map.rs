@@ -1,6 +1,6 @@
 //! The map that a node uses. A new one is used as soon as it is there.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use axum::body::BodyDataStream;
 use futures::future::BoxFuture;
@@ -24,14 +24,14 @@ pub(crate) trait MapSource: Send + Sync {
     fn replace(&self, extract: BodyDataStream) -> BoxFuture<'_, Result<(), Problem>>;
 }
 
-/// A map that never changes.
-impl MapSource for Option<Region> {
+/// A map that comes at most once.
+impl MapSource for OnceLock<Region> {
     fn version(&self) -> Option<String> {
-        self.as_ref().map(|_| String::new())
+        self.get().map(|_| String::new())
     }
 
     fn open(&self) -> BoxFuture<'_, Option<Region>> {
-        Box::pin(async { self.clone() })
+        Box::pin(async { self.get().cloned() })
     }
 
     fn replace(&self, _: BodyDataStream) -> BoxFuture<'_, Result<(), Problem>> {

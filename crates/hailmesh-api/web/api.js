@@ -1,4 +1,5 @@
 // Talks to the node that serves this page, and to nobody else.
+import { backend } from "./backend.js";
 
 const KEY = "hailmesh";
 /** The node says something at least every 15 s. After this time the connection is dead, ms. */
@@ -16,6 +17,7 @@ function memory(change) {
 
 /** Whether this browser is signed in. A link in the address is used up first. */
 export async function signIn() {
+  if (backend.isInBrowser) return true;
   token = memory(store => store.getItem(KEY));
   const code = location.hash.match(/^#join=(\w+)$/)?.[1];
   if (code) {
@@ -49,7 +51,7 @@ export class Refused extends Error {
 async function send(method, path, { body, headers, signal } = {}) {
   const isFile = body instanceof Blob;
   const said = body === undefined || isFile ? {} : { "content-type": "application/json" };
-  const response = await fetch(path, {
+  const response = await backend.fetch(path, {
     method,
     headers: { ...said, ...headers, ...(token && { authorization: `Bearer ${token}` }) },
     body: body === undefined || isFile ? body : JSON.stringify(body),

@@ -1,10 +1,12 @@
 // The driver's side, from going online to what was earned.
 import { call, callWithWarning, file } from "./api.js";
+import { backend } from "./backend.js";
 import { act, isOpen, mayNotify, set, show, state, step, streetAt, toStart } from "./main.js";
 import { editable, money, readMoney } from "./money.js";
 import { form, heading, icon, item, toggle } from "./parts.js";
 import { route } from "./route.js";
 import { countdown, day, hour, span, way, weekday, words } from "./say.js";
+import { goOffline, goOnline } from "./shift.js";
 import { h } from "./view.js";
 
 const DAY = 86_400_000;
@@ -74,13 +76,9 @@ function online() {
   const price = amount => money({ amount, currency: tariff.currency });
   const go = async () => {
     mayNotify();
-    await offer({}, true);
+    await act(goOnline);
   };
-  const stop = () =>
-    act(async () => {
-      await call("DELETE", "/v1/offer");
-      state.market = await call("GET", "/v1/state");
-    });
+  const stop = () => act(goOffline);
   return {
     chip: isOn ? words.online : words.offline,
     things: around(),
@@ -104,6 +102,7 @@ function online() {
       elsewhere().map(one =>
         h("div", { class: "row ends", role: "status" }, h("span", null, inWords(one)), navigate(one)),
       ),
+      isOn && backend.isInBrowser && h("p", { class: "soft" }, words.stayInFront),
       isOn && !state.market.cell && h("p", { role: "status" }, words.whereAreYou),
       isOn && !state.profile?.vehicle?.plate && h("p", { role: "status" }, words.describe),
       item(
@@ -343,7 +342,7 @@ function earnings() {
         h("h2", null, words.today),
         today.length ? h("ul", { class: "list" }, today.map(one => h("li", { class: "row ends", style: { "min-height": "48px" } }, hour(one.created_ms), h("span", { class: "wide soft" }, one.name), h("b", null, shown(one))))) : h("p", { class: "soft" }, words.noRides),
       ),
-      h("button", { class: "main", disabled: state.busy, onclick: () => act(async () => { await call("DELETE", "/v1/offer"); state.market = await call("GET", "/v1/state"); state.page = ""; }) }, words.endShift),
+      h("button", { class: "main", disabled: state.busy, onclick: () => act(async () => { await goOffline(); state.page = ""; }) }, words.endShift),
       h("button", { class: "quiet", onclick: table }, words.asTable),
     ],
   };

@@ -1,5 +1,7 @@
 // What the app knows, and which screen shows it. Only `show` touches the page.
 import { Refused, call, events, signIn, signOut } from "./api.js";
+import { backend } from "./backend.js";
+import { deviceScreen, troubleSheet } from "./device.js";
 import { driveScreen } from "./drive.js";
 import { TownMap } from "./map.js";
 import { forgetRoute } from "./route.js";
@@ -7,6 +9,7 @@ import { nodeScreen } from "./node.js";
 import { back, heading, icon } from "./parts.js";
 import { rideScreen } from "./ride.js";
 import { words } from "./say.js";
+import { beginShift, followPosition } from "./shift.js";
 import { draw, h } from "./view.js";
 
 /** Pages besides the ride itself. */
@@ -15,9 +18,8 @@ const PAGES = ["node", "money", "car"];
 const OPEN = ["requested", "held", "committed", "firm", "en_route", "arrived", "in_progress"];
 /** An ended ride is shown until its user has seen it, at most this long, ms. */
 const FRESH = 600_000;
-/** How often the cars around are looked at, and a driver's position is told, ms. */
+/** How often the cars around are looked at, ms. */
 const LOOK = 3_000;
-const MOVE = 5_000;
 /** So many notices are shown, the latest. */
 const NOTICES = 3;
 
@@ -37,6 +39,7 @@ export const state = {
   ride: null,
   /** The town's map, if there is one. */
   town: null,
+  isTownComing: backend.isInBrowser,
   from: null,
   to: null,
   offers: { items: [], explain: null },
@@ -87,12 +90,16 @@ function content() {
     const text = state.error || words.signInHow;
     return { sheet: h("main", { class: "sheet" }, heading("sign-in", words.signIn), h("p", null, text)) };
   }
+  if (backend.trouble) return { sheet: h("main", { class: "sheet" }, troubleSheet()) };
+  if (backend.isInBrowser && !state.node) {
+    return { sheet: h("main", { class: "sheet" }, h("p", { role: "status" }, words.starting)) };
+  }
   if (state.gone || !state.node) {
     const note = state.gone && [heading("gone", words.gone), h("p", { role: "status" }, words.goneHow)];
     return { sheet: h("main", { class: "sheet" }, note) };
   }
   const { bar, sheet, page, ...rest } =
-    state.page === "node" ? nodeScreen() : isDriver() ? driveScreen() : rideScreen();
+    state.page === "node" ? (backend.isInBrowser ? deviceScreen() : nodeScreen()) : isDriver() ? driveScreen() : rideScreen();
   const alert = h("div", { key: "alerts", class: "alerts" }, notices(), state.error && h("p", { class: "alert", role: "alert" }, state.error));
   return {
     ...rest,
@@ -131,7 +138,7 @@ function links(button) {
       "a",
       {
         class: button && "button",
-        href: `/#${page}`,
+        href: `#${page}`,
         "aria-current": state.page === page ? "page" : null,
         onclick: event => {
           event.preventDefault();
@@ -140,7 +147,7 @@ function links(button) {
       },
       text,
     );
-  return [link("", isDriver() ? words.drive : words.ride), link("node", words.node)];
+  return [link("", isDriver() ? words.drive : words.ride), link("node", backend.isInBrowser ? words.thisPhone : words.node)];
 }
 
 export const tabs = () => h("nav", { class: "row tabs" }, links(true));
@@ -149,7 +156,7 @@ export const toStart = () => back(() => set({ page: "", error: "" }));
 
 export function set(change) {
   // The back button of the browser leads from page to page.
-  if ("page" in change && change.page !== state.page) history.pushState(null, "", change.page ? `#${change.page}` : "/");
+  if ("page" in change && change.page !== state.page) history.pushState(null, "", change.page ? `#${change.page}` : location.pathname);
   Object.assign(state, change);
   show();
 }
@@ -223,6 +230,16 @@ export function useTown(town) {
   forgetRoute();
 }
 
+/** A node in this browser answers once it has downloaded the map; the page does not wait for that. */
+async function awaitTown() {
+  for (; !state.town; await pause(LOOK)) {
+    const town = await call("GET", "/v1/map").catch(() => null);
+    if (town) useTown(town);
+    if (town && state.from?.name === words.here) state.from.name = await nameOf(state.from);
+    set({ isTownComing: false });
+  }
+}
+
 /** Streets by their points, for screens that name a place again and again. */
 const streets = new Map();
 export function streetAt(point) {
@@ -246,6 +263,13 @@ export async function startAt(place) {
   show();
   await call("PUT", "/v1/position", { lat: place.lat, lon: place.lon, sure: true });
   await look();
+  // The first offers come within moments, and without an event.
+  lookSoon();
+}
+
+async function lookSoon() {
+  for (let waited = 0; waited < LOOK && !state.offers.items.length; waited += 250) await pause(250).then(look);
+  show();
 }
 
 /** Reads the cars around, for the map and the page of the node. */
@@ -262,7 +286,7 @@ async function look() {
 async function refresh() {
   const node = await call("GET", "/v1/node");
   // It may have been made since.
-  if (!state.town) useTown(await call("GET", "/v1/map"));
+  if (!state.town && !backend.isInBrowser) useTown(await call("GET", "/v1/map"));
   state.node = node;
   state.market = await call("GET", "/v1/state");
   const [open] = state.market.rides;
@@ -374,22 +398,6 @@ async function follow() {
   }
 }
 
-/** The screen of a driver stays on, so that a request is seen. Browsers end this with each hidden tab. */
-async function stayAwake() {
-  if (!document.hidden) await navigator.wakeLock?.request("screen").catch(() => {});
-}
-
-/** A driver's node knows where the phone is, as long as the page is open. */
-function tellPosition() {
-  let told = 0;
-  navigator.geolocation.watchPosition(({ coords }) => {
-    if (Date.now() - told < MOVE) return;
-    told = Date.now();
-    state.from = { lat: coords.latitude, lon: coords.longitude };
-    call("PUT", "/v1/position", { ...state.from, sure: true }).catch(() => {});
-  });
-}
-
 async function start() {
   try {
     state.signedIn = await signIn();
@@ -402,12 +410,10 @@ async function start() {
   state.me = await call("GET", "/v1/me").catch(() => state.me);
   const following = follow();
   while (!state.node) await pause(100);
-  if (isDriver()) {
-    stayAwake();
-    addEventListener("visibilitychange", stayAwake);
-  }
+  if (backend.isInBrowser) awaitTown();
+  if (isDriver()) beginShift();
   if (await mayLocate()) {
-    if (isDriver()) tellPosition();
+    if (isDriver()) followPosition();
     else {
       const at = await locate();
       if (at && !state.from) await startAt({ ...at, name: await nameOf(at) }).catch(() => {});
@@ -423,5 +429,6 @@ async function start() {
   await following;
 }
 
+backend.onchange = show;
 addEventListener("resize", show);
 start();

@@ -1,5 +1,7 @@
 // The rider's side, from a typed street to the receipt.
-import { call, file } from "./api.js";
+import { call } from "./api.js";
+import { backend } from "./backend.js";
+import { saveReceipt } from "./device.js";
 import { act, isOpen, keepMe, leaveRide, locate, mapMiddle, mayNotify, nameOf, set, show, startAt, state, step } from "./main.js";
 import { money, readMoney } from "./money.js";
 import { back, heading, icon, item, toggle } from "./parts.js";
@@ -72,7 +74,7 @@ function where() {
       isTyping
         ? [
             h("ul", { class: "list", "aria-label": words.found }, trip.found.map(one => item("pin", one.name, detail(one), () => choose(what, one)))),
-            trip.found.length === 0 && h("p", { class: "soft" }, trip.query.includes("://") ? words.noLink : state.town ? words.noPlace : words.noMap),
+            trip.found.length === 0 && h("p", { class: "soft" }, trip.query.includes("://") ? words.noLink : state.town ? words.noPlace : state.isTownComing ? words.mapComing : words.noMap),
             onMap,
             h("small", null, words.onlyHere),
           ]
@@ -88,7 +90,7 @@ function where() {
             !from && h("button", { onclick: useHere }, icon("go"), words.useHere),
             h("div", { class: "pair" }, quick("home", words.home), quick("work", words.work)),
             h("ul", { class: "list", "aria-label": words.recent }, me.recent.length ? me.recent.map(one => item("clock", one.name, away(one), () => goTo(one))) : h("li", { class: "soft" }, words.noRecent)),
-            !state.town && item("pin", words.addMap, words.addMapWhy, () => set({ page: "node" })).children,
+            !state.town && !backend.isInBrowser && item("pin", words.addMap, words.addMapWhy, () => set({ page: "node" })).children,
           ],
     ],
   };
@@ -106,10 +108,11 @@ const away = to => (state.from ? way(metresTo(to)) : "");
 
 async function search(text) {
   trip.query = text;
+  if (state.isTownComing) show();
   const near = state.from ? `&near=${state.from.lat},${state.from.lon}` : "";
   const asks = () => call("GET", `/v1/places?q=${encodeURIComponent(text)}${near}`);
   // Without a map, only a position or a link can be found.
-  const isWorthAsking = state.town ? text.trim() : /\d\D+\d|:\/\//.test(text);
+  const isWorthAsking = state.town || state.isTownComing ? text.trim() : /\d\D+\d|:\/\//.test(text);
   const found = isWorthAsking ? (await asks().catch(() => ({ items: [] }))).items : [];
   // A slow answer may belong to what was typed before.
   if (trip.query === text) {
@@ -294,6 +297,7 @@ const ask = car =>
   act(async () => {
     const { from, to, me } = state;
     mayNotify();
+    if (backend.isInBrowser) navigator.storage?.persist?.();
     const point = ({ lat, lon }) => ({ lat, lon, sure: true });
     const { amount: max_fare, currency } = car.fare;
     Object.assign(trip, { currency, limit: car.fare });
@@ -476,12 +480,6 @@ function receipt(ride) {
       if (stars) await call("POST", `/v1/rides/${ride.ride_id}/rate`, { stars });
       leaveRide();
     });
-  const save = () =>
-    act(async () => {
-      const url = URL.createObjectURL(await file(`/v1/rides/${ride.ride_id}/receipt`));
-      Object.assign(document.createElement("a"), { href: url, download: `${ride.name ?? "ride"}.receipt` }).click();
-      URL.revokeObjectURL(url);
-    });
   return {
     chip: ride.name,
     things: { pins: [ride.pickup, ride.drop && { ...ride.drop, square: true }].filter(Boolean) },
@@ -491,7 +489,7 @@ function receipt(ride) {
       h("fieldset", { class: "stars" }, h("legend", null, words.howWas), [1, 2, 3, 4, 5].map(star)),
       toggle(words.askFirst, favourites.includes(driver), like),
       h("button", { class: "main", disabled: state.busy, onclick: done }, words.done),
-      h("button", { class: "quiet", onclick: save }, words.saveReceipt),
+      h("button", { class: "quiet", onclick: () => saveReceipt(ride) }, words.saveReceipt),
       problem(ride),
     ],
   };

@@ -27,7 +27,7 @@ pub enum Origin {
     Loopback,
     /// The first 32 bits (IPv4) or 56 bits (IPv6) of the address, zero-filled.
     Prefix([u8; 8]),
-    /// Through this relay.
+    /// Through this relay; or a key that stands for a relay and one address behind it (P15.14).
     Relay(PeerKey),
 }
 

@@ -294,6 +294,24 @@ impl Marketplace {
         shared.share_position();
     }
 
+    /// A relay has said where a connected peer comes from (P15.14).
+    pub fn peer_comes_from(&mut self, peer: PeerKey, origin: Origin) {
+        if let Some(state) = self.shared.peers.get_mut(&peer) {
+            state.origin = origin;
+        }
+    }
+
+    /// A connected peer says that it runs in a browser, so that its address is that of many (P20.2).
+    pub fn peer_is_browser(&mut self, peer: PeerKey) {
+        if let Some(state) = self.shared.peers.get_mut(&peer) {
+            state.is_browser = true;
+        }
+        // Its REQUEST may have come first.
+        for one in self.shared.agreements.values_mut().filter(|one| one.peer() == peer) {
+            one.is_from_browser = true;
+        }
+    }
+
     /// Whether this peer is the other side of an agreement that has not ended.
     #[must_use]
     pub fn is_bound_to(&self, peer: &PeerKey) -> bool {

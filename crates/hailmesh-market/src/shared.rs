@@ -102,6 +102,7 @@ pub(crate) enum Halt {
 /// A connected peer.
 pub(crate) struct Peer {
     pub(crate) origin: Origin,
+    pub(crate) is_browser: bool,
     /// Frames that no honest node sends.
     abuse: i32,
 }
@@ -340,7 +341,7 @@ impl Shared {
     // ---- others ----
 
     pub(crate) fn connected(&mut self, peer: PeerKey, origin: Origin) {
-        self.peers.get_or_insert_with(peer, || Peer { origin, abuse: 0 }).origin = origin;
+        self.peers.get_or_insert_with(peer, || Peer { origin, is_browser: false, abuse: 0 }).origin = origin;
         self.presence.got_peer(self.now);
     }
 

@@ -2,18 +2,32 @@
 
 use std::convert::Infallible;
 use std::io;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use std::time::Duration;
 
+use futures::{AsyncRead, AsyncWrite};
+use hailmesh_rt::time::sleep;
 use libp2p::core::muxing::StreamMuxerBox;
 use libp2p::core::transport::Boxed;
 use libp2p::core::upgrade::Version;
 use libp2p::identity::Keypair;
-use libp2p::{Multiaddr, PeerId, Transport as _, noise, websocket_websys, yamux};
+use libp2p::{Multiaddr, PeerId, Transport as _, noise, relay, websocket_websys, yamux};
 use prometheus_client::registry::Registry;
 
 use crate::config::Config;
 use crate::error::{Error, ListenReason};
+use crate::shared_transport::Shared;
 
 pub(crate) use libp2p::swarm::dummy::{Behaviour as Mdns, Behaviour as MemoryLimit};
+
+/// Whether WebSocket is the only transport.
+pub(crate) const WEB_ONLY: bool = true;
+/// How often a silent socket is asked whether it has closed.
+const LOOK: Duration = Duration::from_millis(250);
+
+/// No browser connects to a browser.
+pub(crate) type Browsers = ();
 
 /// A page cannot look a name up, so it need not know whose it is.
 #[derive(Clone)]
@@ -58,10 +72,53 @@ pub(crate) fn transport(
     noise: &noise::Config,
     _registry: Option<&mut Registry>,
     _names: UserNames,
-) -> Boxed<(PeerId, StreamMuxerBox)> {
-    websocket_websys::Transport::default()
+    _circuits: Shared<relay::client::Transport>,
+) -> (Boxed<(PeerId, StreamMuxerBox)>, Browsers) {
+    let transport = websocket_websys::Transport::default()
+        .map(|inner, _| Socket { inner, look: Box::pin(sleep(LOOK)) })
         .upgrade(Version::V1Lazy)
         .authenticate(noise.clone())
         .multiplex(yamux::Config::default())
-        .boxed()
+        .boxed();
+    (transport, ())
+}
+
+/// libp2p's socket wakes no task when it fails or closes, and makes a flush wait for a timer of 100 ms.
+struct Socket {
+    inner: websocket_websys::Connection,
+    look: Pin<Box<dyn Future<Output = ()> + Send>>,
+}
+
+impl Socket {
+    fn or_look_again<T>(&mut self, context: &mut Context<'_>, result: Poll<T>) -> Poll<T> {
+        while result.is_pending() && self.look.as_mut().poll(context).is_ready() {
+            self.look = Box::pin(sleep(LOOK));
+        }
+        result
+    }
+}
+
+impl AsyncRead for Socket {
+    fn poll_read(mut self: Pin<&mut Self>, context: &mut Context<'_>, into: &mut [u8]) -> Poll<io::Result<usize>> {
+        let result = Pin::new(&mut self.inner).poll_read(context, into);
+        self.or_look_again(context, result)
+    }
+}
+
+impl AsyncWrite for Socket {
+    fn poll_write(mut self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        let message = &bytes[..bytes.len().min(crate::WEB_MESSAGE_BYTES_MAX)];
+        let result = Pin::new(&mut self.inner).poll_write(context, message);
+        self.or_look_again(context, result)
+    }
+
+    /// The browser sends what it has been given.
+    fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+
+    /// It closes when it is dropped; a relay that is gone would never confirm it.
+    fn poll_close(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
 }

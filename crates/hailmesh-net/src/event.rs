@@ -118,6 +118,18 @@ pub enum Report {
         /// Whether it can.
         is_compatible: bool,
     },
+    /// A connected peer says that it runs in a browser.
+    Browser {
+        /// The peer.
+        peer: PeerKey,
+    },
+    /// The relay of a connected peer has given a pseudonym of its address (P15.14).
+    Origin {
+        /// The peer.
+        peer: PeerKey,
+        /// The same for all peers at that address behind that relay.
+        pseudonym: PeerKey,
+    },
 }
 
 /// An event of the service.

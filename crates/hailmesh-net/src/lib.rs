@@ -13,6 +13,7 @@
 //! * **Peers** (P15): the service dials bootstrap addresses, stored peers and peers of the
 //!   local network again, with growing pauses, as long as it needs them. If it cannot be dialled
 //!   itself, others reach it through relays, and the two go on directly where their routers let them.
+//!   A browser dials the WebSocket of a relay, and reaches all others through it.
 //!
 //! # How to drive it
 //!
@@ -46,7 +47,9 @@ mod exchange;
 mod gossip;
 mod metrics;
 mod nat;
+#[cfg_attr(target_family = "wasm", expect(dead_code, reason = "only a native relay serves browsers"))]
 mod service;
+mod shared_transport;
 mod tap;
 
 // The one place of this crate that knows the platform.
@@ -59,6 +62,7 @@ use browser as platform;
 #[cfg(not(target_family = "wasm"))]
 use native as platform;
 
+pub use address::web::{BRIDGE_PATH, BridgeTarget};
 pub use address::{peer_id, peer_key};
 pub use config::limits::Limits;
 pub use config::{Config, ConfigError, DiscoveryConfig, GossipConfig, LISTEN, ScoreConfig};
@@ -68,6 +72,9 @@ pub use exchange::{FRAME_CONTENT_BYTES_MAX, MATCH_PROTOCOL};
 pub use libp2p::{Multiaddr, PeerId};
 pub use service::{Closed, Events, Handle, NotTaken, Service, Started};
 pub use tap::{Tap, Tapped};
+
+/// Most bytes of a message on a WebSocket (P15.13).
+pub const WEB_MESSAGE_BYTES_MAX: usize = 65_536;
 
 /// [`hailmesh_rt::fd_limit`].
 #[deprecated(note = "use `hailmesh_rt::fd_limit`")]

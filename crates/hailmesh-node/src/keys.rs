@@ -4,7 +4,7 @@ use std::io;
 use std::path::PathBuf;
 
 use ed25519_dalek::SigningKey;
-use hailmesh_types::{FileLimit, PublicKey};
+use hailmesh_types::{FileLimit, PublicKey, Timestamp};
 use zeroize::Zeroizing;
 
 use crate::home_types::HomeError;
@@ -98,6 +98,12 @@ impl IdentityKey {
         Ok(Self(SigningKey::from_bytes(&seed)))
     }
 
+    /// The key with this secret, which the caller keeps.
+    #[must_use]
+    pub fn from_seed(seed: &[u8; 32]) -> Self {
+        Self(SigningKey::from_bytes(seed))
+    }
+
     /// The public key.
     #[must_use]
     pub fn public(&self) -> PublicKey {
@@ -116,5 +122,13 @@ impl IdentityKey {
     pub(crate) fn relay_seed(&self) -> Zeroizing<[u8; 32]> {
         let secret = Zeroizing::new(self.0.to_bytes());
         Zeroizing::new(blake3::derive_key("hailmesh relay transport key, version 1", secret.as_ref()))
+    }
+
+    /// The transport key of a rider in a browser. A page is loaded again and again, so the key lasts for a day
+    /// and not for a run. It does not reveal the identity.
+    pub(crate) fn seed_of_day(&self, now: Timestamp) -> Zeroizing<[u8; 32]> {
+        let mut hasher = blake3::Hasher::new_derive_key("hailmesh browser transport key, version 1");
+        hasher.update(self.0.as_bytes()).update(&(now.as_millis() / 86_400_000).to_be_bytes());
+        Zeroizing::new(hasher.finalize().into())
     }
 }

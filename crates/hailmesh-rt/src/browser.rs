@@ -6,9 +6,13 @@ pub use n0_future::time::{
     timeout,
 };
 
-/// Runs a computation as a task. A browser has one thread, so all other tasks wait for it.
+/// Runs a computation as a task. A browser has one thread, so timers and messages that are due come first,
+/// and later ones wait for it.
 pub fn spawn_blocking<T: 'static>(compute: impl FnOnce() -> T + 'static) -> JoinHandle<T> {
-    spawn(async move { compute() })
+    spawn(async move {
+        sleep(std::time::Duration::from_millis(1)).await;
+        compute()
+    })
 }
 
 /// Waits for a future until a deadline.

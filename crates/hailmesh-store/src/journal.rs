@@ -10,7 +10,8 @@ use tokio::sync::Mutex;
 use crate::memory::Memory;
 use crate::{CONTACTS_KEPT, EndedRides, Error};
 
-pub(crate) type Reply<'a, T> = Pin<Box<dyn Future<Output = Result<T, Error>> + Send + 'a>>;
+/// The answer of a store.
+pub type Reply<'a, T> = Pin<Box<dyn Future<Output = Result<T, Error>> + Send + 'a>>;
 
 pub(crate) trait Journal: Send + Sync {
     fn load(&self) -> Reply<'_, Vec<Record>>;

@@ -1,4 +1,4 @@
-//! The journal of a node in memory, SQLite or Postgres.
+//! The journal of a node in memory, SQLite, Postgres or a key-value store.
 //!
 //! A [`Store`] keeps the [`Record`](hailmesh_market::Record)s that a marketplace emits
 //! (P11). One batch is one transaction, durable when [`Store::append`] returns;
@@ -20,8 +20,8 @@
 //!
 //! The constraints of the databases refuse forbidden records (P11.5), so that even a bug in
 //! this crate cannot bind a person twice: see `migrations/sqlite` and `migrations/postgres`
-//! in the repository. [`Store`] in memory applies the same rules in plain Rust, and one
-//! conformance suite, `tests/store`, runs on all three.
+//! in the repository. In memory and over a [`KeyValue`] the same rules are plain Rust, and one
+//! conformance suite, `tests/store`, runs on all four.
 //!
 //! # One user at a time
 //!
@@ -45,6 +45,7 @@
 mod contacts;
 mod error;
 mod journal;
+mod key_value;
 mod memory;
 mod rows;
 mod store;
@@ -62,6 +63,8 @@ use native as platform;
 
 pub use contacts::{CONTACTS_KEPT, EndedRides};
 pub use error::Error;
+pub use journal::Reply;
+pub use key_value::{Change, KeyValue};
 #[cfg(not(target_family = "wasm"))]
 pub use native::{Condition, Inspection, Tls, room_beside};
 pub use rows::{BANS_KEPT, ERASED_KEYS_KEPT, EVIDENCE_KEPT, PEER_ADDRESS_BYTES_MAX, PEERS_KEPT};

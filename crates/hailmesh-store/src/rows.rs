@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hailmesh_market::journal::{Bound, Record, SecretPurpose, SlotRef};
-use hailmesh_types::{Private, PublicKey, StatementId, Timestamp};
+use hailmesh_types::{Private, PublicKey, Role, StatementId, Timestamp};
 use hailmesh_wire::{Kind, Outcome, RideState};
 
 /// Most pieces of evidence in a journal; the oldest are removed first (P20).
@@ -105,6 +105,25 @@ pub(crate) const fn is_phase(state: RideState) -> bool {
 pub(crate) const fn is_end(state: RideState) -> bool {
     use RideState::{Cancelled, Completed, Declined, Expired, NoShow, Released, Void};
     matches!(state, Completed | Cancelled | Released | Void | NoShow | Expired | Declined)
+}
+
+pub(crate) const fn role_code(role: Role) -> i64 {
+    match role {
+        Role::Driver => 1,
+        Role::Rider => 2,
+    }
+}
+
+pub(crate) const fn role_from_code(code: i64) -> Option<Role> {
+    match code {
+        1 => Some(Role::Driver),
+        2 => Some(Role::Rider),
+        _ => None,
+    }
+}
+
+pub(crate) fn state_from_name(name: &str) -> Option<RideState> {
+    RideState::ALL.iter().copied().find(|state| state.name() == name)
 }
 
 /// Converts a number for the databases, which have no unsigned integers.

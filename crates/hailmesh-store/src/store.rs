@@ -1,4 +1,4 @@
-//! The store that the node uses, for all three kinds of journal.
+//! The store that the node uses, for all kinds of journal.
 
 use std::fmt;
 use std::sync::Arc;
@@ -8,6 +8,7 @@ use hailmesh_market::journal::{Record, RideId};
 use hailmesh_types::{PeerKey, PublicKey};
 
 use crate::journal::Journal;
+use crate::key_value::{KeyValue, Rows};
 use crate::memory::Memory;
 use crate::{EndedRides, Error, StoreUrl, platform};
 
@@ -57,6 +58,15 @@ impl Store {
             }
         };
         Ok(Self { journal, kind })
+    }
+
+    /// Opens the journal of `identity` in a key-value store, and creates it if the store is empty. Like one in
+    /// memory it keeps the newest 4,096 ended slots.
+    ///
+    /// # Errors
+    /// As [`Store::open`].
+    pub async fn open_key_value(values: Box<dyn KeyValue>, identity: &PublicKey) -> Result<Self, Error> {
+        Ok(Self { journal: Arc::new(Rows::open(values, identity).await?), kind: "browser" })
     }
 
     /// A journal in memory, which is lost at the end of the process (P11.7).
@@ -209,7 +219,7 @@ impl Store {
         self.journal.check().await
     }
 
-    /// `memory`, `sqlite` or `postgres`.
+    /// `memory`, `sqlite`, `postgres` or `browser`.
     #[must_use]
     pub fn kind(&self) -> &'static str {
         self.kind

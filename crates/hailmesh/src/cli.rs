@@ -7,6 +7,7 @@ pub(crate) mod paths;
 pub mod place;
 pub mod sim;
 pub mod trip;
+pub(crate) mod web;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -24,7 +25,7 @@ const GROUPS: &str = "\
 RUN A NODE
   driver       offer rides: hailmesh driver --at 40.7580,-73.9855
   rider        run a rider node, for `hailmesh ride` and other programs
-  relay        run a public node, through which others connect; it has no rides
+  relay        run a public node, through which others connect; with --web, phones too
   app          open the node in a browser: hailmesh app, or hailmesh app --drive
 USE A RUNNING NODE
   here         tell the node its position: hailmesh here 40.7580,-73.9855
@@ -153,6 +154,7 @@ pub enum Command {
     /// Run a rider node, for `hailmesh ride` and other programs.
     Rider(RiderArgs),
     /// Run a public node, through which others connect; it has no rides.
+    #[command(args = web::WebArgs::flags())]
     Relay,
     /// Open the node in a browser; starts a rider if none runs, or a driver with --drive.
     App(app::AppArgs),

@@ -56,6 +56,7 @@ use std::process::ExitCode;
 use clap::{CommandFactory as _, FromArgMatches as _};
 
 use crate::cli::Cli;
+use crate::cli::web::WebArgs;
 use crate::exit::{Exit, Failure};
 
 /// Runs the program with the arguments of this process.
@@ -85,7 +86,9 @@ pub fn main() -> ExitCode {
             return Exit::Failed.into();
         }
     };
-    let result = runtime.block_on(commands::run(cli));
+    let web = matches.subcommand_matches("relay").map(WebArgs::from_arg_matches).transpose();
+    let web = web.unwrap_or_else(|error| error.exit()).unwrap_or_default();
+    let result = runtime.block_on(commands::run_with(cli, web));
     // A thread that still blocks, for example in a name lookup, must not delay the exit.
     runtime.shutdown_timeout(std::time::Duration::from_millis(200));
     match result {

@@ -11,9 +11,9 @@ mod web_files;
 pub use config::ApiConfig;
 pub use error::ServeError;
 pub(crate) use folder::folder;
-pub use server::{Server, serve};
-pub use tls::PublicAddress;
-pub use web_files::file as app_file;
+pub use server::{Server, listen_everywhere, serve};
+pub use tls::{Certificate, PublicAddress, certificates};
+pub use web_files::{file as app_file, media_type, other_digits};
 
 /// [`PublicAddress`].
 #[deprecated(note = "use `PublicAddress`")]

@@ -130,10 +130,10 @@ async fn serve_here(node: NodeHandle, config: ApiConfig) -> Result<Server, Serve
         origins.push(format!("https://{host}"));
         public_origin = Some(format!("https://{host}"));
         hosts.push(host);
-        if let Some(files) = &outside.certificate {
-            let certificate = Some(Certificate::open(files)?);
+        if let Some((chain, key)) = outside.certificate.clone() {
+            let certificate = Some(Certificate::read(chain, key).map_err(ServeError::Outside)?);
             endpoints.push(Endpoint {
-                listener: everywhere(port).await?,
+                listener: listen_everywhere(port).await?,
                 slots: slots(PUBLIC_MAX),
                 certificate,
             });
@@ -164,7 +164,10 @@ fn slots(most: usize) -> Arc<Semaphore> {
 }
 
 /// Listens on all addresses of this machine.
-async fn everywhere(port: u16) -> Result<TcpListener, ServeError> {
+///
+/// # Errors
+/// When the port cannot be bound.
+pub async fn listen_everywhere(port: u16) -> Result<TcpListener, ServeError> {
     // This takes IPv4 as well, unless the system has no IPv6.
     let both = SocketAddr::from((Ipv6Addr::UNSPECIFIED, port));
     if let Ok(listener) = TcpListener::bind(both).await {

@@ -47,29 +47,35 @@ impl PublicAddress {
 type Written = [Option<SystemTime>; 2];
 
 /// A certificate that is read again once its files have changed.
-pub(crate) struct Certificate {
+#[derive(Debug)]
+pub struct Certificate {
     chain: PathBuf,
     key: PathBuf,
-    open: Mutex<(Written, TlsAcceptor)>,
+    open: Mutex<(Written, Arc<ServerConfig>)>,
 }
 
 impl Certificate {
-    pub(crate) fn open((chain, key): &(PathBuf, PathBuf)) -> Result<Self, ServeError> {
-        let acceptor = read(chain, key).map_err(ServeError::Outside)?;
-        Ok(Self { chain: chain.clone(), key: key.clone(), open: Mutex::new((written(chain, key), acceptor)) })
+    /// Reads the files of a chain and of its key.
+    ///
+    /// # Errors
+    /// The file that cannot be used, and why.
+    pub fn read(chain: PathBuf, key: PathBuf) -> Result<Self, String> {
+        let open = Mutex::new((written(&chain, &key), read(&chain, &key)?));
+        Ok(Self { chain, key, open })
     }
 
-    pub(crate) fn acceptor(&self) -> TlsAcceptor {
+    /// What answers the next connection.
+    pub fn acceptor(&self) -> TlsAcceptor {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         let written = written(&self.chain, &self.key);
         if written != open.0 {
             open.0 = written;
             match read(&self.chain, &self.key) {
-                Ok(acceptor) => open.1 = acceptor,
+                Ok(config) => open.1 = config,
                 Err(error) => tracing::warn!(error, "the old certificate stays in use"),
             }
         }
-        open.1.clone()
+        TlsAcceptor::from(Arc::clone(&open.1))
     }
 }
 
@@ -77,18 +83,26 @@ fn written(chain: &Path, key: &Path) -> Written {
     [chain, key].map(|path| std::fs::metadata(path).ok()?.modified().ok())
 }
 
-fn read(chain: &Path, key: &Path) -> Result<TlsAcceptor, String> {
-    let certificates = pem(chain, "certificate", |text| {
-        let all: Vec<_> = CertificateDer::pem_slice_iter(text).collect::<Result<_, _>>().ok()?;
-        (!all.is_empty()).then_some(all)
-    })?;
+fn read(chain: &Path, key: &Path) -> Result<Arc<ServerConfig>, String> {
+    let certificates = certificates(chain)?;
     let secret =
         pem(key, "private key without a passphrase", |text| PrivateKeyDer::from_pem_slice(text).ok())?;
     let config = ServerConfig::builder_with_provider(Arc::new(default_provider()))
         .with_safe_default_protocol_versions()
         .and_then(|config| config.with_no_client_auth().with_single_cert(certificates, secret))
         .map_err(|error| format!("{}: {error}", chain.display()))?;
-    Ok(TlsAcceptor::from(Arc::new(config)))
+    Ok(Arc::new(config))
+}
+
+/// The certificates of a PEM file.
+///
+/// # Errors
+/// A sentence that names the file.
+pub fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
+    pem(path, "certificate", |text| {
+        let all: Vec<_> = CertificateDer::pem_slice_iter(text).collect::<Result<_, _>>().ok()?;
+        (!all.is_empty()).then_some(all)
+    })
 }
 
 /// What a PEM file holds. The error quotes nothing of the file, which may be a secret.

@@ -38,15 +38,8 @@ pub fn file(path: &str) -> Response {
     let Some(found) = Files::get(path) else {
         return Problem::new(Code::NotFound, "the app has no such file").into_response();
     };
-    let kind = match path.rsplit_once('.').map_or("", |(_, ending)| ending) {
-        "html" => "text/html; charset=utf-8",
-        "css" => "text/css; charset=utf-8",
-        "js" => "text/javascript; charset=utf-8",
-        "svg" => "image/svg+xml",
-        _ => "application/manifest+json",
-    };
     let headers: [(HeaderName, HeaderValue); 5] = [
-        (header::CONTENT_TYPE, HeaderValue::from_static(kind)),
+        (header::CONTENT_TYPE, HeaderValue::from_static(media_type(path))),
         (header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY)),
         (header::REFERRER_POLICY, HeaderValue::from_static("no-referrer")),
         (header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
@@ -55,8 +48,25 @@ pub fn file(path: &str) -> Response {
     (HeaderMap::from_iter(headers), found.data.into_owned()).into_response()
 }
 
+/// The media type of a file of the app.
+#[must_use]
+pub fn media_type(path: &str) -> &'static str {
+    match path.rsplit_once('.').map_or("", |(_, ending)| ending) {
+        "html" => "text/html; charset=utf-8",
+        "css" => "text/css; charset=utf-8",
+        "js" => "text/javascript; charset=utf-8",
+        "json" => "application/json",
+        "png" => "image/png",
+        "svg" => "image/svg+xml",
+        "wasm" => "application/wasm",
+        "webmanifest" => "application/manifest+json",
+        _ => "text/plain; charset=utf-8",
+    }
+}
+
 /// The digits of each currency that has not two, for the app.
-fn other_digits() -> BTreeMap<&'static str, u32> {
+#[must_use]
+pub fn other_digits() -> BTreeMap<&'static str, u32> {
     let codes = |(digits, codes): (u32, &'static str)| codes.split(' ').map(move |code| (code, digits));
     Currency::OTHER_DIGITS.into_iter().flat_map(codes).collect()
 }

@@ -3,7 +3,6 @@
 use axum::Json;
 use axum::extract::{Extension, State};
 use axum::http::StatusCode;
-use qrcodegen::{QrCode, QrCodeEcc};
 
 use crate::app::App;
 use crate::auth::Scope;
@@ -13,6 +12,7 @@ use crate::clock::now;
 use crate::http::extract::{Body, Parts};
 use crate::http::problem::{Code, Problem};
 use crate::json::to_json::time;
+use crate::qr::qr_rows;
 use crate::types::{DoneJson, JoinJson, JoinedJson, LinkJson, LinkRequestJson, SessionJson, SessionsJson};
 
 /// Makes a link that signs one browser in.
@@ -38,17 +38,10 @@ pub(crate) async fn link(
     })?;
     let url = app.link(scope, body.phone)?;
     Ok(Json(LinkJson {
-        qr: if body.phone { qr(&url)? } else { Vec::new() },
+        qr: if body.phone { qr_rows(&url).unwrap_or_default() } else { Vec::new() },
         url,
         valid_ms: u64::try_from(LINK_LIFE.as_millis()).unwrap_or(u64::MAX),
     }))
-}
-
-fn qr(url: &str) -> Result<Vec<String>, Problem> {
-    let code = QrCode::encode_text(url, QrCodeEcc::Medium);
-    let code = code.map_err(|error| Problem::new(Code::Internal, error.to_string()))?;
-    let row = |y| (0..code.size()).map(|x| if code.get_module(x, y) { '1' } else { '0' }).collect();
-    Ok((0..code.size()).map(row).collect())
 }
 
 /// Signs a browser in with the code of a link. It needs no token.

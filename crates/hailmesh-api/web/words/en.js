@@ -8,6 +8,22 @@ export default {
   gone: "Your node does not answer",
   goneHow: "It may have been stopped. This page goes on as soon as it is back.",
 
+  starting: "Starting…", mapComing: "The map of the town is loading.", thisPhone: "This phone",
+  connected: "You are connected", connecting: "Connecting…", rideInstead: "Get a ride instead", driveInstead: "Drive instead",
+  stayInFront: "Keep this page in front. Riders do not see you while it is hidden.",
+  receipts: "Receipts", keptHere: "They are on this phone only.",
+  mayEvict: "They are on this phone only, and the browser may delete them. Save those that you need, and add Hailmesh to your home screen.",
+  code: "The code that runs", codeWhy: site => `It comes from ${site}, and you trust that site with your keys and places. Its SHA-256:`,
+  useItHere: "Use it here", again: "Try again",
+  trouble: {
+    unsupported: ["This browser is too old", "Update it, or open the link in Chrome, Firefox or Safari."],
+    download: ["Hailmesh did not load", "Check your connection."],
+    storage: ["This phone stores nothing", "Its storage is full or switched off, so no ride can be agreed. Free some space, or leave private browsing."],
+    cleared: ["Your data was deleted", "The browser has cleared this site. Rides and unsaved receipts are gone."],
+    elsewhere: ["Hailmesh is open in another tab", "It runs in one tab at a time."],
+    failed: ["Hailmesh has stopped", "Your rides are kept."],
+  },
+
   whereTo: "Where to?", streetOrPlace: "Street or place", from: name => `From ${name}`, here: "here",
   chooseStart: "From: choose a place", useHere: "Use where I am", home: "Home", work: "Work",
   recent: "Recent places", noRecent: "Places that you ride to will be here.", found: "Places found", chooseOnMap: "Choose on the map", usePlace: "Use this place",

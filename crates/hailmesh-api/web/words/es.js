@@ -8,6 +8,22 @@ export default {
   gone: "Tu nodo no responde",
   goneHow: "Quizá se ha detenido. Esta página sigue en cuanto vuelva.",
 
+  starting: "Iniciando…", mapComing: "El mapa de la ciudad se está cargando.", thisPhone: "Este teléfono",
+  connected: "Tienes conexión", connecting: "Conectando…", rideInstead: "Pedir un viaje", driveInstead: "Conducir",
+  stayInFront: "Mantén esta página a la vista. Los pasajeros no te ven mientras está oculta.",
+  receipts: "Recibos", keptHere: "Solo están en este teléfono.",
+  mayEvict: "Solo están en este teléfono, y el navegador puede borrarlos. Guarda los que necesites y añade Hailmesh a tu pantalla de inicio.",
+  code: "El código que se ejecuta", codeWhy: site => `Viene de ${site}, y a ese sitio le confías tus claves y tus lugares. Su SHA-256:`,
+  useItHere: "Usarlo aquí", again: "Reintentar",
+  trouble: {
+    unsupported: ["Este navegador es demasiado antiguo", "Actualízalo, o abre el enlace en Chrome, Firefox o Safari."],
+    download: ["Hailmesh no se ha cargado", "Comprueba tu conexión."],
+    storage: ["Este teléfono no guarda nada", "Su almacenamiento está lleno o desactivado, así que no se puede acordar ningún viaje. Libera espacio o sal del modo privado."],
+    cleared: ["Tus datos se han borrado", "El navegador ha limpiado este sitio. Los viajes y los recibos sin guardar se han perdido."],
+    elsewhere: ["Hailmesh está abierto en otra pestaña", "Funciona en una sola pestaña a la vez."],
+    failed: ["Hailmesh se ha detenido", "Tus viajes se conservan."],
+  },
+
   whereTo: "¿Adónde vas?", streetOrPlace: "Calle o lugar", from: name => `Desde ${name}`, here: "aquí",
   chooseStart: "Desde: elige un lugar", useHere: "Usar mi posición", home: "Casa", work: "Trabajo",
   recent: "Lugares recientes", noRecent: "Aquí estarán los lugares a los que viajas.", found: "Lugares encontrados", chooseOnMap: "Elegir en el mapa", usePlace: "Usar este lugar",

@@ -6,8 +6,11 @@
 //!
 //! Thousands of honest riders may share an address, and some of them cancel, too. So the time of real rides
 //! from an address offsets the time that it has wasted. A stranger cannot fake those: the driver drove them.
+//!
+//! Browsers come through a relay, and a whole town may share its address. So each has an account of its own,
+//! until several at one address have kept the driver: then they may all be one person.
 
-use hailmesh_types::{Duration, Timestamp};
+use hailmesh_types::{Duration, PeerKey, Timestamp};
 
 use crate::input::Origin;
 use crate::tables::sorted::SortedMap;
@@ -25,11 +28,16 @@ const REMEMBERED: Duration = Duration::from_secs(600);
 const RIDDEN_MAX: Duration = Duration::from_secs(3_600);
 /// Most addresses remembered.
 const KNOWN_MAX: usize = 1_024;
+/// So many browsers at one address answer for themselves. The address answers for further ones.
+const BROWSERS_MAX: usize = 3;
+
+/// An address, and one browser there or all riders.
+type Payer = (Option<Origin>, Option<PeerKey>);
 
 /// Addresses whose riders did not confirm or did not board, and those whose riders came along.
 #[derive(Default)]
 pub(super) struct HoldBudget {
-    known: SortedMap<Option<Origin>, Account>,
+    known: SortedMap<Payer, Account>,
     /// When the burst allowance is full again. Short holds are common, so one allowance serves all addresses.
     refilled_at: Option<Timestamp>,
 }
@@ -45,22 +53,36 @@ struct Account {
 }
 
 impl HoldBudget {
-    /// A rider from there has kept the driver for so long and taken no ride. The first time may be bad
-    /// luck. Returns for how long the driver refuses riders from there.
-    pub(super) fn note(&mut self, now: Timestamp, from: Option<Origin>, kept: Duration) -> Duration {
+    /// A rider from there, perhaps in a browser, has kept the driver for so long and taken no ride. The
+    /// first time may be bad luck. Returns for how long the driver refuses all riders from there.
+    pub(super) fn note(
+        &mut self,
+        now: Timestamp,
+        from: Option<Origin>,
+        browser: Option<PeerKey>,
+        kept: Duration,
+    ) -> Duration {
         if kept <= SHORT_HOLD && self.is_within_burst(now, kept) {
             return Duration::ZERO;
         }
-        let is_known = self.is_known(now, from);
-        let account = self.of(from);
         let costs = kept.saturating_mul(PENALTY_FACTOR);
-        if costs <= account.ridden {
-            account.ridden = account.ridden.saturating_sub(costs);
+        let address = self.of((from, None));
+        if costs <= address.ridden {
+            address.ridden = address.ridden.saturating_sub(costs);
             return Duration::ZERO;
         }
+        let there = self.known.iter().filter(|((origin, _), account)| *origin == from && account.is_recent(now));
+        let (is_known, others) = there.fold((false, 0), |(_, others), ((_, peer), _)| {
+            (true, others + usize::from(peer.is_some() && *peer != browser))
+        });
+        // Several browsers take turns, and together get no more than one rider would.
+        let turns = u32::try_from(others + 1).unwrap_or(u32::MAX);
+        let refused = if is_known { costs.saturating_mul(turns) } else { Duration::ZERO };
+        let browser = browser.filter(|_| others < BROWSERS_MAX);
+        let account = self.of((from, browser));
         account.at = Some(now);
-        account.until = is_known.then(|| now + costs);
-        if is_known { costs } else { Duration::ZERO }
+        account.until = is_known.then(|| now + refused);
+        if browser.is_none() { refused } else { Duration::ZERO }
     }
 
     /// Counts a short hold, and says whether it is within the allowance. Many of them are as bad as a long
@@ -74,13 +96,13 @@ impl HoldBudget {
 
     /// A rider from there has been in the car for so long, and both have signed the bill.
     pub(super) fn ridden(&mut self, from: Option<Origin>, took: Duration) {
-        let account = self.of(from);
+        let account = self.of((from, None));
         account.ridden = account.ridden.saturating_add(took).min(RIDDEN_MAX);
     }
 
     /// What is known of an address. Where there is no room, the one goes that did no harm for the longest
     /// time.
-    fn of(&mut self, from: Option<Origin>) -> &mut Account {
+    fn of(&mut self, from: Payer) -> &mut Account {
         if self.known.len() >= KNOWN_MAX && !self.known.contains_key(&from) {
             let oldest = self.known.iter().min_by_key(|(_, account)| account.at).map(|(from, _)| *from);
             oldest.and_then(|from| self.known.remove(&from));
@@ -88,18 +110,29 @@ impl HoldBudget {
         self.known.get_or_insert_with(from, Account::default)
     }
 
-    /// Whether riders from there get only a short hold.
-    pub(super) fn is_known(&self, now: Timestamp, from: Option<Origin>) -> bool {
-        let at = self.known.get(&from).and_then(|account| account.at);
-        at.is_some_and(|at| now < at + REMEMBERED)
+    /// Whether this rider gets only a short hold.
+    pub(super) fn is_known(&self, now: Timestamp, from: Option<Origin>, peer: Option<PeerKey>) -> bool {
+        self.accounts(from, peer).any(|account| account.is_recent(now))
     }
 
-    /// Whether riders from there have to wait. Most drivers remember no address, and ask for none.
-    pub(super) fn is_refused(&self, now: Timestamp, from: impl Fn() -> Option<Origin>) -> bool {
-        let until = (!self.known.is_empty())
-            .then(|| self.known.get(&from()))
-            .flatten()
-            .and_then(|account| account.until);
-        until.is_some_and(|until| now < until)
+    /// Whether this rider has to wait. Most drivers remember no address, and ask for none.
+    pub(super) fn is_refused(
+        &self,
+        now: Timestamp,
+        from: impl Fn() -> Option<Origin>,
+        peer: Option<PeerKey>,
+    ) -> bool {
+        let waits = |account: &Account| account.until.is_some_and(|until| now < until);
+        !self.known.is_empty() && self.accounts(from(), peer).any(waits)
+    }
+
+    fn accounts(&self, from: Option<Origin>, peer: Option<PeerKey>) -> impl Iterator<Item = &Account> {
+        [(from, None), (from, peer)].into_iter().filter_map(|payer| self.known.get(&payer))
+    }
+}
+
+impl Account {
+    fn is_recent(&self, now: Timestamp) -> bool {
+        self.at.is_some_and(|at| now < at + REMEMBERED)
     }
 }

@@ -104,7 +104,7 @@ impl Driver {
         let is_allowed = match plan.identity {
             Some(identity) => self.abuse.by_identity.take(&identity, shared.now),
             None => {
-                let is_refused = self.abuse.hold_budget.is_refused(shared.now, || shared.origin(to.peer));
+                let is_refused = self.abuse.hold_budget.is_refused(shared.now, || shared.origin(to.peer), to.peer);
                 !is_refused
                     && (!may_be_vouched(shared, request.body()) || self.abuse.allows_origin(shared, to))
             }
@@ -241,7 +241,7 @@ impl Driver {
     ) {
         let Some(peer) = to.peer else { return };
         let mut plan = plan;
-        if plan.identity.is_none() && self.abuse.hold_budget.is_known(shared.now, shared.origin(to.peer)) {
+        if plan.identity.is_none() && self.abuse.hold_budget.is_known(shared.now, shared.origin(to.peer), to.peer) {
             plan.hold = plan.hold.min(shared.config.limits.hold_short);
         }
         let Some((accept, vehicle)) = self.draft_accept(shared, request, &plan) else {
@@ -271,6 +271,7 @@ impl Driver {
         let mut one =
             Agreement::new(bound.clone(), offer.clone(), counter.clone(), request.clone(), accept.clone());
         one.asked_from = shared.origin(Some(bound.peer));
+        one.is_from_browser = shared.peers.get(&peer).is_some_and(|peer| peer.is_browser);
         let mut records = vec![Record::Bound(bound)];
         records.extend(one.note(&offer, true));
         records.extend(counter.and_then(|counter| one.note(&counter, true)));

@@ -136,7 +136,8 @@ impl Driver {
         let is_wasted = is_silent || is_misstated || is_left(&one, outcome, shared.now);
         if !firm || is_wasted && origin != Some(Origin::Loopback) {
             let kept = Duration::between(one.bound.at, shared.now);
-            let refused = self.abuse.hold_budget.note(shared.now, origin, kept);
+            let browser = one.is_from_browser.then(|| one.peer());
+            let refused = self.abuse.hold_budget.note(shared.now, origin, browser, kept);
             if refused >= REFUSAL_NOTICE {
                 shared.notify(Event::Notice(format!(
                     "riders who share an address have booked this car and left it again, so your node \

@@ -51,6 +51,8 @@ pub(crate) struct Agreement {
     pub(crate) addrs: Vec<Address>,
     /// From where the rider has asked this driver; none after a restart.
     pub(crate) asked_from: Option<Origin>,
+    /// Whether the other side runs in a browser; false after a restart.
+    pub(crate) is_from_browser: bool,
     pub(crate) statements: Vec<StoredStatement>,
     pub(crate) offer: Verified<DriverOffer>,
     pub(crate) counter: Option<Verified<Counter>>,
@@ -111,6 +113,7 @@ impl Agreement {
             bound,
             addrs,
             asked_from: None,
+            is_from_browser: false,
             statements: Vec::new(),
             offer,
             counter,

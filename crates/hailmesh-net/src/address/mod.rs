@@ -2,12 +2,14 @@
 
 mod identity;
 pub(crate) mod unproven;
+pub(crate) mod web;
 
 pub use identity::{peer_id, peer_key};
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use hailmesh_wire::limits::{ADDR_BYTES_MAX, ADDRS_MAX};
+use libp2p::core::ConnectedPoint;
 use libp2p::multiaddr::Protocol;
 use libp2p::{Multiaddr, PeerId};
 
@@ -59,6 +61,16 @@ pub(crate) fn behind(base: &Multiaddr, relay: PeerId) -> Multiaddr {
 /// Whether an address leads through a relay.
 pub(crate) fn is_relayed(addr: &Multiaddr) -> bool {
     addr.iter().any(|part| part == Protocol::P2pCircuit)
+}
+
+/// Whether a relay passes this connection on, as a circuit or over its bridge.
+pub(crate) fn is_indirect(addr: &Multiaddr) -> bool {
+    is_relayed(addr) || web::is_bridge(addr)
+}
+
+/// The same for either end of a connection.
+pub(crate) fn is_passed_on(endpoint: &ConnectedPoint) -> bool {
+    endpoint.is_relayed() || web::is_bridge(endpoint.get_remote_address())
 }
 
 /// The IP address at the head of `addr`, if there is one.
@@ -146,15 +158,15 @@ pub(crate) fn carrier(addr: &Multiaddr) -> Option<Carrier> {
     if let Protocol::Memory(_) = host {
         return parts.next().is_none().then_some(Carrier::Memory);
     }
-    let is_host = matches!(
-        host,
-        Protocol::Ip4(_) | Protocol::Ip6(_) | Protocol::Dns(_) | Protocol::Dns4(_) | Protocol::Dns6(_)
-    );
-    match (is_host, parts.next()?, parts.next(), parts.next()) {
+    match (is_host(&host), parts.next()?, parts.next(), parts.next()) {
         (true, Protocol::Tcp(_), None, None) => Some(Carrier::Tcp),
         (true, Protocol::Udp(_), Some(Protocol::QuicV1), None) => Some(Carrier::Quic),
         _ => None,
     }
+}
+
+const fn is_host(part: &Protocol<'_>) -> bool {
+    matches!(part, Protocol::Ip4(_) | Protocol::Ip6(_) | Protocol::Dns(_) | Protocol::Dns4(_) | Protocol::Dns6(_))
 }
 
 /// Whether an address from another peer is worth a dial: it has a supported transport, a
@@ -230,7 +242,9 @@ pub(crate) fn offered(
     let mut own = own.into_iter().map(|(_, addr)| addr);
     let widest = own.next();
     let mut out: Vec<Vec<u8>> = Vec::new();
-    for addr in external.iter().chain(widest).chain(relayed).chain(own) {
+    // Only browsers dial a WebSocket, and they know that of their relay.
+    let external = external.iter().filter(|addr| !web::is_socket(addr));
+    for addr in external.chain(widest).chain(relayed).chain(own) {
         let bytes = split_peer(addr).0.to_vec();
         if bytes.len() <= ADDR_BYTES_MAX && !out.contains(&bytes) && out.len() < ADDRS_MAX {
             out.push(bytes);

@@ -30,7 +30,7 @@ pub struct Config {
     /// family.
     pub listen: Vec<Multiaddr>,
     /// Further addresses at which others reach this node, for example behind a forwarded
-    /// port. They come first in offers.
+    /// port. They come first in offers. A relay names its WebSocket here, `/dns/NAME/tcp/443/tls/ws`.
     pub external: Vec<Multiaddr>,
     /// Whether offers and peers also get the addresses of `listen`, not only those of
     /// `external`.
@@ -273,15 +273,16 @@ impl Config {
             let bare = address::split_peer(addr).1.is_none();
             check("listen", addr, LISTEN, local && bare && address::carrier(addr).is_some())?;
         }
-        let dialable = |addr: &Multiaddr| {
+        let dialable = |addr: &Multiaddr, may_be_web: bool| {
             let (bare, peer) = address::split_peer(addr);
-            address::dialable(&bare, true) && peer.is_none_or(|peer| peer_key(&peer).is_some())
+            let is_known = address::dialable(&bare, true) || may_be_web && address::web::is_socket(&bare);
+            is_known && peer.is_none_or(|peer| peer_key(&peer).is_some())
         };
         for addr in &self.external {
-            check("external", addr, DIAL, dialable(addr))?;
+            check("external", addr, DIAL, dialable(addr, self.is_relay))?;
         }
         for addr in &self.bootstrap {
-            check("bootstrap", addr, DIAL, dialable(addr))?;
+            check("bootstrap", addr, DIAL, dialable(addr, crate::platform::WEB_ONLY))?;
         }
         Ok(())
     }

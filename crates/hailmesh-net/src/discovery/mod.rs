@@ -17,6 +17,7 @@ use libp2p::{Multiaddr, PeerId};
 use crate::address::{self, Scope};
 use crate::address::{peer_id, peer_key};
 use crate::config::{Config, DiscoveryConfig};
+use crate::platform::WEB_ONLY;
 
 /// Most addresses of one stored peer.
 const ADDRS_PER_PEER: usize = 3;
@@ -169,8 +170,9 @@ impl Discovery {
         for addr in addrs {
             let (bare, named) = address::split_peer(addr);
             let own = named.is_none_or(|named| named == peer);
+            let is_usable = if WEB_ONLY { address::web::is_socket(&bare) } else { address::usable(&bare, self.memory) };
             if own
-                && address::usable(&bare, self.memory)
+                && is_usable
                 && address::scope(&bare) >= seen_from
                 && !fresh.contains(&bare)
             {

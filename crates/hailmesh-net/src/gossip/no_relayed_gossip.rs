@@ -82,7 +82,7 @@ impl NetworkBehaviour for DirectOnly {
         role: Endpoint,
         port: PortUse,
     ) -> Result<THandler<Self>, ConnectionDenied> {
-        if address::is_relayed(remote) {
+        if address::is_indirect(remote) {
             return Ok(Either::Right(dummy::ConnectionHandler));
         }
         self.router
@@ -92,14 +92,14 @@ impl NetworkBehaviour for DirectOnly {
 
     fn on_swarm_event(&mut self, event: FromSwarm<'_>) {
         match event {
-            FromSwarm::ConnectionEstablished(one) if !one.endpoint.is_relayed() => {
+            FromSwarm::ConnectionEstablished(one) if !address::is_passed_on(one.endpoint) => {
                 let links = self.links.entry(one.peer_id).or_default();
                 let other_established = *links;
                 *links += 1;
                 let one = ConnectionEstablished { other_established, ..one };
                 self.router.on_swarm_event(FromSwarm::ConnectionEstablished(one));
             }
-            FromSwarm::ConnectionClosed(one) if !one.endpoint.is_relayed() => {
+            FromSwarm::ConnectionClosed(one) if !address::is_passed_on(one.endpoint) => {
                 let links = self.links.entry(one.peer_id).or_default();
                 *links = links.saturating_sub(1);
                 let remaining_established = *links;

@@ -1,4 +1,5 @@
 //! How nodes behind NAT are reached: through relays, and then directly.
 
+pub(crate) mod origins;
 pub(crate) mod punch;
 pub(crate) mod relays;

@@ -19,6 +19,10 @@ pub(crate) const REFUSED: Duration = Duration::from_secs(30);
 /// The same for one that has ended a reservation: most often the connection had died, and there is a new one.
 const LOST: Duration = Duration::from_millis(500);
 
+/// How long a connection that is passed on may last, and how much it may carry each way.
+pub(crate) const CIRCUIT_LIFE: Duration = Duration::from_secs(3_600);
+pub(crate) const CIRCUIT_BYTES_MAX: u64 = 2 << 20;
+
 /// The limits of a relay. A ride that cannot become direct needs half of this in an hour.
 pub(crate) fn behaviour(local: PeerId, limits: &Limits) -> relay::Behaviour {
     let config = relay::Config {
@@ -28,8 +32,8 @@ pub(crate) fn behaviour(local: PeerId, limits: &Limits) -> relay::Behaviour {
         reservation_rate_limiters: Vec::new(),
         max_circuits: limits.circuits,
         max_circuits_per_peer: 16,
-        max_circuit_duration: Duration::from_secs(3_600),
-        max_circuit_bytes: 2 << 20,
+        max_circuit_duration: CIRCUIT_LIFE,
+        max_circuit_bytes: CIRCUIT_BYTES_MAX,
         circuit_src_rate_limiters: Vec::new(),
     };
     // Thousands of phones may share the address of their carrier.
@@ -94,7 +98,7 @@ impl Reservations {
     }
 
     /// The best of these relays to ask for a reservation, if one is missing: first one at another address
-    /// than the others, then a bootstrap node, then the one that has been connected for longest.
+    /// than the others, then a bootstrap node, then one that browsers use, then the one that has been connected for longest.
     pub(crate) fn choose(
         &self,
         candidates: impl Iterator<Item = Candidate>,
@@ -112,6 +116,7 @@ impl Reservations {
                 (
                     homes.contains(&address::household(&candidate.addr)),
                     !candidate.is_bootstrap,
+                    !candidate.is_web,
                     candidate.since,
                     candidate.relay,
                 )
@@ -124,6 +129,8 @@ pub(crate) struct Candidate {
     pub(crate) relay: PeerId,
     pub(crate) addr: Multiaddr,
     pub(crate) is_bootstrap: bool,
+    /// Whether it has a WebSocket.
+    pub(crate) is_web: bool,
     pub(crate) since: Instant,
 }
 
@@ -132,7 +139,7 @@ mod tests {
     use super::*;
 
     fn candidate(host: &str, is_bootstrap: bool, since: Instant) -> Candidate {
-        Candidate { relay: PeerId::random(), addr: host.parse().unwrap(), is_bootstrap, since }
+        Candidate { relay: PeerId::random(), addr: host.parse().unwrap(), is_bootstrap, is_web: false, since }
     }
 
     #[test]

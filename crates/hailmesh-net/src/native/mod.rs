@@ -1,5 +1,6 @@
 //! The network of an operating system: sockets, name lookups, the local network and the process's memory.
 
+mod browsers;
 mod listen;
 mod names;
 
@@ -11,16 +12,20 @@ use libp2p::core::transport::{MemoryTransport, OrTransport};
 use libp2p::core::upgrade::Version;
 use libp2p::identity::Keypair;
 use libp2p::metrics::BandwidthTransport;
-use libp2p::{Multiaddr, PeerId, Transport, mdns, noise, quic, tcp, yamux};
+use libp2p::{Multiaddr, PeerId, Transport, mdns, noise, quic, relay, tcp, yamux};
 use prometheus_client::registry::Registry;
 
 use crate::config::Config;
+use crate::shared_transport::Shared;
 
+pub(crate) use browsers::Browsers;
 pub(crate) use libp2p::mdns::tokio::Behaviour as Mdns;
 pub(crate) use libp2p::memory_connection_limits::Behaviour as MemoryLimit;
 pub(crate) use listen::listenable;
 pub(crate) use names::UserNames;
 
+/// Whether WebSocket is the only transport.
+pub(crate) const WEB_ONLY: bool = false;
 /// Routers forget a connection over UDP after 30 s or more, and each sign of life wakes a phone.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
 /// A dead connection is noticed earlier, by its questions and pings.
@@ -53,13 +58,15 @@ pub(crate) fn discovered(event: mdns::Event) -> Option<Vec<(PeerId, Multiaddr)>>
     }
 }
 
-/// QUIC, TCP with noise and yamux, and an in-process transport; resolves names and counts bytes.
+/// QUIC, TCP with noise and yamux, an in-process transport, and the connections of browsers; resolves names and counts bytes.
 pub(crate) fn transport(
     keypair: &Keypair,
     noise: &noise::Config,
     registry: Option<&mut Registry>,
     names: UserNames,
-) -> names::Names {
+    circuits: Shared<relay::client::Transport>,
+) -> (names::Names, Browsers) {
+    let (inlet, browsers) = browsers::inlet(noise.clone(), circuits);
     let tcp = tcp::tokio::Transport::new(tcp::Config::default().nodelay(true))
         .upgrade(Version::V1Lazy)
         .authenticate(noise.clone())
@@ -70,6 +77,7 @@ pub(crate) fn transport(
         .authenticate(noise.clone())
         .multiplex(yamux::Config::default())
         .map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
+    let memory = OrTransport::new(memory, inlet).map(|either, _| either.into_inner());
     let mut settings = quic::Config::new(keypair);
     (settings.keep_alive_interval, settings.max_idle_timeout) = (KEEP_ALIVE, IDLE_MS);
     let quic =
@@ -84,5 +92,5 @@ pub(crate) fn transport(
             .boxed(),
         None => direct,
     };
-    names::Names::new(direct, names)
+    (names::Names::new(direct, names), browsers)
 }

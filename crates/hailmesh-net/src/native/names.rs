@@ -20,6 +20,7 @@ use libp2p::{Multiaddr, PeerId, Transport, dns};
 use tokio::sync::{Semaphore, oneshot};
 
 use crate::address::{self, Scope};
+use crate::shared_transport::Shared;
 
 /// Time for a lookup, including the wait for its turn. A resolver tries its second server after 5 s.
 const LOOKUP: Duration = Duration::from_secs(8);
@@ -68,14 +69,14 @@ impl UserNames {
 
 /// A transport that dials names over one that dials numeric addresses.
 pub(crate) struct Names {
-    numeric: Shared,
+    numeric: Shared<Numeric>,
     of_user: UserNames,
     listeners: Vec<Multiaddr>,
 }
 
 impl Names {
     pub(crate) fn new(numeric: Numeric, of_user: UserNames) -> Self {
-        Self { numeric: Shared(Arc::new(Mutex::new(numeric))), of_user, listeners: Vec::new() }
+        Self { numeric: Shared::new(numeric), of_user, listeners: Vec::new() }
     }
 }
 
@@ -133,30 +134,11 @@ impl Transport for Names {
     }
 }
 
-/// The numeric transport, which a dial needs again after its lookup.
-#[derive(Clone)]
-struct Shared(Arc<Mutex<Numeric>>);
-
-impl Transport for Shared {
-    type Output = Connection;
-    type Error = io::Error;
-    type ListenerUpgrade = Upgrade;
-    type Dial = <Numeric as Transport>::Dial;
-
-    fn listen_on(&mut self, id: ListenerId, addr: Multiaddr) -> Result<(), TransportError<io::Error>> {
-        locked(&self.0).listen_on(id, addr)
-    }
-
-    fn remove_listener(&mut self, id: ListenerId) -> bool {
-        locked(&self.0).remove_listener(id)
-    }
-
-    fn dial(&mut self, addr: Multiaddr, opts: DialOpts) -> Result<Self::Dial, TransportError<io::Error>> {
-        locked(&self.0).dial(addr, opts)
-    }
-
-    fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<TransportEvent<Upgrade, io::Error>> {
-        Pin::new(&mut *locked(&self.0)).poll(context)
+/// The IP addresses of the host of an address that a stranger has named.
+pub(super) async fn resolve(addr: &Multiaddr) -> Vec<IpAddr> {
+    match name(addr) {
+        Some(name) => look_up(&STRANGER_LOOKUPS, move || ips_of(&name)).await.unwrap_or_default(),
+        None => address::ip(addr).into_iter().collect(),
     }
 }
 
@@ -214,7 +196,7 @@ fn is_allowed(addr: &Multiaddr, listeners: &[Multiaddr]) -> bool {
 }
 
 /// Dials one address after the other. The error is that of the last one.
-async fn dial_in_turn(mut numeric: Shared, addrs: Vec<Multiaddr>, opts: DialOpts) -> io::Result<Connection> {
+async fn dial_in_turn(mut numeric: Shared<Numeric>, addrs: Vec<Multiaddr>, opts: DialOpts) -> io::Result<Connection> {
     let mut last = io::Error::other("the name has no address that this node dials");
     let mut addrs = addrs.into_iter().peekable();
     while let Some(addr) = addrs.next() {
@@ -233,7 +215,7 @@ async fn dial_in_turn(mut numeric: Shared, addrs: Vec<Multiaddr>, opts: DialOpts
 
 /// Dials `/dnsaddr`. The system's resolver does not give its text records, so libp2p asks for them,
 /// with the settings of this moment.
-async fn dial_listed(numeric: Shared, addr: Multiaddr, opts: DialOpts) -> io::Result<Connection> {
+async fn dial_listed(numeric: Shared<Numeric>, addr: Multiaddr, opts: DialOpts) -> io::Result<Connection> {
     // There libp2p reads the settings from the Java side of an app, and panics in any other program.
     if cfg!(target_os = "android") {
         return Err(io::Error::other("/dnsaddr is not supported on Android: use /dns, /dns4 or /dns6"));

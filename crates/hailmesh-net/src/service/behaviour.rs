@@ -21,8 +21,9 @@ use crate::gossip;
 use crate::gossip::no_relayed_gossip::DirectOnly;
 use crate::metrics::Metrics;
 use crate::nat::punch::Punch;
-use crate::nat::relays;
-use crate::platform::{self, Mdns, MemoryLimit, UserNames};
+use crate::nat::{origins, relays};
+use crate::platform::{self, Browsers, Mdns, MemoryLimit, UserNames};
+use crate::shared_transport::Shared;
 
 /// Time for a connection to be established.
 const CONNECT: Duration = Duration::from_secs(10);
@@ -30,6 +31,9 @@ const CONNECT: Duration = Duration::from_secs(10);
 const PING: Duration = Duration::from_secs(10);
 /// Most addresses of one peer that are dialled at the same time.
 const DIAL_CONCURRENCY: NonZeroU8 = NonZeroU8::new(4).unwrap();
+
+/// How the agent of a node in a browser ends.
+pub(crate) const IN_BROWSER: &str = " (browser)";
 
 /// The protocols on each connection. Those that can refuse connections come first.
 #[derive(NetworkBehaviour)]
@@ -48,6 +52,7 @@ pub(crate) struct Behaviour {
     pub(crate) relay: relay::Behaviour,
     /// Reaches others, and is reached, through relays.
     relayed: relay::client::Behaviour,
+    pub(crate) origins: origins::Notes,
     pub(crate) punch: Punch,
     pub(crate) areas: Areas,
 }
@@ -67,11 +72,11 @@ pub(crate) fn swarm(
     metrics: &Metrics,
     registry: Option<&mut Registry>,
     names: UserNames,
-) -> Result<Swarm<Behaviour>, String> {
+) -> Result<(Swarm<Behaviour>, Browsers), String> {
     let local = keypair.public().to_peer_id();
     let mut registry = registry;
     let limits = &config.limits;
-    let agent = format!("hailmesh/{}", env!("CARGO_PKG_VERSION"));
+    let agent = format!("hailmesh/{}{}", env!("CARGO_PKG_VERSION"), if platform::WEB_ONLY { IN_BROWSER } else { "" });
     let identify = identify::Config::new(protocol_version(config), keypair.public())
         .with_agent_version(agent)
         .with_cache_size(0)
@@ -93,6 +98,7 @@ pub(crate) fn swarm(
         mdns6: platform::mdns(config, local, true).into(),
         relay: relays::behaviour(local, limits),
         relayed,
+        origins: origins::behaviour(),
         punch: Punch::new(local),
         areas: Areas::new(local, metrics.areas_refused.clone()),
     };
@@ -102,24 +108,26 @@ pub(crate) fn swarm(
         // An exchange takes one round trip instead of two: the request travels with the
         // negotiation of its protocol.
         .with_substream_upgrade_protocol_override(Version::V1Lazy);
-    let transport = transport(keypair, registry, circuits, names)?;
-    Ok(Swarm::new(transport, behaviour, local, swarm_config))
+    let (transport, browsers) = transport(keypair, registry, Shared::new(circuits), names)?;
+    Ok((Swarm::new(transport, behaviour, local, swarm_config), browsers))
 }
+
+type Connections = Boxed<(PeerId, StreamMuxerBox)>;
 
 /// Circuits over relays, and the transports of the platform.
 fn transport(
     keypair: &Keypair,
     registry: Option<&mut Registry>,
-    circuits: relay::client::Transport,
+    circuits: Shared<relay::client::Transport>,
     names: UserNames,
-) -> Result<Boxed<(PeerId, StreamMuxerBox)>, String> {
+) -> Result<(Connections, Browsers), String> {
     let noise = noise::Config::new(keypair).map_err(|error| error.to_string())?;
-    let direct = platform::transport(keypair, &noise, registry, names);
+    let (direct, browsers) = platform::transport(keypair, &noise, registry, names, circuits.clone());
     let circuits = circuits
         .upgrade(Version::V1Lazy)
         .authenticate(noise)
         .multiplex(yamux::Config::default())
         .map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
     let all = OrTransport::new(circuits, direct).map(|either, _| either.into_inner());
-    Ok(TransportTimeout::new(all, CONNECT).boxed())
+    Ok((TransportTimeout::new(all, CONNECT).boxed(), browsers))
 }

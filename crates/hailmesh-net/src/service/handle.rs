@@ -1,5 +1,6 @@
 //! The handle of the service, and the receiver of its events.
 
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use hailmesh_types::PeerKey;
@@ -9,8 +10,11 @@ use tokio::sync::{mpsc, oneshot, watch};
 
 use super::Reach;
 use crate::address::peer_id;
+use crate::address::web::BridgeTarget;
 use crate::address::{self, Scope};
+use crate::config::Config;
 use crate::event::{Command, Event, PeerInfo, Report};
+use crate::platform::Browsers;
 
 /// The orders that the service accepts.
 #[derive(Debug)]
@@ -18,6 +22,8 @@ pub(crate) enum Order {
     Command(Command),
     Peers(oneshot::Sender<Vec<PeerInfo>>),
     GoodPeers(oneshot::Sender<Vec<(PeerKey, Multiaddr)>>),
+    WebRelays(oneshot::Sender<Vec<(Multiaddr, Option<IpAddr>)>>),
+    Locate { target: BridgeTarget, circuits: oneshot::Sender<Vec<Multiaddr>>, tcp: oneshot::Sender<SocketAddr> },
     Shutdown(oneshot::Sender<()>),
 }
 
@@ -34,6 +40,7 @@ struct Shared {
     tell_listeners: bool,
     orders: mpsc::Sender<Order>,
     reach: watch::Receiver<Reach>,
+    browsers: Browsers,
 }
 
 /// The service has ended.
@@ -55,12 +62,17 @@ pub enum NotTaken {
 impl Handle {
     pub(crate) fn new(
         local: PeerKey,
-        external: Vec<Multiaddr>,
-        tell_listeners: bool,
+        config: &Config,
         orders: mpsc::Sender<Order>,
         reach: watch::Receiver<Reach>,
+        browsers: Browsers,
     ) -> Self {
-        Self { shared: Arc::new(Shared { local, external, tell_listeners, orders, reach }) }
+        let (external, tell_listeners) = (config.external.clone(), config.tell_listeners);
+        Self { shared: Arc::new(Shared { local, external, tell_listeners, orders, reach, browsers }) }
+    }
+
+    pub(crate) fn browsers(&self) -> &Browsers {
+        &self.shared.browsers
     }
 
     /// The key of this node's transport identity.
@@ -165,7 +177,7 @@ impl Handle {
         let _ended = self.ask(Order::Shutdown).await;
     }
 
-    async fn ask<T>(&self, order: impl FnOnce(oneshot::Sender<T>) -> Order) -> Option<T> {
+    pub(crate) async fn ask<T>(&self, order: impl FnOnce(oneshot::Sender<T>) -> Order) -> Option<T> {
         let (reply, answer) = oneshot::channel();
         self.shared.orders.send(order(reply)).await.ok()?;
         answer.await.ok()
@@ -211,6 +223,6 @@ impl Events {
 fn event_of(report: Report) -> Option<Event> {
     match report {
         Report::Event(event) => Some(event),
-        Report::Identified { .. } => None,
+        Report::Identified { .. } | Report::Browser { .. } | Report::Origin { .. } => None,
     }
 }

@@ -7,8 +7,10 @@ mod handle;
 mod redial;
 mod relays;
 mod swarm_events;
+mod web;
 
 use std::collections::{BTreeMap, VecDeque};
+use std::net::SocketAddr;
 
 use futures::StreamExt;
 use futures::future::BoxFuture;
@@ -36,11 +38,12 @@ use crate::event::{Command, Event, PeerInfo, PublishOutcome, Report, SendFailure
 use crate::exchange::{Asks, Requests};
 use crate::gossip::{self, Scores, Unsent};
 use crate::metrics::Metrics;
+use crate::nat::origins::Origins;
 use crate::nat::relays::{Reservations, Served};
-use crate::platform::{UserNames, listenable};
+use crate::platform::{UserNames, WEB_ONLY, listenable};
 use crate::tap::Tapped;
 use behaviour::Behaviour;
-use handle::Order;
+pub(crate) use handle::Order;
 pub use handle::{Closed, Events, Handle, NotTaken};
 use redial::Redial;
 
@@ -98,7 +101,7 @@ impl Service {
         let mut registry = registry;
         let metrics = Metrics::new(registry.as_deref_mut());
         let names = UserNames::new(&config.bootstrap);
-        let swarm =
+        let (swarm, browsers) =
             behaviour::swarm(&config, &keypair, &metrics, registry, names.clone()).map_err(Error::Build)?;
         let local_peer = *swarm.local_peer_id();
         let local =
@@ -106,7 +109,7 @@ impl Service {
         let (orders, inbox) = mpsc::channel(config.limits.commands);
         let (outbox, events) = mpsc::channel(config.limits.events);
         let (reach, reached) = watch::channel(Reach::default());
-        let handle = Handle::new(local, config.external.clone(), config.tell_listeners, orders, reached);
+        let handle = Handle::new(local, &config, orders, reached, browsers);
         let now = Instant::now();
         let memory = config.listen.iter().any(|addr| address::carrier(addr) == Some(Carrier::Memory));
         let mut running = Running {
@@ -130,6 +133,8 @@ impl Service {
             is_dialled: false,
             reservations: Reservations::default(),
             served: Served::default(),
+            origins: Origins::new(secret),
+            locating: Vec::new(),
             listener_ids: Vec::new(),
             leaving: Vec::new(),
             next_tick: now,
@@ -162,6 +167,7 @@ pub(crate) struct Peer {
     pub(crate) redial: Option<Redial>,
     /// Whether it says that it passes connections on.
     pub(crate) is_relay: bool,
+    pub(crate) announced: web::Announced,
     /// When the last exchange with it began.
     pub(crate) used: Instant,
 }
@@ -206,6 +212,9 @@ pub(crate) struct Running {
     pub(crate) is_dialled: bool,
     pub(crate) reservations: Reservations,
     pub(crate) served: Served,
+    pub(crate) origins: Origins,
+    /// Bridges that wait to hear where a peer listens.
+    pub(crate) locating: Vec<(PeerId, oneshot::Sender<SocketAddr>)>,
     /// Listeners without an address.
     pub(crate) listener_ids: Vec<ListenerId>,
     /// Peers of other networks, which are disconnected at the next tick. Until then they
@@ -342,6 +351,12 @@ impl Running {
             }
             Order::GoodPeers(reply) => {
                 let _gone = reply.send(self.discovery.good_peers());
+            }
+            Order::WebRelays(reply) => {
+                let _gone = reply.send(self.web_relays());
+            }
+            Order::Locate { target, circuits, tcp } => {
+                let _gone = circuits.send(self.locate(&target, tcp));
             }
             Order::Shutdown(reply) => return Some(reply),
         }
@@ -502,12 +517,11 @@ impl Running {
     /// there; where it was before; and at the relays of this node.
     fn addresses_of(&mut self, peer: &PeerId, named: &[Vec<u8>], now: Instant) -> Vec<Multiaddr> {
         let mut known = address::hints(named, peer, self.memory);
+        if WEB_ONLY {
+            return self.ways_of_browser(peer, &known);
+        }
         if !self.peers.contains_key(peer) {
-            known.retain(|addr| match address::relay(addr) {
-                Some((_, relay)) if self.peers.contains_key(&relay) => true,
-                Some((at, relay)) => self.is_near(&at) && self.unproven.allows(&at, &relay, now),
-                None => self.is_near(addr) && self.unproven.allows(addr, peer, now),
-            });
+            self.keep_allowed(&mut known, peer, now);
         }
         for addr in self.discovery.addresses(peer) {
             if !known.contains(addr) {
@@ -520,13 +534,23 @@ impl Running {
         known
     }
 
+    /// Keeps the addresses at which a stranger may aim this node (P20.3).
+    pub(crate) fn keep_allowed(&mut self, named: &mut Vec<Multiaddr>, peer: &PeerId, now: Instant) {
+        named.retain(|addr| match address::relay(addr) {
+            Some((_, relay)) if self.peers.contains_key(&relay) => true,
+            Some((at, relay)) => self.is_near(&at) && self.unproven.allows(&at, &relay, now),
+            None => self.is_near(addr) && self.unproven.allows(addr, peer, now),
+        });
+    }
+
     /// Whether an address that a stranger has named can mean the same machine here (P20.3). A private one
     /// does so only in a network in which this node is itself or knows a peer, and loopback only for
     /// nodes that others do not reach from outside.
     fn is_near(&self, addr: &Multiaddr) -> bool {
         let scope = address::scope(addr);
         let reach = self.reach.borrow();
-        let own = || self.config.external.iter().chain(&reach.listeners);
+        let external = || self.config.external.iter().filter(|addr| !address::web::is_socket(addr));
+        let own = || external().chain(&reach.listeners);
         let is_beside = |other: &Multiaddr| address::are_neighbours(addr, other);
         let mut links = self.peers.values().flat_map(|peer| peer.links.values());
         let is_here = match scope {
@@ -604,7 +628,10 @@ impl Running {
             }
             self.look_for_peers(now);
             self.look_for_relays(now);
-            self.look_around(now);
+            // A browser cannot dial the nodes of an area; its relay does.
+            if !WEB_ONLY {
+                self.look_around(now);
+            }
             self.redial_due(now);
             let is_outside = |addr: &Multiaddr| address::scope(addr) > Scope::Loopback;
             if self.has_moved && self.reach.borrow().listeners.iter().any(is_outside) {

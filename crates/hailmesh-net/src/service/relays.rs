@@ -4,11 +4,12 @@ use hailmesh_rt::time::{Duration, Instant};
 use libp2p::core::ConnectedPoint;
 use libp2p::core::transport::ListenerId;
 use libp2p::swarm::ConnectionId;
-use libp2p::{Multiaddr, PeerId, relay};
+use libp2p::{Multiaddr, PeerId, relay, request_response};
 
 use super::{Peer, Running};
-use crate::address::{self, Scope};
-use crate::event::Event;
+use crate::address::{self, Scope, peer_id, peer_key};
+use crate::event::{Event, Report};
+use crate::nat::origins::Note;
 use crate::nat::relays::{Candidate, REFUSED, Reservation, WANTED};
 
 /// A relayed connection without an exchange is closed after this time.
@@ -20,14 +21,20 @@ const IDLE_REPLACED: Duration = Duration::from_secs(1);
 impl Running {
     /// Whether a node that is behind NAT can use this peer as a relay: it says that it is one, and
     /// this node has dialled it at a public address. What a relay says about its own addresses does
-    /// not count, since it could name those of a third party.
+    /// not count, since it could name those of a third party. A browser has to take its word: others
+    /// cannot dial the WebSocket.
     fn candidate(&self, peer: &PeerId, state: &Peer) -> Option<Candidate> {
         let is_dialled = state.is_relay && !state.inbound;
-        let addr = state.links.values().find(|addr| address::is_public(addr)).filter(|_| is_dialled)?;
+        let addr = match state.socket() {
+            Some(_) => state.announced.native.as_ref(),
+            None => state.links.values().find(|addr| address::is_public(addr)),
+        };
+        let addr = addr.filter(|_| is_dialled)?;
         Some(Candidate {
             relay: *peer,
             addr: addr.clone(),
             is_bootstrap: self.discovery.is_bootstrap(peer),
+            is_web: state.announced.socket.is_some(),
             since: state.since,
         })
     }
@@ -50,12 +57,13 @@ impl Running {
             .collect()
     }
 
-    /// Asks for a reservation at a relay while others cannot dial this node.
+    /// Asks for a reservation at a relay while others cannot dial this node; browsers never can.
     pub(crate) fn look_for_relays(&mut self, now: Instant) {
-        if self.is_dialled {
+        if self.is_dialled && self.config.is_relay {
             return;
         }
         let candidates = self.peers.iter().filter_map(|(peer, state)| self.candidate(peer, state));
+        let candidates = candidates.filter(|candidate| !self.is_dialled || candidate.is_web);
         let Some(Candidate { relay, addr, .. }) = self.reservations.choose(candidates, now) else { return };
         let addr = address::behind(&addr, relay);
         match self.swarm.listen_on(addr.clone()) {
@@ -82,6 +90,10 @@ impl Running {
 
     /// Counts what this node passes on for others.
     pub(crate) fn on_relay(&mut self, event: &relay::Event) {
+        if let relay::Event::CircuitReqAccepted { src_peer_id, dst_peer_id } = event {
+            self.tell_origin(src_peer_id, dst_peer_id);
+            self.tell_origin(dst_peer_id, src_peer_id);
+        }
         let served = &mut self.served;
         match event {
             relay::Event::ReservationReqAccepted { src_peer_id, .. } => {
@@ -101,6 +113,36 @@ impl Running {
         }
         self.metrics.relay_peers.set(i64::try_from(served.peers.len()).unwrap_or(i64::MAX));
         self.metrics.relay_connections.set(served.connections.into());
+    }
+
+    /// Tells one end of a circuit where the other comes from (P15.14).
+    fn tell_origin(&mut self, of: &PeerId, reader: &PeerId) {
+        let at = self.peers.get(of).and_then(|state| state.links.values().find_map(address::ip));
+        if let Some((peer, at)) = peer_key(of).zip(at) {
+            let note = self.origins.note(peer, at, reader);
+            self.swarm.behaviour_mut().origins.send_request(reader, note);
+        }
+    }
+
+    pub(crate) fn on_origin(&mut self, event: request_response::Event<Note, ()>) {
+        if let request_response::Event::Message { peer: relay, message, .. } = event
+            && let request_response::Message::Request { request, channel, .. } = message
+        {
+            let _gone = self.swarm.behaviour_mut().origins.send_response(channel, ());
+            // No other peer may push the notes of this node's relays out.
+            if self.peers.get(&relay).is_some_and(|state| state.is_relay && !state.inbound) {
+                self.origins.hear(relay, request);
+                self.report_origin(&peer_id(&request.peer));
+            }
+        }
+    }
+
+    /// Reports what the relay of a peer has said of it, unless the peer has a direct connection.
+    pub(crate) fn report_origin(&mut self, peer: &PeerId) {
+        let Some((state, peer)) = self.peers.get(peer).zip(peer_key(peer)) else { return };
+        let relays: Option<Vec<_>> = state.links.values().map(address::relay).collect();
+        let pseudonym = relays.and_then(|relays| self.origins.of(&relays.last()?.1, peer));
+        self.backlog.extend(pseudonym.map(|pseudonym| Report::Origin { peer, pseudonym }));
     }
 
     /// A listener has closed. Returns whether it was a reservation at a relay.
@@ -131,7 +173,8 @@ impl Running {
     /// Others can dial this node at a public address: it needs no relay, and can be one.
     pub(crate) fn serve(&mut self) {
         let own = self.config.external.iter().chain(self.swarm.listeners());
-        let public: Vec<Multiaddr> = own.filter(|addr| address::is_public(addr)).cloned().collect();
+        let is_public = |addr: &&Multiaddr| address::is_public(addr) || address::web::is_socket(addr);
+        let public: Vec<Multiaddr> = own.filter(is_public).cloned().collect();
         if self.is_dialled || public.is_empty() {
             return;
         }
@@ -153,7 +196,7 @@ impl Running {
     pub(crate) fn close_circuits(&mut self, now: Instant) {
         let mut idle: Vec<ConnectionId> = Vec::new();
         for (peer, state) in &self.peers {
-            let relayed = || state.links.iter().filter(|(_, addr)| address::is_relayed(addr));
+            let relayed = || state.links.iter().filter(|(_, addr)| address::is_indirect(addr));
             if relayed().next().is_none() || self.asks.is_busy(peer) || self.requests.is_busy(peer) {
                 continue;
             }

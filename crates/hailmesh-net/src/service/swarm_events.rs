@@ -12,12 +12,13 @@ use libp2p::request_response::{self, Message};
 use libp2p::swarm::{ConnectionId, DialError, SwarmEvent};
 use libp2p::{Multiaddr, PeerId, gossipsub, identify, ping, relay};
 
-use super::behaviour::BehaviourEvent;
+use super::behaviour::{BehaviourEvent, IN_BROWSER};
 use super::compatibility;
+use super::web::Announced;
 use super::{Peer, Running};
 use crate::address::peer_key;
 use crate::address::{self, Scope};
-use crate::event::{Event, SendFailure, Verdict};
+use crate::event::{Event, Report, SendFailure, Verdict};
 use crate::exchange;
 use crate::{gossip, platform};
 
@@ -128,6 +129,7 @@ impl Running {
             }
             BehaviourEvent::Areas(event) => self.on_areas(&event, now),
             BehaviourEvent::Relay(event) => self.on_relay(&event),
+            BehaviourEvent::Origins(event) => self.on_origin(event),
             BehaviourEvent::Relayed(event) => self.on_relay_client(&event),
             // Without the ping a peer that vanished would count as connected until the
             // system closes its socket, a quarter of an hour later.
@@ -180,9 +182,10 @@ impl Running {
             has_answered: false,
             redial: None,
             is_relay: false,
+            announced: Announced::default(),
             used: now,
         });
-        let is_upgrade = !first && !is_relayed && state.links.values().all(address::is_relayed);
+        let is_upgrade = !first && !address::is_passed_on(endpoint) && state.links.values().all(address::is_relayed);
         // Nobody dials a peer that it is connected to, except when both dial at the same time. So
         // this peer has lost the connections of before, for example because it was killed and
         // started again. They would swallow what this node sends until they time out.
@@ -209,8 +212,9 @@ impl Running {
         {
             self.emit(Event::Connected { peer, addr, inbound });
         }
-        // The incompatible release cannot use a relay, so the handshake need not wait.
         if is_relayed {
+            self.report_origin(&peer);
+            // The incompatible release cannot use a relay, so the handshake need not wait.
             self.identified(peer, true);
         }
     }
@@ -268,6 +272,9 @@ impl Running {
     fn on_identified(&mut self, peer: PeerId, connection: ConnectionId, info: &identify::Info, now: Instant) {
         let Some(key) = peer_key(&peer) else { return };
         let is_stranger = info.protocol_version != self.protocol_version;
+        if info.agent_version.ends_with(IN_BROWSER) {
+            self.backlog.push_back(Report::Browser { peer: key });
+        }
         // For a peer of another network, the network is the reason to report.
         self.identified(peer, is_stranger || compatibility::is_compatible(&info.agent_version));
         if is_stranger {
@@ -285,10 +292,14 @@ impl Running {
         state.agent = Some(printable(&info.agent_version));
         state.is_relay = info.protocols.contains(&relay::HOP_PROTOCOL_NAME);
         let dialled =
-            state.links.values().find(|addr| !address::is_relayed(addr)).filter(|_| !state.inbound).cloned();
+            state.links.values().find(|addr| !address::is_indirect(addr)).filter(|_| !state.inbound).cloned();
         let seen_from = state.links.values().map(address::scope).min().unwrap_or(Scope::Global);
         let said = &info.listen_addrs[..info.listen_addrs.len().min(SAID_ADDRS_MAX)];
-        self.discovery.learn(peer, said, seen_from, now);
+        state.announced = Announced::of(peer, said, state.links.get(&connection));
+        // A browser takes the WebSockets of relays from its page alone.
+        if !platform::WEB_ONLY {
+            self.discovery.learn(peer, said, seen_from, now);
+        }
         if let Some(addr) = dialled {
             self.swarm.behaviour_mut().areas.add(&peer, &info.protocols, &addr);
         }
@@ -299,6 +310,7 @@ impl Running {
         let is_new = punch.is_port_new_for_each();
         self.reach
             .send_if_modified(|reach| std::mem::replace(&mut reach.is_port_new_for_each, is_new) != is_new);
+        self.tell_located(&peer);
         self.look_for_relays(now);
     }
 

@@ -73,6 +73,7 @@ pub(crate) enum Request {
     Read(Lookup),
     EraseContacts(hailmesh_store::EndedRides, oneshot::Sender<Result<usize, NodeError>>),
     Dial(net::Multiaddr),
+    Reconnect,
     Travel(Arc<dyn TravelTime>),
     Shutdown,
 }
@@ -444,6 +445,7 @@ impl Engine {
             Request::Read(reading) => self.read(reading).await,
             Request::EraseContacts(rides, reply) => self.erase(rides, Some(reply)),
             Request::Dial(addr) => self.link.send(net::Command::Dial { addr }).await,
+            Request::Reconnect => self.reconnect().await,
             Request::Travel(travel) => {
                 self.market.set_travel_time(Arc::clone(&travel));
                 self.last.travel = Some(travel);

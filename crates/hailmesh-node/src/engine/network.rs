@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use hailmesh_market::{InboundId, Input, OutboundId};
+use hailmesh_market::{InboundId, Input, Origin, OutboundId};
 use hailmesh_net::{self as net, Event, Report, Service};
 use hailmesh_rt::JoinHandle;
 use hailmesh_types::{PeerKey, Timestamp};
@@ -201,6 +201,11 @@ impl Engine {
                     self.drain().await;
                 }
             }
+            Report::Browser { peer } => self.market.peer_is_browser(peer),
+            Report::Origin { peer, pseudonym } => {
+                self.peers.entry(peer).and_modify(|origin| *origin = Origin::Relay(pseudonym));
+                self.market.peer_comes_from(peer, Origin::Relay(pseudonym));
+            }
             _ => {}
         }
     }
@@ -249,8 +254,7 @@ impl Engine {
             }
             Event::Moved => {
                 tracing::info!("the network has changed: all connections are made anew");
-                let seed = self.link.seed.clone();
-                self.replace_service(seed).await;
+                self.reconnect().await;
             }
             Event::ListenFailed { reason, .. } | Event::DialFailed { reason, .. }
                 if hailmesh_rt::fd_limit::are_lacking(&reason) =>
@@ -323,14 +327,18 @@ impl Engine {
 
     /// Handles a service that has ended by itself or could not start.
     pub(super) async fn on_network_ended(&mut self) {
-        let seed = self.link.seed.clone();
         if self.link.events.is_some() {
             self.problem(
                 "the network service has ended",
                 "the node starts it again; if this repeats, please report it",
             );
         }
-        self.replace_service(seed).await;
+        self.reconnect().await;
+    }
+
+    /// Makes all connections anew.
+    pub(super) async fn reconnect(&mut self) {
+        self.replace_service(self.link.seed.clone()).await;
     }
 
     async fn replace_service(&mut self, seed: Zeroizing<[u8; 32]>) {

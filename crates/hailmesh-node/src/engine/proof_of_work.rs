@@ -6,9 +6,9 @@ use tokio::sync::mpsc;
 
 /// Most proofs that may wait for the loop.
 const FOUND: usize = 64;
-/// Candidates tried before the worker checks again whether the answer is still needed: some
-/// hundredths of a second.
-const TRIES: u64 = 1 << 15;
+/// Candidates tried in one piece: a hundredth of a second or two. A browser has one thread, and its node runs
+/// between the pieces.
+const TRIES: u64 = 1 << 14;
 
 /// An order and its proof.
 pub(crate) type Found = (WorkOrder, [u8; 8]);
@@ -20,13 +20,8 @@ pub(crate) fn spawn_worker() -> (mpsc::UnboundedSender<WorkOrder>, mpsc::Receive
     let (outbox, found) = mpsc::channel(FOUND);
     hailmesh_rt::spawn(async move {
         while let Some(order) = inbox.recv().await {
-            let wanted = outbox.clone();
-            let search = hailmesh_rt::spawn_blocking(move || {
-                let pow = find(&order, || !wanted.is_closed());
-                pow.map(|pow| (order, pow))
-            });
-            let Ok(Some(found)) = search.await else { break };
-            if outbox.send(found).await.is_err() {
+            let Some(pow) = find(&order, || !outbox.is_closed()).await else { break };
+            if outbox.send((order, pow)).await.is_err() {
                 break;
             }
         }
@@ -34,11 +29,12 @@ pub(crate) fn spawn_worker() -> (mpsc::UnboundedSender<WorkOrder>, mpsc::Receive
     (orders, found)
 }
 
-fn find(order: &WorkOrder, wanted: impl Fn() -> bool) -> Option<[u8; 8]> {
+async fn find(order: &WorkOrder, wanted: impl Fn() -> bool) -> Option<[u8; 8]> {
     let mut first = order.first;
     while wanted() {
-        let found =
-            pow_search(order.network, &order.signer, order.cell, order.issued, order.bits, first, TRIES);
+        let WorkOrder { network, signer, cell, issued, bits, .. } = *order;
+        let piece = move || pow_search(network, &signer, cell, issued, bits, first, TRIES);
+        let found = hailmesh_rt::spawn_blocking(piece).await.ok()?;
         if found.is_some() {
             return found;
         }
@@ -71,11 +67,11 @@ mod tests {
         }
     }
 
-    #[test]
-    fn the_search_stops_when_no_answer_is_needed() {
+    #[tokio::test]
+    async fn the_search_stops_when_no_answer_is_needed() {
         let signer = PublicKey::from(SigningKey::from_bytes(&[7; 32]).verifying_key());
         let network = NetworkId::of(&NetworkName::default());
         let order = WorkOrder { network, signer, cell: 0, issued: Timestamp::MIN, bits: 32, first: 0 };
-        assert_eq!(find(&order, || false), None);
+        assert_eq!(find(&order, || false).await, None);
     }
 }

@@ -225,6 +225,14 @@ impl NodeHandle {
         self.send(Request::Dial(address)).await
     }
 
+    /// Makes all connections anew. After a device has slept they may be dead without a sign.
+    ///
+    /// # Errors
+    /// [`NodeError::Stopped`].
+    pub async fn reconnect(&self) -> Result<(), NodeError> {
+        self.send(Request::Reconnect).await
+    }
+
     /// One line for `--bootstrap` on another machine.
     ///
     /// # Errors
@@ -275,7 +283,9 @@ impl NodeHandle {
         peer_id(&self.net().local_peer())
     }
 
-    fn net(&self) -> hailmesh_net::Handle {
+    /// The network service that runs now; the node replaces it when its address or key changes.
+    #[must_use]
+    pub fn net(&self) -> hailmesh_net::Handle {
         self.shared.current.borrow().handle.clone()
     }
 

@@ -85,6 +85,20 @@ impl Node {
         Self::start_with_clock(config, Clock::start())
     }
 
+    /// [`Node::start`] for a browser, which has opened the journal itself and has no home. A driver is offline
+    /// until it is told otherwise.
+    ///
+    /// # Errors
+    /// As [`Node::start`].
+    #[must_use]
+    pub fn start_in_browser(config: NodeConfig, store: Store) -> BoxFuture<'static, Started> {
+        Box::pin(async move {
+            let (handle, task, _) = start(config, Some(store), Clock::start(), None, Box::new(|_| {})).await?;
+            handle.command(Command::GoOffline).await.ok();
+            Ok((handle, task))
+        })
+    }
+
     /// [`Node::start`] with a clock of the caller, for simulations and for tests of wrong
     /// skew.
     ///
@@ -131,7 +145,7 @@ fn boxed(
     change: Change,
 ) -> BoxFuture<'static, Started> {
     Box::pin(async move {
-        let (handle, task, _) = start(config, clock, points, change).await?;
+        let (handle, task, _) = start(config, None, clock, points, change).await?;
         Ok((handle, task))
     })
 }
@@ -139,6 +153,7 @@ fn boxed(
 /// [`Node::start`] with a journal, which tests of this crate can make fail.
 pub(crate) async fn start(
     config: NodeConfig,
+    of_browser: Option<Store>,
     clock: Clock,
     points: Option<FailPoints>,
     change: Change,
@@ -150,12 +165,18 @@ pub(crate) async fn start(
         market_config.limits.topics = TOPICS_MAX;
     }
     let lock = home.as_ref().map(Home::lock).transpose()?;
-    let url: StoreUrl = settings.store_url(home.as_ref().map(Home::dir)).parse()?;
-    let store = Store::open(&url, &identity.public(), settings.store.options()).await?;
+    let is_browser = of_browser.is_some();
+    let store = match of_browser {
+        Some(store) => store,
+        None => {
+            let url: StoreUrl = settings.store_url(home.as_ref().map(Home::dir)).parse()?;
+            Store::open(&url, &identity.public(), settings.store.options()).await?
+        }
+    };
     let journal = Journal::new(store, points);
     let closed = watch::Sender::new(false);
     let opening =
-        Opening { role, settings: &settings, home: home.as_ref(), journal: &journal, closed: &closed };
+        Opening { role, is_browser, settings: &settings, home: home.as_ref(), journal: &journal, closed: &closed };
     let opened = opening.open(identity, clock, market_config, &mut registry, change).await;
     let (engine, shared, requests) = match opened {
         Ok(opened) => opened,
@@ -183,6 +204,7 @@ type Opened = (Engine, Shared, mpsc::Sender<crate::engine::Request>);
 /// The parts of a node that is starting.
 struct Opening<'a> {
     role: Option<Role>,
+    is_browser: bool,
     settings: &'a Settings,
     home: Option<&'a Home>,
     journal: &'a Journal,
@@ -198,7 +220,7 @@ impl Opening<'_> {
         registry: &mut Registry,
         change: Change,
     ) -> Result<Opened, StartError> {
-        let Self { role, settings, home, journal, closed } = *self;
+        let Self { role, is_browser, settings, home, journal, closed } = *self;
         #[cfg(test)]
         let clock = clock.faulty(&journal.faults);
         let marks = Marks::compare(home, journal.store()).await?;
@@ -224,7 +246,11 @@ impl Opening<'_> {
             .unwrap_or(Retention::Unlimited);
         // A relay keeps its transport key, so that others find it again; it has no rides
         // that the key could link.
-        let own_seed = if role.is_none() { key.relay_seed() } else { random()? };
+        let own_seed = match role {
+            None => key.relay_seed(),
+            Some(_) if is_browser => key.seed_of_day(clock.now()),
+            Some(_) => random()?,
+        };
         let transport = (role != Some(Role::Driver)).then(|| peer_of(&own_seed));
         let identity = Identity { role, key, transport };
         let now = clock.now();

@@ -55,7 +55,7 @@ pub struct NodeStatus {
     pub uptime_ms: u64,
     /// The state of the marketplace.
     pub snapshot: Snapshot,
-    /// The kind of store: `memory`, `sqlite`, `postgres`.
+    /// The kind of store: `memory`, `sqlite`, `postgres`, `browser`.
     pub store: &'static str,
     /// Whether the store works; if not, the node signs nothing.
     pub store_healthy: bool,

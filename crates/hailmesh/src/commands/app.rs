@@ -45,7 +45,7 @@ pub(super) async fn run(
 }
 
 /// A QR code for a terminal: two rows in a line, light on dark, with the margin that readers need.
-fn drawn(rows: &[String]) -> String {
+pub(super) fn drawn(rows: &[String]) -> String {
     let size = rows.len();
     let is_dark = |x: usize, y: usize| {
         let row = y.checked_sub(2).and_then(|y| rows.get(y));

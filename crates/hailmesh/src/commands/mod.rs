@@ -23,9 +23,11 @@ mod select_ride;
 mod settings;
 mod show;
 mod sim;
+mod site;
 mod status;
 mod verify;
 
+use crate::cli::web::WebArgs;
 use crate::cli::{Cli, Command, RoleArg};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
@@ -36,13 +38,17 @@ use crate::output::Output;
 /// # Errors
 /// The failure with its exit code.
 pub async fn run(cli: Cli) -> Result<Exit, Failure> {
+    run_with(cli, WebArgs::default()).await
+}
+
+pub(crate) async fn run_with(cli: Cli, web: WebArgs) -> Result<Exit, Failure> {
     let global = cli.global;
     let out = Output { json: global.json, quiet: global.quiet };
     let homes = || Homes::new(&global);
     match cli.command {
         Command::Driver(args) => node::driver(&global, &homes()?, &args, false, out).await,
         Command::Rider(args) => node::rider(&global, &homes()?, &args, false, out).await,
-        Command::Relay => node::relay(&global, &homes()?, out).await,
+        Command::Relay => node::relay(&global, &homes()?, web, out).await,
         Command::App(args) => app::run(&global, &homes()?, &args, out).await,
         Command::Map(args) => app::map(&homes()?, &args.action, out).await,
         Command::Here { place } => here::run(&homes()?, &place, out).await,

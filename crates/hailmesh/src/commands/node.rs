@@ -2,7 +2,7 @@
 
 use std::io::IsTerminal as _;
 use std::net::SocketAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use figment::value::Dict;
@@ -20,7 +20,8 @@ use hailmesh_wire::RideState;
 use prometheus_client::registry::Registry;
 
 use super::ride::{called, next_step, state};
-use super::{app, events, offer, passphrase, settings};
+use super::{app, events, offer, passphrase, settings, site};
+use crate::cli::web::WebArgs;
 use crate::cli::{DriverArgs, Global, RiderArgs, RoleArg};
 use crate::client::ApiFile;
 use crate::exit::{Exit, Failure};
@@ -60,7 +61,7 @@ pub(super) async fn driver(
         settings.driver.accept = "ask".to_owned();
     }
     let role = RoleArg::Driver;
-    Run { global, homes, out, role, settings, loaded, keeps_offer: false, track, opens_app }.run(&home).await
+    Run { global, homes, out, role, settings, loaded, keeps_offer: false, track, opens_app }.run(&home, WebArgs::default()).await
 }
 
 pub(super) async fn rider(
@@ -71,11 +72,11 @@ pub(super) async fn rider(
     out: Output,
 ) -> Result<Exit, Failure> {
     let flags = settings::of_rider(settings::of_global(global), args);
-    plain(global, homes, RoleArg::Rider, flags, opens_app, out).await
+    plain(global, homes, RoleArg::Rider, flags, opens_app, WebArgs::default(), out).await
 }
 
-pub(super) async fn relay(global: &Global, homes: &Homes, out: Output) -> Result<Exit, Failure> {
-    plain(global, homes, RoleArg::Relay, settings::of_global(global), false, out).await
+pub(super) async fn relay(global: &Global, homes: &Homes, web: WebArgs, out: Output) -> Result<Exit, Failure> {
+    plain(global, homes, RoleArg::Relay, settings::of_global(global), false, web, out).await
 }
 
 async fn plain(
@@ -84,13 +85,14 @@ async fn plain(
     role: RoleArg,
     flags: Dict,
     opens_app: bool,
+    web: WebArgs,
     out: Output,
 ) -> Result<Exit, Failure> {
     let home = homes.of(role);
     let loaded = settings::load(global, homes, &home, flags)?;
     let settings = loaded.settings.clone();
     Run { global, homes, out, role, settings, loaded, keeps_offer: false, track: None, opens_app }
-        .run(&home)
+        .run(&home, web)
         .await
 }
 
@@ -110,7 +112,7 @@ struct Run<'a> {
 }
 
 impl Run<'_> {
-    async fn run(mut self, dir: &Path) -> Result<Exit, Failure> {
+    async fn run(mut self, dir: &Path, web: WebArgs) -> Result<Exit, Failure> {
         let json_logs = self.settings.log.format == "json";
         // The lines below tell users the same as the log, which shows only warnings unless
         // a level is set.
@@ -126,6 +128,8 @@ impl Run<'_> {
         let api_addr = self.api_addr()?;
         let home = Home::open(dir).map_err(|error| self.refused(&StartError::from(error)))?;
         let identity = self.identity(&home)?;
+        let site = site::open(web, home.dir()).await?;
+        self.settings.network.external.extend(site.iter().map(|site| site.socket().to_string()));
         let saved = match self.role {
             RoleArg::Driver => {
                 let is_said = |key: &str| self.loaded.is_said(key);
@@ -164,6 +168,11 @@ impl Run<'_> {
             let _ = node.command(Command::GoOffline).await;
         }
         self.banner(&node, server.as_ref(), &home).await;
+        let site = site.map(|site| {
+            let maps = self.maps(&home);
+            site::banner(&site, maps.iter().any(|map| map.exists()), self.out);
+            tokio::spawn(site.serve(node.clone(), self.settings.clone(), maps))
+        });
         let url = server.as_ref().map(Server::url);
         let teller = tokio::spawn(tell(node.clone(), events, home.clone(), url, self.out));
         let drive = self.track.map(|track| tokio::spawn(drive(node.clone(), track)));
@@ -176,8 +185,8 @@ impl Run<'_> {
             () = signals.next() => None,
             () = follow_token(&home, server.as_ref()) => None,
         };
-        if let Some(drive) = drive {
-            drive.abort();
+        for task in drive.into_iter().chain(site) {
+            task.abort();
         }
         let result = match ended {
             Some(ended) => ended,
@@ -241,6 +250,14 @@ impl Run<'_> {
         }
     }
 
+    /// Where a map may be; the first one counts.
+    fn maps(&self, home: &Home) -> Vec<PathBuf> {
+        match &self.settings.app.map {
+            Some(map) => vec![map.into()],
+            None => vec![home.map(), self.homes.map()],
+        }
+    }
+
     /// Where phones open the app.
     fn public_address(&self) -> Result<Option<PublicAddress>, Failure> {
         let app = &self.settings.app;
@@ -283,10 +300,7 @@ impl Run<'_> {
             kept: saved,
             rider: self.settings.rider.clone(),
             home: Some(home.clone()),
-            maps: match &self.settings.app.map {
-                Some(map) => vec![map.into()],
-                None => vec![home.map(), self.homes.map()],
-            },
+            maps: self.maps(home),
             outside: self.public_address()?,
             token,
         };

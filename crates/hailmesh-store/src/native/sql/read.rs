@@ -9,13 +9,13 @@ use hailmesh_market::journal::{
     Bound, ENDED_SLOTS_KEPT, KeyRecord, Record, RideId, SecretPurpose, SecretSeed, SlotRef,
 };
 use hailmesh_types::{
-    AgreementId, Amount, Currency, PeerKey, Private, PublicKey, Role, StatementId, Timestamp,
+    AgreementId, Amount, Currency, PeerKey, Private, PublicKey, StatementId, Timestamp,
 };
-use hailmesh_wire::{Kind, Outcome, RideState};
+use hailmesh_wire::{Kind, Outcome};
 
 use super::{Cell, Connection, Row, Value};
 use crate::Error;
-use crate::rows::{ERASED_KEYS_KEPT, End, Progress, SlotRow, Statement};
+use crate::rows::{ERASED_KEYS_KEPT, End, Progress, SlotRow, Statement, role_from_code, state_from_name};
 
 /// `seq` of the slots to recover: live ones, the newest ended ones ($1 of them), and the
 /// last one of every key that is not erased.
@@ -411,16 +411,4 @@ impl<'a> Columns<'a> {
     fn slot(&mut self) -> Result<SlotRef, Error> {
         Ok(SlotRef { key: self.public_key()?, lane: self.number()?, slot: self.number()? })
     }
-}
-
-const fn role_from_code(code: i64) -> Option<Role> {
-    match code {
-        1 => Some(Role::Driver),
-        2 => Some(Role::Rider),
-        _ => None,
-    }
-}
-
-fn state_from_name(name: &str) -> Option<RideState> {
-    RideState::ALL.iter().copied().find(|state| state.name() == name)
 }

@@ -4,11 +4,11 @@
 //! are *already stored*, and give the reason when nothing was changed.
 
 use hailmesh_market::journal::{Bound, KeyRecord, Record, SlotRef};
-use hailmesh_types::{PeerKey, PublicKey, Role, StatementId, Timestamp};
+use hailmesh_types::{PeerKey, PublicKey, StatementId, Timestamp};
 
 use super::{Cell, Connection, Execute, Script, Session, Value};
 use crate::Error;
-use crate::rows::{BANS_KEPT, EVIDENCE_KEPT, End, PEERS_KEPT, Progress, Statement, describe, int};
+use crate::rows::{BANS_KEPT, EVIDENCE_KEPT, End, PEERS_KEPT, Progress, Statement, describe, int, role_code};
 
 /// Stores all batches as one script, if that is faster. Returns false if a record is stored
 /// already or refused; then [`append`] has to decide, and gives the reason.
@@ -456,11 +456,4 @@ fn limit(kept: usize) -> Value<'static> {
 
 fn not_bound() -> Error {
     Error::conflict("the slot is not bound")
-}
-
-const fn role_code(role: Role) -> i64 {
-    match role {
-        Role::Driver => 1,
-        Role::Rider => 2,
-    }
 }

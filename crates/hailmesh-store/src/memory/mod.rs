@@ -1,5 +1,7 @@
 //! A journal in memory: the rules of the schema in plain Rust.
 
+mod changes;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound::{Excluded, Unbounded};
 use std::sync::Arc;
@@ -16,6 +18,7 @@ use crate::rows::{
     is_end, is_phase,
 };
 use crate::{EndedRides, Error};
+pub(crate) use changes::Row;
 
 /// Ended slots kept in memory. Older ones are removed, except the last of a chain.
 const ENDED_KEPT: usize = 4_096;
@@ -48,6 +51,8 @@ pub(crate) struct Memory {
     live: BTreeSet<SlotRef>,
     // The rows that a failed append must restore, last first.
     undo: Vec<Undo>,
+    /// The rows that differ from a copy elsewhere, if there is one.
+    changed: Option<BTreeSet<Row>>,
 }
 
 /// A row before the current append changed it.
@@ -68,7 +73,9 @@ impl Memory {
                 self.take_back(undo);
             }
         } else {
-            self.undo.clear();
+            while let Some(undo) = self.undo.pop() {
+                self.touch(Row::of(&undo));
+            }
             self.forget_old();
         }
         result
@@ -328,8 +335,9 @@ impl Memory {
     /// Limits the tables that other parties can fill (P20).
     fn forget_old(&mut self) {
         while self.evidence.len() > EVIDENCE_KEPT {
-            if let Some((_, (charge, _))) = self.evidence.pop_first() {
+            if let Some((order, (charge, _))) = self.evidence.pop_first() {
                 self.charges.remove(&charge);
+                self.touch(Row::Evidence(order));
             }
         }
         while self.bans.len() > BANS_KEPT {
@@ -338,10 +346,9 @@ impl Memory {
                 .bans
                 .iter()
                 .min_by_key(|(key, until)| (until.is_none(), **until, std::cmp::Reverse(**key)));
-            match first_to_end.map(|(key, _)| *key) {
-                Some(key) => drop(self.bans.remove(&key)),
-                None => break,
-            }
+            let Some(key) = first_to_end.map(|(key, _)| *key) else { break };
+            self.bans.remove(&key);
+            self.touch(Row::Ban(key));
         }
         let ended = self.slots.len() - self.live.len();
         if ended > ENDED_KEPT {
@@ -349,6 +356,7 @@ impl Memory {
             for slot in old {
                 if !self.live.contains(&slot) && !self.is_last(&slot) {
                     self.set_slot(slot, None);
+                    self.touch(Row::Slot(slot));
                 }
             }
         }
@@ -455,6 +463,7 @@ impl Memory {
                 && row.secrets.remove(&SecretPurpose::of_counterparty(row.bound.role)).is_some()
             {
                 erased.push(row.bound.ride);
+                self.touch(Row::Slot(slot));
             }
         }
         erased.dedup();

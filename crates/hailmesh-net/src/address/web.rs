@@ -1,0 +1,77 @@
+//! The addresses that browsers dial (P15.13): a relay's WebSocket, and a bridge at that relay.
+
+use hailmesh_wire::limits::{ADDR_BYTES_MAX, ADDRS_MAX};
+use libp2p::multiaddr::Protocol;
+use libp2p::{Multiaddr, PeerId};
+
+/// The path of a bridge begins with this.
+pub const BRIDGE_PATH: &str = "/to/";
+
+/// The path of an address like `/dns/NAME/tcp/443/tls/ws`, with or without TLS and a peer.
+fn path(addr: &Multiaddr) -> Option<String> {
+    let mut parts = addr.iter().filter(|part| !matches!(part, Protocol::Tls | Protocol::P2p(_)));
+    match (super::is_host(&parts.next()?), parts.next()?, parts.next()?, parts.next()) {
+        (true, Protocol::Tcp(1..), Protocol::Ws(path), None) => Some(path.into_owned()),
+        _ => None,
+    }
+}
+
+/// Whether this is the WebSocket of a relay.
+pub(crate) fn is_socket(addr: &Multiaddr) -> bool {
+    path(addr).is_some_and(|path| path == "/")
+}
+
+/// Whether this leads over a relay's bridge.
+pub(crate) fn is_bridge(addr: &Multiaddr) -> bool {
+    path(addr).is_some_and(|path| path.starts_with(BRIDGE_PATH))
+}
+
+/// The bridge from the relay with this socket to a peer, which statements place at `hints`.
+pub(crate) fn bridge(socket: &Multiaddr, peer: &PeerId, hints: &[Multiaddr]) -> Multiaddr {
+    let hex = |addr: &Multiaddr| addr.to_vec().iter().map(|byte| format!("{byte:02x}")).collect::<String>();
+    let parts: Vec<String> = std::iter::once(peer.to_string()).chain(hints.iter().map(hex)).collect();
+    let mut addr = socket.clone();
+    addr.pop();
+    addr.with(Protocol::Ws(format!("{BRIDGE_PATH}{}", parts.join(".")).into()))
+}
+
+/// Where a browser wants a bridge to lead.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct BridgeTarget {
+    pub(crate) peer: PeerId,
+    /// Binary, as in offers.
+    pub(crate) hints: Vec<Vec<u8>>,
+}
+
+impl BridgeTarget {
+    /// Reads the path of a request; none if it is not that of a bridge.
+    #[must_use]
+    pub fn of(path: &str) -> Option<Self> {
+        let bytes = |hex: &str| {
+            let byte = |at: usize| u8::from_str_radix(hex.get(at..at + 2)?, 16).ok();
+            (0..hex.len()).step_by(2).map(byte).collect::<Option<Vec<u8>>>().filter(|it| it.len() <= ADDR_BYTES_MAX)
+        };
+        let mut parts = path.strip_prefix(BRIDGE_PATH)?.split('.');
+        let peer = parts.next()?.parse().ok()?;
+        Some(Self { peer, hints: parts.take(ADDRS_MAX).map(bytes).collect::<Option<_>>()? })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_bridge_names_its_target() {
+        let (socket, peer) = ("/dns/a.example/tcp/443/tls/ws".parse().unwrap(), PeerId::random());
+        let hints: [Multiaddr; 2] =
+            ["/ip4/192.0.2.1/udp/4/quic-v1", "/ip6/2001:db8::1/tcp/5"].map(|addr| addr.parse().unwrap());
+        let addr = bridge(&socket, &peer, &hints);
+        assert!(is_socket(&socket) && !is_bridge(&socket) && is_bridge(&addr) && !is_socket(&addr));
+        let path = path(&addr).unwrap();
+        assert_eq!(BridgeTarget::of(&path), Some(BridgeTarget { peer, hints: hints.map(|it| it.to_vec()).into() }));
+        for bad in ["/", "/to/", "/to/x", &format!("{path}0"), &format!("{path}é0"), &format!("{path}{}", "0".repeat(200))] {
+            assert_eq!(BridgeTarget::of(bad), None, "{bad}");
+        }
+    }
+}

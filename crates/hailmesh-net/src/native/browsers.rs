@@ -1,0 +1,172 @@
+//! What a relay does for browsers (P15.13). Its web server makes streams of their WebSockets, and this module
+//! takes them into the swarm, or joins them to a node that no browser can dial.
+
+use std::io;
+use std::net::SocketAddr;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use futures::future::{BoxFuture, Ready, join_all, ready, select_ok};
+use futures::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, FutureExt as _, StreamExt as _};
+use hailmesh_rt::time::timeout;
+use libp2p::core::Endpoint;
+use libp2p::core::muxing::StreamMuxerBox;
+use libp2p::core::upgrade::Version;
+use libp2p::core::transport::{DialOpts, ListenerId, PortUse, TransportError, TransportEvent};
+use libp2p::multiaddr::Protocol;
+use libp2p::{Multiaddr, PeerId, Transport, noise, relay, tcp, yamux};
+use tokio::sync::{mpsc, oneshot};
+
+use super::names;
+use crate::address::web::BridgeTarget;
+use crate::nat::relays::{CIRCUIT_BYTES_MAX, CIRCUIT_LIFE};
+use crate::service::{Handle, Order};
+use crate::shared_transport::Shared;
+
+/// Most connections that wait for the swarm.
+const WAITING_MAX: usize = 256;
+/// Time to find the other end of a bridge; less than a browser waits.
+const FIND: Duration = Duration::from_secs(8);
+
+trait Pipe: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Pipe for T {}
+
+type Stream = Box<dyn Pipe>;
+
+type Connection = (PeerId, StreamMuxerBox);
+
+/// The ways into the transports of a running swarm.
+pub(crate) struct Browsers {
+    noise: noise::Config,
+    inlet: mpsc::Sender<(Connection, SocketAddr)>,
+    circuits: Shared<relay::client::Transport>,
+}
+
+impl std::fmt::Debug for Browsers {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Browsers").finish_non_exhaustive()
+    }
+}
+
+/// A transport whose inbound connections are made elsewhere.
+pub(super) struct Inlet<T>(ListenerId, mpsc::Receiver<(T, SocketAddr)>);
+
+pub(super) fn inlet(noise: noise::Config, circuits: Shared<relay::client::Transport>) -> (Inlet<Connection>, Browsers) {
+    let (inlet, connections) = mpsc::channel(WAITING_MAX);
+    (Inlet(ListenerId::next(), connections), Browsers { noise, inlet, circuits })
+}
+
+impl<T> Transport for Inlet<T> {
+    type Output = T;
+    type Error = io::Error;
+    type ListenerUpgrade = Ready<io::Result<T>>;
+    type Dial = Ready<io::Result<T>>;
+
+    fn listen_on(&mut self, _: ListenerId, addr: Multiaddr) -> Result<(), TransportError<io::Error>> {
+        Err(TransportError::MultiaddrNotSupported(addr))
+    }
+
+    fn remove_listener(&mut self, _: ListenerId) -> bool {
+        false
+    }
+
+    fn dial(&mut self, addr: Multiaddr, _: DialOpts) -> Result<Self::Dial, TransportError<io::Error>> {
+        Err(TransportError::MultiaddrNotSupported(addr))
+    }
+
+    fn poll(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<TransportEvent<Self::ListenerUpgrade, io::Error>> {
+        let Poll::Ready(Some((stream, from))) = self.1.poll_recv(context) else { return Poll::Pending };
+        let socket = Protocol::Ws("/".into());
+        let send_back_addr =
+            Multiaddr::from(from.ip().to_canonical()).with(Protocol::Tcp(from.port())).with(socket.clone());
+        let (listener_id, upgrade) = (self.0, ready(Ok(stream)));
+        Poll::Ready(TransportEvent::Incoming { listener_id, upgrade, local_addr: socket.into(), send_back_addr })
+    }
+}
+
+impl Handle {
+    /// Makes a browser at this address a peer, within the limits of every other inbound connection. The
+    /// handshake takes place in this call: the caller bounds their number and their time.
+    ///
+    /// # Errors
+    /// When the handshake fails, or the service has ended.
+    pub async fn accept(
+        &self,
+        stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+        from: SocketAddr,
+    ) -> io::Result<()> {
+        let (one, streams) = mpsc::channel(1);
+        let _room = one.try_send((Box::new(stream) as Stream, from));
+        let mut handshakes = Inlet(ListenerId::next(), streams)
+            .upgrade(Version::V1Lazy)
+            .authenticate(self.browsers().noise.clone())
+            .multiplex(yamux::Config::default())
+            .boxed();
+        let (handshake, _) = handshakes.select_next_some().await.into_incoming().ok_or(io::ErrorKind::Other)?;
+        let sent = self.browsers().inlet.send((handshake.await?, from)).await;
+        sent.map_err(|_| io::ErrorKind::NotConnected.into())
+    }
+
+    /// Joins a browser's stream to a node that listens on TCP or at another relay, and returns when either
+    /// has left. The two encrypt what passes. It may last as long and carry as much as a circuit.
+    ///
+    /// # Errors
+    /// When the node is not found.
+    pub async fn bridge(&self, browser: impl AsyncRead + AsyncWrite, target: BridgeTarget) -> io::Result<()> {
+        let node = timeout(FIND, self.find(target)).await??;
+        let ((from_browser, mut to_browser), (from_node, mut to_node)) = (browser.split(), node.split());
+        let passing = async {
+            tokio::select! {
+                _ = pass(from_browser, &mut to_node) => {}
+                _ = pass(from_node, &mut to_browser) => {}
+            }
+        };
+        let _too_long = timeout(CIRCUIT_LIFE, passing).await;
+        Ok(())
+    }
+
+    /// A stream to the node by the first way that works.
+    async fn find(&self, target: BridgeTarget) -> io::Result<Stream> {
+        let (peer, (tcp, found)) = (target.peer, oneshot::channel());
+        let circuits = self.ask(|circuits| Order::Locate { target, circuits, tcp }).await.unwrap_or_default();
+        let direct = async {
+            let stream = tokio::net::TcpStream::connect(found.await.map_err(io::Error::other)?).await?;
+            stream.set_nodelay(true)?;
+            Ok(Box::new(tcp::tokio::TcpStream(stream)) as Stream)
+        };
+        let mut ways: Vec<BoxFuture<'_, io::Result<Stream>>> = vec![direct.boxed()];
+        for addr in circuits {
+            let opts = DialOpts { role: Endpoint::Dialer, port_use: PortUse::Reuse };
+            if let Ok(dial) = self.browsers().circuits.clone().dial(addr.with(Protocol::P2p(peer)), opts) {
+                ways.push(async { Ok(Box::new(dial.await.map_err(io::Error::other)?) as Stream) }.boxed());
+            }
+        }
+        Ok(select_ok(ways).await?.0)
+    }
+
+    /// The WebSockets of up to `most` connected relays, each with its peer. A relay that the user has not named
+    /// counts only if its socket is on the machine that it connects from, so it cannot aim browsers at others.
+    pub async fn web_relays(&self, most: usize) -> Vec<Multiaddr> {
+        let relays = self.ask(Order::WebRelays).await.unwrap_or_default();
+        let checks = relays.into_iter().take(most).map(async |(socket, doubted)| match doubted {
+            Some(ip) => names::resolve(&socket).await.contains(&ip).then_some(socket),
+            None => Some(socket),
+        });
+        join_all(checks).await.into_iter().flatten().collect()
+    }
+}
+
+/// Copies one direction. Each piece goes out at once: a handshake waits for it.
+async fn pass(from: impl AsyncRead + Unpin, to: &mut (impl AsyncWrite + Unpin)) -> io::Result<()> {
+    let (mut from, mut piece) = (from.take(CIRCUIT_BYTES_MAX), vec![0; 8_192]);
+    while let length @ 1.. = from.read(&mut piece).await? {
+        to.write_all(&piece[..length]).await?;
+        to.flush().await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,101 @@
+//! What a relay serves to browsers, on one port: the app with the node as WebAssembly, the map of the town,
+//! and libp2p over WebSocket (P15.13).
+//!
+//! The site has no API and stores nothing of its visitors. [`Site::open`] finds every fault of the
+//! configuration before a node starts; [`Site::serve`] then answers for that node.
+#![forbid(unsafe_code)]
+
+mod bundle;
+mod crowd;
+mod link;
+mod routes;
+mod server;
+mod socket;
+mod tls;
+mod town;
+
+use std::path::PathBuf;
+
+use hailmesh_net::Multiaddr;
+use hailmesh_node::NodeHandle;
+use hailmesh_node::config::Settings;
+use tokio::net::TcpListener;
+
+pub use bundle::Bundle;
+pub use link::Link;
+pub use server::{CONNECTIONS_MAX, GREETING};
+pub use socket::BRIDGES_MAX;
+pub use tls::{Acme, CertificateSource};
+
+/// Why a site cannot be served.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum SiteError {
+    /// The link, or the certificate that goes with it, cannot be used.
+    #[error("{0}")]
+    Config(String),
+    /// The folder holds no bundle.
+    #[error("{}: {why}", folder.display())]
+    Bundle {
+        /// The folder.
+        folder: PathBuf,
+        /// What is wrong with it.
+        why: String,
+    },
+    /// The port cannot be bound.
+    #[error("port {port}: {source}")]
+    Bind {
+        /// The port.
+        port: u16,
+        /// The error of the system.
+        source: std::io::Error,
+    },
+}
+
+/// A site whose port is bound.
+#[derive(Debug)]
+pub struct Site {
+    link: Link,
+    listener: TcpListener,
+    tls: tls::Tls,
+    bundle: Bundle,
+}
+
+impl Site {
+    /// Binds the port of the link; port 0 takes a free one.
+    ///
+    /// # Errors
+    /// When the certificate or the port cannot be used.
+    pub async fn open(link: Link, certificate: CertificateSource, bundle: Bundle) -> Result<Self, SiteError> {
+        let tls = tls::Tls::new(&link, certificate).map_err(SiteError::Config)?;
+        let (listener, link) = link.bind().await?;
+        Ok(Self { link, listener, tls, bundle })
+    }
+
+    /// The link, with the real port.
+    #[must_use]
+    pub const fn link(&self) -> &Link {
+        &self.link
+    }
+
+    /// The address of the WebSocket. The node must have it among its external addresses.
+    #[must_use]
+    pub fn socket(&self) -> Multiaddr {
+        self.link.socket()
+    }
+
+    /// The bundle.
+    #[must_use]
+    pub const fn bundle(&self) -> &Bundle {
+        &self.bundle
+    }
+
+    /// Answers browsers until it is dropped. They get the network and the prices of `settings`, and the first
+    /// of `maps` that exists.
+    pub async fn serve(self, node: NodeHandle, settings: Settings, maps: Vec<PathBuf>) {
+        let town = town::Town::new(&self.link, &settings, self.bundle.hash(), maps, node.clone());
+        let router = routes::router(&self.link, self.bundle, town, node);
+        let (acceptor, renewal) = self.tls.start();
+        tokio::join!(server::answer(self.listener, acceptor, router), renewal);
+    }
+}

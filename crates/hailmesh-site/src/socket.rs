@@ -1,0 +1,59 @@
+//! WebSockets: that of a browser's node to this relay, and bridges to other nodes.
+
+use std::io;
+
+use axum::extract::ws::{Message, WebSocket, WebSocketUpgrade};
+use axum::response::Response;
+use futures::future::ready;
+use futures::{AsyncRead, AsyncWrite, SinkExt as _, StreamExt as _, TryStreamExt as _};
+use hailmesh_net::{BridgeTarget, Handle, WEB_MESSAGE_BYTES_MAX};
+use rw_stream_sink::RwStreamSink;
+use tokio::time::timeout;
+
+use crate::crowd::Crowd;
+use crate::server::{GREETING, Visitor};
+
+/// Most bridges at a time.
+pub const BRIDGES_MAX: usize = 1_024;
+/// The buffers of a socket: most messages are smaller, and a relay has thousands.
+const BUFFER_BYTES: usize = 4 << 10;
+
+/// Makes the visitor a peer. It keeps its seat until it has proved a key.
+pub(crate) fn peer(upgrade: WebSocketUpgrade, visitor: Visitor, net: Handle) -> Response {
+    bounded(upgrade).on_upgrade(async move |socket| {
+        visitor.seat.keep_for(timeout(GREETING, net.accept(bytes_of(socket), visitor.from))).await;
+    })
+}
+
+pub(crate) fn bridge(
+    upgrade: WebSocketUpgrade,
+    visitor: &Visitor,
+    bridges: &Crowd,
+    net: Handle,
+    target: BridgeTarget,
+) -> Response {
+    let seat = bridges.seat(visitor.from.ip());
+    bounded(upgrade).on_upgrade(async move |socket| seat.keep_for(net.bridge(bytes_of(socket), target)).await)
+}
+
+fn bounded(upgrade: WebSocketUpgrade) -> WebSocketUpgrade {
+    upgrade
+        .max_frame_size(WEB_MESSAGE_BYTES_MAX)
+        .max_message_size(WEB_MESSAGE_BYTES_MAX)
+        .read_buffer_size(BUFFER_BYTES)
+        .write_buffer_size(BUFFER_BYTES)
+        .max_write_buffer_size(8 * WEB_MESSAGE_BYTES_MAX)
+}
+
+/// The binary messages of a socket as one stream. Text ends it.
+fn bytes_of(socket: WebSocket) -> impl AsyncRead + AsyncWrite + Send + Unpin + 'static {
+    let socket = socket.sink_map_err(io::Error::other).with(|bytes: Vec<u8>| ready(Ok(Message::binary(bytes))));
+    let socket = socket.map(|message| message.map_err(io::Error::other)).try_filter_map(|message| {
+        ready(match message {
+            Message::Binary(bytes) => Ok(Some(Vec::from(bytes))),
+            Message::Text(_) => Err(io::ErrorKind::InvalidData.into()),
+            Message::Ping(_) | Message::Pong(_) | Message::Close(_) => Ok(None),
+        })
+    });
+    RwStreamSink::new(socket)
+}

@@ -1,0 +1,98 @@
+//! `/town.json`, all that a browser needs to know to start its node here; and the map that it names.
+
+use std::path::PathBuf;
+use std::time::{Duration, SystemTime};
+
+use hailmesh_node::NodeHandle;
+use hailmesh_node::config::Settings;
+use hailmesh_region::{PACK_LIMIT, Region};
+use serde_json::{Value, json};
+use tokio::sync::Mutex;
+use tokio::time::Instant;
+
+use crate::Link;
+use crate::bundle::File;
+
+/// Most further relays that a browser is told of.
+const RELAYS_MAX: usize = 3;
+/// For so long every visitor gets the same answer, so that a flood causes no work.
+const FRESH: Duration = Duration::from_secs(1);
+
+pub(crate) struct Town {
+    /// What never changes.
+    fixed: Value,
+    socket: String,
+    maps: Vec<PathBuf>,
+    node: NodeHandle,
+    latest: Mutex<Latest>,
+}
+
+#[derive(Default)]
+struct Latest {
+    made: Option<(Instant, Value)>,
+    /// The file of the map, and when it was written.
+    source: Option<(PathBuf, SystemTime)>,
+    map: Option<File>,
+}
+
+impl Town {
+    pub(crate) fn new(link: &Link, settings: &Settings, bundle: &str, maps: Vec<PathBuf>, node: NodeHandle) -> Self {
+        let Settings { network, driver, policy, .. } = settings;
+        // Nothing of this machine or its user: only what all nodes of a town have in common.
+        let common = json!({
+            "network": { "name": network.name, "pow_bits": network.pow_bits, "issuers": network.issuers },
+            "driver": { "tariff": driver.tariff, "class": driver.class, "seats": driver.seats },
+            "policy": policy,
+        });
+        let fixed = json!({ "bundle": bundle, "settings": without_nulls(common) });
+        Self { fixed, socket: link.socket().to_string(), maps, node, latest: Mutex::default() }
+    }
+
+    pub(crate) async fn describe(&self) -> Value {
+        let mut latest = self.latest.lock().await;
+        if let Some((_, town)) = latest.made.as_ref().filter(|(at, _)| at.elapsed() < FRESH) {
+            return town.clone();
+        }
+        self.follow_map(&mut latest).await;
+        let others = self.node.net().web_relays(RELAYS_MAX).await;
+        let mut town = self.fixed.clone();
+        // TLS proves this relay, so its key may change.
+        town["relays"] = std::iter::once(self.socket.clone()).chain(others.iter().map(ToString::to_string)).collect();
+        town["map"] = latest.map.as_ref().map(|map| format!("/map/{}", map.hash)).into();
+        latest.made = Some((Instant::now(), town.clone()));
+        town
+    }
+
+    pub(crate) async fn map(&self, hash: &str) -> Option<File> {
+        self.latest.lock().await.map.clone().filter(|map| map.hash == hash)
+    }
+
+    /// Packs the map whenever its file is new.
+    async fn follow_map(&self, latest: &mut Latest) {
+        let source = self.maps.iter().find_map(|path| Some((path.clone(), path.metadata().ok()?.modified().ok()?)));
+        if source == latest.source {
+            return;
+        }
+        latest.map = match source.clone() {
+            Some((path, _)) => pack(path).await.inspect_err(|error| tracing::warn!(error, "browsers get no map")).ok(),
+            None => None,
+        };
+        latest.source = source;
+    }
+}
+
+async fn pack(path: PathBuf) -> Result<File, String> {
+    let region = Region::open(&path).await.map_err(|error| error.to_string())?;
+    let bytes = region.pack().await.map_err(|error| error.to_string())?.to_bytes();
+    PACK_LIMIT.check(bytes.len() as u64).map_err(|error| format!("{}: {error}", path.display()))?;
+    Ok(File::new(bytes))
+}
+
+fn without_nulls(value: Value) -> Value {
+    match value {
+        Value::Object(all) => {
+            all.into_iter().filter(|(_, one)| !one.is_null()).map(|(key, one)| (key, without_nulls(one))).collect()
+        }
+        other => other,
+    }
+}

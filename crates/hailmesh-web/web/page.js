@@ -1,0 +1,130 @@
+// Starts the node of this page in a worker, and offers it to the app (`app/backend.js`).
+
+/**
+ * @typedef {import("../../hailmesh-api/web/backend.js").Backend} Backend
+ * @typedef {import("../../hailmesh-api/web/backend.js").Trouble} Trouble
+ */
+
+/** A page that was hidden for so long may have slept, and its connections may be dead, ms. */
+const SLEPT = 3_000;
+/** After these the node must not go on. */
+const FINAL = ["elsewhere", "cleared", "failed"];
+
+const isDriver = location.pathname === "/drive";
+/** @type {Worker | undefined} */
+let worker;
+/** @type {(worker: Worker) => void} */
+let onStarted;
+/** @type {Promise<Worker>} */
+const started = new Promise(resolve => (onStarted = resolve));
+/**
+ * What takes the next message about each request.
+ * @type {Map<number, (data: any) => void>}
+ */
+const calls = new Map();
+let lastCall = 0;
+
+/** @type {Backend} */
+const backend = { isInBrowser: true, fetch: request, trouble: "", detail: "", bundle: "", onchange: () => {} };
+Object.assign(globalThis, { hailmeshBackend: backend });
+
+/**
+ * @param {Trouble} trouble
+ * @param {string} detail
+ */
+function report(trouble, detail = "") {
+  if (FINAL.includes(backend.trouble) || backend.trouble === trouble) return;
+  if (FINAL.includes(trouble)) worker?.terminate();
+  Object.assign(backend, { trouble, detail });
+  backend.onchange();
+}
+
+/** @type {Backend["fetch"]} */
+async function request(path, { method = "GET", headers, body, signal } = {}) {
+  const [node, bytes] = await Promise.all([started, new Response(body).arrayBuffer()]);
+  signal?.throwIfAborted();
+  const id = ++lastCall;
+  /** Returns whether the request was still open. */
+  const cancel = () => (node.postMessage({ cancel: id }), calls.delete(id));
+  return new Promise((resolve, reject) => {
+    const stream = new ReadableStream({
+      cancel: () => void cancel(),
+      start(pieces) {
+        /** @param {unknown} error */
+        const fail = error => (pieces.error(error), reject(error));
+        signal?.addEventListener("abort", () => cancel() && fail(signal.reason));
+        calls.set(id, data => {
+          if (data.status) {
+            const head = new Headers();
+            for (let at = 0; at < data.headers.length; at += 2) head.append(data.headers[at], data.headers[at + 1]);
+            resolve(new Response(data.status === 204 ? null : stream, { status: data.status, headers: head }));
+          } else if (data.bytes) pieces.enqueue(data.bytes);
+          else if (calls.delete(id) && data.failure) fail(new Error(data.failure));
+          else pieces.close();
+        });
+      },
+    });
+    node.postMessage({ id, method, path, headers: [...new Headers(headers)].flat(), body: new Uint8Array(bytes) });
+  });
+}
+
+/**
+ * Has the service worker keep the newest bundle. A page goes on with its own, and the next one changes.
+ * @param {string} newest
+ */
+function keepBundle(newest) {
+  backend.bundle ||= newest;
+  // Some private windows have no service workers.
+  navigator.serviceWorker?.register(`/service-worker.js?bundle=${newest}`).catch(() => {});
+}
+
+/** Changes to a newer bundle that is kept already. Returns whether the page is about to load again. */
+async function changeBundle() {
+  const workers = navigator.serviceWorker;
+  const waiting = workers?.controller && (await workers.getRegistration())?.waiting;
+  if (!waiting) return false;
+  workers.addEventListener("controllerchange", () => location.reload());
+  waiting.postMessage("begin");
+  return true;
+}
+
+function watchSleep() {
+  const reconnect = () => worker?.postMessage({ reconnect: true });
+  let hiddenAt = Date.now();
+  addEventListener("visibilitychange", () => {
+    if (document.hidden) hiddenAt = Date.now();
+    else if (Date.now() - hiddenAt >= SLEPT) reconnect();
+  });
+  addEventListener("online", reconnect);
+}
+
+async function start() {
+  const manifest = isDriver ? "/node/drive.webmanifest" : "/app/manifest.webmanifest";
+  document.head.append(Object.assign(document.createElement("link"), { rel: "manifest", href: manifest }));
+  if (!["WebAssembly", "Worker", "indexedDB", "caches"].every(name => name in globalThis) || !navigator.locks) {
+    return report("unsupported");
+  }
+  // A link that opens behind another tab leaves that one its node.
+  while (document.hidden) await new Promise(resolve => addEventListener("visibilitychange", resolve, { once: true }));
+  const own = navigator.serviceWorker?.controller?.scriptURL;
+  backend.bundle = (own && new URL(own).searchParams.get("bundle")) || "";
+  if (await changeBundle()) return;
+  // The newest tab wins: on a phone the older one is asleep and could not hand over. `home.js` makes that safe.
+  await navigator.locks.request(isDriver ? "hailmesh-driver" : "hailmesh-rider", { steal: true }, () => {
+    worker = new Worker("/node/worker.js", { type: "module" });
+    worker.onerror = event => report(event.message ? "failed" : "download", event.message);
+    worker.onmessage = ({ data }) => {
+      if ("trouble" in data) report(data.trouble, data.detail);
+      else if (data.bundle) keepBundle(data.bundle);
+      else calls.get(data.id)?.(data);
+    };
+    worker.postMessage({ isDriver });
+    onStarted(worker);
+    watchSleep();
+    return new Promise(() => {});
+  });
+}
+
+start().catch(error => report(error.name === "AbortError" ? "elsewhere" : "storage", error.message));
+
+export {};

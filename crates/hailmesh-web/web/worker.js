@@ -1,0 +1,119 @@
+// Runs the node, and answers the page's requests to its API.
+import { Home } from "./home.js";
+import { freshMap, freshTown, keptMap, keptTown } from "./town.js";
+
+/**
+ * @typedef {import("./town.js").Town} Town
+ * @typedef {{ id: number, method: string, path: string, headers: string[], body: Uint8Array }} Call
+ * @typedef {{ head(status: number, headers: string[]): void, piece(bytes: Uint8Array): void, cancelled: Promise<void> }} Answer
+ *
+ * @typedef {object} WebNode what `src/lib.rs` exports
+ * @property {(method: string, path: string, headers: string[], body: Uint8Array, answer: Answer) => Promise<void>} call
+ * @property {(bytes: Uint8Array) => Promise<void>} addMap
+ * @property {(address: string) => Promise<void>} addRelay
+ * @property {() => Promise<void>} reconnect
+ */
+
+/** Made by `deploy/bundle`. */
+const GLUE = "./node.js";
+/** How often the relay is asked for news of the town, and how soon again after a failure, ms. */
+const [AGAIN, SOON] = [60_000, 3_000];
+/** The paths whose answers depend on the map. */
+const NEEDS_MAP = /^\/v1\/(map|places|quotes|route)/;
+
+/** @type {Map<number, () => void>} */
+const cancels = new Map();
+/** @type {Promise<{ node: WebNode, home: Home, hasMap: Promise<void> }> | undefined} */
+let running;
+
+/** @param {boolean} isDriver */
+async function start(isDriver) {
+  const module = fetch("./node_bg.wasm");
+  const loading = import(GLUE).then(async glue => (await glue.default({ module_or_path: module }), glue));
+  const home = new Home(isDriver ? "hailmesh-driver" : "hailmesh-rider", trouble => postMessage({ trouble }));
+  const kept = await keptTown();
+  const [town, glue, secret] = await Promise.all([
+    or("download", kept ?? freshTown()),
+    or("download", loading),
+    or("storage", home.take()),
+  ]);
+  const network = { ...town.settings.network, listen: [], mdns: false, bootstrap: town.relays };
+  // A person holds the phone, and decides.
+  const settings = { ...town.settings, network, driver: { ...town.settings.driver, accept: "ask" } };
+  /** @type {WebNode} */
+  const node = await or("failed", glue.WebNode.start(isDriver, JSON.stringify(settings), secret, home));
+  /** @type {Promise<void>} */
+  const hasMap = new Promise(settled => follow(node, town, !kept, settled));
+  return { node, home, hasMap };
+}
+
+/**
+ * Names the trouble if a step of the start fails.
+ * @template T
+ * @param {string} trouble
+ * @param {T | Promise<T>} step
+ * @returns {Promise<T>}
+ */
+async function or(trouble, step) {
+  try {
+    return await step;
+  } catch (error) {
+    postMessage({ trouble, detail: error instanceof Error ? error.message : String(error) });
+    return new Promise(() => {});
+  }
+}
+
+/**
+ * Gives the node its map and the relays that its own knows, for as long as it runs.
+ * @param {WebNode} node
+ * @param {Town} town
+ * @param {boolean} isFresh
+ * @param {() => void} settled called once the node has a map, or will not get one soon
+ */
+async function follow(node, town, isFresh, settled) {
+  /** @param {ArrayBuffer | null} bytes */
+  const add = bytes => bytes && node.addMap(new Uint8Array(bytes)).then(settled, () => {});
+  await add(await keptMap());
+  for (; ; isFresh = false) {
+    let pause = AGAIN;
+    try {
+      if (!isFresh) town = await freshTown();
+      postMessage({ bundle: town.bundle });
+      for (const relay of town.relays.slice(1)) await node.addRelay(relay);
+      // A node that has a map gets the new one at its next start.
+      await add(town.map ? await freshMap(town.map) : null);
+    } catch {
+      pause = SOON;
+    }
+    settled();
+    await new Promise(resolve => setTimeout(resolve, pause));
+  }
+}
+
+/** @param {Call} call */
+async function answer({ id, method, path, headers, body }) {
+  if (!running) return;
+  /** @type {Promise<void>} */
+  const cancelled = new Promise(resolve => cancels.set(id, resolve));
+  try {
+    const { node, home, hasMap } = await running;
+    if (NEEDS_MAP.test(path)) await hasMap;
+    await node.call(method, path, headers, body, {
+      head: (status, headers) => postMessage({ id, status, headers }),
+      piece: bytes => postMessage({ id, bytes }),
+      cancelled,
+    });
+    if (method !== "GET") await home.documentsWritten();
+    postMessage({ id, end: true });
+  } catch (error) {
+    postMessage({ id, end: true, failure: String(error) });
+  }
+  cancels.delete(id);
+}
+
+onmessage = async ({ data }) => {
+  if ("isDriver" in data) running = start(data.isDriver);
+  else if (data.reconnect) await (await running)?.node.reconnect();
+  else if (data.cancel) cancels.get(data.cancel)?.();
+  else await answer(data);
+};

@@ -1,0 +1,39 @@
+//! The flags of `hailmesh relay`.
+
+use std::path::PathBuf;
+
+use clap::{Arg, Args, Command};
+use hailmesh_site::Link;
+
+/// What a relay serves to browsers.
+#[derive(Debug, Clone, Default, Args)]
+#[group(skip)]
+pub(crate) struct WebArgs {
+    /// Serve the app to phones at this link, `https://NAME[:PORT]`. To try it on this machine:
+    /// `http://localhost:8080`.
+    #[arg(long, value_name = "LINK", env = "HAILMESH_WEB")]
+    pub(crate) web: Option<Link>,
+    /// The certificate of the link with its chain, PEM. Without it the relay gets and renews one from Let's
+    /// Encrypt, and accepts their terms for you.
+    #[arg(long, value_name = "FILE", env = "HAILMESH_WEB_CERT", requires_all = ["web", "web_key"])]
+    pub(crate) web_cert: Option<PathBuf>,
+    /// The key of the certificate, PEM.
+    #[arg(long, value_name = "FILE", env = "HAILMESH_WEB_KEY", requires = "web_cert")]
+    pub(crate) web_key: Option<PathBuf>,
+    /// The directory of another ACME authority.
+    #[arg(long, value_name = "URL", env = "HAILMESH_WEB_ACME", requires = "web", conflicts_with = "web_cert")]
+    pub(crate) web_acme: Option<String>,
+    /// The certificate by which that directory is trusted, PEM.
+    #[arg(long, value_name = "FILE", env = "HAILMESH_WEB_ACME_ROOT", requires = "web_acme")]
+    pub(crate) web_acme_root: Option<PathBuf>,
+    /// The folder that `deploy/bundle` has made [default: that of the package, or target/bundle].
+    #[arg(long, value_name = "DIR", env = "HAILMESH_WEB_BUNDLE")]
+    pub(crate) web_bundle: Option<PathBuf>,
+}
+
+impl WebArgs {
+    /// `Command::Relay` is released without fields, so clap gets the flags in this way.
+    pub(crate) fn flags() -> Vec<Arg> {
+        Self::augment_args(Command::new("relay")).get_arguments().cloned().collect()
+    }
+}

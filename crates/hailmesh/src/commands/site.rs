@@ -1,0 +1,64 @@
+//! `hailmesh relay --web`: finds the bundle, opens the site, and shows its link.
+
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+use hailmesh_api::qr_rows;
+use hailmesh_site::{Acme, Bundle, CertificateSource, Site, SiteError};
+
+use super::app::drawn;
+use crate::cli::web::WebArgs;
+use crate::exit::{Exit, Failure};
+use crate::output::Output;
+
+/// Where a bundle may be, from the folder of the program: in a package, and in a checkout.
+const BESIDE: [&str; 2] = ["../share/hailmesh/bundle", "../bundle"];
+const HOW: &str = "the package has one; in the source, `deploy/bundle` makes one, and --web-bundle DIR names it";
+
+/// The site that the flags ask for, if any.
+pub(super) async fn open(args: WebArgs, home: &Path) -> Result<Option<Site>, Failure> {
+    let Some(link) = args.web else { return Ok(None) };
+    let lacking = || Failure::new(Exit::BadConfig, "--web needs the bundle, the node for browsers").hint(HOW);
+    let bundle = Bundle::read(&args.web_bundle.or_else(installed).ok_or_else(lacking)?).map_err(refused)?;
+    let certificate = match args.web_cert.zip(args.web_key) {
+        Some((chain, key)) => CertificateSource::Files(chain, key),
+        None => {
+            let mut acme = Acme::new(home.join("acme"));
+            (acme.directory, acme.root) = (args.web_acme, args.web_acme_root);
+            CertificateSource::Acme(acme)
+        }
+    };
+    Site::open(link, certificate, bundle).await.map(Some).map_err(refused)
+}
+
+fn installed() -> Option<PathBuf> {
+    let program = std::env::current_exe().ok()?;
+    BESIDE.iter().filter_map(|beside| Some(program.parent()?.join(beside))).find(|folder| Bundle::is_in(folder))
+}
+
+fn refused(error: SiteError) -> Failure {
+    match &error {
+        SiteError::Bundle { .. } => Failure::new(Exit::BadConfig, format!("the bundle in {error}")).hint(HOW),
+        SiteError::Bind { source, .. } if source.kind() == ErrorKind::PermissionDenied => {
+            Failure::failed(format!("--web: {error}"))
+                .hint("ports below 1024 need CAP_NET_BIND_SERVICE, which hailmesh-relay.service grants")
+        }
+        SiteError::Bind { .. } => Failure::failed(format!("--web: {error}")),
+        _ => Failure::new(Exit::BadConfig, format!("--web: {error}")),
+    }
+}
+
+pub(super) fn banner(site: &Site, has_map: bool, out: Output) {
+    let link = site.link().to_string();
+    // For a log in JSON, which has no banner.
+    tracing::info!(link, bundle = site.bundle().hash(), "the site is open");
+    out.remark(format!("bundle     {}", site.bundle().hash()));
+    if !has_map {
+        out.remark("note       phones get no map: `hailmesh map import TOWN.osm.pbf` makes one");
+    }
+    out.remark(format!("riders     {link}"));
+    out.remark(format!("drivers    {link}/drive"));
+    if let Some(rows) = qr_rows(&link) {
+        out.picture(&drawn(&rows));
+    }
+}

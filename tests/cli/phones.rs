@@ -1,0 +1,125 @@
+//! Rides from a link: the node runs in Chromium. `tests/web/phone.py` has the scenarios.
+
+use std::path::Path;
+use std::process::Command;
+use std::sync::{Arc, Mutex};
+
+use hailmesh_net::{Tap, Tapped};
+use hailmesh_node::config::Settings;
+use hailmesh_node::{Node, NodeConfig};
+use hailmesh_site::{Acme, Bundle, CertificateSource, Site};
+use hailmesh_wire::{AnyStatement, Frame, FrameContent};
+
+use crate::app::{certificate, town};
+use crate::process::{Place, program, text};
+use crate::routers::Internet;
+
+/// A folder with a map and a certificate.
+fn place() -> Place {
+    let place = Place::new("phones");
+    let extract = text(&town(&place.path("")));
+    place.refused(0, &["map", "import", &extract, "--out", &text(&place.path("town.map"))]);
+    certificate(&place.path(""));
+    place
+}
+
+/// Runs a scenario, through another program if one is given.
+fn play(place: &Place, through: &[String], scenario: &[&str]) {
+    let words = [through, &[env!("PYTHON").to_owned()]].concat();
+    let mut python = Command::new(&words[0]);
+    python.args(&words[1..]).arg("-B").arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("web/phone.py"));
+    python.arg(program()).arg(place.path("")).arg(env!("BUNDLE"));
+    let run = python.arg(Path::new(env!("CARGO_TARGET_TMPDIR")).join("phones")).args(scenario).output();
+    let run = run.expect("Python is installed");
+    let (out, err) = crate::process::texts(&run);
+    assert!(run.status.success(), "{out}\n{err}");
+}
+
+macro_rules! scenarios {
+    ($($name:ident: $scenario:expr;)*) => {$(
+        #[test]
+        #[cfg_attr(lacks = "phone", ignore = "needs chromium, the Python package playwright, and deploy/bundle")]
+        fn $name() {
+            play(&place(), &[], &$scenario);
+        }
+    )*};
+}
+
+scenarios! {
+    a_ride_outlasts_its_tab_its_relay_its_bundle_and_a_locked_screen: ["one_ride_through_everything"];
+    two_browsers_ride_after_a_rude_one_and_without_their_first_relay: ["two_browsers"];
+    a_riders_tab_closes_at_each_step_of_the_handshake: ["closed_at_each_step", "rider"];
+    a_drivers_tab_closes_at_each_step_of_the_handshake: ["closed_at_each_step", "driver"];
+    a_full_storage_binds_no_driver_and_a_cleared_one_is_reported: ["storage_fails"];
+}
+
+#[test]
+#[cfg_attr(
+    any(lacks = "phone", lacks = "routers"),
+    ignore = "needs chromium, the Python package playwright, deploy/bundle, user namespaces, ip and nft"
+)]
+fn a_phone_reaches_cars_behind_routers_at_any_relay_and_at_none() {
+    let machines = "line site 1; line plain 2; line street 3; router home 4; router office 5; \
+                    router phone 6 random,fully-random";
+    let internet = Internet::new("phones", machines);
+    play(&place(), &internet.way("phone"), &["behind_routers"]);
+}
+
+/// The relay runs in this process, so that the test reads all that it decrypts.
+#[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(lacks = "phone", ignore = "needs chromium, the Python package playwright, and deploy/bundle")]
+async fn a_relay_learns_no_typed_text_and_no_exact_place() {
+    let place = place();
+    let bundle = Bundle::read(Path::new(env!("BUNDLE"))).expect("a bundle");
+    let unused = CertificateSource::Acme(Acme::new(place.path("acme")));
+    let site = Site::open("http://localhost:0".parse().unwrap(), unused, bundle).await.expect("a port");
+    let mut settings = Settings::default();
+    (settings.network.name, settings.network.mdns) = ("web-test".to_owned(), false);
+    settings.network.listen = vec!["/ip4/127.0.0.1/tcp/0".to_owned()];
+    settings.network.external = vec![site.socket().to_string()];
+    let read = Arc::new(Mutex::new((Vec::new(), Vec::new())));
+    let tap = Tap::new({
+        let read = Arc::clone(&read);
+        move |tapped| match tapped {
+            Tapped::Received { data, .. } => read.lock().unwrap().0.push(data.to_vec()),
+            Tapped::Asked { frame, .. } => read.lock().unwrap().1.push(frame.to_vec()),
+            _ => {}
+        }
+    });
+    let config = NodeConfig::ephemeral(None, settings.clone()).expect("random numbers");
+    let (relay, _task) = Node::start_with_network(config, |net| net.tap = Some(tap)).await.expect("it starts");
+    let (link, invite) = (site.link().to_string(), relay.invite().await.expect("an address"));
+    let _site = tokio::spawn(site.serve(relay, settings, vec![place.path("town.map")]));
+    tokio::task::block_in_place(|| play(&place, &[], &["requests_of_a_ride", &link, &invite]));
+
+    // Over HTTP: files that every visitor gets, by their names alone.
+    let requests = std::fs::read(place.path("requests.json")).expect("written");
+    let requests: Vec<(String, String, Option<String>)> = serde_json::from_slice(&requests).expect("JSON");
+    assert!(requests.iter().any(|(_, url, _)| url.contains("/map/")), "those of the worker are among them");
+    for (method, url, body) in &requests {
+        let path = url.strip_prefix(&link).unwrap_or_else(|| panic!("{url} is another site"));
+        let is_hash = |prefix| path.strip_prefix(prefix).is_some_and(|hash| hash.len() == 64);
+        let is_known = ["/", "/town.json", "/app/currency-digits.json"].contains(&path)
+            || Path::new(env!("BUNDLE")).join(&path[1..]).is_file()
+            || is_hash("/map/")
+            || is_hash("/service-worker.js?bundle=");
+        assert!(method == "GET" && body.is_none() && is_known, "{method} {url}");
+    }
+    // Over libp2p: offers, and questions for the offers around a cell of 0.7 km² or more.
+    let (gossip, frames) = &*read.lock().unwrap();
+    assert!(!gossip.is_empty() && !frames.is_empty());
+    for message in gossip {
+        match AnyStatement::decode(message.clone()).expect("a statement") {
+            AnyStatement::DriverOffer(_) => {}
+            AnyStatement::RiderOffer(offer) => {
+                assert!(offer.body().cell.resolution().get() <= 8, "{offer:?}");
+            }
+            other => panic!("the relay reads {other:?}"),
+        }
+    }
+    for frame in frames {
+        let content = Frame::decode(frame).expect("a frame").content;
+        let is_coarse = matches!(content, FrameContent::Near(near) if near.cell.resolution().get() <= 8);
+        assert!(is_coarse, "the relay reads {content:?}");
+    }
+}

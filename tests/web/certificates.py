@@ -1,0 +1,75 @@
+"""A relay gets its certificate from a Pebble of this test, renews it, and has it after a restart.
+
+    python3 tests/web/certificates.py PROGRAM FOLDER BUNDLE
+
+FOLDER holds cert.pem and key.pem, which Pebble serves its directory with.
+"""
+
+import json
+import os
+import pathlib
+import socket
+import ssl
+import subprocess
+import sys
+import urllib.request
+
+from app import free_port
+from town import Program
+
+# A relay renews after two thirds of it.
+LIFE_S = 21
+
+
+def served(port, trusted):
+    """The serial number of the certificate that a client which checks it is given."""
+    with socket.create_connection(("127.0.0.1", port)) as plain, trusted.wrap_socket(plain, server_hostname="localhost") as tls:
+        return tls.getpeercert()["serialNumber"]
+
+
+def main(program, folder, bundle):
+    folder = pathlib.Path(folder)
+    site, directory, management = free_port(), free_port(), free_port()
+    config = {
+        "listenAddress": f"127.0.0.1:{directory}",
+        "managementListenAddress": f"127.0.0.1:{management}",
+        "certificate": str(folder / "cert.pem"),
+        "privateKey": str(folder / "key.pem"),
+        "tlsPort": site,
+        "httpPort": free_port(),
+        "certificateValidityPeriod": LIFE_S,
+        # Pebble 2.7 and later.
+        "profiles": {"default": {"description": "short", "validityPeriod": LIFE_S}},
+    }
+    (folder / "pebble.json").write_text(json.dumps({"pebble": config}))
+    env = {**os.environ, "PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0"}
+    pebble = subprocess.Popen(["pebble", "-config", folder / "pebble.json"], env=env, stdout=subprocess.PIPE, text=True)
+    relay = None
+    try:
+        assert any("ACME directory available" in line for line in pebble.stdout)
+        acme = ["--web-acme", f"https://localhost:{directory}/dir", "--web-acme-root", str(folder / "cert.pem")]
+        web = ["--web", f"https://localhost:{site}", "--web-bundle", bundle]
+        relay = Program(program, folder, "relay", *web, *acme, HAILMESH_LOG__LEVEL="info")
+        relay.wait("the site has a new certificate")
+        own = ssl.create_default_context(cafile=folder / "cert.pem")
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=own))
+        trusted = ssl.create_default_context(cadata=opener.open(f"https://localhost:{management}/roots/0").read().decode())
+        first = served(site, trusted)
+        relay.wait("the site has a new certificate")
+        second = served(site, trusted)
+        assert first != second
+        pebble.kill()
+        relay.stop()
+        relay.start()
+        if not any("stored certificate" in line for line in relay.said):
+            relay.wait("the site has its stored certificate")
+        assert served(site, trusted) == second
+        assert (folder / "relay/acme").stat().st_mode & 0o077 == 0
+    finally:
+        pebble.kill()
+        if relay:
+            relay.stop()
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:]) if len(sys.argv) == 4 else sys.exit(__doc__)

@@ -1,0 +1,284 @@
+"""Rides from a link: the node runs in Chromium.
+
+    python3 tests/web/phone.py PROGRAM FOLDER BUNDLE PICTURES SCENARIO [ARGUMENT...]
+
+FOLDER holds town.map, and cert.pem with key.pem. Exits with 1 at the first thing that is wrong.
+HAILMESH_TEST_ASLEEP_S says for how long a screen is locked.
+"""
+
+import hashlib
+import json
+import os
+import pathlib
+import re
+import shutil
+import sys
+import time
+import urllib.parse
+
+from playwright.sync_api import expect, sync_playwright
+from town import AT, Town
+
+ASLEEP_S = int(os.environ.get("HAILMESH_TEST_ASLEEP_S", "7"))
+
+# Ends the node's worker at the nth write of a slot, before or after that write is durable.
+CUT = """([nth, isDurable]) => {
+    const put = IDBObjectStore.prototype.put;
+    IDBObjectStore.prototype.put = function (value, name) {
+        const request = put.call(this, value, name);
+        if (name.startsWith('slot/') && --nth === 0) {
+            this.transaction.oncomplete = this.transaction.onabort = () => { console.log('cut'); self.close(); };
+            if (!isDurable) this.transaction.abort();
+        }
+        return request;
+    };
+}"""
+
+
+def finish(rider, driver):
+    """The native driver takes the booked rider to the end."""
+    driver.run("ride", "arrive")
+    rider.sees("heading", "^Your car is here")
+    driver.run("ride", "board", "--code", rider.boarding_code())
+    rider.sees("heading", "On the way")
+    pay(rider, driver)
+
+
+def pay(rider, driver):
+    driver.run("ride", "complete")
+    # It took seconds instead of minutes, so the rider's node asks.
+    rider.press("^Agree")
+    rider.sees("heading", "Pay the driver")
+    assert "valid receipt" in rider.saved_receipt(driver)
+
+
+def shown_bundle(phone):
+    phone.press("Menu")
+    phone.press("This phone", "link")
+    phone.sees("heading", "The code that runs")
+    phone.look("this-phone")
+    shown = phone.page.get_by_text(re.compile("^[0-9a-f]{64}$")).inner_text()
+    phone.press("Back")
+    return shown
+
+
+def change_bundle(folder):
+    """Makes a new version, and returns its hash."""
+    style, sums = pathlib.Path(folder, "app/app.css"), pathlib.Path(folder, "SHA256SUMS")
+    old = hashlib.sha256(style.read_bytes()).hexdigest()
+    style.write_text(style.read_text() + "/* new */")
+    for encoded in style.parent.glob("app.css.*"):
+        encoded.unlink()
+    sums.write_text(sums.read_text().replace(old, hashlib.sha256(style.read_bytes()).hexdigest()))
+    return hashlib.sha256(sums.read_bytes()).hexdigest()
+
+
+def kept_bundle(phone, state):
+    """Waits until the service worker has a bundle that is `active`, or a newer one that is `waiting`."""
+    phone.page.evaluate(
+        """async state => {
+            const kept = await navigator.serviceWorker.ready;
+            while (!kept[state]) await new Promise(done => (kept.installing ?? kept).addEventListener(kept.installing ? 'statechange' : 'updatefound', done));
+        }""",
+        state,
+    )
+
+
+def one_ride_through_everything(town):
+    """A second tab, a relay that restarts with a new bundle, and a locked screen."""
+    town.own_bundle()
+    relay = town.relay()
+    driver = town.driver(relay)
+    rider = town.phone(relay.link)
+    rider.reads("1 car near you")
+    rider.look("where")
+    assert f"bundle     {shown_bundle(rider)}\n" in relay.said
+    manifest = rider.context.new_cdp_session(rider.page).send("Page.getInstallabilityErrors")["installabilityErrors"]
+    assert [one["errorId"] for one in manifest if one["errorId"] != "in-incognito"] == [], manifest
+    rider.book()
+    code, first = rider.boarding_code(), rider.page
+    kept_bundle(rider, "active")
+
+    relay.stop()
+    rider.open()
+    rider.sees("heading", "^Your car is")
+    assert rider.boarding_code() == code, "the page opens without its relay, and has its ride"
+    expect(first.get_by_role("heading", name="open in another tab")).to_be_visible()
+    first.screenshot(path=str(town.pictures / "elsewhere.png"))
+    first.close()
+
+    new = change_bundle(town.bundle)
+    relay.start()
+    kept_bundle(rider, "waiting")
+    rider.page.reload()
+    rider.sees("heading", "^Your car is")
+    assert shown_bundle(rider) == new
+    driver.run("ride", "arrive")
+    rider.sees("heading", "^Your car is here")
+
+    rider.press("Use the long code")
+    long_code = rider.boarding_code()
+    with town.asleep(rider):
+        driver.run("ride", "board", "--code", long_code)
+        # That nothing happens in this time is what the test is about.
+        time.sleep(ASLEEP_S)
+    rider.sees("heading", "On the way")
+    pay(rider, driver)
+
+    rider.requests.clear()
+    rider.page.reload()
+    rider.press("^Done")
+    rider.choose("Pine Street")
+    sent = [one for one in rider.requests if (answer := one.response()) and not answer.from_service_worker]
+    assert {urllib.parse.urlparse(one.url).path for one in sent} <= {"/town.json"}, sent
+
+
+def two_browsers(town):
+    """The driver's page, a rude rider, and the death of the first relay."""
+    first = town.relay()
+    second = town.relay("--bootstrap", first.run("invite"))
+    first.watch(lambda event: event.get("peers"), "events", "--after", "0")
+    driver = town.phone_driver(first)
+    assert driver.page.evaluate("wakeLocks") > 0
+    driver.look("driver")
+    rude, rider = town.phone(first.link), town.phone(first.link)
+    rider.reads("1 car near you")
+    driver.hide()
+    rider.reads("No cars near you")
+    driver.hide(False)
+    rider.reads("1 car near you")
+
+    for _ in range(2):
+        rude.book(driver)
+        # Only a hold of more than a second counts.
+        rude.reads("Free to cancel for 1:5[0-7]")
+        rude.press("Cancel ride")
+        rude.press("^Done")
+    rude.context.close()
+    rider.book(driver)
+    driver.sees("heading", "^Pick up")
+    driver.look("pickup")
+
+    first.stop()
+    driver.press("I am here")
+    rider.sees("heading", "^Your car is here")
+    driver.find("textbox", "^Boarding code").fill(rider.boarding_code())
+    driver.press("Start the ride")
+    rider.sees("heading", "On the way")
+    driver.press("Finish the ride")
+    rider.press("^Agree")
+    assert "valid receipt" in rider.saved_receipt(second)
+    driver.press("Menu")
+    driver.press("This phone", "link")
+    assert "valid receipt" in driver.saved_receipt(second)
+
+
+def closed_at_each_step(town, side):
+    """Whatever a closed tab had stored, both sides end up in one ride, or both are free."""
+    relay = town.relay()
+    for nth, is_durable in ((1, False), (1, True), (2, False), (2, True)):
+        driver, rider = town.phone_driver(relay), town.phone(relay.link)
+        victim = driver if side == "driver" else rider
+        rider.choose()
+        victim.page.workers[0].evaluate(CUT, [nth, is_durable])
+        with victim.page.expect_console_message(lambda said: said.text == "cut"):
+            rider.press("Ask for this ride")
+            driver.press("Take this ride")
+        victim.page.close()
+        victim.open()
+        if (nth, is_durable) == (1, False):
+            # Nothing was stored, so nothing was promised.
+            assert victim.ask("GET", "/v1/rides")["items"] == []
+            other = rider if side == "driver" else driver
+            assert other.ask("GET", "/v1/state")["state"] not in ("committed", "firm")
+        else:
+            until_agreed(driver, rider)
+        driver.hide()
+        for phone in (driver, rider):
+            phone.context.close()
+
+
+def until_agreed(driver, rider):
+    """The car comes; or the page was away for longer than a hold, and the agreement has ended on both sides."""
+    expect(driver.find("heading", "^Pick up|^Today")).to_be_visible()
+    if driver.find("heading", "^Pick up").is_visible():
+        rider.sees("heading", "^Your car is")
+        rides = [phone.ask("GET", "/v1/rides")["items"] for phone in (driver, rider)]
+        assert [[one["agreement"] for one in side] for side in rides] == [[rides[0][0]["agreement"]]] * 2, rides
+    else:
+        print("the hold has lapsed")
+        rider.sees("heading", "^Looking|^Asking|^No driver|^Where to|has ended")
+
+
+def storage_fails(town):
+    """A full storage binds no driver, and a cleared one is said to be."""
+    relay = town.relay()
+    driver = town.driver(relay)
+    rider = town.phone(relay.link)
+    rider.choose()
+    devtools = rider.context.new_cdp_session(rider.page)
+    devtools.send("Storage.overrideQuotaForOrigin", {"origin": relay.link, "quotaSize": 1})
+    # Chromium asks for the quota again only when a write is larger than what it has been granted.
+    rider.page.reload()
+    rider.sees("heading", "This phone stores nothing")
+    rider.look("full")
+    assert driver.json("ride", "list")["items"] == []
+    devtools.send("Storage.overrideQuotaForOrigin", {"origin": relay.link})
+    rider.press("Try again")
+    rider.book()
+    devtools.send("Storage.clearDataForOrigin", {"origin": relay.link, "storageTypes": "all"})
+    rider.sees("heading", "Your data was deleted")
+    rider.press("Try again")
+    rider.sees("heading", "^Where to")
+
+
+def behind_routers(town):
+    """This runs on a phone behind a carrier's router. No driver has a reservation at the relay of its page."""
+    quic, tcp = ("--listen", "/ip4/0.0.0.0/udp/4001/quic-v1"), ("--listen", "/ip4/0.0.0.0/tcp/4001")
+    plain = town.node("relay", *quic, machine="plain")
+    relay = town.relay(*quic, *tcp, "--bootstrap", plain.run("invite"), host="50.1.0.2", machine="site")
+    for machine, entrance in (("home", relay), ("office", plain), ("street", plain)):
+        program = town.program
+        town.program = os.environ.get("RELEASE_9CEFEB8", program)
+        driver = town.driver(entrance, *quic, *tcp, machine=machine)
+        town.program = program
+        rider = town.phone(relay.link)
+        ways = []
+        rider.page.on("websocket", lambda socket, ways=ways: ways.append(socket.url))
+        rider.book()
+        finish(rider, driver)
+        print(machine, ways)
+        rider.context.close()
+        driver.process.terminate()
+        driver.process.wait()
+
+
+def requests_of_a_ride(town, link, invite):
+    """Rides through a relay of the caller, and prints all that the browser has asked of any server."""
+    driver = town.node("driver", "--at", AT.replace("580", "610"), "--bootstrap", invite)
+    rider = town.phone(link)
+    rider.book()
+    finish(rider, driver)
+    asked = [[one.method, one.url, one.post_data] for one in rider.requests if not one.url.startswith("blob:")]
+    (town.root / "requests.json").write_text(json.dumps(asked))
+
+
+def main(program, root, bundle, pictures, scenario, *args):
+    with sync_playwright() as play:
+        # The certificate is the test's own.
+        browser = play.chromium.launch(executable_path=shutil.which("chromium"), args=["--ignore-certificate-errors"])
+        town = Town(browser, program, root, bundle, pictures)
+        try:
+            globals()[scenario](town, *args)
+            assert [error for phone in town.phones for error in phone.errors] == []
+        except Exception:
+            for number, page in enumerate(page for context in browser.contexts for page in context.pages):
+                page.screenshot(path=str(town.pictures / f"failed-{scenario}-{number}.png"))
+                print(page.url, page.inner_text("body"))
+            raise
+        finally:
+            town.close()
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:]) if len(sys.argv) > 5 else sys.exit(__doc__)

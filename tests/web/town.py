@@ -1,0 +1,202 @@
+"""A town for the tests of phones: relays, native nodes and browsers, which all end with it."""
+
+import contextlib
+import json
+import os
+import pathlib
+import queue
+import re
+import shutil
+import signal
+import subprocess
+import threading
+
+from app import FAULTS, HERE, SIZES, Node, free_port
+from playwright.sync_api import expect
+
+AT = f"{HERE['latitude']},{HERE['longitude']}"
+DEADLINE_S = 60
+expect.set_options(timeout=DEADLINE_S * 1000)
+
+# Headless Chromium never hides a page, and has no screen to keep on.
+PHONE = """
+    let hidden = false;
+    Object.defineProperty(document, 'hidden', { get: () => hidden });
+    window.setHidden = value => { hidden = value; document.dispatchEvent(new Event('visibilitychange', { bubbles: true })); };
+    window.wakeLocks = 0;
+    Object.defineProperty(navigator, 'wakeLock', { value: { request: async () => ++window.wakeLocks } });
+"""
+
+ASK = """async ([method, path, body]) => {
+    const headers = { 'content-type': 'application/json' };
+    const answer = await hailmeshBackend.fetch(path, body ? { method, headers, body: JSON.stringify(body) } : { method });
+    return answer.json();
+}"""
+
+
+class Program(Node):
+    """A node whose lines can be waited for, perhaps on another machine."""
+
+    def __init__(self, *args, machine=None, **env):
+        self.through = ["nsenter", f"--net=/run/netns/{machine}"] if machine else []
+        super().__init__(*args, **env)
+
+    def start(self):
+        self.process = subprocess.Popen(self.through + self.args, env=self.env, stderr=subprocess.PIPE, text=True)
+        self.lines, self.said = queue.Queue(), []
+        threading.Thread(target=lambda: [*map(self.lines.put, self.process.stderr), self.lines.put("")], daemon=True).start()
+        self.wait("Ready.")
+
+    def wait(self, text):
+        while text not in (line := self.lines.get(timeout=DEADLINE_S)):
+            assert line, f"{self.args} has ended: {''.join(self.said)}"
+            self.said.append(line)
+        return line
+
+    def stop(self):
+        self.process.kill()
+        self.process.wait()
+
+    def run(self, *args):
+        command = [*self.through, self.program, *args]
+        done = subprocess.run(command, env=self.env, capture_output=True, text=True, timeout=DEADLINE_S, check=False)
+        assert done.returncode == 0, f"{args}: {done.stderr}"
+        return done.stdout.strip()
+
+    def json(self, *args):
+        return json.loads(self.run(*args, "--json"))
+
+    def watch(self, wanted, *args):
+        """Follows a command until it prints a document that is wanted."""
+        command = ["timeout", str(DEADLINE_S), *self.through, self.program, *args, "--json"]
+        with subprocess.Popen(command, env=self.env, stdout=subprocess.PIPE, text=True) as watch:
+            found = any(wanted(json.loads(line)) for line in watch.stdout)
+            watch.terminate()
+        assert found, f"{args}: nothing came"
+
+
+class Phone:
+    """A person with a browser of their own."""
+
+    def __init__(self, town, link, **context):
+        self.town, self.link, self.errors, self.requests = town, link, [], []
+        self.context = town.browser.new_context(
+            geolocation=HERE, permissions=["geolocation"], viewport=SIZES["phone"], has_touch=True, **context
+        )
+        self.context.set_default_timeout(DEADLINE_S * 1000)
+        self.context.add_init_script(PHONE)
+        self.context.on("request", lambda request: self.requests.append(request))
+        self.open()
+
+    def open(self):
+        self.page = self.context.new_page()
+        self.page.on("pageerror", lambda error: self.errors.append(str(error)))
+        self.page.on("console", self.note)
+        self.page.goto(self.link)
+
+    def note(self, said):
+        print(f"{self.link}: {said.text}")
+        if "panicked" in said.text or "Content Security Policy" in said.text:
+            self.errors.append(said.text)
+
+    def find(self, role, name):
+        return self.page.get_by_role(role, name=re.compile(name)).first
+
+    def sees(self, role, name):
+        expect(self.find(role, name)).to_be_visible()
+
+    def reads(self, text):
+        expect(self.page.get_by_text(re.compile(text)).first).to_be_visible()
+
+    def press(self, name, role="button"):
+        self.find(role, name).click()
+
+    def ask(self, method, path, body=None):
+        """Calls the API of the node in this page."""
+        return self.page.evaluate(ASK, [method, path, body])
+
+    def hide(self, hidden=True):
+        self.page.evaluate(f"setHidden({json.dumps(hidden)})")
+
+    def look(self, screen):
+        self.page.screenshot(path=str(self.town.pictures / f"{screen}.png"))
+        assert not self.page.evaluate(FAULTS), screen
+
+    def choose(self, street="Elm Street"):
+        self.sees("button", "^From (Birch|Fourth)")
+        self.page.get_by_role("searchbox").fill(street.lower()[:-3])
+        self.press(f"^{street}")
+        self.sees("radio", "^Soonest")
+
+    def book(self, driver=None):
+        self.choose()
+        self.press("Ask for this ride")
+        if driver:
+            driver.press("Take this ride")
+        self.sees("heading", "^Your car is")
+
+    def boarding_code(self):
+        return self.page.get_by_role("status", name="Boarding code").inner_text().replace(" ", "")
+
+    def saved_receipt(self, verifier):
+        with self.page.expect_download() as saved:
+            self.press("Save receipt")
+        return verifier.run("verify", str(saved.value.path()))
+
+
+class Town:
+    def __init__(self, browser, program, root, bundle, pictures):
+        self.browser, self.program, self.bundle = browser, program, bundle
+        self.root, self.pictures = pathlib.Path(root), pathlib.Path(pictures)
+        self.pictures.mkdir(parents=True, exist_ok=True)
+        self.nodes, self.phones = [], []
+
+    def node(self, role, *args, **more):
+        home = self.root / f"node-{len(self.nodes)}"
+        self.nodes.append(Program(self.program, home, role, *args, HAILMESH_APP__MAP=str(self.root / "town.map"), **more))
+        return self.nodes[-1]
+
+    def relay(self, *args, host="localhost", **more):
+        """A relay with a site. It comes back at the same ports."""
+        link = f"https://{host}:{free_port()}"
+        files = ["--web-cert", str(self.root / "cert.pem"), "--web-key", str(self.root / "key.pem")]
+        listen = [] if "--listen" in args else ["--listen", f"/ip4/127.0.0.1/tcp/{free_port()}"]
+        relay = self.node("relay", "--web", link, *files, "--web-bundle", self.bundle, *listen, *args, **more)
+        relay.link = link
+        return relay
+
+    def driver(self, entrance, *args, **more):
+        return self.node("driver", "--at", AT, "--bootstrap", entrance.run("invite"), *args, **more)
+
+    def phone(self, link, **context):
+        self.phones.append(Phone(self, link, **context))
+        return self.phones[-1]
+
+    def phone_driver(self, relay):
+        driver = self.phone(f"{relay.link}/drive")
+        driver.press("Go online")
+        driver.reads("You are online")
+        return driver
+
+    def own_bundle(self):
+        """A copy that the test may change."""
+        self.bundle = str(shutil.copytree(self.bundle, self.root / "bundle"))
+
+    @contextlib.contextmanager
+    def asleep(self, phone):
+        """The screen is locked: the browser's pages and its network stand still."""
+        processes = self.browser.new_browser_cdp_session().send("SystemInfo.getProcessInfo")["processInfo"]
+        ids = [one["id"] for one in processes if one["type"] != "browser"]
+        phone.hide()
+        for one in ids:
+            os.kill(one, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            for one in ids:
+                os.kill(one, signal.SIGCONT)
+        phone.hide(False)
+
+    def close(self):
+        for node in self.nodes:
+            node.stop()

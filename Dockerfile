@@ -35,10 +35,14 @@ COPY Cargo.toml Cargo.lock ./
 COPY crates crates
 COPY migrations migrations
 COPY tests tests
+COPY deploy deploy
+RUN rustup target add wasm32-unknown-unknown
 RUN --mount=type=cache,target=/usr/local/cargo/registry \
     --mount=type=cache,target=/src/target \
     cargo build --locked --release -p hailmesh --features postgres \
-    && install -m 0755 target/release/hailmesh /usr/local/bin/hailmesh
+    && install -m 0755 target/release/hailmesh /usr/local/bin/hailmesh \
+    && deploy/bundle /usr/local/share/hailmesh/bundle
 
 FROM base AS compiled
 COPY --from=build /usr/local/bin/hailmesh /usr/local/bin/hailmesh
+COPY --from=build /usr/local/share/hailmesh /usr/local/share/hailmesh

@@ -54,6 +54,20 @@ services:
     volumes: ["relay-home:/data", "tokens:/tokens"]
     networks: [city]
 
+  # A relay for phones: CITY_WEB=https://NAME docker compose --profile phones up --detach
+  site:
+    <<: *peer
+    profiles: [phones]
+    command: [relay]
+    environment:
+      <<: *bootstrap
+      HAILMESH_WEB: ${CITY_WEB-}
+      HAILMESH_API__ADDR: 127.0.0.1:7785
+    sysctls: { net.ipv4.ip_unprivileged_port_start: 443 }
+    volumes: ["site-home:/data"]
+    networks: [city]
+    ports: ["443:443"]
+
   driver-1:
     <<: *peer
     command: [driver]
@@ -163,6 +177,7 @@ networks:
 
 volumes:
   relay-home:
+  site-home:
   driver-1-home:
   driver-2-home:
   driver-3-home:

@@ -13,10 +13,12 @@ fn run(command: &mut Command) -> String {
 
 /// Makes the packages of the program beside this test, and returns the one for Debian.
 pub(crate) fn make(out: &Path) -> String {
+    let place = Place::new("bundle");
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/package");
     let mut package = Command::new(script);
     // xz takes minutes for a debug build.
     package.env("DPKG_DEB_COMPRESSOR_TYPE", "none");
+    package.arg("--bundle").arg(crate::site::bundle(&place));
     let made = run(package.arg("--program").arg(program()).arg("--out").arg(out));
     made.lines().find(|line| line.ends_with(".deb")).expect("a package").to_owned()
 }
@@ -29,6 +31,8 @@ dpkg --install /tmp/hailmesh.deb
 for wanted in bin/hailmesh share/applications/hailmesh.desktop share/man/man1/hailmesh.1.gz lib/systemd/user/hailmesh-rider.service
 do test -s "/usr/$wanted"; done
 HOME=/tmp hailmesh demo --rides 1
+# It finds its bundle, and gets as far as the certificate.
+HOME=/tmp hailmesh relay --web https://localhost:0 2>&1 | grep -e --web-cert
 dpkg --purge hailmesh
 files > /tmp/after
 diff /tmp/before /tmp/after

@@ -87,7 +87,8 @@ async fn a_relay_learns_no_typed_text_and_no_exact_place() {
         }
     });
     let config = NodeConfig::ephemeral(None, settings.clone()).expect("random numbers");
-    let (relay, _task) = Node::start_with_network(config, |net| net.tap = Some(tap)).await.expect("it starts");
+    let (relay, _task) =
+        Node::start_with_network(config, |net| net.tap = Some(tap)).await.expect("it starts");
     let (link, invite) = (site.link().to_string(), relay.invite().await.expect("an address"));
     let _site = tokio::spawn(site.serve(relay, settings, vec![place.path("town.map")]));
     tokio::task::block_in_place(|| play(&place, &[], &["requests_of_a_ride", &link, &invite]));
@@ -98,11 +99,9 @@ async fn a_relay_learns_no_typed_text_and_no_exact_place() {
     assert!(requests.iter().any(|(_, url, _)| url.contains("/map/")), "those of the worker are among them");
     for (method, url, body) in &requests {
         let path = url.strip_prefix(&link).unwrap_or_else(|| panic!("{url} is another site"));
-        let is_hash = |prefix| path.strip_prefix(prefix).is_some_and(|hash| hash.len() == 64);
         let is_known = ["/", "/town.json", "/app/currency-digits.json"].contains(&path)
             || Path::new(env!("BUNDLE")).join(&path[1..]).is_file()
-            || is_hash("/map/")
-            || is_hash("/service-worker.js?bundle=");
+            || path.strip_prefix("/map/").is_some_and(|hash| hash.len() == 64);
         assert!(method == "GET" && body.is_none() && is_known, "{method} {url}");
     }
     // Over libp2p: offers, and questions for the offers around a cell of 0.7 km² or more.

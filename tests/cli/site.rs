@@ -26,14 +26,16 @@ pub(crate) fn bundle(place: &Place) -> String {
     let folder = place.path("bundle");
     std::fs::create_dir_all(&folder).expect("a folder of ours");
     std::fs::write(folder.join("index.html"), PAGE).expect("written");
-    std::fs::write(folder.join("SHA256SUMS"), format!("{}  index.html\n", hex(&Sha256::digest(PAGE)))).expect("written");
+    std::fs::write(folder.join("SHA256SUMS"), format!("{}  index.html\n", hex(&Sha256::digest(PAGE))))
+        .expect("written");
     text(&folder)
 }
 
 /// A relay, and the port of its site.
 fn relay(place: &Place) -> (Node, u16) {
     let relay = place.node(&["relay", "--web", "http://localhost:0", "--web-bundle", &bundle(place)]);
-    let port = relay.wait_line("riders     http://localhost:").rsplit(':').next().and_then(|port| port.parse().ok());
+    let port =
+        relay.wait_line("riders     http://localhost:").rsplit(':').next().and_then(|port| port.parse().ok());
     (relay, port.expect("a link"))
 }
 
@@ -70,7 +72,8 @@ async fn socket(port: u16, path: &str) -> TcpStream {
 
 /// A binary message with a mask of zeros, filled up to this length.
 fn message(start: &[u8], length: usize) -> Vec<u8> {
-    [&[0x82, 0xff][..], &(length as u64).to_be_bytes(), &[0; 4], start, &vec![0; length - start.len()]].concat()
+    [&[0x82, 0xff][..], &(length as u64).to_be_bytes(), &[0; 4], start, &vec![0; length - start.len()]]
+        .concat()
 }
 
 #[tokio::test]
@@ -80,7 +83,13 @@ async fn a_relay_shows_its_link_and_serves_only_its_bundle() {
     let list = std::fs::read(place.path("bundle/SHA256SUMS")).unwrap();
     let said = relay.stderr();
     assert!(said.contains(&hex(&Sha256::digest(list))) && said.contains("▄▄▄▄▄"), "{said}");
-    for (path, wanted) in [("/", PAGE), ("/drive", PAGE), ("/town.json", "\"name\":\"site\""), ("/v1/node", " 404 "), ("/../bundle/index.html", " 404 ")] {
+    for (path, wanted) in [
+        ("/", PAGE),
+        ("/drive", PAGE),
+        ("/town.json", "\"name\":\"site\""),
+        ("/v1/node", " 404 "),
+        ("/../bundle/index.html", " 404 "),
+    ] {
         let answer = rest(send(1, port, get(path).as_bytes()).await).await;
         assert!(answer.contains(wanted) && answer.contains("default-src 'none'"), "{path}: {answer}");
     }
@@ -93,14 +102,18 @@ fn a_site_that_cannot_work_is_refused_with_the_way_out() {
     let place = Place::new("no-site");
     let (bundle, empty) = (bundle(&place), text(&place.path("")));
     let refused = |code, link: &str, bundle: &str, more: &[&str]| {
-        let relay = ["relay", "--no-mdns", "--listen", "/ip4/127.0.0.1/tcp/0", "--web", link, "--web-bundle", bundle];
+        let relay =
+            ["relay", "--no-mdns", "--listen", "/ip4/127.0.0.1/tcp/0", "--web", link, "--web-bundle", bundle];
         place.refused(code, &[&relay[..], more].concat())
     };
     assert!(refused(2, "ride.example.org", &bundle, &[]).contains("expected https://NAME"));
     assert!(refused(2, "https://localhost", &bundle, &["--web-cert", "a.pem"]).contains("--web-key"));
     assert!(refused(7, "http://localhost:0", &empty, &[]).contains("deploy/bundle"));
     assert!(refused(7, "https://localhost:0", &bundle, &[]).contains("--web-cert"));
-    assert!(refused(7, "https://localhost:0", &bundle, &["--web-cert", "a.pem", "--web-key", "b.pem"]).contains("a.pem"));
+    assert!(
+        refused(7, "https://localhost:0", &bundle, &["--web-cert", "a.pem", "--web-key", "b.pem"])
+            .contains("a.pem")
+    );
     std::fs::write(place.path("bundle/index.html"), "another page").unwrap();
     assert!(refused(7, "http://localhost:0", &bundle, &[]).contains("has changed"));
 }
@@ -146,7 +159,8 @@ async fn a_bridge_carries_nothing_to_a_third_party() {
     let place = Place::new("bridge");
     let (_relay, port) = relay(&place);
     let victim = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let at: Multiaddr = format!("/ip4/127.0.0.1/tcp/{}", victim.local_addr().unwrap().port()).parse().unwrap();
+    let at: Multiaddr =
+        format!("/ip4/127.0.0.1/tcp/{}", victim.local_addr().unwrap().port()).parse().unwrap();
     let mut bridge = socket(port, &format!("/to/{}.{}", PeerId::random(), hex(&at.to_vec()))).await;
     bridge.write_all(&message(b"DELETE /all", 200)).await.unwrap();
     // The relay looks for a node there, as it would for any offer.
@@ -164,6 +178,7 @@ fn a_certificate_is_ordered_renewed_and_kept() {
     crate::app::certificate(&place.path(""));
     let mut python = Command::new(env!("PYTHON"));
     python.arg("-B").arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("web/certificates.py"));
-    let run = python.arg(program()).arg(place.path("")).arg(bundle(&place)).output().expect("Python is installed");
+    let run =
+        python.arg(program()).arg(place.path("")).arg(bundle(&place)).output().expect("Python is installed");
     assert!(run.status.success(), "{:?}", texts(&run));
 }

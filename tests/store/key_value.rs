@@ -44,7 +44,10 @@ async fn it_agrees_with_memory_and_keeps_its_format() {
     agrees(&Place::Browser(values.clone()), 1, 500).await;
     let rows = format!("{:?}", values.rows.lock().unwrap());
     let hash: String = Sha256::digest(rows).iter().take(8).map(|byte| format!("{byte:02x}")).collect();
-    assert_eq!(hash, "3420700d36755ffb", "other bytes for the same history need a new format, and a migration");
+    assert_eq!(
+        hash, "3420700d36755ffb",
+        "other bytes for the same history need a new format, and a migration"
+    );
 }
 
 #[tokio::test]
@@ -63,7 +66,8 @@ async fn after_a_failed_write_it_holds_what_the_store_holds() {
 async fn an_erased_key_is_in_no_row() {
     let values = Values::default();
     let store = Place::Browser(values.clone()).open().await;
-    let has_secret = || values.rows.lock().unwrap().values().any(|row| row.windows(32).any(|it| it == [7; 32]));
+    let has_secret =
+        || values.rows.lock().unwrap().values().any(|row| row.windows(32).any(|it| it == [7; 32]));
     store.append(&[Record::Key(key_record(7, Role::Rider))]).await.unwrap();
     assert!(has_secret());
     store.append(&[Record::KeyErased { key: key(7) }]).await.unwrap();

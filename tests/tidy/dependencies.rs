@@ -36,7 +36,10 @@ const DIRECTION: [(&str, &[&str]); 18] = [
     ),
     ("hailmesh-api", &["hailmesh-node", "hailmesh-region", "hailmesh-rt", "hailmesh-types"]),
     ("hailmesh-web", &["hailmesh-api", "hailmesh-node", "hailmesh-region", "hailmesh-store"]),
-    ("hailmesh-site", &["hailmesh-api", "hailmesh-net", "hailmesh-node", "hailmesh-region", "hailmesh-types"]),
+    (
+        "hailmesh-site",
+        &["hailmesh-api", "hailmesh-net", "hailmesh-node", "hailmesh-region", "hailmesh-types"],
+    ),
     (
         "hailmesh-sim",
         &["hailmesh-market", "hailmesh-osm", "hailmesh-roads", "hailmesh-wire", "hailmesh-types"],

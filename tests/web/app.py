@@ -7,8 +7,10 @@ the ride by keyboard alone. On every screen it looks at both themes and in Spani
 desktop. The pictures are in FOLDER. Exits with 1 at the first thing that is wrong.
 """
 
+import contextlib
 import os
 import pathlib
+import random
 import re
 import shutil
 import signal
@@ -62,9 +64,11 @@ CONTRAST = """pairs => {
 
 
 def free_port():
-    with socket.socket() as taken:
-        taken.bind(("127.0.0.1", 0))
-        return taken.getsockname()[1]
+    """Below the ports that the system gives to outgoing connections, which other tests make meanwhile."""
+    while True:
+        with socket.socket() as taken, contextlib.suppress(OSError):
+            taken.bind(("", random.randrange(10_000, 20_000)))
+            return taken.getsockname()[1]
 
 
 class Node:

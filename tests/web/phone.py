@@ -34,6 +34,18 @@ CUT = """([nth, isDurable]) => {
     };
 }"""
 
+FILL = """async () => {
+    const opening = indexedDB.open('filler');
+    opening.onupgradeneeded = () => opening.result.createObjectStore('noise', { autoIncrement: true });
+    await new Promise(done => (opening.onsuccess = done));
+    const fits = bytes => new Promise(done => {
+        const transaction = opening.result.transaction('noise', 'readwrite');
+        transaction.objectStore('noise').add(crypto.getRandomValues(new Uint8Array(bytes)));
+        transaction.oncomplete = transaction.onabort = event => done(event.type === 'complete');
+    });
+    for (const bytes of [32768, 1024, 16]) while (await fits(bytes));
+}"""
+
 
 def finish(rider, driver):
     """The native driver takes the booked rider to the end."""
@@ -73,14 +85,15 @@ def change_bundle(folder):
     return hashlib.sha256(sums.read_bytes()).hexdigest()
 
 
-def kept_bundle(phone, state):
-    """Waits until the service worker has a bundle that is `active`, or a newer one that is `waiting`."""
+def kept_bundle(phone, hash):
+    """Waits until the page has kept this bundle for the next one."""
     phone.page.evaluate(
-        """async state => {
-            const kept = await navigator.serviceWorker.ready;
-            while (!kept[state]) await new Promise(done => (kept.installing ?? kept).addEventListener(kept.installing ? 'statechange' : 'updatefound', done));
+        """async hash => {
+            await navigator.serviceWorker.ready;
+            const newest = async () => (await caches.match('/newest', { cacheName: 'bundles' }))?.text();
+            while (await newest() !== hash) await new Promise(requestAnimationFrame);
         }""",
-        state,
+        hash,
     )
 
 
@@ -92,12 +105,13 @@ def one_ride_through_everything(town):
     rider = town.phone(relay.link)
     rider.reads("1 car near you")
     rider.look("where")
-    assert f"bundle     {shown_bundle(rider)}\n" in relay.said
+    old = hashlib.sha256(pathlib.Path(town.bundle, "SHA256SUMS").read_bytes()).hexdigest()
+    kept_bundle(rider, old)
+    assert shown_bundle(rider) == old and f"bundle     {old}\n" in relay.said
     manifest = rider.context.new_cdp_session(rider.page).send("Page.getInstallabilityErrors")["installabilityErrors"]
     assert [one["errorId"] for one in manifest if one["errorId"] != "in-incognito"] == [], manifest
     rider.book()
     code, first = rider.boarding_code(), rider.page
-    kept_bundle(rider, "active")
 
     relay.stop()
     rider.open()
@@ -109,7 +123,8 @@ def one_ride_through_everything(town):
 
     new = change_bundle(town.bundle)
     relay.start()
-    kept_bundle(rider, "waiting")
+    kept_bundle(rider, new)
+    assert shown_bundle(rider) == old
     rider.page.reload()
     rider.sees("heading", "^Your car is")
     assert shown_bundle(rider) == new
@@ -214,18 +229,23 @@ def storage_fails(town):
     """A full storage binds no driver, and a cleared one is said to be."""
     relay = town.relay()
     driver = town.driver(relay)
-    rider = town.phone(relay.link)
-    rider.choose()
+    rider = town.phone(f"{relay.link}/SHA256SUMS")
     devtools = rider.context.new_cdp_session(rider.page)
     devtools.send("Storage.overrideQuotaForOrigin", {"origin": relay.link, "quotaSize": 1})
-    # Chromium asks for the quota again only when a write is larger than what it has been granted.
-    rider.page.reload()
+    rider.page.goto(relay.link)
+    rider.sees("heading", "This phone stores nothing")
+    devtools.send("Storage.overrideQuotaForOrigin", {"origin": relay.link, "quotaSize": 1 << 20})
+    rider.press("Try again")
+    rider.choose()
+    rider.page.evaluate(FILL)
+    rider.press("Ask for this ride")
     rider.sees("heading", "This phone stores nothing")
     rider.look("full")
-    assert driver.json("ride", "list")["items"] == []
+    assert [ride for ride in driver.json("ride", "list")["items"] if ride["state"] != "held"] == []
     devtools.send("Storage.overrideQuotaForOrigin", {"origin": relay.link})
-    rider.press("Try again")
-    rider.book()
+    # The node goes on by itself.
+    rider.press("Ask for this ride")
+    rider.sees("heading", "^Your car is")
     devtools.send("Storage.clearDataForOrigin", {"origin": relay.link, "storageTypes": "all"})
     rider.sees("heading", "Your data was deleted")
     rider.press("Try again")

@@ -15,7 +15,7 @@ from app import FAULTS, HERE, SIZES, Node, free_port
 from playwright.sync_api import expect
 
 AT = f"{HERE['latitude']},{HERE['longitude']}"
-DEADLINE_S = 60
+DEADLINE_S = int(os.environ.get("HAILMESH_TEST_DEADLINE_S", "60"))
 expect.set_options(timeout=DEADLINE_S * 1000)
 
 # Headless Chromium never hides a page, and has no screen to keep on.

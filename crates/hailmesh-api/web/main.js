@@ -296,7 +296,9 @@ async function refresh() {
     const isNew = newest && newest.agreement && newest.created_ms > Date.now() - 12 * 3_600_000;
     if (isNew && state.me.seen !== newest.ride_id) id = newest.ride_id;
   }
-  const ride = id ? await call("GET", `/v1/rides/${id}`) : null;
+  // A node that starts again has forgotten a search that had bound no driver.
+  const forgotten = error => (error.code === "unknown_ride" ? null : Promise.reject(error));
+  const ride = id ? await call("GET", `/v1/rides/${id}`).catch(forgotten) : null;
   const ended = ride && Date.parse(ride.history.at(-1)?.at ?? ride.created);
   state.ride = ride && (isOpen(ride) || ended > Date.now() - FRESH) ? ride : null;
   if (isDriver()) {
@@ -429,6 +431,9 @@ async function start() {
   await following;
 }
 
-backend.onchange = show;
+backend.onchange = () => {
+  set({ error: "" });
+  if (!backend.trouble) refreshSoon();
+};
 addEventListener("resize", show);
 start();

@@ -43,7 +43,10 @@ impl<T: Transport + Unpin> Transport for Shared<T> {
         self.locked().dial(addr, opts)
     }
 
-    fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<TransportEvent<T::ListenerUpgrade, T::Error>> {
+    fn poll(
+        self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<TransportEvent<T::ListenerUpgrade, T::Error>> {
         Pin::new(&mut *self.locked()).poll(context)
     }
 }

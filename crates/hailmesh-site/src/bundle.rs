@@ -49,7 +49,8 @@ impl Bundle {
     /// When one is missing, or is not what the list says.
     pub fn read(folder: &Path) -> Result<Self, SiteError> {
         let failed = |why: String| SiteError::Bundle { folder: folder.to_owned(), why };
-        let list = read_within(&folder.join(LIST), LIST_LIMIT).map_err(|error| failed(format!("{LIST}: {error}")))?;
+        let list = read_within(&folder.join(LIST), LIST_LIMIT)
+            .map_err(|error| failed(format!("{LIST}: {error}")))?;
         let mut files = BTreeMap::new();
         for line in String::from_utf8_lossy(&list).lines() {
             let is_inside = |name: &str| name.split('/').all(|part| !["", ".", ".."].contains(&part));
@@ -98,13 +99,16 @@ impl File {
     /// The file in the smallest form that the browser takes, unless it has it already.
     pub(crate) fn answer(&self, kind: &'static str, request: &HeaderMap) -> Response {
         let said = |name| request.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
-        let head = [(header::ETAG, format!("W/\"{}\"", self.hash)), (header::VARY, "accept-encoding".to_owned())];
+        let head =
+            [(header::ETAG, format!("W/\"{}\"", self.hash)), (header::VARY, "accept-encoding".to_owned())];
         if said(header::IF_NONE_MATCH).contains(&self.hash) {
             return (StatusCode::NOT_MODIFIED, head).into_response();
         }
-        let takes = |encoding: &str| said(header::ACCEPT_ENCODING).split(',').any(|one| one.trim() == encoding);
+        let takes =
+            |encoding: &str| said(header::ACCEPT_ENCODING).split(',').any(|one| one.trim() == encoding);
         let encoded = self.encoded.iter().find(|(encoding, _)| takes(encoding));
-        let encoding = encoded.map(|(encoding, _)| [(header::CONTENT_ENCODING, HeaderValue::from_static(encoding))]);
+        let encoding =
+            encoded.map(|(encoding, _)| [(header::CONTENT_ENCODING, HeaderValue::from_static(encoding))]);
         let bytes = encoded.map_or(&self.plain, |(_, bytes)| bytes).clone();
         (head, encoding, [(header::CONTENT_TYPE, kind)], bytes).into_response()
     }

@@ -43,7 +43,10 @@ impl Crowd {
         };
         let mut seats = self.locked();
         if seats.taken.len() >= self.most {
-            let oldest = seats.by_address.iter().filter_map(|(at, all)| Some((all.len(), Reverse(*all.first()?), *at)));
+            let oldest = seats
+                .by_address
+                .iter()
+                .filter_map(|(at, all)| Some((all.len(), Reverse(*all.first()?), *at)));
             if let Some((_, Reverse(number), at)) = oldest.max() {
                 seats.free(at, number);
             }
@@ -91,7 +94,8 @@ mod tests {
     fn a_flood_pushes_out_only_itself() {
         let crowd = Crowd::new(4);
         let honest = crowd.seat("192.0.2.1".parse().unwrap());
-        let flood: Vec<Seat> = (0..9).map(|n| crowd.seat(format!("2001:db8:0:{n}::1").parse().unwrap())).collect();
+        let flood: Vec<Seat> =
+            (0..9).map(|n| crowd.seat(format!("2001:db8:0:{n}::1").parse().unwrap())).collect();
         let kept: Vec<bool> = flood.iter().map(|seat| !seat.lost.is_cancelled()).collect();
         assert_eq!(kept, [false, false, false, false, false, false, true, true, true]);
         assert!(!honest.lost.is_cancelled());

@@ -24,7 +24,9 @@ impl FromStr for Link {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let bad = || "expected https://NAME or https://NAME:PORT; on this machine, http://localhost:PORT".to_owned();
+        let bad = || {
+            "expected https://NAME or https://NAME:PORT; on this machine, http://localhost:PORT".to_owned()
+        };
         let url: Uri = text.trim().parse().map_err(|_| bad())?;
         let is_plain = url.path() == "/" && url.query().is_none() && !text.contains(['@', '#']);
         let authority = url.authority().filter(|_| is_plain).ok_or_else(bad)?;
@@ -39,7 +41,11 @@ impl FromStr for Link {
             None => usual_port(is_tls),
         };
         let link = Self { is_tls, host, port };
-        let is_name = |name: &str| name.split('.').all(|label| !label.is_empty() && label.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-'));
+        let is_name = |name: &str| {
+            name.split('.').all(|label| {
+                !label.is_empty() && label.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-')
+            })
+        };
         if link.ip().is_some() || is_name(&link.host) { Ok(link) } else { Err(bad()) }
     }
 }
@@ -61,7 +67,8 @@ impl Link {
     }
 
     pub(crate) fn socket(&self) -> Multiaddr {
-        let host = self.ip().map_or_else(|| format!("/dns/{}", self.host), |ip| Multiaddr::from(ip).to_string());
+        let host =
+            self.ip().map_or_else(|| format!("/dns/{}", self.host), |ip| Multiaddr::from(ip).to_string());
         let text = format!("{host}/tcp/{}{}/ws", self.port, if self.is_tls { "/tls" } else { "" });
         text.parse().expect("a link has a name of letters, digits and hyphens")
     }
@@ -97,7 +104,17 @@ mod tests {
             let link: Link = text.parse().unwrap();
             assert_eq!((link.to_string().as_str(), link.socket().to_string().as_str()), (shown, socket));
         }
-        for bad in ["", "a.org", "http://a.org", "https://a.org/app", "https://me@a.org", "https://a.org:99999", "https://a..org", "https://a.org/#x", "wss://a.org"] {
+        for bad in [
+            "",
+            "a.org",
+            "http://a.org",
+            "https://a.org/app",
+            "https://me@a.org",
+            "https://a.org:99999",
+            "https://a..org",
+            "https://a.org/#x",
+            "wss://a.org",
+        ] {
             assert!(bad.parse::<Link>().is_err(), "{bad}");
         }
     }

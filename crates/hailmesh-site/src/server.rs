@@ -63,7 +63,11 @@ pub(crate) async fn answer(listener: TcpListener, acceptor: Option<Acceptor>, ro
     }
 }
 
-async fn http(stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static, router: Router, visitor: Visitor) {
+async fn http(
+    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+    router: Router,
+    visitor: Visitor,
+) {
     let service = TowerToHyperService::new(Extension(visitor).layer(router));
     let mut http = http1::Builder::new();
     http.timer(TokioTimer::new()).header_read_timeout(GREETING).max_buf_size(HEAD_BYTES_MAX);

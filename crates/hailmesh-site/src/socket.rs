@@ -47,7 +47,8 @@ fn bounded(upgrade: WebSocketUpgrade) -> WebSocketUpgrade {
 
 /// The binary messages of a socket as one stream. Text ends it.
 fn bytes_of(socket: WebSocket) -> impl AsyncRead + AsyncWrite + Send + Unpin + 'static {
-    let socket = socket.sink_map_err(io::Error::other).with(|bytes: Vec<u8>| ready(Ok(Message::binary(bytes))));
+    let socket =
+        socket.sink_map_err(io::Error::other).with(|bytes: Vec<u8>| ready(Ok(Message::binary(bytes))));
     let socket = socket.map(|message| message.map_err(io::Error::other)).try_filter_map(|message| {
         ready(match message {
             Message::Binary(bytes) => Ok(Some(Vec::from(bytes))),

@@ -65,7 +65,8 @@ impl Acme {
             let client = ClientConfig::builder_with_provider(Arc::new(default_provider()))
                 .with_safe_default_protocol_versions()
                 .map_err(|error| error.to_string())?;
-            config = config.client_tls_config(Arc::new(client.with_root_certificates(roots).with_no_client_auth()));
+            config = config
+                .client_tls_config(Arc::new(client.with_root_certificates(roots).with_no_client_auth()));
         }
         Ok(config.state())
     }

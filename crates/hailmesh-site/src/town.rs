@@ -36,7 +36,13 @@ struct Latest {
 }
 
 impl Town {
-    pub(crate) fn new(link: &Link, settings: &Settings, bundle: &str, maps: Vec<PathBuf>, node: NodeHandle) -> Self {
+    pub(crate) fn new(
+        link: &Link,
+        settings: &Settings,
+        bundle: &str,
+        maps: Vec<PathBuf>,
+        node: NodeHandle,
+    ) -> Self {
         let Settings { network, driver, policy, .. } = settings;
         // Nothing of this machine or its user: only what all nodes of a town have in common.
         let common = json!({
@@ -57,7 +63,8 @@ impl Town {
         let others = self.node.net().web_relays(RELAYS_MAX).await;
         let mut town = self.fixed.clone();
         // TLS proves this relay, so its key may change.
-        town["relays"] = std::iter::once(self.socket.clone()).chain(others.iter().map(ToString::to_string)).collect();
+        town["relays"] =
+            std::iter::once(self.socket.clone()).chain(others.iter().map(ToString::to_string)).collect();
         town["map"] = latest.map.as_ref().map(|map| format!("/map/{}", map.hash)).into();
         latest.made = Some((Instant::now(), town.clone()));
         town
@@ -69,12 +76,15 @@ impl Town {
 
     /// Packs the map whenever its file is new.
     async fn follow_map(&self, latest: &mut Latest) {
-        let source = self.maps.iter().find_map(|path| Some((path.clone(), path.metadata().ok()?.modified().ok()?)));
+        let source =
+            self.maps.iter().find_map(|path| Some((path.clone(), path.metadata().ok()?.modified().ok()?)));
         if source == latest.source {
             return;
         }
         latest.map = match source.clone() {
-            Some((path, _)) => pack(path).await.inspect_err(|error| tracing::warn!(error, "browsers get no map")).ok(),
+            Some((path, _)) => {
+                pack(path).await.inspect_err(|error| tracing::warn!(error, "browsers get no map")).ok()
+            }
             None => None,
         };
         latest.source = source;
@@ -90,9 +100,11 @@ async fn pack(path: PathBuf) -> Result<File, String> {
 
 fn without_nulls(value: Value) -> Value {
     match value {
-        Value::Object(all) => {
-            all.into_iter().filter(|(_, one)| !one.is_null()).map(|(key, one)| (key, without_nulls(one))).collect()
-        }
+        Value::Object(all) => all
+            .into_iter()
+            .filter(|(_, one)| !one.is_null())
+            .map(|(key, one)| (key, without_nulls(one)))
+            .collect(),
         other => other,
     }
 }

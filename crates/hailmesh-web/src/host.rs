@@ -55,7 +55,10 @@ impl KeyValue for Journal {
 
     fn write(&self, changes: Vec<Change>) -> Reply<'_, ()> {
         let pair = |(name, value): Change| {
-            Array::of2(&name.into(), &value.map_or(JsValue::NULL, |bytes| Uint8Array::from(&bytes[..]).into()))
+            Array::of2(
+                &name.into(),
+                &value.map_or(JsValue::NULL, |bytes| Uint8Array::from(&bytes[..]).into()),
+            )
         };
         Box::pin(SendWrapper::new(async move {
             self.0.write_journal(changes.into_iter().map(pair).collect()).await.map(drop).map_err(failure)

@@ -51,7 +51,8 @@ impl WebNode {
         let authorisation = format!("Bearer {}", token.expose()).try_into()?;
         let mut setup = Setup::new(token, HOST);
         if is_driver {
-            let saved = SavedOffer::read(Arc::<Documents>::clone(&documents), &mut settings.driver, |_| false);
+            let saved =
+                SavedOffer::read(Arc::<Documents>::clone(&documents), &mut settings.driver, |_| false);
             setup.saved_offer = Some(saved.map_err(|error| JsError::new(&error))?);
             setup.profile = Some(settings.driver.profile()?);
         }
@@ -79,12 +80,14 @@ impl WebNode {
         answer: Answer,
     ) -> Result<(), JsError> {
         let request = Request::builder().method(method).uri(path);
-        let request = headers.chunks_exact(2).fold(request, |request, pair| request.header(&pair[0], &pair[1]));
+        let request =
+            headers.chunks_exact(2).fold(request, |request, pair| request.header(&pair[0], &pair[1]));
         let mut request = request.body(Body::from(body))?;
         request.headers_mut().insert(header::HOST, HeaderValue::from_static(HOST));
         request.headers_mut().insert(header::AUTHORIZATION, self.authorisation.clone());
         let (head, body) = self.api.router().oneshot(request).await?.into_parts();
-        let pairs = head.headers.iter().flat_map(|(name, value)| [name.as_str(), value.to_str().unwrap_or_default()]);
+        let pairs =
+            head.headers.iter().flat_map(|(name, value)| [name.as_str(), value.to_str().unwrap_or_default()]);
         answer.head(head.status.as_u16(), pairs.map(str::to_owned).collect());
         let cancelled = wasm_bindgen_futures::JsFuture::from(answer.cancelled());
         let mut pieces = body.into_data_stream().take_until(cancelled);

@@ -1,4 +1,5 @@
 // Starts the node of this page in a worker, and offers it to the app (`app/backend.js`).
+import { keepBundle, ownBundle } from "./bundle.js";
 
 /**
  * @typedef {import("../../hailmesh-api/web/backend.js").Backend} Backend
@@ -68,26 +69,6 @@ async function request(path, { method = "GET", headers, body, signal } = {}) {
   });
 }
 
-/**
- * Has the service worker keep the newest bundle. A page goes on with its own, and the next one changes.
- * @param {string} newest
- */
-function keepBundle(newest) {
-  backend.bundle ||= newest;
-  // Some private windows have no service workers.
-  navigator.serviceWorker?.register(`/service-worker.js?bundle=${newest}`).catch(() => {});
-}
-
-/** Changes to a newer bundle that is kept already. Returns whether the page is about to load again. */
-async function changeBundle() {
-  const workers = navigator.serviceWorker;
-  const waiting = workers?.controller && (await workers.getRegistration())?.waiting;
-  if (!waiting) return false;
-  workers.addEventListener("controllerchange", () => location.reload());
-  waiting.postMessage("begin");
-  return true;
-}
-
 function watchSleep() {
   const reconnect = () => worker?.postMessage({ reconnect: true });
   let hiddenAt = Date.now();
@@ -106,17 +87,18 @@ async function start() {
   }
   // A link that opens behind another tab leaves that one its node.
   while (document.hidden) await new Promise(resolve => addEventListener("visibilitychange", resolve, { once: true }));
-  const own = navigator.serviceWorker?.controller?.scriptURL;
-  backend.bundle = (own && new URL(own).searchParams.get("bundle")) || "";
-  if (await changeBundle()) return;
+  backend.bundle = (await ownBundle()) || "";
   // The newest tab wins: on a phone the older one is asleep and could not hand over. `home.js` makes that safe.
   await navigator.locks.request(isDriver ? "hailmesh-driver" : "hailmesh-rider", { steal: true }, () => {
     worker = new Worker("/node/worker.js", { type: "module" });
     worker.onerror = event => report(event.message ? "failed" : "download", event.message);
     worker.onmessage = ({ data }) => {
       if ("trouble" in data) report(data.trouble, data.detail);
-      else if (data.bundle) keepBundle(data.bundle);
-      else calls.get(data.id)?.(data);
+      else if (data.bundle) {
+        backend.bundle ||= data.bundle;
+        // The worker names it again in a minute.
+        keepBundle(data.bundle).catch(() => {});
+      } else calls.get(data.id)?.(data);
     };
     worker.postMessage({ isDriver });
     onStarted(worker);
@@ -126,5 +108,3 @@ async function start() {
 }
 
 start().catch(error => report(error.name === "AbortError" ? "elsewhere" : "storage", error.message));
-
-export {};

@@ -1,51 +1,40 @@
-// Keeps one bundle, whose hash is in this worker's address, so that the app opens without its relay.
+// Serves the bundle that `bundle.js` has kept, so that the app opens without its relay. Each page that opens gets
+// the newest one, and all of its files come from that one.
 
 /**
  * What a service worker has that a page has not.
  * @typedef {Event & { waitUntil(work: Promise<unknown>): void, respondWith(response: Promise<Response>): void, request: Request }} WorkerEvent
- * @typedef {object} Scope
- * @property {(type: string, listener: (event: WorkerEvent) => void) => void} addEventListener
- * @property {() => Promise<void>} skipWaiting
- * @property {{ claim(): Promise<void> }} clients
+ * @typedef {{ addEventListener(type: string, listener: (event: WorkerEvent) => void): void }} Scope
  */
 
 const scope = /** @type {Scope} */ (/** @type {unknown} */ (self));
-const BUNDLE = new URL(location.href).searchParams.get("bundle") ?? "";
-const CACHE = `bundle-${BUNDLE}`;
-/** A table that the relay makes; it holds no code. */
-const DIGITS = "/app/currency-digits.json";
 
 /**
- * A file that has this SHA-256, or a failure.
- * @param {string} name
- * @param {string} hash in hexadecimal
+ * The hash of a bundle, if there is one.
+ * @param {"/newest" | "/current"} which
  */
-function checked(name, hash) {
-  const bytes = (hash.match(/../g) ?? []).map(byte => parseInt(byte, 16));
-  return new Request(`/${name}`, { integrity: `sha256-${btoa(String.fromCharCode(...bytes))}` });
-}
+const hashOf = async which => (await caches.match(which, { cacheName: "bundles" }))?.text();
 
-async function install() {
-  const list = await (await fetch(checked("SHA256SUMS", BUNDLE))).text();
-  const files = list.trim().split("\n").map(line => checked(line.slice(66), line.slice(0, 64)));
-  await (await caches.open(CACHE)).addAll([...files, DIGITS]);
-}
-
-async function activate() {
-  for (const name of await caches.keys()) if (name.startsWith("bundle-") && name !== CACHE) await caches.delete(name);
-  await scope.clients.claim();
+async function changeToNewest() {
+  const [newest, current] = await Promise.all([hashOf("/newest"), hashOf("/current")]);
+  if (!newest || newest === current) return;
+  await (await caches.open("bundles")).put("/current", new Response(newest));
+  await caches.delete(`bundle-${current}`);
 }
 
 /** @param {Request} request */
-async function respond(request) {
+async function kept(request) {
   const { pathname } = new URL(request.url);
-  const path = ["/", "/drive"].includes(pathname) ? "/index.html" : pathname;
-  return (await caches.match(path, { cacheName: CACHE, ignoreVary: true })) ?? fetch(request);
+  const isPage = request.mode === "navigate" && ["/", "/drive"].includes(pathname);
+  // A full storage keeps the bundle that it has.
+  if (isPage) await changeToNewest().catch(() => {});
+  const cacheName = `bundle-${await hashOf("/current")}`;
+  return caches.match(isPage ? "/index.html" : pathname, { cacheName, ignoreVary: true });
 }
 
-scope.addEventListener("install", event => event.waitUntil(install()));
-scope.addEventListener("activate", event => event.waitUntil(activate()));
-scope.addEventListener("message", event => event.waitUntil(scope.skipWaiting()));
 scope.addEventListener("fetch", event => {
-  if (event.request.method === "GET") event.respondWith(respond(event.request));
+  const { request } = event;
+  // With a hash it is the download of another bundle.
+  if (request.integrity) return;
+  event.respondWith(kept(request).catch(() => {}).then(response => response ?? fetch(request)));
 });

@@ -78,10 +78,10 @@ async function follow(node, town, isFresh, settled) {
     let pause = AGAIN;
     try {
       if (!isFresh) town = await freshTown();
-      postMessage({ bundle: town.bundle });
       for (const relay of town.relays.slice(1)) await node.addRelay(relay);
       // A node that has a map gets the new one at its next start.
       await add(town.map ? await freshMap(town.map) : null);
+      postMessage({ bundle: town.bundle });
     } catch {
       pause = SOON;
     }

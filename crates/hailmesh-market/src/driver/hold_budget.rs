@@ -71,7 +71,8 @@ impl HoldBudget {
             address.ridden = address.ridden.saturating_sub(costs);
             return Duration::ZERO;
         }
-        let there = self.known.iter().filter(|((origin, _), account)| *origin == from && account.is_recent(now));
+        let there =
+            self.known.iter().filter(|((origin, _), account)| *origin == from && account.is_recent(now));
         let (is_known, others) = there.fold((false, 0), |(_, others), ((_, peer), _)| {
             (true, others + usize::from(peer.is_some() && *peer != browser))
         });

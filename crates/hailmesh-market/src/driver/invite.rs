@@ -108,7 +108,11 @@ impl Driver {
             .iter()
             .filter_map(|one| {
                 let terms = one.booked.offer.body().live.as_ref()?;
-                if self.abuse.hold_budget.is_refused(now, || shared.origin(Some(terms.peer)), Some(terms.peer)) {
+                if self.abuse.hold_budget.is_refused(
+                    now,
+                    || shared.origin(Some(terms.peer)),
+                    Some(terms.peer),
+                ) {
                     return None;
                 }
                 let (drive, due) = self.turn_of(shared, here, near, &one.booked);

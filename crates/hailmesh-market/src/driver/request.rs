@@ -104,7 +104,8 @@ impl Driver {
         let is_allowed = match plan.identity {
             Some(identity) => self.abuse.by_identity.take(&identity, shared.now),
             None => {
-                let is_refused = self.abuse.hold_budget.is_refused(shared.now, || shared.origin(to.peer), to.peer);
+                let is_refused =
+                    self.abuse.hold_budget.is_refused(shared.now, || shared.origin(to.peer), to.peer);
                 !is_refused
                     && (!may_be_vouched(shared, request.body()) || self.abuse.allows_origin(shared, to))
             }
@@ -241,7 +242,9 @@ impl Driver {
     ) {
         let Some(peer) = to.peer else { return };
         let mut plan = plan;
-        if plan.identity.is_none() && self.abuse.hold_budget.is_known(shared.now, shared.origin(to.peer), to.peer) {
+        if plan.identity.is_none()
+            && self.abuse.hold_budget.is_known(shared.now, shared.origin(to.peer), to.peer)
+        {
             plan.hold = plan.hold.min(shared.config.limits.hold_short);
         }
         let Some((accept, vehicle)) = self.draft_accept(shared, request, &plan) else {

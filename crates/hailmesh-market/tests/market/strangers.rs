@@ -484,3 +484,30 @@ fn a_car_that_is_silent_from_the_agreement_on_is_left_and_the_search_goes_on() {
     assert!(world.run_until(13_000, is_firm), "{}", world.transcript());
     assert!(world.checker.violations.is_empty(), "{:?}", world.checker.violations);
 }
+
+#[test]
+fn a_rude_browser_answers_for_itself_until_several_at_one_address_are_rude() {
+    let mut world = World::of(465);
+    let driver = world.driver(HERE);
+    let riders: Vec<Name> = (0..5).map(|_| world.rider()).collect();
+    for rider in &riders {
+        let (peer, origin) = (world.peer(*rider), Origin::Prefix([192, 0, 2, 7, 0, 0, 0, 0]));
+        world.input(driver, Input::PeerConnected { peer, origin });
+        world.hosts[driver].market.as_mut().unwrap().peer_is_browser(peer);
+        world.command(*rider, Command::Move(place(HERE))).unwrap();
+    }
+    world.run(10_000);
+    let mut books_and_leaves = |rider: usize| {
+        let ride = world.ask(riders[rider], ride_request(HERE, THERE));
+        let is_served =
+            world.run_until(5_000, |world| world.state(riders[rider], ride) == Some(RideState::Firm));
+        world.run(if is_served { 20_000 } else { 0 });
+        world.command(riders[rider], Command::Cancel(ride)).unwrap();
+        world.run(15_000);
+        is_served
+    };
+    assert_eq!(
+        [0, 0, 0, 1, 2, 3, 4].map(&mut books_and_leaves),
+        [true, true, false, true, true, true, false]
+    );
+}

@@ -166,7 +166,10 @@ pub(crate) fn carrier(addr: &Multiaddr) -> Option<Carrier> {
 }
 
 const fn is_host(part: &Protocol<'_>) -> bool {
-    matches!(part, Protocol::Ip4(_) | Protocol::Ip6(_) | Protocol::Dns(_) | Protocol::Dns4(_) | Protocol::Dns6(_))
+    matches!(
+        part,
+        Protocol::Ip4(_) | Protocol::Ip6(_) | Protocol::Dns(_) | Protocol::Dns4(_) | Protocol::Dns6(_)
+    )
 }
 
 /// Whether an address from another peer is worth a dial: it has a supported transport, a

@@ -49,7 +49,11 @@ impl BridgeTarget {
     pub fn of(path: &str) -> Option<Self> {
         let bytes = |hex: &str| {
             let byte = |at: usize| u8::from_str_radix(hex.get(at..at + 2)?, 16).ok();
-            (0..hex.len()).step_by(2).map(byte).collect::<Option<Vec<u8>>>().filter(|it| it.len() <= ADDR_BYTES_MAX)
+            (0..hex.len())
+                .step_by(2)
+                .map(byte)
+                .collect::<Option<Vec<u8>>>()
+                .filter(|it| it.len() <= ADDR_BYTES_MAX)
         };
         let mut parts = path.strip_prefix(BRIDGE_PATH)?.split('.');
         let peer = parts.next()?.parse().ok()?;
@@ -69,8 +73,18 @@ mod tests {
         let addr = bridge(&socket, &peer, &hints);
         assert!(is_socket(&socket) && !is_bridge(&socket) && is_bridge(&addr) && !is_socket(&addr));
         let path = path(&addr).unwrap();
-        assert_eq!(BridgeTarget::of(&path), Some(BridgeTarget { peer, hints: hints.map(|it| it.to_vec()).into() }));
-        for bad in ["/", "/to/", "/to/x", &format!("{path}0"), &format!("{path}é0"), &format!("{path}{}", "0".repeat(200))] {
+        assert_eq!(
+            BridgeTarget::of(&path),
+            Some(BridgeTarget { peer, hints: hints.map(|it| it.to_vec()).into() })
+        );
+        for bad in [
+            "/",
+            "/to/",
+            "/to/x",
+            &format!("{path}0"),
+            &format!("{path}é0"),
+            &format!("{path}{}", "0".repeat(200)),
+        ] {
             assert_eq!(BridgeTarget::of(bad), None, "{bad}");
         }
     }

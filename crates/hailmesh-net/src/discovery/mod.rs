@@ -170,12 +170,9 @@ impl Discovery {
         for addr in addrs {
             let (bare, named) = address::split_peer(addr);
             let own = named.is_none_or(|named| named == peer);
-            let is_usable = if WEB_ONLY { address::web::is_socket(&bare) } else { address::usable(&bare, self.memory) };
-            if own
-                && is_usable
-                && address::scope(&bare) >= seen_from
-                && !fresh.contains(&bare)
-            {
+            let is_usable =
+                if WEB_ONLY { address::web::is_socket(&bare) } else { address::usable(&bare, self.memory) };
+            if own && is_usable && address::scope(&bare) >= seen_from && !fresh.contains(&bare) {
                 fresh.push(bare);
             }
         }

@@ -39,13 +39,21 @@ impl Codec for NoteCodec {
     type Request = Note;
     type Response = ();
 
-    async fn read_request<T: AsyncRead + Unpin + Send>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<Note> {
+    async fn read_request<T: AsyncRead + Unpin + Send>(
+        &mut self,
+        _: &StreamProtocol,
+        io: &mut T,
+    ) -> io::Result<Note> {
         let mut parts = [[0; 32]; 2];
         io.read_exact(parts.as_flattened_mut()).await?;
         Ok(Note { peer: PeerKey::from_bytes(parts[0]), pseudonym: parts[1] })
     }
 
-    async fn read_response<T: AsyncRead + Unpin + Send>(&mut self, _: &StreamProtocol, io: &mut T) -> io::Result<()> {
+    async fn read_response<T: AsyncRead + Unpin + Send>(
+        &mut self,
+        _: &StreamProtocol,
+        io: &mut T,
+    ) -> io::Result<()> {
         io.read(&mut [0]).await.map(drop)
     }
 
@@ -86,7 +94,10 @@ impl Origins {
             IpAddr::V4(v4) => v4.octets().to_vec(),
             IpAddr::V6(v6) => v6.octets()[..7].to_vec(),
         };
-        Note { peer, pseudonym: blake3::keyed_hash(&self.secret, &[reader.to_bytes(), prefix].concat()).into() }
+        Note {
+            peer,
+            pseudonym: blake3::keyed_hash(&self.secret, &[reader.to_bytes(), prefix].concat()).into(),
+        }
     }
 
     pub(crate) fn hear(&mut self, relay: PeerId, note: Note) {

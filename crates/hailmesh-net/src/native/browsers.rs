@@ -12,8 +12,8 @@ use futures::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, Futu
 use hailmesh_rt::time::timeout;
 use libp2p::core::Endpoint;
 use libp2p::core::muxing::StreamMuxerBox;
-use libp2p::core::upgrade::Version;
 use libp2p::core::transport::{DialOpts, ListenerId, PortUse, TransportError, TransportEvent};
+use libp2p::core::upgrade::Version;
 use libp2p::multiaddr::Protocol;
 use libp2p::{Multiaddr, PeerId, Transport, noise, relay, tcp, yamux};
 use tokio::sync::{mpsc, oneshot};
@@ -53,7 +53,10 @@ impl std::fmt::Debug for Browsers {
 /// A transport whose inbound connections are made elsewhere.
 pub(super) struct Inlet<T>(ListenerId, mpsc::Receiver<(T, SocketAddr)>);
 
-pub(super) fn inlet(noise: noise::Config, circuits: Shared<relay::client::Transport>) -> (Inlet<Connection>, Browsers) {
+pub(super) fn inlet(
+    noise: noise::Config,
+    circuits: Shared<relay::client::Transport>,
+) -> (Inlet<Connection>, Browsers) {
     let (inlet, connections) = mpsc::channel(WAITING_MAX);
     (Inlet(ListenerId::next(), connections), Browsers { noise, inlet, circuits })
 }
@@ -85,7 +88,12 @@ impl<T> Transport for Inlet<T> {
         let send_back_addr =
             Multiaddr::from(from.ip().to_canonical()).with(Protocol::Tcp(from.port())).with(socket.clone());
         let (listener_id, upgrade) = (self.0, ready(Ok(stream)));
-        Poll::Ready(TransportEvent::Incoming { listener_id, upgrade, local_addr: socket.into(), send_back_addr })
+        Poll::Ready(TransportEvent::Incoming {
+            listener_id,
+            upgrade,
+            local_addr: socket.into(),
+            send_back_addr,
+        })
     }
 }
 
@@ -107,7 +115,8 @@ impl Handle {
             .authenticate(self.browsers().noise.clone())
             .multiplex(yamux::Config::default())
             .boxed();
-        let (handshake, _) = handshakes.select_next_some().await.into_incoming().ok_or(io::ErrorKind::Other)?;
+        let (handshake, _) =
+            handshakes.select_next_some().await.into_incoming().ok_or(io::ErrorKind::Other)?;
         let sent = self.browsers().inlet.send((handshake.await?, from)).await;
         sent.map_err(|_| io::ErrorKind::NotConnected.into())
     }

@@ -196,7 +196,11 @@ fn is_allowed(addr: &Multiaddr, listeners: &[Multiaddr]) -> bool {
 }
 
 /// Dials one address after the other. The error is that of the last one.
-async fn dial_in_turn(mut numeric: Shared<Numeric>, addrs: Vec<Multiaddr>, opts: DialOpts) -> io::Result<Connection> {
+async fn dial_in_turn(
+    mut numeric: Shared<Numeric>,
+    addrs: Vec<Multiaddr>,
+    opts: DialOpts,
+) -> io::Result<Connection> {
     let mut last = io::Error::other("the name has no address that this node dials");
     let mut addrs = addrs.into_iter().peekable();
     while let Some(addr) = addrs.next() {

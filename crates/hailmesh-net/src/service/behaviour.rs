@@ -76,7 +76,8 @@ pub(crate) fn swarm(
     let local = keypair.public().to_peer_id();
     let mut registry = registry;
     let limits = &config.limits;
-    let agent = format!("hailmesh/{}{}", env!("CARGO_PKG_VERSION"), if platform::WEB_ONLY { IN_BROWSER } else { "" });
+    let agent =
+        format!("hailmesh/{}{}", env!("CARGO_PKG_VERSION"), if platform::WEB_ONLY { IN_BROWSER } else { "" });
     let identify = identify::Config::new(protocol_version(config), keypair.public())
         .with_agent_version(agent)
         .with_cache_size(0)

@@ -23,7 +23,11 @@ pub(crate) enum Order {
     Peers(oneshot::Sender<Vec<PeerInfo>>),
     GoodPeers(oneshot::Sender<Vec<(PeerKey, Multiaddr)>>),
     WebRelays(oneshot::Sender<Vec<(Multiaddr, Option<IpAddr>)>>),
-    Locate { target: BridgeTarget, circuits: oneshot::Sender<Vec<Multiaddr>>, tcp: oneshot::Sender<SocketAddr> },
+    Locate {
+        target: BridgeTarget,
+        circuits: oneshot::Sender<Vec<Multiaddr>>,
+        tcp: oneshot::Sender<SocketAddr>,
+    },
     Shutdown(oneshot::Sender<()>),
 }
 

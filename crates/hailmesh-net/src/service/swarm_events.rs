@@ -185,7 +185,8 @@ impl Running {
             announced: Announced::default(),
             used: now,
         });
-        let is_upgrade = !first && !address::is_passed_on(endpoint) && state.links.values().all(address::is_relayed);
+        let is_upgrade =
+            !first && !address::is_passed_on(endpoint) && state.links.values().all(address::is_relayed);
         // Nobody dials a peer that it is connected to, except when both dial at the same time. So
         // this peer has lost the connections of before, for example because it was killed and
         // started again. They would swallow what this node sends until they time out.

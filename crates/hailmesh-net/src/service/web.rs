@@ -31,10 +31,14 @@ pub(crate) struct Announced {
 impl Announced {
     pub(crate) fn of(peer: PeerId, said: &[Multiaddr], link: Option<&Multiaddr>) -> Self {
         let is_tcp = |addr: &Multiaddr| address::carrier(addr) == Some(Carrier::Tcp);
-        let dialable = || said.iter().map(|addr| address::split_peer(addr).0).filter(|addr| address::dialable(addr, false));
+        let dialable = || {
+            said.iter().map(|addr| address::split_peer(addr).0).filter(|addr| address::dialable(addr, false))
+        };
         let native = dialable()
             .filter(|addr| address::behind(addr, peer).len() <= ADDR_BYTES_MAX)
-            .max_by_key(|addr| (address::scope(addr), !address::ip(addr).is_some_and(|ip| ip.is_ipv6()), is_tcp(addr)));
+            .max_by_key(|addr| {
+                (address::scope(addr), !address::ip(addr).is_some_and(|ip| ip.is_ipv6()), is_tcp(addr))
+            });
         let tcp = link.filter(|link| !address::is_relayed(link)).and_then(address::ip).and_then(|at| {
             let addr = dialable().find(|addr| is_tcp(addr) && address::ip(addr).is_none_or(|ip| ip == at))?;
             let Some(Protocol::Tcp(port)) = addr.iter().nth(1) else { return None };
@@ -56,10 +60,14 @@ impl Running {
     /// Where a browser dials a peer: behind those of its own relays that the peer names; or else behind any of
     /// them, and over the bridge of the oldest.
     pub(crate) fn ways_of_browser(&self, peer: &PeerId, named: &[Multiaddr]) -> Vec<Multiaddr> {
-        let mut relays: Vec<(Instant, PeerId, &Multiaddr)> =
-            self.peers.iter().filter_map(|(relay, state)| Some((state.since, *relay, state.socket()?))).collect();
+        let mut relays: Vec<(Instant, PeerId, &Multiaddr)> = self
+            .peers
+            .iter()
+            .filter_map(|(relay, state)| Some((state.since, *relay, state.socket()?)))
+            .collect();
         relays.sort_unstable();
-        let is_named = |relay: &PeerId| named.iter().filter_map(address::relay).any(|(_, named)| named == *relay);
+        let is_named =
+            |relay: &PeerId| named.iter().filter_map(address::relay).any(|(_, named)| named == *relay);
         let mut ways = Vec::new();
         if relays.iter().any(|(_, relay, _)| is_named(relay)) {
             relays.retain(|(_, relay, _)| is_named(relay));
@@ -72,7 +80,11 @@ impl Running {
 
     /// Looks for the other end of a bridge. Returns its addresses behind other relays, and tells `tcp` where it
     /// listens once it has said so itself.
-    pub(crate) fn locate(&mut self, target: &BridgeTarget, tcp: oneshot::Sender<SocketAddr>) -> Vec<Multiaddr> {
+    pub(crate) fn locate(
+        &mut self,
+        target: &BridgeTarget,
+        tcp: oneshot::Sender<SocketAddr>,
+    ) -> Vec<Multiaddr> {
         let (peer, now) = (target.peer, Instant::now());
         let mut named = address::hints(&target.hints, &peer, false);
         named.retain(|addr| address::relay(addr).is_none_or(|(_, relay)| relay != self.local_peer));
@@ -120,13 +132,18 @@ mod tests {
     fn a_bridge_leads_only_to_the_machine_of_the_peer() {
         let tcp = |said: &[&str], link: &str| {
             let said: Vec<Multiaddr> = said.iter().map(|addr| addr.parse().unwrap()).collect();
-            Announced::of(PeerId::random(), &said, Some(&link.parse().unwrap())).tcp.map(|addr| addr.to_string())
+            Announced::of(PeerId::random(), &said, Some(&link.parse().unwrap()))
+                .tcp
+                .map(|addr| addr.to_string())
         };
         let link = "/ip4/192.0.2.1/udp/1/quic-v1";
         let others = ["/ip4/127.0.0.1/tcp/22", "/ip4/192.0.2.2/tcp/25"];
         assert_eq!(tcp(&others, link), None);
         assert_eq!(tcp(&[others[0], "/ip4/192.0.2.1/tcp/7"], link).as_deref(), Some("192.0.2.1:7"));
         assert_eq!(tcp(&["/dns/a.example/tcp/8"], link).as_deref(), Some("192.0.2.1:8"));
-        assert_eq!(tcp(&["/ip4/192.0.2.1/tcp/7"], &format!("{link}/p2p/{}/p2p-circuit", PeerId::random())), None);
+        assert_eq!(
+            tcp(&["/ip4/192.0.2.1/tcp/7"], &format!("{link}/p2p/{}/p2p-circuit", PeerId::random())),
+            None
+        );
     }
 }

@@ -93,7 +93,8 @@ impl Node {
     #[must_use]
     pub fn start_in_browser(config: NodeConfig, store: Store) -> BoxFuture<'static, Started> {
         Box::pin(async move {
-            let (handle, task, _) = start(config, Some(store), Clock::start(), None, Box::new(|_| {})).await?;
+            let (handle, task, _) =
+                start(config, Some(store), Clock::start(), None, Box::new(|_| {})).await?;
             handle.command(Command::GoOffline).await.ok();
             Ok((handle, task))
         })
@@ -175,8 +176,14 @@ pub(crate) async fn start(
     };
     let journal = Journal::new(store, points);
     let closed = watch::Sender::new(false);
-    let opening =
-        Opening { role, is_browser, settings: &settings, home: home.as_ref(), journal: &journal, closed: &closed };
+    let opening = Opening {
+        role,
+        is_browser,
+        settings: &settings,
+        home: home.as_ref(),
+        journal: &journal,
+        closed: &closed,
+    };
     let opened = opening.open(identity, clock, market_config, &mut registry, change).await;
     let (engine, shared, requests) = match opened {
         Ok(opened) => opened,

@@ -80,9 +80,23 @@ pub fn run(
     policy: Policy,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Run, RunError> {
+    run_freezing(scenario, settings, (fleet, 0.0), seed, policy, progress)
+}
+
+/// [`run`] with a fleet, and the share of all hosts that freeze.
+pub(super) fn run_freezing(
+    scenario: &Arc<Scenario>,
+    settings: &Settings,
+    (fleet, freezing): (u32, f64),
+    seed: u64,
+    policy: Policy,
+    progress: &mut dyn FnMut(Progress),
+) -> Result<Run, RunError> {
     settings.check()?;
     let vehicles = scenario.fleet(fleet, seed)?;
-    let shared = Arc::new(Shared::new(scenario, settings, fleet, seed));
+    let mut shared = Shared::new(scenario, settings, fleet, seed);
+    shared.freezing = freezing;
+    let shared = Arc::new(shared);
     let length_ms = u64::from(settings.latency_ms.0);
     let threads = u32::try_from(settings.threads).unwrap_or(1);
     let mut shards: Vec<Shard> = (0..threads).map(|_| Shard::new(threads, length_ms)).collect();

@@ -14,6 +14,7 @@ use hailmesh_wire::{Heard, RideState, Topic};
 
 use super::decoded;
 use super::driver::DriverPerson;
+use super::freeze::Freeze;
 use super::host_faults::{HostFaults, origin_of};
 use super::hostile::{Hostile, Judged};
 use super::link::Draws;
@@ -205,6 +206,7 @@ pub(super) struct Host {
     pub(super) judged: Judged,
     /// In runs with a plan of faults.
     pub(super) host_faults: Option<Box<HostFaults>>,
+    pub(super) freeze: Option<Box<Freeze>>,
     number: u32,
     /// Exchanges of others to be answered: which, and host, run and exchange of the asker.
     exchanges: Vec<(u64, (u32, u32, OutboundId))>,
@@ -240,6 +242,7 @@ impl Host {
             restarts: 0,
             judged: Judged::new(),
             host_faults: HostFaults::of(shared, id, at_ms),
+            freeze: Freeze::after(shared, id, at_ms),
             number: 0,
             exchanges: Vec::new(),
             next_exchange: 0,
@@ -437,6 +440,9 @@ impl Host {
     pub(super) fn arrive(&mut self, shared: &Shared, at_ms: u64, arrival: Arrival) {
         if let Person::Hostile(_) = self.person {
             return self.hostile_hears(at_ms, arrival);
+        }
+        if self.is_frozen() {
+            return self.arrive_frozen(at_ms, arrival);
         }
         let is_up = self.market.is_some();
         if let Some(host_faults) = self.host_faults.as_mut() {

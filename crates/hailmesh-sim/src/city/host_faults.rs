@@ -94,7 +94,10 @@ impl HostFaults {
 impl Host {
     /// When the next fault of this host happens, or its return.
     pub(super) fn fate_ms(&self) -> u64 {
-        self.back_ms.unwrap_or(self.crash_ms).min(self.jump_ms())
+        if self.is_frozen() {
+            return self.freeze_ms();
+        }
+        self.back_ms.unwrap_or(self.crash_ms).min(self.jump_ms()).min(self.freeze_ms())
     }
 
     fn jump_ms(&self) -> u64 {
@@ -103,7 +106,9 @@ impl Host {
 
     /// The next fault happens, or the host returns.
     pub(super) fn meet_fate(&mut self, shared: &Shared, at_ms: u64) {
-        if self.jump_ms() <= at_ms {
+        if self.freeze_ms() <= at_ms {
+            self.freeze_or_thaw(shared, at_ms);
+        } else if self.jump_ms() <= at_ms {
             self.jump(shared, at_ms);
         } else if self.back_ms.take().is_some() {
             self.start(shared, at_ms);

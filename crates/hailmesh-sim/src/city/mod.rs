@@ -22,6 +22,7 @@ mod decoded;
 mod driver;
 mod engine;
 pub mod fault;
+mod freeze;
 mod host;
 mod host_faults;
 mod hostile;

@@ -265,8 +265,14 @@ fn count_delay(delays: &mut Vec<u64>, delay_ms: u32) {
 }
 
 fn next_ms(host: &Host) -> u64 {
-    let fate = host.fate_ms();
-    [host.timer_ms(), host.person_ms(), Some(fate)].into_iter().flatten().min().unwrap_or(u64::MAX)
+    let [timer, person] = own_ms(host);
+    host.fate_ms().min(timer).min(person)
+}
+
+/// When the node's next timer is due, and when its person next acts.
+fn own_ms(host: &Host) -> [u64; 2] {
+    let times = if host.is_frozen() { [None; 2] } else { [host.timer_ms(), host.person_ms()] };
+    times.map(|at| at.unwrap_or(u64::MAX))
 }
 
 /// Everything that happens to one host in a window, in order of time. At the same time faults come
@@ -277,8 +283,7 @@ fn run_host(shared: &Shared, window: Window, host: &mut Host, arrivals: impl Ite
     for _ in 0..ROUNDS_MAX {
         let fate = host.fate_ms().max(cursor);
         let arrival = arrivals.peek().map_or(u64::MAX, |delivery| delivery.at_ms.max(cursor));
-        let timer = host.timer_ms().map_or(u64::MAX, |at| at.max(cursor));
-        let person = host.person_ms().map_or(u64::MAX, |at| at.max(cursor));
+        let [timer, person] = own_ms(host).map(|at| at.max(cursor));
         let next = fate.min(arrival).min(timer).min(person);
         if next >= window.until_ms() {
             return;

@@ -22,6 +22,8 @@ pub(super) struct Shared {
     pub(super) settings: Settings,
     /// The same without loss and duplication, for the time after the last fault.
     calm: Option<Box<Settings>>,
+    /// Share of the hosts that freeze now and then while there are faults, 0 to 1.
+    pub(super) freezing: f64,
     pub(super) patience_ms: u64,
     pub(super) boarding_ms: u64,
     pub(super) config: Arc<Config>,
@@ -48,6 +50,7 @@ impl Shared {
             first_hostile,
             settings: settings.clone(),
             calm: settings.faults.as_ref().map(|_| calm()),
+            freezing: 0.0,
             patience_ms: scenario.patience_ms,
             boarding_ms: scenario.boarding_ms,
             config: Arc::new(config(settings)),

@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex};
 use hailmesh_market::Config;
 use hailmesh_types::Duration;
 
-use super::engine::{Run, WARM_MS, run};
+use super::engine::{Run, WARM_MS, run_freezing};
 use super::fault::{FaultCounts, Faults, Slow, Spike};
 use super::link::Draws;
 use super::settings::{Partition, RunError, Settings};
@@ -50,6 +50,8 @@ pub struct Trial {
     /// What goes wrong, and everything else.
     pub settings: Settings,
     capped: bool,
+    /// Share of the nodes that freeze now and then.
+    freezing: f64,
 }
 
 impl Trial {
@@ -79,7 +81,15 @@ impl Trial {
         if capped {
             cap(&mut draws, &mut settings.node);
         }
-        Self { seed, drivers, riders, settings, capped }
+        let freezing = if draws.chance(0.3) { *pick(&mut draws, &[0.3, 1.0]) } else { 0.0 };
+        Self { seed, drivers, riders, settings, capped, freezing }
+    }
+
+    /// The same with this share of nodes that freeze now and then, as phones with locked screens do.
+    #[must_use]
+    pub const fn with_freezing(mut self, share: f64) -> Self {
+        self.freezing = share;
+        self
     }
 
     /// The same with a bug in every host.
@@ -97,7 +107,14 @@ impl Trial {
     /// A setting or a parameter outside its bounds.
     pub fn run(&self) -> Result<Run, RunError> {
         let scenario = Arc::new(self.scenario()?);
-        run(&scenario, &self.settings, self.drivers, self.seed, Policy::PeerToPeer, &mut |_| {})
+        run_freezing(
+            &scenario,
+            &self.settings,
+            (self.drivers, self.freezing),
+            self.seed,
+            Policy::PeerToPeer,
+            &mut |_| {},
+        )
     }
 
     fn scenario(&self) -> Result<Scenario, RunError> {
@@ -262,6 +279,9 @@ impl fmt::Display for Trial {
         for Partition { from_ms, until_ms, share, one_way } in &settings.partitions {
             let way = if *one_way { "one way" } else { "both ways" };
             write!(f, ", {way} cut {from_ms}..{until_ms} of {share}")?;
+        }
+        if self.freezing > 0.0 {
+            write!(f, ", {} of the nodes freeze", self.freezing)?;
         }
         if self.capped {
             write!(f, ", small limits")?;

@@ -60,6 +60,15 @@ fn what_was_wrong_once_is_not_again() {
     }
 }
 
+#[test]
+fn frozen_nodes_change_what_happens_and_break_no_promise() {
+    for seed in 0..10 {
+        let [awake, frozen] =
+            [0.0, 1.0].map(|share| Trial::of(seed).with_freezing(share).run().expect("sound settings"));
+        assert!(awake != frozen && frozen.violations.is_empty(), "seed {seed}: {:?}", frozen.violations);
+    }
+}
+
 /// A person is bound twice, by statements or by what the node told.
 fn is_double(violation: &Violation) -> bool {
     ["S1", "S2", "S3", "E3"].contains(&violation.property)

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use hailmesh_market::journal::{Bound, KeyRecord, Record, RideId, SecretPurpose, SecretSeed, SlotRef};
-use hailmesh_types::{AgreementId, Amount, Currency, PeerKey, Private, PublicKey, Role, StatementId, Timestamp};
+use hailmesh_types::{
+    AgreementId, Amount, Currency, PeerKey, Private, PublicKey, Role, StatementId, Timestamp,
+};
 use hailmesh_wire::{Kind, Outcome, RideState};
 use minicbor::bytes::{ByteArray, ByteVec};
 use minicbor::{Decode, Decoder, Encode};

@@ -81,7 +81,10 @@ impl Rows {
                 State::Unknown => memory_of(self.values.read().await?)?,
                 State::Closed => {
                     *state = State::Closed;
-                    return Err(Error::Unavailable { what: WHAT.to_owned(), detail: "it is closed".to_owned() });
+                    return Err(Error::Unavailable {
+                        what: WHAT.to_owned(),
+                        detail: "it is closed".to_owned(),
+                    });
                 }
             };
             let mut changes = Vec::new();
@@ -109,7 +112,8 @@ fn memory_of(all: Vec<(String, Vec<u8>)>) -> Result<Box<Memory>, Error> {
         read.ok_or_else(|| damaged(name.split('/').next().unwrap_or_default()))?;
     }
     let restored = Memory::restore(rows);
-    let mut memory = restored.map_err(|error| Error::Corrupt { what: WHAT.to_owned(), detail: error.to_string() })?;
+    let mut memory =
+        restored.map_err(|error| Error::Corrupt { what: WHAT.to_owned(), detail: error.to_string() })?;
     peers.reverse();
     memory.remember_peers(&peers);
     memory.start_mark = start_mark;

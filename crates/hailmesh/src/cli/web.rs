@@ -21,7 +21,13 @@ pub(crate) struct WebArgs {
     #[arg(long, value_name = "FILE", env = "HAILMESH_WEB_KEY", requires = "web_cert")]
     pub(crate) web_key: Option<PathBuf>,
     /// The directory of another ACME authority.
-    #[arg(long, value_name = "URL", env = "HAILMESH_WEB_ACME", requires = "web", conflicts_with = "web_cert")]
+    #[arg(
+        long,
+        value_name = "URL",
+        env = "HAILMESH_WEB_ACME",
+        requires = "web",
+        conflicts_with = "web_cert"
+    )]
     pub(crate) web_acme: Option<String>,
     /// The certificate by which that directory is trusted, PEM.
     #[arg(long, value_name = "FILE", env = "HAILMESH_WEB_ACME_ROOT", requires = "web_acme")]

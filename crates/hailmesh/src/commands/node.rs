@@ -61,7 +61,9 @@ pub(super) async fn driver(
         settings.driver.accept = "ask".to_owned();
     }
     let role = RoleArg::Driver;
-    Run { global, homes, out, role, settings, loaded, keeps_offer: false, track, opens_app }.run(&home, WebArgs::default()).await
+    Run { global, homes, out, role, settings, loaded, keeps_offer: false, track, opens_app }
+        .run(&home, WebArgs::default())
+        .await
 }
 
 pub(super) async fn rider(
@@ -75,7 +77,12 @@ pub(super) async fn rider(
     plain(global, homes, RoleArg::Rider, flags, opens_app, WebArgs::default(), out).await
 }
 
-pub(super) async fn relay(global: &Global, homes: &Homes, web: WebArgs, out: Output) -> Result<Exit, Failure> {
+pub(super) async fn relay(
+    global: &Global,
+    homes: &Homes,
+    web: WebArgs,
+    out: Output,
+) -> Result<Exit, Failure> {
     plain(global, homes, RoleArg::Relay, settings::of_global(global), false, web, out).await
 }
 

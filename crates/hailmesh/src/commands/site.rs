@@ -13,7 +13,8 @@ use crate::output::Output;
 
 /// Where a bundle may be, from the folder of the program: in a package, and in a checkout.
 const BESIDE: [&str; 2] = ["../share/hailmesh/bundle", "../bundle"];
-const HOW: &str = "the package has one; in the source, `deploy/bundle` makes one, and --web-bundle DIR names it";
+const HOW: &str =
+    "the package has one; in the source, `deploy/bundle` makes one, and --web-bundle DIR names it";
 
 /// The site that the flags ask for, if any.
 pub(super) async fn open(args: WebArgs, home: &Path) -> Result<Option<Site>, Failure> {
@@ -33,7 +34,10 @@ pub(super) async fn open(args: WebArgs, home: &Path) -> Result<Option<Site>, Fai
 
 fn installed() -> Option<PathBuf> {
     let program = std::env::current_exe().ok()?;
-    BESIDE.iter().filter_map(|beside| Some(program.parent()?.join(beside))).find(|folder| Bundle::is_in(folder))
+    BESIDE
+        .iter()
+        .filter_map(|beside| Some(program.parent()?.join(beside)))
+        .find(|folder| Bundle::is_in(folder))
 }
 
 fn refused(error: SiteError) -> Failure {

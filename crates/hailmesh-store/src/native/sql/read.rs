@@ -8,9 +8,7 @@ use std::time::Duration;
 use hailmesh_market::journal::{
     Bound, ENDED_SLOTS_KEPT, KeyRecord, Record, RideId, SecretPurpose, SecretSeed, SlotRef,
 };
-use hailmesh_types::{
-    AgreementId, Amount, Currency, PeerKey, Private, PublicKey, StatementId, Timestamp,
-};
+use hailmesh_types::{AgreementId, Amount, Currency, PeerKey, Private, PublicKey, StatementId, Timestamp};
 use hailmesh_wire::{Kind, Outcome};
 
 use super::{Cell, Connection, Row, Value};

@@ -1,0 +1,37 @@
+// Keeps bundles for `service-worker.js`. Each file is checked against the list whose hash names the bundle.
+
+/** A table that the relay makes; it holds no code. */
+const DIGITS = "/app/currency-digits.json";
+
+/** @param {"/newest" | "/current"} which */
+const hashOf = async which => (await caches.match(which, { cacheName: "bundles" }))?.text();
+
+/**
+ * A file that has this SHA-256, or a failure.
+ * @param {string} name
+ * @param {string} hash in hexadecimal
+ */
+function checked(name, hash) {
+  const bytes = (hash.match(/../g) ?? []).map(byte => parseInt(byte, 16));
+  return new Request(`/${name}`, { integrity: `sha256-${btoa(String.fromCharCode(...bytes))}` });
+}
+
+/** The hash of the bundle that this page was loaded from, unless it came from the relay. */
+export const ownBundle = async () => navigator.serviceWorker?.controller && hashOf("/current").catch(() => "");
+
+/**
+ * Downloads a bundle for the next page, unless it is kept already. This page goes on with its own.
+ * @param {string} hash
+ */
+export async function keepBundle(hash) {
+  // Some private windows have no service workers.
+  if (!navigator.serviceWorker) return;
+  await navigator.serviceWorker.register("/service-worker.js");
+  const [newest, current] = await Promise.all([hashOf("/newest"), hashOf("/current")]);
+  if (hash === newest) return;
+  const list = await (await fetch(checked("SHA256SUMS", hash))).text();
+  const files = list.trim().split("\n").map(line => checked(line.slice(66), line.slice(0, 64)));
+  await (await caches.open(`bundle-${hash}`)).addAll([...files, DIGITS]);
+  await (await caches.open("bundles")).put("/newest", new Response(hash));
+  if (newest !== current) await caches.delete(`bundle-${newest}`);
+}

@@ -23,7 +23,10 @@ LIFE_S = 21
 
 def served(port, trusted):
     """The serial number of the certificate that a client which checks it is given."""
-    with socket.create_connection(("127.0.0.1", port)) as plain, trusted.wrap_socket(plain, server_hostname="localhost") as tls:
+    with (
+        socket.create_connection(("127.0.0.1", port)) as plain,
+        trusted.wrap_socket(plain, server_hostname="localhost") as tls,
+    ):
         return tls.getpeercert()["serialNumber"]
 
 
@@ -53,7 +56,9 @@ def main(program, folder, bundle):
         relay.wait("the site has a new certificate")
         own = ssl.create_default_context(cafile=folder / "cert.pem")
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=own))
-        trusted = ssl.create_default_context(cadata=opener.open(f"https://localhost:{management}/roots/0").read().decode())
+        trusted = ssl.create_default_context(
+            cadata=opener.open(f"https://localhost:{management}/roots/0").read().decode()
+        )
         first = served(site, trusted)
         relay.wait("the site has a new certificate")
         second = served(site, trusted)

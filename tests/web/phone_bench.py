@@ -3,7 +3,7 @@
     python3 tests/web/phone_bench.py PROGRAM BUNDLE TOWN.map LAT,LON DESTINATION
 
 It rides from that position to a place of that name, with the proof of work of the network `main`, and prints the
-median and range of five runs. Then it connects 500 nodes in Chromium to one relay.
+median and range of three runs. Then it connects 500 nodes in Chromium to one relay.
 """
 
 import asyncio
@@ -23,7 +23,7 @@ from playwright.sync_api import sync_playwright
 from town import Town
 
 ONE_WAY_S, BYTES_PER_S = 0.030, 10e6 / 8
-RUNS, CROWD, PAGES = 5, 500, 4
+RUNS, CROWD, PAGES = 3, 500, 4
 WORK = {"HAILMESH_NETWORK__POW_BITS": "20"}
 
 # Nodes of the bundle, each with a socket of its own and a home in memory.
@@ -31,11 +31,13 @@ MANY = """async ([count, lat, lon]) => {
     const glue = await import('/node/node.js');
     await glue.default();
     const town = await (await fetch('/town.json')).json();
-    const settings = JSON.stringify({ network: { ...town.settings.network, listen: [], mdns: false, bootstrap: town.relays } });
+    const network = { ...town.settings.network, listen: [], mdns: false, bootstrap: town.relays };
+    const settings = JSON.stringify({ network });
     const home = { readJournal: async () => [], writeJournal: async () => {}, readDocument() {}, writeDocument() {} };
     const call = async (node, method, path, body = '') => {
         let text = '';
-        const answer = { head() {}, piece: bytes => (text += new TextDecoder().decode(bytes)), cancelled: new Promise(() => {}) };
+        const piece = bytes => (text += new TextDecoder().decode(bytes));
+        const answer = { head() {}, piece, cancelled: new Promise(() => {}) };
         await node.call(method, path, ['content-type', 'application/json'], new TextEncoder().encode(body), answer);
         return JSON.parse(text);
     };
@@ -43,7 +45,8 @@ MANY = """async ([count, lat, lon]) => {
     while (nodes.length < count) {
         const node = await glue.WebNode.start(false, settings, crypto.getRandomValues(new Uint8Array(32)), home);
         await call(node, 'PUT', '/v1/position', JSON.stringify({ lat, lon, sure: true }));
-        while (!(await call(node, 'GET', '/v1/offers?side=drivers')).items.length) await new Promise(done => setTimeout(done, 20));
+        while (!(await call(node, 'GET', '/v1/offers?side=drivers')).items.length)
+            await new Promise(done => setTimeout(done, 20));
         nodes.push(node);
     }
     window.nodes = nodes;
@@ -108,9 +111,11 @@ def timed(work):
 
 
 def one_run(town, relay, slow, at, destination):
-    driver = town.node("driver", "--at", "{latitude},{longitude}".format(**at), "--bootstrap", relay.run("invite"), **WORK)
+    driver = town.node(
+        "driver", "--at", "{latitude},{longitude}".format(**at), "--bootstrap", relay.run("invite"), **WORK
+    )
     driver.watch(lambda event: event["type"] == "offer_published", "events", "--after", "0")
-    phone = town.phone(f"{relay.link}/SHA256SUMS")
+    phone = town.phone(f"{relay.link}/town.json")
     phone.context.set_geolocation(at)
     slow.follow()
 
@@ -120,12 +125,23 @@ def one_run(town, relay, slow, at, destination):
 
     times = {"first visit: cars": timed(visit)}
     phone.page.wait_for_function("() => document.querySelector('.credit')")
-    phone.page.evaluate("async () => { while (!(await caches.match('/newest'))) await new Promise(requestAnimationFrame); }")
+    phone.page.evaluate(
+        "async () => { while (!(await caches.match('/newest'))) await new Promise(requestAnimationFrame); }"
+    )
     times["later visit: cars"] = timed(visit)
-    phone.page.get_by_role("searchbox").fill(destination)
-    phone.press(f"^{destination}")
+    times["then: a place found"] = timed(
+        lambda: (
+            phone.page.get_by_role("searchbox").fill(destination),
+            phone.page.locator("[aria-label] > li .item").first.click(),
+        )
+    )
     phone.sees("button", "Ask for this ride")
-    times["press to firm"] = timed(lambda: (phone.find("button", "Ask for this ride").dispatch_event("click"), until(phone, "Boarding code")))
+    times["press to firm"] = timed(
+        lambda: (
+            phone.find("button", "Ask for this ride").dispatch_event("click"),
+            until(phone, "Confirming|Your car is"),
+        )
+    )
     phone.sees("heading", "^Your car is")
     phone.hide()
     slow.asleep = True
@@ -151,25 +167,36 @@ def crowd(town, relay, at):
         town.phone(f"{relay.link}/town.json").page.evaluate(MANY, [CROWD // PAGES, at["latitude"], at["longitude"]])
     peers = relay.json("peers", "list")["items"]
     browsers = sum("(browser)" in (peer.get("agent") or "") for peer in peers)
-    print(f"{browsers} browsers are connected, and each has seen the car; the relay grew by {resident_mib() - before:.0f} MiB")
+    print(f"{browsers} browsers have seen the car; the relay grew by {resident_mib() - before:.0f} MiB")
 
 
 def main(program, bundle, town_map, position, destination):
     at = dict(zip(("latitude", "longitude"), map(float, position.split(",")), strict=True))
-    smallest = [min(one.stat().st_size for one in file.parent.glob(f"{file.name}*") if one.stem == file.name or one == file)
-                for file in (pathlib.Path(bundle, line[66:]) for line in pathlib.Path(bundle, "SHA256SUMS").read_text().splitlines())]
+    smallest = [
+        min(one.stat().st_size for one in file.parent.glob(f"{file.name}*") if one.stem == file.name or one == file)
+        for file in (
+            pathlib.Path(bundle, line[66:]) for line in pathlib.Path(bundle, "SHA256SUMS").read_text().splitlines()
+        )
+    ]
     print(f"bundle: {sum(smallest) / 1e6:.2f} MB compressed")
     with tempfile.TemporaryDirectory() as root, sync_playwright() as play:
         shutil.copy(town_map, f"{root}/town.map")
         key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "key.pem"]
-        subprocess.run(["openssl", "req", "-x509", *key, "-out", "cert.pem", "-subj", "/CN=localhost"], cwd=root, check=True, capture_output=True)
+        subprocess.run(
+            ["openssl", "req", "-x509", *key, "-out", "cert.pem", "-subj", "/CN=localhost"],
+            cwd=root,
+            check=True,
+            capture_output=True,
+        )
         town = Town(None, program, root, bundle, root)
         try:
             relay, line = town.relay(**WORK), free_port()
             port = int(relay.link.rsplit(":", 1)[1])
             slow_line(line, port)
             rules = f"--host-resolver-rules=MAP localhost:{port} 127.0.0.1:{line}"
-            town.browser = play.chromium.launch(executable_path=shutil.which("chromium"), args=["--ignore-certificate-errors", rules])
+            town.browser = play.chromium.launch(
+                executable_path=shutil.which("chromium"), args=["--ignore-certificate-errors", rules]
+            )
             slow = SlowProcessor(town.browser)
             runs = [one_run(town, relay, slow, at, destination) for _ in range(RUNS)]
             for name in runs[0]:

@@ -22,15 +22,18 @@ expect.set_options(timeout=DEADLINE_S * 1000)
 PHONE = """
     let hidden = false;
     Object.defineProperty(document, 'hidden', { get: () => hidden });
-    window.setHidden = value => { hidden = value; document.dispatchEvent(new Event('visibilitychange', { bubbles: true })); };
+    window.setHidden = value => {
+        hidden = value;
+        document.dispatchEvent(new Event('visibilitychange', { bubbles: true }));
+    };
     window.wakeLocks = 0;
     Object.defineProperty(navigator, 'wakeLock', { value: { request: async () => ++window.wakeLocks } });
 """
 
 ASK = """async ([method, path, body]) => {
     const headers = { 'content-type': 'application/json' };
-    const answer = await hailmeshBackend.fetch(path, body ? { method, headers, body: JSON.stringify(body) } : { method });
-    return answer.json();
+    const request = body ? { method, headers, body: JSON.stringify(body) } : { method };
+    return (await hailmeshBackend.fetch(path, request)).json();
 }"""
 
 
@@ -44,7 +47,9 @@ class Program(Node):
     def start(self):
         self.process = subprocess.Popen(self.through + self.args, env=self.env, stderr=subprocess.PIPE, text=True)
         self.lines, self.said = queue.Queue(), []
-        threading.Thread(target=lambda: [*map(self.lines.put, self.process.stderr), self.lines.put("")], daemon=True).start()
+        threading.Thread(
+            target=lambda: [*map(self.lines.put, self.process.stderr), self.lines.put("")], daemon=True
+        ).start()
         self.wait("Ready.")
 
     def wait(self, text):
@@ -153,7 +158,9 @@ class Town:
 
     def node(self, role, *args, **more):
         home = self.root / f"node-{len(self.nodes)}"
-        self.nodes.append(Program(self.program, home, role, *args, HAILMESH_APP__MAP=str(self.root / "town.map"), **more))
+        self.nodes.append(
+            Program(self.program, home, role, *args, HAILMESH_APP__MAP=str(self.root / "town.map"), **more)
+        )
         return self.nodes[-1]
 
     def relay(self, *args, host="localhost", **more):

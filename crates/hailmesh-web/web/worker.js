@@ -20,6 +20,8 @@ const GLUE = "./node.js";
 const [AGAIN, SOON] = [60_000, 3_000];
 /** The paths whose answers depend on the map. */
 const NEEDS_MAP = /^\/v1\/(map|places|quotes|route)/;
+/** Reading a map keeps the thread busy for seconds. Connections and the first offers get this long before it, ms. */
+const HEAD_START = 2_000;
 
 /** @type {Map<number, () => void>} */
 const cancels = new Map();
@@ -73,7 +75,9 @@ async function or(trouble, step) {
 async function follow(node, town, isFresh, settled) {
   /** @param {ArrayBuffer | null} bytes */
   const add = bytes => bytes && node.addMap(new Uint8Array(bytes)).then(settled, () => {});
-  await add(await keptMap());
+  const kept = await keptMap();
+  if (kept) await new Promise(resolve => setTimeout(resolve, HEAD_START));
+  await add(kept);
   for (; ; isFresh = false) {
     let pause = AGAIN;
     try {

@@ -11,13 +11,11 @@ import json
 import os
 import pathlib
 import re
-import shutil
-import sys
 import time
 import urllib.parse
 
-from playwright.sync_api import expect, sync_playwright
-from town import AT, Town
+from playwright.sync_api import expect
+from town import AT, main
 
 ASLEEP_S = int(os.environ.get("HAILMESH_TEST_ASLEEP_S", "7"))
 
@@ -103,6 +101,7 @@ def one_ride_through_everything(town):
     relay = town.relay()
     driver = town.driver(relay)
     rider = town.phone(relay.link)
+    rider.locate()
     rider.reads("1 car near you")
     rider.look("where")
     old = hashlib.sha256(pathlib.Path(town.bundle, "SHA256SUMS").read_bytes()).hexdigest()
@@ -154,9 +153,10 @@ def two_browsers(town):
     second = town.relay("--bootstrap", first.run("invite"))
     first.watch(lambda event: event.get("peers"), "events", "--after", "0")
     driver = town.phone_driver(first)
-    assert driver.page.evaluate("wakeLocks") > 0
+    assert driver.noticed("isAwake")
     driver.look("driver")
     rude, rider = town.phone(first.link), town.phone(first.link)
+    rider.locate()
     rider.reads("1 car near you")
     driver.hide()
     rider.reads("No cars near you")
@@ -283,22 +283,6 @@ def requests_of_a_ride(town, link, invite):
     (town.root / "requests.json").write_text(json.dumps(asked))
 
 
-def main(program, root, bundle, pictures, scenario, *args):
-    with sync_playwright() as play:
-        # The certificate is the test's own.
-        browser = play.chromium.launch(executable_path=shutil.which("chromium"), args=["--ignore-certificate-errors"])
-        town = Town(browser, program, root, bundle, pictures)
-        try:
-            globals()[scenario](town, *args)
-            assert [error for phone in town.phones for error in phone.errors] == []
-        except Exception:
-            for number, page in enumerate(page for context in browser.contexts for page in context.pages):
-                page.screenshot(path=str(town.pictures / f"failed-{scenario}-{number}.png"))
-                print(page.url, page.inner_text("body"))
-            raise
-        finally:
-            town.close()
-
-
 if __name__ == "__main__":
-    main(*sys.argv[1:]) if len(sys.argv) > 5 else sys.exit(__doc__)
+    alone = [one_ride_through_everything, two_browsers, storage_fails]
+    main([*alone, closed_at_each_step, behind_routers, requests_of_a_ride], __doc__)

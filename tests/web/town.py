@@ -9,32 +9,27 @@ import re
 import shutil
 import signal
 import subprocess
+import sys
+import tempfile
 import threading
 
 from app import FAULTS, HERE, SIZES, Node, free_port
-from playwright.sync_api import expect
+from platforms import imitate
+from playwright.sync_api import expect, sync_playwright
 
 AT = f"{HERE['latitude']},{HERE['longitude']}"
 DEADLINE_S = int(os.environ.get("HAILMESH_TEST_DEADLINE_S", "60"))
 expect.set_options(timeout=DEADLINE_S * 1000)
 
-# Headless Chromium never hides a page, and has no screen to keep on.
-PHONE = """
-    let hidden = false;
-    Object.defineProperty(document, 'hidden', { get: () => hidden });
-    window.setHidden = value => {
-        hidden = value;
-        document.dispatchEvent(new Event('visibilitychange', { bubbles: true }));
-    };
-    window.wakeLocks = 0;
-    Object.defineProperty(navigator, 'wakeLock', { value: { request: async () => ++window.wakeLocks } });
-"""
-
 ASK = """async ([method, path, body]) => {
     const headers = { 'content-type': 'application/json' };
+    if (!window.hailmeshBackend) headers.authorization = `Bearer ${localStorage.hailmesh}`;
     const request = body ? { method, headers, body: JSON.stringify(body) } : { method };
-    return (await hailmeshBackend.fetch(path, request)).json();
+    const answer = await (window.hailmeshBackend ?? window).fetch(path, request);
+    return answer.status === 204 ? null : answer.json();
 }"""
+
+PERMISSION = "async () => (await navigator.permissions.query({ name: 'geolocation' })).state"
 
 
 class Program(Node):
@@ -81,15 +76,12 @@ class Program(Node):
 
 
 class Phone:
-    """A person with a browser of their own."""
+    """A person with a browser of their own, who answers its questions with `allows`."""
 
-    def __init__(self, town, link, **context):
+    def __init__(self, town, link, platform="android", allows=True, at=HERE, **context):
         self.town, self.link, self.errors, self.requests = town, link, [], []
-        self.context = town.browser.new_context(
-            geolocation=HERE, permissions=["geolocation"], viewport=SIZES["phone"], has_touch=True, **context
-        )
+        self.context = imitate(town.browser, platform, at, allows, **{"viewport": SIZES["phone"], **context})
         self.context.set_default_timeout(DEADLINE_S * 1000)
-        self.context.add_init_script(PHONE)
         self.context.on("request", lambda request: self.requests.append(request))
         self.open()
 
@@ -98,6 +90,8 @@ class Phone:
         self.page.on("pageerror", lambda error: self.errors.append(str(error)))
         self.page.on("console", self.note)
         self.page.goto(self.link)
+        # The code that signs a browser in to a native node works once.
+        self.link = self.link.split("#join=")[0]
 
     def note(self, said):
         print(f"{self.link}: {said.text}")
@@ -121,14 +115,46 @@ class Phone:
         return self.page.evaluate(ASK, [method, path, body])
 
     def hide(self, hidden=True):
-        self.page.evaluate(f"setHidden({json.dumps(hidden)})")
+        self.page.evaluate("hidden => device.hide(hidden)", hidden)
+
+    def move(self, latitude, longitude, accuracy=5, **more):
+        """The phone gets a fix; `accuracy` is in metres."""
+        fix = {"latitude": latitude, "longitude": longitude, "accuracy": accuracy, **more}
+        self.page.evaluate("fix => device.move(fix)", fix)
+
+    def lose_position(self):
+        self.page.evaluate("device.move(null)")
+
+    def allow_in_settings(self):
+        """Its user takes back a refusal, in the settings of the browser."""
+        self.page.evaluate("device.keep({ allows: true, position: 'prompt', notifications: 'default' })")
+
+    def noticed(self, name):
+        """One of the lists and counts of platforms.py, as it is."""
+        return self.page.evaluate("name => device[name]", name)
+
+    def notices(self, name):
+        """Waits until such a list or count has something, and returns it."""
+        self.until(f"device.{name}.length ?? device.{name}")
+        return self.noticed(name)
+
+    def until(self, condition):
+        """Waits until an expression of JavaScript holds in the page."""
+        self.page.wait_for_function(f"() => {condition}")
 
     def look(self, screen):
         self.page.screenshot(path=str(self.town.pictures / f"{screen}.png"))
         assert not self.page.evaluate(FAULTS), screen
 
-    def choose(self, street="Elm Street"):
+    def locate(self):
+        """A rider lets the app find the pickup, unless it has."""
+        expect(self.find("button", "^From (Birch|Fourth)|^Use my position")).to_be_visible()
+        if not self.noticed("asked") and self.page.evaluate(PERMISSION) != "granted":
+            self.press("^Use my position")
         self.sees("button", "^From (Birch|Fourth)")
+
+    def choose(self, street="Elm Street"):
+        self.locate()
         self.page.get_by_role("searchbox").fill(street.lower()[:-3])
         self.press(f"^{street}")
         self.sees("radio", "^Soonest")
@@ -157,7 +183,7 @@ class Town:
         self.nodes, self.phones = [], []
 
     def node(self, role, *args, **more):
-        home = self.root / f"node-{len(self.nodes)}"
+        home = pathlib.Path(tempfile.mkdtemp(prefix="n", dir=self.root))
         self.nodes.append(
             Program(self.program, home, role, *args, HAILMESH_APP__MAP=str(self.root / "town.map"), **more)
         )
@@ -179,8 +205,12 @@ class Town:
         self.phones.append(Phone(self, link, **context))
         return self.phones[-1]
 
-    def phone_driver(self, relay):
-        driver = self.phone(f"{relay.link}/drive")
+    def app(self, node, **context):
+        """A phone that is signed in to a native node."""
+        return self.phone(node.run("app", "--print"), **context)
+
+    def phone_driver(self, relay, **context):
+        driver = self.phone(f"{relay.link}/drive", **context)
         driver.press("Go online")
         driver.reads("You are online")
         return driver
@@ -207,3 +237,30 @@ class Town:
     def close(self):
         for node in self.nodes:
             node.stop()
+
+
+def main(scenarios, usage):
+    """Runs the scenario that the command line names, or all of `scenarios`, each in a town of its own."""
+    if len(sys.argv) < 5:
+        sys.exit(usage)
+    program, root, bundle, pictures, *named = sys.argv[1:]
+    chosen = [one for one in scenarios if not named or one.__name__ == named[0]]
+    assert chosen, f"no scenario is called {named[0]}"
+    with sync_playwright() as play:
+        # The certificate is the test's own.
+        browser = play.chromium.launch(executable_path=shutil.which("chromium"), args=["--ignore-certificate-errors"])
+        for scenario in chosen:
+            town = Town(browser, os.path.abspath(program), root, bundle, pictures)
+            try:
+                scenario(town, *named[1:])
+                errors = [error for phone in town.phones for error in phone.errors]
+                assert not errors, errors
+            except Exception:
+                for number, page in enumerate(page for context in browser.contexts for page in context.pages):
+                    page.screenshot(path=str(town.pictures / f"failed-{scenario.__name__}-{number}.png"))
+                    print(page.url, page.inner_text("body"))
+                raise
+            finally:
+                town.close()
+            for context in browser.contexts:
+                context.close()

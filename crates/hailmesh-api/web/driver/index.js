@@ -1,0 +1,1 @@
+export { driveScreen } from "../drive.js";

@@ -1,0 +1,124 @@
+// Where this phone is. The browser asks its user the first time that a page wants to know.
+import { call } from "./api.js";
+import { show, state } from "./main.js";
+
+/** @typedef {{ lat: number, lon: number }} Point */
+
+/** A fix that may be further off than this would put a car into another street, m. */
+const GOOD = 100;
+/** Least time between two positions that the node gets, ms. */
+const MOVE = 5_000;
+/** How long a rough fix waits for a good one, ms. */
+const SETTLE = 3_000;
+/** How long a phone may search, ms. */
+const SEARCH = 15_000;
+
+/** What the browser has said last. */
+export const fix = {
+  /** @type {"unasked" | "searching" | "good" | "poor" | "lost" | "refused"} */
+  quality: "unasked",
+  /** How far off it may be, m. */
+  accuracy: 0,
+  /** In m/s, if the phone knows it. */
+  speed: /** @type {number | null} */ (null),
+};
+
+/** Whether the browser tells the position without asking. */
+export const mayLocate = async () =>
+  (await navigator.permissions?.query({ name: "geolocation" }).catch(() => null))?.state === "granted";
+
+/**
+ * Where this person is: the first good fix, or the best of the first seconds. {@link fix} says how good it is, or
+ * why there is none.
+ * @returns {Promise<Point | null>}
+ */
+export function locate() {
+  return new Promise(done => {
+    /** @type {GeolocationCoordinates | null} */
+    let best = null;
+    const end = () => {
+      navigator.geolocation.clearWatch(id);
+      done(best && pointOf(best));
+    };
+    const id = navigator.geolocation.watchPosition(
+      ({ coords }) => {
+        if (!best) setTimeout(end, SETTLE);
+        if (!best || coords.accuracy <= best.accuracy) best = coords;
+        if (judge(best)) end();
+      },
+      error => {
+        if (!best) fix.quality = reasonOf(error);
+        end();
+      },
+      { enableHighAccuracy: true, timeout: SEARCH, maximumAge: 10_000 },
+    );
+  });
+}
+
+/** @type {number | null} */
+let watch = null;
+/** @type {Point | null} */
+let newest = null;
+/** Whether the node lacks the newest good fix. */
+let isUnsent = false;
+let isResting = false;
+
+/** Keeps `state.from` and the node at the newest good fix. After a refusal, a further call asks again. */
+export function followPosition() {
+  if (watch !== null) return;
+  fix.quality = "searching";
+  watch = navigator.geolocation.watchPosition(
+    ({ coords }) => {
+      if (judge(coords)) {
+        newest = pointOf(coords);
+        Object.assign(state, { from: newest });
+        repeatPosition();
+      }
+      show();
+    },
+    error => {
+      if (reasonOf(error) === "refused") stopFollowing();
+      fix.quality = reasonOf(error);
+      show();
+    },
+    { enableHighAccuracy: true, maximumAge: 0 },
+  );
+}
+
+export function stopFollowing() {
+  if (watch !== null) navigator.geolocation.clearWatch(watch);
+  watch = null;
+  fix.quality = "unasked";
+}
+
+/** Tells the node the newest fix, if it still holds: a phone that stands still may report no further one. */
+export function repeatPosition() {
+  if (fix.quality !== "good") return;
+  isUnsent = true;
+  send();
+}
+
+async function send() {
+  if (isResting || !isUnsent || !newest) return;
+  [isResting, isUnsent] = [true, false];
+  setTimeout(() => {
+    isResting = false;
+    send();
+  }, MOVE);
+  await call("PUT", "/v1/position", { ...newest, sure: true }).catch(() => (isUnsent ||= fix.quality === "good"));
+}
+
+/**
+ * @param {GeolocationCoordinates} coords
+ * @returns {boolean} whether the fix is good
+ */
+function judge({ accuracy, speed }) {
+  Object.assign(fix, { quality: accuracy <= GOOD ? "good" : "poor", accuracy, speed });
+  return accuracy <= GOOD;
+}
+
+/** @param {GeolocationCoordinates} coords */
+const pointOf = coords => ({ lat: coords.latitude, lon: coords.longitude });
+
+/** @param {GeolocationPositionError} error */
+const reasonOf = error => (error.code === error.PERMISSION_DENIED ? "refused" : "lost");

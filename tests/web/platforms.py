@@ -1,0 +1,180 @@
+"""What Chrome on Android and Safari on iOS do, and headless Chromium does not.
+
+Nothing is granted beforehand. A page finds `window.device`, which lists what its user would have noticed:
+
+    asked      "position" and "notifications", each time that the browser asks its user
+    opened     the links that led to another app
+    shared     what was given to `navigator.share`
+    notified   [title, options] of each notification
+    vibrated   the patterns
+    sounds     how many tones were heard
+    isAwake    whether the screen is kept on
+"""
+
+import json
+
+AGENTS = {
+    "android": "Mozilla/5.0 (Linux; Android 10; K) AppleWebKit/537.36 (KHTML, like Gecko) "
+    "Chrome/131.0.0.0 Mobile Safari/537.36",
+    "ios": "Mozilla/5.0 (iPhone; CPU iPhone OS 17_5 like Mac OS X) AppleWebKit/605.1.15 (KHTML, like Gecko) "
+    "Version/17.5 Mobile/15E148 Safari/604.1",
+}
+
+DEVICE = """({ isIos, allows, fix }) => {
+    const define = (owner, name, value) => Object.defineProperty(owner, name, { value, configurable: true });
+    const later = setTimeout.bind(window);
+    const refusal = () => new DOMException('Permission was denied', 'NotAllowedError');
+    const device = { asked: [], opened: [], shared: [], notified: [], vibrated: [], sounds: 0, isAwake: false };
+    window.device = device;
+
+    // What outlasts a page. Safari asks each page anew.
+    const kept = { allows, fix, position: 'prompt', notifications: 'default' };
+    try { Object.assign(kept, JSON.parse(localStorage.device), isIos && { position: 'prompt' }); } catch {}
+    device.keep = change => {
+        Object.assign(kept, change);
+        try { localStorage.device = JSON.stringify(kept); } catch {}
+    };
+
+    // `navigator.userActivation` is no witness: every script of a test counts as a tap there.
+    let [wasTapped, taps] = [false, 0];
+    for (const type of ['click', 'keydown']) {
+        addEventListener(type, event => {
+            if (!event.isTrusted) return;
+            wasTapped = true;
+            taps += 1;
+            later(() => (taps -= 1), 1000);
+        }, true);
+    }
+
+    let hidden = false;
+    const locks = new Set();
+    Object.defineProperty(document, 'hidden', { get: () => hidden });
+    Object.defineProperty(document, 'visibilityState', { get: () => (hidden ? 'hidden' : 'visible') });
+    device.hide = value => {
+        hidden = value;
+        if (hidden) for (const lock of locks) lock.release();
+        document.dispatchEvent(new Event('visibilitychange', { bubbles: true }));
+    };
+    define(navigator, 'wakeLock', {
+        async request() {
+            if (hidden || (isIos && !taps)) throw refusal();
+            const lock = Object.assign(new EventTarget(), { released: false });
+            lock.release = async () => {
+                lock.released = true;
+                locks.delete(lock);
+                device.isAwake = locks.size > 0;
+                lock.dispatchEvent(new Event('release'));
+            };
+            locks.add(lock);
+            device.isAwake = true;
+            return lock;
+        },
+    });
+
+    const watches = new Map();
+    let watched = 0;
+    const CODES = { PERMISSION_DENIED: 1, POSITION_UNAVAILABLE: 2, TIMEOUT: 3 };
+    const tell = ({ found, failed, options }) => {
+        if (kept.position !== 'granted') return failed?.({ ...CODES, code: 1, message: 'User denied Geolocation' });
+        if (!kept.fix) return failed?.({ ...CODES, code: 2, message: 'Position unavailable' });
+        // Without satellites a phone knows its place from masts and routers.
+        const accuracy = Math.max(kept.fix.accuracy, options?.enableHighAccuracy ? 0 : 900);
+        found({ coords: { speed: null, heading: null, ...kept.fix, accuracy }, timestamp: Date.now() });
+    };
+    const ask = () => {
+        if (kept.position !== 'prompt') return;
+        device.asked.push('position');
+        device.keep({ position: kept.allows ? 'granted' : 'denied' });
+    };
+    define(navigator, 'geolocation', {
+        getCurrentPosition: (found, failed, options) => void later(() => (ask(), tell({ found, failed, options }))),
+        watchPosition(found, failed, options) {
+            const id = ++watched;
+            watches.set(id, { found, failed, options });
+            later(() => {
+                ask();
+                if (watches.has(id)) tell(watches.get(id));
+                if (kept.position === 'denied') watches.delete(id);
+            });
+            return id;
+        },
+        clearWatch: id => void watches.delete(id),
+    });
+    device.move = fix => {
+        device.keep({ fix });
+        // A hidden page gets no positions.
+        if (!hidden && kept.position === 'granted') watches.forEach(tell);
+    };
+    define(navigator, 'permissions', {
+        async query({ name }) {
+            const state = name === 'geolocation' ? kept.position : kept.notifications.replace('default', 'prompt');
+            // Safari does not tell of a refusal.
+            return Object.assign(new EventTarget(), { state: isIos && state === 'denied' ? 'prompt' : state });
+        },
+    });
+
+    const registration = window.ServiceWorkerRegistration?.prototype ?? {};
+    if (isIos) {
+        delete Navigator.prototype.vibrate;
+        delete Navigator.prototype.userAgentData;
+        delete window.Notification;
+        delete registration.showNotification;
+        delete registration.getNotifications;
+    } else {
+        define(navigator, 'vibrate', pattern => !hidden && wasTapped && device.vibrated.push(pattern) > 0);
+        window.Notification = class {
+            constructor() {
+                throw new TypeError('Illegal constructor. Use ServiceWorkerRegistration.showNotification() instead.');
+            }
+            static get permission() { return kept.notifications; }
+            static async requestPermission() {
+                if (kept.notifications === 'default' && taps) {
+                    device.asked.push('notifications');
+                    device.keep({ notifications: kept.allows ? 'granted' : 'denied' });
+                }
+                return kept.notifications;
+            }
+        };
+        registration.showNotification = async (title, options) => {
+            if (kept.notifications !== 'granted') throw new TypeError('No notification permission has been granted');
+            device.notified.push([title, options]);
+        };
+    }
+
+    // Safari plays only through a context that was made or resumed in a tap; Chrome, once the page was tapped.
+    const unlocked = new WeakSet();
+    window.AudioContext = class extends AudioContext {
+        constructor(...options) {
+            super(...options);
+            if (taps) unlocked.add(this);
+        }
+        resume() {
+            if (taps) unlocked.add(this);
+            return super.resume();
+        }
+    };
+    const start = AudioScheduledSourceNode.prototype.start;
+    AudioScheduledSourceNode.prototype.start = function (...when) {
+        if (isIos ? unlocked.has(this.context) && !hidden : wasTapped) device.sounds += 1;
+        return start.apply(this, when);
+    };
+
+    define(navigator, 'share', async what => {
+        if (!taps) throw refusal();
+        device.shared.push(what);
+    });
+    addEventListener('click', event => {
+        const link = event.target.closest?.('a[href]');
+        if (!link || event.defaultPrevented || link.origin === location.origin) return;
+        event.preventDefault();
+        if (!(isIos && link.protocol === 'geo:')) device.opened.push(link.href);
+    });
+}"""
+
+
+def imitate(browser, platform, at, allows=True, **context):
+    """A context of `browser` that is a phone at `at`, whose user answers each of its questions with `allows`."""
+    made = browser.new_context(user_agent=AGENTS[platform], has_touch=True, **context)
+    settings = {"isIos": platform == "ios", "allows": allows, "fix": at and {"accuracy": 5, **at}}
+    made.add_init_script(f"({DEVICE})({json.dumps(settings)})")
+    return made

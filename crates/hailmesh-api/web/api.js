@@ -1,5 +1,6 @@
 // Talks to the node that serves this page, and to nobody else.
 import { backend } from "./backend.js";
+import { noteCode } from "./from-node.js";
 
 const KEY = "hailmesh";
 /** The node says something at least every 15 s. After this time the connection is dead, ms. */
@@ -45,6 +46,7 @@ export class Refused extends Error {
   constructor(problem) {
     super(problem.detail);
     this.code = problem.code;
+    noteCode(this.message, this.code);
   }
 }
 
@@ -92,13 +94,22 @@ export const file = async path =>
 export async function events(after, signal, each) {
   const response = await send("GET", "/v1/events", { headers: { "last-event-id": String(after) }, signal });
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  try {
+    await frames(reader, each);
+  } finally {
+    // A browser has six connections to a node: a handler that throws must not keep one.
+    reader.cancel().catch(() => {});
+  }
+}
+
+async function frames(reader, each) {
   for (let text = ""; ; ) {
     const patience = setTimeout(() => reader.cancel(), SILENCE);
     const { done, value } = await reader.read().finally(() => clearTimeout(patience));
     if (done) return;
-    const frames = (text + value).split("\n\n");
-    text = frames.pop();
-    for (const frame of frames) {
+    const whole = (text + value).split("\n\n");
+    text = whole.pop();
+    for (const frame of whole) {
       const data = frame.split("\n").filter(line => line.startsWith("data:"));
       if (data.length) each(JSON.parse(data.map(line => line.slice(5)).join("")));
     }

@@ -1,6 +1,6 @@
 // The demo: a city of real nodes, as it happens.
 import { TownMap, streets } from "./map.js";
-import { words } from "./say.js";
+import { t } from "./say.js";
 import { draw, h } from "./view.js";
 
 /** How often the city is looked at, ms. */
@@ -10,7 +10,7 @@ const MIDDLE = { lat: 40.758, lon: -73.9855 };
 const [BLOCK, COUNT] = [0.002, 9];
 
 const map = new TownMap(document.getElementById("map"));
-document.getElementById("map").setAttribute("aria-label", words.map);
+document.getElementById("map").setAttribute("aria-label", t("Map"));
 
 /** A point so many blocks north and east of the middle. */
 const corner = (north, east) => ({ lat: MIDDLE.lat + north * BLOCK, lon: MIDDLE.lon + east * BLOCK });
@@ -43,13 +43,13 @@ function panel() {
   return h(
     "main",
     { class: "sheet" },
-    h("h1", null, words.cityTitle),
-    h("p", { class: "soft" }, words.cityHow(cars.length, riders)),
-    h("div", { class: "facts" }, fact(agreed, words.agreedRides), fact(completed, words.completedRides), fact(settle == null ? "–" : `${settle} ms`, words.toAgree)),
+    h("h1", null, t("A city without a dispatcher")),
+    h("p", { class: "soft" }, t("{cars} drivers and {riders} riders, each with a node of its own. No server is between them. Green cars have a rider, dark dots are people who wait.", { cars: cars.length, riders })),
+    h("div", { class: "facts" }, fact(agreed, t("rides agreed")), fact(completed, t("completed")), fact(settle == null ? "–" : `${settle} ms`, t("to agree"))),
     h(
       "ul",
-      { class: "list", "aria-label": words.latest },
-      news.map(one => h("li", { class: "row ends" }, h("small", null, words.agreement(one.rider, one.driver)), h("b", { class: "wide sum" }, one.fare), h("small", { class: "sum" }, `${one.ms} ms`))),
+      { class: "list", "aria-label": t("Latest agreements") },
+      news.map(one => h("li", { class: "row ends" }, h("small", null, t("Rider {rider} and driver {driver}", one)), h("b", { class: "wide sum" }, one.fare), h("small", { class: "sum" }, `${one.ms} ms`))),
     ),
     town && h("small", { class: "soft" }, town.attribution),
   );
@@ -59,14 +59,14 @@ async function look() {
   const seen = await fetch("/city.json").then(answer => answer.json()).catch(() => null);
   const screen = document.getElementById("screen");
   if (!seen) {
-    draw(screen, h("main", { class: "sheet" }, h("h1", null, words.cityOver), h("p", null, words.cityNext)));
+    draw(screen, h("main", { class: "sheet" }, h("h1", null, t("The demo has ended")), h("p", null, t("Run `hailmesh app` for a node of your own."))));
     return;
   }
   [before, now, at] = [now, seen, performance.now()];
   draw(screen, panel());
   const box = screen.querySelector(".sheet").getBoundingClientRect();
   const isWide = innerWidth >= 760;
-  map.free = { top: 0, left: isWide ? box.right : 0, bottom: isWide ? 0 : innerHeight - box.top };
+  map.free = { top: 0, left: isWide ? (document.dir === "rtl" ? box.left - innerWidth : box.right) : 0, bottom: isWide ? 0 : innerHeight - box.top };
   if (!map.wasMoved) {
     map.show(town?.corners ?? [corner(-COUNT, -COUNT), corner(COUNT, COUNT)]);
   }

@@ -1,10 +1,10 @@
 // A node that runs in this browser: what it keeps, which code it runs, and why it does not run.
 import { call, file } from "./api.js";
 import { backend } from "./backend.js";
-import { act, isDriver, show, tabs, toStart } from "./main.js";
+import { act, isDriver, show, toStart } from "./main.js";
 import { money } from "./money.js";
-import { heading } from "./parts.js";
-import { day, hour, words } from "./say.js";
+import { card, heading } from "./parts.js";
+import { day, hour, t } from "./say.js";
 import { h } from "./view.js";
 
 /** @typedef {{ ride_id: string, name: string, created_ms: number, cost: import("./money.js").Money | null }} Ride */
@@ -36,21 +36,18 @@ const receipt = ride =>
     "li",
     { class: "row" },
     h("span", { class: "wide" }, h("b", null, ride.cost && money(ride.cost)), " ", h("small", null, `${day(ride.created_ms)}, ${hour(ride.created_ms)}`)),
-    h("button", { class: "quiet", onclick: () => saveReceipt(ride) }, words.saveReceipt),
+    h("button", { class: "quiet", onclick: () => saveReceipt(ride) }, t("Save receipt")),
   );
 
 export function deviceScreen() {
   if (Date.now() - seen.at > AGAIN) read().catch(() => {});
-  /** @type {(title: string, ...content: unknown[]) => unknown} */
-  const card = (title, ...content) => h("section", { class: "card" }, h("h2", null, title), content);
   return {
     bar: toStart(),
     page: [
-      tabs(),
-      heading("device", seen.relays ? words.connected : words.connecting),
-      h("a", { class: "button", href: isDriver() ? "/" : "/drive" }, isDriver() ? words.rideInstead : words.driveInstead),
-      card(words.receipts, h("p", { class: "soft" }, seen.isKept ? words.keptHere : words.mayEvict), h("ul", { class: "list" }, seen.rides.map(receipt))),
-      card(words.code, h("p", { class: "soft" }, words.codeWhy(location.host)), h("p", { class: "line" }, backend.bundle)),
+      heading("device", seen.relays ? t("You are connected") : t("Connecting…")),
+      h("a", { class: "button", href: isDriver() ? "/" : "/drive" }, isDriver() ? t("Get a ride instead") : t("Drive instead")),
+      card(t("Receipts"), h("p", { class: "soft" }, seen.isKept ? t("They are on this phone only.") : t("They are on this phone only, and the browser may delete them. Save those that you need, and add Hailmesh to your home screen.")), h("ul", { class: "list" }, seen.rides.map(receipt))),
+      card(t("The code that runs"), h("p", { class: "soft" }, t("It comes from {site}, and you trust that site with your keys and places. Its SHA-256:", { site: location.host })), h("p", { class: "line" }, backend.bundle)),
     ],
   };
 }
@@ -58,11 +55,36 @@ export function deviceScreen() {
 export function troubleSheet() {
   const { trouble, detail } = backend;
   if (!trouble) return [];
-  const [title, text] = words.trouble[trouble];
+  const [title, text] = {
+    unsupported: [
+      t("This browser is too old"),
+      t("Update it, or open the link in Chrome, Firefox or Safari."),
+    ],
+    download: [
+      t("Hailmesh did not load"),
+      t("Check your connection."),
+    ],
+    storage: [
+      t("This phone stores nothing"),
+      t("Its storage is full or switched off, so no ride can be agreed. Free some space, or leave private browsing."),
+    ],
+    cleared: [
+      t("Your data was deleted"),
+      t("The browser has cleared this site. Rides and unsaved receipts are gone."),
+    ],
+    elsewhere: [
+      t("Hailmesh is open in another tab"),
+      t("It runs in one tab at a time."),
+    ],
+    failed: [
+      t("Hailmesh has stopped"),
+      t("Your rides are kept."),
+    ],
+  }[trouble];
   return [
     heading(trouble, title),
     h("p", { role: "status" }, text),
     trouble === "failed" && h("p", { class: "line", lang: "en" }, detail),
-    trouble !== "unsupported" && h("button", { class: "main", onclick: () => location.reload() }, trouble === "elsewhere" ? words.useItHere : words.again),
+    trouble !== "unsupported" && h("button", { class: "main", onclick: () => location.reload() }, trouble === "elsewhere" ? t("Use it here") : t("Try again")),
   ];
 }

@@ -1,28 +1,33 @@
 // What the app knows, and which screen shows it. Only `show` touches the page.
 import { Refused, call, events, signIn, signOut } from "./api.js";
 import { backend } from "./backend.js";
-import { deviceScreen, troubleSheet } from "./device.js";
-import { driveScreen } from "./drive.js";
+import { troubleSheet } from "./device.js";
 import { TownMap } from "./map.js";
+import { currentScreen, menu, menuButton } from "./menu.js";
+import { announce, hearNotice, news, notesOf } from "./news.js";
+import { back, heading } from "./parts.js";
+import { followPosition, locate, mayLocate } from "./position.js";
 import { forgetRoute } from "./route.js";
-import { nodeScreen } from "./node.js";
-import { back, heading, icon } from "./parts.js";
-import { rideScreen } from "./ride.js";
-import { words } from "./say.js";
-import { beginShift, followPosition } from "./shift.js";
+import { emergencyButton } from "./safety/emergency.js";
+import { fromNode, t } from "./say.js";
+import { beginShift } from "./shift.js";
 import { draw, h } from "./view.js";
 
+export { prepareAlerts as mayNotify } from "./alerts.js";
+export { locate, mayLocate };
+
 /** Pages besides the ride itself. */
-const PAGES = ["node", "money", "car"];
+const PAGES = ["messages", "history", "receipt", "emergency", "settings", "money", "car", "payee", "node"];
+/** States of a ride in which two people meet. */
+const UNDER_WAY = ["firm", "en_route", "arrived", "in_progress"];
 /** States of a ride that has not ended. */
-const OPEN = ["requested", "held", "committed", "firm", "en_route", "arrived", "in_progress"];
+const OPEN = ["requested", "held", "committed", ...UNDER_WAY];
 /** An ended ride is shown until its user has seen it, at most this long, ms. */
 const FRESH = 600_000;
 /** How often the cars around are looked at, ms. */
 const LOOK = 3_000;
-/** So many notices are shown, the latest. */
-const NOTICES = 3;
 
+/** @type {Record<string, any> & { notices: string[] }} */
 export const state = {
   signedIn: false,
   gone: false,
@@ -37,6 +42,9 @@ export const state = {
   me: { name: "", phone: "", places: [], recent: [], favourites: [], seen: "" },
   /** The ride under way, or the one that has just ended. */
   ride: null,
+  /** The messages and the payment of that ride, once it has an agreement. */
+  messages: null,
+  payment: null,
   /** The town's map, if there is one. */
   town: null,
   isTownComing: backend.isInBrowser,
@@ -46,7 +54,6 @@ export const state = {
 };
 
 const map = new TownMap(document.getElementById("map"));
-document.getElementById("map").setAttribute("aria-label", words.map);
 
 export const isOpen = ride => OPEN.includes(ride?.state);
 export const isDriver = () => state.node?.role === "driver";
@@ -67,10 +74,12 @@ export function show() {
   const screen = document.getElementById("screen");
   const { sheet, things = {}, scene = "", points = [] } = content();
   draw(screen, sheet);
+  document.getElementById("map").setAttribute("aria-label", t("Map"));
   map.things = { cars: [], pins: [], areas: [], line: [], ...things };
   const box = screen.querySelector(".sheet")?.getBoundingClientRect();
   const isWide = innerWidth >= 760;
-  map.free = { top: 64, left: (isWide && box?.right) || 0, bottom: (!isWide && box && innerHeight - box.top) || 0 };
+  const left = box && (document.dir === "rtl" ? box.left - innerWidth : box.right);
+  map.free = { top: 64, left: (isWide && left) || 0, bottom: (!isWide && box && innerHeight - box.top) || 0 };
   const pin = screen.querySelector(".pin");
   if (pin) {
     pin.style.left = `${(innerWidth + map.free.left) / 2}px`;
@@ -87,70 +96,39 @@ export function show() {
 
 function content() {
   if (!state.signedIn) {
-    const text = state.error || words.signInHow;
-    return { sheet: h("main", { class: "sheet" }, heading("sign-in", words.signIn), h("p", null, text)) };
+    const text = state.error ? fromNode(state.error) : t("Run `hailmesh app` on the machine of your node. It opens this page and signs this browser in.");
+    return { sheet: h("main", { class: "sheet" }, heading("sign-in", t("Open Hailmesh with its link")), h("p", null, text)) };
   }
-  if (backend.trouble) return { sheet: h("main", { class: "sheet" }, troubleSheet()) };
-  if (backend.isInBrowser && !state.node) {
-    return { sheet: h("main", { class: "sheet" }, h("p", { role: "status" }, words.starting)) };
-  }
-  if (state.gone || !state.node) {
-    const note = state.gone && [heading("gone", words.gone), h("p", { role: "status" }, words.goneHow)];
-    return { sheet: h("main", { class: "sheet" }, note) };
-  }
-  const { bar, sheet, page, ...rest } =
-    state.page === "node" ? (backend.isInBrowser ? deviceScreen() : nodeScreen()) : isDriver() ? driveScreen() : rideScreen();
-  const alert = h("div", { key: "alerts", class: "alerts" }, notices(), state.error && h("p", { class: "alert", role: "alert" }, state.error));
+  // The emergency page needs no node.
+  const isUnderWay = UNDER_WAY.includes(state.ride?.state);
+  const isUrgent = state.page === "emergency";
+  const { bar, sheet, page, ...rest } = (isUrgent && state.node ? null : withoutNode()) ?? currentScreen();
   return {
     ...rest,
     sheet: [
-      h("header", { class: "bar" }, bar ?? menuButton(), rest.chip && h("span", { class: "chip" }, rest.chip)),
-      state.menu && h("nav", { class: "menu" }, links(false)),
+      h(
+        "header",
+        { class: page ? "bar solid" : "bar" },
+        bar ?? menuButton(),
+        h("span", { class: "end" }, rest.chip && h("span", { class: "chip" }, rest.chip), isUnderWay && !isUrgent && emergencyButton()),
+      ),
       rest.overlay,
-      page && h("main", { class: "page" }, h("div", null, alert, page)),
-      sheet && h("main", { class: "sheet", ...rest.role }, alert, sheet),
+      page && h("main", { key: state.page, class: "page" }, h("div", null, news(), page)),
+      sheet && h("main", { class: "sheet", ...rest.role }, news(), sheet),
       state.town && !page && h("span", { key: "credit", class: "credit" }, state.town.attribution),
+      state.menu && menu(),
     ],
   };
 }
 
-/** The node speaks English only. */
-const notices = () =>
-  state.notices.length > 0 &&
-  h(
-    "div",
-    { key: "notices", class: "notices row ends", role: "status", "aria-label": words.notices },
-    h("div", { lang: "en" }, state.notices.map(text => h("p", { class: "said" }, text))),
-    h("button", { class: "chip", onclick: () => set({ notices: [] }) }, words.close),
-  );
-
-const menuButton = () =>
-  h(
-    "button",
-    { class: "chip", "aria-label": words.menu, "aria-expanded": String(state.menu), onclick: () => set({ menu: !state.menu }) },
-    icon("menu"),
-  );
-
-/** Links to the parts of the app. */
-function links(button) {
-  const link = (page, text) =>
-    h(
-      "a",
-      {
-        class: button && "button",
-        href: `#${page}`,
-        "aria-current": state.page === page ? "page" : null,
-        onclick: event => {
-          event.preventDefault();
-          set({ page, menu: false, error: "" });
-        },
-      },
-      text,
-    );
-  return [link("", isDriver() ? words.drive : words.ride), link("node", backend.isInBrowser ? words.thisPhone : words.node)];
+/** The screen while no node answers, else nothing. */
+function withoutNode() {
+  if (backend.trouble) return { bar: [], sheet: troubleSheet() };
+  if (!state.node && (backend.isInBrowser || !state.gone)) return { bar: [], sheet: h("p", { role: "status" }, t("Starting…")) };
+  if (!state.gone) return null;
+  const how = t("It may have been stopped. This page goes on as soon as it is back.");
+  return { bar: [], sheet: [heading("gone", t("Your node does not answer")), h("p", { role: "status" }, how)] };
 }
-
-export const tabs = () => h("nav", { class: "row tabs" }, links(true));
 
 export const toStart = () => back(() => set({ page: "", error: "" }));
 
@@ -183,7 +161,7 @@ export async function act(work) {
     await work();
   } catch (error) {
     if (error.code === "unauthorised") leave();
-    else state.error = error instanceof Refused ? error.message : words.gone;
+    else state.error = error instanceof Refused ? error.message : t("Your node does not answer");
   }
   set({ busy: false });
 }
@@ -197,7 +175,7 @@ export const step = (operation, body) =>
 /** The user has seen how a ride ended. */
 export function leaveRide() {
   keepMe({ seen: state.ride.ride_id }).catch(() => {});
-  set({ ride: null, to: null, error: "" });
+  set({ ride: null, messages: null, payment: null, to: null, error: "" });
 }
 
 export async function keepMe(change) {
@@ -211,19 +189,6 @@ export async function keepMe(change) {
   }
 }
 
-/** Where this person is, if the browser says it. */
-export const locate = () =>
-  new Promise(done =>
-    navigator.geolocation.getCurrentPosition(
-      ({ coords }) => done({ lat: coords.latitude, lon: coords.longitude }),
-      () => done(null),
-      { timeout: 10_000, maximumAge: 30_000 },
-    ),
-  );
-
-export const mayLocate = async () =>
-  (await navigator.permissions?.query({ name: "geolocation" }).catch(() => null))?.state === "granted";
-
 export function useTown(town) {
   state.town = town;
   map.renew(town !== null);
@@ -235,7 +200,7 @@ async function awaitTown() {
   for (; !state.town; await pause(LOOK)) {
     const town = await call("GET", "/v1/map").catch(() => null);
     if (town) useTown(town);
-    if (town && state.from?.name === words.here) state.from.name = await nameOf(state.from);
+    if (town && state.from?.name === t("here")) state.from.name = await nameOf(state.from);
     set({ isTownComing: false });
   }
 }
@@ -247,7 +212,7 @@ export function streetAt(point) {
   const key = `${point.lat},${point.lon}`;
   if (!streets.has(key)) {
     streets.set(key, "");
-    nameOf(point).then(name => streets.set(key, name === words.here ? "" : name)).catch(() => streets.delete(key));
+    nameOf(point).then(name => streets.set(key, name === t("here") ? "" : name)).catch(() => streets.delete(key));
   }
   return streets.get(key);
 }
@@ -255,7 +220,7 @@ export function streetAt(point) {
 /** The street of a point. */
 export const nameOf = async point => {
   const found = state.town && (await call("GET", `/v1/places/street?point=${point.lat},${point.lon}`));
-  return found?.street ?? words.here;
+  return found?.street ?? t("here");
 };
 
 export async function startAt(place) {
@@ -287,8 +252,9 @@ async function refresh() {
   const node = await call("GET", "/v1/node");
   // It may have been made since.
   if (!state.town && !backend.isInBrowser) useTown(await call("GET", "/v1/map"));
-  state.node = node;
-  state.market = await call("GET", "/v1/state");
+  const market = await call("GET", "/v1/state");
+  const wasKnown = state.node !== null;
+  Object.assign(state, { node, market });
   const [open] = state.market.rides;
   let id = open?.ride_id ?? state.ride?.ride_id;
   if (!id && !isDriver()) {
@@ -300,7 +266,14 @@ async function refresh() {
   const forgotten = error => (error.code === "unknown_ride" ? null : Promise.reject(error));
   const ride = id ? await call("GET", `/v1/rides/${id}`).catch(forgotten) : null;
   const ended = ride && Date.parse(ride.history.at(-1)?.at ?? ride.created);
-  state.ride = ride && (isOpen(ride) || ended > Date.now() - FRESH) ? ride : null;
+  const shown = ride && (isOpen(ride) || ended > Date.now() - FRESH) ? ride : null;
+  const notes = await notesOf(shown);
+  // A user who has left an ended ride meanwhile is not led back to it.
+  const isLeft = !isDriver() && !isOpen(shown) && state.me.seen === id;
+  // A driver must not miss a ride behind another page.
+  const isCalled = wasKnown && isDriver() && isOpen(shown) && id !== state.ride?.ride_id && state.page !== "emergency";
+  if (!isLeft) Object.assign(state, { ride: shown, ...notes });
+  if (isCalled) set({ page: "", menu: false });
   if (isDriver()) {
     state.rides = await ridesOfWeek();
     state.hours = (await call("GET", "/v1/hours")).items;
@@ -321,7 +294,7 @@ async function ridesOfWeek() {
 /** One refresh at a time; a further event makes another one follow. */
 let refreshing = null;
 let again = false;
-function refreshSoon() {
+export function refreshSoon() {
   again = refreshing !== null;
   refreshing ??= refresh()
     .catch(() => {})
@@ -332,16 +305,6 @@ function refreshSoon() {
     });
 }
 
-/** Tells a person who looks elsewhere. */
-function notify(text) {
-  if (!document.hidden) return;
-  navigator.vibrate?.([300, 200, 300]);
-  if (globalThis.Notification?.permission === "granted") new Notification(text);
-}
-
-/** Asks once whether the app may do so. Browsers want a press of a button before. */
-export const mayNotify = () => globalThis.Notification?.requestPermission?.();
-
 const NEWS = ["ride", "asked", "fare_disputed", "seen", "boarding_refused", "offer_published", "offer_withdrawn"];
 
 /** The last event that has come. */
@@ -350,13 +313,9 @@ let heard = null;
 /** Events up to `known` came while the page did not listen: the state holds all of them but the notices. */
 function hear(event, known) {
   heard = event.id ?? heard;
-  if (event.type === "notice") {
-    set({ notices: [...state.notices.filter(text => text !== event.text), event.text].slice(-NOTICES) });
-    notify(words.notices);
-  }
+  if (event.type === "notice") hearNotice(event.text);
   if (event.id <= known) return;
-  if (event.type === "asked") notify(words.someone);
-  if (event.type === "ride" && event.state === "arrived" && !isDriver()) notify(words.carHere);
+  announce(event);
   // Events that were missed have no type.
   if (!event.type || NEWS.includes(event.type)) refreshSoon();
 }

@@ -33,6 +33,7 @@ export class TownMap {
   /** Whether a person has chosen what is seen. */
   wasMoved = false;
   /** Free space at the edges that a sheet does not cover, pixels. */
+  // A negative `left` is covered on the right.
   free = { top: 0, left: 0, bottom: 0 };
   #at = [0.5, 0.4];
   #zoom = 15;
@@ -73,7 +74,7 @@ export class TownMap {
     const [xs, ys] = [all.map(one => one[0]), all.map(one => one[1])];
     const [wide, high] = [Math.max(...xs) - Math.min(...xs), Math.max(...ys) - Math.min(...ys)];
     const { width, height } = this.canvas.getBoundingClientRect();
-    const room = [width - this.free.left - 80, height - this.free.top - this.free.bottom - 80];
+    const room = [width - Math.abs(this.free.left) - 80, height - this.free.top - this.free.bottom - 80];
     const scale = Math.min(Math.max(room[0], 80) / wide, Math.max(room[1], 80) / high);
     this.#at = [(Math.max(...xs) + Math.min(...xs)) / 2, (Math.max(...ys) + Math.min(...ys)) / 2];
     this.#zoom = Math.min(16, Math.max(ZOOM[0], Math.log2(scale / 256)));

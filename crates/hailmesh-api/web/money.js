@@ -1,5 +1,6 @@
 // Money by the rules of the node. The browser only adds the separators and the sign that its user knows.
 import { call } from "./api.js";
+import { language } from "./language.js";
 
 /**
  * An amount of the API, in minor units.
@@ -21,8 +22,8 @@ const OTHER_DIGITS = await (await fetch("/app/currency-digits.json")).json();
 function written({ amount, currency }, leastDigits, style) {
   const digits = OTHER_DIGITS[currency] ?? 2;
   const shown = amount % 10 ** digits === 0 ? Math.min(digits, leastDigits) : digits;
-  const format = new Intl.NumberFormat(undefined, { ...style, minimumFractionDigits: shown, maximumFractionDigits: shown });
-  return format.format(amount / 10 ** digits);
+  const exact = { ...style, minimumFractionDigits: shown, maximumFractionDigits: shown };
+  return new Intl.NumberFormat(language.locale, exact).format(amount / 10 ** digits);
 }
 
 /**
@@ -30,7 +31,7 @@ function written({ amount, currency }, leastDigits, style) {
  * @returns {number} the digits that people write in this currency
  */
 const usualDigits = currency =>
-  new Intl.NumberFormat(undefined, { style: "currency", currency }).resolvedOptions().maximumFractionDigits ?? 2;
+  new Intl.NumberFormat("en", { style: "currency", currency }).resolvedOptions().maximumFractionDigits ?? 2;
 
 /**
  * An amount as text.

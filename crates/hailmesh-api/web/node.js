@@ -1,9 +1,8 @@
 // How the node stands, in plain words, and what to do about it.
 import { call } from "./api.js";
-import { act, isDriver, keepMe, set, show, state, tabs, toStart, useTown } from "./main.js";
-import { form, heading, item } from "./parts.js";
-import { seek } from "./ride.js";
-import { day, words } from "./say.js";
+import { act, isDriver, show, state, toStart, useTown } from "./main.js";
+import { heading } from "./parts.js";
+import { day, t } from "./say.js";
 import { h } from "./view.js";
 
 /** What the page has read since it was opened. */
@@ -25,7 +24,7 @@ const problemsFirst = checks => [...checks].sort((a, b) => (a.result === "ok") -
 
 /** After its own end, a browser needs a new link. */
 const signOut = ({ id, own }) =>
-  (!own || confirm(words.signOutSure)) && act(async () => {
+  (!own || confirm(t("Sign this browser out? Only a new link of `hailmesh app` signs it in again."))) && act(async () => {
     await call("DELETE", `/v1/sessions/${id}`);
     await read();
   });
@@ -48,10 +47,10 @@ const town = () =>
   h(
     "section",
     { key: "town", class: "card" },
-    h("h2", null, words.townMap),
-    h("p", { class: "soft", role: "status" }, seen.making ? words.makingMap : state.town ? words.hasMap(state.town.places) : words.addMapWhy),
-    h("label", { class: "button" }, words.chooseExtract, h("input", { type: "file", accept: ".pbf", class: "hidden", disabled: state.busy, onchange: event => makeMap(event.target) })),
-    h("small", null, words.extractHow),
+    h("h2", null, t("Map of your town")),
+    h("p", { class: "soft", role: "status" }, seen.making ? t("Reading the file. A large town takes some minutes.") : state.town ? t("{n, plural, one {# place} other {# places}} can be found by name.", { n: state.town.places }) : t("With it you find streets by name. What you look for stays on this device.")),
+    h("label", { class: "button" }, t("Choose a file"), h("input", { type: "file", accept: ".pbf", class: "hidden", disabled: state.busy, onchange: event => makeMap(event.target) })),
+    h("small", null, t("An extract of OpenStreetMap, .osm.pbf: download.geofabrik.de and extract.bbbike.org have them.")),
   );
 
 /** A link as a QR code. Readers want it dark on light, with a margin of four modules. */
@@ -60,6 +59,15 @@ function code({ qr, url }) {
   const size = qr.length + 8;
   return h("svg", { class: "qr", viewBox: `-4 -4 ${size} ${size}`, role: "img", "aria-label": url }, h("path", { d: dark.join("") }));
 }
+
+const reach = how =>
+  ({
+    directly: t("Others can reach you"),
+    "public address": t("Others can probably reach you"),
+    "this network": t("Only your own network can reach you"),
+    "this machine": t("Only this machine can reach you"),
+    nowhere: t("No one can reach you"),
+  })[how] ?? t("Others can reach you through relays");
 
 export function nodeScreen() {
   if (Date.now() - seen.at > AGAIN) read().catch(() => {});
@@ -85,13 +93,12 @@ export function nodeScreen() {
   return {
     bar: toStart(),
     page: [
-      tabs(),
-      heading("node", words.reach[reachability] ?? words.reach.relay),
+      heading("node", reach(reachability)),
       !state.town && town(),
       h(
         "section",
         { class: "card" },
-        h("h2", null, words.connection),
+        h("h2", null, t("Connection")),
         h(
           "ul",
           { class: "list" },
@@ -99,34 +106,25 @@ export function nodeScreen() {
             h("li", { class: "row", style: { "min-height": "52px" } }, h("span", { class: `mark ${one.result}`, role: "img", "aria-label": one.result }), h("div", { class: "wide" }, h("div", { class: "said" }, one.detail), one.hint && h("small", null, one.hint))),
           ),
         ),
-        h("div", { class: "pair" }, h("button", { onclick: invite, "aria-expanded": String(Boolean(seen.invite)) }, words.invite), h("button", { onclick: pair, "aria-expanded": String(Boolean(seen.pair)) }, words.pair)),
-        seen.invite && [h("p", null, words.inviteHow), h("p", { class: "line" }, `hailmesh rider --bootstrap ${seen.invite}`), h("button", { onclick: copy }, seen.copied ? words.copied : words.copy)],
-        seen.pair && (seen.pair.url ? [h("p", { key: "scan", tabindex: "-1", focus: true }, words.scan), code(seen.pair), h("p", { class: "line" }, seen.pair.url)] : h("p", { key: "how", role: "status", tabindex: "-1", focus: true }, words.pairHow)),
+        h("div", { class: "pair" }, h("button", { onclick: invite, "aria-expanded": String(Boolean(seen.invite)) }, t("Invite others")), h("button", { onclick: pair, "aria-expanded": String(Boolean(seen.pair)) }, t("Pair a phone"))),
+        seen.invite && [h("p", null, t("On the other machine, start Hailmesh with this line:")), h("p", { class: "line" }, `hailmesh rider --bootstrap ${seen.invite}`), h("button", { onclick: copy }, seen.copied ? t("Copied") : t("Copy"))],
+        seen.pair && (seen.pair.url ? [h("p", { key: "scan", tabindex: "-1", focus: true }, t("Point the camera of your phone at this. The link works once, within 10 minutes.")), code(seen.pair), h("p", { class: "line" }, seen.pair.url)] : h("p", { key: "how", role: "status", tabindex: "-1", focus: true }, t("This page is served to this machine only, so that no one in your Wi-Fi can read along. Install Hailmesh on the phone, and start it with the line of Invite others. Or give this node an address with a certificate: app.url in its configuration."))),
       ),
       h(
         "section",
         { class: "card" },
-        h("h2", null, words.whySee(count, Math.max(all, count))),
-        explain && h("table", null, h("tbody", null, fact(words.heard, explain.heard), fact(words.inRange, explain.in_range), fact(words.left, count), Object.entries(explain.excluded).map(([why, n]) => fact(why.replaceAll("_", " "), `−${n}`)))),
+        h("h2", null, t("Why you see {n} of {all} cars", { n: count, all: Math.max(all, count) })),
+        explain && h("table", null, h("tbody", null, fact(t("Offers heard"), explain.heard), fact(t("Near you"), explain.in_range), fact(t("Can take you"), count), Object.entries(explain.excluded).map(([why, n]) => fact(why.replaceAll("_", " "), `−${n}`)))),
       ),
       state.town && town(),
-      !isDriver() &&
-        h(
-          "section",
-          { class: "card" },
-          h("h2", null, words.kept),
-          h("ul", { class: "list" }, ["home", "work"].map(label => item(label, words[label], state.me.places.find(one => one.label === label)?.name ?? "–", () => { set({ page: "" }); seek(label); }, h("span", { class: "soft" }, words.change)))),
-        ),
-      !isDriver() &&
-        h("section", { class: "card" }, h("h2", null, words.me), h("p", { class: "soft" }, words.meHow), form([["name", words.name, state.me.name], ["phone", words.phone, state.me.phone, { type: "tel" }]], words.save, said => act(() => keepMe(said)))),
       h(
         "section",
         { class: "card" },
-        h("h2", null, words.devices),
+        h("h2", null, t("Signed-in browsers")),
         h(
           "ul",
           { class: "list" },
-          seen.devices.map(one => h("li", { class: "row" }, h("span", { class: "wide" }, one.device, " ", h("small", null, one.own ? words.thisOne : words.since(day(Date.parse(one.since))))), h("button", { class: "stop", onclick: () => signOut(one) }, words.signOut))),
+          seen.devices.map(one => h("li", { class: "row" }, h("span", { class: "wide" }, one.device, " ", h("small", null, one.own ? t("this one") : t("since {day}", { day: day(Date.parse(one.since)) }))), h("button", { class: "stop", onclick: () => signOut(one) }, t("Sign out")))),
         ),
       ),
     ],

@@ -1,5 +1,5 @@
 // Pieces that several screens share.
-import { words } from "./say.js";
+import { t } from "./say.js";
 import { h } from "./view.js";
 
 const LINES = {
@@ -13,15 +13,21 @@ const LINES = {
   car: "M5 16v3M19 16v3M4 16h16v-4l-2-6H6l-2 6zM7 13h1M16 13h1",
   star: "M12 3l2.700 5.700 6.300.8-4.600 4.300 1.200 6.200L12 17l-5.600 3 1.200-6.200L3 9.500l6.300-.8z",
   go: "M4 11L20 4l-7 16-2-7z",
+  chart: "M5 20v-7M12 20V5M19 20V10",
+  wallet: "M4 7h16v12H4zM4 7l12-3v3M16 13h1",
+  sliders: "M4 8h9M17 8h3M4 16h3M11 16h9M15 6v4M9 14v4",
+  signal: "M4 10a12 12 0 0 1 16 0M7.500 14a7 7 0 0 1 9 0M12 18v.1",
 };
 
 export const icon = name =>
-  h("svg", { class: "icon", viewBox: "0 0 24 24", "aria-hidden": "true" }, h("path", { d: LINES[name] }));
+  h("svg", { class: `icon icon-${name}`, viewBox: "0 0 24 24", "aria-hidden": "true" }, h("path", { d: LINES[name] }));
 
 /** The heading of a screen. It gets the focus when the screen appears, so that it is read out. */
 export const heading = (key, ...text) => h("h1", { key, tabindex: "-1", focus: true }, text);
 
-export const back = onclick => h("button", { class: "chip", "aria-label": words.back, onclick }, icon("back"));
+export const card = (title, ...content) => h("section", { class: "card" }, h("h2", null, title), content);
+
+export const back = onclick => h("button", { class: "chip", "aria-label": t("Back"), onclick }, icon("back"));
 
 /** A line of a list that can be pressed. */
 export const item = (sign, name, text, onclick, end) =>
@@ -32,7 +38,7 @@ export const item = (sign, name, text, onclick, end) =>
       "button",
       { class: "item", onclick },
       h("span", { class: "badge" }, icon(sign)),
-      h("span", { class: "wide" }, h("b", null, name), text && h("small", null, text)),
+      h("span", { class: "wide" }, h("b", null, h("bdi", null, name)), text && h("small", null, h("bdi", null, text))),
       end,
     ),
   );

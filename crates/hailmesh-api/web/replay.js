@@ -1,6 +1,6 @@
 // A simulated city: the same hour under each policy, side by side on one clock.
 import { TownMap, streets } from "./map.js";
-import { countdown, way, words } from "./say.js";
+import { countdown, t, way } from "./say.js";
 import { draw, h } from "./view.js";
 
 /** Seconds of the city in a second. */
@@ -46,7 +46,7 @@ const runs = (found?.runs ?? []).map(run => {
     drives.push({ from: ride.left, to: ride.dropped, way: measured(ride.on), busy: true });
   }
   for (const { drives } of cars) drives.sort((a, b) => a.from - b.from);
-  return { ...run, cars, name: words.policy(run.policy) };
+  return { ...run, cars, name: run.policy.startsWith("p2p") ? t("No one in the middle") : t("Dispatcher: {name}", { name: run.policy }) };
 });
 
 function where(car, at) {
@@ -95,15 +95,16 @@ function signed(n, digits) {
 function table() {
   const all = runs.map(run => figures(run, state.at));
   const isPair = all.length === 2;
+  const names = { wait: t("Wait for the car, mean"), served: t("Riders with a car"), pickup: t("Way to the rider, mean"), waiting: t("Riders waiting now") };
   return h(
     "table",
     { class: "figures" },
-    h("thead", null, h("tr", null, h("th", null, words.untilNow), runs.map(run => h("th", null, run.name)), isPair && h("th", { class: "differs" }, words.difference))),
+    h("thead", null, h("tr", null, h("th", null, t("Until now")), runs.map(run => h("th", null, run.name)), isPair && h("th", { class: "differs" }, t("Difference")))),
     h(
       "tbody",
       null,
       LINES.map(([key, text, differs]) =>
-        h("tr", null, h("td", null, words.figure[key]), all.map(one => h("td", null, one[key] == null || Number.isNaN(one[key]) ? "–" : text(one[key]))), isPair && h("td", { class: "differs" }, all.every(one => one[key] > 0) ? differs(all[0][key], all[1][key]) : "–")),
+        h("tr", null, h("td", null, names[key]), all.map(one => h("td", null, one[key] == null || Number.isNaN(one[key]) ? "–" : text(one[key]))), isPair && h("td", { class: "differs" }, all.every(one => one[key] > 0) ? differs(all[0][key], all[1][key]) : "–")),
       ),
     ),
   );
@@ -119,15 +120,15 @@ function screen() {
   return h(
     "main",
     { class: "city" },
-    h("header", { class: "row ends wrap" }, h("h1", null, words.replayTitle(found.name, fleet)), h("small", null, words.replayHow(seed))),
-    h("div", { class: "stage" }, runs.map((run, n) => h("figure", { key: run.policy }, h("figcaption", null, run.name), h("canvas", { id: `map${n}`, tabindex: "0", role: "img", "aria-label": `${words.map}: ${run.name}` })))),
+    h("header", { class: "row ends wrap" }, h("h1", null, t("{name}, {cars} cars", { name: found.name, cars: fleet })), h("small", null, t("Green cars have a rider, dark dots are people who wait. Both sides begin alike (seed {seed}).", { seed: String(seed) }))),
+    h("div", { class: "stage" }, runs.map((run, n) => h("figure", { key: run.policy }, h("figcaption", null, run.name), h("canvas", { id: `map${n}`, tabindex: "0", role: "img", "aria-label": `${t("Map")}: ${run.name}` })))),
     h(
       "div",
       { class: "card row wrap" },
-      h("button", { onclick: () => { Object.assign(state, { plays: !plays, at: at === found.end ? 0 : at }); show(); } }, plays ? words.pause : words.play),
-      h("input", { class: "wide", type: "range", min: "0", max: String(Math.ceil(found.end)), step: "1", value: String(Math.round(at)), "aria-label": words.time, "aria-valuetext": countdown(at * 1000), oninput: jump }),
+      h("button", { onclick: () => { Object.assign(state, { plays: !plays, at: at === found.end ? 0 : at }); show(); } }, plays ? t("Pause") : t("Play")),
+      h("input", { class: "wide", type: "range", min: "0", max: String(Math.ceil(found.end)), step: "1", value: String(Math.round(at)), "aria-label": t("Time"), "aria-valuetext": countdown(at * 1000), oninput: jump }),
       h("output", null, countdown(at * 1000)),
-      h("button", { "aria-label": words.speed, onclick: () => { state.speed = (speed + 1) % SPEEDS.length; show(); } }, `${SPEEDS[speed]} ×`),
+      h("button", { "aria-label": t("Speed"), onclick: () => { state.speed = (speed + 1) % SPEEDS.length; show(); } }, `${SPEEDS[speed]} ×`),
     ),
     h("div", { class: "card" }, table()),
   );
@@ -136,7 +137,7 @@ function screen() {
 const show = () => draw(document.body, screen());
 
 if (!runs.length) {
-  draw(document.body, h("main", { class: "sheet" }, h("h1", null, words.noReplay)));
+  draw(document.body, h("main", { class: "sheet" }, h("h1", null, t("This folder has no run to play"))));
 } else {
   document.title = `Hailmesh: ${found.name}`;
   show();

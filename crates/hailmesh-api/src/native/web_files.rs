@@ -35,6 +35,9 @@ pub fn file(path: &str) -> Response {
     if path == "currency-digits.json" {
         return Json(other_digits()).into_response();
     }
+    if path == "languages.json" {
+        return Json(languages()).into_response();
+    }
     let Some(found) = Files::get(path) else {
         return Problem::new(Code::NotFound, "the app has no such file").into_response();
     };
@@ -62,6 +65,14 @@ pub fn media_type(path: &str) -> &'static str {
         "webmanifest" => "application/manifest+json",
         _ => "text/plain; charset=utf-8",
     }
+}
+
+/// The codes of the languages that have a catalogue.
+fn languages() -> Vec<String> {
+    let code = |path: &str| Some(path.strip_prefix("words/")?.strip_suffix(".json")?.to_owned());
+    let mut codes: Vec<String> = Files::iter().filter_map(|path| code(&path)).collect();
+    codes.sort();
+    codes
 }
 
 /// The digits of each currency that has not two, for the app.

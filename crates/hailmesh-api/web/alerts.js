@@ -1,0 +1,83 @@
+// Gets a person's attention: sound and vibration while the page is in front, a notification while it is hidden.
+
+const VIBRATION = [300, 200, 300];
+/** The notes of the chime, Hz, and the length of each, s. */
+const [NOTES, BEAT] = [[880, 1175, 1568], 0.16];
+
+/** @type {AudioContext | null} */
+let audio = null;
+/** @type {Promise<ServiceWorkerRegistration | null> | null} */
+let registration = null;
+
+/** Browsers let a page sound only after a tap, and iOS takes that back when the page is hidden. */
+function allowSound() {
+  try {
+    audio ??= new AudioContext();
+    if (audio.state !== "running") audio.resume().catch(() => {});
+  } catch {
+    // A browser without sound still vibrates and notifies.
+  }
+}
+addEventListener("click", allowSound, { capture: true });
+
+/** Android shows notifications only through a service worker that is active. */
+async function register() {
+  const made = await navigator.serviceWorker.register("/app/alerts-worker.js");
+  const worker = made.active ? null : (made.installing ?? made.waiting);
+  while (worker && !["activated", "redundant"].includes(worker.state)) {
+    await new Promise(done => worker.addEventListener("statechange", done, { once: true }));
+  }
+  return made;
+}
+
+const registered = () => (registration ??= register().catch(() => (registration = null)));
+
+/** Asks whether the app may notify. Call it in a tap; it never fails. */
+export async function prepareAlerts() {
+  allowSound();
+  try {
+    if ((await Notification.requestPermission()) === "granted") await registered();
+  } catch {
+    // Safari has no notifications outside of the home screen.
+  }
+}
+
+function chime() {
+  if (audio?.state !== "running") return;
+  for (const [n, frequency] of NOTES.entries()) {
+    const from = audio.currentTime + n * BEAT;
+    const [tone, volume] = [audio.createOscillator(), audio.createGain()];
+    tone.frequency.value = frequency;
+    volume.gain.setValueAtTime(0.5, from);
+    volume.gain.exponentialRampToValueAtTime(0.01, from + 2 * BEAT);
+    tone.connect(volume).connect(audio.destination);
+    tone.start(from);
+    tone.stop(from + 2 * BEAT);
+  }
+}
+
+/** @param {string} text */
+async function notify(text) {
+  if (Notification.permission !== "granted") return;
+  const { lang } = document.documentElement;
+  const options = { tag: "hailmesh", renotify: true, vibrate: VIBRATION, icon: "/app/icon.svg", lang };
+  await (await registered())?.showNotification(text, options);
+}
+
+/**
+ * It never throws.
+ * @param {string} text for a lock screen: never what a person has written
+ */
+export function alert(text) {
+  const vibrate = () => navigator.vibrate?.(VIBRATION);
+  for (const sign of [chime, document.hidden ? () => notify(text) : vibrate]) {
+    Promise.resolve().then(/** @type {() => unknown} */ (sign)).catch(() => {});
+  }
+}
+
+/** A notification has done its work once the page is in front. */
+addEventListener("visibilitychange", async () => {
+  if (document.hidden) return;
+  const shown = await (await registration)?.getNotifications().catch(() => []);
+  for (const one of shown ?? []) one.close();
+});

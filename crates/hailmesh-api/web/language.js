@@ -1,0 +1,94 @@
+// Which language the app speaks, and its catalogue: words/CODE.json, keyed by the English.
+import { format, parse } from "./message-format.js";
+import { remember, remembered } from "./settings.js";
+
+/** Scripts that run from right to left. Not every browser says the direction of a language. */
+const RIGHT_TO_LEFT = ["Adlm", "Arab", "Hebr", "Mand", "Nkoo", "Rohg", "Syrc", "Thaa"];
+/** Codes that older phones give for Indonesian and Hebrew. */
+const OLD_CODES = new Map([["in", "id"], ["iw", "he"]]);
+
+/** @param {string} path */
+const read = path => fetch(path).then(answer => (answer.ok ? answer.json() : null)).catch(() => null);
+
+/** @type {string[] | null} the catalogues, if their list can be read */
+const listed = await read("/app/languages.json");
+
+/** @param {string} tag */
+function baseOf(tag) {
+  const [base] = tag.split("-");
+  return OLD_CODES.get(base) ?? base;
+}
+
+/**
+ * @param {string} locale
+ * @param {boolean} isRightToLeft
+ */
+const rulesOf = (locale, isRightToLeft) => ({
+  plurals: new Intl.PluralRules(locale),
+  numbers: new Intl.NumberFormat(locale),
+  // A name in another script must not reorder the sentence around it.
+  isolate: (/** @type {string} */ text) =>
+    text && (isRightToLeft || /[\u0590-\u08ff]/.test(text)) ? `\u2068${text}\u2069` : text,
+});
+
+export const language = {
+  code: "en",
+  /** How figures are written: the language, with the browser's region if it has one for it. */
+  locale: "en",
+  /** @type {Record<string, string | undefined>} */
+  catalogue: {},
+};
+let rules = rulesOf("en", false);
+/** @type {Map<string, import("./message-format.js").Part[]>} */
+const parsed = new Map();
+
+/** The codes of the languages to choose from. */
+export const languages = () => [...new Set(["en", ...(listed ?? []), language.code])];
+
+/**
+ * A text in the user's language. What a catalogue lacks or has malformed stays English.
+ * @param {string} english in ICU MessageFormat; one literal, so that the tests find it
+ * @param {import("./message-format.js").Values} [values]
+ * @returns {string}
+ */
+export function t(english, values = {}) {
+  let parts = parsed.get(english);
+  if (!parts) {
+    try {
+      parts = parse(language.catalogue[english] || english);
+    } catch {
+      parts = parse(english);
+    }
+    parsed.set(english, parts);
+  }
+  return format(parts, values, rules);
+}
+
+/**
+ * Keeps the user's choice, and speaks that language.
+ * @param {string} code empty for the browser's language
+ */
+export function chooseLanguage(code) {
+  remember("language", code);
+  return speak(code);
+}
+
+/** @param {string} chosen */
+async function speak(chosen) {
+  const tags = [chosen, ...navigator.languages].filter(Boolean);
+  for (const code of new Set([...tags.flatMap(tag => [tag, baseOf(tag)]), "en"])) {
+    const mayExist = listed ? listed.includes(code) : code === baseOf(code);
+    const catalogue = code === "en" ? {} : mayExist && (await read(`/app/words/${code}.json`));
+    if (!catalogue) continue;
+    const regional = navigator.languages.find(tag => baseOf(tag) === code && /^\w+(-\w+)*$/.test(tag));
+    const locale = regional?.replace(/^\w+/, code) ?? code;
+    const isRightToLeft = RIGHT_TO_LEFT.includes(new Intl.Locale(code).maximize().script ?? "");
+    Object.assign(language, { code, locale, catalogue });
+    Object.assign(document.documentElement, { lang: code, dir: isRightToLeft ? "rtl" : "ltr" });
+    rules = rulesOf(locale, isRightToLeft);
+    parsed.clear();
+    return;
+  }
+}
+
+await speak(String(remembered("language") ?? ""));

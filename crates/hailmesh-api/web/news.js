@@ -1,0 +1,71 @@
+// What the node tells its user: notices, errors, and events that need attention.
+import { alert } from "./alerts.js";
+import { call } from "./api.js";
+import { explained } from "./from-node.js";
+import { isDriver, set, state } from "./main.js";
+import { t } from "./say.js";
+import { h } from "./view.js";
+
+/** So many notices are shown, the latest. */
+const NOTICES = 3;
+const MESSAGE = /^(.*): a new message from the (?:rider|driver)$/;
+
+/** @param {string} text a notice of the node */
+export function hearNotice(text) {
+  const [isMessage, name] = text.match(MESSAGE) ?? [];
+  if (isMessage) alert(t("You have a new message"));
+  else if (document.hidden) alert(t("Hailmesh has news for you"));
+  // The screens of a ride show its messages. One about an earlier ride has only this notice.
+  if (isMessage && name === /** @type {any} */ (state.ride)?.name) return;
+  set({ notices: [...state.notices.filter(one => one !== text), text].slice(-NOTICES) });
+}
+
+/** The ride that the driver was last called to. */
+let announced = "";
+
+/** @param {{ type?: string, state?: string, ride_id?: string }} event one that has just happened */
+export function announce({ type, state: reached, ride_id: id = "" }) {
+  if (type === "asked") alert(t("Someone wants a ride"));
+  // A driver who is not asked first learns of a ride when it is agreed.
+  const isAgreed = type === "ride" && reached === "firm" && isDriver();
+  if (isAgreed && id !== announced) alert(t("You have a new ride"));
+  if (type === "asked" || isAgreed) announced = id;
+  if (type === "ride" && reached === "arrived" && !isDriver()) alert(t("Your car is here"));
+}
+
+/**
+ * The messages and the payment of a ride. What cannot be read now stays as it was.
+ * @param {{ ride_id: string, agreement?: unknown } | null} ride
+ */
+export async function notesOf(ride) {
+  if (!ride?.agreement) return { messages: null, payment: null };
+  /** @param {"messages" | "payment"} what */
+  const read = what =>
+    call("GET", `/v1/rides/${ride.ride_id}/${what}`).catch(() =>
+      /** @type {any} */ (state.ride)?.ride_id === ride.ride_id ? state[what] : null,
+    );
+  const [messages, payment] = await Promise.all([read("messages"), read("payment")]);
+  return { messages, payment };
+}
+
+/**
+ * @param {{ text: string, english: string }} said
+ * @param {Record<string, string>} props
+ */
+const paragraph = ({ text, english }, props) =>
+  h("p", props, text, english && h("small", { class: "english", lang: "en", dir: "ltr" }, english));
+
+/** The notices and the error, above every screen. */
+export const news = () =>
+  h(
+    "div",
+    { key: "alerts", class: "alerts" },
+    state.notices.length > 0 &&
+      h(
+        "div",
+        { key: "notices", class: "notices row ends", role: "status", "aria-label": t("Hailmesh has news for you") },
+        h("div", null, state.notices.map(text => paragraph(explained(text, "notice"), { class: "said" }))),
+        h("button", { class: "chip", onclick: () => set({ notices: [] }) }, t("Close")),
+      ),
+    state.error && paragraph(explained(state.error), { class: "alert", role: "alert" }),
+  );

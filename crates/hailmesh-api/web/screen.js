@@ -1,0 +1,18 @@
+// What a screen gives to main.js, which lays it out.
+
+/**
+ * @typedef {{ lat: number, lon: number }} Point
+ *
+ * @typedef {object} Screen
+ * @property {unknown} [bar] the start of the top bar; the menu's button without it
+ * @property {unknown} [chip] a short text at the end of the bar
+ * @property {unknown} [sheet] what lies over the map
+ * @property {unknown} [page] what covers the map, in place of a sheet
+ * @property {Record<string, unknown>} [things] cars, pins, areas and the line on the map
+ * @property {string} [scene] when it changes, the map shows `points` even if its user has moved it
+ * @property {Point[]} [points] what the map shows
+ * @property {unknown} [overlay]
+ * @property {Record<string, unknown>} [role] attributes of the sheet
+ */
+
+export {};

@@ -8,7 +8,7 @@ use crate::files::{TextFile, Violations, root, text_file};
 
 /// The table of docs/architecture.md: a crate, and the crates of the workspace that it may
 /// use.
-const DIRECTION: [(&str, &[&str]); 18] = [
+const DIRECTION: [(&str, &[&str]); 19] = [
     ("hailmesh-types", &[]),
     ("hailmesh-wire", &["hailmesh-types"]),
     ("hailmesh-market", &["hailmesh-wire", "hailmesh-types"]),
@@ -28,13 +28,14 @@ const DIRECTION: [(&str, &[&str]); 18] = [
         ],
     ),
     ("hailmesh-osm", &[]),
+    ("hailmesh-pay", &["hailmesh-types"]),
     ("hailmesh-places", &["hailmesh-types"]),
     ("hailmesh-roads", &["hailmesh-market", "hailmesh-osm", "hailmesh-types"]),
     (
         "hailmesh-region",
         &["hailmesh-osm", "hailmesh-places", "hailmesh-roads", "hailmesh-rt", "hailmesh-types"],
     ),
-    ("hailmesh-api", &["hailmesh-node", "hailmesh-region", "hailmesh-rt", "hailmesh-types"]),
+    ("hailmesh-api", &["hailmesh-node", "hailmesh-pay", "hailmesh-region", "hailmesh-rt", "hailmesh-types"]),
     ("hailmesh-web", &["hailmesh-api", "hailmesh-node", "hailmesh-region", "hailmesh-store"]),
     (
         "hailmesh-site",
@@ -45,7 +46,10 @@ const DIRECTION: [(&str, &[&str]); 18] = [
         &["hailmesh-market", "hailmesh-osm", "hailmesh-roads", "hailmesh-wire", "hailmesh-types"],
     ),
     ("hailmesh-model", &["hailmesh-market", "hailmesh-wire", "hailmesh-types"]),
-    ("hailmesh-fuzz", &["hailmesh-sim", "hailmesh-market", "hailmesh-wire", "hailmesh-types"]),
+    (
+        "hailmesh-fuzz",
+        &["hailmesh-sim", "hailmesh-market", "hailmesh-pay", "hailmesh-wire", "hailmesh-types"],
+    ),
     (
         "hailmesh",
         &[
@@ -53,6 +57,7 @@ const DIRECTION: [(&str, &[&str]); 18] = [
             "hailmesh-market",
             "hailmesh-net",
             "hailmesh-node",
+            "hailmesh-pay",
             "hailmesh-region",
             "hailmesh-roads",
             "hailmesh-rt",
@@ -66,10 +71,11 @@ const DIRECTION: [(&str, &[&str]); 18] = [
 ];
 
 /// The crates without a clock, a network and a database.
-const PURE: [&str; 6] = [
+const PURE: [&str; 7] = [
     "hailmesh-types",
     "hailmesh-wire",
     "hailmesh-market",
+    "hailmesh-pay",
     "hailmesh-places",
     "hailmesh-roads",
     "hailmesh-sim",

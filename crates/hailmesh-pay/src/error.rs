@@ -1,0 +1,31 @@
+//! Why a payment code is refused.
+
+/// Why a text cannot serve as a payment code. No sentence repeats the text, which is personal.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum PayeeError {
+    /// There is nothing but white space.
+    #[error("the payment code is empty")]
+    Empty,
+    /// It exceeds [`CODE_BYTES_MAX`](crate::CODE_BYTES_MAX), or the limit of its scheme.
+    #[error("the payment code is too long")]
+    TooLong,
+    /// It has a control character, or one that changes the order in which text is shown.
+    #[error("the payment code has a line break or a hidden character")]
+    Hidden,
+    /// It begins as a known code, and its fields are cut, repeated or missing.
+    #[error("the payment code is incomplete or damaged; scan or copy it again")]
+    Damaged,
+    /// The CRC of a merchant's code is wrong.
+    #[error("the checksum of the payment code is wrong; scan or copy it again")]
+    Checksum,
+    /// The length or the check digits of an IBAN are wrong.
+    #[error("the IBAN has a wrong, missing or extra character")]
+    Iban,
+    /// An IBAN comes without a name of 1 to 70 characters.
+    #[error("write the name of the account holder after the IBAN, in at most 70 characters")]
+    Name,
+    /// It names an amount or one payment, and must not be changed.
+    #[error("this code is for one payment or a fixed amount; use your permanent code, which has no amount")]
+    FixedAmount,
+}

@@ -1,0 +1,78 @@
+// How the driver is paid: the sum in cash, the bank's code for the rider to scan, and Received.
+import { act, set, show, state } from "../main.js";
+import { money } from "../money.js";
+import { heading } from "../parts.js";
+import { t } from "../say.js";
+import { remember, remembered } from "../settings.js";
+import { h } from "../view.js";
+import { payeeLines, qrCode } from "./bank.js";
+import { change } from "./record.js";
+
+/**
+ * @typedef {import("../money.js").Money} Money
+ * @typedef {import("./record.js").Ride} Ride
+ * @typedef {import("./record.js").Payment} Payment
+ */
+
+/**
+ * The driver's screen after a completed ride; null when there is nothing to collect, or the driver does it later.
+ * @param {Ride} ride
+ */
+export function collectScreen(ride) {
+  /** @type {Payment | null} */
+  const payment = state.payment;
+  if (ride.state !== "completed" || !payment?.due?.amount || payment.paid) return null;
+  if (remembered("collect-later") === ride.ride_id) return null;
+  const later = () => {
+    remember("collect-later", ride.ride_id);
+    show();
+  };
+  const title = heading("collect", t("Collect the fare"));
+  const addCode = () => set({ page: "payee" });
+  return {
+    page: [
+      h("div", { class: "row ends" }, title, h("button", { onclick: later }, t("Later"))),
+      collectPanel(ride, payment),
+      !payment.payee && h("button", { class: "quiet", onclick: addCode }, t("Add your bank's code for later rides")),
+    ],
+  };
+}
+
+/** @type {(ride: Ride, payment: Payment) => unknown} */
+export function collectPanel(ride, { total, tip, due, cash, payee, paid }) {
+  if (paid || !total || !due?.amount) return null;
+  const inCash = cash?.amount ? cash : due;
+  /**
+   * The amount is the one on the screen: a tip may arrive while the driver taps.
+   * @type {(method: string, sum: Money, text: string) => unknown}
+   */
+  const received = (method, { amount }, text) => {
+    const onclick = () => act(() => change(ride, "paid", { method, amount }));
+    return h("button", { class: "main", disabled: state.busy, onclick }, text);
+  };
+  const parts = tip?.amount && t("{fare} and a tip of {tip}", { fare: money(total), tip: money(tip) });
+  return h(
+    "div",
+    { class: "collect" },
+    h("div", { role: "status" }, parts ? h("p", { class: "confirmed" }, h("b", null, parts)) : null),
+    h(
+      "section",
+      { class: "card", "aria-label": t("In cash") },
+      h("p", { class: "row ends" }, h("b", null, t("In cash")), " ", h("span", { class: "big" }, money(inCash))),
+      inCash.amount < due.amount && h("small", null, t("Rounded down from {sum}.", { sum: money(due) })),
+      received("cash", inCash, t("Received in cash")),
+    ),
+    payee &&
+      h(
+        "section",
+        { class: "card", "aria-label": t("By transfer") },
+        h("p", { class: "row ends" }, h("b", null, t("By transfer")), " ", h("span", { class: "big" }, money(due))),
+        qrCode(payee),
+        payeeLines(payee),
+        !payee.has_amount && h("small", null, t("The rider has to type the amount.")),
+        received("transfer", due, t("Received by transfer")),
+        h("small", null, t("Look in your bank's app first: Hailmesh cannot see your account.")),
+      ),
+    h("small", null, t("Received signs your word for the rider, and cannot be taken back.")),
+  );
+}

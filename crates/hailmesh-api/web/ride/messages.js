@@ -1,0 +1,172 @@
+// The conversation of a rider and a driver.
+import { act, isDriver, set, show, state } from "../main.js";
+import { heading } from "../parts.js";
+import { fix } from "../position.js";
+import { hour, t } from "../say.js";
+import { remember, remembered } from "../settings.js";
+import { h } from "../view.js";
+import { callLink, numberPart } from "./phone.js";
+import { phrasesFor, wording } from "./phrases.js";
+import { change, leavePage, noRecord, openPage, openRecord } from "./record.js";
+
+/**
+ * @typedef {import("./record.js").Ride} Ride
+ * @typedef {import("./record.js").Message} Message
+ * @typedef {import("./record.js").Messages} Messages
+ */
+
+const TEXT_BYTES_MAX = 600;
+/** A driver who is faster than a walker gets no field to type in, m/s. */
+const WALKING = 2;
+/** From so few messages on, the user is told how many are left. */
+const FEW = 5;
+/** For so many rides the app remembers how much was read. */
+const RIDES_REMEMBERED = 100;
+
+/** What is being written. It outlasts a look at the map, and a drive between two stops. */
+const draft = { rideId: "", text: "" };
+
+/** @returns {Record<string, number | undefined>} how many of the other side's messages were read, by ride */
+const readCounts = () => remembered("messages-read") ?? {};
+
+/** @param {Messages} messages */
+const received = messages => messages.items.filter(one => !one.own).length;
+
+/** @type {(ride: Ride, messages: Messages) => number} */
+export const unread = (ride, messages) => Math.max(0, received(messages) - (readCounts()[ride.ride_id] ?? 0));
+
+/** @type {(ride: Ride, messages: Messages) => void} */
+function markRead(ride, messages) {
+  if (document.hidden || !unread(ride, messages)) return;
+  const counts = Object.entries({ ...readCounts(), [ride.ride_id]: received(messages) });
+  remember("messages-read", Object.fromEntries(counts.slice(-RIDES_REMEMBERED)));
+}
+
+/** @param {number} n */
+export const unreadMark = n =>
+  n > 0 && h("span", { class: "unread" }, t("{n, plural, one {# new} other {# new}}", { n }));
+
+/**
+ * The buttons Message and Call, and the latest message.
+ * @param {Ride} ride
+ * @param {Messages | null} [messages] those of the present ride, unless given
+ */
+export function contactRow(ride, messages = state.messages) {
+  const latest = messages?.items.at(-1);
+  const fresh = messages ? unread(ride, messages) : 0;
+  const onclick = () => openPage("messages", ride.ride_id);
+  return h(
+    "div",
+    { key: "contact", class: "contact" },
+    h("div", { class: "buttons" }, h("button", { onclick }, t("Message"), " ", unreadMark(fresh)), callLink(messages)),
+    latest &&
+      h(
+        "p",
+        { class: fresh ? "latest fresh" : "latest", role: "status" },
+        h("small", null, author(latest), latest.own && !latest.delivered && ` · ${t("Not delivered")}`),
+        " ",
+        h("span", { dir: "auto" }, wording(latest)),
+      ),
+  );
+}
+
+/** @param {Message} message */
+const author = ({ own }) => (own ? t("You") : isDriver() ? t("Rider") : t("Driver"));
+
+const isMoving = () => isDriver() && ["good", "poor"].includes(fix.quality) && (fix.speed ?? 0) > WALKING;
+
+export function messagesScreen() {
+  const record = openRecord();
+  const title = heading("messages", isDriver() ? t("Messages with the rider") : t("Messages with the driver"));
+  if (!record) return { bar: leavePage(), page: [title, noRecord()] };
+  const { ride, messages } = record;
+  if (draft.rideId !== ride.ride_id) Object.assign(draft, { rideId: ride.ride_id, text: "" });
+  markRead(ride, messages);
+  const canSend = messages.supported && messages.left > 0;
+  const mayType = !isMoving();
+  return {
+    bar: leavePage(),
+    page: [
+      title,
+      h("div", { class: "buttons" }, callLink(messages), canSend && mayType && numberPart(ride)),
+      h(
+        "div",
+        { class: "talk", role: "log", tabindex: "0", "aria-label": t("Messages") },
+        h("ul", null, messages.items.map(bubble)),
+      ),
+      h("div", { class: "compose" }, canSend ? composer(ride, messages, mayType) : whyClosed(messages)),
+    ],
+  };
+}
+
+/** @param {Message} message */
+function bubble(message) {
+  const { own, delivered, at } = message;
+  return h(
+    "li",
+    { class: own ? "own" : "other" },
+    h("span", { class: "hidden" }, author(message)),
+    h("p", { dir: "auto" }, wording(message)),
+    h(
+      "small",
+      { class: own && !delivered ? "undelivered" : null },
+      hour(Date.parse(at)),
+      own && ` · ${delivered ? t("Delivered") : t("Not delivered")}`,
+    ),
+  );
+}
+
+/** @param {Messages} messages */
+function whyClosed({ supported }) {
+  const tooOld = isDriver()
+    ? t("The rider's app is too old for messages, so the rider gets none of yours.")
+    : t("The driver's app is too old for messages, so the driver gets none of yours.");
+  const over = t("No more messages can be sent. A ride allows only so many, until 24 hours after its end.");
+  return h("p", { role: "status" }, supported ? over : tooOld);
+}
+
+/** @type {(ride: Ride, messages: Messages, mayType: boolean) => unknown} */
+function composer(ride, { left }, mayType) {
+  /** @param {string} phrase */
+  const button = phrase =>
+    h("button", { onclick: () => act(() => change(ride, "messages", { phrase })) }, wording({ phrase }));
+  const reader = isDriver() ? t("Only the rider reads this.") : t("Only the driver reads this.");
+  const few = left <= FEW && t("{n, plural, one {# message is left.} other {# messages are left.}}", { n: left });
+  return [
+    h("div", { class: "phrases", role: "group", "aria-label": t("Quick messages") }, phrasesFor(ride).map(button)),
+    h("small", null, reader, " ", few),
+    mayType ? textForm(ride) : h("p", { role: "status" }, t("You are moving. Stop to type a message.")),
+  ];
+}
+
+/** @param {Ride} ride */
+function textForm(ride) {
+  /** @param {SubmitEvent} event */
+  const send = event => {
+    event.preventDefault();
+    const typed = draft.text;
+    const text = typed.trim();
+    if (new TextEncoder().encode(text).length > TEXT_BYTES_MAX) {
+      set({ error: t("This message is too long. Send it in two parts.") });
+    } else if (text) {
+      act(async () => {
+        await change(ride, "messages", { text });
+        // What was typed meanwhile is the beginning of the next message.
+        if (draft.text.startsWith(typed)) draft.text = draft.text.slice(typed.length);
+      });
+    }
+  };
+  const field = { value: draft.text, dir: "auto", autocomplete: "off", enterkeyhint: "send", required: true };
+  const label = t("Your message");
+  /** @param {{ target: HTMLInputElement }} event */
+  const oninput = event => {
+    draft.text = event.target.value;
+    show();
+  };
+  return h(
+    "form",
+    { class: "inline", onsubmit: send },
+    h("input", { ...field, "aria-label": label, placeholder: label, oninput }),
+    h("button", { class: "strong" }, t("Send")),
+  );
+}

@@ -1,0 +1,153 @@
+// How the rider pays: cash or the driver's bank code, a tip, and the driver's word that it has come.
+import { act, set, show, state } from "../main.js";
+import { money, readMoney } from "../money.js";
+import { t } from "../say.js";
+import { h } from "../view.js";
+import { payeeLines } from "./bank.js";
+import { change } from "./record.js";
+
+/**
+ * @typedef {import("../money.js").Money} Money
+ * @typedef {import("./record.js").Ride} Ride
+ * @typedef {import("./record.js").Payee} Payee
+ * @typedef {import("./record.js").Payment} Payment
+ */
+
+/** The least tip that is offered, as a part of the fare. */
+const TIP_PART_MIN = 0.05;
+
+/** The ride whose tip is being typed, and what was copied last. */
+const panel = { typingFor: "", copied: "" };
+
+/**
+ * @param {Ride} ride
+ * @param {Payment | null} [payment] that of the present ride, unless given
+ */
+export function payPanel(ride, payment = state.payment) {
+  const content = payment && (payment.paid ? confirmation(payment.paid) : ways(ride, payment));
+  return h("div", { key: "pay", class: "pay" }, content);
+}
+
+/** @param {NonNullable<Payment["paid"]>} paid */
+function confirmation({ amount, method }) {
+  const sum = money(amount);
+  const text =
+    method === "cash"
+      ? t("The driver has confirmed {sum} in cash.", { sum })
+      : t("The driver has confirmed {sum} by transfer.", { sum });
+  const whose =
+    method === "cash" ? t("That is the driver's signed word.") : t("That is the driver's signed word, not the bank's.");
+  return h("p", { class: "confirmed", role: "status" }, h("b", null, text), " ", h("small", null, whose));
+}
+
+/** @type {(ride: Ride, payment: Payment) => unknown} */
+function ways(ride, payment) {
+  const { total, due, cash, payee, supported } = payment;
+  if (!total || !due?.amount) return null;
+  const inCash = cash?.amount ? cash : due;
+  return [
+    h("div", null, supported && ride.state === "completed" && tips(ride, total, payment.tip?.amount ?? 0)),
+    h(
+      "div",
+      { class: "way" },
+      sumLine(t("In cash"), inCash),
+      inCash.amount < due.amount && h("small", null, t("Rounded down from {sum}.", { sum: money(due) })),
+    ),
+    payee && h("div", { class: "way" }, sumLine(t("By transfer"), due), transfer(payee)),
+    h("small", null, t("You pay the driver directly. Hailmesh touches no money.")),
+  ];
+}
+
+/** @type {(name: string, sum: Money) => unknown} */
+const sumLine = (name, sum) =>
+  h("p", { class: "row ends" }, h("b", null, name), " ", h("span", { class: "price" }, money(sum)));
+
+/** @param {Payee} payee */
+function transfer(payee) {
+  const { scheme, account, code, link, has_amount: hasAmount } = payee;
+  // Banks' apps take a Pix code as text; in the other schemes people paste the account.
+  const isAccount = account && ["promptpay", "upi", "sepa"].includes(scheme);
+  const text = isAccount ? account : code;
+  const name = panel.copied === text ? t("Copied") : isAccount ? t("Copy account") : t("Copy code");
+  const how = hasAmount
+    ? t("Scan the code on the driver's phone with your bank's app.")
+    : t("Scan the code on the driver's phone with your bank's app, and type the amount.");
+  return [
+    h("div", { class: "row ends" }, payeeLines(payee), h("button", { onclick: () => copy(text) }, name)),
+    link?.startsWith("upi://pay?") && h("a", { class: "button", href: link }, t("Open my payment app")),
+    h("small", null, how),
+  ];
+}
+
+/** @param {string} text */
+async function copy(text) {
+  try {
+    await navigator.clipboard.writeText(text);
+    panel.copied = text;
+    show();
+  } catch {
+    set({ error: t("This browser does not allow copying. Scan the code on the driver's phone.") });
+  }
+}
+
+/**
+ * Three sums of the row 1, 2, 5, 10, …, in which the coins and notes of most currencies come.
+ * @param {number} fare minor units
+ * @returns {number[]} minor units
+ */
+function tipSteps(fare) {
+  const least = Math.max(1, fare * TIP_PART_MIN);
+  const power = 10 ** Math.floor(Math.log10(least));
+  return [1, 2, 5, 10, 20, 50].map(step => step * power).filter(sum => sum >= least).slice(0, 3);
+}
+
+/** @type {(ride: Ride, total: Money, tip: number) => unknown} */
+function tips(ride, { amount: fare, currency }, tip) {
+  /** @param {() => Promise<number> | number} read */
+  const give = read =>
+    act(async () => {
+      await change(ride, "tip", { amount: await read() });
+      panel.typingFor = "";
+    });
+  /** @param {number} amount */
+  const step = amount => {
+    const onclick = () => amount === tip || give(() => amount);
+    return h("button", { "aria-pressed": String(amount === tip), onclick }, money({ amount, currency }));
+  };
+  const isTyping = panel.typingFor === ride.ride_id;
+  const toggleTyping = () => {
+    panel.typingFor = isTyping ? "" : ride.ride_id;
+    show();
+  };
+  /** @param {SubmitEvent & { target: HTMLFormElement }} event */
+  const onsubmit = event => {
+    event.preventDefault();
+    const typed = String(new FormData(event.target).get("tip"));
+    give(() => readMoney(typed, currency));
+  };
+  const label = t("Tip in {currency}", { currency });
+  const field = { name: "tip", inputmode: "decimal", autocomplete: "off", required: true, focus: true };
+  return h(
+    "div",
+    { class: "tips", role: "group", "aria-label": t("Tip") },
+    h(
+      "div",
+      { class: "row ends" },
+      h("b", null, tip ? t("With your tip of {sum}", { sum: money({ amount: tip, currency }) }) : t("Add a tip?")),
+      tip > 0 && h("button", { class: "quiet", onclick: () => give(() => 0) }, t("No tip")),
+    ),
+    h(
+      "div",
+      { class: "buttons" },
+      tipSteps(fare).map(step),
+      h("button", { "aria-expanded": String(isTyping), onclick: toggleTyping }, t("Other")),
+    ),
+    isTyping &&
+      h(
+        "form",
+        { class: "inline", onsubmit },
+        h("input", { ...field, "aria-label": label, placeholder: label }),
+        h("button", null, t("Add tip")),
+      ),
+  );
+}

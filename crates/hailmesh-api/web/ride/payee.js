@@ -1,0 +1,127 @@
+// Where the driver enters their bank's code and a phone number, which each rider gets.
+import { call } from "../api.js";
+import { act, show, state, toStart } from "../main.js";
+import { heading } from "../parts.js";
+import { t } from "../say.js";
+import { h } from "../view.js";
+import { payeeLines, qrCode } from "./bank.js";
+import { problemOf } from "./record.js";
+
+/** @typedef {{ code: string | null, phone: string | null, payee: import("./record.js").Payee | null }} Kept */
+
+/** How often the page reads again while it is open, ms. */
+const AGAIN = 10_000;
+const seen = { at: -Infinity, kept: /** @type {Kept | null} */ (null), problem: "", isPhoneSaved: false };
+
+async function read() {
+  const at = (seen.at = performance.now());
+  try {
+    const kept = await call("GET", "/v1/payee");
+    if (at === seen.at) seen.kept = kept;
+  } catch (error) {
+    seen.problem = problemOf(/** @type {Error} */ (error));
+  }
+  show();
+}
+
+/** @param {{ code?: string, phone?: string }} change */
+async function save(change) {
+  seen.isPhoneSaved = false;
+  seen.kept = await call("PUT", "/v1/payee", change);
+  Object.assign(seen, { at: performance.now(), isPhoneSaved: "phone" in change });
+}
+
+/** @type {(name: "code" | "phone") => (event: SubmitEvent & { target: HTMLFormElement }) => void} */
+const submit = name => event => {
+  event.preventDefault();
+  const typed = String(new FormData(event.target).get(name)).trim();
+  act(() => save({ [name]: typed }));
+};
+
+export function payeeScreen() {
+  if (performance.now() - seen.at > AGAIN) read();
+  const { kept } = seen;
+  return {
+    bar: toStart(),
+    page: [
+      heading("payee", t("Getting paid")),
+      h("p", { class: "soft" }, t("Riders pay you directly, in cash or to your bank. Hailmesh touches no money.")),
+      kept ? [codeCard(kept), phoneCard(kept)] : h("p", { role: "status" }, seen.problem || t("Loading…")),
+    ],
+  };
+}
+
+/** @param {Kept} kept */
+function codeCard({ payee }) {
+  const remove = () => act(() => save({ code: "" }));
+  const known = payee && [
+    h("div", { role: "status" }, h("small", null, t("Riders pay to")), payeeLines(payee)),
+    qrCode(payee),
+    h("small", null, t("Scan it once with a bank's app, and check that it names you.")),
+    h("button", { class: "stop", disabled: state.busy, onclick: remove }, t("Remove this code")),
+  ];
+  return h("section", { class: "card" }, h("h2", null, t("Your bank's code")), known ?? codeForm());
+}
+
+function codeForm() {
+  /** @type {Detector | undefined} */
+  const detector = Reflect.get(globalThis, "BarcodeDetector");
+  const field = { name: "code", dir: "ltr", required: true, spellcheck: "false", autocapitalize: "off" };
+  return [
+    h("p", null, t("The QR code with which people pay you: QRIS, Pix, PromptPay, UPI, SEPA or another one.")),
+    detector
+      ? h(
+          "label",
+          { class: "button" },
+          t("Scan a photo of the code"),
+          h("input", { class: "hidden", type: "file", accept: "image/*", onchange: scanWith(detector) }),
+        )
+      : h("small", null, t("Copy its text from your bank's app, or from an app that scans QR codes.")),
+    h(
+      "form",
+      { class: "stack", onsubmit: submit("code") },
+      h("label", null, t("Text of the code"), h("textarea", field)),
+      h("small", null, t("The rider of each ride sees the name and the account in it.")),
+      h("button", { class: "main", disabled: state.busy }, t("Save code")),
+    ),
+  ];
+}
+
+/**
+ * @typedef {{ detect(image: ImageBitmap): Promise<{ rawValue: string }[]> }} Scanner
+ * @typedef {new (wish: { formats: string[] }) => Scanner} Detector
+ */
+
+/** @type {(Detector: Detector) => (event: { target: HTMLInputElement }) => void} */
+const scanWith = Detector => event => {
+  const photo = event.target.files?.[0];
+  // The same photo can be chosen again.
+  event.target.value = "";
+  if (!photo) return;
+  act(async () => {
+    const codes = await createImageBitmap(photo)
+      .then(image => new Detector({ formats: ["qr_code"] }).detect(image))
+      .catch(() => []);
+    if (codes.length === 1) await save({ code: codes[0].rawValue });
+    else if (codes.length) state.error = t("This photo shows several codes. Take one of yours alone.");
+    else state.error = t("No QR code was found in this photo. Take a sharper one, or paste the text of the code.");
+  });
+};
+
+/** @param {Kept} kept */
+function phoneCard({ phone }) {
+  const field = { name: "phone", type: "tel", dir: "ltr", autocomplete: "tel", value: phone ?? "" };
+  return h(
+    "section",
+    { class: "card" },
+    h("h2", null, t("Your phone number")),
+    h("small", null, t("If you give one, the rider of each ride sees it and can call you.")),
+    h(
+      "form",
+      { class: "inline", onsubmit: submit("phone") },
+      h("input", { ...field, "aria-label": t("Your phone number") }),
+      h("button", { disabled: state.busy }, t("Save number")),
+    ),
+    seen.isPhoneSaved && h("p", { role: "status" }, phone ? t("Riders can call you.") : t("Riders get no number.")),
+  );
+}

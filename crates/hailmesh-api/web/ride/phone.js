@@ -1,0 +1,62 @@
+// Calls between a rider and a driver: the other side's number, and giving one's own.
+import { call } from "../api.js";
+import { act, isDriver, show, state } from "../main.js";
+import { t } from "../say.js";
+import { h } from "../view.js";
+import { change } from "./record.js";
+
+/** The form for one's own number; `typed` is null while it is closed. */
+const own = { rideId: "", typed: /** @type {string | null} */ (null), given: "" };
+
+/**
+ * Other signs than `+` and digits would make codes that change a phone's settings.
+ * @param {import("./record.js").Messages | null} messages
+ */
+export function callLink(messages) {
+  const phone = messages?.phone ?? "";
+  if (!/^\+?\d+$/.test(phone)) return null;
+  return h("a", { class: "button", href: `tel:${phone}` }, t("Call"), " ", h("span", { dir: "ltr" }, phone));
+}
+
+/** @param {import("./record.js").Ride} ride */
+export function numberPart(ride) {
+  if (own.rideId !== ride.ride_id) Object.assign(own, { rideId: ride.ride_id, typed: null, given: "" });
+  if (own.given) {
+    return h("small", { role: "status" }, t("You gave your number {number}.", { number: `\u2066${own.given}\u2069` }));
+  }
+  if (own.typed === null) return h("button", { onclick: openForm }, t("Give my number"));
+  /** @param {SubmitEvent} event */
+  const give = event => {
+    event.preventDefault();
+    const phone = own.typed ?? "";
+    act(async () => {
+      await change(ride, "messages", { phone });
+      own.given = phone;
+    });
+  };
+  /** @param {{ target: HTMLInputElement }} event */
+  const oninput = event => (own.typed = event.target.value);
+  const field = { type: "tel", dir: "ltr", autocomplete: "tel", required: true, focus: true, value: own.typed };
+  const reader = isDriver()
+    ? t("The rider sees this number and can call you.")
+    : t("The driver sees this number and can call you.");
+  return h(
+    "form",
+    { class: "inline", onsubmit: give },
+    h("small", null, reader),
+    h("input", { ...field, "aria-label": t("Your phone number"), oninput }),
+    h("button", null, t("Give")),
+    h("button", { type: "button", class: "quiet", onclick: () => showForm(null) }, t("Cancel")),
+  );
+}
+
+async function openForm() {
+  const kept = isDriver() ? await call("GET", "/v1/payee").catch(() => null) : state.me;
+  showForm(kept?.phone ?? "");
+}
+
+/** @param {string | null} typed */
+function showForm(typed) {
+  own.typed = typed;
+  show();
+}

@@ -1,0 +1,143 @@
+// A ride's receipt for people to read and print, and the signed files that prove it.
+import { file } from "../api.js";
+import { act, isOpen, state } from "../main.js";
+import { money } from "../money.js";
+import { heading } from "../parts.js";
+import { date, hour, t } from "../say.js";
+import { h } from "../view.js";
+import { collectPanel } from "./collect.js";
+import { contactRow } from "./messages.js";
+import { payPanel } from "./pay.js";
+import { leavePage, noRecord, openPage, openRecord } from "./record.js";
+
+/**
+ * @typedef {import("./record.js").Ride} Ride
+ * @typedef {import("./record.js").Payment} Payment
+ * @typedef {import("./record.js").RideRecord} RideRecord
+ */
+
+/** A browser may read a file that it saves some time after the tap, ms. */
+const SAVING = 60_000;
+
+/** @param {string} rideId */
+export const openReceipt = rideId => openPage("receipt", rideId);
+
+/**
+ * @param {Ride} ride
+ * @returns {string} how the ride stands; empty for a completed one
+ */
+export function outcome(ride) {
+  if (ride.state === "completed") return "";
+  if (isOpen(ride)) return t("Under way");
+  if (ride.cancelled_by === "rider") return t("Cancelled by the rider");
+  if (ride.cancelled_by === "driver") return t("Cancelled by the driver");
+  return ride.state === "no_show" ? t("The rider did not come") : t("Not completed");
+}
+
+export function receiptScreen() {
+  const record = openRecord();
+  const title = heading("receipt", t("Receipt"));
+  if (!record) return { bar: leavePage(), page: [title, noRecord()] };
+  const { ride, messages, payment } = record;
+  const isUnpaid = !payment.paid && Boolean(payment.due?.amount);
+  const settle = ride.role === "driver" ? collectPanel(ride, payment) : payPanel(ride, payment);
+  const settling = ride.role === "driver" ? t("Collect the fare") : t("How to pay");
+  const mayTalk = messages.items.length > 0 || (messages.supported && messages.left > 0);
+  return {
+    bar: leavePage(),
+    page: [
+      title,
+      paper(record),
+      h(
+        "div",
+        { class: "stack unprinted" },
+        mayTalk && contactRow(ride, messages),
+        isUnpaid && h("details", { key: "settle" }, h("summary", null, settling), settle),
+        h("button", { class: "main", onclick: () => print() }, t("Print or save as PDF")),
+        h(
+          "div",
+          { class: "buttons" },
+          ride.has_receipt && saveButton(ride, "receipt", "receipt", t("Save receipt")),
+          payment.paid && saveButton(ride, "payment-proof", "payment", t("Save payment file")),
+        ),
+        h("small", null, t("The saved files hold the signatures, and are your proof. A printout is not.")),
+      ),
+    ],
+  };
+}
+
+/** @type {(ride: Ride, path: string, ending: string, text: string) => unknown} */
+function saveButton(ride, path, ending, text) {
+  const save = async () => {
+    const href = URL.createObjectURL(await file(`/v1/rides/${ride.ride_id}/${path}`));
+    Object.assign(document.createElement("a"), { href, download: `${ride.name ?? "ride"}.${ending}` }).click();
+    setTimeout(() => URL.revokeObjectURL(href), SAVING);
+  };
+  return h("button", { disabled: state.busy, onclick: () => act(save) }, text);
+}
+
+/** @type {(name: string, value: unknown, kind?: string) => unknown} */
+const line = (name, value, kind) =>
+  value ? h("div", { class: kind }, h("dt", null, name), " ", h("dd", null, h("bdi", null, value))) : null;
+
+/** @param {RideRecord} record */
+function paper({ ride, payment, from, to }) {
+  const { vehicle } = ride;
+  const objections = (ride.disputes ?? [])
+    .filter(one => one.text)
+    .map(one => line(one.by === "rider" ? t("The rider says") : t("The driver says"), one.text));
+  return h(
+    "article",
+    { class: "card paper", "aria-label": t("Receipt") },
+    h("div", null, h("h2", null, `Hailmesh · ${ride.name ?? ""}`), h("p", null, outcome(ride))),
+    h(
+      "dl",
+      null,
+      line(t("Date"), `${date(ride.created_ms)}, ${hour(ride.created_ms)}`),
+      line(t("From"), from),
+      line(t("To"), to),
+      line(t("Vehicle"), [vehicle?.colour, vehicle?.model].filter(Boolean).join(" ")),
+      line(t("Plate"), vehicle?.plate),
+    ),
+    h("dl", null, sums(ride, payment)),
+    h("div", null, h("p", null, signers(ride)), h("p", null, howPaid(payment))),
+    objections.length > 0 && h("dl", null, objections),
+    h(
+      "dl",
+      { class: "keys" },
+      line(t("Agreement"), ride.agreement),
+      line(ride.role === "driver" ? t("The rider's key") : t("The driver's key"), ride.counterparty),
+    ),
+  );
+}
+
+/** @type {(ride: Ride, payment: Payment) => unknown} */
+function sums({ state: stage, fare, cost, claimed }, { tip, due, paid, payee }) {
+  const total = due ?? cost;
+  return [
+    line(t("Agreed price"), fare && money(fare)),
+    line(stage === "completed" ? t("Fare") : t("Fee"), cost?.amount && money(cost)),
+    line(t("Tip"), tip?.amount && money(tip)),
+    line(t("Total"), total && money(total), "total"),
+    line(t("Claimed, not signed"), claimed?.amount && money(claimed)),
+    paid && line(paid.method === "cash" ? t("Paid in cash") : t("Paid by transfer"), money(paid.amount)),
+    paid?.method === "transfer" && line(t("Payee"), [payee?.name, payee?.account].filter(Boolean).join(" · ")),
+  ];
+}
+
+/** @param {Ride} ride */
+function signers({ state: stage, cost, claimed }) {
+  if (claimed?.amount) return t("Only the driver has signed the claim. The rider has not agreed to it.");
+  if (!cost?.amount) return t("Rider and driver signed the agreed price. Nothing is due.");
+  return stage === "completed" ? t("Rider and driver have both signed the fare.") : t("The rider has signed the fee.");
+}
+
+/** @param {Payment} payment */
+function howPaid({ paid, due }) {
+  if (!paid) return due?.amount ? t("The driver has not confirmed a payment.") : "";
+  const at = Date.parse(paid.at);
+  const when = { date: date(at), time: hour(at) };
+  return paid.method === "cash"
+    ? t("The driver confirmed the payment on {date} at {time}.", when)
+    : t("The driver confirmed the payment on {date} at {time}. That is the driver's word, not the bank's.", when);
+}

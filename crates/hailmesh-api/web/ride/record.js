@@ -15,8 +15,8 @@ import { h } from "../view.js";
  * @property {string} role
  * @property {string} state
  * @property {number} created_ms
- * @property {string | null} agreement
- * @property {string | null} counterparty
+ * @property {string | null} [agreement]
+ * @property {string | null} [counterparty]
  * @property {string | null} cancelled_by
  * @property {Money | null} fare
  * @property {Money | null} cost what the rider has signed

@@ -148,9 +148,9 @@ class Phone:
 
     def locate(self):
         """A rider lets the app find the pickup, unless it has."""
-        expect(self.find("button", "^From (Birch|Fourth)|^Use my position")).to_be_visible()
+        expect(self.find("button", "^From (Birch|Fourth)|^Use where I am")).to_be_visible()
         if not self.noticed("asked") and self.page.evaluate(PERMISSION) != "granted":
-            self.press("^Use my position")
+            self.press("^Use where I am")
         self.sees("button", "^From (Birch|Fourth)")
 
     def choose(self, street="Elm Street"):

@@ -72,7 +72,8 @@ export function followPosition() {
       if (judge(coords)) {
         newest = pointOf(coords);
         Object.assign(state, { from: newest });
-        repeatPosition();
+        isUnsent = true;
+        send();
       }
       show();
     },
@@ -87,17 +88,11 @@ export function followPosition() {
 
 export function stopFollowing() {
   if (watch !== null) navigator.geolocation.clearWatch(watch);
-  watch = null;
+  [watch, isUnsent] = [null, false];
   fix.quality = "unasked";
 }
 
-/** Tells the node the newest fix, if it still holds: a phone that stands still may report no further one. */
-export function repeatPosition() {
-  if (fix.quality !== "good") return;
-  isUnsent = true;
-  send();
-}
-
+/** A fix that comes too soon after the last one waits for its turn. */
 async function send() {
   if (isResting || !isUnsent || !newest) return;
   [isResting, isUnsent] = [true, false];

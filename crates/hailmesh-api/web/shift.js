@@ -1,62 +1,167 @@
-// What a driver's page does while it is in front: it tells the position and keeps the screen on.
+// A driver's shift. While it lasts the page tells the position, keeps the screen on, and reports to the node, which
+// goes offline when the reports end.
+import { prepareAlerts } from "./alerts.js";
 import { call } from "./api.js";
 import { backend } from "./backend.js";
-import { set, state } from "./main.js";
+import { known } from "./driver/known.js";
+import { isOpen, set, show } from "./main.js";
+import { fix, followPosition, stopFollowing } from "./position.js";
+import { remember, remembered } from "./settings.js";
 
-/** Least time between two positions, ms. */
-const MOVE = 5_000;
-let isFollowing = false;
+/** Time between two reports, ms. */
+const REPORT = 10_000;
+/** After so long without a report the node may have gone offline, ms. */
+const LAPSE = 60_000;
+/** A page that was away for longer, and has no ride, does not put its driver online unasked, ms. */
+const BREAK = 1_800_000;
 
-/** The browser asks its user the first time. */
-export function followPosition() {
-  if (isFollowing) return;
-  isFollowing = true;
-  let told = 0;
-  navigator.geolocation.watchPosition(({ coords }) => {
-    if (Date.now() - told < MOVE) return;
-    told = Date.now();
-    const from = { lat: coords.latitude, lon: coords.longitude };
-    Object.assign(state, { from });
-    call("PUT", "/v1/position", { ...from, sure: true }).catch(() => {});
+let isOnDuty = false;
+/** Whether the node has to be told again that its driver is online. */
+let isInterrupted = false;
+/** When the node last had a report. */
+let reported = 0;
+/** The node's time since its start, as last seen, ms. */
+let uptime = 0;
+/** The last change of the offer; they must reach the node in order. */
+let turn = Promise.resolve();
+let turns = 0;
+/** @type {WakeLockSentinel | null} */
+let lock = null;
+let isLockDenied = false;
+
+/** Call it in a tap: only then do browsers ask their user, keep the screen on and allow sound. */
+export async function goOnline() {
+  prepare();
+  await inTurn(async () => {
+    await offer(true);
+    [isOnDuty, isInterrupted] = [true, false];
+    await report();
   });
+}
+
+export const goOffline = () =>
+  inTurn(async () => {
+    await offer(false);
+    endDuty();
+  });
+
+/** Asks for all that a shift needs. Call it in a tap. */
+export function prepare() {
+  stayAwake();
+  if (fix.quality === "lost") stopFollowing();
+  followPosition();
+  prepareAlerts();
+  show();
+}
+
+/** Whether the screen may lock during the shift, which a tap would prevent. */
+export const needsTap = () => isOnDuty && isLockDenied;
+
+/** Takes up the shift of the page before this one, and keeps it going. */
+export function beginShift() {
+  reported = remembered("shift") ?? 0;
+  isOnDuty = isInterrupted = reported > 0;
+  addEventListener("click", () => isOnDuty && stayAwake());
+  addEventListener("visibilitychange", () => {
+    if (!isOnDuty) return;
+    // A hidden page soon sleeps, and its node with it: riders must not ask a car that cannot answer.
+    if (backend.isInBrowser && document.hidden) {
+      inTurn(async () => {
+        isInterrupted = true;
+        await offer(false);
+      }).catch(() => {});
+    }
+    if (!document.hidden) stayAwake();
+    attend();
+  });
+  setInterval(attend, 1_000);
+  attend();
+}
+
+function attend() {
+  const { gone, node, market, ride } = known();
+  if (gone || node.uptime_ms < uptime) isInterrupted = isOnDuty;
+  uptime = node.uptime_ms;
+  if (gone || !market || turns > 0 || backend.trouble || (backend.isInBrowser && document.hidden)) return;
+  const away = Date.now() - reported;
+  if (!isOnDuty) {
+    // It was started online, or put online elsewhere.
+    if (market.state === "free") inTurn(adopt).catch(() => {});
+  } else if (away > BREAK && !isOpen(ride)) {
+    endDuty();
+  } else if (isInterrupted || away > LAPSE) {
+    inTurn(resume).catch(() => {});
+  } else if (away >= REPORT || away < 0 || market.state === "offline") {
+    inTurn(carryOn).catch(() => {});
+  }
+}
+
+/** What the page knows may be older than the last change of the offer. */
+async function isOffline() {
+  set({ market: await call("GET", "/v1/state") });
+  return known().market.state === "offline";
+}
+
+async function adopt() {
+  if (await isOffline()) return;
+  isOnDuty = true;
+  stayAwake();
+  await report();
+}
+
+async function carryOn() {
+  if (!(await isOffline())) return report();
+  // Unless the node has just started again, it was told to go offline, and that holds.
+  const { uptime_ms: since } = await call("GET", "/v1/node");
+  return since < Date.now() - reported ? resume() : endDuty();
+}
+
+async function resume() {
+  // A new node knows no position, and a phone that stands still reports none to an old watch.
+  if (fix.quality !== "unasked" || !known().market.cell) {
+    stopFollowing();
+    followPosition();
+  }
+  stayAwake();
+  await offer(true);
+  isInterrupted = false;
+  await report();
+}
+
+async function report() {
+  await call("POST", "/v1/offer/attended");
+  reported = Date.now();
+  remember("shift", reported);
+}
+
+function endDuty() {
+  isOnDuty = isInterrupted = false;
+  remember("shift", null);
+  lock?.release().catch(() => {});
+  if (!isOpen(known().ride)) stopFollowing();
+  show();
+}
+
+/** @param {boolean} isOnline */
+async function offer(isOnline) {
+  await (isOnline ? call("PUT", "/v1/offer?online=true", {}) : call("DELETE", "/v1/offer"));
+  set({ market: await call("GET", "/v1/state") });
+}
+
+/** @param {() => Promise<void>} work */
+function inTurn(work) {
+  turns += 1;
+  turn = turn.then(work, work).finally(() => (turns -= 1));
+  return turn;
 }
 
 /** The screen stays on, so that a request is seen. Browsers end this whenever the page is hidden. */
 async function stayAwake() {
-  if (!document.hidden) await navigator.wakeLock?.request("screen").catch(() => {});
-}
-
-/** Whether the driver has gone online in this page. */
-let isOnDuty = false;
-/** The last change of the offer; they must reach the node in order. */
-let turn = Promise.resolve();
-
-/** @param {boolean} isOnline */
-function offer(isOnline) {
-  turn = turn.catch(() => {}).then(async () => {
-    await (isOnline ? call("PUT", "/v1/offer?online=true", {}) : call("DELETE", "/v1/offer"));
-    set({ market: await call("GET", "/v1/state") });
-  });
-  return turn;
-}
-
-export async function goOnline() {
-  followPosition();
-  stayAwake();
-  await offer(true);
-  isOnDuty = true;
-}
-
-export async function goOffline() {
-  isOnDuty = false;
-  await offer(false);
-}
-
-export function beginShift() {
-  stayAwake();
-  addEventListener("visibilitychange", () => {
-    stayAwake();
-    // A hidden page soon sleeps, and its node with it: riders must not ask a car that cannot answer.
-    if (backend.isInBrowser && isOnDuty) offer(!document.hidden).catch(() => {});
-  });
+  if (document.hidden || !navigator.wakeLock || lock?.released === false) return;
+  const granted = await navigator.wakeLock.request("screen").catch(() => null);
+  // Two requests may have been under way.
+  if (granted) lock?.release().catch(() => {});
+  lock = granted ?? lock;
+  isLockDenied = lock?.released !== false;
+  show();
 }

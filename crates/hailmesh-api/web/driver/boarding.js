@@ -1,0 +1,96 @@
+// At the pickup: waiting, and the rider's code.
+import { show, step } from "../main.js";
+import { money } from "../money.js";
+import { countdown, t } from "../say.js";
+import { h } from "../view.js";
+import { known } from "./known.js";
+import { onTheWay } from "./on-map.js";
+import { passenger } from "./pieces.js";
+import { askFirst } from "./question.js";
+
+/** @typedef {import("./known.js").Ride} Ride */
+
+/** The ride whose rider gives the long code, which has letters. */
+let longFor = "";
+
+/**
+ * @param {Ride} ride
+ * @returns {import("../screen.js").Screen}
+ */
+export const boardingScreen = ride => ({ ...onTheWay(ride), sheet: [passenger(ride), waiting(ride), codeForm(ride)] });
+
+/** @param {Ride} ride */
+function waiting(ride) {
+  const { waiting_since: since, no_show_at: claimAt } = known().messages ?? {};
+  const left = claimAt ? Date.parse(claimAt) - Date.now() : 0;
+  return h(
+    "div",
+    { class: "row ends drive-wait" },
+    h("div", { class: "wide", role: "timer" }, since && clock(ride, Date.now() - Date.parse(since))),
+    h(
+      "button",
+      { disabled: left > 0, onclick: () => askFirst(ride, "no-show") },
+      t("Rider did not come"),
+      left > 0 && h("small", null, t("Possible in {time}", { time: countdown(left) })),
+    ),
+  );
+}
+
+/**
+ * Waiting counts from the time that the rider was promised (P9.3).
+ * @param {Ride} ride
+ * @param {number} waited ms; below zero for a car that is early
+ */
+function clock({ tariff, fare }, waited) {
+  if (waited < 0) {
+    const counts = t("Waiting counts in {time}", { time: countdown(-waited) });
+    return [h("b", null, t("You are early")), h("small", null, counts)];
+  }
+  const free = (tariff?.wait_free_ms ?? 0) - waited;
+  const rate = tariff?.wait_per_min && money({ ...fare, amount: tariff.wait_per_min });
+  const terms = rate
+    ? free > 0
+      ? t("Paid in {time}", { time: countdown(free) })
+      : t("You earn {price} a minute", { price: rate })
+    : "";
+  return [h("b", null, t("Waiting {time}", { time: countdown(waited - 999) })), h("small", null, terms)];
+}
+
+/** @param {Ride} ride */
+function codeForm(ride) {
+  const isLong = longFor === ride.ride_id;
+  /** @param {SubmitEvent & { target: HTMLFormElement }} event */
+  const start = event => {
+    event.preventDefault();
+    step("board", { code: String(new FormData(event.target).get("code")).replaceAll(" ", "") });
+  };
+  const change = () => {
+    longFor = isLong ? "" : ride.ride_id;
+    show();
+  };
+  const input = h("input", {
+    name: "code",
+    dir: "ltr",
+    inputmode: isLong ? "text" : "numeric",
+    autocapitalize: "characters",
+    autocomplete: "off",
+    maxlength: "40",
+    required: true,
+    "aria-label": t("Boarding code"),
+    placeholder: isLong ? "" : "000 000",
+  });
+  const how = isLong ? t("The long code works without a connection.") : t("Ask the rider for the six digits.");
+  const other = isLong ? t("Use the six digits") : t("Use the long code");
+  return h(
+    "form",
+    { key: ride.ride_id, class: "drive-foot", onsubmit: start },
+    h(
+      "div",
+      { class: "row ends" },
+      h("small", null, how),
+      h("button", { type: "button", class: "quiet", onclick: change }, other),
+    ),
+    h("label", { class: isLong ? "field" : "field code-field" }, input),
+    h("button", { class: "main", disabled: known().busy }, t("Start the ride")),
+  );
+}

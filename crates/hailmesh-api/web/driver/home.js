@@ -1,0 +1,126 @@
+// Between rides: the day so far, and going online and offline.
+import { backend } from "../backend.js";
+import { act, set, streetAt } from "../main.js";
+import { money } from "../money.js";
+import { navigate } from "../navigate.js";
+import { heading, item, toggle } from "../parts.js";
+import { span, t } from "../say.js";
+import { goOffline, goOnline } from "../shift.js";
+import { h } from "../view.js";
+import { known } from "./known.js";
+import { changeOffer } from "./offer.js";
+import { around } from "./on-map.js";
+import { complaints, fact } from "./pieces.js";
+import { earned, midnight, unsigned } from "./sums.js";
+import { warnings } from "./warnings.js";
+
+/** @returns {import("../screen.js").Screen} */
+export function homeScreen() {
+  const { market, from, profile, ride, busy } = known();
+  const isOn = market.state !== "offline";
+  const ask = (/** @type {boolean} */ isAsked) => act(() => changeOffer({ accept: isAsked ? "ask" : "auto" }));
+  return {
+    chip: !isOn ? t("You are offline") : market.cell ? t("You are online") : t("Riders do not see you"),
+    things: around(),
+    scene: `online ${Boolean(from)}`,
+    points: from ? [-0.005, 0.005].map(away => ({ lat: from.lat + away, lon: from.lon })) : [],
+    sheet: [
+      h(
+        "div",
+        { key: "home", class: "stack" },
+        today(),
+        isOn && warnings(),
+        ride && lastRide(ride),
+        market.advice && advice(market.advice),
+        isOn && backend.isInBrowser &&
+          h("p", { class: "soft" }, t("Keep this page in front. Riders do not see you while it is hidden.")),
+      ),
+      h("div", null, prices(), toggle(t("Ask me before each ride"), profile?.accept === "ask", ask)),
+      h(
+        "div",
+        { class: "drive-foot" },
+        isOn
+          ? h("button", { disabled: busy, onclick: () => act(goOffline) }, t("Go offline"))
+          : h("button", { class: "main", disabled: busy, onclick: () => act(goOnline) }, t("Go online")),
+      ),
+    ],
+  };
+}
+
+function today() {
+  const { signed, claimed, completed } = earned(midnight());
+  const { riders, drivers } = known().market;
+  return [
+    h(
+      "div",
+      { class: "row ends" },
+      heading("online", h("span", { class: "lead" }, t("Today"), " "), h("span", { class: "big" }, money(signed))),
+      h("button", { class: "quiet", onclick: () => set({ page: "money" }) }, t("Earnings")),
+    ),
+    claimed.amount > 0 &&
+      h("p", { class: "soft" }, t("Not counted: {price} that riders have not signed.", { price: money(claimed) })),
+    h(
+      "div",
+      { class: "facts" },
+      fact(completed, t("{n, plural, one {ride} other {rides}}", { n: completed })),
+      fact(riders, t("{n, plural, one {person waits} other {people wait}}", { n: riders })),
+      fact(drivers, t("{n, plural, one {car nearby} other {cars nearby}}", { n: drivers })),
+    ),
+  ];
+}
+
+function prices() {
+  const { tariff, vehicle } = known().profile ?? {};
+  const price = (/** @type {import("./known.js").Price} */ name) =>
+    tariff ? money({ amount: tariff[name], currency: tariff.currency }) : "–";
+  const rates = t("{base} + {km}/km + {min}/min", { base: price("base"), km: price("per_km"), min: price("per_min") });
+  const change = h("span", { class: "soft" }, t("Change"));
+  return [
+    !vehicle?.plate &&
+      h("p", null, t("Riders cannot tell which car is yours: say which one you drive, and what a ride costs.")),
+    h("ul", { class: "list" }, item("car", rates, t("You charge"), () => set({ page: "car" }), change)),
+  ];
+}
+
+/**
+ * Where riders wait for whom this car is too far away, or the way back from riders who did not take it.
+ * @param {import("./known.js").Advice} place
+ */
+function advice(place) {
+  const [n, time, street] = [place.riders, span(place.drive_ms), streetAt(place)];
+  const sentences = n
+    ? [
+        t("{n, plural, one {A rider waits} other {# riders wait}} {time} away.", { n, time }),
+        t("Your node knows of no nearer free car."),
+      ]
+    : [t("The riders who seemed to wait here may not exist. Drive back: {time}.", { time })];
+  return h(
+    "div",
+    { class: "row ends", role: "status" },
+    h("p", null, sentences.join(" "), street && h("b", { class: "drive-line", dir: "auto" }, street)),
+    navigate(place),
+  );
+}
+
+/**
+ * How the ride that has just ended went.
+ * @param {import("./known.js").Ride} ride
+ */
+function lastRide(ride) {
+  const { cost, claimed } = ride;
+  const open = claimed && { ...claimed, amount: unsigned(ride) };
+  const sentences = [
+    ending(ride),
+    cost?.amount && t("You earned {price}.", { price: money(cost) }),
+    open?.amount && t("You claim {price}, not signed by the rider.", { price: money(open) }),
+  ].filter(Boolean);
+  return [sentences.length > 0 && h("p", { role: "status" }, sentences.join(" ")), complaints(ride)];
+}
+
+/** @param {import("./known.js").Ride} ride */
+function ending({ state, cancelled_by: by }) {
+  if (state === "completed" || state === "declined") return "";
+  if (by) return by === "rider" ? t("The rider has cancelled.") : t("You have cancelled.");
+  if (state === "no_show") return t("You and the rider did not meet.");
+  return state === "expired" ? t("The request has run out.") : t("The ride has ended.");
+}

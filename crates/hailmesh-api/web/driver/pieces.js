@@ -1,0 +1,95 @@
+// Pieces that several of a driver's screens share.
+import { streetAt } from "../main.js";
+import { money } from "../money.js";
+import { navigate } from "../navigate.js";
+import { heading } from "../parts.js";
+import { contactRow } from "../ride/messages.js";
+import { t } from "../say.js";
+import { h } from "../view.js";
+import { known } from "./known.js";
+import { askFirst } from "./question.js";
+import { warnings } from "./warnings.js";
+
+/** @typedef {import("./known.js").Ride} Ride */
+
+/**
+ * @param {string | number} figure
+ * @param {string} meaning
+ */
+export const fact = (figure, meaning) => h("div", null, h("b", null, figure), h("small", null, meaning));
+
+/**
+ * What the rider says against the ride.
+ * @param {Ride} ride
+ */
+export const complaints = ride =>
+  (ride.disputes ?? [])
+    .filter(one => one.by === "rider" && one.text)
+    .map(one => h("p", { class: "alert", role: "status" }, t("The rider says: {text}", { text: one.text })));
+
+/**
+ * The first line of a ride's sheet. What ends the ride is here, far from the main button.
+ * @param {Ride} ride
+ * @param {unknown} [end]
+ */
+export const topLine = (ride, end) =>
+  h(
+    "div",
+    { class: "row ends drive-top" },
+    h("small", null, t("{price}, agreed and signed", { price: money(ride.fare) })),
+    end,
+  );
+
+/** @param {Ride} ride */
+export const endAlone = ride =>
+  h("button", { class: "stop", onclick: () => askFirst(ride, "end") }, t("End without the other side"));
+
+/**
+ * A place in the rider's own words, with the street of the map if they leave it out.
+ * @param {Ride} ride
+ * @param {"pickup" | "drop"} which
+ * @param {string} [when] the time to it
+ */
+export function place(ride, which, when) {
+  const [label, street] = [known().messages?.[which], streetAt(ride[which])];
+  return h(
+    "div",
+    { class: "row ends" },
+    h(
+      "div",
+      { class: "wide drive-place" },
+      h("b", { dir: "auto" }, label || street),
+      label && !label.includes(street) && h("small", { dir: "auto" }, street),
+      when && h("small", null, when),
+    ),
+    navigate(ride[which]),
+  );
+}
+
+/**
+ * The rider, as far as the driver may know. It is one element, so that a form below it keeps what was typed.
+ * @param {Ride} ride
+ * @param {string} [when] the time to the pickup
+ */
+export function passenger(ride, when) {
+  const { name, note } = ride.contact ?? {};
+  const cancel = h("button", { class: "stop", onclick: () => askFirst(ride, "cancel") }, t("Cancel ride"));
+  const key = ride.state === "arrived" ? "board" : "pickup";
+  return h(
+    "div",
+    { key, class: "stack drive-ride" },
+    topLine(ride, cancel),
+    heading(key, name ? t("Pick up {name}", { name }) : t("Pick up your rider")),
+    place(ride, "pickup", when),
+    note && h("p", { class: "drive-note", dir: "auto" }, note),
+    contactRow(ride),
+    troubles(ride),
+  );
+}
+
+/** @param {Ride} ride */
+export const troubles = ride => [
+  complaints(ride),
+  ride.silent && h("p", { role: "status" }, t("The other side does not answer now. It may be in a tunnel.")),
+  warnings(),
+];

@@ -1,0 +1,76 @@
+// Asks before a step that ends a ride and cannot be taken back.
+import { show, step } from "../main.js";
+import { money } from "../money.js";
+import { heading } from "../parts.js";
+import { t } from "../say.js";
+import { h } from "../view.js";
+import { known } from "./known.js";
+import { onTheWay } from "./on-map.js";
+
+/**
+ * @typedef {import("./known.js").Ride} Ride
+ * @typedef {"cancel" | "no-show" | "end"} Ending
+ */
+
+/** @type {{ moment: string, ending: Ending } | null} */
+let open = null;
+
+/**
+ * A question lapses when the ride moves on.
+ * @param {Ride} ride
+ */
+const momentOf = ride => `${ride.ride_id} ${ride.next?.action}`;
+
+/**
+ * @param {Ride} ride
+ * @param {Ending} ending
+ */
+export function askFirst(ride, ending) {
+  open = { moment: momentOf(ride), ending };
+  show();
+}
+
+/**
+ * @param {Ride} ride
+ * @returns {import("../screen.js").Screen | null} null if nothing is asked
+ */
+export function questionScreen(ride) {
+  if (open?.moment !== momentOf(ride)) return (open = null);
+  const { ending } = open;
+  const [title, outcome, yes, no] = wordsOf(ride, ending);
+  const close = () => {
+    open = null;
+    show();
+  };
+  return {
+    ...onTheWay(ride),
+    role: { role: "alertdialog", "aria-label": title },
+    sheet: [
+      heading(`ask ${ending}`, title),
+      h("p", null, outcome),
+      h("button", { class: "drive-end", disabled: known().busy, onclick: () => step(ending).then(close) }, yes),
+      h("button", { class: "main", onclick: close }, no),
+    ],
+  };
+}
+
+/**
+ * @param {Ride} ride
+ * @param {Ending} ending
+ * @returns {string[]} the question, what follows from a yes, and the two answers
+ */
+function wordsOf({ fare, tariff }, ending) {
+  if (ending === "cancel") {
+    const outcome = t("The rider has to find another car, and you earn nothing.");
+    return [t("Cancel this ride?"), outcome, t("Yes, cancel"), t("Keep the ride")];
+  }
+  if (ending === "end") {
+    const outcome = t("You claim the agreed fare and the waiting, without tolls. The rider has not signed that.");
+    return [t("End without the rider’s signature?"), outcome, t("Yes, end the ride"), t("Keep the ride")];
+  }
+  const fee = { ...fare, amount: Math.min(fare.amount, tariff?.no_show_fee ?? 0) };
+  const outcome = fee.amount
+    ? t("The ride ends, and you claim {price}. It counts only if the rider signs it.", { price: money(fee) })
+    : t("The ride ends, and you earn nothing.");
+  return [t("Leave without the rider?"), outcome, t("Yes, leave"), t("Keep waiting")];
+}

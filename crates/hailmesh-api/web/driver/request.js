@@ -1,0 +1,72 @@
+// All that a request brings, before the driver says yes.
+import { step } from "../main.js";
+import { money } from "../money.js";
+import { heading } from "../parts.js";
+import { span, t, way } from "../say.js";
+import { h } from "../view.js";
+import { known } from "./known.js";
+import { around } from "./on-map.js";
+import { fact } from "./pieces.js";
+
+/**
+ * @param {import("./known.js").Ride} ride
+ * @param {import("./known.js").Wanted} wanted
+ * @returns {import("../screen.js").Screen}
+ */
+export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride_time_ms: time, ...wanted }) {
+  const until = Date.parse(wanted.until);
+  const left = Math.max(0, until - Date.now());
+  const part = Math.min(1, left / (until - Date.parse(ride.created)));
+  const metres = dist && time ? (dist * (time + there)) / time : null;
+  const perKm = metres ? money({ ...fare, amount: Math.round((fare.amount * 1000) / metres) }) : null;
+  const [disabled, n] = [known().busy, Math.ceil(left / 1000)];
+  const hurry = t("{n, plural, one {# second} other {# seconds}} left. Not answering costs you nothing.", { n });
+  return {
+    chip: t("Someone wants a ride"),
+    things: around(),
+    role: { role: "alertdialog", "aria-label": t("Ride request") },
+    sheet: [
+      h("div", { class: "left" }, h("i", { style: { "--part": `${part * 100}%` } })),
+      h(
+        "div",
+        { class: "row ends" },
+        heading(`asked ${ride.ride_id}`, h("span", { class: "big" }, money(fare))),
+        perKm &&
+          h(
+            "span",
+            null,
+            h("b", null, t("{price} a km", { price: perKm })),
+            h("small", { class: "drive-line" }, t("with the way there")),
+          ),
+      ),
+      h(
+        "div",
+        { class: "facts" },
+        fact(span(there), t("to the pickup")),
+        fact(dist ? way(dist) : "–", time ? t("{time} with the rider", { time: span(time) }) : t("no destination yet")),
+        fact(dist ? direction(wanted.towards) : "–", t("direction")),
+      ),
+      wanted.seats > 1 && h("b", null, t("{n, plural, one {# person} other {# people}}", { n: wanted.seats })),
+      h("small", null, hurry),
+      h(
+        "div",
+        { class: "pair second" },
+        h("button", { disabled, onclick: () => step("decline") }, t("Decline")),
+        h("button", { class: "main", disabled, onclick: () => step("accept") }, t("Take this ride")),
+      ),
+    ],
+  };
+}
+
+/** @param {string | null} towards */
+const direction = towards =>
+  ({
+    north: t("north"),
+    "north-east": t("north-east"),
+    east: t("east"),
+    "south-east": t("south-east"),
+    south: t("south"),
+    "south-west": t("south-west"),
+    west: t("west"),
+    "north-west": t("north-west"),
+  })[towards ?? ""] ?? t("Stays near by");

@@ -1,0 +1,55 @@
+// With the rider on board, and again after a bill that the rider has declined.
+import { act } from "../main.js";
+import { readMoney } from "../money.js";
+import { heading } from "../parts.js";
+import { contactRow } from "../ride/messages.js";
+import { t } from "../say.js";
+import { h } from "../view.js";
+import { arrival } from "./arrival.js";
+import { sendBill } from "./bill.js";
+import { known } from "./known.js";
+import { onTheWay } from "./on-map.js";
+import { endAlone, place, topLine, troubles } from "./pieces.js";
+
+/**
+ * @param {import("./known.js").Ride} ride
+ * @returns {import("../screen.js").Screen}
+ */
+export function tripScreen(ride) {
+  const isDeclined = Boolean(ride.total);
+  /** @param {SubmitEvent & { target: HTMLFormElement }} event */
+  const finish = event => {
+    event.preventDefault();
+    const typed = String(new FormData(event.target).get("extra")).trim();
+    act(async () => sendBill(ride, typed ? await readMoney(typed, ride.fare.currency) : 0));
+  };
+  return {
+    ...onTheWay(ride),
+    sheet: [
+      h(
+        "div",
+        { key: "trip", class: "stack drive-ride" },
+        topLine(ride, isDeclined && endAlone(ride)),
+        heading("driving", isDeclined ? t("The rider did not agree to your bill") : t("Drive to the destination")),
+        isDeclined ? h("p", null, t("Talk it over, and send another one.")) : destination(ride),
+        contactRow(ride),
+        troubles(ride),
+      ),
+      h(
+        "form",
+        { key: ride.ride_id, class: "drive-foot", onsubmit: finish },
+        h(
+          "label",
+          { class: "drive-toll" },
+          t("Toll or extra"),
+          h("input", { name: "extra", inputmode: "decimal", autocomplete: "off", placeholder: ride.fare.currency }),
+        ),
+        h("button", { class: "main", disabled: known().busy }, t("Finish the ride")),
+      ),
+    ],
+  };
+}
+
+/** @param {import("./known.js").Ride} ride */
+const destination = ride =>
+  ride.drop ? place(ride, "drop", arrival(ride.drop)) : h("p", null, t("Ask the rider where to."));

@@ -1,0 +1,117 @@
+// The vehicle and its prices. Prices are typed in whole units of the currency.
+import { act, set, toStart } from "../main.js";
+import { editable, readMoney } from "../money.js";
+import { heading, item } from "../parts.js";
+import { t } from "../say.js";
+import { h } from "../view.js";
+import { known } from "./known.js";
+import { changeOffer } from "./offer.js";
+
+const MOTORBIKE = "two-wheeler";
+/** The seats of a usual car. */
+const SEATS = 4;
+
+/** @type {string | null} the class that is ticked and not saved yet */
+let ticked = null;
+
+/** @returns {import("../screen.js").Screen} */
+export function vehicleScreen() {
+  if (!document.getElementById("vehicle")) ticked = null;
+  const { profile, busy } = known();
+  const payee = item("wallet", t("How riders pay you"), t("Your bank’s code and your phone number"), toPayee, null);
+  return {
+    bar: toStart(),
+    page: [
+      heading("car", t("Your car and price")),
+      profile &&
+        h(
+          "form",
+          { id: "vehicle", class: "stack", onsubmit: save },
+          h("section", { class: "card" }, vehicle(profile)),
+          h("section", { class: "card" }, h("h2", null, t("Your prices")), prices(profile.tariff)),
+          h("button", { class: "main", disabled: busy }, t("Save")),
+        ),
+      h("section", { class: "card" }, h("ul", { class: "list" }, payee)),
+    ],
+  };
+}
+
+const toPayee = () => set({ page: "payee", error: "" });
+
+/** @param {import("./known.js").Profile} profile */
+function vehicle(profile) {
+  const chosen = ticked ?? profile.class;
+  // A large or a premium car stays what it is.
+  const car = profile.class === MOTORBIKE ? "standard" : profile.class;
+  const seats = chosen === profile.class ? profile.seats : chosen === MOTORBIKE ? 1 : SEATS;
+  /** @type {(value: string, name: string) => unknown} */
+  const kind = (value, name) => {
+    const onchange = () => {
+      ticked = value;
+      set({});
+    };
+    const radio = h("input", { type: "radio", name: "class", value, checked: chosen === value, onchange });
+    return h("label", null, radio, h("b", null, name));
+  };
+  return [
+    h(
+      "fieldset",
+      { class: "choice drive-kinds", "aria-label": t("What you drive") },
+      kind(car, t("Car")),
+      kind(MOTORBIKE, t("Motorbike")),
+    ),
+    h(
+      "div",
+      { class: "form drive-form" },
+      field("plate", t("Plate"), profile.vehicle?.plate, { maxlength: "16", autocapitalize: "characters" }),
+      field("model", t("Make and model"), profile.vehicle?.model, { maxlength: "32" }),
+      field("colour", t("Colour"), profile.vehicle?.colour, { maxlength: "16" }),
+      field("seats", t("Seats for riders"), String(seats), { type: "number", min: "1", max: "16", required: true }),
+    ),
+  ];
+}
+
+/** @param {import("./known.js").Tariff | undefined} tariff */
+function prices(tariff) {
+  const currency = tariff?.currency ?? "USD";
+  /** @type {(name: import("./known.js").Price, label: string) => unknown} */
+  const price = (name, label) =>
+    field(name, label, tariff && editable({ amount: tariff[name], currency }), { inputmode: "decimal" });
+  return h(
+    "div",
+    { class: "form drive-form" },
+    price("base", t("Each ride")),
+    price("per_km", t("Each km")),
+    price("per_min", t("Each minute")),
+    price("minimum", t("Least fare")),
+    field("currency", t("Currency"), currency, { pattern: "[A-Za-z]{3}", maxlength: "3", required: true }),
+  );
+}
+
+/**
+ * @param {string} name
+ * @param {string} label
+ * @param {string | undefined} value
+ * @param {Record<string, unknown>} more attributes
+ */
+const field = (name, label, value, more) =>
+  h("label", null, label, h("input", { name, value: value ?? "", autocomplete: "off", dir: "auto", ...more }));
+
+/** @param {SubmitEvent & { target: HTMLFormElement }} event */
+async function save(event) {
+  event.preventDefault();
+  const form = new FormData(event.target);
+  const said = (/** @type {string} */ name) => String(form.get(name)).trim();
+  await act(async () => {
+    const currency = said("currency").toUpperCase();
+    /** @type {Record<string, string | number>} */
+    const tariff = { currency };
+    for (const name of ["base", "per_km", "per_min", "minimum"]) {
+      if (said(name)) tariff[name] = await readMoney(said(name), currency);
+    }
+    const described = { plate: said("plate"), model: said("model"), colour: said("colour") };
+    await changeOffer({ class: said("class"), seats: Number(said("seats")), vehicle: described, tariff });
+  });
+  if (known().error) document.querySelector(".page")?.scrollTo(0, 0);
+  else set({ page: "" });
+}

@@ -1,6 +1,5 @@
 // Talks to the node that serves this page, and to nobody else.
 import { backend } from "./backend.js";
-import { noteCode } from "./from-node.js";
 
 const KEY = "hailmesh";
 /** The node says something at least every 15 s. After this time the connection is dead, ms. */
@@ -41,12 +40,18 @@ export function signOut() {
   memory(store => store.removeItem(KEY));
 }
 
+/** The codes of the latest refusals by their texts, which is all that screens keep of them. */
+const codes = new Map();
+const CODES = 32;
+export const codeOf = text => codes.get(text);
+
 /** What the node refuses, in its own words. */
 export class Refused extends Error {
   constructor(problem) {
     super(problem.detail);
     this.code = problem.code;
-    noteCode(this.message, this.code);
+    codes.set(this.message, this.code);
+    if (codes.size > CODES) codes.delete(codes.keys().next().value);
   }
 }
 

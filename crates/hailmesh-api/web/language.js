@@ -35,6 +35,8 @@ export const language = {
   code: "en",
   /** How figures are written: the language, with the browser's region if it has one for it. */
   locale: "en",
+  /** @type {string | undefined} how money is written: as on this device, unless the user has chosen a language */
+  moneyLocale: undefined,
   /** @type {Record<string, string | undefined>} */
   catalogue: {},
 };
@@ -47,11 +49,11 @@ export const languages = () => [...new Set(["en", ...(listed ?? []), language.co
 
 /**
  * A text in the user's language. What a catalogue lacks or has malformed stays English.
- * @param {string} english in ICU MessageFormat; one literal, so that the tests find it
+ * @param {string} english in ICU MessageFormat
  * @param {import("./message-format.js").Values} [values]
  * @returns {string}
  */
-export function t(english, values = {}) {
+export function translate(english, values = {}) {
   let parts = parsed.get(english);
   if (!parts) {
     try {
@@ -63,6 +65,9 @@ export function t(english, values = {}) {
   }
   return format(parts, values, rules);
 }
+
+/** {@link translate} for a text that is one literal, so that the tests find it. */
+export const t = translate;
 
 /**
  * Keeps the user's choice, and speaks that language.
@@ -80,10 +85,11 @@ async function speak(chosen) {
     const mayExist = listed ? listed.includes(code) : code === baseOf(code);
     const catalogue = code === "en" ? {} : mayExist && (await read(`/app/words/${code}.json`));
     if (!catalogue) continue;
-    const regional = navigator.languages.find(tag => baseOf(tag) === code && /^\w+(-\w+)*$/.test(tag));
-    const locale = regional?.replace(/^\w+/, code) ?? code;
+    const regional = navigator.languages.find(tag => baseOf(tag) === code && /^[a-z]+-[A-Z\d]+$/.test(tag));
+    const locale = regional?.replace(/^[a-z]+/, code) ?? code;
     const isRightToLeft = RIGHT_TO_LEFT.includes(new Intl.Locale(code).maximize().script ?? "");
-    Object.assign(language, { code, locale, catalogue });
+    const moneyLocale = code === chosen || baseOf(navigator.language) === code ? locale : undefined;
+    Object.assign(language, { code, locale, moneyLocale, catalogue });
     Object.assign(document.documentElement, { lang: code, dir: isRightToLeft ? "rtl" : "ltr" });
     rules = rulesOf(locale, isRightToLeft);
     parsed.clear();

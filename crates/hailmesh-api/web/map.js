@@ -32,8 +32,7 @@ export class TownMap {
   hasTown = false;
   /** Whether a person has chosen what is seen. */
   wasMoved = false;
-  /** Free space at the edges that a sheet does not cover, pixels. */
-  // A negative `left` is covered on the right.
+  /** Free space at the edges that a sheet does not cover, pixels. A negative `left` is at the right edge. */
   free = { top: 0, left: 0, bottom: 0 };
   #at = [0.5, 0.4];
   #zoom = 15;

@@ -23,7 +23,7 @@ function written({ amount, currency }, leastDigits, style) {
   const digits = OTHER_DIGITS[currency] ?? 2;
   const shown = amount % 10 ** digits === 0 ? Math.min(digits, leastDigits) : digits;
   const exact = { ...style, minimumFractionDigits: shown, maximumFractionDigits: shown };
-  return new Intl.NumberFormat(language.locale, exact).format(amount / 10 ** digits);
+  return new Intl.NumberFormat(language.moneyLocale, exact).format(amount / 10 ** digits);
 }
 
 /**

@@ -16,7 +16,7 @@ export function hearNotice(text) {
   if (isMessage) alert(t("You have a new message"));
   else if (document.hidden) alert(t("Hailmesh has news for you"));
   // The screens of a ride show its messages. One about an earlier ride has only this notice.
-  if (isMessage && name === /** @type {any} */ (state.ride)?.name) return;
+  if (isMessage && name === state.ride?.name) return;
   set({ notices: [...state.notices.filter(one => one !== text), text].slice(-NOTICES) });
 }
 
@@ -42,7 +42,7 @@ export async function notesOf(ride) {
   /** @param {"messages" | "payment"} what */
   const read = what =>
     call("GET", `/v1/rides/${ride.ride_id}/${what}`).catch(() =>
-      /** @type {any} */ (state.ride)?.ride_id === ride.ride_id ? state[what] : null,
+      state.ride?.ride_id === ride.ride_id ? state[what] : null,
     );
   const [messages, payment] = await Promise.all([read("messages"), read("payment")]);
   return { messages, payment };
@@ -64,7 +64,7 @@ export const news = () =>
       h(
         "div",
         { key: "notices", class: "notices row ends", role: "status", "aria-label": t("Hailmesh has news for you") },
-        h("div", null, state.notices.map(text => paragraph(explained(text, "notice"), { class: "said" }))),
+        h("div", null, state.notices.map(text => paragraph(explained(text), { class: "said" }))),
         h("button", { class: "chip", onclick: () => set({ notices: [] }) }, t("Close")),
       ),
     state.error && paragraph(explained(state.error), { class: "alert", role: "alert" }),

@@ -1,5 +1,6 @@
 // How the node stands, in plain words, and what to do about it.
 import { call } from "./api.js";
+import { checkList, exclusion } from "./checks.js";
 import { act, isDriver, show, state, toStart, useTown } from "./main.js";
 import { heading } from "./parts.js";
 import { day, t } from "./say.js";
@@ -19,8 +20,6 @@ async function read() {
   Object.assign(seen, { checks, devices: devices.items });
   show();
 }
-
-const problemsFirst = checks => [...checks].sort((a, b) => (a.result === "ok") - (b.result === "ok"));
 
 /** After its own end, a browser needs a new link. */
 const signOut = ({ id, own }) =>
@@ -99,13 +98,7 @@ export function nodeScreen() {
         "section",
         { class: "card" },
         h("h2", null, t("Connection")),
-        h(
-          "ul",
-          { class: "list" },
-          problemsFirst(seen.checks ?? []).map(one =>
-            h("li", { class: "row", style: { "min-height": "52px" } }, h("span", { class: `mark ${one.result}`, role: "img", "aria-label": one.result }), h("div", { class: "wide" }, h("div", { class: "said" }, one.detail), one.hint && h("small", null, one.hint))),
-          ),
-        ),
+        checkList(seen.checks ?? []),
         h("div", { class: "pair" }, h("button", { onclick: invite, "aria-expanded": String(Boolean(seen.invite)) }, t("Invite others")), h("button", { onclick: pair, "aria-expanded": String(Boolean(seen.pair)) }, t("Pair a phone"))),
         seen.invite && [h("p", null, t("On the other machine, start Hailmesh with this line:")), h("p", { class: "line" }, `hailmesh rider --bootstrap ${seen.invite}`), h("button", { onclick: copy }, seen.copied ? t("Copied") : t("Copy"))],
         seen.pair && (seen.pair.url ? [h("p", { key: "scan", tabindex: "-1", focus: true }, t("Point the camera of your phone at this. The link works once, within 10 minutes.")), code(seen.pair), h("p", { class: "line" }, seen.pair.url)] : h("p", { key: "how", role: "status", tabindex: "-1", focus: true }, t("This page is served to this machine only, so that no one in your Wi-Fi can read along. Install Hailmesh on the phone, and start it with the line of Invite others. Or give this node an address with a certificate: app.url in its configuration."))),
@@ -114,7 +107,7 @@ export function nodeScreen() {
         "section",
         { class: "card" },
         h("h2", null, t("Why you see {n} of {all} cars", { n: count, all: Math.max(all, count) })),
-        explain && h("table", null, h("tbody", null, fact(t("Offers heard"), explain.heard), fact(t("Near you"), explain.in_range), fact(t("Can take you"), count), Object.entries(explain.excluded).map(([why, n]) => fact(why.replaceAll("_", " "), `−${n}`)))),
+        explain && h("table", null, h("tbody", null, fact(t("Offers heard"), explain.heard), fact(t("Near you"), explain.in_range), fact(t("Can take you"), count), Object.entries(explain.excluded).map(([why, n]) => fact(exclusion(why), `−${n}`)))),
       ),
       state.town && town(),
       h(

@@ -1,0 +1,69 @@
+// The question before a ride is cancelled, with what that costs.
+import { Refused, call } from "../api.js";
+import { act } from "../main.js";
+import { money } from "../money.js";
+import { heading } from "../parts.js";
+import { countdown, hour, t } from "../say.js";
+import { h } from "../view.js";
+import { known, openAside } from "./trip.js";
+
+/** @typedef {import("./trip.js").Ride} Ride */
+
+/**
+ * The times at which a driver agreed, since the last search.
+ * @param {Ride} ride
+ */
+export const agreements = ({ history }) =>
+  history.slice(history.findLastIndex(one => one.state === "requested") + 1).filter(one => one.state === "firm");
+
+/**
+ * What cancelling costs now.
+ * @param {Ride} ride
+ */
+export function terms(ride) {
+  const { cancel_fee: fee, late_at: late, tariff } = ride;
+  if (fee?.amount) {
+    const costs = t("Cancelling now costs {price}", { price: money(fee) });
+    if (!late || ride.state === "arrived") return costs;
+    return `${costs}. ${t("If no car has come by {time}, it is free", { time: hour(Date.parse(late)) })}`;
+  }
+  const firm = agreements(ride).at(-1);
+  const free = firm && tariff ? Date.parse(firm.at) + tariff.cancel_free_ms - Date.now() : 0;
+  return free > 0 ? t("Free to cancel for {time}", { time: countdown(free) }) : t("Cancelling is free now");
+}
+
+/**
+ * Cancels for no more than the fee that the screen has shown.
+ * @param {Ride} ride
+ */
+export const cancel = ride =>
+  act(async () => {
+    const path = `/v1/rides/${ride.ride_id}`;
+    try {
+      known().ride = await call("POST", `${path}/cancel?fee=${ride.cancel_fee?.amount ?? 0}`);
+    } catch (error) {
+      if (!(error instanceof Refused) || error.code !== "fee_due") throw error;
+      // It has just begun to cost something: the user has to see what.
+      const dearer = await call("GET", path);
+      known().ride = dearer;
+      openAside(dearer, "cancel");
+    }
+  });
+
+/**
+ * @param {Ride} ride
+ * @returns {import("../screen.js").Screen}
+ */
+export function cancelScreen(ride) {
+  const fee = ride.cancel_fee;
+  const yes = fee?.amount ? t("Cancel and pay {price}", { price: money(fee) }) : t("Yes, cancel");
+  return {
+    sheet: [
+      heading("cancel", t("Cancel this ride?")),
+      h("p", null, terms(ride)),
+      h("button", { class: "stop edged", disabled: known().busy, onclick: () => cancel(ride) }, yes),
+      // It lies where "Cancel ride" was, so that a double tap keeps the ride.
+      h("button", { class: "main", onclick: () => openAside(ride, "") }, t("Keep the ride")),
+    ],
+  };
+}

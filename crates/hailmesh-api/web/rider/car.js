@@ -1,0 +1,69 @@
+// What the screens of an agreed ride say about its car.
+import { money } from "../money.js";
+import { icon } from "../parts.js";
+import { looksOf } from "../safety/share.js";
+import { span, t } from "../say.js";
+import { h } from "../view.js";
+import { isBike } from "./trip.js";
+
+/** @typedef {import("./trip.js").Ride} Ride */
+
+/** A car that moves reports every 5 s, through a relay every 15 s. This leaves time for a red light, ms. */
+const FRESH = 60_000;
+const BIKE = "M5 13a3 3 0 1 0 0 6 3 3 0 0 0 0-6M19 13a3 3 0 1 0 0 6 3 3 0 0 0 0-6M19 16L15 6h-3M5 16h7l4-6M4 10h5l3 6";
+
+/**
+ * @param {Ride} ride
+ * @returns {number} the age of the car's position if that is too old to count on, ms; else 0
+ */
+export function staleFor({ seen }) {
+  const age = seen ? Date.now() - Date.parse(seen) : 0;
+  return age >= FRESH ? age : 0;
+}
+
+/**
+ * Says that the car's position is old or missing, or that its phone does not answer.
+ * @param {Ride} ride
+ */
+export function positionNote(ride) {
+  // A car that waits at the pickup has no news.
+  const isMoving = ride.state !== "arrived";
+  const age = isMoving ? staleFor(ride) : 0;
+  const why = ride.silent
+    ? t("The driver's phone does not answer now. It may be in a tunnel.")
+    : age > 0 && t("The driver stands still or has no signal.");
+  if (why) {
+    const seen = age > 0 && [h("b", null, t("Last seen {time} ago.", { time: span(age) })), " "];
+    return h("p", { class: "caution", role: "status" }, seen, why);
+  }
+  const isUnknown = isMoving && ride.state !== "firm" && !ride.seen_at;
+  return isUnknown && h("p", { class: "soft", role: "status" }, t("The driver's phone has sent no position yet."));
+}
+
+/**
+ * The vehicle, its plate and the agreed price.
+ * @param {Ride} ride
+ */
+export function vehicleRow(ride) {
+  const { vehicle } = ride;
+  const looks = looksOf(vehicle) || (vehicle?.plate ? "" : t("The driver has not said which car it is"));
+  const bike = h("svg", { class: "icon", viewBox: "0 0 24 24", "aria-hidden": "true" }, h("path", { d: BIKE }));
+  return h(
+    "div",
+    { class: "row vehicle" },
+    h("span", { class: "badge" }, isBike(ride) ? bike : icon("car")),
+    h(
+      "span",
+      { class: "wide" },
+      h("b", { dir: "auto" }, looks),
+      h("small", { class: "below" }, t("{price}, agreed and signed", { price: money(ride.fare) })),
+    ),
+    vehicle?.plate && h("span", { class: "plate", dir: "auto" }, vehicle.plate),
+  );
+}
+
+/**
+ * The car, for the map.
+ * @param {Ride} ride
+ */
+export const carOnMap = ({ seen_at: car }) => (car ? [{ ...car, mine: true }] : []);

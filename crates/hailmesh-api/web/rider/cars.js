@@ -1,0 +1,183 @@
+// Which car, and at what price.
+import { prepareAlerts } from "../alerts.js";
+import { call } from "../api.js";
+import { backend } from "../backend.js";
+import { act, keepMe, set, show } from "../main.js";
+import { money, readMoney } from "../money.js";
+import { back, heading } from "../parts.js";
+import { route } from "../route.js";
+import { span, t, way } from "../say.js";
+import { h } from "../view.js";
+import { kinds, options } from "./options.js";
+import { labelOf, roughWarning } from "./places.js";
+import { needs, reason, sure } from "./quotes.js";
+import { around, change, keepBooked, known, sendLabels, trip } from "./trip.js";
+import { carsNear } from "./where.js";
+
+/**
+ * @typedef {import("./trip.js").Quote} Quote
+ * @typedef {import("./trip.js").Explain} Explain
+ * @typedef {import("../money.js").Money} Money
+ * @typedef {{ key: string, name: string, car: Quote }} Choice
+ */
+
+const ends = () => /** @type {Record<"from" | "to", import("./trip.js").Place>} */ (known());
+
+/** @returns {import("../screen.js").Screen} */
+export function carsScreen() {
+  const { from, to } = ends();
+  const course = route(from, to, { moving: false, changed: show });
+  const first = trip.quotes?.items[0];
+  const size = first && t("{way} · about {time}", { way: way(first.dist_m), time: span(first.ride_time_ms) });
+  return {
+    bar: back(() => set({ to: null, error: "" })),
+    chip: carsNear(),
+    things: { ...around(), pins: [from, { ...to, square: true }], ...course },
+    scene: `cars ${to.lat} ${to.lon}`,
+    points: [from, to, ...course.line],
+    sheet: [
+      h(
+        "div",
+        null,
+        heading("cars", h("bdi", null, to.name)),
+        h("p", { class: "soft" }, t("From {name}", { name: from.name }), size && ` · ${size}`),
+        first && trip.quotes?.fallback && h("small", null, byLine(trip.quotes.fallback)),
+      ),
+      h("div", { class: "stack" }, roughWarning(), kinds()),
+      options(),
+      h("div", { class: "stack" }, offer()),
+    ],
+  };
+}
+
+/** @param {string} fallback */
+const byLine = fallback =>
+  fallback === "old_map"
+    ? t("Estimated by the straight line. Add the map of your town again to get routes.")
+    : t("Estimated by the straight line.");
+
+function offer() {
+  if (!trip.quotes) return h("p", { class: "looking", role: "status" }, t("Looking for cars…"));
+  const { items, explain } = trip.quotes;
+  if (!items.length) return explain.passed_over ? expensive(explain.passed_over, explain) : noCars(explain);
+  const all = choices(items);
+  const chosen = all.find(({ key }) => key === trip.choice) ?? all[0];
+  /** @param {Choice} one */
+  const line = one => {
+    const asks = one.car.accept === "ask" ? ` · ${t("the driver decides")}` : "";
+    const when = t("There in {time}", { time: span(one.car.eta_ms) }) + asks;
+    return card(one.name, when, one.car.fare, { checked: one === chosen, onchange: () => change({ choice: one.key }) });
+  };
+  const showAll = () => change({ showsAll: true });
+  return [
+    group(all.map(line)),
+    items.length > all.length &&
+      h("button", { class: "quiet", onclick: showAll }, t("All {n} cars", { n: items.length })),
+    h("button", { class: "main", disabled: known().busy, onclick: () => ask(chosen.car) }, t("Ask for this ride")),
+    h("small", null, t("Never more than the price shown, unless you agree. You pay the driver.")),
+  ];
+}
+
+/**
+ * @param {Quote[]} cars at least one
+ * @returns {Choice[]}
+ */
+function choices(cars) {
+  /** @param {(car: Quote) => number} key */
+  const least = key => cars.reduce((a, b) => (key(b) < key(a) ? b : a));
+  const [soonest, cheapest] = [least(one => one.eta_ms), least(one => one.fare.amount)];
+  const liked = cars.find(one => known().me.favourites.includes(one.driver));
+  const best = [{ key: "soonest", name: t("Soonest"), car: soonest }];
+  if (cheapest.fare.amount < soonest.fare.amount) best.push({ key: "cheapest", name: t("Cheapest"), car: cheapest });
+  if (liked) best.push({ key: "favourite", name: t("Your favourite"), car: liked });
+  const others = trip.showsAll ? cars.filter(one => best.every(({ car }) => car !== one)) : [];
+  return [...best, ...others.map(car => ({ key: car.driver, name: t("Another car"), car }))];
+}
+
+/** @param {unknown} cards */
+const group = cards => h("fieldset", { class: "choice", "aria-label": t("Choose a car") }, cards);
+
+/** @type {(name: unknown, detail: string, fare: Money, input: object) => unknown} */
+const card = (name, detail, fare, input) =>
+  h(
+    "label",
+    null,
+    h("input", { type: "radio", name: "car", ...input }),
+    h("span", { class: "wide" }, h("b", null, name), " ", h("small", null, detail)),
+    " ",
+    h("span", { class: "price" }, money(fare)),
+  );
+
+/**
+ * A car that the node would not ask by itself.
+ * @param {Money} fare
+ * @param {Explain} explain
+ */
+function expensive(fare, { excluded }) {
+  const [only, another] = known().offers.items.filter(one => one.class === trip.kind);
+  const eta = another ? null : only?.eta_ms;
+  const when = eta ? t("There in {time}", { time: span(eta) }) : t("The cheapest near you");
+  const mark = h("span", { class: "dear" }, excluded.fare ? t("Expensive") : t("Check the price"));
+  const take = t("Pay up to {price}", { price: money(fare) });
+  return [
+    group(card(mark, when, fare, { checked: true })),
+    h("button", { class: "main", disabled: known().busy, onclick: () => ask({ fare }) }, take),
+    h("small", null, t("That is more than the app expects. You decide whether it is a fair price here.")),
+  ];
+}
+
+/**
+ * The rider may wait for a car, up to a price of their own.
+ * @param {Explain} explain
+ */
+function noCars(explain) {
+  /** @param {SubmitEvent} event */
+  const wait = async event => {
+    event.preventDefault();
+    prepareAlerts();
+    const said = new FormData(/** @type {HTMLFormElement} */ (event.target));
+    const currency = String(said.get("currency")).toUpperCase();
+    await act(async () => request({ amount: await readMoney(String(said.get("most")), currency), currency }, 600_000));
+  };
+  const currency = { name: "currency", pattern: "[A-Za-z]{3}", maxlength: "3", value: trip.currency, required: true };
+  const none = trip.kind === "two-wheeler" ? t("No motorbike can take you now") : t("No car can take you now");
+  return [
+    h("p", { role: "status" }, h("b", null, none), h("br"), reason(explain)),
+    h(
+      "form",
+      { class: "form", onsubmit: wait },
+      h("label", null, t("The most that you pay"), h("input", { name: "most", inputmode: "decimal", required: true })),
+      h("label", null, t("Currency"), h("input", currency)),
+      h("button", { class: "main", style: { "grid-column": "1 / -1" }, disabled: known().busy }, t("Wait for a car")),
+    ),
+  ];
+}
+
+/** @param {{ fare: Money, driver?: string }} car */
+function ask({ fare, driver }) {
+  prepareAlerts();
+  return act(() => request(fare, 60_000, driver));
+}
+
+/**
+ * Asks for a ride at this price.
+ * @param {Money} fare
+ * @param {number} patience how long to search, ms
+ * @param {string} [driver] the one to ask first
+ */
+async function request(fare, patience, driver) {
+  const [{ from, to }, { me }] = [ends(), known()];
+  if (backend.isInBrowser) navigator.storage?.persist?.();
+  const wish = {
+    ...{ from: sure(from), to: sure(to), ...needs(), name: me.name, phone: me.phone, note: trip.note.trim() },
+    ...{ patience_ms: patience, max_fare: fare.amount, currency: fare.currency, driver },
+    change_car: !["favourite", driver].includes(trip.choice),
+  };
+  const ride = await call("POST", "/v1/rides", wish, { "idempotency-key": crypto.randomUUID() });
+  keepBooked({ id: ride.ride_id, pickup: labelOf(from), drop: labelOf(to), kind: trip.kind });
+  Object.assign(trip, { currency: fare.currency, limit: fare, stars: 0, showsOptions: false });
+  // An event may have brought a later state of it already.
+  if (known().ride?.ride_id !== ride.ride_id) known().ride = ride;
+  await sendLabels(ride);
+  await keepMe({ recent: [{ label: "", ...to }, ...me.recent.filter(one => one.name !== to.name)].slice(0, 8) });
+}

@@ -1,0 +1,161 @@
+// The car is on its way, or waits at the pickup.
+import { call } from "../api.js";
+import { act, show } from "../main.js";
+import { money } from "../money.js";
+import { heading, toggle } from "../parts.js";
+import { fix, locate } from "../position.js";
+import { contactRow } from "../ride/messages.js";
+import { route } from "../route.js";
+import { countdown, hour, span, t, way } from "../say.js";
+import { h } from "../view.js";
+import { agreements, terms } from "./cancel.js";
+import { carOnMap, positionNote, staleFor, vehicleRow } from "./car.js";
+import { change, isBike, known, labelsOf, openAside, trip } from "./trip.js";
+
+/** @typedef {import("./trip.js").Ride} Ride */
+
+/**
+ * @param {Ride} ride
+ * @returns {import("../screen.js").Screen}
+ */
+export function comingScreen(ride) {
+  const isHere = ride.state === "arrived";
+  const { seen_at: car, pickup } = ride;
+  const name = labelsOf(ride).pickup;
+  const where = name ? t("Pickup: {name}", { name }) : t("It comes to where you are");
+  const course = route(isHere ? null : car, pickup, { moving: true, changed: show });
+  return {
+    chip: ride.name,
+    things: { cars: carOnMap(ride), pins: pickup ? [pickup] : [], ...course },
+    scene: `coming ${car ? "car" : ""}`,
+    points: [car ?? [], pickup ?? []].flat(),
+    sheet: [
+      h(
+        "div",
+        { class: "lines" },
+        heading(`coming ${isHere}`, title(ride)),
+        h("p", { class: "soft" }, where),
+        // Until the driver is on its way it may lack the pickup, and a phone that sleeps now loses the ride (P8.17).
+        ride.state === "firm" && h("p", { role: "status" }, t("Keep the screen on for a moment.")),
+        agreements(ride).length > 1 && h("p", { class: "caution", role: "status" }, nearer()),
+        positionNote(ride),
+        isHere && waiting(ride),
+      ),
+      vehicleRow(ride),
+      code(ride),
+      h("div", { class: "stack" }, contactRow(ride)),
+      h(
+        "div",
+        { class: "rest" },
+        toggle(t("Show the driver where I am"), ride.sharing, showMe),
+        h(
+          "div",
+          { class: "row ends wrap" },
+          h("button", { class: "quiet", onclick: () => openAside(ride, "share") }, t("Share my ride")),
+          isHere && h("button", { class: "quiet", onclick: () => openAside(ride, "problem") }, t("Something is wrong")),
+        ),
+        h(
+          "div",
+          { class: "row ends last" },
+          h("small", null, terms(ride)),
+          h("button", { class: "stop", onclick: () => openAside(ride, "cancel") }, t("Cancel ride")),
+        ),
+      ),
+    ],
+  };
+}
+
+const nearer = () => t("A nearer car comes instead, and the price is not higher. Look for this one.");
+
+/**
+ * A time is promised only for a car that is seen to move.
+ * @param {Ride} ride
+ */
+function title(ride) {
+  const bike = isBike(ride);
+  if (ride.state === "firm") return t("Confirming with the driver");
+  if (ride.state === "arrived") return bike ? t("Your motorbike is here") : t("Your car is here");
+  if (!ride.eta_ms || !ride.seen_at) return bike ? t("Your motorbike is on its way") : t("Your car is on its way");
+  const time = span(ride.eta_ms);
+  if (staleFor(ride)) return t("Your driver was {time} away", { time });
+  return bike ? t("Your motorbike is {time} away", { time }) : t("Your car is {time} away", { time });
+}
+
+/**
+ * How long the driver has waited, and what that costs.
+ * @param {Ride} ride
+ */
+function waiting({ history, tariff, fare }) {
+  const { messages } = known();
+  const since = messages?.waiting_since ?? history.findLast(one => one.state === "arrived")?.at;
+  if (!since || !tariff) return null;
+  const waited = Date.now() - Date.parse(since);
+  const free = tariff.wait_free_ms - waited;
+  const price = money({ amount: tariff.wait_per_min, currency: fare.currency });
+  const costs =
+    free > 0
+      ? t("Free for {time} more, then {price} a minute.", { time: countdown(free), price })
+      : t("Waiting costs {price} a minute.", { price });
+  const leaves = messages?.no_show_at && hour(Date.parse(messages.no_show_at));
+  const fee = money({ amount: Math.min(tariff.no_show_fee, fare.amount), currency: fare.currency });
+  return h(
+    "p",
+    { class: free > 0 ? "" : "caution", role: "timer" },
+    h("b", null, t("The driver has waited {time}.", { time: countdown(waited) })),
+    tariff.wait_per_min > 0 && [" ", costs],
+    leaves &&
+      free <= 0 &&
+      tariff.no_show_fee > 0 && [" ", t("From {time} the driver may leave and claim {fee}.", { time: leaves, fee })],
+  );
+}
+
+/** @param {Ride} ride */
+function code(ride) {
+  const { boarding_code: short, boarding_secret: long } = ride;
+  // After wrong codes only the long one counts.
+  const isLong = long !== null && (!short || trip.longFor === ride.ride_id);
+  const whyLong = short
+    ? t("The long code works without a connection.")
+    : t("Wrong codes were typed. Now the driver needs this one.");
+  const shown = (isLong ? long.match(/.{1,4}/g) : short?.match(/.../g))?.join(" ") ?? "…";
+  const how = isLong ? whyLong : t("Say it when you get in");
+  const flip = () => change({ longFor: isLong ? "" : ride.ride_id });
+  return h(
+    "div",
+    { class: "lines" },
+    h(
+      "div",
+      { class: isLong ? "code long" : "code" },
+      h("span", null, h("b", null, t("Boarding code")), h("small", null, how)),
+      h("output", { "aria-label": t("Boarding code"), dir: "ltr" }, shown),
+    ),
+    h(
+      "div",
+      { class: "row ends" },
+      h("small", null, t("Both of you see the name {name}: ask the driver for it.", { name: ride.name })),
+      Boolean(short && long) &&
+        (ride.state === "arrived" || ride.silent || isLong) &&
+        h("button", { class: "quiet", onclick: flip }, isLong ? t("Use the six digits") : t("Use the long code")),
+    ),
+  );
+}
+
+/** @param {boolean} isOn */
+const showMe = isOn =>
+  act(async () => {
+    const at = isOn ? await locate() : null;
+    // A poor fix would send the driver to another street.
+    if (at && fix.quality === "good") await call("PUT", "/v1/position", { ...at, sure: true, share: true });
+    else if (isOn) known().error = notShown();
+    else await call("DELETE", "/v1/position");
+    known().ride = await call("GET", `/v1/rides/${known().ride?.ride_id}`);
+  });
+
+function notShown() {
+  if (fix.quality === "poor") {
+    return t("Your position is poor: it may be off by {distance}.", { distance: way(fix.accuracy) });
+  }
+  return fix.quality === "refused"
+    ? t("Location is blocked for this site. Allow it in your browser's settings, or send the driver a message.")
+    : t("Your phone finds no position. Switch its location on, or send the driver a message.");
+}

@@ -1,0 +1,102 @@
+// What a rider may wish before asking: the kind of vehicle, seats, a transfer instead of cash, a note.
+import { toggle } from "../parts.js";
+import { t } from "../say.js";
+import { remember } from "../settings.js";
+import { h } from "../view.js";
+import { needs, quote } from "./quotes.js";
+import { change, known, trip } from "./trip.js";
+
+const MOST_SEATS = 8;
+
+/** @param {Partial<typeof trip>} wish */
+function want(wish) {
+  change({ ...wish, quotes: null, choice: "soonest", showsAll: false });
+  remember("kind", trip.kind);
+  remember("no-cash", trip.hasNoCash);
+  quote();
+}
+
+/** Car and motorbike, and each other kind that is near. */
+export function kinds() {
+  const offered = ["standard", "two-wheeler", trip.kind, ...known().offers.items.map(one => one.class)];
+  const names = {
+    standard: t("Car"),
+    "two-wheeler": t("Motorbike"),
+    "three-wheeler": t("Three-wheeler"),
+    large: t("Large car"),
+    premium: t("Premium"),
+    wheelchair: t("Wheelchair"),
+  };
+  /** @param {[string, string]} kind */
+  const radio = ([kind, name]) =>
+    h(
+      "label",
+      { key: kind },
+      h("input", { type: "radio", name: "kind", checked: kind === trip.kind, onchange: () => want({ kind }) }),
+      name,
+    );
+  const shown = Object.entries(names).filter(([kind]) => offered.includes(kind));
+  return h("div", { class: "kinds", role: "radiogroup", "aria-label": t("Kind of vehicle") }, shown.map(radio));
+}
+
+/** One line that says what is chosen, and opens the fields. */
+export function options() {
+  const chosen = [
+    t("{n, plural, one {# seat} other {# seats}}", { n: needs().seats }),
+    trip.hasNoCash ? t("no cash") : t("cash"),
+    trip.note.trim() ? t("with a note") : t("no note"),
+  ];
+  const flip = () => change({ showsOptions: !trip.showsOptions });
+  return h(
+    "div",
+    { class: "options" },
+    h(
+      "button",
+      { class: "row ends", "aria-expanded": String(trip.showsOptions), onclick: flip },
+      h("span", null, chosen.join(" · ")),
+      " ",
+      h("b", null, trip.showsOptions ? t("Hide") : t("Options")),
+    ),
+    trip.showsOptions && [
+      trip.kind !== "two-wheeler" && seats(),
+      toggle(t("I have no cash"), trip.hasNoCash, (/** @type {boolean} */ hasNoCash) => want({ hasNoCash })),
+      note(),
+    ],
+  );
+}
+
+function seats() {
+  /** @type {(by: number, sign: string, name: string) => unknown} */
+  const more = (by, sign, name) => {
+    const n = trip.seats + by;
+    const disabled = n < 1 || n > MOST_SEATS;
+    return h("button", { "aria-label": name, disabled, onclick: () => want({ seats: n }) }, sign);
+  };
+  return h(
+    "div",
+    { class: "row" },
+    h("span", { class: "wide" }, t("Seats")),
+    more(-1, "−", t("Fewer seats")),
+    h("output", { class: "price", "aria-label": t("Seats") }, trip.seats),
+    more(1, "+", t("More seats")),
+  );
+}
+
+const note = () =>
+  h(
+    "div",
+    { class: "form single" },
+    h(
+      "label",
+      null,
+      t("Note for the pickup"),
+      h("small", null, t("Only your driver reads it, on reaching the pickup.")),
+      h("input", {
+        dir: "auto",
+        maxlength: "100",
+        placeholder: t("Side entrance, red coat"),
+        value: trip.note,
+        oninput: (/** @type {{ target: HTMLInputElement }} */ event) => change({ note: event.target.value }),
+      }),
+    ),
+  );

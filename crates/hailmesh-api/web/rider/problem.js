@@ -1,0 +1,64 @@
+// What the rider has to say against the ride. The driver reads it, and the form says so first.
+import { step } from "../main.js";
+import { heading } from "../parts.js";
+import { openEmergency } from "../safety/emergency.js";
+import { t } from "../say.js";
+import { h } from "../view.js";
+import { known, openAside } from "./trip.js";
+
+/** @typedef {import("./trip.js").Ride} Ride */
+
+/** @param {Ride} ride */
+export const problemButton = ride =>
+  ride.disputes?.some(one => one.by === "rider" && one.text)
+    ? h("small", { role: "status" }, t("The driver sees what you wrote, and the receipt keeps it."))
+    : h("button", { class: "quiet", onclick: () => openAside(ride, "problem") }, t("Something is wrong"));
+
+/**
+ * @param {Ride} ride
+ * @returns {import("../screen.js").Screen}
+ */
+export function problemScreen(ride) {
+  const { busy } = known();
+  /** @param {unknown} text */
+  const dispute = async text => {
+    await step("dispute", { text });
+    if (!known().error) openAside(ride, "");
+  };
+  /** @param {SubmitEvent} event */
+  const send = event => {
+    event.preventDefault();
+    dispute(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("text"));
+  };
+  const noCar = t("There is no car here");
+  return {
+    sheet: [
+      heading("problem", t("Something is wrong")),
+      h(
+        "div",
+        { class: "afraid stack" },
+        h("p", null, t("Afraid or in danger? Use Emergency: the driver is not told.")),
+        h("button", { class: "emergency", onclick: openEmergency }, t("Open Emergency")),
+      ),
+      h(
+        "form",
+        { class: "stack", onsubmit: send },
+        h("p", { id: "readers", class: "caution" }, t("The driver reads this at once, and the receipt keeps it.")),
+        ride.state === "arrived" &&
+          h("button", { type: "button", disabled: busy, onclick: () => dispute(noCar) }, noCar),
+        h(
+          "label",
+          null,
+          t("What happened?"),
+          h("textarea", { name: "text", dir: "auto", maxlength: "200", required: true, "aria-describedby": "readers" }),
+        ),
+        h(
+          "div",
+          { class: "pair" },
+          h("button", { type: "button", onclick: () => openAside(ride, "") }, t("Back")),
+          h("button", { disabled: busy }, t("Send to the driver")),
+        ),
+      ),
+    ],
+  };
+}

@@ -50,15 +50,11 @@ export function vehicleRow(ride) {
   const bike = h("svg", { class: "icon", viewBox: "0 0 24 24", "aria-hidden": "true" }, h("path", { d: BIKE }));
   return h(
     "div",
-    { class: "row vehicle" },
+    { class: "vehicle" },
     h("span", { class: "badge" }, isBike(ride) ? bike : icon("car")),
-    h(
-      "span",
-      { class: "wide" },
-      h("b", { dir: "auto" }, looks),
-      h("small", { class: "below" }, t("{price}, agreed and signed", { price: money(ride.fare) })),
-    ),
+    h("b", null, h("bdi", null, looks)),
     vehicle?.plate && h("span", { class: "plate", dir: "auto" }, vehicle.plate),
+    h("small", null, t("{price}, agreed and signed", { price: money(ride.fare) })),
   );
 }
 

@@ -25,7 +25,6 @@ export function comingScreen(ride) {
   const where = name ? t("Pickup: {name}", { name }) : t("It comes to where you are");
   const course = route(isHere ? null : car, pickup, { moving: true, changed: show });
   return {
-    chip: ride.name,
     things: { cars: carOnMap(ride), pins: pickup ? [pickup] : [], ...course },
     scene: `coming ${car ? "car" : ""}`,
     points: [car ?? [], pickup ?? []].flat(),

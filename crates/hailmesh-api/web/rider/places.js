@@ -59,8 +59,8 @@ export async function settle(what, { name, lat, lon }, roughBy = 0) {
 async function startFrom(place, roughBy) {
   Object.assign(pickup, { place, roughBy });
   trip.quotes = null;
-  if (roughBy) awaitBetterFix(place);
   await startAt(place);
+  if (roughBy) awaitBetterFix(place);
   if (known().to) quote();
 }
 

@@ -24,7 +24,6 @@ export function ridingScreen(ride) {
   const name = labelsOf(ride).drop;
   const isRefused = Boolean(ride.total && ride.doubt);
   return {
-    chip: ride.name,
     things: { cars: carOnMap(ride), pins: drop ? [{ ...drop, square: true }] : [], ...course },
     scene: "riding",
     points: [pickup ?? [], drop ?? []].flat(),

@@ -13,9 +13,6 @@ import { fromNode, t } from "./say.js";
 import { beginShift } from "./shift.js";
 import { draw, h } from "./view.js";
 
-export { prepareAlerts as mayNotify } from "./alerts.js";
-export { locate, mayLocate };
-
 /** Pages besides the ride itself. */
 const PAGES = ["messages", "history", "receipt", "emergency", "settings", "money", "car", "payee", "node"];
 /** States of a ride in which two people meet. */

@@ -1,10 +1,8 @@
 // Words, times and distances in the user's language.
 import { language } from "./language.js";
-import en from "./words/en.js";
 
 export { t } from "./language.js";
 export { fromNode } from "./from-node.js";
-export const words = en;
 
 /**
  * @param {number} value

@@ -33,6 +33,9 @@ fn release_9cefeb8_rides_with_this_program_in_both_roles() {
         let at_rider = id(&firm);
         let at_driver = id(&driver.newest(&driver.home("driver")));
         rider.wait_state(&rider.home("rider"), &at_rider, "en_route");
+        ours.json(0, &["ride", "say", "Which gate?"]);
+        let told = ours.wait_shown(&ours.home(if is_driver { "rider" } else { "driver" }), "too old");
+        assert!(told.contains("(not delivered)"), "{told}");
         driver.json(0, &["ride", "arrive", &at_driver]);
         let shown = rider.wait_state(&rider.home("rider"), &at_rider, "arrived");
         let code = shown["boarding_code"].as_str().expect("the rider's code");

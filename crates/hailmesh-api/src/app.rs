@@ -4,7 +4,7 @@ use std::ops::Deref;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hailmesh_node::config::RiderSettings;
-use hailmesh_node::market::{DriverProfile, SideState};
+use hailmesh_node::market::{Command, DriverProfile, SideState};
 use hailmesh_node::{NodeError, NodeHandle, SearchRequest};
 use hailmesh_rt::time::{Duration, sleep};
 use hailmesh_types::GeoPoint;
@@ -19,6 +19,7 @@ use crate::http::problem::{Code, Problem};
 use crate::map::{Map, MapSource};
 use crate::storage::{Document, Storage};
 use crate::types::{MeJson, Point};
+use crate::user::driver_card::{self, SavedCard};
 use crate::user::online_time::{self, OnlineTime};
 use crate::user::saved_offer::SavedOffer;
 
@@ -104,6 +105,9 @@ pub(crate) struct Shared {
     pub(crate) sessions: Arc<Sessions>,
     pub(crate) map: Map,
     pub(crate) hours: OnlineTime,
+    pub(crate) card: SavedCard,
+    /// Ends the wait for the next sign of the driver's device.
+    attended: Mutex<CancellationToken>,
     me: Mutex<MeJson>,
     me_document: Document,
     pub(crate) streams: Arc<Semaphore>,
@@ -130,6 +134,8 @@ impl App {
             map: Map::new(map, node.clone()),
             hours: OnlineTime::open(document("hours.json")),
             me: Mutex::new(document("me.json").read().unwrap_or_default()),
+            card: SavedCard::open(document("payee.json")),
+            attended: Mutex::default(),
             me_document: document("me.json"),
             node,
             hosts: setup.hosts,
@@ -145,9 +151,25 @@ impl App {
         }));
         if app.profile().is_some() {
             hailmesh_rt::spawn(app.clone().count_online_time());
+            hailmesh_rt::spawn(driver_card::restore(app.clone()));
         }
         hailmesh_rt::spawn(app.clone().watch_map());
         app
+    }
+
+    /// Takes the driver offline after this time, unless this is called again; with none, never.
+    pub(crate) fn go_offline_after(&self, silence: Option<Duration>) {
+        let wait = self.closing.child_token();
+        let mut attended = self.attended.lock().unwrap_or_else(PoisonError::into_inner);
+        std::mem::replace(&mut *attended, wait.clone()).cancel();
+        let (Some(silence), node) = (silence, self.node.clone()) else { return };
+        hailmesh_rt::spawn(async move {
+            if wait.run_until_cancelled(sleep(silence)).await.is_some()
+                && node.command(Command::GoOffline).await.is_ok()
+            {
+                tracing::info!("the driver's app is silent: no rides are offered");
+            }
+        });
     }
 
     async fn count_online_time(self) {

@@ -166,6 +166,10 @@ pub enum SecretPurpose {
     /// What a rider saw of its driver's ARRIVED: `u64be` milliseconds of its own clock, then `u32be` metres
     /// if the car was elsewhere (P8.10).
     Arrival = 7,
+    /// The counts of the slot's notes, and those about money (P26.6).
+    Notes = 8,
+    /// Its other notes: messages, numbers, labels and the payee. They are erased with contact details.
+    PersonalNotes = 9,
 }
 
 impl SecretPurpose {
@@ -191,6 +195,8 @@ impl SecretPurpose {
             5 => Some(Self::Code),
             6 => Some(Self::Contact),
             7 => Some(Self::Arrival),
+            8 => Some(Self::Notes),
+            9 => Some(Self::PersonalNotes),
             _ => None,
         }
     }

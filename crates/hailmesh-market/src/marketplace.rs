@@ -141,6 +141,9 @@ impl Marketplace {
         if let (Side::Driver(driver), true) = (&mut self.side, may_open) {
             driver.end_if_misstated(&mut self.shared);
         }
+        if may_open && self.shared.halted.is_none() {
+            self.shared.send_prepared_notes();
+        }
         self.run_timers();
     }
 
@@ -156,11 +159,7 @@ impl Marketplace {
             self.shut_down();
             return Ok(Answer::Done);
         }
-        match self.shared.halted {
-            Some(Halt::Cloned) => return Err(CommandError::Cloned),
-            Some(Halt::Shutdown) => return Err(CommandError::ShuttingDown),
-            None => {}
-        }
+        self.shared.is_running()?;
         let shared = &mut self.shared;
         let answer = match (&mut self.side, command) {
             (side, Command::Move(point)) => {
@@ -233,7 +232,7 @@ impl Marketplace {
 
     // ---- timers ----
 
-    fn run_timers(&mut self) {
+    pub(crate) fn run_timers(&mut self) {
         while let Some(timer) = self.shared.timers.pop_due(self.shared.now) {
             self.on_timer(timer);
         }
@@ -282,6 +281,7 @@ impl Marketplace {
         shared.arm_outbox();
         // P8.8: on every connect, to every counterparty with something open.
         let bound = shared.agreements.values().filter(|one| one.ended.is_none() && one.peer() == peer);
+        let bound = bound.chain(shared.awaits_notes_after_restart().filter(|one| one.peer() == peer));
         for slot in bound.map(Agreement::slot).collect::<Vec<_>>() {
             shared.send_status(slot);
         }
@@ -449,6 +449,7 @@ impl Marketplace {
         match (&mut self.side, about) {
             // ACCEPT and CONFIRM are only answered by what follows them.
             (_, About::Row(_, Kind::Accept | Kind::Confirm) | About::Once) => {}
+            (_, About::Row(id, Kind::Note)) => shared.on_note_answered(&id, true),
             (_, About::Row(id, _)) => {
                 let about_it = |one: &&Agreement| !from.attachments.is_empty() && one.knows(&id);
                 let slot = shared.agreements.values().find(about_it).map(Agreement::slot);
@@ -467,6 +468,9 @@ impl Marketplace {
         match (&mut self.side, about) {
             (Side::Rider(rider), About::Request(request)) => {
                 rider.on_request_refused(&mut self.shared, request, reason, Default::default());
+            }
+            (_, About::Row(id, Kind::Note)) if reason == RejectReason::Unsupported => {
+                self.shared.on_note_answered(&id, false);
             }
             (_, About::Board(slot)) if reason == RejectReason::Rate => {
                 boarding_refused(&mut self.shared, slot, NO_MORE_CODES);
@@ -513,6 +517,7 @@ impl Marketplace {
             (_, AnyVerified::NoShow(said)) => shared.on_opinion(to, &said.body().agreement_id, &said),
             (_, AnyVerified::Dispute(said)) => shared.on_opinion(to, &said.body().agreement_id, &said),
             (_, AnyVerified::Rating(said)) => shared.on_opinion(to, &said.body().agreement_id, &said),
+            (_, AnyVerified::Note(note)) => shared.on_note(to, note),
             (Side::Driver(driver), statement) => match statement {
                 AnyVerified::Request(request) => driver.on_request(shared, to, request),
                 AnyVerified::Confirm(confirm) => driver.on_confirm(shared, to, &confirm),

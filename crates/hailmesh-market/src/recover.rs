@@ -219,8 +219,13 @@ impl Shared {
                 }
             }
         }
+        let last = self.awaits_notes_after_restart();
+        dials.extend(last.map(|one| Output::Dial { peer: one.peer(), addrs: one.addrs.clone() }));
         for dial in dials {
             self.out(dial);
+        }
+        for slot in self.agreements.keys().copied().collect::<Vec<_>>() {
+            self.queue_note(slot);
         }
         self.arm_outbox();
         under_way

@@ -13,11 +13,13 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::admission::Admission;
 use crate::book::OfferBook;
+use crate::command::CommandError;
 use crate::config::{Config, ConfigError};
 use crate::exchange::{Exchanges, Outbox};
 use crate::input::{Origin, WorkOrder};
 use crate::journal::{Record, RideId, SlotRef};
 use crate::matching::{Exclusion, Pace, StraightLine, TravelTime};
+use crate::notes::Prepared;
 use crate::output::{Event, Output};
 use crate::presence::Presence;
 use crate::proof_of_work::{ProofsOfWork, next_hour};
@@ -153,6 +155,7 @@ pub(crate) struct Shared {
     pub(crate) rides: SortedMap<RideId, Ride>,
     pub(crate) exchanges: Exchanges,
     pub(crate) outbox: Outbox,
+    pub(crate) prepared: Box<Prepared>,
     /// Evidence that this node found, on its way out.
     pub(crate) evidence: Vec<PendingEvidence>,
     pub(crate) evidence_count: usize,
@@ -215,6 +218,7 @@ impl Shared {
             rides: SortedMap::new(),
             exchanges: Exchanges::new(limits, hash_key),
             outbox: Outbox::default(),
+            prepared: Box::default(),
             evidence: Vec::new(),
             evidence_count: 0,
             halted: None,
@@ -386,9 +390,18 @@ impl Shared {
         }
     }
 
+    /// Fails once the node signs nothing any more.
+    pub(crate) const fn is_running(&self) -> Result<(), CommandError> {
+        match self.halted {
+            Some(Halt::Cloned) => Err(CommandError::Cloned),
+            Some(Halt::Shutdown) => Err(CommandError::ShuttingDown),
+            None => Ok(()),
+        }
+    }
+
     /// Whether the node still takes new business.
     pub(crate) fn has_room(&self) -> bool {
-        self.halted.is_none() && self.outbox.len() < self.config.limits.outbox
+        self.halted.is_none() && self.outbox.len_without_notes() < self.config.limits.outbox
     }
 }
 

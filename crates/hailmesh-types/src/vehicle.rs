@@ -121,6 +121,8 @@ impl Features {
     pub const LUGGAGE: Self = Self(1 << 3);
     /// A quiet ride.
     pub const QUIET: Self = Self(1 << 4);
+    /// The driver takes transfers, so that a rider needs no cash.
+    pub const TRANSFERS: Self = Self(1 << 5);
 
     /// From the bits on the wire.
     #[must_use]

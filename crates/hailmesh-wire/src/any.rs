@@ -8,8 +8,8 @@ use crate::envelope::Header;
 use crate::signatures::{Ed25519, Signatures};
 use crate::statements::{
     Accept, Ack, Arrived, BoardAsk, Boarded, Complete, Confirm, Cosign, Counter, Credential, Dispute,
-    DriverOffer, EnRoute, Evidence, Invite, NoShow, Rating, Reject, Release, Request, Revocation, RiderOffer,
-    ShiftCert, Status, Void,
+    DriverOffer, EnRoute, Evidence, Invite, NoShow, Note, Rating, Reject, Release, Request, Revocation,
+    RiderOffer, ShiftCert, Status, Void,
 };
 use crate::{Body, DecodeError, Extensions, Kind, NetworkId, Signed, Verified};
 
@@ -210,7 +210,7 @@ macro_rules! any {
 any! {
     DriverOffer, RiderOffer, Request, Accept, Confirm, Ack, Void, Release, Reject, Counter, Status, Invite,
     EnRoute, Arrived, BoardAsk, Boarded, Complete, Cosign, NoShow, Dispute, Rating, Evidence, Revocation, Credential,
-    ShiftCert,
+    ShiftCert, Note,
 }
 
 fn wrong_kind(found: Kind, expected: Kind) -> DecodeError {

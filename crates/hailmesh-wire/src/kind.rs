@@ -48,6 +48,8 @@ codes! {
         Dispute = 0x27 "DISPUTE",
         /// A party rates the other one.
         Rating = 0x28 "RATING",
+        /// A party tells the other one something that changes no state.
+        Note = 0x29 "NOTE",
         /// Proof that a key broke the rules.
         Evidence = 0x30 "EVIDENCE",
         /// An issuer revokes credentials.

@@ -40,6 +40,7 @@ mod hash;
 mod heard;
 mod kind;
 pub mod limits;
+mod payment;
 mod place;
 mod receipt;
 mod signatures;
@@ -64,6 +65,7 @@ pub use hash::{
 };
 pub use heard::Heard;
 pub use kind::Kind;
+pub use payment::{Payment, PaymentFacts};
 pub use place::{ContactCard, DropPlace, PickupPlace, VehicleCard};
 pub use receipt::{ClaimGrade, Receipt, ReceiptFacts};
 pub use signatures::{Ed25519, SignatureTag, Signatures, SimulatedSignatures};
@@ -71,8 +73,9 @@ pub use signed::{Body, Signed, Verified};
 pub use statements::{
     Accept, AcceptMode, Ack, Address, Arrived, BoardAsk, Boarded, Complete, Confirm, Cosign, Counter,
     Credential, CredentialMode, Dispute, DriverOffer, DriverTerms, EnRoute, EndReason, Evidence,
-    EvidenceKind, Extensions, FareItem, FareKind, Invite, ItemCode, NoShow, OfferStatus, Outcome, Prev,
-    Rating, Reject, RejectReason, Release, Replacement, Replaces, Request, Revocation, RideState, RiderOffer,
-    RiderTerms, Roles, ShiftCert, Status, StatusEntry, Void,
+    EvidenceKind, Extensions, FareItem, FareKind, Invite, ItemCode, NoShow, Note, NoteContent, OfferStatus,
+    Outcome, PaymentMethod, PhoneNumber, Phrase, Prev, Rating, Reject, RejectReason, Release, Replacement,
+    Replaces, Request, Revocation, RideState, RiderOffer, RiderTerms, Roles, ShiftCert, Status, StatusEntry,
+    Void,
 };
 pub use topic::{Subject, Topic, TopicError, message_id};

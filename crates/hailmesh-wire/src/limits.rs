@@ -38,3 +38,7 @@ pub const EXTENSIONS_BYTES_MAX: usize = 256;
 pub const NESTING_MAX: usize = 5;
 /// Most bytes of the proof in a `prev` (P3.5), hence of a RELEASE and a COSIGN.
 pub const PROOF_BYTES_MAX: usize = 320;
+/// Most notes of one side about an agreement (P26.1).
+pub const NOTES_MAX: u8 = 30;
+/// Most content bytes of a note (P26.1).
+pub const NOTE_BYTES_MAX: usize = 600;

@@ -2,15 +2,16 @@
 
 pub mod app;
 pub mod history;
+pub mod notes;
 pub mod offer;
 pub(crate) mod paths;
 pub mod place;
+mod ride;
 pub mod sim;
 pub mod trip;
 pub(crate) mod web;
 
 use std::path::PathBuf;
-use std::time::Duration;
 
 use clap::builder::FalseyValueParser;
 use clap::{ArgAction, Args, Parser, Subcommand, ValueEnum};
@@ -18,6 +19,7 @@ use clap_complete::Shell;
 use hailmesh_types::{Class, Place};
 
 use self::place::position;
+pub use self::ride::{ListArgs, RideAction, RideIdArg};
 use crate::telemetry::LogFormat;
 
 /// The groups of commands in `--help`. A test checks that no command is missing.
@@ -32,6 +34,7 @@ USE A RUNNING NODE
   ride         request, show, watch, list, cancel, receipt, arrive, board, complete …
   quote        what a ride would cost: hailmesh quote --from home --to work
   offer        show or change the driver's offer: price, seats, who decides
+  payee        the driver's payment code and number
   earnings     show the driver's earnings by day
   offers       list the offers near a place, or the reasons why there are none
   status       identity, reachability, peers, offers heard, current ride, last error
@@ -170,6 +173,8 @@ pub enum Command {
     Quote(trip::TripArgs),
     /// Show the driver's offer, or change it with flags; changes outlast a restart.
     Offer(offer::OfferArgs),
+    /// Show or set the payment code and the number that a driver gives each rider.
+    Payee(notes::PayeeArgs),
     /// Show the driver's earnings by day.
     Earnings {
         /// How many days back, today included.
@@ -291,163 +296,6 @@ pub struct RideArgs {
     pub action: RideAction,
 }
 
-/// What to do with a ride.
-#[derive(Debug, Subcommand)]
-pub enum RideAction {
-    /// Request a ride and wait until it is firm.
-    Request(trip::RequestArgs),
-    /// The same as `hailmesh quote`.
-    #[command(hide = true)]
-    Quote(trip::TripArgs),
-    /// List the rides of the node, newest first.
-    List(ListArgs),
-    /// Show a ride: its history, the boarding code, the other side.
-    Show(RideIdArg),
-    /// Follow a ride until it is over.
-    Watch(RideIdArg),
-    /// Cancel a ride before boarding, or stop a search.
-    Cancel {
-        /// The ride.
-        #[command(flatten)]
-        ride: RideIdArg,
-        /// The cancellation fee that you agree to, if there is one: 3.00USD.
-        #[arg(long, value_name = "MONEY", env = "HAILMESH_FEE")]
-        fee: Option<String>,
-    },
-    /// Get the receipt, a file that can be checked offline.
-    Receipt {
-        /// The ride.
-        #[command(flatten)]
-        ride: RideIdArg,
-        /// File to write it to; without it, to stdout.
-        #[arg(long, value_name = "FILE", env = "HAILMESH_RECEIPT_OUT")]
-        out: Option<PathBuf>,
-    },
-    /// Accept a request (driver) or a final fare (rider).
-    Accept {
-        /// The ride.
-        #[command(flatten)]
-        ride: RideIdArg,
-        /// The final fare that you accept, as the ride shows it: 9.20USD (rider). Needed after more
-        /// than one bill.
-        #[arg(long, value_name = "MONEY", env = "HAILMESH_TOTAL")]
-        total: Option<String>,
-    },
-    /// Decline a request (driver) or a final fare (rider).
-    Decline(RideIdArg),
-    /// Propose another fare for a request (driver).
-    #[command(allow_missing_positional = true)]
-    Counter {
-        /// The ride.
-        #[command(flatten)]
-        ride: RideIdArg,
-        /// The fare: 8.50, in the currency of your tariff.
-        #[arg(value_name = "MONEY")]
-        fare: String,
-    },
-    /// Say that the driver sets out.
-    EnRoute {
-        /// The ride.
-        #[command(flatten)]
-        ride: RideIdArg,
-        /// Time to the pickup.
-        #[arg(long, value_name = "SPAN", env = "HAILMESH_ETA", value_parser = humantime::parse_duration, default_value = "5m")]
-        eta: Duration,
-    },
-    /// Say that the driver is at the pickup.
-    Arrive(RideIdArg),
-    /// Show your position to the driver of a firm ride; repeat it when you have moved. The
-    /// driver sees it until the ride ends.
-    Share {
-        /// The ride.
-        #[command(flatten)]
-        ride: RideIdArg,
-        /// Your position, in degrees.
-        #[arg(long, value_name = "LAT,LON", env = "HAILMESH_SHARE_AT", hide_env_values = true, allow_hyphen_values = true, value_parser = position, required_unless_present = "off")]
-        at: Option<Place>,
-        /// Stop showing it.
-        #[arg(long, env = "HAILMESH_SHARE_OFF", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
-        off: bool,
-    },
-    /// Say that the rider is on board.
-    Board {
-        /// The ride.
-        #[command(flatten)]
-        ride: RideIdArg,
-        /// The rider's boarding code: six digits, or the 26 characters of the QR code.
-        #[arg(long, env = "HAILMESH_BOARDING_CODE", hide_env_values = true)]
-        code: Option<String>,
-    },
-    /// End the ride and send the bill. A fare that was agreed for a destination does not depend on the
-    /// figures.
-    Complete {
-        /// The ride.
-        #[command(flatten)]
-        ride: RideIdArg,
-        /// Distance driven: 2.4km, or metres.
-        #[arg(long, value_name = "DISTANCE", env = "HAILMESH_DISTANCE", value_parser = radius)]
-        distance: Option<u32>,
-        /// Time driven.
-        #[arg(long, value_name = "SPAN", env = "HAILMESH_DURATION", value_parser = humantime::parse_duration)]
-        duration: Option<Duration>,
-        /// Tolls and agreed additions: 1.50; the rider has to accept them.
-        #[arg(long, value_name = "MONEY", env = "HAILMESH_EXTRA")]
-        extra: Option<String>,
-        /// What you take off the fare: 5.00.
-        #[arg(long, value_name = "MONEY", env = "HAILMESH_DISCOUNT")]
-        discount: Option<String>,
-    },
-    /// End a ride after boarding without the other side's signature.
-    End(RideIdArg),
-    /// Claim that the other side did not come.
-    NoShow(RideIdArg),
-    /// Dispute a ride, during it or afterwards. The other side sees the text, and the receipt keeps it.
-    Dispute {
-        /// The ride.
-        #[command(flatten)]
-        ride: RideIdArg,
-        /// What happened, at most 256 bytes.
-        #[arg(long, env = "HAILMESH_DISPUTE_TEXT")]
-        text: String,
-    },
-    /// Rate the other side with one to five stars.
-    #[command(allow_missing_positional = true)]
-    Rate {
-        /// The ride.
-        #[command(flatten)]
-        ride: RideIdArg,
-        /// Stars, 1 to 5.
-        #[arg(value_parser = clap::value_parser!(u8).range(1..=5))]
-        stars: u8,
-        /// A comment, at most 140 bytes.
-        #[arg(long, env = "HAILMESH_RATING_TEXT", default_value = "")]
-        text: String,
-    },
-}
-
-/// `hailmesh ride list`.
-#[derive(Debug, Clone, Args)]
-pub struct ListArgs {
-    /// Number of rides, 1 to 500; open rides are always shown.
-    #[arg(long, value_name = "N", env = "HAILMESH_LIMIT", default_value_t = 100, value_parser = clap::value_parser!(u16).range(1..=500))]
-    pub limit: u16,
-    /// Only rides that began before this one.
-    #[arg(long, value_name = "ID", env = "HAILMESH_BEFORE", value_parser = ride_id)]
-    pub before: Option<hailmesh_market::RideId>,
-    /// List all rides.
-    #[arg(long, env = "HAILMESH_ALL", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
-    pub all: bool,
-}
-
-/// A ride on this node.
-#[derive(Debug, Clone, Args)]
-pub struct RideIdArg {
-    /// The ride: its name (amber-otter) or id, or the beginning of either. Not needed when
-    /// only one ride is possible.
-    #[arg(value_name = "RIDE")]
-    pub ride: Option<String>,
-}
-
 /// `hailmesh offers`.
 #[derive(Debug, Clone, Args)]
 pub struct OffersArgs {
@@ -525,6 +373,9 @@ pub struct VerifyArgs {
     /// Key of an issuer whose credentials count, hexadecimal; repeatable.
     #[arg(long, value_name = "KEY", env = "HAILMESH_ISSUERS", value_delimiter = ',')]
     pub issuer: Vec<hailmesh_types::PublicKey>,
+    /// Also check this file of `hailmesh ride pay --out` against the receipt.
+    #[arg(long, value_name = "FILE", env = "HAILMESH_VERIFY_PAYMENT")]
+    pub payment: Option<PathBuf>,
 }
 
 /// `hailmesh key`.

@@ -18,7 +18,7 @@ use crate::homes::Homes;
 use crate::output::Output;
 
 /// Timeout of answers that the node does not delay on purpose.
-const PATIENCE: Duration = Duration::from_secs(20);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
 
 /// The beginning of the error for a home whose node does not answer.
 const STALE: &str = "the node";

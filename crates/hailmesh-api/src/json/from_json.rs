@@ -66,7 +66,7 @@ fn features(names: &[String]) -> Result<Features, Problem> {
         known.map(|(_, bit)| all.union(*bit)).ok_or_else(|| {
             Problem::new(
                 Code::BadValue,
-                format!("feature {name:?}: expected ramp, child-seat, pets, luggage or quiet"),
+                format!("feature {name:?}: expected ramp, child-seat, pets, luggage, quiet or transfers"),
             )
         })
     })

@@ -15,12 +15,13 @@ use crate::types::{
 };
 
 /// Names of the features, by bit.
-pub(crate) const FEATURES: [(&str, Features); 5] = [
+pub(crate) const FEATURES: [(&str, Features); 6] = [
     ("ramp", Features::RAMP),
     ("child-seat", Features::CHILD_SEAT),
     ("pets", Features::PETS),
     ("luggage", Features::LUGGAGE),
     ("quiet", Features::QUIET),
+    ("transfers", Features::TRANSFERS),
 ];
 
 /// RFC 3339 UTC with milliseconds.

@@ -28,12 +28,12 @@ const RIDE: Format = Format::Pattern("^[0-7][0-9A-HJKMNP-TV-Za-hjkmnp-tv-z]{25}$
 const KEY: Format = Format::Pattern("^[0-9a-f]{64}$");
 const CLASS: Format =
     Format::Pattern("^(standard|large|premium|two-wheeler|three-wheeler|wheelchair|[0-9]{1,3})$");
-const FEATURE: Format = Format::Pattern("^(ramp|child-seat|pets|luggage|quiet|bit-[0-9]{1,2})$");
+const FEATURE: Format = Format::Pattern("^(ramp|child-seat|pets|luggage|quiet|transfers|bit-[0-9]{1,2})$");
 
 const COMPASS: Format = Format::Pattern("^(north|south)?-?(east|west)?$");
 
 /// The formats by name, with the name of the schema in front where it differs.
-const FORMS: [(&str, Format); 64] = [
+const FORMS: [(&str, Format); 77] = [
     ("accept", Format::OneOf(&["auto", "ask"])),
     ("accused", KEY),
     // The limit of a body also limits a multiaddress.
@@ -72,6 +72,19 @@ const FORMS: [(&str, Format); 64] = [
     ("MeJson.seen", Format::Longest(26)),
     ("max_fare", Format::Amount),
     ("model", Format::Longest(32)),
+    ("method", Format::OneOf(&["cash", "transfer"])),
+    ("DriverCardJson.code", Format::Longest(600)),
+    ("DriverCardJson.phone", Format::Longest(64)),
+    ("MessageJson.text", Format::Longest(600)),
+    ("SayJson.text", Format::Longest(600)),
+    ("phrase", Format::Pattern("^[a-z-]{1,32}$")),
+    ("PlaceLabelsJson.pickup", Format::Longest(2_000)),
+    ("PlaceLabelsJson.drop", Format::Longest(2_000)),
+    ("ReceivedJson.amount", Format::Amount),
+    ("TipJson.amount", Format::Amount),
+    ("scheme", Format::Pattern("^[a-z]{1,16}$")),
+    ("no_show_at", Format::Time),
+    ("waiting_since", Format::Time),
     ("near", POSITION),
     ("from", POSITION),
     ("to", POSITION),

@@ -10,7 +10,7 @@ use crate::http::extract::{Body, Params};
 use crate::http::problem::{Code, Problem};
 use crate::json::from_json::profile_from_json;
 use crate::json::to_json::{own_offer_json, profile_json};
-use crate::types::{DoneJson, OfferQuery, OwnOfferJson, ProfileJson};
+use crate::types::{AttendedQuery, DoneJson, OfferQuery, OwnOfferJson, ProfileJson};
 
 const WARNING: HeaderName = HeaderName::from_static("hailmesh-warning");
 
@@ -62,5 +62,27 @@ pub(crate) async fn put(
 ))]
 pub(crate) async fn delete(State(app): State<App>) -> Result<Json<DoneJson>, Problem> {
     app.node.command(Command::GoOffline).await?;
+    app.go_offline_after(None);
+    Ok(Json(DoneJson {}))
+}
+
+/// Says that the driver still has its device at hand. From the first call on, the node stops offering rides
+/// when no further call comes in time. `DELETE /v1/offer` ends that watch.
+#[utoipa::path(post, path = "/v1/offer/attended", tag = "offers", params(AttendedQuery), responses(
+    (status = 200, body = DoneJson),
+    (status = 409, description = "Not a driver", body = Problem)
+))]
+pub(crate) async fn attended(
+    State(app): State<App>,
+    Params(query): Params<AttendedQuery>,
+) -> Result<Json<DoneJson>, Problem> {
+    if app.node.role() != Some(Role::Driver) {
+        return Err(Problem::new(Code::WrongRole, "only the driver can say that"));
+    }
+    let within_ms = query.within_ms.unwrap_or(90_000);
+    if !(1..=3_600_000).contains(&within_ms) {
+        return Err(Problem::new(Code::BadParameter, "within_ms: expected 1 to 3600000"));
+    }
+    app.go_offline_after(Some(std::time::Duration::from_millis(within_ms.into())));
     Ok(Json(DoneJson {}))
 }

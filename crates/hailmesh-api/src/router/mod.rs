@@ -16,8 +16,8 @@ use crate::app::App;
 use crate::http::problem::{Code, Problem};
 use crate::openapi;
 use crate::resources::{
-    diagnostics, events, health, history, me, money, network, node, offer, offers, places, rides, routes,
-    sessions, trips,
+    diagnostics, events, health, history, me, messages, money, network, node, offer, offers, payment, places,
+    rides, routes, sessions, trips,
 };
 
 /// Longest body.
@@ -90,11 +90,13 @@ operations! {
         diagnostics::diagnostics,
         network::list, network::add, network::invite,
         offers::offers,
-        offer::get, offer::put, offer::delete,
+        offer::get, offer::put, offer::delete, offer::attended, payment::payee, payment::set_payee,
         trips::position, trips::hide, trips::quotes,
         rides::list, rides::show, rides::receipt, rides::accept, rides::decline, rides::counter,
         rides::cancel, rides::end, rides::en_route, rides::arrive, rides::board, rides::complete,
         rides::no_show, rides::rate, rides::dispute,
+        messages::list, messages::say, messages::name_places,
+        payment::show, payment::tip, payment::paid, payment::proof,
         health::metrics,
     }
     /// Resources that may wait on purpose, with timeouts of their own.

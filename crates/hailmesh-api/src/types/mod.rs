@@ -8,6 +8,7 @@ mod actions;
 mod app;
 mod history;
 mod money;
+mod notes;
 mod offer;
 mod routes;
 mod steps;
@@ -29,6 +30,10 @@ pub use app::{
 };
 pub use history::{EraseQuery, ErasedJson, ExportJson, ExportQuery};
 pub use money::{MoneyQuery, ReadMoneyJson};
+pub use notes::{
+    AttendedQuery, DriverCardJson, MessageJson, MessagesJson, OwnPayeeJson, PaidJson, PayeeJson, PaymentJson,
+    PlaceLabelsJson, ReceivedJson, SayJson, TipJson,
+};
 pub use offer::{OfferQuery, OwnOfferJson, ProfileJson, TariffChangeJson, TariffJson, VehicleJson};
 pub use routes::{Fallback, RouteJson, RouteQuery};
 pub use steps::{NextJson, WantedJson};

@@ -105,7 +105,7 @@ pub struct ProfileJson {
     /// Seats for passengers, 1 to 16.
     #[schema(minimum = 1, maximum = 16)]
     pub seats: Option<u8>,
-    /// `ramp`, `child-seat`, `pets`, `luggage`, `quiet`.
+    /// `ramp`, `child-seat`, `pets`, `luggage`, `quiet`, `transfers`.
     pub features: Option<Vec<String>>,
     /// The tariff.
     pub tariff: Option<TariffChangeJson>,

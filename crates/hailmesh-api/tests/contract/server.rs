@@ -380,6 +380,25 @@ async fn an_offer_can_be_changed_and_withdrawn() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_driver_whose_app_falls_silent_goes_offline() {
+    use hailmesh_node::market::Event::{OfferPublished, OfferWithdrawn};
+    use hailmesh_node::{EventItem, NodeEvent};
+
+    let driver = Fixture::start(Role::Driver, &[]).await;
+    let mut events = driver.node.events(Some(0));
+    let mut next = async || match timeout(DEADLINE, events.next()).await.unwrap() {
+        Some(EventItem::Numbered(numbered)) => Some(numbered.event),
+        _ => None,
+    };
+    while !matches!(next().await, Some(NodeEvent::Market(OfferPublished { .. }))) {}
+    let attended = driver.call(Method::POST, "/v1/offer/attended?within_ms=1").send().await.unwrap();
+    assert_eq!(attended.status(), StatusCode::OK);
+    while !matches!(next().await, Some(NodeEvent::Market(OfferWithdrawn { .. }))) {}
+    assert_eq!(driver.get::<StateJson>("/v1/state").await.state, "offline");
+    driver.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn figures_hold_no_places_and_no_keys() {
     let driver = Fixture::start(Role::Driver, &[]).await;
     let text = driver.call(Method::GET, "/metrics").send().await.unwrap().text().await.unwrap();

@@ -317,6 +317,8 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     rider.call("POST", "/v1/quotes", "", Some(json!({ "from": place(FROM), "to": place(TO) })), 200).await;
 
     // A complete ride.
+    driver.call("PUT", "/v1/payee", "", Some(json!({ "code": "ada@examplebank" })), 200).await;
+    driver.call("GET", "/v1/payee", "", None, 200).await;
     let ride = rider.request_ride("story-1", PATIENT_MS, "?wait=60s").await;
     let id = ride["ride_id"].as_str().expect("an id").to_owned();
     let code = ride["boarding_code"].clone();
@@ -327,7 +329,12 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     rider.call("DELETE", "/v1/position", "", None, 200).await;
     driver.ride_in(&["en_route"]).await;
     driver.call("POST", "/v1/rides/{id}/en-route", &theirs, Some(json!({ "eta_ms": 60_000 })), 200).await;
+    rider.call("PUT", "/v1/rides/{id}/places", &id, Some(json!({ "pickup": "Gate 4" })), 200).await;
+    rider.call("POST", "/v1/rides/{id}/messages", &id, Some(json!({ "text": "In a red coat" })), 200).await;
     driver.call("POST", "/v1/rides/{id}/arrive", &theirs, None, 200).await;
+    driver
+        .call("POST", "/v1/rides/{id}/messages", &theirs, Some(json!({ "phrase": "i-am-here" })), 200)
+        .await;
     driver.call("POST", "/v1/rides/{id}/board", &theirs, Some(json!({ "code": code })), 200).await;
     driver.call("POST", "/v1/rides/{id}/complete", &theirs, Some(json!({})), 200).await;
     // It ended long before its time, so the rider's node asks its user.
@@ -336,7 +343,13 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     rider.call_with("POST", "/v1/rides/{id}/accept", &id, &total, &[], None, 200).await;
     driver.ride_in(&["completed"]).await;
     rider.ride_in(&["completed"]).await;
+    rider.call("POST", "/v1/rides/{id}/tip", &id, Some(json!({ "amount": 100 })), 200).await;
+    driver.call("POST", "/v1/rides/{id}/paid", &theirs, Some(json!({ "method": "cash" })), 200).await;
+    driver.call("POST", "/v1/rides/{id}/paid", &theirs, Some(json!({ "method": "cash" })), 409).await;
+    driver.call("GET", "/v1/rides/{id}/payment-proof", &theirs, None, 200).await;
     for (party, id) in [(&mut *driver, &theirs), (&mut *rider, &id)] {
+        party.call("GET", "/v1/rides/{id}/messages", id, None, 200).await;
+        party.call("GET", "/v1/rides/{id}/payment", id, None, 200).await;
         party.call("POST", "/v1/rides/{id}/dispute", id, Some(json!({ "text": "no seat belts" })), 200).await;
         party.call("POST", "/v1/rides/{id}/rate", id, Some(json!({ "stars": 5 })), 200).await;
         party.call("GET", "/v1/rides/{id}", id, None, 200).await;
@@ -381,5 +394,6 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     rider.request_ride("story-5", PATIENT_MS, "").await;
     let asked = driver.ride_in(&["requested"]).await;
     driver.call("POST", "/v1/rides/{id}/accept", &asked, None, 200).await;
+    driver.call("POST", "/v1/offer/attended", "", None, 200).await;
     driver.call("DELETE", "/v1/offer", "", None, 200).await;
 }

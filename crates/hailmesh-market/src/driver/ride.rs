@@ -3,7 +3,7 @@
 use hailmesh_types::{Amount, Cell, Duration, Money, Resolution, StatementId};
 use hailmesh_wire::{
     Arrived, Attachment, BoardAsk, Boarded, Complete, EnRoute, EndReason, Extensions, FareKind, Figures,
-    Frame, Kind, RideState, board_hash, final_fare, tariff_of,
+    Frame, ItemCode, Kind, RideState, board_hash, final_fare, tariff_of,
 };
 
 use super::Driver;
@@ -19,8 +19,6 @@ use crate::timers::Timer;
 
 /// Least time between two EN_ROUTE (P8.2).
 const EN_ROUTE_EVERY_MS: u64 = 30_000;
-/// Least time after its arrival before a driver may claim a no-show (P9.6).
-const NO_SHOW_WAIT: Duration = Duration::from_secs(180);
 /// After too many wrong boarding codes (P8.6).
 pub(crate) const NO_MORE_CODES: &str =
     "no more codes are taken: type the 26 characters that the rider's `hailmesh ride show` prints";
@@ -295,7 +293,7 @@ impl Driver {
             let fee = tariff.map(|tariff| Amount::from_minor(tariff.no_show_fee.into()).unwrap_or_default());
             NoShowTerms {
                 since: one.waits_since(),
-                wait: NO_SHOW_WAIT.max(tariff.map_or(Duration::ZERO, |tariff| tariff.wait_free)),
+                wait: one.no_show_wait(),
                 fee: fee.unwrap_or_default().min(one.accept.body().fare),
                 allowed: &[RideState::Arrived],
             }
@@ -321,7 +319,24 @@ impl Driver {
         if let Some(until) = shared.presence.grace_until(shared.now) {
             return shared.timers.set(Timer::Cosign(slot), until);
         }
-        self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::EndAlone);
+        if !self.bill_without_extra(shared, slot) {
+            self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::EndAlone);
+        }
+    }
+
+    /// P9.4: an extra that the rider leaves unanswered must not cost the signature of the fare. Returns whether
+    /// another bill is on its way.
+    fn bill_without_extra(&mut self, shared: &mut Shared, slot: SlotRef) -> bool {
+        let Some(one) = shared.agreements.get(&slot).filter(|one| !one.is_declined()) else { return false };
+        let Some(bill) = one.complete.as_ref().map(|complete| complete.body()) else { return false };
+        let item = |code| bill.items.iter().find(|item| item.code == code).map(|item| item.amount);
+        let (ride, has_extra) = (one.bound.ride, item(ItemCode::Extra).is_some_and(|sum| sum > Amount::ZERO));
+        let figures = Completion {
+            extra: Some(Amount::ZERO),
+            discount: item(ItemCode::Discount),
+            ..Completion::default()
+        };
+        has_extra && self.complete(shared, ride, figures).is_ok()
     }
 }
 

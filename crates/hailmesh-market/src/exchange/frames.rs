@@ -92,6 +92,10 @@ impl Shared {
     pub(crate) fn send_due(&mut self) {
         let periods = self.config.timers;
         for row in self.outbox.due(self.now) {
+            if row.kind == Kind::Note && !self.is_note_due(&row.slot) {
+                self.outbox.forget(&row.statement);
+                continue;
+            }
             let addrs = self.agreements.get(&row.slot).map(|one| one.addrs.clone()).unwrap_or_default();
             let frame = self.stored_frame(row.slot, row.kind, &row.bytes);
             let about = About::Row(row.statement, row.kind);

@@ -18,7 +18,7 @@ const ROW_LIFE_MS: u64 = 24 * 3_600_000;
 
 /// Whether a statement of this kind is still to be delivered when the ride is over.
 pub(crate) const fn outlives_end(kind: Kind) -> bool {
-    matches!(kind, Kind::NoShow | Kind::Dispute)
+    matches!(kind, Kind::NoShow | Kind::Dispute | Kind::Note)
 }
 
 /// One statement on its way.
@@ -75,6 +75,16 @@ impl Outbox {
 
     pub(crate) fn len(&self) -> usize {
         self.rows.len()
+    }
+
+    /// A note that waits must not keep a node from new rides.
+    pub(crate) fn len_without_notes(&self) -> usize {
+        self.rows.values().filter(|row| row.kind != Kind::Note).count()
+    }
+
+    /// Removes a row that has no record, and gives its slot.
+    pub(crate) fn forget(&mut self, statement: &StatementId) -> Option<SlotRef> {
+        self.rows.remove(statement).map(|row| row.slot)
     }
 
     pub(crate) fn contains(&self, statement: &StatementId) -> bool {

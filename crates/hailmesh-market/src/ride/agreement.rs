@@ -18,6 +18,8 @@ use crate::tables::sorted::SortedMap;
 
 /// How long a driver waits to hear where to come (P8.15).
 const SILENCE_MAX: Duration = Duration::from_secs(10);
+/// Least time after its arrival before a driver may claim a no-show (P9.6).
+const NO_SHOW_WAIT: Duration = Duration::from_secs(180);
 
 /// A place, and when a party was there.
 #[derive(Debug, Clone, Copy)]
@@ -76,6 +78,8 @@ pub(crate) struct Agreement {
     pub(crate) eta: Option<Duration>,
     /// Where the other side last said it was (P8.10).
     pub(crate) seen: Option<Seen>,
+    /// Where it was when it last got any further, and when this node heard that.
+    pub(crate) moved: Option<Seen>,
     /// When this node last sent its position to the other side, and the time of that position.
     pub(crate) told: Option<(Timestamp, Timestamp)>,
     /// Positions that the other side may send.
@@ -131,6 +135,7 @@ impl Agreement {
             ended: None,
             eta,
             seen: None,
+            moved: None,
             told: None,
             positions: Bucket::default(),
             en_route_at: None,
@@ -310,6 +315,11 @@ impl Agreement {
     pub(crate) fn waits_since(&self) -> Option<Timestamp> {
         let promised = self.firm_at.map(|at| at + self.accept.body().eta);
         self.arrived_at.map(|arrived| arrived.max(promised.unwrap_or(arrived)))
+    }
+
+    /// How long the driver waits before it may claim a no-show (P9.6).
+    pub(crate) fn no_show_wait(&self) -> Duration {
+        NO_SHOW_WAIT.max(tariff_of(self.offer.body()).map_or(Duration::ZERO, |tariff| tariff.wait_free))
     }
 
     /// The waiting time at the pickup, until BOARDED.

@@ -12,6 +12,7 @@ use super::agreement::{Agreement, Ending, Missing, StoredStatement};
 use super::view::{receipt_of, view_of};
 use crate::journal::{Bound, Record, RecoverError, RideId, SecretPurpose, SlotRef};
 use crate::marketplace::Marketplace;
+use crate::notes::{RideNotes, notes_of};
 use crate::view::{RideView, Step};
 
 /// A ride that is in the store, read back from the records of all its slots.
@@ -60,6 +61,12 @@ impl StoredRide {
         view_of(self.ride, &self.entry, Some(&self.agreement))
     }
 
+    /// Its notes.
+    #[must_use]
+    pub fn notes(&self) -> RideNotes {
+        notes_of(&self.agreement, false)
+    }
+
     /// Its receipt as a file (P10), without openings; none when nothing was agreed.
     ///
     /// A driver's own certificate is in it when the offer of the ride carried it (P13.10).
@@ -71,12 +78,13 @@ impl StoredRide {
 }
 
 impl Marketplace {
-    /// Forgets the other party's contact details ([`SecretPurpose::of_counterparty`]) in the
-    /// ended slots of these rides, after the store has erased them. It puts nothing out.
+    /// Forgets the other party's contact details ([`SecretPurpose::of_counterparty`]) and the personal
+    /// notes in the ended slots of these rides, after the store has erased them. It puts nothing out.
     pub fn forget_contacts(&mut self, rides: &[RideId]) {
         for one in self.shared.agreements.values_mut() {
             if one.ended.is_some() && rides.contains(&one.bound.ride) {
                 one.secrets.remove(&SecretPurpose::of_counterparty(one.role()));
+                one.secrets.remove(&SecretPurpose::PersonalNotes);
             }
         }
     }

@@ -16,7 +16,7 @@ use crate::topics::published_cell::START;
 /// Least time between two positions to the other side.
 const APART: Duration = Duration::from_secs(5);
 /// The same over a relay, which allows a ride only so many bytes.
-const APART_RELAYED: Duration = Duration::from_secs(15);
+pub(super) const APART_RELAYED: Duration = Duration::from_secs(15);
 /// How long after FIRM the first position follows: by then the other side is firm, too.
 const AFTER_FIRM: Duration = Duration::from_secs(1);
 /// A car that was farther away than this, metres, and than it can have driven since, is not there.
@@ -25,6 +25,9 @@ const AWAY_M: f64 = 500.0;
 const FASTEST_M_MS: f64 = 0.02;
 /// So near to the pickup, metres, the rider sees the car itself.
 const IN_SIGHT_M: f64 = 200.0;
+/// A car that has not got so far, metres, for so long is not coming, as far as its rider can tell (P9.5).
+const STEP_M: f64 = 50.0;
+const STALLED: Duration = Duration::from_secs(180);
 /// Places that stay hidden because a shift began there, the latest.
 const STARTS_MAX: usize = 4;
 /// The accuracy that is stated, since none is measured, metres.
@@ -40,6 +43,12 @@ impl Agreement {
         let driven = now.millis_since(seen.at) as f64 * FASTEST_M_MS;
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most half the globe")]
         (away > AWAY_M + driven).then_some(away as u32)
+    }
+
+    /// Whether a rider has seen the car, and not seen it move for a long time.
+    pub(super) fn is_car_stalled(&self, now: Timestamp) -> bool {
+        let is_coming = self.role() == Role::Rider && !self.is_car_there();
+        self.moved.is_some_and(|moved| is_coming && now >= moved.at + STALLED)
     }
 
     /// A rider hears ARRIVED. Waiting begins with the first one of a car that can be there. Returns the
@@ -98,7 +107,7 @@ impl Shared {
     /// A ride is over: the node forgets the other side's position, and the consent ends.
     pub(crate) fn end_sharing(&mut self, slot: &SlotRef) {
         if let Some(one) = self.agreements.get_mut(slot) {
-            one.seen = None;
+            (one.seen, one.moved) = (None, None);
         }
         self.timers.clear(Timer::Share);
         self.shares_position = self.config.share_position;
@@ -161,7 +170,15 @@ impl Shared {
         // A newer position has come before this one.
         if one.seen.is_none_or(|seen| seen.at <= at) {
             one.seen = Some(Seen { point: Private(position.point), at });
+            if one.moved.is_none_or(|moved| moved.point.expose().distance_m(position.point) > STEP_M) {
+                one.moved = Some(Seen { point: Private(position.point), at: self.now });
+            }
+            // The driver has said ARRIVED too early, and cannot say it again.
+            let arrival = one.elsewhere_m.and_then(|_| one.note_arrival(self.now));
             let ride = one.bound.ride;
+            if arrival.is_some() {
+                self.persist(arrival);
+            }
             self.notify(Event::Seen { ride });
         }
         to.nothing();

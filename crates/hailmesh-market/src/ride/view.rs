@@ -8,6 +8,7 @@ use hailmesh_wire::{Kind, Outcome, Purpose, Receipt, Release, RideState, Vehicle
 use super::Ride;
 use super::agreement::{Agreement, StoredStatement, decoded};
 use super::boarding_code::write_boarding_secret;
+use super::position::APART_RELAYED;
 use crate::input::Origin;
 use crate::journal::{RideId, SecretPurpose};
 use crate::matching::Spot;
@@ -27,7 +28,7 @@ impl Shared {
         view.doubt = agreement
             .filter(|one| one.ended.is_none() && one.role() == Role::Rider)
             .and_then(|one| one.objection(self.origin(Some(one.peer()))));
-        view.eta = agreement.and_then(|one| self.eta_left(now, one)).or(view.eta);
+        view.eta = agreement.and_then(|one| self.eta_shown(now, one)).or(view.eta);
         view.sharing = agreement.is_some_and(|one| self.shares_with(one));
         view.silent = agreement
             .is_some_and(|one| one.ended.is_none() && one.is_firm() && !self.peers.contains_key(&one.peer()));
@@ -50,6 +51,16 @@ impl Shared {
     /// What is left of the drive to the pickup: by where the car was last, or by what its
     /// driver has said since. In whole seconds, so that it does not flicker.
     pub(crate) fn eta_left(&self, now: Timestamp, one: &Agreement) -> Option<Duration> {
+        self.eta_counted(now, one).map(|(drive, gone)| drive.saturating_sub(gone))
+    }
+
+    /// The same for the user: it counts down only until the next position is due (P8.10).
+    fn eta_shown(&self, now: Timestamp, one: &Agreement) -> Option<Duration> {
+        self.eta_counted(now, one).map(|(drive, gone)| drive.saturating_sub(gone.min(APART_RELAYED)))
+    }
+
+    /// The drive to the pickup, and how long ago that was estimated.
+    fn eta_counted(&self, now: Timestamp, one: &Agreement) -> Option<(Duration, Duration)> {
         let coming = [RideState::Held, RideState::Committed, RideState::Firm, RideState::EnRoute];
         if one.ended.is_some() || !coming.contains(&one.phase) {
             return None;
@@ -62,7 +73,7 @@ impl Shared {
         });
         let (drive, at) = seen.or(Some((one.eta?, said_at)))?;
         let gone = Duration::between(at, now).as_millis() / 1_000 * 1_000;
-        Some(drive.saturating_sub(Duration::from_millis(gone)))
+        Some((drive, Duration::from_millis(gone)))
     }
 }
 
@@ -138,6 +149,13 @@ fn claimed(one: &Agreement) -> Option<Amount> {
     let void = one.last_statement(Kind::Void, one.role() == Role::Driver)?;
     let fee = decoded::<Void>(void)?.body().fee;
     (fee > Amount::ZERO).then_some(fee)
+}
+
+impl Agreement {
+    /// What the rider has signed to pay: the final fare, or a fee.
+    pub(crate) fn signed_cost(&self) -> Option<Amount> {
+        self.total().filter(|_| self.is_cosigned()).or_else(|| conceded(self))
+    }
 }
 
 /// What the rider's RELEASE concedes.

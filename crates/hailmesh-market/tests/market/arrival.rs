@@ -102,3 +102,39 @@ fn a_car_is_seen_where_its_shift_began_only_from_close_by() {
         assert_eq!(pair.both(|view| view.seen_at.is_some())[1], is_seen);
     }
 }
+
+#[test]
+fn a_car_that_stands_still_comes_no_nearer_and_costs_nothing_to_leave() {
+    let mut pair = Pair::under_way(705);
+    pair.world.run(30_000);
+    let eta = pair.eta();
+    pair.world.run(120_000);
+    assert_eq!(pair.eta(), eta);
+    assert_ne!(pair.both(|view| view.cancel_fee)[1], Some(Amount::ZERO), "a red light is no excuse");
+    pair.world.run(35_000);
+    assert_eq!(pair.both(|view| view.cancel_fee)[1], Some(Amount::ZERO));
+}
+
+#[test]
+fn the_name_comes_when_a_car_that_said_so_too_early_is_there() {
+    let mut pair = Pair::under_way(706);
+    pair.drive(Command::Arrive).unwrap();
+    pair.world.run(60_000);
+    assert!(pair.both(|view| view.contact)[0].is_none());
+    pair.world.command(pair.driver, Command::Move(place(NEAR))).unwrap();
+    pair.world.run(60_000);
+    assert!(pair.both(|view| view.contact)[0].is_some());
+}
+
+#[test]
+fn a_toll_that_stays_unanswered_does_not_cost_the_signature_of_the_fare() {
+    let mut pair = Pair::new(707, |_| {});
+    pair.board();
+    let toll = Completion { extra: Amount::from_minor(700).ok(), ..Completion::default() };
+    pair.drive(|ride| Command::Complete(ride, toll)).unwrap();
+    assert!(
+        pair.world.run_until(3_600_000, |world| world.last_state(pair.driver) != Some(RideState::InProgress))
+    );
+    let view = pair.world.view(pair.driver, pair.at_driver);
+    assert_eq!((view.signed, view.total), (true, view.fare.map(|(fare, _)| fare)));
+}

@@ -19,6 +19,7 @@ mod history;
 mod matching;
 mod nearer;
 mod newcomers;
+mod notes;
 mod outbox;
 mod prices;
 mod ride;

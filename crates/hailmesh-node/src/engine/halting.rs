@@ -209,8 +209,13 @@ impl Engine {
         }
     }
 
-    /// Sets position and profile again.
+    /// Sets position, profile and prepared notes again.
     pub(super) async fn reapply_settings(&mut self) {
+        if let Some(notes) = self.last.notes.clone().filter(|_| self.halt.is_none()) {
+            // The ride that they are for may be forgotten.
+            let _ = self.market.note(self.clock.now(), notes);
+            self.drain().await;
+        }
         let position = self.last.position.map(|point| Command::Move(Private(point)));
         let profile = self.last.profile.clone().map(Command::GoOnline);
         for command in position.into_iter().chain(profile) {

@@ -21,7 +21,7 @@ use std::sync::Arc;
 use hailmesh_market::matching::TravelTime;
 use hailmesh_market::{
     Answer, Command, CommandError, Config as MarketConfig, DriverProfile, Event, Input, Keys, Marketplace,
-    OutboundId, Output, Record, Role, SideState,
+    NoteCommand, OutboundId, Output, Record, Role, SideState,
 };
 use hailmesh_net as net;
 use hailmesh_rt::time::{Duration, Instant, MissedTickBehavior, interval, sleep_until};
@@ -70,6 +70,7 @@ const FLUSH_GRACE: Duration = Duration::from_millis(250);
 /// A request of a handle to the loop.
 pub(crate) enum Request {
     Command(Box<Command>, oneshot::Sender<Result<Answer, NodeError>>),
+    Note(Box<NoteCommand>, oneshot::Sender<Result<(), NodeError>>),
     Read(Lookup),
     EraseContacts(hailmesh_store::EndedRides, oneshot::Sender<Result<usize, NodeError>>),
     Dial(net::Multiaddr),
@@ -113,6 +114,8 @@ pub(crate) struct LastSettings {
     pub(crate) position: Option<GeoPoint>,
     pub(crate) profile: Option<DriverProfile>,
     pub(crate) travel: Option<Arc<dyn TravelTime>>,
+    /// The last [`NoteCommand::Card`] of a driver, or [`NoteCommand::Places`] of a rider.
+    pub(crate) notes: Option<NoteCommand>,
 }
 
 /// The state of the loop.
@@ -442,6 +445,7 @@ impl Engine {
     async fn on_request(&mut self, request: Request) {
         match request {
             Request::Command(command, reply) => self.on_command(*command, reply).await,
+            Request::Note(command, reply) => self.on_note(*command, reply).await,
             Request::Read(reading) => self.read(reading).await,
             Request::EraseContacts(rides, reply) => self.erase(rides, Some(reply)),
             Request::Dial(addr) => self.link.send(net::Command::Dial { addr }).await,
@@ -465,8 +469,28 @@ impl Engine {
         if result.is_ok() {
             self.remember_setting(setting);
         }
-        // A refused command changes nothing, but it waits for its turn, so that answers
-        // keep the order of the commands.
+        self.answer(result, reply).await;
+    }
+
+    async fn on_note(&mut self, command: NoteCommand, reply: oneshot::Sender<Result<(), NodeError>>) {
+        if self.halt.is_some() {
+            let _ = reply.send(Err(CommandError::StoreUnavailable.into()));
+            return;
+        }
+        if matches!(command, NoteCommand::Card(_) | NoteCommand::Places(..)) {
+            self.last.notes = Some(command.clone());
+        }
+        let result = self.market.note(self.clock.now(), command);
+        self.answer(result, reply).await;
+    }
+
+    /// A refused command changes nothing, but it waits for its turn, so that answers keep the order of the
+    /// commands.
+    async fn answer<T: Send + 'static>(
+        &mut self,
+        result: Result<T, CommandError>,
+        reply: oneshot::Sender<Result<T, NodeError>>,
+    ) {
         self.collect().await;
         let result = result.map_err(NodeError::Command);
         self.queue.push(Effect::Reply(Box::new(move |failure| {

@@ -25,6 +25,7 @@ pub(crate) enum Lookup {
     Quote(Box<RideRequest>, Reply<QuoteAnswer>),
     Rides(Reply<Vec<RideView>>),
     Ride(RideId, Reply<Option<RideView>>),
+    Notes(RideId, Reply<Option<hailmesh_market::RideNotes>>),
     Receipt(RideId, Reply<Option<Vec<u8>>>),
 }
 
@@ -52,6 +53,9 @@ impl Engine {
             Lookup::Rides(reply) => self.when_durable(reply, |engine, now| engine.market.rides(now)).await,
             Lookup::Ride(ride, reply) => {
                 self.when_durable(reply, |engine, now| engine.market.ride(ride, now)).await
+            }
+            Lookup::Notes(ride, reply) => {
+                self.when_durable(reply, |engine, now| engine.market.notes(ride, now)).await
             }
             Lookup::Receipt(ride, reply) => {
                 self.when_durable(reply, |engine, _| engine.market.receipt(ride)).await

@@ -11,7 +11,8 @@ use crate::error::NodeError;
 
 impl NodeHandle {
     /// Erases other people's contact details from rides that have ended: a rider's name, phone
-    /// and note on a driver's node, the car's plate, model and colour on a rider's. Returns how
+    /// and note on a driver's node, the car's plate, model and colour on a rider's, and on both the
+    /// messages. Returns how
     /// many rides had some. Afterwards neither the journal nor this node has them; the rides,
     /// their places, totals and receipts stay.
     ///

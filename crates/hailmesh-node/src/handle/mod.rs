@@ -2,6 +2,7 @@
 
 mod contacts;
 pub(crate) mod history;
+mod notes;
 mod travel;
 
 use std::sync::Arc;

@@ -323,18 +323,19 @@ impl DriverSettings {
     }
 }
 
-const FEATURES: [(&str, Features); 5] = [
+const FEATURES: [(&str, Features); 6] = [
     ("ramp", Features::RAMP),
     ("child-seat", Features::CHILD_SEAT),
     ("pets", Features::PETS),
     ("luggage", Features::LUGGAGE),
     ("quiet", Features::QUIET),
+    ("transfers", Features::TRANSFERS),
 ];
 
 fn features(key: &str, names: &[String]) -> Result<Features, ValueError> {
     names.iter().try_fold(Features::NONE, |all, name| {
         let known = FEATURES.iter().find(|(known, _)| known == name);
-        let allowed = "ramp, child-seat, pets, luggage or quiet";
+        let allowed = "ramp, child-seat, pets, luggage, quiet or transfers";
         known.map(|(_, bit)| all.union(*bit)).ok_or_else(|| ValueError::new(key, name, allowed))
     })
 }

@@ -460,7 +460,10 @@ impl Memory {
         let mut erased = Vec::new();
         for slot in chosen {
             if let Some((_, row)) = self.slots.get_mut(&slot)
-                && row.secrets.remove(&SecretPurpose::of_counterparty(row.bound.role)).is_some()
+                && [SecretPurpose::of_counterparty(row.bound.role), SecretPurpose::PersonalNotes]
+                    .map(|purpose| row.secrets.remove(&purpose))
+                    .iter()
+                    .any(Option::is_some)
             {
                 erased.push(row.bound.ride);
                 self.touch(Row::Slot(slot));

@@ -13,6 +13,7 @@ mod key;
 mod locate;
 mod network;
 mod node;
+mod notes;
 mod offer;
 mod offers;
 mod passphrase;
@@ -54,6 +55,7 @@ pub(crate) async fn run_with(cli: Cli, web: WebArgs) -> Result<Exit, Failure> {
         Command::Here { place } => here::run(&homes()?, &place, out).await,
         Command::Ride(args) => ride::run(&homes()?, args.action, out).await,
         Command::Quote(trip) => quote::run(&homes()?, &trip, out).await,
+        Command::Payee(args) => notes::payee(&homes()?, args, out).await,
         Command::Offer(args) => offer::run(&homes()?, &args, out).await,
         Command::Earnings { days } => earnings::run(&homes()?, days, out).await,
         Command::Offers(args) => offers::run(&homes()?, &args, out).await,

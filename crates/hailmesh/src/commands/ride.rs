@@ -16,7 +16,7 @@ use serde_json::json;
 
 use super::here::position;
 use super::select_ride::{self, Found};
-use super::{quote, request, show, verify};
+use super::{notes, quote, request, show, verify};
 use crate::cli::{ListArgs, RideAction, RideIdArg};
 use crate::client;
 use crate::exit::{Exit, Failure};
@@ -74,6 +74,9 @@ pub(super) async fn run(homes: &Homes, action: RideAction, out: Output) -> Resul
             let figures = CompleteJson { dist_m: distance, ride_time_ms, extra, discount };
             act_on(&found, "complete", &figures, out).await?;
         }
+        RideAction::Say(args) => notes::say(homes, args, out).await?,
+        RideAction::Pay(args) => notes::pay(homes, &args, out).await?,
+        RideAction::Paid(args) => notes::paid(homes, &args, out).await?,
         RideAction::End(ride) => act(homes, &ride, "end", &nothing, out).await?,
         RideAction::NoShow(ride) => act(homes, &ride, "no-show", &nothing, out).await?,
         RideAction::Dispute { ride, text } => {
@@ -315,8 +318,8 @@ async fn post(found: &Found, action: &str, body: &impl Serialize) -> Result<Ride
     })
 }
 
-/// Parses an extra or a discount into minor units of the currency of the ride.
-fn sum_for(flag: &str, text: &str, ride: &RideSummary) -> Result<u64, Failure> {
+/// Parses a sum into minor units of the currency of the ride.
+pub(super) fn sum_for(flag: &str, text: &str, ride: &RideSummary) -> Result<u64, Failure> {
     let currency = ride.fare.as_ref().and_then(|fare| fare.currency.parse().ok());
     let sum = Money::read(text, currency).map_err(|error| Failure::usage(format!("{flag}: {error}")))?;
     if let Some(own) = currency.filter(|own| *own != sum.currency) {

@@ -133,8 +133,8 @@ fn is_meant(ride: &RideSummary, given: &str) -> bool {
 /// The side that an action belongs to; none if both have it.
 fn side(action: &str) -> Option<Role> {
     match action {
-        "counter" | "en-route" | "arrive" | "board" | "complete" => Some(Role::Driver),
-        "share" => Some(Role::Rider),
+        "counter" | "en-route" | "arrive" | "board" | "complete" | "paid" => Some(Role::Driver),
+        "share" | "tip" => Some(Role::Rider),
         _ => None,
     }
 }
@@ -155,7 +155,8 @@ pub(super) fn fits(action: &str, ride: &RideSummary) -> bool {
         "no-show" if driver => is(RideState::Arrived),
         "no-show" => coming,
         "rate" => is(RideState::Completed),
-        "receipt" | "dispute" => ride.agreement.is_some(),
+        "receipt" | "dispute" | "say" => ride.agreement.is_some(),
+        "pay" | "paid" | "tip" => ride.agreement.is_some() && !ride.is_open(),
         _ => true,
     }
 }

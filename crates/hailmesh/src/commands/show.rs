@@ -6,6 +6,7 @@ use hailmesh_api::types::{ContactJson, RideJson};
 use hailmesh_types::Role;
 use hailmesh_wire::RideState;
 
+use super::notes;
 use super::ride::{called, cost, eta, next_step, state, state_in_words, vehicle, wanted};
 use super::select_ride::Found;
 use crate::exit::{Exit, Failure};
@@ -18,8 +19,13 @@ const PERIOD: Duration = Duration::from_secs(1);
 /// Prints a ride as text or JSON.
 pub(super) async fn run(found: &Found, out: Output) -> Result<(), Failure> {
     let ride: &RideJson = &found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
+    let (messages, payment) = notes::of(found).await.unzip();
     if out.json {
-        return out.document(ride);
+        let mut document = serde_json::json!(ride);
+        if let Some(messages) = messages.filter(|messages| !messages.items.is_empty()) {
+            document["messages"] = serde_json::json!(messages.items);
+        }
+        return out.document(&document);
     }
     let summary = &ride.summary;
     let mut lines = vec![
@@ -54,11 +60,20 @@ pub(super) async fn run(found: &Found, out: Output) -> Result<(), Failure> {
     let contact = |part: fn(&ContactJson) -> &String| ride.contact.as_ref().map(|c| output::theirs(part(c)));
     add("rider", contact(|contact| &contact.name));
     add("phone", contact(|contact| &contact.phone));
+    add("call", messages.as_ref().and_then(|messages| messages.phone.clone()));
     add("note", contact(|contact| &contact.note));
     add("pickup", ride.pickup.map(|point| format!("{},{}", point.lat, point.lon)));
+    add("pickup name", messages.as_ref().and_then(|messages| messages.pickup.as_deref()).map(output::theirs));
     add("seen at", seen_at(ride));
     add("shared", ride.sharing.then(|| "the other side sees the position of this node".to_owned()));
     add("destination", ride.drop.map(|point| format!("{},{}", point.lat, point.lon)));
+    add("going to", messages.as_ref().and_then(|messages| messages.drop.as_deref()).map(output::theirs));
+    add("paid", payment.as_ref().and_then(notes::paid_in_words));
+    for message in messages.iter().flat_map(|messages| &messages.items) {
+        add("message", Some(notes::message_line(message)));
+    }
+    let is_too_old = messages.as_ref().is_some_and(|messages| !messages.supported);
+    add("messages", is_too_old.then(|| "the other side's app is too old to take them".to_owned()));
     add(
         "cancelling",
         ride.cancel_fee.as_ref().map(|fee| {

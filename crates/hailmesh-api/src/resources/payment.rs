@@ -1,0 +1,146 @@
+//! The hand-off to cash or a bank's app. The node moves no money.
+
+use axum::Json;
+use axum::extract::State;
+use axum::http::header;
+use axum::response::{IntoResponse, Response};
+use hailmesh_node::market::{NoteCommand, RideNotes};
+use hailmesh_node::wire::PaymentMethod;
+use hailmesh_pay::{Payee, cash};
+use hailmesh_types::{Amount, Money};
+
+use super::messages::send;
+use crate::app::App;
+use crate::http::extract::{Body, RidePath};
+use crate::http::problem::{Code, Problem};
+use crate::json::to_json::{money, time};
+use crate::qr::qr_rows;
+use crate::types::{DriverCardJson, OwnPayeeJson, PaidJson, PayeeJson, PaymentJson, ReceivedJson, TipJson};
+use crate::user::driver_card;
+
+/// The total and the tip.
+fn due(notes: &RideNotes) -> Option<Money> {
+    notes
+        .total
+        .map(|total| Money { amount: total.amount.checked_add(notes.tip).unwrap_or(total.amount), ..total })
+}
+
+/// A code for this sum, if there is one. None for a code that no honest driver sends.
+fn payee_json(code: &str, sum: Option<Money>) -> Option<PayeeJson> {
+    let payee = Payee::parse(code).ok()?;
+    let (code, has_amount, link) = match sum.map(|sum| payee.request(sum)) {
+        Some(request) => (request.code, request.has_amount, request.link),
+        None => (payee.code().to_owned(), false, None),
+    };
+    Some(PayeeJson {
+        scheme: payee.scheme().name().to_owned(),
+        name: hailmesh_types::visible(payee.name()),
+        account: hailmesh_types::visible(payee.account()),
+        qr: qr_rows(&code).unwrap_or_default(),
+        code,
+        has_amount,
+        link,
+    })
+}
+
+fn amount(minor: u64) -> Result<Amount, Problem> {
+    Amount::from_minor(minor).map_err(|error| Problem::new(Code::BadValue, format!("amount: {error}")))
+}
+
+/// What a ride costs, how it can be paid, and whether it is.
+#[utoipa::path(get, path = "/v1/rides/{id}/payment", tag = "rides", params(("id" = String, Path, description = "Ride id")),
+    responses((status = 200, body = PaymentJson), (status = 404, body = Problem, description = "No such ride")))]
+pub(crate) async fn show(
+    State(app): State<App>,
+    RidePath(ride): RidePath,
+) -> Result<Json<PaymentJson>, Problem> {
+    let notes = app.node.notes(ride).await?;
+    let json = |sum: Money| money(sum.amount, sum.currency);
+    let due = due(&notes);
+    Ok(Json(PaymentJson {
+        total: notes.total.map(json),
+        tip: notes.total.filter(|_| notes.tip > Amount::ZERO).map(|total| money(notes.tip, total.currency)),
+        due: due.map(json),
+        cash: due.map(cash).map(json),
+        payee: notes.payee.and_then(|code| payee_json(code.expose(), due)),
+        paid: notes.paid.map(|paid| PaidJson {
+            amount: json(paid.amount),
+            method: paid.method.name().to_owned(),
+            at: time(paid.at),
+        }),
+        supported: !notes.is_refused,
+    }))
+}
+
+/// Adds a tip to a completed ride, until it is paid. For riders.
+#[utoipa::path(post, path = "/v1/rides/{id}/tip", tag = "rides", params(("id" = String, Path, description = "Ride id")), request_body = TipJson,
+    responses((status = 200, body = PaymentJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
+pub(crate) async fn tip(
+    State(app): State<App>,
+    RidePath(ride): RidePath,
+    Body(body, _): Body<TipJson>,
+) -> Result<Json<PaymentJson>, Problem> {
+    send(&app, NoteCommand::Tip(ride, amount(body.amount)?)).await?;
+    show(State(app), RidePath(ride)).await
+}
+
+/// Signs that an ended ride is paid, once. For drivers.
+#[utoipa::path(post, path = "/v1/rides/{id}/paid", tag = "rides", params(("id" = String, Path, description = "Ride id")), request_body = ReceivedJson,
+    responses((status = 200, body = PaymentJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
+pub(crate) async fn paid(
+    State(app): State<App>,
+    RidePath(ride): RidePath,
+    Body(body, _): Body<ReceivedJson>,
+) -> Result<Json<PaymentJson>, Problem> {
+    let method = *PaymentMethod::ALL
+        .iter()
+        .find(|method| method.name() == body.method)
+        .ok_or_else(|| Problem::new(Code::BadValue, "method: expected cash or transfer"))?;
+    let received = match body.amount {
+        Some(minor) => amount(minor)?,
+        None => {
+            let unsigned = "the rider has signed no sum: name the amount that you have received";
+            let due =
+                due(&app.node.notes(ride).await?).ok_or_else(|| Problem::new(Code::WrongState, unsigned))?;
+            if method == PaymentMethod::Cash { cash(due).amount } else { due.amount }
+        }
+    };
+    send(&app, NoteCommand::Paid(ride, received, method)).await?;
+    show(State(app), RidePath(ride)).await
+}
+
+/// The payment file, which can be checked offline together with the receipt.
+#[utoipa::path(get, path = "/v1/rides/{id}/payment-proof", tag = "rides", params(("id" = String, Path, description = "Ride id")),
+    responses(
+        (status = 200, content((Vec<u8> = "application/octet-stream"))),
+        (status = 404, description = "No such ride, or it is not paid", body = Problem)
+    ))]
+pub(crate) async fn proof(State(app): State<App>, RidePath(ride): RidePath) -> Result<Response, Problem> {
+    let paid = app.node.notes(ride).await?.paid;
+    let paid =
+        paid.ok_or_else(|| Problem::new(Code::NoReceipt, "the driver has not said that this ride is paid"))?;
+    let name = format!("attachment; filename=\"{ride}.payment\"");
+    Ok(([(header::CONTENT_DISPOSITION, name)], paid.proof.encode()).into_response())
+}
+
+/// The code and the number that this driver gives each of its riders.
+#[utoipa::path(get, path = "/v1/payee", tag = "offers", responses((status = 200, body = OwnPayeeJson)))]
+pub(crate) async fn payee(State(app): State<App>) -> Json<OwnPayeeJson> {
+    let DriverCardJson { code, phone } = app.card.get();
+    Json(OwnPayeeJson { payee: payee_json(&code, None), code, phone })
+}
+
+/// Changes them, also for the next start. With a code the offer has the feature `transfers`. A ride keeps the
+/// first code that it got.
+#[utoipa::path(put, path = "/v1/payee", tag = "offers", request_body = DriverCardJson, responses(
+    (status = 200, body = OwnPayeeJson),
+    (status = 409, description = "Not a driver", body = Problem),
+    (status = 422, description = "Not a code, or not a number", body = Problem)
+))]
+pub(crate) async fn set_payee(
+    State(app): State<App>,
+    body: Body<DriverCardJson>,
+) -> Result<Json<OwnPayeeJson>, Problem> {
+    driver_card::change(&app, &body.over(&app.card.get())?).await?;
+    Ok(payee(State(app)).await)
+}

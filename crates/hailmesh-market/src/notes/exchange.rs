@@ -1,0 +1,223 @@
+//! Notes on their way (P26.3 to P26.5). A side has one note of a slot in the outbox, its oldest that has not
+//! arrived, and takes only the next one of the other side. So notes arrive once and in order.
+
+use std::sync::Arc;
+
+use hailmesh_types::{Role, StatementId};
+use hailmesh_wire::limits::NOTES_MAX;
+use hailmesh_wire::{Kind, Note, NoteContent, RejectReason, RideState, Verified};
+
+use super::notebook::Notebook;
+use crate::command::CommandError;
+use crate::exchange::Responder;
+use crate::journal::SlotRef;
+use crate::output::Event;
+use crate::ride::Agreement;
+use crate::shared::Shared;
+
+/// Most phrases and texts of one side. The other notes of a ride must find room beside them.
+const MESSAGES_MAX: usize = 22;
+
+impl Notebook {
+    /// How many more notes like this one this side may send.
+    pub(super) fn room_for(&self, content: &NoteContent) -> usize {
+        let most: usize = match content {
+            NoteContent::Phrase(_) | NoteContent::Text(_) => MESSAGES_MAX,
+            NoteContent::Tip(_) => 3,
+            NoteContent::Phone(_) => 2,
+            NoteContent::Payee(_) if self.has_payee => 0,
+            _ => 1,
+        };
+        let is_alike = |other: &NoteContent| {
+            other.content_type() == content.content_type() || other.is_message() && content.is_message()
+        };
+        let used = self.entries.iter().filter(|entry| entry.is_own && is_alike(&entry.content)).count();
+        most.saturating_sub(used).min(NOTES_MAX.saturating_sub(self.sent).into())
+    }
+}
+
+const fn other_side(own: Role) -> &'static str {
+    match own {
+        Role::Driver => "rider",
+        Role::Rider => "driver",
+    }
+}
+
+/// Why this side cannot say this now, if so.
+fn hurdle(one: &Agreement, book: &Notebook, content: &NoteContent) -> Option<&'static str> {
+    let is_payment = matches!(content, NoteContent::Tip(_) | NoteContent::Paid { .. });
+    Some(match content {
+        // A driver's own records need its word, whether or not the rider's node takes it.
+        NoteContent::Paid { .. } if one.ended.is_none() => "a ride is paid after its end",
+        NoteContent::Tip(_) if one.state() != RideState::Completed => "a tip follows a completed ride",
+        _ if is_payment && book.paid().is_some() => "this ride is paid already",
+        NoteContent::Paid { .. } if book.room_for(content) > 0 => return None,
+        _ if book.is_refused => "the other side's app is too old to take messages",
+        NoteContent::Tip(_) if book.room_for(content) == 0 => "the tip cannot be changed again",
+        _ if book.room_for(content) == 0 => "no more messages can be sent in this ride",
+        _ => return None,
+    })
+}
+
+impl Shared {
+    /// Signs a note, stores it, and sends it in its turn.
+    pub(super) fn send_note(&mut self, slot: SlotRef, mut content: NoteContent) -> Result<(), CommandError> {
+        let too_late = || CommandError::Boarding("messages end a day after the ride");
+        let one = self.agreements.get(&slot).ok_or_else(too_late)?;
+        if one.firm_at.is_none() {
+            return Err(self.wrong_state(one.bound.ride, &[RideState::Firm]));
+        }
+        if !content.may_come_from(one.role()) {
+            return Err(CommandError::WrongRole(match one.role() {
+                Role::Driver => "only the rider can say that",
+                Role::Rider => "only the driver can say that",
+            }));
+        }
+        if !content.is_well_formed() {
+            let value = "that is empty or too long".to_owned();
+            return Err(CommandError::BadValue { what: "text", value, expected: "1 to 600 bytes" });
+        }
+        let signer =
+            self.keys.signer(&slot.key).filter(|_| one.takes_notes(self.now)).ok_or_else(too_late)?;
+        let mut book = one.notebook();
+        if let Some(why) = hurdle(one, &book, &content) {
+            return Err(CommandError::Boarding(why));
+        }
+        if let NoteContent::Paid { payee, .. } = &mut content {
+            *payee = book.payee().map(|entry| entry.note.id());
+        }
+        let body = Note::new(one.counterparty(), self.now, one.bound.agreement, book.sent, &content);
+        book.sent += 1;
+        book.add(self.sign(&signer, body).into_signed(), content, true);
+        self.keep_notes(slot, &book);
+        Ok(())
+    }
+
+    /// Sends what the user has prepared for the ride under way, as far as its moment has come.
+    pub(crate) fn send_prepared_notes(&mut self) {
+        if self.prepared.places.is_none() && self.prepared.card == super::DriverCard::default() {
+            return;
+        }
+        let is_on_its_way = |one: &&Agreement| one.is_firm() && one.phase != RideState::Firm;
+        let Some(one) = self.agreements.values().find(is_on_its_way) else { return };
+        let (slot, book) = (one.slot(), one.notebook());
+        let mut due: Vec<NoteContent> =
+            self.prepared.card.phone.clone().map(NoteContent::Phone).into_iter().collect();
+        if let Some((_, labels)) = self.prepared.places.as_ref().filter(|(ride, _)| *ride == one.bound.ride) {
+            due.push(NoteContent::PickupLabel(labels.pickup.expose().clone()));
+            due.extend(one.is_boarded().then(|| NoteContent::DropLabel(labels.drop.expose().clone())));
+        }
+        let is_said = |content: &NoteContent| {
+            book.entries
+                .iter()
+                .any(|entry| entry.is_own && entry.content.content_type() == content.content_type())
+        };
+        self.send_payee(slot);
+        for content in due.into_iter().filter(|content| !is_said(content)) {
+            // An empty label is not sent, and nothing is to an older node.
+            let _ = self.send_note(slot, content);
+        }
+    }
+
+    /// Sends the driver's code, unless this ride has one or is paid.
+    pub(super) fn send_payee(&mut self, slot: SlotRef) {
+        let is_open = self.agreements.get(&slot).is_some_and(|one| one.notebook().paid().is_none());
+        if let Some(code) = self.prepared.card.payee.clone().filter(|_| is_open) {
+            let _ = self.send_note(slot, NoteContent::Payee(code.0));
+        }
+    }
+
+    /// Makes a notebook durable, and then sends its next note.
+    fn keep_notes(&mut self, slot: SlotRef, book: &Notebook) {
+        let Some(one) = self.agreements.get_mut(&slot) else { return };
+        let (records, ride) = (one.keep_notebook(book), one.bound.ride);
+        self.persist(records);
+        self.queue_note(slot);
+        self.notify(Event::Seen { ride });
+    }
+
+    /// Puts the next note of a slot into the outbox. The row needs no record: the notebook is one.
+    pub(crate) fn queue_note(&mut self, slot: SlotRef) {
+        let Some(one) = self.agreements.get(&slot).filter(|one| one.takes_notes(self.now)) else { return };
+        if let Some(note) = one.notebook().undelivered().filter(|note| !self.outbox.contains(&note.id())) {
+            let (bytes, periods) = (Arc::clone(note.bytes()), self.config.timers);
+            self.outbox.put(slot, note.id(), Kind::Note, one.peer(), bytes, self.now, &periods);
+            self.arm_outbox();
+        }
+    }
+
+    /// The last ride of a rider, if it has ended before this start and notes may still come. Its driver does not
+    /// know this run's transport identity yet (P26.3).
+    pub(crate) fn awaits_notes_after_restart(&self) -> Option<&Agreement> {
+        let last = self.agreements.values().max_by_key(|one| one.bound.at)?;
+        let is_of_earlier_run = last.ended.is_some_and(|ended| ended.at <= self.started);
+        (last.role() == Role::Rider && is_of_earlier_run && last.takes_notes(self.now)).then_some(last)
+    }
+
+    /// Whether a note in the outbox is still to be sent: its day is not over, and it is not erased.
+    pub(crate) fn is_note_due(&self, slot: &SlotRef) -> bool {
+        let one = self.agreements.get(slot);
+        one.is_some_and(|one| one.takes_notes(self.now) && one.notebook().undelivered().is_some())
+    }
+
+    /// The other side has taken a note, or has answered that it knows no notes (P26.5).
+    pub(crate) fn on_note_answered(&mut self, id: &StatementId, is_taken: bool) {
+        let Some(slot) = self.outbox.forget(id) else { return };
+        let Some(one) = self.agreements.get(&slot) else { return };
+        let mut book = one.notebook();
+        let is_waiting = |entry: &super::notebook::Entry| {
+            entry.is_own && entry.content.is_message() && entry.note.body().counter >= book.delivered
+        };
+        let loses_message = !is_taken && book.entries.iter().any(is_waiting);
+        let (ride, other) = (one.bound.ride, other_side(one.role()));
+        book.delivered += u8::from(is_taken);
+        book.is_refused = !is_taken;
+        self.keep_notes(slot, &book);
+        if loses_message {
+            let name = self.name_of(ride);
+            self.notify(Event::Notice(format!("{name}: the {other}'s app is too old to take messages")));
+        }
+    }
+
+    /// A note of the other side has come.
+    pub(crate) fn on_note(&mut self, to: &mut Responder, note: Verified<Note>) {
+        let body = note.body();
+        let one = self.slot_by_agreement(&body.agreement_id).and_then(|slot| self.agreements.get(&slot));
+        let Some(one) = one.filter(|one| one.counterparty() == *note.signer() && one.slot().key == body.to)
+        else {
+            return to.refuse(RejectReason::Unknown);
+        };
+        let mut book = one.notebook();
+        if body.counter < book.heard {
+            self.follow_peer(one.slot(), to.peer);
+            return to.nothing();
+        }
+        if one.firm_at.is_none() || body.counter > book.heard {
+            return to.refuse(RejectReason::Busy);
+        }
+        if !one.takes_notes(self.now) {
+            return to.refuse(RejectReason::Expired);
+        }
+        let (slot, ride, role) = (one.slot(), one.bound.ride, one.role());
+        let sender = if role == Role::Driver { Role::Rider } else { Role::Driver };
+        // What does not count uses up its number all the same.
+        let content =
+            body.read().filter(|content| content.may_come_from(sender)).filter(|content| match content {
+                NoteContent::Payee(_) => !book.has_payee && book.paid().is_none(),
+                NoteContent::Paid { .. } | NoteContent::Tip(_) => book.paid().is_none(),
+                _ => true,
+            });
+        let is_message = content.as_ref().is_some_and(NoteContent::is_message);
+        book.heard += 1;
+        if let Some(content) = content {
+            book.add(note.into_signed(), content, false);
+        }
+        self.follow_peer(slot, to.peer);
+        self.keep_notes(slot, &book);
+        to.nothing();
+        if is_message {
+            let (name, other) = (self.name_of(ride), other_side(role));
+            self.notify(Event::Notice(format!("{name}: a new message from the {other}")));
+        }
+    }
+}

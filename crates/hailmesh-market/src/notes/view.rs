@@ -1,0 +1,126 @@
+//! The notes of a ride as its user sees them.
+
+use std::sync::Arc;
+
+use hailmesh_types::{Amount, Money, Private, Role, Timestamp};
+use hailmesh_wire::{NoteContent, Payment, PaymentMethod, PhoneNumber, Phrase};
+
+use super::notebook::Entry;
+use crate::ride::Agreement;
+
+/// A phrase or a text.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Message {
+    /// Who has sent it.
+    pub by: Role,
+    /// Whether that is this side.
+    pub is_own: bool,
+    /// When, by the sender's clock.
+    pub at: Timestamp,
+    /// The phrase, if it is one.
+    pub phrase: Option<Phrase>,
+    /// The text; of a phrase, its English.
+    pub text: Private<String>,
+    /// Whether the other side's node has it.
+    pub is_delivered: bool,
+}
+
+/// The driver's word that a ride is paid.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Paid {
+    /// What the driver has received.
+    pub amount: Money,
+    /// How.
+    pub method: PaymentMethod,
+    /// When it has said so.
+    pub at: Timestamp,
+    /// The proof of that.
+    pub proof: Payment,
+}
+
+/// What the two people of a ride have told each other. The default is that of a ride without an agreement.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RideNotes {
+    /// Oldest first.
+    pub messages: Vec<Message>,
+    /// Whether the other side's node has answered that it takes no notes.
+    pub is_refused: bool,
+    /// How many more messages this side may send.
+    pub messages_left: usize,
+    /// The other side's number.
+    pub phone: Option<PhoneNumber>,
+    /// The rider's name for the pickup.
+    pub pickup: Option<Private<String>>,
+    /// The rider's name for the destination.
+    pub drop: Option<Private<String>>,
+    /// While the car waits: since when that counts, and from when its driver may claim a no-show.
+    pub waiting: Option<(Timestamp, Timestamp)>,
+    /// What the rider has signed to pay: the final fare, or a fee.
+    pub total: Option<Money>,
+    /// What the rider adds.
+    pub tip: Amount,
+    /// The driver's code for transfers, as it came.
+    pub payee: Option<Private<String>>,
+    /// The driver's word that it is paid.
+    pub paid: Option<Paid>,
+}
+
+/// The notes of an agreement; `may_send` says whether this side can still sign one.
+pub(crate) fn notes_of(one: &Agreement, may_send: bool) -> RideNotes {
+    let book = one.notebook();
+    let money = |amount| Money { amount, currency: one.bound.currency };
+    let message = |entry: &Entry| {
+        let (phrase, text) = match &entry.content {
+            NoteContent::Phrase(phrase) => (Some(*phrase), phrase.english()),
+            NoteContent::Text(text) => (None, text.as_str()),
+            _ => return None,
+        };
+        Some(Message {
+            by: if entry.is_own == (one.role() == Role::Driver) { Role::Driver } else { Role::Rider },
+            is_own: entry.is_own,
+            at: entry.note.body().issued,
+            phrase,
+            text: Private(text.to_owned()),
+            is_delivered: !entry.is_own || entry.note.body().counter < book.delivered,
+        })
+    };
+    let given = book.last(|entry| match &entry.content {
+        NoteContent::Phone(number) if !entry.is_own => Some(number.clone()),
+        _ => None,
+    });
+    let on_card = || one.contact().filter(|_| one.role() == Role::Driver).map(|card| card.phone);
+    let envelope = |entry: &Entry| Arc::clone(entry.note.bytes());
+    let is_waiting = one.is_firm() && !one.is_boarded() && one.is_car_there();
+    let has_room = may_send && !book.is_refused;
+    RideNotes {
+        messages: book.entries.iter().filter_map(message).collect(),
+        is_refused: book.is_refused,
+        messages_left: if has_room { book.room_for(&NoteContent::Phrase(Phrase::Okay)) } else { 0 },
+        phone: given.or_else(|| PhoneNumber::from_text(on_card()?.as_str())),
+        pickup: book.first(|entry| match &entry.content {
+            NoteContent::PickupLabel(label) => Some(Private(label.to_string())),
+            _ => None,
+        }),
+        drop: book.first(|entry| match &entry.content {
+            NoteContent::DropLabel(label) => Some(Private(label.to_string())),
+            _ => None,
+        }),
+        waiting: one.waits_since().filter(|_| is_waiting).map(|since| (since, since + one.no_show_wait())),
+        total: one.signed_cost().map(money),
+        tip: book
+            .last(|entry| if let NoteContent::Tip(tip) = entry.content { Some(tip) } else { None })
+            .unwrap_or_default(),
+        payee: book.first(|entry| match &entry.content {
+            NoteContent::Payee(code) => Some(Private(code.clone())),
+            _ => None,
+        }),
+        paid: book.first(|entry| {
+            let NoteContent::Paid { amount, method, .. } = entry.content else { return None };
+            let proof = Payment { paid: envelope(entry), payee: book.payee().map(envelope) };
+            Some(Paid { amount: money(amount), method, at: entry.note.body().issued, proof })
+        }),
+    }
+}

@@ -1,0 +1,35 @@
+//! Messages and payment.
+
+use hailmesh_market::{CommandError, NoteCommand, RideId, RideNotes};
+use tokio::sync::oneshot;
+
+use super::NodeHandle;
+use crate::engine::{Lookup, Request};
+use crate::error::NodeError;
+
+impl NodeHandle {
+    /// As [`NodeHandle::command`], for what the user tells the other side of a ride.
+    ///
+    /// # Errors
+    /// Why it is refused; [`NodeError::Store`] when its effects may not be durable.
+    pub async fn note(&self, command: NoteCommand) -> Result<(), NodeError> {
+        let (reply, answer) = oneshot::channel();
+        self.send(Request::Note(Box::new(command), reply)).await?;
+        answer.await.unwrap_or(Err(NodeError::Stopped))
+    }
+
+    /// What the two sides of a ride have told each other.
+    ///
+    /// # Errors
+    /// [`NodeError::Command`] for an unknown ride; [`NodeError::Store`] while the store does not work.
+    pub async fn notes(&self, ride: RideId) -> Result<RideNotes, NodeError> {
+        if let Some(notes) = self.read(|reply| Lookup::Notes(ride, reply)).await? {
+            return Ok(notes);
+        }
+        if let Some(stored) = self.stored_ride(ride).await? {
+            return Ok(stored.notes());
+        }
+        self.ride(ride).await?.ok_or(CommandError::UnknownRide(ride))?;
+        Ok(RideNotes::default())
+    }
+}

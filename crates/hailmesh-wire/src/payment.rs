@@ -1,0 +1,108 @@
+//! The payment file: the driver's word that a ride is paid, and to whom (P26.7). It stands beside the receipt,
+//! which is complete before the payment.
+
+use std::sync::Arc;
+
+use hailmesh_types::{Money, Private, Timestamp};
+
+use crate::codec::{self, Bytes, U8, record};
+use crate::limits::STATEMENT_BYTES_MAX;
+use crate::{DecodeError, NetworkId, Note, NoteContent, PaymentMethod, ReceiptFacts, Signed, Verified};
+
+const CLAUSE: &str = "P26.7";
+
+/// Two notes, byte for byte. **[`Payment::verify`] checks them**, decoding does not.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Payment {
+    /// The paid note.
+    pub paid: Arc<[u8]>,
+    /// The driver's first payee note, if there was one and it is not erased.
+    pub payee: Option<Arc<[u8]>>,
+}
+
+record! {
+    /// A payment file as encoded.
+    struct RawPayment ("P26.7") {
+        /// The version of the container.
+        version: u8 as U8<1, 1>,
+        /// An envelope.
+        paid: Vec<u8> as Bytes<STATEMENT_BYTES_MAX>,
+        /// An envelope.
+        payee: Option<Vec<u8>> as Option<Bytes<STATEMENT_BYTES_MAX>>,
+    }
+}
+
+/// What a payment file proves: that the driver has said this. No bank has.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PaymentFacts {
+    /// What the driver has received.
+    pub amount: Money,
+    /// How.
+    pub method: PaymentMethod,
+    /// When it has said so.
+    pub at: Timestamp,
+    /// The code that it had given for transfers.
+    pub payee: Option<Private<String>>,
+}
+
+impl Payment {
+    /// The bytes of the file.
+    #[must_use]
+    pub fn encode(&self) -> Vec<u8> {
+        let payee = self.payee.as_deref().map(<[u8]>::to_vec);
+        codec::encode::<RawPayment>(&RawPayment { version: 1, paid: self.paid.to_vec(), payee })
+    }
+
+    /// Reads the container.
+    ///
+    /// # Errors
+    /// When it is not the canonical encoding of a payment file.
+    pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
+        let raw = codec::decode::<RawPayment>(bytes)?;
+        Ok(Self { paid: raw.paid.into(), payee: raw.payee.map(Arc::from) })
+    }
+
+    /// Checks the file against the receipt of its ride.
+    ///
+    /// # Errors
+    /// When a note is not the driver's about that ride, or the payee is not the one that the paid note names.
+    pub fn verify(&self, receipt: &ReceiptFacts) -> Result<PaymentFacts, DecodeError> {
+        let paid = drivers_note(&self.paid, receipt)?;
+        let Some(NoteContent::Paid { amount, method, payee: named }) = paid.body().read() else {
+            return Err(DecodeError::new(CLAUSE, "its first note is no paid note"));
+        };
+        let payee = match self.payee.as_ref().map(|bytes| drivers_note(bytes, receipt)).transpose()? {
+            None => None,
+            Some(note) => match note.body().read() {
+                Some(NoteContent::Payee(code)) if named == Some(note.id()) => Some(Private(code)),
+                _ => {
+                    return Err(DecodeError::new(
+                        CLAUSE,
+                        "the payee is not the one that the paid note names",
+                    ));
+                }
+            },
+        };
+        let amount = Money { amount, currency: receipt.fare.1 };
+        Ok(PaymentFacts { amount, method, at: paid.body().issued, payee })
+    }
+}
+
+fn drivers_note(bytes: &Arc<[u8]>, receipt: &ReceiptFacts) -> Result<Verified<Note>, DecodeError> {
+    let note = Signed::<Note>::decode(Arc::clone(bytes))?.verify()?;
+    let is_of_ride = note.network() == NetworkId::of(&receipt.network)
+        && *note.signer() == receipt.driver
+        && (note.body().to, note.body().agreement_id) == (receipt.rider, receipt.agreement);
+    if is_of_ride {
+        Ok(note)
+    } else {
+        Err(DecodeError::new(CLAUSE, "a note is not by the driver of this receipt, or about another ride"))
+    }
+}
+
+impl std::fmt::Debug for Payment {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Payment").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,262 @@
+//! NOTE: what the two people of a ride tell each other (P26). It changes no state of the ride.
+
+use std::fmt;
+
+use hailmesh_types::{AgreementId, Amount, PublicKey, Role, StatementId, Text, Timestamp};
+
+use super::{Extensions, body};
+use crate::DecodeError;
+use crate::codec::{Bytes, U8, codes, record};
+use crate::limits::{NOTE_BYTES_MAX, NOTES_MAX};
+
+record! {
+    /// A message, a number, the name of a place, or a step of the payment (P26).
+    pub struct Note ("P26.1", check_note) {
+        /// The other side.
+        pub to: PublicKey,
+        /// When it was made.
+        pub issued: Timestamp,
+        /// The agreement.
+        pub agreement_id: AgreementId,
+        /// How many notes its signer has made about the agreement before.
+        pub counter: u8 as U8<0, { NOTES_MAX - 1 }>,
+        /// The type of the content; later releases may add some.
+        pub content_type: u8,
+        /// The content as encoded: [`Note::read`] gives its meaning.
+        pub content: Vec<u8> as Bytes<NOTE_BYTES_MAX>,
+        /// Extensions.
+        pub ext: Extensions,
+    }
+}
+body!(direct Note);
+
+fn check_note(note: &Note) -> Result<(), DecodeError> {
+    NoteContent::decode(note.content_type, &note.content).map(drop)
+}
+
+impl Note {
+    /// A note with this content.
+    #[must_use]
+    pub fn new(
+        to: PublicKey,
+        issued: Timestamp,
+        agreement_id: AgreementId,
+        counter: u8,
+        content: &NoteContent,
+    ) -> Self {
+        let (content_type, content) = content.encode();
+        Self { to, issued, agreement_id, counter, content_type, content, ext: Extensions::NONE }
+    }
+
+    /// What it says; none for a type, a phrase or a way of paying that this release does not know.
+    #[must_use]
+    pub fn read(&self) -> Option<NoteContent> {
+        NoteContent::decode(self.content_type, &self.content).ok().flatten()
+    }
+}
+
+codes! {
+    /// A sentence that each side reads in its own language.
+    #[non_exhaustive]
+    pub enum Phrase {
+        /// I am on my way.
+        OnMyWay = 1 "on-my-way",
+        /// I am here.
+        IAmHere = 2 "i-am-here",
+        /// Where are you?
+        WhereAreYou = 3 "where-are-you",
+        /// I will be there in two minutes.
+        TwoMinutes = 4 "two-minutes",
+        /// I am running late.
+        RunningLate = 5 "running-late",
+        /// I cannot find you.
+        CannotFindYou = 6 "cannot-find-you",
+        /// Please call me.
+        PleaseCall = 7 "please-call",
+        /// OK.
+        Okay = 8 "ok",
+        /// Thank you.
+        ThankYou = 9 "thank-you",
+        /// Something was left in the vehicle.
+        LeftSomething = 10 "left-something",
+    }
+}
+
+impl Phrase {
+    /// The sentence in English.
+    #[must_use]
+    pub const fn english(self) -> &'static str {
+        match self {
+            Self::OnMyWay => "I am on my way",
+            Self::IAmHere => "I am here",
+            Self::WhereAreYou => "Where are you?",
+            Self::TwoMinutes => "I will be there in two minutes",
+            Self::RunningLate => "I am running late",
+            Self::CannotFindYou => "I cannot find you",
+            Self::PleaseCall => "Please call me",
+            Self::Okay => "OK",
+            Self::ThankYou => "Thank you",
+            Self::LeftSomething => "Something was left in the vehicle",
+        }
+    }
+}
+
+codes! {
+    /// How a rider has paid.
+    #[non_exhaustive]
+    pub enum PaymentMethod {
+        /// Notes and coins.
+        Cash = 1 "cash",
+        /// By a bank or a wallet.
+        Transfer = 2 "transfer",
+    }
+}
+
+/// A telephone number that is safe to dial: 6 to 15 digits, perhaps after a `+`. It is no short number and no
+/// code that changes a phone's settings. `Debug` hides it.
+#[derive(Clone, PartialEq, Eq)]
+pub struct PhoneNumber(String);
+
+impl PhoneNumber {
+    /// The number in a text as people write it, with spaces, hyphens, dots or brackets; none for anything else.
+    #[must_use]
+    pub fn from_text(text: &str) -> Option<Self> {
+        let plain = Text::<64>::phone(text).ok()?;
+        Self::exact(&plain.as_str().replace([' ', '-', '.', '(', ')'], ""))
+    }
+
+    fn exact(number: &str) -> Option<Self> {
+        let digits = number.strip_prefix('+').unwrap_or(number);
+        let is_number = (6..=15).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit());
+        is_number.then(|| Self(number.to_owned()))
+    }
+
+    /// What is dialled.
+    #[must_use]
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+}
+
+impl fmt::Debug for PhoneNumber {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("<phone>")
+    }
+}
+
+/// What a note says. `Debug` shows its type only.
+#[derive(Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum NoteContent {
+    /// A message from the list.
+    Phrase(Phrase),
+    /// A message in the sender's words.
+    Text(Text<NOTE_BYTES_MAX>),
+    /// The code by which the driver takes transfers. The first one counts.
+    Payee(String),
+    /// The driver's word that it has been paid.
+    Paid {
+        /// What it has received, tip included.
+        amount: Amount,
+        /// How.
+        method: PaymentMethod,
+        /// The note with its payee, if it has sent one.
+        payee: Option<StatementId>,
+    },
+    /// What the rider adds to the total. The last one counts.
+    Tip(Amount),
+    /// Where the sender can be called. The last one counts.
+    Phone(PhoneNumber),
+    /// The rider's name for the pickup.
+    PickupLabel(Text<200>),
+    /// The rider's name for the destination.
+    DropLabel(Text<200>),
+}
+
+impl NoteContent {
+    /// The number of its type (P26.2).
+    #[must_use]
+    pub const fn content_type(&self) -> u8 {
+        match self {
+            Self::Phrase(_) => 1,
+            Self::Text(_) => 2,
+            Self::Payee(_) => 3,
+            Self::Paid { .. } => 4,
+            Self::Tip(_) => 5,
+            Self::Phone(_) => 6,
+            Self::PickupLabel(_) => 7,
+            Self::DropLabel(_) => 8,
+        }
+    }
+
+    /// Whether it is a phrase or a text.
+    #[must_use]
+    pub const fn is_message(&self) -> bool {
+        matches!(self, Self::Phrase(_) | Self::Text(_))
+    }
+
+    /// Whether this side may say it.
+    #[must_use]
+    pub fn may_come_from(&self, side: Role) -> bool {
+        match self {
+            Self::Phrase(_) | Self::Text(_) | Self::Phone(_) => true,
+            Self::Payee(_) | Self::Paid { .. } => side == Role::Driver,
+            Self::Tip(_) | Self::PickupLabel(_) | Self::DropLabel(_) => side == Role::Rider,
+        }
+    }
+
+    /// Whether a reader takes it: texts must not be empty, nor too long in bytes.
+    #[must_use]
+    pub fn is_well_formed(&self) -> bool {
+        let (content_type, bytes) = self.encode();
+        bytes.len() <= NOTE_BYTES_MAX && Self::decode(content_type, &bytes).is_ok()
+    }
+
+    fn encode(&self) -> (u8, Vec<u8>) {
+        let bytes = match self {
+            Self::Phrase(phrase) => vec![phrase.code()],
+            Self::Text(text) => text.as_str().into(),
+            Self::Payee(code) => code.as_str().into(),
+            Self::Paid { amount, method, payee } => {
+                let payee = payee.as_ref().map_or(&[][..], |id| id.as_bytes());
+                [&amount.minor().to_be_bytes()[..], &[method.code()], payee].concat()
+            }
+            Self::Tip(amount) => amount.minor().to_be_bytes().into(),
+            Self::Phone(number) => number.as_str().into(),
+            Self::PickupLabel(label) | Self::DropLabel(label) => label.as_str().into(),
+        };
+        (self.content_type(), bytes)
+    }
+
+    fn decode(content_type: u8, bytes: &[u8]) -> Result<Option<Self>, DecodeError> {
+        fn text<const N: usize>(bytes: &[u8]) -> Option<Text<N>> {
+            Text::new(std::str::from_utf8(bytes).ok()?).ok().filter(|text| !text.is_empty())
+        }
+        let amount = |bytes: &[u8]| Amount::from_minor(u64::from_be_bytes(bytes.try_into().ok()?)).ok();
+        let utf8 = std::str::from_utf8(bytes).ok().filter(|text| !text.is_empty());
+        let content = match (content_type, bytes) {
+            (1, [phrase]) => return Ok(Phrase::from_code(*phrase).map(Self::Phrase)),
+            (2, _) => text(bytes).map(Self::Text),
+            (3, _) => utf8.map(|code| Self::Payee(code.to_owned())),
+            (4, _) if matches!(bytes.len(), 9 | 41) => {
+                let Some(method) = PaymentMethod::from_code(bytes[8]) else { return Ok(None) };
+                let payee = bytes[9..].try_into().ok().map(StatementId::from_bytes);
+                amount(&bytes[..8]).map(|amount| Self::Paid { amount, method, payee })
+            }
+            (1 | 4, _) => None,
+            (5, _) => amount(bytes).map(Self::Tip),
+            (6, _) => utf8.and_then(PhoneNumber::exact).map(Self::Phone),
+            (7, _) => text(bytes).map(Self::PickupLabel),
+            (8, _) => text(bytes).map(Self::DropLabel),
+            _ => return Ok(None),
+        };
+        let malformed = || DecodeError::new("P26.2", format!("a malformed note of type {content_type}"));
+        content.map(Some).ok_or_else(malformed)
+    }
+}
+
+impl fmt::Debug for NoteContent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "<note of type {}>", self.content_type())
+    }
+}

@@ -3,7 +3,7 @@
     python3 tests/web/app.py PROGRAM TOWN.osm.pbf FOLDER
 
 Beside the town are cert.pem and key.pem, a certificate of localhost. Starts a driver and a rider, and does what people do: by roles and names, as a screen reader has them, and
-the ride by keyboard alone. On every screen it looks at both themes and in Spanish, on a phone and on a
+the ride by keyboard alone. On every screen it looks at both themes and in each language, on a phone and on a
 desktop. The pictures are in FOLDER. Exits with 1 at the first thing that is wrong.
 """
 
@@ -19,6 +19,7 @@ import subprocess
 import sys
 import tempfile
 
+from platforms import imitate
 from playwright.sync_api import expect, sync_playwright
 
 HERE = {"latitude": 40.7580, "longitude": -73.9855}
@@ -40,11 +41,9 @@ FAULTS = """() => {
     return [...small, ...wide];
 }"""
 
-# Draws the screen as it is in another language, and back: `en` is what it was before.
+# Draws the screen in another language; "" is that of the browser.
 SPEAK = """async code => {
-    const [{ words }, other] = await Promise.all([import('/app/say.js'), import(`/app/words/${code}.js`)]);
-    window.own ??= { ...words };
-    Object.assign(words, code === 'en' ? window.own : other.default);
+    await (await import('/app/language.js')).chooseLanguage(code);
     dispatchEvent(new Event('resize'));
 }"""
 
@@ -108,9 +107,7 @@ class Person:
     def __init__(self, browser, node, folder, link="--print", **context):
         self.link, self.folder, self.wrong = node.run("app", link), folder, []
         own = self.link.split("#")[0]
-        self.context = browser.new_context(
-            geolocation=HERE, permissions=["geolocation"], viewport=SIZES["phone"], reduced_motion="reduce", **context
-        )
+        self.context = imitate(browser, "android", HERE, viewport=SIZES["phone"], reduced_motion="reduce", **context)
         self.page = self.context.new_page()
         self.page.set_default_timeout(20_000)
         self.page.on("dialog", lambda question: question.accept())
@@ -155,11 +152,13 @@ class Person:
                 faults += [f"{size}: {fault}" for fault in self.page.evaluate(FAULTS)]
                 faults += [f"{theme}: {fault}" for fault in self.page.evaluate(CONTRAST, PAIRS)]
                 self.page.screenshot(path=str(self.folder / f"{screen}-{size}-{theme}.png"))
-            self.page.evaluate(SPEAK, "es")
-            faults += [f"{size}, Spanish: {fault}" for fault in self.page.evaluate(FAULTS)]
-            self.page.screenshot(path=str(self.folder / f"{screen}-{size}-es.png"))
-            self.page.evaluate(SPEAK, "en")
         self.page.set_viewport_size(SIZES["phone"])
+        self.page.emulate_media(color_scheme="light")
+        for code in ("es", "id"):
+            self.page.evaluate(SPEAK, code)
+            faults += [f"{code}: {fault}" for fault in self.page.evaluate(FAULTS)]
+            self.page.screenshot(path=str(self.folder / f"{screen}-phone-{code}.png"))
+        self.page.evaluate(SPEAK, "")
         assert not faults, f"{screen}: {faults}"
         assert not self.wrong, f"{screen}: {self.wrong}"
 
@@ -173,7 +172,7 @@ def add_map(person, town):
     person.press("Add the map of your town")
     extract = person.page.locator("input[type=file]")
     extract.set_input_files({"name": "town.osm.pbf", "mimeType": "text/plain", "buffer": b"no map" * 100})
-    expect(person.page.get_by_role("alert")).to_contain_text("this extract cannot be used")
+    expect(person.page.get_by_role("alert")).to_contain_text("This file cannot be used as a map")
     person.forgive("422")
     extract.set_input_files(town)
     expect(person.page.get_by_text("places can be found by name")).to_be_visible()
@@ -185,6 +184,9 @@ def ride(browser, driver, rider, folder, town):
     r.sees("heading", "^Where to")
     assert "join" not in r.page.url, "the code of the link stays in the address"
     add_map(r, town)
+    r.key("button", "Use where I am")
+    r.sees("button", "^From (Birch|Fourth)")
+    # A browser that may tell the position is not asked again.
     r.page.reload()
     r.sees("button", "^From (Birch|Fourth)")
     r.look("where")
@@ -264,8 +266,8 @@ def ride(browser, driver, rider, folder, town):
     d.context.set_offline(False)
     d.sees("heading", "did not agree to your bill")
     d.forgive("ERR_")
-    notice = d.find("status", "^Your node tells you")
-    expect(notice).to_contain_text("the rider disputes this ride")
+    notice = d.find("status", "^Hailmesh has news")
+    expect(notice).to_contain_text("The rider disputes this ride")
     d.look("notice")
     d.key("button", "^Close")
     expect(notice).to_be_hidden()
@@ -284,6 +286,9 @@ def ride(browser, driver, rider, folder, town):
     assert "valid receipt" in rider.run("verify", str(folder / "ride.receipt"))
     r.key("button", "^Done")
     expect(r.page.get_by_role("list", name="Recent places")).to_contain_text("Elm Street")
+    d.sees("heading", "Collect the fare")
+    d.look("collect")
+    d.key("button", "Received in cash")
     expect(d.find("heading", "^Today")).to_contain_text(price)
     d.key("button", "Earnings")
     d.look("earnings")
@@ -297,7 +302,14 @@ def ride(browser, driver, rider, folder, town):
 
     r.key("button", "Menu")
     r.look("menu")
-    r.key("link", "Node")
+    r.key("link", "Settings")
+    r.write("Your name", "Sari")
+    r.key("button", "^Save$")
+    expect(r.page.get_by_text("Saved")).to_be_visible()
+    r.look("settings")
+    r.key("button", "Back")
+    r.key("button", "Menu")
+    r.key("link", "Connection and devices")
     r.sees("heading", "^Why you see")
     r.key("button", "Invite others")
     r.sees("button", "Copy")
@@ -312,6 +324,7 @@ def left(d, r):
     d.key("button", "Take this ride")
     r.sees("heading", "^Your car is")
     d.key("button", "Cancel ride")
+    d.key("button", "Yes, cancel")
     expect(r.page.get_by_text("Your car does not come")).to_be_visible()
     r.look("left")
     r.key("button", "Stop asking")
@@ -355,7 +368,7 @@ def phone(browser, rider, folder):
     """Another device comes by a link with a certificate, may less, and can be signed out."""
     owner = Person(browser, rider, folder)
     owner.press("Menu")
-    owner.press("Node", "link")
+    owner.press("Connection and devices", "link")
     owner.press("Pair a phone")
     owner.sees("img", "^https:")
     owner.look("pair")
@@ -430,22 +443,6 @@ def replay(browser, program, folder):
         watch.wait(timeout=20)
 
 
-def speaks(browser, rider, folder):
-    """Spanish has every text that English has, and they fit."""
-    person = Person(browser, rider, folder, locale="es-ES")
-    person.sees("heading", "¿Adónde vas")
-    missing = person.page.evaluate(
-        """async () => {
-            const [en, es] = await Promise.all(['en', 'es'].map(code => import(`/app/words/${code}.js`)));
-            const shape = all => Object.entries(all).map(([name, text]) => `${name} ${typeof text}`);
-            const [a, b] = [shape(en.default), shape(es.default)];
-            return [...a.filter(one => !b.includes(one)), ...b.filter(one => !a.includes(one))];
-        }"""
-    )
-    assert not missing, missing
-    person.look("where-es")
-
-
 def main(program, town, folder):
     folder = pathlib.Path(folder)
     folder.mkdir(parents=True, exist_ok=True)
@@ -465,7 +462,6 @@ def main(program, town, folder):
             chromium = shutil.which("chromium") or shutil.which("google-chrome")
             browser = play.chromium.launch(executable_path=chromium)
             ride(browser, *nodes, folder, town)
-            speaks(browser, nodes[1], folder)
             forgetful(browser, nodes[1], folder)
             stranger(browser, *nodes)
             phone(browser, nodes[1], folder)

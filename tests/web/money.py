@@ -31,66 +31,73 @@ def offered(driver):
 
 
 def set_prices(person, currency, price):
-    person.press("You charge")
-    person.page.get_by_label("Currency").fill(currency)
+    person.press(say(person, "You charge"))
+    person.page.get_by_label(say(person, "Currency")).fill(currency)
     for label in ("Each ride", "Each km", "Each minute", "Least fare"):
-        person.page.get_by_label(label).fill(price)
-    person.press("^Save")
+        person.page.get_by_label(say(person, label)).fill(price)
+    person.press(f"^{say(person, 'Save')}$")
+
+
+def say(person, english):
+    """A text in the language of this person's app."""
+    return person.page.evaluate("async text => (await import('/app/say.js')).t(text)", english)
 
 
 def ride_in_rupiah(browser, driver, rider, folder):
     """Both have upgraded. Terminal, app and receipt show one sum."""
     d, r = (Person(browser, node, folder, locale="id-ID") for node in (driver, rider))
-    expect(d.find("button", "You charge")).to_contain_text(re.compile(r"Rp\s8\.000 \+ Rp\s2\.500/km"))
-    r.press("^Done")
-    r.sees("button", "^From")
+    expect(d.find("button", "Tarifmu")).to_contain_text(re.compile(r"Rp\s8\.000 \+ Rp\s2\.500/km"))
+    r.press("^Selesai")
+    r.press("Pakai lokasi saat ini")
+    r.sees("button", "^Dari lokasi ini")
     r.page.get_by_role("searchbox").fill(TO)
     r.press("^40.7284")
-    r.sees("radio", "^Soonest")
+    r.sees("radio", "^Tercepat")
     fare = json.loads(rider.run("quote", "--from", AT, "--to", TO, "--json"))["items"][0]["fare"]["amount"]
     assert 2_000_000 < fare < 3_000_000, fare
     shown = r.page.locator(".price").inner_text()
     assert digits_of(shown) == str(fare), shown
     r.look("rupiah-cars")
-    r.press("Ask for this ride")
-    r.sees("heading", "^Your car is")
-    d.press("I am here")
-    d.page.get_by_label("Boarding code").fill(json.loads(rider.run("ride", "show", "--json"))["boarding_code"])
-    d.press("Start the ride")
-    d.page.get_by_label("Toll or extra").fill("2.500")
-    d.press("Finish the ride")
+    r.press("Pesan sekarang")
+    r.sees("heading", "^Drivermu")
+    d.press("Saya sudah sampai")
+    d.page.get_by_label("Kode naik").fill(json.loads(rider.run("ride", "show", "--json"))["boarding_code"])
+    d.press("Mulai perjalanan")
+    d.page.get_by_label("Tol atau biaya tambahan").fill("2.500")
+    d.press("Selesaikan perjalanan")
 
     total = fare + 250_000
     in_terminal = f"{total // 100}.{total % 100:02}"
-    r.sees("heading", "^The driver asks")
-    assert digits_of(r.find("heading", "^The driver asks").inner_text()) == str(total)
+    r.sees("heading", "^Driver menagih")
+    assert digits_of(r.find("heading", "^Driver menagih").inner_text()) == str(total)
     assert f"{in_terminal} IDR" in rider.run("ride", "show")
     rider.run("ride", "accept")
-    r.sees("heading", "Pay the driver")
-    assert digits_of(r.find("heading", "Pay the driver").inner_text()) == str(total)
+    r.sees("heading", "Bayar ke driver")
+    assert digits_of(r.find("heading", "Bayar ke driver").inner_text()) == str(total)
     r.look("rupiah-receipt")
     receipt = folder / "rupiah.receipt"
-    d.sees("heading", "^Today")
+    d.press("^Nanti")
+    d.sees("heading", "^Hari ini")
     driver.run("ride", "receipt", "--out", str(receipt))
     assert f"total      {in_terminal} IDR, signed by both" in rider.run("verify", str(receipt))
 
-    d.press("Earnings")
+    d.press("Pendapatan")
     with d.page.expect_download() as saved:
-        d.press("Save as a table")
+        d.press("Simpan sebagai tabel")
     rows = list(csv.DictReader(pathlib.Path(saved.value.path()).read_text().splitlines()))
     assert (rows[0]["total"], rows[0]["currency"]) == (in_terminal, "IDR"), rows[0]
     assert "phone" not in rows[0]
-    d.press("Back")
+    d.press("Kembali")
 
     set_prices(d, "usd", "2.500")
-    expect(d.page.get_by_role("alert")).to_contain_text("can mean two sums")
-    expect(d.page.get_by_label("Each km")).to_have_value("2.500")
+    expect(d.page.get_by_role("alert")).to_contain_text("bisa berarti dua nominal")
+    expect(d.page.get_by_label("Per km")).to_have_value("2.500")
     d.forgive("400")
     d.look("unclear-price")
     assert offered(driver)["currency"] == "IDR"
-    d.press("Back")
+    d.press("Kembali")
     set_prices(d, "IDR", "2,5")
-    expect(d.page.get_by_text("far from the usual ones: base is 2.50 IDR")).to_be_visible()
+    expect(d.page.get_by_text(re.compile(r"jauh dari tarif umumnya. Tarif dasar: Rp\s2,50"))).to_be_visible()
     d.look("unusual-price")
     d.context.close()
     r.context.close()
@@ -103,7 +110,7 @@ def every_currency(browser, driver, folder, currencies):
         for code, digits in currencies[turn :: len(LOCALES)]:
             minor = 12345 * 10 ** (digits - 1) if digits else 1234
             set_prices(person, code, typed if digits else typed[:-2])
-            shown = person.find("button", "You charge").inner_text().split("+")[0]
+            shown = person.find("button", say(person, "You charge")).inner_text().split("+")[0]
             tariff = offered(driver)
             assert (tariff["currency"], tariff["per_km"]) == (code, minor), (locale, tariff)
             assert digits_of(shown) == str(minor), (locale, code, shown)

@@ -18,7 +18,7 @@ function allowSound() {
     // A browser without sound still vibrates and notifies.
   }
 }
-addEventListener("click", allowSound, { capture: true });
+for (const tap of ["click", "keydown"]) addEventListener(tap, allowSound, { capture: true });
 
 /** Android shows notifications only through a service worker that is active. */
 async function register() {

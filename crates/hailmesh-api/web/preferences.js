@@ -80,7 +80,7 @@ function placesCard() {
   const rows = Object.entries({ home: t("Home"), work: t("Work") }).map(([label, name]) => {
     const change = () => {
       set({ page: "" });
-      seek(label);
+      seek(label === "home" ? "home" : "work");
     };
     const kept = places.find(one => one.label === label);
     return item(label, name, kept?.name ?? "–", change, h("span", { class: "soft" }, t("Change")));

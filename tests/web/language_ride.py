@@ -1,0 +1,146 @@
+"""Languages and alerts in a real browser, under the rules of Android.
+
+    python3 tests/web/language_ride.py PROGRAM FOLDER BUNDLE PICTURES [SCENARIO]
+
+FOLDER holds town.map. Exits with 1 at the first thing that is wrong.
+"""
+
+import json
+import re
+
+from languages import sentences, texts
+from playwright.sync_api import expect
+from town import AT, main
+
+RUPIAH = {"currency": "IDR", "base": 800_000, "per_km": 250_000, "per_min": 30_000, "minimum": 1_000_000}
+SAID = "async texts => texts.map((await import('/app/say.js')).fromNode)"
+# What the node says, and what an Indonesian reads.
+FROM_NODE = {
+    "the bill has extras of 13500.00 IDR, which you have not agreed to: decline it, and the driver can correct it":
+        "Ada biaya tambahan Rp\xa013.500 di tagihan yang belum kamu setujui. Tolak, supaya driver bisa memperbaikinya.",
+    "amber-otter: this ride is about 12.5 km, and the rider's node has stated 3.0 km, which cannot be true: your bill "
+    "will ask for 9.50 USD more":
+        "Perjalanan ini sekitar 12,5 km, bukan 3 km seperti kata penumpang. Tagihanmu akan bertambah US$9,50.",
+    "cancel_fee of 900 JPY is capped at 500 JPY, the most that the other prices allow; check your prices, which are "
+    "far from the usual ones: base is 2 JPY, per_km is 1 JPY":
+        "Biaya pembatalan: JP¥900 diturunkan menjadi JP¥500, batas tertinggi menurut tarifmu yang lain. "
+        "Periksa tarifmu, karena jauh dari tarif umumnya. Tarif dasar: JP¥2; Per km: JP¥1",
+    "Kode salah.": "Kode salah.",
+}  # fmt: skip
+
+
+def pair(town):
+    driver = town.node("driver", "--at", AT, "--accept", "ask")
+    return driver, town.node("rider", "--bootstrap", driver.run("invite"))
+
+
+def a_ride_in_indonesian(town):
+    """With an error, a notice, and alerts in front and behind the lock screen."""
+    nodes = pair(town)
+    driver, rider = (town.app(node, locale="id-ID") for node in nodes)
+    driver.press("Berhenti terima order")
+    driver.ask("PUT", "/v1/offer?online=false", {"tariff": RUPIAH})
+    driver.press("Mulai terima order")
+    expect(driver.find("button", "Tarifmu")).to_contain_text(re.compile(r"Rp\s8\.000 \+ Rp\s2\.500/km"))
+    assert rider.page.evaluate(SAID, list(FROM_NODE)) == list(FROM_NODE.values())
+
+    rider.press("Pakai lokasi saat ini")
+    rider.sees("button", "^Dari (Birch|Fourth)")
+    rider.page.get_by_role("searchbox").fill("elm str")
+    rider.press("^Elm Street")
+    rider.sees("radio", "^Tercepat")
+    rider.look("id-cars")
+    rider.press("Pesan sekarang")
+    driver.sees("alertdialog", "Order masuk")
+    assert driver.notices("sounds") and driver.notices("vibrated") and not driver.noticed("notified")
+    driver.look("id-request")
+    driver.press("Terima order")
+    rider.sees("heading", "^Drivermu")
+    rider.look("id-coming")
+    code = rider.page.get_by_role("status", name="Kode naik").inner_text().replace(" ", "")
+
+    rider.hide()
+    driver.press("Saya sudah sampai")
+    assert rider.notices("notified")[0][0] == "Drivermu sudah sampai"
+    nodes[0].run("ride", "say", "Jaket hijau")
+    rider.until("device.notified.some(([title]) => title === 'Ada pesan baru')")
+    assert "Jaket" not in json.dumps(rider.noticed("notified"))
+    rider.hide(False)
+    rider.reads("Jaket hijau")
+    expect(rider.find("status", "^Ada pemberitahuan")).to_be_hidden()
+
+    driver.page.get_by_label("Kode naik").fill("000000" if code != "000000" else "111111")
+    driver.press("Mulai perjalanan")
+    expect(driver.page.get_by_role("alert")).to_have_text(re.compile("^Kode salah"))
+    driver.look("id-error")
+    driver.page.get_by_label("Kode naik").fill(code)
+    driver.press("Mulai perjalanan")
+    driver.page.get_by_label("Tol atau biaya tambahan").fill("13.500")
+    driver.press("Selesaikan perjalanan")
+    rider.reads(r"Rp\s13\.500")
+    rider.look("id-bill")
+    rider.press("Tidak setuju")
+    expect(driver.find("status", "^Ada pemberitahuan")).to_contain_text("Penumpang mengajukan keberatan")
+    driver.look("id-notice")
+
+    # A sentence of a later release.
+    problem = {"code": "store_unavailable", "detail": "the disk is on fire"}
+    driver.page.route("**/complete*", lambda route: route.fulfill(status=503, json=problem))
+    driver.press("Selesaikan perjalanan")
+    expect(driver.page.get_by_role("alert")).to_contain_text("data tidak bisa disimpan")
+    expect(driver.page.get_by_role("alert").locator("small[lang=en]")).to_have_text(problem["detail"])
+
+
+def a_choice_of_language(town):
+    """It outlasts the page. A catalogue in Arabic script mirrors the layout."""
+    rider = town.app(town.node("rider"), locale="fi-FI")
+    page, root = rider.page, rider.page.locator("html")
+    page.route("**/app/languages.json", lambda route: route.fulfill(json=[*route.fetch().json(), "ar"]))
+    page.route("**/app/words/ar.json", lambda route: route.fulfill(json={key: f"ع {key} ع" for key in texts()[0]}))
+    rider.press("Menu")
+    rider.press("Settings", "link")
+    rider.press("Español", "radio")
+    rider.sees("heading", "Ajustes")
+    page.reload()
+    rider.reads("la hizo un modelo")
+    expect(root).to_have_attribute("lang", "es")
+    assert page.evaluate(SAID, ["another car comes, for 13.50 EUR"]) == ["Viene otro coche, por 13,50\xa0€."]
+    # Each template finds its own sentence, and no earlier one takes it.
+    samples = [re.sub(r"\{\w*\}", "1", one.replace("{doubt}", "wrong code")) for one in sentences()]
+    untranslated = [one for one in page.evaluate(SAID, samples) if "\u2068" in one or one in samples]
+    assert not untranslated, untranslated
+    rider.look("es-settings")
+
+    rider.press("العربية", "radio")
+    expect(root).to_have_attribute("dir", "rtl")
+    rider.look("ar-settings")
+    rider.press("Back")
+    rider.press("Menu")
+    rider.look("ar-menu")
+    for part in (rider.find("button", "Menu"), page.get_by_role("navigation")):
+        box = part.bounding_box()
+        assert box["x"] + box["width"] > page.viewport_size["width"] - 20, box
+    rider.press("Settings", "link")
+    rider.press("Same as this device", "radio")
+    expect(root).to_have_attribute("dir", "ltr")
+    expect(root).to_have_attribute("lang", "en")
+
+
+def a_throw_leaks_no_stream(town):
+    """A browser has six connections to a node."""
+    rider = town.app(town.node("rider"))
+    rider.sees("heading", "^Where to")
+    throws = rider.page.evaluate("""async () => {
+        const { call, events } = await import('/app/api.js');
+        let throws = 0;
+        for (let turn = 0; turn < 8; turn++) {
+            await events(0, AbortSignal.timeout(20000), () => { throw ++throws; }).catch(() => {});
+        }
+        await call('GET', '/v1/node');
+        return throws;
+    }""")
+    assert throws == 8, throws
+
+
+if __name__ == "__main__":
+    main([a_ride_in_indonesian, a_choice_of_language, a_throw_leaks_no_stream], __doc__)

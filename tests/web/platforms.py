@@ -22,7 +22,7 @@ AGENTS = {
 
 DEVICE = """({ isIos, allows, fix }) => {
     const define = (owner, name, value) => Object.defineProperty(owner, name, { value, configurable: true });
-    const later = setTimeout.bind(window);
+    const [later, never] = [setTimeout.bind(window), clearTimeout.bind(window)];
     const refusal = () => new DOMException('Permission was denied', 'NotAllowedError');
     const device = { asked: [], opened: [], shared: [], notified: [], vibrated: [], sounds: 0, isAwake: false };
     window.device = device;
@@ -36,13 +36,13 @@ DEVICE = """({ isIos, allows, fix }) => {
     };
 
     // `navigator.userActivation` is no witness: every script of a test counts as a tap there.
-    let [wasTapped, taps] = [false, 0];
+    let [wasTapped, isInTap, tapEnds] = [false, false, 0];
     for (const type of ['click', 'keydown']) {
         addEventListener(type, event => {
             if (!event.isTrusted) return;
-            wasTapped = true;
-            taps += 1;
-            later(() => (taps -= 1), 1000);
+            wasTapped = isInTap = true;
+            never(tapEnds);
+            tapEnds = later(() => (isInTap = false), 1000);
         }, true);
     }
 
@@ -51,13 +51,13 @@ DEVICE = """({ isIos, allows, fix }) => {
     Object.defineProperty(document, 'hidden', { get: () => hidden });
     Object.defineProperty(document, 'visibilityState', { get: () => (hidden ? 'hidden' : 'visible') });
     device.hide = value => {
-        hidden = value;
+        [hidden, isInTap] = [value, false];
         if (hidden) for (const lock of locks) lock.release();
         document.dispatchEvent(new Event('visibilitychange', { bubbles: true }));
     };
     define(navigator, 'wakeLock', {
         async request() {
-            if (hidden || (isIos && !taps)) throw refusal();
+            if (hidden || (isIos && !isInTap)) throw refusal();
             const lock = Object.assign(new EventTarget(), { released: false });
             lock.release = async () => {
                 lock.released = true;
@@ -128,7 +128,7 @@ DEVICE = """({ isIos, allows, fix }) => {
             }
             static get permission() { return kept.notifications; }
             static async requestPermission() {
-                if (kept.notifications === 'default' && taps) {
+                if (kept.notifications === 'default' && isInTap) {
                     device.asked.push('notifications');
                     device.keep({ notifications: kept.allows ? 'granted' : 'denied' });
                 }
@@ -146,10 +146,10 @@ DEVICE = """({ isIos, allows, fix }) => {
     window.AudioContext = class extends AudioContext {
         constructor(...options) {
             super(...options);
-            if (taps) unlocked.add(this);
+            if (isInTap) unlocked.add(this);
         }
         resume() {
-            if (taps) unlocked.add(this);
+            if (isInTap) unlocked.add(this);
             return super.resume();
         }
     };
@@ -160,7 +160,7 @@ DEVICE = """({ isIos, allows, fix }) => {
     };
 
     define(navigator, 'share', async what => {
-        if (!taps) throw refusal();
+        if (!isInTap) throw refusal();
         device.shared.push(what);
     });
     addEventListener('click', event => {

@@ -24,7 +24,7 @@ expect.set_options(timeout=DEADLINE_S * 1000)
 ASK = """async ([method, path, body]) => {
     const headers = { 'content-type': 'application/json' };
     if (!window.hailmeshBackend) headers.authorization = `Bearer ${localStorage.hailmesh}`;
-    const request = body ? { method, headers, body: JSON.stringify(body) } : { method };
+    const request = body ? { method, headers, body: JSON.stringify(body) } : { method, headers };
     const answer = await (window.hailmeshBackend ?? window).fetch(path, request);
     return answer.status === 204 ? null : answer.json();
 }"""

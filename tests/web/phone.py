@@ -168,6 +168,7 @@ def two_browsers(town):
         # Only a hold of more than a second counts.
         rude.reads("Free to cancel for 1:5[0-7]")
         rude.press("Cancel ride")
+        rude.press("Yes, cancel")
         rude.press("^Done")
     rude.context.close()
     rider.book(driver)
@@ -183,6 +184,8 @@ def two_browsers(town):
     driver.press("Finish the ride")
     rider.press("^Agree")
     assert "valid receipt" in rider.saved_receipt(second)
+    driver.press("Received in cash")
+    driver.sees("heading", "^Today")
     driver.press("Menu")
     driver.press("This phone", "link")
     assert "valid receipt" in driver.saved_receipt(second)

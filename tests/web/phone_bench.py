@@ -115,8 +115,9 @@ def one_run(town, relay, slow, at, destination):
         "driver", "--at", "{latitude},{longitude}".format(**at), "--bootstrap", relay.run("invite"), **WORK
     )
     driver.watch(lambda event: event["type"] == "offer_published", "events", "--after", "0")
-    phone = town.phone(f"{relay.link}/town.json")
-    phone.context.set_geolocation(at)
+    phone = town.phone(f"{relay.link}/town.json", at=at)
+    # The time that a person takes to allow it is not measured.
+    phone.page.evaluate("device.keep({ position: 'granted' })")
     slow.follow()
 
     def visit():

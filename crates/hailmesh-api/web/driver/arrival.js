@@ -1,6 +1,7 @@
 // How far it still is, by the node's own map.
 import { call } from "../api.js";
 import { show } from "../main.js";
+import { metres } from "../rider/trip.js";
 import { hour, span, t, way } from "../say.js";
 import { known } from "./known.js";
 
@@ -8,13 +9,15 @@ import { known } from "./known.js";
 const ASK = 5_000;
 /** A car this near has no way left to tell of, m. */
 const THERE = 40;
+/** Time for a metre of the straight line where the map has no route, as the rider reckons it, ms. */
+const PACE = 180;
 
 /** @type {{ from: string, to: string, at: number, found: { dist_m: number | null, time_ms: number | null } | null }} */
 let last = { from: "", to: "", at: 0, found: null };
 
 /**
  * @param {import("./known.js").Point | null} goal
- * @returns {string} empty without a position or a route. The minutes go down only when the car moves.
+ * @returns {string} empty without a position. The minutes go down only when the car moves.
  */
 export function arrival(goal) {
   const car = known().from;
@@ -31,7 +34,8 @@ export function arrival(goal) {
       () => (asked.from = ""),
     );
   }
-  const { dist_m: metres, time_ms: ms } = last.found ?? {};
-  if (!metres || !ms || metres < THERE) return "";
-  return t("{way} · {time} · there at {hour}", { way: way(metres), time: span(ms), hour: hour(Date.now() + ms) });
+  const straight = metres(car, goal);
+  if (straight < THERE) return "";
+  const [far, ms] = [last.found?.dist_m ?? straight, last.found?.time_ms ?? straight * PACE];
+  return t("{way} · {time} · there at {hour}", { way: way(far), time: span(ms), hour: hour(Date.now() + ms) });
 }

@@ -9,7 +9,7 @@ import { remember, remembered } from "../settings.js";
 import { h } from "../view.js";
 import { known } from "./known.js";
 import { onTheWay } from "./on-map.js";
-import { endAlone, topLine, troubles } from "./pieces.js";
+import { endAlone, isOff, topLine, troubles } from "./pieces.js";
 
 /** @typedef {import("./known.js").Ride} Ride */
 
@@ -33,6 +33,7 @@ export function billScreen(ride, total) {
   const last = remembered("toll");
   // The node may have sent a bill without the toll since.
   const toll = last?.id === ride.ride_id && last.total === total.amount && money({ ...total, amount: last.extra });
+  const disabled = isOff(`bill ${ride.ride_id}`);
   const again = () => act(() => sendBill(ride, 0));
   return {
     ...onTheWay(ride),
@@ -46,7 +47,7 @@ export function billScreen(ride, total) {
       troubles(ride),
       toll && [
         h("small", null, t("The toll of {price} needs a tap on the rider’s phone.", { price: toll })),
-        h("button", { disabled: known().busy, onclick: again }, t("Send the bill without the toll")),
+        h("button", { disabled, onclick: again }, t("Send the bill without the toll")),
       ],
     ),
   };

@@ -50,7 +50,7 @@ function clock({ tariff, fare }, waited) {
   const rate = tariff?.wait_per_min && money({ ...fare, amount: tariff.wait_per_min });
   const terms = rate
     ? free > 0
-      ? t("Paid in {time}", { time: countdown(free) })
+      ? t("Unpaid for {time}", { time: countdown(free) })
       : t("You earn {price} a minute", { price: rate })
     : "";
   return [h("b", null, t("Waiting {time}", { time: countdown(waited - 999) })), h("small", null, terms)];
@@ -81,16 +81,18 @@ function codeForm(ride) {
   });
   const how = isLong ? t("The long code works without a connection.") : t("Ask the rider for the six digits.");
   const other = isLong ? t("Use the six digits") : t("Use the long code");
-  return h(
-    "form",
-    { key: ride.ride_id, class: "drive-foot", onsubmit: start },
+  return [
     h(
       "div",
-      { class: "row ends" },
+      { class: "row ends drive-how" },
       h("small", null, how),
-      h("button", { type: "button", class: "quiet", onclick: change }, other),
+      h("button", { class: "quiet", onclick: change }, other),
     ),
-    h("label", { class: isLong ? "field" : "field code-field" }, input),
-    h("button", { class: "main", disabled: known().busy }, t("Start the ride")),
-  );
+    h(
+      "form",
+      { key: ride.ride_id, class: "drive-foot", onsubmit: start },
+      h("label", { class: isLong ? "field" : "field code-field" }, input),
+      h("button", { class: "main", disabled: known().busy }, t("Start the ride")),
+    ),
+  ];
 }

@@ -114,7 +114,9 @@ function lastRide(ride) {
     cost?.amount && t("You earned {price}.", { price: money(cost) }),
     open?.amount && t("You claim {price}, not signed by the rider.", { price: money(open) }),
   ].filter(Boolean);
-  return [sentences.length > 0 && h("p", { role: "status" }, sentences.join(" ")), complaints(ride)];
+  // A driver who is on the way must not miss it.
+  const look = { role: "status", class: ride.cancelled_by === "rider" && "drive-warning" };
+  return [sentences.length > 0 && h("p", look, sentences.join(" ")), complaints(ride)];
 }
 
 /** @param {import("./known.js").Ride} ride */

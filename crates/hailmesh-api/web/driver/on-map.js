@@ -25,7 +25,6 @@ export function onTheWay(ride) {
   const isAboard = ride.state === "in_progress";
   const goal = isAboard ? ride.drop : ride.pickup;
   return {
-    chip: ride.name,
     things: {
       cars: ownCar(),
       pins: goal ? [{ ...goal, square: isAboard }] : [],

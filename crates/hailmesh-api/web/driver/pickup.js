@@ -3,9 +3,8 @@ import { step } from "../main.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
 import { arrival } from "./arrival.js";
-import { known } from "./known.js";
 import { onTheWay } from "./on-map.js";
-import { passenger } from "./pieces.js";
+import { isOff, passenger } from "./pieces.js";
 
 /**
  * @param {import("./known.js").Ride} ride
@@ -18,7 +17,11 @@ export const pickupScreen = ride => ({
     h(
       "div",
       { class: "drive-foot" },
-      h("button", { class: "main", disabled: known().busy, onclick: () => step("arrive") }, t("I am here")),
+      h(
+        "button",
+        { class: "main", disabled: isOff(`pickup ${ride.ride_id}`), onclick: () => step("arrive") },
+        t("I am here"),
+      ),
     ),
   ],
 });

@@ -1,5 +1,5 @@
 // Pieces that several of a driver's screens share.
-import { streetAt } from "../main.js";
+import { show, streetAt } from "../main.js";
 import { money } from "../money.js";
 import { navigate } from "../navigate.js";
 import { heading } from "../parts.js";
@@ -11,6 +11,27 @@ import { askFirst } from "./question.js";
 import { warnings } from "./warnings.js";
 
 /** @typedef {import("./known.js").Ride} Ride */
+
+/** How long the main button of a new screen ignores taps, ms. */
+const STEADY = 500;
+let shown = { moment: "", isSteady: false };
+
+/**
+ * Whether a screen's main button is off. It lies where the last one was: a double tap on "Start the ride" must not
+ * finish it.
+ * @param {string} moment names the screen and its ride
+ */
+export function isOff(moment) {
+  if (moment !== shown.moment) {
+    const fresh = { moment, isSteady: false };
+    shown = fresh;
+    setTimeout(() => {
+      fresh.isSteady = true;
+      show();
+    }, STEADY);
+  }
+  return known().busy || !shown.isSteady;
+}
 
 /**
  * @param {string | number} figure
@@ -36,7 +57,13 @@ export const topLine = (ride, end) =>
   h(
     "div",
     { class: "row ends drive-top" },
-    h("small", null, t("{price}, agreed and signed", { price: money(ride.fare) })),
+    h(
+      "small",
+      null,
+      h("b", { class: "drive-line" }, ride.name),
+      " ",
+      t("{price}, agreed and signed", { price: money(ride.fare) }),
+    ),
     end,
   );
 
@@ -54,15 +81,19 @@ export function place(ride, which, when) {
   const [label, street] = [known().messages?.[which], streetAt(ride[which])];
   return h(
     "div",
-    { class: "row ends" },
+    { class: "drive-place" },
     h(
       "div",
-      { class: "wide drive-place" },
-      h("b", { dir: "auto" }, label || street),
-      label && !label.includes(street) && h("small", { dir: "auto" }, street),
-      when && h("small", null, when),
+      { class: "row ends" },
+      h(
+        "div",
+        { class: "wide" },
+        h("b", { dir: "auto" }, label || street || (ride[which] && t("Point on the map"))),
+        label && !label.includes(street) && h("small", { dir: "auto" }, street),
+      ),
+      navigate(ride[which]),
     ),
-    navigate(ride[which]),
+    when && h("p", null, when),
   );
 }
 

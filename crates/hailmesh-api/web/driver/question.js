@@ -4,8 +4,8 @@ import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
-import { known } from "./known.js";
 import { onTheWay } from "./on-map.js";
+import { isOff } from "./pieces.js";
 
 /**
  * @typedef {import("./known.js").Ride} Ride
@@ -38,6 +38,7 @@ export function questionScreen(ride) {
   if (open?.moment !== momentOf(ride)) return (open = null);
   const { ending } = open;
   const [title, outcome, yes, no] = wordsOf(ride, ending);
+  const disabled = isOff(`${ending} ${open.moment}`);
   const close = () => {
     open = null;
     show();
@@ -48,7 +49,7 @@ export function questionScreen(ride) {
     sheet: [
       heading(`ask ${ending}`, title),
       h("p", null, outcome),
-      h("button", { class: "drive-end", disabled: known().busy, onclick: () => step(ending).then(close) }, yes),
+      h("button", { class: "drive-end", disabled, onclick: () => step(ending).then(close) }, yes),
       h("button", { class: "main", onclick: close }, no),
     ],
   };

@@ -4,9 +4,8 @@ import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { span, t, way } from "../say.js";
 import { h } from "../view.js";
-import { known } from "./known.js";
 import { around } from "./on-map.js";
-import { fact } from "./pieces.js";
+import { fact, isOff } from "./pieces.js";
 
 /**
  * @param {import("./known.js").Ride} ride
@@ -19,7 +18,7 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
   const part = Math.min(1, left / (until - Date.parse(ride.created)));
   const metres = dist && time ? (dist * (time + there)) / time : null;
   const perKm = metres ? money({ ...fare, amount: Math.round((fare.amount * 1000) / metres) }) : null;
-  const [disabled, n] = [known().busy, Math.ceil(left / 1000)];
+  const [disabled, n] = [isOff(`request ${ride.ride_id}`), Math.ceil(left / 1000)];
   const hurry = t("{n, plural, one {# second} other {# seconds}} left. Not answering costs you nothing.", { n });
   return {
     chip: t("Someone wants a ride"),

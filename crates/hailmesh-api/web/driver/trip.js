@@ -7,9 +7,8 @@ import { t } from "../say.js";
 import { h } from "../view.js";
 import { arrival } from "./arrival.js";
 import { sendBill } from "./bill.js";
-import { known } from "./known.js";
 import { onTheWay } from "./on-map.js";
-import { endAlone, place, topLine, troubles } from "./pieces.js";
+import { endAlone, isOff, place, topLine, troubles } from "./pieces.js";
 
 /**
  * @param {import("./known.js").Ride} ride
@@ -44,7 +43,7 @@ export function tripScreen(ride) {
           t("Toll or extra"),
           h("input", { name: "extra", inputmode: "decimal", autocomplete: "off", placeholder: ride.fare.currency }),
         ),
-        h("button", { class: "main", disabled: known().busy }, t("Finish the ride")),
+        h("button", { class: "main", disabled: isOff(`trip ${ride.ride_id}`) }, t("Finish the ride")),
       ),
     ],
   };

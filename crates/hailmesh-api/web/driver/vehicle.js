@@ -18,7 +18,7 @@ let ticked = null;
 export function vehicleScreen() {
   if (!document.getElementById("vehicle")) ticked = null;
   const { profile, busy } = known();
-  const payee = item("wallet", t("How riders pay you"), t("Your bank’s code and your phone number"), toPayee, null);
+  const payee = item("wallet", t("Getting paid"), t("Your bank’s code and your phone number"), toPayee, null);
   return {
     bar: toStart(),
     page: [

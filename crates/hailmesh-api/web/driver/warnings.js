@@ -13,17 +13,18 @@ export const warnings = () => [
 function position() {
   switch (fix.quality) {
     case "unasked":
-      return warning(t("Riders do not see where this phone is."), t("Use my position"));
+      return warning(t("Riders do not see where this phone is."), "", t("Use my position"));
     case "searching":
       return h("p", { class: "soft", role: "status" }, t("Finding your position…"));
     case "refused":
-      return warning(`${t("The browser may not tell your position, and riders need it.")} ${wayOut()}`, t("Try again"));
+      return warning(t("Your position is blocked, and riders need it."), wayOut(), t("Try again"));
     case "lost":
-      return warning(t("This phone finds no position. Switch on its location."), t("Try again"));
-    case "poor": {
-      const off = t("Your position is poor, up to {way} off, and is not sent.", { way: way(fix.accuracy) });
-      return warning(`${off} ${t("Allow the precise location, or drive into the open.")}`);
-    }
+      return warning(t("This phone finds no position."), t("Switch on its location."), t("Try again"));
+    case "poor":
+      return warning(
+        t("Your position is poor, up to {way} off, and is not sent.", { way: way(fix.accuracy) }),
+        t("Allow the precise location, or drive into the open."),
+      );
     default:
       return null;
   }
@@ -35,13 +36,14 @@ const wayOut = () =>
     : t("Tap the sign beside the address of this page, then Permissions, and allow Location.");
 
 /**
- * @param {string} text
- * @param {string} [remedy] the name of the button that asks the browser
+ * @param {string} what
+ * @param {string} remedy
+ * @param {string} [button] the name of the button that asks the browser
  */
-const warning = (text, remedy) =>
+const warning = (what, remedy, button) =>
   h(
     "div",
     { class: "drive-warning", role: "status" },
-    h("p", null, text),
-    remedy && h("button", { onclick: prepare }, remedy),
+    h("p", null, h("b", { class: "drive-line" }, what), " ", remedy),
+    button && h("button", { onclick: prepare }, button),
   );

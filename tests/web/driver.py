@@ -1,0 +1,199 @@
+"""A driver's work, on Android and on iOS.
+
+    python3 tests/web/driver.py PROGRAM FOLDER BUNDLE PICTURES [SCENARIO]
+
+FOLDER holds town.map, and cert.pem with key.pem. Exits with 1 at the first thing that is wrong.
+"""
+
+import re
+
+from app import HERE
+from playwright.sync_api import expect
+from town import AT, main
+
+LAT, LON = HERE["latitude"], HERE["longitude"]
+# So near that the rider's node signs the fare of a ride that took seconds.
+DROP = {"lat": 40.7660, "lon": -73.9800}
+EVENTS = ("events", "--after", "0")
+TARIFF = "base=2.50,km=1.20,min=0.30,minimum=5.00,currency=USD"
+
+
+def offline_driver(town, platform, *args, allows=True, **env):
+    """A native node that knows no position, and its app."""
+    node = town.node("driver", "--tariff", TARIFF, *args, **env)
+    phone = town.app(node, platform=platform, allows=allows)
+    phone.sees("heading", "^Today")
+    phone.press("Go offline")
+    phone.reads("You are offline")
+    assert phone.noticed("asked") == []
+    return node, phone
+
+
+def go_online(phone):
+    phone.press("Go online")
+    phone.reads("You are online")
+
+
+def positions(phone):
+    """The latitudes that the page has told its node."""
+    return [one.post_data_json["lat"] for one in phone.requests if one.url.endswith("/v1/position")]
+
+
+def request(rider, *args):
+    """Asks for a ride from the command line, and returns when it is firm."""
+    rider.run("ride", "request", "--from", AT, "--to", "{lat},{lon}".format(**DROP), *args)
+
+
+def board(phone, rider):
+    phone.find("textbox", "^Boarding code").fill(rider.json("ride", "show")["boarding_code"])
+    phone.press("Start the ride")
+    phone.sees("heading", "^Drive to")
+
+
+def position_on_android(town):
+    """A refusal, then a poor fix, then two good ones in a row."""
+    _, phone = offline_driver(town, "android", allows=False)
+    phone.press("Go online")
+    phone.reads("position is blocked.*Permissions")
+    phone.reads("Riders do not see you")
+    assert sorted(phone.noticed("asked")) == ["notifications", "position"]
+    phone.look("driver-refused")
+
+    phone.allow_in_settings()
+    phone.move(LAT + 0.1, LON, accuracy=20_000)
+    phone.press("Try again")
+    phone.reads("poor, up to 20 km off")
+    phone.look("driver-poor")
+    phone.page.clock.install()
+    phone.move(LAT, LON)
+    phone.reads("You are online")
+    phone.move(LAT + 0.001, LON)
+    phone.move(LAT + 0.002, LON)
+    with phone.page.expect_request(lambda one: one.url.endswith("/v1/position") and one.post_data_json["lat"] > LAT):
+        phone.page.clock.fast_forward(5_000)
+    assert positions(phone)[0] == LAT and positions(phone)[-1] == LAT + 0.002, positions(phone)
+    phone.lose_position()
+    phone.reads("finds no position")
+
+
+def shift_on_ios(town):
+    """The page reports, outlasts its node, and gives way when the driver goes offline elsewhere."""
+    node, phone = offline_driver(town, "ios")
+    phone.page.clock.install()
+    phone.page.reload()
+    go_online(phone)
+    assert phone.noticed("asked") == ["position"] and phone.noticed("isAwake")
+    with phone.page.expect_response("**/v1/offer/attended") as report:
+        phone.page.clock.fast_forward(10_000)
+    assert report.value.ok
+
+    phone.hide()
+    phone.hide(False)
+    phone.press("Tap to keep the screen on")
+    phone.until("device.isAwake")
+
+    node.stop()
+    phone.sees("heading", "Your node does not answer")
+    node.start()
+    phone.reads("You are online")
+    assert phone.ask("GET", "/v1/state")["cell"], "the new node has the position"
+
+    phone.ask("DELETE", "/v1/offer")
+    phone.reads("You are offline")
+    phone.until("!device.isAwake")
+    assert phone.ask("GET", "/v1/state")["state"] == "offline"
+
+
+def shift_in_a_browser(town):
+    """The node ends with its page. The next page goes on with the shift, unless it has ended."""
+    phone = town.phone_driver(town.relay())
+    phone.page.reload()
+    phone.reads("You are online")
+    phone.press("Go offline")
+    phone.reads("You are offline")
+    phone.page.reload()
+    phone.reads("You are offline")
+    assert phone.page.evaluate("JSON.parse(localStorage['hailmesh.shift'])") is None
+
+
+def ride_on_ios(town):
+    """A cancellation that is taken back, a wait, and a toll that the rider leaves unanswered."""
+    node, phone = offline_driver(town, "ios")
+    rider = town.node("rider", "--at", AT, "--bootstrap", node.run("invite"))
+    go_online(phone)
+    request(rider, "--note", "Red coat, <b>side</b> door")
+    phone.press("Navigate", "link")
+    assert phone.noticed("opened") == [f"https://maps.apple.com/?daddr={LAT:.6f},{LON:.6f}&dirflg=d"]
+    cancel, arrive = (phone.find("button", name).bounding_box() for name in ("Cancel ride", "I am here"))
+    assert arrive["y"] - cancel["y"] > 150
+    phone.press("Cancel ride")
+    phone.look("driver-cancel")
+    phone.press("Keep the ride")
+    phone.look("driver-pickup")
+
+    phone.press("I am here")
+    no_show = phone.find("button", "Rider did not come")
+    expect(no_show).to_contain_text(re.compile(r"Possible in \d:\d\d"))
+    expect(no_show).not_to_have_text(no_show.text_content())
+    expect(no_show).to_be_disabled()
+    # The rider's node tells it only to a car that is there, and not in the first 10 s.
+    phone.reads("Red coat, <b>side</b> door")
+    phone.look("driver-waiting")
+    board(phone, rider)
+    phone.reads(r"m · \d+ min · there at")
+    phone.look("driver-trip")
+
+    fare = rider.json("ride", "show")["fare"]["amount"]
+    phone.find("textbox", "Toll or extra").fill("3")
+    phone.press("Finish the ride")
+    phone.sees("heading", rf"^You asked for \${(fare + 300) / 100:.2f}")
+    phone.look("driver-bill")
+    phone.press("Send the bill without the toll")
+    phone.press("^Later")
+    expect(phone.find("heading", "^Today")).to_contain_text(f"${fare / 100:.2f}")
+
+
+def claims_on_android(town):
+    """A motorbike with the rider's own names of places, and a ride that the rider does not sign."""
+    node, phone = offline_driver(town, "android")
+    rider = town.node("rider", "--at", AT, "--bootstrap", node.run("invite"))
+    phone.press("You charge")
+    phone.press("Motorbike", "radio")
+    phone.find("textbox", "Plate").fill("B 1234 XY")
+    phone.look("driver-vehicle")
+    phone.press("^Save")
+    phone.reads("You are offline")
+    offer = phone.ask("GET", "/v1/offer")["profile"]
+    assert (offer["class"], offer["seats"], offer["vehicle"]["plate"]) == ("two-wheeler", 1, "B 1234 XY")
+
+    go_online(phone)
+    request(rider, "--class", "two-wheeler")
+    passenger = town.app(rider)
+    passenger.sees("button", "Cancel ride")
+    places = f"/v1/rides/{rider.json('ride', 'show')['ride_id']}/places"
+    passenger.ask("PUT", places, {"pickup": "Hotel Kämp", "drop": "Elm Street 5"})
+    passenger.context.close()
+    phone.reads("Hotel Kämp")
+    phone.press("Navigate", "link")
+    assert phone.noticed("opened")[0].startswith(f"geo:{LAT:.6f},{LON:.6f}")
+    phone.press("I am here")
+    board(phone, rider)
+    phone.reads("Elm Street 5")
+    phone.find("textbox", "Toll or extra").fill("3")
+    phone.press("Finish the ride")
+    rider.watch(lambda event: event["type"] == "fare_disputed", *EVENTS)
+    rider.run("ride", "decline")
+    phone.press("End without the other side")
+    phone.press("Yes, end the ride")
+    phone.reads(r"Not counted: \$\d")
+    expect(phone.find("heading", "^Today")).to_contain_text("$0.00")
+    phone.look("driver-claim")
+    phone.press("Earnings")
+    phone.reads(r"\$[\d.]+, not signed")
+    phone.press("End the shift")
+    phone.reads("You are offline")
+    assert not phone.noticed("isAwake")
+
+
+if __name__ == "__main__":
+    main([position_on_android, shift_on_ios, shift_in_a_browser, ride_on_ios, claims_on_android], __doc__)

@@ -28,7 +28,7 @@ SCANNER = """code => {
 # The modules of a picture of a QR code: 1 for black, 0 for white, ? for any other colour.
 MODULES = """async ([png, size]) => {
     const image = await createImageBitmap(new Blob([Uint8Array.from(atob(png), one => one.charCodeAt(0))]));
-    const pen = new OffscreenCanvas(image.width, image.height).getContext('2d');
+    const pen = new OffscreenCanvas(image.width, image.height).getContext('2d', { willReadFrequently: true });
     pen.drawImage(image, 0, 0);
     const at = (x, y) => pen.getImageData((x + 0.5) * image.width / size, (y + 0.5) * image.height / size, 1, 1).data;
     const module = (x, y) => ({ '0,0,0,255': '1', '255,255,255,255': '0' })[at(x, y).join()] ?? '?';
@@ -51,15 +51,20 @@ def bubble(phone, text):
     return phone.page.get_by_role("log").get_by_role("listitem").filter(has_text=text)
 
 
+def call(phone, *request):
+    """Calls the API as the app does, so that a refusal fails the test."""
+    return phone.page.evaluate("async request => (await import('/app/api.js')).call(...request)", list(request))
+
+
 def ride_of(phone):
-    return "/v1/rides/" + phone.ask("GET", "/v1/rides?limit=1")["items"][0]["ride_id"]
+    return "/v1/rides/" + call(phone, "GET", "/v1/rides?limit=1")["items"][0]["ride_id"]
 
 
 def set_up(driver):
     """The driver says what a ride costs and where the money goes, and goes online."""
     car = {"plate": "KA 01 AB 1234", "model": "Maruti Dzire", "colour": "White"}
     driver.sees("button", "Go online")
-    driver.ask("PUT", "/v1/offer?online=false", {"tariff": RUPEES, "vehicle": car, "accept": "auto"})
+    call(driver, "PUT", "/v1/offer?online=false", {"tariff": RUPEES, "vehicle": car, "accept": "auto"})
     go_to(driver, "Getting paid")
     driver.find("textbox", "Text of the code").fill("upi://pay?pn=No%20account")
     driver.look("payee-empty")
@@ -96,9 +101,9 @@ def talk(rider, driver):
     rider.press("Give my number")
     rider.find("textbox", "Your phone number").fill("**21*5550100#")
     rider.press("^Give$")
-    expect(rider.page.get_by_role("alert")).to_be_visible()
+    expect(rider.page.locator("input[type=tel]:invalid")).to_be_visible()
     rider.look("number-refused")
-    rider.find("textbox", "Your phone number").fill("+1 555 0100")
+    rider.find("textbox", "Your phone number").fill("+1 (555) 01-00")
     rider.press("^Give$")
     expect(driver.find("link", r"^Call \+15550100$")).to_have_attribute("href", "tel:+15550100")
     rider.look("messages-rider")
@@ -111,11 +116,11 @@ def drive_to_the_end(rider, driver):
     expect(driver.find("button", "^Message")).to_have_accessible_name("Message")
     rider.look("rider-latest")
     ride = ride_of(driver)
-    driver.ask("POST", f"{ride}/arrive")
+    call(driver, "POST", f"{ride}/arrive")
     rider.sees("heading", "^Your car is here")
-    driver.ask("POST", f"{ride}/board", {"code": rider.boarding_code()})
+    call(driver, "POST", f"{ride}/board", {"code": rider.boarding_code()})
     rider.sees("heading", "On the way")
-    driver.ask("POST", f"{ride}/complete", {})
+    call(driver, "POST", f"{ride}/complete", {})
     # It took seconds instead of minutes, so the rider's node asks.
     rider.press("^Agree")
     driver.sees("heading", "Collect the fare")
@@ -123,7 +128,7 @@ def drive_to_the_end(rider, driver):
 
 def pay(rider, driver):
     """Returns what was paid, as both sides write it."""
-    total = driver.ask("GET", f"{ride_of(driver)}/payment")["total"]["amount"]
+    total = call(driver, "GET", f"{ride_of(driver)}/payment")["total"]["amount"]
     assert total % 100, "the fare must be one that cannot be paid in cash"
     rider.reads("asha@okbank")
     rider.look("pay")
@@ -138,7 +143,7 @@ def pay(rider, driver):
     due = f"{(total + 2500) / 100:.2f}"
     expect(driver.find("region", "In cash")).to_contain_text(f"₹{(total + 2500) // 100}.00")
     expect(driver.find("region", "By transfer")).to_contain_text(f"₹{due}")
-    payee = driver.ask("GET", f"{ride_of(driver)}/payment")["payee"]
+    payee = call(driver, "GET", f"{ride_of(driver)}/payment")["payee"]
     rider.press("Open my payment app", "link")
     for code in payee["code"], rider.noticed("opened")[-1]:
         fields = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(code).query))
@@ -169,7 +174,7 @@ def shows_code(phone, rows):
 
 def read_receipt(phone, role, paid, verifier):
     go_to(phone, "My rides")
-    phone.sees("button", f"^Elm Street.*From (Birch|Fourth).*{paid} Paid")
+    phone.sees("button", f"^Elm Street.*From .(Birch|Fourth).*{paid} Paid")
     phone.look(f"history-{role}")
     phone.press("^Elm Street")
     receipt = phone.find("article", "Receipt")
@@ -241,7 +246,7 @@ def stopped_node(rider, driver, node):
 def answers_of_other_rides(rider):
     """What takes an old release, a day or many rides: the answers of the node are changed on their way."""
     path = ride_of(rider)
-    ride, messages, payment = (rider.ask("GET", path + part) for part in ("", "/messages", "/payment"))
+    ride, messages, payment = (call(rider, "GET", path + part) for part in ("", "/messages", "/payment"))
     for change, sentence in ({"supported": False}, "too old for messages"), ({"left": 0}, "No more messages"):
         changed = {**messages, **change, "phone": "**21*5550100%23"}
         rider.page.route("**/messages", lambda route, _, changed=changed: route.fulfill(json=changed))
@@ -295,6 +300,7 @@ def on_native_nodes(town):
     # The page finds the node again only at the same address.
     node = town.node("rider", "--bootstrap", car.run("invite"), "--api", f"127.0.0.1:{free_port()}")
     driver, rider = town.app(car), town.app(node, platform="ios")
+    driver.press("Go offline")
     set_up(driver)
     rider.book()
     talk(rider, driver)

@@ -6,6 +6,7 @@ import { t } from "../say.js";
 import { remember, remembered } from "../settings.js";
 import { h } from "../view.js";
 import { payeeLines, qrCode } from "./bank.js";
+import { contactRow, unread } from "./messages.js";
 import { change } from "./record.js";
 
 /**
@@ -32,6 +33,7 @@ export function collectScreen(ride) {
   return {
     page: [
       h("div", { class: "row ends" }, title, h("button", { onclick: later }, t("Later"))),
+      state.messages && unread(ride, state.messages) > 0 && contactRow(ride),
       collectPanel(ride, payment),
       !payment.payee && h("button", { class: "quiet", onclick: addCode }, t("Add your bank's code for later rides")),
     ],

@@ -74,7 +74,7 @@ export function historyScreen() {
   return {
     bar: toStart(),
     page: [
-      heading(`history ${starts.length}`, t("Your rides")),
+      heading(`history ${starts.length}`, t("My rides")),
       problem && h("p", { class: "alert", role: "alert" }, problem),
       problem && h("button", { onclick: () => turnTo(starts) }, t("Try again")),
       !problem && !records?.length && h("p", { class: "soft", role: "status" }, records ? none : t("Loading…")),

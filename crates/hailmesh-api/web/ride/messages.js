@@ -77,7 +77,7 @@ const isMoving = () => isDriver() && ["good", "poor"].includes(fix.quality) && (
 
 export function messagesScreen() {
   const record = openRecord();
-  const title = heading("messages", isDriver() ? t("Messages with the rider") : t("Messages with the driver"));
+  const title = heading("messages", t("Messages"));
   if (!record) return { bar: leavePage(), page: [title, noRecord()] };
   const { ride, messages } = record;
   if (draft.rideId !== ride.ride_id) Object.assign(draft, { rideId: ride.ride_id, text: "" });
@@ -87,8 +87,8 @@ export function messagesScreen() {
   return {
     bar: leavePage(),
     page: [
-      title,
-      h("div", { class: "buttons" }, callLink(messages), canSend && mayType && numberPart(ride)),
+      h("div", { class: "row ends wrap" }, title, canSend && mayType && numberPart(ride)),
+      h("div", { class: "buttons" }, callLink(messages)),
       h(
         "div",
         { class: "talk", role: "log", tabindex: "0", "aria-label": t("Messages") },

@@ -5,6 +5,7 @@ import { heading } from "../parts.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
 import { payeeLines, qrCode } from "./bank.js";
+import { dialled, numberField } from "./phone.js";
 import { problemOf } from "./record.js";
 
 /** @typedef {{ code: string | null, phone: string | null, payee: import("./record.js").Payee | null }} Kept */
@@ -35,7 +36,7 @@ async function save(change) {
 const submit = name => event => {
   event.preventDefault();
   const typed = String(new FormData(event.target).get(name)).trim();
-  act(() => save({ [name]: typed }));
+  act(() => save({ [name]: name === "phone" ? dialled(typed) : typed }));
 };
 
 export function payeeScreen() {
@@ -80,7 +81,7 @@ function codeForm() {
     h(
       "form",
       { class: "stack", onsubmit: submit("code") },
-      h("label", null, t("Text of the code"), h("textarea", field)),
+      h("label", { class: "stack" }, t("Text of the code"), h("textarea", field)),
       h("small", null, t("The rider of each ride sees the name and the account in it.")),
       h("button", { class: "main", disabled: state.busy }, t("Save code")),
     ),
@@ -110,7 +111,7 @@ const scanWith = Detector => event => {
 
 /** @param {Kept} kept */
 function phoneCard({ phone }) {
-  const field = { name: "phone", type: "tel", dir: "ltr", autocomplete: "tel", value: phone ?? "" };
+  const field = { ...numberField(), name: "phone", value: phone ?? "" };
   return h(
     "section",
     { class: "card" },
@@ -118,8 +119,8 @@ function phoneCard({ phone }) {
     h("small", null, t("If you give one, the rider of each ride sees it and can call you.")),
     h(
       "form",
-      { class: "inline", onsubmit: submit("phone") },
-      h("input", { ...field, "aria-label": t("Your phone number") }),
+      { class: "inline number", onsubmit: submit("phone") },
+      h("input", field),
       h("button", { disabled: state.busy }, t("Save number")),
     ),
     seen.isPhoneSaved && h("p", { role: "status" }, phone ? t("Riders can call you.") : t("Riders get no number.")),

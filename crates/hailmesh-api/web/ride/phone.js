@@ -18,17 +18,30 @@ export function callLink(messages) {
   return h("a", { class: "button", href: `tel:${phone}` }, t("Call"), " ", h("span", { dir: "ltr" }, phone));
 }
 
+/** The attributes of a field for a phone number, which people write with spaces, dashes and brackets. */
+export const numberField = () => ({
+  type: "tel",
+  dir: "ltr",
+  autocomplete: "tel",
+  pattern: String.raw`[ \(]*\+?[ \(]*(\d[ \(\)\.\-]*){6,15}`,
+  title: t("6 to 15 digits, perhaps after a +"),
+  "aria-label": t("Your phone number"),
+});
+
+/** @param {string} typed what such a field holds */
+export const dialled = typed => typed.replace(/[^+\d]/g, "");
+
 /** @param {import("./record.js").Ride} ride */
 export function numberPart(ride) {
   if (own.rideId !== ride.ride_id) Object.assign(own, { rideId: ride.ride_id, typed: null, given: "" });
   if (own.given) {
     return h("small", { role: "status" }, t("You gave your number {number}.", { number: `\u2066${own.given}\u2069` }));
   }
-  if (own.typed === null) return h("button", { onclick: openForm }, t("Give my number"));
+  if (own.typed === null) return h("button", { class: "quiet", onclick: openForm }, t("Give my number"));
   /** @param {SubmitEvent} event */
   const give = event => {
     event.preventDefault();
-    const phone = own.typed ?? "";
+    const phone = dialled(own.typed ?? "");
     act(async () => {
       await change(ride, "messages", { phone });
       own.given = phone;
@@ -36,7 +49,7 @@ export function numberPart(ride) {
   };
   /** @param {{ target: HTMLInputElement }} event */
   const oninput = event => (own.typed = event.target.value);
-  const field = { type: "tel", dir: "ltr", autocomplete: "tel", required: true, focus: true, value: own.typed };
+  const field = { ...numberField(), required: true, focus: true, value: own.typed };
   const reader = isDriver()
     ? t("The rider sees this number and can call you.")
     : t("The driver sees this number and can call you.");
@@ -44,7 +57,7 @@ export function numberPart(ride) {
     "form",
     { class: "inline", onsubmit: give },
     h("small", null, reader),
-    h("input", { ...field, "aria-label": t("Your phone number"), oninput }),
+    h("input", { ...field, oninput }),
     h("button", null, t("Give")),
     h("button", { type: "button", class: "quiet", onclick: () => showForm(null) }, t("Cancel")),
   );

@@ -86,10 +86,11 @@ function title(ride) {
  */
 function waiting({ history, tariff, fare }) {
   const { messages } = known();
-  const since = messages?.waiting_since ?? history.findLast(one => one.state === "arrived")?.at;
+  const since = history.findLast(one => one.state === "arrived")?.at;
   if (!since || !tariff) return null;
   const waited = Date.now() - Date.parse(since);
-  const free = tariff.wait_free_ms - waited;
+  // For a car that is early, waiting counts only from the time that it had promised.
+  const free = Date.parse(messages?.waiting_since ?? since) + tariff.wait_free_ms - Date.now();
   const price = money({ amount: tariff.wait_per_min, currency: fare.currency });
   const costs =
     free > 0

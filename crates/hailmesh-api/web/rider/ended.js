@@ -1,10 +1,12 @@
 // A ride that found no driver, was cancelled, or ended without a bill that both have signed.
 import { leaveRide } from "../main.js";
+import { menuButton } from "../menu.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { contactRow } from "../ride/messages.js";
 import { payPanel } from "../ride/pay.js";
 import { openReceipt } from "../ride/receipt.js";
+import { emergencyButton } from "../safety/emergency.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
 import { goTo } from "./places.js";
@@ -12,6 +14,9 @@ import { reason } from "./quotes.js";
 import { around, keepBooked, known, trip } from "./trip.js";
 
 /** @typedef {import("./trip.js").Ride} Ride */
+
+/** A driver can end a ride while the rider is still in the car, so that Emergency stays. */
+export const barAfterBoarding = () => [menuButton(), emergencyButton()];
 
 /** The rider has seen the end; the next ride begins with no wishes of this one. */
 export function leave() {
@@ -35,6 +40,7 @@ export function endedScreen(ride) {
   };
   const mayAskAgain = to && (ride.no_match || (ride.cancelled_by === "driver" && !isOpenMatter));
   return {
+    bar: ride.history.some(one => one.state === "in_progress") ? barAfterBoarding() : undefined,
     things: around(),
     sheet: [
       heading("ended", title(ride)),

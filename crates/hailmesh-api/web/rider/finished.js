@@ -9,7 +9,7 @@ import { payPanel } from "../ride/pay.js";
 import { openReceipt } from "../ride/receipt.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
-import { leave } from "./ended.js";
+import { barAfterBoarding, leave } from "./ended.js";
 import { problemButton } from "./problem.js";
 import { change, known, trip } from "./trip.js";
 
@@ -19,7 +19,8 @@ import { change, known, trip } from "./trip.js";
  */
 export function finishedScreen(ride) {
   const { counterparty: driver, pickup, drop } = ride;
-  const { me, busy } = known();
+  const { me, busy, payment } = known();
+  const shown = payment?.paid?.amount ?? payment?.due ?? ride.cost ?? ride.fare;
   const others = me.favourites.filter(one => one !== driver);
   /** @param {boolean} isOn */
   const like = isOn => act(() => keepMe({ favourites: (isOn ? [driver, ...others] : others).slice(0, 20) }));
@@ -32,7 +33,7 @@ export function finishedScreen(ride) {
       leave();
     });
   return {
-    chip: ride.name,
+    bar: barAfterBoarding(),
     things: { pins: [pickup, drop && { ...drop, square: true }].filter(Boolean) },
     sheet: [
       h(
@@ -40,10 +41,10 @@ export function finishedScreen(ride) {
         null,
         heading(
           "receipt",
-          h("span", { class: "lead" }, t("You are there. Pay the driver"), " "),
-          h("span", { class: "big" }, money(ride.cost ?? ride.fare)),
+          h("span", { class: "lead" }, payment?.paid ? t("Paid") : t("You are there. Pay the driver"), " "),
+          h("span", { class: "big" }, money(shown)),
         ),
-        h("small", null, ride.cost ? t("Signed by both of you") : t("The driver has not signed yet")),
+        h("small", null, signed(ride.cost, shown)),
       ),
       h("div", { class: "stack" }, payPanel(ride)),
       h(
@@ -69,6 +70,16 @@ export function finishedScreen(ride) {
       ),
     ],
   };
+}
+
+/**
+ * @param {import("../money.js").Money | null} cost
+ * @param {import("../money.js").Money} shown with a tip, or rounded for cash
+ */
+function signed(cost, shown) {
+  if (!cost) return t("The driver has not signed yet");
+  if (cost.amount === shown.amount) return t("Signed by both of you");
+  return t("{price}, agreed and signed", { price: money(cost) });
 }
 
 /** @param {number} n */

@@ -54,7 +54,7 @@ export function problemScreen(ride) {
         ),
         h(
           "div",
-          { class: "pair" },
+          { class: "pair second" },
           h("button", { type: "button", onclick: () => openAside(ride, "") }, t("Back")),
           h("button", { disabled: busy }, t("Send to the driver")),
         ),

@@ -62,6 +62,7 @@ import { remember, remembered } from "../settings.js";
  * @property {{ name: string, phone: string, places: Place[], recent: Place[], favourites: string[] }} me
  * @property {{ items: { centre: Point, class: string, eta_ms: number | null }[] }} offers
  * @property {Record<"pickup" | "drop" | "waiting_since" | "no_show_at", string | null> | null} messages
+ * @property {{ due: Money | null, paid: { amount: Money } | null } | null} payment
  * @property {unknown} town
  * @property {boolean} isTownComing
  * @property {boolean} busy
@@ -142,7 +143,7 @@ export function labelsOf(ride) {
   return { pickup: booked?.pickup || messages?.pickup || "", drop: booked?.drop || messages?.drop || "" };
 }
 
-/** The agreement that this page has repeated the labels for. */
+/** The agreement and the state in which this page has repeated the labels last. */
 let repeatedFor = "";
 
 /** @param {Ride} ride */
@@ -154,14 +155,15 @@ export async function sendLabels(ride) {
 }
 
 /**
- * A node that has started again, or has missed the first call, lacks the labels.
+ * A node that has started again, or has missed the first call, lacks the labels. It keeps the destination's only
+ * from boarding on.
  * @param {Ride} ride
  */
 export function repeatLabels(ride) {
   const { messages } = known();
-  if (messages?.drop) repeatedFor = "";
-  if (!messages || messages.drop || !ride.agreement || repeatedFor === ride.agreement) return;
-  repeatedFor = ride.agreement;
+  const now = `${ride.agreement} ${ride.state}`;
+  if (!messages || messages.drop || repeatedFor === now) return;
+  repeatedFor = now;
   sendLabels(ride);
 }
 

@@ -5,7 +5,7 @@ import { h } from "../view.js";
 
 /**
  * @typedef {{ lat: number, lon: number }} Point
- * @typedef {{ colour?: string, model?: string, plate?: string }} Vehicle
+ * @typedef {{ colour: string, model: string, plate: string }} Vehicle
  */
 
 /** @param {Point} point */
@@ -68,7 +68,7 @@ async function handOver(text) {
 export const sendButtons = (text, number) =>
   h(
     "div",
-    { class: "pair" },
+    { class: "pair sending" },
     h("a", { class: "button", href: smsLink(number, text) }, t("Send by SMS")),
     h(
       "button",

@@ -1,0 +1,252 @@
+"""What a rider meets in the app, on phones that grant nothing beforehand.
+
+    python3 -B tests/web/rider.py PROGRAM FOLDER BUNDLE PICTURES [SCENARIO]
+
+FOLDER has town.map. Without a scenario, all are run.
+"""
+
+import re
+import time
+import urllib.parse
+
+from app import HERE, free_port
+from playwright.sync_api import expect
+from town import AT, main
+
+# Half a kilometre from the rider.
+AWAY = "40.7625,-73.9855"
+CAR = {
+    "HAILMESH_DRIVER__VEHICLE__PLATE": "B 1234 XY",
+    "HAILMESH_DRIVER__VEHICLE__MODEL": "Toyota Avanza",
+    "HAILMESH_DRIVER__VEHICLE__COLOUR": "Silver",
+}
+OWN_PLACE = "https://www.openstreetmap.org/?mlat=40.75800&mlon=-73.98550"
+NUMBER = "async ([currency, zone]) => (await import('/app/safety/number.js')).localNumber(currency, zone)"
+
+
+def rider_of(town, car, **phone):
+    # The page finds the node again only at the same address.
+    node = town.node("rider", "--bootstrap", car.run("invite"), "--api", f"127.0.0.1:{free_port()}")
+    return node, town.app(node, **phone)
+
+
+def look_for(rider, place):
+    rider.page.get_by_role("searchbox").fill(place)
+    rider.press(f"^{place[:6]}")
+
+
+def sms(phone, platform):
+    """Opens the SMS, and returns its number and its text as this platform reads them."""
+    phone.press("Send by SMS", "link")
+    link = phone.noticed("opened")[-1]
+    number = re.match(r"sms:([+\d]*)[?&]", link)[1]
+    query = link.partition("?" if platform == "android" else "&")[2]
+    return number, urllib.parse.parse_qs(query)["body"][0]
+
+
+def knowledge(node):
+    """All that a node knows of its ride."""
+    ride = node.json("ride", "show")
+    return {name: value for name, value in ride.items() if name not in ("eta_ms", "seen")}
+
+
+def writes(phone, since):
+    return [f"{one.method} {one.url}" for one in phone.requests[since:] if one.method != "GET"]
+
+
+def emergency(town):
+    car = town.node("driver", "--at", AT, **CAR)
+    node, rider = rider_of(town, car, timezone_id="Asia/Jakarta")
+    driver = town.app(car, platform="ios", timezone_id="America/New_York")
+    rider.book()
+    rider.sees("button", "^Emergency")
+    car.run("ride", "arrive")
+    car.run("ride", "board", "--code", rider.boarding_code())
+    rider.sees("heading", "On the way")
+    car.watch(lambda ride: ride.get("state") == "in_progress", "ride", "watch")
+
+    # A frightened rider who looks in the wrong place is told who reads it, and led on.
+    rider.press("Something is wrong")
+    rider.reads("The driver reads this at once")
+    rider.look("problem")
+    before, since = knowledge(car), len(rider.requests)
+    rider.press("Open Emergency")
+    rider.press("^Call 110$", "link")
+    assert rider.noticed("opened") == ["tel:110"]
+    expect(rider.page.get_by_role("button", name="Use where I am")).to_be_hidden()
+    rider.look("emergency")
+    rider.press("Send by an app")
+    text = rider.notices("shared")[0]["text"]
+    assert all(part in text for part in ("I need help", "B 1234 XY", "Silver Toyota Avanza", OWN_PLACE)), text
+    assert sms(rider, "android")[1].startswith("I need help")
+    rider.press("^Back")
+    assert writes(rider, since) == []
+    # What the rider's node had sent before would have come before this message.
+    node.run("ride", "say", "nice weather")
+    driver.reads("nice weather")
+    after = knowledge(car)
+    assert [one["text"] for one in after.pop("messages", [])] in ([], ["nice weather"])
+    before.pop("messages", None)
+    assert after == before, "the driver's node has learned something"
+    assert not re.search("help|danger", driver.page.inner_text("body"))
+
+    # The driver's phone has never been asked for its position.
+    driver.press("^Emergency")
+    driver.reads("The rider is not told")
+    driver.sees("link", "^Call 911$")
+    assert "B 1234 XY" in sms(driver, "ios")[1]
+    driver.look("emergency-driver")
+
+    node.stop()
+    rider.sees("heading", "does not answer")
+    rider.move(40.76, -73.98)
+    rider.press("^Emergency")
+    rider.press("Change the number")
+    rider.page.get_by_label("Emergency number").fill("112")
+    rider.page.get_by_label("Your contact's phone").fill("**21*5550100#")
+    rider.press("^Save")
+    expect(rider.page.get_by_role("alert")).to_contain_text("only digits")
+    rider.look("emergency-numbers")
+    rider.page.get_by_label("Your contact's phone").fill("+62 812-555")
+    rider.press("^Save")
+    rider.sees("link", "^Call 112$")
+    rider.reads("40.76000, -73.98000")
+    number, text = sms(rider, "android")
+    assert number == "+62812555"
+    assert "mlat=40.76000&mlon=-73.98000" in text, text
+
+    for currency, zone, wanted in (
+        ("BRL", "Europe/Lisbon", "190"),
+        ("VND", "Asia/Bangkok", "113"),
+        ("USD", "Europe/Helsinki", "112"),
+        ("USD", "America/Detroit", "911"),
+        (None, "Europe/London", "999"),
+        (None, "UTC", "112"),
+    ):
+        assert rider.page.evaluate(NUMBER, [currency, zone]) == wanted, (currency, zone)
+
+
+def own_position(rider):
+    rider.press("Use where I am")
+    expect(rider.page.get_by_role("alert")).to_contain_text("Allow it in your browser's settings")
+    rider.look("refused")
+    rider.allow_in_settings()
+    rider.move(40.7700, -73.9700, accuracy=20_000)
+    rider.press("Use where I am")
+    rider.reads("Your position is poor: it may be off by 20 km")
+    rider.look("poor")
+    rider.move(**HERE)
+    rider.sees("button", "^From (Birch|Fourth)")
+    expect(rider.page.get_by_text("Your position is poor")).to_be_hidden()
+
+
+def shared(rider):
+    rider.press("Share my ride")
+    rider.reads("is not live")
+    rider.look("share")
+    rider.press("Send by an app")
+    text = rider.noticed("shared")[-1]["text"]
+    assert sms(rider, "ios") == ("", text)
+    rider.press("Back to the ride")
+    assert all(part in text for part in ("B 1234 XY", "To Elm Street", "openstreetmap.org/?mlat=40.7")), text
+    return text
+
+
+def a_car_that_comes(town):
+    car = town.node("driver", "--at", AWAY, **CAR)
+    _, rider = rider_of(town, car, platform="ios", allows=False)
+    own_position(rider)
+    rider.book()
+    # Where its shift began, a car does not say where it is (P8.10).
+    rider.reads("has sent no position yet")
+    rider.sees("heading", "^Your car is on its way")
+    rider.look("no-position")
+    car.run("here", "40.7590,-73.9855")
+    rider.sees("heading", r"^Your car is \d+ min away")
+    rider.look("coming")
+    assert shared(rider).startswith("I am waiting")
+
+    rider.page.clock.set_system_time(time.time() + 120)
+    rider.reads("Last seen 2 min ago")
+    rider.sees("heading", r"^Your driver was \d+ min away")
+    rider.look("last-seen")
+    rider.page.clock.set_system_time(time.time())
+
+    since = len(rider.requests)
+    rider.press("Cancel ride")
+    rider.look("cancel")
+    rider.press("Keep the ride")
+    rider.find("button", "Cancel ride").dblclick()
+    rider.sees("button", "Cancel ride")
+    assert writes(rider, since) == [], "a double tap has cancelled"
+
+    car.run("ride", "arrive")
+    timer = rider.page.get_by_role("timer")
+    expect(timer).to_contain_text(re.compile(r"waited 0:\d\d\. Free for \d:\d\d more"))
+    rider.look("here")
+    rider.page.clock.set_system_time(time.time() + 600)
+    expect(timer).to_contain_text(re.compile(r"waited (9:5|10:).*Waiting costs.*may leave"))
+    rider.look("waited")
+    rider.page.clock.set_system_time(time.time())
+
+    car.run("ride", "board", "--code", rider.boarding_code())
+    rider.reads(r"^Arrival about \d+:\d\d.* \d+ min$")
+    rider.look("riding")
+    assert "(not live)" in shared(rider)
+    car.run("ride", "complete")
+    rider.press("^Agree")
+    rider.reads("The driver gets your stars")
+    rider.reads("In cash")
+    rider.sees("button", "^Emergency")
+    rider.look("finished")
+    assert "valid receipt" in rider.saved_receipt(car)
+
+
+def wishes(town):
+    dear = "base=30.00,km=15.00,min=9.00,currency=USD"
+    car = town.node("driver", "--at", AT, "--seats", "2", "--tariff", dear)
+    bike = town.driver(car, "--class", "two-wheeler", "--seats", "1")
+    _, rider = rider_of(town, car)
+    # A label that the driver's map would not give.
+    rider.press("^From")
+    look_for(rider, "40.7580, -73.9855")
+    rider.sees("button", "^From 40.758")
+    look_for(rider, "Elm Street")
+    rider.sees("radio", r"^Expensive There in .*\$")
+    rider.sees("button", r"^Pay up to \$")
+    rider.look("expensive")
+    rider.press("Options")
+    rider.press("More seats")
+    rider.press("More seats")
+    rider.reads("too few seats")
+    rider.press("^Motorbike", "radio")
+    rider.sees("radio", "^Soonest")
+    rider.press("I have no cash", "switch")
+    rider.reads("take only cash")
+    rider.press("I have no cash", "switch")
+    rider.reads("Only your driver reads it")
+    rider.page.get_by_label("Note for the pickup").fill("Side entrance <b>")
+    rider.sees("radio", "^Soonest")
+    rider.look("options")
+
+    # The labels are lost on their way to the node, and the page repeats them after a reload.
+    rider.page.route("**/places", lambda route: route.abort() if route.request.method == "PUT" else route.fallback())
+    rider.press("Ask for this ride")
+    rider.sees("heading", "^Your motorbike is")
+    rider.page.unroute_all(behavior="wait")
+    rider.page.reload()
+    rider.reads("^Pickup: 40.758")
+    driver = town.app(bike)
+    bike.run("ride", "arrive")
+    driver.reads("Side entrance <b>")
+    driver.reads("^40.758")
+    rider.sees("heading", "^Your motorbike is here")
+    rider.press("Cancel ride")
+    rider.sees("heading", "^Cancel this ride")
+    rider.press("^Yes, cancel|^Cancel and pay")
+    rider.sees("heading", "^You have cancelled")
+    rider.look("cancelled")
+
+
+if __name__ == "__main__":
+    main([emergency, a_car_that_comes, wishes], __doc__)

@@ -34,6 +34,12 @@ def pair(town):
     return driver, town.node("rider", "--bootstrap", driver.run("invite"))
 
 
+def look_both_ways(phone, screen):
+    for direction in ("rtl", "ltr"):
+        phone.page.evaluate("direction => (document.dir = direction)", direction)
+        phone.look(f"id-{screen}-{direction}")
+
+
 def a_ride_in_indonesian(town):
     """With an error, a notice, and alerts in front and behind the lock screen."""
     nodes = pair(town)
@@ -49,14 +55,14 @@ def a_ride_in_indonesian(town):
     rider.page.get_by_role("searchbox").fill("elm str")
     rider.press("^Elm Street")
     rider.sees("radio", "^Tercepat")
-    rider.look("id-cars")
+    look_both_ways(rider, "cars")
     rider.press("Pesan sekarang")
     driver.sees("alertdialog", "Order masuk")
     assert driver.notices("sounds") and driver.notices("vibrated") and not driver.noticed("notified")
-    driver.look("id-request")
+    look_both_ways(driver, "request")
     driver.press("Terima order")
     rider.sees("heading", "^Drivermu")
-    rider.look("id-coming")
+    look_both_ways(rider, "coming")
     code = rider.page.get_by_role("status", name="Kode naik").inner_text().replace(" ", "")
 
     rider.hide()
@@ -72,16 +78,16 @@ def a_ride_in_indonesian(town):
     driver.page.get_by_label("Kode naik").fill("000000" if code != "000000" else "111111")
     driver.press("Mulai perjalanan")
     expect(driver.page.get_by_role("alert")).to_have_text(re.compile("^Kode salah"))
-    driver.look("id-error")
+    look_both_ways(driver, "error")
     driver.page.get_by_label("Kode naik").fill(code)
     driver.press("Mulai perjalanan")
     driver.page.get_by_label("Tol atau biaya tambahan").fill("13.500")
     driver.press("Selesaikan perjalanan")
     rider.reads(r"Rp\s13\.500")
-    rider.look("id-bill")
+    look_both_ways(rider, "bill")
     rider.press("Tidak setuju")
     expect(driver.find("status", "^Ada pemberitahuan")).to_contain_text("Penumpang mengajukan keberatan")
-    driver.look("id-notice")
+    look_both_ways(driver, "notice")
 
     # A sentence of a later release.
     problem = {"code": "store_unavailable", "detail": "the disk is on fire"}

@@ -7,6 +7,7 @@ in rupiah. CURRENCIES is a JSON list of codes with their digits. Exits with 1 at
 """
 
 import csv
+import functools
 import json
 import pathlib
 import re
@@ -38,6 +39,7 @@ def set_prices(person, currency, price):
     person.press(f"^{say(person, 'Save')}$")
 
 
+@functools.cache
 def say(person, english):
     """A text in the language of this person's app."""
     return person.page.evaluate("async text => (await import('/app/say.js')).t(text)", english)

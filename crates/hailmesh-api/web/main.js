@@ -4,7 +4,7 @@ import { backend } from "./backend.js";
 import { troubleSheet } from "./device.js";
 import { TownMap } from "./map.js";
 import { currentScreen, menu, menuButton } from "./menu.js";
-import { announce, hearNotice, news, notesOf } from "./news.js";
+import { announce, hearNotice, laterNotices, news, notesOf } from "./news.js";
 import { back, heading } from "./parts.js";
 import { followPosition, locate, mayLocate } from "./position.js";
 import { forgetRoute } from "./route.js";
@@ -112,7 +112,7 @@ function content() {
       rest.overlay,
       page && h("main", { key: state.page, class: "page" }, h("div", null, news(), page)),
       sheet && h("main", { class: "sheet", ...rest.role }, news(), sheet),
-      state.town && !page && h("span", { key: "credit", class: "credit" }, state.town.attribution),
+      state.town && !page && h("span", { key: "credit", class: "credit" }, h("bdi", null, state.town.attribution)),
       state.menu && menu(),
     ],
   };
@@ -172,7 +172,7 @@ export const step = (operation, body) =>
 /** The user has seen how a ride ended. */
 export function leaveRide() {
   keepMe({ seen: state.ride.ride_id }).catch(() => {});
-  set({ ride: null, messages: null, payment: null, to: null, error: "" });
+  set({ notices: laterNotices(), ride: null, messages: null, payment: null, to: null, error: "" });
 }
 
 export async function keepMe(change) {
@@ -269,6 +269,7 @@ async function refresh() {
   const isLeft = !isDriver() && !isOpen(shown) && state.me.seen === id;
   // A driver must not miss a ride behind another page.
   const isCalled = wasKnown && isDriver() && isOpen(shown) && id !== state.ride?.ride_id && state.page !== "emergency";
+  if (isCalled) state.notices = laterNotices();
   if (!isLeft) Object.assign(state, { ride: shown, ...notes });
   if (isCalled) set({ page: "", menu: false });
   if (isDriver()) {

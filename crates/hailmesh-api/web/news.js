@@ -20,6 +20,9 @@ export function hearNotice(text) {
   set({ notices: [...state.notices.filter(one => one !== text), text].slice(-NOTICES) });
 }
 
+/** The notices that still matter once the ride on the screen is left behind. */
+export const laterNotices = () => state.notices.filter(text => !text.startsWith(`${state.ride?.name}: `));
+
 /** The ride that the driver was last called to. */
 let announced = "";
 

@@ -52,11 +52,14 @@ export function collectPanel(ride, { total, tip, due, cash, payee, paid }) {
     const onclick = () => act(() => change(ride, "paid", { method, amount }));
     return h("button", { class: "main", disabled: state.busy, onclick }, text);
   };
-  const parts = tip?.amount && t("{fare} and a tip of {tip}", { fare: money(total), tip: money(tip) });
+  // The line is there without a tip too, so that no button moves under the driver's finger.
+  const fare = money(total);
+  const parts = tip?.amount ? t("{fare} and a tip of {tip}", { fare, tip: money(tip) }) : t("Fare: {fare}", { fare });
   return h(
     "div",
     { class: "collect" },
-    h("div", { role: "status" }, parts ? h("p", { class: "confirmed" }, h("b", null, parts)) : null),
+    h("p", { role: "status" }, h("b", null, parts)),
+    h("small", null, t("Received signs your word for the rider, and cannot be taken back.")),
     h(
       "section",
       { class: "card", "aria-label": t("In cash") },
@@ -75,6 +78,5 @@ export function collectPanel(ride, { total, tip, due, cash, payee, paid }) {
         received("transfer", due, t("Received by transfer")),
         h("small", null, t("Look in your bank's app first: Hailmesh cannot see your account.")),
       ),
-    h("small", null, t("Received signs your word for the rider, and cannot be taken back.")),
   );
 }

@@ -47,12 +47,16 @@ export function receiptScreen() {
     bar: leavePage(),
     page: [
       title,
-      paper(record),
       h(
         "div",
         { class: "stack unprinted" },
         mayTalk && contactRow(ride, messages),
         isUnpaid && h("details", { key: "settle" }, h("summary", null, settling), settle),
+      ),
+      paper(record),
+      h(
+        "div",
+        { class: "stack unprinted" },
         h("button", { class: "main", onclick: () => print() }, t("Print or save as PDF")),
         h(
           "div",
@@ -100,7 +104,7 @@ function paper({ ride, payment, from, to }) {
       line(t("Plate"), vehicle?.plate),
     ),
     h("dl", null, sums(ride, payment)),
-    h("div", null, h("p", null, signers(ride)), h("p", null, howPaid(payment))),
+    h("p", { class: "soft" }, signers(ride), " ", howPaid(payment)),
     objections.length > 0 && h("dl", null, objections),
     h(
       "dl",
@@ -115,7 +119,7 @@ function paper({ ride, payment, from, to }) {
 function sums({ state: stage, fare, cost, claimed }, { tip, due, paid, payee }) {
   const total = due ?? cost;
   return [
-    line(t("Agreed price"), fare && money(fare)),
+    line(t("Agreed price"), fare && fare.amount !== cost?.amount && money(fare)),
     line(stage === "completed" ? t("Fare") : t("Fee"), cost?.amount && money(cost)),
     line(t("Tip"), tip?.amount && money(tip)),
     line(t("Total"), total && money(total), "total"),

@@ -18,6 +18,8 @@ import { endAlone, isOff, topLine, troubles } from "./pieces.js";
  * @param {number} extra tolls and agreed additions, minor units
  */
 export async function sendBill({ ride_id: id }, extra) {
+  // The answer waits some seconds for the rider's signature, and the bill is on the screen before.
+  remember("toll", extra ? { id, extra } : null);
   /** @type {Ride} */
   const billed = await call("POST", `/v1/rides/${id}/complete`, { extra });
   remember("toll", extra ? { id, extra, total: billed.total?.amount } : null);
@@ -32,7 +34,8 @@ export async function sendBill({ ride_id: id }, extra) {
 export function billScreen(ride, total) {
   const last = remembered("toll");
   // The node may have sent a bill without the toll since.
-  const toll = last?.id === ride.ride_id && last.total === total.amount && money({ ...total, amount: last.extra });
+  const hasToll = last?.id === ride.ride_id && (last.total ?? total.amount) === total.amount;
+  const toll = hasToll && money({ ...total, amount: last.extra });
   const disabled = isOff(`bill ${ride.ride_id}`);
   const again = () => act(() => sendBill(ride, 0));
   return {

@@ -12,6 +12,8 @@ import { warnings } from "./warnings.js";
 
 /** @typedef {import("./known.js").Ride} Ride */
 
+/** What a rider's node writes by itself against a bill. The screens say that in their own words. */
+const DECLINED = "the rider does not agree to this fare";
 /** How long the main button of a new screen ignores taps, ms. */
 const STEADY = 500;
 let shown = { moment: "", isSteady: false };
@@ -45,7 +47,7 @@ export const fact = (figure, meaning) => h("div", null, h("b", null, figure), h(
  */
 export const complaints = ride =>
   (ride.disputes ?? [])
-    .filter(one => one.by === "rider" && one.text)
+    .filter(one => one.by === "rider" && one.text && one.text !== DECLINED)
     .map(one => h("p", { class: "alert", role: "status" }, t("The rider says: {text}", { text: one.text })));
 
 /**

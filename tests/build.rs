@@ -10,12 +10,16 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, UNIX_EPOCH};
 use std::{env, fs};
 
-use Thing::{Bundle, ContainerEngine, Module, Namespaces, Postgres, PostgresPrograms, Program, RushHour};
+use Thing::{
+    Bundle, ContainerEngine, Module, Namespaces, Package, Postgres, PostgresPrograms, Program, RushHour,
+};
 
 /// The names of the needs, and what each consists of.
 const NEEDS: &[(&str, &[Thing])] = &[
     ("browser", &[Program("chromium"), Module("playwright")]),
     ("client-generator", &[Module("openapi_python_client"), Module("openapi_spec_validator")]),
+    ("code-readers-node", &[Program("node"), Package("pix-utils"), Package("promptparse"), Package("upiqr")]),
+    ("code-readers-python", &[Module("qriskit"), Module("segno")]),
     ("containers", &[ContainerEngine]),
     ("decoder", &[Module("cbor2"), Module("cryptography"), Module("blake3")]),
     ("faketime", &[Program("faketime")]),
@@ -47,6 +51,8 @@ enum Thing {
     Bundle,
     /// A module of [`python`].
     Module(&'static str),
+    /// A package of npm in `.ci/readers`.
+    Package(&'static str),
     /// `initdb` and `postgres`, and for root a way to run them as another user.
     PostgresPrograms,
     /// These programs, or the address of a server.
@@ -139,6 +145,11 @@ impl Survey {
         match thing {
             Program(name) => self.finds_in(path(), name),
             Module(name) => self.finds_module(name),
+            Package(name) => {
+                let readers = Path::new(env!("CARGO_MANIFEST_DIR")).join("../.ci/readers");
+                let file = readers.join("node_modules").join(name).join("package.json");
+                self.note(file.is_file().then_some(file), vec![readers])
+            }
             Bundle => {
                 // An empty folder can be watched, and one that does not exist cannot.
                 let _there = fs::create_dir_all(bundle());

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use hailmesh_wire::EvidenceKind;
 
-use super::{Adversary, bytes, chains, driving, evidence, fares, gossip, riding};
+use super::{Adversary, bytes, chains, driving, evidence, fares, gossip, notes, riding};
 
 /// Whether an attack leaves a proof.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -67,6 +67,7 @@ use Exposure::{None as Never, Proof};
 
 const UNSIGNED: Exposure = Never("nothing that it signed contradicts itself");
 const ABSENT: Exposure = Never("a person who does not come contradicts nothing (P24.3, P24.9)");
+const NOTES: Exposure = Never("notes bind nothing, and no rule of evidence rests on them (P26)");
 const TIME: Exposure = Never("no rule of evidence rests on time (P24.2)");
 
 behaviours! {
@@ -203,6 +204,13 @@ behaviours! {
     /// A destination far from the cell that it has asked for.
     OtherDestination = "other-destination", fares::Cheat<fares::OtherDestination>, UNSIGNED,
         ["asked with VOID"];
+
+    /// A driver that swaps its payee, tips itself, uses counters again, and writes all that it may.
+    PayeeSwap = "payee-swap", notes::Talking<driving::Car<notes::PayeeSwap>>, NOTES,
+        ["answered with REFUSED unknown"];
+    /// A rider that writes before the ride is firm, names a payee, calls the ride paid, and floods.
+    NoteFlood = "note-flood", notes::Talking<riding::Rider<notes::NoteFlood>>, NOTES,
+        ["answered with REFUSED unknown"];
 }
 
 impl Behaviour {

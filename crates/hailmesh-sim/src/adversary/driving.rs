@@ -27,7 +27,7 @@ pub(super) struct Given {
 #[derive(Default)]
 pub(super) struct Car<T> {
     pub(super) lane: Lane,
-    trick: T,
+    pub(super) trick: T,
 }
 
 /// The part that all cars share.

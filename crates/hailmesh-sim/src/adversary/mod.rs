@@ -19,6 +19,7 @@ mod driving;
 mod evidence;
 mod fares;
 mod gossip;
+mod notes;
 mod riding;
 mod stage;
 mod statements;

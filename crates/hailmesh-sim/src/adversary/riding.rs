@@ -26,18 +26,18 @@ struct Asked {
 
 /// An ACCEPT that came of it.
 pub(super) struct Caught {
-    key: u32,
-    driver: PublicKey,
+    pub(super) key: u32,
+    pub(super) driver: PublicKey,
     request: Verified<Request>,
-    accept: Signed<Accept>,
+    pub(super) accept: Signed<Accept>,
 }
 
 impl Caught {
-    fn peer(&self) -> PeerKey {
+    pub(super) fn peer(&self) -> PeerKey {
         self.driver.to_peer_key()
     }
 
-    fn confirm(&self, stage: &mut Stage) -> Verified<Confirm> {
+    pub(super) fn confirm(&self, stage: &mut Stage) -> Verified<Confirm> {
         stage.confirm(self.key, self.driver, &self.request, self.accept.id())
     }
 }
@@ -138,7 +138,7 @@ pub(super) trait Taker: Default + Send {
 pub(super) struct Rider<T> {
     hunt: Hunt,
     taken: BTreeMap<StatementId, (Caught, Verified<Confirm>)>,
-    taker: T,
+    pub(super) taker: T,
 }
 
 impl<T: Taker> Rider<T> {

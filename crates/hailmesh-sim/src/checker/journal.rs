@@ -115,6 +115,15 @@ impl Journal {
         }
     }
 
+    /// Whether a NOTE was written. Notes are parts of secrets (P26.6), which only [`Journal::append`] keeps.
+    pub(super) fn has_note(&self, note: &[u8]) -> bool {
+        let holds = |secret: &[u8]| secret.windows(note.len()).any(|part| part == note);
+        self.records
+            .iter()
+            .rev()
+            .any(|record| matches!(record, Record::Secret { bytes, .. } if holds(bytes.expose())))
+    }
+
     fn bind(&mut self, now_ms: u64, bound: &Bound) {
         let slot = Slot {
             bound: bound.clone(),

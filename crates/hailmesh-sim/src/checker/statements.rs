@@ -145,6 +145,7 @@ impl Checker {
             if let Some(statement) = self.signed(host, &bytes.into())
                 && must_be_durable(&statement)
                 && !journal.kept.contains_key(&statement.id())
+                && !(statement.kind() == Kind::Note && journal.has_note(statement.bytes()))
             {
                 let what = format!("host {host} sends a {} that its journal lacks", statement.kind());
                 self.violation("P11.1", what);
@@ -299,6 +300,7 @@ fn must_be_durable(statement: &AnyVerified) -> bool {
                 | Kind::NoShow
                 | Kind::Dispute
                 | Kind::Rating
+                | Kind::Note
         ),
     }
 }

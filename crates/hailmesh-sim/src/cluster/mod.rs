@@ -30,12 +30,14 @@
 //! * `network`: how long messages take, and which are lost, doubled or late;
 //! * `storage`: journals, how they fail, and bugs that the tests must find;
 //! * `host`: how a host starts and crashes; `sleep`: how it freezes;
+//! * `attackers`: how they get their turn;
 //! * `ending`: how a run comes to its end.
 //!
 //! Every cluster has a [`Checker`], which sees all statements and all journals. The crash tests,
 //! the fuzzer and the tests of the market use this module and differ in what goes wrong. A run
 //! depends on nothing but what the test does and the seed.
 
+mod attackers;
 mod ending;
 mod host;
 mod network;
@@ -47,7 +49,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hailmesh_market::{
-    Answer, Command, CommandError, Event, InboundId, Input, MessageRef, OutboundId, Output, RideView, Role,
+    Answer, Command, CommandError, Event, InboundId, Input, MessageRef, NoteCommand, OutboundId, Output,
+    RideId, RideNotes, RideView, Role,
 };
 use hailmesh_types::{PeerKey, Timestamp};
 use hailmesh_wire::{
@@ -231,6 +234,23 @@ impl Cluster {
         });
         self.drain(name);
         answer
+    }
+
+    /// The person at this host tells the other side of a ride something.
+    ///
+    /// # Errors
+    /// As [`Cluster::command`].
+    pub fn say_note(&mut self, name: Name, command: NoteCommand) -> Result<(), CommandError> {
+        let now = self.time(name);
+        let answer = self.hosts[name].market.as_mut().ok_or(CommandError::ShuttingDown)?.note(now, command);
+        self.drain(name);
+        answer
+    }
+
+    /// The notes of a ride that a node shows. None while the host is down.
+    #[must_use]
+    pub fn notes(&self, name: Name, ride: RideId) -> Option<RideNotes> {
+        self.hosts[name].market.as_ref()?.notes(ride, self.time(name))
     }
 
     /// Sends a frame to a host as a stranger would. Returns what the host answers at once.

@@ -115,6 +115,8 @@ alone! {
     a_counter_offer_above_the_tariff = BaitCounter;
     a_ride_of_no_length = ZeroMetres;
     another_destination = OtherDestination;
+    a_swapped_payee = PayeeSwap;
+    a_flood_of_notes = NoteFlood;
 }
 
 /// The attacks on the form of signatures once more, against real ones.

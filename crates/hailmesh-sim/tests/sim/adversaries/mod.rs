@@ -3,4 +3,5 @@
 
 mod alone;
 mod fake_demand;
+mod notes;
 mod together;

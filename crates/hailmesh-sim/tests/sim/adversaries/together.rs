@@ -14,7 +14,7 @@ fn seed() -> u64 {
 fn one_hostile_node_in_five_costs_hardly_a_ride_and_little_time() {
     let seed = seed();
     println!("seed {seed}");
-    let city = || City::grid().drivers(145).riders_per_hour(300.0).minutes(15).seed(seed);
+    let city = || City::grid().drivers(150).riders_per_hour(300.0).minutes(15).seed(seed);
     let fair = city().run();
     let report = city().adversaries(0.2).run();
     for tally in &report.run.tallies {

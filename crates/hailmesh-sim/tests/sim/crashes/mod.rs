@@ -4,6 +4,7 @@
 //! `HAILMESH_CRASH_ONLY=SCHEDULE cargo test -p hailmesh-sim --test sim one_schedule -- --nocapture`
 //! runs a single schedule by its name and shows what happened.
 
+mod notes;
 mod person;
 mod plan;
 mod run;

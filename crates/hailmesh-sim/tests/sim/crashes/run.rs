@@ -8,6 +8,7 @@ use hailmesh_sim::checker::{Point, Violation};
 use hailmesh_sim::cluster::{Cluster, SeededBug};
 use hailmesh_wire::{Kind, SimulatedSignatures};
 
+use super::notes;
 use super::person::{LOOK_MS, Person};
 use super::plan::Plan;
 use super::scenario::Scenario;
@@ -57,10 +58,14 @@ pub(crate) fn run(
     let limit_ms = calm_ms.map_or(CALM_MS, |calm| calm + SETTLE_MS * plan.crashes.len() as u64);
     cluster.finish(limit_ms, LOOK_MS, |cluster| {
         for (name, person) in people.iter_mut().enumerate() {
+            if scenario.writes {
+                notes::write(cluster, name);
+            }
             person.act(cluster, name, &scenario);
         }
         let waits = people.iter().position(|person| !person.is_done);
-        waits.map(|name| format!("the person at host {name} waits")).or_else(|| owed(cluster))
+        let waits = waits.map(|name| format!("the person at host {name} waits")).or_else(|| owed(cluster));
+        waits.or_else(|| scenario.writes.then(|| notes::unsettled(cluster)).flatten())
     });
     let restarts = people.iter().filter(|person| person.started_again).count();
     Ran {

@@ -26,6 +26,8 @@ pub(crate) struct Scenario {
     pub(crate) again: bool,
     /// Whether both rate what is completed.
     pub(crate) rates: bool,
+    /// Whether both write notes, and the rider tips and pays.
+    pub(crate) writes: bool,
     /// What the network loses in every schedule of this scenario.
     pub(crate) drops: Option<Drops>,
     tune: fn(&mut Config),
@@ -44,6 +46,7 @@ impl Scenario {
             nearer_ms: None,
             again: false,
             rates: false,
+            writes: false,
             drops: None,
             tune: |_| {},
         }
@@ -111,5 +114,6 @@ pub(crate) fn scenarios() -> Vec<Scenario> {
         },
         Scenario { drivers: 2, nearer_ms: Some(3_000), ..plain("nearer-car") },
         Scenario { riders: 2, ..plain("two-riders") },
+        Scenario { writes: true, ..plain("notes") },
     ]
 }

@@ -18,6 +18,7 @@ pub mod handshake;
 mod input;
 mod mutate;
 pub mod names;
+pub mod note;
 pub mod receipt;
 pub mod scenario;
 mod seal;
@@ -82,6 +83,7 @@ impl Target {
     pub fn check(&self, bytes: &[u8]) -> Checked {
         // Read once for all inputs: none of them is to blame for what that takes.
         LazyLock::force(&vectors::VECTORS);
+        LazyLock::force(&vectors::RIDE);
         // So is the table of points of keys, which a thread makes with the first one it reads.
         let _ = hailmesh_types::PublicKey::from_bytes(&vectors::A_KEY);
         let began = Instant::now();
@@ -100,7 +102,7 @@ const SECOND: Duration = Duration::from_secs(1);
 const KIB: u64 = 1_024;
 
 /// All targets.
-pub const TARGETS: [Target; 8] = [
+pub const TARGETS: [Target; 9] = [
     Target {
         name: "statement",
         run: statement::run,
@@ -144,6 +146,15 @@ pub const TARGETS: [Target; 8] = [
         len_max: 512,
         memory_max: 64 * KIB,
         time_max: SECOND,
+        weight: 1,
+    },
+    Target {
+        name: "note",
+        run: note::run,
+        seeds: note::seeds,
+        len_max: 1_024,
+        memory_max: 256 * KIB,
+        time_max: SECOND.saturating_mul(5),
         weight: 1,
     },
     Target {

@@ -132,7 +132,7 @@ macro_rules! same_body {
 same_body! {
     DriverOffer, RiderOffer, Request, Accept, Confirm, Ack, Void, Release, Reject, Counter, Status, Invite,
     EnRoute, Arrived, BoardAsk, Boarded, Complete, Cosign, NoShow, Dispute, Rating, Evidence, Revocation, Credential,
-    ShiftCert,
+    ShiftCert, Note,
 }
 
 fn same<T: Body>(statement: &Signed<T>, body: &[u8]) -> Checked {

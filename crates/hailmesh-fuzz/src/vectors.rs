@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use hailmesh_wire::NetworkId;
+use hailmesh_wire::{NetworkId, Receipt, ReceiptFacts};
 use serde_json::Value;
 
 /// What the vectors hold.
@@ -56,6 +56,11 @@ pub static VECTORS: LazyLock<Vectors> = LazyLock::new(|| {
         receipts: list(receipts, "valid", "receipt"),
         bad_receipts: list(receipts, "invalid", "receipt"),
     }
+});
+
+/// The ride of the first receipt.
+pub(crate) static RIDE: LazyLock<ReceiptFacts> = LazyLock::new(|| {
+    Receipt::decode(&VECTORS.receipts[0]).and_then(|receipt| receipt.verify(&[])).expect("a valid receipt")
 });
 
 fn list(text: &str, name: &str, field: &str) -> Vec<Vec<u8>> {

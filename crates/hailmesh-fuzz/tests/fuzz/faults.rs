@@ -6,16 +6,17 @@ use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
 use hailmesh_fuzz::{
-    Checked, admission, bounded, evidence, frame, handshake, receipt, scenario, statement, target, vectors,
+    Checked, admission, bounded, evidence, frame, handshake, note, receipt, scenario, statement, target,
+    vectors,
 };
 use hailmesh_market::admission::{Judgement, Stop};
 use hailmesh_sim::Scenario;
 use hailmesh_sim::cluster::SeededBug;
 use hailmesh_sim::scenario::Files;
-use hailmesh_types::PublicKey;
+use hailmesh_types::{Private, PublicKey};
 use hailmesh_wire::{
-    AnyStatement, Frame, Receipt, ReceiptFacts, SignatureTag, Signatures, SimulatedSignatures,
-    evidence as proofs,
+    AnyStatement, Frame, Note, Payment, Receipt, ReceiptFacts, SignatureTag, Signatures, Signed,
+    SimulatedSignatures, evidence as proofs,
 };
 
 /// How long a fault may stay unnoticed.
@@ -75,6 +76,26 @@ fn a_receipt_that_is_believed_unseen() {
             let facts = before.map_or_else(|| receipt.verify(&[]), Ok)?;
             *known.borrow_mut() = Some(facts.clone());
             Ok((receipt, facts))
+        })
+    });
+}
+
+#[test]
+fn a_payment_file_that_is_believed_too_soon() {
+    finds("any payee is believed", "note", &|bytes| {
+        note::run_with(bytes, &|file, ride| {
+            let mut facts = Payment { payee: None, ..file.clone() }.verify(ride)?;
+            let payee = file.payee.clone().map(Signed::<Note>::decode).transpose()?;
+            facts.payee =
+                payee.map(|note| Private(String::from_utf8_lossy(&note.body().content).into_owned()));
+            Ok(facts)
+        })
+    });
+    finds("any signer is taken for the driver", "note", &|bytes| {
+        note::run_with(bytes, &|file, ride| {
+            let mut ride = ride.clone();
+            ride.driver = *Signed::<Note>::decode(file.paid.clone())?.signer();
+            file.verify(&ride)
         })
     });
 }

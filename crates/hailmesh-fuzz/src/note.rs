@@ -1,0 +1,172 @@
+//! What the other side of a ride can say in a NOTE (P26): its content, a payment code in it, and the payment file.
+
+use ed25519_dalek::SigningKey;
+use hailmesh_pay::{CODE_BYTES_MAX, Payee};
+use hailmesh_types::{Amount, Money, Private, Text};
+use hailmesh_wire::limits::{NOTE_BYTES_MAX, NOTES_MAX};
+use hailmesh_wire::{
+    Body as _, DecodeError, Note, NoteContent, Payment, PaymentFacts, PaymentMethod, ReceiptFacts, Signed,
+    Verified,
+};
+
+use crate::statement::names_a_clause;
+use crate::vectors::{RIDE, network};
+use crate::{Checked, Finding, Input, ensure, mutated, seal};
+
+/// The bytes that the keys of the golden vectors consist of: the driver's, the rider's and a stranger's.
+const SIGNERS: [u8; 3] = [1, 2, 6];
+
+const CODES: [&str; 7] = [
+    "00020126390014br.gov.bcb.pix0117maria@example.com52040000530398654047.505802BR5914MARIA DA SILVA\
+     6009SAO PAULO62070503***63043967",
+    "00020101021129370016A0000006770101110113006681234567853037645802TH6304823E",
+    "00020101021126630015COM.EXAMPLE.WWW011993600914123456789010210G1234567890303UMI51440014ID.CO.QRIS.WWW\
+     0215ID10200123456780303UMI5204412153033605802ID5909OJEK BUDI6007JAKARTA6105101106304D0FF",
+    "upi://pay?pa=asha%40okbank&pn=Asha+Devi&am=7.5",
+    "upi://pay?pa=asha@okbank&sign=QUJD",
+    "BCD\n002\n1\nSCT\n\nJoão\nDE89370400440532013000\nEUR7.5\n\n\nTaxi",
+    "DE89 3704 0044 0532 0130 00 João",
+];
+
+/// The content of each type, from 1 on.
+const CONTENTS: [&[u8]; 8] = [
+    &[2],
+    "Di depan pintu 東".as_bytes(),
+    b"asha@okbank",
+    &[0, 0, 0, 0, 0, 0, 7, 108, 1],
+    &[0, 0, 0, 0, 0, 0, 0, 200],
+    b"+12125550100",
+    b"Hotel",
+    b"Station",
+];
+
+/// Checks a payment file against the receipt of its ride.
+pub type Verifier<'a> = &'a dyn Fn(&Payment, &ReceiptFacts) -> Result<PaymentFacts, DecodeError>;
+
+/// Changed contents, changed payment codes, and payment files of notes that are really signed.
+///
+/// # Errors
+/// What did not hold.
+pub fn run(bytes: &[u8]) -> Checked {
+    run_with(bytes, &Payment::verify)
+}
+
+/// As [`run`], with this verifier.
+///
+/// # Errors
+/// What did not hold.
+pub fn run_with(bytes: &[u8], verify: Verifier<'_>) -> Checked {
+    let mut input = Input::new(bytes);
+    match input.below(4) {
+        0 => code(&String::from_utf8_lossy(input.rest()), 1_414),
+        1 => {
+            let minor = input.long();
+            let (base, donor) = (input.pick(&CODES).unwrap_or(&""), input.pick(&CODES).unwrap_or(&""));
+            code(&String::from_utf8_lossy(&mutated(base.as_bytes(), donor.as_bytes(), &mut input)), minor)
+        }
+        2 => content(&mut input),
+        _ => payment(&mut input, verify),
+    }
+}
+
+/// A code that is taken stays the same when it is read again, and no amount changes whom it pays.
+fn code(text: &str, minor: u32) -> Checked {
+    let Ok(payee) = Payee::parse(text) else { return Ok(()) };
+    let is_stable = payee.code().len() <= CODE_BYTES_MAX && Payee::parse(payee.code()).as_ref() == Ok(&payee);
+    ensure(is_stable, || format!("{text:?} is kept as {:?}, which is another code", payee.code()))?;
+    ensure(!payee.name().chars().chain(payee.account().chars()).any(char::is_control), || {
+        format!("{text:?} shows a control character")
+    })?;
+    let amount = Amount::from_minor(minor.into()).unwrap_or_default();
+    for currency in ["BRL", "THB", "INR", "EUR", "IDR"].into_iter().flat_map(str::parse) {
+        let request = payee.request(Money { amount, currency });
+        let pays = |again: Payee| (again.name(), again.account()) == (payee.name(), payee.account());
+        // The amount may take a code beyond the length that is read.
+        let is_same = request.code.len() > CODE_BYTES_MAX || Payee::parse(&request.code).is_ok_and(pays);
+        let is_safe = request.link.as_ref().is_none_or(|link| link.starts_with("upi://pay?"));
+        ensure(is_same && is_safe, || format!("{text:?} becomes {:?}, {:?}", request.code, request.link))?;
+    }
+    Ok(())
+}
+
+fn about_the_ride(counter: u8, content: &NoteContent) -> Note {
+    Note::new(RIDE.rider, RIDE.agreed_at, RIDE.agreement, counter, content)
+}
+
+/// A content has one encoding, and what is shown or dialled holds nothing that a terminal or a phone obeys.
+fn content(input: &mut Input<'_>) -> Checked {
+    let (at, counter) = (input.below(CONTENTS.len()), input.byte() % (NOTES_MAX + 2));
+    let content_type = if input.chance(32) { input.byte() } else { at as u8 + 1 };
+    let content = mutated(CONTENTS[at], input.pick(&CONTENTS).unwrap_or(&CONTENTS[0]), input);
+    let note = Note { content_type, content, ..about_the_ride(counter, &NoteContent::Tip(Amount::ZERO)) };
+    let read = match Note::decode_body(&note.encode_body()) {
+        Ok(read) => read,
+        Err(error) => return names_a_clause(&error),
+    };
+    let is_bounded = read.counter < NOTES_MAX && read.content.len() <= NOTE_BYTES_MAX;
+    ensure(read == note && is_bounded, || format!("note {counter} of {} bytes", note.content.len()))?;
+    let Some(says) = read.read() else { return Ok(()) };
+    ensure(about_the_ride(counter, &says) == note, || format!("{says:?} in two encodings"))?;
+    let is_plain = |text: &str| !text.is_empty() && Text::<NOTE_BYTES_MAX>::new(text).is_ok();
+    let is_harmless = match &says {
+        NoteContent::Text(text) => is_plain(text.as_str()),
+        NoteContent::PickupLabel(label) | NoteContent::DropLabel(label) => is_plain(label.as_str()),
+        NoteContent::Phone(number) => number.as_str().bytes().all(|b| b == b'+' || b.is_ascii_digit()),
+        NoteContent::Payee(text) => return code(text, 1_414),
+        _ => true,
+    };
+    ensure(is_harmless, || format!("{says:?} holds {:?}", note.content))
+}
+
+/// Signs a note about the ride; now and then with another key, or about another ride.
+fn signed(input: &mut Input<'_>, counter: u8, content: &NoteContent) -> Verified<Note> {
+    let mut note = about_the_ride(counter, content);
+    if input.chance(32) {
+        note.agreement_id = hailmesh_types::AgreementId::from_bytes([input.byte(); 32]);
+    }
+    let signer = SIGNERS[if input.chance(32) { input.below(SIGNERS.len()) } else { 0 }];
+    Verified::sign(&SigningKey::from_bytes(&[signer; 32]), network(), note)
+}
+
+/// What a payment file proves is what the driver has signed about this ride.
+fn payment(input: &mut Input<'_>, verify: Verifier<'_>) -> Checked {
+    let payees = [0, 1].map(|at| signed(input, at, &NoteContent::Payee(CODES[usize::from(at)].to_owned())));
+    let (named, shown) = (payees.get(input.below(3)), payees.get(input.below(3)));
+    let amount = Amount::from_minor(input.short().into()).unwrap_or_default();
+    let paid = NoteContent::Paid { amount, method: PaymentMethod::Transfer, payee: named.map(|it| it.id()) };
+    let paid = signed(input, 2, &paid).bytes().clone();
+    let mut bytes = Payment { paid, payee: shown.map(|note| note.bytes().clone()) }.encode();
+    if input.chance(128) {
+        bytes = mutated(&bytes, payees[1].bytes(), input);
+    }
+    let checked = Payment::decode(&bytes).and_then(|file| Ok((verify(&file, &RIDE)?, file)));
+    let (facts, file) = match checked {
+        Ok(checked) => checked,
+        Err(error) => return names_a_clause(&error),
+    };
+    ensure(file.encode() == bytes, || "a payment file in another than its one form".to_owned())?;
+    let drivers = |bytes: &[u8]| {
+        let is_of_ride = |note: &Signed<Note>| {
+            seal::fits(bytes) && (*note.signer(), note.body().agreement_id) == (RIDE.driver, RIDE.agreement)
+        };
+        let note = Signed::<Note>::decode(bytes).ok().filter(is_of_ride);
+        note.ok_or_else(|| Finding("a note counts that is not the driver's about this ride".to_owned()))
+    };
+    let Some(NoteContent::Paid { amount, payee: named, .. }) = drivers(&file.paid)?.body().read() else {
+        return Err(Finding("paid without a paid note".to_owned()));
+    };
+    let payee = file.payee.as_deref().map(drivers).transpose()?.filter(|note| named == Some(note.id()));
+    let code = facts.payee.map(|Private(code)| NoteContent::Payee(code));
+    ensure(facts.amount.amount == amount && code == payee.and_then(|note| note.body().read()), || {
+        "an amount or a payee that the paid note does not name".to_owned()
+    })
+}
+
+/// Inputs to begin with: every code, every type of content, and a payment file that holds.
+#[must_use]
+pub fn seeds() -> Vec<(String, Vec<u8>)> {
+    let codes =
+        CODES.iter().zip(0..).map(|(code, at)| (format!("code-{at}"), [&[0], code.as_bytes()].concat()));
+    let contents = (0..CONTENTS.len() as u8).map(|at| (format!("content-{at}"), vec![2, at]));
+    codes.chain(contents).chain([("payment".to_owned(), vec![3])]).collect()
+}

@@ -15,7 +15,7 @@ use crate::process::{Place, program, text};
 use crate::routers::Internet;
 
 /// A folder with a map and a certificate.
-fn place() -> Place {
+pub(crate) fn place() -> Place {
     let place = Place::new("phones");
     let extract = text(&town(&place.path("")));
     place.refused(0, &["map", "import", &extract, "--out", &text(&place.path("town.map"))]);
@@ -23,11 +23,15 @@ fn place() -> Place {
     place
 }
 
-/// Runs a scenario, through another program if one is given.
+/// Runs a scenario of `phone.py`, through another program if one is given.
 fn play(place: &Place, through: &[String], scenario: &[&str]) {
+    play_from("phone.py", place, through, scenario);
+}
+
+pub(crate) fn play_from(file: &str, place: &Place, through: &[String], scenario: &[&str]) {
     let words = [through, &[env!("PYTHON").to_owned()]].concat();
     let mut python = Command::new(&words[0]);
-    python.args(&words[1..]).arg("-B").arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("web/phone.py"));
+    python.args(&words[1..]).arg("-B").arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("web").join(file));
     python.arg(program()).arg(place.path("")).arg(env!("BUNDLE"));
     let run = python.arg(Path::new(env!("CARGO_TARGET_TMPDIR")).join("phones")).args(scenario).output();
     let run = run.expect("Python is installed");

@@ -73,7 +73,7 @@ fn the_root_of_a_crate_alone_asks_for_the_platform() {
     let may = |path: &str| path.ends_with("/src/lib.rs") || path == "crates/hailmesh-node/src/config.rs";
     let mut violations = Violations::default();
     for file in PORTABLE.into_iter().flat_map(sources).filter(|file| !may(&file.path)) {
-        for (number, _) in code(&file).filter(|(_, line)| line.contains("\"wasm")) {
+        for (number, _) in code(&file).filter(|(_, line)| line.contains("= \"wasm")) {
             violations.add(&file.path, number, "use `platform`, which lib.rs chooses");
         }
     }

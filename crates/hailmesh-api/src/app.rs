@@ -4,10 +4,10 @@ use std::ops::Deref;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hailmesh_node::config::RiderSettings;
-use hailmesh_node::market::{Command, DriverProfile, SideState};
+use hailmesh_node::market::{Command, DriverProfile, NoteCommand, Role, SideState};
 use hailmesh_node::{NodeError, NodeHandle, SearchRequest};
 use hailmesh_rt::time::{Duration, sleep};
-use hailmesh_types::GeoPoint;
+use hailmesh_types::{Features, GeoPoint};
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
@@ -18,8 +18,8 @@ use crate::http::idempotency::Table;
 use crate::http::problem::{Code, Problem};
 use crate::map::{Map, MapSource};
 use crate::storage::{Document, Storage};
-use crate::types::{MeJson, Point};
-use crate::user::driver_card::{self, SavedCard};
+use crate::types::{DriverCardJson, MeJson, Point};
+use crate::user::driver_card::SavedCard;
 use crate::user::online_time::{self, OnlineTime};
 use crate::user::saved_offer::SavedOffer;
 
@@ -151,7 +151,7 @@ impl App {
         }));
         if app.profile().is_some() {
             hailmesh_rt::spawn(app.clone().count_online_time());
-            hailmesh_rt::spawn(driver_card::restore(app.clone()));
+            hailmesh_rt::spawn(app.clone().restore_card());
         }
         hailmesh_rt::spawn(app.clone().watch_map());
         app
@@ -170,6 +170,36 @@ impl App {
                 tracing::info!("the driver's app is silent: no rides are offered");
             }
         });
+    }
+
+    /// Gives the node the saved card at its start.
+    async fn restore_card(self) {
+        let saved = self.card.get();
+        if saved != DriverCardJson::default() && self.set_card(&saved).await.is_err() {
+            tracing::warn!("payee.json is not used: set the code and the number again");
+        }
+    }
+
+    /// Saves a driver's card and gives it to the node. With a code its offer says that it takes transfers.
+    pub(crate) async fn set_card(&self, wanted: &DriverCardJson) -> Result<(), Problem> {
+        self.need_driver()?;
+        let card = self.card.set(wanted)?;
+        let takes_transfers = card.payee.is_some();
+        self.node.note(NoteCommand::Card(card)).await?;
+        let is_stale = |it: &DriverProfile| it.features.contains(Features::TRANSFERS) != takes_transfers;
+        let Some(mut profile) = self.profile().filter(is_stale) else { return Ok(()) };
+        profile.features = Features::from_bits(profile.features.bits() ^ Features::TRANSFERS.bits());
+        if self.node.status().await?.snapshot.side_state() != SideState::Offline {
+            self.node.command(Command::GoOnline(profile.clone())).await?;
+        }
+        self.set_profile(profile)
+    }
+
+    pub(crate) fn need_driver(&self) -> Result<(), Problem> {
+        match self.node.role() {
+            Some(Role::Driver) => Ok(()),
+            _ => Err(Problem::new(Code::WrongRole, "only the driver can say that")),
+        }
     }
 
     async fn count_online_time(self) {

@@ -76,9 +76,7 @@ pub(crate) async fn attended(
     State(app): State<App>,
     Params(query): Params<AttendedQuery>,
 ) -> Result<Json<DoneJson>, Problem> {
-    if app.node.role() != Some(Role::Driver) {
-        return Err(Problem::new(Code::WrongRole, "only the driver can say that"));
-    }
+    app.need_driver()?;
     let within_ms = query.within_ms.unwrap_or(90_000);
     if !(1..=3_600_000).contains(&within_ms) {
         return Err(Problem::new(Code::BadParameter, "within_ms: expected 1 to 3600000"));

@@ -16,7 +16,6 @@ use crate::http::problem::{Code, Problem};
 use crate::json::to_json::{money, time};
 use crate::qr::qr_rows;
 use crate::types::{DriverCardJson, OwnPayeeJson, PaidJson, PayeeJson, PaymentJson, ReceivedJson, TipJson};
-use crate::user::driver_card;
 
 /// The total and the tip.
 fn due(notes: &RideNotes) -> Option<Money> {
@@ -141,6 +140,6 @@ pub(crate) async fn set_payee(
     State(app): State<App>,
     body: Body<DriverCardJson>,
 ) -> Result<Json<OwnPayeeJson>, Problem> {
-    driver_card::change(&app, &body.over(&app.card.get())?).await?;
+    app.set_card(&body.over(&app.card.get())?).await?;
     Ok(payee(State(app)).await)
 }

@@ -169,12 +169,17 @@ impl Shared {
         let at = position.time.min(self.now);
         // A newer position has come before this one.
         if one.seen.is_none_or(|seen| seen.at <= at) {
+            // A car that was not there at its ARRIVED comes later: it drives there, and does not jump.
+            let is_in_sight = |place: PickupPlace| place.point.distance_m(position.point) < IN_SIGHT_M;
+            let has_come = one.elsewhere_m.is_some()
+                && one.seen.is_some()
+                && one.elsewhere(self.now).is_none()
+                && one.pickup().is_some_and(is_in_sight);
             one.seen = Some(Seen { point: Private(position.point), at });
             if one.moved.is_none_or(|moved| moved.point.expose().distance_m(position.point) > STEP_M) {
                 one.moved = Some(Seen { point: Private(position.point), at: self.now });
             }
-            // The driver has said ARRIVED too early, and cannot say it again.
-            let arrival = one.elsewhere_m.and_then(|_| one.note_arrival(self.now));
+            let arrival = has_come.then(|| one.note_arrival(self.now)).flatten();
             let ride = one.bound.ride;
             if arrival.is_some() {
                 self.persist(arrival);

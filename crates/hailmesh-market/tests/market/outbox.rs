@@ -60,11 +60,13 @@ fn a_rating_is_answered_where_it_comes_from() {
     world.run(40_000);
     let at_driver = world.last_ride(driver).unwrap().ride;
     world.crash(rider);
+    // The driver does not learn the rider's new transport identity at its start.
+    world.network.cut.insert((rider, driver));
     world.start(rider);
-    // The driver does not know the rider's new transport identity.
     world.command(driver, Command::Rate(at_driver, 5, Text::default())).unwrap();
     world.run(40_000);
     assert_eq!(owed(&world, driver).len(), 1);
+    world.network.cut.clear();
     world.command(rider, Command::Rate(ride, 4, Text::default())).unwrap();
     world.run(40_000);
     for name in [driver, rider] {

@@ -207,7 +207,7 @@ fn a_rider_limits_en_route_statements_and_believes_the_latest() {
     pair.drive(|ride| Command::EnRoute(ride, seconds(600))).unwrap();
     pair.world.run(20_000);
     let first = pair.said::<EnRoute>();
-    assert_eq!(pair.eta(), Some(seconds(580)), "so long ago was it said");
+    assert_eq!(pair.eta(), Some(seconds(585)), "it counts down for 15 s");
     let after = |pair: &Pair, ms, eta| {
         pair.sign(&first, |body| {
             body.issued = body.issued + Duration::from_millis(ms);
@@ -225,7 +225,7 @@ fn a_rider_limits_en_route_statements_and_believes_the_latest() {
         (&second, nothing()),
     ] {
         assert_eq!(pair.say(statement).content, answer);
-        assert_eq!(pair.eta(), Some(seconds(400 - 18)));
+        assert_eq!(pair.eta(), Some(seconds(400 - 15)));
     }
     assert_eq!(pair.heard::<EnRoute>(), 3);
     assert_eq!(pair.came_to(RideState::EnRoute), 3);

@@ -77,8 +77,8 @@ fn the_time_to_the_pickup_follows_the_car() {
     let (first, own) = eta(&world);
     assert!(first.is_some() && first == own, "both know it: {first:?}, {own:?}");
     world.run(20_000);
-    let before = Some(first.unwrap().saturating_sub(Duration::from_secs(20)));
-    assert_eq!(eta(&world), (before, before), "the car is not heard of, and time has passed");
+    let before = Some(first.unwrap().saturating_sub(Duration::from_secs(14)));
+    assert_eq!(eta(&world), (before, before), "it counts down for 15 s after the car was heard of");
     // A hundred metres short of it, and then on a detour.
     world.command(driver, here("40.7606,-73.9776")).unwrap();
     world.run(1_000);

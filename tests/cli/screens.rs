@@ -1,0 +1,46 @@
+//! What riders and drivers meet in the app, under the rules of Android and iOS. `tests/web` has the scenarios.
+
+use std::path::Path;
+use std::process::Command;
+
+use crate::phones::{place, play_from};
+use crate::process::texts;
+
+macro_rules! scenarios {
+    ($lacks:literal, $needs:literal; $($name:ident: $file:literal $scenario:literal;)*) => {$(
+        #[test]
+        #[cfg_attr(lacks = $lacks, ignore = $needs)]
+        fn $name() {
+            play_from($file, &place(), &[], &[$scenario]);
+        }
+    )*};
+}
+
+scenarios! {
+    "browser", "needs chromium and the Python package playwright";
+    an_emergency_needs_no_node_and_tells_the_other_side_nothing: "rider.py" "emergency";
+    a_rider_sees_how_old_the_cars_position_is: "rider.py" "a_car_that_comes";
+    a_rider_chooses_vehicle_seats_and_payment: "rider.py" "wishes";
+    going_online_asks_for_the_position_and_the_best_fix_wins: "driver.py" "position_on_android";
+    a_shift_outlasts_its_node: "driver.py" "shift_on_ios";
+    a_driver_works_through_a_ride: "driver.py" "ride_on_ios";
+    unsigned_claims_are_no_earnings: "driver.py" "claims_on_android";
+    two_people_write_and_pay: "together.py" "on_native_nodes";
+    a_ride_in_indonesian: "language_ride.py" "a_ride_in_indonesian";
+    the_language_can_be_chosen_and_may_run_right_to_left: "language_ride.py" "a_choice_of_language";
+    a_notification_that_throws_leaks_no_stream: "language_ride.py" "a_throw_leaks_no_stream";
+}
+
+scenarios! {
+    "phone", "needs chromium, the Python package playwright, and deploy/bundle";
+    a_shift_in_a_browser: "driver.py" "shift_in_a_browser";
+    two_people_write_and_pay_with_nodes_in_their_browsers: "together.py" "in_browsers";
+}
+
+#[test]
+#[cfg_attr(lacks = "browser", ignore = "needs chromium and the Python package playwright")]
+fn every_language_has_every_text() {
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("web/languages.py");
+    let run = Command::new(env!("PYTHON")).arg("-B").arg(script).output().expect("Python is installed");
+    assert!(run.status.success(), "{:?}", texts(&run));
+}

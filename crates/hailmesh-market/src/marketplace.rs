@@ -472,6 +472,12 @@ impl Marketplace {
             (_, About::Row(id, Kind::Note)) if reason == RejectReason::Unsupported => {
                 self.shared.on_note_answered(&id, false);
             }
+            // It will never be taken, and stays undelivered.
+            (_, About::Row(id, Kind::Note))
+                if matches!(reason, RejectReason::Expired | RejectReason::Unknown) =>
+            {
+                self.shared.outbox.forget(&id);
+            }
             (_, About::Board(slot)) if reason == RejectReason::Rate => {
                 boarding_refused(&mut self.shared, slot, NO_MORE_CODES);
             }

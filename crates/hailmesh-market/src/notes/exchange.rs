@@ -192,11 +192,11 @@ impl Shared {
             self.follow_peer(one.slot(), to.peer);
             return to.nothing();
         }
+        if one.ended.is_some() && !one.takes_notes(self.now) {
+            return to.refuse(RejectReason::Expired);
+        }
         if one.firm_at.is_none() || body.counter > book.heard {
             return to.refuse(RejectReason::Busy);
-        }
-        if !one.takes_notes(self.now) {
-            return to.refuse(RejectReason::Expired);
         }
         let (slot, ride, role) = (one.slot(), one.bound.ride, one.role());
         let sender = if role == Role::Driver { Role::Rider } else { Role::Driver };

@@ -576,6 +576,7 @@ KINDS = {
             "P4.8",
         ),
     ),
+    0x29: ("NOTE", record(ride_statement(f("counter", uint(0, 29)), f("type", U8), f("content", upto(600))), "P26.1")),
     0x30: (
         "EVIDENCE",
         record(

@@ -16,6 +16,7 @@ import cbor2
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 sys.dont_write_bytecode = True
+from notes import check_payment, read_note  # noqa: E402
 from statements import (  # noqa: E402
     KINDS, PREV, REPLACES, TARIFF, Refused, Statement, canonical, cell, f, listed, need, network_id, one_of,
     opt, prefixed, raw, record, uint, upto,
@@ -625,6 +626,19 @@ def refused_case(case):
     refused(lambda: Statement(bytes.fromhex(case["envelope"])).verify(), case["clause"], group)
 
 
+def note_case(case):
+    note, content = read_note(bytes.fromhex(case["envelope"]))
+    expect((note["counter"], content), (case["counter"], case["says"]), "note")
+
+
+def refused_note_case(case):
+    refused(lambda: read_note(bytes.fromhex(case["envelope"])), case["clause"], str)
+
+
+def payment_of(case):
+    return check_payment(bytes.fromhex(case["payment"]), check_receipt(bytes.fromhex(case["receipt"]), []))
+
+
 FILES = [
     ("statements.json", "statements", statement_case),
     ("hashes.json", "hashes", hash_case),
@@ -636,6 +650,10 @@ FILES = [
     ("evidence.json", "valid", evidence_case),
     ("evidence.json", "invalid", no_evidence_case),
     ("refused.json", "refused", refused_case),
+    ("notes.json", "valid", note_case),
+    ("notes.json", "refused", refused_note_case),
+    ("payments.json", "valid", lambda case: expect(payment_of(case), case["facts"], "facts")),
+    ("payments.json", "invalid", lambda case: refused(lambda: payment_of(case), case["clause"], str)),
 ]
 
 

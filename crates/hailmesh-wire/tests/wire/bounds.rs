@@ -329,7 +329,7 @@ fn every_kind_has_its_code() {
     let expected: Vec<u8> = [0x01, 0x02]
         .into_iter()
         .chain(0x10..=0x19)
-        .chain(0x20..=0x28)
+        .chain(0x20..=0x29)
         .chain([0x30, 0x31, 0x40, 0x41])
         .collect();
     assert_eq!(codes, expected);

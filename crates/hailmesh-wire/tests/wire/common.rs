@@ -529,6 +529,22 @@ generate!(Rating, s, {
     text: s.text(),
 });
 
+impl Generate for Note {
+    fn generate(s: &mut Source<'_>) -> Self {
+        let content = match s.byte() % 4 {
+            0 => NoteContent::Phrase(s.choice(Phrase::ALL)),
+            1 => NoteContent::Tip(s.amount()),
+            2 => {
+                let (amount, method) = (s.amount(), s.choice(PaymentMethod::ALL));
+                NoteContent::Paid { amount, method, payee: s.maybe(Source::id) }
+            }
+            _ => NoteContent::Text(Text::new(format!("a{}", s.text::<599>())).unwrap()),
+        };
+        let note = Self::new(s.key(), s.time(), s.agreement(), s.small(0, 29), &content);
+        Self { ext: s.ext(), ..note }
+    }
+}
+
 impl Generate for Evidence {
     fn generate(s: &mut Source<'_>) -> Self {
         Self {
@@ -601,7 +617,7 @@ macro_rules! each_kind {
         each_kind!(@list $function ($($argument),*)
             DriverOffer RiderOffer Request Accept Confirm Ack Void Release Reject Counter Status Invite
             EnRoute Arrived BoardAsk Boarded Complete Cosign NoShow Dispute Rating Evidence Revocation Credential
-            ShiftCert)
+            ShiftCert Note)
     };
     (@list $function:ident $arguments:tt $($kind:ident)*) => {
         $( each_kind!(@call $function $kind $arguments); )*

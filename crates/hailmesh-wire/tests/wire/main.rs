@@ -8,6 +8,7 @@ mod evidence;
 mod fare;
 mod frames;
 mod honest;
+mod notes;
 mod prev;
 mod receipt;
 mod ride;

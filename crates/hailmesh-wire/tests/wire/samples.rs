@@ -4,9 +4,9 @@ use hailmesh_types::Role;
 use hailmesh_types::{Amount, Class, Currency, Duration, Features, Hash, PeerKey, Seats, StatementId, Text};
 use hailmesh_wire::{
     Address, AnyVerified, BoardAsk, Body, Credential, CredentialMode, DriverOffer, Ed25519, EnRoute,
-    EndReason, Evidence, EvidenceKind, Extensions, Invite, Kind, Outcome, Prev, Reject, RejectReason,
-    Replacement, Replaces, Request, Revocation, RideState, RiderOffer, Roles, ShiftCert, Status, StatusEntry,
-    Verified,
+    EndReason, Evidence, EvidenceKind, Extensions, Invite, Kind, Note, NoteContent, Outcome, Phrase, Prev,
+    Reject, RejectReason, Replacement, Replaces, Request, Revocation, RideState, RiderOffer, Roles,
+    ShiftCert, Status, StatusEntry, Verified,
 };
 
 use crate::evidence::{guilty, raw, rider_offer};
@@ -52,6 +52,7 @@ pub(crate) fn samples() -> Vec<Sample> {
     handshake(&mut all);
     after_firm(&mut all);
     trust(&mut all);
+    note(&mut all);
     all.0
 }
 
@@ -258,6 +259,13 @@ fn trust(all: &mut Samples) {
         let body = shift_cert(STRANGER, Role::Driver, 9);
         all.sign(name, DRIVER_IDENTITY, ShiftCert { replaces: Some(replaces), ..body });
     }
+}
+
+/// `notes.rs` has vectors of every content.
+fn note(all: &mut Samples) {
+    let agreement = Ride::honest(Plan::default()).confirm.body().agreement_id;
+    let phrase = NoteContent::Phrase(Phrase::IAmHere);
+    all.sign("", DRIVER, Note::new(public(RIDER), at(150_000), agreement, 0, &phrase));
 }
 
 #[test]

@@ -174,6 +174,8 @@ fn ride() {
     assert!(bytes(dispute) <= 490);
     let rating = Rating { complete_id: Some(ID), text: Text::new("x".repeat(140)).unwrap(), ..shell() };
     assert!(bytes(rating) <= 380);
+    about(Kind::Note, bytes(shell::<Note>()), 200);
+    assert!(bytes(Note { counter: 29, content_type: 2, content: vec![b'x'; 600], ..shell() }) <= 810);
 }
 
 #[test]

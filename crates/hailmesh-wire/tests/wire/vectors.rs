@@ -22,7 +22,7 @@ use crate::ride::{
 };
 use crate::samples::samples;
 
-fn hex(bytes: impl AsRef<[u8]>) -> String {
+pub(crate) fn hex(bytes: impl AsRef<[u8]>) -> String {
     bytes.as_ref().iter().fold(String::new(), |mut text, byte| {
         write!(text, "{byte:02x}").expect("a String takes every character");
         text
@@ -34,7 +34,7 @@ fn hex(bytes: impl AsRef<[u8]>) -> String {
     clippy::disallowed_methods,
     reason = "a test reads its own golden files, and a human may replace them"
 )]
-fn golden(file: &str, value: &Value) {
+pub(crate) fn golden(file: &str, value: &Value) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors").join(file);
     let mut text = serde_json::to_string_pretty(value).expect("JSON without maps of odd keys");
     text.push('\n');
@@ -566,7 +566,7 @@ fn with_ext(body: &[u8], ext: &[u8]) -> Vec<u8> {
 
 /// An envelope around any bytes with a valid signature. It is built by hand, because the
 /// crate does not build envelopes that it would refuse.
-fn seal(key: &SigningKey, kind: u8, body: &[u8]) -> Vec<u8> {
+pub(crate) fn seal(key: &SigningKey, kind: u8, body: &[u8]) -> Vec<u8> {
     use ed25519_dalek::Signer as _;
     let signer = key.verifying_key().to_bytes();
     let mut message = b"hailmesh-sig-v1\0".to_vec();
@@ -576,12 +576,15 @@ fn seal(key: &SigningKey, kind: u8, body: &[u8]) -> Vec<u8> {
     message.extend_from_slice(&u32::try_from(body.len()).unwrap().to_be_bytes());
     message.extend_from_slice(body);
     let signature = key.sign(&message).to_bytes();
-    let mut bytes = vec![0x86, 1, kind, 0x48];
+    let mut bytes = if kind < 24 { vec![0x86, 1, kind, 0x48] } else { vec![0x86, 1, 0x18, kind, 0x48] };
     bytes.extend_from_slice(network().as_bytes());
     bytes.extend_from_slice(&[0x58, 0x20]);
     bytes.extend_from_slice(&signer);
-    assert!((24..256).contains(&body.len()), "two bytes of length");
-    bytes.extend_from_slice(&[0x58, u8::try_from(body.len()).unwrap()]);
+    assert!(body.len() >= 24, "a length behind the head");
+    match u16::try_from(body.len()).unwrap().to_be_bytes() {
+        [0, low] => bytes.extend_from_slice(&[0x58, low]),
+        [high, low] => bytes.extend_from_slice(&[0x59, high, low]),
+    }
     bytes.extend_from_slice(body);
     bytes.extend_from_slice(&[0x58, 0x40]);
     bytes.extend_from_slice(&signature);

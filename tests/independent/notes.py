@@ -1,0 +1,73 @@
+"""The content of a NOTE and the payment file, read without any code of Hailmesh, by P26 of docs/protocol.md."""
+
+import re
+
+from statements import AMOUNT, Refused, Statement, canonical, f, need, network_id, one_of, opt, record, text, upto
+
+PHRASES = "on-my-way i-am-here where-are-you two-minutes running-late cannot-find-you please-call ok thank-you"
+PHRASE_NAMES = dict(enumerate([*PHRASES.split(), "left-something"], 1))
+METHODS = {1: "cash", 2: "transfer"}
+TEXTS = {2: ("text", 600), 7: ("pickup", 200), 8: ("drop", 200)}
+PAYMENT = record([f("version", one_of(1)), f("paid", upto(1_024)), opt("payee", upto(1_024))], "P26.7")
+
+
+def amount(content):
+    need(len(content) == 8, "P26.2", "not eight bytes")
+    AMOUNT(int.from_bytes(content), "P26.2")
+    return int.from_bytes(content)
+
+
+def says(note):
+    """P26.2; nothing for what only a later release knows."""
+    kind, content = note["type"], note["content"]
+    need(content or not 1 <= kind <= 8, "P26.2", "empty")
+    if kind == 1:
+        need(len(content) == 1, "P26.2", "not one phrase")
+        return {"phrase": PHRASE_NAMES[content[0]]} if content[0] in PHRASE_NAMES else None
+    if kind in TEXTS:
+        name, most = TEXTS[kind]
+        text(most)(content, "P26.2")
+        return {name: content.decode()}
+    if kind == 3:
+        try:
+            return {"payee": content.decode()}
+        except UnicodeDecodeError as error:
+            raise Refused("P26.2", "not UTF-8") from error
+    if kind == 4:
+        need(len(content) in (9, 41), "P26.2", "neither 9 nor 41 bytes")
+        method = METHODS.get(content[8])
+        return method and {"paid": amount(content[:8]), "method": method, "to": content[9:].hex() or None}
+    if kind == 5:
+        return {"tip": amount(content)}
+    if kind == 6:
+        need(re.fullmatch(rb"\+?[0-9]{6,15}", content), "P26.2", "not a number")
+        return {"phone": content.decode()}
+    return None
+
+
+def read_note(envelope):
+    """The statement, and what it says."""
+    note = Statement(envelope).verify()
+    need(note.name == "NOTE", "P4.1", "another kind")
+    return note, says(note)
+
+
+def check_payment(encoded, receipt):
+    """P26.7, against the facts of a receipt; returns the facts."""
+    ride = (network_id(receipt["network"]).hex(), receipt["driver"], receipt["rider"], receipt["agreement"])
+
+    def drivers(envelope, wanted):
+        note, content = read_note(envelope)
+        about = (note.network, note.signer, note["to"], note["agreement_id"])
+        need(tuple(part.hex() for part in about) == ride, "P26.7", "not the driver's about this ride")
+        need(content and wanted in content, "P26.7", f"no {wanted} note")
+        return note, content
+
+    file, code = PAYMENT(canonical(encoded)), None
+    note, paid = drivers(file["paid"], "paid")
+    if file["payee"] is not None:
+        payee, content = drivers(file["payee"], "payee")
+        need(payee.id.hex() == paid["to"], "P26.7", "another payee")
+        code = content["payee"]
+    facts = {"amount": paid["paid"], "currency": receipt["currency"], "method": paid["method"]}
+    return facts | {"at": note["issued"], "payee": code}

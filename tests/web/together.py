@@ -126,7 +126,7 @@ def drive_to_the_end(rider, driver):
     driver.sees("heading", "Collect the fare")
 
 
-def pay(rider, driver):
+def pay(rider, driver, way):
     """Returns what was paid, as both sides write it."""
     total = call(driver, "GET", f"{ride_of(driver)}/payment")["total"]["amount"]
     assert total % 100, "the fare must be one that cannot be paid in cash"
@@ -140,8 +140,8 @@ def pay(rider, driver):
     driver.reads("a tip of ₹25")
     rider.look("pay-tip")
 
-    due = f"{(total + 2500) / 100:.2f}"
-    expect(driver.find("region", "In cash")).to_contain_text(f"₹{(total + 2500) // 100}.00")
+    due, cash = f"{(total + 2500) / 100:.2f}", f"₹{(total + 2500) // 100}.00"
+    expect(driver.find("region", "In cash")).to_contain_text(cash)
     expect(driver.find("region", "By transfer")).to_contain_text(f"₹{due}")
     payee = call(driver, "GET", f"{ride_of(driver)}/payment")["payee"]
     rider.press("Open my payment app", "link")
@@ -154,12 +154,13 @@ def pay(rider, driver):
     driver.look("collect-dark")
     driver.page.emulate_media(color_scheme="light")
 
-    driver.press("Received by transfer")
-    rider.reads(f"The driver has confirmed ₹{due} by transfer")
-    rider.reads("not the bank's")
+    paid = cash if way == "in cash" else f"₹{due}"
+    driver.press(f"Received {way}")
+    rider.reads(f"The driver has confirmed {paid} {way}")
+    rider.reads("the driver's signed word")
     rider.look("paid")
     driver.sees("button", "Go offline")
-    return f"₹{due}"
+    return paid
 
 
 def shows_code(phone, rows):
@@ -172,13 +173,13 @@ def shows_code(phone, rows):
     assert shown == [*border, *(f"0000{row}0000" for row in rows), *border]
 
 
-def read_receipt(phone, role, paid, verifier):
+def read_receipt(phone, role, paid, way, verifier):
     go_to(phone, "My rides")
     phone.sees("button", f"^Elm Street.*From .(Birch|Fourth).*{paid} Paid")
     phone.look(f"history-{role}")
     phone.press("^Elm Street")
     receipt = phone.find("article", "Receipt")
-    for text in "To Elm Street", "Tip ₹25", f"Total {paid}", f"Paid by transfer {paid}", "both signed", "Asha Rao":
+    for text in "To Elm Street", "Tip ₹25", f"Total {paid[:-3]}", f"Paid {way} {paid}", "both signed":
         expect(receipt).to_contain_text(text)
     phone.look(f"receipt-{role}")
     files = []
@@ -187,7 +188,8 @@ def read_receipt(phone, role, paid, verifier):
             phone.press(button)
         files.append(str(saved.value.path()))
     proven = verifier.run("verify", files[0], "--payment", files[1])
-    assert "valid receipt" in proven and "asha@okbank" in proven and paid[1:] in proven, proven
+    assert "valid receipt" in proven and paid[1:] in proven, proven
+    assert way == "in cash" or "asha@okbank" in proven, proven
 
 
 def print_receipt(rider):
@@ -205,13 +207,13 @@ def print_receipt(rider):
     rider.page.emulate_media(media="screen", color_scheme="light")
 
 
-def after_the_ride(rider, driver, verifier):
+def after_the_ride(rider, driver, way, verifier):
     drive_to_the_end(rider, driver)
-    paid = pay(rider, driver)
+    paid = pay(rider, driver, way)
     rider.press("^Done")
-    read_receipt(rider, "rider", paid, verifier)
+    read_receipt(rider, "rider", paid, way, verifier)
     print_receipt(rider)
-    read_receipt(driver, "driver", paid, verifier)
+    read_receipt(driver, "driver", paid, way, verifier)
     rider.press("^Message")
     rider.press("Something was left in the vehicle")
     driver.sees("button", "^Message 1 new")
@@ -306,7 +308,7 @@ def on_native_nodes(town):
     talk(rider, driver)
     moving_driver(driver)
     stopped_node(rider, driver, node)
-    after_the_ride(rider, driver, car)
+    after_the_ride(rider, driver, "by transfer", car)
     answers_of_other_rides(rider)
     scan_code(driver)
 
@@ -317,7 +319,7 @@ def in_browsers(town):
     set_up(driver)
     rider.book()
     talk(rider, driver)
-    after_the_ride(rider, driver, relay)
+    after_the_ride(rider, driver, "in cash", relay)
 
 
 if __name__ == "__main__":

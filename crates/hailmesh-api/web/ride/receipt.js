@@ -31,7 +31,7 @@ export function outcome(ride) {
   if (isOpen(ride)) return t("Under way");
   if (ride.cancelled_by === "rider") return t("Cancelled by the rider");
   if (ride.cancelled_by === "driver") return t("Cancelled by the driver");
-  return ride.state === "no_show" ? t("The rider did not come") : t("Not completed");
+  return ride.state === "no_show" ? t("Did not meet") : t("Not completed");
 }
 
 export function receiptScreen() {

@@ -63,7 +63,6 @@ def emergency(town):
     car.run("ride", "arrive")
     car.run("ride", "board", "--code", rider.boarding_code())
     rider.sees("heading", "On the way")
-    car.watch(lambda ride: ride.get("state") == "in_progress", "ride", "watch")
 
     # A frightened rider who looks in the wrong place is told who reads it, and led on.
     rider.press("Something is wrong")

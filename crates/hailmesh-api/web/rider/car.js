@@ -36,8 +36,10 @@ export function positionNote(ride) {
     const seen = age > 0 && [h("b", null, t("Last seen {time} ago.", { time: span(age) })), " "];
     return h("p", { class: "caution", role: "status" }, seen, why);
   }
-  const isUnknown = isMoving && ride.state !== "firm" && !ride.seen_at;
-  return isUnknown && h("p", { class: "soft", role: "status" }, t("The driver's phone has sent no position yet."));
+  if (!isMoving || ride.state === "firm" || ride.seen_at) return null;
+  // The driver's own estimate, which stands still until a position comes.
+  const estimate = ride.eta_ms ? [t("There in {time}", { time: span(ride.eta_ms) }), " · "] : null;
+  return h("p", { class: "soft", role: "status" }, estimate, t("The driver's phone has sent no position yet."));
 }
 
 /**

@@ -35,6 +35,8 @@ export function finishedScreen(ride) {
   return {
     bar: barAfterBoarding(),
     things: { pins: [pickup, drop && { ...drop, square: true }].filter(Boolean) },
+    scene: "finished",
+    points: drop ? [drop] : [],
     sheet: [
       h(
         "div",

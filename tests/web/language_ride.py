@@ -134,18 +134,16 @@ def a_choice_of_language(town):
 
 def a_throw_leaks_no_stream(town):
     """A browser has six connections to a node."""
-    rider = town.app(town.node("rider"))
-    rider.sees("heading", "^Where to")
-    throws = rider.page.evaluate("""async () => {
-        const { call, events } = await import('/app/api.js');
-        let throws = 0;
-        for (let turn = 0; turn < 8; turn++) {
-            await events(0, AbortSignal.timeout(20000), () => { throw ++throws; }).catch(() => {});
-        }
-        await call('GET', '/v1/node');
-        return throws;
+    driver = town.app(town.node("driver", "--at", AT))
+    driver.sees("heading", "^Today")
+    # Each stream begins with the event of the first offer.
+    driver.page.evaluate("""async () => {
+        const { events } = await import('/app/api.js');
+        window.throws = 0;
+        const each = () => { throw ++window.throws; };
+        for (let turn = 0; turn < 8; turn++) events(0, new AbortController().signal, each).catch(() => {});
     }""")
-    assert throws == 8, throws
+    driver.until("window.throws === 8")
 
 
 if __name__ == "__main__":

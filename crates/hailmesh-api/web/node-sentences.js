@@ -175,6 +175,7 @@ export const SENTENCES = {
   "{}text of {} bytes: at most {} are allowed": "The text is too long.",
   "{}, a control or direction character": "The text has a hidden character. Type it again.",
   "text: say in a few words what happened": "Say in a few words what happened.",
+  "phone: expected 6 to 15 digits{}": "A phone number has 6 to 15 digits, perhaps after a +.",
   "{} seats: expected 1 to {n}": "The number of seats must be 1 to {n}.",
   "{} is far from where people drive{}": "That position is far from any road. Are its two numbers swapped?",
   "{}: expected a number from -90 to 90{}": "That is not a position on Earth.",

@@ -1,7 +1,8 @@
 // The service worker that alerts.js shows notifications through. A tap on one brings the app to the front.
 
 /**
- * @typedef {{ matchAll(which: object): Promise<{ focus(): Promise<unknown> }[]>, openWindow(url: string): unknown }} Tabs
+ * @typedef {{ focus(): Promise<unknown> }} Tab
+ * @typedef {{ matchAll(which: object): Promise<Tab[]>, openWindow(url: string): unknown }} Tabs
  * @typedef {Event & { notification: Notification, waitUntil(work: Promise<unknown>): void }} Tap
  */
 

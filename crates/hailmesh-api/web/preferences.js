@@ -16,7 +16,8 @@ let isSaved = false;
  */
 function ownName(code) {
   // Browsers call it "Indonesia", which is the country.
-  const name = code === "id" ? "Bahasa Indonesia" : (new Intl.DisplayNames(code, { type: "language" }).of(code) ?? code);
+  if (code === "id") return "Bahasa Indonesia";
+  const name = new Intl.DisplayNames(code, { type: "language" }).of(code) ?? code;
   return name[0].toLocaleUpperCase(code) + name.slice(1);
 }
 

@@ -82,7 +82,8 @@ pub(super) struct Talking<S> {
     speaker: S,
     /// By the number of the frame that is under way: when it went, and the rest.
     waiting: BTreeMap<u64, (Timestamp, Speech)>,
-    next: Option<Timestamp>,
+    /// Its turns so far. The speaker's pace is counted in them, since a host may hurry its attackers.
+    turns: u32,
 }
 
 impl<S: Speaker> Talking<S> {
@@ -101,10 +102,10 @@ impl<S: Speaker> Adversary for Talking<S> {
 
     fn on_timer(&mut self, stage: &mut Stage) {
         let now = stage.now();
-        if self.next.is_none_or(|next| now >= next) {
-            self.next = Some(now + self.speaker.pace());
+        if self.turns.is_multiple_of(self.speaker.pace().as_millis() / PATIENCE.as_millis()) {
             self.speaker.on_timer(stage);
         }
+        self.turns += 1;
         let mut due = std::mem::take(self.speaker.speeches());
         let unanswered = self.waiting.extract_if(.., |_, (sent, _)| now >= *sent + PATIENCE);
         due.extend(unanswered.map(|(_, (_, speech))| speech));
@@ -165,8 +166,6 @@ fn rider(caught: &Caught, confirm: &Verified<Confirm>) -> Party {
 }
 
 impl Taker for NoteFlood {
-    const PACE: Duration = Duration::from_secs(30);
-
     fn accepted(&mut self, stage: &mut Stage, caught: &Caught) -> Option<Verified<Confirm>> {
         let confirm = caught.confirm(stage);
         rider(caught, &confirm).speak_before_firm(stage);

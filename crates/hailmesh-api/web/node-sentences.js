@@ -47,7 +47,7 @@ export const SENTENCES = {
   "two drivers have cancelled after they learned where you wait{}":
     "Two drivers cancelled after they learned where you wait. If that worries you, ask from another place.",
   "{}: completed {n} s after you boarded{}":
-    "The ride ended {n} s after you got in. If you are not where you wanted to go, report a problem.",
+    "The ride ended {n} s after you got in. If you are not where you wanted to go, press Something is wrong.",
 
   // Notices for both.
   "{}: the {other} disputes this ride":

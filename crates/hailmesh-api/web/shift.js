@@ -17,6 +17,8 @@ const LAPSE = 60_000;
 const BREAK = 1_800_000;
 
 let isOnDuty = false;
+/** Whether the shift began in this app. One that began on the command line does not end with a page. */
+let isOwn = false;
 /** Whether the node has to be told again that its driver is online. */
 let isInterrupted = false;
 /** When the node last had a report. */
@@ -37,7 +39,7 @@ export async function goOnline() {
   prepare();
   await inTurn(async () => {
     await offer(true);
-    [isOnDuty, isInterrupted] = [true, false];
+    [isOnDuty, isOwn, isInterrupted] = [true, true, false];
     await report();
   });
 }
@@ -63,7 +65,7 @@ export const needsTap = () => isOnDuty && isLockDenied;
 /** Takes up the shift of the page before this one, and keeps it going. */
 export function beginShift() {
   reported = remembered("shift") ?? 0;
-  isOnDuty = isInterrupted = reported > 0;
+  isOnDuty = isOwn = isInterrupted = reported > 0;
   addEventListener("click", () => isOnDuty && stayAwake());
   addEventListener("visibilitychange", () => {
     if (!isOnDuty) return;
@@ -140,13 +142,13 @@ async function resume() {
 }
 
 async function report() {
-  await call("POST", "/v1/offer/attended");
+  if (isOwn) await call("POST", "/v1/offer/attended");
   reported = Date.now();
-  remember("shift", reported);
+  if (isOwn) remember("shift", reported);
 }
 
 function endDuty() {
-  isOnDuty = isInterrupted = false;
+  isOnDuty = isOwn = isInterrupted = false;
   remember("shift", null);
   lock?.release().catch(() => {});
   if (!isOpen(known().ride)) stopFollowing();

@@ -1,9 +1,10 @@
 // Between rides: the day so far, and going online and offline.
 import { backend } from "../backend.js";
-import { act, set, streetAt } from "../main.js";
+import { act, set, state, streetAt } from "../main.js";
 import { money } from "../money.js";
 import { navigate } from "../navigate.js";
 import { heading, item, toggle } from "../parts.js";
+import { contactRow, unread } from "../ride/messages.js";
 import { span, t } from "../say.js";
 import { goOffline, goOnline } from "../shift.js";
 import { h } from "../view.js";
@@ -31,6 +32,7 @@ export function homeScreen() {
         today(),
         isOn && warnings(),
         ride && lastRide(ride),
+        ride && state.messages && unread(ride, state.messages) > 0 && contactRow(ride),
         market.advice && advice(market.advice),
         isOn && backend.isInBrowser &&
           h("p", { class: "soft" }, t("Keep this page in front. Riders do not see you while it is hidden.")),

@@ -219,13 +219,15 @@ def closed_at_each_step(town, side):
 def until_agreed(driver, rider):
     """The car comes; or the page was away for longer than a hold, and the agreement has ended on both sides."""
     expect(driver.find("heading", "^Pick up|^Today")).to_be_visible()
-    if driver.find("heading", "^Pick up").is_visible():
-        rider.sees("heading", "^Your car is")
+    given_up = "^Looking|^Asking|^No driver|has ended|has cancelled"
+    is_firm = driver.find("heading", "^Pick up").is_visible()
+    rider.sees("heading", f"^Your car is|{given_up}" if is_firm else f"^Where to|{given_up}")
+    if rider.find("heading", "^Your car is").is_visible():
         rides = [phone.ask("GET", "/v1/rides")["items"] for phone in (driver, rider)]
         assert [[one["agreement"] for one in side] for side in rides] == [[rides[0][0]["agreement"]]] * 2, rides
     else:
-        print("the hold has lapsed")
-        rider.sees("heading", "^Looking|^Asking|^No driver|^Where to|has ended")
+        print("the page was away for too long")
+        driver.sees("heading", "^Today")
 
 
 def storage_fails(town):

@@ -401,7 +401,7 @@ impl Shared {
 
     /// Whether the node still takes new business.
     pub(crate) fn has_room(&self) -> bool {
-        self.halted.is_none() && self.outbox.len_without_notes() < self.config.limits.outbox
+        self.halted.is_none() && self.outbox.len() < self.config.limits.outbox
     }
 }
 

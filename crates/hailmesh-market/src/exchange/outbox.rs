@@ -73,12 +73,8 @@ impl Outbox {
         self.rows.insert(statement, row);
     }
 
+    /// The rows that the journal holds. A note that waits must not keep a node from new rides.
     pub(crate) fn len(&self) -> usize {
-        self.rows.len()
-    }
-
-    /// A note that waits must not keep a node from new rides.
-    pub(crate) fn len_without_notes(&self) -> usize {
         self.rows.values().filter(|row| row.kind != Kind::Note).count()
     }
 

@@ -188,8 +188,10 @@ impl Shared {
             return to.refuse(RejectReason::Unknown);
         };
         let mut book = one.notebook();
+        // A note of an earlier run of the rider may come late, and must not lead away from the present one.
+        let peer = to.peer.filter(|_| !self.peers.contains_key(&one.peer()));
         if body.counter < book.heard {
-            self.follow_peer(one.slot(), to.peer);
+            self.follow_peer(one.slot(), peer);
             return to.nothing();
         }
         if one.ended.is_some() && !one.takes_notes(self.now) {
@@ -212,7 +214,7 @@ impl Shared {
         if let Some(content) = content {
             book.add(note.into_signed(), content, false);
         }
-        self.follow_peer(slot, to.peer);
+        self.follow_peer(slot, peer);
         self.keep_notes(slot, &book);
         to.nothing();
         if is_message {

@@ -86,7 +86,7 @@ async fn a_relay_learns_no_typed_text_and_no_exact_place() {
         let read = Arc::clone(&read);
         move |tapped| match tapped {
             Tapped::Received { data, .. } => read.lock().unwrap().0.push(data.to_vec()),
-            Tapped::Asked { frame, .. } => read.lock().unwrap().1.push(frame.to_vec()),
+            Tapped::Asked { peer, frame } => read.lock().unwrap().1.push((peer, frame.to_vec())),
             _ => {}
         }
     });
@@ -111,18 +111,21 @@ async fn a_relay_learns_no_typed_text_and_no_exact_place() {
     // Over libp2p: offers, and questions for the offers around a cell of 0.7 km² or more.
     let (gossip, frames) = &*read.lock().unwrap();
     assert!(!gossip.is_empty() && !frames.is_empty());
+    let mut drivers = Vec::new();
     for message in gossip {
         match AnyStatement::decode(message.clone()).expect("a statement") {
-            AnyStatement::DriverOffer(_) => {}
+            AnyStatement::DriverOffer(offer) => drivers.push(offer.signer().to_peer_key()),
             AnyStatement::RiderOffer(offer) => {
                 assert!(offer.body().cell.resolution().get() <= 8, "{offer:?}");
             }
             other => panic!("the relay reads {other:?}"),
         }
     }
-    for frame in frames {
+    for (peer, frame) in frames {
         let content = Frame::decode(frame).expect("a frame").content;
-        let is_coarse = matches!(content, FrameContent::Near(near) if near.cell.resolution().get() <= 8);
+        // A driver asks around the cell of its public offer (P15.4).
+        let finest = if drivers.contains(peer) { 10 } else { 8 };
+        let is_coarse = matches!(content, FrameContent::Near(near) if near.cell.resolution().get() <= finest);
         assert!(is_coarse, "the relay reads {content:?}");
     }
 }

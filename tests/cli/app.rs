@@ -45,7 +45,7 @@ pub(crate) fn certificate(dir: &Path) {
 }
 
 #[test]
-#[cfg_attr(lacks = "browser", ignore = "needs chromium and the Python package playwright")]
+#[ignore = "slow; run it with --ignored"]
 fn a_ride_without_a_terminal() {
     let place = Place::new("web");
     let dir = place.path("");

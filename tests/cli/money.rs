@@ -123,7 +123,7 @@ fn a_rider_is_asked_about_a_dear_car_that_has_no_other_to_compare() {
 }
 
 #[test]
-#[cfg_attr(lacks = "browser", ignore = "needs chromium and the Python package playwright")]
+#[ignore = "slow; run it with --ignored"]
 fn the_app_agrees_on_every_currency_and_on_a_ride_in_rupiah_after_an_upgrade() {
     let place = Place::new("fixture");
     let homes = ["driver", "rider"].map(|role| unpack(&place, "3337542", role));

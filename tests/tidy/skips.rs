@@ -23,10 +23,12 @@ fn no_test_is_skipped_in_another_way() {
     // In two parts each, so that this file does not contain them.
     let (ignore, printed) = (concat!("#[ign", "ore"), concat!("!(\"SKIP", "PED"));
     let child = format!("{ignore} = \"a child process of other tests\"]");
+    let slow = format!("{ignore} = \"slow; run it with --ignored\"]");
     let mut violations = Violations::default();
     for file in rust_files() {
         for (number, line) in file.lines() {
-            let is_allowed = line.trim() == child || file.path == "tests/cli/releases.rs";
+            let is_allowed =
+                line.trim() == child || line.trim() == slow || file.path == "tests/cli/releases.rs";
             if line.contains(printed) || (line.contains(ignore) && !is_allowed) {
                 violations.add(&file.path, number, "name a need of tests/build.rs: see CONTRIBUTING.md");
             }

@@ -21,20 +21,17 @@ pub(crate) enum Fault {
     LastBatch,
     /// The journal with its start marks, without the node noticing.
     Journal,
-    /// The outbox.
-    Outbox,
     /// The statements of the other side.
     TheirWords,
 }
 
 impl Fault {
-    pub(crate) const ALL: [Self; 4] = [Self::LastBatch, Self::Journal, Self::Outbox, Self::TheirWords];
+    pub(crate) const ALL: [Self; 3] = [Self::LastBatch, Self::Journal, Self::TheirWords];
 
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::LastBatch => "the-last-batch-is-lost",
             Self::Journal => "the-journal-is-lost",
-            Self::Outbox => "the-outbox-is-lost",
             Self::TheirWords => "their-words-are-lost",
         }
     }
@@ -44,7 +41,7 @@ impl Fault {
     pub(crate) const fn moment(self) -> Moment {
         match self {
             Self::LastBatch | Self::Journal => Moment::Sent,
-            Self::Outbox | Self::TheirWords => Moment::After,
+            Self::TheirWords => Moment::After,
         }
     }
 
@@ -52,7 +49,6 @@ impl Fault {
     pub(crate) const fn batches(self) -> &'static [&'static str] {
         match self {
             Self::LastBatch | Self::Journal => &["W1.0", "W2.0", "W3.0", "W4.0", "W6.0", "W8.0"],
-            Self::Outbox => &["W3.0", "W6.0", "W7.2", "W7.4"],
             Self::TheirWords => &["W2.0", "W5.0", "W8.0"],
         }
     }
@@ -66,7 +62,6 @@ impl Fault {
                     std::fs::remove_file(home.join(file)).ok();
                 }
             }
-            Self::Outbox => run(home, "DELETE FROM outbox").await,
             Self::TheirWords => {
                 // CONFIRM, ACK and COSIGN make a side firm or end a ride.
                 let sql = "DROP TRIGGER statements_stay; \

@@ -1,6 +1,7 @@
 """A town for the tests of phones: relays, native nodes and browsers, which all end with it."""
 
 import contextlib
+import datetime
 import json
 import os
 import pathlib
@@ -30,6 +31,12 @@ ASK = """async ([method, path, body]) => {
 }"""
 
 PERMISSION = "async () => (await navigator.permissions.query({ name: 'geolocation' })).state"
+
+PORTRAIT = """<body style="margin: 0"><svg viewBox="0 0 48 64" style="display: block; background: #b9cfe0">
+    <ellipse cx="24" cy="64" rx="22" ry="22" fill="#35536b"/><ellipse cx="24" cy="22" rx="13" ry="13" fill="#33261c"/>
+    <ellipse cx="24" cy="27" rx="11" ry="13" fill="#c58f68"/><path d="M19 33q5 4 10 0" fill="none" stroke="#33261c"/>
+    <circle cx="20" cy="26" r="1.2"/><circle cx="28" cy="26" r="1.2"/>
+</svg>"""
 
 
 class Program(Node):
@@ -73,6 +80,46 @@ class Program(Node):
             found = any(wanted(json.loads(line)) for line in watch.stdout)
             watch.terminate()
         assert found, f"{args}: nothing came"
+
+
+class Coop(Program):
+    """`hailmesh coop serve` with a profile of its own. `link` is that of its poster, and `url` its site."""
+
+    def __init__(self, town, name, terms, **env):
+        self.town, self.url = town, f"https://localhost:{free_port()}"
+        self.home = pathlib.Path(tempfile.mkdtemp(prefix="c", dir=town.root))
+        self.root_key, self.link = self.home / "root.key", None
+        self.founding = ["--name", name, "--url", self.url, "--root-key", str(self.root_key), *terms]
+        files = ["--web-cert", str(town.root / "cert.pem"), "--web-key", str(town.root / "key.pem")]
+        serve = ["coop", "serve", *files, "--web-bundle", town.bundle]
+        super().__init__(town.program, self.home, *serve, HAILMESH_APP__MAP=str(town.root / "town.map"), **env)
+
+    def start(self):
+        if not self.link:
+            said = self.run("coop", "init", *self.founding, "--json")
+            self.link = re.search(rf"{self.url}/#[0-9a-f]{{64}}", said)[0]
+        super().start()
+
+    def photo(self):
+        """The path of a drawn portrait, as JPEG."""
+        path = self.town.root / "portrait.jpg"
+        if not path.exists():
+            with self.town.browser.new_context(viewport={"width": 480, "height": 640}) as context:
+                page = context.new_page()
+                page.set_content(PORTRAIT)
+                page.screenshot(path=str(path), type="jpeg")
+        return str(path)
+
+    def approve(self, code, days=365):
+        """Approves an application, with papers that end in so many days."""
+        ends = str(datetime.datetime.now(datetime.UTC).date() + datetime.timedelta(days))
+        return self.run(
+            "coop", "approve", code, "--photo", self.photo(), "--licence-ends", ends, "--insurance-ends", ends
+        )
+
+    def revoke(self, member, reason):
+        """`member` is a serial, a plate or a key."""
+        return self.run("coop", "revoke", member, "--reason", reason)
 
 
 class Phone:
@@ -197,6 +244,11 @@ class Town:
         relay = self.node("relay", "--web", link, *files, "--web-bundle", self.bundle, *listen, *args, **more)
         relay.link = link
         return relay
+
+    def coop(self, *terms, name="Harbour Taxi Co-op", currency="USD", **env):
+        """A running co-op; `terms` are further flags of `coop init`."""
+        self.nodes.append(Coop(self, name, ["--currency", currency, *terms], **env))
+        return self.nodes[-1]
 
     def driver(self, entrance, *args, **more):
         return self.node("driver", "--at", AT, "--bootstrap", entrance.run("invite"), *args, **more)

@@ -1,0 +1,131 @@
+// The elements that all screens are made of. Strings become text nodes, never markup.
+
+/** @typedef {Node | string | false | null | undefined} Child */
+
+/**
+ * What a screen may ask of the page around it.
+ * @typedef {object} Desk
+ * @property {(text: string) => Promise<void>} done Reports a change, and loads what the co-op has.
+ * @property {(serial: number) => void} showMember
+ * @property {() => string} name The name of the co-op.
+ */
+
+/**
+ * A screen keeps its elements, so that an update leaves alone what is being typed.
+ * @typedef {{ element: HTMLElement, update: (office: import("./api.js").Office) => void }} Screen
+ */
+
+/**
+ * @template {keyof HTMLElementTagNameMap} Tag
+ * @param {Tag} tag
+ * @param {Record<string, string>} [attributes]
+ * @param {Child[]} children
+ */
+export function el(tag, attributes = {}, ...children) {
+  const element = document.createElement(tag);
+  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
+  element.append(...present(children));
+  return element;
+}
+
+/** @param {Child[]} children */
+const present = (children) => children.flatMap((child) => (child ? [child] : []));
+
+/** @param {string} style @param {Child[]} children */
+export const box = (style, ...children) => el("div", { class: style }, ...children);
+
+/** A user's text, which may run in either direction. @param {string} text */
+export const typed = (text) => el("bdi", { dir: "auto" }, text);
+
+/** @param {import("./api.js").Vehicle} vehicle */
+export const plate = (vehicle) => el("span", { class: "plate", dir: "auto" }, vehicle.plate);
+
+/** @param {import("./api.js").Vehicle} vehicle */
+export const car = (vehicle) => typed([vehicle.colour, vehicle.model, `(${vehicle.class})`].join(" ").trim());
+
+/** @param {string} label @param {HTMLInputElement} input */
+export const field = (label, input) => el("label", { class: "field" }, label, input);
+
+/** @param {[string, Child][]} pairs */
+export const facts = (pairs) =>
+  el("dl", {}, ...pairs.map(([name, value]) => el("div", {}, el("dt", {}, name), el("dd", {}, value))));
+
+/** The place for an error. It takes no room while it is empty. */
+export const alertLine = () => el("p", { class: "alert", role: "alert" });
+
+/** @param {unknown} error */
+export const sentence = (error) => (error instanceof Error ? error.message : String(error));
+
+/** @param {string} label @param {string} style @param {() => void} pressed */
+export function button(label, style, pressed) {
+  const element = el("button", { type: "button", class: style }, label);
+  element.addEventListener("click", pressed);
+  return element;
+}
+
+/**
+ * A button that asks the co-op, once at a time, and shows a failure in `alert`.
+ * @param {string} label @param {string} style @param {HTMLElement} alert @param {() => Promise<void>} work
+ */
+export function action(label, style, alert, work) {
+  const element = button(label, style, () => attempt(element, alert, work));
+  return element;
+}
+
+/**
+ * A form that is sent once at a time, and keeps what was typed after a failure.
+ * @param {{ label: string, style?: string, beside?: Child, send: () => Promise<void> }} submit
+ * @param {Child[]} children
+ */
+export function form({ label, style = "main", beside, send }, ...children) {
+  const [alert, submit] = [alertLine(), el("button", { class: style }, label)];
+  const element = el("form", { class: "stack" }, ...children, alert, box("row", submit, beside));
+  element.addEventListener("submit", (event) => {
+    event.preventDefault();
+    attempt(submit, alert, send);
+  });
+  return element;
+}
+
+/** @param {HTMLButtonElement} pressed @param {HTMLElement} alert @param {() => Promise<void>} work */
+async function attempt(pressed, alert, work) {
+  pressed.disabled = true;
+  alert.textContent = "";
+  try {
+    await work();
+  } catch (error) {
+    alert.textContent = sentence(error);
+    alert.scrollIntoView({ block: "nearest" });
+  } finally {
+    pressed.disabled = false;
+  }
+}
+
+/** Opens a dialog, which is removed when it closes. @param {string} name @param {(close: () => void) => Node} content */
+export function dialog(name, content) {
+  const element = el("dialog", { "aria-label": name });
+  element.append(content(() => element.close()));
+  element.addEventListener("close", () => element.remove());
+  document.body.append(element);
+  element.showModal();
+}
+
+/** @type {WeakMap<HTMLElement, string>} */
+const drawnFrom = new WeakMap();
+
+/**
+ * Fills an element unless it shows this state already, so that focus and selection outlast a refresh.
+ * @param {HTMLElement} element @param {unknown} state @param {() => Child[]} children
+ */
+export function draw(element, state, children) {
+  const key = JSON.stringify([state]);
+  if (drawnFrom.get(element) === key) return;
+  drawnFrom.set(element, key);
+  element.replaceChildren(...present(children()));
+}
+
+/** A text as it is compared in a search: without case, accents, spaces and punctuation. @param {string} text */
+export const folded = (text) => text.normalize("NFKD").toLowerCase().replace(/[^\p{L}\p{N}]/gu, "");
+
+/** @param {number} count @param {string} thing */
+export const counted = (count, thing) => `${count} ${thing}${count === 1 ? "" : "s"}`;

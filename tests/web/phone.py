@@ -15,7 +15,7 @@ import time
 import urllib.parse
 
 from playwright.sync_api import expect
-from town import AT, main
+from town import ASK, AT, main
 
 ASLEEP_S = int(os.environ.get("HAILMESH_TEST_ASLEEP_S", "7"))
 
@@ -218,16 +218,30 @@ def closed_at_each_step(town, side):
 
 def until_agreed(driver, rider):
     """The car comes; or the page was away for longer than a hold, and the agreement has ended on both sides."""
-    expect(driver.find("heading", "^Pick up|^Today")).to_be_visible()
-    given_up = "^Looking|^Asking|^No driver|has ended|has cancelled"
-    is_firm = driver.find("heading", "^Pick up").is_visible()
-    rider.sees("heading", f"^Your car is|{given_up}" if is_firm else f"^Where to|{given_up}")
-    if rider.find("heading", "^Your car is").is_visible():
+    is_firm = leaves(driver, "held") == "firm"
+    if leaves(rider, "committed") == "firm":
+        assert is_firm
+        rider.sees("heading", "^Your car is")
+        driver.sees("heading", "^Pick up")
         rides = [phone.ask("GET", "/v1/rides")["items"] for phone in (driver, rider)]
         assert [[one["agreement"] for one in side] for side in rides] == [[rides[0][0]["agreement"]]] * 2, rides
     else:
         print("the page was away for too long")
+        rider.sees("heading", "^Where to|^Looking|^Asking|^No driver|has ended|has cancelled")
         driver.sees("heading", "^Today")
+
+
+def leaves(phone, state):
+    """Waits until the node of a page is in another state, which a timer of the handshake ensures, and returns it."""
+    return phone.page.evaluate(
+        f"""async state => {{
+            for (;; await new Promise(requestAnimationFrame)) {{
+                const now = (await ({ASK})(['GET', '/v1/state'])).state;
+                if (now !== state) return now;
+            }}
+        }}""",
+        state,
+    )
 
 
 def storage_fails(town):

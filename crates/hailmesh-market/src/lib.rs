@@ -21,7 +21,7 @@
 //! * `ride`: an agreement from its first signature to its receipt; `exchange`: frames to and from
 //!   one peer; `gossip`: what is heard; [`topics`]: how far around.
 //! * [`admission`] lets an offer into the [`book`] in the order of P13.7; [`trust`] knows
-//!   certificates, contradictions and bans.
+//!   certificates, contradictions and bans; [`coop`]: what an issuer adds.
 //! * [`matching`]: which partner to ask and when, and why the others were passed over.
 //! * [`handshake`]: the transition tables of P6 and P7, with no time, keys or
 //!   randomness in them. They are what a model checker explores and what runs.
@@ -34,6 +34,7 @@ pub mod admission;
 pub mod book;
 pub mod command;
 pub mod config;
+pub mod coop;
 mod driver;
 mod exchange;
 mod gossip;

@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use hailmesh_types::{Cell, PeerKey, Resolution, Role, Timestamp};
 use hailmesh_wire::{
-    Address, AnyStatement, AnyVerified, Attachment, Ed25519, Frame, FrameContent, Heard, Kind, RejectReason,
-    RideState, Signatures, Topic,
+    Address, AnyStatement, AnyVerified, Attachment, CardFrame, Ed25519, Frame, FrameContent, Heard, Kind,
+    RejectReason, RideState, Signatures, Topic,
 };
 
 use crate::command::{Answer, Command, CommandError};
@@ -138,8 +138,10 @@ impl Marketplace {
             }
             Input::Timeout => {}
         }
-        if let (Side::Driver(driver), true) = (&mut self.side, may_open) {
-            driver.end_if_misstated(&mut self.shared);
+        match (&mut self.side, may_open) {
+            (Side::Driver(driver), true) => _ = driver.end_if_misstated(&mut self.shared),
+            (Side::Rider(rider), true) => rider.leave_if_other_vehicle(&mut self.shared),
+            _ => {}
         }
         if may_open && self.shared.halted.is_none() {
             self.shared.send_prepared_notes();
@@ -365,10 +367,13 @@ impl Marketplace {
         let mut to = Responder::asked_by(peer, exchange);
         let shared = &mut self.shared;
         match Frame::decode(frame) {
-            Err(_) => {
-                shared.blame(Some(peer));
-                to.refuse(RejectReason::Bad);
-            }
+            Err(_) => match CardFrame::decode(frame) {
+                Ok(CardFrame::Who(agreement)) => shared.answer_who(&mut to, peer, &agreement),
+                _ => {
+                    shared.blame(Some(peer));
+                    to.refuse(RejectReason::Bad);
+                }
+            },
             // P20: exchanges that one peer begins.
             Ok(_) if !shared.exchanges.begun.take(&peer, shared.now) => to.refuse(RejectReason::Rate),
             Ok(frame) => {
@@ -390,6 +395,9 @@ impl Marketplace {
         let Some((asked, about)) = self.shared.answered(id) else { return };
         if asked != peer {
             return;
+        }
+        if let About::Card(slot) = about {
+            return self.shared.take_card(slot, frame);
         }
         self.shared.outbox.answered(id);
         let mut from = Responder::answered_by(peer, about);

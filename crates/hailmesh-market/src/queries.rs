@@ -44,6 +44,11 @@ impl Marketplace {
     pub fn receipt(&self, ride: RideId) -> Option<Vec<u8>> {
         let slot = self.shared.rides.get(&ride)?.slot?;
         let one = self.shared.agreements.get(&slot)?;
+        let carried = &one.offer.body().certs;
+        if !carried.is_empty() {
+            let certs = carried.iter().map(|cert| Arc::from(cert.as_slice()));
+            return receipt_of(one, &self.shared.config.network, certs.collect());
+        }
         let own = match &self.side {
             Side::Driver(driver) if driver.shift.key == slot.key => driver.shift.cert.as_ref(),
             _ => None,

@@ -15,6 +15,7 @@ use crate::admission::Admission;
 use crate::book::OfferBook;
 use crate::command::CommandError;
 use crate::config::{Config, ConfigError};
+use crate::coop::Coop;
 use crate::exchange::{Exchanges, Outbox};
 use crate::input::{Origin, WorkOrder};
 use crate::journal::{Record, RideId, SlotRef};
@@ -156,6 +157,7 @@ pub(crate) struct Shared {
     pub(crate) exchanges: Exchanges,
     pub(crate) outbox: Outbox,
     pub(crate) prepared: Box<Prepared>,
+    pub(crate) coop: Box<Coop>,
     /// Evidence that this node found, on its way out.
     pub(crate) evidence: Vec<PendingEvidence>,
     pub(crate) evidence_count: usize,
@@ -219,6 +221,7 @@ impl Shared {
             exchanges: Exchanges::new(limits, hash_key),
             outbox: Outbox::default(),
             prepared: Box::default(),
+            coop: Box::default(),
             evidence: Vec::new(),
             evidence_count: 0,
             halted: None,
@@ -385,8 +388,14 @@ impl Shared {
             Some(Exclusion::Own)
         } else if self.admission.bans() > 0 && self.admission.is_banned(key, identity(), now) {
             Some(Exclusion::Banned)
-        } else {
+        } else if self.config.issuers.is_empty() {
             None
+        } else if self.coop.is_blocked(identity()) {
+            Some(Exclusion::Banned)
+        } else {
+            // For the others each search has its own least level.
+            let member = self.book.driver(key).filter(|booked| booked.level.is_credentialed())?;
+            self.flaw_of(member, now).map(|_| Exclusion::Level)
         }
     }
 

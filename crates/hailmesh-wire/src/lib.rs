@@ -28,6 +28,7 @@
 #![forbid(unsafe_code)]
 
 mod any;
+mod card;
 mod chain;
 mod claim;
 mod codec;
@@ -49,6 +50,7 @@ mod statements;
 mod topic;
 
 pub use any::{AnyStatement, AnyVerified};
+pub use card::{CardFrame, MemberCard};
 pub use claim::SlotClaim;
 pub use ed25519_dalek::SigningKey;
 pub use envelope::{Header, NetworkId, VERSION};

@@ -42,3 +42,7 @@ pub const PROOF_BYTES_MAX: usize = 320;
 pub const NOTES_MAX: u8 = 30;
 /// Most content bytes of a note (P26.1).
 pub const NOTE_BYTES_MAX: usize = 600;
+/// Most bytes of the photograph on a member's card (P27.4).
+pub const PHOTO_BYTES_MAX: usize = 7_800;
+/// Most bytes of that card: it fits into one frame.
+pub const CARD_BYTES_MAX: usize = 8_100;

@@ -175,9 +175,7 @@ impl Admission {
         statement: &Signed<Revocation>,
         news: &mut Vec<News>,
     ) -> Stop {
-        let body = statement.body();
-        let is_current = body.issued <= now + self.config.limits.clock_tolerance && now <= body.until;
-        if !is_current || !self.certificates.is_news(statement) {
+        if !self.is_due(now, statement) {
             return Stop::RevocationIrrelevant;
         }
         if !(self.peers_evidence.take(&source, now)

@@ -10,6 +10,7 @@
 //! version.
 
 mod evidence;
+mod members;
 mod stop;
 
 use std::sync::Arc;
@@ -125,6 +126,8 @@ pub struct Admission {
     signatures: Arc<dyn Signatures>,
     network: NetworkId,
     certificates: Certificates,
+    /// Whether drivers without a credential have no share of the book (P27.2).
+    is_for_members: bool,
     bans: Bans,
     evidence: EvidenceTable,
     peers: Buckets<PeerKey>,
@@ -158,6 +161,7 @@ impl Admission {
                 limits.identities,
                 hash_key,
             ),
+            is_for_members: false,
             bans: Bans::new(limits.bans),
             evidence: EvidenceTable::new(limits.evidence),
             peers: Buckets::new(limits.peer, limits.peer_buckets, hash_key),
@@ -477,6 +481,9 @@ impl Admission {
             return Err(Stop::Banned);
         }
         let is_stranger = self.credentials_matter() && !level.is_credentialed();
+        if is_stranger && self.is_for_members && O::ROLE == Role::Driver {
+            return Err(Stop::Share);
+        }
         let pooled = is_stranger && matches!(route, Route::Gossip(..));
         if pooled && !self.pools.has_token(&district, now) {
             return Err(Stop::PoolRate);

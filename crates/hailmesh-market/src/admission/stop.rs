@@ -102,7 +102,7 @@ stops! {
     CertificateUnknown = "certificate_unknown", "P13.7/14", Ignore;
     /// Another offer with the same sequence number.
     Equivocation = "equivocation", "P13.7/16", Ignore;
-    /// The uncredentialed authors' share of the cell is taken.
+    /// The uncredentialed authors' share of the cell is taken. In a co-op such drivers have none.
     Share = "uncredentialed_share", "P13.7/17", Ignore;
     /// The book, the cell or the sequence table is full.
     Full = "full", "P13.7/17", Ignore;

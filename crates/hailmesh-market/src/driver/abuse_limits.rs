@@ -19,6 +19,9 @@ use crate::trust::certificates::Level;
 /// Lapses remembered; more than this many in ten minutes change nothing further.
 const LAPSES_MAX: usize = 1_024;
 
+/// For so long after a rider has shown a credential, riders are taken to get some (P20.1).
+const VOUCHED_FOR: Duration = Duration::from_secs(24 * 3_600);
+
 /// A hold that has lapsed (P20).
 struct Lapse {
     at: Timestamp,
@@ -34,6 +37,8 @@ pub(super) struct AbuseLimits {
     /// The rate limit of all others, by their address.
     by_origin: Buckets<Origin>,
     lapses: VecDeque<Lapse>,
+    /// When a rider last showed a credential.
+    vouched_at: Option<Timestamp>,
     pub(super) hold_budget: HoldBudget,
 }
 
@@ -43,6 +48,7 @@ impl AbuseLimits {
             by_identity: Buckets::new(limits.requests_per_identity, limits.request_buckets, hash_key),
             by_origin: Buckets::new(limits.requests_per_origin, limits.request_buckets, hash_key),
             lapses: VecDeque::new(),
+            vouched_at: None,
             hold_budget: HoldBudget::default(),
         }
     }
@@ -52,6 +58,13 @@ impl AbuseLimits {
         match shared.origin(from.peer) {
             None | Some(Origin::Loopback) => true,
             Some(origin) => self.by_origin.take(&origin, shared.now),
+        }
+    }
+
+    /// A rider of this level has asked.
+    pub(super) fn note_level(&mut self, now: Timestamp, level: Level) {
+        if level.is_credentialed() {
+            self.vouched_at = Some(now);
         }
     }
 
@@ -71,7 +84,7 @@ impl AbuseLimits {
                 return Err(Guard::Refuse(RejectReason::Rate));
             }
         }
-        let separate = !shared.config.issuers.is_empty() && level < Level::L2;
+        let separate = self.vouched_at.is_some_and(|at| shared.now < at + VOUCHED_FOR) && level < Level::L2;
         if separate {
             let used: u64 = recent().filter(|one| !one.credentialed).map(|one| u64::from(one.held_ms)).sum();
             if used >= u64::from(limits.lapsed_uncredentialed.as_millis()) {

@@ -171,6 +171,10 @@ impl Driver {
             .is_some_and(|home| self.place().is_some_and(|at| Cell::at(at, home.resolution()) == home))
     }
 
+    pub(crate) const fn profile(&self) -> Option<&DriverProfile> {
+        self.profile.as_ref()
+    }
+
     /// The exact place, which stays on this node.
     fn place(&self) -> Option<GeoPoint> {
         self.position.as_ref().and_then(PublishedPosition::position)

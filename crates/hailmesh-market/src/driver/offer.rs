@@ -14,10 +14,6 @@ use crate::tables::rates::Bucket;
 use crate::timers::Timer;
 use crate::topics::published_cell::PublishedPosition;
 
-/// Offers that carry their certificates inline after a start (P13.10).
-const INLINE_FIRST: u64 = 3;
-/// Afterwards, one offer in this many carries them.
-const INLINE_EVERY: u64 = 4;
 /// How long a car publishes nothing if it is held again right after a ride.
 const QUIET_WHILE_HELD: Duration = Duration::from_secs(1);
 /// Least time between own offers, except for a burst of three (P13.9).
@@ -185,6 +181,9 @@ impl Driver {
     /// so it says so soon, and invites at once.
     pub(super) fn slot_opened(&mut self, shared: &mut Shared, after_ride: bool) {
         self.open_since = shared.now;
+        if self.shift.lacks_credential(shared) {
+            shared.timers.set_by(Timer::Rotate, shared.now);
+        }
         if !after_ride {
             self.offer_changed(shared);
             return shared.timers.set_by(Timer::Invite, shared.now);
@@ -222,7 +221,7 @@ impl Driver {
         if now < quiet_until {
             return shared.timers.set(Timer::Publish, quiet_until);
         }
-        if !shared.has_worked_for_offer(&self.shift.key, cell) {
+        if !self.shift.is_vouched(shared) && !shared.has_worked_for_offer(&self.shift.key, cell) {
             return;
         }
         // A car that is held before its offer is out publishes nothing, unless the hold takes long
@@ -245,7 +244,9 @@ impl Driver {
     /// The present offer: the one that only went with an INVITE, or a new one if the author's rate limit
     /// allows.
     pub(super) fn current_offer(&mut self, shared: &mut Shared, cell: Cell) -> Option<Verified<DriverOffer>> {
-        if self.is_home(shared) {
+        // Peers would reject an offer that its own certificate does not cover (P27.1).
+        let has_ended = !shared.config.issuers.is_empty() && shared.now > self.shift.until;
+        if has_ended || self.is_home(shared) {
             return None;
         }
         let drafted = self.offer.drafted && shared.now < self.free_since + APART;
@@ -296,11 +297,11 @@ impl Driver {
         if head.is_none() && slot > 0 {
             return None;
         }
-        let inline = self.offer.published < INLINE_FIRST || self.offer.published.is_multiple_of(INLINE_EVERY);
         // Where no issuer vouches for anybody, a certificate only tells listeners who drives today.
         let cert = self.shift.cert.as_ref().filter(|_| !shared.config.issuers.is_empty());
-        let certs = cert.iter().filter(|_| live && inline).map(|cert| cert.bytes().to_vec());
-        let body = DriverOffer {
+        let credential = self.shift.credential.iter().map(|credential| credential.bytes());
+        let certs = cert.iter().map(|cert| cert.bytes()).chain(credential).filter(|_| live && cert.is_some());
+        let mut body = DriverOffer {
             seq,
             issued: shared.now,
             ttl: shared.config.timers.offer_ttl,
@@ -315,11 +316,12 @@ impl Driver {
             }),
             addrs: if live { shared.addresses.clone() } else { Vec::new() },
             cert_id: cert.map(|cert| cert.id()),
-            certs: certs.collect(),
+            certs: certs.map(|bytes| bytes.to_vec()).collect(),
             pow: shared.work_for_offer(&self.shift.key, cell),
             head,
             ext: Extensions::NONE,
         };
+        body.fit_addresses();
         Some(shared.sign(&self.shift.signer, body))
     }
 

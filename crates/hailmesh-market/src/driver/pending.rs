@@ -215,6 +215,11 @@ impl Driver {
                 expected: "at most what your tariff says; to ask more, change the prices of your offer",
             });
         }
+        let pending = self.requests.pending.get(&ride);
+        if pending.is_some_and(|pending| !shared.coop.allows_fare(pending.request.body(), fare)) {
+            let value = "below the co-op's fare band".to_owned();
+            return Err(CommandError::BadValue { what: "fare", value, expected: "a fare within it" });
+        }
         let Pending { request, peer, .. } = self.requests.take_pending(shared, ride)?;
         let mut to = Responder::toward(peer, *request.signer());
         self.counter(shared, &mut to, &request, fare);

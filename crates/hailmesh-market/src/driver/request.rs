@@ -162,12 +162,17 @@ impl Driver {
         if standing.level < rider_level(shared) || !is_vouched {
             return refuse(RejectReason::Credential);
         }
+        self.abuse.note_level(now, standing.level);
         let hold = self.abuse.hold_for(shared, standing.level, standing.identity)?;
         if self.cell().is_some_and(|here| !is_near(shared, here, body.pickup_cell)) {
             return refuse(RejectReason::TooFar);
         }
         // P8.9: a signature outside the certificate's time proves nothing later.
         if !self.online || now < self.shift.from.max(self.quiet_until(shared)) || now >= self.shift.until {
+            return refuse(RejectReason::Busy);
+        }
+        // P27.3: the rider would leave this car.
+        if self.shift.has_old_vehicle(shared) {
             return refuse(RejectReason::Busy);
         }
         let offer = match self.offer.history.honoured(&body.offer_id, now, &*shared.signatures) {
@@ -224,11 +229,11 @@ impl Driver {
             });
         }
         match fare_limit(&terms.tariff, body, counter.as_ref().map(|counter| counter.body())) {
-            Ok(fare) => {
+            Ok(fare) if shared.coop.allows_fare(body, fare) => {
                 let identity = standing.identity.filter(|_| standing.level.is_credentialed());
                 Ok(Plan { offer, counter, fare, by_tariff: ask.total, hold, identity })
             }
-            Err(_) => refuse(RejectReason::Tariff),
+            _ => refuse(RejectReason::Tariff),
         }
     }
 
@@ -303,7 +308,7 @@ impl Driver {
         let slot = self.lane.slot;
         let prev = self.prev(shared, slot)?;
         let terms = plan.offer.body().live.as_ref()?;
-        let vehicle = self.profile.as_ref()?.vehicle.to_opening(salt);
+        let vehicle = shared.vehicle_to_show(&self.profile.as_ref()?.vehicle).to_opening(salt);
         let eta = shared.eta(self.cell()?, request.body().pickup_cell);
         let fixed = request.body().drop_cell.is_some();
         let slack = eta.half().max(PICKUP_SLACK);

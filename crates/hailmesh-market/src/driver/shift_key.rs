@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
-use hailmesh_types::{Duration, PublicKey, Role, Timestamp};
-use hailmesh_wire::{Extensions, Replacement, Replaces, ShiftCert, Verified};
+use hailmesh_types::{Duration, PublicKey, Role, StatementId, Timestamp};
+use hailmesh_wire::{Credential, Extensions, Replacement, Replaces, ShiftCert, Verified};
 
 use super::Driver;
+use crate::coop::credential_of;
 use crate::handshake::{DriverLane, DriverSlot, Held};
 use crate::journal::{KeyRecord, Record, SecretSeed};
 use crate::output::Event;
@@ -51,6 +52,8 @@ pub(crate) struct Shift {
     pub(super) signer: Signer,
     pub(crate) key: PublicKey,
     pub(crate) cert: Option<Verified<ShiftCert>>,
+    /// The credential that the certificate names; after a restart none until a ride or the caller shows it.
+    pub(super) credential: Option<Verified<Credential>>,
     /// The window of the certificate.
     pub(super) from: Timestamp,
     pub(super) until: Timestamp,
@@ -69,6 +72,7 @@ impl Shift {
             key: PublicKey::from(signer.verifying_key()),
             signer,
             cert: record.cert.as_ref().and_then(read),
+            credential: None,
             from: record.created,
             until: record.until,
             replaces_lost: record.replaces_lost,
@@ -85,12 +89,15 @@ impl Shift {
         let signer: Signer = Arc::new(SigningKey::from_bytes(&shared.random()));
         let ahead = shifts.known.iter().map(|(from, _)| *from).filter(|from| *from > now).min();
         let until = ahead.map_or(now + SHIFT_LIFE, |ahead| ahead.min(now + SHIFT_LIFE));
+        let credential = usable_credential(shared).cloned();
+        let until = credential.as_ref().map_or(until, |credential| until.min(credential.body().until));
         if lost {
             shifts.lost_until = shifts.lost_until.max(Some(now + SHIFT_LIFE));
         }
-        let is_old = |from: &Timestamp| old.is_some_and(|old| old.from == *from);
-        let mut others = shifts.known.iter().filter(|(from, _)| !is_old(from));
-        let overlaps = others.any(|(from, end)| *from < until && *end > now);
+        // Another key may be of the same millisecond as the old one.
+        let of_old = old.and_then(|old| shifts.known.iter().position(|it| *it == (old.from, old.until)));
+        let mut others = shifts.known.iter().enumerate().filter(|(index, _)| Some(*index) != of_old);
+        let overlaps = others.any(|(_, (from, end))| *from < until && *end > now);
         // The certificates of a lost journal are unknown, except that they end by then.
         let replaces = if shifts.lost_until.is_some_and(|end| now < end) || overlaps {
             Some(Replaces { cert: None, how: Replacement::Lost })
@@ -111,19 +118,48 @@ impl Shift {
             role: Role::Driver,
             from: now,
             until,
-            cred_id: None,
+            cred_id: credential.as_ref().map(|credential| credential.id()),
             replaces,
             ext: Extensions::NONE,
         };
         let cert = Some(shared.sign(&shared.keys.identity, body));
-        Self { signer, key, cert, from: now, until, replaces_lost, windows: shifts }
+        Self { signer, key, cert, credential, from: now, until, replaces_lost, windows: shifts }
     }
 
     /// When to replace the shift key: before its end, or exactly at its end if another key begins
-    /// there.
+    /// or its credential ends there.
     fn rotate_at(&self) -> Timestamp {
         let cut = self.windows.known.iter().any(|(from, _)| *from == self.until);
-        if cut { self.until } else { self.until - ROTATE_BEFORE }
+        let is_last = self.named().is_some() && self.until < self.from + SHIFT_LIFE;
+        if cut || is_last { self.until } else { self.until - ROTATE_BEFORE }
+    }
+
+    /// The credential that the certificate names.
+    fn named(&self) -> Option<StatementId> {
+        self.cert.as_ref()?.body().cred_id
+    }
+
+    /// Whether the driver has become a member with another vehicle than that of this key's credential.
+    pub(super) fn has_old_vehicle(&self, shared: &Shared) -> bool {
+        let both = self.credential.as_ref().zip(shared.coop.member.as_ref());
+        both.is_some_and(|(old, new)| old.body().vehicle_commit != new.credential.body().vehicle_commit)
+    }
+
+    /// Whether an issuer that counts here vouches for this key.
+    pub(super) fn is_vouched(&self, shared: &Shared) -> bool {
+        self.credential.as_ref().is_some_and(|credential| shared.config.issuers.contains(credential.signer()))
+    }
+
+    /// Whether the driver has a credential that says more than that of this key. One that only lasts longer
+    /// waits for the next key, unless it has cut this one short.
+    pub(super) fn lacks_credential(&self, shared: &Shared) -> bool {
+        let Some(new) = usable_credential(shared) else { return false };
+        let terms = |it: &Verified<Credential>| {
+            (*it.signer(), it.body().serial, it.body().classes.clone(), it.body().vehicle_commit)
+        };
+        self.credential.as_ref().is_none_or(|old| {
+            terms(old) != terms(new) || old.body().until == self.until && new.body().until > self.until
+        })
     }
 
     /// Whether the shift key can stay in use: it has enough life left, and its certificate has
@@ -168,6 +204,11 @@ impl Driver {
             let of = one.slot().key;
             if of == driver.shift.key {
                 driver.offer.history.push(one.offer.clone(), Timestamp::MIN);
+                // The caller may have only a later one, and a new key could sign no payment of this ride.
+                if driver.shift.credential.is_none() {
+                    let shown = credential_of(&one.offer).cloned();
+                    driver.shift.credential = shown.and_then(|it| it.verify_with(&*shared.signatures).ok());
+                }
             } else {
                 driver.retired.entry(of).or_insert_with(|| lane_of_agreements(shared, &of));
             }
@@ -199,7 +240,13 @@ impl Driver {
 
     pub(crate) fn arm_rotation(&self, shared: &mut Shared) {
         let now = shared.now;
-        let due = if self.shift.is_usable(now) { self.shift.rotate_at() } else { now };
+        let due = if self.shift.is_usable(now) && !self.shift.lacks_credential(shared) {
+            self.shift.rotate_at()
+        } else {
+            now
+        };
+        let begins = shared.coop.member.as_ref().map(|member| member.credential.body().from);
+        let due = begins.filter(|from| *from > now).map_or(due, |from| due.min(from));
         shared.timers.set(Timer::Rotate, due.max(now + ROTATE_RETRY));
     }
 
@@ -229,10 +276,28 @@ impl Driver {
         self.offer_changed(shared);
     }
 
+    /// The driver has got a credential: its key must be certified under it (P27.1).
+    pub(crate) fn follow_credential(&mut self, shared: &mut Shared) {
+        let named = self.shift.named();
+        let member = shared.coop.member.as_ref().filter(|member| named == Some(member.credential.id()));
+        if let Some(member) = member.filter(|_| self.shift.credential.is_none()) {
+            self.shift.credential = Some(member.credential.clone());
+            self.offer_changed(shared);
+        }
+        self.arm_rotation(shared);
+        if self.shift.lacks_credential(shared) {
+            shared.timers.set_by(Timer::Rotate, shared.now);
+        }
+    }
+
     /// The shift key nears its end: planned replacement happens only in FREE (P16.3).
     pub(super) fn rotate_key(&mut self, shared: &mut Shared) {
         if !self.is_free() || !self.requests.pending.is_empty() || shared.halted == Some(Halt::Shutdown) {
             return shared.timers.set(Timer::Rotate, shared.now + ROTATE_RETRY);
+        }
+        // A copy of this home may still be heard, and a new key would hide it (P11.9).
+        if shared.now < shared.quiet_until {
+            return shared.timers.set(Timer::Rotate, shared.quiet_until);
         }
         // The old offer goes first, so that riders do not ask a key that is gone.
         self.withdraw(shared);
@@ -249,6 +314,12 @@ impl Driver {
             self.replace_key(shared, true);
         }
     }
+}
+
+/// The driver's credential, if a certificate that is made now can lie in its window (P16.2).
+fn usable_credential(shared: &Shared) -> Option<&Verified<Credential>> {
+    let credential = &shared.coop.member.as_ref()?.credential;
+    (credential.body().from..credential.body().until).contains(&shared.now).then_some(credential)
 }
 
 /// The lane of a driver key, rebuilt from its agreements.

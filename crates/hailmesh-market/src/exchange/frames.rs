@@ -38,11 +38,22 @@ impl Shared {
             to.answer(frame);
             return None;
         }
+        Some(self.begin_exchange(peer, addrs, frame.encode(), about))
+    }
+
+    /// Sends an encoded frame in a new exchange.
+    pub(crate) fn begin_exchange(
+        &mut self,
+        peer: PeerKey,
+        addrs: Vec<Address>,
+        frame: Vec<u8>,
+        about: About,
+    ) -> OutboundId {
         let ask = OutboundId(self.exchanges.next);
         self.exchanges.next += 1;
         self.exchanges.open.insert(ask, (peer, about));
-        self.out(Output::Send { ask, peer, addrs, frame: frame.encode() });
-        Some(ask)
+        self.out(Output::Send { ask, peer, addrs, frame });
+        ask
     }
 
     /// Sends the answer, if the peer waits for one.

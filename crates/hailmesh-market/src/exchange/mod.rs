@@ -29,6 +29,8 @@ pub(crate) enum About {
     Board(SlotRef),
     /// A question for the offers near a place.
     Near(Near),
+    /// A question for the card of the driver of this slot.
+    Card(SlotRef),
     /// Anything whose answer changes nothing by itself.
     Once,
 }

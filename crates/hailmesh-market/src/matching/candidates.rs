@@ -29,9 +29,9 @@ pub enum Exclusion {
     /// Above the user's limit, or without a limit above the usual fare here. For a rider's offer:
     /// below the driver's fare.
     Fare,
-    /// Its level is too low (P16.5).
+    /// Its level is too low (P16.5), or its offer is not what its credential allows (P27.2).
     Level,
-    /// Banned here.
+    /// Banned here, or blocked by the user.
     Banned,
     /// It has refused a moment ago, or this node is asking it already.
     Busy,

@@ -11,6 +11,7 @@ use hailmesh_wire::{
     final_fare, tariff_of,
 };
 
+use crate::coop::CardState;
 use crate::input::Origin;
 use crate::journal::{Bound, Record, SecretPurpose, SlotRef};
 use crate::tables::rates::Bucket;
@@ -88,6 +89,7 @@ pub(crate) struct Agreement {
     pub(crate) en_route_at: Option<Timestamp>,
     /// A place was opened that the driver has not compared with the REQUEST yet (P9.8).
     pub(crate) has_new_place: bool,
+    pub(crate) card: CardState,
 }
 
 /// The fault in the stored statements of a slot.
@@ -140,6 +142,7 @@ impl Agreement {
             positions: Bucket::default(),
             en_route_at: None,
             has_new_place: false,
+            card: CardState::Unasked,
         }
     }
 

@@ -10,6 +10,7 @@ use hailmesh_wire::{RideState, Signatures};
 use super::Ride;
 use super::agreement::{Agreement, Ending, Missing, StoredStatement};
 use super::view::{receipt_of, view_of};
+use crate::coop::{CardState, Vouched, vouched};
 use crate::journal::{Bound, Record, RecoverError, RideId, SecretPurpose, SlotRef};
 use crate::marketplace::Marketplace;
 use crate::notes::{RideNotes, notes_of};
@@ -67,9 +68,15 @@ impl StoredRide {
         notes_of(&self.agreement, false)
     }
 
+    /// Who stood behind its driver.
+    #[must_use]
+    pub fn vouched(&self) -> Option<Vouched> {
+        vouched(&self.agreement)
+    }
+
     /// Its receipt as a file (P10), without openings; none when nothing was agreed.
     ///
-    /// A driver's own certificate is in it when the offer of the ride carried it (P13.10).
+    /// The driver's certificates are in it if the offer of the ride carried them (P13.10).
     #[must_use]
     pub fn receipt(&self, network: &NetworkName) -> Option<Vec<u8>> {
         let certs = self.agreement.offer.body().certs.iter();
@@ -85,6 +92,7 @@ impl Marketplace {
             if one.ended.is_some() && rides.contains(&one.bound.ride) {
                 one.secrets.remove(&SecretPurpose::of_counterparty(one.role()));
                 one.secrets.remove(&SecretPurpose::PersonalNotes);
+                one.card = CardState::Unasked;
             }
         }
     }

@@ -2,9 +2,9 @@
 
 use hailmesh_types::{Money, Role, Tariff, Text};
 use hailmesh_wire::{
-    Accept, Ack, Attachment, Confirm, ContactCard, DropPlace, EndReason, Extensions, Kind, Opening, Outcome,
-    PickupPlace, Prev, Purpose, RejectReason, RideState, Verified, Void, agreement_id, board_hash, commit,
-    fare_limit, tariff_hash, tariff_of,
+    Accept, Ack, Attachment, Confirm, ContactCard, DropPlace, EndReason, Extensions, FareKind, Kind, Opening,
+    Outcome, PickupPlace, Prev, Purpose, RejectReason, RideState, Verified, Void, agreement_id, board_hash,
+    commit, fare_limit, tariff_hash, tariff_of,
 };
 
 use super::change::NEARER_COMES;
@@ -12,6 +12,7 @@ use super::choice::longest_drive;
 use super::search::Search;
 use super::{Asked, Rider};
 use crate::command::{Answer, CommandError};
+use crate::coop::OTHER_VEHICLE;
 use crate::exchange::{About, Responder};
 use crate::handshake::{RiderEvent, RiderWrite};
 use crate::journal::{Bound, Record, RideId, SecretPurpose, SlotRef};
@@ -77,8 +78,21 @@ impl Search {
             Ok(limit) if body.fare <= limit => {}
             _ => return Err("a fare above the limit"),
         }
+        if !shared.coop.allows_fare(request, body.fare) {
+            return Err("a fare outside the band");
+        }
         if shared.admission.is_banned(accept.signer(), asked.offer.identity(), shared.now) {
             return Err("banned");
+        }
+        if shared.admission.certificates().leads_to_revoked(offer.body().cert_id.as_ref()) {
+            return Err("revoked");
+        }
+        // P27.1: the receipt would not verify, and so carry no complaint.
+        let window = asked.offer.cert.as_ref().map(|cert| cert.body().from..=cert.body().until);
+        let is_unprovable = window.is_some_and(|window| !window.contains(&body.issued))
+            || request.drop_cell.is_none() && body.fare_kind == FareKind::Fixed;
+        if asked.offer.level.is_credentialed() && is_unprovable {
+            return Err("no valid receipt");
         }
         let most = longest_drive(shared, shared.now, &self.ride_request, Some(self));
         // Times are rounded up on the wire, so the least possible time counts.
@@ -383,6 +397,19 @@ impl Rider {
             "{}: the driver's node has said nothing since it agreed, so yours has left that car at no cost{next}",
             shared.name_of(ride)
         )));
+    }
+
+    /// P27.3: leaves a car that is not that of its driver's credential.
+    pub(crate) fn leave_if_other_vehicle(&mut self, shared: &mut Shared) {
+        if shared.config.issuers.is_empty() || shared.halted.is_some() {
+            return;
+        }
+        let Some(slot) = self.bound().filter(|slot| shared.is_other_vehicle(*slot)) else { return };
+        let Some(ride) = shared.agreements.get(&slot).map(|one| one.bound.ride) else { return };
+        let name = shared.name_of(ride);
+        let terms = EndingTerms { reason: EndReason::VehicleMismatch, ..EndingTerms::default() };
+        self.apply(shared, &mut Responder::none(), slot, RiderEvent::Cancel, None, terms);
+        shared.notify(Event::Notice(format!("{name}: {OTHER_VEHICLE}, so do not get in; you owe nothing")));
     }
 
     // ---- the user's own ends ----

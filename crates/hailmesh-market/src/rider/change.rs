@@ -12,6 +12,7 @@ use super::Rider;
 use super::choice::Ranked;
 use super::search::CHANGES_MAX;
 use crate::book::BookedDriver;
+use crate::coop::credential_of;
 use crate::journal::{Record, SlotRef};
 use crate::matching::ETA_STEP;
 use crate::ride::EndingTerms;
@@ -49,6 +50,9 @@ impl Rider {
             .as_ref()
             .filter(|search| search.ride_request.change_car && search.changes < CHANGES_MAX)?;
         let one = shared.agreements.get(&self.bound()?).filter(|one| one.is_firm() && !one.is_boarded())?;
+        if shared.coop.is_favourite(credential_of(&one.offer).map(|credential| &credential.body().subject)) {
+            return None;
+        }
         let is_free = shared.fee_to_cancel(shared.now, one) == Amount::ZERO;
         let left = shared.eta_left(shared.now, one).filter(|_| is_free)?;
         let within = left.saturating_sub(GAIN.saturating_mul(search.changes + 1)).min(DRIVE_MAX);

@@ -27,6 +27,9 @@ const OPEN_RIDE_M: u32 = 20_000;
 /// Time assumed for a ride without a destination.
 const OPEN_RIDE: Duration = Duration::from_secs(3_600);
 
+/// How much more than the best car a favourite may cost, in time and money together, milliseconds (P27.5).
+const FAVOURITE_MS: u64 = 300_000;
+
 /// How long a rider remembers what cars asked.
 const REMEMBERED: Duration = Duration::from_secs(3_600);
 
@@ -140,6 +143,7 @@ fn rank(
     };
     let newest = |key: &PublicKey| shared.book.driver(key).map_or(0, |booked| booked.offer.body().seq);
     let most = longest_drive(shared, now, ride_request, search);
+    let hailed = shared.coop.hailed_by(ride_request);
     let shuns = Cell::new(search.is_some_and(Search::shuns));
     // The drive is computed once for each car, before other reasons exclude it.
     let drives = RefCell::new(Vec::new());
@@ -148,6 +152,9 @@ fn rank(
             return Some(Exclusion::Busy);
         }
         let booked = shared.book.driver(key);
+        if hailed.is_some() && booked.and_then(BookedDriver::identity) != hailed.as_ref() {
+            return Some(Exclusion::Busy);
+        }
         if shuns.get() && booked.zip(search).is_some_and(|(booked, search)| search.is_shunned(booked)) {
             return Some(Exclusion::Unreachable);
         }
@@ -236,8 +243,12 @@ fn rank(
     if !ranked.iter().all(is_poor) {
         ranked.retain(|one| !is_poor(one));
     }
-    let is_first = |one: &Ranked| ride_request.first.as_ref() == Some(one.booked.key());
-    ranked.sort_by_key(|one| (!is_first(one), one.cost(), *one.booked.key().as_bytes()));
+    let dearest = ranked.iter().map(Ranked::cost).min().unwrap_or(0).saturating_add(FAVOURITE_MS);
+    let is_named = |one: &Ranked| hailed.is_some() || ride_request.first.as_ref() == Some(one.booked.key());
+    let is_first = |one: &Ranked| {
+        is_named(one) || shared.coop.is_favourite(one.booked.identity()) && one.cost() <= dearest
+    };
+    ranked.sort_by_key(|one| (!is_named(one), !is_first(one), one.cost(), *one.booked.key().as_bytes()));
     if let Some(search) = search {
         for one in &mut ranked {
             let surplus = rate.map_or(Duration::ZERO, |rate| rate.surplus(one.fare_ms));

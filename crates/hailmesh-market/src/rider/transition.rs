@@ -6,6 +6,7 @@ use hailmesh_wire::{Cosign, EndReason, Extensions, Frame, Kind, Outcome, Release
 
 use super::Rider;
 use super::search::REFUSED;
+use crate::coop::OTHER_VEHICLE;
 use crate::exchange::{About, Responder, outlives_end};
 use crate::handshake::{RiderEvent, RiderSend, RiderWrite};
 use crate::journal::{Record, SlotRef};
@@ -200,7 +201,9 @@ impl Rider {
                 search.note_silent(booked, true);
             }
         }
+        let was_other = outcome == Outcome::RiderCancelled && why == EndReason::VehicleMismatch;
         let reason = match outcome {
+            Outcome::RiderCancelled if was_other => Some(OTHER_VEHICLE),
             Outcome::RiderCancelled if was_alone => {
                 Some("the driver's node has said nothing since it agreed")
             }
@@ -215,12 +218,12 @@ impl Rider {
             _ => None,
         };
         let again = matches!(outcome, Outcome::NoAck | Outcome::CounterpartyVoid) && !was_firm;
-        if (again || was_alone || was_left) && self.search_again(shared, ride, Some(driver)) {
+        if (again || was_alone || was_left || was_other) && self.search_again(shared, ride, Some(driver)) {
             return shared.set_ride(ride, RideState::Requested, reason);
         }
         let shown = shared.shown(&slot, outcome);
         // The view of a cancelled ride already says who cancelled, see `RideView::cancelled_by`.
-        let reason = reason.filter(|_| shown != RideState::Cancelled || was_alone);
+        let reason = reason.filter(|_| shown != RideState::Cancelled || was_alone || was_other);
         self.drop_search(shared, ride);
         shared.set_ride(ride, shown, reason);
         if let Some(span) = early {

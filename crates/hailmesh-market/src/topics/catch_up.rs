@@ -5,9 +5,9 @@
 //! those that listen nearest to it.
 
 use hailmesh_types::{Cell, Duration, PeerKey, Resolution, Role};
-use hailmesh_wire::limits::{FRAME_BYTES_MAX, NEAR_OFFERS_MAX};
+use hailmesh_wire::limits::{FRAME_BYTES_MAX, NEAR_OFFERS_MAX, STATEMENT_BYTES_MAX};
 use hailmesh_wire::{
-    AnyStatement, DriverOffer, Frame, FrameContent, Near, RejectReason, RiderOffer, Subject, Topic,
+    AnyStatement, DriverOffer, Frame, FrameContent, Kind, Near, RejectReason, RiderOffer, Subject, Topic,
 };
 
 use crate::admission::News;
@@ -193,7 +193,12 @@ impl Shared {
             self.book.nearest::<O>(near.cell.centre(), self.now).map(|(booked, _)| booked.offer.bytes());
         let mut room = FRAME_BYTES_MAX - AROUND;
         let mut offers = Vec::new();
-        for bytes in own.chain(known).skip(near.skip.into()).take(NEAR_OFFERS_MAX) {
+        // They come first, so that a newcomer takes no offer of a revoked driver from any peer (P27.6).
+        let revocations =
+            self.admission.certificates().revocations().filter(|it| self.now <= it.body().until);
+        let revocations =
+            revocations.map(|it| it.bytes()).filter(|it| near.skip == 0 && it.len() <= STATEMENT_BYTES_MAX);
+        for bytes in revocations.chain(own.chain(known).skip(near.skip.into())).take(NEAR_OFFERS_MAX) {
             // Each has up to three bytes for its length in front.
             let Some(left) = room.checked_sub(bytes.len() + 3) else { break };
             room = left;
@@ -222,11 +227,18 @@ impl Shared {
 impl Marketplace {
     /// A peer has told which offers are near. They pass the same checks as any other (P15.5).
     pub(crate) fn on_offers(&mut self, peer: PeerKey, asked: Near, offers: Vec<Vec<u8>>) {
-        let count = u16::try_from(offers.len()).unwrap_or(u16::MAX);
+        let mut count = u16::try_from(offers.len()).unwrap_or(u16::MAX);
         let mut fresh = 0;
         for bytes in offers {
             let shared = &mut self.shared;
             let heard = (shared.read_offer)(&bytes);
+            if heard.header().is_ok_and(|header| header.kind().is_ok_and(|kind| kind == Kind::Revocation)) {
+                count -= 1;
+                if shared.admission.affords(&peer, shared.now) {
+                    shared.take_revocation(heard.bytes());
+                }
+                continue;
+            }
             // Several peers send the same offers: reading one that is known takes longer than to find it.
             let is_known = heard.header().is_ok_and(|header| {
                 shared.keys.signs_as(&header.signer) || shared.book.holds(&header.signer, heard.bytes())

@@ -198,14 +198,6 @@ pub(crate) struct Inline<'a> {
     pub read: &'a dyn Fn(usize) -> Result<AnyStatement, DecodeError>,
 }
 
-/// The credentials that an issuer has revoked: the newest list only.
-#[derive(Debug, Clone)]
-struct Withdrawn {
-    seq: u64,
-    /// Ascending.
-    serials: Vec<u64>,
-}
-
 /// Verified certificates, revocations, issuers, and what this node knows of identities
 /// from its own receipts.
 #[derive(Debug, Clone)]
@@ -213,7 +205,8 @@ pub struct Certificates {
     network: NetworkId,
     issuers: Vec<PublicKey>,
     cache: Cache,
-    revocations: BTreeMap<Author, Withdrawn>,
+    /// The newest of each issuer.
+    revocations: BTreeMap<Author, Verified<Revocation>>,
     familiar: BTreeMap<Author, Level>,
     familiar_max: usize,
 }
@@ -457,9 +450,9 @@ impl Certificates {
         Ok(self.issuers.contains(credential.signer()))
     }
 
-    fn is_revoked(&self, issuer: &PublicKey, serial: u64) -> bool {
+    pub(crate) fn is_revoked(&self, issuer: &PublicKey, serial: u64) -> bool {
         let list = self.revocations.get(issuer.as_bytes());
-        list.is_some_and(|list| list.serials.binary_search(&serial).is_ok())
+        list.is_some_and(|list| list.body().serials.binary_search(&serial).is_ok())
     }
 
     /// Whether a revocation is by a configured issuer and newer than what is known
@@ -468,13 +461,22 @@ impl Certificates {
     pub(crate) fn is_news(&self, revocation: &Signed<Revocation>) -> bool {
         let known = self.revocations.get(revocation.signer().as_bytes());
         self.issuers.contains(revocation.signer())
-            && known.is_none_or(|known| known.seq < revocation.body().seq)
+            && known.is_none_or(|known| known.body().seq < revocation.body().seq)
     }
 
     /// Takes over a verified revocation that [`Certificates::is_news`].
     pub(crate) fn revoke(&mut self, revocation: &Verified<Revocation>) {
-        let list = Withdrawn { seq: revocation.body().seq, serials: revocation.body().serials.clone() };
-        self.revocations.insert(*revocation.signer().as_bytes(), list);
+        self.revocations.insert(*revocation.signer().as_bytes(), revocation.clone());
+    }
+
+    pub(crate) fn revocations(&self) -> impl Iterator<Item = &Verified<Revocation>> {
+        self.revocations.values()
+    }
+
+    /// From now on the credentials of these issuers count.
+    pub(crate) fn set_issuers(&mut self, issuers: Vec<PublicKey>) {
+        self.revocations.retain(|_, list| issuers.contains(list.signer()));
+        self.issuers = issuers;
     }
 
     /// Whether the credential behind a known certificate was revoked.

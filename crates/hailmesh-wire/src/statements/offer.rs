@@ -8,9 +8,11 @@ use hailmesh_types::{
 
 use super::{AcceptMode, Addrs, Certs, Extensions, body};
 use crate::DecodeError;
-use crate::codec::{Cells, Codec, Millis, Reader, RecordReader, RecordWriter, U16, U64, Writer, codes};
-use crate::limits::ADDR_BYTES_MAX;
+use crate::codec::{self, Cells, Codec, Millis, Reader, RecordReader, RecordWriter, U16, U64, Writer, codes};
+use crate::limits::{ADDR_BYTES_MAX, STATEMENT_BYTES_MAX};
 
+/// Most bytes that an envelope adds to its body (P2.1).
+const ENVELOPE_BYTES: usize = 115;
 /// Bounds of `ttl` (P4.2).
 type Ttl = Millis<10_000, 120_000>;
 /// Bounds of `cell` (P4.2).
@@ -214,6 +216,17 @@ macro_rules! standing {
 
 standing!(DriverOffer);
 standing!(RiderOffer);
+
+impl DriverOffer {
+    /// Leaves out the last addresses until the statement is within its size. Beside two certificates, three long
+    /// ones have no room (P13.10).
+    pub fn fit_addresses(&mut self) {
+        let is_long = |offer: &Self| {
+            !offer.certs.is_empty() && codec::encode::<Self>(offer).len() + ENVELOPE_BYTES > STATEMENT_BYTES_MAX
+        };
+        while is_long(self) && self.addrs.pop().is_some() {}
+    }
+}
 
 /// A field of a live offer.
 fn put_live<T, C: Codec>(record: &mut RecordWriter<'_>, live: Option<&T>, field: impl Fn(&T) -> &C::Value) {

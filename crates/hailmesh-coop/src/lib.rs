@@ -1,0 +1,34 @@
+//! What a co-operative signs, and what it exchanges with its nodes (P28). There is no clock here, no
+//! randomness and no I/O.
+//!
+//! * A root key signs the [`Profile`], and a [`Link`] names that key.
+//! * A driver sends a [`Question`] with its [`Application`], and gets its [`Standing`].
+//! * The [`Issuer`] signs the [`Pass`] of a member, and revocations.
+//! * A rider sends a [`Complaint`].
+//! * A driver writes its statement with [`write_statement`], and the co-op checks it as a [`StatementReading`].
+#![forbid(unsafe_code)]
+
+mod issuer;
+mod link;
+mod messages;
+mod pass;
+mod profile;
+mod sealed;
+mod statement;
+mod statement_reader;
+mod text;
+mod waiting;
+
+pub use issuer::{CREDENTIAL_LIFE, Grant, Issuer, RENEW_AFTER, REVOKED_MAX};
+pub use link::Link;
+pub use messages::{
+    ANSWER_BYTES_MAX, Application, COMPLAINT_CHARACTERS_MAX, COMPLAINTS_PATH, Complaint, MAP_PATH, MEMBER_PATH,
+    MemberState, NEWS_PATH, News, QUESTION_LIFE, Question, Refusal, Standing,
+};
+pub use pass::{Pass, PassError, Vehicle};
+pub use profile::{Fares, MapHashes, Profile, ProfileError};
+pub use sealed::{Sealable, Sealed};
+pub use statement::{STATEMENT_FILE_BYTES_MAX, SignedRide, Total, write_statement};
+pub use statement_reader::StatementReading;
+pub use text::{Base64, FieldError};
+pub use waiting::{WAITING_MAX, gives_way};

@@ -1,0 +1,172 @@
+//! The JSON that nodes and their co-op exchange over HTTPS (P28.4 to P28.6). Times are milliseconds since 1970.
+
+use hailmesh_types::{Duration, PublicKey, Text, Timestamp, visible};
+use serde::{Deserialize, Serialize};
+
+use crate::text::{self, Base64, FieldError, required};
+use crate::{Pass, Profile, Sealable, Sealed, Vehicle};
+
+/// `GET` gives the [`News`].
+pub const NEWS_PATH: &str = "/coop/news";
+/// `GET` gives `town.map`.
+pub const MAP_PATH: &str = "/coop/map";
+/// `POST` a sealed [`Question`] for its [`Standing`].
+pub const MEMBER_PATH: &str = "/coop/member";
+/// `POST` a [`Complaint`]; the answer is `{}` once it is stored.
+pub const COMPLAINTS_PATH: &str = "/coop/complaints";
+/// Most bytes of an answer but the map.
+pub const ANSWER_BYTES_MAX: usize = 64 << 10;
+/// How far the time of a question may be from the co-op's clock.
+pub const QUESTION_LIFE: Duration = Duration::from_secs(600);
+/// Most characters of a complaint.
+pub const COMPLAINT_CHARACTERS_MAX: usize = 2_000;
+
+/// What every node asks for at its start and then regularly.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct News {
+    /// The newest profile.
+    pub profile: Sealed<Profile>,
+    /// The newest REVOCATION of each issuer.
+    pub revocations: Vec<Base64>,
+}
+
+/// The body of every answer with a status of 400 or more. From 429 on, the node tries again later.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Refusal {
+    /// What is wrong, in a sentence.
+    pub detail: String,
+}
+
+/// What a driver says of itself to become a member. `Debug` hides it.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Application {
+    /// The name, 1 to 64 characters.
+    pub name: String,
+    /// The number of the driving licence, 1 to 32 characters.
+    pub licence: String,
+    /// The vehicle.
+    pub vehicle: Vehicle,
+}
+
+impl Application {
+    /// With only the characters that a clerk sees.
+    ///
+    /// # Errors
+    /// The first field that is empty or too long, or a class that members do not drive.
+    pub fn cleaned(&self, profile: &Profile) -> Result<Self, FieldError> {
+        if profile.fares_of(self.vehicle.class).is_none() {
+            let classes: Vec<String> = profile.fares.iter().map(|fares| fares.class.to_string()).collect();
+            return Err(FieldError::new("class", format!("expected {}", classes.join(" or "))));
+        }
+        Ok(Self {
+            name: required::<64>("name", &self.name)?.to_string(),
+            licence: required::<32>("licence", &self.licence)?.to_string(),
+            vehicle: self.vehicle.cleaned()?,
+        })
+    }
+}
+
+impl std::fmt::Debug for Application {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("<application>")
+    }
+}
+
+/// A driver asks for its standing, sealed with its identity key.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Question {
+    /// The root key of the co-op, so that no other can pass the question on.
+    #[serde(with = "text")]
+    pub coop: PublicKey,
+    /// When it was asked.
+    pub at: u64,
+    /// With it the driver enrols. The same one again keeps its code, and another gets a new code. A member's
+    /// application changes nothing until it is approved.
+    pub application: Option<Application>,
+}
+
+impl Sealable for Question {
+    const PREFIX: &'static str = "hailmesh-question-v1";
+}
+
+impl Sealed<Question> {
+    /// The question, if its signer has asked it of this co-op a moment ago.
+    ///
+    /// # Errors
+    /// Why it gets no answer.
+    pub fn accept(&self, root: &PublicKey, now: Timestamp) -> Result<Question, FieldError> {
+        let read = self.open().ok_or_else(|| FieldError::new("signature", "does not fit"))?;
+        let question = read.map_err(|_| FieldError::new("text", "is no question"))?;
+        if question.coop != *root {
+            return Err(FieldError::new("coop", "the question is for another co-op"));
+        }
+        if question.at.abs_diff(now.as_millis()) > QUESTION_LIFE.as_millis().into() {
+            return Err(FieldError::new("clock", "this device's time is wrong by more than ten minutes"));
+        }
+        Ok(question)
+    }
+}
+
+/// Whether an identity is a member.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum MemberState {
+    /// It was never approved.
+    #[default]
+    Stranger,
+    /// It gets credentials.
+    Member,
+    /// Its licence or insurance has ended.
+    Ended,
+    /// The staff have revoked it.
+    Revoked,
+}
+
+/// The answer to a [`Question`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Standing {
+    /// Whether it is a member.
+    pub state: MemberState,
+    /// The code of its application, while that waits for a clerk.
+    pub code: Option<String>,
+    /// Why the staff have revoked it, in their words.
+    pub reason: Option<String>,
+    /// When the first of its papers ends.
+    pub papers_end: Option<u64>,
+    /// A member's pass.
+    pub pass: Option<Pass>,
+}
+
+/// What a rider tells the co-op about a ride. The same one again is stored once.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Complaint {
+    /// The receipt of the ride, which names the member.
+    pub receipt: Base64,
+    /// The rider's words.
+    pub text: String,
+    /// How the rider can be reached; may be empty.
+    #[serde(default)]
+    pub contact: String,
+}
+
+impl Complaint {
+    /// With only visible characters and line breaks.
+    ///
+    /// # Errors
+    /// When the text is empty, or a text is too long.
+    pub fn cleaned(&self) -> Result<Self, FieldError> {
+        let text = self.text.trim().lines().map(visible).collect::<Vec<_>>().join("\n");
+        if text.trim().is_empty() || text.chars().count() > COMPLAINT_CHARACTERS_MAX {
+            return Err(FieldError::new("text", format!("expected 1 to {COMPLAINT_CHARACTERS_MAX} characters")));
+        }
+        let contact = Text::<100>::typed(self.contact.trim()).map_err(|error| FieldError::new("contact", error))?;
+        Ok(Self { receipt: self.receipt.clone(), text, contact: contact.to_string() })
+    }
+}
+
+impl std::fmt::Debug for Complaint {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("<complaint>")
+    }
+}

@@ -1,0 +1,189 @@
+//! Reads a driver's statement, and believes only its receipts. The file may have been saved by a spreadsheet:
+//! with a byte order mark, other separators, decimal commas, another order of rows, or further columns.
+
+use std::collections::BTreeMap;
+
+use csv_core::{ReadRecordResult, Reader, ReaderBuilder};
+use hailmesh_types::{AgreementId, Currency};
+use jiff::tz::Offset;
+
+use crate::statement::{HEADINGS, TOTAL, number};
+use crate::{Base64, STATEMENT_FILE_BYTES_MAX, SignedRide, Total};
+
+/// Most bytes of a row: the longest receipt takes a third of them.
+const ROW_BYTES_MAX: usize = 64 << 10;
+const COLUMNS_MAX: usize = 64;
+/// After so many faults the rest of a file is not read.
+const FAULTS_MAX: usize = 100;
+
+/// What a statement proves, and what is wrong with it. Lines count from 1.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StatementReading {
+    /// The rides with a valid receipt, each once and with its line. Their figures are those of the receipts,
+    /// also where the row says otherwise.
+    pub rides: Vec<(usize, SignedRide)>,
+    /// Lines, and what is wrong with them. No text of the file is repeated.
+    pub faults: Vec<(usize, String)>,
+}
+
+impl StatementReading {
+    /// Verifies every receipt, and compares the rows and totals with them.
+    #[must_use]
+    pub fn of(file: &[u8]) -> Self {
+        let mut tally = Tally::default();
+        if let Err(fault) = tally.read(file) {
+            tally.reading.faults.push(fault);
+        }
+        tally.reading
+    }
+
+    /// The sums of its rides.
+    #[must_use]
+    pub fn totals(&self) -> Vec<Total> {
+        Total::of(self.rides.iter().map(|(_, ride)| ride))
+    }
+}
+
+/// A statement while it is read.
+#[derive(Default)]
+struct Tally {
+    reading: StatementReading,
+    lines: BTreeMap<AgreementId, usize>,
+    /// The line and the amount of each total.
+    stated: BTreeMap<Currency, (usize, String)>,
+}
+
+impl Tally {
+    /// The error is the fault that ends the reading.
+    fn read(&mut self, file: &[u8]) -> Result<(), (usize, String)> {
+        if file.len() > STATEMENT_FILE_BYTES_MAX {
+            return Err((1, format!("a statement has at most {} MiB", STATEMENT_FILE_BYTES_MAX >> 20)));
+        }
+        let mut rows = Rows::of(file);
+        if !matches!(rows.next_row(), Ok(Some((_, cells))) if cells == HEADINGS) {
+            return Err((1, format!("not a statement: expected the headings {}", HEADINGS.join(","))));
+        }
+        let mut last = 1;
+        while let Some((line, cells)) = rows.next_row()? {
+            if self.reading.faults.len() >= FAULTS_MAX {
+                return Err((line, format!("not read from here on, after {FAULTS_MAX} faults")));
+            }
+            let taken = match &cells {
+                [first, .., amount, currency, receipt] if first == TOTAL && receipt.is_empty() => {
+                    self.take_total(line, amount, currency)
+                }
+                _ if cells.iter().all(String::is_empty) => continue,
+                _ => self.take_ride(line, &cells),
+            };
+            self.reading.faults.extend(taken.err().map(|why| (line, why)));
+            last = line;
+        }
+        self.check_totals(last);
+        Ok(())
+    }
+
+    fn take_total(&mut self, line: usize, amount: &str, currency: &str) -> Result<(), String> {
+        let currency = currency.parse().map_err(|_| "a total without a currency")?;
+        match self.stated.insert(currency, (line, amount.to_owned())) {
+            Some(_) => Err(format!("a second total in {currency}")),
+            None => Ok(()),
+        }
+    }
+
+    fn take_ride(&mut self, line: usize, cells: &[String; 7]) -> Result<(), String> {
+        let receipt = cells[6].parse::<Base64>().ok().filter(|receipt| !receipt.0.is_empty());
+        let receipt = receipt.ok_or("the receipt is missing or damaged")?;
+        let ride = SignedRide::of(&receipt.0)
+            .map_err(|error| format!("the receipt is not valid ({})", error.clause))?
+            .ok_or("the receipt holds no fare or fee that the rider has signed")?;
+        let first = *self.lines.entry(ride.agreement).or_insert(line);
+        if first != line {
+            return Err(format!("the ride of line {first} again"));
+        }
+        let proven = ride.cells(Offset::UTC);
+        let fits = |heading: &str, cell: &str, proven: &str| match heading {
+            "time" => cell.parse::<jiff::Timestamp>().is_ok_and(|time| time == ride.second()),
+            "amount" => is_same_number(cell, proven),
+            _ => cell == proven,
+        };
+        let mut columns = HEADINGS.iter().zip(cells).zip(&proven);
+        let altered = columns.find(|((heading, cell), proven)| !fits(heading, cell, proven));
+        self.reading.rides.push((line, ride));
+        altered.map_or(Ok(()), |((heading, _), proven)| {
+            Err(format!("the column {heading} was altered: the receipt says {proven}"))
+        })
+    }
+
+    fn check_totals(&mut self, last_line: usize) {
+        for total in self.reading.totals() {
+            self.reading.faults.push(match self.stated.remove(&total.currency) {
+                Some((_, stated)) if is_same_number(&stated, &number(total.amount, total.currency)) => continue,
+                Some((line, _)) => (line, format!("the total is not the sum of the valid receipts, {total}")),
+                None => (last_line, format!("the total in {} is missing: is the file cut off?", total.currency)),
+            });
+        }
+        for (currency, (line, _)) in &self.stated {
+            self.reading.faults.push((*line, format!("a total in {currency} without a valid receipt")));
+        }
+    }
+}
+
+/// Spreadsheets drop or add zeros after the decimal point, and may write it as a comma.
+fn is_same_number(one: &str, other: &str) -> bool {
+    fn parts(number: &str) -> (&str, &str) {
+        let (whole, fraction) = number.split_once(['.', ',']).unwrap_or((number, ""));
+        (whole, fraction.trim_end_matches('0'))
+    }
+    parts(one) == parts(other)
+}
+
+/// The rows of a file.
+struct Rows<'f> {
+    reader: Reader,
+    rest: &'f [u8],
+    line: usize,
+    bytes: Vec<u8>,
+}
+
+impl<'f> Rows<'f> {
+    fn of(file: &'f [u8]) -> Self {
+        let rest = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
+        let separator = rest.iter().copied().find(|byte| b",;\t".contains(byte)).unwrap_or(b',');
+        Self { reader: ReaderBuilder::new().delimiter(separator).build(), rest, line: 1, bytes: vec![0; ROW_BYTES_MAX] }
+    }
+
+    /// The line of the next row and its first cells; those that it lacks are empty.
+    #[expect(clippy::type_complexity, reason = "a line with a row, or with a fault")]
+    fn next_row(&mut self) -> Result<Option<(usize, [String; 7])>, (usize, String)> {
+        self.skip(self.rest.iter().take_while(|byte| b"\r\n".contains(byte)).count());
+        let (line, mut ends, mut length, mut count) = (self.line, [0; COLUMNS_MAX], 0, 0);
+        loop {
+            let (result, read, written, ended) =
+                self.reader.read_record(self.rest, &mut self.bytes[length..], &mut ends[count..]);
+            self.skip(read);
+            (length, count) = (length + written, count + ended);
+            match result {
+                ReadRecordResult::InputEmpty => {}
+                ReadRecordResult::Record => break,
+                ReadRecordResult::End => return Ok(None),
+                ReadRecordResult::OutputFull | ReadRecordResult::OutputEndsFull => {
+                    return Err((line, "the row is too long; the rest is not read".to_owned()));
+                }
+            }
+        }
+        let mut start = 0;
+        let cells = std::array::from_fn(|column| {
+            let end = if column < count { ends[column] } else { start };
+            let cell = &self.bytes[std::mem::replace(&mut start, end)..end];
+            String::from_utf8_lossy(cell).trim().to_owned()
+        });
+        Ok(Some((line, cells)))
+    }
+
+    fn skip(&mut self, bytes: usize) {
+        let (skipped, rest) = self.rest.split_at(bytes);
+        self.line += skipped.split(|byte| *byte == b'\n').count() - 1;
+        self.rest = rest;
+    }
+}

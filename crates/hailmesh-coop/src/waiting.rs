@@ -1,0 +1,23 @@
+//! The bound of applications that wait for a clerk (P28.4).
+
+use std::collections::BTreeMap;
+
+/// Most applications that wait.
+pub const WAITING_MAX: usize = 1_000;
+
+/// Which application gives way to a new one: none while there is room, else the newest of the source that has
+/// the most. So a flood pushes out itself, and not those who were there before it, even at the same address.
+///
+/// `waiting` has the source of each application, such as the prefix of its address, the oldest first.
+#[must_use]
+pub fn gives_way<S: Ord>(waiting: &[S]) -> Option<usize> {
+    if waiting.len() < WAITING_MAX {
+        return None;
+    }
+    let mut by_source: BTreeMap<&S, (usize, usize)> = BTreeMap::new();
+    for (index, source) in waiting.iter().enumerate() {
+        let (count, newest) = by_source.entry(source).or_default();
+        (*count, *newest) = (*count + 1, index);
+    }
+    by_source.into_values().max().map(|(_, newest)| newest)
+}

@@ -1,0 +1,252 @@
+//! What an issuer adds to the market (P27): a driver that presents a credential, and a rider that checks it.
+//!
+//! * `flaw`: why riders do not take a driver.
+//! * `vehicle`: the check of the car that comes, and the card with its driver's name and photograph.
+//!
+//! The journal keeps none of this. The caller gives it again after each start.
+
+mod flaw;
+mod vehicle;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+
+use hailmesh_types::{Amount, Class, Duration, PublicKey, Tariff, Timestamp};
+use hailmesh_wire::{Credential, CredentialMode, MemberCard, Request, Topic, Verified};
+
+use crate::command::{CommandError, RideRequest};
+use crate::marketplace::{Marketplace, Side};
+use crate::output::Output;
+use crate::shared::Shared;
+
+pub use flaw::Flaw;
+pub use vehicle::Vouched;
+pub(crate) use vehicle::{CardState, OTHER_VEHICLE, credential_of, vouched};
+
+/// Hailed identities that a rider remembers.
+const HAILED_MAX: usize = 16;
+
+/// The rules of a co-op. Under them a node takes offers of members only.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Rules {
+    /// The keys whose credentials count, in place of the configured ones.
+    pub issuers: Vec<PublicKey>,
+    /// The allowed prices; a class without a band has no limit.
+    pub bands: Vec<FareBand>,
+}
+
+/// The prices that drivers of one class may ask.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct FareBand {
+    /// The class.
+    pub class: Class,
+    /// The currency, and the lowest base, price per kilometre and minute, and minimum.
+    pub least: Tariff,
+    /// The highest ones, surge included.
+    pub most: Tariff,
+}
+
+impl FareBand {
+    /// Whether every fare of a tariff is in the band.
+    #[must_use]
+    pub fn allows(&self, tariff: &Tariff) -> bool {
+        let prices = |it: &Tariff| {
+            let surged = |price: u32| u64::from(price) * u64::from(it.surge);
+            [surged(it.base), surged(it.per_km), surged(it.per_min), it.minimum.into()]
+        };
+        let limits = prices(&self.least).into_iter().zip(prices(&self.most));
+        tariff.currency == self.least.currency
+            && prices(tariff).iter().zip(limits).all(|(price, (least, most))| (least..=most).contains(price))
+    }
+}
+
+/// What makes a driver a member.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Membership {
+    /// The credential of this node's identity.
+    pub credential: Verified<Credential>,
+    /// The salt of its `vehicle_commit`.
+    pub salt: hailmesh_types::Private<[u8; 32]>,
+    /// What riders see of the driver.
+    pub card: MemberCard,
+}
+
+/// The drivers that a rider has chosen, by their identity keys.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Choices {
+    /// Asked first, if they cost at most 5 min more than the best car.
+    pub favourites: BTreeSet<PublicKey>,
+    /// Never asked.
+    pub blocked: BTreeSet<PublicKey>,
+}
+
+/// What a node is told of its issuer and its members.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum CoopCommand {
+    /// The rules from now on.
+    Rules(Rules),
+    /// The credential that a driver presents from now on.
+    Member(Option<Membership>),
+    /// A REVOCATION that did not come by gossip. The node passes it on if it is new, and ignores it otherwise.
+    Revocation(Arc<[u8]>),
+    /// A rider's favourite and blocked drivers from now on.
+    Choices(Choices),
+    /// A street hail: a [`RideRequest`] whose `first` is this identity key asks that driver alone.
+    Hail(PublicKey),
+}
+
+/// What a node knows of its issuers and their members.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct CoopView {
+    /// The keys whose credentials count.
+    pub issuers: Vec<PublicKey>,
+    /// The newest REVOCATION of each.
+    pub revocations: Vec<Arc<[u8]>>,
+    /// Why riders do not take this driver.
+    pub flaw: Option<Flaw>,
+    /// How many drivers in the book this node would not ask, by reason.
+    pub passed_over: BTreeMap<Flaw, u32>,
+}
+
+/// What the commands have set.
+#[derive(Default)]
+pub(crate) struct Coop {
+    rules: Option<Rules>,
+    pub(crate) member: Option<Membership>,
+    choices: Choices,
+    /// The last identities that the user has hailed: a quote for one must not widen the search for another.
+    hailed: VecDeque<PublicKey>,
+    /// Drivers that have shown this rider another vehicle than that of their credential, and when.
+    misstated: VecDeque<(PublicKey, Timestamp)>,
+}
+
+impl Coop {
+    fn band(&self, class: Class) -> Option<&FareBand> {
+        self.rules.as_ref()?.bands.iter().find(|band| band.class == class)
+    }
+
+    /// Whether this fare for the ride of a REQUEST is in the band, however it was agreed.
+    pub(crate) fn allows_fare(&self, request: &Request, fare: Amount) -> bool {
+        let by = |tariff: &Tariff| tariff.fare(request.dist, request.ride_time, Duration::ZERO).ok();
+        // Each of two prices is rounded, and so is the surge.
+        let slack = 6;
+        self.band(request.class).is_none_or(|band| {
+            by(&band.least).is_some_and(|least| fare.minor() + slack >= least.total.minor())
+                && by(&band.most).is_none_or(|most| fare.minor() <= most.total.minor() + slack)
+        })
+    }
+
+    pub(crate) fn is_favourite(&self, identity: Option<&PublicKey>) -> bool {
+        identity.is_some_and(|identity| self.choices.favourites.contains(identity))
+    }
+
+    pub(crate) fn is_blocked(&self, identity: Option<&PublicKey>) -> bool {
+        identity.is_some_and(|identity| self.choices.blocked.contains(identity))
+    }
+
+    fn hail(&mut self, identity: PublicKey) {
+        self.hailed.retain(|known| *known != identity);
+        if self.hailed.len() >= HAILED_MAX {
+            self.hailed.pop_front();
+        }
+        self.hailed.push_back(identity);
+    }
+
+    /// The identity of the only driver that this request is for.
+    pub(crate) fn hailed_by(&self, ride_request: &RideRequest) -> Option<PublicKey> {
+        ride_request.first.filter(|first| self.hailed.contains(first))
+    }
+}
+
+impl Marketplace {
+    /// As [`Marketplace::command`], for issuers and their members.
+    ///
+    /// # Errors
+    /// When a credential is not for this driver; nothing has changed then.
+    pub fn coop(&mut self, now: Timestamp, command: CoopCommand) -> Result<(), CommandError> {
+        let shared = &mut self.shared;
+        shared.advance_to(now);
+        shared.is_running()?;
+        match command {
+            CoopCommand::Rules(rules) => {
+                Arc::make_mut(&mut shared.config).issuers.clone_from(&rules.issuers);
+                shared.admission.admit_members_of(&mut shared.book, rules.issuers.clone());
+                shared.coop.rules = Some(rules);
+            }
+            CoopCommand::Member(member) => {
+                let Side::Driver(driver) = &mut self.side else {
+                    return Err(CommandError::WrongRole("only a driver is a member"));
+                };
+                member.iter().try_for_each(|member| shared.check_own(&member.credential))?;
+                shared.coop.member = member;
+                driver.follow_credential(shared);
+            }
+            CoopCommand::Revocation(bytes) => {
+                if shared.take_revocation(&bytes) {
+                    shared.out(Output::Publish { topic: Topic::evidence(&shared.config.network), bytes });
+                }
+            }
+            CoopCommand::Choices(choices) => shared.coop.choices = choices,
+            CoopCommand::Hail(identity) => shared.coop.hail(identity),
+        }
+        self.run_timers();
+        Ok(())
+    }
+
+    /// The commands that bring a new marketplace to the state of this one. They may be asked of one whose
+    /// store has failed.
+    #[must_use]
+    pub fn coop_commands(&self) -> Vec<CoopCommand> {
+        let Coop { rules, member, choices, hailed, .. } = &*self.shared.coop;
+        let revocations = self.shared.admission.certificates().revocations();
+        (rules.clone().map(CoopCommand::Rules).into_iter())
+            .chain(revocations.map(|it| CoopCommand::Revocation(Arc::clone(it.bytes()))))
+            .chain(member.is_some().then(|| CoopCommand::Member(member.clone())))
+            .chain([CoopCommand::Choices(choices.clone())])
+            .chain(hailed.iter().copied().map(CoopCommand::Hail))
+            .collect()
+    }
+
+    /// What this node knows of its issuers and their members.
+    #[must_use]
+    pub fn coop_view(&self, now: Timestamp) -> CoopView {
+        let shared = &self.shared;
+        let mut passed_over = BTreeMap::new();
+        let live = shared.book.drivers().filter(|booked| booked.expires() > now);
+        for flaw in live.filter_map(|booked| shared.flaw_of(booked, now)) {
+            *passed_over.entry(flaw).or_default() += 1;
+        }
+        let revocations = shared.admission.certificates().revocations();
+        CoopView {
+            issuers: shared.config.issuers.clone(),
+            revocations: revocations.map(|it| Arc::clone(it.bytes())).collect(),
+            flaw: self.own_flaw(now),
+            passed_over,
+        }
+    }
+}
+
+impl Shared {
+    fn check_own(&self, credential: &Verified<Credential>) -> Result<(), CommandError> {
+        let body = credential.body();
+        let value = if body.subject != PublicKey::from(self.keys.identity.verifying_key()) {
+            "of another driver"
+        } else if credential.network() != self.network {
+            "of another network"
+        } else if body.mode != CredentialMode::Accountable || !body.roles.allows(hailmesh_types::Role::Driver)
+        {
+            "of another kind"
+        } else {
+            return Ok(());
+        };
+        let expected = "one that was made for this node's identity key";
+        Err(CommandError::BadValue { what: "credential", value: value.to_owned(), expected })
+    }
+
+    /// Takes a REVOCATION that did not come by gossip. Returns whether it is valid and new.
+    pub(crate) fn take_revocation(&mut self, bytes: &Arc<[u8]>) -> bool {
+        self.admission.take_revocation(&mut self.book, self.now, bytes)
+    }
+}

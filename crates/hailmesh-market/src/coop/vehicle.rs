@@ -1,0 +1,157 @@
+//! The car that comes must be that of the credential (P27.3), and its driver hands over its card (P27.4).
+
+use std::sync::Arc;
+
+use hailmesh_types::{AgreementId, Duration, PeerKey, PublicKey, Role, Timestamp};
+use hailmesh_wire::{
+    AnyStatement, CardFrame, Credential, DriverOffer, MemberCard, RejectReason, RideState, Signed,
+    VehicleCard,
+};
+
+use crate::exchange::{About, Responder};
+use crate::journal::{RideId, SecretPurpose, SlotRef};
+use crate::marketplace::Marketplace;
+use crate::output::{Event, Output};
+use crate::ride::Agreement;
+use crate::shared::Shared;
+
+/// Why a rider has left a car.
+pub(crate) const OTHER_VEHICLE: &str = "the vehicle is not the one that its issuer has checked";
+/// How long the rider does not ask that driver again, and how many such drivers it remembers.
+pub(super) const SHUNNED_FOR: Duration = Duration::from_secs(3_600);
+const SHUNNED_MAX: usize = 256;
+/// A driver that still speaks so long after the ACK, and has not shown its vehicle, withholds it.
+const SHOWN_WITHIN: Duration = Duration::from_secs(25);
+/// Least time between two questions for the card.
+const ASK_AGAIN: Duration = Duration::from_secs(3);
+
+/// Who stands behind the driver of a ride.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Vouched {
+    /// The key that the credential is for: a member's identity key.
+    pub identity: PublicKey,
+    /// Its issuer.
+    pub issuer: PublicKey,
+    /// The vehicle, once it is shown and is that of the credential.
+    pub vehicle: Option<VehicleCard>,
+    /// The card that this vehicle names, once it has come. The journal does not keep it.
+    pub card: Option<Arc<MemberCard>>,
+}
+
+/// What a rider has of the card of its driver.
+#[derive(Debug, Clone, Default)]
+pub(crate) enum CardState {
+    #[default]
+    Unasked,
+    Asked(Timestamp),
+    Known(Arc<MemberCard>),
+    /// Another card has come. Asking again would only use up what a relay carries for the ride.
+    Wrong,
+}
+
+/// The credential that an offer carries. Admission has checked it.
+pub(crate) fn credential_of(offer: &Signed<DriverOffer>) -> Option<&Signed<Credential>> {
+    (0..offer.body().certs.len()).find_map(|index| match offer.certificate(index)? {
+        Ok(AnyStatement::Credential(credential)) => Some(credential),
+        _ => None,
+    })
+}
+
+pub(crate) fn vouched(one: &Agreement) -> Option<Vouched> {
+    let credential = credential_of(&one.offer)?;
+    let promised = credential.body().vehicle_commit;
+    let shown = one.opening(SecretPurpose::Vehicle).and_then(|it| VehicleCard::from_opening(&it).ok());
+    Some(Vouched {
+        identity: credential.body().subject,
+        issuer: *credential.signer(),
+        vehicle: shown.filter(|shown| promised.is_some() && shown.credential_commit() == promised),
+        card: match &one.card {
+            CardState::Known(card) => Some(Arc::clone(card)),
+            CardState::Unasked | CardState::Asked(_) | CardState::Wrong => None,
+        },
+    })
+}
+
+impl Marketplace {
+    /// Who stands behind the driver of a ride; none without an agreement, or without a credential of an issuer
+    /// that counts here.
+    #[must_use]
+    pub fn vouched(&self, ride: RideId) -> Option<Vouched> {
+        let one = self.shared.agreements.get(&self.shared.rides.get(&ride)?.slot?)?;
+        vouched(one).filter(|it| one.ended.is_some() || self.shared.config.issuers.contains(&it.issuer))
+    }
+}
+
+impl Shared {
+    /// The vehicle of a driver's profile, with what ties it to the credential.
+    pub(crate) fn vehicle_to_show(&self, vehicle: &VehicleCard) -> VehicleCard {
+        let Some(member) = &self.coop.member else { return vehicle.clone() };
+        let (photo, credential_salt) = (Some(member.card.hash()), Some(*member.salt.expose()));
+        VehicleCard { photo, credential_salt, ..vehicle.clone() }
+    }
+
+    /// A rider checks the car of its slot, and asks for the card while it lacks it. Returns whether it must leave
+    /// that car.
+    pub(crate) fn is_other_vehicle(&mut self, slot: SlotRef) -> bool {
+        let now = self.now;
+        let Some(one) = self.agreements.get_mut(&slot).filter(|one| one.is_firm()) else { return false };
+        let is_bound = credential_of(&one.offer).is_some_and(|it| it.body().vehicle_commit.is_some());
+        if !is_bound || matches!(one.card, CardState::Known(_) | CardState::Wrong) {
+            return false;
+        }
+        let Some(Vouched { identity, vehicle, .. }) = vouched(one) else { return false };
+        if let Some(vehicle) = vehicle {
+            let is_due = !matches!(one.card, CardState::Asked(at) if now < at + ASK_AGAIN);
+            if is_due && vehicle.photo.is_some() {
+                one.card = CardState::Asked(now);
+                let (peer, addrs, who) = (one.peer(), one.addrs.clone(), CardFrame::Who(one.bound.agreement));
+                self.begin_exchange(peer, addrs, who.encode(), About::Card(slot));
+            }
+            return false;
+        }
+        // The rider is about to get in when the car is there.
+        let is_withheld = one.phase == RideState::Arrived
+            || one.firm_at.is_some_and(|at| one.heard > at.max(self.started) + SHOWN_WITHIN);
+        if one.is_boarded() || !(is_withheld || one.secrets.contains_key(&SecretPurpose::Vehicle)) {
+            return false;
+        }
+        if self.coop.misstated.len() >= SHUNNED_MAX {
+            self.coop.misstated.pop_front();
+        }
+        self.coop.misstated.push_back((identity, now));
+        true
+    }
+
+    /// A driver answers WHO, to the rider of a firm ride alone.
+    pub(crate) fn answer_who(&mut self, to: &mut Responder, peer: PeerKey, agreement: &AgreementId) {
+        if !self.exchanges.begun.take(&peer, self.now) {
+            return to.refuse(RejectReason::Rate);
+        }
+        let one = self.slot_by_agreement(agreement).and_then(|slot| self.agreements.get(&slot));
+        let one = one.filter(|one| one.role() == Role::Driver && one.is_firm() && one.peer() == peer);
+        let (Some(one), Some(member)) = (one, &self.coop.member) else {
+            return to.refuse(RejectReason::Unknown);
+        };
+        if !self.exchanges.statuses.take(&one.counterparty(), self.now) {
+            return to.refuse(RejectReason::Rate);
+        }
+        let frame = CardFrame::Card(member.card.clone()).encode();
+        if let Some(exchange) = to.defer() {
+            self.out(Output::Reply { exchange, frame });
+        }
+    }
+
+    /// A rider takes the card that the checked vehicle names.
+    pub(crate) fn take_card(&mut self, slot: SlotRef, frame: &[u8]) {
+        let Ok(CardFrame::Card(card)) = CardFrame::decode(frame) else { return };
+        let Some(one) = self.agreements.get_mut(&slot) else { return };
+        if vouched(one).and_then(|it| it.vehicle?.photo) == Some(card.hash()) {
+            one.card = CardState::Known(Arc::new(card));
+            let ride = one.bound.ride;
+            self.notify(Event::Seen { ride });
+        } else if matches!(one.card, CardState::Asked(_)) {
+            one.card = CardState::Wrong;
+        }
+    }
+}

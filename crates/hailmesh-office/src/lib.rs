@@ -1,0 +1,2 @@
+//! The office of a co-operative.
+#![forbid(unsafe_code)]

@@ -2,7 +2,7 @@
 
 /**
  * Why a node in this browser does not run; empty while it does.
- * @typedef {"" | "unsupported" | "download" | "storage" | "cleared" | "elsewhere" | "failed"} Trouble
+ * @typedef {"" | "unsupported" | "download" | "storage" | "cleared" | "elsewhere" | "profile" | "failed"} Trouble
  *
  * @typedef {object} Backend
  * @property {boolean} isInBrowser

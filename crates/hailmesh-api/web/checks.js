@@ -66,6 +66,8 @@ export const exclusion = why =>
     features: t("Without something that you need"),
     currency: t("Another currency"),
     fare: t("Too expensive"),
+    level: t("Not vouched for"),
+    banned: t("Blocked"),
     busy: t("Busy"),
     unreachable: t("Not answering"),
   })[why] ?? t("Left out for another reason");

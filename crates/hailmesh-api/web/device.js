@@ -1,6 +1,7 @@
 // A node that runs in this browser: what it keeps, which code it runs, and why it does not run.
 import { call, file } from "./api.js";
 import { backend } from "./backend.js";
+import { rootHash } from "./coop/known.js";
 import { act, isDriver, show, toStart } from "./main.js";
 import { money } from "./money.js";
 import { card, heading } from "./parts.js";
@@ -45,7 +46,7 @@ export function deviceScreen() {
     bar: toStart(),
     page: [
       heading("device", seen.relays ? t("You are connected") : t("Connecting…")),
-      h("a", { class: "button", href: isDriver() ? "/" : "/drive" }, isDriver() ? t("Get a ride instead") : t("Drive instead")),
+      h("a", { class: "button", href: (isDriver() ? "/" : "/drive") + rootHash() }, isDriver() ? t("Get a ride instead") : t("Drive instead")),
       card(t("Receipts"), h("p", { class: "soft" }, seen.isKept ? t("They are on this phone only.") : t("They are on this phone only, and the browser may delete them. Save those that you need, and add Hailmesh to your home screen.")), h("ul", { class: "list" }, seen.rides.map(receipt))),
       card(t("The code that runs"), h("p", { class: "soft" }, t("It comes from {site}, and you trust that site with your keys and places. Its SHA-256:", { site: location.host })), h("p", { class: "line" }, backend.bundle)),
     ],
@@ -76,6 +77,10 @@ export function troubleSheet() {
       t("Hailmesh is open in another tab"),
       t("It runs in one tab at a time."),
     ],
+    profile: [
+      t("This link does not fit this site"),
+      t("The site cannot prove that it is the co-op of the link. Scan the co-op's poster again, or tell its staff."),
+    ],
     failed: [
       t("Hailmesh has stopped"),
       t("Your rides are kept."),
@@ -84,7 +89,7 @@ export function troubleSheet() {
   return [
     heading(trouble, title),
     h("p", { role: "status" }, text),
-    trouble === "failed" && h("p", { class: "line", lang: "en" }, detail),
+    (trouble === "failed" || trouble === "profile") && h("p", { class: "line", lang: "en" }, detail),
     trouble !== "unsupported" && h("button", { class: "main", onclick: () => location.reload() }, trouble === "elsewhere" ? t("Use it here") : t("Try again")),
   ];
 }

@@ -1,6 +1,9 @@
 // What the app knows, and which screen shows it. Only `show` touches the page.
 import { Refused, call, events, signIn, signOut } from "./api.js";
 import { backend } from "./backend.js";
+import { readDriver } from "./coop/driver.js";
+import { watchStickers } from "./coop/hail.js";
+import { followCoop, readCoop, rereadCoop } from "./coop/known.js";
 import { troubleSheet } from "./device.js";
 import { TownMap } from "./map.js";
 import { currentScreen, menu, menuButton } from "./menu.js";
@@ -14,7 +17,7 @@ import { beginShift } from "./shift.js";
 import { draw, h } from "./view.js";
 
 /** Pages besides the ride itself. */
-const PAGES = ["messages", "history", "receipt", "emergency", "settings", "money", "car", "payee", "node"];
+const PAGES = ["messages", "history", "receipt", "emergency", "settings", "money", "car", "payee", "node", "enrol", "member", "drivers", "complaint"];
 /** States of a ride in which two people meet. */
 const UNDER_WAY = ["firm", "en_route", "arrived", "in_progress"];
 /** States of a ride that has not ended. */
@@ -251,6 +254,8 @@ async function refresh() {
   if (!state.town && !backend.isInBrowser) useTown(await call("GET", "/v1/map"));
   const market = await call("GET", "/v1/state");
   const wasKnown = state.node !== null;
+  // A node joins a co-op only at its start.
+  if (!wasKnown || state.gone) await readCoop();
   Object.assign(state, { node, market });
   const [open] = state.market.rides;
   let id = open?.ride_id ?? state.ride?.ride_id;
@@ -264,7 +269,7 @@ async function refresh() {
   const ride = id ? await call("GET", `/v1/rides/${id}`).catch(forgotten) : null;
   const ended = ride && Date.parse(ride.history.at(-1)?.at ?? ride.created);
   const shown = ride && (isOpen(ride) || ended > Date.now() - FRESH) ? ride : null;
-  const notes = await notesOf(shown);
+  const [notes] = await Promise.all([notesOf(shown), readDriver(shown)]);
   // A user who has left an ended ride meanwhile is not led back to it.
   const isLeft = !isDriver() && !isOpen(shown) && state.me.seen === id;
   // A driver must not miss a ride behind another page.
@@ -313,6 +318,7 @@ function hear(event, known) {
   heard = event.id ?? heard;
   if (event.type === "notice") hearNotice(event.text);
   if (event.id <= known) return;
+  if (event.type === "notice" || event.type === "offer_withdrawn") rereadCoop();
   announce(event);
   // Events that were missed have no type.
   if (!event.type || NEWS.includes(event.type)) refreshSoon();
@@ -364,6 +370,7 @@ async function start() {
     state.error = error.message;
   }
   state.page = pageOf();
+  watchStickers();
   show();
   if (!state.signedIn) return;
   state.me = await call("GET", "/v1/me").catch(() => state.me);
@@ -371,6 +378,7 @@ async function start() {
   while (!state.node) await pause(100);
   if (backend.isInBrowser) awaitTown();
   if (isDriver()) beginShift();
+  followCoop();
   if (await mayLocate()) {
     if (isDriver()) followPosition();
     else {

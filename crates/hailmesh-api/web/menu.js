@@ -1,5 +1,10 @@
 // The menu, and which function draws each page.
 import { backend } from "./backend.js";
+import { choicesScreen } from "./coop/choices.js";
+import { complaintScreen } from "./coop/complaint.js";
+import { enrolScreen } from "./coop/enrol.js";
+import { coop } from "./coop/known.js";
+import { membershipScreen } from "./coop/membership.js";
 import { deviceScreen } from "./device.js";
 import { driveScreen } from "./driver/index.js";
 import { isDriver, set, state } from "./main.js";
@@ -26,6 +31,8 @@ const pages = () =>
       settings: preferencesScreen,
       node: backend.isInBrowser ? deviceScreen : nodeScreen,
       ...(isDriver() && { money: driveScreen, car: driveScreen, payee: payeeScreen }),
+      ...(coop() && isDriver() && { enrol: enrolScreen, member: membershipScreen }),
+      ...(coop() && !isDriver() && { drivers: choicesScreen, complaint: complaintScreen }),
     }),
   );
 
@@ -75,6 +82,7 @@ export const menu = () =>
       link("car", "car", t("My car")),
       link("payee", "wallet", t("Getting paid")),
     ],
+    coop() && (isDriver() ? link("member", "person", t("Membership")) : link("drivers", "star", t("My drivers"))),
     link("settings", "sliders", t("Settings")),
     link("node", "signal", backend.isInBrowser ? t("This phone") : t("Connection and devices")),
   );

@@ -60,6 +60,18 @@ export const SENTENCES = {
   "erased other people's contact details from {n} {} that ended more than {} ago":
     "Other people's contact details were erased from {n, plural, one {# old ride} other {# old rides}}.",
 
+  // A co-op.
+  "{}so do not get in; you owe nothing":
+    "This is not the vehicle that the co-op has checked. Do not get in. You owe nothing.",
+  "the vehicle is not the one that its issuer has checked": "This is not the vehicle that the co-op has checked.",
+  "{}riders here take only drivers with a credential, and you have none{}":
+    "Riders here take only members, and you have no credential.",
+  "{}your credential has ended{}": "Your credential has ended.",
+  "{}your credential is revoked{}": "Your membership is revoked",
+  "{}your credential is for another class of vehicle{}": "You are a member with another kind of vehicle.",
+  "{}your credential is for another vehicle{}": "You are a member with another vehicle.",
+  "{}your prices are outside the co-op's fare band{}": "Your prices are outside what the co-op allows.",
+
   // Why a ride has changed or ended.
   "no answer in time": "The request was not answered in time.",
   "the request no longer fits the offer": "The request no longer fits your prices or your car.",

@@ -16,6 +16,8 @@ const LINES = {
   chart: "M5 20v-7M12 20V5M19 20V10",
   wallet: "M4 7h16v12H4zM4 7l12-3v3M16 13h1",
   sliders: "M4 8h9M17 8h3M4 16h3M11 16h9M15 6v4M9 14v4",
+  person: "M12 4a4 4 0 1 0 0 8 4 4 0 0 0 0-8M4 20c1-7 15-7 16 0",
+  barred: "M12 4a8 8 0 1 0 0 16 8 8 0 0 0 0-16M6.500 6.500l11 11",
   signal: "M4 10a12 12 0 0 1 16 0M7.500 14a7 7 0 0 1 9 0M12 18v.1",
 };
 

@@ -3,6 +3,7 @@
 import { alert, prepareAlerts } from "./alerts.js";
 import { call } from "./api.js";
 import { backend } from "./backend.js";
+import { mayDrive } from "./coop/known.js";
 import { known } from "./driver/known.js";
 import { isOpen, set, show } from "./main.js";
 import { fix, followPosition, stopFollowing } from "./position.js";
@@ -130,6 +131,7 @@ async function carryOn() {
 }
 
 async function resume() {
+  if (!mayDrive()) return endDuty();
   // A new node knows no position, and a phone that stands still reports none to an old watch.
   if (fix.quality !== "unasked" || !known().market.cell) {
     stopFollowing();

@@ -1,5 +1,6 @@
 // What the week and the day have brought.
 import { file } from "../api.js";
+import { statementCard } from "../coop/statement.js";
 import { act, set, toStart } from "../main.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
@@ -28,6 +29,7 @@ export function earningsScreen() {
       market.state !== "offline" &&
         h("button", { class: "main", disabled: busy, onclick: () => act(end) }, t("End the shift")),
       today(),
+      statementCard(),
       h("button", { class: "quiet", onclick: () => act(saveTable) }, t("Save as a table (CSV)")),
     ],
   };

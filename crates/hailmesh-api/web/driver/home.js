@@ -1,5 +1,6 @@
 // Between rides: the day so far, and going online and offline.
 import { backend } from "../backend.js";
+import { memberWarnings, membershipItem } from "../coop/membership.js";
 import { act, set, state, streetAt } from "../main.js";
 import { money } from "../money.js";
 import { navigate } from "../navigate.js";
@@ -30,6 +31,7 @@ export function homeScreen() {
         "div",
         { key: "home", class: "stack" },
         today(),
+        memberWarnings(),
         isOn && warnings(),
         ride && lastRide(ride),
         ride && state.messages && unread(ride, state.messages) > 0 && contactRow(ride),
@@ -80,7 +82,12 @@ function prices() {
   return [
     !vehicle?.plate &&
       h("p", null, t("Riders cannot tell which car is yours: say which one you drive, and what a ride costs.")),
-    h("ul", { class: "list" }, item("car", rates, t("You charge"), () => set({ page: "car" }), change)),
+    h(
+      "ul",
+      { class: "list" },
+      item("car", rates, t("You charge"), () => set({ page: "car" }), change),
+      membershipItem(),
+    ),
   ];
 }
 

@@ -1,4 +1,7 @@
 // The driver's side: which screen belongs to which moment.
+import { coop } from "../coop/known.js";
+import { pricesScreen } from "../coop/prices.js";
+import { standingScreen } from "../coop/standing.js";
 import { isOpen } from "../main.js";
 import { heading } from "../parts.js";
 import { collectScreen } from "../ride/collect.js";
@@ -20,8 +23,8 @@ export function driveScreen() {
   const { ride, page } = known();
   if (ride && isOpen(ride)) return questionScreen(ride) ?? screenOf(ride);
   if (page === "money") return earningsScreen();
-  if (page === "car") return vehicleScreen();
-  return (ride?.state === "completed" && collectScreen(ride)) || homeScreen();
+  if (page === "car") return coop() ? pricesScreen() : vehicleScreen();
+  return (ride?.state === "completed" && collectScreen(ride)) || standingScreen() || homeScreen();
 }
 
 /**

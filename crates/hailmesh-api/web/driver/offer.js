@@ -1,5 +1,6 @@
 // Changes what a driver offers.
 import { call, callWithWarning } from "../api.js";
+import { rereadCoop } from "../coop/known.js";
 import { known } from "./known.js";
 
 /**
@@ -12,4 +13,5 @@ export async function changeOffer(change) {
   state.profile = profile;
   if (change.tariff) state.notices = warning ? [warning] : [];
   state.market = await call("GET", "/v1/state");
+  await rereadCoop();
 }

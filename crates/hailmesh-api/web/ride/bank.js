@@ -24,16 +24,16 @@ export const payeeLines = ({ scheme, name, account }) =>
 
 /**
  * Black on white in every theme, as scanners expect it.
- * @param {Payee} payee
+ * @param {{ qr: string[] }} code
  */
-export function qrCode({ qr }) {
+export function qrCode({ qr }, label = t("QR code for the payment")) {
   const size = qr.length + 2 * QUIET_ZONE;
   const runs = qr.flatMap((row, y) =>
     [...row.matchAll(/1+/g)].map(({ index, 0: { length } }) => `M${index} ${y}h${length}v1h-${length}z`),
   );
   return h(
     "svg",
-    { class: "bank-code", viewBox: `0 0 ${size} ${size}`, role: "img", "aria-label": t("QR code for the payment") },
+    { class: "bank-code", viewBox: `0 0 ${size} ${size}`, role: "img", "aria-label": label },
     h("rect", { width: size, height: size, fill: "#fff" }),
     h("path", { d: runs.join(""), fill: "#000", transform: `translate(${QUIET_ZONE} ${QUIET_ZONE})` }),
   );

@@ -1,5 +1,6 @@
 // A ride's receipt for people to read and print, and the signed files that prove it.
 import { file } from "../api.js";
+import { afterRide } from "../coop/choices.js";
 import { act, isOpen, state } from "../main.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
@@ -42,6 +43,7 @@ export function receiptScreen() {
   const isUnpaid = !payment.paid && Boolean(payment.due?.amount);
   const settle = ride.role === "driver" ? collectPanel(ride, payment) : payPanel(ride, payment);
   const settling = ride.role === "driver" ? t("Collect the fare") : t("How to pay");
+  const driver = !isOpen(ride) && afterRide(ride);
   const mayTalk = messages.items.length > 0 || (messages.supported && messages.left > 0);
   return {
     bar: leavePage(),
@@ -54,6 +56,7 @@ export function receiptScreen() {
         isUnpaid && h("details", { key: "settle" }, h("summary", null, settling), settle),
       ),
       paper(record),
+      driver && h("div", { key: "driver", class: "card unprinted" }, driver),
       h(
         "div",
         { class: "stack unprinted" },

@@ -63,7 +63,7 @@ const opened = { id: "", asOf: "", turn: 0, record: /** @type {RideRecord | null
 
 /**
  * Opens a page about one ride. The browser's history keeps which one, for Back and for a reload.
- * @param {"messages" | "receipt"} page
+ * @param {"messages" | "receipt" | "complaint"} page
  * @param {string} rideId
  */
 export function openPage(page, rideId) {

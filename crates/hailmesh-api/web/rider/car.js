@@ -1,4 +1,6 @@
 // What the screens of an agreed ride say about its car.
+import { driverCard } from "../coop/driver.js";
+import { coop } from "../coop/known.js";
 import { money } from "../money.js";
 import { icon } from "../parts.js";
 import { looksOf } from "../safety/share.js";
@@ -48,6 +50,8 @@ export function positionNote(ride) {
  */
 export function vehicleRow(ride) {
   const { vehicle } = ride;
+  const price = h("small", null, t("{price}, agreed and signed", { price: money(ride.fare) }));
+  if (coop()) return h("div", { class: "lines" }, driverCard(ride), price);
   const looks = looksOf(vehicle) || (vehicle?.plate ? "" : t("The driver has not said which car it is"));
   const bike = h("svg", { class: "icon", viewBox: "0 0 24 24", "aria-hidden": "true" }, h("path", { d: BIKE }));
   return h(
@@ -56,7 +60,7 @@ export function vehicleRow(ride) {
     h("span", { class: "badge" }, isBike(ride) ? bike : icon("car")),
     h("b", null, h("bdi", null, looks)),
     vehicle?.plate && h("span", { class: "plate", dir: "auto" }, vehicle.plate),
-    h("small", null, t("{price}, agreed and signed", { price: money(ride.fare) })),
+    price,
   );
 }
 

@@ -2,6 +2,9 @@
 import { prepareAlerts } from "../alerts.js";
 import { call } from "../api.js";
 import { backend } from "../backend.js";
+import { hasFavourites } from "../coop/choices.js";
+import { hailNote, hailQuery, hailed, notFree } from "../coop/hail.js";
+import { coop } from "../coop/known.js";
 import { act, keepMe, set, show } from "../main.js";
 import { money, readMoney } from "../money.js";
 import { back, heading } from "../parts.js";
@@ -43,7 +46,7 @@ export function carsScreen() {
         h("p", { class: "soft" }, t("From {name}", { name: from.name }), size && ` · ${size}`),
         first && trip.quotes?.fallback && h("small", null, byLine(trip.quotes.fallback)),
       ),
-      h("div", { class: "stack" }, roughWarning(), kinds()),
+      h("div", { class: "stack" }, roughWarning(), hailNote(), kinds()),
       options(),
       h("div", { class: "stack" }, offer()),
     ],
@@ -59,6 +62,7 @@ const byLine = fallback =>
 function offer() {
   if (!trip.quotes) return h("p", { class: "looking", role: "status" }, t("Looking for cars…"));
   const { items, explain } = trip.quotes;
+  if (!items.length && !explain.passed_over && hailed()) return notFree(reason(explain));
   if (!items.length) return explain.passed_over ? expensive(explain.passed_over, explain) : noCars(explain);
   const all = choices(items);
   const chosen = all.find(({ key }) => key === trip.choice) ?? all[0];
@@ -83,6 +87,7 @@ function offer() {
  * @returns {Choice[]}
  */
 function choices(cars) {
+  if (hailed()) return [{ key: "best", name: t("This car"), car: cars[0] }];
   /** @param {(car: Quote) => number} key */
   const least = key => cars.reduce((a, b) => (key(b) < key(a) ? b : a));
   const [soonest, cheapest] = [least(one => one.eta_ms), least(one => one.fare.amount)];
@@ -90,6 +95,8 @@ function choices(cars) {
   const best = [{ key: "soonest", name: t("Soonest"), car: soonest }];
   if (cheapest.fare.amount < soonest.fare.amount) best.push({ key: "cheapest", name: t("Cheapest"), car: cheapest });
   if (liked) best.push({ key: "favourite", name: t("Your favourite"), car: liked });
+  // Only the node knows which offer is that of a favourite member, and lists it first.
+  if (hasFavourites() && cars[0] !== soonest) best.unshift({ key: "best", name: t("Best for you"), car: cars[0] });
   const others = trip.showsAll ? cars.filter(one => best.every(({ car }) => car !== one)) : [];
   return [...best, ...others.map(car => ({ key: car.driver, name: t("Another car"), car }))];
 }
@@ -139,7 +146,8 @@ function noCars(explain) {
     const currency = String(said.get("currency")).toUpperCase();
     await act(async () => request({ amount: await readMoney(String(said.get("most")), currency), currency }, 600_000));
   };
-  const currency = { name: "currency", pattern: "[A-Za-z]{3}", maxlength: "3", value: trip.currency, required: true };
+  const currency = { name: "currency", pattern: "[A-Za-z]{3}", maxlength: "3", required: true };
+  Object.assign(currency, { value: coop()?.currency ?? trip.currency, readonly: Boolean(coop()) });
   const none = trip.kind === "two-wheeler" ? t("No motorbike can take you now") : t("No car can take you now");
   return [
     h("p", { role: "status" }, h("b", null, none), h("br"), reason(explain)),
@@ -166,15 +174,15 @@ function ask({ fare, driver }) {
  * @param {string} [driver] the one to ask first
  */
 async function request(fare, patience, driver) {
-  const [{ from, to }, { me }] = [ends(), known()];
+  const [{ from, to }, { me }, hail] = [ends(), known(), hailed()];
   if (backend.isInBrowser) navigator.storage?.persist?.();
   const wish = {
     ...{ from: sure(from), to: sure(to), ...needs(), name: me.name, phone: me.phone, note: trip.note.trim() },
-    ...{ patience_ms: patience, max_fare: fare.amount, currency: fare.currency, driver },
-    change_car: !["favourite", driver].includes(trip.choice),
+    ...{ patience_ms: patience, max_fare: fare.amount, currency: fare.currency, driver: hail ? undefined : driver },
+    change_car: !hail && !["favourite", driver].includes(trip.choice),
   };
-  const ride = await call("POST", "/v1/rides", wish, { "idempotency-key": crypto.randomUUID() });
-  keepBooked({ id: ride.ride_id, pickup: labelOf(from), drop: labelOf(to), kind: trip.kind });
+  const ride = await call("POST", `/v1/rides${hailQuery()}`, wish, { "idempotency-key": crypto.randomUUID() });
+  keepBooked({ id: ride.ride_id, pickup: labelOf(from), drop: labelOf(to), kind: trip.kind, hailedAt: hail?.at });
   Object.assign(trip, { currency: fare.currency, limit: fare, stars: 0, showsOptions: false });
   // An event may have brought a later state of it already.
   if (known().ride?.ride_id !== ride.ride_id) known().ride = ride;

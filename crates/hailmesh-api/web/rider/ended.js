@@ -1,4 +1,6 @@
 // A ride that found no driver, was cancelled, or ended without a bill that both have signed.
+import { afterRide } from "../coop/choices.js";
+import { endHail } from "../coop/hail.js";
 import { leaveRide } from "../main.js";
 import { menuButton } from "../menu.js";
 import { money } from "../money.js";
@@ -20,6 +22,7 @@ export const barAfterBoarding = () => [menuButton(), emergencyButton()];
 
 /** The rider has seen the end; the next ride begins with no wishes of this one. */
 export function leave() {
+  endHail(known().ride);
   keepBooked(null);
   Object.assign(trip, { note: "", seats: 1, stars: 0, limit: null });
   leaveRide();
@@ -45,7 +48,7 @@ export function endedScreen(ride) {
     sheet: [
       heading("ended", title(ride)),
       h("p", null, ride.no_match ? reason(ride.no_match) : due(ride)),
-      h("div", { class: "stack" }, owes && payPanel(ride), isOpenMatter && contactRow(ride)),
+      h("div", { class: "stack" }, owes && payPanel(ride), isOpenMatter && contactRow(ride), !ride.no_match && afterRide(ride)),
       mayAskAgain && h("button", { class: "main", onclick: again }, t("Look again")),
       h("button", { onclick: leave }, t("Done")),
       isOpenMatter && h("button", { class: "quiet", onclick: () => openReceipt(ride.ride_id) }, t("Receipt")),

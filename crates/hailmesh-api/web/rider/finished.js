@@ -1,5 +1,7 @@
 // The rider is there: paying, the stars, the receipt.
 import { call } from "../api.js";
+import { afterRide } from "../coop/choices.js";
+import { coop } from "../coop/known.js";
 import { saveReceipt } from "../device.js";
 import { act, keepMe } from "../main.js";
 import { money } from "../money.js";
@@ -60,7 +62,9 @@ export function finishedScreen(ride) {
         ),
         [1, 2, 3, 4, 5].map(star),
       ),
-      toggle(t("Ask this driver first next time"), me.favourites.includes(driver), like),
+      coop()
+        ? h("div", { class: "stack" }, afterRide(ride))
+        : toggle(t("Ask this driver first next time"), me.favourites.includes(driver), like),
       h("button", { class: "main", disabled: busy, onclick: done }, t("Done")),
       h("div", { class: "stack" }, contactRow(ride)),
       h(

@@ -1,4 +1,5 @@
 // The rider's side, from a typed street to the receipt: which screen is shown.
+import { compareScreen } from "../coop/hail.js";
 import { isOpen } from "../main.js";
 import { askingScreen } from "./asking.js";
 import { billScreen, isBillOpen } from "./bill.js";
@@ -32,6 +33,6 @@ export function rideScreen() {
 
 /** @param {import("./trip.js").Ride} ride */
 function ofRide(ride) {
-  if (isOpen(ride)) return ride.state === "in_progress" ? ridingScreen(ride) : comingScreen(ride);
+  if (isOpen(ride)) return ride.state === "in_progress" ? ridingScreen(ride) : (compareScreen(ride) ?? comingScreen(ride));
   return ride.state === "completed" && !ride.claimed ? finishedScreen(ride) : endedScreen(ride);
 }

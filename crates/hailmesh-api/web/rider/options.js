@@ -1,4 +1,7 @@
 // What a rider may wish before asking: the kind of vehicle, seats, a transfer instead of cash, a note.
+import { hailed } from "../coop/hail.js";
+import { coop } from "../coop/known.js";
+import { classNames } from "../coop/pieces.js";
 import { toggle } from "../parts.js";
 import { t } from "../say.js";
 import { remember } from "../settings.js";
@@ -10,23 +13,17 @@ const MOST_SEATS = 8;
 
 /** @param {Partial<typeof trip>} wish */
 function want(wish) {
-  change({ ...wish, quotes: null, choice: "soonest", showsAll: false });
+  change({ ...wish, quotes: null, choice: "", showsAll: false });
   remember("kind", trip.kind);
   remember("no-cash", trip.hasNoCash);
   quote();
 }
 
-/** Car and motorbike, and each other kind that is near. */
+/** The classes of the co-op; without one, car and motorbike, and each other kind that is near. */
 export function kinds() {
-  const offered = ["standard", "two-wheeler", trip.kind, ...known().offers.items.map(one => one.class)];
-  const names = {
-    standard: t("Car"),
-    "two-wheeler": t("Motorbike"),
-    "three-wheeler": t("Three-wheeler"),
-    large: t("Large car"),
-    premium: t("Premium"),
-    wheelchair: t("Wheelchair"),
-  };
+  const near = known().offers.items.map(one => one.class);
+  const offered = coop()?.fares.map(one => one.class) ?? ["standard", "two-wheeler", trip.kind, ...near];
+  if (hailed() || offered.length < 2) return null;
   /** @param {[string, string]} kind */
   const radio = ([kind, name]) =>
     h(
@@ -35,7 +32,7 @@ export function kinds() {
       h("input", { type: "radio", name: "kind", checked: kind === trip.kind, onchange: () => want({ kind }) }),
       name,
     );
-  const shown = Object.entries(names).filter(([kind]) => offered.includes(kind));
+  const shown = Object.entries(classNames()).filter(([kind]) => offered.includes(kind));
   return h("div", { class: "kinds", role: "radiogroup", "aria-label": t("Kind of vehicle") }, shown.map(radio));
 }
 

@@ -68,7 +68,7 @@ async function startFrom(place, roughBy) {
 export function goTo({ name, lat, lon }) {
   const { from } = known();
   if (from && metres(from, { lat, lon }) < 50) return set({ error: t("You are there already: choose another place.") });
-  Object.assign(trip, { query: "", found: [], quotes: null, choice: "soonest", showsAll: false });
+  Object.assign(trip, { query: "", found: [], quotes: null, choice: "", showsAll: false });
   known().to = { name, lat, lon };
   if (!from) return seek("from");
   set({ error: "" });

@@ -1,4 +1,5 @@
 // Tells a friend about the ride, in a text that needs no app.
+import { driverLines } from "../coop/driver.js";
 import { heading } from "../parts.js";
 import { dialled } from "../safety/number.js";
 import { mapLink, placeLine, preview, sendButtons, vehicleLines } from "../safety/share.js";
@@ -35,6 +36,7 @@ function story(ride) {
     isAboard
       ? t("I am on the Hailmesh ride {name}.", { name })
       : t("I am waiting for the Hailmesh ride {name}.", { name }),
+    ...driverLines(ride),
     ...vehicleLines(ride.vehicle),
     labels.pickup && t("From {name}", { name: labels.pickup }),
     labels.drop && t("To {name}", { name: labels.drop }),

@@ -78,8 +78,8 @@ export const trip = {
   query: "",
   found: /** @type {Found[]} */ ([]),
   quotes: /** @type {{ items: Quote[], explain: Explain, fallback: string | null } | null} */ (null),
-  /** `soonest`, `cheapest`, `favourite`, or a driver's key. */
-  choice: "soonest",
+  /** `best`, `soonest`, `cheapest`, `favourite`, or a driver's key; empty for the first that is shown. */
+  choice: "",
   showsAll: false,
   showsOptions: false,
   currency: "USD",
@@ -117,7 +117,15 @@ export const openAside = (ride, name) => change({ aside: { name, during: moment(
  */
 export const asideOf = ride => (trip.aside.during === moment(ride) ? trip.aside.name : "");
 
-/** @typedef {{ id: string, pickup: string, drop: string, kind: string }} Booked what outlasts a reload */
+/**
+ * @typedef {object} Booked what outlasts a reload
+ * @property {string} id
+ * @property {string} pickup
+ * @property {string} drop
+ * @property {string} kind
+ * @property {number} [hailedAt] when the sticker of a street hail was scanned
+ * @property {string | null} [compared] the agreement whose car and driver the rider has recognised
+ */
 
 /** @param {Booked | null} booked */
 export const keepBooked = booked => remember("booked", booked);
@@ -126,7 +134,7 @@ export const keepBooked = booked => remember("booked", booked);
  * @param {Ride} ride
  * @returns {Booked | null}
  */
-function bookedAs(ride) {
+export function bookedAs(ride) {
   const booked = remembered("booked");
   return booked?.id === ride.ride_id ? booked : null;
 }

@@ -1,6 +1,7 @@
 // The first screen: where to, and from where.
 import { call } from "../api.js";
 import { backend } from "../backend.js";
+import { welcome } from "../coop/welcome.js";
 import { act, set, show } from "../main.js";
 import { back, heading, icon, item } from "../parts.js";
 import { t, way } from "../say.js";
@@ -27,6 +28,7 @@ export function whereScreen() {
     scene: `where ${from?.lat} ${from?.lon}`,
     points: from ? [0, 0.008, -0.008].map(north => ({ lat: from.lat + north, lon: from.lon })) : [],
     sheet: [
+      what === "to" && welcome(),
       heading(`where ${what}`, question(what)),
       field(what),
       trip.query.trim() ? results(what) : what === "to" ? shortcuts() : others(),

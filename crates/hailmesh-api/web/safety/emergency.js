@@ -1,5 +1,8 @@
 // Help for a rider or a driver in danger. It asks the node nothing, so that it works without one and the other
 // side cannot learn of it.
+import { driverCard, driverLines, driverOf } from "../coop/driver.js";
+import { coop } from "../coop/known.js";
+import { complaintNumber } from "../coop/pieces.js";
 import { isDriver, set, show, state } from "../main.js";
 import { back, heading } from "../parts.js";
 import { fix, locate, mayLocate } from "../position.js";
@@ -27,6 +30,9 @@ const own = {
   isWrong: false,
 };
 
+/** The emergency number of the co-op; empty without one. */
+const given = () => dialled(coop()?.emergency_number);
+
 export function openEmergency() {
   own.askedAt = 0;
   set({ page: "emergency", menu: false, error: "" });
@@ -46,7 +52,7 @@ export function emergencyScreen() {
   const { profile } = /** @type {{ profile?: any }} */ (state);
   const currency = ride?.fare?.currency ?? profile?.tariff?.currency;
   const vehicle = isDriver() ? profile?.vehicle : ride?.vehicle;
-  const [number, contact] = [emergencyNumber(currency), dialled(remembered("emergency-contact"))];
+  const [number, contact] = [emergencyNumber(currency, given()), dialled(remembered("emergency-contact"))];
   keepLocating();
   const where = whereabouts(ride);
   const text = cry(ride, vehicle, where);
@@ -68,7 +74,8 @@ export function emergencyScreen() {
         sendButtons(text, contact),
         contact && h("small", null, t("The SMS goes to {number}.", { number: `\u2066${contact}\u2069` })),
       ),
-      facts(vehicle, where),
+      facts(ride, vehicle, where),
+      !isDriver() && complaintNumber(),
       numbers(currency, number, contact),
       h("details", null, h("summary", null, t("Read the message")), preview(text)),
       h("small", null, t("Hailmesh has no staff who could help, and sends nothing by itself.")),
@@ -117,6 +124,7 @@ function cry(ride, vehicle, where) {
   const drop = ride && labelsOf(ride).drop;
   return [
     isDriver() ? t("I need help. I am driving a Hailmesh ride.") : t("I need help. I am on a Hailmesh ride."),
+    ...driverLines(ride),
     ...vehicleLines(vehicle),
     where && placeLine(where.point, where.at),
     where?.doubt,
@@ -128,15 +136,18 @@ function cry(ride, vehicle, where) {
 
 /**
  * What the person who takes the call asks first.
+ * @param {Ride | null} ride
  * @param {import("./share.js").Vehicle | null | undefined} vehicle
  * @param {Whereabouts | null} where
  */
-const facts = (vehicle, where) =>
+const facts = (ride, vehicle, where) =>
   h(
     "section",
     { class: "card" },
     h("h2", null, t("What to say on the phone")),
-    (vehicle?.plate || looksOf(vehicle)) &&
+    ride && driverOf(ride) && driverCard(ride),
+    !driverOf(ride) &&
+      (vehicle?.plate || looksOf(vehicle)) &&
       h(
         "div",
         { class: "row wrap" },
@@ -174,7 +185,7 @@ function numbers(currency, number, contact) {
     event.preventDefault();
     const typed = [...new FormData(/** @type {HTMLFormElement} */ (event.target)).values()];
     if (typed.some(one => one !== "" && !dialled(one))) return edit(true, true);
-    correctNumber(currency, dialled(typed[0]));
+    correctNumber(currency, dialled(typed[0]), given());
     remember("emergency-contact", dialled(typed[1]));
     edit(false);
   };
@@ -183,7 +194,13 @@ function numbers(currency, number, contact) {
   return h(
     "form",
     { class: "card form single", onsubmit: save },
-    h("small", null, t("The app guesses the number by currency and time zone. What you type stays on this phone.")),
+    h(
+      "small",
+      null,
+      given()
+        ? t("The co-op has set the number. What you type stays on this phone.")
+        : t("The app guesses the number by currency and time zone. What you type stays on this phone."),
+    ),
     field("number", t("Emergency number"), number),
     field("contact", t("Your contact's phone"), contact),
     own.isWrong && h("p", { class: "alert", role: "alert" }, t("A number has only digits, and perhaps + before them.")),

@@ -65,15 +65,18 @@ const guess = currency => localNumber(currency, Intl.DateTimeFormat().resolvedOp
 /**
  * The user's correction holds while the guess that it corrects does, and so not in another country.
  * @param {string | undefined} currency
+ * @param {string} given by a co-op, in place of the guess
  * @returns {string}
  */
-export function emergencyNumber(currency) {
-  const own = remembered("emergency-number");
-  return (own?.instead === guess(currency) && dialled(own.number)) || guess(currency);
+export function emergencyNumber(currency, given = "") {
+  const [own, usual] = [remembered("emergency-number"), given || guess(currency)];
+  return (own?.instead === usual && dialled(own.number)) || usual;
 }
 
 /**
  * @param {string | undefined} currency
  * @param {string} number empty to take the correction back
+ * @param {string} given by a co-op, in place of the guess
  */
-export const correctNumber = (currency, number) => remember("emergency-number", { instead: guess(currency), number });
+export const correctNumber = (currency, number, given = "") =>
+  remember("emergency-number", { instead: given || guess(currency), number });

@@ -1,0 +1,120 @@
+// A rider's favourite and blocked drivers: the choice after a ride, and the page of them all.
+import { call } from "../api.js";
+import { act, show, state, toStart } from "../main.js";
+import { card, heading, icon } from "../parts.js";
+import { problemOf } from "../ride/record.js";
+import { t } from "../say.js";
+import { h } from "../view.js";
+import { complaintButton } from "./complaint.js";
+import { followDriver, readDriver } from "./driver.js";
+import { coop } from "./known.js";
+import { plateOf, portrait } from "./pieces.js";
+
+/**
+ * @typedef {"favourite" | "blocked"} Choice
+ * @typedef {{ key: string, choice: Choice, name: string | null, plate: string | null }} Chosen
+ */
+
+/** How old the list may be on a screen that uses it, ms. */
+const AGAIN = 10_000;
+
+const list = { items: /** @type {Chosen[] | null} */ (null), askedAt: 0, problem: "" };
+
+async function read() {
+  list.askedAt = Date.now();
+  const failed = (/** @type {Error} */ error) => ({ problem: problemOf(error) });
+  Object.assign(list, { problem: "" }, await call("GET", "/v1/drivers").catch(failed));
+}
+
+function chosen() {
+  if (coop() && Date.now() - list.askedAt > AGAIN) read().then(show);
+  return list.items;
+}
+
+export const hasFavourites = () => chosen()?.some(one => one.choice === "favourite") ?? false;
+
+/**
+ * The driver of a ride that has ended: favourite, block, complain.
+ * @param {import("./driver.js").Ride & { has_receipt?: boolean }} ride
+ */
+export function afterRide(ride) {
+  const driver = followDriver(ride);
+  if (!driver) return null;
+  const { key, name, photo } = driver;
+  const plate = ride.vehicle?.plate;
+  /** @type {(choice: Choice, sign: string, text: string) => unknown} */
+  const button = (choice, sign, text) => {
+    const isOn = driver.choice === choice;
+    const said = { choice, name: name ?? undefined, plate };
+    const flip = async () => {
+      await (isOn ? call("DELETE", `/v1/drivers/${key}`) : call("PUT", `/v1/drivers/${key}`, said));
+      await Promise.all([readDriver(ride), read()]);
+    };
+    const props = { class: choice, "aria-pressed": String(isOn), disabled: state.busy, onclick: () => act(flip) };
+    return h("button", props, icon(sign), text);
+  };
+  return h(
+    "section",
+    { class: "stack coop-after", "aria-label": t("Your driver") },
+    h(
+      "div",
+      { class: "row" },
+      portrait(photo, "small"),
+      h("b", { class: "wide coop-name" }, h("bdi", null, name ?? t("Your driver"))),
+      plateOf(plate),
+    ),
+    h("div", { class: "buttons" }, button("favourite", "star", t("Favourite")), button("blocked", "barred", t("Block"))),
+    driver.choice && h("small", { role: "status" }, meaning(driver.choice)),
+    ride.has_receipt && complaintButton(ride, driver),
+  );
+}
+
+/** @param {Choice} choice */
+const meaning = choice =>
+  choice === "favourite"
+    ? t("A favourite is asked first, unless another car is much better.")
+    : t("A blocked driver is never asked, and is not told.");
+
+/** @returns {import("../screen.js").Screen} */
+export function choicesScreen() {
+  const items = chosen();
+  /** @type {(choice: Choice, title: string) => unknown} */
+  const group = (choice, title) => {
+    const rows = items?.filter(one => one.choice === choice).map(row) ?? [];
+    const content = rows.length ? h("ul", { class: "list" }, rows) : h("p", null, items ? t("None yet") : t("Loading…"));
+    return card(title, h("p", { class: "soft" }, meaning(choice)), content);
+  };
+  return {
+    bar: toStart(),
+    page: [
+      heading("drivers", t("My drivers")),
+      h("p", null, t("Choose them after a ride, or under My rides. The list stays on this device.")),
+      list.problem && h("p", { class: "alert", role: "alert" }, list.problem),
+      group("favourite", t("Favourites")),
+      group("blocked", t("Blocked")),
+    ],
+  };
+}
+
+/** @param {Chosen} one */
+function row({ key, choice, name, plate }) {
+  const remove = async () => {
+    await call("DELETE", `/v1/drivers/${key}`);
+    await read();
+  };
+  return h(
+    "li",
+    { key, class: "row coop-chosen" },
+    h(
+      "span",
+      { class: "wide" },
+      h("b", { class: "below" }, h("bdi", null, name || plate || key.slice(0, 8))),
+      name && h("small", null, h("bdi", null, plate)),
+    ),
+    h(
+      "button",
+      { class: "quiet", disabled: state.busy, onclick: () => act(remove) },
+      choice === "blocked" ? t("Unblock") : t("Remove"),
+    ),
+  );
+}

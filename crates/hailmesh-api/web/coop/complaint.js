@@ -1,0 +1,86 @@
+// A rider's complaint. It goes to the co-op with the receipt, and not through the driver.
+import { call } from "../api.js";
+import { act, state } from "../main.js";
+import { heading } from "../parts.js";
+import { leavePage, noRecord, openPage, openRecord } from "../ride/record.js";
+import { date, hour, t } from "../say.js";
+import { h } from "../view.js";
+import { followDriver, readDriver } from "./driver.js";
+import { coop } from "./known.js";
+import { complaintNumber, plateOf } from "./pieces.js";
+
+/**
+ * @typedef {import("./driver.js").Ride} Ride
+ * @typedef {import("./driver.js").Driver} Driver
+ */
+
+/** @param {NonNullable<Driver["complaint"]>} stage */
+const stageText = stage =>
+  ({
+    waiting: t("Your complaint is kept, and the app tries until the co-op has it."),
+    sent: t("The co-op has your complaint."),
+    refused: t("The co-op did not take your complaint. Try again, or talk to its staff."),
+  })[stage];
+
+/**
+ * The way to the form, or how the complaint stands.
+ * @param {Ride} ride
+ * @param {Driver} driver
+ */
+export const complaintButton = (ride, { complaint }) => [
+  complaint && h("p", { class: complaint === "sent" ? "confirmed" : "caution", role: "status" }, stageText(complaint)),
+  (!complaint || complaint === "refused") &&
+    h("button", { class: "quiet", onclick: () => openPage("complaint", ride.ride_id) }, t("Complain to the co-op")),
+];
+
+/** @returns {import("../screen.js").Screen} */
+export function complaintScreen() {
+  const ride = openRecord()?.ride;
+  const title = heading("complaint", t("Complain to {coop}", { coop: coop()?.name ?? "" }));
+  if (!ride) return { bar: leavePage(), page: [title, noRecord()] };
+  const { complaint, name } = followDriver(ride) ?? {};
+  const isOpen = !complaint || complaint === "refused";
+  return {
+    bar: leavePage(),
+    page: [
+      title,
+      h(
+        "div",
+        { key: "ride", class: "stack" },
+        h(
+          "div",
+          { class: "row wrap coop-vehicle" },
+          plateOf(ride.vehicle?.plate),
+          name && h("b", null, h("bdi", null, name)),
+          h("span", { class: "soft" }, `${date(ride.created_ms)}, ${hour(ride.created_ms)}`),
+        ),
+        complaint &&
+          h("p", { class: complaint === "sent" ? "confirmed" : "caution", role: "status" }, stageText(complaint)),
+      ),
+      isOpen ? form(ride) : h("button", { class: "main", onclick: () => history.back() }, t("Done")),
+      complaintNumber(),
+    ],
+  };
+}
+
+/** @param {Ride} ride */
+function form(ride) {
+  /** @param {SubmitEvent & { target: HTMLFormElement }} event */
+  const send = event => {
+    event.preventDefault();
+    const said = Object.fromEntries(new FormData(event.target));
+    act(async () => {
+      await call("POST", `/v1/rides/${ride.ride_id}/complaint`, said);
+      await readDriver(ride);
+    });
+  };
+  const contact = { name: "contact", dir: "auto", maxlength: "100", value: state.me.phone };
+  return h(
+    "form",
+    { key: "complaint", class: "card form single coop-complaint", onsubmit: send },
+    h("p", { class: "soft" }, t("The staff get your words and the receipt of this ride. The driver's app gets nothing.")),
+    h("label", null, t("What happened?"), h("textarea", { name: "text", dir: "auto", maxlength: "2000", required: true })),
+    h("label", null, t("Your phone or email, if you want an answer"), h("input", contact)),
+    h("button", { class: "main", disabled: state.busy }, t("Send to the co-op")),
+  );
+}

@@ -1,0 +1,106 @@
+// The form by which a driver asks to be a member, or a member to drive another vehicle.
+import { act, set, state } from "../main.js";
+import { back, card, heading } from "../parts.js";
+import { t } from "../say.js";
+import { h } from "../view.js";
+import { askCoop, coop, wasDeclined } from "./known.js";
+import { className } from "./pieces.js";
+
+/** @type {string | null} the class that is ticked and not sent yet */
+let ticked = null;
+
+export const openEnrolment = () => set({ page: "enrol", error: "" });
+
+/** @returns {import("../screen.js").Screen} */
+export function enrolScreen() {
+  if (!document.getElementById("enrolment")) ticked = null;
+  const { name = "", fares = [], member } = coop() ?? {};
+  const isMember = member?.state === "member";
+  /** @type {Partial<import("./known.js").Application>} */
+  const given = member?.application ?? { name: member?.name ?? "", class: member?.vehicle?.class };
+  const classes = fares.map(one => one.class);
+  const chosen = [ticked, given.class].find(one => one && classes.includes(one)) ?? classes[0];
+  /** @type {(key: keyof typeof given, label: string, most: number, more?: object) => unknown} */
+  const field = (key, label, most, more) =>
+    h(
+      "label",
+      null,
+      label,
+      h("input", { name: key, value: given[key] ?? "", maxlength: most, autocomplete: "off", dir: "auto", ...more }),
+    );
+  const capitals = { required: true, autocapitalize: "characters" };
+  return {
+    bar: state.page === "enrol" ? back(() => set({ page: isMember ? "member" : "", error: "" })) : undefined,
+    page: [
+      h(
+        "div",
+        { key: "about", class: "lines" },
+        heading("enrol", isMember ? t("Another vehicle") : t("Drive with {coop}", { coop: name })),
+        h("p", null, isMember ? t("Your present vehicle counts until a clerk approves the new one.") : steps()),
+        wasDeclined() && h("p", { class: "caution", role: "status" }, declined()),
+      ),
+      h(
+        "form",
+        { key: "enrolment", id: "enrolment", class: "stack", onsubmit: send },
+        card(
+          t("You"),
+          h(
+            "div",
+            { class: "form single drive-form" },
+            field("name", t("Full name, as on your licence"), 64, { required: true, autocomplete: "name" }),
+            field("licence", t("Number of your driving licence"), 32, capitals),
+          ),
+        ),
+        card(
+          t("What you drive"),
+          kinds(classes, chosen),
+          h(
+            "div",
+            { class: "form drive-form" },
+            field("plate", t("Plate"), 16, capitals),
+            field("colour", t("Colour"), 16),
+          ),
+          h("div", { class: "form single drive-form" }, field("model", t("Make and model"), 32)),
+        ),
+        h("p", { class: "soft" }, privacy()),
+        h("button", { class: "main", disabled: state.busy }, t("Send and get my code")),
+      ),
+    ],
+  };
+}
+
+const steps = () => t("Only members drive here. Fill this in, then show your code and your papers to a clerk.");
+
+const declined = () => t("Your application was declined or has run out. Ask the staff, or send it again.");
+
+const privacy = () => [
+  t("The co-op stores these details, and your riders see your name, photograph and vehicle."),
+  " ",
+  t("A member keeps one key, so anyone who listens to the network can link your shifts and where you wait."),
+];
+
+/**
+ * @param {string[]} classes
+ * @param {string} chosen
+ */
+function kinds(classes, chosen) {
+  /** @param {string} value */
+  const kind = value => {
+    const onchange = () => {
+      ticked = value;
+      set({});
+    };
+    const radio = h("input", { type: "radio", name: "class", value, checked: value === chosen, onchange });
+    return h("label", null, radio, h("b", null, className(value)));
+  };
+  return h("fieldset", { class: "choice short", "aria-label": t("What you drive") }, classes.map(kind));
+}
+
+/** @param {SubmitEvent & { target: HTMLFormElement }} event */
+async function send(event) {
+  event.preventDefault();
+  const application = Object.fromEntries(new FormData(event.target));
+  await act(() => askCoop("enrolment", application));
+  if (!state.error) set({ page: coop()?.member?.state === "member" ? "member" : "" });
+  document.querySelector(".page")?.scrollTo(0, 0);
+}

@@ -1,0 +1,77 @@
+// What several screens of a co-op show.
+import { act, state } from "../main.js";
+import { icon } from "../parts.js";
+import { dialled } from "../safety/number.js";
+import { looksOf } from "../safety/share.js";
+import { fromNode, hour, t } from "../say.js";
+import { h } from "../view.js";
+import { askCoop, coop } from "./known.js";
+
+/** @returns {Record<string, string>} */
+export const classNames = () => ({
+  standard: t("Car"),
+  "two-wheeler": t("Motorbike"),
+  "three-wheeler": t("Three-wheeler"),
+  large: t("Large car"),
+  premium: t("Premium"),
+  wheelchair: t("Wheelchair"),
+});
+
+/** @param {string} kind a class of vehicle */
+export const className = kind => classNames()[kind] ?? kind;
+
+/**
+ * A driver's photograph, or an outline in its place.
+ * @param {string | null | undefined} photo a data URL
+ */
+export const portrait = (photo, size = "") =>
+  photo
+    ? h("img", { class: `coop-photo ${size}`, src: photo, alt: t("Photograph of the driver") })
+    : h("span", { class: `coop-photo ${size}` }, icon("person"));
+
+/** @param {string | undefined} plate */
+export const plateOf = plate => plate && h("span", { class: "plate", dir: "auto" }, plate);
+
+/** @param {import("./known.js").Vehicle} vehicle */
+export const vehicleLine = vehicle =>
+  h(
+    "div",
+    { class: "row wrap coop-vehicle" },
+    plateOf(vehicle.plate),
+    h("span", null, className(vehicle.class), looksOf(vehicle) && [" · ", h("bdi", null, looksOf(vehicle))]),
+  );
+
+/** The number at which the co-op takes complaints, to dial. */
+export function complaintNumber() {
+  const { complaint_number: number, name } = coop() ?? {};
+  if (!number) return null;
+  const text = t("Complaints to {coop}: {number}", { coop: name ?? "", number: `\u2066${number}\u2069` });
+  return dialled(number) ? h("a", { class: "button coop-call", href: `tel:${dialled(number)}` }, text) : h("p", null, text);
+}
+
+/** Why the node has no news of the co-op. */
+export function problemNote() {
+  const problem = coop()?.problem;
+  if (!problem) return null;
+  const away = t("The co-op cannot be reached now. The app goes on trying.");
+  return h("p", { class: "caution", role: "status" }, problem.name === "unreachable" ? away : fromNode(problem.text));
+}
+
+/** When the user last had the co-op asked, and it answered. */
+let checkedAt = 0;
+
+const check = () =>
+  act(async () => {
+    checkedAt = 0;
+    await askCoop("refresh");
+    if (!coop()?.problem) checkedAt = Date.now();
+  });
+
+/** Asks the co-op at once. */
+export const checkButton = (look = "") =>
+  h(
+    "div",
+    { class: "lines" },
+    h("button", { class: look, disabled: state.busy, onclick: check }, t("Check now")),
+    h("small", { role: "status" }, checkedAt > 0 && t("Checked at {time}.", { time: hour(checkedAt) })),
+  );

@@ -1,0 +1,114 @@
+// A member's prices, within the co-op's band. The vehicle is the one that a clerk has checked.
+import { known } from "../driver/known.js";
+import { changeOffer } from "../driver/offer.js";
+import { act, set, toStart } from "../main.js";
+import { editable, money, readMoney } from "../money.js";
+import { card, heading } from "../parts.js";
+import { t } from "../say.js";
+import { h } from "../view.js";
+import { openEnrolment } from "./enrol.js";
+import { coop } from "./known.js";
+import { vehicleLine } from "./pieces.js";
+import { standingScreen } from "./standing.js";
+
+/**
+ * @typedef {import("../driver/known.js").Price} Price
+ * @typedef {import("./known.js").Fares} Fares
+ */
+
+/** @returns {[Price, string][]} */
+const labels = () => [
+  ["base", t("Each ride")],
+  ["per_km", t("Each km")],
+  ["per_min", t("Each minute")],
+  ["minimum", t("Least fare")],
+];
+
+/** @returns {import("../screen.js").Screen} */
+export function pricesScreen() {
+  const standing = standingScreen();
+  if (standing) return { ...standing, bar: toStart() };
+  const { profile, busy } = known();
+  const { member, fares = [], currency = "" } = coop() ?? {};
+  const band = fares.find(one => one.class === member?.vehicle?.class);
+  const prices = profile?.tariff?.currency === currency ? profile.tariff : band?.usual;
+  /** @type {(band: Fares) => (named: [Price, string]) => unknown} */
+  const field =
+    band =>
+    ([name, label]) => {
+      const value = prices && editable({ amount: prices[name], currency });
+      const input = h("input", { name, value, inputmode: "decimal", autocomplete: "off", required: true });
+      return h("label", null, label, input, h("small", null, range(band, name, currency)));
+    };
+  const seats = { name: "seats", value: String(profile?.seats ?? 1), type: "number", min: "1", max: "16", required: true };
+  return {
+    bar: toStart(),
+    page: [
+      heading("car", t("Your car and price")),
+      h(
+        "form",
+        { key: "prices", class: "stack", onsubmit: (/** @type {SubmitEvent} */ event) => save(event, band, currency) },
+        card(
+          t("What you drive"),
+          member?.vehicle && vehicleLine(member.vehicle),
+          h(
+            "div",
+            { class: "form drive-form" },
+            h("label", null, t("Seats for riders"), h("input", seats)),
+            h("button", { type: "button", class: "quiet", onclick: openEnrolment }, t("Another vehicle")),
+          ),
+        ),
+        band &&
+          card(
+            t("Your prices"),
+            h("p", { class: "soft" }, t("The co-op sets the least and the most of each price.")),
+            h("div", { class: "form drive-form coop-band" }, labels().map(field(band))),
+          ),
+        h("button", { class: "main", disabled: busy }, t("Save")),
+        band && h("button", { type: "button", disabled: busy, onclick: () => offer({ ...band.usual, currency }) }, usual()),
+      ),
+    ],
+  };
+}
+
+const usual = () => t("Use the co-op's usual prices");
+
+/** @type {(band: Fares, name: Price, currency: string) => string} */
+function range(band, name, currency) {
+  const [least, most] = [band.least, band.most].map(prices => money({ amount: prices[name], currency }));
+  return least === most ? least : t("{least} to {most}", { least, most });
+}
+
+/** @param {() => Promise<unknown>} work */
+async function thenLeave(work) {
+  await act(work);
+  if (known().error) document.querySelector(".page")?.scrollTo(0, 0);
+  else set({ page: "" });
+}
+
+/** @param {object} tariff */
+const offer = tariff => thenLeave(() => changeOffer({ tariff }));
+
+/**
+ * @param {SubmitEvent} event
+ * @param {Fares | undefined} band
+ * @param {string} currency
+ */
+function save(event, band, currency) {
+  event.preventDefault();
+  const form = new FormData(/** @type {HTMLFormElement} */ (event.target));
+  const seats = Number(form.get("seats"));
+  return thenLeave(async () => {
+    if (!band) return changeOffer({ seats });
+    /** @type {Record<string, string | number>} */
+    const tariff = { currency };
+    for (const [name, field] of labels()) {
+      const price = await readMoney(String(form.get(name)).trim(), currency);
+      if (price < band.least[name] || price > band.most[name]) {
+        return set({ error: t("{field}: the co-op allows {range}.", { field, range: range(band, name, currency) }) });
+      }
+      tariff[name] = price;
+    }
+    await changeOffer({ seats, tariff });
+  });
+}

@@ -113,8 +113,13 @@ class Person:
         self.page.on("dialog", lambda question: question.accept())
         self.page.on("request", lambda r: r.url.startswith((own, "blob:")) or self.wrong.append(f"asks {r.url}"))
         self.page.on("pageerror", lambda error: self.wrong.append(str(error)))
-        self.page.on("console", lambda said: said.type in ("error", "warning") and self.wrong.append(said.text))
+        self.page.on("console", self.note)
         self.page.goto(self.link)
+
+    def note(self, said):
+        # A node says with 404 that it has no co-op.
+        if said.type in ("error", "warning") and not said.location["url"].endswith("/v1/coop"):
+            self.wrong.append(said.text)
 
     def find(self, role, name):
         return self.page.get_by_role(role, name=re.compile(name)).first

@@ -1,8 +1,11 @@
 // The node's checks of itself, and why it leaves cars out, in the user's words.
-import { t } from "./say.js";
+import { fromNode, t } from "./say.js";
 import { h } from "./view.js";
 
 /** @typedef {{ name: string, result: string, detail: string, hint?: string | null }} Check */
+
+/** The checks that say why the riders of a co-op do not ask a driver. */
+const FLAWS = ["no_credential", "ended", "revoked", "other_class", "other_vehicle", "outside_band"];
 
 /** @param {Check} check one that has passed; those that mean nothing to a user have no text */
 const passed = ({ name, detail }) =>
@@ -13,7 +16,7 @@ const passed = ({ name, detail }) =>
   })[name];
 
 /** @param {Check} check */
-const found = ({ name }) =>
+const found = ({ name, detail }) =>
   ({
     store: t("Nothing can be saved right now, so no ride can be agreed. Check that there is free space."),
     signing: t("No ride can be agreed right now."),
@@ -25,7 +28,7 @@ const found = ({ name }) =>
     peers: t("A connection to others is missing. Check your internet, or ask for an invitation."),
     network: t("Some people near you use another Hailmesh network."),
     position: t("Riders do not see you until your position is known."),
-  })[name] ?? t("Something is not working as it should.");
+  })[name] ?? (FLAWS.includes(name) ? fromNode(detail) : t("Something is not working as it should."));
 
 /**
  * Problems come first, with what the node says of them for the person who runs its machine.

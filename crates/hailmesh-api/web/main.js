@@ -318,7 +318,7 @@ function hear(event, known) {
   heard = event.id ?? heard;
   if (event.type === "notice") hearNotice(event.text);
   if (event.id <= known) return;
-  if (event.type === "notice" || event.type === "offer_withdrawn") rereadCoop();
+  if (["notice", "problem", "offer_withdrawn"].includes(event.type)) rereadCoop();
   announce(event);
   // Events that were missed have no type.
   if (!event.type || NEWS.includes(event.type)) refreshSoon();

@@ -71,6 +71,18 @@ export const SENTENCES = {
   "{}your credential is for another class of vehicle{}": "You are a member with another kind of vehicle.",
   "{}your credential is for another vehicle{}": "You are a member with another vehicle.",
   "{}your prices are outside the co-op's fare band{}": "Your prices are outside what the co-op allows.",
+  "the credential is damaged": "The co-op has sent a credential that cannot be used. Tell its staff.",
+  "the credential was made for another driver's key":
+    "The co-op has sent a credential that cannot be used. Tell its staff.",
+  "the profile is signed by another key{}": "The site does not send the co-op's current settings. Tell its staff.",
+  "the profile was altered after it was signed": "The site does not send the co-op's current settings. Tell its staff.",
+  "profile {} is not newer than profile {}": "The site does not send the co-op's current settings. Tell its staff.",
+  "{}this device's time is wrong by more than ten minutes":
+    "The clock of this device differs from the others. Set it to automatic time.",
+  "{}: must not be empty": "Fill in your name, the number of your licence and the plate.",
+  "street hails are not allowed here": "Rides hailed in the street are not allowed here.",
+  "too many complaints wait for the co-op": "Too many complaints wait for the co-op. Try again when it has them.",
+  "text{}expected 1 to {} characters": "Say in a few words what happened.",
 
   // Why a ride has changed or ended.
   "no answer in time": "The request was not answered in time.",

@@ -53,6 +53,7 @@ export function afterRide(ride) {
     const props = { class: choice, "aria-pressed": String(isOn), disabled: state.busy, onclick: () => act(flip) };
     return h("button", props, icon(sign), text);
   };
+  const buttons = [button("favourite", "star", t("Favourite")), button("blocked", "barred", t("Block"))];
   return h(
     "section",
     { class: "stack coop-after", "aria-label": t("Your driver") },
@@ -63,7 +64,7 @@ export function afterRide(ride) {
       h("b", { class: "wide coop-name" }, h("bdi", null, name ?? t("Your driver"))),
       plateOf(plate),
     ),
-    h("div", { class: "buttons" }, button("favourite", "star", t("Favourite")), button("blocked", "barred", t("Block"))),
+    h("div", { class: "buttons" }, buttons),
     driver.choice && h("small", { role: "status" }, meaning(driver.choice)),
     ride.has_receipt && complaintButton(ride, driver),
   );
@@ -81,7 +82,8 @@ export function choicesScreen() {
   /** @type {(choice: Choice, title: string) => unknown} */
   const group = (choice, title) => {
     const rows = items?.filter(one => one.choice === choice).map(row) ?? [];
-    const content = rows.length ? h("ul", { class: "list" }, rows) : h("p", null, items ? t("None yet") : t("Loading…"));
+    const none = h("p", null, items ? t("None yet") : t("Loading…"));
+    const content = rows.length ? h("ul", { class: "list" }, rows) : none;
     return card(title, h("p", { class: "soft" }, meaning(choice)), content);
   };
   return {

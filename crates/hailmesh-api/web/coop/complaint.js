@@ -74,12 +74,13 @@ function form(ride) {
       await readDriver(ride);
     });
   };
+  const text = { name: "text", dir: "auto", maxlength: "2000", required: true };
   const contact = { name: "contact", dir: "auto", maxlength: "100", value: state.me.phone };
   return h(
     "form",
     { key: "complaint", class: "card form single coop-complaint", onsubmit: send },
-    h("p", { class: "soft" }, t("The staff get your words and the receipt of this ride. The driver's app gets nothing.")),
-    h("label", null, t("What happened?"), h("textarea", { name: "text", dir: "auto", maxlength: "2000", required: true })),
+    h("small", null, t("The staff get your words and the receipt of this ride. The driver's app gets nothing.")),
+    h("label", null, t("What happened?"), h("textarea", text)),
     h("label", null, t("Your phone or email, if you want an answer"), h("input", contact)),
     h("button", { class: "main", disabled: state.busy }, t("Send to the co-op")),
   );

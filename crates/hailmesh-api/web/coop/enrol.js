@@ -3,8 +3,8 @@ import { act, set, state } from "../main.js";
 import { back, card, heading } from "../parts.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
-import { askCoop, coop, wasDeclined } from "./known.js";
-import { className } from "./pieces.js";
+import { askCoop, coop, lastApplication } from "./known.js";
+import { className, declinedNote } from "./pieces.js";
 
 /** @type {string | null} the class that is ticked and not sent yet */
 let ticked = null;
@@ -17,7 +17,7 @@ export function enrolScreen() {
   const { name = "", fares = [], member } = coop() ?? {};
   const isMember = member?.state === "member";
   /** @type {Partial<import("./known.js").Application>} */
-  const given = member?.application ?? { name: member?.name ?? "", class: member?.vehicle?.class };
+  const given = lastApplication() ?? { name: member?.name ?? "", class: member?.vehicle?.class };
   const classes = fares.map(one => one.class);
   const chosen = [ticked, given.class].find(one => one && classes.includes(one)) ?? classes[0];
   /** @type {(key: keyof typeof given, label: string, most: number, more?: object) => unknown} */
@@ -37,7 +37,7 @@ export function enrolScreen() {
         { key: "about", class: "lines" },
         heading("enrol", isMember ? t("Another vehicle") : t("Drive with {coop}", { coop: name })),
         h("p", null, isMember ? t("Your present vehicle counts until a clerk approves the new one.") : steps()),
-        wasDeclined() && h("p", { class: "caution", role: "status" }, declined()),
+        declinedNote(),
       ),
       h(
         "form",
@@ -62,7 +62,7 @@ export function enrolScreen() {
           ),
           h("div", { class: "form single drive-form" }, field("model", t("Make and model"), 32)),
         ),
-        h("p", { class: "soft" }, privacy()),
+        h("p", null, privacy()),
         h("button", { class: "main", disabled: state.busy }, t("Send and get my code")),
       ),
     ],
@@ -70,8 +70,6 @@ export function enrolScreen() {
 }
 
 const steps = () => t("Only members drive here. Fill this in, then show your code and your papers to a clerk.");
-
-const declined = () => t("Your application was declined or has run out. Ask the staff, or send it again.");
 
 const privacy = () => [
   t("The co-op stores these details, and your riders see your name, photograph and vehicle."),

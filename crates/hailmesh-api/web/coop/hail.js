@@ -117,12 +117,15 @@ export function compareScreen(ride) {
   const booked = bookedAs(ride);
   if (!booked?.hailedAt || booked.compared === ride.agreement) return null;
   const { busy } = known();
+  const points = ride.pickup ? [ride.pickup] : [];
   const confirm = () => {
     keepBooked({ ...booked, compared: ride.agreement });
     show();
   };
   return {
-    things: { pins: ride.pickup ? [ride.pickup] : [] },
+    things: { pins: points },
+    scene: "compare",
+    points,
     sheet: [
       heading("compare", t("Is this the car in front of you?")),
       driverCard(ride, "large"),

@@ -11,7 +11,7 @@ import { refreshSoon, show } from "../main.js";
  * @typedef {object} Member how a driver stands with the co-op
  * @property {"stranger" | "member" | "ended" | "revoked"} state
  * @property {Application | null} application
- * @property {string | null} reason why it is revoked, in the staff's words
+ * @property {string | null} reason why it is revoked, in the staff's words, or that they have declined an application
  * @property {string | null} name
  * @property {string | null} photo
  * @property {Vehicle | null} vehicle
@@ -36,28 +36,32 @@ import { refreshSoon, show } from "../main.js";
 
 /** How often it asks while an application waits, and how often otherwise, ms. */
 const [SOON, AGAIN] = [2_000, 6_000];
+/** The office gives this as the `reason`. */
+const DECLINED = "the staff have declined this application";
 
 /** @type {Coop | null} */
 let current = null;
 let askedAt = 0;
 /** Counts the answers that the user has caused: a question from before one has an older answer. */
 let turn = 0;
-let declined = false;
+/** @type {Application | null} */
+let applied = null;
 
 /** @returns {Coop | null} none where the node has no co-op */
 export const coop = () => current;
 
-/** Whether an application has ended without an approval since this page was opened. */
-export const wasDeclined = () => declined;
+/** The last application that this page has seen, unless it is approved. */
+export const lastApplication = () => applied;
+
+export const wasDeclined = () => current?.member?.reason === DECLINED && !current.member.application;
 
 /** @param {Coop | null} next */
 function take(next) {
   const [before, after] = [current?.member, next?.member];
   current = next;
+  applied = after?.application ?? (wasDeclined() ? applied : null);
   if (!before || !after) return;
   const isSame = JSON.stringify([before.state, before.vehicle]) === JSON.stringify([after.state, after.vehicle]);
-  if (after.application || !isSame) declined = false;
-  else if (before.application) declined = after.state !== "member";
   // With an approval the node changes its offer.
   if (!isSame) refreshSoon();
 }

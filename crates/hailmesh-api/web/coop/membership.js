@@ -8,8 +8,8 @@ import { date, fromNode, hour, t } from "../say.js";
 import { h } from "../view.js";
 import { openEnrolment } from "./enrol.js";
 import { coop } from "./known.js";
-import { checkButton, portrait, problemNote, vehicleLine } from "./pieces.js";
-import { standingScreen, waiting } from "./standing.js";
+import { checkButton, declinedNote, portrait, problemNote, vehicleLine } from "./pieces.js";
+import { standingScreen, waiting, waitingTitle } from "./standing.js";
 
 /** @typedef {import("./known.js").Member} Member */
 
@@ -30,7 +30,7 @@ const openMembership = () => set({ page: "member", error: "" });
 
 /** @returns {import("../screen.js").Screen} */
 export function membershipScreen() {
-  const { member, name = "", street_hails: isHailed } = coop() ?? {};
+  const { member, name = "" } = coop() ?? {};
   const standing = standingScreen();
   if (standing || !member) return { ...standing, bar: toStart() };
   const { application, vehicle, sticker, papers_end: end, credential_until: until } = member;
@@ -38,29 +38,28 @@ export function membershipScreen() {
     bar: toStart(),
     page: [
       heading("member", t("Member of {coop}", { coop: name })),
-      h("div", { key: "warnings", class: "stack coop-some" }, memberWarnings()),
-      application && h("h2", null, application.code ? t("Show this code to a clerk") : t("Your application is not sent yet")),
-      application && waiting(application),
+      h("div", { key: "warnings", class: "stack coop-some" }, memberWarnings(), declinedNote()),
+      application && [h("h2", null, waitingTitle(application)), waiting(application)],
       card(
         t("What your riders see"),
-        h("div", { class: "row" }, portrait(member.photo), h("b", { class: "wide coop-name" }, h("bdi", null, member.name))),
+        h("div", { class: "row" }, portrait(member.photo), h("b", { class: "coop-name", dir: "auto" }, member.name)),
         vehicle && vehicleLine(vehicle),
         !application && h("button", { onclick: openEnrolment }, t("Another vehicle")),
       ),
-      card(
-        t("Your papers"),
-        end && h("p", null, t("Licence and insurance count until {date}.", { date: lastDay(end) })),
-        until && h("small", null, t("Your credential lasts until {date}, {time}. The app renews it daily.", moment(until))),
-        !application && problemNote(),
-        checkButton(),
-      ),
-      isHailed &&
-        sticker &&
+      sticker &&
         card(
           t("Your sticker"),
           h("p", null, t("A rider in the street scans it, and asks only you. The staff print it for your vehicle.")),
           qrCode(sticker, t("Your sticker")),
         ),
+      card(
+        t("Your papers"),
+        end && h("p", null, t("Licence and insurance count until {date}.", { date: lastDay(end) })),
+        until &&
+          h("small", null, t("Your credential lasts until {date}, {time}. The app renews it daily.", moment(until))),
+        !application && problemNote(),
+        checkButton(),
+      ),
     ],
   };
 }

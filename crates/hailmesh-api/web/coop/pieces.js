@@ -5,7 +5,7 @@ import { dialled } from "../safety/number.js";
 import { looksOf } from "../safety/share.js";
 import { fromNode, hour, t } from "../say.js";
 import { h } from "../view.js";
-import { askCoop, coop } from "./known.js";
+import { askCoop, coop, wasDeclined } from "./known.js";
 
 /** @returns {Record<string, string>} */
 export const classNames = () => ({
@@ -46,7 +46,8 @@ export function complaintNumber() {
   const { complaint_number: number, name } = coop() ?? {};
   if (!number) return null;
   const text = t("Complaints to {coop}: {number}", { coop: name ?? "", number: `\u2066${number}\u2069` });
-  return dialled(number) ? h("a", { class: "button coop-call", href: `tel:${dialled(number)}` }, text) : h("p", null, text);
+  if (!dialled(number)) return h("p", null, text);
+  return h("a", { class: "button coop-call", href: `tel:${dialled(number)}` }, text);
 }
 
 /** Why the node has no news of the co-op. */
@@ -56,6 +57,10 @@ export function problemNote() {
   const away = t("The co-op cannot be reached now. The app goes on trying.");
   return h("p", { class: "caution", role: "status" }, problem.name === "unreachable" ? away : fromNode(problem.text));
 }
+
+export const declinedNote = () =>
+  wasDeclined() &&
+  h("p", { class: "caution", role: "status" }, t("The staff have declined your application. Ask them what to change."));
 
 /** When the user last had the co-op asked, and it answered. */
 let checkedAt = 0;

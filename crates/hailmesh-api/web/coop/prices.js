@@ -40,7 +40,8 @@ export function pricesScreen() {
       const input = h("input", { name, value, inputmode: "decimal", autocomplete: "off", required: true });
       return h("label", null, label, input, h("small", null, range(band, name, currency)));
     };
-  const seats = { name: "seats", value: String(profile?.seats ?? 1), type: "number", min: "1", max: "16", required: true };
+  const seats = { name: "seats", value: profile?.seats, type: "number", min: "1", max: "16", required: true };
+  const reset = () => thenLeave(() => changeOffer({ tariff: { ...band?.usual, currency } }));
   return {
     bar: toStart(),
     page: [
@@ -65,13 +66,11 @@ export function pricesScreen() {
             h("div", { class: "form drive-form coop-band" }, labels().map(field(band))),
           ),
         h("button", { class: "main", disabled: busy }, t("Save")),
-        band && h("button", { type: "button", disabled: busy, onclick: () => offer({ ...band.usual, currency }) }, usual()),
+        band && h("button", { type: "button", disabled: busy, onclick: reset }, t("Use the co-op's usual prices")),
       ),
     ],
   };
 }
-
-const usual = () => t("Use the co-op's usual prices");
 
 /** @type {(band: Fares, name: Price, currency: string) => string} */
 function range(band, name, currency) {
@@ -85,9 +84,6 @@ async function thenLeave(work) {
   if (known().error) document.querySelector(".page")?.scrollTo(0, 0);
   else set({ page: "" });
 }
-
-/** @param {object} tariff */
-const offer = tariff => thenLeave(() => changeOffer({ tariff }));
 
 /**
  * @param {SubmitEvent} event

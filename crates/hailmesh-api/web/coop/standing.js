@@ -3,9 +3,9 @@ import { heading } from "../parts.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
 import { enrolScreen, openEnrolment } from "./enrol.js";
-import { coop, mayDrive } from "./known.js";
+import { coop, mayDrive, wasDeclined } from "./known.js";
 import { lastDay } from "./membership.js";
-import { checkButton, problemNote, vehicleLine } from "./pieces.js";
+import { checkButton, declinedNote, problemNote, vehicleLine } from "./pieces.js";
 
 /** @typedef {import("./known.js").Member} Member */
 
@@ -13,16 +13,20 @@ import { checkButton, problemNote, vehicleLine } from "./pieces.js";
 export function standingScreen() {
   const { member, name = "" } = coop() ?? {};
   if (!member || mayDrive()) return null;
-  const { state, application, flaw } = member;
+  const { state, application, papers_end: end } = member;
   if (application && state !== "member") {
-    const title = application.code ? t("Show this code to a clerk") : t("Your application is not sent yet");
-    return { page: [heading(`waiting ${Boolean(application.code)}`, title), waiting(application)] };
+    return { page: [heading(`waiting ${Boolean(application.code)}`, waitingTitle(application)), waiting(application)] };
   }
   if (state === "stranger") return enrolScreen();
-  const isRevoked = state === "revoked" || flaw?.name === "revoked";
-  const content = isRevoked ? revoked(member, name) : state === "ended" ? ended(member, name) : lapsed(name);
+  // A credential also ends while the papers count, if it is not renewed.
+  const hasPapers = !end || Date.parse(end) > Date.now();
+  const content = state === "revoked" ? revoked(member, name) : hasPapers ? lapsed(name) : ended(end, name);
   return { chip: t("Riders do not see you"), page: content };
 }
+
+/** @param {import("./known.js").Application} application */
+export const waitingTitle = ({ code }) =>
+  code ? t("Show this code to a clerk") : t("Your application is not sent yet");
 
 /**
  * An application that waits for a clerk.
@@ -58,20 +62,23 @@ const revoked = ({ reason }, name) => [
     "section",
     { class: "card" },
     h("p", null, t("{coop} does not vouch for you any more, so riders do not ask you.", { coop: name })),
-    reason && h("p", { class: "caution" }, h("small", { class: "below" }, t("The staff say")), h("bdi", null, reason)),
+    declinedNote(),
+    reason &&
+      !wasDeclined() &&
+      h("p", { class: "caution" }, h("small", { class: "below" }, t("The staff say")), h("bdi", null, reason)),
     h("p", null, t("Talk to the staff. If they take you back, enrol again. Your rides and receipts stay yours.")),
   ),
   problemNote(),
   h("button", { onclick: openEnrolment }, t("Enrol again")),
 ];
 
-/** @type {(member: Member, name: string) => unknown} */
-const ended = ({ papers_end: end }, name) => [
+/** @type {(end: string, name: string) => unknown} */
+const ended = (end, name) => [
   heading("papers", t("Your licence or insurance has ended")),
   h(
     "section",
     { class: "card" },
-    end && h("p", null, t("Its last day was {date}.", { date: lastDay(end) })),
+    h("p", null, t("Its last day was {date}.", { date: lastDay(end) })),
     h("p", null, t("Show the new papers to a clerk of {coop}. Then you can go online again.", { coop: name })),
   ),
   problemNote(),

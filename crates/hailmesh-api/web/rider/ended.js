@@ -36,6 +36,7 @@ export function endedScreen(ride) {
   const { to } = known();
   const owes = Boolean(ride.cost?.amount);
   const isOpenMatter = owes || Boolean(ride.claimed?.amount);
+  const driver = !ride.no_match && afterRide(ride);
   const again = () => {
     keepBooked(null);
     leaveRide();
@@ -48,7 +49,7 @@ export function endedScreen(ride) {
     sheet: [
       heading("ended", title(ride)),
       h("p", null, ride.no_match ? reason(ride.no_match) : due(ride)),
-      h("div", { class: "stack" }, owes && payPanel(ride), isOpenMatter && contactRow(ride), !ride.no_match && afterRide(ride)),
+      h("div", { class: "stack" }, owes && payPanel(ride), isOpenMatter && contactRow(ride), driver),
       mayAskAgain && h("button", { class: "main", onclick: again }, t("Look again")),
       h("button", { onclick: leave }, t("Done")),
       isOpenMatter && h("button", { class: "quiet", onclick: () => openReceipt(ride.ride_id) }, t("Receipt")),

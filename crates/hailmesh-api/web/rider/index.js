@@ -33,6 +33,7 @@ export function rideScreen() {
 
 /** @param {import("./trip.js").Ride} ride */
 function ofRide(ride) {
-  if (isOpen(ride)) return ride.state === "in_progress" ? ridingScreen(ride) : (compareScreen(ride) ?? comingScreen(ride));
+  if (ride.state === "in_progress") return ridingScreen(ride);
+  if (isOpen(ride)) return compareScreen(ride) ?? comingScreen(ride);
   return ride.state === "completed" && !ride.claimed ? finishedScreen(ride) : endedScreen(ride);
 }

@@ -28,7 +28,8 @@ const INSIDE: &str = r#"set -eu
 files() { find / -xdev \( -path /proc -o -path /sys -o -path /dev -o -path /tmp -o -path /var/log -o -path /var/lib/dpkg \) -prune -o -print | sort; }
 files > /tmp/before
 dpkg --install /tmp/hailmesh.deb
-for wanted in bin/hailmesh share/applications/hailmesh.desktop share/man/man1/hailmesh.1.gz lib/systemd/user/hailmesh-rider.service
+for wanted in bin/hailmesh share/applications/hailmesh.desktop share/man/man1/hailmesh.1.gz lib/systemd/user/hailmesh-rider.service \
+  lib/systemd/system/hailmesh-coop.service
 do test -s "/usr/$wanted"; done
 HOME=/tmp hailmesh demo --rides 1
 # It finds its bundle, and gets as far as the certificate.

@@ -10,12 +10,12 @@
  * @property {string} licence
  * @property {Vehicle} vehicle
  * @property {number | null} member The serial of the member that it would change.
- * @property {number | null} same_licence The serial of another member with this licence.
+ * @property {number | null} same_licence The serial of another member with this licence who is not revoked.
  */
 
 /**
  * @typedef {object} Member
- * @property {number} serial
+ * @property {number} serial It changes with the vehicle or the name, and the key stays.
  * @property {string} key
  * @property {string} name
  * @property {string} licence

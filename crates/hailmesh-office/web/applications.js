@@ -10,6 +10,7 @@ import { photoField } from "./photo.js";
 /** @typedef {import("./api.js").Member} Member */
 /** @typedef {import("./parts.js").Desk} Desk */
 
+const CODE_LENGTH = 6;
 /** A flood of applications makes the list no longer than this. */
 const LISTED_MAX = 50;
 
@@ -37,9 +38,11 @@ export function applications(desk) {
     const wanted = folded(code.value);
     const found = waiting.find((one) => folded(one.code) === wanted);
     const member = members.find((one) => one.serial === found?.member);
-    const twin = members.find((one) => one.serial === found?.same_licence && one !== member);
-    const isWhole = wanted.length >= folded(waiting[0]?.code ?? "-").length && wanted !== "";
-    hint.textContent = isWhole
+    // A revoked driver may come back with another phone.
+    const twin =
+      members.find((one) => one.serial === found?.same_licence) ??
+      members.findLast((one) => found && one !== member && folded(one.licence) === folded(found.licence));
+    hint.textContent = wanted.length >= CODE_LENGTH
       ? "No application has this code. Compare it with the driver's phone, which must be online."
       : "The driver opens the co-op's link, taps Drive, fills in the form and shows you the code.";
     hint.hidden = Boolean(found);
@@ -91,7 +94,7 @@ function approval(application, member, warnings, desk) {
 
 /** @param {Member} member */
 function changeWarning(member) {
-  const who = [`member ${member.serial}, `, typed(member.name), ", plate ", typed(member.vehicle.plate)];
+  const who = [typed(member.name), ", plate ", typed(member.vehicle.plate)];
   return member.state === "revoked"
     ? el("p", { class: "warning" }, "This phone was revoked as ", ...who, ". ", member.reason && typed(`Reason: ${member.reason}`))
     : el("p", { class: "warning" }, "This phone belongs to ", ...who, ". Approving replaces those details.");
@@ -100,10 +103,10 @@ function changeWarning(member) {
 /** @param {Member} twin @param {Desk} desk */
 function licenceWarning(twin, desk) {
   const advice = twin.state === "revoked"
-    ? [", who was revoked. ", twin.reason && typed(`Reason: ${twin.reason}`)]
+    ? [". That member was revoked. ", twin.reason && typed(`Reason: ${twin.reason}`)]
     : [". If this is a new phone, revoke that member, or the old phone can still take rides."];
-  const text = el("p", { class: "wide" }, `Member ${twin.serial} has the same licence number: `, typed(twin.name), ...advice);
-  return box("warning row", text, button("Show member", "", () => desk.showMember(twin.serial)));
+  const text = el("p", { class: "wide" }, "A member has the same licence number: ", typed(twin.name), ", plate ", typed(twin.vehicle.plate), ...advice);
+  return box("warning row", text, button("Show member", "", () => desk.showMember(twin.key)));
 }
 
 /** @param {Application} application @param {Desk} desk */
@@ -124,6 +127,6 @@ function decline({ code, name }, desk) {
     const keep = button("Keep it", "quiet", close);
     keep.autofocus = true;
     const question = el("h2", {}, "Decline the application of ", typed(name), "?");
-    return box("stack", question, el("p", {}, "The driver can apply again."), alert, box("row", confirm, keep));
+    return box("stack", question, el("p", {}, "The driver can apply again with corrected details."), alert, box("row", confirm, keep));
   });
 }

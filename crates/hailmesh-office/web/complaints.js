@@ -19,10 +19,9 @@ export function complaints(desk) {
     update(office) {
       const newest = office.complaints.toSorted((a, b) => Date.parse(b.at) - Date.parse(a.at));
       const [waiting, over] = [newest.filter((one) => !one.closed), newest.filter((one) => one.closed)];
-      const names = office.members.map(({ serial, name }) => /** @type {const} */ ([serial, name]));
-      const nameOf = new Map(names);
+      const names = office.members.map(({ serial, key, name }) => ({ serial, key, name }));
       /** @param {Complaint} one */
-      const cardOf = (one) => card(one, nameOf.get(one.member) ?? `member ${one.member}`, desk);
+      const cardOf = (one) => card(one, names.find(({ serial }) => serial === one.member), desk);
       draw(open, [waiting, names], () => (waiting.length ? waiting.map(cardOf) : [nothingOpen()]));
       draw(closed, [over, names], () => over.map(cardOf));
       archive.hidden = over.length === 0;
@@ -36,7 +35,7 @@ function nothingOpen() {
   return box("card", el("h2", {}, "No open complaints"), el("p", { class: "soft" }, how));
 }
 
-/** @param {Complaint} complaint @param {string} driver @param {Desk} desk */
+/** @param {Complaint} complaint @param {{ key: string, name: string } | undefined} driver @param {Desk} desk */
 function card(complaint, driver, desk) {
   const alert = alertLine();
   async function close() {
@@ -46,7 +45,7 @@ function card(complaint, driver, desk) {
   return el(
     "article",
     { class: "card" },
-    el("div", {}, el("h2", {}, "About ", typed(driver)), el("small", {}, `Complaint ${complaint.id} · ${moment(complaint.at)}`)),
+    el("div", {}, el("h2", {}, "About ", typed(driver?.name ?? "a member")), el("small", {}, `Complaint ${complaint.id} · ${moment(complaint.at)}`)),
     el("p", { class: "words", dir: "auto" }, complaint.text),
     facts([
       ["Rider's contact", complaint.contact ? typed(complaint.contact) : "None given"],
@@ -57,7 +56,7 @@ function card(complaint, driver, desk) {
     alert,
     box(
       "row",
-      button("Show member", "", () => desk.showMember(complaint.member)),
+      driver && button("Show member", "", () => desk.showMember(driver.key)),
       action("Save receipt", "", alert, () => saveReceipt(complaint)),
       !complaint.closed && action("Close complaint", "quiet", alert, close),
     ),

@@ -20,9 +20,9 @@ export function deskPage({ refresh, signOut }) {
       report.textContent = text;
       scrollTo(0, 0);
     },
-    showMember(serial) {
+    showMember(key) {
       choose(memberScreen);
-      memberScreen.open(serial);
+      memberScreen.open(key);
     },
   };
 
@@ -57,7 +57,7 @@ export function deskPage({ refresh, signOut }) {
 
   choose(tabs[0].screen);
   const poster = el("a", { class: "button quiet", href: "/poster", target: "_blank" }, "Poster");
-  const head = el("header", { class: "row" }, box("wide", el("small", {}, "Staff"), name), poster, button("Sign out", "quiet", signOut));
+  const head = el("header", {}, el("small", {}, "Staff"), poster, button("Sign out", "quiet", signOut), name);
   const screens = el("main", {}, ...tabs.map(({ screen }) => screen.element));
   screens.addEventListener("input", () => (report.textContent = ""));
 

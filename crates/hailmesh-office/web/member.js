@@ -56,7 +56,7 @@ export function memberCard(first, desk) {
 
   loadPortrait();
   const card = box("card", box("row", portrait, box("wide", heading, state)), details, alert, actions);
-  return { serial: member.serial, element: box("stack", card, renewal), update };
+  return { key: member.key, element: box("stack", card, renewal), update };
 }
 
 /** @param {Member} member */
@@ -65,7 +65,6 @@ function describe(member) {
   return [
     state === "revoked" && el("p", {}, reason && el("b", {}, "Reason: ", typed(reason), " "), "To drive again, the driver enrols again."),
     facts([
-      ["Member number", String(member.serial)],
       ["Licence number", typed(member.licence)],
       ["Plate", plate(vehicle)],
       ["Vehicle", car(vehicle)],
@@ -73,9 +72,10 @@ function describe(member) {
       ["Insurance ends", day(member.insurance_ends)],
       ["Approved", moment(member.approved_at)],
       ["Credential until", state === "revoked" ? "Revoked" : until ? moment(until) : "Not fetched yet"],
+      ["Serial", String(member.serial)],
       ["Open complaints", String(member.open_complaints)],
     ]),
-    refused > 0 && el("p", { class: "warning" }, `${counted(refused, "more complaint")} could not be stored, because too many were open.`),
+    refused > 0 && el("p", { class: "warning" }, `A complaint was turned away ${counted(refused, "time")}, because too many are open. Close some to make room.`),
   ];
 }
 

@@ -8,20 +8,20 @@ import { box, button, counted, draw, el, field, folded, typed } from "./parts.js
 
 /**
  * @param {import("./parts.js").Desk} desk
- * @returns {import("./parts.js").Screen & { open: (serial?: number) => void }}
+ * @returns {import("./parts.js").Screen & { open: (key?: string) => void }}
  */
 export function members(desk) {
   const search = el("input", { type: "search", autocomplete: "off", dir: "auto" });
   const [total, list, opened] = [el("p", { class: "soft" }), el("ul", { class: "list" }), box("stack")];
-  const overview = box("card", el("h2", {}, "Members"), total, field("Search by name, plate, licence or number", search), list);
+  const overview = box("card", el("h2", {}, "Members"), total, field("Search by name, plate or licence", search), list);
   /** @type {Member[]} */
   let all = [];
   /** @type {ReturnType<typeof memberCard> | undefined} */
   let card;
 
-  /** Shows one member, or the list. @param {number} [serial] */
-  function open(serial) {
-    const member = all.find((one) => one.serial === serial);
+  /** Shows one member, or the list. @param {string} [key] */
+  function open(key) {
+    const member = all.find((one) => one.key === key);
     card = member && memberCard(member, desk);
     opened.replaceChildren(...(card ? [button("‹ All members", "quiet back", () => open()), card.element] : []));
     show();
@@ -30,13 +30,13 @@ export function members(desk) {
 
   function show() {
     overview.hidden = Boolean(card);
-    const current = all.find((one) => one.serial === card?.serial);
+    const current = all.find((one) => one.key === card?.key);
     if (current) card?.update(current);
     const driving = all.filter((one) => one.state === "member").length;
     total.textContent = `${driving} of ${all.length} may drive. Papers that end within two weeks come first.`;
     const found = all.filter((one) => matches(one, folded(search.value))).sort(byUrgency);
     draw(list, [found, all.length, new Date().toDateString()], () => [
-      ...found.map((one) => row(one, () => desk.showMember(one.serial))),
+      ...found.map((one) => row(one, () => desk.showMember(one.key))),
       found.length === 0 && el("li", { class: "soft" }, all.length ? "No member matches." : "Approved drivers appear here."),
     ]);
   }
@@ -66,7 +66,7 @@ function byUrgency(a, b) {
 
 /** @param {Member} member @param {() => void} pressed */
 function row(member, pressed) {
-  const details = el("small", {}, typed(member.vehicle.plate), ` · No. ${member.serial}`);
+  const details = el("small", {}, typed(member.vehicle.plate), " · ", typed(member.vehicle.model || member.vehicle.class));
   const item = button("", "item row", pressed);
   item.append(el("span", { class: "wide" }, el("b", {}, typed(member.name)), details));
   if (member.open_complaints) item.append(el("span", { class: "tag bad" }, counted(member.open_complaints, "complaint")));

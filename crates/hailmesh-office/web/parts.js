@@ -6,7 +6,7 @@
  * What a screen may ask of the page around it.
  * @typedef {object} Desk
  * @property {(text: string) => Promise<void>} done Reports a change, and loads what the co-op has.
- * @property {(serial: number) => void} showMember
+ * @property {(key: string) => void} showMember
  * @property {() => string} name The name of the co-op.
  */
 

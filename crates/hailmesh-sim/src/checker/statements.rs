@@ -8,8 +8,8 @@ use std::sync::Arc;
 use hailmesh_market::Record;
 use hailmesh_types::{PublicKey, StatementId};
 use hailmesh_wire::{
-    AnyStatement, AnyVerified, Attachment, EvidenceKind, Frame, FrameContent, Kind, Outcome, Signatures,
-    evidence,
+    AnyStatement, AnyVerified, Attachment, CardFrame, EvidenceKind, Frame, FrameContent, Kind, Outcome,
+    Signatures, evidence,
 };
 
 use super::{Checker, Journal};
@@ -139,7 +139,10 @@ impl Checker {
     /// A host sends a frame. What binds its signer is in the journal by now (P11.1).
     pub fn sent(&mut self, host: usize, journal: &Journal, frame: &[u8]) {
         let Ok(frame) = Frame::decode(frame) else {
-            return self.violation("R", format!("host {host} sends a frame that cannot be read"));
+            if CardFrame::decode(frame).is_err() {
+                self.violation("R", format!("host {host} sends a frame that cannot be read"));
+            }
+            return;
         };
         for bytes in statements_of(frame, true) {
             if let Some(statement) = self.signed(host, &bytes.into())

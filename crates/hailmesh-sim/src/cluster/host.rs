@@ -118,6 +118,7 @@ impl Cluster {
         }
         self.note(|| format!("{name} starts"));
         self.check_recovered(name);
+        self.restore_coop(name);
         self.learn_identity(name);
         self.drain(name);
         self.connect(name);
@@ -183,6 +184,7 @@ impl Cluster {
 
     /// The marketplace of a host is gone. A new one begins with the journal.
     pub(super) fn stop(&mut self, name: Name) {
+        self.keep_coop(name);
         let host = &mut self.hosts[name];
         host.market = None;
         host.waiting = None;

@@ -30,7 +30,7 @@
 //! * `network`: how long messages take, and which are lost, doubled or late;
 //! * `storage`: journals, how they fail, and bugs that the tests must find;
 //! * `host`: how a host starts and crashes; `sleep`: how it freezes;
-//! * `attackers`: how they get their turn;
+//! * `attackers`: how they get their turn; `coop`: rules, credentials and revocations;
 //! * `ending`: how a run comes to its end.
 //!
 //! Every cluster has a [`Checker`], which sees all statements and all journals. The crash tests,
@@ -38,6 +38,7 @@
 //! depends on nothing but what the test does and the seed.
 
 mod attackers;
+mod coop;
 mod ending;
 mod host;
 mod network;
@@ -48,13 +49,15 @@ mod storage;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::{
     Answer, Command, CommandError, Event, InboundId, Input, MessageRef, NoteCommand, OutboundId, Output,
     RideId, RideNotes, RideView, Role,
 };
 use hailmesh_types::{PeerKey, Timestamp};
 use hailmesh_wire::{
-    AnyStatement, Attachment, Frame, FrameContent, Heard, RideState, Signatures, Subject, Topic, message_id,
+    AnyStatement, Attachment, CardFrame, Frame, FrameContent, Heard, RideState, Signatures, Subject, Topic,
+    message_id,
 };
 
 pub use host::Host;
@@ -112,6 +115,8 @@ pub struct Cluster {
     next_exchange: u64,
     answer: Option<Vec<u8>>,
     attackers: BTreeMap<PeerKey, Attacker>,
+    /// What the hosts of a co-op are told at their next start.
+    coop_commands: BTreeMap<Name, Vec<CoopCommand>>,
 }
 
 impl Cluster {
@@ -134,6 +139,7 @@ impl Cluster {
             next_exchange: 0,
             answer: None,
             attackers: BTreeMap::new(),
+            coop_commands: BTreeMap::new(),
         }
     }
 
@@ -481,7 +487,9 @@ impl Cluster {
 
 /// What a frame says, for the log.
 fn described(frame: &[u8]) -> String {
-    let Ok(frame) = Frame::decode(frame) else { return "garbage".to_owned() };
+    let Ok(frame) = Frame::decode(frame) else {
+        return CardFrame::decode(frame).map_or_else(|_| "garbage".to_owned(), |frame| format!("{frame:?}"));
+    };
     let name = |bytes: &[u8]| match AnyStatement::decode(bytes) {
         Ok(AnyStatement::Reject(reject)) => format!("REJECT({})", reject.body().reason),
         Ok(statement) => format!("{} {}", statement.kind(), &statement.id().to_string()[..6]),

@@ -2,6 +2,7 @@
 
 mod adversaries;
 mod baseline;
+mod coop;
 mod crashes;
 mod faults;
 mod scenario;

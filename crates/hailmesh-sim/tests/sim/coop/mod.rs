@@ -1,0 +1,5 @@
+//! A town whose co-op vouches for its drivers (P27, P28): production marketplaces, and what the co-op really signs.
+
+mod attackers;
+mod service;
+mod town;

@@ -8,7 +8,7 @@ use crate::scenarios::{finish, firm_pair};
 use crate::world::*;
 
 /// The records of one ride, in the order in which a store gives them back.
-fn of_ride(world: &World, name: Name, ride: RideId) -> Vec<Record> {
+pub(crate) fn of_ride(world: &World, name: Name, ride: RideId) -> Vec<Record> {
     let journal = &world.hosts[name].journal.records;
     let slots: Vec<_> = journal
         .iter()

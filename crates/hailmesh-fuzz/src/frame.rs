@@ -1,9 +1,9 @@
-//! Frames of the exchange, their filler, and the openings in them (P5.1 to P5.3).
+//! Frames of the exchange, their filler, and the openings in them (P5.1 to P5.3), and those of a member's card (P27.4).
 
 use hailmesh_wire::limits::FRAME_SIZES;
 use hailmesh_wire::{
-    AnyStatement, Attachment, ContactCard, DecodeError, DropPlace, Frame, FrameContent, Opening, PickupPlace,
-    VehicleCard, pad, unpad,
+    AnyStatement, Attachment, CardFrame, ContactCard, DecodeError, DropPlace, Frame, FrameContent,
+    MemberCard, Opening, PickupPlace, VehicleCard, pad, unpad,
 };
 
 use crate::vectors::VECTORS;
@@ -26,8 +26,10 @@ pub fn run_with(bytes: &[u8], decode: &dyn Fn(&[u8]) -> Result<Frame, DecodeErro
     let frame = drawn(&mut input);
     check(&frame, decode)?;
     padding(&frame, &mut input)?;
+    card_frame(&frame)?;
     let opened = if input.chance(128) { frame } else { mutated(&opening(), &frame, &mut input) };
-    openings(&opened)
+    openings(&opened)?;
+    card_frames().iter().try_for_each(|frame| card_frame(&mutated(frame, &opened, &mut input)))
 }
 
 fn drawn(input: &mut Input<'_>) -> Vec<u8> {
@@ -141,6 +143,27 @@ fn openings(bytes: &[u8]) -> Checked {
         same(card.to_opening(opening.salt))?;
     }
     Ok(())
+}
+
+fn card_frames() -> [Vec<u8>; 2] {
+    let card = MemberCard {
+        name: hailmesh_types::Text::new("Driver One").expect("short"),
+        photo: Some(vec![0xff; 30]),
+    };
+    [
+        CardFrame::Who(hailmesh_types::AgreementId::from_bytes([9; 32])).encode(),
+        CardFrame::Card(card).encode(),
+    ]
+}
+
+/// WHO and CARD have one form each, and neither reads as another frame (P27.4).
+fn card_frame(bytes: &[u8]) -> Checked {
+    let frame = match CardFrame::decode(bytes) {
+        Ok(frame) => frame,
+        Err(error) => return statement::names_a_clause(&error),
+    };
+    ensure(frame.encode() == bytes, || "WHO or CARD in another than its one form".to_owned())?;
+    ensure(Frame::decode(bytes).is_err(), || "bytes that are two frames".to_owned())
 }
 
 /// Inputs to begin with.

@@ -3,6 +3,7 @@
 
 mod bounds;
 mod canonical;
+mod card;
 mod common;
 mod evidence;
 mod fare;

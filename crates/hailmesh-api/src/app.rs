@@ -1,5 +1,7 @@
 //! The state that all resources share.
 
+mod rounds;
+
 use std::ops::Deref;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -14,11 +16,13 @@ use tokio_util::sync::CancellationToken;
 use crate::auth::sessions::Sessions;
 use crate::auth::{Scope, Token, Tokens};
 use crate::clock::now;
+use crate::coop::Coop;
 use crate::http::idempotency::Table;
 use crate::http::problem::{Code, Problem};
 use crate::map::{Map, MapSource};
 use crate::storage::{Document, Storage};
 use crate::types::{DriverCardJson, MeJson, Point};
+use crate::user::choices::SavedChoices;
 use crate::user::driver_card::SavedCard;
 use crate::user::online_time::{self, OnlineTime};
 use crate::user::saved_offer::SavedOffer;
@@ -52,6 +56,8 @@ pub struct Setup {
     pub rider: RiderSettings,
     /// Where sessions, time online and the user's details are saved.
     pub storage: Option<Arc<dyn Storage>>,
+    /// The co-op that the node has joined.
+    pub coop: Option<Arc<Coop>>,
 }
 
 impl Setup {
@@ -67,6 +73,7 @@ impl Setup {
             saved_offer: None,
             rider: RiderSettings::default(),
             storage: None,
+            coop: None,
         }
     }
 }
@@ -106,6 +113,9 @@ pub(crate) struct Shared {
     pub(crate) map: Map,
     pub(crate) hours: OnlineTime,
     pub(crate) card: SavedCard,
+    pub(crate) coop: Option<Arc<Coop>>,
+    rounds: rounds::Rounds,
+    pub(crate) choices: SavedChoices,
     /// Ends the wait for the next sign of the driver's device.
     attended: Mutex<CancellationToken>,
     me: Mutex<MeJson>,
@@ -135,6 +145,9 @@ impl App {
             hours: OnlineTime::open(document("hours.json")),
             me: Mutex::new(document("me.json").read().unwrap_or_default()),
             card: SavedCard::open(document("payee.json")),
+            choices: SavedChoices::open(document("drivers.json")),
+            coop: setup.coop,
+            rounds: rounds::Rounds::default(),
             attended: Mutex::default(),
             me_document: document("me.json"),
             node,
@@ -153,6 +166,11 @@ impl App {
             hailmesh_rt::spawn(app.clone().count_online_time());
             hailmesh_rt::spawn(app.clone().restore_card());
         }
+        if app.node.role() == Some(Role::Rider) {
+            hailmesh_rt::spawn(app.clone().restore_choices());
+        }
+        hailmesh_rt::spawn(app.clone().follow_coop());
+        hailmesh_rt::spawn(app.clone().keep_revocations(document("revocations.json")));
         hailmesh_rt::spawn(app.clone().watch_map());
         app
     }
@@ -178,6 +196,17 @@ impl App {
         if saved != DriverCardJson::default() && self.set_card(&saved).await.is_err() {
             tracing::warn!("payee.json is not used: set the code and the number again");
         }
+    }
+
+    async fn restore_choices(self) {
+        if let Err(problem) = self.choices.give(&self.node).await {
+            tracing::warn!(error = problem.detail, "favourite and blocked drivers are not used");
+        }
+    }
+
+    /// The class that a co-op's riders get unless they name one.
+    pub(crate) fn usual_class(&self) -> Option<String> {
+        Some(self.coop.as_ref()?.profile().fares.first()?.class.to_string())
     }
 
     /// Saves a driver's card and gives it to the node. With a code its offer says that it takes transfers.

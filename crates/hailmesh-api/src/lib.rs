@@ -34,6 +34,7 @@
 mod app;
 mod auth;
 mod clock;
+mod coop;
 mod embedded;
 mod http;
 mod json;
@@ -54,6 +55,7 @@ pub use native::*;
 
 pub use app::Setup;
 pub use auth::{Scope, Token, TokenError, Tokens};
+pub use coop::{Coop, Http, HttpAnswer, Joined, apply_profile};
 pub use embedded::Embedded;
 pub use http::problem::{Code, Problem};
 pub use json::event::numbered_event;

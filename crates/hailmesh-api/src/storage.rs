@@ -2,11 +2,13 @@
 
 use std::fmt::Debug;
 use std::io;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use hailmesh_types::plain_text;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+
+use crate::http::problem::{Code, Problem};
 
 /// Keeps bytes under names: the files of a home, or what a browser offers.
 pub trait Storage: Debug + Send + Sync {
@@ -54,9 +56,49 @@ impl Document {
         serde_json::from_str(&plain_text(&bytes.ok()??)).ok()
     }
 
+    /// The content; none if it is missing.
+    pub(crate) fn read_whole<T: DeserializeOwned>(&self) -> Result<Option<T>, String> {
+        let read = |bytes: Vec<u8>| serde_json::from_str(&plain_text(&bytes));
+        self.bytes()?.map(read).transpose().map_err(|error| self.explain(format!("{error}; repair or remove it")))
+    }
+
     pub(crate) fn write(&self, content: &impl Serialize) -> Result<(), String> {
         let Some(storage) = &self.storage else { return Ok(()) };
         let text = serde_json::to_string(content).map_err(|error| self.explain(error))? + "\n";
         storage.write(&self.name, text.as_bytes()).map_err(|error| self.explain(error))
     }
+}
+
+/// A value and its document. One that cannot be read is never overwritten.
+#[derive(Debug)]
+pub(crate) struct Saved<T> {
+    document: Document,
+    value: Mutex<Result<T, String>>,
+}
+
+impl<T: Clone + Default + PartialEq + Serialize + DeserializeOwned> Saved<T> {
+    pub(crate) fn open(document: Document) -> Self {
+        Self { value: Mutex::new(document.read_whole().map(Option::unwrap_or_default)), document }
+    }
+
+    pub(crate) fn get(&self) -> Result<T, Problem> {
+        self.value.lock().unwrap_or_else(PoisonError::into_inner).clone().map_err(unusable)
+    }
+
+    /// Changes the value, once the change is stored.
+    pub(crate) fn change(&self, change: impl FnOnce(&mut T) -> Result<(), Problem>) -> Result<T, Problem> {
+        let mut known = self.value.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = known.as_mut().map_err(|error| unusable(error.clone()))?;
+        let mut changed = known.clone();
+        change(&mut changed)?;
+        if changed != *known {
+            self.document.write(&changed).map_err(unusable)?;
+            *known = changed.clone();
+        }
+        Ok(changed)
+    }
+}
+
+fn unusable(error: String) -> Problem {
+    Problem::new(Code::Internal, error)
 }

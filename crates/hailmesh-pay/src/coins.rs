@@ -26,8 +26,13 @@ const STEPS: [(u64, &str); 13] = [
 pub fn cash(total: Money) -> Money {
     let hundredths =
         STEPS.iter().find(|(_, codes)| total.currency.is_among(codes)).map_or(0, |(step, _)| *step);
-    let step = (hundredths * total.currency.unit() / 100).max(1);
-    let minor = total.amount.minor();
+    cash_in_steps(total, hundredths * total.currency.unit() / 100)
+}
+
+/// As [`cash`], where the smallest coin is worth `step` minor units.
+#[must_use]
+pub fn cash_in_steps(total: Money, step: u64) -> Money {
+    let (minor, step) = (total.amount.minor(), step.max(1));
     let rounded = Amount::from_minor(minor - minor % step).ok().filter(|amount| *amount > Amount::ZERO);
     Money { amount: rounded.unwrap_or(total.amount), ..total }
 }

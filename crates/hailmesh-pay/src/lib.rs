@@ -12,7 +12,7 @@ mod payee;
 mod reading;
 mod upi;
 
-pub use coins::cash;
+pub use coins::{cash, cash_in_steps};
 pub use error::PayeeError;
 pub use payee::{Payee, Request};
 pub use reading::{CODE_BYTES_MAX, Scheme};

@@ -1,7 +1,7 @@
 //! What a relay serves to browsers, on one port: the app with the node as WebAssembly, the map of the town,
 //! and libp2p over WebSocket (P15.13).
 //!
-//! The site has no API and stores nothing of its visitors. [`Site::open`] finds every fault of the
+//! The site stores nothing of its visitors, and has no API but that of a co-op's office. [`Site::open`] finds every fault of the
 //! configuration before a node starts; [`Site::serve`] then answers for that node.
 #![forbid(unsafe_code)]
 
@@ -16,10 +16,13 @@ mod town;
 
 use std::path::PathBuf;
 
+use axum::Router;
+use hailmesh_coop::{Profile, Sealed};
 use hailmesh_net::Multiaddr;
 use hailmesh_node::NodeHandle;
 use hailmesh_node::config::Settings;
 use tokio::net::TcpListener;
+use tokio::sync::watch;
 
 pub use bundle::Bundle;
 pub use link::Link;
@@ -59,6 +62,8 @@ pub struct Site {
     listener: TcpListener,
     tls: tls::Tls,
     bundle: Bundle,
+    profile: Option<watch::Receiver<Sealed<Profile>>>,
+    office: Router,
 }
 
 impl Site {
@@ -69,7 +74,14 @@ impl Site {
     pub async fn open(link: Link, certificate: CertificateSource, bundle: Bundle) -> Result<Self, SiteError> {
         let tls = tls::Tls::new(&link, certificate).map_err(SiteError::Config)?;
         let (listener, link) = link.bind().await?;
-        Ok(Self { link, listener, tls, bundle })
+        Ok(Self { link, listener, tls, bundle, profile: None, office: Router::new() })
+    }
+
+    /// The site of a co-op's relay: browsers get the newest profile, and the routes of `office`, whose requests
+    /// carry a [`ConnectInfo`](axum::extract::ConnectInfo).
+    #[must_use]
+    pub fn of_coop(self, profile: watch::Receiver<Sealed<Profile>>, office: Router) -> Self {
+        Self { profile: Some(profile), office, ..self }
     }
 
     /// The link, with the real port.
@@ -93,8 +105,8 @@ impl Site {
     /// Answers browsers until it is dropped. They get the network and the prices of `settings`, and the first
     /// of `maps` that exists.
     pub async fn serve(self, node: NodeHandle, settings: Settings, maps: Vec<PathBuf>) {
-        let town = town::Town::new(&self.link, &settings, self.bundle.hash(), maps, node.clone());
-        let router = routes::router(&self.link, self.bundle, town, node);
+        let town = town::Town::new(&self.link, &settings, self.bundle.hash(), maps, node.clone(), self.profile);
+        let router = routes::router(&self.link, self.bundle, town, node, self.office);
         let (acceptor, renewal) = self.tls.start();
         tokio::join!(server::answer(self.listener, acceptor, router), renewal);
     }

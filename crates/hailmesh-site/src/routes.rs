@@ -29,13 +29,14 @@ struct Parts {
 
 type Shared = State<Arc<Parts>>;
 
-pub(crate) fn router(link: &Link, bundle: Bundle, town: Town, node: NodeHandle) -> Router {
-    // The page loads code from this site alone, and its node may dial other relays.
+pub(crate) fn router(link: &Link, bundle: Bundle, town: Town, node: NodeHandle, office: Router) -> Router {
+    // The page loads code from this site alone, and its node may dial other relays and ask its co-op.
     let policy = format!(
         "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src 'self'; style-src 'self'; \
-         img-src 'self' data: blob:; connect-src 'self' wss:{}; manifest-src 'self'; form-action 'none'; \
+         img-src 'self' data: blob:; connect-src 'self' wss:{}{}; manifest-src 'self'; form-action 'none'; \
          base-uri 'none'; frame-ancestors 'none'",
-        if link.is_tls { "" } else { " ws://localhost:*" }
+        if link.is_tls { "" } else { " ws://localhost:*" },
+        town.office().map_or_else(String::new, |office| format!(" {office}"))
     );
     let headers = [
         (header::CONTENT_SECURITY_POLICY, policy),
@@ -54,8 +55,9 @@ pub(crate) fn router(link: &Link, bundle: Bundle, town: Town, node: NodeHandle) 
         .route("/app/currency-digits.json", get(async || Json(other_digits())))
         .route(&format!("{BRIDGE_PATH}{{target}}"), get(bridge))
         .fallback(get(file))
-        .layer(map_response(move |response: Response| std::future::ready((headers.clone(), response))))
         .with_state(parts)
+        .merge(office)
+        .layer(map_response(move |response: Response| std::future::ready((headers.clone(), response))))
 }
 
 /// The page, and the WebSocket of its node.

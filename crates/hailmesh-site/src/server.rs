@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use axum::extract::ConnectInfo;
 use axum::{Extension, Router};
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
@@ -68,7 +69,7 @@ async fn http(
     router: Router,
     visitor: Visitor,
 ) {
-    let service = TowerToHyperService::new(Extension(visitor).layer(router));
+    let service = TowerToHyperService::new(Extension(ConnectInfo(visitor.from)).layer(Extension(visitor).layer(router)));
     let mut http = http1::Builder::new();
     http.timer(TokioTimer::new()).header_read_timeout(GREETING).max_buf_size(HEAD_BYTES_MAX);
     // How a connection ends is the client's affair.

@@ -3,11 +3,12 @@
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
+use hailmesh_coop::{Profile, Sealed};
 use hailmesh_node::NodeHandle;
 use hailmesh_node::config::Settings;
 use hailmesh_region::{PACK_LIMIT, Region};
 use serde_json::{Value, json};
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, watch};
 use tokio::time::Instant;
 
 use crate::Link;
@@ -24,6 +25,7 @@ pub(crate) struct Town {
     socket: String,
     maps: Vec<PathBuf>,
     node: NodeHandle,
+    profile: Option<watch::Receiver<Sealed<Profile>>>,
     latest: Mutex<Latest>,
 }
 
@@ -42,6 +44,7 @@ impl Town {
         bundle: &str,
         maps: Vec<PathBuf>,
         node: NodeHandle,
+        profile: Option<watch::Receiver<Sealed<Profile>>>,
     ) -> Self {
         let Settings { network, driver, policy, .. } = settings;
         // Nothing of this machine or its user: only what all nodes of a town have in common.
@@ -51,7 +54,12 @@ impl Town {
             "policy": policy,
         });
         let fixed = json!({ "bundle": bundle, "settings": without_nulls(common) });
-        Self { fixed, socket: link.socket().to_string(), maps, node, latest: Mutex::default() }
+        Self { fixed, socket: link.socket().to_string(), maps, node, profile, latest: Mutex::default() }
+    }
+
+    /// The origin of the office, if the town has a co-op.
+    pub(crate) fn office(&self) -> Option<String> {
+        Some(self.profile.as_ref()?.borrow().open()?.ok()?.url)
     }
 
     pub(crate) async fn describe(&self) -> Value {
@@ -66,6 +74,9 @@ impl Town {
         town["relays"] =
             std::iter::once(self.socket.clone()).chain(others.iter().map(ToString::to_string)).collect();
         town["map"] = latest.map.as_ref().map(|map| format!("/map/{}", map.hash)).into();
+        if let Some(profile) = &self.profile {
+            town["profile"] = json!(*profile.borrow());
+        }
         latest.made = Some((Instant::now(), town.clone()));
         town
     }

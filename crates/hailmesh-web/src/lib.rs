@@ -3,6 +3,7 @@
 #![forbid(unsafe_code)]
 #![cfg(target_family = "wasm")]
 
+mod coop;
 mod host;
 mod log;
 
@@ -11,7 +12,7 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::http::{HeaderValue, Request, header};
 use futures::StreamExt as _;
-use hailmesh_api::{Embedded, SavedOffer, Setup, Token};
+use hailmesh_api::{Coop, Embedded, Joined, SavedOffer, Setup, Storage, Token, apply_profile};
 use hailmesh_node::config::Settings;
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::market::Role;
@@ -19,10 +20,12 @@ use hailmesh_node::{Node, NodeConfig, NodeHandle};
 use hailmesh_region::{Pack, Region};
 use hailmesh_store::Store;
 use js_sys::Uint8Array;
+use send_wrapper::SendWrapper;
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt as _;
 use wasm_bindgen::prelude::{JsError, wasm_bindgen};
 
+use coop::{Fetch, Office};
 use host::{Answer, Documents, Home, Journal};
 
 /// The `Host` of requests that never leave the worker.
@@ -35,36 +38,61 @@ pub struct WebNode {
     node: NodeHandle,
     api: Embedded,
     authorisation: HeaderValue,
+    coop: Option<Arc<Coop>>,
 }
 
 #[wasm_bindgen]
 impl WebNode {
+    /// Joins the co-op of the site, if it has one.
+    ///
+    /// # Errors
+    /// Why its profile is refused.
+    pub fn join(home: Home, office: &Office) -> Result<(), JsError> {
+        coop::join(office, Arc::new(Documents::of(home))).map(drop).map_err(|error| JsError::new(&error))
+    }
+
     /// Starts a driver or a rider with its settings as JSON, and the secret of its identity.
     ///
     /// # Errors
     /// Why it cannot start.
-    pub async fn start(is_driver: bool, settings: &str, secret: &[u8], home: Home) -> Result<Self, JsError> {
+    pub async fn start(is_driver: bool, settings: &str, secret: &[u8], home: Home, office: Office) -> Result<Self, JsError> {
         log::to_console();
         let mut settings: Settings = serde_json::from_str(settings)?;
-        let documents = Arc::new(Documents::of(home.clone()));
+        let documents: Arc<dyn Storage> = Arc::new(Documents::of(home.clone()));
+        let identity = IdentityKey::from_seed(secret.try_into()?);
+        let coop = Joined::read(Arc::clone(&documents)).map_err(|error| JsError::new(&error))?.map(|joined| {
+            apply_profile(joined.profile(), &mut settings, |_| false);
+            let known = &mut settings.network.bootstrap;
+            let relays = joined.profile().relays_for(true).filter(|relay| !known.contains(relay));
+            known.extend(relays.cloned().collect::<Vec<_>>());
+            let http = Box::new(Fetch(SendWrapper::new(office)));
+            Arc::new(Coop::new(joined, identity.signing_key().clone(), Arc::clone(&documents), http))
+        });
         let token = Token::random()?;
         let authorisation = format!("Bearer {}", token.expose()).try_into()?;
         let mut setup = Setup::new(token, HOST);
         if is_driver {
             let saved =
-                SavedOffer::read(Arc::<Documents>::clone(&documents), &mut settings.driver, |_| false);
+                SavedOffer::read(Arc::clone(&documents), &mut settings.driver, |_| false);
             setup.saved_offer = Some(saved.map_err(|error| JsError::new(&error))?);
             setup.profile = Some(settings.driver.profile()?);
         }
         setup.rider = settings.rider.clone();
         setup.storage = Some(documents);
+        setup.coop.clone_from(&coop);
         let role = if is_driver { Role::Driver } else { Role::Rider };
-        let identity = IdentityKey::from_seed(secret.try_into()?);
         let store = Store::open_key_value(Box::new(Journal::of(home)), &identity.public()).await?;
         let config = NodeConfig { identity, ..NodeConfig::ephemeral(Some(role), settings)? };
         let (node, _task) = Node::start_in_browser(config, store).await?;
         let api = Embedded::start(node.clone(), setup, None, CancellationToken::new());
-        Ok(Self { node, api, authorisation })
+        Ok(Self { node, api, authorisation, coop })
+    }
+
+    /// The SHA-256 that the co-op's profile names for the map: empty if it names none, and none without a co-op.
+    #[wasm_bindgen(js_name = mapHash)]
+    #[must_use]
+    pub fn map_hash(&self) -> Option<String> {
+        Some(self.coop.as_ref()?.profile().map.map(|map| map.pack.to_string()).unwrap_or_default())
     }
 
     /// Answers a request to the API, whose headers come as names and values in turn.

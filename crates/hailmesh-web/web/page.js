@@ -12,6 +12,8 @@ const SLEPT = 3_000;
 const FINAL = ["elsewhere", "cleared", "failed"];
 
 const isDriver = location.pathname === "/drive";
+/** The key in the link of a co-op; a damaged one is refused, not ignored. Other fragments name pages of the app. */
+const root = location.hash.match(/^#([0-9a-f]{16}[^&]*)/i)?.[1].toLowerCase();
 /** @type {Worker | undefined} */
 let worker;
 /** @type {(worker: Worker) => void} */
@@ -100,7 +102,7 @@ async function start() {
         keepBundle(data.bundle).catch(() => {});
       } else calls.get(data.id)?.(data);
     };
-    worker.postMessage({ isDriver });
+    worker.postMessage({ isDriver, root });
     onStarted(worker);
     watchSleep();
     return new Promise(() => {});

@@ -6,6 +6,7 @@
  * @property {string[]} relays their WebSockets, that of this site first
  * @property {string | null} map its path, which changes with its content
  * @property {{ network: object, driver: object }} settings
+ * @property {{ signer: string }} [profile] that of its co-op, which the node checks
  */
 
 const PATH = "/town.json";
@@ -39,12 +40,14 @@ export async function keptMap() {
 
 /**
  * Downloads this map in place of an older one, unless it is kept already.
- * @param {string} path
+ * @param {string} path ends with its SHA-256
  */
 export async function freshMap(path) {
   const kept = await cache();
   if (await kept?.match(path)) return null;
   const bytes = await (await download(path)).arrayBuffer();
+  const hash = [...new Uint8Array(await crypto.subtle.digest("SHA-256", bytes))];
+  if (path !== `/map/${hash.map(byte => byte.toString(16).padStart(2, "0")).join("")}`) throw new Error("another map");
   for (const old of (await kept?.keys()) ?? []) if (old.url.includes("/map/")) await kept?.delete(old);
   await kept?.put(path, new Response(bytes)).catch(() => {});
   return bytes;

@@ -1,4 +1,5 @@
 // Runs the node, and answers the page's requests to its API.
+import { Office } from "./coop.js";
 import { Home } from "./home.js";
 import { freshMap, freshTown, keptMap, keptTown } from "./town.js";
 
@@ -12,6 +13,7 @@ import { freshMap, freshTown, keptMap, keptTown } from "./town.js";
  * @property {(bytes: Uint8Array) => Promise<void>} addMap
  * @property {(address: string) => Promise<void>} addRelay
  * @property {() => Promise<void>} reconnect
+ * @property {() => string | undefined} mapHash
  */
 
 /** Made by `deploy/bundle`. */
@@ -28,12 +30,16 @@ const cancels = new Map();
 /** @type {Promise<{ node: WebNode, home: Home, hasMap: Promise<void> }> | undefined} */
 let running;
 
-/** @param {boolean} isDriver */
-async function start(isDriver) {
+/**
+ * @param {boolean} isDriver
+ * @param {string | undefined} root the key in the link of a co-op
+ */
+async function start(isDriver, root) {
   const module = fetch("./node_bg.wasm");
   const loading = import(GLUE).then(async glue => (await glue.default({ module_or_path: module }), glue));
   const home = new Home(isDriver ? "hailmesh-driver" : "hailmesh-rider", trouble => postMessage({ trouble }));
-  const kept = await keptTown();
+  // A site may have got a co-op since the last visit.
+  const kept = await keptTown().then(town => (root && town?.profile?.signer !== root ? undefined : town));
   const [town, glue, secret] = await Promise.all([
     or("download", kept ?? freshTown()),
     or("download", loading),
@@ -42,8 +48,10 @@ async function start(isDriver) {
   const network = { ...town.settings.network, listen: [], mdns: false, bootstrap: town.relays };
   // A person holds the phone, and decides.
   const settings = { ...town.settings, network, driver: { ...town.settings.driver, accept: "ask" } };
+  const office = new Office(root, town.profile);
+  await or("profile", (async () => glue.WebNode.join(home, office))());
   /** @type {WebNode} */
-  const node = await or("failed", glue.WebNode.start(isDriver, JSON.stringify(settings), secret, home));
+  const node = await or("failed", glue.WebNode.start(isDriver, JSON.stringify(settings), secret, home, office));
   /** @type {Promise<void>} */
   const hasMap = new Promise(settled => follow(node, town, !kept, settled));
   return { node, home, hasMap };
@@ -84,7 +92,9 @@ async function follow(node, town, isFresh, settled) {
       if (!isFresh) town = await freshTown();
       for (const relay of town.relays.slice(1)) await node.addRelay(relay);
       // A node that has a map gets the new one at its next start.
-      await add(town.map ? await freshMap(town.map) : null);
+      const signed = node.mapHash();
+      if (signed) await add(await freshMap(`/map/${signed}`));
+      else if (town.map && signed === undefined) await add(await freshMap(town.map));
       postMessage({ bundle: town.bundle });
     } catch {
       pause = SOON;
@@ -116,7 +126,7 @@ async function answer({ id, method, path, headers, body }) {
 }
 
 onmessage = async ({ data }) => {
-  if ("isDriver" in data) running = start(data.isDriver);
+  if ("isDriver" in data) running = start(data.isDriver, data.root);
   else if (data.reconnect) await (await running)?.node.reconnect();
   else if (data.cancel) cancels.get(data.cancel)?.();
   else await answer(data);

@@ -161,6 +161,16 @@ pub(crate) struct WaitQuery {
     /// Wait until the search ends, at most this long: a number with `ms`, `s` or `m`, at
     /// most two minutes.
     wait: Option<String>,
+    /// A street hail: ask only the member with this identity key.
+    pub(crate) hail: Option<String>,
+}
+
+/// `?hail=KEY`.
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct HailQuery {
+    /// A street hail: quote only the member with this identity key.
+    pub(crate) hail: Option<String>,
 }
 
 impl WaitQuery {
@@ -231,7 +241,7 @@ mod tests {
 
     #[test]
     fn waits() {
-        let wait = |text: &str| WaitQuery { wait: Some(text.to_owned()) }.duration();
+        let wait = |text: &str| WaitQuery { wait: Some(text.to_owned()), hail: None }.duration();
         assert_eq!(wait("30s").unwrap(), Duration::from_secs(30));
         assert_eq!(wait("500ms").unwrap(), Duration::from_millis(500));
         assert_eq!(wait("2m").unwrap(), WAIT_MAX);

@@ -13,7 +13,9 @@ use crate::user::saved_offer::SavedOffer;
 #[derive(Debug)]
 struct Folder(PathBuf);
 
-pub(crate) fn folder(path: &Path) -> Arc<dyn Storage> {
+/// The storage whose documents are the files of a folder.
+#[must_use]
+pub fn folder(path: &Path) -> Arc<dyn Storage> {
     Arc::new(Folder(path.to_owned()))
 }
 

@@ -10,8 +10,8 @@ mod web_files;
 
 pub use config::ApiConfig;
 pub use error::ServeError;
-pub(crate) use folder::folder;
-pub use server::{Server, listen_everywhere, serve};
+pub use folder::folder;
+pub use server::{Server, listen_everywhere, serve, serve_joined};
 pub use tls::{Certificate, PublicAddress, certificates};
 pub use web_files::{file as app_file, media_type, other_digits};
 

@@ -26,6 +26,7 @@ use super::tls::Certificate;
 use super::{folder, web_files};
 use crate::app::{App, Setup};
 use crate::auth::{Scope, Token, digest};
+use crate::coop::Coop;
 use crate::http::problem::Problem;
 use crate::router::router;
 
@@ -96,11 +97,20 @@ impl Server {
 /// When the address is not a loopback address or cannot be bound.
 #[must_use]
 pub fn serve(node: NodeHandle, config: ApiConfig) -> BoxFuture<'static, Result<Server, ServeError>> {
-    // Boxed, so that the program does not compile the whole router again.
-    Box::pin(serve_here(node, config))
+    serve_joined(node, config, None)
 }
 
-async fn serve_here(node: NodeHandle, config: ApiConfig) -> Result<Server, ServeError> {
+/// [`serve`] for a node that may have joined a co-op.
+///
+/// # Errors
+/// As [`serve`].
+#[must_use]
+pub fn serve_joined(node: NodeHandle, config: ApiConfig, coop: Option<Arc<Coop>>) -> BoxFuture<'static, Result<Server, ServeError>> {
+    // Boxed, so that the program does not compile the whole router again.
+    Box::pin(serve_here(node, config, coop))
+}
+
+async fn serve_here(node: NodeHandle, config: ApiConfig, coop: Option<Arc<Coop>>) -> Result<Server, ServeError> {
     if !config.addr.ip().is_loopback() {
         return Err(ServeError::NotLoopback(config.addr));
     }
@@ -142,7 +152,7 @@ async fn serve_here(node: NodeHandle, config: ApiConfig) -> Result<Server, Serve
     let closing = CancellationToken::new();
     let ApiConfig { token, profile, kept: saved_offer, rider, home, maps, .. } = config;
     let storage = home.map(|home| folder(home.dir()));
-    let setup = Setup { token, hosts, origins, public_origin, profile, saved_offer, rider, storage };
+    let setup = Setup { token, hosts, origins, public_origin, profile, saved_offer, rider, storage, coop };
     let app = App::start(node, setup, Arc::new(MapFiles::new(maps)), closing.clone());
     let service = router(app.clone(), web_files::routes());
     let endpoints = endpoints.into_iter().map(|endpoint| answer(endpoint, service.clone(), closing.clone()));

@@ -33,7 +33,7 @@ const FEATURE: Format = Format::Pattern("^(ramp|child-seat|pets|luggage|quiet|tr
 const COMPASS: Format = Format::Pattern("^(north|south)?-?(east|west)?$");
 
 /// The formats by name, with the name of the schema in front where it differs.
-const FORMS: [(&str, Format); 77] = [
+const FORMS: [(&str, Format); 86] = [
     ("accept", Format::OneOf(&["auto", "ask"])),
     ("accused", KEY),
     // The limit of a body also limits a multiaddress.
@@ -61,6 +61,15 @@ const FORMS: [(&str, Format); 77] = [
     ("favourites", KEY),
     ("fee", Format::Amount),
     ("features", FEATURE),
+    ("hail", KEY),
+    ("credential_until", Format::Time),
+    ("papers_end", Format::Time),
+    ("licence", Format::Longest(32)),
+    ("EnrolmentJson.name", Format::Longest(64)),
+    ("ChoiceJson.name", Format::Longest(64)),
+    ("ComplaintJson.text", Format::Longest(2_000)),
+    ("ComplaintJson.contact", Format::Longest(100)),
+    ("NamedJson.text", Format::Longest(2_000)),
     ("id", RIDE),
     ("Idempotency-Key", Format::Pattern("^[!-~]{1,128}$")),
     ("issued", Format::Time),

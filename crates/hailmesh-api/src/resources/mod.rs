@@ -1,6 +1,8 @@
 //! The resources of the API, by subject.
 
+pub(crate) mod coop;
 pub(crate) mod diagnostics;
+pub(crate) mod drivers;
 pub(crate) mod events;
 pub(crate) mod health;
 pub(crate) mod history;
@@ -16,4 +18,5 @@ pub(crate) mod places;
 pub(crate) mod rides;
 pub(crate) mod routes;
 pub(crate) mod sessions;
+pub(crate) mod statement;
 pub(crate) mod trips;

@@ -3,6 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderName};
+use hailmesh_node::market::coop::Flaw;
 use hailmesh_node::market::{Command, Role, SideState};
 
 use crate::app::App;
@@ -31,20 +32,28 @@ pub(crate) async fn get(State(app): State<App>) -> Result<Json<OwnOfferJson>, Pr
 #[utoipa::path(put, path = "/v1/offer", tag = "offers", params(OfferQuery), request_body = ProfileJson, responses(
     (status = 200, description = "The whole offer", body = ProfileJson,
         headers(("Hailmesh-Warning" = String, description = "What the driver should know about capped fees or unusual prices"))),
-    (status = 409, description = "Not a driver", body = Problem),
-    (status = 422, description = "A value is not allowed", body = Problem)
+    (status = 409, description = "Not a driver, or in a co-op without a valid credential", body = Problem),
+    (status = 422, description = "A value is not allowed, also by the credential or the fare band", body = Problem)
 ))]
 pub(crate) async fn put(
     State(app): State<App>,
     Params(query): Params<OfferQuery>,
     body: Body<ProfileJson>,
 ) -> Result<(HeaderMap, Json<ProfileJson>), Problem> {
+    app.restore_coop().await;
     let before = app.profile();
     let vehicle = before.as_ref().and_then(|before| profile_json(before).vehicle);
     let change = body.over(&ProfileJson { vehicle, ..ProfileJson::default() })?;
     let (profile, warnings) = profile_from_json(change, before)?;
     let now = app.node.status().await?.snapshot;
     let is_offline = now.role == Some(Role::Driver) && now.side_state() == SideState::Offline;
+    if let Some(coop) = &app.coop {
+        coop.check_offer(&profile)?;
+        let flaw = coop.flaw(app.node.coop_view().await?.flaw).filter(|_| is_offline && query.online != Some(false));
+        if let Some(flaw @ (Flaw::NoCredential | Flaw::Ended | Flaw::Revoked)) = flaw {
+            return Err(Problem::new(Code::WrongState, flaw.to_string()));
+        }
+    }
     if query.online != Some(false) || !is_offline {
         app.node.command(Command::GoOnline(profile.clone())).await?;
     }

@@ -6,7 +6,7 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use hailmesh_node::market::{NoteCommand, RideNotes};
 use hailmesh_node::wire::PaymentMethod;
-use hailmesh_pay::{Payee, cash};
+use hailmesh_pay::{Payee, cash_in_steps};
 use hailmesh_types::{Amount, Money};
 
 use super::messages::send;
@@ -22,6 +22,12 @@ fn due(notes: &RideNotes) -> Option<Money> {
     notes
         .total
         .map(|total| Money { amount: total.amount.checked_add(notes.tip).unwrap_or(total.amount), ..total })
+}
+
+/// What notes and coins can pay of a sum; a co-op may know that better than the table.
+fn cash(app: &App, sum: Money) -> Money {
+    let profile = app.coop.as_ref().map(|coop| coop.profile()).filter(|it| it.currency == sum.currency);
+    profile.and_then(|it| it.cash_step).map_or_else(|| hailmesh_pay::cash(sum), |step| cash_in_steps(sum, step.into()))
 }
 
 /// A code for this sum, if there is one. None for a code that no honest driver sends.
@@ -60,7 +66,7 @@ pub(crate) async fn show(
         total: notes.total.map(json),
         tip: notes.total.filter(|_| notes.tip > Amount::ZERO).map(|total| money(notes.tip, total.currency)),
         due: due.map(json),
-        cash: due.map(cash).map(json),
+        cash: due.map(|due| cash(&app, due)).map(json),
         payee: notes.payee.and_then(|code| payee_json(code.expose(), due)),
         paid: notes.paid.map(|paid| PaidJson {
             amount: json(paid.amount),
@@ -101,7 +107,7 @@ pub(crate) async fn paid(
             let unsigned = "the rider has signed no sum: name the amount that you have received";
             let due =
                 due(&app.node.notes(ride).await?).ok_or_else(|| Problem::new(Code::WrongState, unsigned))?;
-            if method == PaymentMethod::Cash { cash(due).amount } else { due.amount }
+            if method == PaymentMethod::Cash { cash(&app, due).amount } else { due.amount }
         }
     };
     send(&app, NoteCommand::Paid(ride, received, method)).await?;

@@ -9,12 +9,13 @@ use hailmesh_node::market::{Answer, Command, RideRequest, Role};
 use hailmesh_node::roads::Vehicle;
 use hailmesh_types::Private;
 
+use super::drivers::hail;
 use super::me::fit_saved;
 use super::routes::find;
 use crate::app::App;
 use crate::auth::Caller;
 use crate::auth::Scope;
-use crate::http::extract::{Body, Params, WaitQuery};
+use crate::http::extract::{Body, HailQuery, Params, WaitQuery};
 use crate::http::problem::{Code, Problem};
 use crate::json::from_json::{check_long, point, quote_from_json, request_from_json};
 use crate::json::to_json::{over_or_firm, quotes_json, ride_json};
@@ -57,16 +58,20 @@ pub(crate) async fn hide(State(app): State<App>) -> Result<Json<DoneJson>, Probl
 }
 
 /// The fare of a ride with each car that this node would ask. The node sends no messages.
-#[utoipa::path(post, path = "/v1/quotes", tag = "rides", request_body = QuoteRequestJson, responses(
+#[utoipa::path(post, path = "/v1/quotes", tag = "rides", params(HailQuery), request_body = QuoteRequestJson, responses(
     (status = 200, body = QuotesJson),
+    (status = 409, description = "Street hails are not allowed", body = Problem),
     (status = 422, description = "A value is not allowed", body = Problem)
 ))]
 pub(crate) async fn quotes(
     State(app): State<App>,
-    Body(body, _): Body<QuoteRequestJson>,
+    Params(query): Params<HailQuery>,
+    Body(mut body, _): Body<QuoteRequestJson>,
 ) -> Result<Json<QuotesJson>, Problem> {
+    body.class = body.class.or_else(|| app.usual_class());
     let known = app.known_near(body.from).await?;
-    quoted(&app, quote_from_json(body, &app.rider, known)?).await.map(Json)
+    let trip = hail(&app, query.hail.as_deref(), quote_from_json(body, &app.rider, known)?).await?;
+    quoted(&app, trip).await.map(Json)
 }
 
 async fn quoted(app: &App, trip: RideRequest) -> Result<QuotesJson, Problem> {
@@ -98,7 +103,8 @@ pub(crate) async fn request(
     Params(wait): Params<WaitQuery>,
     Body(mut body, bytes): Body<RideRequestJson>,
 ) -> Result<(StatusCode, Json<RideJson>), Problem> {
-    let wait = wait.duration()?;
+    let (wait, hailed) = (wait.duration()?, wait.hail);
+    body.class = body.class.or_else(|| app.usual_class());
     let key = headers.get("idempotency-key").map(|value| value.to_str().unwrap_or_default());
     let key = key.ok_or_else(|| {
         Problem::new(Code::IdempotencyKeyMissing, "send a new random Idempotency-Key with every new request")
@@ -109,7 +115,7 @@ pub(crate) async fn request(
         let any_fare = RideRequestJson { max_fare: None, ..body.clone() };
         body.currency = quoted(&app, request_from_json(&any_fare, &app.rider, known)?).await?.currency;
     }
-    let trip = request_from_json(&body, &app.rider, known)?;
+    let trip = hail(&app, hailed.as_deref(), request_from_json(&body, &app.rider, known)?).await?;
     check_long(&trip)?;
     // A map that was just imported counts for this ride.
     app.map.region().await;

@@ -82,7 +82,7 @@ fn presented(headers: &HeaderMap) -> Option<&str> {
 fn needed(method: &Method, path: &str) -> &'static [Scope] {
     if path == "/v1/tokens" || path == "/v1/sessions" {
         &[]
-    } else if matches!(path, "/v1/me" | "/v1/rides/{id}/messages") {
+    } else if matches!(path, "/v1/me" | "/v1/drivers" | "/v1/rides/{id}/messages" | "/v1/rides/{id}/driver") {
         &[Scope::Ride, Scope::Drive]
     } else if method == Method::GET
         || method == Method::HEAD
@@ -92,12 +92,12 @@ fn needed(method: &Method, path: &str) -> &'static [Scope] {
         &[Scope::Read]
     } else {
         match path {
-            "/v1/offer" | "/v1/offer/attended" | "/v1/payee" => &[Scope::Drive],
-            "/v1/position" => &[Scope::Ride, Scope::Drive],
-            "/v1/rides" => &[Scope::Ride],
+            "/v1/offer" | "/v1/offer/attended" | "/v1/payee" | "/v1/coop/enrolment" => &[Scope::Drive],
+            "/v1/position" | "/v1/coop/refresh" => &[Scope::Ride, Scope::Drive],
+            "/v1/rides" | "/v1/drivers/{key}" => &[Scope::Ride],
             _ => match path.strip_prefix("/v1/rides/{id}/") {
                 Some("arrive" | "board" | "complete" | "counter" | "en-route" | "paid") => &[Scope::Drive],
-                Some("places" | "tip") => &[Scope::Ride],
+                Some("complaint" | "places" | "tip") => &[Scope::Ride],
                 Some(_) => &[Scope::Ride, Scope::Drive],
                 None => &[],
             },

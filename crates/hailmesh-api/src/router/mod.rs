@@ -16,8 +16,8 @@ use crate::app::App;
 use crate::http::problem::{Code, Problem};
 use crate::openapi;
 use crate::resources::{
-    diagnostics, events, health, history, me, messages, money, network, node, offer, offers, payment, places,
-    rides, routes, sessions, trips,
+    coop, diagnostics, drivers, events, health, history, me, messages, money, network, node, offer, offers, payment, places,
+    rides, routes, sessions, statement, trips,
 };
 
 /// Longest body.
@@ -97,6 +97,8 @@ operations! {
         rides::no_show, rides::rate, rides::dispute,
         messages::list, messages::say, messages::name_places,
         payment::show, payment::tip, payment::paid, payment::proof,
+        coop::show, coop::enrol, coop::refresh,
+        drivers::of_ride, drivers::complain, drivers::chosen, drivers::choose, drivers::forget,
         health::metrics,
     }
     /// Resources that may wait on purpose, with timeouts of their own.
@@ -105,6 +107,7 @@ operations! {
         events::events,
         places::set_map,
         history::export, history::erase,
+        statement::statement,
     }
 }
 

@@ -6,6 +6,7 @@
 mod accessors;
 mod actions;
 mod app;
+mod coop;
 mod history;
 mod money;
 mod notes;
@@ -28,6 +29,7 @@ pub use app::{
     HoursJson, JoinJson, JoinedJson, LinkJson, LinkRequestJson, MapJson, MeJson, OnlineJson, PlaceJson,
     PlacesJson, PlacesQuery, PointQuery, SavedPlaceJson, SessionJson, SessionsJson, StreetJson,
 };
+pub use coop::*;
 pub use history::{EraseQuery, ErasedJson, ExportJson, ExportQuery};
 pub use money::{MoneyQuery, ReadMoneyJson};
 pub use notes::{

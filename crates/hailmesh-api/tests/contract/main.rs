@@ -4,6 +4,7 @@
 //! `HAILMESH_API_SEED` and `HAILMESH_API_REQUESTS` set the seed and the number of requests.
 
 mod check;
+mod coop;
 mod document;
 mod embedded;
 mod generate;
@@ -64,13 +65,18 @@ async fn every_answer_is_one_that_the_document_promises() {
         party.call("GET", "/readyz", "", None, 200).await;
     }
     println!("{statuses:?}");
-    let mut reached: BTreeMap<String, Reached> = driver.reached.clone();
-    for (name, more) in &rider.reached {
+    let office = coop::Office::default();
+    let mut member = Party::start_in(Some(&office), &document, Role::Driver, &[]).await;
+    let mut guest = Party::start_in(Some(&office), &document, Role::Rider, &[]).await;
+    coop::ride(&office, &mut member, &mut guest).await;
+    let mut reached: BTreeMap<String, Reached> = BTreeMap::new();
+    for (name, more) in [&driver, &rider, &member, &guest].into_iter().flat_map(|party| &party.reached) {
         let sum = reached.entry(name.clone()).or_default();
         (sum.done, sum.refused) = (sum.done + more.done, sum.refused + more.refused);
     }
-    driver.stop().await;
-    rider.stop().await;
+    for party in [driver, rider, member, guest] {
+        party.stop().await;
+    }
     let broken: Vec<String> = broken.into_iter().map(|(name, what)| format!("{name}: {what}")).collect();
     assert!(broken.is_empty(), "{} operations\n{}", broken.len(), broken.join("\n"));
     for operation in &document.operations {

@@ -46,7 +46,7 @@ impl Fixture {
         let token = Token::random().unwrap();
         let config = ApiConfig { profile: Some(profile), ..ApiConfig::new(token.clone()) };
         let server = serve(node.clone(), config).await.unwrap();
-        let http = reqwest::Client::builder().no_proxy().build().unwrap();
+        let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).build().unwrap();
         Self { node, server, token, http }
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use hailmesh_api::{ApiConfig, Scope, Server, Token, serve};
+use hailmesh_api::{ApiConfig, Scope, Server, Token, apply_profile, serve_joined};
 use hailmesh_node::config::Settings;
 use hailmesh_node::market::Role;
 use hailmesh_node::{Node, NodeConfig, NodeHandle};
@@ -15,6 +15,7 @@ use tempfile::TempDir;
 use tokio::time::timeout;
 
 use crate::check::{Answer, Expected, check};
+use crate::coop::Office;
 use crate::document::{Document, Operation};
 use crate::generate::{Bearer, Request};
 
@@ -50,6 +51,11 @@ pub(crate) struct Party<'d> {
 
 impl<'d> Party<'d> {
     pub(crate) async fn start(document: &'d Document, role: Role, bootstrap: &[String]) -> Self {
+        Self::start_in(None, document, role, bootstrap).await
+    }
+
+    /// The same for a node that may have joined the co-op of an office.
+    pub(crate) async fn start_in(office: Option<&Office>, document: &'d Document, role: Role, bootstrap: &[String]) -> Self {
         let mut settings = Settings::default();
         settings.network.name = "api-fuzz".into();
         settings.network.listen = vec!["/ip4/127.0.0.1/tcp/0".into()];
@@ -60,15 +66,17 @@ impl<'d> Party<'d> {
             Role::Driver => settings.driver.at = Some(HERE.to_owned()),
             Role::Rider => settings.rider.at = Some(HERE.to_owned()),
         }
+        office.inspect(|office| apply_profile(&office.profile(), &mut settings, |_| false));
         let profile = settings.driver.profile().unwrap();
         let config = NodeConfig::ephemeral(Some(role), settings).unwrap();
+        let folder = tempfile::tempdir().unwrap();
+        let coop = office.map(|office| office.joined_by(&config.identity, folder.path()));
         let (node, _task) = Node::start(config).await.unwrap();
         let token = Token::random().unwrap();
-        let folder = tempfile::tempdir().unwrap();
         let map = town(folder.path()).await;
         let config = ApiConfig { profile: Some(profile), maps: vec![map], ..ApiConfig::new(token.clone()) };
-        let server = serve(node.clone(), config).await.unwrap();
-        let http = reqwest::Client::builder().no_proxy().build().unwrap();
+        let server = serve_joined(node.clone(), config, coop).await.unwrap();
+        let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).build().unwrap();
         let mut secrets: Vec<String> = HERE.split(',').map(str::to_owned).collect();
         secrets.extend([FROM.0, FROM.1, TO.0, TO.1].map(|degrees| degrees.to_string()));
         secrets.extend(Scope::ALL.map(|scope| token.derive(scope).expose().to_owned()));
@@ -165,7 +173,7 @@ impl<'d> Party<'d> {
         let document = self.document;
         let operation = document.operation(method, path);
         let request = Request {
-            target: format!("{}{query}", path.replace("{id}", id).replace("{level}/{x}/{y}", id)),
+            target: format!("{}{query}", path.replace("{id}", id).replace("{key}", id).replace("{level}/{x}/{y}", id)),
             headers: headers.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect(),
             content_type: body.as_ref().map(|_| "application/json"),
             body: body.map(|body| body.to_string().into_bytes()),
@@ -360,6 +368,8 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
         party.call("GET", "/v1/export", "", None, 200).await;
         party.call("DELETE", "/v1/contacts", "", None, 200).await;
     }
+    driver.call_with("GET", "/v1/statement", "", "?from=2020-01-01T00:00:00Z", &[], None, 200).await;
+    rider.call("GET", "/v1/statement", "", None, 409).await;
     driver.call("GET", "/v1/events", "", None, 200).await;
     rider.call_with("GET", "/v1/events", "", "?after=0", &[], None, 200).await;
 

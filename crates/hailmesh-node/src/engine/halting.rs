@@ -187,10 +187,15 @@ impl Engine {
 
     /// Gives a new marketplace the settings that the journal does not hold, and resumes.
     async fn go_on(&mut self, market: Marketplace) {
+        let coop = self.market.coop_commands();
         self.market = match self.last.travel.clone() {
             Some(travel) => market.with_travel_time(travel),
             None => market,
         };
+        for command in coop {
+            // The marketplace before has taken each of them.
+            let _ = self.market.coop(self.clock.now(), command);
+        }
         self.halt = None;
         self.link.forget_asks();
         let left: BTreeSet<Topic> = std::mem::take(&mut self.topics);

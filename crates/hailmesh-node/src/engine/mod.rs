@@ -18,6 +18,7 @@ mod translate;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::matching::TravelTime;
 use hailmesh_market::{
     Answer, Command, CommandError, Config as MarketConfig, DriverProfile, Event, Input, Keys, Marketplace,
@@ -71,6 +72,7 @@ const FLUSH_GRACE: Duration = Duration::from_millis(250);
 pub(crate) enum Request {
     Command(Box<Command>, oneshot::Sender<Result<Answer, NodeError>>),
     Note(Box<NoteCommand>, oneshot::Sender<Result<(), NodeError>>),
+    Coop(Box<CoopCommand>, oneshot::Sender<Result<(), NodeError>>),
     Read(Lookup),
     EraseContacts(hailmesh_store::EndedRides, oneshot::Sender<Result<usize, NodeError>>),
     Dial(net::Multiaddr),
@@ -446,6 +448,7 @@ impl Engine {
         match request {
             Request::Command(command, reply) => self.on_command(*command, reply).await,
             Request::Note(command, reply) => self.on_note(*command, reply).await,
+            Request::Coop(command, reply) => self.on_coop(*command, reply).await,
             Request::Read(reading) => self.read(reading).await,
             Request::EraseContacts(rides, reply) => self.erase(rides, Some(reply)),
             Request::Dial(addr) => self.link.send(net::Command::Dial { addr }).await,
@@ -469,6 +472,15 @@ impl Engine {
         if result.is_ok() {
             self.remember_setting(setting);
         }
+        self.answer(result, reply).await;
+    }
+
+    async fn on_coop(&mut self, command: CoopCommand, reply: oneshot::Sender<Result<(), NodeError>>) {
+        if self.halt.is_some() {
+            let _ = reply.send(Err(CommandError::StoreUnavailable.into()));
+            return;
+        }
+        let result = self.market.coop(self.clock.now(), command);
         self.answer(result, reply).await;
     }
 
@@ -528,14 +540,15 @@ impl Engine {
         }
         self.erase_when_due();
         self.seen.files = hailmesh_rt::fd_limit::none_left().then(|| self.clock.now()).or(self.seen.files);
-        let urgent = diagnostics::urgent(&self.seen, &self.skew, self.clock.now());
+        let (now, snapshot) = (self.clock.now(), self.snapshot());
+        let mut urgent = diagnostics::urgent(&self.seen, &self.skew, now);
+        urgent.extend(diagnostics::urgent_flaw(self.market.own_flaw(now), &snapshot, self.clock.uptime()));
         for found in &urgent {
             if !self.reported.contains(&found.name) {
                 self.problem(&found.what, &found.hint);
             }
         }
         self.reported = urgent.iter().map(|found| found.name).collect();
-        let snapshot = self.snapshot();
         self.metrics.observe(&snapshot, self.halt.is_some(), self.clock.uptime());
         #[cfg(test)]
         if self.journal.faults.network.swap(false, std::sync::atomic::Ordering::SeqCst) {

@@ -1,5 +1,6 @@
 //! Queries to the marketplace, which change nothing.
 
+use hailmesh_market::coop::{CoopView, Flaw, Vouched};
 use hailmesh_market::Role;
 use hailmesh_market::matching::{Candidate, DRIVE_MAX, DriverWant, Query, RiderWant};
 use hailmesh_market::{RideId, RideRequest, RideView, Snapshot};
@@ -27,6 +28,8 @@ pub(crate) enum Lookup {
     Ride(RideId, Reply<Option<RideView>>),
     Notes(RideId, Reply<Option<hailmesh_market::RideNotes>>),
     Receipt(RideId, Reply<Option<Vec<u8>>>),
+    Coop(Reply<CoopView>),
+    Vouched(RideId, Reply<Option<Vouched>>),
 }
 
 /// The part of a status that only the loop knows.
@@ -41,6 +44,7 @@ pub(crate) struct Core {
     pub(crate) seen: Observations,
     pub(crate) skew: ClockSkew,
     pub(crate) positioned: bool,
+    pub(crate) flaw: Option<Flaw>,
 }
 
 impl Engine {
@@ -50,6 +54,8 @@ impl Engine {
             Lookup::Core(reply) => drop(reply.send(self.core())),
             Lookup::Search(request, reply) => drop(reply.send(self.search(&request))),
             Lookup::Quote(request, reply) => drop(reply.send(Ok(self.quote(&request)))),
+            Lookup::Coop(reply) => drop(reply.send(Ok(self.market.coop_view(self.clock.now())))),
+            Lookup::Vouched(ride, reply) => self.when_durable(reply, |engine, _| engine.market.vouched(ride)).await,
             Lookup::Rides(reply) => self.when_durable(reply, |engine, now| engine.market.rides(now)).await,
             Lookup::Ride(ride, reply) => {
                 self.when_durable(reply, |engine, now| engine.market.ride(ride, now)).await
@@ -93,6 +99,7 @@ impl Engine {
             seen: self.seen.clone(),
             skew: self.skew.clone(),
             positioned: self.last.position.is_some(),
+            flaw: self.market.own_flaw(now),
         }
     }
 

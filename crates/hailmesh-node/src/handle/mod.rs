@@ -1,6 +1,7 @@
 //! The handle of a node, for all code outside the loop.
 
 mod contacts;
+mod coop;
 pub(crate) mod history;
 mod notes;
 mod travel;
@@ -187,6 +188,7 @@ impl NodeHandle {
             bootstrap: shared.bootstrap,
             mdns: shared.mdns,
             positioned: core.positioned,
+            flaw: core.flaw,
             now: core.now,
         });
         NodeStatus {

@@ -5,8 +5,10 @@
 //! [`findings`], with a name of its own.
 
 use std::fmt;
+use std::time::Duration;
 
 use hailmesh_market::admission::Stop;
+use hailmesh_market::coop::Flaw;
 use hailmesh_market::{Role, SideState, Snapshot};
 use hailmesh_types::{NetworkName, Timestamp};
 
@@ -61,6 +63,7 @@ pub(crate) struct Facts<'a> {
     pub(crate) bootstrap: usize,
     pub(crate) mdns: bool,
     pub(crate) positioned: bool,
+    pub(crate) flaw: Option<Flaw>,
     pub(crate) now: Timestamp,
 }
 
@@ -72,6 +75,9 @@ const QUIET_MS: u64 = 120_000;
 /// How long a peer of another release is reported after it has gone, milliseconds.
 const RELEASE_MS: u64 = 600_000;
 
+/// A driver is given its credential within this time of its start.
+const CREDENTIAL_COMES: Duration = Duration::from_secs(3);
+
 /// Every node listens to evidence.
 const EVIDENCE_TOPICS: usize = 1;
 
@@ -79,6 +85,7 @@ const EVIDENCE_TOPICS: usize = 1;
 pub(crate) fn findings(facts: &Facts<'_>) -> Vec<Finding> {
     let mut found: Vec<Finding> = store(facts).into_iter().collect();
     found.extend(urgent(facts.seen, facts.skew, facts.now));
+    found.extend(facts.flaw.map(flaw));
     found.extend(older_release(facts));
     found.extend(later_release(facts));
     peers(facts, &mut found);
@@ -95,6 +102,21 @@ pub(crate) fn findings(facts: &Facts<'_>) -> Vec<Finding> {
 /// The problems that the user must see at once, without asking for the status.
 pub(crate) fn urgent(seen: &Observations, skew: &ClockSkew, now: Timestamp) -> Vec<Finding> {
     files(seen, now).into_iter().chain(clock(skew, now)).collect()
+}
+
+/// Why riders do not take a driver, if it offers rides in vain or has to learn that it is revoked.
+pub(crate) fn urgent_flaw(found: Option<Flaw>, snapshot: &Snapshot, uptime: Duration) -> Option<Finding> {
+    let is_online = snapshot.side_state() != SideState::Offline && uptime >= CREDENTIAL_COMES;
+    found.filter(|found| is_online || *found == Flaw::Revoked).map(flaw)
+}
+
+fn flaw(flaw: Flaw) -> Finding {
+    let hint = match flaw {
+        Flaw::NoCredential => "join the co-op with `hailmesh join LINK`, and become a member with `hailmesh enrol`",
+        Flaw::OutsideBand => "`hailmesh member` shows the band, and `hailmesh offer --tariff` changes your prices",
+        _ => "`hailmesh member` says more; your co-op's staff can help",
+    };
+    Finding::blocking(flaw.name(), flaw.to_string(), hint)
 }
 
 fn store(facts: &Facts<'_>) -> Option<Finding> {
@@ -378,6 +400,7 @@ mod tests {
             bootstrap: 0,
             mdns: true,
             positioned: true,
+            flaw: None,
             now: Timestamp::MIN,
         };
         change(&mut facts);

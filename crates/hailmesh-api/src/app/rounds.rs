@@ -1,0 +1,153 @@
+//! What a node with issuers does by itself: it keeps their revocations, and asks its co-op for news.
+
+use hailmesh_coop::{Base64, NEWS_PATH, News};
+use hailmesh_node::market::coop::{CoopCommand, Flaw};
+use hailmesh_node::market::{Command, SideState};
+use hailmesh_rt::time::{Duration, sleep, timeout};
+use tokio::sync::{Mutex, Notify, OnceCell};
+
+use super::App;
+use crate::coop::Coop;
+use crate::coop::office::Failure;
+use crate::http::problem::Problem;
+use crate::storage::Document;
+
+/// The pause between two rounds.
+const PAUSE: Duration = Duration::from_secs(300);
+/// The same while an application waits for a clerk, and after a failure. It grows with each round.
+const PAUSE_FIRST: Duration = Duration::from_secs(2);
+const PAUSE_WAITING_MAX: Duration = Duration::from_secs(15);
+const PAUSE_FAILING_MAX: Duration = Duration::from_secs(60);
+/// How often the node is asked for new revocations.
+const LOOK: Duration = Duration::from_secs(1);
+
+/// A round is one exchange of news with the co-op.
+#[derive(Default)]
+pub(super) struct Rounds {
+    /// Set once the node has what was stored.
+    restored: OnceCell<()>,
+    /// Held during a round.
+    running: Mutex<()>,
+    /// Tells the regular rounds that another has been made.
+    made: Notify,
+}
+
+impl App {
+    /// Gives the node the revocations of its last run, and stores each later one (P27.6).
+    pub(super) async fn keep_revocations(self, document: Document) {
+        let mut stored: Vec<Base64> = document.read().unwrap_or_default();
+        self.restore_coop().await;
+        let (mut was_revoked, mut is_given) = (false, self.give_revocations(&stored).await.is_ok());
+        while let Some(view) = self.node.coop_view().await.ok().filter(|view| !view.issuers.is_empty()) {
+            let known: Vec<Base64> = view.revocations.iter().map(|bytes| Base64(bytes.to_vec())).collect();
+            if !is_given {
+                is_given = self.give_revocations(&stored).await.is_ok();
+            } else if known != stored {
+                document.write(&known).unwrap_or_else(|error| tracing::warn!(error, "revocations are not stored"));
+                stored = known;
+            }
+            let is_revoked = view.flaw == Some(Flaw::Revoked);
+            if let Some(coop) = self.coop.as_ref().filter(|_| is_revoked && !was_revoked) {
+                // The office knows why, or has a new credential for another vehicle.
+                self.round_now(coop).await;
+            }
+            was_revoked = is_revoked;
+            if self.closing.run_until_cancelled(sleep(LOOK)).await.is_none() {
+                return;
+            }
+        }
+    }
+
+    /// Makes rounds until the API closes.
+    pub(super) async fn follow_coop(self) {
+        let Some(coop) = &self.coop else { return };
+        let rounds = async {
+            let mut short = PAUSE_FIRST;
+            self.round(coop).await;
+            loop {
+                let is_waiting = coop.papers().is_ok_and(|papers| papers.application.is_some());
+                let most = is_waiting.then_some(PAUSE_WAITING_MAX).or(coop.problem().map(|_| PAUSE_FAILING_MAX));
+                let pause = most.map_or(PAUSE, |most| short.min(most));
+                if timeout(pause, self.rounds.made.notified()).await.is_ok() {
+                    short = PAUSE_FIRST;
+                } else {
+                    short = if most.is_some() { pause + pause / 16 } else { PAUSE_FIRST };
+                    self.round(coop).await;
+                }
+            }
+        };
+        self.closing.run_until_cancelled(rounds).await;
+    }
+
+    /// Gives the node what is stored of its co-op, once. It needs no office for that.
+    pub(crate) async fn restore_coop(&self) {
+        let Some(coop) = &self.coop else { return };
+        let restore = async {
+            let before = self.profile();
+            coop.report(self.give(coop).await.map_err(Failure::from));
+            if self.profile() != before {
+                tracing::warn!("the offer has changed to fit the credential; `hailmesh offer` shows it");
+            }
+        };
+        self.rounds.restored.get_or_init(|| restore).await;
+    }
+
+    /// A round outside the regular ones.
+    pub(crate) async fn round_now(&self, coop: &Coop) {
+        self.round(coop).await;
+        self.rounds.made.notify_one();
+    }
+
+    async fn round(&self, coop: &Coop) {
+        self.restore_coop().await;
+        let _one_at_a_time = self.rounds.running.lock().await;
+        let mut outcome = self.ask_news(coop).await;
+        // A refused profile stops no renewal: a member must not lose its credential to an old backup.
+        if !matches!(outcome, Err(Failure::Unreachable(_))) {
+            if self.profile().is_some() {
+                outcome = coop.ask_standing().await.and(outcome);
+            }
+            outcome = coop.send_complaints(&self.node).await.and(outcome);
+        }
+        coop.report(self.give(coop).await.map_err(Failure::from).and(outcome));
+    }
+
+    async fn ask_news(&self, coop: &Coop) -> Result<(), Failure> {
+        let news: News = coop.get(NEWS_PATH).await?;
+        let is_new = coop.take_profile(news.profile);
+        if is_new == Ok(true) {
+            self.node.coop(CoopCommand::Rules(coop.profile().rules())).await.map_err(Problem::from)?;
+            for relay in coop.relays().iter().filter_map(|relay| relay.parse().ok()) {
+                self.node.add_peer(relay).await.map_err(Problem::from)?;
+            }
+        }
+        self.give_revocations(&news.revocations).await?;
+        is_new.map(drop).map_err(Failure::Profile)
+    }
+
+    async fn give_revocations(&self, revocations: &[Base64]) -> Result<(), Problem> {
+        for bytes in revocations {
+            self.node.coop(CoopCommand::Revocation(bytes.0.as_slice().into())).await?;
+        }
+        Ok(())
+    }
+
+    /// Gives the node the rules and a driver's credential, and makes the offer fit them.
+    async fn give(&self, coop: &Coop) -> Result<(), Problem> {
+        self.node.coop(CoopCommand::Rules(coop.profile().rules())).await?;
+        let is_online = self.node.status().await?.snapshot.side_state() != SideState::Offline;
+        let Some(before) = self.profile() else { return Ok(()) };
+        let (member, offer) = (coop.membership()?, coop.adopted(&before)?);
+        if offer != before {
+            self.set_profile(offer.clone())?;
+            if is_online {
+                self.node.command(Command::GoOnline(offer)).await?;
+            }
+        }
+        self.node.coop(CoopCommand::Member(member)).await?;
+        if is_online && coop.flaw(self.node.coop_view().await?.flaw) == Some(Flaw::Revoked) {
+            self.node.command(Command::GoOffline).await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,115 @@
+//! What a rider knows and thinks of the drivers for whom an issuer vouches.
+
+use axum::Json;
+use axum::extract::State;
+use hailmesh_node::market::coop::{CoopCommand, Vouched};
+use hailmesh_node::market::{RideId, RideRequest, Role};
+use hailmesh_types::{PublicKey, Text};
+
+use super::coop::{ask, joined, photo_url};
+use crate::app::App;
+use crate::http::extract::{Body, Parts, RidePath};
+use crate::http::problem::{Code, Problem};
+use crate::types::{ChoiceJson, ChosenJson, ComplaintJson, DriversJson, VouchedJson};
+
+fn need_rider(app: &App) -> Result<(), Problem> {
+    match app.node.role() {
+        Some(Role::Rider) => Ok(()),
+        _ => Err(Problem::new(Code::WrongRole, "only the rider can say that")),
+    }
+}
+
+fn identity(name: &str, text: &str) -> Result<PublicKey, Problem> {
+    text.parse().map_err(|_| Problem::new(Code::BadParameter, format!("{name}: expected a key of 64 hexadecimal digits")))
+}
+
+async fn vouched(app: &App, ride: RideId) -> Result<Vouched, Problem> {
+    let none = || Problem::new(Code::NotFound, "this ride has no driver for whom an issuer vouches");
+    app.node.vouched(ride).await?.ok_or_else(none)
+}
+
+/// Makes a request one for the member with this identity key alone (P27.5).
+pub(super) async fn hail(app: &App, key: Option<&str>, request: RideRequest) -> Result<RideRequest, Problem> {
+    let Some(key) = key.map(|key| identity("hail", key)).transpose()? else { return Ok(request) };
+    if !app.coop.as_ref().is_some_and(|coop| coop.profile().street_hails) {
+        return Err(Problem::new(Code::WrongState, "street hails are not allowed here"));
+    }
+    app.node.coop(CoopCommand::Hail(key)).await?;
+    Ok(RideRequest { first: Some(key), open: false, change_car: false, ..request })
+}
+
+/// Who vouches for the driver of a ride, with its name and photograph.
+#[utoipa::path(get, path = "/v1/rides/{id}/driver", tag = "coop", params(("id" = String, Path, description = "Ride id")),
+    responses((status = 200, body = VouchedJson), (status = 404, body = Problem, description = "No such ride, or its driver has no credential")))]
+pub(crate) async fn of_ride(State(app): State<App>, RidePath(ride): RidePath) -> Result<Json<VouchedJson>, Problem> {
+    let vouched = vouched(&app, ride).await?;
+    let key = vouched.identity.to_string();
+    let profile = app.coop.as_ref().map(|coop| coop.profile());
+    let fate = app.coop.as_ref().map(|coop| coop.fate(ride)).transpose()?.flatten();
+    Ok(Json(VouchedJson {
+        coop: profile.filter(|profile| profile.issuers.contains(&vouched.issuer)).map(|profile| profile.name),
+        checked: vouched.vehicle.is_some(),
+        name: vouched.card.as_ref().map(|card| card.name.to_string()),
+        photo: vouched.card.as_deref().and_then(photo_url),
+        choice: app.choices.get()?.iter().find(|one| one.key == key).map(|one| one.choice),
+        complaint: fate.map(|fate| fate.name().to_owned()),
+        key,
+    }))
+}
+
+/// Sends the receipt of a ride and a text to the co-op, not through the driver. The node tries until the
+/// co-op has it.
+#[utoipa::path(post, path = "/v1/rides/{id}/complaint", tag = "coop", params(("id" = String, Path, description = "Ride id")), request_body = ComplaintJson,
+    responses((status = 200, body = VouchedJson), (status = 404, body = Problem, description = "No co-op, no such ride, or its driver has no credential"), (status = 409, body = Problem, description = "Not a rider, or too many wait")))]
+pub(crate) async fn complain(
+    State(app): State<App>,
+    RidePath(ride): RidePath,
+    Body(body, _): Body<ComplaintJson>,
+) -> Result<Json<VouchedJson>, Problem> {
+    let coop = joined(&app).await?;
+    need_rider(&app)?;
+    vouched(&app, ride).await?;
+    coop.complain(ride, body.text, body.contact)?;
+    ask(&app, coop).await;
+    of_ride(State(app), RidePath(ride)).await
+}
+
+/// The favourite and blocked drivers.
+#[utoipa::path(get, path = "/v1/drivers", tag = "coop", responses((status = 200, body = DriversJson)))]
+pub(crate) async fn chosen(State(app): State<App>) -> Result<Json<DriversJson>, Problem> {
+    Ok(Json(DriversJson { items: app.choices.get()? }))
+}
+
+/// Makes a driver a favourite, or blocks it, over all its shifts.
+#[utoipa::path(put, path = "/v1/drivers/{key}", tag = "coop", params(("key" = String, Path, description = "Its identity key")), request_body = ChoiceJson,
+    responses((status = 200, body = DriversJson), (status = 409, body = Problem, description = "Not a rider")))]
+pub(crate) async fn choose(
+    State(app): State<App>,
+    Parts(key): Parts<String>,
+    Body(body, _): Body<ChoiceJson>,
+) -> Result<Json<DriversJson>, Problem> {
+    fn typed<const N: usize>(field: &str, text: &str) -> Result<String, Problem> {
+        let text = Text::<N>::typed(text).map_err(|error| Problem::new(Code::BadValue, format!("{field}: {error}")))?;
+        Ok(text.to_string())
+    }
+    let key = identity("key", &key)?;
+    let known = app.choices.get()?.into_iter().find(|one| one.key == key.to_string());
+    let (name, plate) = known.map(|one| (one.name, one.plate)).unwrap_or_default();
+    let name = typed::<64>("name", &body.name.filter(|it| !it.is_empty()).unwrap_or(name))?;
+    let plate = typed::<16>("plate", &body.plate.filter(|it| !it.is_empty()).unwrap_or(plate))?;
+    change(app, key, Some(ChosenJson { key: key.to_string(), choice: body.choice, name, plate })).await
+}
+
+/// Forgets a favourite or blocked driver.
+#[utoipa::path(delete, path = "/v1/drivers/{key}", tag = "coop", params(("key" = String, Path, description = "Its identity key")),
+    responses((status = 200, body = DriversJson), (status = 409, body = Problem, description = "Not a rider")))]
+pub(crate) async fn forget(State(app): State<App>, Parts(key): Parts<String>) -> Result<Json<DriversJson>, Problem> {
+    change(app, identity("key", &key)?, None).await
+}
+
+async fn change(app: App, key: PublicKey, choice: Option<ChosenJson>) -> Result<Json<DriversJson>, Problem> {
+    need_rider(&app)?;
+    app.choices.set(&key, choice)?;
+    app.choices.give(&app.node).await?;
+    chosen(State(app)).await
+}

@@ -118,9 +118,13 @@ impl Tally {
     fn check_totals(&mut self, last_line: usize) {
         for total in self.reading.totals() {
             self.reading.faults.push(match self.stated.remove(&total.currency) {
-                Some((_, stated)) if is_same_number(&stated, &number(total.amount, total.currency)) => continue,
+                Some((_, stated)) if is_same_number(&stated, &number(total.amount, total.currency)) => {
+                    continue;
+                }
                 Some((line, _)) => (line, format!("the total is not the sum of the valid receipts, {total}")),
-                None => (last_line, format!("the total in {} is missing: is the file cut off?", total.currency)),
+                None => {
+                    (last_line, format!("the total in {} is missing: is the file cut off?", total.currency))
+                }
             });
         }
         for (currency, (line, _)) in &self.stated {
@@ -150,7 +154,12 @@ impl<'f> Rows<'f> {
     fn of(file: &'f [u8]) -> Self {
         let rest = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
         let separator = rest.iter().copied().find(|byte| b",;\t".contains(byte)).unwrap_or(b',');
-        Self { reader: ReaderBuilder::new().delimiter(separator).build(), rest, line: 1, bytes: vec![0; ROW_BYTES_MAX] }
+        Self {
+            reader: ReaderBuilder::new().delimiter(separator).build(),
+            rest,
+            line: 1,
+            bytes: vec![0; ROW_BYTES_MAX],
+        }
     }
 
     /// The line of the next row and its first cells; those that it lacks are empty.

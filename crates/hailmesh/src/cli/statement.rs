@@ -1,0 +1,25 @@
+//! `hailmesh statement`.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use jiff::civil::Date;
+
+/// `hailmesh statement`.
+#[derive(Debug, Clone, Args)]
+pub struct StatementArgs {
+    /// The first day, YYYY-MM-DD; without it, the first of the month of --to. Without both: last month.
+    #[arg(long, value_name = "DATE", env = "HAILMESH_STATEMENT_FROM", value_parser = day)]
+    pub from: Option<Date>,
+    /// The last day, which is included; with --from alone, today.
+    #[arg(long, value_name = "DATE", env = "HAILMESH_STATEMENT_TO", value_parser = day)]
+    pub to: Option<Date>,
+    /// File to write it to (mode 0600); without it, to stdout.
+    #[arg(long, value_name = "FILE", env = "HAILMESH_STATEMENT_OUT")]
+    pub out: Option<PathBuf>,
+}
+
+fn day(text: &str) -> Result<Date, &'static str> {
+    let day = Date::strptime("%Y-%m-%d", text).ok().filter(|day| (1970..=2099).contains(&day.year()));
+    day.ok_or("expected a day of the years 1970 to 2099, such as 2026-03-31")
+}

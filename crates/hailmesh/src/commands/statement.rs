@@ -1,0 +1,99 @@
+//! `hailmesh statement`: a driver's rides of a period, with their receipts.
+
+use std::io::ErrorKind;
+use std::path::Path;
+use std::time::Duration;
+
+use hailmesh_coop::{StatementReading, Total};
+use hailmesh_node::home::{Existing, write_private};
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+use serde_json::{Value, json};
+
+use crate::cli::statement::StatementArgs;
+use crate::client::{self, Pick};
+use crate::exit::{Exit, Failure};
+use crate::homes::Homes;
+use crate::output::{self, Output};
+
+/// How long a node may take to read and verify the receipts.
+const PATIENCE: Duration = Duration::from_secs(3_600);
+
+pub(super) async fn run(homes: &Homes, args: &StatementArgs, out: Output) -> Result<Exit, Failure> {
+    let (first, last) = period(args, jiff::Zoned::now().date()).map_err(Failure::usage)?;
+    if last < first {
+        return Err(Failure::usage(format!("the period ends on {last}, before it begins on {first}")));
+    }
+    let from = midnight(first).map_err(Failure::usage)?;
+    let to = last.tomorrow().and_then(midnight).map_err(Failure::usage)?;
+    let node = client::find(homes, Pick::Driver, out).await?;
+    let table = node.file_at(&format!("/v1/statement?from={from}&to={to}"), "text/csv", PATIENCE).await?;
+    let reading = StatementReading::of(&table);
+    if let Some(file) = &args.out {
+        save(file, &table)?;
+    }
+    for (line, why) in &reading.faults {
+        output::say(format!("warning: line {line} is not counted: {why}"));
+    }
+    let (totals, table) = (reading.totals(), String::from_utf8_lossy(&table));
+    let sum = format!("{first} to {last}: {}", in_words(&totals));
+    if out.json {
+        out.document(&json!({
+            "from": first.to_string(),
+            "to": last.to_string(),
+            "totals": totals_json(&totals),
+            "csv": args.out.is_none().then_some(table),
+        }))?;
+    } else if let Some(file) = &args.out {
+        out.line(sum)?;
+        out.remark(format!("wrote the statement to {}", file.display()));
+    } else {
+        out.line(table.trim_end())?;
+        out.remark(sum);
+    }
+    Ok(Exit::Ok)
+}
+
+/// Sums for `--json`, in minor units.
+pub(super) fn totals_json(totals: &[Total]) -> Vec<Value> {
+    let one = |it: &Total| json!({ "rides": it.rides, "disputed": it.disputed, "amount": it.amount, "currency": it.currency.as_str() });
+    totals.iter().map(one).collect()
+}
+
+/// The first and the last day.
+fn period(args: &StatementArgs, today: Date) -> Result<(Date, Date), jiff::Error> {
+    let last = match (args.from, args.to) {
+        (_, Some(last)) => last,
+        (Some(_), None) => today,
+        (None, None) => today.first_of_month().yesterday()?,
+    };
+    Ok((args.from.unwrap_or(last.first_of_month()), last))
+}
+
+/// The beginning of a local day, for a query.
+fn midnight(day: Date) -> Result<String, jiff::Error> {
+    let at = day.to_zoned(TimeZone::system())?;
+    Ok(at.timestamp().display_with_offset(at.offset()).to_string().replace('+', "%2B"))
+}
+
+fn save(file: &Path, table: &[u8]) -> Result<(), Failure> {
+    write_private(file, table, Existing::Keep).map_err(|error| match error.kind() {
+        ErrorKind::AlreadyExists => {
+            Failure::failed(format!("{} exists already and is not overwritten", file.display()))
+        }
+        _ => Failure::failed(format!("{}: {error}", file.display())),
+    })
+}
+
+fn in_words(totals: &[Total]) -> String {
+    if totals.is_empty() {
+        return "no ride with a fare or fee that its rider has signed".to_owned();
+    }
+    let one = |total: &Total| {
+        let rides = if total.rides == 1 { "ride" } else { "rides" };
+        let disputed =
+            if total.disputed > 0 { format!(" ({} disputed)", total.disputed) } else { String::new() };
+        format!("{total} for {} {rides}{disputed}", total.rides)
+    };
+    totals.iter().map(one).collect::<Vec<_>>().join(", ")
+}

@@ -1,2 +1,39 @@
-//! The office of a co-operative.
+//! The office of a co-operative: its members, its issuer, and the page of its staff (P28).
+//!
+//! An [`Office`] is two files in a relay's home. `coop.toml` is the [`Draft`] of the next profile.
+//! `office.sqlite` holds the signed profile, the issuer's key, the staff token, and all applications, members and
+//! complaints. Each method is one transaction on it, so the server and terminal commands can run at once.
+//!
+//! Time is an argument of the methods. [`routes`] serves them over HTTP with the machine's clock.
 #![forbid(unsafe_code)]
+
+mod applications;
+mod backup;
+mod complaints;
+mod draft;
+mod error;
+mod map;
+mod members;
+mod office;
+mod overview;
+mod photo;
+mod poster;
+mod random;
+mod revocation;
+mod routes;
+mod store;
+mod time;
+mod web_files;
+
+pub use applications::{APPLICATION_LIFE, Waiting};
+pub use complaints::{COMPLAINTS_MAX, Filed, OPEN_COMPLAINTS_MAX};
+pub use draft::{DRAFT_FILE, Draft, native_relays, site_relay};
+pub use error::OfficeError;
+pub use map::map_hashes;
+pub use members::{Member, Papers};
+pub use office::{Office, Signing};
+pub use overview::Overview;
+pub use photo::{PHOTO_FILE_LIMIT, Photo};
+pub use routes::routes;
+pub use store::STORE_FILE;
+pub use time::{now, read_day};

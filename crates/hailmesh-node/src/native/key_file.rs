@@ -57,6 +57,14 @@ impl IdentityKey {
         Self::open(&bytes, passphrase, &path)
     }
 
+    /// The key in a file outside a home. Its permissions are not checked: a removable drive may have none.
+    ///
+    /// # Errors
+    /// Any [`KeyFileError`].
+    pub fn read_file(path: &Path, passphrase: Option<SecretString>) -> Result<Self, KeyFileError> {
+        Self::open(&read(path)?, passphrase, path)
+    }
+
     /// A new key in a home that has none.
     ///
     /// # Errors

@@ -1,0 +1,198 @@
+//! The question of a driver, and applications that wait for a clerk (P28.4).
+
+use std::net::{IpAddr, Ipv6Addr};
+
+use hailmesh_coop::{Application, MemberState, Question, Sealed, Standing, Vehicle, WAITING_MAX, gives_way};
+use hailmesh_types::{Duration, PublicKey, Timestamp};
+use serde::Serialize;
+use sqlx::Row as _;
+
+use crate::error::{OfficeError, Result};
+use crate::members::{Member, plain};
+use crate::overview::as_text;
+use crate::store::{self, Books};
+use crate::time::{column, shown};
+use crate::{Office, random};
+
+/// How long an application waits, and how long a declined one is remembered.
+pub const APPLICATION_LIFE: Duration = Duration::from_secs(7 * 86_400);
+const DECLINED: &str = "the staff have declined this application";
+
+/// An application that waits for a clerk.
+#[derive(Clone, Serialize)]
+#[non_exhaustive]
+pub struct Waiting {
+    /// The code that the driver's phone shows.
+    pub code: String,
+    /// When it came.
+    #[serde(serialize_with = "as_text")]
+    pub at: jiff::Timestamp,
+    /// The driver's name.
+    pub name: String,
+    /// The number of the driving licence.
+    pub licence: String,
+    /// The vehicle.
+    pub vehicle: Vehicle,
+    /// The serial of the member that its approval would change.
+    pub member: Option<u32>,
+    /// The serial of another member with that licence who is not revoked.
+    pub same_licence: Option<u32>,
+}
+
+impl Office {
+    /// Answers the question of a driver at this address: takes its application, and gives a member its pass.
+    ///
+    /// # Errors
+    /// When the question or its application is not allowed.
+    pub async fn answer(&self, now: Timestamp, from: IpAddr, sealed: &Sealed<Question>) -> Result<Standing> {
+        let (question, identity) = (sealed.accept(&self.link().root, now)?, sealed.signer);
+        let mut books = self.books().await?;
+        books.expire_applications(now).await?;
+        let record = books.record_of(&identity).await?;
+        let mut standing = match &record {
+            Some(record) => books.standing(now, record).await?,
+            None => Standing::default(),
+        };
+        let kept = sqlx::query("SELECT code, form FROM application WHERE identity = ?");
+        let kept = kept.bind(identity.to_string()).fetch_optional(&mut *books.sql).await?;
+        standing.code = kept.as_ref().map(|row| row.try_get("code")).transpose()?.flatten();
+        if let Some(form) = question.application {
+            let form = form.cleaned(&books.profile)?;
+            if kept.as_ref().map(store::form).transpose()?.as_ref() != Some(&form) {
+                books.drop_application(&identity).await?;
+                // A node sends its application until it has seen the approval.
+                let is_approved =
+                    standing.state != MemberState::Revoked && record.is_some_and(|it| it.form == form);
+                standing.code =
+                    if is_approved { None } else { Some(books.queue(now, from, &identity, &form).await?) };
+            } else if standing.code.is_none() {
+                standing.reason = Some(DECLINED.to_owned());
+            }
+        }
+        books.commit().await?;
+        Ok(standing)
+    }
+
+    /// Declines an application. The same one gets no new code for [`APPLICATION_LIFE`].
+    ///
+    /// # Errors
+    /// When no application has this code.
+    pub async fn decline(&self, now: Timestamp, code: &str) -> Result<()> {
+        let mut books = self.books().await?;
+        let (identity, _) = books.application(now, code).await?;
+        let decline =
+            sqlx::query("UPDATE application SET code = NULL, source = '', at = ? WHERE identity = ?");
+        decline.bind(column(now)).bind(identity.to_string()).execute(&mut *books.sql).await?;
+        books.commit().await
+    }
+}
+
+impl Books {
+    /// The application with a code, however it is typed.
+    pub(crate) async fn application(
+        &mut self,
+        now: Timestamp,
+        code: &str,
+    ) -> Result<(PublicKey, Application)> {
+        self.expire_applications(now).await?;
+        let row = sqlx::query("SELECT identity, form FROM application WHERE code = ?").bind(plain(code));
+        let unknown = "no application waits with this code: compare it with the driver's screen";
+        let row =
+            row.fetch_optional(&mut *self.sql).await?.ok_or_else(|| OfficeError::Unknown(unknown.into()))?;
+        Ok((store::parsed(&row, "identity")?, store::form(&row)?))
+    }
+
+    pub(crate) async fn drop_application(&mut self, identity: &PublicKey) -> Result<()> {
+        let delete = sqlx::query("DELETE FROM application WHERE identity = ?").bind(identity.to_string());
+        delete.execute(&mut *self.sql).await?;
+        Ok(())
+    }
+
+    pub(crate) async fn expire_applications(&mut self, now: Timestamp) -> Result<()> {
+        let delete =
+            sqlx::query("DELETE FROM application WHERE at <= ?").bind(column(now - APPLICATION_LIFE));
+        delete.execute(&mut *self.sql).await?;
+        Ok(())
+    }
+
+    /// All that wait, the oldest first.
+    pub(crate) async fn waiting(&mut self, now: Timestamp, members: &[Member]) -> Result<Vec<Waiting>> {
+        self.expire_applications(now).await?;
+        let rows = sqlx::query(
+            "SELECT identity, code, at, form FROM application WHERE code IS NOT NULL ORDER BY id",
+        );
+        let licences = members.iter().filter(|member| member.state != MemberState::Revoked);
+        let licences: Vec<(String, &Member)> =
+            licences.map(|member| (plain(&member.licence), member)).collect();
+        let mut waiting = Vec::new();
+        for row in rows.fetch_all(&mut *self.sql).await? {
+            let identity: PublicKey = store::parsed(&row, "identity")?;
+            let Application { name, licence, vehicle } = store::form(&row)?;
+            let wanted = plain(&licence);
+            let same =
+                licences.iter().find(|(known, member)| *known == wanted && member.identity != identity);
+            waiting.push(Waiting {
+                code: row.try_get("code")?,
+                at: shown(row.try_get("at")?),
+                member: members.iter().find(|member| member.identity == identity).map(|member| member.serial),
+                same_licence: same.map(|(_, member)| member.serial),
+                name,
+                licence,
+                vehicle,
+            });
+        }
+        Ok(waiting)
+    }
+
+    /// Stores a new application, and returns its code.
+    async fn queue(
+        &mut self,
+        now: Timestamp,
+        from: IpAddr,
+        identity: &PublicKey,
+        form: &Application,
+    ) -> Result<String> {
+        self.make_room().await?;
+        loop {
+            let code = random::code()?;
+            let stored = sqlx::query(
+                "INSERT INTO application (identity, code, at, source, form) VALUES (?, ?, ?, ?, ?) \
+                 ON CONFLICT (code) DO NOTHING",
+            )
+            .bind(identity.to_string())
+            .bind(&code)
+            .bind(column(now))
+            .bind(source(from).to_string())
+            .bind(store::json(form)?);
+            if stored.execute(&mut *self.sql).await?.rows_affected() == 1 {
+                return Ok(code);
+            }
+        }
+    }
+
+    async fn make_room(&mut self) -> Result<()> {
+        let count: i64 =
+            sqlx::query_scalar("SELECT count(code) FROM application").fetch_one(&mut *self.sql).await?;
+        if count < WAITING_MAX as i64 {
+            return Ok(());
+        }
+        let all = sqlx::query_as("SELECT id, source FROM application WHERE code IS NOT NULL ORDER BY id");
+        let all: Vec<(i64, String)> = all.fetch_all(&mut *self.sql).await?;
+        let (ids, sources): (Vec<i64>, Vec<String>) = all.into_iter().unzip();
+        if let Some(index) = gives_way(&sources) {
+            sqlx::query("DELETE FROM application WHERE id = ?")
+                .bind(ids[index])
+                .execute(&mut *self.sql)
+                .await?;
+        }
+        Ok(())
+    }
+}
+
+/// What one subscriber has: an IPv4 address, or a /48 of IPv6.
+fn source(from: IpAddr) -> IpAddr {
+    match from.to_canonical() {
+        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 80 << 80).into(),
+        address @ IpAddr::V4(_) => address,
+    }
+}

@@ -1,0 +1,248 @@
+//! `coop.toml`: the part of the profile that a co-op edits.
+
+use std::fmt::Write as _;
+use std::net::IpAddr;
+use std::path::Path;
+
+use hailmesh_coop::{Fares, MapHashes, Profile};
+use hailmesh_node::Multiaddr;
+use hailmesh_node::config::price;
+use hailmesh_node::home::{SMALL_FILE_LIMIT, read_within};
+use hailmesh_types::{Amount, Currency, Money, NetworkName, PublicKey, plain_text};
+use serde::Deserialize;
+use toml::Value;
+
+use crate::error::OfficeError;
+
+/// Name of the draft in the home.
+pub const DRAFT_FILE: &str = "coop.toml";
+/// Where a relay listens for native nodes by default.
+const NATIVE_PORT: u16 = 4001;
+
+/// What a co-op decides. Each field is that of the [`Profile`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Draft {
+    /// Its name.
+    pub name: String,
+    /// The origin of its site.
+    pub url: String,
+    /// Multiaddresses of its relays.
+    pub relays: Vec<String>,
+    /// The currency of every fare.
+    pub currency: Currency,
+    /// The smallest sum that is paid in cash, minor units.
+    pub cash_step: Option<u32>,
+    /// The prices of each class.
+    pub fares: Vec<Fares>,
+    /// What the emergency screen dials; spaces, hyphens and brackets are dropped.
+    pub emergency_number: Option<String>,
+    /// Where riders call to complain, in the same form.
+    pub complaint_number: Option<String>,
+    /// Whether a rider may hail one car by its sticker.
+    pub street_hails: bool,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Written {
+    name: String,
+    url: String,
+    relays: Vec<String>,
+    currency: String,
+    cash_step: Option<Value>,
+    emergency_number: Option<String>,
+    complaint_number: Option<String>,
+    street_hails: bool,
+    fares: Vec<WrittenFares>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct WrittenFares {
+    class: String,
+    base: Value,
+    per_km: Value,
+    per_min: Value,
+    minimum: Value,
+    low_percent: u16,
+    high_percent: u16,
+}
+
+/// The WebSocket of the site at this origin.
+#[must_use]
+pub fn site_relay(url: &str) -> String {
+    let is_tls = url.starts_with("https:");
+    let (host, port) = host_and_port(url);
+    let port = port.unwrap_or(if is_tls { "443" } else { "80" });
+    format!("{host}/tcp/{port}{}/ws", if is_tls { "/tls" } else { "" })
+}
+
+/// TCP and QUIC on the usual port of the host of this origin.
+#[must_use]
+pub fn native_relays(url: &str) -> [String; 2] {
+    let (host, _) = host_and_port(url);
+    [format!("{host}/tcp/{NATIVE_PORT}"), format!("{host}/udp/{NATIVE_PORT}/quic-v1")]
+}
+
+/// The host of an origin as the start of a multiaddress, and its port.
+fn host_and_port(url: &str) -> (String, Option<&str>) {
+    let rest = url.split_once("://").map_or(url, |(_, rest)| rest);
+    let split = rest.rsplit_once(':').filter(|(_, port)| !port.contains(']'));
+    let (host, port) = split.map_or((rest, None), |(host, port)| (host, Some(port)));
+    let ip = host.trim_matches(['[', ']']).parse::<IpAddr>();
+    (ip.map_or_else(|_| format!("/dns/{host}"), |ip| Multiaddr::from(ip).to_string()), port)
+}
+
+impl Draft {
+    pub(crate) fn read(path: &Path) -> Result<Self, OfficeError> {
+        let bytes = read_within(path, SMALL_FILE_LIMIT).map_err(|error| error.to_string());
+        let draft = bytes.and_then(|bytes| Self::from_toml(&plain_text(&bytes)));
+        draft.map_err(|why| OfficeError::Draft { path: path.to_owned(), why })
+    }
+
+    fn from_toml(text: &str) -> Result<Self, String> {
+        let written: Written =
+            toml::from_str(text).map_err(|error| error.to_string().trim_end().to_owned())?;
+        let currency = written.currency.parse().map_err(|error| format!("currency: {error}"))?;
+        let step = |value: &Value| {
+            let step = Money::read(&as_written(value), Some(currency));
+            let step = step.map_err(|error| format!("cash_step: {error}"))?;
+            let minor = u32::try_from(step.amount.minor()).ok().filter(|_| step.currency == currency);
+            minor.ok_or_else(|| format!("cash_step = {value}: expected a coin or a note of {currency}"))
+        };
+        Ok(Self {
+            cash_step: written.cash_step.as_ref().map(step).transpose()?,
+            fares: written.fares.iter().map(|fares| fares.read(currency)).collect::<Result<_, _>>()?,
+            name: written.name,
+            url: written.url,
+            relays: written.relays,
+            currency,
+            emergency_number: written.emergency_number,
+            complaint_number: written.complaint_number,
+            street_hails: written.street_hails,
+        })
+    }
+
+    pub(crate) fn profile(
+        &self,
+        number: u64,
+        network: NetworkName,
+        issuer: PublicKey,
+        map: Option<MapHashes>,
+    ) -> Result<Profile, String> {
+        let is_address = |relay: &&String| relay.parse::<Multiaddr>().is_ok_and(|it| !it.is_empty());
+        if let Some(bad) = self.relays.iter().find(|relay| !is_address(relay)) {
+            return Err(format!("relays: {bad:?}: expected a multiaddress such as /dns/HOST/tcp/4001"));
+        }
+        if self.relays.is_empty() {
+            return Err("relays: expected at least one".to_owned());
+        }
+        let dialled = |number: &Option<String>| {
+            number.as_ref().map(|it| it.replace([' ', '-', '(', ')'], "")).filter(|it| !it.is_empty())
+        };
+        let profile = Profile {
+            number,
+            name: self.name.trim().to_owned(),
+            url: self.url.trim().trim_end_matches('/').to_ascii_lowercase(),
+            network,
+            relays: self.relays.clone(),
+            issuers: vec![issuer],
+            currency: self.currency,
+            cash_step: self.cash_step,
+            fares: self.fares.clone(),
+            map,
+            emergency_number: dialled(&self.emergency_number),
+            complaint_number: dialled(&self.complaint_number),
+            street_hails: self.street_hails,
+        };
+        profile.check().map_err(|error| error.to_string())?;
+        Ok(profile)
+    }
+
+    pub(crate) fn to_toml(&self) -> String {
+        let Self { currency, street_hails, .. } = *self;
+        let quoted = |text: &str| Value::from(text).to_string();
+        let money = |minor: u32| {
+            Money { amount: Amount::from_minor(minor.into()).unwrap_or(Amount::MAX), currency }.number()
+        };
+        let optional = |key: &str, value: Option<&str>, example: &str| match value {
+            Some(value) => format!("{key} = {}", quoted(value)),
+            None => format!("# {key} = {}", quoted(example)),
+        };
+        let (name, url) = (quoted(&self.name), quoted(&self.url));
+        let relays: String = self.relays.iter().map(|relay| format!("    {},\n", quoted(relay))).collect();
+        let step_example = if currency.digits() == 0 { "10" } else { "0.50" };
+        let cash_step = optional("cash_step", self.cash_step.map(money).as_deref(), step_example);
+        let emergency = optional("emergency_number", self.emergency_number.as_deref(), "112");
+        let complaint = optional("complaint_number", self.complaint_number.as_deref(), "+12125550100");
+        let mut text = format!(
+            "\
+# The profile of the co-op. A change counts once it is signed: hailmesh coop sign --root-key FILE
+
+# What riders read after \"Member of\".
+name = {name}
+
+# The address of the app. Posters and stickers hold it, so choose one that lasts.
+url = {url}
+
+# Where nodes connect. Browsers dial the addresses that end in /ws, native nodes the others.
+# With a second relay, rides go on while this machine is down.
+relays = [
+{relays}]
+
+# The currency of every fare (ISO 4217).
+currency = \"{currency}\"
+
+# Cash is rounded to this sum. Without it, to the usual coin of the currency.
+{cash_step}
+
+# What the emergency screen dials. Without it, the number of the country.
+{emergency}
+
+# Where riders call to complain. The app and the poster show it.
+{complaint}
+
+# Whether a rider may hail one car by its sticker.
+street_hails = {street_hails}
+
+# One section for each class that members drive; the first is the usual one. The classes are standard, large,
+# premium, two-wheeler, three-wheeler and wheelchair. Write prices with their decimals: a whole number counts
+# the smallest unit. A member may ask from low_percent (0 to 100) to high_percent (100 to 500) of each price.
+"
+        );
+        for Fares { class, base, per_km, per_min, minimum, low_percent, high_percent } in &self.fares {
+            let [base, per_km, per_min, minimum] = [*base, *per_km, *per_min, *minimum].map(money);
+            let _ = write!(
+                text,
+                "\n[[fares]]\nclass = \"{class}\"\nbase = \"{base}\"\nper_km = \"{per_km}\"\n\
+                 per_min = \"{per_min}\"\nminimum = \"{minimum}\"\n\
+                 low_percent = {low_percent}\nhigh_percent = {high_percent}\n"
+            );
+        }
+        text
+    }
+}
+
+impl WrittenFares {
+    fn read(&self, currency: Currency) -> Result<Fares, String> {
+        let class = self.class.parse().map_err(|error| format!("fares: {error}"))?;
+        let read = |name: &str, value: &Value| {
+            price(name, &as_written(value), Some(currency))
+                .map_err(|error| format!("fares of {class}: {name} = {value}: expected {}", error.allowed))
+        };
+        Ok(Fares {
+            class,
+            base: read("base", &self.base)?,
+            per_km: read("per_km", &self.per_km)?,
+            per_min: read("per_min", &self.per_min)?,
+            minimum: read("minimum", &self.minimum)?,
+            low_percent: self.low_percent,
+            high_percent: self.high_percent,
+        })
+    }
+}
+
+/// A price with or without quotes. A number keeps its point: 5.0 is not the whole number 5.
+fn as_written(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+}

@@ -1,0 +1,72 @@
+//! Why the office cannot do something.
+
+use std::fmt::Display;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use hailmesh_coop::FieldError;
+
+/// Why the office cannot do something. Nothing has changed then.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum OfficeError {
+    /// A value is not allowed.
+    #[error("{0}")]
+    Invalid(String),
+    /// There is no such application, member or complaint.
+    #[error("{0}")]
+    Unknown(String),
+    /// The present state does not allow it.
+    #[error("{0}")]
+    Conflict(String),
+    /// A bound is reached; it may work later.
+    #[error("{0}")]
+    Full(String),
+    /// The folder holds no office.
+    #[error("there is no co-op in {}", .0.display())]
+    Missing(PathBuf),
+    /// `coop.toml` cannot be used.
+    #[error("{}: {why}", path.display())]
+    Draft {
+        /// The file.
+        path: PathBuf,
+        /// What is wrong in it.
+        why: String,
+    },
+    /// A later release has migrated the store.
+    #[error("{} was written by a newer release of Hailmesh: run that release, or restore a backup", .0.display())]
+    Newer(PathBuf),
+    /// A file, the store or the system has failed.
+    #[error("{0}")]
+    Machine(String),
+}
+
+impl OfficeError {
+    pub(crate) fn io(path: &Path) -> impl FnOnce(io::Error) -> Self {
+        move |error| Self::Machine(format!("{}: {error}", path.display()))
+    }
+
+    pub(crate) fn damaged(what: impl Display) -> Self {
+        Self::Machine(format!("the office's store is damaged ({what}): restore a backup"))
+    }
+}
+
+impl From<FieldError> for OfficeError {
+    fn from(error: FieldError) -> Self {
+        Self::Invalid(error.to_string())
+    }
+}
+
+impl From<sqlx::Error> for OfficeError {
+    fn from(error: sqlx::Error) -> Self {
+        Self::Machine(format!("the office's store: {error}"))
+    }
+}
+
+impl From<hailmesh_node::home::HomeError> for OfficeError {
+    fn from(error: hailmesh_node::home::HomeError) -> Self {
+        Self::Machine(error.to_string())
+    }
+}
+
+pub(crate) type Result<T> = std::result::Result<T, OfficeError>;

@@ -1,0 +1,420 @@
+//! Members: their approval, their papers, their passes (P28.5).
+
+use hailmesh_coop::{Application, CREDENTIAL_LIFE, Grant, Link, MemberState, RENEW_AFTER, Standing, Vehicle};
+use hailmesh_types::{PublicKey, Text, Timestamp};
+use hailmesh_wire::MemberCard;
+use jiff::civil::Date;
+use serde::Serialize;
+use sqlx::Row as _;
+use sqlx::sqlite::SqliteRow;
+
+use crate::error::{OfficeError, Result};
+use crate::overview::{as_optional_text, as_text};
+use crate::store::{self, Books};
+use crate::time::{column, end_of, from_column, shown};
+use crate::{Office, Photo, random};
+
+/// Most characters of the reason for a revocation.
+const REASON_MAX: usize = 200;
+
+/// A driver that was approved.
+#[derive(Clone, Serialize)]
+#[non_exhaustive]
+pub struct Member {
+    /// The serial of its credentials.
+    pub serial: u32,
+    /// Its identity key.
+    #[serde(rename = "key", serialize_with = "as_text")]
+    pub identity: PublicKey,
+    /// Its name.
+    pub name: String,
+    /// The number of its driving licence.
+    pub licence: String,
+    /// Its vehicle.
+    pub vehicle: Vehicle,
+    /// Whether it gets credentials.
+    pub state: MemberState,
+    /// Why it is revoked, if the staff have said.
+    pub reason: Option<String>,
+    /// The last day of its licence.
+    #[serde(serialize_with = "as_text")]
+    pub licence_ends: Date,
+    /// The last day of its insurance.
+    #[serde(serialize_with = "as_text")]
+    pub insurance_ends: Date,
+    /// When it was last approved.
+    #[serde(serialize_with = "as_text")]
+    pub approved_at: jiff::Timestamp,
+    /// The end of the latest credential that it has fetched.
+    #[serde(serialize_with = "as_optional_text")]
+    pub credential_until: Option<jiff::Timestamp>,
+    /// Whether it has a photograph.
+    pub has_photo: bool,
+    /// Complaints about it that are not closed.
+    pub open_complaints: u32,
+    /// How often a complaint about it found no room, since all were last closed.
+    pub refused_complaints: u32,
+    /// The link of its sticker.
+    pub sticker: String,
+}
+
+impl Member {
+    /// Whether it has the licence with this number, however that is typed.
+    #[must_use]
+    pub fn has_licence(&self, licence: &str) -> bool {
+        plain(&self.licence) == plain(licence)
+    }
+}
+
+/// What a clerk has checked. A new member needs all three; for others, what is missing stays as it is.
+#[derive(Debug, Clone, Default)]
+pub struct Papers {
+    /// The last day of the licence. It counts until midnight in UTC.
+    pub licence_ends: Option<Date>,
+    /// The last day of the insurance, in the same way.
+    pub insurance_ends: Option<Date>,
+    /// The photograph.
+    pub photo: Option<Photo>,
+}
+
+/// The row of a member.
+#[derive(Clone)]
+pub(crate) struct Record {
+    identity: PublicKey,
+    serial: u32,
+    pub(crate) form: Application,
+    photo: Vec<u8>,
+    salt: [u8; 32],
+    licence_ends: Date,
+    insurance_ends: Date,
+    approved_at: Timestamp,
+    pass_at: Option<Timestamp>,
+    credential_until: Option<Timestamp>,
+    revoked_for: Option<String>,
+}
+
+impl Office {
+    /// Approves an application. A member with another vehicle or name gets a new serial, and the old one is revoked.
+    ///
+    /// # Errors
+    /// When no application has this code, or a paper is missing or has ended.
+    pub async fn approve(&self, now: Timestamp, code: &str, papers: Papers) -> Result<Member> {
+        let mut books = self.books().await?;
+        let (identity, form) = books.application(now, code).await?;
+        let form = form.cleaned(&books.profile)?;
+        let known = books.record_of(&identity).await?;
+        let old = known.as_ref();
+        let licence_ends = papers.licence_ends.or(old.map(|it| it.licence_ends));
+        let insurance_ends = papers.insurance_ends.or(old.map(|it| it.insurance_ends));
+        let photo = papers.photo.map(Photo::into_jpeg).or_else(|| old.map(|it| it.photo.clone()));
+        let missing = |field: &str| OfficeError::Invalid(format!("{field}: a new member needs one"));
+        let record = Record {
+            identity,
+            serial: old.map_or(0, |it| it.serial),
+            form,
+            photo: photo.ok_or_else(|| missing("photo"))?,
+            salt: old.map_or([0; 32], |it| it.salt),
+            licence_ends: licence_ends.ok_or_else(|| missing("licence_ends"))?,
+            insurance_ends: insurance_ends.ok_or_else(|| missing("insurance_ends"))?,
+            approved_at: now,
+            pass_at: None,
+            credential_until: old.and_then(|it| it.credential_until),
+            revoked_for: None,
+        };
+        check_ends(now, Some(record.licence_ends), Some(record.insurance_ends))?;
+        books.drop_application(&identity).await?;
+        books.admit(now, record, old).await
+    }
+
+    /// Enters new papers or a new photograph. If the papers then end before the member's credential does, it gets a
+    /// new serial, and the old one is revoked.
+    ///
+    /// # Errors
+    /// When there is no such member or it is revoked, nothing is given, or a given day has passed.
+    pub async fn renew(&self, now: Timestamp, serial: u32, papers: Papers) -> Result<Member> {
+        let Papers { licence_ends, insurance_ends, photo } = papers;
+        if licence_ends.is_none() && insurance_ends.is_none() && photo.is_none() {
+            let why = "expected the end of the licence, the end of the insurance, or a photograph";
+            return Err(OfficeError::Invalid(why.to_owned()));
+        }
+        check_ends(now, licence_ends, insurance_ends)?;
+        let mut books = self.books().await?;
+        let old = books.record(serial).await?;
+        if old.revoked_for.is_some() {
+            let why = format!("member {serial} is revoked: the driver must enrol again, and be approved");
+            return Err(OfficeError::Conflict(why));
+        }
+        let record = Record {
+            licence_ends: licence_ends.unwrap_or(old.licence_ends),
+            insurance_ends: insurance_ends.unwrap_or(old.insurance_ends),
+            photo: photo.map_or_else(|| old.photo.clone(), Photo::into_jpeg),
+            pass_at: None,
+            ..old.clone()
+        };
+        books.admit(now, record, Some(&old)).await
+    }
+
+    /// Revokes a member, who reads the reason. For one that is revoked already, a reason replaces the old one.
+    ///
+    /// # Errors
+    /// When there is no such member, the reason has more than 200 characters, or the revocation is full.
+    pub async fn revoke(&self, now: Timestamp, serial: u32, reason: &str) -> Result<Member> {
+        let reason = Text::<REASON_MAX>::typed(&reason.split_whitespace().collect::<Vec<_>>().join(" "));
+        let reason = reason.map_err(|error| OfficeError::Invalid(format!("reason: {error}")))?.to_string();
+        let mut books = self.books().await?;
+        let mut record = books.record(serial).await?;
+        if record.revoked_for.is_none() {
+            books.revoke_serial(now, serial).await?;
+            books.drop_application(&record.identity).await?;
+        }
+        record.revoked_for = record.revoked_for.filter(|_| reason.is_empty()).or(Some(reason));
+        record.credential_until = None;
+        books.finish(now, &record).await
+    }
+
+    /// All members as they stand by the machine's clock, revoked ones too.
+    ///
+    /// # Errors
+    /// When the store fails.
+    pub async fn members(&self) -> Result<Vec<Member>> {
+        let mut books = self.books().await?;
+        let members = books.members(crate::now(), None).await?;
+        books.commit().await.map(|()| members)
+    }
+
+    /// The member with this serial, plate or key. Of several, the one that is not revoked.
+    ///
+    /// # Errors
+    /// When there is none, or more than one.
+    pub async fn find(&self, name: &str) -> Result<Member> {
+        let wanted = plain(name);
+        let mut found = self.members().await?;
+        found.retain(|it| {
+            let names = [it.serial.to_string(), it.vehicle.plate.clone(), it.identity.to_string()];
+            names.iter().any(|name| plain(name) == wanted)
+        });
+        if found.iter().any(|it| it.state != MemberState::Revoked) {
+            found.retain(|it| it.state != MemberState::Revoked);
+        }
+        if found.len() > 1 {
+            let serials: Vec<String> = found.iter().map(|it| it.serial.to_string()).collect();
+            let why =
+                format!("{name:?} fits several members: name one of the serials {}", serials.join(", "));
+            return Err(OfficeError::Conflict(why));
+        }
+        found
+            .pop()
+            .ok_or_else(|| OfficeError::Unknown(format!("no member has the serial, plate or key {name:?}")))
+    }
+
+    /// The photograph of a member, JPEG.
+    ///
+    /// # Errors
+    /// When there is no such member.
+    pub async fn photo(&self, serial: u32) -> Result<Vec<u8>> {
+        let photo = sqlx::query_scalar("SELECT photo FROM member WHERE serial = ?").bind(serial);
+        photo.fetch_optional(&self.pool).await?.ok_or_else(|| no_member(serial))
+    }
+
+    /// The link on the sticker of a member.
+    ///
+    /// # Errors
+    /// When there is no such member.
+    pub async fn sticker(&self, serial: u32) -> Result<Link> {
+        let mut books = self.books().await?;
+        let identity = books.record(serial).await?.identity;
+        let link = books.sticker(identity);
+        books.commit().await.map(|()| link)
+    }
+}
+
+impl Books {
+    pub(crate) async fn record_of(&mut self, identity: &PublicKey) -> Result<Option<Record>> {
+        let row = sqlx::query("SELECT * FROM member WHERE identity = ?").bind(identity.to_string());
+        row.fetch_optional(&mut *self.sql).await?.as_ref().map(Record::read).transpose()
+    }
+
+    async fn record(&mut self, serial: u32) -> Result<Record> {
+        let row = sqlx::query("SELECT * FROM member WHERE serial = ?").bind(serial);
+        Record::read(&row.fetch_optional(&mut *self.sql).await?.ok_or_else(|| no_member(serial))?)
+    }
+
+    /// The members in the order of their first approval; with a serial, that one alone.
+    pub(crate) async fn members(&mut self, now: Timestamp, serial: Option<u32>) -> Result<Vec<Member>> {
+        let rows = sqlx::query(
+            "SELECT *, (SELECT count(*) FROM complaint WHERE member = identity AND NOT closed) AS open \
+             FROM member WHERE serial = coalesce(?, serial) ORDER BY rowid",
+        );
+        let rows = rows.bind(serial).fetch_all(&mut *self.sql).await?;
+        let member = |row: &SqliteRow| {
+            let record = Record::read(row)?;
+            Ok(Member {
+                serial: record.serial,
+                identity: record.identity,
+                state: record.state(now),
+                reason: record.reason(),
+                licence_ends: record.licence_ends,
+                insurance_ends: record.insurance_ends,
+                approved_at: shown(column(record.approved_at)),
+                credential_until: record.credential_until.map(column).map(shown),
+                has_photo: !record.photo.is_empty(),
+                open_complaints: row.try_get("open")?,
+                refused_complaints: row.try_get("refused_complaints")?,
+                sticker: self.sticker(record.identity).to_string(),
+                name: record.form.name,
+                licence: record.form.licence,
+                vehicle: record.form.vehicle,
+            })
+        };
+        rows.iter().map(member).collect()
+    }
+
+    /// What a member is told. Signatures are deterministic, so the time of issue is all that is kept of a pass.
+    pub(crate) async fn standing(&mut self, now: Timestamp, record: &Record) -> Result<Standing> {
+        let (state, papers_end) = (record.state(now), record.papers_end());
+        let standing = Standing {
+            state,
+            reason: record.reason(),
+            papers_end: Some(papers_end.as_millis()),
+            ..Standing::default()
+        };
+        if state != MemberState::Member {
+            return Ok(standing);
+        }
+        let kept = record.pass_at.filter(|at| (*at..*at + RENEW_AFTER).contains(&now));
+        if kept.is_none() {
+            let until = record.credential_until.max(Some(papers_end.min(now + CREDENTIAL_LIFE)));
+            self.save(&Record { pass_at: Some(now), credential_until: until, ..record.clone() }).await?;
+        }
+        let name = Text::typed(&record.form.name).map_err(|_| OfficeError::damaged("a name"))?;
+        let grant = Grant {
+            serial: record.serial,
+            identity: record.identity,
+            card: MemberCard { name, photo: Some(record.photo.clone()) },
+            vehicle: record.form.vehicle.clone(),
+            salt: record.salt,
+            papers_end,
+        };
+        Ok(Standing { pass: Some(self.issuer.pass(kept.unwrap_or(now), &grant)?), ..standing })
+    }
+
+    /// Stores a member in good standing, under a new serial if a credential of the old one would claim too much.
+    async fn admit(mut self, now: Timestamp, mut record: Record, old: Option<&Record>) -> Result<Member> {
+        let keeps_serial = old.is_some_and(|old| {
+            old.revoked_for.is_none()
+                && (&old.form.name, &old.form.vehicle) == (&record.form.name, &record.form.vehicle)
+                && old.credential_until.is_none_or(|until| until <= record.papers_end())
+        });
+        if !keeps_serial {
+            if let Some(old) = old.filter(|old| old.revoked_for.is_none()) {
+                self.revoke_serial(now, old.serial).await?;
+            }
+            (record.serial, record.salt) = (self.new_serial().await?, random::bytes()?);
+            record.credential_until = None;
+        }
+        self.finish(now, &record).await
+    }
+
+    /// Random, so that a restored store does not give a serial again.
+    async fn new_serial(&mut self) -> Result<u32> {
+        loop {
+            let serial = u32::from_be_bytes(random::bytes()?);
+            let taken = sqlx::query(
+                "SELECT 1 FROM member WHERE serial = ?1 UNION SELECT 1 FROM revoked WHERE serial = ?1",
+            );
+            if taken.bind(serial).fetch_optional(&mut *self.sql).await?.is_none() {
+                return Ok(serial);
+            }
+        }
+    }
+
+    async fn finish(mut self, now: Timestamp, record: &Record) -> Result<Member> {
+        self.save(record).await?;
+        let member = self.members(now, Some(record.serial)).await?.pop();
+        self.commit().await?;
+        member.ok_or_else(|| no_member(record.serial))
+    }
+
+    async fn save(&mut self, record: &Record) -> Result<()> {
+        sqlx::query(
+            "INSERT INTO member (identity, serial, form, photo, salt, licence_ends, insurance_ends, approved_at, \
+                 pass_at, credential_until, revoked_for) \
+             VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11) \
+             ON CONFLICT (identity) DO UPDATE SET serial = ?2, form = ?3, photo = ?4, salt = ?5, licence_ends = ?6, \
+                 insurance_ends = ?7, approved_at = ?8, pass_at = ?9, credential_until = ?10, revoked_for = ?11",
+        )
+        .bind(record.identity.to_string())
+        .bind(record.serial)
+        .bind(store::json(&record.form)?)
+        .bind(&record.photo)
+        .bind(&record.salt[..])
+        .bind(record.licence_ends.to_string())
+        .bind(record.insurance_ends.to_string())
+        .bind(column(record.approved_at))
+        .bind(record.pass_at.map(column))
+        .bind(record.credential_until.map(column))
+        .bind(&record.revoked_for)
+        .execute(&mut *self.sql)
+        .await?;
+        Ok(())
+    }
+
+    fn sticker(&self, identity: PublicKey) -> Link {
+        Link { hail: Some(identity), ..self.profile.link(self.sealed.signer) }
+    }
+}
+
+impl Record {
+    fn read(row: &SqliteRow) -> Result<Self> {
+        let moment = |name: &str| row.try_get::<Option<i64>, _>(name).map(|ms| ms.map(from_column));
+        Ok(Self {
+            identity: store::parsed(row, "identity")?,
+            serial: row.try_get("serial")?,
+            form: store::form(row)?,
+            photo: row.try_get("photo")?,
+            salt: row.try_get::<&[u8], _>("salt")?.try_into().map_err(|_| OfficeError::damaged("a salt"))?,
+            licence_ends: store::parsed(row, "licence_ends")?,
+            insurance_ends: store::parsed(row, "insurance_ends")?,
+            approved_at: from_column(row.try_get("approved_at")?),
+            pass_at: moment("pass_at")?,
+            credential_until: moment("credential_until")?,
+            revoked_for: row.try_get("revoked_for")?,
+        })
+    }
+
+    fn papers_end(&self) -> Timestamp {
+        end_of(self.licence_ends.min(self.insurance_ends))
+    }
+
+    fn state(&self, now: Timestamp) -> MemberState {
+        match self.revoked_for {
+            Some(_) => MemberState::Revoked,
+            None if self.papers_end() <= now => MemberState::Ended,
+            None => MemberState::Member,
+        }
+    }
+
+    fn reason(&self) -> Option<String> {
+        self.revoked_for.clone().filter(|reason| !reason.is_empty())
+    }
+}
+
+fn check_ends(now: Timestamp, licence: Option<Date>, insurance: Option<Date>) -> Result<()> {
+    for (field, day) in [("licence_ends", licence), ("insurance_ends", insurance)] {
+        if let Some(day) = day.filter(|day| end_of(*day) <= now) {
+            return Err(OfficeError::Invalid(format!(
+                "{field}: {day} has passed; expected today (UTC) or later"
+            )));
+        }
+    }
+    Ok(())
+}
+
+fn no_member(serial: u32) -> OfficeError {
+    OfficeError::Unknown(format!("no member has the serial {serial}"))
+}
+
+/// A code, a plate or a licence number without case, spaces and hyphens.
+pub(crate) fn plain(text: &str) -> String {
+    text.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_uppercase).collect()
+}

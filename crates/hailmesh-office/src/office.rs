@@ -1,0 +1,186 @@
+//! Founds and opens an office, signs its profiles, and keeps the token of its staff.
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use hailmesh_coop::{Issuer, Link, MapHashes, Profile, Sealed};
+use hailmesh_node::home::{Existing, Home, write_private};
+use hailmesh_types::{NetworkName, PublicKey};
+use hailmesh_wire::SigningKey;
+use sqlx::SqlitePool;
+use subtle::ConstantTimeEq as _;
+
+use crate::draft::{DRAFT_FILE, Draft};
+use crate::error::{OfficeError, Result};
+use crate::random;
+use crate::store::{self, Books, STORE_FILE};
+
+/// The office of a co-op. Clones share the store.
+#[derive(Clone)]
+pub struct Office {
+    pub(crate) dir: PathBuf,
+    pub(crate) pool: SqlitePool,
+    root: PublicKey,
+    latest: Arc<Mutex<Profile>>,
+}
+
+/// What a new profile has beside the draft.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Signing {
+    /// The hashes of the town's map.
+    pub map: Option<MapHashes>,
+    /// Whether a new key replaces that of the issuer.
+    pub new_issuer: bool,
+    /// Its number; none: the next one. After a restore, nodes may know a higher one than the store.
+    pub number: Option<u32>,
+}
+
+impl Office {
+    /// Writes the draft and a store with profile 1, a new issuer and a staff token.
+    ///
+    /// # Errors
+    /// When the draft is not allowed, or the home has one of the files. No file is left or replaced then.
+    pub async fn create(
+        home: &Home,
+        root: &SigningKey,
+        network: NetworkName,
+        draft: &Draft,
+        map: Option<MapHashes>,
+    ) -> Result<Self> {
+        let secret = random::bytes()?;
+        let issuer = Issuer::new(SigningKey::from_bytes(&secret), &network).public();
+        let sealed =
+            Sealed::new(root, &draft.profile(1, network, issuer, map).map_err(OfficeError::Invalid)?);
+        let (draft_path, store_path) = (home.dir().join(DRAFT_FILE), home.dir().join(STORE_FILE));
+        if let Some(taken) = [&store_path, &draft_path].into_iter().find(|path| path.exists()) {
+            return Err(OfficeError::Conflict(format!("this home has a co-op already: {}", taken.display())));
+        }
+        write_private(&store_path, &[], Existing::Keep).map_err(OfficeError::io(&store_path))?;
+        let fill = async {
+            let pool = store::connect(&store_path).await?;
+            sqlx::query("INSERT INTO office (id, profile, issuer_secret, staff_token) VALUES (1, ?, ?, ?)")
+                .bind(store::json(&sealed)?)
+                .bind(&secret[..])
+                .bind(random::token()?)
+                .execute(&pool)
+                .await?;
+            let office = Self::of(home.dir(), pool).await?;
+            write_private(&draft_path, draft.to_toml().as_bytes(), Existing::Keep)
+                .map_err(OfficeError::io(&draft_path))?;
+            Ok(office)
+        };
+        fill.await.inspect_err(|_: &OfficeError| {
+            let _ = std::fs::remove_file(&store_path);
+        })
+    }
+
+    /// Opens the office in a home.
+    ///
+    /// # Errors
+    /// When there is none, other users can read its store, or a newer release has migrated it.
+    pub async fn open(dir: impl AsRef<Path>) -> Result<Self> {
+        let (dir, path) = (dir.as_ref(), dir.as_ref().join(STORE_FILE));
+        if !path.try_exists().map_err(OfficeError::io(&path))? {
+            return Err(OfficeError::Missing(dir.to_owned()));
+        }
+        Self::of(dir, store::connect(&path).await?).await
+    }
+
+    async fn of(dir: &Path, pool: SqlitePool) -> Result<Self> {
+        let books = Books::begin(&pool).await?;
+        let (root, latest) = (books.sealed.signer, Arc::new(Mutex::new(books.profile.clone())));
+        books.commit().await?;
+        Ok(Self { dir: dir.to_owned(), pool, root, latest })
+    }
+
+    /// The profile, as of the last call that read the store.
+    #[must_use]
+    pub fn profile(&self) -> Profile {
+        self.latest.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// The link of the co-op.
+    #[must_use]
+    pub fn link(&self) -> Link {
+        self.profile().link(self.root)
+    }
+
+    /// Reads `coop.toml`.
+    ///
+    /// # Errors
+    /// The first thing that is wrong in it.
+    pub fn draft(&self) -> Result<Draft> {
+        Draft::read(&self.dir.join(DRAFT_FILE))
+    }
+
+    /// Signs the next profile. With a new issuer, every member gets a new pass at its next question.
+    ///
+    /// # Errors
+    /// When the key is not the root key, the draft is not allowed, or the number is not higher.
+    pub async fn sign(&self, root: &SigningKey, draft: &Draft, signing: Signing) -> Result<Profile> {
+        if PublicKey::from(root.verifying_key()) != self.root {
+            let why = format!("this is not the co-op's root key, whose public key is {}", self.root);
+            return Err(OfficeError::Invalid(why));
+        }
+        let mut books = self.books().await?;
+        let (last, network) = (books.profile.number, books.profile.network.clone());
+        let number = signing.number.map_or(last + 1, u64::from);
+        if number <= last {
+            return Err(OfficeError::Invalid(format!("number {number}: expected more than {last}")));
+        }
+        if signing.new_issuer {
+            let secret = random::bytes()?;
+            books.issuer = Issuer::new(SigningKey::from_bytes(&secret), &network);
+            let replace = sqlx::query("UPDATE office SET issuer_secret = ?, revocation = NULL");
+            replace.bind(&secret[..]).execute(&mut *books.sql).await?;
+            let void = sqlx::query("UPDATE member SET pass_at = NULL, credential_until = NULL");
+            void.execute(&mut *books.sql).await?;
+        }
+        let profile = draft.profile(number, network, books.issuer.public(), signing.map);
+        let profile = profile.map_err(|why| OfficeError::Draft { path: self.dir.join(DRAFT_FILE), why })?;
+        let sealed = store::json(&Sealed::new(root, &profile))?;
+        sqlx::query("UPDATE office SET profile = ?").bind(sealed).execute(&mut *books.sql).await?;
+        books.commit().await?;
+        self.remember(&profile);
+        Ok(profile)
+    }
+
+    /// The token with which staff sign in.
+    ///
+    /// # Errors
+    /// When the store fails.
+    pub async fn staff_token(&self) -> Result<String> {
+        Ok(sqlx::query_scalar("SELECT staff_token FROM office").fetch_one(&self.pool).await?)
+    }
+
+    /// Replaces that token, which signs all staff out.
+    ///
+    /// # Errors
+    /// When the store fails.
+    pub async fn replace_staff_token(&self) -> Result<String> {
+        let token = random::token()?;
+        sqlx::query("UPDATE office SET staff_token = ?").bind(&token).execute(&self.pool).await?;
+        Ok(token)
+    }
+
+    pub(crate) async fn is_staff(&self, token: &str) -> Result<bool> {
+        Ok(self.staff_token().await?.as_bytes().ct_eq(token.as_bytes()).into())
+    }
+
+    pub(crate) async fn books(&self) -> Result<Books> {
+        let books = Books::begin(&self.pool).await?;
+        self.remember(&books.profile);
+        Ok(books)
+    }
+
+    fn remember(&self, profile: &Profile) {
+        self.latest.lock().unwrap_or_else(PoisonError::into_inner).clone_from(profile);
+    }
+}
+
+impl fmt::Debug for Office {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Office").field("dir", &self.dir).finish_non_exhaustive()
+    }
+}

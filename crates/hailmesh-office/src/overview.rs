@@ -1,0 +1,61 @@
+//! All that staff see, as one document.
+
+use std::fmt::Display;
+
+use hailmesh_types::Timestamp;
+use serde::{Serialize, Serializer};
+
+use crate::error::Result;
+use crate::{Filed, Member, Office, Waiting};
+
+/// The state of an office. Like its parts it has no `Debug`, which keeps names out of logs.
+#[derive(Clone, Serialize)]
+#[non_exhaustive]
+pub struct Overview {
+    /// The name of the co-op.
+    pub name: String,
+    /// Its link.
+    pub link: String,
+    /// The number of its profile.
+    pub number: u64,
+    /// The classes that members drive.
+    pub classes: Vec<String>,
+    /// The applications, the oldest first.
+    pub waiting: Vec<Waiting>,
+    /// The members, revoked ones too.
+    pub members: Vec<Member>,
+    /// The open complaints and the latest 200 closed ones, the newest first.
+    pub complaints: Vec<Filed>,
+}
+
+impl Office {
+    /// All that staff see.
+    ///
+    /// # Errors
+    /// When the store fails.
+    pub async fn overview(&self, now: Timestamp) -> Result<Overview> {
+        let mut books = self.books().await?;
+        let members = books.members(now, None).await?;
+        let overview = Overview {
+            waiting: books.waiting(now, &members).await?,
+            complaints: books.complaints().await?,
+            members,
+            name: books.profile.name.clone(),
+            link: self.link().to_string(),
+            number: books.profile.number,
+            classes: books.profile.fares.iter().map(|fares| fares.class.to_string()).collect(),
+        };
+        books.commit().await.map(|()| overview)
+    }
+}
+
+pub(crate) fn as_text<S: Serializer>(value: &impl Display, out: S) -> std::result::Result<S::Ok, S::Error> {
+    out.collect_str(value)
+}
+
+pub(crate) fn as_optional_text<S: Serializer>(
+    value: &Option<impl Display>,
+    out: S,
+) -> std::result::Result<S::Ok, S::Error> {
+    value.as_ref().map(ToString::to_string).serialize(out)
+}

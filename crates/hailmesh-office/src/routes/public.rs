@@ -1,0 +1,65 @@
+//! What nodes ask, from any origin (P28.4 to P28.6).
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::extract::{ConnectInfo, State};
+use axum::http::{StatusCode, header};
+use axum::middleware::map_response;
+use axum::response::{IntoResponse as _, Response};
+use axum::routing::{get, post};
+use axum::{Json, Router};
+use hailmesh_coop::{COMPLAINTS_PATH, MAP_PATH, MEMBER_PATH, NEWS_PATH, News, Standing};
+use serde_json::{Value, json};
+use tokio_util::io::ReaderStream;
+
+use super::{Answer, Desk, Refused, read};
+use crate::{OfficeError, now};
+
+const QUESTION_BYTES_MAX: usize = 8 << 10;
+const COMPLAINT_BYTES_MAX: usize = 64 << 10;
+
+pub(super) fn routes() -> Router<Arc<Desk>> {
+    let to_all = async |response: Response| ([(header::ACCESS_CONTROL_ALLOW_ORIGIN, "*")], response);
+    Router::new()
+        .route(NEWS_PATH, get(news))
+        .route(MEMBER_PATH, post(member))
+        .route(COMPLAINTS_PATH, post(complain))
+        .route_layer(map_response(to_all))
+        .route(MAP_PATH, get(map))
+}
+
+async fn news(State(desk): State<Arc<Desk>>) -> Answer<Json<News>> {
+    let _turn = desk.turn().await?;
+    Ok(Json(desk.office.news(now()).await?))
+}
+
+async fn member(
+    State(desk): State<Arc<Desk>>,
+    ConnectInfo(from): ConnectInfo<SocketAddr>,
+    body: Body,
+) -> Answer<Json<Standing>> {
+    let question = read(body, QUESTION_BYTES_MAX).await?;
+    let _turn = desk.turn().await?;
+    Ok(Json(desk.office.answer(now(), from.ip(), &question).await?))
+}
+
+async fn complain(State(desk): State<Arc<Desk>>, body: Body) -> Answer<Json<Value>> {
+    let complaint = read(body, COMPLAINT_BYTES_MAX).await?;
+    let _turn = desk.turn().await?;
+    desk.office.complain(now(), &complaint).await?;
+    Ok(Json(json!({})))
+}
+
+async fn map(State(desk): State<Arc<Desk>>) -> Answer<Response> {
+    let path = desk.maps.iter().find(|path| path.is_file());
+    let path = path.ok_or_else(|| Refused::new(StatusCode::NOT_FOUND, "this co-op has no map"))?;
+    let file = tokio::fs::File::open(path).await.map_err(OfficeError::io(path))?;
+    let length = file.metadata().await.map_err(OfficeError::io(path))?.len();
+    let headers = [
+        (header::CONTENT_TYPE, "application/octet-stream".to_owned()),
+        (header::CONTENT_LENGTH, length.to_string()),
+    ];
+    Ok((headers, Body::from_stream(ReaderStream::with_capacity(file, 32 << 10))).into_response())
+}

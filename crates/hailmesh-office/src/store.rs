@@ -1,0 +1,104 @@
+//! The SQLite file, and a transaction on it.
+
+use std::borrow::Cow;
+use std::path::Path;
+use std::str::FromStr;
+use std::time::Duration;
+
+use hailmesh_coop::{Application, Issuer, Profile, Sealed};
+use hailmesh_node::home::check_private;
+use hailmesh_wire::SigningKey;
+use serde::Serialize;
+use sqlx::migrate::{MigrateError, Migration, MigrationType, Migrator};
+use sqlx::sqlite::{SqliteConnectOptions, SqlitePoolOptions, SqliteRow, SqliteSynchronous};
+use sqlx::{ConnectOptions as _, Row as _, SqlSafeStr as _, Sqlite, SqlitePool, Transaction};
+
+use crate::error::{OfficeError, Result};
+
+/// Name of the store in the home.
+pub const STORE_FILE: &str = "office.sqlite";
+/// The files of `migrations/office`. The macro of sqlx would compile SQLite a second time.
+const MIGRATIONS: [(i64, &str, &str); 1] =
+    [(1, "members", include_str!("../../../migrations/office/0001_members.sql"))];
+/// How long a process waits for the transaction of another.
+const BUSY_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Opens a file that exists, and migrates it. It has a rollback journal and no write-ahead log, so that the one
+/// file is the whole store.
+pub(crate) async fn connect(path: &Path) -> Result<SqlitePool> {
+    check_private(path)?;
+    let options = SqliteConnectOptions::new()
+        .filename(path)
+        .synchronous(SqliteSynchronous::Extra)
+        .busy_timeout(BUSY_TIMEOUT)
+        .pragma("secure_delete", "ON")
+        .pragma("temp_store", "MEMORY")
+        .pragma("fullfsync", "ON")
+        .pragma("trusted_schema", "OFF")
+        .disable_statement_logging();
+    let unreadable = |why: &dyn std::fmt::Display| OfficeError::Machine(format!("{}: {why}", path.display()));
+    let pool = SqlitePoolOptions::new().max_connections(1).test_before_acquire(false);
+    let pool = pool.connect_with(options).await.map_err(|error| unreadable(&error))?;
+    let migrations = MIGRATIONS.map(|(number, name, sql)| {
+        Migration::new(number, Cow::Borrowed(name), MigrationType::Simple, sql.into_sql_str(), false)
+    });
+    match Migrator::with_migrations(migrations.into()).run(&pool).await {
+        Ok(()) => Ok(pool),
+        Err(MigrateError::VersionMissing(_)) => Err(OfficeError::Newer(path.to_owned())),
+        Err(error) => Err(unreadable(&error)),
+    }
+}
+
+/// A transaction that holds the write lock, with the profile and the issuer that are in force.
+pub(crate) struct Books {
+    pub(crate) sql: Transaction<'static, Sqlite>,
+    pub(crate) sealed: Sealed<Profile>,
+    pub(crate) profile: Profile,
+    pub(crate) issuer: Issuer,
+}
+
+impl Books {
+    pub(crate) async fn begin(pool: &SqlitePool) -> Result<Self> {
+        // A transaction that takes the lock later would fail at once if another process had it.
+        let mut sql = pool.begin_with("BEGIN IMMEDIATE").await?;
+        let row: Option<(String, Vec<u8>)> =
+            sqlx::query_as("SELECT profile, issuer_secret FROM office").fetch_optional(&mut *sql).await?;
+        let (sealed, secret) = row.ok_or_else(|| OfficeError::damaged("it has no profile"))?;
+        let sealed: Sealed<Profile> = serde_json::from_str(&sealed).map_err(OfficeError::damaged)?;
+        let profile = sealed.accept(&sealed.signer, None).map_err(OfficeError::damaged)?;
+        let secret = secret.try_into().map_err(|_| OfficeError::damaged("the issuer's key"))?;
+        let issuer = Issuer::new(SigningKey::from_bytes(&secret), &profile.network);
+        Ok(Self { sql, sealed, profile, issuer })
+    }
+
+    pub(crate) async fn commit(self) -> Result<()> {
+        Ok(self.sql.commit().await?)
+    }
+}
+
+/// A column that holds a key or a day as text.
+pub(crate) fn parsed<T: FromStr>(row: &SqliteRow, column: &str) -> Result<T> {
+    row.try_get::<&str, _>(column)?.parse().map_err(|_| OfficeError::damaged(column))
+}
+
+/// The column `form`. The error of serde would quote a name.
+pub(crate) fn form(row: &SqliteRow) -> Result<Application> {
+    serde_json::from_str(row.try_get("form")?).map_err(|_| OfficeError::damaged("an application"))
+}
+
+pub(crate) fn json(value: &impl Serialize) -> Result<String> {
+    serde_json::to_string(value).map_err(|error| OfficeError::Machine(format!("json: {error}")))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn every_migration_is_built_in() {
+        let folder =
+            std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../migrations/office")).unwrap();
+        let mut names: Vec<_> =
+            folder.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+        names.sort_unstable();
+        assert_eq!(names, super::MIGRATIONS.map(|(number, name, _)| format!("{number:04}_{name}.sql")));
+    }
+}

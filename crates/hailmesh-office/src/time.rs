@@ -1,0 +1,45 @@
+//! Moments and days.
+
+use hailmesh_node::clock::Clock;
+use hailmesh_types::{Duration, Timestamp};
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+
+use crate::error::{OfficeError, Result};
+
+const DAY: Duration = Duration::from_secs(86_400);
+
+/// The time of the machine.
+#[must_use]
+pub fn now() -> Timestamp {
+    Clock::start().now()
+}
+
+/// Reads `YYYY-MM-DD`.
+///
+/// # Errors
+/// When it is no day of the calendar.
+pub fn read_day(text: &str) -> Result<Date> {
+    let day = Some(text.trim()).filter(|text| text.len() == 10).and_then(|text| text.parse().ok());
+    day.ok_or_else(|| OfficeError::Invalid("expected a day as YYYY-MM-DD".to_owned()))
+}
+
+/// Midnight in UTC after a day, or the nearest time that the protocol has.
+pub(crate) fn end_of(day: Date) -> Timestamp {
+    let start = day.to_zoned(TimeZone::UTC).map_or(i64::MAX, |start| start.timestamp().as_millisecond());
+    from_column(start) + DAY
+}
+
+pub(crate) const fn column(at: Timestamp) -> i64 {
+    at.as_millis().cast_signed()
+}
+
+pub(crate) fn from_column(ms: i64) -> Timestamp {
+    let ms = ms.clamp(column(Timestamp::MIN), column(Timestamp::MAX));
+    Timestamp::from_millis(ms.cast_unsigned()).unwrap_or(Timestamp::MAX)
+}
+
+/// A column as staff read it, in whole seconds.
+pub(crate) fn shown(ms: i64) -> jiff::Timestamp {
+    jiff::Timestamp::from_second(ms / 1_000).unwrap_or_default()
+}

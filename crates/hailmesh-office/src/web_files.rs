@@ -1,0 +1,26 @@
+//! The files of the staff page and the poster.
+
+use std::borrow::Cow;
+
+use rust_embed::RustEmbed;
+
+#[derive(RustEmbed)]
+#[folder = "web/"]
+struct Files;
+
+/// A file of `web/` by its bare name.
+pub(crate) fn file(name: &str) -> Option<Cow<'static, [u8]>> {
+    let is_bare = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
+    Files::get(Some(name).filter(|_| is_bare)?).map(|file| file.data)
+}
+
+/// The media type of such a file; none if browsers have no use for it.
+pub(crate) fn media_type(name: &str) -> Option<&'static str> {
+    match name.rsplit_once('.')?.1 {
+        "html" => Some("text/html; charset=utf-8"),
+        "css" => Some("text/css; charset=utf-8"),
+        "js" => Some("text/javascript; charset=utf-8"),
+        "svg" => Some("image/svg+xml"),
+        _ => None,
+    }
+}

@@ -1,0 +1,163 @@
+//! Which complaints are stored, and how many.
+
+use std::sync::Arc;
+
+use hailmesh_coop::{Base64, Complaint};
+use hailmesh_office::{COMPLAINTS_MAX, OPEN_COMPLAINTS_MAX, OfficeError, STORE_FILE};
+use hailmesh_types::{Cell, Class, Duration, Features, Hash, Resolution, Role, Seats, Tariff};
+use hailmesh_wire::{
+    Accept, AcceptMode, Confirm, DriverOffer, DriverTerms, Extensions, FareKind, NetworkId, Prev, Receipt,
+    Request, ShiftCert, Verified, agreement_id, tariff_hash,
+};
+use sqlx::ConnectOptions as _;
+use sqlx::sqlite::SqliteConnectOptions;
+
+use crate::common::{HOUR, day, enrol, founded, key, public};
+
+const SHIFT: u16 = 901;
+const RIDER: u16 = 902;
+
+/// The receipt of an agreement with the driver of this identity.
+fn receipt(network: &str, identity: u16) -> Base64 {
+    let (network, issued, tariff) = (network.parse().unwrap(), day(1), Tariff::default());
+    let (id, class, features, minute) =
+        (NetworkId::of(&network), Class::STANDARD, Features::NONE, Duration::from_secs(60));
+    let (cell, hash) =
+        (Cell::at("41.15,-8.61".parse().unwrap(), Resolution::new(9).unwrap()), Hash::from_bytes([1; 32]));
+    let fare = tariff.fare(1_000, minute, Duration::ZERO).unwrap().total;
+    let cert = ShiftCert {
+        serial: 1,
+        issued,
+        subject: public(SHIFT),
+        role: Role::Driver,
+        from: issued,
+        until: issued + HOUR,
+        cred_id: None,
+        replaces: None,
+        ext: Extensions::NONE,
+    };
+    let cert = Verified::sign(&key(identity), id, cert);
+    let offer = DriverOffer {
+        seq: 1,
+        issued,
+        ttl: minute,
+        cell,
+        slot: 0,
+        live: Some(DriverTerms { class, seats: Seats::ONE, features, tariff, accept_mode: AcceptMode::Auto }),
+        addrs: Vec::new(),
+        cert_id: Some(cert.id()),
+        certs: Vec::new(),
+        pow: None,
+        head: None,
+        ext: Extensions::NONE,
+    };
+    let offer = Verified::sign(&key(SHIFT), id, offer);
+    let request = Request {
+        to: public(SHIFT),
+        issued,
+        offer_id: offer.id(),
+        driver_slot: 0,
+        rider_slot: 0,
+        attempt: 1,
+        nonce: [1; 16],
+        pickup_cell: cell,
+        drop_cell: None,
+        dist: 1_000,
+        ride_time: minute,
+        party: Seats::ONE,
+        class,
+        features,
+        max_fare: fare,
+        ttl: Duration::from_secs(2),
+        counter_id: None,
+        invite_id: None,
+        cert_id: None,
+        certs: Vec::new(),
+        pow: None,
+        ext: Extensions::NONE,
+    };
+    let request = Verified::sign(&key(RIDER), id, request);
+    let accept = Accept {
+        to: public(RIDER),
+        issued,
+        request_id: request.id(),
+        offer_id: offer.id(),
+        tariff_hash: tariff_hash(&tariff),
+        lane: 0,
+        slot: 0,
+        prev: Prev::FIRST,
+        fare_kind: FareKind::Fixed,
+        fare,
+        eta: minute,
+        hold: Duration::from_secs(8),
+        pickup_by: issued + minute + minute,
+        vehicle_commit: hash,
+        ext: Extensions::NONE,
+    };
+    let accept = Verified::sign(&key(SHIFT), id, accept);
+    let confirm = Confirm {
+        to: public(SHIFT),
+        issued,
+        accept_id: accept.id(),
+        agreement_id: agreement_id(&request.id(), &accept.id()),
+        slot: 0,
+        prev: Prev::FIRST,
+        pickup_commit: hash,
+        drop_commit: None,
+        board_hash: hash,
+        ext: Extensions::NONE,
+    };
+    let confirm = Verified::sign(&key(RIDER), id, confirm);
+    let statements = [offer.bytes(), request.bytes(), accept.bytes(), confirm.bytes()].map(Arc::clone);
+    Base64(Receipt::assemble(network, statements, vec![Arc::clone(cert.bytes())], Vec::new()).encode())
+}
+
+fn complaint(receipt: &Base64, text: impl ToString) -> Complaint {
+    Complaint { receipt: receipt.clone(), text: text.to_string(), contact: String::new() }
+}
+
+#[tokio::test]
+async fn a_complaint_needs_the_receipt_of_a_member_and_is_stored_once() {
+    let ((_dir, office), now) = (founded().await, day(1));
+    let serial = enrol(&office, now, 1, "AA-1").await.serial;
+    office.revoke(now, serial, "").await.unwrap();
+    let good = receipt("test", 1);
+    let mut altered = good.clone();
+    altered.0[200] ^= 1;
+    for bad in [altered, receipt("other", 1), receipt("test", 2)] {
+        assert!(matches!(office.complain(now, &complaint(&bad, "late")).await, Err(OfficeError::Invalid(_))));
+    }
+    for _ in 0..2 {
+        office.complain(now, &complaint(&good, "late")).await.unwrap();
+    }
+    let [filed] = &office.overview(now).await.unwrap().complaints[..] else { panic!("expected one") };
+    assert_eq!((filed.member, filed.text.as_str()), (serial, "late"));
+    assert_eq!(office.receipt(filed.id).await.unwrap(), good.0);
+}
+
+#[tokio::test]
+async fn a_flood_of_complaints_is_bounded_and_the_staff_see_it() {
+    let ((dir, office), now) = (founded().await, day(1));
+    enrol(&office, now, 1, "AA-1").await;
+    enrol(&office, now, 2, "BB-1").await;
+    let (flooded, other) = (receipt("test", 1), receipt("test", 2));
+    for number in 0..OPEN_COMPLAINTS_MAX {
+        office.complain(now, &complaint(&flooded, number)).await.unwrap();
+    }
+    let real = complaint(&flooded, "real");
+    assert!(matches!(office.complain(now, &real).await, Err(OfficeError::Full(_))));
+    office.complain(now, &complaint(&other, "late")).await.unwrap();
+    let member = office.find("AA-1").await.unwrap();
+    assert_eq!((member.open_complaints, member.refused_complaints), (OPEN_COMPLAINTS_MAX, 1));
+
+    // Years of closed complaints fill the store.
+    let mut raw = SqliteConnectOptions::new().filename(dir.path().join(STORE_FILE)).connect().await.unwrap();
+    let fill = "WITH RECURSIVE n(i) AS (SELECT count(*) + 1 FROM complaint UNION SELECT i + 1 FROM n WHERE i < ?) \
+                INSERT INTO complaint SELECT NULL, randomblob(32), ?, 1, 0, '', 0, NULL, '', '', x'' FROM n";
+    sqlx::query(fill).bind(COMPLAINTS_MAX).bind(public(2).to_string()).execute(&mut raw).await.unwrap();
+    office.close_complaint(2).await.unwrap();
+    office.complain(now, &real).await.unwrap();
+    let stored: u32 = sqlx::query_scalar("SELECT count(*) FROM complaint").fetch_one(&mut raw).await.unwrap();
+    assert_eq!(stored, COMPLAINTS_MAX);
+    assert!(office.receipt(1).await.is_ok() && office.receipt(2).await.is_err());
+}

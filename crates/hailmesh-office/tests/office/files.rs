@@ -1,0 +1,73 @@
+//! `coop.toml`, the store and its backup.
+
+use std::fs;
+
+use hailmesh_node::home::{Home, check_private};
+use hailmesh_office::{DRAFT_FILE, Office, OfficeError, STORE_FILE, Signing};
+use sqlx::ConnectOptions as _;
+use sqlx::sqlite::SqliteConnectOptions;
+
+use crate::common::{HOUR, ROOT, credential, day, draft, enrol, founded, key, revocation};
+
+#[tokio::test]
+async fn the_draft_is_read_as_people_edit_it() {
+    let (dir, office) = founded().await;
+    assert_eq!(office.draft().unwrap(), draft());
+    assert_eq!(office.profile().complaint_number.unwrap(), "+12125550100");
+    let path = dir.path().join(DRAFT_FILE);
+    let text = fs::read_to_string(&path).unwrap();
+    let sign = async |old: &str, new: &str| {
+        fs::write(&path, text.replace(old, new)).unwrap();
+        office.sign(&key(ROOT), &office.draft()?, Signing::default()).await
+    };
+    for (old, new, named) in [
+        ("\"3.00\"", "3", "base"),
+        ("street_hails", "street_hail", "street_hail"),
+        ("= 120", "= 99", "high_percent"),
+        ("/tcp/4001", "/tcp", "relays"),
+    ] {
+        let error = sign(old, new).await.unwrap_err();
+        assert!(matches!(&error, OfficeError::Draft { why, .. } if why.contains(named)), "{error}");
+    }
+    let profile = sign("\"3.00\"", "4.0").await.unwrap();
+    assert_eq!((profile.number, profile.fares[0].base), (2, 400));
+
+    let (home, network) = (Home::open(dir.path()).unwrap(), "other".parse().unwrap());
+    assert!(matches!(
+        Office::create(&home, &key(1), network, &draft(), None).await,
+        Err(OfficeError::Conflict(_))
+    ));
+    assert_eq!(Office::open(dir.path()).await.unwrap().profile(), profile);
+}
+
+#[tokio::test]
+async fn a_backup_is_a_home_whose_revocations_outrank_those_that_it_missed() {
+    let ((dir, office), now) = (founded().await, day(1));
+    let serial = enrol(&office, now, 1, "AA-1").await.serial;
+    let (pass, copy) = (credential(&office, now, 1).await, dir.path().join("backup"));
+    let second = Office::open(dir.path()).await.unwrap();
+    let (files, _) = tokio::join!(second.backup(&copy, None), enrol(&office, now, 2, "BB-1"));
+    assert!(files.unwrap().iter().all(|file| file.exists() && check_private(file).is_ok()));
+    assert!(matches!(office.backup(&copy, None).await, Err(OfficeError::Conflict(_))));
+    second.revoke(now, serial, "").await.unwrap();
+    let missed = revocation(&office, now).await;
+    assert_eq!(missed.serials, [u64::from(serial)]);
+
+    let restored = Office::open(&copy).await.unwrap();
+    assert_eq!(credential(&restored, now, 1).await, pass);
+    restored.revoke(now + HOUR, serial, "").await.unwrap();
+    assert!(revocation(&restored, now + HOUR).await.seq > missed.seq);
+    let signing = Signing { number: Some(10), ..Signing::default() };
+    assert_eq!(restored.sign(&key(ROOT), &restored.draft().unwrap(), signing).await.unwrap().number, 10);
+    assert!(restored.sign(&key(ROOT), &draft(), signing).await.is_err());
+}
+
+#[tokio::test]
+async fn the_store_of_a_newer_release_is_refused() {
+    let (dir, _office) = founded().await;
+    let mut raw = SqliteConnectOptions::new().filename(dir.path().join(STORE_FILE)).connect().await.unwrap();
+    let newer = "INSERT INTO _sqlx_migrations (version, description, success, checksum, execution_time) \
+                 VALUES (9999, 'later', 1, x'00', 0)";
+    sqlx::query(newer).execute(&mut raw).await.unwrap();
+    assert!(matches!(Office::open(dir.path()).await, Err(OfficeError::Newer(_))));
+}

@@ -1,0 +1,9 @@
+//! The office through its methods and its routes.
+
+mod applications;
+mod common;
+mod complaints;
+mod files;
+mod members;
+mod photos;
+mod routes;

@@ -1,0 +1,195 @@
+//! The flags of `hailmesh coop`.
+
+use std::path::PathBuf;
+
+use clap::builder::FalseyValueParser;
+use clap::{ArgAction, Args, Subcommand};
+use hailmesh_site::Link;
+use hailmesh_types::{Class, Currency};
+use jiff::civil::Date;
+
+use super::class;
+
+const ROOT_KEY: &str = "hailmesh-root.key";
+
+/// `hailmesh coop`.
+#[derive(Debug, Args)]
+pub struct CoopArgs {
+    /// The action.
+    #[command(subcommand)]
+    pub action: CoopAction,
+}
+
+/// What to do with a co-op.
+#[derive(Debug, Subcommand)]
+#[non_exhaustive]
+pub enum CoopAction {
+    /// Found a co-op: write coop.toml, make its keys, and sign its first profile.
+    Init(InitArgs),
+    /// Sign the next profile from coop.toml and the present map.
+    Sign(SignArgs),
+    /// Run the co-op's relay with the app, the issuer and the staff page.
+    Serve(ServeArgs),
+    /// Print the link with which staff sign in.
+    Staff {
+        /// Make a new link, which signs all staff out.
+        #[arg(long, env = "HAILMESH_COOP_NEW_TOKEN", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+        new: bool,
+    },
+    /// Write the poster with the QR code as one HTML file.
+    Poster {
+        /// File to write it to; without it, to stdout.
+        #[arg(long, value_name = "FILE", env = "HAILMESH_COOP_POSTER")]
+        out: Option<PathBuf>,
+    },
+    /// List the applications that wait, and the members.
+    Members,
+    /// Approve an application after checking the driver's papers in person.
+    ///
+    /// A new member needs --photo, --licence-ends and --insurance-ends.
+    Approve {
+        /// The code on the driver's screen.
+        code: String,
+        /// What was checked.
+        #[command(flatten)]
+        papers: PapersArgs,
+    },
+    /// Decline an application.
+    Decline {
+        /// Its code.
+        code: String,
+    },
+    /// Enter new papers or a new photograph of a member.
+    Renew {
+        /// The member's serial, plate or key.
+        member: String,
+        /// What was checked.
+        #[command(flatten)]
+        papers: PapersArgs,
+    },
+    /// Revoke a member: riders stop asking that driver.
+    Revoke {
+        /// The member's serial, plate or key.
+        member: String,
+        /// What the driver is told, at most 200 characters.
+        #[arg(long, value_name = "TEXT", env = "HAILMESH_COOP_REASON", hide_env_values = true)]
+        reason: Option<String>,
+    },
+    /// List riders' complaints.
+    Complaints {
+        /// Mark this complaint as dealt with.
+        #[arg(long, value_name = "ID", env = "HAILMESH_COOP_CLOSE")]
+        close: Option<u32>,
+    },
+    /// Copy all but the root key into a folder, also while the co-op is served.
+    ///
+    /// The folder is a home. To restore it, put it in the place of the relay's home, or name it with --home.
+    Backup {
+        /// A new or empty folder.
+        dir: PathBuf,
+    },
+    /// Verify members' statements, and add them up.
+    ///
+    /// Only the receipts count, and a ride in two files counts once. An altered row, or a receipt of another
+    /// network or of a driver who is not a member, is named with its file and line, and the exit code is 8.
+    ///
+    /// The report cannot know of rides that a driver leaves out. A receipt proves what was signed, not that a
+    /// ride took place.
+    Report {
+        /// Files of `hailmesh statement`.
+        #[arg(required = true)]
+        files: Vec<PathBuf>,
+    },
+}
+
+/// `hailmesh coop init`.
+#[derive(Debug, Args)]
+#[non_exhaustive]
+pub struct InitArgs {
+    /// What riders read after "Member of", at most 64 characters.
+    #[arg(long, env = "HAILMESH_COOP_NAME")]
+    pub name: String,
+    /// The address of the app, `https://HOST[:PORT]`. To try it on this machine: `http://localhost:8080`.
+    #[arg(long, env = "HAILMESH_COOP_URL")]
+    pub url: Link,
+    /// The currency of every fare, such as EUR.
+    #[arg(long, value_name = "CODE", env = "HAILMESH_COOP_CURRENCY", value_parser = currency)]
+    pub currency: Currency,
+    /// The class that members drive: standard, large, premium, two-wheeler, three-wheeler, wheelchair. coop.toml
+    /// takes more than one.
+    #[arg(long, env = "HAILMESH_COOP_CLASS", default_value = "standard", value_parser = class)]
+    pub class: Class,
+    /// The default prices: base=2.50,km=1.20,min=0.30,minimum=5.00. Members may ask 80 to 120 % of each.
+    #[arg(long, env = "HAILMESH_COOP_TARIFF")]
+    pub tariff: Option<String>,
+    /// What the emergency screen dials [default: the number of the country].
+    #[arg(long, value_name = "NUMBER", env = "HAILMESH_COOP_EMERGENCY")]
+    pub emergency: Option<String>,
+    /// Where riders call to complain.
+    #[arg(long, value_name = "NUMBER", env = "HAILMESH_COOP_COMPLAINTS")]
+    pub complaints: Option<String>,
+    /// An address at which nodes connect, beside the site's WebSocket; repeatable, this machine's first
+    /// [default: HOST at TCP and QUIC port 4001].
+    #[arg(long, value_name = "MULTIADDR", env = "HAILMESH_COOP_RELAYS", value_delimiter = ',')]
+    pub relay: Vec<String>,
+    /// Where to write the root key, which belongs offline. --passphrase-file encrypts it.
+    #[arg(long, value_name = "FILE", env = "HAILMESH_COOP_ROOT_KEY", default_value = ROOT_KEY)]
+    pub root_key: PathBuf,
+}
+
+/// `hailmesh coop sign`.
+#[derive(Debug, Args)]
+#[non_exhaustive]
+pub struct SignArgs {
+    /// The file of the root key.
+    #[arg(long, value_name = "FILE", env = "HAILMESH_COOP_ROOT_KEY", default_value = ROOT_KEY)]
+    pub root_key: PathBuf,
+    /// Replace the issuer's key. Credentials of the old one stop counting, and members fetch new ones.
+    #[arg(long, env = "HAILMESH_COOP_NEW_ISSUER", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub new_issuer: bool,
+    /// The number of the profile. After restoring a backup, give one above all that were ever signed
+    /// [default: the next].
+    #[arg(long, env = "HAILMESH_COOP_NUMBER")]
+    pub number: Option<u32>,
+}
+
+/// `hailmesh coop serve`.
+#[derive(Debug, Args)]
+#[non_exhaustive]
+pub struct ServeArgs {
+    /// The certificate of the site with its chain, PEM. Without it the relay gets and renews one from Let's
+    /// Encrypt, and accepts their terms for you.
+    #[arg(long, value_name = "FILE", env = "HAILMESH_WEB_CERT", requires = "web_key")]
+    pub web_cert: Option<PathBuf>,
+    /// The key of the certificate, PEM.
+    #[arg(long, value_name = "FILE", env = "HAILMESH_WEB_KEY", requires = "web_cert")]
+    pub web_key: Option<PathBuf>,
+    /// The directory of another ACME authority.
+    #[arg(long, value_name = "URL", env = "HAILMESH_WEB_ACME", conflicts_with = "web_cert")]
+    pub web_acme: Option<String>,
+    /// The certificate by which that directory is trusted, PEM.
+    #[arg(long, value_name = "FILE", env = "HAILMESH_WEB_ACME_ROOT", requires = "web_acme")]
+    pub web_acme_root: Option<PathBuf>,
+    /// The folder that `deploy/bundle` has made [default: that of the package, or target/bundle].
+    #[arg(long, value_name = "DIR", env = "HAILMESH_WEB_BUNDLE")]
+    pub web_bundle: Option<PathBuf>,
+}
+
+/// The papers of a member.
+#[derive(Debug, Args)]
+#[non_exhaustive]
+pub struct PapersArgs {
+    /// The driver's photograph, a JPEG of at most 8 MiB. Riders see the square in its middle.
+    #[arg(long, value_name = "FILE", env = "HAILMESH_COOP_PHOTO")]
+    pub photo: Option<PathBuf>,
+    /// The last day of the driving licence; it counts until midnight in UTC.
+    #[arg(long, value_name = "YYYY-MM-DD", env = "HAILMESH_COOP_LICENCE_ENDS", value_parser = hailmesh_office::read_day)]
+    pub licence_ends: Option<Date>,
+    /// The last day of the insurance; it counts until midnight in UTC.
+    #[arg(long, value_name = "YYYY-MM-DD", env = "HAILMESH_COOP_INSURANCE_ENDS", value_parser = hailmesh_office::read_day)]
+    pub insurance_ends: Option<Date>,
+}
+
+fn currency(text: &str) -> Result<Currency, &'static str> {
+    text.trim().to_ascii_uppercase().parse().map_err(|_| "expected three letters of ISO 4217, such as EUR")
+}

@@ -1,0 +1,54 @@
+//! `hailmesh coop complaints`.
+
+use hailmesh_office::{Office, Overview, now};
+use serde_json::json;
+
+use super::members::local;
+use crate::exit::Failure;
+use crate::output::{self, Output, theirs};
+
+pub(super) async fn list(office: &Office, out: Output) -> Result<(), Failure> {
+    let Overview { complaints, members, .. } = office.overview(now()).await?;
+    let flooded = members.iter().filter(|member| member.refused_complaints > 0);
+    if out.json {
+        let refused: Vec<_> =
+            flooded.map(|it| json!({ "member": it.serial, "count": it.refused_complaints })).collect();
+        return out.document(&json!({ "complaints": complaints, "refused": refused }));
+    }
+    let open: Vec<_> = complaints.iter().rev().filter(|complaint| !complaint.closed).collect();
+    for one in &open {
+        let member = members.iter().find(|member| member.serial == one.member);
+        let who = member.map(|it| format!(", {}, {}", theirs(&it.name), theirs(&it.vehicle.plate)));
+        let total = one.total.as_deref().unwrap_or("no final fare");
+        let fields = vec![
+            ("complaint", format!("{}, of {}", one.id, local(one.at))),
+            ("member", format!("{}{}", one.member, who.unwrap_or_default())),
+            ("ride", format!("{}, {}, {total}", one.ride, local(one.ride_at))),
+            ("text", theirs(&one.text)),
+            ("contact", theirs(&one.contact)),
+        ];
+        output::fields(out, fields)?;
+        out.line("")?;
+    }
+    for member in flooded {
+        out.line(format!(
+            "complaints about member {} were refused {} times for lack of room: close some, and riders' apps send \
+             theirs again",
+            member.serial, member.refused_complaints
+        ))?;
+    }
+    if open.is_empty() {
+        return out.line("no complaint is open");
+    }
+    out.remark("next: hailmesh coop complaints --close ID");
+    Ok(())
+}
+
+pub(super) async fn close(office: &Office, id: u32, out: Output) -> Result<(), Failure> {
+    office.close_complaint(id.into()).await?;
+    if out.json {
+        out.document(&json!({ "closed": id }))
+    } else {
+        out.line(format!("complaint {id} is closed"))
+    }
+}

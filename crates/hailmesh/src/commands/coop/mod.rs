@@ -1,0 +1,132 @@
+//! `hailmesh coop`: the office of a co-op, whose files are in the relay's home.
+
+mod complaints;
+mod members;
+mod profile;
+mod report;
+mod serve;
+
+use std::path::{Path, PathBuf};
+
+use hailmesh_node::config::Settings;
+use hailmesh_node::home::MAP_FILE;
+use hailmesh_office::{Office, OfficeError};
+use serde_json::json;
+
+use super::settings;
+use crate::cli::coop::CoopAction;
+use crate::cli::{Global, RoleArg};
+use crate::exit::{Exit, Failure};
+use crate::homes::Homes;
+use crate::output::Output;
+
+pub(super) async fn run(
+    global: &Global,
+    homes: &Homes,
+    action: CoopAction,
+    out: Output,
+) -> Result<Exit, Failure> {
+    let office = Office::open(homes.of(RoleArg::Relay));
+    match action {
+        CoopAction::Init(args) => profile::init(global, homes, args, out).await?,
+        CoopAction::Sign(args) => profile::sign(global, homes, &office.await?, &args, out).await?,
+        CoopAction::Serve(args) => return serve::run(global, homes, office.await?, args, out).await,
+        CoopAction::Staff { new } => staff(&office.await?, new, out).await?,
+        CoopAction::Poster { out: file } => poster(&office.await?, file.as_deref(), out)?,
+        CoopAction::Members => members::list(&office.await?, out).await?,
+        CoopAction::Approve { code, papers } => members::approve(&office.await?, &code, &papers, out).await?,
+        CoopAction::Decline { code } => members::decline(&office.await?, &code, out).await?,
+        CoopAction::Renew { member, papers } => members::renew(&office.await?, &member, &papers, out).await?,
+        CoopAction::Revoke { member, reason } => {
+            members::revoke(&office.await?, &member, &reason.unwrap_or_default(), out).await?;
+        }
+        CoopAction::Complaints { close: None } => complaints::list(&office.await?, out).await?,
+        CoopAction::Complaints { close: Some(id) } => complaints::close(&office.await?, id, out).await?,
+        CoopAction::Backup { dir } => backup(&office.await?, &dir, &Maps::of(global, homes)?, out).await?,
+        CoopAction::Report { files } => return report::run(&office.await?, &files, out).await,
+    }
+    Ok(Exit::Ok)
+}
+
+fn relay_settings(global: &Global, homes: &Homes) -> Result<Settings, Failure> {
+    Ok(settings::load(global, homes, &homes.of(RoleArg::Relay), settings::of_global(global))?.settings)
+}
+
+/// Where the relay looks for its map, in order.
+struct Maps(Vec<PathBuf>);
+
+impl Maps {
+    fn of(global: &Global, homes: &Homes) -> Result<Self, Failure> {
+        let (home, Settings { app, .. }) = (homes.of(RoleArg::Relay), relay_settings(global, homes)?);
+        Ok(Self(app.map.map_or_else(|| vec![home.join(MAP_FILE), homes.map()], |map| vec![map.into()])))
+    }
+
+    fn present(&self) -> Option<&Path> {
+        self.0.iter().map(PathBuf::as_path).find(|path| path.exists())
+    }
+
+    async fn hashes(&self) -> Result<Option<hailmesh_coop::MapHashes>, Failure> {
+        let Some(path) = self.present() else { return Ok(None) };
+        let hashes = hailmesh_office::map_hashes(path).await;
+        hashes
+            .map(Some)
+            .map_err(|error| Failure::failed(error).hint("`hailmesh map import TOWN.osm.pbf` makes a map"))
+    }
+}
+
+async fn staff(office: &Office, is_new: bool, out: Output) -> Result<(), Failure> {
+    let token = if is_new { office.replace_staff_token().await? } else { office.staff_token().await? };
+    let link = format!("{}/staff#token={token}", office.profile().url);
+    if out.json {
+        return out.document(&json!({ "link": link, "token": token }));
+    }
+    out.line(link)?;
+    out.remark(if is_new {
+        "the earlier link no longer works: give this one to your staff alone"
+    } else {
+        "this link can approve and revoke drivers: give it to your staff alone; `--new` replaces it"
+    });
+    Ok(())
+}
+
+fn poster(office: &Office, file: Option<&Path>, out: Output) -> Result<(), Failure> {
+    let (html, link) = (office.poster(), office.link().to_string());
+    let Some(file) = file else {
+        return if out.json {
+            out.document(&json!({ "link": link, "html": html }))
+        } else {
+            out.raw(html.as_bytes())
+        };
+    };
+    std::fs::write(file, html).map_err(|error| Failure::failed(format!("{}: {error}", file.display())))?;
+    if out.json {
+        return out.document(&json!({ "link": link, "file": file.to_string_lossy() }));
+    }
+    out.line(format!("wrote {}: open it in a browser, and print it", file.display()))
+}
+
+async fn backup(office: &Office, dir: &Path, maps: &Maps, out: Output) -> Result<(), Failure> {
+    let files = office.backup(dir, maps.present()).await?;
+    let files: Vec<_> = files.iter().map(|file| file.to_string_lossy()).collect();
+    if out.json {
+        return out.document(&json!({ "files": files }));
+    }
+    out.line(files.join("\n"))?;
+    out.remark(
+        "the backup holds the issuer's key and members' personal details: keep it safe, on another machine",
+    );
+    Ok(())
+}
+
+impl From<OfficeError> for Failure {
+    fn from(error: OfficeError) -> Self {
+        match error {
+            OfficeError::Invalid(_) => Self::usage(error),
+            OfficeError::Draft { .. } => Self::new(Exit::BadConfig, error),
+            OfficeError::Missing(_) => {
+                Self::failed(error).hint("`hailmesh coop init` founds one; --home names another folder")
+            }
+            _ => Self::failed(error),
+        }
+    }
+}

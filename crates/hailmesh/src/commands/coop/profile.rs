@@ -1,0 +1,174 @@
+//! `hailmesh coop init` and `sign`: the two commands that need the root key.
+
+use std::io;
+use std::path::Path;
+
+use figment::value::Dict;
+use hailmesh_coop::{Fares, Profile};
+use hailmesh_node::home::{Existing, Home, write_private};
+use hailmesh_node::keys::IdentityKey;
+use hailmesh_office::{DRAFT_FILE, Draft, Office, STORE_FILE, Signing, native_relays, site_relay};
+use hailmesh_types::{Amount, Money, Tariff};
+use serde_json::json;
+
+use super::{Maps, serve};
+use crate::cli::coop::{InitArgs, SignArgs};
+use crate::cli::{DriverArgs, Global, RoleArg};
+use crate::commands::{passphrase, settings};
+use crate::exit::{Exit, Failure};
+use crate::homes::Homes;
+use crate::output::{self, Output};
+
+/// The default fare band, percent of each price.
+const BAND: (u16, u16) = (80, 120);
+
+pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Output) -> Result<(), Failure> {
+    let (dir, key_file) = (homes.of(RoleArg::Relay), args.root_key.clone());
+    if dir.join(STORE_FILE).exists() {
+        return Err(Failure::failed(format!("{} has a co-op already", dir.display()))
+            .hint("to change it, edit coop.toml there and run `hailmesh coop sign`"));
+    }
+    if key_file.symlink_metadata().is_ok() {
+        return Err(Failure::failed(format!(
+            "--root-key {}: it exists, and is never overwritten",
+            key_file.display()
+        ))
+        .hint("name a new file"));
+    }
+    let url = args.url.to_string();
+    serve::site_of(&url).map_err(|why| Failure::usage(format!("--url: {why}")))?;
+    let mut relays = if args.relay.is_empty() { native_relays(&url).into() } else { args.relay.clone() };
+    if !relays.contains(&site_relay(&url)) {
+        relays.insert(0, site_relay(&url));
+    }
+    let draft = Draft {
+        fares: vec![fares(global, homes, &args, out)?],
+        name: args.name,
+        url,
+        relays,
+        currency: args.currency,
+        cash_step: None,
+        emergency_number: args.emergency,
+        complaint_number: args.complaints,
+        street_hails: true,
+    };
+    let root = IdentityKey::ephemeral().map_err(Failure::failed)?;
+    let network =
+        global.network.clone().unwrap_or_else(|| format!("coop-{}", &root.public().to_string()[..10]));
+    let network = network.parse().map_err(Failure::usage)?;
+    let maps = Maps::of(global, homes)?;
+    let map = maps.hashes().await?;
+    let home = Home::open(&dir).map_err(|error| Failure::new(Exit::BadConfig, error))?;
+    // The key comes first: a co-op without it could never be changed.
+    let exported = root.export(passphrase::given(global)?).map_err(Failure::failed)?;
+    write_key(&key_file, &exported)
+        .map_err(|error| Failure::failed(format!("--root-key {}: {error}", key_file.display())))?;
+    let office = Office::create(&home, root.signing_key(), network, &draft, map).await.inspect_err(|_| {
+        let _ = std::fs::remove_file(&key_file);
+    })?;
+    print(&office, home.dir(), &maps, out)?;
+    out.remark(format!(
+        "\nThe root key is in {} alone. Copy it to two drives that stay offline, and delete it here.\n\
+         Only `hailmesh coop sign` needs it. If it is lost, the profile can never change.\n\
+         next: hailmesh coop serve",
+        key_file.display()
+    ));
+    Ok(())
+}
+
+/// A removable drive may have no hard links, on which [`Existing::Keep`] relies.
+fn write_key(path: &Path, key: &[u8]) -> io::Result<()> {
+    write_private(path, key, Existing::Keep)
+        .or_else(|error| if path.exists() { Err(error) } else { write_private(path, key, Existing::Replace) })
+}
+
+/// The prices of --tariff, read as those of a driver.
+fn fares(global: &Global, homes: &Homes, args: &InitArgs, out: Output) -> Result<Fares, Failure> {
+    let tariff = Some(format!("currency={},{}", args.currency, args.tariff.as_deref().unwrap_or_default()));
+    let flags = settings::of_driver(Dict::new(), &DriverArgs { tariff, ..DriverArgs::default() })?;
+    let written = settings::load(global, homes, &homes.of(RoleArg::Relay), flags)?.settings.driver.tariff;
+    let tariff = written.tariff().map_err(Failure::usage)?;
+    let (Tariff { base, per_km, per_min, minimum, .. }, (low_percent, high_percent)) = (tariff, BAND);
+    let fares = Fares { class: args.class, base, per_km, per_min, minimum, low_percent, high_percent };
+    if fares.tariff(args.currency) != tariff {
+        let why = format!("--tariff: expected only base, km, min and minimum, in {}", args.currency);
+        return Err(Failure::usage(why).hint("the fees for waiting and cancelling follow from these prices"));
+    }
+    written.warnings().iter().for_each(|warning| out.remark(format!("warning: {warning}")));
+    Ok(fares)
+}
+
+pub(super) async fn sign(
+    global: &Global,
+    homes: &Homes,
+    office: &Office,
+    args: &SignArgs,
+    out: Output,
+) -> Result<(), Failure> {
+    if !args.root_key.exists() {
+        return Err(Failure::failed(format!(
+            "--root-key {}: there is no such file",
+            args.root_key.display()
+        ))
+        .hint("name the file that `hailmesh coop init` has written"));
+    }
+    let root = IdentityKey::read_file(&args.root_key, passphrase::given(global)?).map_err(Failure::failed)?;
+    let (before, draft, maps) = (office.profile(), office.draft()?, Maps::of(global, homes)?);
+    serve::site_of(&draft.url)
+        .map_err(|why| Failure::new(Exit::BadConfig, format!("{DRAFT_FILE}: url: {why}")))?;
+    let signing = Signing { map: maps.hashes().await?, new_issuer: args.new_issuer, number: args.number };
+    let profile = office.sign(root.signing_key(), &draft, signing).await?;
+    print(office, &homes.of(RoleArg::Relay), &maps, out)?;
+    if before.map.is_some() && profile.map.is_none() {
+        out.remark(format!("warning: profile {} had a map, and this one has none", before.number));
+    }
+    if profile.url != before.url {
+        out.remark("warning: the link has changed: restart `hailmesh coop serve`, and print new posters and stickers");
+    } else if serve::listen(&profile) != serve::listen(&before) {
+        out.remark("the relay's ports have changed: restart `hailmesh coop serve`");
+    }
+    if args.new_issuer {
+        out.remark(
+            "the old issuer no longer counts, and members fetch new credentials by themselves. If its key was \
+             stolen, also run `hailmesh coop staff --new` and check `hailmesh coop members`",
+        );
+    }
+    out.remark(
+        "next: take the root key offline again; a running `hailmesh coop serve` has the profile already",
+    );
+    Ok(())
+}
+
+fn print(office: &Office, home: &Path, maps: &Maps, out: Output) -> Result<(), Failure> {
+    let (profile, link, draft) = (office.profile(), office.link().to_string(), home.join(DRAFT_FILE));
+    if out.json {
+        return out.document(&json!({ "link": link, "file": draft.to_string_lossy(), "profile": profile }));
+    }
+    let no_map = "none: run `hailmesh map import TOWN.osm.pbf`, then `hailmesh coop sign`";
+    let fields = vec![
+        ("co-op", profile.name.clone()),
+        ("link", link),
+        ("profile", format!("{}, from {}", profile.number, draft.display())),
+        ("fares", in_words(&profile)),
+        ("relays", profile.relays.join("\n")),
+        ("map", maps.present().map_or_else(|| no_map.to_owned(), |map| map.display().to_string())),
+    ];
+    output::fields(out, fields)
+}
+
+fn in_words(profile: &Profile) -> String {
+    let money = |minor: u32| Money {
+        amount: Amount::from_minor(minor.into()).unwrap_or(Amount::MAX),
+        currency: profile.currency,
+    };
+    let line = |fares: &Fares| {
+        let [base, per_km, per_min] =
+            [fares.base, fares.per_km, fares.per_min].map(|minor| money(minor).number());
+        let (Fares { class, low_percent, high_percent, .. }, minimum) = (fares, money(fares.minimum));
+        format!(
+            "{class}: {base} + {per_km} a km + {per_min} a minute, at least {minimum}; \
+             band {low_percent} to {high_percent} %"
+        )
+    };
+    profile.fares.iter().map(line).collect::<Vec<_>>().join("\n")
+}

@@ -1,0 +1,142 @@
+//! `hailmesh coop serve`: a relay with the site and the office.
+
+use std::time::Duration;
+
+use hailmesh_coop::{Base64, News, Profile, Sealed};
+use hailmesh_market::coop::CoopCommand;
+use hailmesh_node::{NodeError, NodeHandle};
+use hailmesh_office::{Office, now, site_relay};
+use hailmesh_site::Link;
+use tokio::sync::watch;
+
+use super::{Maps, relay_settings};
+use crate::cli::Global;
+use crate::cli::coop::ServeArgs;
+use crate::cli::web::WebArgs;
+use crate::commands::node::{self, Hosted};
+use crate::exit::{Exit, Failure};
+use crate::homes::Homes;
+use crate::output::Output;
+
+/// How often the relay looks for what staff and terminal commands have changed.
+const LOOK_AGAIN: Duration = Duration::from_secs(1);
+
+pub(super) async fn run(
+    global: &Global,
+    homes: &Homes,
+    office: Office,
+    args: ServeArgs,
+    out: Output,
+) -> Result<Exit, Failure> {
+    let (sealed, profile, maps) =
+        (office.news(now()).await?.profile, office.profile(), Maps::of(global, homes)?);
+    check_map(&profile, &maps).await?;
+    let link = site_of(&profile.url).map_err(|why| Failure::new(Exit::BadConfig, format!("url: {why}")))?;
+    let ServeArgs { web_cert, web_key, web_acme, web_acme_root, web_bundle } = args;
+    let web = WebArgs { web: Some(link), web_cert, web_key, web_acme, web_acme_root, web_bundle };
+    let (newest, receiver) = watch::channel(sealed);
+    let (url, maps) = (profile.url.clone(), maps.0);
+    // A log in JSON takes no other lines.
+    let has_banner = relay_settings(global, homes)?.log.format != "json";
+    let routes = Box::new(move |node| {
+        if has_banner {
+            out.remark(format!("poster     {url}/poster"));
+            out.remark(format!("staff      {url}/staff; `hailmesh coop staff` prints the link to sign in"));
+        }
+        tokio::spawn(follow(office.clone(), node, newest));
+        hailmesh_office::routes(office, maps)
+    });
+    node::office(global, homes, web, Hosted { profile: receiver, listen: listen(&profile), routes }, out)
+        .await
+}
+
+/// The site at the address of a profile.
+pub(super) fn site_of(url: &str) -> Result<Link, String> {
+    if url.trim_end_matches('/').ends_with(":0") {
+        return Err("expected a port from 1 to 65535, since the link must last".to_owned());
+    }
+    url.parse()
+}
+
+/// Nodes would refuse another map than that of the profile.
+async fn check_map(profile: &Profile, maps: &Maps) -> Result<(), Failure> {
+    if maps.hashes().await? == profile.map {
+        return Ok(());
+    }
+    let (number, sign) = (profile.number, "`hailmesh coop sign --root-key FILE`");
+    let (what, hint) = match maps.present() {
+        Some(map) => (
+            format!("{} is not the map of profile {number}", map.display()),
+            if profile.map.is_some() {
+                format!("put the earlier map back, or sign this one with {sign}")
+            } else {
+                format!("sign a profile with it: {sign}")
+            },
+        ),
+        None => (
+            format!("profile {number} names a map, and this machine has none"),
+            format!("copy town.map from a backup, or run `hailmesh map import TOWN.osm.pbf` and {sign}"),
+        ),
+    };
+    Err(Failure::new(Exit::BadConfig, what).hint(hint))
+}
+
+/// Where this machine must listen for native nodes: on the ports that the profile gives for the site's host, or
+/// else for the first host that it names.
+pub(super) fn listen(profile: &Profile) -> Vec<String> {
+    let site = site_relay(&profile.url);
+    let native: Vec<(&str, &str)> =
+        profile.relays_for(false).filter_map(|relay| host_and_transport(relay)).collect();
+    let own = host_and_transport(&site).filter(|(own, _)| native.iter().any(|(host, _)| host == own));
+    let Some((own, _)) = own.or(native.first().copied()) else { return Vec::new() };
+    let interfaces: &[&str] = match own {
+        "localhost" | "127.0.0.1" => &["/ip4/127.0.0.1"],
+        "::1" => &["/ip6/::1"],
+        _ => &["/ip4/0.0.0.0", "/ip6/::"],
+    };
+    let first =
+        |kind: &str| native.iter().find(|(host, transport)| *host == own && transport.starts_with(kind));
+    let transports = ["tcp/", "udp/"].into_iter().filter_map(first);
+    transports
+        .flat_map(|(_, transport)| interfaces.iter().map(move |ip| format!("{ip}/{transport}")))
+        .collect()
+}
+
+/// `HOST` and `tcp/4001` of `/dns/HOST/tcp/4001/p2p/ID`.
+fn host_and_transport(address: &str) -> Option<(&str, &str)> {
+    let (_, rest) = address.split("/p2p/").next()?.strip_prefix('/')?.split_once('/')?;
+    rest.split_once('/')
+}
+
+/// Gives the site and the node each new profile and revocation, until the node ends.
+async fn follow(office: Office, node: NodeHandle, newest: watch::Sender<Sealed<Profile>>) {
+    let (mut told, mut is_failing) = (None, false);
+    loop {
+        match office.news(now()).await {
+            Ok(news) if told.as_ref() == Some(&news) => is_failing = false,
+            Ok(news) => {
+                newest
+                    .send_if_modified(|known| std::mem::replace(known, news.profile.clone()) != news.profile);
+                match tell(&node, &office.profile(), &news).await {
+                    Ok(()) => told = Some(news),
+                    Err(NodeError::Stopped) => return,
+                    // The node's own store has failed, which it reports itself.
+                    Err(_) => {}
+                }
+            }
+            Err(error) if !std::mem::replace(&mut is_failing, true) => {
+                tracing::error!(%error, "the relay gets no revocations");
+            }
+            Err(_) => {}
+        }
+        tokio::time::sleep(LOOK_AGAIN).await;
+    }
+}
+
+async fn tell(node: &NodeHandle, profile: &Profile, news: &News) -> Result<(), NodeError> {
+    node.coop(CoopCommand::Rules(profile.rules())).await?;
+    for Base64(revocation) in &news.revocations {
+        node.coop(CoopCommand::Revocation(revocation[..].into())).await?;
+    }
+    Ok(())
+}

@@ -96,6 +96,8 @@ class Coop(Program):
 
     def start(self):
         if not self.link:
+            # The profile names the network.
+            del self.env["HAILMESH_NETWORK__NAME"]
             said = self.run("coop", "init", *self.founding, "--json")
             self.link = re.search(rf"{self.url}/#[0-9a-f]{{64}}", said)[0]
         super().start()

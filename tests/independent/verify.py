@@ -16,6 +16,7 @@ import cbor2
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 sys.dont_write_bytecode = True
+from cards import card_case, who_case  # noqa: E402
 from notes import check_payment, read_note  # noqa: E402
 from statements import (  # noqa: E402
     KINDS, PREV, REPLACES, TARIFF, Refused, Statement, canonical, cell, f, listed, need, network_id, one_of,
@@ -650,6 +651,8 @@ FILES = [
     ("evidence.json", "valid", evidence_case),
     ("evidence.json", "invalid", no_evidence_case),
     ("refused.json", "refused", refused_case),
+    ("cards.json", "cards", card_case),
+    ("cards.json", "who", who_case),
     ("notes.json", "valid", note_case),
     ("notes.json", "refused", refused_note_case),
     ("payments.json", "valid", lambda case: expect(payment_of(case), case["facts"], "facts")),

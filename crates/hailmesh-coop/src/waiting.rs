@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 pub const WAITING_MAX: usize = 1_000;
 
 /// Which application gives way to a new one: none while there is room, else the newest of the source that has
-/// the most. So a flood pushes out itself, and not those who were there before it, even at the same address.
+/// the most in the newer half. So a flood pushes out itself, and never the half that was there first.
 ///
 /// `waiting` has the source of each application, such as the prefix of its address, the oldest first.
 #[must_use]
@@ -15,7 +15,7 @@ pub fn gives_way<S: Ord>(waiting: &[S]) -> Option<usize> {
         return None;
     }
     let mut by_source: BTreeMap<&S, (usize, usize)> = BTreeMap::new();
-    for (index, source) in waiting.iter().enumerate() {
+    for (index, source) in waiting.iter().enumerate().skip(WAITING_MAX / 2) {
         let (count, newest) = by_source.entry(source).or_default();
         (*count, *newest) = (*count + 1, index);
     }

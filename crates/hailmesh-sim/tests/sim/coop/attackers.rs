@@ -190,6 +190,10 @@ fn a_flood_of_enrolments_pushes_out_only_itself() {
     assert_eq!(drivers_left(gives_way), 50);
     let oldest = |waiting: &[usize]| (waiting.len() >= WAITING_MAX).then_some(0);
     assert_eq!(drivers_left(oldest), 14);
+
+    // Fifty wait at the co-op's own address, and each application of the flood has another.
+    let waiting: Vec<usize> = (0..WAITING_MAX).map(|at| at.saturating_sub(49)).collect();
+    assert_eq!(gives_way(&waiting), Some(WAITING_MAX - 1));
 }
 
 #[test]

@@ -61,7 +61,7 @@ fn receipt(network: &str, identity: u16) -> Base64 {
         attempt: 1,
         nonce: [1; 16],
         pickup_cell: cell,
-        drop_cell: None,
+        drop_cell: Some(Cell::at("41.16,-8.61".parse().unwrap(), Resolution::new(7).unwrap())),
         dist: 1_000,
         ride_time: minute,
         party: Seats::ONE,
@@ -103,7 +103,7 @@ fn receipt(network: &str, identity: u16) -> Base64 {
         slot: 0,
         prev: Prev::FIRST,
         pickup_commit: hash,
-        drop_commit: None,
+        drop_commit: Some(hash),
         board_hash: hash,
         ext: Extensions::NONE,
     };

@@ -33,7 +33,7 @@ struct Picture {
 }
 
 impl Photo {
-    /// Makes one of a JPEG file. A large one keeps a processor busy for up to a second.
+    /// Makes one of a JPEG file. This keeps a processor busy, so a server calls it on a thread of its own.
     ///
     /// # Errors
     /// When it is no JPEG, is damaged, or has more than 52 megapixels.
@@ -72,7 +72,7 @@ impl Picture {
         let damaged =
             |error| refused(format!("this JPEG file cannot be read ({})", format!("{error}").trim()));
         let options = DecoderOptions::default()
-            .set_strict_mode(true)
+            .set_strict_mode(false)
             .set_max_width(u16::MAX.into())
             .set_max_height(u16::MAX.into())
             .jpeg_set_out_colorspace(ColorSpace::RGB);
@@ -82,6 +82,8 @@ impl Picture {
         if !(1..=PIXELS_MAX).contains(&(width * height)) {
             return Err(refused(format!("{width} × {height} pixels: expected at most 52 megapixels")));
         }
+        // Some cameras pad their headers, which is harmless; a picture that is cut off is not.
+        decoder.set_options(options.set_strict_mode(true));
         let rgb = decoder.decode().map_err(damaged)?;
         if rgb.len() != width * height * 3 {
             return Err(refused("expected a JPEG file in colour or grey"));

@@ -1,13 +1,13 @@
 //! Moments and days.
 
 use hailmesh_node::clock::Clock;
-use hailmesh_types::{Duration, Timestamp};
+use hailmesh_types::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
 use crate::error::{OfficeError, Result};
 
-const DAY: Duration = Duration::from_secs(86_400);
+const DAY_MS: i64 = 86_400_000;
 
 /// The time of the machine.
 #[must_use]
@@ -24,10 +24,10 @@ pub fn read_day(text: &str) -> Result<Date> {
     day.ok_or_else(|| OfficeError::Invalid("expected a day as YYYY-MM-DD".to_owned()))
 }
 
-/// Midnight in UTC after a day, or the nearest time that the protocol has.
+/// The last millisecond of a day in UTC, so that it is shown as that day; or the nearest time that the protocol has.
 pub(crate) fn end_of(day: Date) -> Timestamp {
     let start = day.to_zoned(TimeZone::UTC).map_or(i64::MAX, |start| start.timestamp().as_millisecond());
-    from_column(start) + DAY
+    from_column(start.saturating_add(DAY_MS - 1))
 }
 
 pub(crate) const fn column(at: Timestamp) -> i64 {

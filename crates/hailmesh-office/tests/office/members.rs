@@ -23,7 +23,7 @@ async fn a_pass_is_renewed_daily_under_one_serial_until_a_paper_ends() {
     assert_ne!(credential(&office, day(2), 1).await.1.vehicle_commit, first.vehicle_commit);
 
     let midnight = day(31) + HOUR.saturating_mul(12);
-    assert_eq!(credential(&office, day(31), 1).await.1.until, midnight);
+    assert_eq!(credential(&office, day(31), 1).await.1.until.as_millis(), midnight.as_millis() - 1);
     let ended = ask(&office, midnight, 1, None).await;
     assert_eq!((ended.state, ended.pass), (MemberState::Ended, None));
     assert!(matches!(

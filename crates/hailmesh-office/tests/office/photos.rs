@@ -40,7 +40,7 @@ fn a_photograph_is_cropped_and_turned_upright() {
 }
 
 #[test]
-fn a_large_a_noisy_and_a_grey_photograph_fit() {
+fn a_large_a_noisy_a_grey_and_a_padded_photograph_fit() {
     assert_eq!(shown(&jpeg(300, 400, &[], |x, y| [(x / 2) as u8, (y / 2) as u8, 90])).0, 224);
     let noise =
         |x: u16, y: u16| [(u32::from(x * 224 + y).pow(2).wrapping_mul(2_654_435_761) >> 31) as u8 * 255; 3];
@@ -48,6 +48,8 @@ fn a_large_a_noisy_and_a_grey_photograph_fit() {
     let mut grey = Vec::new();
     Encoder::new(&mut grey, 90).encode(&[120; 256], 16, 16, ColorType::Luma).unwrap();
     assert!(shown(&grey).1.iter().all(|value| value.abs_diff(120) < 4));
+    let tables = grey.windows(2).position(|marker| marker == [0xff, 0xdb]).unwrap();
+    assert_eq!(shown(&[&grey[..tables], &[0; 8], &grey[tables..]].concat()).0, 16);
 }
 
 #[test]

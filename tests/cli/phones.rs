@@ -58,6 +58,12 @@ scenarios! {
 }
 
 #[test]
+#[cfg_attr(lacks = "phone", ignore = "needs chromium, the Python package playwright, and deploy/bundle")]
+fn a_driver_enrols_is_hailed_by_its_sticker_and_is_revoked() {
+    play_from("coop.py", &place(), &[], &["from_the_link_to_a_revocation"]);
+}
+
+#[test]
 #[cfg_attr(
     any(lacks = "phone", lacks = "routers"),
     ignore = "needs chromium, the Python package playwright, deploy/bundle, user namespaces, ip and nft"

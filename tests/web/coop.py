@@ -1,0 +1,127 @@
+"""A co-op in two browsers, each with a node of its own.
+
+    python3 tests/web/coop.py PROGRAM FOLDER BUNDLE PICTURES
+
+FOLDER holds town.map, and cert.pem with key.pem. Exits with 1 at the first thing that is wrong.
+"""
+
+import csv
+import re
+
+from playwright.sync_api import expect
+from town import main
+
+NAME, PLATE, COOP = "Driver One", "AB 123 CD", "Harbour Taxi Co-op"
+COMPLAINT = "The driver was <b>rude</b>."
+# A valid key, that of the first test vector of RFC 8032.
+OTHER_KEY = "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a"
+
+
+def enrol(town, coop):
+    """From the poster to the first shift."""
+    driver = town.phone(coop.link)
+    driver.press("^Drive$", "link")
+    driver.sees("heading", f"^Drive with {COOP}")
+    expect(driver.find("button", "Go online")).to_be_hidden()
+    for field, text in {"Full name": NAME, "driving licence": "L-4711", "Plate": PLATE, "Colour": "White"}.items():
+        driver.find("textbox", field).fill(text)
+    driver.look("coop-enrol")
+    driver.press("Send and get my code")
+    code = driver.find("status", "Your code").inner_text()
+    driver.look("coop-code")
+    coop.approve(code)
+    driver.press("Go online")
+    driver.reads("You are online")
+    driver.look("coop-online")
+    return driver
+
+
+def hail(rider, driver):
+    """The page is open already when the sticker is scanned."""
+    rider.reads(COOP)
+    rider.page.goto(driver.ask("GET", "/v1/coop")["member"]["sticker"]["link"])
+    rider.reads("only the car whose sticker you scanned")
+    rider.locate()
+    rider.page.get_by_role("searchbox").fill("elm str")
+    rider.press("^Elm Street")
+    rider.sees("radio", "^This car")
+    rider.look("coop-hail")
+    rider.press("Ask for this ride")
+    driver.press("Take this ride")
+
+    rider.sees("heading", "Is this the car in front of you")
+    card = rider.find("region", "Your driver")
+    expect(card).to_contain_text(re.compile(f"{NAME}.*Member of {COOP}.*{PLATE}"))
+    rider.until("document.querySelector('img[alt=\"Photograph of the driver\"]')?.naturalWidth > 0")
+    expect(rider.find("status", "Boarding code")).to_be_hidden()
+    rider.look("coop-compare")
+    rider.press("^Yes")
+
+
+def ride(rider, driver, coop):
+    driver.press("I am here")
+    rider.sees("heading", "^Your car is here")
+    rider.look("coop-here")
+    code = rider.boarding_code()
+    rider.press("^Emergency")
+    expect(rider.find("link", "^Call")).to_have_attribute("href", "tel:5550112")
+    expect(rider.find("link", "^Complaints")).to_have_attribute("href", "tel:5550199")
+    expect(rider.find("region", "Your driver")).to_contain_text(NAME)
+    rider.press("Back")
+    driver.find("textbox", "^Boarding code").fill(code)
+    driver.press("Start the ride")
+    driver.press("Finish the ride")
+    rider.press("^Agree")
+    driver.press("Received in cash")
+    rider.sees("heading", "^Paid")
+    assert "valid receipt" in rider.saved_receipt(coop)
+
+
+def afterwards(rider, driver, coop):
+    """A favourite, a complaint, and the driver's statement."""
+    rider.press("^Favourite")
+    rider.reads("A favourite is asked first")
+    rider.look("coop-finished")
+    rider.press("Complain to the co-op")
+    rider.find("textbox", "What happened").fill(COMPLAINT)
+    rider.press("Send to the co-op")
+    rider.reads("The co-op has your complaint")
+    assert COMPLAINT in coop.run("coop", "complaints", "--json")
+    rider.press("Back")
+    rider.press("^Done")
+    rider.sees("heading", "^Where to")
+    expect(rider.page.get_by_text("sticker")).to_be_hidden()
+    rider.press("Menu")
+    rider.press("My drivers", "link")
+    rider.reads(NAME)
+
+    driver.press("^Earnings")
+    with driver.page.expect_download() as saved:
+        driver.press("Save a statement")
+    rows = list(csv.DictReader(saved.value.path().read_text(encoding="utf-8-sig").splitlines()))
+    paid, total = rows
+    assert paid["receipt"] and paid["amount"] == total["amount"] != "0.00", rows
+    driver.press("Back")
+
+
+def from_the_link_to_a_revocation(town):
+    coop = town.coop("--emergency", "5550112", "--complaints", "5550199", name=COOP)
+    driver = enrol(town, coop)
+    rider = town.phone(coop.link)
+    hail(rider, driver)
+    ride(rider, driver, coop)
+    afterwards(rider, driver, coop)
+    rider.context.close()
+
+    coop.revoke(PLATE, "Two complaints in a week")
+    stranger = town.phone(f"{coop.url}/#{OTHER_KEY}")
+    stranger.sees("heading", "This link does not fit this site")
+    stranger.look("coop-other-key")
+    driver.sees("heading", "Your membership is revoked")
+    driver.reads("Two complaints in a week")
+    driver.look("coop-revoked")
+    assert driver.ask("GET", "/v1/state")["state"] == "offline"
+
+
+if __name__ == "__main__":
+    main([from_the_link_to_a_revocation], __doc__)

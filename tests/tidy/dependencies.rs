@@ -8,11 +8,13 @@ use crate::files::{TextFile, Violations, root, text_file};
 
 /// The table of docs/architecture.md: a crate, and the crates of the workspace that it may
 /// use.
-const DIRECTION: [(&str, &[&str]); 19] = [
+const DIRECTION: [(&str, &[&str]); 21] = [
     ("hailmesh-types", &[]),
     ("hailmesh-wire", &["hailmesh-types"]),
     ("hailmesh-market", &["hailmesh-wire", "hailmesh-types"]),
     ("hailmesh-store", &["hailmesh-market", "hailmesh-wire", "hailmesh-types"]),
+    ("hailmesh-coop", &["hailmesh-market", "hailmesh-wire", "hailmesh-types"]),
+    ("hailmesh-office", &["hailmesh-api", "hailmesh-coop", "hailmesh-node", "hailmesh-region", "hailmesh-wire", "hailmesh-types"]),
     ("hailmesh-rt", &[]),
     ("hailmesh-net", &["hailmesh-rt", "hailmesh-wire", "hailmesh-types"]),
     (
@@ -35,11 +37,11 @@ const DIRECTION: [(&str, &[&str]); 19] = [
         "hailmesh-region",
         &["hailmesh-osm", "hailmesh-places", "hailmesh-roads", "hailmesh-rt", "hailmesh-types"],
     ),
-    ("hailmesh-api", &["hailmesh-node", "hailmesh-pay", "hailmesh-region", "hailmesh-rt", "hailmesh-types"]),
-    ("hailmesh-web", &["hailmesh-api", "hailmesh-node", "hailmesh-region", "hailmesh-store"]),
+    ("hailmesh-api", &["hailmesh-coop", "hailmesh-node", "hailmesh-pay", "hailmesh-region", "hailmesh-rt", "hailmesh-types"]),
+    ("hailmesh-web", &["hailmesh-api", "hailmesh-coop", "hailmesh-node", "hailmesh-region", "hailmesh-store"]),
     (
         "hailmesh-site",
-        &["hailmesh-api", "hailmesh-net", "hailmesh-node", "hailmesh-region", "hailmesh-types"],
+        &["hailmesh-api", "hailmesh-coop", "hailmesh-net", "hailmesh-node", "hailmesh-region", "hailmesh-types"],
     ),
     (
         "hailmesh-sim",
@@ -54,6 +56,8 @@ const DIRECTION: [(&str, &[&str]); 19] = [
         "hailmesh",
         &[
             "hailmesh-api",
+            "hailmesh-coop",
+            "hailmesh-office",
             "hailmesh-market",
             "hailmesh-net",
             "hailmesh-node",
@@ -71,7 +75,8 @@ const DIRECTION: [(&str, &[&str]); 19] = [
 ];
 
 /// The crates without a clock, a network and a database.
-const PURE: [&str; 7] = [
+const PURE: [&str; 8] = [
+    "hailmesh-coop",
     "hailmesh-types",
     "hailmesh-wire",
     "hailmesh-market",

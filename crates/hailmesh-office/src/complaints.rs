@@ -2,7 +2,7 @@
 
 use hailmesh_coop::Complaint;
 use hailmesh_types::{Money, Timestamp};
-use hailmesh_wire::{Receipt, ReceiptFacts};
+use hailmesh_wire::{Header, Kind, Receipt, ReceiptFacts};
 use serde::Serialize;
 use sha2::{Digest as _, Sha256};
 use sqlx::Row as _;
@@ -122,7 +122,15 @@ impl Office {
 
     /// Any issuer counts: the member's own key has signed, and the ride may be older than the present issuer.
     fn ride_of(&self, receipt: &[u8]) -> Result<ReceiptFacts> {
-        let facts = Receipt::decode(receipt).and_then(|receipt| receipt.verify(&[]));
+        let facts = Receipt::decode(receipt).and_then(|mut receipt| {
+            receipt.verify(&[]).or_else(|_| {
+                // A driver must not escape by signing something false later: the agreement names it.
+                let is_confirm = |bytes: &[u8]| Header::peek(bytes).and_then(|it| it.kind()) == Ok(Kind::Confirm);
+                let confirm = receipt.statements.iter().position(|bytes| is_confirm(bytes));
+                receipt.statements.truncate(confirm.map_or(0, |at| at + 1));
+                receipt.verify(&[])
+            })
+        });
         let facts = facts.map_err(|error| OfficeError::Invalid(format!("receipt: {error}")))?;
         if facts.network != self.profile().network {
             return Err(OfficeError::Invalid("receipt: the ride was in another network".to_owned()));

@@ -41,7 +41,7 @@ export const typed = (text) => el("bdi", { dir: "auto" }, text);
 export const plate = (vehicle) => el("span", { class: "plate", dir: "auto" }, vehicle.plate);
 
 /** @param {import("./api.js").Vehicle} vehicle */
-export const car = (vehicle) => typed([vehicle.colour, vehicle.model, `(${vehicle.class})`].join(" ").trim());
+export const car = (vehicle) => typed([`${vehicle.colour} ${vehicle.model}`.trim(), vehicle.class].filter(Boolean).join(", "));
 
 /** @param {string} label @param {HTMLInputElement} input */
 export const field = (label, input) => el("label", { class: "field" }, label, input);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::ws::WebSocketUpgrade;
 use axum::extract::ws::rejection::WebSocketUpgradeRejection;
 use axum::extract::{Path, State};
-use axum::http::{HeaderMap, StatusCode, Uri, header};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
 use axum::middleware::map_response;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
@@ -42,8 +42,11 @@ pub(crate) fn router(link: &Link, bundle: Bundle, town: Town, node: NodeHandle, 
         (header::CONTENT_SECURITY_POLICY, policy),
         (header::REFERRER_POLICY, "no-referrer".to_owned()),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff".to_owned()),
-        (header::CACHE_CONTROL, "no-cache".to_owned()),
     ];
+    let finish = move |mut response: Response| {
+        response.headers_mut().entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-cache"));
+        std::future::ready((headers.clone(), response))
+    };
     let parts = Arc::new(Parts { bundle, town, node, bridges: Crowd::new(BRIDGES_MAX) });
     // The first visitor need not wait for the map to be packed.
     tokio::spawn(describe(State(Arc::clone(&parts))));
@@ -57,7 +60,7 @@ pub(crate) fn router(link: &Link, bundle: Bundle, town: Town, node: NodeHandle, 
         .fallback(get(file))
         .with_state(parts)
         .merge(office)
-        .layer(map_response(move |response: Response| std::future::ready((headers.clone(), response))))
+        .layer(map_response(finish))
 }
 
 /// The page, and the WebSocket of its node.

@@ -1,13 +1,16 @@
 //! The command line and its help texts, for clap.
 
 pub mod app;
+pub mod coop;
 pub mod history;
+pub mod member;
 pub mod notes;
 pub mod offer;
 pub(crate) mod paths;
 pub mod place;
 mod ride;
 pub mod sim;
+pub mod statement;
 pub mod trip;
 pub(crate) mod web;
 
@@ -36,12 +39,20 @@ USE A RUNNING NODE
   offer        show or change the driver's offer: price, seats, who decides
   payee        the driver's payment code and number
   earnings     show the driver's earnings by day
+  statement    write the driver's rides of a period with their receipts, as CSV
   offers       list the offers near a place, or the reasons why there are none
   status       identity, reachability, peers, offers heard, current ride, last error
   peers        list or add peers
   invite       print a line that connects another machine
   events       follow the events of the node
   doctor       find problems and say how to solve them
+RIDE AND DRIVE IN A CO-OP
+  join         take a co-op's network, prices and map: hailmesh join 'https://HOST/#KEY'
+  enrol        apply to become a member
+  member       show the co-op, and the driver's membership
+  drivers      the rider's favourite and blocked drivers
+RUN A CO-OP
+  coop         init, serve, staff, poster, members, approve, revoke, complaints, report, backup …
 TRY AND TEST
   demo         run a small city of real nodes in one process; needs no configuration
   sim          simulate a city: run, watch, scale, live, import, report
@@ -210,6 +221,14 @@ pub enum Command {
     Erase(history::EraseArgs),
     /// Manage the map of your town.
     Map(app::MapArgs),
+    /// Join a co-op: nodes that start later take its network, prices and map.
+    Join(member::JoinArgs),
+    /// Apply to become a member of the co-op, or to change the vehicle.
+    Enrol(member::EnrolArgs),
+    /// Show the co-op, and the driver's membership.
+    Member(member::MemberArgs),
+    /// List or change the rider's favourite and blocked drivers.
+    Drivers(member::DriversArgs),
     /// Print completions for a shell.
     Completions {
         /// The shell.
@@ -223,6 +242,13 @@ pub enum Command {
     },
     /// Print the OpenAPI document of the local API.
     Openapi,
+    /// Write the driver's statement for a period: a table (CSV) of the fares and fees that riders have signed.
+    ///
+    /// Each row holds its receipt, so that a co-op or a tax adviser can verify the sum. Days are those of this
+    /// machine's time zone. Tips, and what a rider has not signed, are left out; disputed rides count and are marked.
+    Statement(statement::StatementArgs),
+    /// Run a co-op: one link for riders, and credentials for the drivers that its staff have checked.
+    Coop(coop::CoopArgs),
 }
 
 /// `hailmesh driver`.

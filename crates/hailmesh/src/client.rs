@@ -159,6 +159,8 @@ impl Client {
         // A proxy from the environment must see neither the token nor the positions.
         let http = reqwest::Client::builder()
             .no_proxy()
+            // The API has no TLS, and a machine may have no root certificates.
+            .tls_certs_only([])
             .connect_timeout(Duration::from_secs(3))
             .build()
             .map_err(|error| Failure::failed(format!("http client: {error}")))?;
@@ -311,8 +313,8 @@ impl Client {
         key: &str,
         wait: Duration,
     ) -> Result<T, Failure> {
-        let path =
-            if wait.is_zero() { path.to_owned() } else { format!("{path}?wait={}ms", wait.as_millis()) };
+        let and = if path.contains('?') { '&' } else { '?' };
+        let path = if wait.is_zero() { path.to_owned() } else { format!("{path}{and}wait={}ms", wait.as_millis()) };
         let request = self
             .request(reqwest::Method::POST, &path)
             .header("idempotency-key", key)

@@ -55,6 +55,12 @@ impl Homes {
         self.base.join(home::MAP_FILE)
     }
 
+    /// The folder of what all nodes of this user share.
+    #[must_use]
+    pub fn shared(&self) -> &Path {
+        &self.base
+    }
+
     /// The homes in which a node may run, in the order of the search.
     #[must_use]
     pub fn candidates(&self) -> Vec<PathBuf> {

@@ -28,6 +28,7 @@ pub mod homes;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod huge_pages;
 mod map;
+mod office_client;
 pub mod output;
 mod page;
 pub mod receipt_report;

@@ -6,8 +6,8 @@ use hailmesh_coop::{Base64, Complaint};
 use hailmesh_office::{COMPLAINTS_MAX, OPEN_COMPLAINTS_MAX, OfficeError, STORE_FILE};
 use hailmesh_types::{Cell, Class, Duration, Features, Hash, Resolution, Role, Seats, Tariff};
 use hailmesh_wire::{
-    Accept, AcceptMode, Confirm, DriverOffer, DriverTerms, Extensions, FareKind, NetworkId, Prev, Receipt,
-    Request, ShiftCert, Verified, agreement_id, tariff_hash,
+    Accept, AcceptMode, Ack, Confirm, DriverOffer, DriverTerms, Extensions, FareKind, NetworkId, Prev, Receipt,
+    Request, ShiftCert, Signed, Verified, agreement_id, tariff_hash,
 };
 use sqlx::ConnectOptions as _;
 use sqlx::sqlite::SqliteConnectOptions;
@@ -133,6 +133,20 @@ async fn a_complaint_needs_the_receipt_of_a_member_and_is_stored_once() {
     let [filed] = &office.overview(now).await.unwrap().complaints[..] else { panic!("expected one") };
     assert_eq!((filed.member, filed.text.as_str()), (serial, "late"));
     assert_eq!(office.receipt(filed.id).await.unwrap(), good.0);
+}
+
+#[tokio::test]
+async fn a_driver_that_spoils_the_receipt_is_complained_about_all_the_same() {
+    let ((_dir, office), now) = (founded().await, day(1));
+    let serial = enrol(&office, now, 1, "AA-1").await.serial;
+    let mut spoilt = Receipt::decode(&receipt("test", 1).0).unwrap();
+    let confirm = Signed::<Confirm>::decode(Arc::clone(&spoilt.statements[3])).unwrap();
+    let (agreement_id, confirm_id, ext) = (confirm.body().agreement_id, confirm.id(), Extensions::NONE);
+    let ack = Ack { to: public(RIDER), issued: now, agreement_id, confirm_id, lane: 0, slot: 7, ext };
+    spoilt.statements.push(Arc::clone(Verified::sign(&key(SHIFT), confirm.network(), ack).bytes()));
+    assert!(spoilt.verify(&[]).is_err());
+    office.complain(now, &complaint(&Base64(spoilt.encode()), "late")).await.unwrap();
+    assert_eq!(office.overview(now).await.unwrap().complaints[0].member, serial);
 }
 
 #[tokio::test]

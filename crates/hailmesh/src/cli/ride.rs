@@ -8,7 +8,7 @@ use clap::{ArgAction, Args, Subcommand};
 
 use hailmesh_types::Place;
 
-use super::{notes, position, radius, ride_id, trip};
+use super::{member, notes, position, radius, ride_id, trip};
 
 /// What to do with a ride.
 #[derive(Debug, Subcommand)]
@@ -148,6 +148,10 @@ pub enum RideAction {
     Pay(notes::PayArgs),
     /// As the driver, sign that the ride is paid.
     Paid(notes::PaidArgs),
+    /// Request a ride of the one car whose sticker you see.
+    Hail(member::HailArgs),
+    /// Send the co-op a complaint with the receipt; it does not pass through the driver.
+    Complain(member::ComplainArgs),
 }
 
 /// `hailmesh ride list`.

@@ -2,15 +2,20 @@
 
 mod app;
 mod config;
+mod coop;
 mod demo;
 mod doctor;
+mod drivers;
 mod earnings;
 mod events;
 mod generate;
 mod here;
 mod history;
+mod joined;
+mod join;
 mod key;
 mod locate;
+mod member;
 mod network;
 mod node;
 mod notes;
@@ -25,6 +30,7 @@ mod settings;
 mod show;
 mod sim;
 mod site;
+mod statement;
 mod status;
 mod verify;
 
@@ -58,6 +64,7 @@ pub(crate) async fn run_with(cli: Cli, web: WebArgs) -> Result<Exit, Failure> {
         Command::Payee(args) => notes::payee(&homes()?, args, out).await,
         Command::Offer(args) => offer::run(&homes()?, &args, out).await,
         Command::Earnings { days } => earnings::run(&homes()?, days, out).await,
+        Command::Statement(args) => statement::run(&homes()?, &args, out).await,
         Command::Offers(args) => offers::run(&homes()?, &args, out).await,
         Command::Status => status::run(&homes()?, out).await,
         Command::Peers(args) => network::peers(&homes()?, args.action, out).await,
@@ -71,6 +78,11 @@ pub(crate) async fn run_with(cli: Cli, web: WebArgs) -> Result<Exit, Failure> {
         Command::Config(args) => config::run(&global, &homes()?, &args, out),
         Command::Export(args) => history::export(&homes()?, &args, out).await,
         Command::Erase(args) => history::erase(&homes()?, &args, out).await,
+        Command::Join(args) => join::run(&homes()?, &args, out).await,
+        Command::Enrol(args) => member::enrol(&homes()?, args, out).await,
+        Command::Member(args) => member::show(&homes()?, &args, out).await,
+        Command::Drivers(args) => drivers::run(&homes()?, &args, out).await,
+        Command::Coop(args) => coop::run(&global, &homes()?, args.action, out).await,
         Command::Completions { shell } => generate::completions(shell, out),
         Command::Man { out: dir } => generate::man(dir.as_deref(), out),
         Command::Openapi => generate::openapi(out),

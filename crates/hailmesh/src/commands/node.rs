@@ -3,12 +3,13 @@
 use std::io::IsTerminal as _;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use figment::value::Dict;
 use hailmesh_api::types::RideJson;
 use hailmesh_api::{
-    ApiConfig, PublicAddress, SavedOffer, ServeError, Server, Token, numbered_event, profile_json,
+    ApiConfig, Coop, PublicAddress, SavedOffer, ServeError, Server, Token, numbered_event, profile_json,
 };
 use hailmesh_market::{Command, RideView, Role};
 use hailmesh_node::config::{Loaded, Settings};
@@ -20,7 +21,8 @@ use hailmesh_wire::RideState;
 use prometheus_client::registry::Registry;
 
 use super::ride::{called, next_step, state};
-use super::{app, events, offer, passphrase, settings, site};
+pub(super) use super::joined::Hosted;
+use super::{app, events, joined, offer, passphrase, settings, site};
 use crate::cli::web::WebArgs;
 use crate::cli::{DriverArgs, Global, RiderArgs, RoleArg};
 use crate::client::ApiFile;
@@ -62,7 +64,7 @@ pub(super) async fn driver(
     }
     let role = RoleArg::Driver;
     Run { global, homes, out, role, settings, loaded, keeps_offer: false, track, opens_app }
-        .run(&home, WebArgs::default())
+        .run(&home, WebArgs::default(), None)
         .await
 }
 
@@ -99,7 +101,17 @@ async fn plain(
     let loaded = settings::load(global, homes, &home, flags)?;
     let settings = loaded.settings.clone();
     Run { global, homes, out, role, settings, loaded, keeps_offer: false, track: None, opens_app }
-        .run(&home, web)
+        .run(&home, web, None)
+        .await
+}
+
+/// Runs a relay that serves the office of a co-op.
+pub(super) async fn office(global: &Global, homes: &Homes, web: WebArgs, hosted: Hosted, out: Output) -> Result<Exit, Failure> {
+    let (role, home) = (RoleArg::Relay, homes.of(RoleArg::Relay));
+    let loaded = settings::load(global, homes, &home, settings::of_global(global))?;
+    let settings = loaded.settings.clone();
+    Run { global, homes, out, role, settings, loaded, keeps_offer: false, track: None, opens_app: false }
+        .run(&home, web, Some(hosted))
         .await
 }
 
@@ -119,7 +131,7 @@ struct Run<'a> {
 }
 
 impl Run<'_> {
-    async fn run(mut self, dir: &Path, web: WebArgs) -> Result<Exit, Failure> {
+    async fn run(mut self, dir: &Path, web: WebArgs, hosted: Option<Hosted>) -> Result<Exit, Failure> {
         let json_logs = self.settings.log.format == "json";
         // The lines below tell users the same as the log, which shows only warnings unless
         // a level is set.
@@ -133,8 +145,16 @@ impl Run<'_> {
         let mut signals = Signals::new()?;
         self.warn(self.loaded.warnings());
         let api_addr = self.api_addr()?;
+        let joined = match &hosted {
+            Some(hosted) => hosted.apply(&mut self.settings, &self.loaded).map(|()| None)?,
+            None => joined::follow(self.homes, &mut self.settings, &self.loaded)?,
+        };
+        if joined.is_some() && api_addr.is_none() {
+            return Err(Failure::new(Exit::BadConfig, "api.enabled = false: a node of a co-op needs its API"));
+        }
         let home = Home::open(dir).map_err(|error| self.refused(&StartError::from(error)))?;
         let identity = self.identity(&home)?;
+        let coop = joined.map(|joined| joined::client(joined, &identity, &home));
         let site = site::open(web, home.dir()).await?;
         self.settings.network.external.extend(site.iter().map(|site| site.socket().to_string()));
         let saved = match self.role {
@@ -161,7 +181,7 @@ impl Run<'_> {
         };
         let (node, mut task) = Node::start(config).await.map_err(|error| self.refused(&error))?;
         let events = node.events(Some(0));
-        let server = match self.serve(&node, &home, api_addr, saved).await {
+        let server = match self.serve(&node, &home, api_addr, saved, coop.clone()).await {
             Ok(server) => server,
             Err(failure) => {
                 // The user has asked for the API, so the node must not run without it.
@@ -174,10 +194,17 @@ impl Run<'_> {
             // A driver in the app goes online with a button. A current ride goes on.
             let _ = node.command(Command::GoOffline).await;
         }
-        self.banner(&node, server.as_ref(), &home).await;
+        self.banner(&node, server.as_ref(), &home, coop.as_deref()).await;
         let site = site.map(|site| {
             let maps = self.maps(&home);
-            site::banner(&site, maps.iter().any(|map| map.exists()), self.out);
+            let hosted = hosted.map(|hosted| (hosted.profile, (hosted.routes)(node.clone())));
+            let of_coop = hosted.or_else(|| Some((coop?.watch(), axum::Router::new())));
+            let root = of_coop.as_ref().map(|(profile, _)| profile.borrow().signer);
+            site::banner(&site, root, maps.iter().any(|map| map.exists()), self.out);
+            let site = match of_coop {
+                Some((profile, office)) => site.of_coop(profile, office),
+                None => site,
+            };
             tokio::spawn(site.serve(node.clone(), self.settings.clone(), maps))
         });
         let url = server.as_ref().map(Server::url);
@@ -288,6 +315,7 @@ impl Run<'_> {
         home: &Home,
         addr: Option<SocketAddr>,
         saved: Option<SavedOffer>,
+        coop: Option<Arc<Coop>>,
     ) -> Result<Option<Server>, Failure> {
         let Some(addr) = addr else { return Ok(None) };
         // The token comes before the server: a program that finds api.json needs it.
@@ -311,12 +339,12 @@ impl Run<'_> {
             outside: self.public_address()?,
             token,
         };
-        let server = hailmesh_api::serve(node.clone(), config).await.map_err(Failure::failed)?;
+        let server = hailmesh_api::serve_joined(node.clone(), config, coop).await.map_err(Failure::failed)?;
         write_api_file(node, home, server.url()).await?;
         Ok(Some(server))
     }
 
-    async fn banner(&self, node: &NodeHandle, server: Option<&Server>, home: &Home) {
+    async fn banner(&self, node: &NodeHandle, server: Option<&Server>, home: &Home, coop: Option<&Coop>) {
         let Ok(status) = node.status().await else { return };
         let out = self.out;
         out.remark(format!(
@@ -326,6 +354,9 @@ impl Run<'_> {
             status.network
         ));
         out.remark(format!("home       {}", home.dir().display()));
+        if let Some(coop) = coop {
+            out.remark(format!("co-op      {}; `hailmesh member` says more", output::theirs(&coop.profile().name)));
+        }
         out.remark(format!("peer id    {}", status.peer_id));
         // The addresses that other nodes get; `status` shows all.
         for address in &status.addresses {
@@ -374,6 +405,7 @@ impl Run<'_> {
                 out.remark("next       hailmesh here LAT,LON, for example hailmesh here 40.7580,-73.9855");
             }
             RoleArg::Driver => out.remark("next       wait for a rider; `hailmesh status` says how it goes"),
+            RoleArg::Relay if !self.settings.network.issuers.is_empty() => {}
             RoleArg::Relay => out.remark("next       run `hailmesh invite` to connect others"),
         }
     }

@@ -2,11 +2,11 @@
 //! terminal. It is never taken from the command line (P17.2).
 
 use std::io::{self, BufRead as _, IsTerminal as _};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use hailmesh_node::home::{Home, read_within};
-use hailmesh_node::keys::IdentityKey;
+use hailmesh_node::keys::{IdentityKey, KeyFileError};
 use hailmesh_types::{FileLimit, plain_text};
 use secrecy::SecretString;
 
@@ -62,6 +62,15 @@ pub(super) fn needed(global: &Global, home: &Home) -> Result<Option<SecretString
         return ask(&format!("passphrase of {}: ", home.key().display())).map(Some);
     }
     Ok(None)
+}
+
+/// The key in a file, by the given passphrase, or by the user's answer if it needs one and there is a terminal.
+pub(super) fn key_in(global: &Global, file: &Path) -> Result<IdentityKey, Failure> {
+    let mut read = IdentityKey::read_file(file, given(global)?);
+    if matches!(read, Err(KeyFileError::PassphraseNeeded { .. })) && io::stdin().is_terminal() && io::stderr().is_terminal() {
+        read = IdentityKey::read_file(file, Some(ask(&format!("passphrase of {}: ", file.display()))?));
+    }
+    read.map_err(Failure::failed)
 }
 
 /// Asks without echo.

@@ -8,7 +8,7 @@ use hailmesh_api::types::{
     CheckJson, DoneJson, ExplainJson, NoMatchJson, QuoteRequestJson, QuotesJson, RideJson, RideRequestJson,
     RideSummary, StateJson,
 };
-use hailmesh_types::{Money, MoneyError, Place, Role};
+use hailmesh_types::{Money, MoneyError, Place, PublicKey, Role};
 use hailmesh_wire::RideState;
 use serde_json::{Value, json};
 
@@ -33,7 +33,8 @@ const QUIET: Duration = Duration::from_secs(4);
 pub(super) const LISTEN: Duration = Duration::from_secs(5);
 const LOOK_AGAIN: Duration = Duration::from_millis(200);
 
-pub(super) async fn run(homes: &Homes, args: &RequestArgs, out: Output) -> Result<Exit, Failure> {
+pub(super) async fn run(homes: &Homes, args: &RequestArgs, hail: Option<PublicKey>, out: Output) -> Result<Exit, Failure> {
+    let path = &hail.map_or_else(|| "/v1/rides".to_owned(), |key| format!("/v1/rides?hail={key}"));
     let trip = asked(&args.trip)?;
     let node = client::find(homes, Pick::Rider, out).await?;
     let trip = &find(&node, trip, out).await?;
@@ -59,14 +60,14 @@ pub(super) async fn run(homes: &Homes, args: &RequestArgs, out: Output) -> Resul
     // leave a search behind.
     let mut stop = Signals::new()?;
     // The first answer gives the id, which is needed to cancel an interrupted search.
-    let begun: Result<RideJson, _> = node.post_once("/v1/rides", &body, &key, Duration::ZERO).await;
+    let begun: Result<RideJson, _> = node.post_once(path, &body, &key, Duration::ZERO).await;
     let begun = match begun {
         Ok(begun) => begun,
         Err(failure) => return Err(node.named(failure).await),
     };
     let ride = begun.summary.ride_id;
     let wait = (args.wait + MARGIN).min(Duration::from_secs(120));
-    let answered = node.post_once::<RideJson>("/v1/rides", &body, &key, wait);
+    let answered = node.post_once::<RideJson>(path, &body, &key, wait);
     let patient = async {
         tokio::time::sleep(QUIET).await;
         let asked = node.get::<RideJson>(&format!("/v1/rides/{ride}")).await.map_or(0, |now| now.asked);
@@ -98,12 +99,19 @@ pub(super) async fn run(homes: &Homes, args: &RequestArgs, out: Output) -> Resul
         if driver.is_some() && driver != settled.summary.counterparty {
             out.remark("the driver of your choice did not take the ride: this is the next one");
         }
-        if driver.is_none() {
+        if hail.is_some() {
+            out.remark("stickers can be swapped: check the plate before you give the boarding code");
+        } else if driver.is_none() {
             out.remark(
                 "a nearer car may still come instead, for no more money: `hailmesh ride show` says which",
             );
         }
         return Ok(Exit::Ok);
+    }
+    if hail.is_some() && !out.json {
+        out.line("that car has not taken the ride: its driver may be offline, busy, blocked or no member")?;
+        out.remark("next: ask the driver to go online, or take any car with `hailmesh ride request`");
+        return Ok(Exit::NoMatch);
     }
     refused(&node, &settled, out).await?;
     Ok(Exit::NoMatch)
@@ -276,6 +284,9 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
     out.line(format!("ride {} is firm: {most}{fare}{eta}{settled}", called(summary)))?;
     if let Some(driver) = &summary.counterparty {
         out.line(format!("driver {driver}"))?;
+    }
+    if let Some(driver) = super::drivers::of_ride(node, &summary.ride_id).await {
+        out.line(format!("       {}", super::drivers::in_words(&driver)))?;
     }
     if let Some(vehicle) = ride.vehicle.as_ref().map(vehicle).filter(|words| !words.is_empty()) {
         out.line(format!("vehicle {}", vehicle.replace('\n', "\n        ")))?;

@@ -27,7 +27,9 @@ use crate::receipt_report;
 pub(super) async fn run(homes: &Homes, action: RideAction, out: Output) -> Result<Exit, Failure> {
     let nothing = json!({});
     match action {
-        RideAction::Request(args) => return request::run(homes, &args, out).await,
+        RideAction::Request(args) => return request::run(homes, &args, None, out).await,
+        RideAction::Hail(args) => return request::run(homes, &args.request, Some(args.sticker), out).await,
+        RideAction::Complain(args) => super::drivers::complain(homes, args, out).await?,
         RideAction::Quote(trip) => return quote::run(homes, &trip, out).await,
         RideAction::List(args) => list(homes, &args, out).await?,
         RideAction::Show(ride) => {

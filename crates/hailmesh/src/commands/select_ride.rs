@@ -87,7 +87,7 @@ fn choose<N>(mut rides: Vec<Found<N>>, given: Option<&str>, action: &str) -> Res
         chosen = take(&mut rides, open);
     }
     if chosen.is_empty() {
-        let needs_open = !matches!(action, "show" | "watch" | "rate" | "receipt" | "dispute");
+        let needs_open = !matches!(action, "show" | "watch" | "rate" | "receipt" | "dispute" | "complain");
         if given.is_none() && needs_open {
             return Err(
                 Failure::failed("no ride is under way").hint("`hailmesh ride list` shows earlier ones")
@@ -155,7 +155,7 @@ pub(super) fn fits(action: &str, ride: &RideSummary) -> bool {
         "no-show" if driver => is(RideState::Arrived),
         "no-show" => coming,
         "rate" => is(RideState::Completed),
-        "receipt" | "dispute" | "say" => ride.agreement.is_some(),
+        "receipt" | "dispute" | "say" | "complain" => ride.agreement.is_some(),
         "pay" | "paid" | "tip" => ride.agreement.is_some() && !ride.is_open(),
         _ => true,
     }

@@ -6,7 +6,7 @@ use hailmesh_api::types::{ContactJson, RideJson};
 use hailmesh_types::Role;
 use hailmesh_wire::RideState;
 
-use super::notes;
+use super::{drivers, notes};
 use super::ride::{called, cost, eta, next_step, state, state_in_words, vehicle, wanted};
 use super::select_ride::Found;
 use crate::exit::{Exit, Failure};
@@ -20,8 +20,15 @@ const PERIOD: Duration = Duration::from_secs(1);
 pub(super) async fn run(found: &Found, out: Output) -> Result<(), Failure> {
     let ride: &RideJson = &found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
     let (messages, payment) = notes::of(found).await.unzip();
+    let driver = match ride.summary.role() {
+        Some(Role::Rider) => drivers::of_ride(&found.node, &ride.summary.ride_id).await,
+        _ => None,
+    };
     if out.json {
         let mut document = serde_json::json!(ride);
+        if let Some(driver) = &driver {
+            document["driver"] = serde_json::json!(driver);
+        }
         if let Some(messages) = messages.filter(|messages| !messages.items.is_empty()) {
             document["messages"] = serde_json::json!(messages.items);
         }
@@ -56,6 +63,9 @@ pub(super) async fn run(found: &Found, out: Output) -> Result<(), Failure> {
             .filter(|_| summary.is_open())
             .map(|code| format!("{code} (tell it only to your driver)")),
     );
+    add("driver", driver.as_ref().map(drivers::in_words));
+    add("driver's key", driver.as_ref().map(|driver| driver.key.clone()));
+    add("complaint", driver.and_then(|driver| driver.complaint));
     add("vehicle", ride.vehicle.as_ref().map(vehicle));
     let contact = |part: fn(&ContactJson) -> &String| ride.contact.as_ref().map(|c| output::theirs(part(c)));
     add("rider", contact(|contact| &contact.name));

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use hailmesh_api::qr_rows;
 use hailmesh_site::{Acme, Bundle, CertificateSource, Site, SiteError};
+use hailmesh_types::PublicKey;
 
 use super::app::drawn;
 use crate::cli::web::WebArgs;
@@ -52,7 +53,7 @@ fn refused(error: SiteError) -> Failure {
     }
 }
 
-pub(super) fn banner(site: &Site, has_map: bool, out: Output) {
+pub(super) fn banner(site: &Site, root: Option<PublicKey>, has_map: bool, out: Output) {
     let link = site.link().to_string();
     // For a log in JSON, which has no banner.
     tracing::info!(link, bundle = site.bundle().hash(), "the site is open");
@@ -60,9 +61,13 @@ pub(super) fn banner(site: &Site, has_map: bool, out: Output) {
     if !has_map {
         out.remark("note       phones get no map: `hailmesh map import TOWN.osm.pbf` makes one");
     }
-    out.remark(format!("riders     {link}"));
-    out.remark(format!("drivers    {link}/drive"));
-    if let Some(rows) = qr_rows(&link) {
+    let (riders, drivers) = match root {
+        Some(root) => (format!("{link}/#{root}"), format!("{link}/drive#{root}")),
+        None => (link.clone(), format!("{link}/drive")),
+    };
+    out.remark(format!("riders     {riders}"));
+    out.remark(format!("drivers    {drivers}"));
+    if let Some(rows) = qr_rows(&riders) {
         out.picture(&drawn(&rows));
     }
 }

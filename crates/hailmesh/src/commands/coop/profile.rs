@@ -112,7 +112,7 @@ pub(super) async fn sign(
         ))
         .hint("name the file that `hailmesh coop init` has written"));
     }
-    let root = IdentityKey::read_file(&args.root_key, passphrase::given(global)?).map_err(Failure::failed)?;
+    let root = passphrase::key_in(global, &args.root_key)?;
     let (before, draft, maps) = (office.profile(), office.draft()?, Maps::of(global, homes)?);
     serve::site_of(&draft.url)
         .map_err(|why| Failure::new(Exit::BadConfig, format!("{DRAFT_FILE}: url: {why}")))?;

@@ -32,6 +32,7 @@ def enrol(town, coop):
     coop.approve(code)
     driver.press("Go online")
     driver.reads("You are online")
+    assert "Riders do not ask you" not in driver.page.inner_text("main")
     driver.look("coop-online")
     return driver
 

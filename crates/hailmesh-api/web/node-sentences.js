@@ -137,6 +137,7 @@ export const SENTENCES = {
   "{}these 26 characters are not the secret of this ride": "This is not the long code of this ride.",
   "boarding code{}the six digits that the rider says{}":
     "Type the six digits that the rider says, or the 26 characters of the long code.",
+  "the rider cannot be reached": "The rider's app did not confirm the code. Try again, or use the long code.",
   "wrong code: 1 try is left": "Wrong code. One try is left.",
   "wrong code: 2 tries are left": "Wrong code. Two tries are left.",
   "no more codes are taken{}": "Too many wrong codes. Ask the rider for the long code.",

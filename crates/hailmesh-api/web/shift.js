@@ -3,7 +3,7 @@
 import { alert, prepareAlerts } from "./alerts.js";
 import { call } from "./api.js";
 import { backend } from "./backend.js";
-import { mayDrive } from "./coop/known.js";
+import { coop, mayDrive, readCoop } from "./coop/known.js";
 import { known } from "./driver/known.js";
 import { isOpen, set, show } from "./main.js";
 import { fix, followPosition, stopFollowing } from "./position.js";
@@ -160,6 +160,7 @@ function endDuty() {
 /** @param {boolean} isOnline */
 async function offer(isOnline) {
   await (isOnline ? call("PUT", "/v1/offer?online=true", {}) : call("DELETE", "/v1/offer"));
+  if (coop()) await readCoop();
   set({ market: await call("GET", "/v1/state") });
 }
 

@@ -63,7 +63,7 @@ function take(next) {
   if (!before || !after) return;
   const isSame = JSON.stringify([before.state, before.vehicle]) === JSON.stringify([after.state, after.vehicle]);
   // With an approval the node changes its offer.
-  if (!isSame) refreshSoon();
+  if (!isSame || before.flaw?.name !== after.flaw?.name) refreshSoon();
 }
 
 /** What cannot be read now stays as it was. */

@@ -1,4 +1,5 @@
 // A member's own page, and what the home screen says of the membership.
+import { known } from "../driver/known.js";
 import { changeOffer } from "../driver/offer.js";
 import { language } from "../language.js";
 import { act, set, toStart } from "../main.js";
@@ -106,9 +107,23 @@ export function memberWarnings() {
   ];
 }
 
+/**
+ * Whether the next offer fits. While a driver is offline, `flaw` speaks of the last one.
+ * @param {Member["vehicle"]} vehicle
+ */
+function willFit(vehicle) {
+  const { market, profile } = known();
+  const band = coop()?.fares.find(one => one.class === vehicle?.class);
+  const { tariff, vehicle: offered, class: kind } = profile ?? {};
+  if (market?.state !== "offline" || !band || !tariff) return false;
+  const prices = /** @type {import("../driver/known.js").Price[]} */ (Object.keys(band.usual));
+  const isInBand = prices.every(name => band.least[name] <= tariff[name] && tariff[name] <= band.most[name]);
+  return isInBand && kind === vehicle?.class && offered?.plate === vehicle?.plate;
+}
+
 /** @param {Member} member */
 function flawWarning({ flaw, vehicle }) {
-  if (!flaw) return null;
+  if (!flaw || !known().profile || willFit(vehicle)) return null;
   const what = t("Riders do not ask you.");
   if (flaw.name === "outside_band") {
     const change = h("button", { onclick: () => set({ page: "car", error: "" }) }, t("Change my prices"));

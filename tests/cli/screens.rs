@@ -35,6 +35,7 @@ scenarios! {
     "phone", "needs chromium, the Python package playwright, and deploy/bundle";
     a_shift_in_a_browser: "driver.py" "shift_in_a_browser";
     two_people_write_and_pay_with_nodes_in_their_browsers: "together.py" "in_browsers";
+    a_clerk_approves_renews_and_revokes: "staff.py" "a_clerks_day";
 }
 
 #[test]

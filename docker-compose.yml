@@ -1,10 +1,12 @@
 # A small city of containers on one machine: a relay node that the others know by name,
 # three drivers around Times Square (one keeps its journal in Postgres), a rider whose
-# API is published on loopback, and Prometheus.
+# API is published on loopback, and Prometheus. Beside it, on a network of its own, a
+# co-op with three approved drivers, which a browser on this machine rides with.
 #
 #   deploy/package
 #   docker compose up --build --detach --wait
 #   docker compose exec rider hailmesh ride request --from 40.7580,-73.9855 --to 40.7484,-73.9857
+#   docker compose logs coop         the links for riders and staff
 #   docker compose down --volumes
 #
 # docs/operations.md says more.
@@ -67,6 +69,26 @@ services:
     volumes: ["site-home:/data"]
     networks: [city]
     ports: ["443:443"]
+
+  # Browsers trust http only at localhost, so the port is the same inside and outside.
+  coop:
+    <<: *node
+    # The relay's build makes the image.
+    depends_on:
+      relay: { condition: service_started }
+    entrypoint: [/demo/coop]
+    command: [/data, "${CITY_COOP_PORT:-7786}"]
+    environment:
+      SHARE_SITE: "1"
+    volumes: ["coop-home:/data", "./deploy/demo:/demo:ro"]
+    networks: [coop]
+    ports: ["127.0.0.1:${CITY_COOP_PORT:-7786}:${CITY_COOP_PORT:-7786}"]
+    healthcheck:
+      test: ["CMD", "test", "-s", "/data/${CITY_COOP_PORT:-7786}/links"]
+      interval: 5s
+      timeout: 5s
+      start_period: 60s
+      retries: 6
 
   driver-1:
     <<: *peer
@@ -172,12 +194,14 @@ services:
 
 networks:
   city:
+  coop:
   database:
     internal: true
 
 volumes:
   relay-home:
   site-home:
+  coop-home:
   driver-1-home:
   driver-2-home:
   driver-3-home:

@@ -1,9 +1,11 @@
 //! Tests the city of `docker-compose.yml`: every service restarts during a ride, the ride
-//! still ends normally, and Prometheus reads every node.
+//! still ends normally, Prometheus reads every node, and the co-op answers on this machine.
 //!
 //! It needs a container engine with Compose and the images of the files, or access to them.
 //! The image holds the program beside this test.
 
+use std::io::{Read, Write};
+use std::net::{TcpListener, TcpStream};
 use std::path::Path;
 use std::process::Command;
 
@@ -21,11 +23,14 @@ const IMAGE: &str = "hailmesh:test";
 /// A city of its own: another project, another image and free ports.
 struct City {
     project: String,
+    coop_port: u16,
 }
 
 impl City {
     fn start() -> Self {
-        let city = Self { project: format!("hailmesh-test-{}", std::process::id()) };
+        let free = TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr());
+        let project = format!("hailmesh-test-{}", std::process::id());
+        let city = Self { project, coop_port: free.expect("a free port").port() };
         city.compose(&["up", "--detach", "--wait", "--wait-timeout", "120"]);
         city
     }
@@ -40,6 +45,7 @@ impl City {
             .args(["compose", "--file", "../docker-compose.yml", "--project-name", &self.project])
             .args(args);
         command.env("CITY_IMAGE", IMAGE).env("CITY_RIDER_PORT", "").env("CITY_PROMETHEUS_PORT", "");
+        command.env("CITY_COOP_PORT", self.coop_port.to_string());
         command
     }
 
@@ -47,6 +53,19 @@ impl City {
     fn hailmesh(&self, service: &str, args: &[&str]) -> Value {
         let args = [&["exec", "-T", service, "hailmesh"], args, &["--json"]].concat();
         serde_json::from_str(&self.compose(&args)).expect("JSON")
+    }
+
+    /// Asks the co-op for its members as a clerk on this machine does, with the token in its log.
+    fn staff_page(&self) -> String {
+        let log = self.compose(&["logs", "coop"]);
+        let token = log.split("#token=").nth(1).and_then(|rest| rest.split_whitespace().next());
+        let (token, port) = (token.expect("the staff link"), self.coop_port);
+        let mut site = TcpStream::connect(("127.0.0.1", port)).expect("a published port");
+        let head = format!("Host: localhost:{port}\r\nAuthorization: Bearer {token}\r\nConnection: close");
+        write!(site, "GET /staff/api/office HTTP/1.1\r\n{head}\r\n\r\n").expect("an open connection");
+        let mut answer = String::new();
+        site.read_to_string(&mut answer).expect("an answer");
+        answer
     }
 
     /// Stops services and starts them again with their volumes.
@@ -96,6 +115,8 @@ fn build_image() {
 fn a_city_of_containers_takes_a_ride_while_each_of_them_starts_again() {
     build_image();
     let city = City::start();
+    let office = city.staff_page();
+    assert_eq!(office.matches(r#""state":"member""#).count(), 3, "{office}");
 
     let ride = city.hailmesh("rider", &["ride", "request", "--from", FROM, "--to", TO]);
     assert_eq!(ride["state"], "firm", "{ride}");

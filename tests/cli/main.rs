@@ -5,6 +5,7 @@ mod app;
 mod bad_input;
 mod client;
 mod containers;
+mod coop;
 mod exits;
 mod files;
 mod logs;

@@ -1,0 +1,14 @@
+//! A co-operative, as its staff, members and riders use it. The numbers are those of its six checks; the fifth,
+//! with fake cars, is a test of the simulator.
+//!
+//! * `fleet`: fifty drivers enrol (1), and two are revoked (2).
+//! * `refusals`: each wrong profile, credential, vehicle and price has its own error (3).
+//! * `outage`: rides go on without the co-op's machine (4); its sign-in and its logs (6).
+//! * `statements`: a driver's statement, and the co-op's report.
+
+mod fleet;
+mod office;
+mod outage;
+mod people;
+mod refusals;
+mod statements;

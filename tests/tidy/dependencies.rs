@@ -14,7 +14,17 @@ const DIRECTION: [(&str, &[&str]); 21] = [
     ("hailmesh-market", &["hailmesh-wire", "hailmesh-types"]),
     ("hailmesh-store", &["hailmesh-market", "hailmesh-wire", "hailmesh-types"]),
     ("hailmesh-coop", &["hailmesh-market", "hailmesh-wire", "hailmesh-types"]),
-    ("hailmesh-office", &["hailmesh-api", "hailmesh-coop", "hailmesh-node", "hailmesh-region", "hailmesh-wire", "hailmesh-types"]),
+    (
+        "hailmesh-office",
+        &[
+            "hailmesh-api",
+            "hailmesh-coop",
+            "hailmesh-node",
+            "hailmesh-region",
+            "hailmesh-wire",
+            "hailmesh-types",
+        ],
+    ),
     ("hailmesh-rt", &[]),
     ("hailmesh-net", &["hailmesh-rt", "hailmesh-wire", "hailmesh-types"]),
     (
@@ -37,11 +47,31 @@ const DIRECTION: [(&str, &[&str]); 21] = [
         "hailmesh-region",
         &["hailmesh-osm", "hailmesh-places", "hailmesh-roads", "hailmesh-rt", "hailmesh-types"],
     ),
-    ("hailmesh-api", &["hailmesh-coop", "hailmesh-node", "hailmesh-pay", "hailmesh-region", "hailmesh-rt", "hailmesh-types"]),
-    ("hailmesh-web", &["hailmesh-api", "hailmesh-coop", "hailmesh-node", "hailmesh-region", "hailmesh-store"]),
+    (
+        "hailmesh-api",
+        &[
+            "hailmesh-coop",
+            "hailmesh-node",
+            "hailmesh-pay",
+            "hailmesh-region",
+            "hailmesh-rt",
+            "hailmesh-types",
+        ],
+    ),
+    (
+        "hailmesh-web",
+        &["hailmesh-api", "hailmesh-coop", "hailmesh-node", "hailmesh-region", "hailmesh-store"],
+    ),
     (
         "hailmesh-site",
-        &["hailmesh-api", "hailmesh-coop", "hailmesh-net", "hailmesh-node", "hailmesh-region", "hailmesh-types"],
+        &[
+            "hailmesh-api",
+            "hailmesh-coop",
+            "hailmesh-net",
+            "hailmesh-node",
+            "hailmesh-region",
+            "hailmesh-types",
+        ],
     ),
     (
         "hailmesh-sim",

@@ -59,7 +59,10 @@ impl Document {
     /// The content; none if it is missing.
     pub(crate) fn read_whole<T: DeserializeOwned>(&self) -> Result<Option<T>, String> {
         let read = |bytes: Vec<u8>| serde_json::from_str(&plain_text(&bytes));
-        self.bytes()?.map(read).transpose().map_err(|error| self.explain(format!("{error}; repair or remove it")))
+        self.bytes()?
+            .map(read)
+            .transpose()
+            .map_err(|error| self.explain(format!("{error}; repair or remove it")))
     }
 
     pub(crate) fn write(&self, content: &impl Serialize) -> Result<(), String> {

@@ -84,7 +84,8 @@ impl Issuer {
             from: now - EARLY,
             until: grant.papers_end.min(now + CREDENTIAL_LIFE),
             classes: vec![grant.vehicle.class],
-            vehicle_commit: VehicleCard { photo, credential_salt, ..grant.vehicle.card()? }.credential_commit(),
+            vehicle_commit: VehicleCard { photo, credential_salt, ..grant.vehicle.card()? }
+                .credential_commit(),
             ext: Extensions::NONE,
         };
         let credential = Verified::sign_with(&*self.signatures, &self.key, self.network, credential);
@@ -100,13 +101,24 @@ impl Issuer {
     ///
     /// # Errors
     /// Beyond [`REVOKED_MAX`].
-    pub fn revocation(&self, now: Timestamp, seq: u64, serials: &BTreeSet<u32>) -> Result<Arc<[u8]>, FieldError> {
+    pub fn revocation(
+        &self,
+        now: Timestamp,
+        seq: u64,
+        serials: &BTreeSet<u32>,
+    ) -> Result<Arc<[u8]>, FieldError> {
         if serials.len() > REVOKED_MAX {
             let why = format!("at most {REVOKED_MAX} members can be revoked within seven days");
             return Err(FieldError::new("revocation", why));
         }
         let serials = serials.iter().copied().map(u64::from).collect();
-        let body = Revocation { seq, issued: now - EARLY, until: now + REVOCATION_LIFE, serials, ext: Extensions::NONE };
+        let body = Revocation {
+            seq,
+            issued: now - EARLY,
+            until: now + REVOCATION_LIFE,
+            serials,
+            ext: Extensions::NONE,
+        };
         Ok(Arc::clone(Verified::sign_with(&*self.signatures, &self.key, self.network, body).bytes()))
     }
 }

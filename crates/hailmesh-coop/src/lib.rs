@@ -2,7 +2,7 @@
 //! randomness and no I/O.
 //!
 //! * A root key signs the [`Profile`], and a [`Link`] names that key.
-//! * A driver sends a [`Question`] with its [`Application`], and gets its [`Standing`].
+//! * A driver sends a [`Question`] with its [`Application`], and gets its [`MemberStatus`].
 //! * The [`Issuer`] signs the [`Pass`] of a member, and revocations.
 //! * A rider sends a [`Complaint`].
 //! * A driver writes its statement with [`write_statement`], and the co-op checks it as a [`StatementReading`].
@@ -22,8 +22,8 @@ mod waiting;
 pub use issuer::{CREDENTIAL_LIFE, Grant, Issuer, RENEW_AFTER, REVOKED_MAX};
 pub use link::Link;
 pub use messages::{
-    ANSWER_BYTES_MAX, Application, COMPLAINT_CHARACTERS_MAX, COMPLAINTS_PATH, Complaint, MAP_PATH, MEMBER_PATH,
-    MemberState, NEWS_PATH, News, QUESTION_LIFE, Question, Refusal, Standing,
+    ANSWER_BYTES_MAX, Application, COMPLAINT_CHARACTERS_MAX, COMPLAINTS_PATH, Complaint, DECLINED, MAP_PATH,
+    MEMBER_PATH, MemberState, MemberStatus, NEWS_PATH, News, QUESTION_LIFE, Question, Refusal,
 };
 pub use pass::{Pass, PassError, Vehicle};
 pub use profile::{Fares, MapHashes, Profile, ProfileError};

@@ -33,7 +33,8 @@ impl FromStr for Link {
         if !is_origin(&url) {
             return Err("expected https://HOST before the #; on this machine, http://localhost:PORT");
         }
-        let key = |text: &str| text.parse().map_err(|_| "expected a key of 64 hexadecimal digits after the #");
+        let key =
+            |text: &str| text.parse().map_err(|_| "expected a key of 64 hexadecimal digits after the #");
         let (root, hail) = keys.split_once("&hail=").map_or((keys, None), |(root, hail)| (root, Some(hail)));
         Ok(Self { url, root: key(root)?, hail: hail.map(key).transpose()? })
     }

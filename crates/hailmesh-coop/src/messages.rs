@@ -10,7 +10,7 @@ use crate::{Pass, Profile, Sealable, Sealed, Vehicle};
 pub const NEWS_PATH: &str = "/coop/news";
 /// `GET` gives `town.map`.
 pub const MAP_PATH: &str = "/coop/map";
-/// `POST` a sealed [`Question`] for its [`Standing`].
+/// `POST` a sealed [`Question`] for its [`MemberStatus`].
 pub const MEMBER_PATH: &str = "/coop/member";
 /// `POST` a [`Complaint`]; the answer is `{}` once it is stored.
 pub const COMPLAINTS_PATH: &str = "/coop/complaints";
@@ -20,6 +20,9 @@ pub const ANSWER_BYTES_MAX: usize = 64 << 10;
 pub const QUESTION_LIFE: Duration = Duration::from_secs(600);
 /// Most characters of a complaint.
 pub const COMPLAINT_CHARACTERS_MAX: usize = 2_000;
+
+/// The `reason` that a driver gets for an application that the staff have declined.
+pub const DECLINED: &str = "the staff have declined this application";
 
 /// What every node asks for at its start and then regularly.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,7 +75,7 @@ impl std::fmt::Debug for Application {
     }
 }
 
-/// A driver asks for its standing, sealed with its identity key.
+/// A driver asks for its status, sealed with its identity key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Question {
     /// The root key of the co-op, so that no other can pass the question on.
@@ -125,7 +128,7 @@ pub enum MemberState {
 /// The answer to a [`Question`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Standing {
+pub struct MemberStatus {
     /// Whether it is a member.
     pub state: MemberState,
     /// The code of its application, while that waits for a clerk.
@@ -158,9 +161,13 @@ impl Complaint {
     pub fn cleaned(&self) -> Result<Self, FieldError> {
         let text = self.text.trim().lines().map(visible).collect::<Vec<_>>().join("\n");
         if text.trim().is_empty() || text.chars().count() > COMPLAINT_CHARACTERS_MAX {
-            return Err(FieldError::new("text", format!("expected 1 to {COMPLAINT_CHARACTERS_MAX} characters")));
+            return Err(FieldError::new(
+                "text",
+                format!("expected 1 to {COMPLAINT_CHARACTERS_MAX} characters"),
+            ));
         }
-        let contact = Text::<100>::typed(self.contact.trim()).map_err(|error| FieldError::new("contact", error))?;
+        let contact =
+            Text::<100>::typed(self.contact.trim()).map_err(|error| FieldError::new("contact", error))?;
         Ok(Self { receipt: self.receipt.clone(), text, contact: contact.to_string() })
     }
 }

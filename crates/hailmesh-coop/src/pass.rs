@@ -42,7 +42,12 @@ impl Vehicle {
     /// As [`Vehicle::card`].
     pub fn cleaned(&self) -> Result<Self, FieldError> {
         let VehicleCard { plate, model, colour, .. } = self.card()?;
-        Ok(Self { class: self.class, plate: plate.to_string(), model: model.to_string(), colour: colour.to_string() })
+        Ok(Self {
+            class: self.class,
+            plate: plate.to_string(),
+            model: model.to_string(),
+            colour: colour.to_string(),
+        })
     }
 }
 
@@ -92,7 +97,11 @@ impl Pass {
         let credential = Signed::<Credential>::decode(self.credential.0.clone()).ok()?;
         let credential = credential.verify_with(signatures).ok()?;
         let (card, salt) = (MemberCard::decode(&self.card.0).ok()?, self.salt.0.as_slice().try_into().ok()?);
-        let shown = VehicleCard { photo: Some(card.hash()), credential_salt: Some(salt), ..self.vehicle.card().ok()? };
+        let shown = VehicleCard {
+            photo: Some(card.hash()),
+            credential_salt: Some(salt),
+            ..self.vehicle.card().ok()?
+        };
         let body = credential.body();
         (body.vehicle_commit == shown.credential_commit() && body.classes.contains(&self.vehicle.class))
             .then_some(Membership { credential, salt: Private(salt), card })

@@ -142,9 +142,14 @@ impl Profile {
             holds((100..=500).contains(&fares.high_percent), "high_percent", "expected 100 to 500")?;
             fares.tariff(self.currency).check().map_err(|error| FieldError::new("fares", error))?;
         }
-        let numbers = [("emergency_number", &self.emergency_number), ("complaint_number", &self.complaint_number)];
+        let numbers =
+            [("emergency_number", &self.emergency_number), ("complaint_number", &self.complaint_number)];
         numbers.into_iter().try_for_each(|(field, number)| {
-            holds(number.as_deref().is_none_or(is_dialable), field, "expected 2 to 15 digits, perhaps after a +")
+            holds(
+                number.as_deref().is_none_or(is_dialable),
+                field,
+                "expected 2 to 15 digits, perhaps after a +",
+            )
         })
     }
 
@@ -156,7 +161,9 @@ impl Profile {
 
     /// The relays that a browser can dial, or those that a native node can.
     pub fn relays_for(&self, is_browser: bool) -> impl Iterator<Item = &String> {
-        self.relays.iter().filter(move |relay| relay.split('/').any(|part| part == "ws" || part == "wss") == is_browser)
+        self.relays
+            .iter()
+            .filter(move |relay| relay.split('/').any(|part| part == "ws" || part == "wss") == is_browser)
     }
 
     /// What the market makes of it.

@@ -46,7 +46,8 @@ impl<T: Sealable> Sealed<T> {
     #[must_use]
     pub fn open(&self) -> Option<serde_json::Result<T>> {
         let signature = self.signature.0.as_slice().try_into().ok()?;
-        let is_signed = Ed25519.verify(&self.signer, &prefixed(T::PREFIX, &[self.text.as_bytes()]), signature);
+        let is_signed =
+            Ed25519.verify(&self.signer, &prefixed(T::PREFIX, &[self.text.as_bytes()]), signature);
         is_signed.then(|| serde_json::from_str(&self.text))
     }
 }

@@ -72,7 +72,9 @@ pub(crate) fn serialize<S: Serializer>(value: &impl Display, out: S) -> Result<S
     out.collect_str(value)
 }
 
-pub(crate) fn deserialize<'de, T: FromStr<Err: Display>, D: Deserializer<'de>>(input: D) -> Result<T, D::Error> {
+pub(crate) fn deserialize<'de, T: FromStr<Err: Display>, D: Deserializer<'de>>(
+    input: D,
+) -> Result<T, D::Error> {
     String::deserialize(input)?.parse().map_err(D::Error::custom)
 }
 

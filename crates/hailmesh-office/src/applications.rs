@@ -2,7 +2,9 @@
 
 use std::net::{IpAddr, Ipv6Addr};
 
-use hailmesh_coop::{Application, MemberState, Question, Sealed, Standing, Vehicle, WAITING_MAX, gives_way};
+use hailmesh_coop::{
+    Application, DECLINED, MemberState, MemberStatus, Question, Sealed, Vehicle, WAITING_MAX, gives_way,
+};
 use hailmesh_types::{Duration, PublicKey, Timestamp};
 use serde::Serialize;
 use sqlx::Row as _;
@@ -16,7 +18,6 @@ use crate::{Office, random};
 
 /// How long an application waits, and how long a declined one is remembered.
 pub const APPLICATION_LIFE: Duration = Duration::from_secs(7 * 86_400);
-const DECLINED: &str = "the staff have declined this application";
 
 /// An application that waits for a clerk.
 #[derive(Clone, Serialize)]
@@ -44,33 +45,38 @@ impl Office {
     ///
     /// # Errors
     /// When the question or its application is not allowed.
-    pub async fn answer(&self, now: Timestamp, from: IpAddr, sealed: &Sealed<Question>) -> Result<Standing> {
+    pub async fn answer(
+        &self,
+        now: Timestamp,
+        from: IpAddr,
+        sealed: &Sealed<Question>,
+    ) -> Result<MemberStatus> {
         let (question, identity) = (sealed.accept(&self.link().root, now)?, sealed.signer);
         let mut books = self.books().await?;
         books.expire_applications(now).await?;
         let record = books.record_of(&identity).await?;
-        let mut standing = match &record {
-            Some(record) => books.standing(now, record).await?,
-            None => Standing::default(),
+        let mut status = match &record {
+            Some(record) => books.status(now, record).await?,
+            None => MemberStatus::default(),
         };
         let kept = sqlx::query("SELECT code, form FROM application WHERE identity = ?");
         let kept = kept.bind(identity.to_string()).fetch_optional(&mut *books.sql).await?;
-        standing.code = kept.as_ref().map(|row| row.try_get("code")).transpose()?.flatten();
+        status.code = kept.as_ref().map(|row| row.try_get("code")).transpose()?.flatten();
         if let Some(form) = question.application {
             let form = form.cleaned(&books.profile)?;
             if kept.as_ref().map(store::form).transpose()?.as_ref() != Some(&form) {
                 books.drop_application(&identity).await?;
                 // A node sends its application until it has seen the approval.
                 let is_approved =
-                    standing.state != MemberState::Revoked && record.is_some_and(|it| it.form == form);
-                standing.code =
+                    status.state != MemberState::Revoked && record.is_some_and(|it| it.form == form);
+                status.code =
                     if is_approved { None } else { Some(books.queue(now, from, &identity, &form).await?) };
-            } else if standing.code.is_none() {
-                standing.reason = Some(DECLINED.to_owned());
+            } else if status.code.is_none() {
+                status.reason = Some(DECLINED.to_owned());
             }
         }
         books.commit().await?;
-        Ok(standing)
+        Ok(status)
     }
 
     /// Declines an application. The same one gets no new code for [`APPLICATION_LIFE`].

@@ -125,7 +125,8 @@ impl Office {
         let facts = Receipt::decode(receipt).and_then(|mut receipt| {
             receipt.verify(&[]).or_else(|_| {
                 // A driver must not escape by signing something false later: the agreement names it.
-                let is_confirm = |bytes: &[u8]| Header::peek(bytes).and_then(|it| it.kind()) == Ok(Kind::Confirm);
+                let is_confirm =
+                    |bytes: &[u8]| Header::peek(bytes).and_then(|it| it.kind()) == Ok(Kind::Confirm);
                 let confirm = receipt.statements.iter().position(|bytes| is_confirm(bytes));
                 receipt.statements.truncate(confirm.map_or(0, |at| at + 1));
                 receipt.verify(&[])

@@ -1,6 +1,8 @@
 //! Members: their approval, their papers, their passes (P28.5).
 
-use hailmesh_coop::{Application, CREDENTIAL_LIFE, Grant, Link, MemberState, RENEW_AFTER, Standing, Vehicle};
+use hailmesh_coop::{
+    Application, CREDENTIAL_LIFE, Grant, Link, MemberState, MemberStatus, RENEW_AFTER, Vehicle,
+};
 use hailmesh_types::{PublicKey, Text, Timestamp};
 use hailmesh_wire::MemberCard;
 use jiff::civil::Date;
@@ -270,16 +272,16 @@ impl Books {
     }
 
     /// What a member is told. Signatures are deterministic, so the time of issue is all that is kept of a pass.
-    pub(crate) async fn standing(&mut self, now: Timestamp, record: &Record) -> Result<Standing> {
+    pub(crate) async fn status(&mut self, now: Timestamp, record: &Record) -> Result<MemberStatus> {
         let (state, papers_end) = (record.state(now), record.papers_end());
-        let standing = Standing {
+        let status = MemberStatus {
             state,
             reason: record.reason(),
             papers_end: Some(papers_end.as_millis()),
-            ..Standing::default()
+            ..MemberStatus::default()
         };
         if state != MemberState::Member {
-            return Ok(standing);
+            return Ok(status);
         }
         let kept = record.pass_at.filter(|at| (*at..*at + RENEW_AFTER).contains(&now));
         if kept.is_none() {
@@ -295,10 +297,10 @@ impl Books {
             salt: record.salt,
             papers_end,
         };
-        Ok(Standing { pass: Some(self.issuer.pass(kept.unwrap_or(now), &grant)?), ..standing })
+        Ok(MemberStatus { pass: Some(self.issuer.pass(kept.unwrap_or(now), &grant)?), ..status })
     }
 
-    /// Stores a member in good standing, under a new serial if a credential of the old one would claim too much.
+    /// Stores a member in good status, under a new serial if a credential of the old one would claim too much.
     async fn admit(mut self, now: Timestamp, mut record: Record, old: Option<&Record>) -> Result<Member> {
         let keeps_serial = old.is_some_and(|old| {
             old.revoked_for.is_none()

@@ -105,7 +105,8 @@ impl Site {
     /// Answers browsers until it is dropped. They get the network and the prices of `settings`, and the first
     /// of `maps` that exists.
     pub async fn serve(self, node: NodeHandle, settings: Settings, maps: Vec<PathBuf>) {
-        let town = town::Town::new(&self.link, &settings, self.bundle.hash(), maps, node.clone(), self.profile);
+        let town =
+            town::Town::new(&self.link, &settings, self.bundle.hash(), maps, node.clone(), self.profile);
         let router = routes::router(&self.link, self.bundle, town, node, self.office);
         let (acceptor, renewal) = self.tls.start();
         tokio::join!(server::answer(self.listener, acceptor, router), renewal);

@@ -69,7 +69,9 @@ async fn http(
     router: Router,
     visitor: Visitor,
 ) {
-    let service = TowerToHyperService::new(Extension(ConnectInfo(visitor.from)).layer(Extension(visitor).layer(router)));
+    let service = TowerToHyperService::new(
+        Extension(ConnectInfo(visitor.from)).layer(Extension(visitor).layer(router)),
+    );
     let mut http = http1::Builder::new();
     http.timer(TokioTimer::new()).header_read_timeout(GREETING).max_buf_size(HEAD_BYTES_MAX);
     // How a connection ends is the client's affair.

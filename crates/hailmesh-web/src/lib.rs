@@ -55,25 +55,31 @@ impl WebNode {
     ///
     /// # Errors
     /// Why it cannot start.
-    pub async fn start(is_driver: bool, settings: &str, secret: &[u8], home: Home, office: Office) -> Result<Self, JsError> {
+    pub async fn start(
+        is_driver: bool,
+        settings: &str,
+        secret: &[u8],
+        home: Home,
+        office: Office,
+    ) -> Result<Self, JsError> {
         log::to_console();
         let mut settings: Settings = serde_json::from_str(settings)?;
         let documents: Arc<dyn Storage> = Arc::new(Documents::of(home.clone()));
         let identity = IdentityKey::from_seed(secret.try_into()?);
-        let coop = Joined::read(Arc::clone(&documents)).map_err(|error| JsError::new(&error))?.map(|joined| {
-            apply_profile(joined.profile(), &mut settings, |_| false);
-            let known = &mut settings.network.bootstrap;
-            let relays = joined.profile().relays_for(true).filter(|relay| !known.contains(relay));
-            known.extend(relays.cloned().collect::<Vec<_>>());
-            let http = Box::new(Fetch(SendWrapper::new(office)));
-            Arc::new(Coop::new(joined, identity.signing_key().clone(), Arc::clone(&documents), http))
-        });
+        let coop =
+            Joined::read(Arc::clone(&documents)).map_err(|error| JsError::new(&error))?.map(|joined| {
+                apply_profile(joined.profile(), &mut settings, |_| false);
+                let known = &mut settings.network.bootstrap;
+                let relays = joined.profile().relays_for(true).filter(|relay| !known.contains(relay));
+                known.extend(relays.cloned().collect::<Vec<_>>());
+                let http = Box::new(Fetch(SendWrapper::new(office)));
+                Arc::new(Coop::new(joined, identity.signing_key().clone(), Arc::clone(&documents), http))
+            });
         let token = Token::random()?;
         let authorisation = format!("Bearer {}", token.expose()).try_into()?;
         let mut setup = Setup::new(token, HOST);
         if is_driver {
-            let saved =
-                SavedOffer::read(Arc::clone(&documents), &mut settings.driver, |_| false);
+            let saved = SavedOffer::read(Arc::clone(&documents), &mut settings.driver, |_| false);
             setup.saved_offer = Some(saved.map_err(|error| JsError::new(&error))?);
             setup.profile = Some(settings.driver.profile()?);
         }

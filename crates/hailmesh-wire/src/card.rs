@@ -45,7 +45,8 @@ impl MemberCard {
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let RawCard { name, photo } = codec::decode::<RawCard>(bytes)?;
         let name = String::from_utf8(name).ok().and_then(|name| Text::of_characters(name).ok());
-        let name = name.ok_or_else(|| DecodeError::new("P27.4", "a name that is no text of 64 characters"))?;
+        let name =
+            name.ok_or_else(|| DecodeError::new("P27.4", "a name that is no text of 64 characters"))?;
         Ok(Self { name, photo })
     }
 
@@ -110,7 +111,9 @@ impl CardFrame {
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         match self {
-            Self::Who(id) => codec::encode::<RawWho>(&RawWho { version: 1, code: WHO, payload: *id.as_bytes() }),
+            Self::Who(id) => {
+                codec::encode::<RawWho>(&RawWho { version: 1, code: WHO, payload: *id.as_bytes() })
+            }
             Self::Card(card) => {
                 codec::encode::<RawAnswer>(&RawAnswer { version: 1, code: CARD, payload: card.encode() })
             }

@@ -314,7 +314,8 @@ impl Client {
         wait: Duration,
     ) -> Result<T, Failure> {
         let and = if path.contains('?') { '&' } else { '?' };
-        let path = if wait.is_zero() { path.to_owned() } else { format!("{path}{and}wait={}ms", wait.as_millis()) };
+        let path =
+            if wait.is_zero() { path.to_owned() } else { format!("{path}{and}wait={}ms", wait.as_millis()) };
         let request = self
             .request(reqwest::Method::POST, &path)
             .header("idempotency-key", key)

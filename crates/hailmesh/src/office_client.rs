@@ -28,7 +28,9 @@ impl OfficeClient {
 
 /// The last cause of an error says most.
 pub(crate) fn cause(error: reqwest::Error) -> String {
-    std::iter::successors(error.source(), |error| (*error).source()).last().map_or_else(|| error.to_string(), ToString::to_string)
+    std::iter::successors(error.source(), |error| (*error).source())
+        .last()
+        .map_or_else(|| error.to_string(), ToString::to_string)
 }
 
 impl Http for OfficeClient {

@@ -302,7 +302,9 @@ pub fn no_match_hint(explain: &ExplainJson) -> String {
         );
     } else if explain.excluded.contains_key("level") {
         "drivers are near, but no issuer of your network vouches for them, their class or their prices: try again later"
-    } else if explain.excluded.keys().all(|why| why == "banned" || why == "too_far") && explain.excluded.contains_key("banned") {
+    } else if explain.excluded.keys().all(|why| why == "banned" || why == "too_far")
+        && explain.excluded.contains_key("banned")
+    {
         "drivers are near, but they are blocked or banned: `hailmesh drivers` lists those that you have blocked"
     } else {
         "drivers are near, but none fits for the reasons above: change --class or --seats, or try again later"

@@ -2,7 +2,7 @@
 
 use std::time::{Instant, SystemTime};
 
-use hailmesh_coop::{Application, Base64, MEMBER_PATH, Profile, Question, Sealed, Standing, Vehicle};
+use hailmesh_coop::{Application, Base64, MEMBER_PATH, MemberStatus, Profile, Question, Sealed, Vehicle};
 use hailmesh_node::config::Settings;
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::market::Role;
@@ -98,7 +98,7 @@ async fn start(office: &Office, profile: &Profile, number: u8, membership: Membe
     node
 }
 
-async fn ask(office: &Office, identity: &IdentityKey, application: Option<Application>) -> Standing {
+async fn ask(office: &Office, identity: &IdentityKey, application: Option<Application>) -> MemberStatus {
     let at = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs() * 1_000;
     let question = Sealed::new(identity.signing_key(), &Question { coop: office.link.root, at, application });
     answer(office.request(Method::POST, MEMBER_PATH).json(&question)).await

@@ -6,7 +6,8 @@ use std::time::SystemTime;
 use axum::routing::{get, post};
 use axum::{Json, Router};
 use hailmesh_coop::{
-    Fares, Grant, Issuer, Link, MEMBER_PATH, MemberState, NEWS_PATH, News, Profile, Sealed, Standing, Vehicle,
+    Fares, Grant, Issuer, Link, MEMBER_PATH, MemberState, MemberStatus, NEWS_PATH, News, Profile, Sealed,
+    Vehicle,
 };
 use hailmesh_types::{Class, Duration, PublicKey, Text, Timestamp};
 use hailmesh_wire::{MemberCard, SigningKey};
@@ -24,7 +25,7 @@ const DAY: Duration = Duration::from_secs(86_400);
 /// A site that answers what the test has set.
 struct Mock {
     link: Link,
-    answers: Arc<Mutex<(Sealed<Profile>, Standing)>>,
+    answers: Arc<Mutex<(Sealed<Profile>, MemberStatus)>>,
     profile: Profile,
 }
 
@@ -57,7 +58,7 @@ impl Mock {
             complaint_number: None,
             street_hails: true,
         };
-        let answers = Arc::new(Mutex::new((sealed(ROOT, &profile), Standing::default())));
+        let answers = Arc::new(Mutex::new((sealed(ROOT, &profile), MemberStatus::default())));
         let (one, other) = (Arc::clone(&answers), Arc::clone(&answers));
         let news =
             async move || Json(News { profile: one.lock().unwrap().0.clone(), revocations: Vec::new() });
@@ -83,7 +84,7 @@ impl Mock {
         let pass =
             Issuer::new(SigningKey::from_bytes(&ISSUER), &self.profile.network).pass(now - age, &grant);
         self.answers.lock().unwrap().1 =
-            Standing { state: MemberState::Member, pass: pass.ok(), ..Standing::default() };
+            MemberStatus { state: MemberState::Member, pass: pass.ok(), ..MemberStatus::default() };
     }
 }
 

@@ -43,7 +43,9 @@ impl App {
             if !is_given {
                 is_given = self.give_revocations(&stored).await.is_ok();
             } else if known != stored {
-                document.write(&known).unwrap_or_else(|error| tracing::warn!(error, "revocations are not stored"));
+                document
+                    .write(&known)
+                    .unwrap_or_else(|error| tracing::warn!(error, "revocations are not stored"));
                 stored = known;
             }
             let is_revoked = view.flaw == Some(Flaw::Revoked);
@@ -66,7 +68,8 @@ impl App {
             self.round(coop).await;
             loop {
                 let is_waiting = coop.papers().is_ok_and(|papers| papers.application.is_some());
-                let most = is_waiting.then_some(PAUSE_WAITING_MAX).or(coop.problem().map(|_| PAUSE_FAILING_MAX));
+                let most =
+                    is_waiting.then_some(PAUSE_WAITING_MAX).or(coop.problem().map(|_| PAUSE_FAILING_MAX));
                 let pause = most.map_or(PAUSE, |most| short.min(most));
                 if timeout(pause, self.rounds.made.notified()).await.is_ok() {
                     short = PAUSE_FIRST;
@@ -105,7 +108,7 @@ impl App {
         // A refused profile stops no renewal: a member must not lose its credential to an old backup.
         if !matches!(outcome, Err(Failure::Unreachable(_))) {
             if self.profile().is_some() {
-                outcome = coop.ask_standing().await.and(outcome);
+                outcome = coop.ask_status().await.and(outcome);
             }
             outcome = coop.send_complaints(&self.node).await.and(outcome);
         }

@@ -54,7 +54,9 @@ impl Coop {
             if all.iter().filter(|one| one.fate == Fate::Waiting).count() >= WAITING_MAX {
                 return Err(Problem::new(Code::WrongState, "too many complaints wait for the co-op"));
             }
-            if let Some(oldest) = all.iter().position(|one| one.fate != Fate::Waiting).filter(|_| all.len() >= KEPT_MAX) {
+            if let Some(oldest) =
+                all.iter().position(|one| one.fate != Fate::Waiting).filter(|_| all.len() >= KEPT_MAX)
+            {
                 all.remove(oldest);
             }
             all.push(filed);
@@ -83,7 +85,9 @@ impl Coop {
                 }
             };
             self.complaints.change(|all| {
-                all.iter_mut().filter(|one| **one == filed).for_each(|one| (one.fate, one.words) = (fate, None));
+                all.iter_mut()
+                    .filter(|one| **one == filed)
+                    .for_each(|one| (one.fate, one.words) = (fate, None));
                 Ok(())
             })?;
         }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use hailmesh_coop::{Profile, ProfileError, Sealed};
 use hailmesh_node::config::Settings;
-use hailmesh_types::{Amount, Money, PublicKey};
+use hailmesh_types::{Amount, Class, Money, PublicKey};
 
 use crate::storage::{Document, Storage};
 
@@ -38,14 +38,19 @@ impl Joined {
     ///
     /// # Errors
     /// Why the profile is refused or not stored; the storage is as before then.
-    pub fn join(storage: Arc<dyn Storage>, root: &PublicKey, offered: Sealed<Profile>) -> Result<Self, String> {
+    pub fn join(
+        storage: Arc<dyn Storage>,
+        root: &PublicKey,
+        offered: Sealed<Profile>,
+    ) -> Result<Self, String> {
         Self::store(Document::new(Some(storage), Self::FILE), root, offered)
     }
 
     fn store(document: Document, root: &PublicKey, offered: Sealed<Profile>) -> Result<Self, String> {
         // Other nodes of this device share the document.
         let known = Self::of(document.clone()).ok().flatten().filter(|known| known.sealed.signer == *root);
-        let profile = offered.accept(root, known.as_ref().map(Self::profile)).map_err(|error| error.to_string())?;
+        let profile =
+            offered.accept(root, known.as_ref().map(Self::profile)).map_err(|error| error.to_string())?;
         if known.is_none_or(|known| known.sealed != offered) {
             document.write(&offered)?;
         }
@@ -55,7 +60,8 @@ impl Joined {
     /// Takes a later profile of the same co-op. Returns whether it is one.
     pub(super) fn update(&mut self, offered: Sealed<Profile>) -> Result<bool, String> {
         let root = self.sealed.signer;
-        let profile = offered.accept(&root, Some(&self.profile)).map_err(|error: ProfileError| error.to_string())?;
+        let profile =
+            offered.accept(&root, Some(&self.profile)).map_err(|error: ProfileError| error.to_string())?;
         if profile == self.profile {
             return Ok(false);
         }
@@ -88,9 +94,16 @@ pub fn apply_profile(profile: &Profile, settings: &mut Settings, is_set: impl Fn
     settings.network.pow_bits = None;
     let driver = &mut settings.driver;
     let chosen = driver.class.parse().ok().filter(|_| is_set("driver.class"));
-    let Some(fares) = chosen.and_then(|class| profile.fares_of(class)).or(profile.fares.first()) else { return };
+    let Some(fares) = chosen.and_then(|class| profile.fares_of(class)).or(profile.fares.first()) else {
+        return;
+    };
+    if fares.class == Class::TWO_WHEELER && !is_set("driver.seats") {
+        driver.seats = 1;
+    }
     let currency = profile.currency;
-    let price = |minor: u32| Money { amount: Amount::from_minor(minor.into()).unwrap_or(Amount::MAX), currency }.number();
+    let price = |minor: u32| {
+        Money { amount: Amount::from_minor(minor.into()).unwrap_or(Amount::MAX), currency }.number()
+    };
     for (key, value, usual) in [
         ("driver.class", &mut driver.class, fares.class.to_string()),
         ("driver.tariff.currency", &mut driver.tariff.currency, currency.to_string()),

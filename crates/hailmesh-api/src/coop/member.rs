@@ -1,6 +1,6 @@
 //! A driver's application and pass, kept in `member.json`, and the offer that follows from them.
 
-use hailmesh_coop::{Application, MEMBER_PATH, MemberState, Profile, Question, Sealed, Standing};
+use hailmesh_coop::{Application, MEMBER_PATH, MemberState, MemberStatus, Profile, Question, Sealed};
 use hailmesh_node::market::DriverProfile;
 use hailmesh_node::market::coop::{Flaw, Membership};
 use hailmesh_node::wire::Ed25519;
@@ -20,7 +20,7 @@ pub(crate) struct Papers {
     coop: String,
     /// Sent with every question until the staff have decided.
     pub(crate) application: Option<Application>,
-    pub(crate) standing: Standing,
+    pub(crate) status: MemberStatus,
     /// The default prices that the offer last got; it follows them until the driver sets its own.
     usual: Option<[u32; 4]>,
 }
@@ -31,7 +31,9 @@ const fn prices(tariff: &Tariff) -> [u32; 4] {
 
 impl Coop {
     pub(crate) fn papers(&self) -> Result<Papers, Problem> {
-        Ok(Some(self.member.get()?).filter(|papers| papers.coop == self.root().to_string()).unwrap_or_default())
+        Ok(Some(self.member.get()?)
+            .filter(|papers| papers.coop == self.root().to_string())
+            .unwrap_or_default())
     }
 
     fn change_papers(&self, change: impl FnOnce(&mut Papers)) -> Result<(), Problem> {
@@ -52,44 +54,51 @@ impl Coop {
         let application = Some(application.map_err(|error| Problem::new(Code::BadValue, error.to_string()))?);
         self.change_papers(|papers| {
             if papers.application != application {
-                (papers.application, papers.standing.code) = (application, None);
+                (papers.application, papers.status.code) = (application, None);
             }
         })
     }
 
+    /// Whether this driver has ever been approved by this co-op.
+    #[must_use]
+    pub fn has_pass(&self) -> bool {
+        self.papers().is_ok_and(|papers| papers.status.pass.is_some())
+    }
+
     /// What the stored pass makes of this driver.
     pub(crate) fn membership(&self) -> Result<Option<Membership>, Problem> {
-        let opened = self.papers()?.standing.pass.map(|pass| pass.open(&self.identity(), &Ed25519));
+        let opened = self.papers()?.status.pass.map(|pass| pass.open(&self.identity(), &Ed25519));
         opened.transpose().map_err(|error| Problem::new(Code::WrongState, error.to_string()))
     }
 
-    /// Asks the office for this driver's standing, and keeps the answer.
-    pub(crate) async fn ask_standing(&self) -> Result<(), Failure> {
+    /// Asks the office for this driver's status, and keeps the answer.
+    pub(crate) async fn ask_status(&self) -> Result<(), Failure> {
         let sent = self.papers()?.application;
         let question = Question { coop: self.root(), at: now().as_millis(), application: sent.clone() };
-        let mut standing: Standing = self.post(MEMBER_PATH, &Sealed::new(&self.identity, &question)).await?;
-        if let Some(Err(error)) = standing.pass.as_ref().map(|pass| pass.open(&self.identity(), &Ed25519)) {
+        let mut status: MemberStatus =
+            self.post(MEMBER_PATH, &Sealed::new(&self.identity, &question)).await?;
+        if let Some(Err(error)) = status.pass.as_ref().map(|pass| pass.open(&self.identity(), &Ed25519)) {
             return Err(Failure::Refused(error.to_string()));
         }
         Ok(self.change_papers(|papers| {
             if papers.application != sent {
-                standing.code = None;
-            } else if standing.code.is_none() {
+                status.code = None;
+            } else if status.code.is_none() {
                 papers.application = None;
             }
             // Only the next application, or an approval, takes away the word of why the last was declined.
-            let is_news = sent.is_some() || standing.state != papers.standing.state;
-            standing.reason = standing.reason.or(papers.standing.reason.take().filter(|_| !is_news));
+            let is_news = sent.is_some() || status.state != papers.status.state;
+            status.reason = status.reason.or(papers.status.reason.take().filter(|_| !is_news));
             // A credential that was issued stays valid, also if the office has lost its records.
-            standing.pass = standing.pass.or(papers.standing.pass.take());
-            papers.standing = standing;
+            status.pass = status.pass.or(papers.status.pass.take());
+            papers.status = status;
         })?)
     }
 
     /// The offer with the class and the vehicle of the pass, and with prices that go with them.
     pub(crate) fn adopted(&self, offer: &DriverProfile) -> Result<DriverProfile, Problem> {
         let (papers, profile, mut offer) = (self.papers()?, self.profile(), offer.clone());
-        let Some(vehicle) = papers.standing.pass.map(|pass| pass.vehicle) else { return Ok(offer) };
+        let Some(vehicle) = papers.status.pass.map(|pass| pass.vehicle) else { return Ok(offer) };
         if let Some(usual) = profile.fares_of(vehicle.class).map(|fares| fares.tariff(profile.currency)) {
             let follows = papers.usual == Some(prices(&offer.tariff)) && papers.usual != Some(prices(&usual));
             if follows || offer.class != vehicle.class || offer.tariff.currency != usual.currency {
@@ -105,23 +114,19 @@ impl Coop {
         Ok(offer)
     }
 
-    /// Refuses an offer that the riders of this co-op would not take.
-    pub(crate) fn check_offer(&self, offer: &DriverProfile) -> Result<(), Problem> {
-        let refuse = |flaw: Flaw, more: String| Err(Problem::new(Code::BadValue, format!("{flaw}: {more}")));
-        if let Some(vehicle) = self.papers()?.standing.pass.map(|pass| pass.vehicle) {
-            if offer.class != vehicle.class {
-                return refuse(Flaw::OtherClass, "enrol again to change it".to_owned());
-            }
-            if vehicle.card().is_ok_and(|card| card != offer.vehicle) {
-                return refuse(Flaw::OtherVehicle, "enrol again to change it".to_owned());
-            }
-        }
-        outside_band(&self.profile(), offer).map_or(Ok(()), |band| refuse(Flaw::OutsideBand, band))
+    /// Why the riders of this co-op would not take an offer, and the way out.
+    pub(crate) fn misfit(&self, offer: &DriverProfile) -> Result<Option<(Flaw, String)>, Problem> {
+        let flaw = match self.papers()?.status.pass.map(|pass| pass.vehicle) {
+            Some(vehicle) if offer.class != vehicle.class => Flaw::OtherClass,
+            Some(vehicle) if vehicle.card().is_ok_and(|card| card != offer.vehicle) => Flaw::OtherVehicle,
+            _ => return Ok(outside_band(&self.profile(), offer).map(|band| (Flaw::OutsideBand, band))),
+        };
+        Ok(Some((flaw, "enrol again to change it".to_owned())))
     }
 
     /// Why riders do not take this driver, given what its market knows. The office may know more.
     pub(crate) fn flaw(&self, of_market: Option<Flaw>) -> Option<Flaw> {
-        match self.papers().map(|papers| papers.standing.state) {
+        match self.papers().map(|papers| papers.status.state) {
             Ok(MemberState::Revoked) => Some(Flaw::Revoked),
             Ok(MemberState::Ended) => Some(Flaw::Ended),
             _ => of_market,
@@ -133,7 +138,8 @@ impl Coop {
 fn outside_band(profile: &Profile, offer: &DriverProfile) -> Option<String> {
     let currency = profile.currency;
     let band = profile.fares_of(offer.class)?.band(currency);
-    let sum = |minor: u32| Money { amount: Amount::from_minor(minor.into()).unwrap_or(Amount::MAX), currency };
+    let sum =
+        |minor: u32| Money { amount: Amount::from_minor(minor.into()).unwrap_or(Amount::MAX), currency };
     let limits = prices(&band.least).into_iter().zip(prices(&band.most));
     let names = ["base", "a kilometre", "a minute", "minimum"].iter().zip(limits);
     let words = names.map(|(name, (least, most))| format!("{name} {} to {}", sum(least).number(), sum(most)));

@@ -62,7 +62,11 @@ impl Coop {
         serde_json::from_slice(&self.call(path, None).await?).map_err(|_| unreadable())
     }
 
-    pub(super) async fn post<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> Result<T, Failure> {
+    pub(super) async fn post<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &impl Serialize,
+    ) -> Result<T, Failure> {
         let body = serde_json::to_string(body).map_err(|error| Failure::Refused(error.to_string()))?;
         serde_json::from_slice(&self.call(path, Some(body)).await?).map_err(|_| unreadable())
     }

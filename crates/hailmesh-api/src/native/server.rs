@@ -105,12 +105,20 @@ pub fn serve(node: NodeHandle, config: ApiConfig) -> BoxFuture<'static, Result<S
 /// # Errors
 /// As [`serve`].
 #[must_use]
-pub fn serve_joined(node: NodeHandle, config: ApiConfig, coop: Option<Arc<Coop>>) -> BoxFuture<'static, Result<Server, ServeError>> {
+pub fn serve_joined(
+    node: NodeHandle,
+    config: ApiConfig,
+    coop: Option<Arc<Coop>>,
+) -> BoxFuture<'static, Result<Server, ServeError>> {
     // Boxed, so that the program does not compile the whole router again.
     Box::pin(serve_here(node, config, coop))
 }
 
-async fn serve_here(node: NodeHandle, config: ApiConfig, coop: Option<Arc<Coop>>) -> Result<Server, ServeError> {
+async fn serve_here(
+    node: NodeHandle,
+    config: ApiConfig,
+    coop: Option<Arc<Coop>>,
+) -> Result<Server, ServeError> {
     if !config.addr.ip().is_loopback() {
         return Err(ServeError::NotLoopback(config.addr));
     }

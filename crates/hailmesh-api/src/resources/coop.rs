@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::{Extension, State};
-use hailmesh_coop::{Application, Base64, Link, MemberState, Profile, Vehicle};
+use hailmesh_coop::{Application, Base64, DECLINED, Link, MemberState, Profile, Vehicle};
 use hailmesh_node::market::coop::Flaw;
 use hailmesh_node::wire::MemberCard;
 use hailmesh_rt::time::{Duration, timeout};
@@ -19,8 +19,8 @@ use crate::http::problem::{Code, Problem};
 use crate::json::to_json::time;
 use crate::qr::qr_rows;
 use crate::types::{
-    ApplicationJson, CoopJson, EnrolmentJson, FaresJson, MemberJson, MemberVehicleJson, NamedJson, PricesJson,
-    StickerJson,
+    ApplicationJson, CoopJson, EnrolmentJson, FaresJson, MemberJson, MemberVehicleJson, NamedJson,
+    PricesJson, StickerJson,
 };
 
 /// How long before the end of its papers a driver is warned, milliseconds.
@@ -29,7 +29,8 @@ const WARNED_MS: u64 = 14 * 86_400_000;
 const PATIENCE: Duration = Duration::from_secs(8);
 
 pub(super) async fn joined(app: &App) -> Result<&Arc<Coop>, Problem> {
-    let coop = app.coop.as_ref().ok_or_else(|| Problem::new(Code::NotFound, "this node has joined no co-op"))?;
+    let coop =
+        app.coop.as_ref().ok_or_else(|| Problem::new(Code::NotFound, "this node has joined no co-op"))?;
     app.restore_coop().await;
     Ok(coop)
 }
@@ -37,7 +38,8 @@ pub(super) async fn joined(app: &App) -> Result<&Arc<Coop>, Problem> {
 /// Asks the co-op at once, and waits a while for its answer.
 pub(super) async fn ask(app: &App, coop: &Arc<Coop>) {
     let (app, coop) = (app.clone(), Arc::clone(coop));
-    let _still_asking = timeout(PATIENCE, hailmesh_rt::spawn(async move { app.round_now(&coop).await })).await;
+    let _still_asking =
+        timeout(PATIENCE, hailmesh_rt::spawn(async move { app.round_now(&coop).await })).await;
 }
 
 pub(super) fn photo_url(card: &MemberCard) -> Option<String> {
@@ -49,15 +51,33 @@ pub(super) fn photo_url(card: &MemberCard) -> Option<String> {
     (status = 200, body = CoopJson),
     (status = 404, description = "This node has joined none", body = Problem)
 ))]
-pub(crate) async fn show(State(app): State<App>, Extension(Caller(scope)): Extension<Caller>) -> Result<Json<CoopJson>, Problem> {
+pub(crate) async fn show(
+    State(app): State<App>,
+    Extension(Caller(scope)): Extension<Caller>,
+) -> Result<Json<CoopJson>, Problem> {
     let coop = joined(&app).await?;
     let (profile, view) = (coop.profile(), app.node.coop_view().await?);
-    let member = app.profile().map(|_| member_json(coop, &profile, coop.flaw(view.flaw))).transpose()?;
-    let hidden = |all| MemberJson { application: None, reason: None, name: None, photo: None, vehicle: None, ..all };
-    let prices = |it: Tariff| PricesJson { base: it.base, per_km: it.per_km, per_min: it.per_min, minimum: it.minimum };
+    let member = app.profile().map(|offer| {
+        let of_offer = coop.misfit(&offer)?.map(|(flaw, _)| flaw);
+        member_json(coop, &profile, coop.flaw(view.flaw).or(of_offer))
+    });
+    let member = member.transpose()?;
+    let hidden =
+        |all| MemberJson { application: None, reason: None, name: None, photo: None, vehicle: None, ..all };
+    let prices = |it: Tariff| PricesJson {
+        base: it.base,
+        per_km: it.per_km,
+        per_min: it.per_min,
+        minimum: it.minimum,
+    };
     let fares = profile.fares.iter().map(|fares| {
         let (usual, band) = (prices(fares.tariff(profile.currency)), fares.band(profile.currency));
-        FaresJson { class: fares.class.to_string(), usual, least: prices(band.least), most: prices(band.most) }
+        FaresJson {
+            class: fares.class.to_string(),
+            usual,
+            least: prices(band.least),
+            most: prices(band.most),
+        }
     });
     Ok(Json(CoopJson {
         link: profile.link(coop.root()).to_string(),
@@ -70,25 +90,30 @@ pub(crate) async fn show(State(app): State<App>, Extension(Caller(scope)): Exten
         complaint_number: profile.complaint_number,
         street_hails: profile.street_hails,
         problem: coop.problem(),
-        passed_over: view.passed_over.into_iter().map(|(flaw, count)| (flaw.name().to_owned(), count)).collect(),
+        passed_over: view
+            .passed_over
+            .into_iter()
+            .map(|(flaw, count)| (flaw.name().to_owned(), count))
+            .collect(),
         member: member.map(|all| if scope == Scope::Read { hidden(all) } else { all }),
     }))
 }
 
 fn member_json(coop: &Coop, profile: &Profile, flaw: Option<Flaw>) -> Result<MemberJson, Problem> {
     let (papers, member) = (coop.papers()?, coop.membership().ok().flatten());
-    let (standing, now) = (papers.standing, now());
-    let state = match (flaw, standing.state) {
+    let (status, now) = (papers.status, now());
+    let state = match (flaw, status.state) {
         (Some(Flaw::Revoked), _) => "revoked",
         (Some(Flaw::Ended), _) => "ended",
         (Some(Flaw::NoCredential), MemberState::Stranger) => "stranger",
         _ if member.is_none() => "stranger",
         _ => "member",
     };
-    let papers_end = standing.papers_end.and_then(|ms| Timestamp::from_millis(ms).ok());
+    let papers_end = status.papers_end.and_then(|ms| Timestamp::from_millis(ms).ok());
     let link = Link { hail: Some(coop.identity()), ..profile.link(coop.root()) }.to_string();
     Ok(MemberJson {
         state: state.to_owned(),
+        declined: papers.application.is_none() && status.reason.as_deref() == Some(DECLINED),
         application: papers.application.map(|Application { name, licence, vehicle }| ApplicationJson {
             name,
             licence,
@@ -96,19 +121,26 @@ fn member_json(coop: &Coop, profile: &Profile, flaw: Option<Flaw>) -> Result<Mem
             plate: vehicle.plate,
             model: vehicle.model,
             colour: vehicle.colour,
-            code: standing.code.as_deref().map(visible),
+            code: status.code.as_deref().map(visible),
         }),
-        reason: standing.reason.as_deref().map(visible).filter(|reason| !reason.is_empty()),
+        reason: status.reason.as_deref().map(visible).filter(|reason| !reason.is_empty()),
         name: member.as_ref().map(|member| member.card.name.to_string()),
         photo: member.as_ref().and_then(|member| photo_url(&member.card)),
-        vehicle: standing.pass.and_then(|pass| pass.vehicle.cleaned().ok()).map(|Vehicle { class, plate, model, colour }| {
-            MemberVehicleJson { class: class.to_string(), plate, model, colour }
-        }),
+        vehicle: status.pass.and_then(|pass| pass.vehicle.cleaned().ok()).map(
+            |Vehicle { class, plate, model, colour }| MemberVehicleJson {
+                class: class.to_string(),
+                plate,
+                model,
+                colour,
+            },
+        ),
         credential_until: member.map(|member| time(member.credential.body().until)),
         papers_end: papers_end.map(time),
         ends_soon: state == "member" && papers_end.is_some_and(|end| end.millis_since(now) <= WARNED_MS),
         flaw: flaw.map(|flaw| NamedJson { name: flaw.name().to_owned(), text: flaw.to_string() }),
-        sticker: qr_rows(&link).filter(|_| state == "member" && profile.street_hails).map(|qr| StickerJson { link, qr }),
+        sticker: qr_rows(&link)
+            .filter(|_| state == "member" && profile.street_hails)
+            .map(|qr| StickerJson { link, qr }),
     })
 }
 
@@ -138,7 +170,10 @@ pub(crate) async fn enrol(
     (status = 200, body = CoopJson),
     (status = 404, description = "This node has joined none", body = Problem)
 ))]
-pub(crate) async fn refresh(State(app): State<App>, caller: Extension<Caller>) -> Result<Json<CoopJson>, Problem> {
+pub(crate) async fn refresh(
+    State(app): State<App>,
+    caller: Extension<Caller>,
+) -> Result<Json<CoopJson>, Problem> {
     ask(&app, joined(&app).await?).await;
     show(State(app), caller).await
 }

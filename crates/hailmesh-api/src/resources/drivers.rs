@@ -20,7 +20,9 @@ fn need_rider(app: &App) -> Result<(), Problem> {
 }
 
 fn identity(name: &str, text: &str) -> Result<PublicKey, Problem> {
-    text.parse().map_err(|_| Problem::new(Code::BadParameter, format!("{name}: expected a key of 64 hexadecimal digits")))
+    text.parse().map_err(|_| {
+        Problem::new(Code::BadParameter, format!("{name}: expected a key of 64 hexadecimal digits"))
+    })
 }
 
 async fn vouched(app: &App, ride: RideId) -> Result<Vouched, Problem> {
@@ -41,7 +43,10 @@ pub(super) async fn hail(app: &App, key: Option<&str>, request: RideRequest) -> 
 /// Who vouches for the driver of a ride, with its name and photograph.
 #[utoipa::path(get, path = "/v1/rides/{id}/driver", tag = "coop", params(("id" = String, Path, description = "Ride id")),
     responses((status = 200, body = VouchedJson), (status = 404, body = Problem, description = "No such ride, or its driver has no credential")))]
-pub(crate) async fn of_ride(State(app): State<App>, RidePath(ride): RidePath) -> Result<Json<VouchedJson>, Problem> {
+pub(crate) async fn of_ride(
+    State(app): State<App>,
+    RidePath(ride): RidePath,
+) -> Result<Json<VouchedJson>, Problem> {
     let vouched = vouched(&app, ride).await?;
     let key = vouched.identity.to_string();
     let profile = app.coop.as_ref().map(|coop| coop.profile());
@@ -89,21 +94,40 @@ pub(crate) async fn choose(
     Body(body, _): Body<ChoiceJson>,
 ) -> Result<Json<DriversJson>, Problem> {
     fn typed<const N: usize>(field: &str, text: &str) -> Result<String, Problem> {
-        let text = Text::<N>::typed(text).map_err(|error| Problem::new(Code::BadValue, format!("{field}: {error}")))?;
+        let text = Text::<N>::typed(text)
+            .map_err(|error| Problem::new(Code::BadValue, format!("{field}: {error}")))?;
         Ok(text.to_string())
     }
     let key = identity("key", &key)?;
     let known = app.choices.get()?.into_iter().find(|one| one.key == key.to_string());
-    let (name, plate) = known.map(|one| (one.name, one.plate)).unwrap_or_default();
+    let (name, plate) = match known {
+        Some(known) => (known.name, known.plate),
+        None => as_last_seen(&app, &key).await?,
+    };
     let name = typed::<64>("name", &body.name.filter(|it| !it.is_empty()).unwrap_or(name))?;
     let plate = typed::<16>("plate", &body.plate.filter(|it| !it.is_empty()).unwrap_or(plate))?;
     change(app, key, Some(ChosenJson { key: key.to_string(), choice: body.choice, name, plate })).await
 }
 
+/// The name and the plate of a driver in the last ride with it, as far as the node has them.
+async fn as_last_seen(app: &App, key: &PublicKey) -> Result<(String, String), Problem> {
+    for ride in app.node.rides().await? {
+        if let Some(seen) = app.node.vouched(ride.ride).await?.filter(|seen| seen.identity == *key) {
+            let (name, plate) =
+                (seen.card.map(|it| it.name.to_string()), seen.vehicle.map(|it| it.plate.to_string()));
+            return Ok((name.unwrap_or_default(), plate.unwrap_or_default()));
+        }
+    }
+    Ok(Default::default())
+}
+
 /// Forgets a favourite or blocked driver.
 #[utoipa::path(delete, path = "/v1/drivers/{key}", tag = "coop", params(("key" = String, Path, description = "Its identity key")),
     responses((status = 200, body = DriversJson), (status = 409, body = Problem, description = "Not a rider")))]
-pub(crate) async fn forget(State(app): State<App>, Parts(key): Parts<String>) -> Result<Json<DriversJson>, Problem> {
+pub(crate) async fn forget(
+    State(app): State<App>,
+    Parts(key): Parts<String>,
+) -> Result<Json<DriversJson>, Problem> {
     change(app, identity("key", &key)?, None).await
 }
 

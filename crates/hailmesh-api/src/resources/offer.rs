@@ -48,8 +48,11 @@ pub(crate) async fn put(
     let now = app.node.status().await?.snapshot;
     let is_offline = now.role == Some(Role::Driver) && now.side_state() == SideState::Offline;
     if let Some(coop) = &app.coop {
-        coop.check_offer(&profile)?;
-        let flaw = coop.flaw(app.node.coop_view().await?.flaw).filter(|_| is_offline && query.online != Some(false));
+        if let Some((flaw, way_out)) = coop.misfit(&profile)? {
+            return Err(Problem::new(Code::BadValue, format!("{flaw}: {way_out}")));
+        }
+        let flaw =
+            coop.flaw(app.node.coop_view().await?.flaw).filter(|_| is_offline && query.online != Some(false));
         if let Some(flaw @ (Flaw::NoCredential | Flaw::Ended | Flaw::Revoked)) = flaw {
             return Err(Problem::new(Code::WrongState, flaw.to_string()));
         }

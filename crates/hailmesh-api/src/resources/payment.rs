@@ -27,7 +27,9 @@ fn due(notes: &RideNotes) -> Option<Money> {
 /// What notes and coins can pay of a sum; a co-op may know that better than the table.
 fn cash(app: &App, sum: Money) -> Money {
     let profile = app.coop.as_ref().map(|coop| coop.profile()).filter(|it| it.currency == sum.currency);
-    profile.and_then(|it| it.cash_step).map_or_else(|| hailmesh_pay::cash(sum), |step| cash_in_steps(sum, step.into()))
+    profile
+        .and_then(|it| it.cash_step)
+        .map_or_else(|| hailmesh_pay::cash(sum), |step| cash_in_steps(sum, step.into()))
 }
 
 /// A code for this sum, if there is one. None for a code that no honest driver sends.

@@ -83,6 +83,8 @@ pub struct MemberJson {
     pub application: Option<ApplicationJson>,
     /// Why the staff have revoked the driver or declined its application.
     pub reason: Option<String>,
+    /// Whether they have declined its last application.
+    pub declined: bool,
     /// The name that riders see.
     pub name: Option<String>,
     /// The photograph that they see, as a `data:` URL.

@@ -32,7 +32,10 @@ impl SavedChoices {
             all.retain(|one| one.key != key.to_string());
             all.extend(chosen);
             if all.len() > CHOSEN_MAX {
-                return Err(Problem::new(Code::BadValue, format!("at most {CHOSEN_MAX} drivers can be kept")));
+                return Err(Problem::new(
+                    Code::BadValue,
+                    format!("at most {CHOSEN_MAX} drivers can be kept"),
+                ));
             }
             Ok(())
         });
@@ -42,7 +45,9 @@ impl SavedChoices {
     pub(crate) async fn give(&self, node: &NodeHandle) -> Result<(), Problem> {
         let _in_order = self.giving.lock().await;
         let all = self.get()?;
-        let keys = |choice| all.iter().filter(|one| one.choice == choice).filter_map(|one| one.key.parse().ok()).collect();
+        let keys = |choice| {
+            all.iter().filter(|one| one.choice == choice).filter_map(|one| one.key.parse().ok()).collect()
+        };
         let choices = Choices { favourites: keys(Choice::Favourite), blocked: keys(Choice::Blocked) };
         Ok(node.coop(CoopCommand::Choices(choices)).await?)
     }

@@ -6,7 +6,8 @@ use std::sync::{Arc, Mutex};
 use futures::future::BoxFuture;
 use hailmesh_api::{Coop, Http, HttpAnswer, Joined, folder};
 use hailmesh_coop::{
-    Complaint, Fares, Grant, Issuer, MEMBER_PATH, MemberState, NEWS_PATH, News, Profile, Question, Sealed, Standing,
+    Complaint, Fares, Grant, Issuer, MEMBER_PATH, MemberState, MemberStatus, NEWS_PATH, News, Profile,
+    Question, Sealed,
 };
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::wire::{MemberCard, Receipt, SigningKey};
@@ -20,7 +21,7 @@ const URL: &str = "https://coop.example";
 /// It approves every application at once.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Office {
-    member: Arc<Mutex<Standing>>,
+    member: Arc<Mutex<MemberStatus>>,
     complaints: Arc<Mutex<Vec<Complaint>>>,
 }
 
@@ -40,7 +41,15 @@ impl Office {
             issuers: vec![Self::issuer().public()],
             currency: Currency::USD,
             cash_step: Some(50),
-            fares: vec![Fares { class: Class::STANDARD, base, per_km, per_min, minimum, low_percent: 80, high_percent: 120 }],
+            fares: vec![Fares {
+                class: Class::STANDARD,
+                base,
+                per_km,
+                per_min,
+                minimum,
+                low_percent: 80,
+                high_percent: 120,
+            }],
             map: None,
             emergency_number: None,
             complaint_number: None,
@@ -57,13 +66,21 @@ impl Office {
         Arc::new(Coop::new(joined, identity.signing_key().clone(), folder(home), Box::new(self.clone())))
     }
 
-    fn standing(&self, question: &Sealed<Question>) -> Standing {
+    fn status(&self, question: &Sealed<Question>) -> MemberStatus {
         let (asked, mut member) = (question.open().unwrap().unwrap(), self.member.lock().unwrap());
         if let Some(application) = asked.application {
             let now = Timestamp::from_millis(asked.at).unwrap();
             let papers_end = Timestamp::from_millis(asked.at + 10 * 86_400_000).unwrap();
-            let card = MemberCard { name: Text::new(application.name).unwrap(), photo: Some(vec![0xff, 0xd8]) };
-            let grant = Grant { serial: 1, identity: question.signer, card, vehicle: application.vehicle, salt: [3; 32], papers_end };
+            let card =
+                MemberCard { name: Text::new(application.name).unwrap(), photo: Some(vec![0xff, 0xd8]) };
+            let grant = Grant {
+                serial: 1,
+                identity: question.signer,
+                card,
+                vehicle: application.vehicle,
+                salt: [3; 32],
+                papers_end,
+            };
             (member.state, member.papers_end) = (MemberState::Member, Some(papers_end.as_millis()));
             member.pass = Some(Self::issuer().pass(now, &grant).unwrap());
         }
@@ -75,7 +92,7 @@ impl Http for Office {
     fn call(&self, url: String, body: Option<String>) -> BoxFuture<'static, HttpAnswer> {
         let answer = match url.strip_prefix(URL).expect("the profile's origin") {
             NEWS_PATH => json!(News { profile: self.sealed(), revocations: Vec::new() }),
-            MEMBER_PATH => json!(self.standing(&serde_json::from_str(&body.unwrap()).unwrap())),
+            MEMBER_PATH => json!(self.status(&serde_json::from_str(&body.unwrap()).unwrap())),
             _ => {
                 self.complaints.lock().unwrap().push(serde_json::from_str(&body.unwrap()).unwrap());
                 json!({})
@@ -94,7 +111,8 @@ pub(crate) async fn ride<'d>(office: &Office, driver: &mut Party<'d>, rider: &mu
     driver.call("DELETE", "/v1/offer", "", None, 200).await;
     driver.call("PUT", "/v1/offer", "", Some(json!({})), 409).await;
     let application = json!({ "name": "Driver One", "licence": "L1", "plate": "T 1" });
-    let member = &driver.call("POST", "/v1/coop/enrolment", "", Some(application), 200).await.json()["member"];
+    let member =
+        &driver.call("POST", "/v1/coop/enrolment", "", Some(application), 200).await.json()["member"];
     assert_eq!((&member["state"], &member["ends_soon"]), (&json!("member"), &json!(true)));
     driver.call("PUT", "/v1/offer", "", Some(json!({ "vehicle": { "plate": "T 2" } })), 422).await;
     driver.call("PUT", "/v1/offer", "", Some(json!({})), 200).await;

@@ -55,7 +55,12 @@ impl<'d> Party<'d> {
     }
 
     /// The same for a node that may have joined the co-op of an office.
-    pub(crate) async fn start_in(office: Option<&Office>, document: &'d Document, role: Role, bootstrap: &[String]) -> Self {
+    pub(crate) async fn start_in(
+        office: Option<&Office>,
+        document: &'d Document,
+        role: Role,
+        bootstrap: &[String],
+    ) -> Self {
         let mut settings = Settings::default();
         settings.network.name = "api-fuzz".into();
         settings.network.listen = vec!["/ip4/127.0.0.1/tcp/0".into()];
@@ -173,7 +178,10 @@ impl<'d> Party<'d> {
         let document = self.document;
         let operation = document.operation(method, path);
         let request = Request {
-            target: format!("{}{query}", path.replace("{id}", id).replace("{key}", id).replace("{level}/{x}/{y}", id)),
+            target: format!(
+                "{}{query}",
+                path.replace("{id}", id).replace("{key}", id).replace("{level}/{x}/{y}", id)
+            ),
             headers: headers.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect(),
             content_type: body.as_ref().map(|_| "application/json"),
             body: body.map(|body| body.to_string().into_bytes()),

@@ -12,6 +12,7 @@ import { refreshSoon, show } from "../main.js";
  * @property {"stranger" | "member" | "ended" | "revoked"} state
  * @property {Application | null} application
  * @property {string | null} reason why it is revoked, in the staff's words, or that they have declined an application
+ * @property {boolean} declined
  * @property {string | null} name
  * @property {string | null} photo
  * @property {Vehicle | null} vehicle
@@ -36,8 +37,6 @@ import { refreshSoon, show } from "../main.js";
 
 /** How often it asks while an application waits, and how often otherwise, ms. */
 const [SOON, AGAIN] = [2_000, 6_000];
-/** The office gives this as the `reason`. */
-const DECLINED = "the staff have declined this application";
 
 /** @type {Coop | null} */
 let current = null;
@@ -53,7 +52,7 @@ export const coop = () => current;
 /** The last application that this page has seen, unless it is approved. */
 export const lastApplication = () => applied;
 
-export const wasDeclined = () => current?.member?.reason === DECLINED && !current.member.application;
+export const wasDeclined = () => current?.member?.declined ?? false;
 
 /** @param {Coop | null} next */
 function take(next) {

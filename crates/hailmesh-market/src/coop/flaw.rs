@@ -109,7 +109,10 @@ impl Marketplace {
         if shared.admission.certificates().is_revoked(member.credential.signer(), credential.serial) {
             return Some(Flaw::Revoked);
         }
-        let Some(profile) = driver.profile() else { return (now > credential.until).then_some(Flaw::Ended) };
+        // An offline driver may have changed its offer since.
+        let Some(profile) = driver.profile().filter(|_| driver.online) else {
+            return (now > credential.until).then_some(Flaw::Ended);
+        };
         let shown = shared.vehicle_to_show(&profile.vehicle).credential_commit();
         let is_other = credential.vehicle_commit.is_some_and(|promised| shown != Some(promised));
         shared

@@ -151,6 +151,8 @@ pub(crate) struct Engine {
     pub(crate) skew: ClockSkew,
     /// Findings that the user has seen and that still apply.
     pub(crate) reported: Vec<&'static str>,
+    /// Since when riders do not take this driver.
+    pub(crate) flawed_since: Option<Timestamp>,
     pub(crate) last: LastSettings,
     /// The published offer of this node, as sent.
     pub(crate) offer_out: Option<Arc<[u8]>>,
@@ -542,7 +544,10 @@ impl Engine {
         self.seen.files = hailmesh_rt::fd_limit::none_left().then(|| self.clock.now()).or(self.seen.files);
         let (now, snapshot) = (self.clock.now(), self.snapshot());
         let mut urgent = diagnostics::urgent(&self.seen, &self.skew, now);
-        urgent.extend(diagnostics::urgent_flaw(self.market.own_flaw(now), &snapshot, self.clock.uptime()));
+        let flaw = self.market.own_flaw(now);
+        self.flawed_since = flaw.map(|_| self.flawed_since.unwrap_or(now));
+        let lasted_ms = self.flawed_since.map_or(0, |since| now.millis_since(since));
+        urgent.extend(diagnostics::urgent_flaw(flaw, &snapshot, lasted_ms));
         for found in &urgent {
             if !self.reported.contains(&found.name) {
                 self.problem(&found.what, &found.hint);

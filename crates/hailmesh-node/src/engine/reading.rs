@@ -1,7 +1,7 @@
 //! Queries to the marketplace, which change nothing.
 
-use hailmesh_market::coop::{CoopView, Flaw, Vouched};
 use hailmesh_market::Role;
+use hailmesh_market::coop::{CoopView, Flaw, Vouched};
 use hailmesh_market::matching::{Candidate, DRIVE_MAX, DriverWant, Query, RiderWant};
 use hailmesh_market::{RideId, RideRequest, RideView, Snapshot};
 use hailmesh_types::{GeoPoint, SEATS_MAX, Seats, Timestamp};
@@ -55,7 +55,9 @@ impl Engine {
             Lookup::Search(request, reply) => drop(reply.send(self.search(&request))),
             Lookup::Quote(request, reply) => drop(reply.send(Ok(self.quote(&request)))),
             Lookup::Coop(reply) => drop(reply.send(Ok(self.market.coop_view(self.clock.now())))),
-            Lookup::Vouched(ride, reply) => self.when_durable(reply, |engine, _| engine.market.vouched(ride)).await,
+            Lookup::Vouched(ride, reply) => {
+                self.when_durable(reply, |engine, _| engine.market.vouched(ride)).await
+            }
             Lookup::Rides(reply) => self.when_durable(reply, |engine, now| engine.market.rides(now)).await,
             Lookup::Ride(ride, reply) => {
                 self.when_durable(reply, |engine, now| engine.market.ride(ride, now)).await

@@ -324,6 +324,7 @@ impl Opening<'_> {
             seen: Observations::default(),
             skew: ClockSkew::default(),
             reported: Vec::new(),
+            flawed_since: None,
             last: LastSettings::default(),
             offer_out: None,
             last_error: None,

@@ -5,7 +5,6 @@
 //! [`findings`], with a name of its own.
 
 use std::fmt;
-use std::time::Duration;
 
 use hailmesh_market::admission::Stop;
 use hailmesh_market::coop::Flaw;
@@ -75,8 +74,9 @@ const QUIET_MS: u64 = 120_000;
 /// How long a peer of another release is reported after it has gone, milliseconds.
 const RELEASE_MS: u64 = 600_000;
 
-/// A driver is given its credential within this time of its start.
-const CREDENTIAL_COMES: Duration = Duration::from_secs(3);
+/// A driver is given a credential within this time of its start, or of the revocation of its former one,
+/// milliseconds.
+const CREDENTIAL_COMES_MS: u64 = 3_000;
 
 /// Every node listens to evidence.
 const EVIDENCE_TOPICS: usize = 1;
@@ -105,15 +105,19 @@ pub(crate) fn urgent(seen: &Observations, skew: &ClockSkew, now: Timestamp) -> V
 }
 
 /// Why riders do not take a driver, if it offers rides in vain or has to learn that it is revoked.
-pub(crate) fn urgent_flaw(found: Option<Flaw>, snapshot: &Snapshot, uptime: Duration) -> Option<Finding> {
-    let is_online = snapshot.side_state() != SideState::Offline && uptime >= CREDENTIAL_COMES;
-    found.filter(|found| is_online || *found == Flaw::Revoked).map(flaw)
+pub(crate) fn urgent_flaw(found: Option<Flaw>, snapshot: &Snapshot, lasted_ms: u64) -> Option<Finding> {
+    let matters = |found: &Flaw| snapshot.side_state() != SideState::Offline || *found == Flaw::Revoked;
+    found.filter(|found| matters(found) && lasted_ms >= CREDENTIAL_COMES_MS).map(flaw)
 }
 
 fn flaw(flaw: Flaw) -> Finding {
     let hint = match flaw {
-        Flaw::NoCredential => "join the co-op with `hailmesh join LINK`, and become a member with `hailmesh enrol`",
-        Flaw::OutsideBand => "`hailmesh member` shows the band, and `hailmesh offer --tariff` changes your prices",
+        Flaw::NoCredential => {
+            "apply with `hailmesh enrol`; a node outside a co-op needs `hailmesh join LINK` first"
+        }
+        Flaw::OutsideBand => {
+            "`hailmesh member` shows the band, and `hailmesh offer --tariff` changes your prices"
+        }
         _ => "`hailmesh member` says more; your co-op's staff can help",
     };
     Finding::blocking(flaw.name(), flaw.to_string(), hint)

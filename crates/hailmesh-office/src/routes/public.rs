@@ -10,7 +10,7 @@ use axum::middleware::map_response;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
-use hailmesh_coop::{COMPLAINTS_PATH, MAP_PATH, MEMBER_PATH, NEWS_PATH, News, Standing};
+use hailmesh_coop::{COMPLAINTS_PATH, MAP_PATH, MEMBER_PATH, MemberStatus, NEWS_PATH, News};
 use serde_json::{Value, json};
 use tokio_util::io::ReaderStream;
 
@@ -39,7 +39,7 @@ async fn member(
     State(desk): State<Arc<Desk>>,
     ConnectInfo(from): ConnectInfo<SocketAddr>,
     body: Body,
-) -> Answer<Json<Standing>> {
+) -> Answer<Json<MemberStatus>> {
     let question = read(body, QUESTION_BYTES_MAX).await?;
     let _turn = desk.turn().await?;
     Ok(Json(desk.office.answer(now(), from.ip(), &question).await?))

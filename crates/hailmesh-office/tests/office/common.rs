@@ -2,7 +2,7 @@
 
 use std::net::{IpAddr, Ipv4Addr};
 
-use hailmesh_coop::{Application, Fares, Question, Sealed, Standing, Vehicle};
+use hailmesh_coop::{Application, Fares, MemberStatus, Question, Sealed, Vehicle};
 use hailmesh_node::home::Home;
 use hailmesh_office::{Draft, Member, Office, Papers, Photo, native_relays, read_day};
 use hailmesh_types::{Class, Duration, PublicKey, Timestamp};
@@ -80,7 +80,7 @@ pub(crate) fn question(now: Timestamp, driver: u16, plate: Option<&str>) -> Seal
 }
 
 /// With a plate the driver applies.
-pub(crate) async fn ask(office: &Office, now: Timestamp, driver: u16, plate: Option<&str>) -> Standing {
+pub(crate) async fn ask(office: &Office, now: Timestamp, driver: u16, plate: Option<&str>) -> MemberStatus {
     office.answer(now, HERE, &question(now, driver, plate)).await.unwrap()
 }
 

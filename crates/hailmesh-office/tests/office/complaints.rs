@@ -6,8 +6,8 @@ use hailmesh_coop::{Base64, Complaint};
 use hailmesh_office::{COMPLAINTS_MAX, OPEN_COMPLAINTS_MAX, OfficeError, STORE_FILE};
 use hailmesh_types::{Cell, Class, Duration, Features, Hash, Resolution, Role, Seats, Tariff};
 use hailmesh_wire::{
-    Accept, AcceptMode, Ack, Confirm, DriverOffer, DriverTerms, Extensions, FareKind, NetworkId, Prev, Receipt,
-    Request, ShiftCert, Signed, Verified, agreement_id, tariff_hash,
+    Accept, AcceptMode, Ack, Confirm, DriverOffer, DriverTerms, Extensions, FareKind, NetworkId, Prev,
+    Receipt, Request, ShiftCert, Signed, Verified, agreement_id, tariff_hash,
 };
 use sqlx::ConnectOptions as _;
 use sqlx::sqlite::SqliteConnectOptions;

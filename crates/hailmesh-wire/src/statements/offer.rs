@@ -222,7 +222,8 @@ impl DriverOffer {
     /// ones have no room (P13.10).
     pub fn fit_addresses(&mut self) {
         let is_long = |offer: &Self| {
-            !offer.certs.is_empty() && codec::encode::<Self>(offer).len() + ENVELOPE_BYTES > STATEMENT_BYTES_MAX
+            !offer.certs.is_empty()
+                && codec::encode::<Self>(offer).len() + ENVELOPE_BYTES > STATEMENT_BYTES_MAX
         };
         while is_long(self) && self.addrs.pop().is_some() {}
     }

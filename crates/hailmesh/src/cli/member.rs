@@ -109,7 +109,13 @@ pub struct ComplainArgs {
     /// What has happened, at most 2,000 characters.
     pub text: String,
     /// How the co-op can reach you.
-    #[arg(long, env = "HAILMESH_COMPLAIN_CONTACT", default_value = "", hide_default_value = true, hide_env_values = true)]
+    #[arg(
+        long,
+        env = "HAILMESH_COMPLAIN_CONTACT",
+        default_value = "",
+        hide_default_value = true,
+        hide_env_values = true
+    )]
     pub contact: String,
 }
 

@@ -36,11 +36,14 @@ pub(super) async fn run(homes: &Homes, args: &DriversArgs, out: Output) -> Resul
 pub(super) async fn complain(homes: &Homes, args: ComplainArgs, out: Output) -> Result<(), Failure> {
     let found = select_ride::find(homes, args.ride.ride.as_deref(), "complain").await?;
     let path = format!("/v1/rides/{}/complaint", found.ride.ride_id);
-    let driver: VouchedJson = found.node.post(&path, &ComplaintJson { text: args.text, contact: args.contact }).await?;
+    let driver: VouchedJson =
+        found.node.post(&path, &ComplaintJson { text: args.text, contact: args.contact }).await?;
     match driver.complaint.as_deref() {
         Some("refused") => Err(Failure::failed("the co-op does not know the driver of this ride")),
         _ if out.json => out.document(&driver),
-        Some("sent") => out.line("the co-op has your complaint and the receipt; the driver gets nothing from you"),
+        Some("sent") => {
+            out.line("the co-op has your complaint and the receipt; the driver gets nothing from you")
+        }
         _ => out.line("the co-op cannot take it now: your node keeps it and tries again while it runs"),
     }
 }

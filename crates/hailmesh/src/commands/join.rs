@@ -23,16 +23,20 @@ pub(super) async fn run(homes: &Homes, args: &JoinArgs, out: Output) -> Result<E
     let Some(link) = &args.link else { return leave(homes, out) };
     let news = news(link).await?;
     // Nothing is written for a profile that is refused.
-    let known = Joined::read(folder(homes.shared())).ok().flatten().filter(|it| it.sealed().signer == link.root);
+    let known =
+        Joined::read(folder(homes.shared())).ok().flatten().filter(|it| it.sealed().signer == link.root);
     let profile = news.profile.accept(&link.root, known.as_ref().map(Joined::profile));
-    let profile = profile.map_err(|error| Failure::failed(error).hint("check the link, or tell the co-op's staff"))?;
+    let profile =
+        profile.map_err(|error| Failure::failed(error).hint("check the link, or tell the co-op's staff"))?;
     Home::open(homes.shared()).map_err(Failure::failed)?;
     if let Some(map) = profile.map {
         download(&format!("{}{MAP_PATH}", link.url), map.file, &homes.map(), out).await?;
     }
     Joined::join(folder(homes.shared()), &link.root, news.profile).map_err(Failure::failed)?;
     if out.json {
-        out.document(&json!({ "name": profile.name, "number": profile.number, "network": profile.network.as_str() }))?;
+        out.document(
+            &json!({ "name": profile.name, "number": profile.number, "network": profile.network.as_str() }),
+        )?;
     } else {
         out.line(format!("you have joined {}", output::theirs(&profile.name)))?;
     }
@@ -42,8 +46,10 @@ pub(super) async fn run(homes: &Homes, args: &JoinArgs, out: Output) -> Result<E
 
 async fn news(link: &Link) -> Result<News, Failure> {
     let answer = OfficeClient.call(format!("{}{NEWS_PATH}", link.url), None).await;
-    let (_, bytes) = answer.map_err(|why| Failure::failed(format!("{} cannot be reached: {why}", link.url)))?;
-    serde_json::from_slice(&bytes).map_err(|_| Failure::failed(format!("{} is not the office of a co-op", link.url)))
+    let (_, bytes) =
+        answer.map_err(|why| Failure::failed(format!("{} cannot be reached: {why}", link.url)))?;
+    serde_json::from_slice(&bytes)
+        .map_err(|_| Failure::failed(format!("{} is not the office of a co-op", link.url)))
 }
 
 fn leave(homes: &Homes, out: Output) -> Result<Exit, Failure> {
@@ -57,7 +63,8 @@ fn leave(homes: &Homes, out: Output) -> Result<Exit, Failure> {
 }
 
 async fn hash_of(path: &Path) -> std::io::Result<Hash> {
-    let (mut file, mut hasher, mut piece) = (tokio::fs::File::open(path).await?, Sha256::new(), vec![0; 1 << 16]);
+    let (mut file, mut hasher, mut piece) =
+        (tokio::fs::File::open(path).await?, Sha256::new(), vec![0; 1 << 16]);
     while let read @ 1.. = file.read(&mut piece).await? {
         hasher.update(&piece[..read]);
     }

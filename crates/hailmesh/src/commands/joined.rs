@@ -36,9 +36,14 @@ impl Hosted {
 }
 
 /// The co-op that the user has joined, if any, with its profile applied to the settings.
-pub(super) fn follow(homes: &Homes, settings: &mut Settings, loaded: &Loaded) -> Result<Option<Joined>, Failure> {
+pub(super) fn follow(
+    homes: &Homes,
+    settings: &mut Settings,
+    loaded: &Loaded,
+) -> Result<Option<Joined>, Failure> {
     let read = Joined::read(folder(homes.shared()));
-    let read = read.map_err(|error| Failure::new(Exit::BadConfig, error).hint("`hailmesh join LINK` writes it anew"));
+    let read = read
+        .map_err(|error| Failure::new(Exit::BadConfig, error).hint("`hailmesh join LINK` writes it anew"));
     let Some(joined) = read? else { return Ok(None) };
     apply(joined.profile(), settings, loaded)?;
     settings.network.bootstrap.extend(joined.profile().relays_for(false).cloned());
@@ -48,8 +53,11 @@ pub(super) fn follow(homes: &Homes, settings: &mut Settings, loaded: &Loaded) ->
 fn apply(profile: &Profile, settings: &mut Settings, loaded: &Loaded) -> Result<(), Failure> {
     if loaded.is_said("network.name") && settings.network.name != profile.network.as_str() {
         let (named, own) = (&settings.network.name, &profile.network);
-        return Err(Failure::new(Exit::BadConfig, format!("network.name = {named:?}: the co-op's network is {own}"))
-            .hint("leave the name out, or leave the co-op with `hailmesh join --leave`"));
+        return Err(Failure::new(
+            Exit::BadConfig,
+            format!("network.name = {named:?}: the co-op's network is {own}"),
+        )
+        .hint("leave the name out, or leave the co-op with `hailmesh join --leave`"));
     }
     apply_profile(profile, settings, |key| loaded.is_said(key));
     Ok(())

@@ -16,17 +16,21 @@ use crate::output::{self, Output};
 const LOOK: Duration = Duration::from_millis(500);
 
 async fn coop_of(node: &Client) -> Result<CoopJson, Failure> {
-    node.get("/v1/coop").await.map_err(|failure| failure.hint("`hailmesh join LINK` joins one; then start the node again"))
+    node.get("/v1/coop")
+        .await
+        .map_err(|failure| failure.hint("`hailmesh join LINK` joins one; then start the node again"))
 }
 
 pub(super) async fn enrol(homes: &Homes, args: EnrolArgs, out: Output) -> Result<Exit, Failure> {
     let node = client::find(homes, Pick::Driver, out).await?;
     coop_of(&node).await?;
     let EnrolArgs { name, licence, plate, model, colour, class, wait } = args;
-    let body = EnrolmentJson { name, licence, class: class.map(|class| class.to_string()), plate, model, colour };
+    let body =
+        EnrolmentJson { name, licence, class: class.map(|class| class.to_string()), plate, model, colour };
     let mut coop: CoopJson = node.post("/v1/coop/enrolment", &body).await?;
     let mut shown = None;
-    while let Some(application) = coop.member.as_ref().and_then(|it| it.application.clone()).filter(|_| wait) {
+    while let Some(application) = coop.member.as_ref().and_then(|it| it.application.clone()).filter(|_| wait)
+    {
         if let Some(code) = application.code.filter(|code| shown.as_ref() != Some(code)) {
             out.remark(format!("show the clerk your papers and the code {code}"));
             shown = Some(code);
@@ -36,7 +40,7 @@ pub(super) async fn enrol(homes: &Homes, args: EnrolArgs, out: Output) -> Result
     }
     print(&coop, out)?;
     let is_decided = |member: &MemberJson| member.application.is_none();
-    let is_declined = coop.member.is_some_and(|it| is_decided(&it) && (it.state != "member" || it.reason.is_some()));
+    let is_declined = coop.member.is_some_and(|it| is_decided(&it) && (it.state != "member" || it.declined));
     Ok(if is_declined { Exit::Failed } else { Exit::Ok })
 }
 
@@ -87,8 +91,12 @@ fn print(coop: &CoopJson, out: Output) -> Result<(), Failure> {
     add("code", member.application.as_ref().and_then(|application| application.code.clone()));
     output::fields(out, lines)?;
     match (&member.application, &member.sticker) {
-        (Some(waiting), _) if waiting.code.is_some() => out.remark("next: show the clerk your papers and this code"),
-        (Some(_), _) => out.remark("your node sends the application when it can; `hailmesh member` shows its code"),
+        (Some(waiting), _) if waiting.code.is_some() => {
+            out.remark("next: show the clerk your papers and this code")
+        }
+        (Some(_), _) => {
+            out.remark("your node sends the application when it can; `hailmesh member` shows its code")
+        }
         (None, Some(sticker)) => out.picture(&drawn(&sticker.qr)),
         (None, None) if member.state == "stranger" => {
             out.remark("next: hailmesh enrol --name NAME --licence NUMBER --plate PLATE");

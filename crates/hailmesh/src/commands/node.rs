@@ -20,8 +20,8 @@ use hailmesh_types::{Place, Private, plain_text};
 use hailmesh_wire::RideState;
 use prometheus_client::registry::Registry;
 
-use super::ride::{called, next_step, state};
 pub(super) use super::joined::Hosted;
+use super::ride::{called, next_step, state};
 use super::{app, events, joined, offer, passphrase, settings, site};
 use crate::cli::web::WebArgs;
 use crate::cli::{DriverArgs, Global, RiderArgs, RoleArg};
@@ -106,7 +106,13 @@ async fn plain(
 }
 
 /// Runs a relay that serves the office of a co-op.
-pub(super) async fn office(global: &Global, homes: &Homes, web: WebArgs, hosted: Hosted, out: Output) -> Result<Exit, Failure> {
+pub(super) async fn office(
+    global: &Global,
+    homes: &Homes,
+    web: WebArgs,
+    hosted: Hosted,
+    out: Output,
+) -> Result<Exit, Failure> {
     let (role, home) = (RoleArg::Relay, homes.of(RoleArg::Relay));
     let loaded = settings::load(global, homes, &home, settings::of_global(global))?;
     let settings = loaded.settings.clone();
@@ -150,7 +156,10 @@ impl Run<'_> {
             None => joined::follow(self.homes, &mut self.settings, &self.loaded)?,
         };
         if joined.is_some() && api_addr.is_none() {
-            return Err(Failure::new(Exit::BadConfig, "api.enabled = false: a node of a co-op needs its API"));
+            return Err(Failure::new(
+                Exit::BadConfig,
+                "api.enabled = false: a node of a co-op needs its API",
+            ));
         }
         let home = Home::open(dir).map_err(|error| self.refused(&StartError::from(error)))?;
         let identity = self.identity(&home)?;
@@ -355,7 +364,10 @@ impl Run<'_> {
         ));
         out.remark(format!("home       {}", home.dir().display()));
         if let Some(coop) = coop {
-            out.remark(format!("co-op      {}; `hailmesh member` says more", output::theirs(&coop.profile().name)));
+            out.remark(format!(
+                "co-op      {}; `hailmesh member` says more",
+                output::theirs(&coop.profile().name)
+            ));
         }
         out.remark(format!("peer id    {}", status.peer_id));
         // The addresses that other nodes get; `status` shows all.
@@ -400,6 +412,9 @@ impl Run<'_> {
             _ if self.opens_app => {}
             RoleArg::Rider => {
                 out.remark("next       hailmesh app, or hailmesh ride request --from LAT,LON --to LAT,LON");
+            }
+            RoleArg::Driver if coop.is_some_and(|coop| !coop.has_pass()) => {
+                out.remark("next       hailmesh enrol --name NAME --licence NUMBER --plate PLATE");
             }
             RoleArg::Driver if self.settings.driver.at.is_none() => {
                 out.remark("next       hailmesh here LAT,LON, for example hailmesh here 40.7580,-73.9855");

@@ -67,7 +67,10 @@ pub(super) fn needed(global: &Global, home: &Home) -> Result<Option<SecretString
 /// The key in a file, by the given passphrase, or by the user's answer if it needs one and there is a terminal.
 pub(super) fn key_in(global: &Global, file: &Path) -> Result<IdentityKey, Failure> {
     let mut read = IdentityKey::read_file(file, given(global)?);
-    if matches!(read, Err(KeyFileError::PassphraseNeeded { .. })) && io::stdin().is_terminal() && io::stderr().is_terminal() {
+    if matches!(read, Err(KeyFileError::PassphraseNeeded { .. }))
+        && io::stdin().is_terminal()
+        && io::stderr().is_terminal()
+    {
         read = IdentityKey::read_file(file, Some(ask(&format!("passphrase of {}: ", file.display()))?));
     }
     read.map_err(Failure::failed)

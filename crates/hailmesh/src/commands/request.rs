@@ -33,7 +33,12 @@ const QUIET: Duration = Duration::from_secs(4);
 pub(super) const LISTEN: Duration = Duration::from_secs(5);
 const LOOK_AGAIN: Duration = Duration::from_millis(200);
 
-pub(super) async fn run(homes: &Homes, args: &RequestArgs, hail: Option<PublicKey>, out: Output) -> Result<Exit, Failure> {
+pub(super) async fn run(
+    homes: &Homes,
+    args: &RequestArgs,
+    hail: Option<PublicKey>,
+    out: Output,
+) -> Result<Exit, Failure> {
     let path = &hail.map_or_else(|| "/v1/rides".to_owned(), |key| format!("/v1/rides?hail={key}"));
     let trip = asked(&args.trip)?;
     let node = client::find(homes, Pick::Rider, out).await?;
@@ -286,7 +291,7 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
         out.line(format!("driver {driver}"))?;
     }
     if let Some(driver) = super::drivers::of_ride(node, &summary.ride_id).await {
-        out.line(format!("       {}", super::drivers::in_words(&driver)))?;
+        out.line(super::drivers::in_words(&driver))?;
     }
     if let Some(vehicle) = ride.vehicle.as_ref().map(vehicle).filter(|words| !words.is_empty()) {
         out.line(format!("vehicle {}", vehicle.replace('\n', "\n        ")))?;

@@ -6,9 +6,9 @@ use hailmesh_api::types::{ContactJson, RideJson};
 use hailmesh_types::Role;
 use hailmesh_wire::RideState;
 
-use super::{drivers, notes};
 use super::ride::{called, cost, eta, next_step, state, state_in_words, vehicle, wanted};
 use super::select_ride::Found;
+use super::{drivers, notes};
 use crate::exit::{Exit, Failure};
 use crate::output::{self, Output};
 use crate::signals::Signals;

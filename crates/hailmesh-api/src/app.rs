@@ -147,7 +147,7 @@ impl App {
             card: SavedCard::open(document("payee.json")),
             choices: SavedChoices::open(document("drivers.json")),
             coop: setup.coop,
-            rounds: rounds::Rounds::default(),
+            rounds: rounds::Rounds::new(document("revocations.json")),
             attended: Mutex::default(),
             me_document: document("me.json"),
             node,
@@ -170,7 +170,7 @@ impl App {
             hailmesh_rt::spawn(app.clone().restore_choices());
         }
         hailmesh_rt::spawn(app.clone().follow_coop());
-        hailmesh_rt::spawn(app.clone().keep_revocations(document("revocations.json")));
+        hailmesh_rt::spawn(app.clone().watch_revocations());
         hailmesh_rt::spawn(app.clone().watch_map());
         app
     }

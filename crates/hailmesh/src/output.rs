@@ -261,7 +261,8 @@ pub fn explain(explain: &ExplainJson) -> Vec<String> {
         explain.last_offer_ms.map_or_else(|| "never".to_owned(), |ms| format!("{} ago", span(ms))),
     )];
     for (reason, count) in &explain.excluded {
-        lines.push(format!("  {count} skipped: {}", reason.replace('_', " ")));
+        let more = if reason == "level" { " (not vouched for)" } else { "" };
+        lines.push(format!("  {count} skipped: {}{more}", reason.replace('_', " ")));
     }
     lines
 }

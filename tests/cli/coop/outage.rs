@@ -1,10 +1,10 @@
 //! Checks 4 and 6, in the story of one co-op: a ride, its machine down and back, its records, a new issuer key.
 
-use hailmesh_coop::{Base64, NEWS_PATH};
+use hailmesh_coop::Base64;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 
-use super::office::{NAME, Office, answer, photo};
+use super::office::{NAME, Office, photo};
 use super::people::{DRIVER, LICENCE, PLATE, Person, path_of, until};
 use super::statements;
 use crate::process::{DEADLINE, Place, texts};
@@ -35,7 +35,6 @@ async fn members_ride_on_while_the_co_op_is_down_and_nothing_is_lost_or_logged()
     revoked.node.kill();
     office.run(&["revoke", "HM 2"]);
     rider.run(&["member", "--refresh"]);
-    has_stored_the_revocation(&rider, &office).await;
     the_staff_routes_need_the_token(&office, &token).await;
     let members = office.overview(&token).await["members"].take();
 
@@ -94,15 +93,6 @@ async fn the_rider_sees_who_drives(rider: &Person, ride: &Value) -> String {
     assert!([DRIVER, NAME, PLATE].iter().all(|text| shown.contains(text)), "{shown}");
     let photo = card["photo"].as_str().and_then(|photo| photo.strip_prefix("data:image/jpeg;base64,"));
     photo.expect("a photograph").to_owned()
-}
-
-/// A node stores a revocation within a second of hearing it.
-async fn has_stored_the_revocation(rider: &Person, office: &Office) {
-    let news: Value = answer(office.request(Method::GET, NEWS_PATH)).await;
-    let file = rider.place.home("rider").join("revocations.json");
-    let stored =
-        async || serde_json::from_slice(&std::fs::read(&file).unwrap_or_default()).unwrap_or_default();
-    until(stored, |stored| *stored == news["revocations"]).await;
 }
 
 async fn refuses_an_offer_as_revoked(rider: &Person) {

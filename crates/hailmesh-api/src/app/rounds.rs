@@ -22,8 +22,9 @@ const PAUSE_FAILING_MAX: Duration = Duration::from_secs(60);
 const LOOK: Duration = Duration::from_secs(1);
 
 /// A round is one exchange of news with the co-op.
-#[derive(Default)]
 pub(super) struct Rounds {
+    /// The newest revocation of each issuer, as last stored.
+    revocations: (Document, Mutex<Vec<Base64>>),
     /// Set once the node has what was stored.
     restored: OnceCell<()>,
     /// Held during a round.
@@ -32,22 +33,26 @@ pub(super) struct Rounds {
     made: Notify,
 }
 
+impl Rounds {
+    pub(super) fn new(revocations: Document) -> Self {
+        let stored = Mutex::new(revocations.read().unwrap_or_default());
+        Self {
+            revocations: (revocations, stored),
+            restored: OnceCell::new(),
+            running: Mutex::default(),
+            made: Notify::new(),
+        }
+    }
+}
+
 impl App {
-    /// Gives the node the revocations of its last run, and stores each later one (P27.6).
-    pub(super) async fn keep_revocations(self, document: Document) {
-        let mut stored: Vec<Base64> = document.read().unwrap_or_default();
+    /// Stores the revocations that come by gossip, and follows up that of this driver.
+    pub(super) async fn watch_revocations(self) {
         self.restore_coop().await;
-        let (mut was_revoked, mut is_given) = (false, self.give_revocations(&stored).await.is_ok());
+        let mut was_revoked = false;
         while let Some(view) = self.node.coop_view().await.ok().filter(|view| !view.issuers.is_empty()) {
-            let known: Vec<Base64> = view.revocations.iter().map(|bytes| Base64(bytes.to_vec())).collect();
-            if !is_given {
-                is_given = self.give_revocations(&stored).await.is_ok();
-            } else if known != stored {
-                document
-                    .write(&known)
-                    .unwrap_or_else(|error| tracing::warn!(error, "revocations are not stored"));
-                stored = known;
-            }
+            // While the journal fails, the next look tries again.
+            let _ = self.store_revocations().await;
             let is_revoked = view.flaw == Some(Flaw::Revoked);
             if let Some(coop) = self.coop.as_ref().filter(|_| is_revoked && !was_revoked) {
                 // The office knows why, or has a new credential for another vehicle.
@@ -58,6 +63,27 @@ impl App {
                 return;
             }
         }
+    }
+
+    /// Makes the node and the document hold the same revocations, the newest of both (P27.6).
+    async fn store_revocations(&self) -> Result<(), Problem> {
+        let (document, stored) = &self.rounds.revocations;
+        let mut stored = stored.lock().await;
+        let known = async || {
+            let view = self.node.coop_view().await?;
+            Ok::<Vec<_>, Problem>(view.revocations.iter().map(|bytes| Base64(bytes.to_vec())).collect())
+        };
+        if known().await? != *stored {
+            self.give_revocations(&stored).await?;
+            let newest = known().await?;
+            if newest != *stored {
+                document
+                    .write(&newest)
+                    .unwrap_or_else(|error| tracing::warn!(error, "revocations are not stored"));
+                *stored = newest;
+            }
+        }
+        Ok(())
     }
 
     /// Makes rounds until the API closes.
@@ -138,6 +164,7 @@ impl App {
     /// Gives the node the rules and a driver's credential, and makes the offer fit them.
     async fn give(&self, coop: &Coop) -> Result<(), Problem> {
         self.node.coop(CoopCommand::Rules(coop.profile().rules())).await?;
+        self.store_revocations().await?;
         let is_online = self.node.status().await?.snapshot.side_state() != SideState::Offline;
         let Some(before) = self.profile() else { return Ok(()) };
         let (member, offer) = (coop.membership()?, coop.adopted(&before)?);

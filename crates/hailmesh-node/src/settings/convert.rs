@@ -222,8 +222,10 @@ impl NetworkSettings {
     }
 
     fn issuer_keys(&self) -> Result<Vec<PublicKey>, ValueError> {
-        let parse =
-            |text: &String| text.parse().map_err(|error| ValueError::new("network.issuers", text, error));
+        let parse = |text: &String| {
+            text.parse()
+                .map_err(|_| ValueError::new("network.issuers", text, "a key of 64 hexadecimal digits"))
+        };
         self.issuers.iter().map(parse).collect()
     }
 

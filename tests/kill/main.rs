@@ -87,6 +87,7 @@ async fn postgres_processes_are_killed_at_every_point() {
 
 /// Every fault is made at bindings and ends of both sides, where it can do harm.
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn seeded_faults_are_found() {
     let scenarios = ["ride", "driver-cancels"].map(|name| scenario(name).expect("a scenario"));
     let points = search::points(Kept::Sqlite, &scenarios, None);

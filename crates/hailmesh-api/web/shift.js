@@ -39,7 +39,12 @@ let underWay = "";
 export async function goOnline() {
   prepare();
   await inTurn(async () => {
-    await offer(true);
+    // Before the screen can say so: the page may be closed at any moment.
+    remember("shift", Date.now());
+    await offer(true).catch(error => {
+      if (!isOwn) remember("shift", null);
+      throw error;
+    });
     [isOnDuty, isOwn, isInterrupted] = [true, true, false];
     await report();
   });
@@ -47,6 +52,7 @@ export async function goOnline() {
 
 export const goOffline = () =>
   inTurn(async () => {
+    remember("shift", null);
     await offer(false);
     endDuty();
   });

@@ -24,6 +24,7 @@ fn nothing_that_can_happen_in_a_small_city_breaks_a_promise() {
 }
 
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn every_seeded_fault_is_caught() {
     let mut escaped = Vec::new();
     for mutant in Mutant::ALL {

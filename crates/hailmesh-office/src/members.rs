@@ -300,7 +300,7 @@ impl Books {
         Ok(MemberStatus { pass: Some(self.issuer.pass(kept.unwrap_or(now), &grant)?), ..status })
     }
 
-    /// Stores a member in good status, under a new serial if a credential of the old one would claim too much.
+    /// Stores a member that is not revoked, under a new serial if a credential of the old one would claim too much.
     async fn admit(mut self, now: Timestamp, mut record: Record, old: Option<&Record>) -> Result<Member> {
         let keeps_serial = old.is_some_and(|old| {
             old.revoked_for.is_none()

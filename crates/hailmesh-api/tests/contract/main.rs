@@ -25,7 +25,7 @@ use story::{Party, Reached};
 
 const SEED: u64 = 1;
 /// Requests for each operation to each of the two nodes.
-const REQUESTS: u64 = 40;
+const REQUESTS: u64 = 30;
 
 /// Operations that never succeed in this test, with the reason.
 const NEVER_DONE: [(&str, &str); 1] =

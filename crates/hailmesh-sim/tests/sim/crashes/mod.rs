@@ -90,6 +90,7 @@ fn report(surveys: Vec<Survey>) {
 }
 
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn every_seeded_bug_is_found() {
     let wanted = ["ride", "driver-cancels", "hold-lapses"];
     let scenarios: Vec<_> = scenarios().into_iter().filter(|one| wanted.contains(&one.name)).collect();

@@ -49,7 +49,11 @@ def ride_in_rupiah(browser, driver, rider, folder):
     """Both have upgraded. Terminal, app and receipt show one sum."""
     d, r = (Person(browser, node, folder, locale="id-ID") for node in (driver, rider))
     expect(d.find("button", "Tarifmu")).to_contain_text(re.compile(r"Rp\s8\.000 \+ Rp\s2\.500/km"))
-    r.press("^Selesai")
+    # The app shows the end of the last ride only while that is recent, so the rider has seen it.
+    r.sees("button", "^Selesai|Pakai lokasi saat ini")
+    last = json.loads(rider.run("ride", "list", "--json"))["items"][0]["ride_id"]
+    r.page.evaluate("async seen => (await import('/app/api.js')).call('PUT', '/v1/me', { seen })", last)
+    r.page.reload()
     r.press("Pakai lokasi saat ini")
     r.sees("button", "^Dari lokasi ini")
     r.page.get_by_role("searchbox").fill(TO)

@@ -90,9 +90,14 @@ impl App {
     pub(super) async fn follow_coop(self) {
         let Some(coop) = &self.coop else { return };
         let rounds = async {
-            let mut short = PAUSE_FIRST;
+            let (mut short, mut warned) = (PAUSE_FIRST, None);
             self.round(coop).await;
             loop {
+                let days_left = coop.papers().ok().and_then(|papers| papers.ends_in_days());
+                if let Some(days) = days_left.filter(|_| days_left != warned) {
+                    tracing::warn!(days, "your licence or insurance ends soon: show the clerk new papers");
+                }
+                warned = days_left;
                 let is_waiting = coop.papers().is_ok_and(|papers| papers.application.is_some());
                 let most =
                     is_waiting.then_some(PAUSE_WAITING_MAX).or(coop.problem().map(|_| PAUSE_FAILING_MAX));

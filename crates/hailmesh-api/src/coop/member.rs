@@ -12,6 +12,9 @@ use super::office::Failure;
 use crate::clock::now;
 use crate::http::problem::{Code, Problem};
 
+/// How long before the end of its papers a driver is warned.
+const WARNED_DAYS: u64 = 14;
+
 /// What a driver has told its co-op, and heard from it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -23,6 +26,14 @@ pub(crate) struct Papers {
     pub(crate) status: MemberStatus,
     /// The default prices that the offer last got; it follows them until the driver sets its own.
     usual: Option<[u32; 4]>,
+}
+
+impl Papers {
+    /// The whole days until a member's licence or insurance ends, once it is time for a warning.
+    pub(crate) fn ends_in_days(&self) -> Option<u64> {
+        let end = self.status.papers_end.filter(|_| self.status.state == MemberState::Member)?;
+        Some(end.saturating_sub(now().as_millis()) / 86_400_000).filter(|days| *days < WARNED_DAYS)
+    }
 }
 
 const fn prices(tariff: &Tariff) -> [u32; 4] {

@@ -12,7 +12,6 @@ use hailmesh_types::{Tariff, Timestamp, visible};
 
 use crate::app::App;
 use crate::auth::{Caller, Scope};
-use crate::clock::now;
 use crate::coop::Coop;
 use crate::http::extract::Body;
 use crate::http::problem::{Code, Problem};
@@ -23,8 +22,6 @@ use crate::types::{
     PricesJson, StickerJson,
 };
 
-/// How long before the end of its papers a driver is warned, milliseconds.
-const WARNED_MS: u64 = 14 * 86_400_000;
 /// How long a request waits for the co-op. The round goes on without it.
 const PATIENCE: Duration = Duration::from_secs(8);
 
@@ -101,7 +98,7 @@ pub(crate) async fn show(
 
 fn member_json(coop: &Coop, profile: &Profile, flaw: Option<Flaw>) -> Result<MemberJson, Problem> {
     let (papers, member) = (coop.papers()?, coop.membership().ok().flatten());
-    let (status, now) = (papers.status, now());
+    let (ends_soon, status) = (papers.ends_in_days().is_some(), papers.status);
     let state = match (flaw, status.state) {
         (Some(Flaw::Revoked), _) => "revoked",
         (Some(Flaw::Ended), _) => "ended",
@@ -136,7 +133,7 @@ fn member_json(coop: &Coop, profile: &Profile, flaw: Option<Flaw>) -> Result<Mem
         ),
         credential_until: member.map(|member| time(member.credential.body().until)),
         papers_end: papers_end.map(time),
-        ends_soon: state == "member" && papers_end.is_some_and(|end| end.millis_since(now) <= WARNED_MS),
+        ends_soon: ends_soon && state == "member",
         flaw: flaw.map(|flaw| NamedJson { name: flaw.name().to_owned(), text: flaw.to_string() }),
         sticker: qr_rows(&link)
             .filter(|_| state == "member" && profile.street_hails)

@@ -181,7 +181,7 @@ impl Driver {
     /// so it says so soon, and invites at once.
     pub(super) fn slot_opened(&mut self, shared: &mut Shared, after_ride: bool) {
         self.open_since = shared.now;
-        if self.shift.lacks_credential(shared) {
+        if self.shift.lacks_credential(shared) || shared.now >= self.shift.until {
             shared.timers.set_by(Timer::Rotate, shared.now);
         }
         if !after_ride {

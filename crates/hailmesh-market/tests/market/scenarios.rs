@@ -577,6 +577,19 @@ fn the_shift_key_changes_when_its_life_ends() {
 }
 
 #[test]
+fn a_shift_key_that_ends_during_a_ride_changes_when_the_ride_does() {
+    let mut world = World::of(19);
+    let (driver, rider, ride) = firm_pair(&mut world);
+    board(&mut world, driver, rider, ride);
+    let before = world.peer(driver);
+    world.run(12 * 3_600_000 + 10_000);
+    assert_eq!(world.peer(driver), before);
+    let at_driver = world.last_ride(driver).unwrap().ride;
+    world.command(driver, Command::Complete(at_driver, Completion::default())).unwrap();
+    assert!(world.run_until(5_000, |world| world.peer(driver) != before));
+}
+
+#[test]
 fn a_patient_rider_takes_the_first_driver_that_becomes_free() {
     let mut world = World::of(20);
     let (driver, rider, ride) = firm_pair(&mut world);

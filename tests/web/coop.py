@@ -45,7 +45,7 @@ def hail(rider, driver):
     rider.locate()
     rider.page.get_by_role("searchbox").fill("elm str")
     rider.press("^Elm Street")
-    rider.sees("radio", "^This car")
+    rider.sees("radio", "^This car the driver must agree")
     rider.look("coop-hail")
     rider.press("Ask for this ride")
     driver.press("Take this ride")

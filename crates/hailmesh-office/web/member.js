@@ -63,7 +63,8 @@ export function memberCard(first, desk) {
 function describe(member) {
   const { state, reason, vehicle, credential_until: until, refused_complaints: refused } = member;
   return [
-    state === "revoked" && el("p", {}, reason && el("b", {}, "Reason: ", typed(reason), " "), "To drive again, the driver enrols again."),
+    state === "revoked" && reason && el("p", {}, el("b", {}, "Reason: ", typed(reason))),
+    state === "revoked" && el("p", {}, "To drive again, the driver enrols again."),
     facts([
       ["Licence number", typed(member.licence)],
       ["Plate", plate(vehicle)],

@@ -68,8 +68,9 @@ function offer() {
   const chosen = all.find(({ key }) => key === trip.choice) ?? all[0];
   /** @param {Choice} one */
   const line = one => {
-    const asks = one.car.accept === "ask" ? ` · ${t("the driver decides")}` : "";
-    const when = t("There in {time}", { time: span(one.car.eta_ms) }) + asks;
+    // An offer's place is rough, so it would put a car that stands in front of the rider minutes away.
+    const eta = !hailed() && t("There in {time}", { time: span(one.car.eta_ms) });
+    const when = [eta, one.car.accept === "ask" && t("the driver must agree")].filter(Boolean).join(" · ");
     return card(one.name, when, one.car.fare, { checked: one === chosen, onchange: () => change({ choice: one.key }) });
   };
   const showAll = () => change({ showsAll: true });

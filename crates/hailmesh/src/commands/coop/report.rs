@@ -52,7 +52,7 @@ pub(super) async fn run(office: &Office, files: &[PathBuf], out: Output) -> Resu
             let message =
                 format!("{count} {faults} in the statements; the sums are those of members' valid receipts");
             Err(Failure::new(Exit::VerifyFailed, message)
-                .hint("ask for an unchanged file of `hailmesh statement`"))
+                .hint("ask for an unchanged file of \"Save a statement\" or of `hailmesh statement`"))
         }
     }
 }

@@ -17,6 +17,16 @@ DROP = {"lat": 40.7660, "lon": -73.9800}
 EVENTS = ("events", "--after", "0")
 TARIFF = "base=2.50,km=1.20,min=0.30,minimum=5.00,currency=USD"
 
+# Each request to such a path waits until its entry of `held` is called.
+HOLD = """ending => {
+    const send = window.fetch;
+    window.held = [];
+    window.fetch = async (path, request) => {
+        if (path.endsWith(ending)) await new Promise(go => window.held.push(go));
+        return send(path, request);
+    };
+}"""
+
 
 def offline_driver(town, platform, *args, allows=True, **env):
     """A native node that knows no position, and its app."""
@@ -153,6 +163,30 @@ def ride_on_ios(town):
     expect(phone.find("heading", "^Today")).to_contain_text(f"${fare / 100:.2f}")
 
 
+def slow_answers(town):
+    """An answer that is older than a press does not take the screen back. Then the rider cancels."""
+    node, phone = offline_driver(town, "android")
+    rider = town.node("rider", "--at", AT, "--bootstrap", node.run("invite"))
+    go_online(phone)
+    request(rider)
+    phone.sees("button", "I am here")
+    # The page reads the ride, and then its payment.
+    phone.page.evaluate(HOLD, "/payment")
+    phone.until("window.held.length")
+    phone.press("I am here")
+    phone.find("textbox", "^Boarding code").fill("123")
+    phone.page.evaluate("window.held.pop()()")
+    phone.until("window.held.length")
+    assert phone.find("textbox", "^Boarding code").count() == 1
+    expect(phone.find("textbox", "^Boarding code")).to_have_value("123")
+
+    phone.page.reload()
+    phone.sees("textbox", "^Boarding code")
+    phone.hide()
+    rider.run("ride", "cancel")
+    assert phone.notices("notified")[0][0] == "The rider has cancelled."
+
+
 def claims_on_android(town):
     """A motorbike with the rider's own names of places, and a ride that the rider does not sign."""
     node, phone = offline_driver(town, "android")
@@ -196,4 +230,5 @@ def claims_on_android(town):
 
 
 if __name__ == "__main__":
-    main([position_on_android, shift_on_ios, shift_in_a_browser, ride_on_ios, claims_on_android], __doc__)
+    shifts = [position_on_android, shift_on_ios, shift_in_a_browser]
+    main([*shifts, ride_on_ios, slow_answers, claims_on_android], __doc__)

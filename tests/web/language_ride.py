@@ -65,11 +65,16 @@ def a_ride_in_indonesian(town):
     look_both_ways(rider, "coming")
     code = rider.page.get_by_role("status", name="Kode naik").inner_text().replace(" ", "")
 
+    # The car arrives while the page has no stream of events.
+    rider.page.route("**/v1/**", lambda route: route.abort())
     rider.hide()
     driver.press("Saya sudah sampai")
+    nodes[1].watch(lambda event: event.get("state") == "arrived", "events", "--after", "0")
+    rider.page.unroute_all(behavior="wait")
     assert rider.notices("notified")[0][0] == "Drivermu sudah sampai"
     nodes[0].run("ride", "say", "Jaket hijau")
     rider.until("device.notified.some(([title]) => title === 'Ada pesan baru')")
+    assert [title for title, _ in rider.noticed("notified")] == ["Drivermu sudah sampai", "Ada pesan baru"]
     assert "Jaket" not in json.dumps(rider.noticed("notified"))
     rider.hide(False)
     rider.reads("Jaket hijau")

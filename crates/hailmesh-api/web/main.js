@@ -56,6 +56,7 @@ export const state = {
 const map = new TownMap(document.getElementById("map"));
 
 export const isOpen = ride => OPEN.includes(ride?.state);
+export const isUnderWay = ride => UNDER_WAY.includes(ride?.state);
 export const isDriver = () => state.node?.role === "driver";
 export const mapMiddle = () => map.middle();
 
@@ -100,7 +101,6 @@ function content() {
     return { sheet: h("main", { class: "sheet" }, heading("sign-in", t("Open Hailmesh with its link")), h("p", null, text)) };
   }
   // The emergency page needs no node.
-  const isUnderWay = UNDER_WAY.includes(state.ride?.state);
   const isUrgent = state.page === "emergency";
   const { bar, sheet, page, ...rest } = (isUrgent && state.node ? null : withoutNode()) ?? currentScreen();
   return {
@@ -110,7 +110,7 @@ function content() {
         "header",
         { class: page ? "bar solid" : "bar" },
         bar ?? menuButton(),
-        h("span", { class: "end" }, rest.chip && h("span", { class: "chip" }, rest.chip), isUnderWay && !isUrgent && emergencyButton()),
+        h("span", { class: "end" }, rest.chip && h("span", { class: "chip" }, rest.chip), isUnderWay(state.ride) && !isUrgent && emergencyButton()),
       ),
       rest.overlay,
       page && h("main", { key: state.page, class: "page" }, h("div", null, news(), page)),
@@ -169,7 +169,10 @@ export async function act(work) {
 /** Calls an operation of the ride; its answer is the ride as it is then. */
 export const step = (operation, body) =>
   act(async () => {
-    state.ride = await call("POST", `/v1/rides/${state.ride.ride_id}/${operation}`, body);
+    const ride = await call("POST", `/v1/rides/${state.ride.ride_id}/${operation}`, body);
+    // An event may have brought a later state of it already.
+    const isOld = state.ride?.ride_id === ride.ride_id && state.ride.history.length > ride.history.length;
+    if (!isOld) state.ride = ride;
   });
 
 /** The user has seen how a ride ended. */
@@ -249,6 +252,7 @@ async function look() {
 }
 
 async function refresh() {
+  const before = state.ride;
   const node = await call("GET", "/v1/node");
   // It may have been made since.
   if (!state.town && !backend.isInBrowser) useTown(await call("GET", "/v1/map"));
@@ -270,18 +274,23 @@ async function refresh() {
   const ended = ride && Date.parse(ride.history.at(-1)?.at ?? ride.created);
   const shown = ride && (isOpen(ride) || ended > Date.now() - FRESH) ? ride : null;
   const [notes] = await Promise.all([notesOf(shown), readDriver(shown)]);
-  // A user who has left an ended ride meanwhile is not led back to it.
-  const isLeft = !isDriver() && !isOpen(shown) && state.me.seen === id;
-  // A driver must not miss a ride behind another page.
-  const isCalled = wasKnown && isDriver() && isOpen(shown) && id !== state.ride?.ride_id && state.page !== "emergency";
-  if (isCalled) state.notices = laterNotices();
-  if (!isLeft) Object.assign(state, { ride: shown, ...notes });
-  if (isCalled) set({ page: "", menu: false });
+  // What was read may be older than a press of the user, and must not take the screen back.
+  if (state.ride === before) showRide(shown, notes, wasKnown);
+  else refreshSoon();
   if (isDriver()) {
     state.rides = await ridesOfWeek();
     state.hours = (await call("GET", "/v1/hours")).items;
     state.profile = (await call("GET", "/v1/offer")).profile;
   }
+}
+
+function showRide(ride, notes, isNews) {
+  // A driver must not miss a ride behind another page.
+  const isCalled = isNews && isDriver() && isOpen(ride) && ride.ride_id !== state.ride?.ride_id && state.page !== "emergency";
+  if (isCalled) state.notices = laterNotices();
+  Object.assign(state, { ride, ...notes });
+  announce(ride, isNews);
+  if (isCalled) set({ page: "", menu: false });
 }
 
 async function ridesOfWeek() {
@@ -319,7 +328,6 @@ function hear(event, known) {
   if (event.type === "notice") hearNotice(event.text);
   if (event.id <= known) return;
   if (["notice", "problem", "offer_withdrawn"].includes(event.type)) rereadCoop();
-  announce(event);
   // Events that were missed have no type.
   if (!event.type || NEWS.includes(event.type)) refreshSoon();
 }

@@ -1,8 +1,8 @@
-// What the node tells its user: notices, errors, and events that need attention.
+// What the node tells its user: notices, errors, and turns of a ride that need attention.
 import { alert } from "./alerts.js";
 import { call } from "./api.js";
 import { explained } from "./from-node.js";
-import { isDriver, set, state } from "./main.js";
+import { isDriver, isUnderWay, set, state } from "./main.js";
 import { t } from "./say.js";
 import { h } from "./view.js";
 
@@ -23,17 +23,36 @@ export function hearNotice(text) {
 /** The notices that still matter once the ride on the screen is left behind. */
 export const laterNotices = () => state.notices.filter(text => !text.startsWith(`${state.ride?.name}: `));
 
-/** The ride that the driver was last called to. */
-let announced = "";
+/** The ride that was last read, whether it had been agreed, and what its user has been alerted to. */
+let last = { id: "", wasAgreed: false, told: new Set() };
 
-/** @param {{ type?: string, state?: string, ride_id?: string }} event one that has just happened */
-export function announce({ type, state: reached, ride_id: id = "" }) {
-  if (type === "asked") alert(t("Someone wants a ride"));
+/** @typedef {{ ride_id: string, state: string, wanted?: unknown, cancelled_by?: string | null }} Ride */
+
+/**
+ * What in a ride needs its user's attention, by a name and in words.
+ * @param {Ride} ride
+ * @returns {[string, string] | null}
+ */
+function attention(ride) {
+  if (!isDriver()) return ride.state === "arrived" ? ["arrived", t("Your car is here")] : null;
+  if (ride.state === "requested" && ride.wanted) return ["called", t("Someone wants a ride")];
   // A driver who is not asked first learns of a ride when it is agreed.
-  const isAgreed = type === "ride" && reached === "firm" && isDriver();
-  if (isAgreed && id !== announced) alert(t("You have a new ride"));
-  if (type === "asked" || isAgreed) announced = id;
-  if (type === "ride" && reached === "arrived" && !isDriver()) alert(t("Your car is here"));
+  if (isUnderWay(ride)) return ["called", t("You have a new ride")];
+  return last.wasAgreed && ride.cancelled_by === "rider" ? ["cancelled", t("The rider has cancelled.")] : null;
+}
+
+/**
+ * Alerts once for each thing. It goes by the ride as it is, since a phone misses events while it reconnects.
+ * @param {Ride | null} ride
+ * @param {boolean} isNews false for what a page finds when it opens
+ */
+export function announce(ride, isNews) {
+  if (!ride) return;
+  if (ride.ride_id !== last.id) last = { id: ride.ride_id, wasAgreed: false, told: new Set() };
+  last.wasAgreed ||= isUnderWay(ride);
+  const [what, text] = attention(ride) ?? [];
+  if (text && isNews && !last.told.has(what)) alert(text);
+  last.told.add(what);
 }
 
 /**

@@ -1,13 +1,12 @@
 // A driver's shift. While it lasts the page tells the position, keeps the screen on, and reports to the node, which
 // goes offline when the reports end.
-import { alert, prepareAlerts } from "./alerts.js";
+import { prepareAlerts } from "./alerts.js";
 import { call } from "./api.js";
 import { backend } from "./backend.js";
 import { coop, mayDrive, readCoop } from "./coop/known.js";
 import { known } from "./driver/known.js";
 import { isOpen, set, show } from "./main.js";
 import { fix, followPosition, stopFollowing } from "./position.js";
-import { t } from "./say.js";
 import { remember, remembered } from "./settings.js";
 
 /** Time between two reports, ms. */
@@ -32,8 +31,6 @@ let turns = 0;
 /** @type {WakeLockSentinel | null} */
 let lock = null;
 let isLockDenied = false;
-/** The agreed ride that was last seen open. */
-let underWay = "";
 
 /** Call it in a tap: only then do browsers ask their user, keep the screen on and allow sound. */
 export async function goOnline() {
@@ -87,15 +84,7 @@ export function beginShift() {
     attend();
   });
   setInterval(attend, 1_000);
-  setInterval(tellOfCancelling, 1_000);
   attend();
-}
-
-/** A driver on the way looks at the road. */
-function tellOfCancelling() {
-  const { ride } = known();
-  if (ride?.ride_id === underWay && ride.cancelled_by === "rider") alert(t("The rider has cancelled."));
-  underWay = ride?.agreement && isOpen(ride) ? ride.ride_id : "";
 }
 
 function attend() {

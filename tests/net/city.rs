@@ -244,30 +244,20 @@ impl Person {
         self.any("of this agreement", |view| view.agreement == agreement).await.ride
     }
 
-    /// Enters the code until it is accepted: if the rider's node cannot be reached for a
-    /// moment, the driver gets an error.
+    /// Enters the code, and waits until it is accepted.
     pub(crate) async fn board(&self, ride: RideId, code: &str) {
-        let mut again = tokio::time::interval(Duration::from_millis(50));
-        let until = tokio::time::Instant::now() + DEADLINE;
-        loop {
-            assert!(again.tick().await < until, "the rider is out of reach for too long");
-            let seen = self.node.last_event_id();
-            self.command(Command::Board(ride, code.to_owned())).await;
-            let boarded = self
-                .event("what came of the code", seen, |event| match event {
-                    NodeEvent::Market(Event::Ride { ride: of, state: RideState::InProgress, .. })
-                        if *of == ride =>
-                    {
-                        Some(true)
-                    }
-                    NodeEvent::Market(Event::BoardingRefused { ride: of, .. }) if *of == ride => Some(false),
-                    _ => None,
-                })
-                .await;
-            if boarded {
-                return;
+        let seen = self.node.last_event_id();
+        self.command(Command::Board(ride, code.to_owned())).await;
+        let outcome = self.event("what came of the code", seen, |event| match event {
+            NodeEvent::Market(Event::Ride { ride: of, state: RideState::InProgress, .. }) if *of == ride => {
+                Some(Ok(()))
             }
-        }
+            NodeEvent::Market(Event::BoardingRefused { ride: of, reason }) if *of == ride => {
+                Some(Err(*reason))
+            }
+            _ => None,
+        });
+        assert_eq!(outcome.await, Ok(()));
     }
 
     /// Waits for an event with a number above `after`.

@@ -444,9 +444,7 @@ impl Marketplace {
             (Side::Rider(rider), About::Request(request)) => {
                 rider.on_request_failed(&mut self.shared, request, why);
             }
-            (_, About::Board(slot)) => {
-                boarding_refused(&mut self.shared, slot, "the rider cannot be reached")
-            }
+            (Side::Driver(driver), About::Board(slot)) => driver.on_code_lost(&mut self.shared, slot),
             _ => {}
         }
     }

@@ -19,6 +19,8 @@ pub enum Timer {
     Cosign(SlotRef),
     /// EN_ROUTE is due after FIRM (P8.2).
     EnRoute(SlotRef),
+    /// A BOARD_ASK that did not get through is repeated (P8.6).
+    Code,
     /// This node may send its position to the other side of a firm ride (P8.10).
     Share,
     /// A REQUEST was not answered in time (P7.4).

@@ -24,6 +24,8 @@ use crate::types::{
 
 /// How long an action waits for an automatic answer of the other side's node.
 const ANSWER: std::time::Duration = std::time::Duration::from_secs(5);
+/// How long boarding waits: the node repeats the code for 10 s (P8.6).
+const BOARDING: std::time::Duration = std::time::Duration::from_secs(12);
 
 /// Rides of this node, newest first. The first page also holds every ride that has not
 /// ended; `next` leads to the following page.
@@ -212,7 +214,7 @@ pub(crate) async fn board(
         }
         Ok(())
     };
-    timeout(ANSWER, answered).await.unwrap_or_else(|_| {
+    timeout(BOARDING, answered).await.unwrap_or_else(|_| {
         let what = "the rider's node has not answered: try again, or type the 26 characters that it shows";
         Err(Problem::new(Code::Boarding, what))
     })?;

@@ -3,12 +3,13 @@
 //! * `offer`, `own_offers`: what it publishes; `invite`: which waiting rider it invites to send a REQUEST.
 //! * `request`: what a REQUEST gets, `pending` when not at once; `firm`: from there to the end.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
-//! * `ride`: the user's commands on the way; `misstated`: a ride that is not the one that was requested.
+//! * `ride`, `boarding`: the user's commands on the way; `misstated`: a ride that is not the requested one.
 //! * `shift_key`: the key it signs with. `listening`: when it stops listening to offers.
 //! * `repositioning`: where it would be of more use; `fake_demand`: whether riders really wait there.
 //! * `abuse_limits`, `hold_budget`: rate limits, and riders that hold the car without riding.
 
 mod abuse_limits;
+mod boarding;
 mod fake_demand;
 mod firm;
 mod hold_budget;
@@ -41,9 +42,10 @@ use crate::topics::published_cell::PublishedPosition;
 use crate::view::Wanted;
 
 use abuse_limits::AbuseLimits;
+use boarding::Asking;
+pub(crate) use boarding::{NO_MORE_CODES, boarding_refused};
 use fake_demand::DemandCheck;
 use offer::OwnOffer;
-pub(crate) use ride::{NO_MORE_CODES, boarding_refused};
 use shift_key::Shift;
 pub(crate) use shift_key::Shifts;
 
@@ -66,6 +68,7 @@ pub(crate) struct Driver {
     free_since: Timestamp,
     /// Since when the open slot can be taken.
     open_since: Timestamp,
+    asking: Option<Asking>,
     /// When the ride under way is expected to end.
     ride_ends: Option<Timestamp>,
     /// Until then a passenger that has ended its ride may still be in the car.
@@ -128,6 +131,7 @@ impl Driver {
             position: None,
             free_since: Timestamp::MIN,
             open_since: Timestamp::MIN,
+            asking: None,
             ride_ends: None,
             occupied_until: Timestamp::MIN,
             away: false,
@@ -234,6 +238,7 @@ impl Driver {
             Timer::Hold(slot) => self.on_hold_ended(shared, slot),
             Timer::Cosign(slot) => self.on_cosign_overdue(shared, slot),
             Timer::EnRoute(slot) => self.on_en_route_due(shared, slot),
+            Timer::Code => self.send_code(shared),
             Timer::Collect => self.on_collected(shared),
             Timer::Pending(ride) => self.on_pending_overdue(shared, ride),
             Timer::Invite => self.invite(shared),

@@ -2,26 +2,23 @@
 
 use hailmesh_types::{Amount, Cell, Duration, Money, Resolution, StatementId};
 use hailmesh_wire::{
-    Arrived, Attachment, BoardAsk, Boarded, Complete, EnRoute, EndReason, Extensions, FareKind, Figures,
-    Frame, ItemCode, Kind, RideState, board_hash, final_fare, tariff_of,
+    Arrived, Complete, EnRoute, EndReason, Extensions, FareKind, Figures, ItemCode, Kind, RideState,
+    final_fare, tariff_of,
 };
 
 use super::Driver;
 use crate::command::{Answer, CommandError, Completion};
-use crate::exchange::{About, Responder};
+use crate::exchange::Responder;
 use crate::handshake::DriverEvent;
-use crate::journal::{RideId, SecretPurpose, SlotRef};
+use crate::journal::{RideId, SlotRef};
 use crate::matching::Spot;
 use crate::output::Event;
-use crate::ride::{Agreement, EndingTerms, NoShowTerms, read_boarding_secret};
+use crate::ride::{Agreement, EndingTerms, NoShowTerms};
 use crate::shared::Shared;
 use crate::timers::Timer;
 
 /// Least time between two EN_ROUTE (P8.2).
 const EN_ROUTE_EVERY_MS: u64 = 30_000;
-/// After too many wrong boarding codes (P8.6).
-pub(crate) const NO_MORE_CODES: &str =
-    "no more codes are taken: type the 26 characters that the rider's `hailmesh ride show` prints";
 /// Longest ride that a COMPLETE states without figures of the user.
 const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
 
@@ -68,106 +65,6 @@ impl Driver {
         self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::Arrived);
         shared.set_ride(ride, RideState::Arrived, None);
         Ok(Answer::Ride(ride))
-    }
-
-    /// P8.6: with six digits the node asks the rider's node for the secret; 26 characters are the
-    /// secret.
-    pub(super) fn board(
-        &mut self,
-        shared: &mut Shared,
-        ride: RideId,
-        code: &str,
-    ) -> Result<Answer, CommandError> {
-        let phases = [RideState::Firm, RideState::EnRoute, RideState::Arrived];
-        let slot = shared.firm_slot(ride, &phases)?;
-        let text: String = code.chars().filter(|c| !c.is_whitespace() && *c != '-').collect();
-        if let Some(secret) = read_boarding_secret(&text) {
-            return if self.boarded(shared, slot, secret) {
-                Ok(Answer::Ride(ride))
-            } else {
-                Err(CommandError::Boarding("these 26 characters are not the secret of this ride"))
-            };
-        }
-        let digits: Option<[u8; 6]> = text.as_bytes().try_into().ok();
-        let Some(code) = digits.filter(|digits| digits.iter().all(u8::is_ascii_digit)) else {
-            return Err(CommandError::BadValue {
-                what: "boarding code",
-                value: format!("of {} characters", text.len()),
-                expected: "the six digits that the rider says, or the 26 characters of the QR code",
-            });
-        };
-        let one = shared.agreements.get(&slot).ok_or(CommandError::UnknownRide(ride))?;
-        let (peer, addrs) = (one.peer(), one.addrs.clone());
-        let body = BoardAsk {
-            to: one.counterparty(),
-            issued: shared.now,
-            agreement_id: one.bound.agreement,
-            code,
-            ext: Extensions::NONE,
-        };
-        let ask = shared.sign(&self.shift.signer, body);
-        let frame = Frame::statement(ask.bytes());
-        shared.send(&mut Responder::none(), peer, addrs, frame, About::Board(slot));
-        Ok(Answer::Ride(ride))
-    }
-
-    /// The rider's node gave the secret for the code.
-    pub(crate) fn on_board_answer(&mut self, shared: &mut Shared, slot: SlotRef, answer: &Responder) {
-        let secret = answer.attachments.iter().find_map(|attachment| match attachment {
-            Attachment::BoardingSecret(secret) => Some(*secret),
-            _ => None,
-        });
-        // The destination first: a rider who has misstated the ride must not board.
-        shared.take_openings(slot, answer);
-        if !self.end_if_misstated(shared) && !secret.is_some_and(|secret| self.boarded(shared, slot, secret))
-        {
-            boarding_refused(shared, slot, "the rider's node did not give the secret");
-        }
-    }
-
-    /// The rider's node did not take the boarding code (P8.6).
-    pub(crate) fn on_reject(&self, shared: &mut Shared, from: &mut Responder) {
-        match from.about {
-            Some(About::Board(slot)) => {
-                let most = shared.config.limits.wrong_codes;
-                let one = shared.agreements.get_mut(&slot);
-                let tried = one.map_or(0, |one| {
-                    one.wrong_codes = one.wrong_codes.saturating_add(1);
-                    one.wrong_codes
-                });
-                let reason = match most.saturating_sub(tried) {
-                    0 => NO_MORE_CODES,
-                    1 => "wrong code: 1 try is left",
-                    2 => "wrong code: 2 tries are left",
-                    _ => "wrong code",
-                };
-                boarding_refused(shared, slot, reason);
-            }
-            _ => from.nothing(),
-        }
-    }
-
-    /// P8.4: the secret shows that the parties met. Returns whether it was the right one.
-    fn boarded(&mut self, shared: &mut Shared, slot: SlotRef, secret: [u8; 16]) -> bool {
-        let now = shared.now;
-        let Some(one) = shared.agreements.get_mut(&slot).filter(|one| one.is_firm()) else { return false };
-        if one.board_hash() != Some(board_hash(&secret)) {
-            return false;
-        }
-        if one.is_boarded() {
-            return true;
-        }
-        one.boarded_at = Some(now);
-        let (ride, to, agreement_id) = (one.bound.ride, one.counterparty(), one.bound.agreement);
-        let kept = one.keep(SecretPurpose::Boarding, secret.to_vec());
-        let progress = shared.enter(slot, RideState::InProgress);
-        let body = Boarded { to, issued: now, agreement_id, board_secret: secret, ext: Extensions::NONE };
-        shared.sign_and_send(slot, body, [kept].into_iter().chain(progress));
-        shared.timers.clear(Timer::EnRoute(slot));
-        self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::Boarded);
-        self.expect_end(shared, slot);
-        shared.set_ride(ride, RideState::InProgress, None);
-        true
     }
 
     /// P9.3: proposes the final fare.
@@ -337,13 +234,6 @@ impl Driver {
             ..Completion::default()
         };
         has_extra && self.complete(shared, ride, figures).is_ok()
-    }
-}
-
-/// Tells the user why the boarding code was not taken.
-pub(crate) fn boarding_refused(shared: &mut Shared, slot: SlotRef, reason: &'static str) {
-    if let Some(ride) = shared.agreements.get(&slot).map(|one| one.bound.ride) {
-        shared.notify(Event::BoardingRefused { ride, reason });
     }
 }
 

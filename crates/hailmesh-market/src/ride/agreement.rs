@@ -65,6 +65,8 @@ pub(crate) struct Agreement {
     pub(crate) complete: Option<Verified<Complete>>,
     pub(crate) phase: RideState,
     pub(crate) wrong_codes: u8,
+    /// The last BOARD_ASK with a wrong code: it counts once, however often it is repeated.
+    pub(crate) wrong_ask: Option<StatementId>,
     pub(crate) secrets: SortedMap<SecretPurpose, Private<Vec<u8>>>,
     pub(crate) firm_at: Option<Timestamp>,
     pub(crate) arrived_at: Option<Timestamp>,
@@ -129,6 +131,7 @@ impl Agreement {
             complete: None,
             phase,
             wrong_codes: 0,
+            wrong_ask: None,
             secrets: SortedMap::new(),
             firm_at: None,
             arrived_at: None,

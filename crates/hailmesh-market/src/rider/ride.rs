@@ -123,7 +123,7 @@ impl Rider {
             let frame = Frame::new(FrameContent::None).with(Attachment::BoardingSecret(secret));
             return to.answer(one.shown(Stage::OnBoard).fold(frame, Frame::with));
         }
-        one.wrong_codes += 1;
+        one.wrong_codes += u8::from(one.wrong_ask.replace(ask.id()) != Some(ask.id()));
         let is_last = one.wrong_codes >= most;
         let record = Record::Progress { slot, phase: one.phase, wrong_codes: one.wrong_codes, at: now };
         shared.persist([record]);

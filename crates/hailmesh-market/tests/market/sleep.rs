@@ -1,6 +1,6 @@
 //! A phone's screen is locked at any moment of a ride (P8.17).
 
-use hailmesh_market::{Command, Completion, RideId};
+use hailmesh_market::{Command, Completion, Event, RideId};
 use hailmesh_wire::{Kind, RideState};
 
 use crate::scenarios::{HERE, NEAR, THERE, board, finish};
@@ -54,6 +54,22 @@ impl Trip {
         assert_eq!(world.checker.violations, []);
     }
 
+    fn type_code(&mut self, code: &str) {
+        self.world.command(self.driver, Command::Board(self.drivers_ride(), code.to_owned())).unwrap();
+    }
+
+    fn code(&mut self) -> String {
+        self.world.view(self.rider, self.ride).boarding_code.unwrap().0
+    }
+
+    fn refusals(&self) -> Vec<&'static str> {
+        let reason = |event: &Event| match event {
+            Event::BoardingRefused { reason, .. } => Some(*reason),
+            _ => None,
+        };
+        self.world.hosts[self.driver].events.iter().filter_map(reason).collect()
+    }
+
     fn finish(mut self) {
         self.assert_both(RideState::EnRoute);
         finish(&mut self.world, self.driver, self.rider, self.ride);
@@ -93,6 +109,36 @@ fn a_node_that_wakes_still_leaves_a_driver_that_is_gone() {
     trip.world.run(SHORT_MS);
     trip.wake(trip.rider);
     assert_eq!(trip.world.warned(trip.rider, "has said nothing"), 1, "{}", trip.world.transcript());
+}
+
+#[test]
+fn a_code_that_is_typed_once_waits_some_seconds_for_the_riders_phone() {
+    for (away_ms, refusals, state) in [
+        (RECONNECT_MS, vec![], RideState::InProgress),
+        (20_000, vec!["the rider cannot be reached"], RideState::EnRoute),
+    ] {
+        let mut trip = Trip::at(RideState::EnRoute);
+        let code = trip.code();
+        trip.world.down_ms = Some(away_ms);
+        trip.world.crash(trip.rider);
+        trip.type_code(&code);
+        trip.world.run(30_000);
+        assert_eq!(trip.refusals(), refusals, "{}", trip.world.transcript());
+        trip.assert_both(state);
+    }
+}
+
+#[test]
+fn a_wrong_code_that_arrives_twice_costs_one_try() {
+    let mut trip = Trip::at(RideState::EnRoute);
+    let right = trip.code();
+    let wrong = if right == "000000" { "000001" } else { "000000" };
+    trip.world.network.duplication = 1.0;
+    for code in [wrong, wrong, &right] {
+        trip.type_code(code);
+        trip.world.run(3_000);
+    }
+    trip.assert_both(RideState::InProgress);
 }
 
 #[test]

@@ -15,7 +15,7 @@ import time
 import urllib.parse
 
 from playwright.sync_api import expect
-from town import ASK, AT, main
+from town import AT, main
 
 ASLEEP_S = int(os.environ.get("HAILMESH_TEST_ASLEEP_S", "7"))
 
@@ -30,6 +30,18 @@ CUT = """([nth, isDurable]) => {
         }
         return request;
     };
+}"""
+
+# Waits until the car has set out or the handshake has ended, one of which its timers ensure, and says which.
+CAR_COMES = """async () => {
+    const { call, events } = await import('/app/api.js');
+    for (;;) {
+        const known = (await call('GET', '/v1/state')).as_of_event;
+        const states = (await call('GET', '/v1/rides')).items.map(ride => ride.state);
+        if (!states.some(state => ['held', 'committed', 'firm'].includes(state))) return states.includes('en_route');
+        const stream = new AbortController();
+        await events(known, stream.signal, () => stream.abort()).catch(() => {});
+    }
 }"""
 
 FILL = """async () => {
@@ -217,10 +229,10 @@ def closed_at_each_step(town, side):
 
 
 def until_agreed(driver, rider):
-    """The car comes; or the page was away for longer than a hold, and the agreement has ended on both sides."""
-    is_firm = leaves(driver, "held") == "firm"
-    if leaves(rider, "committed") == "firm":
-        assert is_firm
+    """The car comes; or the page was away for too long (P6.10, P8.15), and the agreement has ended on both sides."""
+    comes = driver.page.evaluate(CAR_COMES)
+    assert rider.page.evaluate(CAR_COMES) == comes
+    if comes:
         rider.sees("heading", "^Your car is")
         driver.sees("heading", "^Pick up")
         rides = [phone.ask("GET", "/v1/rides")["items"] for phone in (driver, rider)]
@@ -229,19 +241,6 @@ def until_agreed(driver, rider):
         print("the page was away for too long")
         rider.sees("heading", "^Where to|^Looking|^Asking|^No driver|has ended|has cancelled")
         driver.sees("heading", "^Today")
-
-
-def leaves(phone, state):
-    """Waits until the node of a page is in another state, which a timer of the handshake ensures, and returns it."""
-    return phone.page.evaluate(
-        f"""async state => {{
-            for (;; await new Promise(requestAnimationFrame)) {{
-                const now = (await ({ASK})(['GET', '/v1/state'])).state;
-                if (now !== state) return now;
-            }}
-        }}""",
-        state,
-    )
 
 
 def storage_fails(town):

@@ -19,6 +19,7 @@ from platforms import imitate
 from playwright.sync_api import expect, sync_playwright
 
 AT = f"{HERE['latitude']},{HERE['longitude']}"
+CHROMIUM = str(pathlib.Path(__file__).with_name("chromium"))
 DEADLINE_S = int(os.environ.get("HAILMESH_TEST_DEADLINE_S", "60"))
 expect.set_options(timeout=DEADLINE_S * 1000)
 
@@ -302,7 +303,7 @@ def main(scenarios, usage):
     assert chosen, f"no scenario is called {named[0]}"
     with sync_playwright() as play:
         # The certificate is the test's own.
-        browser = play.chromium.launch(executable_path=shutil.which("chromium"), args=["--ignore-certificate-errors"])
+        browser = play.chromium.launch(executable_path=CHROMIUM, args=["--ignore-certificate-errors"])
         for scenario in chosen:
             town = Town(browser, os.path.abspath(program), root, bundle, pictures)
             try:

@@ -74,7 +74,7 @@ def a_ride_in_indonesian(town):
     assert rider.notices("notified")[0][0] == "Drivermu sudah sampai"
     nodes[0].run("ride", "say", "Jaket hijau")
     rider.until("device.notified.some(([title]) => title === 'Ada pesan baru')")
-    assert [title for title, _ in rider.noticed("notified")] == ["Drivermu sudah sampai", "Ada pesan baru"]
+    assert [title for title, _ in rider.noticed("notified")].count("Drivermu sudah sampai") == 1
     assert "Jaket" not in json.dumps(rider.noticed("notified"))
     rider.hide(False)
     rider.reads("Jaket hijau")

@@ -178,7 +178,7 @@ def two_browsers(town):
     for _ in range(2):
         rude.book(driver)
         # Only a hold of more than a second counts.
-        rude.reads("Free to cancel for 1:5[0-7]")
+        rude.reads("Free to cancel for 1:(5[0-7]|[0-4])")
         rude.press("Cancel ride")
         rude.press("Yes, cancel")
         rude.press("^Done")

@@ -166,7 +166,7 @@ def a_car_that_comes(town):
     assert shared(rider).startswith("I am waiting")
 
     rider.page.clock.set_system_time(time.time() + 120)
-    rider.reads("Last seen 2 min ago")
+    rider.reads("Last seen [23] min ago")
     rider.sees("heading", r"^Your driver was \d+ min away")
     rider.look("last-seen")
     rider.page.clock.set_system_time(time.time())

@@ -38,6 +38,11 @@ impl Marketplace {
         let is_excused = judged.stop == Stop::Body && shared.is_incompatible(&message.source);
         let verdict = if is_excused { Verdict::Ignore } else { judged.verdict };
         shared.out(Output::Judge { message, verdict });
+        if let (Side::Relay, Verdict::Accept) = (&self.side, verdict)
+            && let Ok(AnyStatement::DriverOffer(offer)) = heard.statement()
+        {
+            shared.listening.withdrawals.note(offer);
+        }
         self.on_news(judged.news);
     }
 

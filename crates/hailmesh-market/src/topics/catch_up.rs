@@ -198,7 +198,10 @@ impl Shared {
             self.admission.certificates().revocations().filter(|it| self.now <= it.body().until);
         let revocations =
             revocations.map(|it| it.bytes()).filter(|it| near.skip == 0 && it.len() <= STATEMENT_BYTES_MAX);
-        for bytes in revocations.chain(own.chain(known).skip(near.skip.into())).take(NEAR_OFFERS_MAX) {
+        let live = own.chain(known).skip(near.skip.into());
+        let withdrawn =
+            self.listening.withdrawals.near(near.cell, self.now).filter(|_| O::SIDE == Role::Driver);
+        for bytes in revocations.chain(live).chain(withdrawn).take(NEAR_OFFERS_MAX) {
             // Each has up to three bytes for its length in front.
             let Some(left) = room.checked_sub(bytes.len() + 3) else { break };
             room = left;

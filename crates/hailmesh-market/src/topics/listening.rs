@@ -8,6 +8,7 @@ use hailmesh_wire::{DriverOffer, Near, RiderOffer, Subject, Topic};
 
 use super::catch_up::CatchUp;
 use super::ring::{RingChange, TopicRing, Width};
+use super::withdrawals::Withdrawals;
 use crate::book::Offer;
 use crate::output::Output;
 use crate::shared::Shared;
@@ -41,6 +42,8 @@ pub(crate) struct Listening {
     followed: BTreeMap<Topic, BTreeSet<PeerKey>>,
     /// What this node has missed.
     pub(crate) catch_up: CatchUp,
+    /// What the peers of a relay may have missed.
+    pub(crate) withdrawals: Withdrawals,
     /// Whether it tells peers no more of its place than the topics that it joins: it seeks no ride.
     pub(crate) is_idle: bool,
 }
@@ -53,6 +56,7 @@ impl Listening {
             known: 0,
             followed: BTreeMap::new(),
             catch_up: CatchUp::new(),
+            withdrawals: Withdrawals::default(),
             is_idle: false,
         }
     }

@@ -4,6 +4,7 @@ mod catch_up;
 mod listening;
 pub mod published_cell;
 pub mod ring;
+mod withdrawals;
 
 pub(crate) use listening::Listening;
 pub(crate) use ring::Width;

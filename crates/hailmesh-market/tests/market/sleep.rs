@@ -112,6 +112,31 @@ fn a_node_that_wakes_still_leaves_a_driver_that_is_gone() {
 }
 
 #[test]
+fn a_rider_that_wakes_no_longer_sees_a_car_that_has_gone_offline() {
+    let mut world = World::of(701);
+    world.join(None, hailmesh_market::Config::default());
+    let (leaves, returns, rider) = (world.driver(HERE), world.driver(HERE), world.rider());
+    let cars =
+        |world: &World| world.hosts[rider].market.as_ref().unwrap().snapshot(world.time(rider)).drivers;
+    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.run(30_000);
+    assert_eq!(cars(&world), 2);
+
+    world.freeze(rider);
+    for driver in [leaves, returns] {
+        world.command(driver, Command::GoOffline).unwrap();
+    }
+    world.run(1_000);
+    world.command(returns, Command::GoOnline(profile())).unwrap();
+    world.run(SHORT_MS);
+    world.thaw(rider);
+    assert_eq!(cars(&world), 2);
+    world.reconnect(rider);
+    world.run(RECONNECT_MS);
+    assert_eq!(cars(&world), 1);
+}
+
+#[test]
 fn a_code_that_is_typed_once_waits_some_seconds_for_the_riders_phone() {
     for (away_ms, refusals, state) in [
         (RECONNECT_MS, vec![], RideState::InProgress),

@@ -1,0 +1,41 @@
+//! The cars that have lately withdrawn their offers. A relay tells of them, since a phone that was without a
+//! connection for a moment would go on showing them (P15.4).
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use hailmesh_types::{Cell, Timestamp};
+use hailmesh_wire::{DriverOffer, Signed};
+
+/// Withdrawals that a relay keeps, the latest.
+const KEPT_MAX: usize = 256;
+/// Withdrawals in one answer, the nearest.
+const TOLD_MAX: usize = 8;
+/// No node listens farther than this (P13.2), metres.
+const FAR_M: f64 = 8_000.0;
+
+/// The last withdrawal of each driver that has not offered again, the oldest first.
+#[derive(Default)]
+pub(crate) struct Withdrawals(VecDeque<Signed<DriverOffer>>);
+
+impl Withdrawals {
+    /// Admission has accepted this offer or withdrawal.
+    pub(crate) fn note(&mut self, offer: &Signed<DriverOffer>) {
+        self.0.retain(|one| one.signer() != offer.signer());
+        if offer.body().live.is_none() {
+            if self.0.len() == KEPT_MAX {
+                self.0.pop_front();
+            }
+            self.0.push_back(offer.clone());
+        }
+    }
+
+    /// Those near a place whose offers may still be in a book.
+    pub(super) fn near(&self, cell: Cell, now: Timestamp) -> impl Iterator<Item = &Arc<[u8]>> {
+        let recent = self.0.iter().rev().filter(|one| now < one.body().issued + one.body().ttl);
+        let apart = recent.map(|one| (one.body().cell.centre().distance_m(cell.centre()), one));
+        let mut near: Vec<_> = apart.filter(|(metres, _)| *metres <= FAR_M).collect();
+        near.sort_by(|(a, _), (b, _)| a.total_cmp(b));
+        near.into_iter().take(TOLD_MAX).map(|(_, one)| one.bytes())
+    }
+}

@@ -143,7 +143,7 @@ fn a_wrong_clock_is_named_by_every_command() {
 }
 
 /// The library that gives processes another time.
-fn faketime() -> String {
+pub(crate) fn faketime() -> String {
     let output = Command::new("faketime").args(["-f", "+1m", "env"]).output().expect("faketime runs");
     let (out, _) = texts(&output);
     out.lines()

@@ -29,4 +29,5 @@ mod site;
 mod strangers;
 mod surface;
 mod upgrade;
+mod upgrade_coop;
 mod walk;

@@ -5,7 +5,7 @@
 //! cargo test --workspace --test program --test cli releases:: -- --ignored
 //! ```
 //!
-//! `RELEASE_9CEFEB8` and `RELEASE_3337542` name programs that are built already.
+//! `RELEASE_063F4C3`, `RELEASE_9CEFEB8` and `RELEASE_3337542` name programs that are built already.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -17,10 +17,20 @@ use crate::process::{AT, FROM, Node, Place, TO, text, texts};
 #[test]
 #[ignore = "builds release 9cefeb8; run it with --ignored"]
 fn release_9cefeb8_rides_with_this_program_in_both_roles() {
-    let release = release("9cefeb8");
+    rides_in_both_roles("9cefeb8");
+}
+
+#[test]
+#[ignore = "builds release 063f4c3; run it with --ignored"]
+fn release_063f4c3_rides_with_this_program_in_both_roles() {
+    rides_in_both_roles("063f4c3");
+}
+
+fn rides_in_both_roles(commit: &str) {
+    let (release, has_notes) = (release(commit), commit != "9cefeb8");
     for is_driver in [true, false] {
         let (theirs, mut ours) = users(&release);
-        // Both are longer than the release allows.
+        // Both are longer than 9cefeb8 allows.
         ours.go_through(&[
             "env",
             "HAILMESH_DRIVER__VEHICLE__PLATE=品川 300 あ 12-34",
@@ -34,8 +44,12 @@ fn release_9cefeb8_rides_with_this_program_in_both_roles() {
         let at_driver = id(&driver.newest(&driver.home("driver")));
         rider.wait_state(&rider.home("rider"), &at_rider, "en_route");
         ours.json(0, &["ride", "say", "Which gate?"]);
-        let told = ours.wait_shown(&ours.home(if is_driver { "rider" } else { "driver" }), "too old");
-        assert!(told.contains("(not delivered)"), "{told}");
+        if has_notes {
+            theirs.wait_shown(&theirs.home(if is_driver { "driver" } else { "rider" }), "Which gate?");
+        } else {
+            let told = ours.wait_shown(&ours.home(if is_driver { "rider" } else { "driver" }), "too old");
+            assert!(told.contains("(not delivered)"), "{told}");
+        }
         driver.json(0, &["ride", "arrive", &at_driver]);
         let shown = rider.wait_state(&rider.home("rider"), &at_rider, "arrived");
         let code = shown["boarding_code"].as_str().expect("the rider's code");
@@ -46,6 +60,7 @@ fn release_9cefeb8_rides_with_this_program_in_both_roles() {
             let completed = user.wait_state(&user.home(role), ride, "completed");
             assert_eq!(completed["total"], firm["fare"]);
             match (is_driver, role) {
+                _ if has_notes => {}
                 (true, "driver") => assert_eq!(completed["contact"]["name"], "Анастасия Алекс…"),
                 (false, "rider") => assert_eq!(completed["vehicle"]["plate"], "…300 あ 12-34"),
                 _ => {}

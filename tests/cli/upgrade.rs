@@ -10,9 +10,10 @@ use serde_json::Value;
 use sqlx::sqlite::SqliteConnectOptions;
 use sqlx::{ConnectOptions, Connection};
 
+use crate::phones;
 use crate::process::{Place, text};
 
-fn fixture(release: &str, name: &str) -> PathBuf {
+pub(crate) fn fixture(release: &str, name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("released").join(release).join(name)
 }
 
@@ -40,13 +41,19 @@ fn diagnosis(place: &Place, home: &str) -> String {
 }
 
 /// Fails unless `found` has all that `wanted` has.
-fn assert_holds(found: &Value, wanted: &Value, at: &str) {
+pub(crate) fn assert_holds(found: &Value, wanted: &Value, at: &str) {
     match wanted {
         Value::Null => {}
         Value::Object(fields) => {
             fields
                 .iter()
                 .for_each(|(name, wanted)| assert_holds(&found[name], wanted, &format!("{at}.{name}")));
+        }
+        Value::Array(items) if found.as_array().is_some_and(|found| found.len() == items.len()) => {
+            items
+                .iter()
+                .enumerate()
+                .for_each(|(n, item)| assert_holds(&found[n], item, &format!("{at}[{n}]")));
         }
         _ => assert_eq!(found, wanted, "{at}"),
     }
@@ -96,6 +103,17 @@ fn homes_of_3337542_open_whole() {
 #[test]
 fn homes_of_9cefeb8_open_whole() {
     opens_whole("9cefeb8", "opens");
+}
+
+#[test]
+fn homes_of_063f4c3_open_whole() {
+    opens_whole("063f4c3", "opens");
+}
+
+#[test]
+#[cfg_attr(lacks = "phone", ignore = "needs chromium, the Python package playwright, and deploy/bundle")]
+fn a_browser_home_of_063f4c3_opens_whole() {
+    phones::play_from("released.py", &phones::place(), &[], &[]);
 }
 
 /// The driver was killed, and its tariff has fees above the bounds of P4.4.

@@ -16,6 +16,7 @@ use tempfile::TempDir;
 
 pub(crate) const FIRST: &str = "3337542";
 pub(crate) const SECOND: &str = "9cefeb8";
+pub(crate) const THIRD: &str = "063f4c3";
 
 /// A copy of a released home.
 pub(crate) struct Released {

@@ -12,7 +12,7 @@ use sqlx::{AssertSqlSafe, Connection, PgConnection, SqlSafeStr};
 
 use crate::place::Place;
 use crate::postgres::{raw, schema};
-use crate::released::{FIRST, Released, SECOND, connect, files, query};
+use crate::released::{FIRST, Released, SECOND, THIRD, connect, files, query};
 use crate::sample::*;
 use crate::server::Server;
 
@@ -37,7 +37,9 @@ async fn released_journals_open_whole() {
     assert_eq!(store.contacts_kept().await, Ok(Some(CONTACTS_KEPT)));
     store.close().await;
     let StoreUrl::Sqlite(new) = &new.url() else { unreachable!("a file") };
-    for (release, before) in [(FIRST, Condition::Outdated), (SECOND, Condition::Current)] {
+    for (release, before) in
+        [(FIRST, Condition::Outdated), (SECOND, Condition::Current), (THIRD, Condition::Current)]
+    {
         for role in ["driver", "rider"] {
             let home = Released::unpack(release, role);
             let untouched = files(&home.home());

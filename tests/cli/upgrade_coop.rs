@@ -1,0 +1,85 @@
+//! The program on the co-op that 063f4c3 has stored: its office, its backup, a member and a rider. The clock stands
+//! just after the co-op stopped, and all runs in a network namespace, since the profile names fixed ports.
+
+use std::process::Command;
+
+use hailmesh_coop::Base64;
+use hailmesh_wire::{Revocation, Signed};
+use serde_json::Value;
+
+use crate::machine::faketime;
+use crate::process::{AT, Node, Place, text};
+use crate::site::bundle;
+use crate::upgrade::{assert_holds, fixture};
+
+#[test]
+#[cfg_attr(any(lacks = "faketime", lacks = "namespaces"), ignore = "needs faketime, user namespaces and ip")]
+fn the_co_op_of_063f4c3_opens_whole() {
+    let mut place = Place::new("unused");
+    let mut tar = Command::new("tar");
+    tar.arg("-xpzf").arg(fixture("063f4c3", "coop.tar.gz")).args(["--no-same-owner", "--strip-components=1"]);
+    assert!(tar.current_dir(place.path("")).status().expect("tar is there").success());
+    let expected: Value = read(&place, "expected.json");
+    let stopped: jiff::Timestamp = expected["stopped_at"].as_str().expect("a time").parse().expect("a time");
+    let offset = format!("FAKETIME={:+}", stopped.as_second() + 60 - jiff::Timestamp::now().as_second());
+    let preload = format!("LD_PRELOAD={}", faketime());
+    let clock = ["env", &preload, &offset, "FAKETIME_DONT_FAKE_MONOTONIC=1", "TZ=UTC"];
+    let isolated = ["unshare", "-rn", "sh", "-c", "ip link set lo up && exec \"$0\" \"$@\""];
+
+    for home in ["backup", "office"] {
+        place.go_through(&[&isolated[..], &clock].concat());
+        let office = start(&place, home, &["coop", "serve", "--web-bundle", &bundle(&place)]);
+        let inside = ["nsenter", "--preserve-credentials", "-U", "-n", "-t", office.id()];
+        place.go_through(&[&inside[..], &clock].concat());
+        answers_as_released(&place, home, &expected);
+        a_newcomer_gets_map_and_revocations(&place, &format!("new-at-{home}"), &expected);
+        if home == "office" {
+            for role in ["driver", "rider"] {
+                let _node = start(&place, role, &[role, "--at", AT]);
+                answers_as_released(&place, role, &expected);
+            }
+            let signed = place.json(0, &["--home", home, "coop", "sign", "--root-key", "root.key"]);
+            let first: Value = read(&place, "new-at-backup/coop.json");
+            let first: Value = serde_json::from_str(first["text"].as_str().expect("a text")).expect("JSON");
+            assert_eq!((&signed["profile"]["number"], &signed["profile"]["map"]), (&2.into(), &first["map"]));
+        }
+        assert_eq!(office.terminate(), Some(0));
+    }
+}
+
+fn start(place: &Place, home: &str, args: &[&str]) -> Node {
+    let node =
+        Node::spawn(place.command(&[&["--home", &text(&place.path(home)), "--no-mdns"], args].concat()));
+    node.wait_ready();
+    node
+}
+
+fn read<T: serde::de::DeserializeOwned>(place: &Place, name: &str) -> T {
+    serde_json::from_slice(&std::fs::read(place.path(name)).expect(name)).expect(name)
+}
+
+/// Repeats the commands that were recorded for a home.
+fn answers_as_released(place: &Place, home: &str, expected: &Value) {
+    for command in expected["commands"].as_array().expect("a list").iter().filter(|one| one["home"] == home) {
+        let args = command["args"].as_array().expect("a list").iter().filter_map(Value::as_str);
+        let args: Vec<&str> =
+            ["--home", home].into_iter().chain(args.filter(|arg| *arg != "--json")).collect();
+        let mut wanted = command["stdout"].clone();
+        // Advice may change, and a restart forgets the rest.
+        for passing in ["/next", "/asked", "/driver/name", "/driver/photo"] {
+            wanted.pointer_mut(passing).map(Value::take);
+        }
+        assert_holds(&place.json(0, &args), &wanted, &args.join(" "));
+    }
+}
+
+fn a_newcomer_gets_map_and_revocations(place: &Place, home: &str, expected: &Value) {
+    place.json(0, &["--home", home, "join", expected["link"].as_str().expect("a link")]);
+    let map = |home: &str| std::fs::read(place.path(home).join("town.map")).expect("a map");
+    assert!(map(home) == map("rider"));
+    let _rider = start(place, home, &["rider"]);
+    place.json(0, &["--home", home, "member", "--refresh"]);
+    let [Base64(list)] = read(place, &format!("{home}/revocations.json"));
+    let list = Signed::<Revocation>::decode(list).expect("a revocation");
+    assert_eq!(serde_json::json!(list.body().serials), expected["revoked_serials"]);
+}

@@ -4,9 +4,11 @@
 //! * `fleet`: fifty drivers enrol (1), and two are revoked (2).
 //! * `refusals`: each wrong profile, credential, vehicle and price has its own error (3).
 //! * `outage`: rides go on without the co-op's machine (4); its sign-in and its logs (6).
+//! * `maps`: a new map waits for the next profile.
 //! * `statements`: a driver's statement, and the co-op's report.
 
 mod fleet;
+mod maps;
 mod office;
 mod outage;
 mod people;

@@ -89,7 +89,12 @@ async fn save(homes: &Homes, name: Kept, spot: &Spot, out: Output) -> Result<Exi
     Ok(Exit::Ok)
 }
 
-pub(super) async fn map(homes: &Homes, action: &MapAction, out: Output) -> Result<Exit, Failure> {
+pub(super) async fn map(
+    global: &Global,
+    homes: &Homes,
+    action: &MapAction,
+    out: Output,
+) -> Result<Exit, Failure> {
     let (extract, speeds, target) = match action {
         MapAction::Import { extract, speeds, out } => (extract, speeds, out),
         MapAction::Save { name, place } => return save(homes, *name, place, out).await,
@@ -109,6 +114,7 @@ pub(super) async fn map(homes: &Homes, action: &MapAction, out: Output) -> Resul
         // It may become the home of a node.
         Home::open(dir).map_err(Failure::failed)?;
     }
+    let is_staged = super::coop::prepare_import(global, homes, &target).await?;
     out.remark(format!("reading {}; a large town takes a minute", extract.display()));
     let made = hailmesh_region::import_with_speeds(extract, &speeds, &target).await;
     let made = made.map_err(|error| Failure::failed(format!("{}: {error}", extract.display())))?;
@@ -123,6 +129,9 @@ pub(super) async fn map(homes: &Homes, action: &MapAction, out: Output) -> Resul
         ));
     }
     out.remark(format!("{} places can be found by name; the map is {}", made.about.places, target.display()));
+    if is_staged {
+        out.remark("the co-op serves its signed map until you run `hailmesh coop sign --root-key FILE`");
+    }
     Ok(Exit::Ok)
 }
 

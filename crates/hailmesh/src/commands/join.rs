@@ -62,7 +62,7 @@ fn leave(homes: &Homes, out: Output) -> Result<Exit, Failure> {
     Ok(Exit::Ok)
 }
 
-async fn hash_of(path: &Path) -> std::io::Result<Hash> {
+pub(super) async fn hash_of(path: &Path) -> std::io::Result<Hash> {
     let (mut file, mut hasher, mut piece) =
         (tokio::fs::File::open(path).await?, Sha256::new(), vec![0; 1 << 16]);
     while let read @ 1.. = file.read(&mut piece).await? {

@@ -1,5 +1,6 @@
 //! What a co-op means for a node that starts: one that its user has joined, or the one that it hosts.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use axum::Router;
@@ -21,6 +22,8 @@ pub(super) struct Hosted {
     pub(super) profile: watch::Receiver<Sealed<Profile>>,
     /// Where the relay listens, unless that is configured.
     pub(super) listen: Vec<String>,
+    /// The map of that profile.
+    pub(super) map: PathBuf,
     pub(super) routes: Box<dyn FnOnce(NodeHandle) -> Router + Send>,
 }
 
@@ -31,6 +34,7 @@ impl Hosted {
         if !loaded.is_said("network.listen") && !self.listen.is_empty() {
             settings.network.listen.clone_from(&self.listen);
         }
+        settings.app.map = Some(self.map.to_string_lossy().into_owned());
         Ok(())
     }
 }

@@ -57,7 +57,7 @@ pub(crate) async fn run_with(cli: Cli, web: WebArgs) -> Result<Exit, Failure> {
         Command::Rider(args) => node::rider(&global, &homes()?, &args, false, out).await,
         Command::Relay => node::relay(&global, &homes()?, web, out).await,
         Command::App(args) => app::run(&global, &homes()?, &args, out).await,
-        Command::Map(args) => app::map(&homes()?, &args.action, out).await,
+        Command::Map(args) => app::map(&global, &homes()?, &args.action, out).await,
         Command::Here { place } => here::run(&homes()?, &place, out).await,
         Command::Ride(args) => ride::run(&homes()?, args.action, out).await,
         Command::Quote(trip) => quote::run(&homes()?, &trip, out).await,

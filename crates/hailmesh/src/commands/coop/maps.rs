@@ -40,7 +40,9 @@ impl Maps {
         let home = homes.of(RoleArg::Relay);
         // `--home` may name the relay's usual home, whose map lies beside it.
         let beside = home.canonicalize().ok().filter(|home| home.ends_with(RoleArg::Relay.name()));
-        let usual = [home.join(MAP_FILE), homes.map()].into_iter().chain(beside.map(|it| it.with_file_name(MAP_FILE)));
+        let usual = [home.join(MAP_FILE), homes.map()]
+            .into_iter()
+            .chain(beside.map(|it| it.with_file_name(MAP_FILE)));
         let configured = relay_settings(global, homes)?.app.map;
         let imported = configured.map_or_else(|| usual.collect(), |map| vec![map.into()]);
         Ok(Self { signed: home.join(SIGNED_FILE), imported })
@@ -94,7 +96,8 @@ impl Maps {
     }
 
     fn newest_import(&self) -> Option<&Path> {
-        let dated = self.imported.iter().filter_map(|path| Some((path.metadata().ok()?.modified().ok()?, path)));
+        let dated =
+            self.imported.iter().filter_map(|path| Some((path.metadata().ok()?.modified().ok()?, path)));
         dated.max_by_key(|(modified, _)| *modified).map(|(_, path)| path.as_path())
     }
 
@@ -133,14 +136,23 @@ pub(in crate::commands) async fn prepare_import(
         return Ok(false);
     }
     let maps = Maps::of(global, homes)?;
-    let is_target = |path: &PathBuf| path == target || path.canonicalize().ok().is_some_and(|it| target.canonicalize().is_ok_and(|target| it == target));
+    let is_target = |path: &PathBuf| {
+        path == target
+            || path
+                .canonicalize()
+                .ok()
+                .is_some_and(|it| target.canonicalize().is_ok_and(|target| it == target))
+    };
     if is_target(&maps.signed) {
         return Err(Failure::usage(format!("--out {}: this is the co-op's signed map", target.display())));
     }
     // If the signed map is lost already, the import is the remedy.
     if maps.keep(&Office::open(home).await?.profile()).await.is_ok_and(|kept| kept != maps.signed) {
-        return Err(Failure::failed(format!("the co-op's signed map cannot be copied to {}", maps.signed.display()))
-            .hint("make room on the disk"));
+        return Err(Failure::failed(format!(
+            "the co-op's signed map cannot be copied to {}",
+            maps.signed.display()
+        ))
+        .hint("make room on the disk"));
     }
     Ok(maps.imported.iter().any(is_target))
 }

@@ -1,18 +1,19 @@
 //! `hailmesh coop`: the office of a co-op, whose files are in the relay's home.
 
 mod complaints;
+mod maps;
 mod members;
 mod profile;
 mod report;
 mod serve;
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use hailmesh_node::config::Settings;
-use hailmesh_node::home::MAP_FILE;
 use hailmesh_office::{Office, OfficeError};
 use serde_json::json;
 
+pub(super) use self::maps::{Maps, prepare_import};
 use super::settings;
 use crate::cli::coop::CoopAction;
 use crate::cli::{Global, RoleArg};
@@ -52,28 +53,6 @@ fn relay_settings(global: &Global, homes: &Homes) -> Result<Settings, Failure> {
     Ok(settings::load(global, homes, &homes.of(RoleArg::Relay), settings::of_global(global))?.settings)
 }
 
-/// Where the relay looks for its map, in order.
-struct Maps(Vec<PathBuf>);
-
-impl Maps {
-    fn of(global: &Global, homes: &Homes) -> Result<Self, Failure> {
-        let (home, Settings { app, .. }) = (homes.of(RoleArg::Relay), relay_settings(global, homes)?);
-        Ok(Self(app.map.map_or_else(|| vec![home.join(MAP_FILE), homes.map()], |map| vec![map.into()])))
-    }
-
-    fn present(&self) -> Option<&Path> {
-        self.0.iter().map(PathBuf::as_path).find(|path| path.exists())
-    }
-
-    async fn hashes(&self) -> Result<Option<hailmesh_coop::MapHashes>, Failure> {
-        let Some(path) = self.present() else { return Ok(None) };
-        let hashes = hailmesh_office::map_hashes(path).await;
-        hashes
-            .map(Some)
-            .map_err(|error| Failure::failed(error).hint("`hailmesh map import TOWN.osm.pbf` makes a map"))
-    }
-}
-
 async fn staff(office: &Office, is_new: bool, out: Output) -> Result<(), Failure> {
     let token = if is_new { office.replace_staff_token().await? } else { office.staff_token().await? };
     let link = format!("{}/staff#token={token}", office.profile().url);
@@ -106,7 +85,7 @@ fn poster(office: &Office, file: Option<&Path>, out: Output) -> Result<(), Failu
 }
 
 async fn backup(office: &Office, dir: &Path, maps: &Maps, out: Output) -> Result<(), Failure> {
-    let files = office.backup(dir, maps.present()).await?;
+    let files = office.backup(dir, maps.find(&office.profile()).await?.as_deref()).await?;
     let files: Vec<_> = files.iter().map(|file| file.to_string_lossy()).collect();
     if out.json {
         return out.document(&json!({ "files": files }));

@@ -57,8 +57,9 @@ pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Ou
         global.network.clone().unwrap_or_else(|| format!("coop-{}", &root.public().to_string()[..10]));
     let network = network.parse().map_err(Failure::usage)?;
     let maps = Maps::of(global, homes)?;
-    let map = maps.hashes().await?;
     let home = Home::open(&dir).map_err(|error| Failure::new(Exit::BadConfig, error))?;
+    let staged = maps.stage(None).await?;
+    let map = staged.as_ref().map(|staged| staged.hashes);
     // The key comes first: a co-op without it could never be changed.
     let exported = root.export(passphrase::given(global)?).map_err(Failure::failed)?;
     write_key(&key_file, &exported)
@@ -66,7 +67,8 @@ pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Ou
     let office = Office::create(&home, root.signing_key(), network, &draft, map).await.inspect_err(|_| {
         let _ = std::fs::remove_file(&key_file);
     })?;
-    print(&office, home.dir(), &maps, out)?;
+    let map = staged.map(|staged| maps.publish(staged)).transpose()?;
+    print(&office, home.dir(), map.as_deref(), out)?;
     out.remark(format!(
         "\nThe root key is in {} alone. Copy it to two drives that stay offline, and delete it here.\n\
          Only `hailmesh coop sign` needs it. If it is lost, the profile can never change.\n\
@@ -116,11 +118,17 @@ pub(super) async fn sign(
     let (before, draft, maps) = (office.profile(), office.draft()?, Maps::of(global, homes)?);
     serve::site_of(&draft.url)
         .map_err(|why| Failure::new(Exit::BadConfig, format!("{DRAFT_FILE}: url: {why}")))?;
-    let signing = Signing { map: maps.hashes().await?, new_issuer: args.new_issuer, number: args.number };
+    let staged = maps.stage(Some(&before)).await?;
+    let signing = Signing {
+        map: staged.as_ref().map(|staged| staged.hashes),
+        new_issuer: args.new_issuer,
+        number: args.number,
+    };
     let profile = office.sign(root.signing_key(), &draft, signing).await?;
-    print(office, &homes.of(RoleArg::Relay), &maps, out)?;
-    if before.map.is_some() && profile.map.is_none() {
-        out.remark(format!("warning: profile {} had a map, and this one has none", before.number));
+    let map = staged.map(|staged| maps.publish(staged)).transpose()?;
+    print(office, &homes.of(RoleArg::Relay), map.as_deref(), out)?;
+    if profile.map != before.map {
+        out.remark("this profile has a new map: phones fetch it when they next start");
     }
     if profile.url != before.url {
         out.remark("warning: the link has changed: restart `hailmesh coop serve`, and print new posters and stickers");
@@ -139,7 +147,7 @@ pub(super) async fn sign(
     Ok(())
 }
 
-fn print(office: &Office, home: &Path, maps: &Maps, out: Output) -> Result<(), Failure> {
+fn print(office: &Office, home: &Path, map: Option<&Path>, out: Output) -> Result<(), Failure> {
     let (profile, link, draft) = (office.profile(), office.link().to_string(), home.join(DRAFT_FILE));
     if out.json {
         return out.document(&json!({ "link": link, "file": draft.to_string_lossy(), "profile": profile }));
@@ -151,7 +159,7 @@ fn print(office: &Office, home: &Path, maps: &Maps, out: Output) -> Result<(), F
         ("profile", format!("{}, from {}", profile.number, draft.display())),
         ("fares", in_words(&profile)),
         ("relays", profile.relays.join("\n")),
-        ("map", maps.present().map_or_else(|| no_map.to_owned(), |map| map.display().to_string())),
+        ("map", map.map_or_else(|| no_map.to_owned(), |map| map.display().to_string())),
     ];
     output::fields(out, fields)
 }

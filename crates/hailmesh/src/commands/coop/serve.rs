@@ -1,5 +1,6 @@
 //! `hailmesh coop serve`: a relay with the site and the office.
 
+use std::path::Path;
 use std::time::Duration;
 
 use hailmesh_coop::{Base64, News, Profile, Sealed};
@@ -30,12 +31,13 @@ pub(super) async fn run(
 ) -> Result<Exit, Failure> {
     let (sealed, profile, maps) =
         (office.news(now()).await?.profile, office.profile(), Maps::of(global, homes)?);
-    check_map(&profile, &maps).await?;
+    let map = maps.keep(&profile).await?;
+    check_pack(&profile, &map).await?;
     let link = site_of(&profile.url).map_err(|why| Failure::new(Exit::BadConfig, format!("url: {why}")))?;
     let ServeArgs { web_cert, web_key, web_acme, web_acme_root, web_bundle } = args;
     let web = WebArgs { web: Some(link), web_cert, web_key, web_acme, web_acme_root, web_bundle };
     let (newest, receiver) = watch::channel(sealed);
-    let (url, maps) = (profile.url.clone(), maps.0);
+    let (url, maps) = (profile.url.clone(), vec![map.clone()]);
     // A log in JSON takes no other lines.
     let has_banner = relay_settings(global, homes)?.log.format != "json";
     let routes = Box::new(move |node| {
@@ -46,7 +48,7 @@ pub(super) async fn run(
         tokio::spawn(follow(office.clone(), node, newest));
         hailmesh_office::routes(office, maps)
     });
-    node::office(global, homes, web, Hosted { profile: receiver, listen: listen(&profile), routes }, out)
+    node::office(global, homes, web, Hosted { profile: receiver, listen: listen(&profile), map, routes }, out)
         .await
 }
 
@@ -58,27 +60,13 @@ pub(super) fn site_of(url: &str) -> Result<Link, String> {
     url.parse()
 }
 
-/// Nodes would refuse another map than that of the profile.
-async fn check_map(profile: &Profile, maps: &Maps) -> Result<(), Failure> {
-    if maps.hashes().await? == profile.map {
+/// Phones would refuse another pack than that of the profile.
+async fn check_pack(profile: &Profile, map: &Path) -> Result<(), Failure> {
+    if profile.map.is_none() || Some(hailmesh_office::map_hashes(map).await?) == profile.map {
         return Ok(());
     }
-    let (number, sign) = (profile.number, "`hailmesh coop sign --root-key FILE`");
-    let (what, hint) = match maps.present() {
-        Some(map) => (
-            format!("{} is not the map of profile {number}", map.display()),
-            if profile.map.is_some() {
-                format!("put the earlier map back, or sign this one with {sign}")
-            } else {
-                format!("sign a profile with it: {sign}")
-            },
-        ),
-        None => (
-            format!("profile {number} names a map, and this machine has none"),
-            format!("copy town.map from a backup, or run `hailmesh map import TOWN.osm.pbf` and {sign}"),
-        ),
-    };
-    Err(Failure::new(Exit::BadConfig, what).hint(hint))
+    let why = format!("this release packs {} otherwise than profile {} says", map.display(), profile.number);
+    Err(Failure::new(Exit::BadConfig, why).hint("sign it again: `hailmesh coop sign --root-key FILE`"))
 }
 
 /// Where this machine must listen for native nodes: on the ports that the profile gives for the site's host, or

@@ -142,15 +142,13 @@ async fn the_staff_routes_need_the_token(office: &Office, token: &str) {
 
 /// Returns a ride under the new issuer, as the driver sees it.
 async fn a_new_issuer_replaces_the_old_one(office: &Office, driver: &Person, rider: &Person) -> Value {
-    let old = office.profile().await;
+    let (old, old_key) = (office.profile().await, driver.shift_key());
     office.run(&["sign", "--root-key", "root.key", "--new-issuer"]);
     until(async || office.profile().await.number.into(), |number| *number == old.number + 1).await;
     let issuers = office.profile().await.issuers;
     assert!(issuers.len() == 1 && issuers != old.issuers);
-    // The driver has not asked yet, so its offer rests on the old key.
-    rider.run(&["member", "--refresh"]);
-    rider.sees(&[]).await;
-    assert_eq!(driver.run(&["member", "--refresh"])["member"]["flaw"], Value::Null);
+    // Both learn of it by themselves.
+    until(async || driver.shift_key().into(), |key| *key != old_key).await;
     rider.sees(&[driver.shift_key()]).await;
     let ride = rider.order();
     let driven = driver.drive(rider, &ride).await;

@@ -3,7 +3,7 @@
 use hailmesh_coop::{Base64, NEWS_PATH, News};
 use hailmesh_node::market::coop::{CoopCommand, Flaw};
 use hailmesh_node::market::{Command, SideState};
-use hailmesh_rt::time::{Duration, sleep, timeout};
+use hailmesh_rt::time::{Duration, Instant, sleep, timeout};
 use tokio::sync::{Mutex, Notify, OnceCell};
 
 use super::App;
@@ -20,6 +20,8 @@ const PAUSE_WAITING_MAX: Duration = Duration::from_secs(15);
 const PAUSE_FAILING_MAX: Duration = Duration::from_secs(60);
 /// How often the node is asked for new revocations.
 const LOOK: Duration = Duration::from_secs(1);
+/// Least time between two rounds for an unknown issuer, which any stranger can name (P27.7).
+const UNKNOWN_ISSUER_INTERVAL: Duration = Duration::from_secs(30);
 
 /// A round is one exchange of news with the co-op.
 pub(super) struct Rounds {
@@ -46,16 +48,22 @@ impl Rounds {
 }
 
 impl App {
-    /// Stores the revocations that come by gossip, and follows up that of this driver.
+    /// Stores the revocations that come by gossip, and follows up that of this driver and that of an
+    /// unknown issuer.
     pub(super) async fn watch_revocations(self) {
         self.restore_coop().await;
-        let mut was_revoked = false;
+        let (mut was_revoked, mut asked_about, mut next_question) = (false, None, Instant::now());
         while let Some(view) = self.node.coop_view().await.ok().filter(|view| !view.issuers.is_empty()) {
             // While the journal fails, the next look tries again.
             let _ = self.store_revocations().await;
             let is_revoked = view.flaw == Some(Flaw::Revoked);
-            if let Some(coop) = self.coop.as_ref().filter(|_| is_revoked && !was_revoked) {
-                // The office knows why, or has a new credential for another vehicle.
+            let is_issuer_new = view.unknown_issuer != asked_about && Instant::now() >= next_question;
+            if is_issuer_new {
+                (asked_about, next_question) =
+                    (view.unknown_issuer, Instant::now() + UNKNOWN_ISSUER_INTERVAL);
+            }
+            if let Some(coop) = self.coop.as_ref().filter(|_| is_issuer_new || is_revoked && !was_revoked) {
+                // The office knows why, or has a new credential for another vehicle or from another issuer.
                 self.round_now(coop).await;
             }
             was_revoked = is_revoked;

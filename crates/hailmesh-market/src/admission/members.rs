@@ -22,8 +22,12 @@ impl Admission {
         self.is_for_members = true;
     }
 
-    /// Whether a revocation is current, of an issuer that counts, and newer than the known one (P13.8).
-    pub(super) fn is_due(&self, now: Timestamp, revocation: &Signed<Revocation>) -> bool {
+    /// Whether a revocation is current, of an issuer that counts, and newer than the known one (P13.8). It notes
+    /// any other issuer (P27.7).
+    pub(super) fn is_due(&mut self, now: Timestamp, revocation: &Signed<Revocation>) -> bool {
+        if !self.certificates.is_issuer(revocation.signer()) {
+            self.unknown_issuer = Some(*revocation.signer());
+        }
         let body = revocation.body();
         let is_current = body.issued <= now + self.config.limits.clock_tolerance && now <= body.until;
         is_current && revocation.network() == self.network && self.certificates.is_news(revocation)

@@ -128,6 +128,8 @@ pub struct Admission {
     certificates: Certificates,
     /// Whether drivers without a credential have no share of the book (P27.2).
     is_for_members: bool,
+    /// The signer of the last revocation whose issuer does not count here.
+    pub(crate) unknown_issuer: Option<PublicKey>,
     bans: Bans,
     evidence: EvidenceTable,
     peers: Buckets<PeerKey>,
@@ -162,6 +164,7 @@ impl Admission {
                 hash_key,
             ),
             is_for_members: false,
+            unknown_issuer: None,
             bans: Bans::new(limits.bans),
             evidence: EvidenceTable::new(limits.evidence),
             peers: Buckets::new(limits.peer, limits.peer_buckets, hash_key),

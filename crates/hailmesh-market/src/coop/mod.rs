@@ -104,6 +104,9 @@ pub struct CoopView {
     pub issuers: Vec<PublicKey>,
     /// The newest REVOCATION of each.
     pub revocations: Vec<Arc<[u8]>>,
+    /// The signer that the last REVOCATION of any other issuer names. It is unproven, but the co-op may have a new
+    /// issuer (P27.7).
+    pub unknown_issuer: Option<PublicKey>,
     /// Why riders do not take this driver.
     pub flaw: Option<Flaw>,
     /// How many drivers in the book this node would not ask, by reason.
@@ -173,6 +176,10 @@ impl Marketplace {
             CoopCommand::Rules(rules) => {
                 Arc::make_mut(&mut shared.config).issuers.clone_from(&rules.issuers);
                 shared.admission.admit_members_of(&mut shared.book, rules.issuers.clone());
+                if shared.coop.rules.as_ref().is_some_and(|before| before.issuers != rules.issuers) {
+                    // It has ignored the offers of drivers who had their new credential first (P27.7).
+                    shared.catch_up_again();
+                }
                 shared.coop.rules = Some(rules);
             }
             CoopCommand::Member(member) => {
@@ -222,6 +229,7 @@ impl Marketplace {
         CoopView {
             issuers: shared.config.issuers.clone(),
             revocations: revocations.map(|it| Arc::clone(it.bytes())).collect(),
+            unknown_issuer: shared.admission.unknown_issuer,
             flaw: self.own_flaw(now),
             passed_over,
         }

@@ -114,6 +114,13 @@ impl Shared {
         }
     }
 
+    /// Asks as a newcomer does.
+    pub(crate) fn catch_up_again(&mut self) {
+        if let Some(here) = self.listening.catch_up.here {
+            self.catch_up_around(here, true);
+        }
+    }
+
     /// A peer listens to offers here, too.
     pub(crate) fn note_source(&mut self, peer: PeerKey, topic: &Topic) {
         let (side, cell) = match topic.subject() {

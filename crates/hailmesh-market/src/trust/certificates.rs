@@ -469,6 +469,10 @@ impl Certificates {
         self.revocations.insert(*revocation.signer().as_bytes(), revocation.clone());
     }
 
+    pub(crate) fn is_issuer(&self, key: &PublicKey) -> bool {
+        self.issuers.contains(key)
+    }
+
     pub(crate) fn revocations(&self) -> impl Iterator<Item = &Verified<Revocation>> {
         self.revocations.values()
     }

@@ -319,10 +319,13 @@ impl Engine {
     pub(super) async fn follow_key(&mut self) {
         let Some(seed) = self.market.transport_seed() else { return };
         let seed = Zeroizing::new(seed.0);
-        if *seed != *self.link.seed {
-            tracing::info!("the transport identity follows the shift key");
-            self.replace_service(seed).await;
+        // Addresses belong to a key. Also where the new one gets the same ports, it owes riders an offer.
+        self.input(Input::Addresses(Vec::new())).await;
+        if *seed == *self.link.seed {
+            return self.input(Input::Addresses(self.link.offered())).await;
         }
+        tracing::info!("the transport identity follows the shift key");
+        self.replace_service(seed).await;
     }
 
     /// Handles a service that has ended by itself or could not start.

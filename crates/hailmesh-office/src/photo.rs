@@ -38,7 +38,7 @@ impl Photo {
     /// # Errors
     /// When it is no JPEG, is damaged, or has more than 52 megapixels.
     pub fn from_jpeg(file: &[u8]) -> Result<Self> {
-        let (picture, orientation) = (Picture::decode(file)?, orientation(file));
+        let (picture, orientation) = (Picture::read(file)?, orientation(file));
         for side in SIDES {
             let square = picture.square(side, orientation);
             for quality in QUALITIES {
@@ -65,6 +65,11 @@ impl fmt::Debug for Photo {
 }
 
 impl Picture {
+    fn read(file: &[u8]) -> Result<Self> {
+        Self::decode(file)
+            .or_else(|error| without_trailer(file).and_then(|it| Self::decode(&it).ok()).ok_or(error))
+    }
+
     fn decode(file: &[u8]) -> Result<Self> {
         if !file.starts_with(&[0xff, 0xd8]) {
             return Err(refused("expected a JPEG file; save a PNG, HEIC or WebP picture as JPEG first"));
@@ -130,6 +135,23 @@ impl Picture {
         encoder.encode(&self.rgb, width, height, ColorType::Rgb).map_err(refused)?;
         Ok(jpeg)
     }
+}
+
+/// Some cameras write no end marker, or data of their own in its place. This is the file up to the first marker
+/// that is no part of a picture. It gets no end marker either, so the decoder still notices one that is cut off.
+fn without_trailer(file: &[u8]) -> Option<Vec<u8>> {
+    let mut at = 2;
+    while file.get(at..at + 2)? != [0xff, 0xda] {
+        at += match *file.get(at..at + 4)? {
+            [0xff, 0xc0..=0xfe, high, low] => 2 + usize::from(u16::from_be_bytes([high, low])),
+            _ => 1,
+        };
+    }
+    let is_foreign =
+        |pair: &[u8]| pair[0] == 0xff && !matches!(pair[1], 0 | 0xc4 | 0xd0..=0xd7 | 0xda | 0xdd);
+    let end = file[at..].windows(2).position(is_foreign).map_or(file.len(), |length| at + length);
+    // The decoder reads a few bytes ahead.
+    Some([&file[..end], &[0; 8]].concat())
 }
 
 /// How the camera was held, as EXIF numbers it; 1 is upright.

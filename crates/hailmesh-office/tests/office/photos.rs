@@ -53,6 +53,16 @@ fn a_large_a_noisy_a_grey_and_a_padded_photograph_fit() {
 }
 
 #[test]
+fn a_whole_picture_needs_no_end_marker() {
+    let good = jpeg(64, 64, &[], |x, y| [(x * y) as u8; 3]);
+    let picture = good.strip_suffix(&[0xff, 0xd9]).unwrap();
+    for trailer in [&b""[..], b"\x17SEFT", b"\xff\xcd\x01", b"maker\xff\x04\xff\xda\xff\xd9 data"] {
+        assert_eq!(shown(&[picture, trailer].concat()), shown(&good), "{trailer:?}");
+        assert!(Photo::from_jpeg(&[&picture[..picture.len() * 2 / 3], trailer].concat()).is_err());
+    }
+}
+
+#[test]
 fn other_files_are_refused_with_the_reason() {
     let good = jpeg(64, 64, &[], |x, y| [(x * y) as u8; 3]);
     let mut huge = good.clone();

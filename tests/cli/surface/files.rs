@@ -15,7 +15,9 @@ const DIGITS: usize = 10;
 #[test]
 fn released_migrations_and_golden_vectors_are_unchanged() {
     let mut now = Facts::default();
-    for (path, bytes) in ["migrations/office", "migrations/postgres", "migrations/sqlite"].into_iter().flat_map(files) {
+    for (path, bytes) in
+        ["migrations/office", "migrations/postgres", "migrations/sqlite"].into_iter().flat_map(files)
+    {
         now.of(&path).insert(hash(&bytes));
     }
     for (path, bytes) in files("crates/hailmesh-wire/tests/vectors") {

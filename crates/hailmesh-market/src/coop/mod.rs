@@ -23,6 +23,10 @@ pub use flaw::Flaw;
 pub use vehicle::Vouched;
 pub(crate) use vehicle::{CardState, OTHER_VEHICLE, credential_of, vouched};
 
+/// Keeps the signature of a complaint from counting for anything else (P28.6).
+#[doc(hidden)]
+pub const COMPLAINT_PREFIX: &str = "hailmesh-complaint-v1";
+
 /// Hailed identities that a rider remembers.
 const HAILED_MAX: usize = 16;
 
@@ -214,6 +218,15 @@ impl Marketplace {
             .chain([CoopCommand::Choices(choices.clone())])
             .chain(hailed.iter().copied().map(CoopCommand::Hail))
             .collect()
+    }
+
+    /// Signs a rider's complaint with the key of its ride (P28.6); none once that key is erased (P17.5).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn sign_complaint(&self, ride: crate::RideId, content: &[u8]) -> Option<[u8; 64]> {
+        let Side::Rider(rider) = &self.side else { return None };
+        let signer = rider.signer_of(&self.shared.rides.get(&ride)?.slot?.key)?;
+        Some(self.shared.signatures.sign(signer, &hailmesh_wire::prefixed(COMPLAINT_PREFIX, &[content])))
     }
 
     /// What this node knows of its issuers and their members.

@@ -103,6 +103,11 @@ impl Rider {
         shared.persist(dead.into_iter().map(|key| Record::KeyErased { key }));
     }
 
+    /// The secret of a ride key that is not erased yet.
+    pub(crate) fn signer_of(&self, key: &PublicKey) -> Option<&Signer> {
+        self.chains.get(key).map(|chain| &chain.signer)
+    }
+
     /// The key for a ride that is wanted now.
     pub(super) fn take_ride_key(&mut self, shared: &mut Shared) -> (Signer, Timestamp) {
         self.prepare_ride_key(shared);

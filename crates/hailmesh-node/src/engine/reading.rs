@@ -29,6 +29,7 @@ pub(crate) enum Lookup {
     Notes(RideId, Reply<Option<hailmesh_market::RideNotes>>),
     Receipt(RideId, Reply<Option<Vec<u8>>>),
     Coop(Reply<CoopView>),
+    ComplaintSignature(RideId, Vec<u8>, Reply<Option<[u8; 64]>>),
     Vouched(RideId, Reply<Option<Vouched>>),
 }
 
@@ -55,6 +56,9 @@ impl Engine {
             Lookup::Search(request, reply) => drop(reply.send(self.search(&request))),
             Lookup::Quote(request, reply) => drop(reply.send(Ok(self.quote(&request)))),
             Lookup::Coop(reply) => drop(reply.send(Ok(self.market.coop_view(self.clock.now())))),
+            Lookup::ComplaintSignature(ride, content, reply) => {
+                drop(reply.send(Ok(self.market.sign_complaint(ride, &content))));
+            }
             Lookup::Vouched(ride, reply) => {
                 self.when_durable(reply, |engine, _| engine.market.vouched(ride)).await
             }

@@ -27,6 +27,19 @@ impl NodeHandle {
         self.read(Lookup::Coop).await
     }
 
+    /// The signature of a rider's complaint by the key of its ride; none once that key is erased.
+    ///
+    /// # Errors
+    /// [`NodeError::Stopped`].
+    #[doc(hidden)]
+    pub async fn sign_complaint(
+        &self,
+        ride: RideId,
+        content: Vec<u8>,
+    ) -> Result<Option<[u8; 64]>, NodeError> {
+        self.read(|reply| Lookup::ComplaintSignature(ride, content, reply)).await
+    }
+
     /// Who stands behind the driver of a ride; none for an unknown ride, and for a driver without a credential.
     ///
     /// # Errors

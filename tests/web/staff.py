@@ -15,6 +15,15 @@ from playwright.sync_api import expect
 from town import AT, Program, main
 
 NAME = "<img src=x> Driver <b>One</b>"
+LOOK_FOR_SESSION = """async () => {
+    const page = options => fetch('/staff', options).then(answer => answer.text(), String);
+    const pages = [
+        await page({ cache: 'force-cache' }),
+        await page({ headers: { 'sec-fetch-dest': 'document', 'sec-fetch-mode': 'navigate' } }),
+    ];
+    const { status } = await fetch('/staff/api/office', { credentials: 'include', referrer: '/staff' });
+    return { status, texts: JSON.stringify([pages, document.cookie, localStorage, sessionStorage]) };
+}"""
 
 
 class Joined(Program):
@@ -48,6 +57,23 @@ def look(clerk, screen):
     assert clerk.page.evaluate("document.documentElement.scrollWidth") <= SIZES["phone"]["width"], screen
 
 
+def the_app_cannot_use_the_session(clerk, coop):
+    """All that a script of the public app can try, in the browser of a clerk who is signed in."""
+    (secret,) = [cookie["value"] for cookie in clerk.context.cookies() if cookie["name"] == "hailmesh-staff"]
+    app = clerk.context.new_page()
+    app.goto(coop.link)
+    app.evaluate("async () => void await navigator.serviceWorker.ready")
+    found = app.evaluate(LOOK_FOR_SESSION)
+    assert found["status"] == 401 and secret not in found["texts"], found
+    with clerk.context.expect_page() as opened:
+        app.evaluate("() => { window.staff = open('/staff') }")
+    expect(opened.value.get_by_text("Staff · Ana")).to_be_visible()
+    assert app.evaluate("staff.closed")
+    opened.value.close()
+    app.close()
+    return secret
+
+
 def a_clerks_day(town):
     coop = town.coop()
     driver = Joined(town, coop)
@@ -59,9 +85,17 @@ def a_clerks_day(town):
     clerk.press("^Sign in")
     clerk.reads("This token is wrong")
     assert "Driver" not in page.content()
-    page.goto(re.search(r"https://\S+#token=\S+", coop.run("coop", "staff"))[0])
+    page.goto(coop.run("coop", "staff"))
+    clerk.reads("You use the token for programs")
+    page.reload()
+    clerk.sees("heading", "^Staff sign-in")
+    link = coop.run("coop", "clerk", "link", "Ana")
+    page.goto(link)
     clerk.reads("1 application waiting")
     assert page.url == f"{coop.url}/staff"
+    secret = the_app_cannot_use_the_session(clerk, coop)
+    with page.expect_response(lambda answer: answer.status == 304):
+        page.reload()
 
     field("Code on the driver's phone").fill(driver.standing()["application"]["code"].lower())
     expect(page.get_by_role("heading", name=NAME)).to_be_visible()
@@ -86,6 +120,7 @@ def a_clerks_day(town):
     assert member["photo"].startswith("data:image/jpeg")
     field("Code on the driver's phone").fill(other.standing()["application"]["code"])
     clerk.reads("A member has the same licence number")
+    assert page.get_by_text("A member has the same licence number").inner_text() in coop.run("coop", "members")
 
     clerk.press("^Members")
     clerk.press(r"Insurance ends in \d+ days")
@@ -107,7 +142,26 @@ def a_clerks_day(town):
     member = driver.standing()
     assert (member["state"], member["reason"]) == ("revoked", "The phone is lost"), member
 
+    clerk.press("^Enrol")
+    clerk.reads("This licence was revoked.*The phone is lost")
+    look(clerk, "warning")
+    clerk.press("^Show member")
+    clerk.press("^Erase personal details")
+    clerk.press("^Erase for good")
+    clerk.reads("The personal details are erased")
+    clerk.press("^Log")
+    expect(page.get_by_role("listitem").filter(has_text="Erased: serial")).to_contain_text("clerk Ana")
+    clerk.reads("Wrong sign in")
+    look(clerk, "log")
+    clerk.press("^Complaints")
+    clerk.reads("No open complaints")
+
     clerk.press("^Sign out")
+    clerk.sees("heading", "^Staff sign-in")
+    ask = "headers => fetch('/staff/api/office', { headers }).then(answer => answer.status)"
+    assert page.evaluate(ask, {"authorization": f"Bearer {secret}"}) == 401
+    page.goto(link)
+    clerk.reads("This link is wrong, has been used")
     assert "Driver" not in page.content()
     page.reload()
     clerk.sees("heading", "^Staff sign-in")

@@ -19,8 +19,12 @@ pub const RENEW_AFTER: Duration = Duration::from_secs(86_400);
 pub const REVOKED_MAX: usize = 256;
 /// A credential begins so much earlier, for phones whose clock is behind.
 const EARLY: Duration = Duration::from_secs(3_600);
-/// How long a revocation lasts: beyond every credential that it names.
-const REVOCATION_LIFE: Duration = Duration::from_secs(30 * 86_400);
+/// A revocation begins so much earlier than it is signed, so that it counts although the issuer's clock is ahead.
+#[doc(hidden)]
+pub const REVOCATION_EARLY: Duration = Duration::from_secs(5 * 86_400);
+/// How long a revocation lasts after it is signed: beyond every credential that it names.
+#[doc(hidden)]
+pub const REVOCATION_LIFE: Duration = Duration::from_secs(30 * 86_400);
 
 /// An issuer.
 #[derive(Debug, Clone)]
@@ -114,7 +118,7 @@ impl Issuer {
         let serials = serials.iter().copied().map(u64::from).collect();
         let body = Revocation {
             seq,
-            issued: now - EARLY,
+            issued: now - REVOCATION_EARLY,
             until: now + REVOCATION_LIFE,
             serials,
             ext: Extensions::NONE,

@@ -19,16 +19,19 @@ mod statement_reader;
 mod text;
 mod waiting;
 
-pub use issuer::{CREDENTIAL_LIFE, Grant, Issuer, RENEW_AFTER, REVOKED_MAX};
+pub use issuer::{
+    CREDENTIAL_LIFE, Grant, Issuer, RENEW_AFTER, REVOCATION_EARLY, REVOCATION_LIFE, REVOKED_MAX,
+};
 pub use link::Link;
 pub use messages::{
     ANSWER_BYTES_MAX, Application, COMPLAINT_CHARACTERS_MAX, COMPLAINTS_PATH, Complaint, DECLINED, MAP_PATH,
     MEMBER_PATH, MemberState, MemberStatus, NEWS_PATH, News, QUESTION_LIFE, Question, Refusal,
+    SignedComplaint,
 };
 pub use pass::{Pass, PassError, Vehicle};
 pub use profile::{Fares, MapHashes, Profile, ProfileError};
 pub use sealed::{Sealable, Sealed};
 pub use statement::{STATEMENT_FILE_BYTES_MAX, SignedRide, Total, write_statement};
 pub use statement_reader::StatementReading;
-pub use text::{Base64, FieldError};
+pub use text::{Base64, FieldError, is_blank};
 pub use waiting::{WAITING_MAX, gives_way};

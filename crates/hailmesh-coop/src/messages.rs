@@ -1,9 +1,11 @@
 //! The JSON that nodes and their co-op exchange over HTTPS (P28.4 to P28.6). Times are milliseconds since 1970.
 
+use hailmesh_market::coop::COMPLAINT_PREFIX;
 use hailmesh_types::{Duration, PublicKey, Text, Timestamp, visible};
+use hailmesh_wire::{Ed25519, Signatures as _, prefixed};
 use serde::{Deserialize, Serialize};
 
-use crate::text::{self, Base64, FieldError, required};
+use crate::text::{self, Base64, FieldError, legible};
 use crate::{Pass, Profile, Sealable, Sealed, Vehicle};
 
 /// `GET` gives the [`News`].
@@ -12,7 +14,7 @@ pub const NEWS_PATH: &str = "/coop/news";
 pub const MAP_PATH: &str = "/coop/map";
 /// `POST` a sealed [`Question`] for its [`MemberStatus`].
 pub const MEMBER_PATH: &str = "/coop/member";
-/// `POST` a [`Complaint`]; the answer is `{}` once it is stored.
+/// `POST` a [`Complaint`] or a [`SignedComplaint`]; the answer is `{}` once it is stored.
 pub const COMPLAINTS_PATH: &str = "/coop/complaints";
 /// Most bytes of an answer but the map.
 pub const ANSWER_BYTES_MAX: usize = 64 << 10;
@@ -29,7 +31,7 @@ pub const DECLINED: &str = "the staff have declined this application";
 pub struct News {
     /// The newest profile.
     pub profile: Sealed<Profile>,
-    /// The newest REVOCATION of each issuer.
+    /// The newest REVOCATION of each issuer, and perhaps some with other dates (P27.6).
     pub revocations: Vec<Base64>,
 }
 
@@ -62,9 +64,12 @@ impl Application {
             return Err(FieldError::new("class", format!("expected {}", classes.join(" or "))));
         }
         Ok(Self {
-            name: required::<64>("name", &self.name)?.to_string(),
-            licence: required::<32>("licence", &self.licence)?.to_string(),
-            vehicle: self.vehicle.cleaned()?,
+            name: legible::<64>("name", &self.name)?,
+            licence: legible::<32>("licence", &self.licence)?,
+            vehicle: Vehicle {
+                plate: legible::<16>("plate", &self.vehicle.plate)?,
+                ..self.vehicle.cleaned()?
+            },
         })
     }
 }
@@ -170,10 +175,45 @@ impl Complaint {
             Text::<100>::typed(self.contact.trim()).map_err(|error| FieldError::new("contact", error))?;
         Ok(Self { receipt: self.receipt.clone(), text, contact: contact.to_string() })
     }
+
+    /// What the rider's key signs of it: the text, the contact and the receipt, each after its length.
+    #[must_use]
+    pub fn signed_bytes(&self) -> Vec<u8> {
+        let parts = [self.text.as_bytes(), self.contact.as_bytes(), &self.receipt.0];
+        parts.iter().flat_map(|part| [&(part.len() as u64).to_be_bytes()[..], part].concat()).collect()
+    }
 }
 
 impl std::fmt::Debug for Complaint {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("<complaint>")
+    }
+}
+
+/// A complaint as it is sent. The driver has the receipt too, so only the signature shows that the rider speaks.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SignedComplaint {
+    /// The complaint.
+    #[serde(flatten)]
+    pub complaint: Complaint,
+    /// That of the ride key; none if the node has erased the key, as it does after a day.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub signature: Option<Base64>,
+}
+
+impl SignedComplaint {
+    /// A complaint with the signature of its [`Complaint::signed_bytes`].
+    #[must_use]
+    pub fn new(complaint: Complaint, signature: Option<[u8; 64]>) -> Self {
+        Self { complaint, signature: signature.map(|bytes| Base64(bytes.into())) }
+    }
+
+    /// Whether this key has signed it.
+    #[must_use]
+    pub fn is_signed_by(&self, key: &PublicKey) -> bool {
+        let message = prefixed(COMPLAINT_PREFIX, &[&self.complaint.signed_bytes()]);
+        let signature = self.signature.as_ref().and_then(|it| <&[u8; 64]>::try_from(it.0.as_slice()).ok());
+        signature.is_some_and(|signature| Ed25519.verify(key, &message, signature))
     }
 }

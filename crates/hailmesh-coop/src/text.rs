@@ -31,6 +31,22 @@ pub(crate) fn required<const N: usize>(field: &'static str, text: &str) -> Resul
     if text.is_empty() { Err(FieldError::new(field, "must not be empty")) } else { Ok(text) }
 }
 
+/// Whether Unicode calls a character a letter or a symbol although it shows nothing.
+#[doc(hidden)]
+#[must_use]
+pub const fn is_blank(c: char) -> bool {
+    matches!(c, '\u{115f}' | '\u{1160}' | '\u{17b4}' | '\u{17b5}' | '\u{2800}' | '\u{3164}' | '\u{ffa0}')
+        || matches!(c, '\u{fffc}' | '\u{13441}' | '\u{13442}' | '\u{1d159}')
+}
+
+/// As [`required`], for a text by which a clerk must know someone: blanks become spaces, and a letter, a digit or a
+/// sign of ASCII must be left.
+pub(crate) fn legible<const N: usize>(field: &'static str, text: &str) -> Result<String, FieldError> {
+    let text = required::<N>(field, &text.replace(is_blank, " "))?.to_string();
+    let is_legible = text.chars().any(|c| c.is_alphanumeric() || c.is_ascii_graphic());
+    if is_legible { Ok(text) } else { Err(FieldError::new(field, "must not be empty")) }
+}
+
 /// Bytes, written in Base64. `Debug` shows their number.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Base64(pub Vec<u8>);

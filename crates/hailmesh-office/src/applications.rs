@@ -9,12 +9,13 @@ use hailmesh_types::{Duration, PublicKey, Timestamp};
 use serde::Serialize;
 use sqlx::Row as _;
 
+use crate::audit::Action;
 use crate::error::{OfficeError, Result};
-use crate::members::{Member, plain};
 use crate::overview::as_text;
+use crate::plain::plain;
 use crate::store::{self, Books};
 use crate::time::{column, shown};
-use crate::{Office, random};
+use crate::{Office, Warning, random};
 
 /// How long an application waits, and how long a declined one is remembered.
 pub const APPLICATION_LIFE: Duration = Duration::from_secs(7 * 86_400);
@@ -38,6 +39,8 @@ pub struct Waiting {
     pub member: Option<u32>,
     /// The serial of another member with that licence who is not revoked.
     pub same_licence: Option<u32>,
+    /// What speaks against approving it.
+    pub warnings: Vec<Warning>,
 }
 
 impl Office {
@@ -51,7 +54,14 @@ impl Office {
         from: IpAddr,
         sealed: &Sealed<Question>,
     ) -> Result<MemberStatus> {
-        let (question, identity) = (sealed.accept(&self.link().root, now)?, sealed.signer);
+        let (accepted, identity) = (sealed.accept(&self.link().root, now), sealed.signer);
+        if accepted.as_ref().is_err_and(|refusal| refusal.field == "clock")
+            && let Some(Ok(Question { at, .. })) = sealed.open()
+            && let Err(error) = self.report_clock(now, &identity, at).await
+        {
+            tracing::debug!(%error, "a member's time is not noted");
+        }
+        let question = accepted?;
         let mut books = self.books().await?;
         books.expire_applications(now).await?;
         let record = books.record_of(&identity).await?;
@@ -59,6 +69,9 @@ impl Office {
             Some(record) => books.status(now, record).await?,
             None => MemberStatus::default(),
         };
+        if status.state == MemberState::Member {
+            books.clear_clock_reports().await?;
+        }
         let kept = sqlx::query("SELECT code, form FROM application WHERE identity = ?");
         let kept = kept.bind(identity.to_string()).fetch_optional(&mut *books.sql).await?;
         status.code = kept.as_ref().map(|row| row.try_get("code")).transpose()?.flatten();
@@ -89,6 +102,7 @@ impl Office {
         let decline =
             sqlx::query("UPDATE application SET code = NULL, source = '', at = ? WHERE identity = ?");
         decline.bind(column(now)).bind(identity.to_string()).execute(&mut *books.sql).await?;
+        books.log(now, Action::Declined, &format!("application {}", plain(code))).await?;
         books.commit().await
     }
 }
@@ -121,30 +135,37 @@ impl Books {
         Ok(())
     }
 
-    /// All that wait, the oldest first.
-    pub(crate) async fn waiting(&mut self, now: Timestamp, members: &[Member]) -> Result<Vec<Waiting>> {
-        self.expire_applications(now).await?;
+    pub(crate) async fn has_expired_applications(&mut self, now: Timestamp) -> Result<bool> {
+        let expired =
+            sqlx::query("SELECT 1 FROM application WHERE at <= ?").bind(column(now - APPLICATION_LIFE));
+        Ok(expired.fetch_optional(&mut *self.sql).await?.is_some())
+    }
+
+    /// All that wait, the oldest first; with a code, that one alone.
+    pub(crate) async fn waiting(&mut self, now: Timestamp, code: Option<&str>) -> Result<Vec<Waiting>> {
         let rows = sqlx::query(
-            "SELECT identity, code, at, form FROM application WHERE code IS NOT NULL ORDER BY id",
+            "SELECT identity, code, at, application.form AS form, serial \
+             FROM application LEFT JOIN member USING (identity) \
+             WHERE code = coalesce(?, code) AND at > ? ORDER BY id",
         );
-        let licences = members.iter().filter(|member| member.state != MemberState::Revoked);
-        let licences: Vec<(String, &Member)> =
-            licences.map(|member| (plain(&member.licence), member)).collect();
+        let rows = rows.bind(code.map(plain)).bind(column(now - APPLICATION_LIFE));
+        let rows = rows.fetch_all(&mut *self.sql).await?;
+        if rows.is_empty() {
+            return Ok(Vec::new());
+        }
+        let register = self.register().await?;
         let mut waiting = Vec::new();
-        for row in rows.fetch_all(&mut *self.sql).await? {
-            let identity: PublicKey = store::parsed(&row, "identity")?;
-            let Application { name, licence, vehicle } = store::form(&row)?;
-            let wanted = plain(&licence);
-            let same =
-                licences.iter().find(|(known, member)| *known == wanted && member.identity != identity);
+        for row in rows {
+            let (identity, form): (PublicKey, _) = (store::parsed(&row, "identity")?, store::form(&row)?);
             waiting.push(Waiting {
                 code: row.try_get("code")?,
                 at: shown(row.try_get("at")?),
-                member: members.iter().find(|member| member.identity == identity).map(|member| member.serial),
-                same_licence: same.map(|(_, member)| member.serial),
-                name,
-                licence,
-                vehicle,
+                member: row.try_get("serial")?,
+                same_licence: register.same_licence(&identity, &form.licence),
+                warnings: register.warnings(&identity, &form),
+                name: form.name,
+                licence: form.licence,
+                vehicle: form.vehicle,
             });
         }
         Ok(waiting)
@@ -196,7 +217,7 @@ impl Books {
 }
 
 /// What one subscriber has: an IPv4 address, or a /48 of IPv6.
-fn source(from: IpAddr) -> IpAddr {
+pub(crate) fn source(from: IpAddr) -> IpAddr {
     match from.to_canonical() {
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 80 << 80).into(),
         address @ IpAddr::V4(_) => address,

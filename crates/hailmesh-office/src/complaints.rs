@@ -1,6 +1,11 @@
 //! Riders' complaints (P28.6).
+//!
+//! A driver holds the receipt of each of its rides, and can make up more. So room is shared out by what it does not
+//! have: the rider's key, and the rider's address.
 
-use hailmesh_coop::Complaint;
+use std::net::{IpAddr, Ipv4Addr};
+
+use hailmesh_coop::{Complaint, SignedComplaint};
 use hailmesh_types::{Money, Timestamp};
 use hailmesh_wire::{Header, Kind, Receipt, ReceiptFacts};
 use serde::Serialize;
@@ -8,17 +13,26 @@ use sha2::{Digest as _, Sha256};
 use sqlx::Row as _;
 use sqlx::sqlite::SqliteRow;
 
-use crate::Office;
+use crate::applications::source;
+use crate::audit::Action;
 use crate::error::{OfficeError, Result};
 use crate::overview::as_text;
 use crate::store::{self, Books};
 use crate::time::{column, shown};
+use crate::{Office, Page};
 
-/// Most open complaints about one member. Further ones are counted for the staff, and their senders try again.
+/// Most open complaints about one member that their riders have signed, and most that they have not, before only
+/// senders with few of them get room. Those that get none are counted for the staff, and their senders try again.
 pub const OPEN_COMPLAINTS_MAX: u32 = 100;
+/// Most of each of the two kinds, whoever sends them.
+const OPEN_COMPLAINTS_CEILING: u32 = 500;
+/// What "few" means. It is also the most that one sender has open about one ride.
+const SENDER_COMPLAINTS_MAX: u32 = 3;
+/// Most open complaints about one ride that its rider has not signed.
+const UNSIGNED_RIDE_COMPLAINTS_MAX: u32 = 30;
 /// Most complaints in the store. The oldest closed one gives way to a new one.
 pub const COMPLAINTS_MAX: u32 = 10_000;
-/// Most closed complaints that staff are shown.
+/// Most closed complaints in the overview.
 const CLOSED_SHOWN_MAX: u32 = 200;
 
 /// A complaint as staff see it.
@@ -45,15 +59,38 @@ pub struct Filed {
     pub contact: String,
     /// Whether the staff have dealt with it.
     pub closed: bool,
+    /// Whether the rider's key has signed it. If not, the driver could have sent it too.
+    pub signed: bool,
+    /// The member's key.
+    pub key: String,
+    /// The member's name; empty once it is erased.
+    pub name: String,
+}
+
+/// Who has sent a complaint, and about what.
+struct Sender {
+    member: String,
+    agreement: Vec<u8>,
+    is_rider: bool,
+    source: Vec<u8>,
 }
 
 impl Office {
-    /// Stores a complaint, unless it has that one.
+    /// Stores a complaint without a signature from an unknown address, unless it has that one.
     ///
     /// # Errors
     /// When the receipt is not that of a member's ride, or there is no room.
     pub async fn complain(&self, now: Timestamp, complaint: &Complaint) -> Result<()> {
-        let Complaint { receipt, text, contact } = complaint.cleaned()?;
+        let unsigned = SignedComplaint::new(complaint.clone(), None);
+        self.complain_from(now, Ipv4Addr::UNSPECIFIED.into(), &unsigned).await
+    }
+
+    /// Stores a complaint from this address, unless it has that one.
+    ///
+    /// # Errors
+    /// When the receipt is not that of a member's ride, or there is no room.
+    pub async fn complain_from(&self, now: Timestamp, from: IpAddr, sent: &SignedComplaint) -> Result<()> {
+        let Complaint { receipt, text, contact } = sent.complaint.cleaned()?;
         let facts = self.ride_of(&receipt.0)?;
         let mut books = self.books().await?;
         let stranger = || OfficeError::Invalid("receipt: its driver is no member of this co-op".to_owned());
@@ -67,7 +104,14 @@ impl Office {
             return books.commit().await;
         }
         let member = identity.to_string();
-        if !books.make_room_for_complaint(&member).await? {
+        let source = Sha256::new().chain_update(&member).chain_update(source(from).to_string()).finalize();
+        let sender = Sender {
+            member: member.clone(),
+            agreement: facts.agreement.as_bytes().to_vec(),
+            is_rider: sent.is_signed_by(&facts.rider),
+            source: source[..8].to_vec(),
+        };
+        if !books.make_room_for_complaint(&sender).await? {
             let count = sqlx::query(
                 "UPDATE member SET refused_complaints = min(refused_complaints + 1, 1000000000) WHERE identity = ?",
             );
@@ -77,8 +121,9 @@ impl Office {
             return Err(OfficeError::Full(why.to_owned()));
         }
         sqlx::query(
-            "INSERT INTO complaint (digest, member, at, ride, ride_at, total, text, contact, receipt) \
-             VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
+            "INSERT INTO complaint (digest, member, at, ride, ride_at, total, text, contact, receipt, \
+                 agreement, signed, source) \
+             VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
         )
         .bind(&digest[..])
         .bind(member)
@@ -89,6 +134,9 @@ impl Office {
         .bind(text)
         .bind(contact)
         .bind(receipt.0)
+        .bind(sender.agreement)
+        .bind(sender.is_rider)
+        .bind(sender.source)
         .execute(&mut *books.sql)
         .await?;
         books.commit().await
@@ -100,15 +148,38 @@ impl Office {
     /// When there is none with this number.
     pub async fn close_complaint(&self, id: i64) -> Result<()> {
         let mut books = self.books().await?;
-        let close =
-            sqlx::query_scalar("UPDATE complaint SET closed = 1 WHERE id = ? RETURNING member").bind(id);
+        let close = sqlx::query_scalar(
+            "UPDATE complaint SET closed = 1, source = NULL WHERE id = ? RETURNING member",
+        )
+        .bind(id);
         let member: String = close.fetch_all(&mut *books.sql).await?.pop().ok_or_else(|| no_complaint(id))?;
         let reset = sqlx::query(
             "UPDATE member SET refused_complaints = 0 \
              WHERE identity = ?1 AND NOT EXISTS (SELECT 1 FROM complaint WHERE member = ?1 AND NOT closed)",
         );
-        reset.bind(member).execute(&mut *books.sql).await?;
+        reset.bind(&member).execute(&mut *books.sql).await?;
+        let erase = sqlx::query(
+            "DELETE FROM complaint WHERE id = ? AND (SELECT erased FROM member WHERE identity = ?)",
+        );
+        erase.bind(id).bind(&member).execute(&mut *books.sql).await?;
+        let identity = member.parse().map_err(|_| OfficeError::damaged("a member's key"))?;
+        let serial = books.record_of(&identity).await?.map(|record| record.serial);
+        let detail = format!("complaint {id}");
+        books.log_about(crate::now(), Action::ClosedComplaint, Some(&identity), serial, &detail).await?;
         books.commit().await
+    }
+
+    /// A page of the closed or of the open complaints, the newest first.
+    ///
+    /// # Errors
+    /// When the store fails.
+    pub async fn complaints(&self, closed: bool, page: u32) -> Result<Page<Filed>> {
+        let mut books = self.read_books().await?;
+        let total = sqlx::query_scalar("SELECT count(*) FROM complaint WHERE closed = ?").bind(closed);
+        let mut page = Page::nearest(page, total.fetch_one(&mut *books.sql).await?);
+        let (limit, offset) = page.limit_and_offset();
+        page.items = books.complaints_that_are(closed, limit, offset).await?;
+        books.commit().await.map(|()| page)
     }
 
     /// The receipt that came with a complaint.
@@ -143,11 +214,17 @@ impl Office {
 impl Books {
     /// The open complaints and the latest closed ones, the newest first.
     pub(crate) async fn complaints(&mut self) -> Result<Vec<Filed>> {
+        let mut all = self.complaints_that_are(false, u32::MAX, 0).await?;
+        all.extend(self.complaints_that_are(true, CLOSED_SHOWN_MAX, 0).await?);
+        all.sort_by_key(|one| -one.id);
+        Ok(all)
+    }
+
+    async fn complaints_that_are(&mut self, closed: bool, limit: u32, offset: u32) -> Result<Vec<Filed>> {
         let rows = sqlx::query(
-            "SELECT id, at, serial, ride, ride_at, total, text, contact, closed \
-             FROM complaint JOIN member ON identity = member \
-             WHERE NOT closed OR id IN (SELECT id FROM complaint WHERE closed ORDER BY id DESC LIMIT ?) \
-             ORDER BY id DESC",
+            "SELECT id, at, serial, ride, ride_at, total, text, contact, closed, signed, identity, \
+                 json_extract(form, '$.name') AS name \
+             FROM complaint JOIN member ON identity = member WHERE closed = ? ORDER BY id DESC LIMIT ? OFFSET ?",
         );
         let filed = |row: &SqliteRow| {
             Ok(Filed {
@@ -160,18 +237,40 @@ impl Books {
                 text: row.try_get("text")?,
                 contact: row.try_get("contact")?,
                 closed: row.try_get("closed")?,
+                signed: row.try_get("signed")?,
+                key: row.try_get("identity")?,
+                name: row.try_get("name")?,
             })
         };
-        rows.bind(CLOSED_SHOWN_MAX).fetch_all(&mut *self.sql).await?.iter().map(filed).collect()
+        rows.bind(closed)
+            .bind(limit)
+            .bind(offset)
+            .fetch_all(&mut *self.sql)
+            .await?
+            .iter()
+            .map(filed)
+            .collect()
     }
 
-    async fn make_room_for_complaint(&mut self, member: &str) -> Result<bool> {
+    async fn make_room_for_complaint(&mut self, sender: &Sender) -> Result<bool> {
         let counts = sqlx::query_as(
-            "SELECT count(*), count(*) FILTER (WHERE member = ? AND NOT closed) FROM complaint",
+            "SELECT (SELECT count(*) FROM complaint), count(*), count(*) FILTER (WHERE source = ?1), \
+                 count(*) FILTER (WHERE agreement = ?2), count(*) FILTER (WHERE source = ?1 AND agreement = ?2) \
+             FROM complaint WHERE member = ?3 AND NOT closed AND signed = ?4",
         );
-        let (all, open): (u32, u32) = counts.bind(member).fetch_one(&mut *self.sql).await?;
-        if open >= OPEN_COMPLAINTS_MAX || all < COMPLAINTS_MAX {
-            return Ok(open < OPEN_COMPLAINTS_MAX);
+        let counts = counts.bind(&sender.source).bind(&sender.agreement).bind(&sender.member);
+        let (all, open, of_source, of_ride, of_both): (u32, u32, u32, u32, u32) =
+            counts.bind(sender.is_rider).fetch_one(&mut *self.sql).await?;
+        let ride_has_room = if sender.is_rider {
+            of_ride < SENDER_COMPLAINTS_MAX
+        } else {
+            of_both < SENDER_COMPLAINTS_MAX && of_ride < UNSIGNED_RIDE_COMPLAINTS_MAX
+        };
+        let most =
+            if of_source < SENDER_COMPLAINTS_MAX { OPEN_COMPLAINTS_CEILING } else { OPEN_COMPLAINTS_MAX };
+        let has_room = ride_has_room && open < most;
+        if !has_room || all < COMPLAINTS_MAX {
+            return Ok(has_room);
         }
         let oldest =
             sqlx::query("DELETE FROM complaint WHERE id = (SELECT min(id) FROM complaint WHERE closed)");

@@ -10,14 +10,18 @@ use serde::Serialize;
 use sqlx::Row as _;
 use sqlx::sqlite::SqliteRow;
 
+use crate::audit::Action;
 use crate::error::{OfficeError, Result};
 use crate::overview::{as_optional_text, as_text};
+use crate::plain::plain;
 use crate::store::{self, Books};
-use crate::time::{column, end_of, from_column, shown};
-use crate::{Office, Photo, random};
+use crate::time::{column, date_of, end_of, from_column, shown};
+use crate::{Office, Photo, Warning, random};
 
 /// Most characters of the reason for a revocation.
 const REASON_MAX: usize = 200;
+/// Most years that a paper may still last. A licence for life fits, and a mistyped year does not.
+const PAPER_YEARS_MAX: i16 = 100;
 
 /// A driver that was approved.
 #[derive(Clone, Serialize)]
@@ -58,6 +62,10 @@ pub struct Member {
     pub refused_complaints: u32,
     /// The link of its sticker.
     pub sticker: String,
+    /// Whether its personal details are erased. Its texts are empty then, and its papers ended in 1970.
+    pub erased: bool,
+    /// What the staff must know of the approval or revocation that has returned it; otherwise empty.
+    pub warnings: Vec<Warning>,
 }
 
 impl Member {
@@ -68,7 +76,7 @@ impl Member {
     }
 }
 
-/// What a clerk has checked. A new member needs all three; for others, what is missing stays as it is.
+/// What a clerk has checked. A new or revoked member needs all three; for others, what is missing stays as it is.
 #[derive(Debug, Clone, Default)]
 pub struct Papers {
     /// The last day of the licence. It counts until midnight in UTC.
@@ -82,8 +90,8 @@ pub struct Papers {
 /// The row of a member.
 #[derive(Clone)]
 pub(crate) struct Record {
-    identity: PublicKey,
-    serial: u32,
+    pub(crate) identity: PublicKey,
+    pub(crate) serial: u32,
     pub(crate) form: Application,
     photo: Vec<u8>,
     salt: [u8; 32],
@@ -99,17 +107,22 @@ impl Office {
     /// Approves an application. A member with another vehicle or name gets a new serial, and the old one is revoked.
     ///
     /// # Errors
-    /// When no application has this code, or a paper is missing or has ended.
+    /// When no application has this code, or a paper is missing, has ended, or lasts more than 100 years.
     pub async fn approve(&self, now: Timestamp, code: &str, papers: Papers) -> Result<Member> {
         let mut books = self.books().await?;
         let (identity, form) = books.application(now, code).await?;
         let form = form.cleaned(&books.profile)?;
         let known = books.record_of(&identity).await?;
-        let old = known.as_ref();
+        // The papers of a driver who returns are checked anew.
+        let old = known.as_ref().filter(|it| !it.is_revoked());
+        check_ends(now, papers.licence_ends, papers.insurance_ends)?;
+        let mut warnings = books.register().await?.warnings(&identity, &form);
+        warnings.retain(|warning| warning.kind != "changes_member");
         let licence_ends = papers.licence_ends.or(old.map(|it| it.licence_ends));
         let insurance_ends = papers.insurance_ends.or(old.map(|it| it.insurance_ends));
         let photo = papers.photo.map(Photo::into_jpeg).or_else(|| old.map(|it| it.photo.clone()));
-        let missing = |field: &str| OfficeError::Invalid(format!("{field}: a new member needs one"));
+        let missing =
+            |field: &str| OfficeError::Invalid(format!("{field}: a new or revoked member needs one"));
         let record = Record {
             identity,
             serial: old.map_or(0, |it| it.serial),
@@ -123,9 +136,16 @@ impl Office {
             credential_until: old.and_then(|it| it.credential_until),
             revoked_for: None,
         };
-        check_ends(now, Some(record.licence_ends), Some(record.insurance_ends))?;
+        check_not_ended(now, "licence_ends", record.licence_ends)?;
+        check_not_ended(now, "insurance_ends", record.insurance_ends)?;
         books.drop_application(&identity).await?;
-        books.admit(now, record, old).await
+        let mut detail = format!("plate {}, {}", record.form.vehicle.plate, record.papers_in_words());
+        if !warnings.is_empty() {
+            let kinds: Vec<_> = warnings.iter().map(|warning| warning.kind.replace('_', " ")).collect();
+            detail = format!("{detail}; warned of: {}", kinds.join(", "));
+        }
+        let record = books.admit(now, record, old).await?;
+        Ok(Member { warnings, ..books.finish(now, &record, Action::Approved, &detail).await? })
     }
 
     /// Enters new papers or a new photograph. If the papers then end before the member's credential does, it gets a
@@ -146,6 +166,7 @@ impl Office {
             let why = format!("member {serial} is revoked: the driver must enrol again, and be approved");
             return Err(OfficeError::Conflict(why));
         }
+        let new_photo = if photo.is_some() { ", new photograph" } else { "" };
         let record = Record {
             licence_ends: licence_ends.unwrap_or(old.licence_ends),
             insurance_ends: insurance_ends.unwrap_or(old.insurance_ends),
@@ -153,25 +174,40 @@ impl Office {
             pass_at: None,
             ..old.clone()
         };
-        books.admit(now, record, Some(&old)).await
+        let record = books.admit(now, record, Some(&old)).await?;
+        books.finish(now, &record, Action::Renewed, &format!("{}{new_photo}", record.papers_in_words())).await
     }
 
     /// Revokes a member, who reads the reason. For one that is revoked already, a reason replaces the old one.
+    /// The warnings of the result say why the driver may get rides all the same.
     ///
     /// # Errors
-    /// When there is no such member, the reason has more than 200 characters, or the revocation is full.
+    /// When there is no such member or it is erased, the reason has more than 200 characters, or the revocation is full.
     pub async fn revoke(&self, now: Timestamp, serial: u32, reason: &str) -> Result<Member> {
         let reason = Text::<REASON_MAX>::typed(&reason.split_whitespace().collect::<Vec<_>>().join(" "));
         let reason = reason.map_err(|error| OfficeError::Invalid(format!("reason: {error}")))?.to_string();
         let mut books = self.books().await?;
         let mut record = books.record(serial).await?;
+        if record.form.name.is_empty() {
+            return Err(OfficeError::Conflict(format!("member {serial} is revoked and erased already")));
+        }
         if record.revoked_for.is_none() {
-            books.revoke_serial(now, serial).await?;
+            books.revoke_serial(now, serial, Some(&record.identity), record.credential_until).await?;
             books.drop_application(&record.identity).await?;
         }
-        record.revoked_for = record.revoked_for.filter(|_| reason.is_empty()).or(Some(reason));
+        record.revoked_for =
+            record.revoked_for.filter(|_| reason.is_empty()).or_else(|| Some(reason.clone()));
         record.credential_until = None;
-        books.finish(now, &record).await
+        // It outlasts the member's return.
+        let keep = sqlx::query("UPDATE revoked SET reason = ?, licence = ? WHERE serial = ?");
+        keep.bind(&record.revoked_for)
+            .bind(&record.form.licence)
+            .bind(serial)
+            .execute(&mut *books.sql)
+            .await?;
+        let mut warnings = books.register().await?.other_phones(&record.identity, &record.form.licence);
+        warnings.extend(books.warnings(now).await?);
+        Ok(Member { warnings, ..books.finish(now, &record, Action::Revoked, &reason).await? })
     }
 
     /// All members as they stand by the machine's clock, revoked ones too.
@@ -179,7 +215,7 @@ impl Office {
     /// # Errors
     /// When the store fails.
     pub async fn members(&self) -> Result<Vec<Member>> {
-        let mut books = self.books().await?;
+        let mut books = self.read_books().await?;
         let members = books.members(crate::now(), None).await?;
         books.commit().await.map(|()| members)
     }
@@ -189,14 +225,29 @@ impl Office {
     /// # Errors
     /// When there is none, or more than one.
     pub async fn find(&self, name: &str) -> Result<Member> {
+        self.find_preferring(name, |it| it.state != MemberState::Revoked).await
+    }
+
+    /// As [`Office::find`], but of several the one that is revoked.
+    ///
+    /// # Errors
+    /// When there is none, or more than one.
+    pub async fn find_revoked(&self, name: &str) -> Result<Member> {
+        self.find_preferring(name, |it| it.state == MemberState::Revoked).await
+    }
+
+    async fn find_preferring(&self, name: &str, is_preferred: fn(&Member) -> bool) -> Result<Member> {
         let wanted = plain(name);
+        if wanted.is_empty() {
+            return Err(OfficeError::Invalid(format!("{name:?}: expected a member's serial, plate or key")));
+        }
         let mut found = self.members().await?;
         found.retain(|it| {
             let names = [it.serial.to_string(), it.vehicle.plate.clone(), it.identity.to_string()];
             names.iter().any(|name| plain(name) == wanted)
         });
-        if found.iter().any(|it| it.state != MemberState::Revoked) {
-            found.retain(|it| it.state != MemberState::Revoked);
+        if found.iter().any(is_preferred) {
+            found.retain(is_preferred);
         }
         if found.len() > 1 {
             let serials: Vec<String> = found.iter().map(|it| it.serial.to_string()).collect();
@@ -214,7 +265,8 @@ impl Office {
     /// # Errors
     /// When there is no such member.
     pub async fn photo(&self, serial: u32) -> Result<Vec<u8>> {
-        let photo = sqlx::query_scalar("SELECT photo FROM member WHERE serial = ?").bind(serial);
+        let photo =
+            sqlx::query_scalar("SELECT photo FROM member WHERE serial = ? AND NOT erased").bind(serial);
         photo.fetch_optional(&self.pool).await?.ok_or_else(|| no_member(serial))
     }
 
@@ -223,7 +275,7 @@ impl Office {
     /// # Errors
     /// When there is no such member.
     pub async fn sticker(&self, serial: u32) -> Result<Link> {
-        let mut books = self.books().await?;
+        let mut books = self.read_books().await?;
         let identity = books.record(serial).await?.identity;
         let link = books.sticker(identity);
         books.commit().await.map(|()| link)
@@ -236,7 +288,7 @@ impl Books {
         row.fetch_optional(&mut *self.sql).await?.as_ref().map(Record::read).transpose()
     }
 
-    async fn record(&mut self, serial: u32) -> Result<Record> {
+    pub(crate) async fn record(&mut self, serial: u32) -> Result<Record> {
         let row = sqlx::query("SELECT * FROM member WHERE serial = ?").bind(serial);
         Record::read(&row.fetch_optional(&mut *self.sql).await?.ok_or_else(|| no_member(serial))?)
     }
@@ -245,9 +297,10 @@ impl Books {
     pub(crate) async fn members(&mut self, now: Timestamp, serial: Option<u32>) -> Result<Vec<Member>> {
         let rows = sqlx::query(
             "SELECT *, (SELECT count(*) FROM complaint WHERE member = identity AND NOT closed) AS open \
-             FROM member WHERE serial = coalesce(?, serial) ORDER BY rowid",
+             FROM member WHERE serial BETWEEN ? AND ? ORDER BY rowid",
         );
-        let rows = rows.bind(serial).fetch_all(&mut *self.sql).await?;
+        let rows = rows.bind(serial.unwrap_or(0)).bind(serial.unwrap_or(u32::MAX));
+        let rows = rows.fetch_all(&mut *self.sql).await?;
         let member = |row: &SqliteRow| {
             let record = Record::read(row)?;
             Ok(Member {
@@ -263,12 +316,18 @@ impl Books {
                 open_complaints: row.try_get("open")?,
                 refused_complaints: row.try_get("refused_complaints")?,
                 sticker: self.sticker(record.identity).to_string(),
+                erased: row.try_get("erased")?,
+                warnings: Vec::new(),
                 name: record.form.name,
                 licence: record.form.licence,
                 vehicle: record.form.vehicle,
             })
         };
         rows.iter().map(member).collect()
+    }
+
+    pub(crate) async fn member(&mut self, now: Timestamp, serial: u32) -> Result<Member> {
+        self.members(now, Some(serial)).await?.pop().ok_or_else(|| no_member(serial))
     }
 
     /// What a member is told. Signatures are deterministic, so the time of issue is all that is kept of a pass.
@@ -300,21 +359,20 @@ impl Books {
         Ok(MemberStatus { pass: Some(self.issuer.pass(kept.unwrap_or(now), &grant)?), ..status })
     }
 
-    /// Stores a member that is not revoked, under a new serial if a credential of the old one would claim too much.
-    async fn admit(mut self, now: Timestamp, mut record: Record, old: Option<&Record>) -> Result<Member> {
+    /// Gives a member a new serial if it has none that counts, or a credential of the old one would claim too much.
+    async fn admit(&mut self, now: Timestamp, mut record: Record, old: Option<&Record>) -> Result<Record> {
         let keeps_serial = old.is_some_and(|old| {
-            old.revoked_for.is_none()
-                && (&old.form.name, &old.form.vehicle) == (&record.form.name, &record.form.vehicle)
+            (&old.form.name, &old.form.vehicle) == (&record.form.name, &record.form.vehicle)
                 && old.credential_until.is_none_or(|until| until <= record.papers_end())
         });
         if !keeps_serial {
-            if let Some(old) = old.filter(|old| old.revoked_for.is_none()) {
-                self.revoke_serial(now, old.serial).await?;
+            if let Some(old) = old {
+                self.revoke_serial(now, old.serial, Some(&old.identity), old.credential_until).await?;
             }
             (record.serial, record.salt) = (self.new_serial().await?, random::bytes()?);
             record.credential_until = None;
         }
-        self.finish(now, &record).await
+        Ok(record)
     }
 
     /// Random, so that a restored store does not give a serial again.
@@ -330,11 +388,17 @@ impl Books {
         }
     }
 
-    async fn finish(mut self, now: Timestamp, record: &Record) -> Result<Member> {
+    async fn finish(
+        mut self,
+        now: Timestamp,
+        record: &Record,
+        action: Action,
+        detail: &str,
+    ) -> Result<Member> {
         self.save(record).await?;
-        let member = self.members(now, Some(record.serial)).await?.pop();
-        self.commit().await?;
-        member.ok_or_else(|| no_member(record.serial))
+        self.log_about(now, action, Some(&record.identity), Some(record.serial), detail).await?;
+        let member = self.member(now, record.serial).await?;
+        self.commit().await.map(|()| member)
     }
 
     async fn save(&mut self, record: &Record) -> Result<()> {
@@ -343,7 +407,8 @@ impl Books {
                  pass_at, credential_until, revoked_for) \
              VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11) \
              ON CONFLICT (identity) DO UPDATE SET serial = ?2, form = ?3, photo = ?4, salt = ?5, licence_ends = ?6, \
-                 insurance_ends = ?7, approved_at = ?8, pass_at = ?9, credential_until = ?10, revoked_for = ?11",
+                 insurance_ends = ?7, approved_at = ?8, pass_at = ?9, credential_until = ?10, revoked_for = ?11, \
+                 erased = 0",
         )
         .bind(record.identity.to_string())
         .bind(record.serial)
@@ -384,6 +449,14 @@ impl Record {
         })
     }
 
+    pub(crate) const fn is_revoked(&self) -> bool {
+        self.revoked_for.is_some()
+    }
+
+    fn papers_in_words(&self) -> String {
+        format!("licence until {}, insurance until {}", self.licence_ends, self.insurance_ends)
+    }
+
     fn papers_end(&self) -> Timestamp {
         end_of(self.licence_ends.min(self.insurance_ends))
     }
@@ -403,20 +476,26 @@ impl Record {
 
 fn check_ends(now: Timestamp, licence: Option<Date>, insurance: Option<Date>) -> Result<()> {
     for (field, day) in [("licence_ends", licence), ("insurance_ends", insurance)] {
-        if let Some(day) = day.filter(|day| end_of(*day) <= now) {
-            return Err(OfficeError::Invalid(format!(
-                "{field}: {day} has passed; expected today (UTC) or later"
-            )));
+        let Some(day) = day else { continue };
+        check_not_ended(now, field, day)?;
+        if day.year() > date_of(now).year() + PAPER_YEARS_MAX {
+            let why =
+                format!("{field}: {day} is too far ahead; expected a day within {PAPER_YEARS_MAX} years");
+            return Err(OfficeError::Invalid(why));
         }
+    }
+    Ok(())
+}
+
+fn check_not_ended(now: Timestamp, field: &str, day: Date) -> Result<()> {
+    if end_of(day) <= now {
+        return Err(OfficeError::Invalid(format!(
+            "{field}: {day} has passed; expected today (UTC) or later"
+        )));
     }
     Ok(())
 }
 
 fn no_member(serial: u32) -> OfficeError {
     OfficeError::Unknown(format!("no member has the serial {serial}"))
-}
-
-/// A code, a plate or a licence number without case, spaces and hyphens.
-pub(crate) fn plain(text: &str) -> String {
-    text.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_uppercase).collect()
 }

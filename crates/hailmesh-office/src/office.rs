@@ -1,4 +1,4 @@
-//! Founds and opens an office, signs its profiles, and keeps the token of its staff.
+//! Founds and opens an office, and signs its profiles.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -9,8 +9,8 @@ use hailmesh_node::home::{Existing, Home, write_private};
 use hailmesh_types::{NetworkName, PublicKey};
 use hailmesh_wire::SigningKey;
 use sqlx::SqlitePool;
-use subtle::ConstantTimeEq as _;
 
+use crate::audit::Action;
 use crate::draft::{DRAFT_FILE, Draft};
 use crate::error::{OfficeError, Result};
 use crate::random;
@@ -23,6 +23,7 @@ pub struct Office {
     pub(crate) pool: SqlitePool,
     root: PublicKey,
     latest: Arc<Mutex<Profile>>,
+    actor: Arc<str>,
 }
 
 /// What a new profile has beside the draft.
@@ -88,10 +89,17 @@ impl Office {
     }
 
     async fn of(dir: &Path, pool: SqlitePool) -> Result<Self> {
-        let books = Books::begin(&pool).await?;
+        let actor = Arc::from("program");
+        let books = Books::of(pool.begin().await?, Arc::clone(&actor)).await?;
         let (root, latest) = (books.sealed.signer, Arc::new(Mutex::new(books.profile.clone())));
         books.commit().await?;
-        Ok(Self { dir: dir.to_owned(), pool, root, latest })
+        Ok(Self { dir: dir.to_owned(), pool, root, latest, actor })
+    }
+
+    /// The same office, whose acts the audit log ascribes to this actor instead of `program`.
+    #[must_use]
+    pub fn acting_as(&self, actor: &str) -> Self {
+        Self { actor: actor.into(), ..self.clone() }
     }
 
     /// The profile, as of the last call that read the store.
@@ -132,7 +140,7 @@ impl Office {
         if signing.new_issuer {
             let secret = random::bytes()?;
             books.issuer = Issuer::new(SigningKey::from_bytes(&secret), &network);
-            let replace = sqlx::query("UPDATE office SET issuer_secret = ?, revocation = NULL");
+            let replace = sqlx::query("UPDATE office SET issuer_secret = ?, copied_at = NULL");
             replace.bind(&secret[..]).execute(&mut *books.sql).await?;
             let void = sqlx::query("UPDATE member SET pass_at = NULL, credential_until = NULL");
             void.execute(&mut *books.sql).await?;
@@ -141,35 +149,25 @@ impl Office {
         let profile = profile.map_err(|why| OfficeError::Draft { path: self.dir.join(DRAFT_FILE), why })?;
         let sealed = store::json(&Sealed::new(root, &profile))?;
         sqlx::query("UPDATE office SET profile = ?").bind(sealed).execute(&mut *books.sql).await?;
+        let issuer = if signing.new_issuer { ", with a new issuer" } else { "" };
+        books.log(crate::now(), Action::SignedProfile, &format!("number {number}{issuer}")).await?;
         books.commit().await?;
         self.remember(&profile);
         Ok(profile)
     }
 
-    /// The token with which staff sign in.
-    ///
-    /// # Errors
-    /// When the store fails.
-    pub async fn staff_token(&self) -> Result<String> {
-        Ok(sqlx::query_scalar("SELECT staff_token FROM office").fetch_one(&self.pool).await?)
-    }
-
-    /// Replaces that token, which signs all staff out.
-    ///
-    /// # Errors
-    /// When the store fails.
-    pub async fn replace_staff_token(&self) -> Result<String> {
-        let token = random::token()?;
-        sqlx::query("UPDATE office SET staff_token = ?").bind(&token).execute(&self.pool).await?;
-        Ok(token)
-    }
-
-    pub(crate) async fn is_staff(&self, token: &str) -> Result<bool> {
-        Ok(self.staff_token().await?.as_bytes().ct_eq(token.as_bytes()).into())
-    }
-
+    /// A transaction that holds the write lock. One that took it later would fail at once if another process had it.
     pub(crate) async fn books(&self) -> Result<Books> {
-        let books = Books::begin(&self.pool).await?;
+        self.books_after("BEGIN IMMEDIATE").await
+    }
+
+    /// A transaction that only reads.
+    pub(crate) async fn read_books(&self) -> Result<Books> {
+        self.books_after("BEGIN").await
+    }
+
+    async fn books_after(&self, begin: &'static str) -> Result<Books> {
+        let books = Books::of(self.pool.begin_with(begin).await?, Arc::clone(&self.actor)).await?;
         self.remember(&books.profile);
         Ok(books)
     }

@@ -6,7 +6,7 @@ use hailmesh_types::Timestamp;
 use serde::{Serialize, Serializer};
 
 use crate::error::Result;
-use crate::{Filed, Member, Office, Waiting};
+use crate::{Filed, Member, Office, Waiting, Warning};
 
 /// The state of an office. Like its parts it has no `Debug`, which keeps names out of logs.
 #[derive(Clone, Serialize)]
@@ -26,6 +26,8 @@ pub struct Overview {
     pub members: Vec<Member>,
     /// The open complaints and the latest 200 closed ones, the newest first.
     pub complaints: Vec<Filed>,
+    /// Why a revocation may not take effect.
+    pub warnings: Vec<Warning>,
 }
 
 impl Office {
@@ -34,11 +36,12 @@ impl Office {
     /// # Errors
     /// When the store fails.
     pub async fn overview(&self, now: Timestamp) -> Result<Overview> {
-        let mut books = self.books().await?;
+        let mut books = self.read_books().await?;
         let members = books.members(now, None).await?;
         let overview = Overview {
-            waiting: books.waiting(now, &members).await?,
+            waiting: books.waiting(now, None).await?,
             complaints: books.complaints().await?,
+            warnings: books.warnings(now).await?,
             members,
             name: books.profile.name.clone(),
             link: self.link().to_string(),

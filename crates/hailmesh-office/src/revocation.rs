@@ -1,36 +1,84 @@
 //! The issuer's list of revoked serials, and the news that carry it (P27.6).
+//!
+//! A list follows from the store and a day alone. Serving it writes nothing, and so works on a full disk, and a
+//! wrong clock leaves no trace in later lists.
 
 use std::collections::BTreeSet;
 
-use hailmesh_coop::{Base64, CREDENTIAL_LIFE, News, RENEW_AFTER, REVOKED_MAX};
-use hailmesh_types::{Duration, Timestamp};
+use hailmesh_coop::{Base64, CREDENTIAL_LIFE, News, REVOCATION_EARLY, REVOCATION_LIFE, REVOKED_MAX};
+use hailmesh_types::{Duration, PublicKey, Timestamp};
 
 use crate::Office;
+use crate::audit::Action;
 use crate::error::{OfficeError, Result};
 use crate::store::Books;
-use crate::time::{column, from_column};
+use crate::time::{DAY_MS, column, from_column};
 
-/// A serial stays listed so much longer than its last credential, for nodes whose clock is behind.
+/// A serial takes up room so much longer than its last credential, for nodes whose clock is behind.
 const MARGIN: Duration = Duration::from_secs(3_600);
+/// The `seq` of a list is the store's, times this, plus the number of its day: a revocation outranks any date.
+const DAYS_MAX: i64 = 100_000;
+/// Most lists in the news, and how many of the latest revocations may ask for one of their own date.
+const LISTS_MAX: usize = 3;
+const DATED_REVOCATIONS_MAX: u32 = 16;
+/// How far a restored store skips ahead, beyond the lists that it has forgotten, even those of a fast clock.
+const RESTORED_LEAD: Duration = Duration::from_secs(30 * 86_400);
 
 impl Office {
-    /// The profile and the revocation, which is signed anew when it is a day old. Applications that have expired
-    /// are erased on the way.
+    /// The profile and the revocation, which is signed anew each day. Applications that have expired are erased on
+    /// the way, if the store can be written.
     ///
     /// # Errors
-    /// When the store fails.
+    /// When the store cannot be read.
     pub async fn news(&self, now: Timestamp) -> Result<News> {
+        let mut books = self.read_books().await?;
+        let news = News { revocations: books.revocations(now).await?, profile: books.sealed.clone() };
+        let has_expired = books.has_expired_applications(now).await?;
+        books.commit().await?;
+        let expire = async {
+            let mut books = self.books().await?;
+            books.expire_applications(now).await?;
+            books.commit().await
+        };
+        if has_expired && let Err(error) = expire.await {
+            tracing::debug!(%error, "expired applications stay for now");
+        }
+        Ok(news)
+    }
+
+    /// Revokes a serial that no member has, such as one that was given after the backup from which the store was
+    /// restored.
+    ///
+    /// # Errors
+    /// When it is or was the serial of a member who is not revoked, or the revocation is full.
+    pub async fn revoke_unknown(&self, now: Timestamp, serial: u32) -> Result<()> {
         let mut books = self.books().await?;
-        books.expire_applications(now).await?;
-        let news =
-            News { revocations: vec![Base64(books.revocation(now).await?)], profile: books.sealed.clone() };
-        books.commit().await.map(|()| news)
+        let holder = sqlx::query_scalar(
+            "SELECT serial FROM member WHERE revoked_for IS NULL \
+             AND (serial = ?1 OR identity IN (SELECT member FROM revoked WHERE serial = ?1))",
+        );
+        let holder: Option<u32> = holder.bind(serial).fetch_optional(&mut *books.sql).await?;
+        if let Some(present) = holder {
+            return Err(OfficeError::Conflict(format!(
+                "the driver who had the serial {serial} is member {present}: revoke that one"
+            )));
+        }
+        books.revoke_serial(now, serial, None, None).await?;
+        books.log_about(now, Action::Revoked, None, Some(serial), "no member has this serial").await?;
+        books.commit().await
     }
 }
 
 impl Books {
-    /// Lists a serial for the whole life of a credential: a restored store does not know of the last one.
-    pub(crate) async fn revoke_serial(&mut self, now: Timestamp, serial: u32) -> Result<()> {
+    /// Lists a serial until its latest credential ends, and at least for the whole life of one: a restored store
+    /// does not know of the latest.
+    pub(crate) async fn revoke_serial(
+        &mut self,
+        now: Timestamp,
+        serial: u32,
+        member: Option<&PublicKey>,
+        credential_until: Option<Timestamp>,
+    ) -> Result<()> {
         let issuer = self.issuer.public().to_string();
         let listed = sqlx::query_scalar("SELECT count(*) FROM revoked WHERE issuer = ? AND until > ?");
         let listed: i64 = listed.bind(&issuer).bind(column(now)).fetch_one(&mut *self.sql).await?;
@@ -40,33 +88,62 @@ impl Books {
                  `hailmesh coop sign --new-issuer` makes room"
             )));
         }
-        let insert = sqlx::query("INSERT INTO revoked (serial, issuer, until) VALUES (?, ?, ?)");
-        let insert = insert.bind(serial).bind(issuer).bind(column(now + CREDENTIAL_LIFE + MARGIN));
-        insert.execute(&mut *self.sql).await?;
-        sqlx::query("UPDATE office SET revocation = NULL").execute(&mut *self.sql).await?;
+        // By the clock it also rises above the lists that a restored store has forgotten.
+        let least = if self.copied_at.is_some() { now + RESTORED_LEAD } else { now };
+        let raise = sqlx::query("UPDATE office SET revocation_seq = max(revocation_seq + 1, ?)");
+        raise.bind(column(least)).execute(&mut *self.sql).await?;
+        sqlx::query(
+            "INSERT INTO revoked (serial, issuer, until, member, credential_until, seq) \
+             VALUES (?1, ?2, ?3, ?4, ?5, (SELECT revocation_seq FROM office)) \
+             ON CONFLICT (serial) DO UPDATE SET issuer = ?2, until = max(until, ?3)",
+        )
+        .bind(serial)
+        .bind(issuer)
+        .bind(column(credential_until.unwrap_or(now).max(now + CREDENTIAL_LIFE) + MARGIN))
+        .bind(member.map(ToString::to_string))
+        .bind(credential_until.map(column))
+        .execute(&mut *self.sql)
+        .await?;
         Ok(())
     }
 
-    async fn revocation(&mut self, now: Timestamp) -> Result<Vec<u8>> {
-        let kept = sqlx::query_as("SELECT revocation, revocation_seq, revocation_at FROM office");
-        let (kept, seq, at): (Option<Vec<u8>>, i64, i64) = kept.fetch_one(&mut *self.sql).await?;
-        let at = from_column(at);
-        // The clock of another process may be a moment ahead.
-        if let Some(kept) = kept.filter(|_| (at - MARGIN..at + RENEW_AFTER).contains(&now)) {
-            return Ok(kept);
-        }
-        // Serials that an earlier issuer has revoked are named while there is room.
-        let serials = sqlx::query_scalar(
-            "SELECT serial FROM revoked WHERE until > ? ORDER BY issuer = ? DESC, until DESC LIMIT ?",
+    /// Today's list first. The office cannot know that its clock is right, but a credential was dated by two clocks
+    /// (P28.4). So where today's list does not span the life of a revoked credential, a list of that time follows.
+    async fn revocations(&mut self, now: Timestamp) -> Result<Vec<Base64>> {
+        let ends = sqlx::query_scalar(
+            "SELECT credential_until FROM revoked WHERE credential_until IS NOT NULL AND issuer = ? \
+             ORDER BY seq DESC LIMIT ?",
         );
-        let serials =
-            serials.bind(column(now)).bind(self.issuer.public().to_string()).bind(REVOKED_MAX as i64);
-        let serials: Vec<u32> = serials.fetch_all(&mut *self.sql).await?;
-        // By the clock it also rises above the lists that a restored store has forgotten.
-        let seq = (seq + 1).max(column(now));
-        let signed = self.issuer.revocation(now, seq.cast_unsigned(), &BTreeSet::from_iter(serials))?;
-        let keep = sqlx::query("UPDATE office SET revocation = ?, revocation_seq = ?, revocation_at = ?");
-        keep.bind(&signed[..]).bind(seq).bind(column(now)).execute(&mut *self.sql).await?;
-        Ok(signed.to_vec())
+        let ends = ends.bind(self.issuer.public().to_string()).bind(DATED_REVOCATIONS_MAX);
+        let ends: Vec<i64> = ends.fetch_all(&mut *self.sql).await?;
+        let mut days = vec![start_of_day(now)];
+        for end in ends.into_iter().map(from_column) {
+            let issued = end - CREDENTIAL_LIFE;
+            let spans = |day: &Timestamp| *day - REVOCATION_EARLY <= issued && end <= *day + REVOCATION_LIFE;
+            if days.len() < LISTS_MAX && !days.iter().any(spans) {
+                days.push(start_of_day(issued));
+            }
+        }
+        let seq = sqlx::query_scalar("SELECT revocation_seq FROM office");
+        let seq: i64 = seq.fetch_one(&mut *self.sql).await?;
+        let mut lists = Vec::new();
+        for day in days {
+            // Serials that an earlier issuer has revoked are named while there is room.
+            let serials = sqlx::query_scalar(
+                "SELECT serial FROM revoked WHERE until > ? \
+                 ORDER BY issuer = ? DESC, until DESC, serial LIMIT ?",
+            )
+            .bind(column(day - REVOCATION_EARLY))
+            .bind(self.issuer.public().to_string())
+            .bind(REVOKED_MAX as i64);
+            let serials: Vec<u32> = serials.fetch_all(&mut *self.sql).await?;
+            let seq = (seq * DAYS_MAX + column(day) / DAY_MS).cast_unsigned();
+            lists.push(Base64(self.issuer.revocation(day, seq, &BTreeSet::from_iter(serials))?.to_vec()));
+        }
+        Ok(lists)
     }
+}
+
+fn start_of_day(at: Timestamp) -> Timestamp {
+    from_column(column(at) / DAY_MS * DAY_MS)
 }

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::path::Path;
 use std::str::FromStr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use hailmesh_coop::{Application, Issuer, Profile, Sealed};
@@ -14,12 +15,15 @@ use sqlx::sqlite::{SqliteConnectOptions, SqlitePoolOptions, SqliteRow, SqliteSyn
 use sqlx::{ConnectOptions as _, Row as _, SqlSafeStr as _, Sqlite, SqlitePool, Transaction};
 
 use crate::error::{OfficeError, Result};
+use crate::time::{column, now};
 
 /// Name of the store in the home.
 pub const STORE_FILE: &str = "office.sqlite";
 /// The files of `migrations/office`. The macro of sqlx would compile SQLite a second time.
-const MIGRATIONS: [(i64, &str, &str); 1] =
-    [(1, "members", include_str!("../../../migrations/office/0001_members.sql"))];
+const MIGRATIONS: [(i64, &str, &str); 2] = [
+    (1, "members", include_str!("../../../migrations/office/0001_members.sql")),
+    (2, "staff", include_str!("../../../migrations/office/0002_staff.sql")),
+];
 /// How long a process waits for the transaction of another.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -38,6 +42,9 @@ pub(crate) async fn connect(path: &Path) -> Result<SqlitePool> {
         .disable_statement_logging();
     let unreadable = |why: &dyn std::fmt::Display| OfficeError::Machine(format!("{}: {why}", path.display()));
     let pool = SqlitePoolOptions::new().max_connections(1).test_before_acquire(false);
+    // A connection serves one transaction. After a full disk or an I/O error SQLite rolls back by itself, and sqlx
+    // would refuse every later transaction on that connection. Nor does one outlive a file that a restore replaces.
+    let pool = pool.after_release(|_, _| Box::pin(async { Ok(false) }));
     let pool = pool.connect_with(options).await.map_err(|error| unreadable(&error))?;
     let migrations = MIGRATIONS.map(|(number, name, sql)| {
         Migration::new(number, Cow::Borrowed(name), MigrationType::Simple, sql.into_sql_str(), false)
@@ -49,26 +56,41 @@ pub(crate) async fn connect(path: &Path) -> Result<SqlitePool> {
     }
 }
 
-/// A transaction that holds the write lock, with the profile and the issuer that are in force.
+/// Marks the store of a backup, which then knows that it lacks all that follows. It keeps no session, since a restore
+/// would bring back those that were ended meanwhile.
+pub(crate) async fn mark_as_copy(path: &Path) -> Result<()> {
+    let pool = connect(path).await?;
+    let mut sql = pool.begin().await?;
+    let mark = sqlx::query("UPDATE office SET copied_at = coalesce(copied_at, ?)").bind(column(now()));
+    mark.execute(&mut *sql).await?;
+    sqlx::query("DELETE FROM session").execute(&mut *sql).await?;
+    sql.commit().await?;
+    pool.close().await;
+    Ok(())
+}
+
+/// A transaction, with the profile and the issuer that are in force.
 pub(crate) struct Books {
     pub(crate) sql: Transaction<'static, Sqlite>,
     pub(crate) sealed: Sealed<Profile>,
     pub(crate) profile: Profile,
     pub(crate) issuer: Issuer,
+    /// When the store was copied, if it is a backup that has had no new issuer since.
+    pub(crate) copied_at: Option<i64>,
+    /// Whom the audit log names.
+    pub(crate) actor: Arc<str>,
 }
 
 impl Books {
-    pub(crate) async fn begin(pool: &SqlitePool) -> Result<Self> {
-        // A transaction that takes the lock later would fail at once if another process had it.
-        let mut sql = pool.begin_with("BEGIN IMMEDIATE").await?;
-        let row: Option<(String, Vec<u8>)> =
-            sqlx::query_as("SELECT profile, issuer_secret FROM office").fetch_optional(&mut *sql).await?;
-        let (sealed, secret) = row.ok_or_else(|| OfficeError::damaged("it has no profile"))?;
+    pub(crate) async fn of(mut sql: Transaction<'static, Sqlite>, actor: Arc<str>) -> Result<Self> {
+        let row = sqlx::query_as("SELECT profile, issuer_secret, copied_at FROM office");
+        let row: Option<(String, Vec<u8>, Option<i64>)> = row.fetch_optional(&mut *sql).await?;
+        let (sealed, secret, copied_at) = row.ok_or_else(|| OfficeError::damaged("it has no profile"))?;
         let sealed: Sealed<Profile> = serde_json::from_str(&sealed).map_err(OfficeError::damaged)?;
         let profile = sealed.accept(&sealed.signer, None).map_err(OfficeError::damaged)?;
         let secret = secret.try_into().map_err(|_| OfficeError::damaged("the issuer's key"))?;
         let issuer = Issuer::new(SigningKey::from_bytes(&secret), &profile.network);
-        Ok(Self { sql, sealed, profile, issuer })
+        Ok(Self { sql, sealed, profile, issuer, copied_at, actor })
     }
 
     pub(crate) async fn commit(self) -> Result<()> {

@@ -7,7 +7,7 @@ use jiff::tz::TimeZone;
 
 use crate::error::{OfficeError, Result};
 
-const DAY_MS: i64 = 86_400_000;
+pub(crate) const DAY_MS: i64 = 86_400_000;
 
 /// The time of the machine.
 #[must_use]
@@ -28,6 +28,15 @@ pub fn read_day(text: &str) -> Result<Date> {
 pub(crate) fn end_of(day: Date) -> Timestamp {
     let start = day.to_zoned(TimeZone::UTC).map_or(i64::MAX, |start| start.timestamp().as_millisecond());
     from_column(start.saturating_add(DAY_MS - 1))
+}
+
+/// The day in UTC, as a column holds it.
+pub(crate) fn day_of(at: Timestamp) -> String {
+    date_of(at).to_string()
+}
+
+pub(crate) fn date_of(at: Timestamp) -> Date {
+    shown(column(at)).to_zoned(TimeZone::UTC).date()
 }
 
 pub(crate) const fn column(at: Timestamp) -> i64 {

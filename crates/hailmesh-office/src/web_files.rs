@@ -14,10 +14,9 @@ pub(crate) fn file(name: &str) -> Option<Cow<'static, [u8]>> {
     Files::get(Some(name).filter(|_| is_bare)?).map(|file| file.data)
 }
 
-/// The media type of such a file; none if browsers have no use for it.
+/// The media type of such a file; none if it is not served under its name, as the pages are not.
 pub(crate) fn media_type(name: &str) -> Option<&'static str> {
     match name.rsplit_once('.')?.1 {
-        "html" => Some("text/html; charset=utf-8"),
         "css" => Some("text/css; charset=utf-8"),
         "js" => Some("text/javascript; charset=utf-8"),
         "svg" => Some("image/svg+xml"),

@@ -1,6 +1,8 @@
-// The staff API, and the token that this browser keeps for it.
+// The staff API, and the secret that this page holds for it. No storage has the secret: the app's pages could read it.
 
 /** @typedef {{ class: string, plate: string, model: string, colour: string }} Vehicle */
+
+/** @typedef {{ kind: string, text: string, member: string | null }} Warning `member` is a key; none: it is about the office. */
 
 /**
  * @typedef {object} Application
@@ -9,8 +11,7 @@
  * @property {string} name
  * @property {string} licence
  * @property {Vehicle} vehicle
- * @property {number | null} member The serial of the member that it would change.
- * @property {number | null} same_licence The serial of another member with this licence who is not revoked.
+ * @property {Warning[]} warnings
  */
 
 /**
@@ -29,13 +30,17 @@
  * @property {boolean} has_photo
  * @property {number} open_complaints
  * @property {number} refused_complaints
+ * @property {boolean} erased
+ * @property {Warning[]} warnings Of the act that has returned it.
  */
 
 /**
  * @typedef {object} Complaint
  * @property {number | string} id
  * @property {string} at
- * @property {number} member
+ * @property {string} key
+ * @property {string} name
+ * @property {boolean} signed
  * @property {string} ride
  * @property {string} ride_at
  * @property {string | null} total
@@ -44,9 +49,36 @@
  * @property {boolean} closed
  */
 
-/** @typedef {{ name: string, waiting: Application[], members: Member[], complaints: Complaint[] }} Office */
+/**
+ * @typedef {object} Entry Of the audit log.
+ * @property {string} at
+ * @property {string} actor
+ * @property {string} action
+ * @property {number | null} serial
+ * @property {string | null} key
+ * @property {string | null} name
+ * @property {string} detail
+ * @property {number} count
+ */
 
-const STORED_AS = "hailmesh-staff";
+/**
+ * @typedef {object} Summary
+ * @property {string} name
+ * @property {string | null} clerk None with the token for programs.
+ * @property {number} waiting
+ * @property {number} members
+ * @property {number} driving
+ * @property {number} ending_soon
+ * @property {number} open_complaints
+ * @property {number} closed_complaints
+ * @property {Warning[]} warnings
+ */
+
+/**
+ * @template Item
+ * @typedef {{ items: Item[], page: number, pages: number, total: number }} Page
+ */
+
 const TIMEOUT_MS = 30_000;
 
 /** What the co-op has answered instead. The status is 0 if it has not answered. */
@@ -58,33 +90,28 @@ export class Refusal extends Error {
   }
 }
 
-let token = "";
+// The office puts the secret of this browser's session into the page.
+const given = document.querySelector("meta[name=session]");
+let token = given?.getAttribute("content") ?? "";
+given?.remove();
+
 try {
-  token = localStorage.getItem(STORED_AS) ?? "";
+  // Where a browser may still have the token for programs.
+  localStorage.removeItem("hailmesh-staff");
 } catch {
-  // The browser forbids storage, so a sign-in lasts as long as the page.
+  // The browser forbids storage.
 }
 
 export const hasToken = () => token !== "";
 
-/** Keeps a token; the empty one signs out. @param {string} next */
+/** Holds a secret for as long as the page is open; the empty one forgets it. @param {string} next */
 export function keepToken(next) {
   token = next;
-  try {
-    if (next) localStorage.setItem(STORED_AS, next);
-    else localStorage.removeItem(STORED_AS);
-  } catch {
-    // As above.
-  }
 }
 
-/** Calls back when another tab signs in or out. @param {() => void} changed */
-export function followToken(changed) {
-  addEventListener("storage", (event) => {
-    if (event.key !== STORED_AS && event.key !== null) return;
-    token = event.newValue ?? "";
-    changed();
-  });
+/** Spends the code of a sign-in link. @param {string} code @throws {Refusal} */
+export async function signInWith(code) {
+  token = (await (await send("POST", "/staff/sign-in", {}, { code })).json()).token;
 }
 
 /**
@@ -93,17 +120,45 @@ export function followToken(changed) {
  * @param {object} [body]
  * @throws {Refusal}
  */
-export async function ask(method, path, body) {
-  const answer = await fetch(`/staff/api/${path.map(encodeURIComponent).join("/")}`, {
+export const ask = (method, path, body) => send(method, urlOf(path), { authorization: `Bearer ${token}` }, body);
+
+/**
+ * Makes a function that reads a document again and again. It is sent only when it has changed, and a late answer
+ * gives way to a newer one. The function throws a Refusal.
+ * @template Document
+ * @returns {(path: string[], query?: Record<string, string>) => Promise<Document>}
+ */
+export function reader() {
+  /** @type {{ turn: number, tag: string, document: Document } | undefined} */
+  let kept;
+  let turns = 0;
+  return async (path, query) => {
+    const [turn, known] = [++turns, kept];
+    const url = query ? `${urlOf(path)}?${new URLSearchParams(query)}` : urlOf(path);
+    const answer = await send("GET", url, { authorization: `Bearer ${token}`, ...(known && { "if-none-match": known.tag }) });
+    const document = known && answer.status === 304 ? known.document : await answer.json();
+    if (!kept || kept.turn < turn) kept = { turn, tag: answer.headers.get("etag") ?? "", document };
+    return kept.document;
+  };
+}
+
+/** @param {(string | number)[]} path */
+const urlOf = (path) => `/staff/api/${path.map(encodeURIComponent).join("/")}`;
+
+/** @param {string} method @param {string} url @param {Record<string, string>} headers @param {object} [body] */
+async function send(method, url, headers, body) {
+  const deadline = new AbortController();
+  setTimeout(() => deadline.abort(), TIMEOUT_MS);
+  const answer = await fetch(url, {
     method,
-    headers: { authorization: `Bearer ${token}`, ...(body && { "content-type": "application/json" }) },
+    headers: { ...headers, ...(body && { "content-type": "application/json" }) },
     body: body && JSON.stringify(body),
     cache: "no-store",
-    signal: AbortSignal.timeout(TIMEOUT_MS),
+    signal: deadline.signal,
   }).catch(() => {
     throw new Refusal(0, "The co-op's machine does not answer. Check the connection.");
   });
-  if (answer.ok) return answer;
+  if (answer.ok || answer.status === 304) return answer;
   const refusal = await answer.json().catch(() => null);
   throw new Refusal(answer.status, refusal?.detail ?? `The co-op's machine answers with error ${answer.status}.`);
 }

@@ -1,8 +1,8 @@
 // Riders' complaints, each with the receipt of its ride.
 
-import { ask } from "./api.js";
+import { ask, reader } from "./api.js";
 import { moment } from "./papers.js";
-import { action, alertLine, box, button, counted, draw, el, facts, typed } from "./parts.js";
+import { action, alertLine, box, button, counted, draw, el, facts, pager, typed } from "./parts.js";
 
 /** @typedef {import("./api.js").Complaint} Complaint */
 /** @typedef {import("./parts.js").Desk} Desk */
@@ -12,20 +12,31 @@ const DOWNLOAD_MS = 60_000;
 
 /** @param {Desk} desk @returns {import("./parts.js").Screen} */
 export function complaints(desk) {
-  const [open, closed, summary] = [box("stack"), box("stack"), el("summary")];
-  const archive = el("details", {}, summary, closed);
+  const [open, closed, summary] = [list(false, desk), list(true, desk), el("summary")];
+  const archive = el("details", {}, summary, closed.element);
+  archive.addEventListener("toggle", desk.refresh);
   return {
-    element: box("stack", open, archive),
-    update(office) {
-      const newest = office.complaints.toSorted((a, b) => Date.parse(b.at) - Date.parse(a.at));
-      const [waiting, over] = [newest.filter((one) => !one.closed), newest.filter((one) => one.closed)];
-      const names = office.members.map(({ serial, key, name }) => ({ serial, key, name }));
-      /** @param {Complaint} one */
-      const cardOf = (one) => card(one, names.find(({ serial }) => serial === one.member), desk);
-      draw(open, [waiting, names], () => (waiting.length ? waiting.map(cardOf) : [nothingOpen()]));
-      draw(closed, [over, names], () => over.map(cardOf));
-      archive.hidden = over.length === 0;
-      summary.textContent = counted(over.length, "closed complaint");
+    element: box("stack", open.element, archive),
+    async load({ closed_complaints: count }) {
+      archive.hidden = count === 0;
+      summary.textContent = counted(count, "closed complaint");
+      await open.load();
+      if (archive.open) await closed.load();
+    },
+  };
+}
+
+/** @param {boolean} closed @param {Desk} desk */
+function list(closed, desk) {
+  const [cards, pages] = [box("stack"), pager(desk)];
+  /** @type {ReturnType<typeof reader<import("./api.js").Page<Complaint>>>} */
+  const read = reader();
+  return {
+    element: box("stack", cards, pages.element),
+    async load() {
+      const page = await read(["complaints"], { closed: String(closed), ...pages.query() });
+      draw(cards, page.items, () => [...page.items.map((one) => card(one, desk)), !closed && page.total === 0 && nothingOpen()]);
+      pages.show(page);
     },
   };
 }
@@ -35,8 +46,8 @@ function nothingOpen() {
   return box("card", el("h2", {}, "No open complaints"), el("p", { class: "soft" }, how));
 }
 
-/** @param {Complaint} complaint @param {{ key: string, name: string } | undefined} driver @param {Desk} desk */
-function card(complaint, driver, desk) {
+/** @param {Complaint} complaint @param {Desk} desk */
+function card(complaint, desk) {
   const alert = alertLine();
   async function close() {
     await ask("POST", ["complaints", complaint.id, "close"]);
@@ -45,10 +56,11 @@ function card(complaint, driver, desk) {
   return el(
     "article",
     { class: "card" },
-    el("div", {}, el("h2", {}, "About ", typed(driver?.name ?? "a member")), el("small", {}, `Complaint ${complaint.id} · ${moment(complaint.at)}`)),
+    el("div", {}, el("h2", {}, "About ", typed(complaint.name || "an erased member")), el("small", {}, `Complaint ${complaint.id} · ${moment(complaint.at)}`)),
     el("p", { class: "words", dir: "auto" }, complaint.text),
     facts([
       ["Rider's contact", complaint.contact ? typed(complaint.contact) : "None given"],
+      ["Sent by", complaint.signed ? "The rider" : "Someone with the receipt"],
       ["Ride", complaint.ride],
       ["Agreed", moment(complaint.ride_at)],
       ["Fare", complaint.total ?? "None signed"],
@@ -56,7 +68,7 @@ function card(complaint, driver, desk) {
     alert,
     box(
       "row",
-      driver && button("Show member", "", () => desk.showMember(driver.key)),
+      button("Show member", "", () => desk.showMember(complaint.key)),
       action("Save receipt", "", alert, () => saveReceipt(complaint)),
       !complaint.closed && action("Close complaint", "quiet", alert, close),
     ),

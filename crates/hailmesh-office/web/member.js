@@ -1,6 +1,7 @@
-// One member: its details, renewal and revocation.
+// One member: its details and history, renewal, revocation and erasure.
 
 import { ask } from "./api.js";
+import { auditList } from "./audit.js";
 import { dateFields, day, moment, stateTag } from "./papers.js";
 import { action, alertLine, box, button, car, counted, dialog, draw, el, facts, field, form, plate, typed } from "./parts.js";
 import { photoField } from "./photo.js";
@@ -22,6 +23,8 @@ export function memberCard(first, desk) {
     action("Sticker for the car", "", alert, () => showSticker(member, desk.name())),
     button("Revoke", "stop", () => revoke(member, desk)),
   );
+  const erasure = box("row", button("Erase personal details", "stop", () => erase(member, desk)));
+  const history = auditList("History", desk, member.key);
   let renewals = 0;
 
   async function loadPortrait() {
@@ -41,27 +44,30 @@ export function memberCard(first, desk) {
     member = next;
     const isRevoked = member.state === "revoked";
     actions.hidden = isRevoked;
-    draw(heading, member.name, () => [typed(member.name)]);
+    erasure.hidden = !isRevoked || member.erased;
+    if (member.erased) portrait.hidden = true;
+    draw(heading, member.name, () => [typed(member.name || `Member ${member.serial}`)]);
     draw(state, [member, new Date().toDateString()], () => [stateTag(member)]);
     draw(details, member, () => describe(member));
     draw(renewal, [isRevoked, renewals], () => [!isRevoked && renewalForm(member, renewed)]);
+    return history.load();
   }
 
   async function renewed() {
     await desk.done(`The papers of ${member.name} are renewed.`);
     renewals += 1;
-    update(member);
-    await loadPortrait();
+    await Promise.all([update(member), loadPortrait()]);
   }
 
   loadPortrait();
-  const card = box("card", box("row", portrait, box("wide", heading, state)), details, alert, actions);
-  return { key: member.key, element: box("stack", card, renewal), update };
+  const card = box("card", box("row", portrait, box("wide", heading, state)), details, alert, actions, erasure);
+  return { element: box("stack", card, renewal, history.element), update };
 }
 
 /** @param {Member} member */
 function describe(member) {
   const { state, reason, vehicle, credential_until: until, refused_complaints: refused } = member;
+  if (member.erased) return [el("p", {}, "The personal details are erased. The member stays revoked.")];
   return [
     state === "revoked" && reason && el("p", {}, el("b", {}, "Reason: ", typed(reason))),
     state === "revoked" && el("p", {}, "To drive again, the driver enrols again."),
@@ -95,15 +101,34 @@ function revoke({ serial, name, vehicle }, desk) {
   dialog("Revoke a member", (close) => {
     const reason = el("input", { required: "", maxlength: String(REASON_CHARACTERS_MAX), autocomplete: "off", dir: "auto" });
     async function send() {
-      await ask("POST", ["members", serial, "revoke"], { reason: reason.value });
+      /** @type {Member} */
+      const { warnings } = await (await ask("POST", ["members", serial, "revoke"], { reason: reason.value })).json();
       close();
-      await desk.done(`${name} is revoked.`);
+      const isSure = warnings.every((one) => one.member);
+      const text = isSure ? `${name} is revoked.` : `The revocation of ${name} is stored, but may not stop the driver until the problem above is put right.`;
+      await desk.done(text, warnings.filter((one) => one.member));
     }
     return form(
       { label: "Revoke for good", style: "grave", beside: button("Cancel", "quiet", close), send },
       el("h2", {}, "Revoke ", typed(name), "?"),
-      el("p", {}, "Within a minute riders stop asking the car with the plate ", typed(vehicle.plate), ". This cannot be undone: the driver has to enrol again."),
+      el("p", {}, "Riders stop asking the car with the plate ", typed(vehicle.plate), ". This cannot be undone: the driver has to enrol again."),
       field("Reason, which the driver reads", reason),
     );
+  });
+}
+
+/** @param {Member} member @param {Desk} desk */
+function erase({ serial, name }, desk) {
+  dialog("Erase a member", (close) => {
+    const alert = alertLine();
+    const confirm = action("Erase for good", "grave", alert, async () => {
+      await ask("POST", ["members", serial, "erase"]);
+      close();
+      await desk.done(`The personal details of member ${serial} are erased. Earlier backups still hold them.`);
+    });
+    const keep = button("Cancel", "quiet", close);
+    keep.autofocus = true;
+    const what = "Name, licence number, vehicle, photograph, reasons and closed complaints go. The member stays revoked, and you are still warned if the licence returns.";
+    return box("stack", el("h2", {}, "Erase the details of ", typed(name), "?"), el("p", {}, what), alert, box("row", confirm, keep));
   });
 }

@@ -1,8 +1,9 @@
 // The list of members, with those first who need the clerk.
 
+import { reader } from "./api.js";
 import { memberCard } from "./member.js";
-import { endsSoon, firstEnd, stateTag } from "./papers.js";
-import { box, button, counted, draw, el, field, folded, typed } from "./parts.js";
+import { stateTag } from "./papers.js";
+import { box, button, counted, draw, el, field, pager, typed } from "./parts.js";
 
 /** @typedef {import("./api.js").Member} Member */
 
@@ -13,62 +14,65 @@ import { box, button, counted, draw, el, field, folded, typed } from "./parts.js
 export function members(desk) {
   const search = el("input", { type: "search", autocomplete: "off", dir: "auto" });
   const [total, list, opened] = [el("p", { class: "soft" }), el("ul", { class: "list" }), box("stack")];
-  const overview = box("card", el("h2", {}, "Members"), total, field("Search by name, plate or licence", search), list);
-  /** @type {Member[]} */
-  let all = [];
+  const pages = pager(desk);
+  const overview = box("card", el("h2", {}, "Members"), total, field("Search by name, plate or licence", search), list, pages.element);
+  /** @type {ReturnType<typeof reader<import("./api.js").Page<Member>>>} */
+  const readList = reader();
+  /** @type {ReturnType<typeof reader<Member>>} */
+  const readOne = reader();
+  /** The key of the member that is open. @type {string | undefined} */
+  let chosen;
   /** @type {ReturnType<typeof memberCard> | undefined} */
   let card;
 
-  /** Shows one member, or the list. @param {string} [key] */
+  /** Shows one member, or the list, from the next load on. @param {string} [key] */
   function open(key) {
-    const member = all.find((one) => one.key === key);
-    card = member && memberCard(member, desk);
-    opened.replaceChildren(...(card ? [button("‹ All members", "quiet back", () => open()), card.element] : []));
-    show();
-    opened.querySelector("h2")?.focus();
+    [chosen, card, overview.hidden] = [key, undefined, Boolean(key)];
+    opened.replaceChildren();
   }
 
-  function show() {
-    overview.hidden = Boolean(card);
-    const current = all.find((one) => one.key === card?.key);
-    if (current) card?.update(current);
-    const driving = all.filter((one) => one.state === "member").length;
-    total.textContent = `${driving} of ${all.length} may drive. Papers that end within two weeks come first.`;
-    const found = all.filter((one) => matches(one, folded(search.value))).sort(byUrgency);
-    draw(list, [found, all.length, new Date().toDateString()], () => [
-      ...found.map((one) => row(one, () => desk.showMember(one.key))),
-      found.length === 0 && el("li", { class: "soft" }, all.length ? "No member matches." : "Approved drivers appear here."),
-    ]);
+  function back() {
+    open();
+    desk.refresh();
   }
 
-  search.addEventListener("input", show);
+  /** @param {string} key */
+  async function loadOne(key) {
+    const member = await readOne(["members", key]);
+    if (member.key !== chosen) return;
+    const isNew = !card;
+    card ??= memberCard(member, desk);
+    if (isNew) opened.replaceChildren(button("‹ All members", "quiet back", back), card.element);
+    const loading = card.update(member);
+    if (isNew) opened.querySelector("h2")?.focus();
+    await loading;
+  }
+
+  search.addEventListener("input", () => {
+    pages.reset();
+    desk.refresh();
+  });
   return {
     element: box("stack", overview, opened),
     open,
-    update(office) {
-      all = office.members;
-      show();
+    async load({ members: all, driving }) {
+      if (chosen) return loadOne(chosen);
+      const page = await readList(["members"], { search: search.value, ...pages.query() });
+      total.textContent = `${driving} of ${all} may drive. Papers that end within two weeks come first.`;
+      draw(list, [page.items, all, new Date().toDateString()], () => [
+        ...page.items.map((one) => row(one, () => desk.showMember(one.key))),
+        page.total === 0 && el("li", { class: "soft" }, all ? "No member matches." : "Approved drivers appear here."),
+      ]);
+      return pages.show(page);
     },
   };
 }
 
-/** @param {Member} member @param {string} wanted */
-function matches({ serial, key, name, licence, vehicle }, wanted) {
-  return wanted === String(serial) || wanted === key || [name, licence, vehicle.plate].some((text) => folded(text).includes(wanted));
-}
-
-/** @param {Member} a @param {Member} b */
-function byUrgency(a, b) {
-  /** @param {Member} member */
-  const rank = (member) => (endsSoon(member) ? 0 : { ended: 1, member: 2, revoked: 3 }[member.state]);
-  return rank(a) - rank(b) || (endsSoon(a) ? firstEnd(a).days - firstEnd(b).days : 0) || a.name.localeCompare(b.name);
-}
-
 /** @param {Member} member @param {() => void} pressed */
 function row(member, pressed) {
-  const details = el("small", {}, typed(member.vehicle.plate), " · ", typed(member.vehicle.model || member.vehicle.class));
+  const details = !member.erased && el("small", {}, typed(member.vehicle.plate), " · ", typed(member.vehicle.model || member.vehicle.class));
   const item = button("", "item row", pressed);
-  item.append(el("span", { class: "wide" }, el("b", {}, typed(member.name)), details));
+  item.append(el("span", { class: "wide" }, el("b", {}, typed(member.name || `Member ${member.serial}`)), details));
   if (member.open_complaints) item.append(el("span", { class: "tag bad" }, counted(member.open_complaints, "complaint")));
   item.append(stateTag(member));
   return el("li", {}, item);

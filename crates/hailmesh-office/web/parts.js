@@ -5,14 +5,15 @@
 /**
  * What a screen may ask of the page around it.
  * @typedef {object} Desk
- * @property {(text: string) => Promise<void>} done Reports a change, and loads what the co-op has.
+ * @property {(text: string, warnings?: import("./api.js").Warning[]) => Promise<void>} done Reports a change, and refreshes.
+ * @property {() => Promise<void>} refresh Loads what the open screen shows.
  * @property {(key: string) => void} showMember
  * @property {() => string} name The name of the co-op.
  */
 
 /**
  * A screen keeps its elements, so that an update leaves alone what is being typed.
- * @typedef {{ element: HTMLElement, update: (office: import("./api.js").Office) => void }} Screen
+ * @typedef {{ element: HTMLElement, load: (summary: import("./api.js").Summary) => Promise<void> }} Screen
  */
 
 /**
@@ -122,6 +123,38 @@ export function draw(element, state, children) {
   if (drawnFrom.get(element) === key) return;
   drawnFrom.set(element, key);
   element.replaceChildren(...present(children()));
+}
+
+/** @param {import("./api.js").Warning} warning @param {Desk} desk */
+export function warningLine({ text, member }, desk) {
+  return box("warning row", el("p", { class: "wide" }, text), member && button("Show member", "", () => desk.showMember(member)));
+}
+
+/** The buttons under a list that has several pages. `query` names the page that is wanted. @param {Desk} desk */
+export function pager(desk) {
+  let wanted = 1;
+  const [element, place] = [box("row"), el("span", { class: "soft" })];
+  /** @param {number} by */
+  const turn = async (by) => {
+    wanted += by;
+    await desk.refresh();
+    element.previousElementSibling?.scrollIntoView();
+  };
+  const [back, on] = [button("‹ Previous", "quiet", () => turn(-1)), button("Next ›", "quiet", () => turn(1))];
+  element.append(back, place, on);
+  element.hidden = true;
+  return {
+    element,
+    query: () => ({ page: String(Math.max(wanted, 1)) }),
+    reset: () => (wanted = 1),
+    /** @param {{ page: number, pages: number }} shown */
+    show({ page, pages }) {
+      wanted = Math.min(Math.max(wanted, 1), pages);
+      element.hidden = pages === 1;
+      place.textContent = `Page ${page} of ${pages}`;
+      [back.disabled, on.disabled] = [page === 1, page === pages];
+    },
+  };
 }
 
 /** A text as it is compared in a search: without case, accents, spaces and punctuation. @param {string} text */

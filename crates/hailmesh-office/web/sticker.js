@@ -14,6 +14,8 @@ export async function showSticker(member, coop) {
   const words = el("small", {}, "Scan to ride · ", el("span", { lang: "es" }, "Escanea y viaja"), " · ", el("span", { lang: "id" }, "Pindai dan pesan"));
   const sticker = box("sticker", el("p", {}, typed(coop)), qrCode(qr), el("b", {}, typed(member.name)), plate(member.vehicle), words);
   dialog("Sticker", (close) => box("stack", sticker, box("row", button("Print", "main", () => print()), button("Close", "quiet", close))));
+  document.body.classList.add("with-sticker");
+  sticker.closest("dialog")?.addEventListener("close", () => document.body.classList.remove("with-sticker"));
 }
 
 /** @param {string[]} rows A 1 is a dark module. */

@@ -5,8 +5,10 @@
 //! * `refusals`: each wrong profile, credential, vehicle and price has its own error (3).
 //! * `outage`: rides go on without the co-op's machine (4); its sign-in and its logs (6).
 //! * `maps`: a new map waits for the next profile.
+//! * `faults`: a revocation under a full disk, a wrong clock and a restore.
 //! * `statements`: a driver's statement, and the co-op's report.
 
+mod faults;
 mod fleet;
 mod maps;
 mod office;

@@ -1,6 +1,6 @@
 //! A rider's complaints, kept in `complaints.json` until the office has them (P28.6).
 
-use hailmesh_coop::{Base64, COMPLAINTS_PATH, Complaint};
+use hailmesh_coop::{Base64, COMPLAINTS_PATH, Complaint, SignedComplaint};
 use hailmesh_node::NodeHandle;
 use hailmesh_node::market::RideId;
 use serde::de::IgnoredAny;
@@ -76,7 +76,11 @@ impl Coop {
         for filed in self.complaints.get()? {
             let (Some(words), Ok(ride)) = (filed.words.clone(), filed.ride.parse()) else { continue };
             let receipt = Base64(node.receipt(ride).await.map_err(Problem::from)?.unwrap_or_default());
-            let fate = match self.post::<IgnoredAny>(COMPLAINTS_PATH, &Complaint { receipt, ..words }).await {
+            let complaint = Complaint { receipt, ..words };
+            let signature =
+                node.sign_complaint(ride, complaint.signed_bytes()).await.map_err(Problem::from)?;
+            let signed = SignedComplaint::new(complaint, signature);
+            let fate = match self.post::<IgnoredAny>(COMPLAINTS_PATH, &signed).await {
                 Ok(_) => Fate::Sent,
                 Err(Failure::Refused(_)) => Fate::Refused,
                 Err(failure) => {

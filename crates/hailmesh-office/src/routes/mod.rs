@@ -1,6 +1,7 @@
-//! The office over HTTP: `public` for nodes, `staff` for clerks.
+//! The office over HTTP: `public` for nodes, `staff` for clerks, who come in by `sign_in`.
 
 mod public;
+mod sign_in;
 mod staff;
 
 use std::path::PathBuf;

@@ -45,10 +45,14 @@ async fn member(
     Ok(Json(desk.office.answer(now(), from.ip(), &question).await?))
 }
 
-async fn complain(State(desk): State<Arc<Desk>>, body: Body) -> Answer<Json<Value>> {
+async fn complain(
+    State(desk): State<Arc<Desk>>,
+    ConnectInfo(from): ConnectInfo<SocketAddr>,
+    body: Body,
+) -> Answer<Json<Value>> {
     let complaint = read(body, COMPLAINT_BYTES_MAX).await?;
     let _turn = desk.turn().await?;
-    desk.office.complain(now(), &complaint).await?;
+    desk.office.complain_from(now(), from.ip(), &complaint).await?;
     Ok(Json(json!({})))
 }
 

@@ -3,26 +3,47 @@
 use std::str::FromStr;
 use std::sync::Arc;
 
-use axum::body::Body;
-use axum::extract::{Path, Request, State};
-use axum::http::{StatusCode, header};
-use axum::middleware::{Next, from_fn_with_state};
+use axum::body::{Body, to_bytes};
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Path, Query, Request, State};
+use axum::http::{HeaderValue, Method, StatusCode, header};
+use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::{Html, IntoResponse, Response};
 use axum::routing::{delete, get, post};
-use axum::{Json, Router};
+use axum::{Extension, Json, Router};
 use hailmesh_api::qr_rows;
 use hailmesh_coop::Base64;
+use hailmesh_types::PublicKey;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
 
-use super::{Answer, Desk, Refused, read};
-use crate::{Member, OfficeError, Overview, Papers, Photo, now, read_day, web_files};
+use super::{Answer, Desk, Refused, read, sign_in};
+use crate::lists::Summary;
+use crate::sessions::Staff;
+use crate::{
+    AuditEntry, Filed, Member, Office, OfficeError, Overview, Page, Papers, Photo, Waiting, now, read_day,
+    web_files,
+};
 
 /// Most bytes of a body with a photograph: 1 MiB in Base64, and the dates.
 const PAPERS_BYTES_MAX: usize = 1_368 << 10;
 const REASON_BYTES_MAX: usize = 8 << 10;
 
-type Shared = State<Arc<Desk>>;
+/// The office, acting under the name of whoever has signed in.
+type Acting = Extension<Office>;
+type Asked = Result<Query<ListQuery>, QueryRejection>;
+
+/// Which part of a list is wanted.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct ListQuery {
+    page: u32,
+    code: Option<String>,
+    search: String,
+    closed: bool,
+    member: Option<String>,
+}
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -41,36 +62,49 @@ struct ReasonJson {
 pub(super) fn routes(desk: &Arc<Desk>) -> Router<Arc<Desk>> {
     Router::new()
         .route("/staff/api/office", get(overview))
+        .route("/staff/api/summary", get(summary))
+        .route("/staff/api/applications", get(applications))
+        .route("/staff/api/members", get(members))
+        .route("/staff/api/members/{serial}", get(member))
+        .route("/staff/api/complaints", get(complaints))
+        .route("/staff/api/audit", get(audit))
+        .route_layer(from_fn(unless_unchanged))
+        .route("/staff/api/session", delete(sign_in::sign_out))
         .route("/staff/api/applications/{code}", delete(decline))
         .route("/staff/api/applications/{code}/approve", post(approve))
         .route("/staff/api/members/{serial}/renew", post(renew))
         .route("/staff/api/members/{serial}/revoke", post(revoke))
+        .route("/staff/api/members/{serial}/erase", post(erase))
         .route("/staff/api/members/{serial}/photo", get(photo))
         .route("/staff/api/members/{serial}/sticker", get(sticker))
         .route("/staff/api/complaints/{id}/close", post(close))
         .route("/staff/api/complaints/{id}/receipt", get(receipt))
         // It guards the routes above it.
-        .route_layer(from_fn_with_state(Arc::clone(desk), signed_in))
-        .route("/staff", get(async || file("staff.html")))
+        .route_layer(from_fn_with_state(Arc::clone(desk), sign_in::guard))
+        .route("/staff/sign-in", post(sign_in::sign_in))
+        .route("/staff", get(sign_in::page))
         .route("/staff/{file}", get(async |Path(name): Path<String>| file(&name)))
-        .route("/poster", get(async |State(desk): Shared| Html(desk.office.served_poster())))
+        .route("/poster", get(async |State(desk): State<Arc<Desk>>| Html(desk.office.served_poster())))
 }
 
-async fn signed_in(State(desk): Shared, request: Request, next: Next) -> Answer<Response> {
-    let given = request.headers().get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-    let is_staff = match given.and_then(|value| value.split_once(' ')) {
-        Some((scheme, token)) if scheme.eq_ignore_ascii_case("bearer") => {
-            let _turn = desk.turn().await?;
-            desk.office.is_staff(token.trim()).await?
-        }
-        _ => false,
-    };
-    if !is_staff {
-        let why = "sign in with the link that `hailmesh coop staff` prints";
-        return Ok(([(header::WWW_AUTHENTICATE, "Bearer")], Refused::new(StatusCode::UNAUTHORIZED, why))
-            .into_response());
+/// Gives a document an `ETag`, and answers 304 to one who has it already.
+async fn unless_unchanged(request: Request, next: Next) -> Answer<Response> {
+    let (is_get, known) =
+        (request.method() == Method::GET, request.headers().get(header::IF_NONE_MATCH).cloned());
+    let response = next.run(request).await;
+    if !is_get || response.status() != StatusCode::OK {
+        return Ok(response);
     }
-    Ok(([(header::CACHE_CONTROL, "no-store")], next.run(request).await).into_response())
+    let (mut head, body) = response.into_parts();
+    let failed = |why: &dyn std::fmt::Display| OfficeError::Machine(format!("an answer: {why}"));
+    let body = to_bytes(body, usize::MAX).await.map_err(|why| failed(&why))?;
+    let tag = format!("\"{}\"", Base64(Sha256::digest(&body)[..15].to_vec()));
+    let tag = HeaderValue::try_from(tag).map_err(|why| failed(&why))?;
+    if known.as_ref() == Some(&tag) {
+        return Ok((StatusCode::NOT_MODIFIED, [(header::ETAG, tag)]).into_response());
+    }
+    head.headers.insert(header::ETAG, tag);
+    Ok(Response::from_parts(head, body.into()))
 }
 
 fn file(name: &str) -> Answer<Response> {
@@ -80,46 +114,92 @@ fn file(name: &str) -> Answer<Response> {
     Ok(([(header::CONTENT_TYPE, media_type)], bytes).into_response())
 }
 
-async fn overview(State(desk): Shared) -> Answer<Json<Overview>> {
-    Ok(Json(desk.office.overview(now()).await?))
+async fn overview(Extension(office): Acting) -> Answer<Json<Overview>> {
+    Ok(Json(office.overview(now()).await?))
 }
 
-async fn approve(State(desk): Shared, Path(code): Path<String>, body: Body) -> Answer<Json<Member>> {
+async fn summary(Extension(office): Acting, Extension(staff): Extension<Staff>) -> Answer<Json<Summary>> {
+    let mut summary = office.summary(now()).await?;
+    if let Staff::Clerk(name) = staff {
+        summary.clerk = Some(name);
+    }
+    Ok(Json(summary))
+}
+
+async fn applications(Extension(office): Acting, asked: Asked) -> Answer<Json<Page<Waiting>>> {
+    let ListQuery { code, page, .. } = query(asked)?;
+    Ok(Json(office.waiting_page(now(), code.as_deref(), page).await?))
+}
+
+async fn members(Extension(office): Acting, asked: Asked) -> Answer<Json<Page<Member>>> {
+    let ListQuery { search, page, .. } = query(asked)?;
+    Ok(Json(office.members_page(now(), &search, page).await?))
+}
+
+/// By its key, which outlasts its serials.
+async fn member(Extension(office): Acting, Path(name): Path<String>) -> Answer<Json<Member>> {
+    Ok(Json(office.member_with_key(now(), &key(&name)?).await?))
+}
+
+async fn complaints(Extension(office): Acting, asked: Asked) -> Answer<Json<Page<Filed>>> {
+    let ListQuery { closed, page, .. } = query(asked)?;
+    Ok(Json(office.complaints(closed, page).await?))
+}
+
+async fn audit(Extension(office): Acting, asked: Asked) -> Answer<Json<Page<AuditEntry>>> {
+    let ListQuery { member, page, .. } = query(asked)?;
+    let member = member.as_deref().map(key).transpose()?;
+    Ok(Json(office.audit_log(member.as_ref(), page).await?))
+}
+
+async fn approve(Extension(office): Acting, Path(code): Path<String>, body: Body) -> Answer<Json<Member>> {
     let papers = papers(body).await?;
-    Ok(Json(desk.office.approve(now(), &code, papers).await?))
+    Ok(Json(office.approve(now(), &code, papers).await?))
 }
 
-async fn decline(State(desk): Shared, Path(code): Path<String>) -> Answer<Json<Value>> {
-    desk.office.decline(now(), &code).await?;
+async fn decline(Extension(office): Acting, Path(code): Path<String>) -> Answer<Json<Value>> {
+    office.decline(now(), &code).await?;
     Ok(Json(json!({})))
 }
 
-async fn renew(State(desk): Shared, Path(serial): Path<String>, body: Body) -> Answer<Json<Member>> {
+async fn renew(Extension(office): Acting, Path(serial): Path<String>, body: Body) -> Answer<Json<Member>> {
     let papers = papers(body).await?;
-    Ok(Json(desk.office.renew(now(), number(&serial)?, papers).await?))
+    Ok(Json(office.renew(now(), number(&serial)?, papers).await?))
 }
 
-async fn revoke(State(desk): Shared, Path(serial): Path<String>, body: Body) -> Answer<Json<Member>> {
+async fn revoke(Extension(office): Acting, Path(serial): Path<String>, body: Body) -> Answer<Json<Member>> {
     let ReasonJson { reason } = read(body, REASON_BYTES_MAX).await?;
-    Ok(Json(desk.office.revoke(now(), number(&serial)?, &reason.unwrap_or_default()).await?))
+    Ok(Json(office.revoke(now(), number(&serial)?, &reason.unwrap_or_default()).await?))
 }
 
-async fn photo(State(desk): Shared, Path(serial): Path<String>) -> Answer<impl IntoResponse> {
-    Ok(([(header::CONTENT_TYPE, "image/jpeg")], desk.office.photo(number(&serial)?).await?))
+async fn erase(Extension(office): Acting, Path(serial): Path<String>) -> Answer<Json<Member>> {
+    Ok(Json(office.erase(now(), number(&serial)?).await?))
 }
 
-async fn sticker(State(desk): Shared, Path(serial): Path<String>) -> Answer<Json<Value>> {
-    let link = desk.office.sticker(number(&serial)?).await?.to_string();
+async fn photo(Extension(office): Acting, Path(serial): Path<String>) -> Answer<impl IntoResponse> {
+    Ok(([(header::CONTENT_TYPE, "image/jpeg")], office.photo(number(&serial)?).await?))
+}
+
+async fn sticker(Extension(office): Acting, Path(serial): Path<String>) -> Answer<Json<Value>> {
+    let link = office.sticker(number(&serial)?).await?.to_string();
     Ok(Json(json!({ "qr": qr_rows(&link), "link": link })))
 }
 
-async fn close(State(desk): Shared, Path(id): Path<String>) -> Answer<Json<Value>> {
-    desk.office.close_complaint(number(&id)?).await?;
+async fn close(Extension(office): Acting, Path(id): Path<String>) -> Answer<Json<Value>> {
+    office.close_complaint(number(&id)?).await?;
     Ok(Json(json!({})))
 }
 
-async fn receipt(State(desk): Shared, Path(id): Path<String>) -> Answer<Vec<u8>> {
-    Ok(desk.office.receipt(number(&id)?).await?)
+async fn receipt(Extension(office): Acting, Path(id): Path<String>) -> Answer<Vec<u8>> {
+    Ok(office.receipt(number(&id)?).await?)
+}
+
+fn query(asked: Asked) -> Answer<ListQuery> {
+    asked.map(|Query(query)| query).map_err(|why| Refused::new(StatusCode::BAD_REQUEST, why.body_text()))
+}
+
+fn key(text: &str) -> Answer<PublicKey> {
+    text.parse().map_err(|_| Refused::new(StatusCode::NOT_FOUND, "expected the key of a member"))
 }
 
 fn number<T: FromStr>(text: &str) -> Answer<T> {

@@ -105,7 +105,7 @@ pub(crate) fn insured_until(day: &str) -> Papers {
 
 /// Papers that end with January 2040.
 pub(crate) fn papers() -> Papers {
-    Papers { licence_ends: read_day("9999-12-31").ok(), photo: grey(100), ..insured_until("2040-01-31") }
+    Papers { licence_ends: read_day("2098-12-31").ok(), photo: grey(100), ..insured_until("2040-01-31") }
 }
 
 pub(crate) async fn enrol(office: &Office, now: Timestamp, driver: u16, plate: &str) -> Member {

@@ -1,13 +1,15 @@
 //! Which complaints are stored, and how many.
 
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use hailmesh_coop::{Base64, Complaint};
+use hailmesh_coop::{Base64, Complaint, SignedComplaint};
 use hailmesh_office::{COMPLAINTS_MAX, OPEN_COMPLAINTS_MAX, OfficeError, STORE_FILE};
 use hailmesh_types::{Cell, Class, Duration, Features, Hash, Resolution, Role, Seats, Tariff};
 use hailmesh_wire::{
-    Accept, AcceptMode, Ack, Confirm, DriverOffer, DriverTerms, Extensions, FareKind, NetworkId, Prev,
-    Receipt, Request, ShiftCert, Signed, Verified, agreement_id, tariff_hash,
+    Accept, AcceptMode, Ack, Confirm, DriverOffer, DriverTerms, Ed25519, Extensions, FareKind, NetworkId,
+    Prev, Receipt, Request, ShiftCert, Signatures as _, Signed, Verified, agreement_id, prefixed,
+    tariff_hash,
 };
 use sqlx::ConnectOptions as _;
 use sqlx::sqlite::SqliteConnectOptions;
@@ -19,6 +21,10 @@ const RIDER: u16 = 902;
 
 /// The receipt of an agreement with the driver of this identity.
 fn receipt(network: &str, identity: u16) -> Base64 {
+    receipt_of_ride(network, identity, 1)
+}
+
+fn receipt_of_ride(network: &str, identity: u16, ride: u8) -> Base64 {
     let (network, issued, tariff) = (network.parse().unwrap(), day(1), Tariff::default());
     let (id, class, features, minute) =
         (NetworkId::of(&network), Class::STANDARD, Features::NONE, Duration::from_secs(60));
@@ -59,7 +65,7 @@ fn receipt(network: &str, identity: u16) -> Base64 {
         driver_slot: 0,
         rider_slot: 0,
         attempt: 1,
-        nonce: [1; 16],
+        nonce: [ride; 16],
         pickup_cell: cell,
         drop_cell: Some(Cell::at("41.16,-8.61".parse().unwrap(), Resolution::new(7).unwrap())),
         dist: 1_000,
@@ -149,27 +155,60 @@ async fn a_driver_that_spoils_the_receipt_is_complained_about_all_the_same() {
     assert_eq!(office.overview(now).await.unwrap().complaints[0].member, serial);
 }
 
+fn signed(complaint: Complaint, signer: u16) -> SignedComplaint {
+    let message = prefixed("hailmesh-complaint-v1", &[&complaint.signed_bytes()]);
+    SignedComplaint::new(complaint, Some(Ed25519.sign(&key(signer), &message)))
+}
+
 #[tokio::test]
-async fn a_flood_of_complaints_is_bounded_and_the_staff_see_it() {
+async fn a_driver_with_the_receipt_cannot_crowd_out_its_rider() {
+    let ((_dir, office), now) = (founded().await, day(1));
+    enrol(&office, now, 1, "AA-1").await;
+    let send = async |address: u8, sent: SignedComplaint| {
+        office.complain_from(now, Ipv4Addr::new(192, 0, 2, address).into(), &sent).await
+    };
+    let own = receipt("test", 1);
+    for number in 0..OPEN_COMPLAINTS_MAX {
+        assert_eq!(send(1, signed(complaint(&own, number), SHIFT)).await.is_ok(), number < 3);
+    }
+    // Riders that cannot sign: of this ride at another address, and of another ride at the driver's.
+    send(2, SignedComplaint::new(complaint(&own, "late"), None)).await.unwrap();
+    send(1, SignedComplaint::new(complaint(&receipt_of_ride("test", 1, 2), "rude"), None)).await.unwrap();
+    for address in 3..50 {
+        let _ = send(address, signed(complaint(&own, format!("from {address}")), SHIFT)).await;
+    }
+    send(1, signed(complaint(&own, "real"), RIDER)).await.unwrap();
+    let open = office.complaints(false, 1).await.unwrap();
+    assert_eq!((open.total, open.items[0].text.as_str(), open.items[0].signed), (32, "real", true));
+    assert!(!open.items[1].signed);
+}
+
+#[tokio::test]
+async fn a_flood_of_invented_rides_is_bounded_and_the_staff_see_it() {
     let ((dir, office), now) = (founded().await, day(1));
     enrol(&office, now, 1, "AA-1").await;
     enrol(&office, now, 2, "BB-1").await;
-    let (flooded, other) = (receipt("test", 1), receipt("test", 2));
-    for number in 0..OPEN_COMPLAINTS_MAX {
-        office.complain(now, &complaint(&flooded, number)).await.unwrap();
+    for ride in 0..OPEN_COMPLAINTS_MAX as u8 {
+        office.complain(now, &complaint(&receipt_of_ride("test", 1, ride), "made up")).await.unwrap();
     }
-    let real = complaint(&flooded, "real");
+    let real = complaint(&receipt_of_ride("test", 1, 200), "real");
     assert!(matches!(office.complain(now, &real).await, Err(OfficeError::Full(_))));
-    office.complain(now, &complaint(&other, "late")).await.unwrap();
+    office.complain(now, &complaint(&receipt("test", 2), "late")).await.unwrap();
     let member = office.find("AA-1").await.unwrap();
     assert_eq!((member.open_complaints, member.refused_complaints), (OPEN_COMPLAINTS_MAX, 1));
+    let elsewhere = SignedComplaint::new(complaint(&receipt_of_ride("test", 1, 201), "real"), None);
+    office.complain_from(now, Ipv4Addr::new(192, 0, 2, 1).into(), &elsewhere).await.unwrap();
 
     // Years of closed complaints fill the store.
     let mut raw = SqliteConnectOptions::new().filename(dir.path().join(STORE_FILE)).connect().await.unwrap();
     let fill = "WITH RECURSIVE n(i) AS (SELECT count(*) + 1 FROM complaint UNION SELECT i + 1 FROM n WHERE i < ?) \
-                INSERT INTO complaint SELECT NULL, randomblob(32), ?, 1, 0, '', 0, NULL, '', '', x'' FROM n";
+                INSERT INTO complaint (digest, member, closed, at, ride, ride_at, text, contact, receipt) \
+                SELECT randomblob(32), ?, 1, 0, '', 0, '', '', x'' FROM n";
     sqlx::query(fill).bind(COMPLAINTS_MAX).bind(public(2).to_string()).execute(&mut raw).await.unwrap();
     office.close_complaint(2).await.unwrap();
+    office.close_complaint(3).await.unwrap();
+    let oldest = office.complaints(true, u32::MAX).await.unwrap();
+    assert_eq!((oldest.page, oldest.items.len(), oldest.items.last().unwrap().id), (198, 50, 2));
     office.complain(now, &real).await.unwrap();
     let stored: u32 = sqlx::query_scalar("SELECT count(*) FROM complaint").fetch_one(&mut raw).await.unwrap();
     assert_eq!(stored, COMPLAINTS_MAX);

@@ -3,7 +3,9 @@
 mod applications;
 mod common;
 mod complaints;
+mod faults;
 mod files;
 mod members;
 mod photos;
 mod routes;
+mod staff;

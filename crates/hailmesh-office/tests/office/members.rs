@@ -71,7 +71,7 @@ async fn a_revoked_serial_is_listed_while_its_credential_lasts_and_the_key_can_r
     assert_ne!(enrol(&office, day(2), 1, "AA-1").await.serial, serial);
     let last = revocation(&office, until).await;
     assert!(last.seq > list.seq && last.serials == list.serials);
-    assert!(revocation(&office, day(9)).await.serials.is_empty());
+    assert!(revocation(&office, day(14)).await.serials.is_empty());
 }
 
 #[tokio::test]

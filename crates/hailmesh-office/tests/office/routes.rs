@@ -11,15 +11,26 @@ use hailmesh_office::{Office, now, routes};
 use serde_json::{Value, json};
 use tower::ServiceExt as _;
 
-use crate::common::{HERE, HOUR, founded, jpeg, question};
+use crate::common::{HERE, HOUR, enrol, founded, jpeg, question};
 
 /// The status, the headers and the body of the answer to `METHOD PATH`.
 async fn send(router: &Router, line: &str, token: &str, body: impl ToString) -> (u16, HeaderMap, String) {
+    let bearer = format!("Bearer {token}");
+    let headers = [("authorization", bearer.as_str())];
+    send_with(router, line, if token.is_empty() { &[] } else { &headers }, body).await
+}
+
+async fn send_with(
+    router: &Router,
+    line: &str,
+    headers: &[(&str, &str)],
+    body: impl ToString,
+) -> (u16, HeaderMap, String) {
     let (method, path) = line.split_once(' ').unwrap();
     let mut request =
         Request::builder().method(method).uri(path).extension(ConnectInfo(SocketAddr::new(HERE, 1)));
-    if !token.is_empty() {
-        request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
+    for (name, value) in headers {
+        request = request.header(*name, *value);
     }
     let answer = router.clone().oneshot(request.body(Body::from(body.to_string())).unwrap()).await.unwrap();
     let (head, body) = answer.into_parts();
@@ -34,6 +45,14 @@ async fn every_staff_route_needs_the_present_token() {
     let token = Office::open(dir.path()).await.unwrap().replace_staff_token().await.unwrap();
     let lines = [
         "GET /staff/api/office",
+        "GET /staff/api/summary",
+        "GET /staff/api/applications",
+        "GET /staff/api/members",
+        "GET /staff/api/members/1",
+        "GET /staff/api/complaints",
+        "GET /staff/api/audit",
+        "DELETE /staff/api/session",
+        "POST /staff/api/members/1/erase",
         "DELETE /staff/api/applications/AAAAAA",
         "POST /staff/api/applications/AAAAAA/approve",
         "POST /staff/api/members/1/renew",
@@ -50,6 +69,79 @@ async fn every_staff_route_needs_the_present_token() {
         }
         assert!([200, 404, 422].contains(&send(&router, line, &token, "{}").await.0), "{line}");
     }
+    let log = Office::open(dir.path()).await.unwrap().audit_log(None, 1).await.unwrap();
+    assert_eq!((log.total, log.items[0].action.as_str()), (2, "wrong_sign_in"));
+    assert_eq!(log.items[0].count as usize, 3 * lines.len());
+}
+
+#[tokio::test]
+async fn a_link_gives_one_session_whose_cookie_opens_only_the_page_in_a_tab() {
+    let (_dir, office) = founded().await;
+    let router = routes(office.clone(), Vec::new());
+    let status = async |secret: &str| send(&router, "GET /staff/api/summary", secret, "").await.0;
+    let sign_in = async |link: &str| {
+        let code = link.split_once("/staff#join=").unwrap().1;
+        assert_eq!(status(code).await, 401);
+        let (status, headers, body) = send(&router, "POST /staff/sign-in", "", json!({ "code": code })).await;
+        let secret = serde_json::from_str::<Value>(&body).unwrap()["token"].as_str().map(str::to_owned);
+        assert_eq!(status, if secret.is_some() { 200 } else { 401 });
+        secret.map(|secret| (secret, headers[header::SET_COOKIE].to_str().unwrap().to_owned()))
+    };
+    let link = async |clerk: &str| office.sign_in_link(now(), clerk).await.unwrap();
+    let first = link("Ana").await;
+    let (ana, cookie) = sign_in(&first).await.unwrap();
+    assert!(sign_in(&first).await.is_none());
+    assert!(
+        sign_in(&office.sign_in_link(now() - HOUR.saturating_mul(25), "Ana").await.unwrap()).await.is_none()
+    );
+
+    assert!(cookie.contains("HttpOnly") && cookie.contains("Secure"), "{cookie}");
+    let cookie = ("cookie", cookie.split(';').next().unwrap());
+    for (dest, mode) in [("document", "navigate"), ("iframe", "navigate"), ("empty", "cors"), ("", "")] {
+        let headers = [cookie, ("sec-fetch-dest", dest), ("sec-fetch-mode", mode)];
+        assert_eq!(send_with(&router, "GET /staff", &headers, "").await.2.contains(&ana), dest == "document");
+        assert_eq!(send_with(&router, "GET /staff/api/summary", &headers, "").await.0, 401);
+    }
+
+    let serial = enrol(&office, now(), 1, "AA-1").await.serial;
+    send(&router, &format!("POST /staff/api/members/{serial}/revoke"), &ana, "{}").await;
+    assert_eq!(office.audit_log(None, 1).await.unwrap().items[0].actor, "clerk Ana");
+    let (budi, _) = sign_in(&link("Budi").await).await.unwrap();
+    let (citra, _) = sign_in(&link("Citra").await).await.unwrap();
+    send(&router, "DELETE /staff/api/session", &ana, "").await;
+    assert_eq!((status(&ana).await, status(&budi).await), (401, 200));
+    office.sign_out(now(), "budi").await.unwrap();
+    assert_eq!((status(&budi).await, status(&citra).await), (401, 200));
+    office.replace_staff_token().await.unwrap();
+    assert_eq!(status(&citra).await, 401);
+}
+
+#[tokio::test]
+async fn lists_come_in_pages_and_only_when_they_have_changed() {
+    let (_dir, office) = founded().await;
+    let bearer = format!("Bearer {}", office.staff_token().await.unwrap());
+    let router = routes(office.clone(), Vec::new());
+    for driver in 1..=51 {
+        enrol(&office, now(), driver, &format!("AA-{driver}")).await;
+    }
+    let get = async |query: &str, tag: &str| {
+        let headers = [("authorization", bearer.as_str()), ("if-none-match", tag)];
+        let (status, headers, body) =
+            send_with(&router, &format!("GET /staff/api/{query}"), &headers, "").await;
+        let tag = headers.get(header::ETAG).map(|tag| tag.to_str().unwrap().to_owned());
+        (status, tag.unwrap_or_default(), serde_json::from_str::<Value>(&body).unwrap_or_default())
+    };
+    let (_, tag, first) = get("members", "").await;
+    assert_eq!((first["items"].as_array().unwrap().len(), &first["pages"]), (50, &json!(2)));
+    assert_eq!(get("members", &tag).await, (304, tag.clone(), Value::Null));
+    let revoked = &first["items"][0];
+    office.revoke(now(), revoked["serial"].as_u64().unwrap() as u32, "").await.unwrap();
+    assert_eq!(get("members", &tag).await.0, 200);
+    assert_eq!(get("members?page=2", "").await.2["items"][0]["key"], revoked["key"]);
+    assert_eq!(get("members?search=aa%2051", "").await.2["total"], 1);
+    assert_eq!(get("audit?page=2", "").await.2["items"].as_array().unwrap().len(), 2);
+    assert_eq!(get("summary", "").await.2["driving"], 50);
+    assert_eq!(get("members?page=last", "").await.0, 400);
 }
 
 #[tokio::test]

@@ -30,9 +30,9 @@ pub enum CoopAction {
     Sign(SignArgs),
     /// Run the co-op's relay with the app, the issuer and the staff page.
     Serve(ServeArgs),
-    /// Print the link with which staff sign in.
+    /// Print the token with which programs use the staff API, as the end of a link.
     Staff {
-        /// Make a new link, which signs all staff out.
+        /// Make a new token, and sign all clerks out.
         #[arg(long, env = "HAILMESH_COOP_NEW_TOKEN", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
         new: bool,
     },
@@ -46,7 +46,7 @@ pub enum CoopAction {
     Members,
     /// Approve an application after checking the driver's papers in person.
     ///
-    /// A new member needs --photo, --licence-ends and --insurance-ends.
+    /// A new or revoked member needs --photo, --licence-ends and --insurance-ends.
     Approve {
         /// The code on the driver's screen.
         code: String,
@@ -69,7 +69,7 @@ pub enum CoopAction {
     },
     /// Revoke a member: riders stop asking that driver.
     Revoke {
-        /// The member's serial, plate or key.
+        /// The member's serial, plate or key. After a restore, also a serial that the office does not know.
         member: String,
         /// What the driver is told, at most 200 characters.
         #[arg(long, value_name = "TEXT", env = "HAILMESH_COOP_REASON", hide_env_values = true)]
@@ -100,6 +100,63 @@ pub enum CoopAction {
         #[arg(required = true)]
         files: Vec<PathBuf>,
     },
+    /// Let clerks sign in to the staff page, and sign them out.
+    #[command(subcommand)]
+    Clerk(ClerkAction),
+    /// Show who approved, renewed, revoked or erased what, and when; the newest first.
+    Audit(AuditArgs),
+    /// Erase the personal details of a revoked member for good. The revocation stays.
+    Erase(EraseArgs),
+    /// List the complaints that were dealt with, the newest first.
+    ClosedComplaints(PageArgs),
+}
+
+/// `hailmesh coop clerk`.
+#[derive(Debug, Subcommand)]
+#[non_exhaustive]
+pub enum ClerkAction {
+    /// Print a link that signs one browser in, once and within a day.
+    #[non_exhaustive]
+    Link {
+        /// The clerk's name, which the audit log shows.
+        name: String,
+    },
+    /// List the sessions, and the links that are not used yet.
+    List,
+    /// End all sessions and links of a clerk.
+    #[non_exhaustive]
+    SignOut {
+        /// The clerk's name.
+        name: String,
+    },
+}
+
+/// `hailmesh coop audit`.
+#[derive(Debug, Args)]
+#[non_exhaustive]
+pub struct AuditArgs {
+    /// Only the history of the member with this serial, plate or key.
+    pub member: Option<String>,
+    /// Which entries.
+    #[command(flatten)]
+    pub list: PageArgs,
+}
+
+/// `hailmesh coop erase`.
+#[derive(Debug, Args)]
+#[non_exhaustive]
+pub struct EraseArgs {
+    /// The member's serial, plate or key.
+    pub member: String,
+}
+
+/// A part of a long list.
+#[derive(Debug, Args)]
+#[non_exhaustive]
+pub struct PageArgs {
+    /// The page; each has 50 entries.
+    #[arg(long, env = "HAILMESH_COOP_PAGE", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
+    pub page: u32,
 }
 
 /// `hailmesh coop init`.
@@ -144,7 +201,7 @@ pub struct SignArgs {
     /// The file of the root key.
     #[arg(long, value_name = "FILE", env = "HAILMESH_COOP_ROOT_KEY", default_value = ROOT_KEY)]
     pub root_key: PathBuf,
-    /// Replace the issuer's key. Credentials of the old one stop counting, and members fetch new ones.
+    /// Replace the issuer's key, as after every restore. Credentials of the old one stop counting, and members fetch new ones.
     #[arg(long, env = "HAILMESH_COOP_NEW_ISSUER", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub new_issuer: bool,
     /// The number of the profile. After restoring a backup, give one above all that were ever signed

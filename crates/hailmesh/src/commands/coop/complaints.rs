@@ -1,9 +1,10 @@
-//! `hailmesh coop complaints`.
+//! `hailmesh coop complaints` and `closed-complaints`.
 
-use hailmesh_office::{Office, Overview, now};
+use hailmesh_office::{Filed, Office, Overview, now};
 use serde_json::json;
 
 use super::members::local;
+use super::staff::name_next_page;
 use crate::exit::Failure;
 use crate::output::{self, Output, theirs};
 
@@ -18,17 +19,7 @@ pub(super) async fn list(office: &Office, out: Output) -> Result<(), Failure> {
     let open: Vec<_> = complaints.iter().rev().filter(|complaint| !complaint.closed).collect();
     for one in &open {
         let member = members.iter().find(|member| member.serial == one.member);
-        let who = member.map(|it| format!(", {}, {}", theirs(&it.name), theirs(&it.vehicle.plate)));
-        let total = one.total.as_deref().unwrap_or("no final fare");
-        let fields = vec![
-            ("complaint", format!("{}, of {}", one.id, local(one.at))),
-            ("member", format!("{}{}", one.member, who.unwrap_or_default())),
-            ("ride", format!("{}, {}, {total}", one.ride, local(one.ride_at))),
-            ("text", theirs(&one.text)),
-            ("contact", theirs(&one.contact)),
-        ];
-        output::fields(out, fields)?;
-        out.line("")?;
+        print(one, member.map(|member| member.vehicle.plate.as_str()), out)?;
     }
     for member in flooded {
         out.line(format!(
@@ -42,6 +33,35 @@ pub(super) async fn list(office: &Office, out: Output) -> Result<(), Failure> {
     }
     out.remark("next: hailmesh coop complaints --close ID");
     Ok(())
+}
+
+pub(super) async fn closed(office: &Office, page: u32, out: Output) -> Result<(), Failure> {
+    let page = office.complaints(true, page).await?;
+    if out.json {
+        return out.document(&page);
+    }
+    if page.items.is_empty() {
+        return out.line("no complaint is closed");
+    }
+    page.items.iter().try_for_each(|one| print(one, None, out))?;
+    name_next_page(&page, out);
+    Ok(())
+}
+
+fn print(one: &Filed, plate: Option<&str>, out: Output) -> Result<(), Failure> {
+    let who = [one.member.to_string(), theirs(&one.name), plate.map(theirs).unwrap_or_default()];
+    let who: Vec<_> = who.into_iter().filter(|part| !part.is_empty()).collect();
+    let total = one.total.as_deref().unwrap_or("no final fare");
+    let fields = vec![
+        ("complaint", format!("{}, of {}", one.id, local(one.at))),
+        ("member", who.join(", ")),
+        ("ride", format!("{}, {}, {total}", one.ride, local(one.ride_at))),
+        ("sent by", if one.signed { "the rider" } else { "someone with the receipt" }.to_owned()),
+        ("text", theirs(&one.text)),
+        ("contact", theirs(&one.contact)),
+    ];
+    output::fields(out, fields)?;
+    out.line("")
 }
 
 pub(super) async fn close(office: &Office, id: u32, out: Output) -> Result<(), Failure> {

@@ -1,24 +1,31 @@
-//! `hailmesh coop members`, `approve`, `decline`, `renew` and `revoke`.
+//! `hailmesh coop members`, `approve`, `decline`, `renew`, `revoke` and `erase`.
 
 use hailmesh_coop::{MemberState, Vehicle};
 use hailmesh_node::home::read_within;
-use hailmesh_office::{Member, Office, OfficeError, Overview, PHOTO_FILE_LIMIT, Papers, Photo, Waiting, now};
+use hailmesh_office::{
+    Member, Office, OfficeError, Overview, PHOTO_FILE_LIMIT, Papers, Photo, Waiting, Warning, now,
+};
 use serde_json::json;
 
 use crate::cli::coop::PapersArgs;
 use crate::exit::Failure;
-use crate::output::{self, Output, theirs};
+use crate::output::{self, Output, one_line, theirs};
 
 pub(super) async fn list(office: &Office, out: Output) -> Result<(), Failure> {
-    let Overview { waiting, members, .. } = office.overview(now()).await?;
+    let Overview { waiting, members, warnings, .. } = office.overview(now()).await?;
     if out.json {
-        return out.document(&json!({ "waiting": waiting, "members": members }));
+        return out.document(&json!({ "waiting": waiting, "members": members, "warnings": warnings }));
     }
     if waiting.is_empty() {
         out.line("no application waits")?;
     } else {
         let columns = ["CODE", "CAME", "NAME", "LICENCE", "CLASS", "VEHICLE", "NOTE"];
         out.table(&columns, waiting.iter().map(waiting_row).collect())?;
+        for one in &waiting {
+            for warning in &one.warnings {
+                out.line(format!("{}: {}", one.code, one_line(&warning.text)))?;
+            }
+        }
     }
     if members.is_empty() {
         out.line("no members yet")?;
@@ -28,6 +35,7 @@ pub(super) async fn list(office: &Office, out: Output) -> Result<(), Failure> {
             ["SERIAL", "STATE", "NAME", "CLASS", "PLATE", "LICENCE ENDS", "INSURANCE ENDS", "COMPLAINTS"];
         out.table(&columns, members.iter().map(member_row).collect())?;
     }
+    warn(&warnings);
     if !waiting.is_empty() {
         out.remark(
             "next: hailmesh coop approve CODE --photo FILE.jpg --licence-ends DATE --insurance-ends DATE",
@@ -37,8 +45,7 @@ pub(super) async fn list(office: &Office, out: Output) -> Result<(), Failure> {
 }
 
 fn waiting_row(one: &Waiting) -> Vec<String> {
-    let changes = one.member.map(|serial| format!("changes member {serial}"));
-    let same = one.same_licence.map(|serial| format!("member {serial} has this licence"));
+    let notes: Vec<_> = one.warnings.iter().map(|warning| warning.kind.replace('_', " ")).collect();
     vec![
         one.code.clone(),
         local(one.at),
@@ -46,7 +53,7 @@ fn waiting_row(one: &Waiting) -> Vec<String> {
         theirs(&one.licence),
         one.vehicle.class.to_string(),
         vehicle(&one.vehicle),
-        changes.into_iter().chain(same).collect::<Vec<_>>().join("; "),
+        notes.join("; "),
     ]
 }
 
@@ -56,14 +63,15 @@ fn member_row(one: &Member) -> Vec<String> {
         (open, 0) => format!("{open} open"),
         (open, refused) => format!("{open} open, {refused} refused"),
     };
+    let day = |day: jiff::civil::Date| if one.erased { String::new() } else { day.to_string() };
     vec![
         one.serial.to_string(),
         state(one).to_owned(),
-        theirs(&one.name),
+        if one.erased { "(erased)".to_owned() } else { theirs(&one.name) },
         one.vehicle.class.to_string(),
         theirs(&one.vehicle.plate),
-        one.licence_ends.to_string(),
-        one.insurance_ends.to_string(),
+        day(one.licence_ends),
+        day(one.insurance_ends),
         complaints,
     ]
 }
@@ -76,19 +84,14 @@ pub(super) async fn approve(
 ) -> Result<(), Failure> {
     let is_whole = args.photo.is_some() && args.licence_ends.is_some() && args.insurance_ends.is_some();
     let member = office.approve(now(), code, papers(args)?).await.map_err(|error| match error {
-        OfficeError::Invalid(_) if !is_whole => {
-            Failure::from(error).hint("a new member needs --photo, --licence-ends and --insurance-ends")
-        }
+        OfficeError::Invalid(_) if !is_whole => Failure::from(error)
+            .hint("a new or revoked member needs --photo, --licence-ends and --insurance-ends"),
         _ => listed(error),
     })?;
     print(&member, out)?;
-    let others = office.members().await?;
-    let is_same = |other: &&Member| other.serial != member.serial && other.has_licence(&member.licence);
-    for other in others.iter().filter(is_same).filter(|other| other.state != MemberState::Revoked) {
-        let serial = other.serial;
-        out.remark(format!(
-            "warning: member {serial} has the same licence; if that phone is lost: hailmesh coop revoke {serial}"
-        ));
+    warn(&member.warnings);
+    if !member.warnings.is_empty() {
+        out.remark(format!("to take the approval back: hailmesh coop revoke {}", member.serial));
     }
     Ok(())
 }
@@ -113,10 +116,57 @@ pub(super) async fn renew(
 }
 
 pub(super) async fn revoke(office: &Office, name: &str, reason: &str, out: Output) -> Result<(), Failure> {
-    let serial = office.find(name).await.map_err(listed)?.serial;
-    print(&office.revoke(now(), serial, reason).await?, out)?;
-    out.remark("riders learn of it while `hailmesh coop serve` runs");
+    let member = match (office.find(name).await, name.trim().parse::<u32>()) {
+        (Err(OfficeError::Unknown(_)), Ok(serial)) => return revoke_unknown(office, serial, out).await,
+        (found, _) => office.revoke(now(), found.map_err(listed)?.serial, reason).await?,
+    };
+    print(&member, out)?;
+    warn(&member.warnings);
+    out.remark(if member.warnings.iter().any(Warning::is_of_office) {
+        "the revocation is stored, but may not stop the driver until that is put right"
+    } else {
+        "riders learn of it while `hailmesh coop serve` runs"
+    });
     Ok(())
+}
+
+async fn revoke_unknown(office: &Office, serial: u32, out: Output) -> Result<(), Failure> {
+    office.revoke_unknown(now(), serial).await?;
+    let warnings = office.warnings(now()).await?;
+    if out.json {
+        out.document(
+            &json!({ "serial": serial, "state": "revoked", "unknown": true, "warnings": warnings }),
+        )?;
+    } else {
+        out.line(format!("serial {serial} is on the list of revoked serials"))?;
+    }
+    output::say(format!(
+        "warning: no member has the serial or plate {serial}. If it is mistyped, the driver still gets rides: \
+         `hailmesh coop members` lists them"
+    ));
+    warn(&warnings);
+    Ok(())
+}
+
+pub(super) async fn erase(office: &Office, name: &str, out: Output) -> Result<(), Failure> {
+    let serial = office.find_revoked(name).await.map_err(listed)?.serial;
+    let member = office.erase(now(), serial).await?;
+    if out.json {
+        return out.document(&member);
+    }
+    out.line(format!("the personal details of member {serial} are erased; it stays revoked"))?;
+    if member.open_complaints > 0 {
+        out.remark("open complaints about it stay until they are closed");
+    }
+    out.remark("earlier backups still hold the details");
+    Ok(())
+}
+
+/// Also with `--quiet`.
+fn warn(warnings: &[Warning]) {
+    for warning in warnings {
+        output::say(format!("warning: {}", one_line(&warning.text)));
+    }
 }
 
 fn papers(args: &PapersArgs) -> Result<Papers, Failure> {
@@ -129,7 +179,7 @@ fn papers(args: &PapersArgs) -> Result<Papers, Failure> {
     Ok(Papers { licence_ends: args.licence_ends, insurance_ends: args.insurance_ends, photo })
 }
 
-fn listed(error: OfficeError) -> Failure {
+pub(super) fn listed(error: OfficeError) -> Failure {
     match error {
         OfficeError::Unknown(_) => Failure::from(error).hint("`hailmesh coop members` lists them"),
         _ => error.into(),

@@ -6,6 +6,7 @@ mod members;
 mod profile;
 mod report;
 mod serve;
+mod staff;
 
 use std::path::Path;
 
@@ -27,12 +28,15 @@ pub(super) async fn run(
     action: CoopAction,
     out: Output,
 ) -> Result<Exit, Failure> {
-    let office = Office::open(homes.of(RoleArg::Relay));
+    let opening = Office::open(homes.of(RoleArg::Relay));
+    let office = async { opening.await.map(|office| office.acting_as(&staff::actor())) };
     match action {
         CoopAction::Init(args) => profile::init(global, homes, args, out).await?,
         CoopAction::Sign(args) => profile::sign(global, homes, &office.await?, &args, out).await?,
         CoopAction::Serve(args) => return serve::run(global, homes, office.await?, args, out).await,
-        CoopAction::Staff { new } => staff(&office.await?, new, out).await?,
+        CoopAction::Staff { new } => staff::token(&office.await?, new, out).await?,
+        CoopAction::Clerk(action) => staff::clerk(&office.await?, action, out).await?,
+        CoopAction::Audit(args) => staff::audit(&office.await?, &args, out).await?,
         CoopAction::Poster { out: file } => poster(&office.await?, file.as_deref(), out)?,
         CoopAction::Members => members::list(&office.await?, out).await?,
         CoopAction::Approve { code, papers } => members::approve(&office.await?, &code, &papers, out).await?,
@@ -41,6 +45,8 @@ pub(super) async fn run(
         CoopAction::Revoke { member, reason } => {
             members::revoke(&office.await?, &member, &reason.unwrap_or_default(), out).await?;
         }
+        CoopAction::Erase(args) => members::erase(&office.await?, &args.member, out).await?,
+        CoopAction::ClosedComplaints(args) => complaints::closed(&office.await?, args.page, out).await?,
         CoopAction::Complaints { close: None } => complaints::list(&office.await?, out).await?,
         CoopAction::Complaints { close: Some(id) } => complaints::close(&office.await?, id, out).await?,
         CoopAction::Backup { dir } => backup(&office.await?, &dir, &Maps::of(global, homes)?, out).await?,
@@ -53,19 +59,6 @@ fn relay_settings(global: &Global, homes: &Homes) -> Result<Settings, Failure> {
     Ok(settings::load(global, homes, &homes.of(RoleArg::Relay), settings::of_global(global))?.settings)
 }
 
-async fn staff(office: &Office, is_new: bool, out: Output) -> Result<(), Failure> {
-    let token = if is_new { office.replace_staff_token().await? } else { office.staff_token().await? };
-    let link = format!("{}/staff#token={token}", office.profile().url);
-    if out.json {
-        return out.document(&json!({ "link": link, "token": token }));
-    }
-    out.line(link)?;
-    out.remark(if is_new {
-        "the earlier link no longer works: give this one to your staff alone"
-    } else {
-        "this link can approve and revoke drivers: give it to your staff alone; `--new` replaces it"
-    });
-    Ok(())
 }
 
 fn poster(office: &Office, file: Option<&Path>, out: Output) -> Result<(), Failure> {

@@ -40,6 +40,7 @@ impl Office {
         // SQLite fills an empty file, and leaves its mode.
         write_private(&partial, &[], Existing::Replace).map_err(OfficeError::io(&partial))?;
         sqlx::query("VACUUM INTO ?").bind(name).execute(&self.pool).await?;
+        crate::store::mark_as_copy(&partial).await?;
         let placed = sync(&partial).and_then(|()| fs::rename(&partial, &store)).and_then(|()| sync(to.dir()));
         placed.map_err(OfficeError::io(&store))?;
         files.push(store);

@@ -87,7 +87,8 @@ def afterwards(rider, driver, coop):
     rider.find("textbox", "What happened").fill(COMPLAINT)
     rider.press("Send to the co-op")
     rider.reads("The co-op has your complaint")
-    assert COMPLAINT in coop.run("coop", "complaints", "--json")
+    (filed,) = coop.json("coop", "complaints")["complaints"]
+    assert (filed["text"], filed["signed"]) == (COMPLAINT, True), filed
     rider.press("Back")
     rider.press("^Done")
     rider.sees("heading", "^Where to")

@@ -52,7 +52,7 @@ RIDE AND DRIVE IN A CO-OP
   member       show the co-op, and the driver's membership
   drivers      the rider's favourite and blocked drivers
 RUN A CO-OP
-  coop         init, serve, staff, poster, members, approve, revoke, complaints, report, backup …
+  coop         init, serve, clerk, poster, members, approve, revoke, complaints, audit, backup …
 TRY AND TEST
   demo         run a small city of real nodes in one process; needs no configuration
   sim          simulate a city: run, watch, scale, live, import, report

@@ -2,6 +2,7 @@
 // plate and photograph before the boarding code is shown.
 import { Refused, call } from "../api.js";
 import { backend } from "../backend.js";
+import { keysOf } from "../link.js";
 import { act, isDriver, set, show } from "../main.js";
 import { heading } from "../parts.js";
 import { quote } from "../rider/quotes.js";
@@ -17,7 +18,6 @@ import { coop, rootHash } from "./known.js";
  * @typedef {{ root: string, key: string, at: number }} Sticker
  */
 
-const STICKER = /^(#[0-9a-f]{64})&hail=(.*)$/i;
 /** After this time the car of a sticker is gone, ms. */
 const LIFE = 1_800_000;
 
@@ -35,11 +35,11 @@ export function watchStickers() {
 }
 
 function takeSticker() {
-  const [, root, key] = location.hash.toLowerCase().match(STICKER) ?? [];
-  if (!root) return false;
-  remember("sticker", { root, key: key.slice(0, 65), at: Date.now() });
+  const { root, hail } = keysOf(location.hash);
+  if (root?.length !== 64 || hail === undefined) return false;
+  remember("sticker", { root: `#${root}`, key: hail.slice(0, 65), at: Date.now() });
   // Back and a reload do not hail again.
-  history.replaceState(null, "", root);
+  history.replaceState(null, "", `#${root}`);
   return true;
 }
 

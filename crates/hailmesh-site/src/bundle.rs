@@ -75,6 +75,10 @@ impl Bundle {
         &self.files[LIST].hash
     }
 
+    pub(crate) fn bytes(&self, name: &str) -> Option<&[u8]> {
+        Some(&self.files.get(name)?.plain)
+    }
+
     pub(crate) fn answer(&self, name: &str, request: &HeaderMap) -> Option<Response> {
         Some(self.files.get(name)?.answer(media_type(name), request))
     }

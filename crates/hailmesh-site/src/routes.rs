@@ -1,18 +1,20 @@
 //! The paths of the site.
 
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use axum::extract::ws::WebSocketUpgrade;
 use axum::extract::ws::rejection::WebSocketUpgradeRejection;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
 use axum::middleware::map_response;
-use axum::response::{IntoResponse as _, Response};
+use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::get;
 use axum::{Extension, Json, Router};
-use hailmesh_api::other_digits;
+use hailmesh_api::{media_type, other_digits};
 use hailmesh_net::{BRIDGE_PATH, BridgeTarget};
 use hailmesh_node::NodeHandle;
+use serde_json::Value;
 
 use crate::crowd::Crowd;
 use crate::server::Visitor;
@@ -30,12 +32,13 @@ struct Parts {
 type Shared = State<Arc<Parts>>;
 
 pub(crate) fn router(link: &Link, bundle: Bundle, town: Town, node: NodeHandle, office: Router) -> Router {
-    // The page loads code from this site alone, and its node may dial other relays and ask its co-op.
+    // The page loads code from this site alone, and its node may dial other relays, ask them for the time, and
+    // ask its co-op.
     let policy = format!(
         "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src 'self'; style-src 'self'; \
-         img-src 'self' data: blob:; connect-src 'self' wss:{}{}; manifest-src 'self'; form-action 'none'; \
-         base-uri 'none'; frame-ancestors 'none'",
-        if link.is_tls { "" } else { " ws://localhost:*" },
+         img-src 'self' data: blob:; connect-src 'self' wss: https:{}{}; manifest-src 'self'; \
+         form-action 'none'; base-uri 'none'; frame-ancestors 'none'",
+        if link.is_tls { "" } else { " ws://localhost:* http://localhost:*" },
         town.office().map_or_else(String::new, |office| format!(" {office}"))
     );
     let headers = [
@@ -53,6 +56,14 @@ pub(crate) fn router(link: &Link, bundle: Bundle, town: Town, node: NodeHandle, 
     Router::new()
         .route("/", get(root))
         .route("/drive", get(page))
+        .route(
+            "/ride.webmanifest",
+            get(async |State(parts): Shared| manifest(&parts, "app/manifest.webmanifest")),
+        )
+        .route(
+            "/drive.webmanifest",
+            get(async |State(parts): Shared| manifest(&parts, "node/drive.webmanifest")),
+        )
         .route("/town.json", get(describe))
         .route("/map/{hash}", get(map))
         .route("/app/currency-digits.json", get(async || Json(other_digits())))
@@ -81,11 +92,43 @@ async fn page(State(parts): Shared, headers: HeaderMap) -> Response {
 }
 
 async fn file(State(parts): Shared, url: Uri, headers: HeaderMap) -> Response {
-    parts.bundle.answer(url.path().trim_start_matches('/'), &headers).unwrap_or_else(missing)
+    let redirect = || Some(Redirect::temporary(&meant_page(url.path())?).into_response());
+    parts
+        .bundle
+        .answer(url.path().trim_start_matches('/'), &headers)
+        .or_else(redirect)
+        .unwrap_or_else(missing)
 }
 
+/// The page of a link to which a messenger has added punctuation, or whose `#` it has encoded.
+fn meant_page(path: &str) -> Option<String> {
+    let path = path.to_ascii_lowercase();
+    let (path, keys) = path.split_once("%23").map_or((&*path, None), |(path, keys)| (path, Some(keys)));
+    let mut pieces = path.split('%');
+    let (first, escaped) = (pieces.next(), pieces.map(|piece| piece.get(2..).unwrap_or_default()));
+    let name: String =
+        first.into_iter().chain(escaped).flat_map(str::chars).filter(char::is_ascii_alphanumeric).collect();
+    let fragment = keys.map_or_else(String::new, |keys| format!("#{keys}"));
+    (["", "drive"].contains(&name.as_str()) && fragment.is_ascii()).then(|| format!("/{name}{fragment}"))
+}
+
+/// An app on the home screen of iOS has a storage of its own, so its first address must name the co-op.
+fn manifest(parts: &Parts, name: &str) -> Response {
+    let read = parts.bundle.bytes(name).and_then(|bytes| serde_json::from_slice::<Value>(bytes).ok());
+    let Some(mut manifest) = read else { return missing() };
+    if let (Some(Value::String(start)), Some(root)) = (manifest.get_mut("start_url"), parts.town.root()) {
+        *start = format!("{start}#{root}");
+    }
+    ([(header::CONTENT_TYPE, media_type(name))], manifest.to_string()).into_response()
+}
+
+/// The town, and the time at which the answer leaves. Pages of other relays of the town may read it.
 async fn describe(State(parts): Shared) -> Response {
-    Json(parts.town.describe().await).into_response()
+    let mut town = parts.town.describe().await;
+    let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    town["now_ms"] = u64::try_from(since.as_millis()).unwrap_or(u64::MAX).into();
+    let headers = [(header::CACHE_CONTROL, "no-store"), (header::ACCESS_CONTROL_ALLOW_ORIGIN, "*")];
+    (headers, Json(town)).into_response()
 }
 
 async fn map(State(parts): Shared, Path(hash): Path<String>, headers: HeaderMap) -> Response {
@@ -104,4 +147,28 @@ async fn bridge(
 
 fn missing() -> Response {
     (StatusCode::NOT_FOUND, "This site has no such page.\n").into_response()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_path_with_punctuation_means_its_page() {
+        for (path, meant) in [
+            ("/drive/", "/drive"),
+            ("/Drive).", "/drive"),
+            ("/drive%E2%80%8E", "/drive"),
+            ("/),", "/"),
+            ("//", "/"),
+            ("/%2E%", "/"),
+            ("/%23ab12%26hail%3Dcd34", "/#ab12%26hail%3dcd34"),
+            ("/drive%23ab12", "/drive#ab12"),
+        ] {
+            assert_eq!(meant_page(path).as_deref(), Some(meant), "{path}");
+        }
+        for path in ["/drivers", "/app/drive.js", "//example.org", "/v1/node%23ab12", "/%23\u{e9}"] {
+            assert_eq!(meant_page(path), None, "{path}");
+        }
+    }
 }

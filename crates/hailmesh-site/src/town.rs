@@ -7,6 +7,7 @@ use hailmesh_coop::{Profile, Sealed};
 use hailmesh_node::NodeHandle;
 use hailmesh_node::config::Settings;
 use hailmesh_region::{PACK_LIMIT, Region};
+use hailmesh_types::PublicKey;
 use serde_json::{Value, json};
 use tokio::sync::{Mutex, watch};
 use tokio::time::Instant;
@@ -55,6 +56,11 @@ impl Town {
         });
         let fixed = json!({ "bundle": bundle, "settings": without_nulls(common) });
         Self { fixed, socket: link.socket().to_string(), maps, node, profile, latest: Mutex::default() }
+    }
+
+    /// The root key of the co-op, if the town has one.
+    pub(crate) fn root(&self) -> Option<PublicKey> {
+        Some(self.profile.as_ref()?.borrow().signer)
     }
 
     /// The origin of the office, if the town has a co-op.

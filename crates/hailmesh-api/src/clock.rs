@@ -4,6 +4,6 @@ use hailmesh_rt::clock::SystemTime;
 use hailmesh_types::Timestamp;
 
 pub(crate) fn now() -> Timestamp {
-    let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    let since = hailmesh_rt::clock::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     Timestamp::from_millis(u64::try_from(since.as_millis()).unwrap_or(0)).unwrap_or(Timestamp::MIN)
 }

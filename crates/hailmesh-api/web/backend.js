@@ -2,23 +2,52 @@
 
 /**
  * Why a node in this browser does not run; empty while it does.
- * @typedef {"" | "unsupported" | "download" | "storage" | "cleared" | "elsewhere" | "profile" | "failed"} Trouble
+ * @typedef {"" | "download" | "storage" | "cleared" | "elsewhere" | "profile" | "failed"} Trouble
  *
  * @typedef {object} Backend
  * @property {boolean} isInBrowser
  * @property {(path: string, request?: RequestInit) => Promise<Response>} fetch asks the API
+ * @property {() => number} now the node's time, ms since 1970
+ * @property {"known" | "checking" | "guessed"} clock whether a node in this browser has its time from its site
  * @property {Trouble} trouble
  * @property {string} detail what the browser or the node says of the trouble
  * @property {string} bundle the hash of the code that runs
  * @property {() => void} onchange called when the trouble changes
  */
 
+/** The `Date` of an answer has whole seconds, and takes time to arrive: smaller differences mean nothing, ms. */
+const TOLERANCE = 5_000;
+
+/** How far the clock of a node on another machine is ahead of this one, ms. */
+let offset = 0;
+/** A person who sets the clock leaves the page for that. */
+let isOffsetDue = true;
+addEventListener("visibilitychange", () => (isOffsetDue = true));
+
+/** @type {Backend["fetch"]} */
+async function askOverHttp(path, request) {
+  const sent = Date.now();
+  const response = await fetch(path, request);
+  const [time, received] = [Date.parse(response.headers.get("date") ?? ""), Date.now()];
+  // No cache keeps that answer.
+  if (isOffsetDue && path === "/v1/node" && time && Math.abs(received - sent) < TOLERANCE) {
+    offset = Math.abs(time - received) > TOLERANCE ? time - received : 0;
+    isOffsetDue = false;
+  }
+  return response;
+}
+
 /** @type {Backend} */
 export const backend = Reflect.get(globalThis, "hailmeshBackend") ?? {
   isInBrowser: false,
-  fetch: (path, request) => fetch(path, request),
+  fetch: askOverHttp,
+  now: () => Date.now() + offset,
+  clock: "known",
   trouble: "",
   detail: "",
   bundle: "",
   onchange: () => {},
 };
+
+/** The node's time, ms since 1970. The phone's own clock may be days off, and may jump. */
+export const now = () => backend.now();

@@ -1,6 +1,6 @@
 // A node that runs in this browser: what it keeps, which code it runs, and why it does not run.
 import { call, file } from "./api.js";
-import { backend } from "./backend.js";
+import { backend, now } from "./backend.js";
 import { rootHash } from "./coop/known.js";
 import { act, isDriver, show, toStart } from "./main.js";
 import { money } from "./money.js";
@@ -15,7 +15,7 @@ const AGAIN = 5_000;
 const seen = { at: 0, rides: /** @type {Ride[]} */ ([]), isKept: false, relays: 0 };
 
 async function read() {
-  seen.at = Date.now();
+  seen.at = now();
   const [rides, node] = await Promise.all([call("GET", "/v1/rides?limit=500"), call("GET", "/v1/node")]);
   seen.rides = rides.items.filter((/** @type {Ride} */ ride) => ride.cost);
   seen.relays = node.peers;
@@ -41,7 +41,7 @@ const receipt = ride =>
   );
 
 export function deviceScreen() {
-  if (Date.now() - seen.at > AGAIN) read().catch(() => {});
+  if (now() - seen.at > AGAIN) read().catch(() => {});
   return {
     bar: toStart(),
     page: [
@@ -57,10 +57,6 @@ export function troubleSheet() {
   const { trouble, detail } = backend;
   if (!trouble) return [];
   const [title, text] = {
-    unsupported: [
-      t("This browser is too old"),
-      t("Update it, or open the link in Chrome, Firefox or Safari."),
-    ],
     download: [
       t("Hailmesh did not load"),
       t("Check your connection."),
@@ -90,6 +86,6 @@ export function troubleSheet() {
     heading(trouble, title),
     h("p", { role: "status" }, text),
     (trouble === "failed" || trouble === "profile") && h("p", { class: "line", lang: "en" }, detail),
-    trouble !== "unsupported" && h("button", { class: "main", onclick: () => location.reload() }, trouble === "elsewhere" ? t("Use it here") : t("Try again")),
+    h("button", { class: "main", onclick: () => location.reload() }, trouble === "elsewhere" ? t("Use it here") : t("Try again")),
   ];
 }

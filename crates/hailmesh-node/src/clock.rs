@@ -129,7 +129,7 @@ impl Stopwatch {
 /// Milliseconds since 1970 by the wall clock; negative before.
 fn wall_ms() -> i64 {
     let ms = |span: Duration| i64::try_from(span.as_millis()).unwrap_or(i64::MAX);
-    match SystemTime::now().duration_since(SystemTime::UNIX_EPOCH) {
+    match hailmesh_rt::clock::now().duration_since(SystemTime::UNIX_EPOCH) {
         Ok(since) => ms(since),
         Err(before) => -ms(before.duration()),
     }

@@ -27,7 +27,10 @@ pub mod time {
 
 /// The machine's clocks. Those of `std` panic in a browser.
 pub mod clock {
-    pub use crate::platform::{Monotonic as Instant, SystemTime};
+    #[cfg(target_family = "wasm")]
+    #[doc(hidden)]
+    pub use crate::platform::set_source;
+    pub use crate::platform::{Monotonic as Instant, SystemTime, now};
 
     /// The timer's instant for a reading of the monotonic clock.
     #[must_use]

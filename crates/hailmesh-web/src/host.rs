@@ -1,6 +1,8 @@
-//! What the worker gives the node: a home in IndexedDB (`web/home.js`), and a way to answer the page.
+//! What the worker gives the node: a home in IndexedDB (`web/home.js`), the time of its site
+//! (`web/clock.js`), and a way to answer the page.
 
 use std::io;
+use std::time::Duration;
 
 use hailmesh_api::Storage;
 use hailmesh_store::{Change, Error, KeyValue, Reply};
@@ -10,6 +12,10 @@ use wasm_bindgen::prelude::{JsCast as _, JsValue, wasm_bindgen};
 
 #[wasm_bindgen]
 extern "C" {
+    /// Milliseconds since 1970.
+    #[wasm_bindgen(js_name = hailmeshNow)]
+    fn site_ms() -> f64;
+
     /// The stored data of one node.
     #[derive(Debug, Clone)]
     pub type Home;
@@ -31,6 +37,11 @@ extern "C" {
     pub(crate) fn piece(this: &Answer, bytes: Uint8Array);
     #[wasm_bindgen(method, getter)]
     pub(crate) fn cancelled(this: &Answer) -> Promise;
+}
+
+/// The time since 1970 by the site's clock.
+pub(crate) fn site_time() -> Duration {
+    Duration::try_from_secs_f64(site_ms() / 1_000.0).unwrap_or_default()
 }
 
 pub(crate) struct Journal(SendWrapper<Home>);

@@ -31,6 +31,12 @@ use host::{Answer, Documents, Home, Journal};
 /// The `Host` of requests that never leave the worker.
 const HOST: &str = "node";
 
+/// Runs when the module is loaded, before anything reads the time.
+#[wasm_bindgen(start)]
+fn use_site_time() {
+    hailmesh_rt::clock::set_source(host::site_time);
+}
+
 /// A running node.
 #[wasm_bindgen]
 #[derive(Debug)]

@@ -1,4 +1,6 @@
 // Starts the node of this page in a worker, and offers it to the app (`app/backend.js`).
+// @ts-expect-error: only the bundle has the app at this path.
+import { keysOf } from "/app/link.js";
 import { keepBundle, ownBundle } from "./bundle.js";
 
 /**
@@ -12,8 +14,9 @@ const SLEPT = 3_000;
 const FINAL = ["elsewhere", "cleared", "failed"];
 
 const isDriver = location.pathname === "/drive";
-/** The key in the link of a co-op; a damaged one is refused, not ignored. Other fragments name pages of the app. */
-const root = location.hash.match(/^#([0-9a-f]{16}[^&]*)/i)?.[1].toLowerCase();
+const { root } = keysOf(location.hash);
+/** What the node's clock adds to the monotonic one of this page. */
+let clockOrigin = Date.now() - performance.now();
 /** @type {Worker | undefined} */
 let worker;
 /** @type {(worker: Worker) => void} */
@@ -28,7 +31,16 @@ const calls = new Map();
 let lastCall = 0;
 
 /** @type {Backend} */
-const backend = { isInBrowser: true, fetch: request, trouble: "", detail: "", bundle: "", onchange: () => {} };
+const backend = {
+  isInBrowser: true,
+  fetch: request,
+  now: () => Math.floor(performance.now() + clockOrigin),
+  clock: "checking",
+  trouble: "",
+  detail: "",
+  bundle: "",
+  onchange: () => {},
+};
 Object.assign(globalThis, { hailmeshBackend: backend });
 
 /**
@@ -72,21 +84,21 @@ async function request(path, { method = "GET", headers, body, signal } = {}) {
 }
 
 function watchSleep() {
-  const reconnect = () => worker?.postMessage({ reconnect: true });
   let hiddenAt = Date.now();
   addEventListener("visibilitychange", () => {
     if (document.hidden) hiddenAt = Date.now();
-    else if (Date.now() - hiddenAt >= SLEPT) reconnect();
+    else if (Math.abs(Date.now() - hiddenAt) >= SLEPT) {
+      backend.clock = "checking";
+      worker?.postMessage({ wake: true });
+    }
   });
-  addEventListener("online", reconnect);
+  // Without a network a socket may stay open, and the node would count a peer that hears nothing.
+  for (const sign of ["online", "offline"]) addEventListener(sign, () => worker?.postMessage({ reconnect: true }));
 }
 
 async function start() {
-  const manifest = isDriver ? "/node/drive.webmanifest" : "/app/manifest.webmanifest";
+  const manifest = isDriver ? "/drive.webmanifest" : "/ride.webmanifest";
   document.head.append(Object.assign(document.createElement("link"), { rel: "manifest", href: manifest }));
-  if (!["WebAssembly", "Worker", "indexedDB", "caches"].every(name => name in globalThis) || !navigator.locks) {
-    return report("unsupported");
-  }
   // A link that opens behind another tab leaves that one its node.
   while (document.hidden) await new Promise(resolve => addEventListener("visibilitychange", resolve, { once: true }));
   backend.bundle = (await ownBundle()) || "";
@@ -96,7 +108,10 @@ async function start() {
     worker.onerror = event => report(event.message ? "failed" : "download", event.message);
     worker.onmessage = ({ data }) => {
       if ("trouble" in data) report(data.trouble, data.detail);
-      else if (data.bundle) {
+      else if ("time" in data) {
+        clockOrigin = data.time - performance.now();
+        backend.clock = data.isTimeKnown ? "known" : "guessed";
+      } else if (data.bundle) {
         backend.bundle ||= data.bundle;
         // The worker names it again in a minute.
         keepBundle(data.bundle).catch(() => {});

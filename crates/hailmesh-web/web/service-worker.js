@@ -25,16 +25,22 @@ async function changeToNewest() {
 /** @param {Request} request */
 async function kept(request) {
   const { pathname } = new URL(request.url);
+  if (request.mode === "navigate" && pathname === "/drive/") return Response.redirect("/drive");
   const isPage = request.mode === "navigate" && ["/", "/drive"].includes(pathname);
   // A full storage keeps the bundle that it has.
   if (isPage) await changeToNewest().catch(() => {});
   const cacheName = `bundle-${await hashOf("/current")}`;
-  return caches.match(isPage ? "/index.html" : pathname, { cacheName, ignoreVary: true });
+  const response = await caches.match(isPage ? "/index.html" : pathname, { cacheName, ignoreVary: true });
+  // That header parts the staff page from the app, so no page of the app may have it.
+  return response?.headers.has("cross-origin-opener-policy") ? undefined : response;
 }
 
 scope.addEventListener("fetch", event => {
   const { request } = event;
   // With a hash it is the download of another bundle.
   if (request.integrity) return;
+  // The app can write to the caches, and must not supply the staff page.
+  const { origin, pathname } = new URL(request.url);
+  if (origin !== location.origin || /^\/staff(\/|$)/.test(pathname)) return;
   event.respondWith(kept(request).catch(() => {}).then(response => response ?? fetch(request)));
 });

@@ -7,29 +7,59 @@
  * @property {string | null} map its path, which changes with its content
  * @property {{ network: object, driver: object }} settings
  * @property {{ signer: string }} [profile] that of its co-op, which the node checks
+ * @property {number} [now_ms] the time of the answer; a kept town has none
  */
 
 const PATH = "/town.json";
+/** The name under which the error of the phone's clock is kept. */
+const OFFSET = "/clock-offset";
+/** How long a site may take to tell the time, ms. */
+const TIME_TIMEOUT = 5_000;
 
 /** A browser may forbid the cache, or have no room: then everything is downloaded each time. */
 const cache = () => caches.open("town").catch(() => null);
 
-/** @param {string} path */
-async function download(path) {
-  const response = await fetch(path);
+/**
+ * @param {string} path
+ * @param {RequestInit} [options]
+ */
+async function download(path, options) {
+  const response = await fetch(path, options);
   if (!response.ok) throw new Error(`${path}: ${response.status}`);
   return response;
 }
 
+/** @param {string} name */
+const read = async name => (await (await cache())?.match(name))?.json();
+
+/** @type {(name: string, value: unknown) => Promise<void>} */
+const keep = async (name, value) => (await cache())?.put(name, new Response(JSON.stringify(value))).catch(() => {});
+
 /** @returns {Promise<Town | undefined>} */
-export const keptTown = async () => (await (await cache())?.match(PATH))?.json();
+export const keptTown = () => read(PATH);
 
 /** @returns {Promise<Town>} */
 export async function freshTown() {
-  const town = await (await download(PATH)).json();
-  await (await cache())?.put(PATH, Response.json(town)).catch(() => {});
+  const town = await (await download(PATH, { cache: "no-store" })).json();
+  await keep(PATH, { ...town, now_ms: undefined });
   return town;
 }
+
+/**
+ * @param {string} origin of a relay; empty for this site
+ * @returns {Promise<Pick<Town, "now_ms">>}
+ */
+export async function siteTime(origin) {
+  const request = new AbortController();
+  setTimeout(() => request.abort(), TIME_TIMEOUT);
+  return (await download(origin + PATH, { cache: "no-store", credentials: "omit", signal: request.signal })).json();
+}
+
+/** How far the site's clock was ahead of the phone's at its last answer, ms. */
+export const keptOffset = async () => Number(await read(OFFSET).catch(() => 0)) || 0;
+
+/** @param {number} ms */
+export const keepOffset = ms => keep(OFFSET, ms);
 
 /** The map that was downloaded last, if any. */
 export async function keptMap() {

@@ -1,7 +1,8 @@
 // Runs the node, and answers the page's requests to its API.
+import { SiteClock } from "./clock.js";
 import { Office } from "./coop.js";
 import { Home } from "./home.js";
-import { freshMap, freshTown, keptMap, keptTown } from "./town.js";
+import { freshMap, freshTown, keptMap, keptOffset, keptTown } from "./town.js";
 
 /**
  * @typedef {import("./town.js").Town} Town
@@ -24,11 +25,35 @@ const [AGAIN, SOON] = [60_000, 3_000];
 const NEEDS_MAP = /^\/v1\/(map|places|quotes|route)/;
 /** Reading a map keeps the thread busy for seconds. Connections and the first offers get this long before it, ms. */
 const HEAD_START = 2_000;
+/** Within this time the node has noticed that its clock has moved, ms. */
+const NODE_TICK = 1_200;
 
 /** @type {Map<number, () => void>} */
 const cancels = new Map();
 /** @type {Promise<{ node: WebNode, home: Home, hasMap: Promise<void> }> | undefined} */
 let running;
+let hasNode = false;
+
+const clock = new SiteClock((isTimeKnown, hasMoved) => {
+  postMessage({ time: clock.now(), isTimeKnown });
+  // With its time wrong the node has dropped offers, and others its own. Nodes that connect exchange them.
+  if (hasMoved && hasNode) setTimeout(reconnect, NODE_TICK);
+});
+// `src/host.rs` reads it.
+Object.assign(globalThis, { hailmeshNow: clock.now });
+
+const reconnect = async () => (await running)?.node.reconnect();
+
+/** A clock that moves has the node reconnect by itself. */
+async function wake() {
+  if (!(await clock.wake())) await reconnect();
+}
+
+async function currentTown() {
+  const town = await clock.setBy(freshTown);
+  clock.useRelays(town.relays.slice(1));
+  return town;
+}
 
 /**
  * @param {boolean} isDriver
@@ -40,16 +65,20 @@ async function start(isDriver, root) {
   const home = new Home(isDriver ? "hailmesh-driver" : "hailmesh-rider", trouble => postMessage({ trouble }));
   // A site may have got a co-op since the last visit.
   const kept = await keptTown().then(town => (root && town?.profile?.signer !== root ? undefined : town));
+  clock.useRelays(kept?.relays.slice(1) ?? []);
+  const timing = clock.start(await keptOffset());
   const [town, glue, secret] = await Promise.all([
-    or("download", kept ?? freshTown()),
+    or("download", kept ?? currentTown()),
     or("download", loading),
     or("storage", home.take()),
+    timing,
   ]);
   const network = { ...town.settings.network, listen: [], mdns: false, bootstrap: town.relays };
   // A person holds the phone, and decides.
   const settings = { ...town.settings, network, driver: { ...town.settings.driver, accept: "ask" } };
   const office = new Office(root, town.profile);
   await or("profile", (async () => glue.WebNode.join(home, office))());
+  hasNode = true;
   /** @type {WebNode} */
   const node = await or("failed", glue.WebNode.start(isDriver, JSON.stringify(settings), secret, home, office));
   /** @type {Promise<void>} */
@@ -89,7 +118,7 @@ async function follow(node, town, isFresh, settled) {
   for (; ; isFresh = false) {
     let pause = AGAIN;
     try {
-      if (!isFresh) town = await freshTown();
+      if (!isFresh) town = await currentTown();
       for (const relay of town.relays.slice(1)) await node.addRelay(relay);
       // A node that has a map gets the new one at its next start.
       const signed = node.mapHash();
@@ -127,7 +156,8 @@ async function answer({ id, method, path, headers, body }) {
 
 onmessage = async ({ data }) => {
   if ("isDriver" in data) running = start(data.isDriver, data.root);
-  else if (data.reconnect) await (await running)?.node.reconnect();
+  else if (data.reconnect) await reconnect();
+  else if (data.wake) await wake();
   else if (data.cancel) cancels.get(data.cancel)?.();
   else await answer(data);
 };

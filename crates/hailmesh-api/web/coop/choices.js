@@ -1,5 +1,6 @@
 // A rider's favourite and blocked drivers: the choice after a ride, and the page of them all.
 import { call } from "../api.js";
+import { now } from "../backend.js";
 import { act, show, state, toStart } from "../main.js";
 import { card, heading, icon } from "../parts.js";
 import { problemOf } from "../ride/record.js";
@@ -21,13 +22,13 @@ const AGAIN = 10_000;
 const list = { items: /** @type {Chosen[] | null} */ (null), askedAt: 0, problem: "" };
 
 async function read() {
-  list.askedAt = Date.now();
+  list.askedAt = now();
   const failed = (/** @type {Error} */ error) => ({ problem: problemOf(error) });
   Object.assign(list, { problem: "" }, await call("GET", "/v1/drivers").catch(failed));
 }
 
 function chosen() {
-  if (coop() && Date.now() - list.askedAt > AGAIN) read().then(show);
+  if (coop() && now() - list.askedAt > AGAIN) read().then(show);
   return list.items;
 }
 

@@ -1,5 +1,6 @@
 // Who drives a rider, and who vouches for that.
 import { Refused, call } from "../api.js";
+import { now } from "../backend.js";
 import { show } from "../main.js";
 import { looksOf } from "../safety/share.js";
 import { t } from "../say.js";
@@ -46,7 +47,7 @@ export async function readDriver(ride) {
   if (!coop() || !ride?.agreement || ride.role !== "rider") return;
   const entry = entryOf(ride);
   const turn = (entry.turn += 1);
-  entry.askedAt = Date.now();
+  entry.askedAt = now();
   const failed = (/** @type {unknown} */ error) => (error instanceof Refused ? null : entry.driver);
   const driver = await call("GET", `/v1/rides/${ride.ride_id}/driver`).catch(failed);
   if (turn === entry.turn) entry.driver = driver;
@@ -64,7 +65,7 @@ export const driverOf = ride => answers.get(ride?.agreement ?? "")?.driver ?? nu
  */
 export function followDriver(ride) {
   if (!coop() || !ride.agreement || ride.role !== "rider") return null;
-  if (Date.now() - entryOf(ride).askedAt > AGAIN) readDriver(ride).then(show);
+  if (now() - entryOf(ride).askedAt > AGAIN) readDriver(ride).then(show);
   return driverOf(ride);
 }
 

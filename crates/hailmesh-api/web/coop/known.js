@@ -1,5 +1,6 @@
 // What the app knows of its co-op. No event tells of a change, so it asks again and again.
 import { Refused, call } from "../api.js";
+import { now } from "../backend.js";
 import { refreshSoon, show } from "../main.js";
 
 /**
@@ -68,7 +69,7 @@ function take(next) {
 /** What cannot be read now stays as it was. */
 export async function readCoop() {
   const own = turn;
-  askedAt = Date.now();
+  askedAt = now();
   try {
     const next = await call("GET", "/v1/coop");
     if (own === turn) take(next);
@@ -92,7 +93,7 @@ export const rereadCoop = () => current && readCoop().then(show);
 
 export function followCoop() {
   setInterval(() => {
-    if (!document.hidden && (current?.member?.application || Date.now() - askedAt >= AGAIN)) rereadCoop();
+    if (!document.hidden && (current?.member?.application || now() - askedAt >= AGAIN)) rereadCoop();
   }, SOON);
 }
 

@@ -1,4 +1,5 @@
 // A member's own page, and what the home screen says of the membership.
+import { now } from "../backend.js";
 import { known } from "../driver/known.js";
 import { changeOffer } from "../driver/offer.js";
 import { language } from "../language.js";
@@ -99,7 +100,7 @@ export function memberWarnings() {
     problem &&
       until &&
       !lastsToEnd &&
-      Date.parse(until) - Date.now() < SHORT &&
+      Date.parse(until) - now() < SHORT &&
       warning(
         t("Your credential ends on {date} at {time}.", moment(until)),
         t("The app gets no new one from the co-op. Check your internet, or tell the staff."),

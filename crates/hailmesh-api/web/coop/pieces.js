@@ -1,4 +1,5 @@
 // What several screens of a co-op show.
+import { now } from "../backend.js";
 import { act, state } from "../main.js";
 import { icon } from "../parts.js";
 import { dialled } from "../safety/number.js";
@@ -69,7 +70,7 @@ const check = () =>
   act(async () => {
     checkedAt = 0;
     await askCoop("refresh");
-    if (!coop()?.problem) checkedAt = Date.now();
+    if (!coop()?.problem) checkedAt = now();
   });
 
 /** Asks the co-op at once. */

@@ -1,4 +1,5 @@
 // What a driver sees in place of "Go online": the form, the code for the clerk, or why driving has stopped.
+import { now } from "../backend.js";
 import { heading } from "../parts.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
@@ -19,7 +20,7 @@ export function standingScreen() {
   }
   if (state === "stranger") return enrolScreen();
   // A credential also ends while the papers count, if it is not renewed.
-  const hasPapers = !end || Date.parse(end) > Date.now();
+  const hasPapers = !end || Date.parse(end) > now();
   const content = state === "revoked" ? revoked(member, name) : hasPapers ? lapsed(name) : ended(end, name);
   return { chip: t("Riders do not see you"), page: content };
 }

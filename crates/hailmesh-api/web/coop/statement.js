@@ -1,5 +1,6 @@
 // A driver's rides of a period, with their receipts, for the tax office or the co-op.
 import { file } from "../api.js";
+import { now } from "../backend.js";
 import { act, set, state } from "../main.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
@@ -17,7 +18,7 @@ const written = day =>
 
 export function statementCard() {
   if (!coop()) return null;
-  const today = written(new Date());
+  const today = written(new Date(now()));
   /** @type {(name: string, label: string, value: string) => unknown} */
   const field = (name, label, value) =>
     h("label", null, label, h("input", { name, type: "date", value, min: "2000-01-01", max: today, required: true }));

@@ -8,6 +8,12 @@ pub use tokio::task::{JoinHandle, JoinSet, spawn, spawn_blocking};
 pub use tokio::time::error::Elapsed;
 pub use tokio::time::{Instant, MissedTickBehavior, interval, sleep, sleep_until, timeout, timeout_at};
 
+/// The time of day.
+#[must_use]
+pub fn now() -> SystemTime {
+    SystemTime::now()
+}
+
 pub(crate) fn deadline(at: Monotonic) -> Instant {
     at.into()
 }

@@ -1,6 +1,6 @@
 // What the app knows, and which screen shows it. Only `show` touches the page.
 import { Refused, call, events, signIn, signOut } from "./api.js";
-import { backend } from "./backend.js";
+import { backend, now } from "./backend.js";
 import { readDriver } from "./coop/driver.js";
 import { watchStickers } from "./coop/hail.js";
 import { followCoop, readCoop, rereadCoop } from "./coop/known.js";
@@ -113,7 +113,7 @@ function content() {
         h("span", { class: "end" }, rest.chip && h("span", { class: "chip" }, rest.chip), isUnderWay(state.ride) && !isUrgent && emergencyButton()),
       ),
       rest.overlay,
-      page && h("main", { key: state.page, class: "page" }, h("div", null, news(), page)),
+      page && h("main", { key: state.page, class: "page", "data-page": state.page }, h("div", null, news(), page)),
       sheet && h("main", { class: "sheet", ...rest.role }, news(), sheet),
       state.town && !page && h("span", { key: "credit", class: "credit" }, h("bdi", null, state.town.attribution)),
       state.menu && menu(),
@@ -265,14 +265,14 @@ async function refresh() {
   let id = open?.ride_id ?? state.ride?.ride_id;
   if (!id && !isDriver()) {
     const [newest] = (await call("GET", "/v1/rides?limit=1")).items;
-    const isNew = newest && newest.agreement && newest.created_ms > Date.now() - 12 * 3_600_000;
+    const isNew = newest && newest.agreement && newest.created_ms > now() - 12 * 3_600_000;
     if (isNew && state.me.seen !== newest.ride_id) id = newest.ride_id;
   }
   // A node that starts again has forgotten a search that had bound no driver.
   const forgotten = error => (error.code === "unknown_ride" ? null : Promise.reject(error));
   const ride = id ? await call("GET", `/v1/rides/${id}`).catch(forgotten) : null;
   const ended = ride && Date.parse(ride.history.at(-1)?.at ?? ride.created);
-  const shown = ride && (isOpen(ride) || ended > Date.now() - FRESH) ? ride : null;
+  const shown = ride && (isOpen(ride) || ended > now() - FRESH) ? ride : null;
   const [notes] = await Promise.all([notesOf(shown), readDriver(shown)]);
   // What was read may be older than a press of the user, and must not take the screen back.
   if (state.ride === before) showRide(shown, notes, wasKnown);
@@ -298,7 +298,7 @@ async function ridesOfWeek() {
   for (let before = ""; ; ) {
     const { items, next } = await call("GET", `/v1/rides?limit=500${before}`);
     rides.push(...items);
-    if (!next || items.find(one => one.ride_id === next).created_ms < Date.now() - 8 * 86_400_000) return rides;
+    if (!next || items.find(one => one.ride_id === next).created_ms < now() - 8 * 86_400_000) return rides;
     before = `&before=${next}`;
   }
 }

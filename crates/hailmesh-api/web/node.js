@@ -1,5 +1,6 @@
 // How the node stands, in plain words, and what to do about it.
 import { call } from "./api.js";
+import { now } from "./backend.js";
 import { checkList, exclusion } from "./checks.js";
 import { act, isDriver, show, state, toStart, useTown } from "./main.js";
 import { heading } from "./parts.js";
@@ -12,7 +13,7 @@ const seen = { checks: null, invite: "", devices: [], making: false, pair: null,
 const AGAIN = 5_000;
 
 async function read() {
-  seen.at = Date.now();
+  seen.at = now();
   const [{ checks }, devices] = await Promise.all([
     call("GET", "/v1/diagnostics"),
     call("GET", "/v1/sessions").catch(() => ({ items: [] })),
@@ -69,7 +70,7 @@ const reach = how =>
   })[how] ?? t("Others can reach you through relays");
 
 export function nodeScreen() {
-  if (Date.now() - seen.at > AGAIN) read().catch(() => {});
+  if (now() - seen.at > AGAIN) read().catch(() => {});
   const { reachability } = state.node;
   const { items, explain } = state.offers;
   const count = isDriver() ? state.market.drivers : items.length;

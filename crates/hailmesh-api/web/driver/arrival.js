@@ -1,5 +1,6 @@
 // How far it still is, by the node's own map.
 import { call } from "../api.js";
+import { now } from "../backend.js";
 import { show } from "../main.js";
 import { metres } from "../rider/trip.js";
 import { hour, span, t, way } from "../say.js";
@@ -23,8 +24,8 @@ export function arrival(goal) {
   const car = known().from;
   if (!car || !goal) return "";
   const [from, to] = [car, goal].map(({ lat, lon }) => `${lat.toFixed(5)},${lon.toFixed(5)}`);
-  if (to !== last.to || (from !== last.from && Date.now() - last.at >= ASK)) {
-    const asked = { from, to, at: Date.now(), found: to === last.to ? last.found : null };
+  if (to !== last.to || (from !== last.from && now() - last.at >= ASK)) {
+    const asked = { from, to, at: now(), found: to === last.to ? last.found : null };
     last = asked;
     call("GET", `/v1/route?from=${from}&to=${to}&moving=true`).then(
       found => {
@@ -37,5 +38,5 @@ export function arrival(goal) {
   const straight = metres(car, goal);
   if (straight < THERE) return "";
   const [far, ms] = [last.found?.dist_m ?? straight, last.found?.time_ms ?? straight * PACE];
-  return t("{way} · {time} · there at {hour}", { way: way(far), time: span(ms), hour: hour(Date.now() + ms) });
+  return t("{way} · {time} · there at {hour}", { way: way(far), time: span(ms), hour: hour(now() + ms) });
 }

@@ -1,4 +1,5 @@
 // At the pickup: waiting, and the rider's code.
+import { now } from "../backend.js";
 import { show, step } from "../main.js";
 import { money } from "../money.js";
 import { countdown, t } from "../say.js";
@@ -22,11 +23,11 @@ export const boardingScreen = ride => ({ ...onTheWay(ride), sheet: [passenger(ri
 /** @param {Ride} ride */
 function waiting(ride) {
   const { waiting_since: since, no_show_at: claimAt } = known().messages ?? {};
-  const left = claimAt ? Date.parse(claimAt) - Date.now() : 0;
+  const left = claimAt ? Date.parse(claimAt) - now() : 0;
   return h(
     "div",
     { class: "row ends drive-wait" },
-    h("div", { class: "wide", role: "timer" }, since && clock(ride, Date.now() - Date.parse(since))),
+    h("div", { class: "wide", role: "timer" }, since && clock(ride, now() - Date.parse(since))),
     h(
       "button",
       { disabled: left > 0, onclick: () => askFirst(ride, "no-show") },

@@ -1,4 +1,5 @@
 // All that a request brings, before the driver says yes.
+import { now } from "../backend.js";
 import { step } from "../main.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
@@ -14,7 +15,7 @@ import { fact, isOff } from "./pieces.js";
  */
 export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride_time_ms: time, ...wanted }) {
   const until = Date.parse(wanted.until);
-  const left = Math.max(0, until - Date.now());
+  const left = Math.max(0, until - now());
   const part = Math.min(1, left / (until - Date.parse(ride.created)));
   const metres = dist && time ? (dist * (time + there)) / time : null;
   const perKm = metres ? money({ ...fare, amount: Math.round((fare.amount * 1000) / metres) }) : null;

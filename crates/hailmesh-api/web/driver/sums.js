@@ -1,13 +1,14 @@
 // What a driver has earned. Only what a rider has signed counts; the rest is a claim.
+import { now } from "../backend.js";
 import { known } from "./known.js";
 
 /**
- * The start of a day on this phone's clock.
+ * The start of a day in this phone's time zone.
  * @param {number} back days before today
  */
 export function midnight(back = 0) {
-  const now = new Date();
-  return new Date(now.getFullYear(), now.getMonth(), now.getDate() - back).getTime();
+  const today = new Date(now());
+  return new Date(today.getFullYear(), today.getMonth(), today.getDate() - back).getTime();
 }
 
 /**

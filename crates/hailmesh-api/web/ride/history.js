@@ -1,5 +1,6 @@
 // The rides of this node, newest first.
 import { call } from "../api.js";
+import { now } from "../backend.js";
 import { isOpen, set, show, state, toStart } from "../main.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
@@ -40,7 +41,7 @@ async function readPage(start) {
     for (const ride of page.items) if (ride.agreement) rides.set(ride.ride_id, ride);
     next = page.next ?? "";
   } while (next && rides.size < PAGE);
-  const settled = list.records?.filter(({ ride }) => !isOpen(ride) && ride.created_ms < Date.now() - SETTLED);
+  const settled = list.records?.filter(({ ride }) => !isOpen(ride) && ride.created_ms < now() - SETTLED);
   const records = [...rides.keys()].map(id => settled?.find(one => one.ride.ride_id === id) ?? readRecord(id));
   return { next, records: await Promise.all(records) };
 }

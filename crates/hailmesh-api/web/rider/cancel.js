@@ -1,5 +1,6 @@
 // The question before a ride is cancelled, with what that costs.
 import { Refused, call } from "../api.js";
+import { now } from "../backend.js";
 import { act } from "../main.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
@@ -28,7 +29,7 @@ export function terms(ride) {
     return `${costs}. ${t("If no car has come by {time}, it is free", { time: hour(Date.parse(late)) })}`;
   }
   const firm = agreements(ride).at(-1);
-  const free = firm && tariff ? Date.parse(firm.at) + tariff.cancel_free_ms - Date.now() : 0;
+  const free = firm && tariff ? Date.parse(firm.at) + tariff.cancel_free_ms - now() : 0;
   return free > 0 ? t("Free to cancel for {time}", { time: countdown(free) }) : t("Cancelling is free now");
 }
 

@@ -1,4 +1,5 @@
 // What the screens of an agreed ride say about its car.
+import { now } from "../backend.js";
 import { driverCard } from "../coop/driver.js";
 import { coop } from "../coop/known.js";
 import { money } from "../money.js";
@@ -19,7 +20,7 @@ const BIKE = "M5 13a3 3 0 1 0 0 6 3 3 0 0 0 0-6M19 13a3 3 0 1 0 0 6 3 3 0 0 0 0-
  * @returns {number} the age of the car's position if that is too old to count on, ms; else 0
  */
 export function staleFor({ seen }) {
-  const age = seen ? Date.now() - Date.parse(seen) : 0;
+  const age = seen ? now() - Date.parse(seen) : 0;
   return age >= FRESH ? age : 0;
 }
 

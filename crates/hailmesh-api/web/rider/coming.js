@@ -1,5 +1,6 @@
 // The car is on its way, or waits at the pickup.
 import { call } from "../api.js";
+import { now } from "../backend.js";
 import { act, show } from "../main.js";
 import { money } from "../money.js";
 import { heading, toggle } from "../parts.js";
@@ -88,9 +89,9 @@ function waiting({ history, tariff, fare }) {
   const { messages } = known();
   const since = history.findLast(one => one.state === "arrived")?.at;
   if (!since || !tariff) return null;
-  const waited = Date.now() - Date.parse(since);
+  const waited = now() - Date.parse(since);
   // For a car that is early, waiting counts only from the time that it had promised.
-  const free = Date.parse(messages?.waiting_since ?? since) + tariff.wait_free_ms - Date.now();
+  const free = Date.parse(messages?.waiting_since ?? since) + tariff.wait_free_ms - now();
   const price = money({ amount: tariff.wait_per_min, currency: fare.currency });
   const costs =
     free > 0

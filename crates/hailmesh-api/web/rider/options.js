@@ -28,7 +28,7 @@ export function kinds() {
   const radio = ([kind, name]) =>
     h(
       "label",
-      { key: kind },
+      { key: kind, class: kind === trip.kind && "on" },
       h("input", { type: "radio", name: "kind", checked: kind === trip.kind, onchange: () => want({ kind }) }),
       name,
     );

@@ -1,5 +1,6 @@
 // What the cars around would charge, and why there are none.
 import { Refused, call } from "../api.js";
+import { now } from "../backend.js";
 import { hailQuery, hailed } from "../coop/hail.js";
 import { coop, readCoop } from "../coop/known.js";
 import { refusal } from "../coop/welcome.js";
@@ -46,7 +47,7 @@ let round = 0;
 /** Asks the node for prices until the user has decided: cars come and go. */
 export async function quote() {
   const { from, to } = known();
-  const [own, began] = [(round += 1), Date.now()];
+  const [own, began] = [(round += 1), now()];
   const isWanted = () => own === round && known().to === to && known().from === from && !known().ride;
   while (from && to && isWanted()) {
     const { kind, answer } = await prices(from, to);
@@ -55,7 +56,7 @@ export async function quote() {
     if (answer instanceof Refused) return set({ to: null, error: answer.message });
     // A node that does not answer may come back.
     const { items = [], explain } = answer;
-    if (explain && (items.length || explain.passed_over || Date.now() - began > LISTEN)) trip.quotes = answer;
+    if (explain && (items.length || explain.passed_over || now() - began > LISTEN)) trip.quotes = answer;
     trip.currency = items[0]?.fare.currency ?? answer.currency ?? trip.currency;
     show();
     await new Promise(done => setTimeout(done, items.length ? 4_000 : 400));

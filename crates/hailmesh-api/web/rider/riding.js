@@ -1,4 +1,5 @@
 // The rider is in the car.
+import { now } from "../backend.js";
 import { show, step } from "../main.js";
 import { heading } from "../parts.js";
 import { contactRow } from "../ride/messages.js";
@@ -63,5 +64,5 @@ function arrival(ride, byRoad) {
   const time = span(left);
   if (!ride.seen_at) return h("p", null, t("The whole ride takes about {time}.", { time }));
   if (staleFor(ride)) return h("p", null, t("About {time} were left.", { time }));
-  return h("p", { class: "price" }, t("Arrival about {hour} · {time}", { hour: hour(Date.now() + left), time }));
+  return h("p", { class: "price" }, t("Arrival about {hour} · {time}", { hour: hour(now() + left), time }));
 }

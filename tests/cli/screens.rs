@@ -34,6 +34,8 @@ scenarios! {
 
 scenarios! {
     "phone", "needs chromium, the Python package playwright, and deploy/bundle";
+    phones_with_wrong_clocks_ride: "devices.py" "wrong_clocks";
+    links_survive_messengers_and_drivers_learn_of_separate_storages: "devices.py" "links_and_browsers";
     a_shift_in_a_browser: "driver.py" "shift_in_a_browser";
     two_people_write_and_pay_with_nodes_in_their_browsers: "together.py" "in_browsers";
     a_clerk_approves_renews_and_revokes: "staff.py" "a_clerks_day";

@@ -84,14 +84,14 @@ def shown_bundle(phone):
     return shown
 
 
-def change_bundle(folder):
+def change_bundle(folder, name="app/app.css", addition="/* new */"):
     """Makes a new version, and returns its hash."""
-    style, sums = pathlib.Path(folder, "app/app.css"), pathlib.Path(folder, "SHA256SUMS")
-    old = hashlib.sha256(style.read_bytes()).hexdigest()
-    style.write_text(style.read_text() + "/* new */")
-    for encoded in style.parent.glob("app.css.*"):
+    file, sums = pathlib.Path(folder, name), pathlib.Path(folder, "SHA256SUMS")
+    old = hashlib.sha256(file.read_bytes()).hexdigest()
+    file.write_text(file.read_text() + addition)
+    for encoded in file.parent.glob(f"{file.name}.*"):
         encoded.unlink()
-    sums.write_text(sums.read_text().replace(old, hashlib.sha256(style.read_bytes()).hexdigest()))
+    sums.write_text(sums.read_text().replace(old, hashlib.sha256(file.read_bytes()).hexdigest()))
     return hashlib.sha256(sums.read_bytes()).hexdigest()
 
 

@@ -9,6 +9,7 @@ Nothing is granted beforehand. A page finds `window.device`, which lists what it
     vibrated   the patterns
     sounds     how many tones were heard
     isAwake    whether the screen is kept on
+    persisted  how often the page has asked for persistent storage
 """
 
 import json
@@ -20,7 +21,13 @@ AGENTS = {
     "Version/17.5 Mobile/15E148 Safari/604.1",
 }
 
-DEVICE = """({ isIos, allows, fix }) => {
+# Gives a worker the clock of its phone, if it runs before the worker's own code.
+WORKER_CLOCK = """
+self.wrongMs = Number(self.name);
+Date.now = (right => () => right() + self.wrongMs)(Date.now);
+"""
+
+DEVICE = """({ isIos, allows, fix, wrongMs }) => {
     const define = (owner, name, value) => Object.defineProperty(owner, name, { value, configurable: true });
     const [later, never] = [setTimeout.bind(window), clearTimeout.bind(window)];
     const refusal = () => new DOMException('Permission was denied', 'NotAllowedError');
@@ -28,12 +35,23 @@ DEVICE = """({ isIos, allows, fix }) => {
     window.device = device;
 
     // What outlasts a page. Safari asks each page anew.
-    const kept = { allows, fix, position: 'prompt', notifications: 'default' };
+    const kept = { allows, fix, wrongMs, position: 'prompt', notifications: 'default' };
     try { Object.assign(kept, JSON.parse(localStorage.device), isIos && { position: 'prompt' }); } catch {}
     device.keep = change => {
         Object.assign(kept, change);
         try { localStorage.device = JSON.stringify(kept); } catch {}
     };
+
+    if (wrongMs) {
+        Date.now = (right => () => right() + kept.wrongMs)(Date.now);
+        window.Worker = class extends Worker {
+            constructor(path, options) {
+                super(path, Object.create(options, { name: { value: String(kept.wrongMs) } }));
+            }
+        };
+    }
+    device.persisted = 0;
+    if (navigator.storage) navigator.storage.persist = async () => ++device.persisted > 0;
 
     // `navigator.userActivation` is no witness: every script of a test counts as a tap there.
     let [wasTapped, isInTap, tapEnds] = [false, false, 0];
@@ -108,8 +126,8 @@ DEVICE = """({ isIos, allows, fix }) => {
     define(navigator, 'permissions', {
         async query({ name }) {
             const state = name === 'geolocation' ? kept.position : kept.notifications.replace('default', 'prompt');
-            // Safari does not tell of a refusal.
-            return Object.assign(new EventTarget(), { state: isIos && state === 'denied' ? 'prompt' : state });
+            // Safari tells of no answer.
+            return Object.assign(new EventTarget(), { state: isIos ? 'prompt' : state });
         },
     });
 
@@ -172,9 +190,12 @@ DEVICE = """({ isIos, allows, fix }) => {
 }"""
 
 
-def imitate(browser, platform, at, allows=True, **context):
-    """A context of `browser` that is a phone at `at`, whose user answers each of its questions with `allows`."""
-    made = browser.new_context(user_agent=AGENTS[platform], has_touch=True, **context)
-    settings = {"isIos": platform == "ios", "allows": allows, "fix": at and {"accuracy": 5, **at}}
+def imitate(browser, platform, at, allows=True, wrong_ms=0, **context):
+    """A context of `browser` that is a phone at `at`, whose user answers each of its questions with `allows`.
+
+    Its clock is `wrong_ms` ahead.
+    """
+    made = browser.new_context(**{"user_agent": AGENTS[platform], "has_touch": True, **context})
+    settings = {"isIos": platform == "ios", "allows": allows, "fix": at and {"accuracy": 5, **at}, "wrongMs": wrong_ms}
     made.add_init_script(f"({DEVICE})({json.dumps(settings)})")
     return made

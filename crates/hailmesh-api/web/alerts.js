@@ -1,4 +1,5 @@
 // Gets a person's attention: sound and vibration while the page is in front, a notification while it is hidden.
+import { show } from "./main.js";
 
 const VIBRATION = [300, 200, 300];
 /** The notes of the chime, Hz, and the length of each, s. */
@@ -12,13 +13,16 @@ let registration = null;
 /** Browsers let a page sound only after a tap, and iOS takes that back when the page is hidden. */
 function allowSound() {
   try {
-    audio ??= new AudioContext();
+    audio ??= Object.assign(new AudioContext(), { onstatechange: show });
     if (audio.state !== "running") audio.resume().catch(() => {});
   } catch {
     // A browser without sound still vibrates and notifies.
   }
 }
 for (const tap of ["click", "keydown"]) addEventListener(tap, allowSound, { capture: true });
+
+/** Whether a chime would be played now. */
+export const canSound = () => audio?.state === "running";
 
 /** Android shows notifications only through a service worker that is active. */
 async function register() {
@@ -78,6 +82,7 @@ export function alert(text) {
 /** A notification has done its work once the page is in front. */
 addEventListener("visibilitychange", async () => {
   if (document.hidden) return;
+  if (audio) allowSound();
   const shown = await (await registration)?.getNotifications().catch(() => []);
   for (const one of shown ?? []) one.close();
 });

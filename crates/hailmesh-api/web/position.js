@@ -1,6 +1,8 @@
 // Where this phone is. The browser asks its user the first time that a page wants to know.
 import { call } from "./api.js";
 import { show, state } from "./main.js";
+import { isIos } from "./platform.js";
+import { remember, remembered } from "./settings.js";
 
 /** @typedef {{ lat: number, lon: number }} Point */
 
@@ -23,9 +25,21 @@ export const fix = {
   speed: /** @type {number | null} */ (null),
 };
 
-/** Whether the browser tells the position without asking. */
-export const mayLocate = async () =>
-  (await navigator.permissions?.query({ name: "geolocation" }).catch(() => null))?.state === "granted";
+/** Whether this page has had a fix, and no refusal since. */
+let wasAllowed = false;
+
+/** Whether the user has allowed the position. Safari says `prompt` even then, so the last answer counts. */
+export async function mayLocate() {
+  const permission = await navigator.permissions?.query({ name: "geolocation" }).catch(() => null);
+  if (permission && permission.state !== "prompt") return permission.state === "granted";
+  return wasAllowed || (isIos() && remembered("position-allowed") === true);
+}
+
+/** @param {boolean} isAllowed */
+function noteAnswer(isAllowed) {
+  if (remembered("position-allowed") !== isAllowed) remember("position-allowed", isAllowed);
+  wasAllowed = isAllowed;
+}
 
 /**
  * Where this person is: the first good fix, or the best of the first seconds. {@link fix} says how good it is, or
@@ -108,6 +122,7 @@ async function send() {
  * @returns {boolean} whether the fix is good
  */
 function judge({ accuracy, speed }) {
+  noteAnswer(true);
   Object.assign(fix, { quality: accuracy <= GOOD ? "good" : "poor", accuracy, speed });
   return accuracy <= GOOD;
 }
@@ -116,4 +131,8 @@ function judge({ accuracy, speed }) {
 const pointOf = coords => ({ lat: coords.latitude, lon: coords.longitude });
 
 /** @param {GeolocationPositionError} error */
-const reasonOf = error => (error.code === error.PERMISSION_DENIED ? "refused" : "lost");
+function reasonOf(error) {
+  if (error.code !== error.PERMISSION_DENIED) return "lost";
+  noteAnswer(false);
+  return "refused";
+}

@@ -2,12 +2,13 @@
 // goes offline when the reports end.
 import { prepareAlerts } from "./alerts.js";
 import { call } from "./api.js";
-import { backend } from "./backend.js";
+import { backend, now } from "./backend.js";
 import { coop, mayDrive, readCoop } from "./coop/known.js";
 import { known } from "./driver/known.js";
 import { isOpen, set, show } from "./main.js";
 import { fix, followPosition, stopFollowing } from "./position.js";
 import { remember, remembered } from "./settings.js";
+import { keepStorage } from "./storage.js";
 
 /** Time between two reports, ms. */
 const REPORT = 10_000;
@@ -31,13 +32,15 @@ let turns = 0;
 /** @type {WakeLockSentinel | null} */
 let lock = null;
 let isLockDenied = false;
+/** Whether a node on another machine has found that its clock differs from those of others. */
+let isClockApart = false;
 
 /** Call it in a tap: only then do browsers ask their user, keep the screen on and allow sound. */
 export async function goOnline() {
   prepare();
   await inTurn(async () => {
     // Before the screen can say so: the page may be closed at any moment.
-    remember("shift", Date.now());
+    remember("shift", now());
     await offer(true).catch(error => {
       if (!isOwn) remember("shift", null);
       throw error;
@@ -60,11 +63,25 @@ export function prepare() {
   if (fix.quality === "lost") stopFollowing();
   followPosition();
   prepareAlerts();
+  keepStorage();
   show();
 }
 
 /** Whether the screen may lock during the shift, which a tap would prevent. */
 export const needsTap = () => isOnDuty && isLockDenied;
+
+/**
+ * Why no rider hears the offer of a driver who has gone online.
+ * @returns {"" | "connection" | "clock" | "position" | "membership" | "offer"} empty if they can
+ */
+export function whyUnheard() {
+  const { cell, offer, peers } = known().market;
+  if (!peers) return "connection";
+  if (isClockApart || backend.clock === "guessed") return "clock";
+  if (!cell) return "position";
+  if (!mayDrive() || coop()?.member?.flaw) return "membership";
+  return offer && backend.clock === "known" ? "" : "offer";
+}
 
 /** Takes up the shift of the page before this one, and keeps it going. */
 export function beginShift() {
@@ -92,11 +109,15 @@ function attend() {
   if (gone || node.uptime_ms < uptime) isInterrupted = isOnDuty;
   uptime = node.uptime_ms;
   if (gone || !market || turns > 0 || backend.trouble || (backend.isInBrowser && document.hidden)) return;
-  const away = Date.now() - reported;
+  // How long the page has slept is not known yet.
+  if (backend.clock === "checking") return;
+  // In a browser a page that stays in front has no break, whatever a correction of its time says.
+  const mayHaveLeft = isInterrupted || !backend.isInBrowser;
+  const away = now() - reported;
   if (!isOnDuty) {
     // It was started online, or put online elsewhere.
     if (market.state === "free") inTurn(adopt).catch(() => {});
-  } else if (away > BREAK && !isOpen(ride)) {
+  } else if (away > BREAK && mayHaveLeft && !isOpen(ride)) {
     endDuty();
   } else if (isInterrupted || away > LAPSE) {
     inTurn(resume).catch(() => {});
@@ -122,7 +143,7 @@ async function carryOn() {
   if (!(await isOffline())) return report();
   // Unless the node has just started again, it was told to go offline, and that holds.
   const { uptime_ms: since } = await call("GET", "/v1/node");
-  return since < Date.now() - reported ? resume() : endDuty();
+  return since < now() - reported ? resume() : endDuty();
 }
 
 async function resume() {
@@ -140,8 +161,15 @@ async function resume() {
 
 async function report() {
   if (isOwn) await call("POST", "/v1/offer/attended");
-  reported = Date.now();
+  reported = now();
   if (isOwn) remember("shift", reported);
+  if (!backend.isInBrowser) readClockCheck().catch(() => {});
+}
+
+async function readClockCheck() {
+  /** @type {{ checks: import("./checks.js").Check[] }} */
+  const { checks } = await call("GET", "/v1/diagnostics");
+  isClockApart = checks.some(check => check.name === "clock" && check.result !== "ok");
 }
 
 function endDuty() {

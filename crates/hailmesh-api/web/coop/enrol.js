@@ -2,6 +2,7 @@
 import { act, set, state } from "../main.js";
 import { back, card, heading } from "../parts.js";
 import { t } from "../say.js";
+import { enrolmentAdvice, keepStorage } from "../storage.js";
 import { h } from "../view.js";
 import { askCoop, coop, lastApplication } from "./known.js";
 import { className, declinedNote } from "./pieces.js";
@@ -38,6 +39,7 @@ export function enrolScreen() {
         heading("enrol", isMember ? t("Another vehicle") : t("Drive with {coop}", { coop: name })),
         h("p", null, isMember ? t("Your present vehicle counts until a clerk approves the new one.") : steps()),
         declinedNote(),
+        enrolmentAdvice(),
       ),
       h(
         "form",
@@ -97,6 +99,7 @@ function kinds(classes, chosen) {
 /** @param {SubmitEvent & { target: HTMLFormElement }} event */
 async function send(event) {
   event.preventDefault();
+  keepStorage();
   const application = Object.fromEntries(new FormData(event.target));
   await act(() => askCoop("enrolment", application));
   if (!state.error) set({ page: coop()?.member?.state === "member" ? "member" : "" });

@@ -1,4 +1,5 @@
 // Between rides: the day so far, and going online and offline.
+import { canSound } from "../alerts.js";
 import { backend } from "../backend.js";
 import { memberWarnings, membershipItem } from "../coop/membership.js";
 import { act, set, state, streetAt } from "../main.js";
@@ -7,14 +8,15 @@ import { navigate } from "../navigate.js";
 import { heading, item, toggle } from "../parts.js";
 import { contactRow, unread } from "../ride/messages.js";
 import { span, t } from "../say.js";
-import { goOffline, goOnline } from "../shift.js";
+import { goOffline, goOnline, whyUnheard } from "../shift.js";
+import { inAppWarning } from "../storage.js";
 import { h } from "../view.js";
 import { known } from "./known.js";
 import { changeOffer } from "./offer.js";
 import { around } from "./on-map.js";
 import { complaints, fact } from "./pieces.js";
 import { earned, midnight, unsigned } from "./sums.js";
-import { warnings } from "./warnings.js";
+import { shiftWarning, warnings } from "./warnings.js";
 
 /** @returns {import("../screen.js").Screen} */
 export function homeScreen() {
@@ -22,7 +24,7 @@ export function homeScreen() {
   const isOn = market.state !== "offline";
   const ask = (/** @type {boolean} */ isAsked) => act(() => changeOffer({ accept: isAsked ? "ask" : "auto" }));
   return {
-    chip: !isOn ? t("You are offline") : market.cell ? t("You are online") : t("Riders do not see you"),
+    chip: isOn ? standing() : t("You are offline"),
     things: around(),
     scene: `online ${Boolean(from)}`,
     points: from ? [-0.005, 0.005].map(away => ({ lat: from.lat + away, lon: from.lon })) : [],
@@ -32,7 +34,7 @@ export function homeScreen() {
         { key: "home", class: "stack" },
         today(),
         memberWarnings(),
-        isOn && warnings(),
+        isOn ? [shiftWarning(), warnings()] : inAppWarning(),
         ride && lastRide(ride),
         ride && state.messages && unread(ride, state.messages) > 0 && contactRow(ride),
         market.advice && advice(market.advice),
@@ -49,6 +51,11 @@ export function homeScreen() {
       ),
     ],
   };
+}
+
+function standing() {
+  if (whyUnheard()) return t("Riders do not see you");
+  return canSound() ? t("You are online") : t("Tap for sound");
 }
 
 function today() {

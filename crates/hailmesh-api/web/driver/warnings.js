@@ -1,7 +1,10 @@
 // What keeps a phone from doing a driver's work, each with its way out.
+import { canSound } from "../alerts.js";
+import { backend } from "../backend.js";
+import { isIos } from "../platform.js";
 import { fix } from "../position.js";
 import { t, way } from "../say.js";
-import { needsTap, prepare } from "../shift.js";
+import { needsTap, prepare, whyUnheard } from "../shift.js";
 import { h } from "../view.js";
 
 /** For a driver who is online or has a ride. */
@@ -9,6 +12,23 @@ export const warnings = () => [
   position(),
   needsTap() && h("button", { class: "quiet", onclick: prepare }, t("Tap to keep the screen on")),
 ];
+
+/** For a driver who waits for a request. The other reasons have warnings of their own. */
+export function shiftWarning() {
+  const why = whyUnheard();
+  if (why === "clock") {
+    return backend.isInBrowser
+      ? warning(t("This phone has not got the time from its site."), t("If its clock is wrong, riders do not see you."))
+      : warning(t("The clock of your node differs from the others."), t("Set its machine to automatic time."));
+  }
+  // A node in a browser dials its relays by itself.
+  if (why === "connection" && !backend.isInBrowser) {
+    return warning(t("A connection to others is missing. Check your internet, or ask for an invitation."), "");
+  }
+  if (!canSound()) return warning(t("A request would make no sound."), "", t("Tap for sound"));
+  // No page can tell where that switch stands.
+  return isIos() && h("p", { class: "soft" }, t("Switch silent mode off, or a request makes no sound."));
+}
 
 function position() {
   switch (fix.quality) {
@@ -31,7 +51,7 @@ function position() {
 }
 
 const wayOut = () =>
-  /iPhone|iPad/.test(navigator.userAgent)
+  isIos()
     ? t("In Settings, open Privacy, Location Services, Safari Websites, and allow it. Then load this page again.")
     : t("Tap the sign beside the address of this page, then Permissions, and allow Location.");
 

@@ -1,0 +1,65 @@
+// A driver's key and membership last as long as the storage of the browser. A phone has several: that of its
+// browser, one for each app that shows pages, and on iOS one for each icon on the home screen.
+import { backend } from "./backend.js";
+import { coop, rootHash } from "./coop/known.js";
+import { show } from "./main.js";
+import { isIos } from "./platform.js";
+import { t } from "./say.js";
+import { h } from "./view.js";
+
+/** What Android's WebView and the browsers inside common apps say of themselves. */
+const IN_APP = /; wv\)|\b(FBAN|FBAV|FB_IAB|Instagram|Line\/|MicroMessenger|musical_ly|Snapchat|Telegram)/;
+
+let isCopied = false;
+
+const isInstalled = () => Reflect.get(navigator, "standalone") === true || matchMedia("(display-mode: standalone)").matches;
+
+/** On iOS only real browsers call themselves Safari. */
+function isInApp() {
+  const { userAgent } = navigator;
+  return !isInstalled() && (IN_APP.test(userAgent) || (isIos() && !userAgent.includes("Safari/")));
+}
+
+/** Asks the browser not to delete this site's data when the phone is short of space. Call it in a tap. */
+export function keepStorage() {
+  if (backend.isInBrowser) navigator.storage?.persist?.().catch(() => {});
+}
+
+/** For a driver in the browser of another app. */
+export function inAppWarning() {
+  if (!backend.isInBrowser || !isInApp()) return null;
+  const link = `${location.origin}/drive${rootHash()}`;
+  const copy = async () => {
+    isCopied = await navigator.clipboard?.writeText(link).then(() => true, () => false);
+    show();
+  };
+  return h(
+    "div",
+    { class: "drive-warning", role: "status" },
+    h(
+      "p",
+      null,
+      h("b", { class: "drive-line" }, t("This page is open inside another app.")),
+      " ",
+      t("What you set up here stays in that app, which may delete it. Open this link in Chrome or Safari:"),
+    ),
+    h("small", { class: "english", dir: "ltr" }, link),
+    h("button", { onclick: copy }, isCopied ? t("Copied") : t("Copy")),
+  );
+}
+
+/** What a driver must know before enrolling in this storage. */
+export function enrolmentAdvice() {
+  if (!backend.isInBrowser || coop()?.member?.state !== "stranger") return null;
+  if (isInApp() || !isIos()) return inAppWarning();
+  if (isInstalled()) {
+    return h("p", { class: "soft" }, t("Already enrolled in Safari? This app cannot see that. Drive there, or enrol again here."));
+  }
+  return h(
+    "p",
+    { class: "drive-warning", role: "status" },
+    h("b", null, t("First add Hailmesh to your Home Screen.")),
+    " ",
+    t("Tap Share, then Add to Home Screen, and enrol from the new icon. It cannot see an enrolment made in Safari."),
+  );
+}

@@ -30,7 +30,9 @@ HOLD = """ending => {
 
 def offline_driver(town, platform, *args, allows=True, **env):
     """A native node that knows no position, and its app."""
-    node = town.node("driver", "--tariff", TARIFF, *args, **env)
+    # Without a peer no rider hears it.
+    relay = town.node("relay")
+    node = town.node("driver", "--tariff", TARIFF, "--bootstrap", relay.run("invite"), *args, **env)
     phone = town.app(node, platform=platform, allows=allows)
     phone.sees("heading", "^Today")
     phone.press("Go offline")
@@ -118,6 +120,7 @@ def shift_in_a_browser(town):
     """The node ends with its page. The next page goes on with the shift, unless it has ended."""
     phone = town.phone_driver(town.relay())
     phone.page.reload()
+    phone.press("Tap for sound")
     phone.reads("You are online")
     phone.press("Go offline")
     phone.reads("You are offline")

@@ -54,6 +54,8 @@ import { state } from "../main.js";
  *
  * @typedef {Point & { riders: number, drive_ms: number }} Advice
  *
+ * @typedef {{ peers: number, offer: object | null }} Reach
+ *
  * @typedef {object} Known
  * @property {boolean} gone
  * @property {boolean} busy
@@ -61,7 +63,7 @@ import { state } from "../main.js";
  * @property {string} error
  * @property {string[]} notices
  * @property {{ uptime_ms: number }} node
- * @property {{ state: string, cell: string | null, riders: number, drivers: number, advice: Advice | null }} market
+ * @property {{ state: string, cell: string | null, riders: number, drivers: number, advice: Advice | null } & Reach} market
  * @property {Point | null} from
  * @property {{ items: { centre: Point }[] }} offers
  * @property {Ride | null} ride

@@ -1,5 +1,6 @@
 // Help for a rider or a driver in danger. It asks the node nothing, so that it works without one and the other
 // side cannot learn of it.
+import { now } from "../backend.js";
 import { driverCard, driverLines, driverOf } from "../coop/driver.js";
 import { coop } from "../coop/known.js";
 import { complaintNumber } from "../coop/pieces.js";
@@ -85,14 +86,14 @@ export function emergencyScreen() {
 
 /** The browser's question would cover the button that calls, so it is asked only after a tap. */
 async function keepLocating() {
-  if (Date.now() - own.askedAt < AGAIN) return;
-  own.askedAt = Date.now();
+  if (now() - own.askedAt < AGAIN) return;
+  own.askedAt = now();
   if (await mayLocate()) await findMe();
 }
 
 async function findMe() {
   const point = await locate();
-  if (point) own.found = { point, at: Date.now(), roughBy: fix.quality === "poor" ? fix.accuracy : 0 };
+  if (point) own.found = { point, at: now(), roughBy: fix.quality === "poor" ? fix.accuracy : 0 };
   show();
 }
 
@@ -199,7 +200,7 @@ function numbers(currency, number, contact) {
       null,
       given()
         ? t("The co-op has set the number. What you type stays on this phone.")
-        : t("The app guesses the number by currency and time zone. What you type stays on this phone."),
+        : t("The app guesses the number by the time zone. What you type stays on this phone."),
     ),
     field("number", t("Emergency number"), number),
     field("contact", t("Your contact's phone"), contact),

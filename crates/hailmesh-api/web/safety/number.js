@@ -1,53 +1,21 @@
 // The emergency number where this phone is, found without a network.
 import { remember, remembered } from "../settings.js";
+import { COUNTRIES } from "./countries.js";
 
 /** Mobile networks of most countries put this one through. */
 const ANYWHERE = "112";
 
 /**
- * The general number, or else that of the police; the currencies and the time zones' towns where it holds.
- * @type {[string, string, string][]}
- */
-const NUMBERS = [
-  ["000", "AUD", "Sydney Melbourne Brisbane Perth Adelaide Hobart Darwin"],
-  ["100", "ILS", "Jerusalem"],
-  ["105", "PEN", "Lima"],
-  ["110", "IDR", "Jakarta Pontianak Makassar Jayapura"],
-  ["110", "JPY CNY TWD GTQ BOB", "Tokyo Shanghai Urumqi Taipei Guatemala La_Paz"],
-  ["111", "NZD", "Auckland"],
-  ["112", "EUR INR KRW TRY NGN RWF KZT", "Kolkata Calcutta Seoul Lagos Kigali Almaty Canary Madeira Azores"],
-  ["113", "VND", "Ho_Chi_Minh Saigon"],
-  ["117", "KHR", "Phnom_Penh"],
-  ["118", "NIO", "Managua"],
-  ["119", "LKR", "Colombo"],
-  ["122", "EGP", "Cairo"],
-  ["123", "COP", "Bogota"],
-  ["133", "CLP", "Santiago Punta_Arenas"],
-  ["15", "PKR", "Karachi"],
-  ["190", "BRL", "Sao_Paulo Bahia Fortaleza Recife Belem Manaus Maceio Cuiaba Campo_Grande Porto_Velho Rio_Branco"],
-  ["191", "THB", "Bangkok"],
-  ["911", "USD CAD MXN", "New_York Chicago Denver Los_Angeles Phoenix Toronto Vancouver Mexico_City Honolulu"],
-  ["911", "ARS UYU CRC DOP PHP", "Buenos_Aires Cordoba Montevideo Costa_Rica Santo_Domingo Guayaquil Panama Manila"],
-  ["999", "GBP HKD SGD MYR", "London Hong_Kong Singapore Kuala_Lumpur Kuching"],
-  ["999", "KES UGX BDT AED", "Nairobi Kampala Dhaka Dubai"],
-  ["10111", "ZAR", "Johannesburg"],
-];
-
-/** Tariffs also have these far from their countries, so that they say less than a time zone. */
-const TRAVELLING = ["USD", "EUR"];
-
-/**
- * A national currency comes first: several countries share a zone, and a visitor's phone may keep that of home.
+ * The zone names the country. A currency does not, since many are used abroad: it only chooses among the countries
+ * that share a zone, by the country code with which its own begins (ISO 4217).
  * @param {string | undefined} currency of the ride
  * @param {string} zone such as `Asia/Jakarta`
  * @returns {string}
  */
 export function localNumber(currency, zone) {
-  /** @type {(column: 1 | 2, name: string | undefined) => string | undefined} */
-  const find = (column, name) => NUMBERS.find(row => row[column].split(" ").includes(name ?? ""))?.[0];
-  const byCurrency = find(1, currency);
-  const byZone = find(2, zone.split("/").at(-1)) ?? (zone.startsWith("Europe/") ? ANYWHERE : undefined);
-  return (TRAVELLING.includes(currency ?? "") ? (byZone ?? byCurrency) : (byCurrency ?? byZone)) ?? ANYWHERE;
+  const has = (/** @type {string} */ zones) => zone !== "" && zones.split(" ").includes(zone);
+  const guest = COUNTRIES.find(([country, , , shared]) => currency?.startsWith(country) && has(shared));
+  return (guest ?? COUNTRIES.find(([, , own]) => has(own)))?.[1] ?? ANYWHERE;
 }
 
 /**

@@ -115,7 +115,12 @@ def emergency(town):
     assert "mlat=40.76000&mlon=-73.98000" in text, text
 
     for currency, zone, wanted in (
-        ("BRL", "Europe/Lisbon", "190"),
+        ("BRL", "America/Manaus", "190"),
+        ("ZAR", "Africa/Maseru", "112"),
+        ("USD", "Africa/Harare", "995"),
+        (None, "Africa/Accra", "191"),
+        (None, "Asia/Katmandu", "100"),
+        ("USD", "Asia/Bangkok", "191"),
         ("VND", "Asia/Bangkok", "113"),
         ("USD", "Europe/Helsinki", "112"),
         ("USD", "America/Detroit", "911"),

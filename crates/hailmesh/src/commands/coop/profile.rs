@@ -69,6 +69,12 @@ pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Ou
     })?;
     let map = staged.map(|staged| maps.publish(staged)).transpose()?;
     print(&office, home.dir(), map.as_deref(), out)?;
+    if draft.emergency_number.is_none() {
+        out.remark(format!(
+            "warning: without --emergency, each phone guesses the emergency number by its time zone; \
+             set emergency_number in {DRAFT_FILE} and run `hailmesh coop sign`"
+        ));
+    }
     out.remark(format!(
         "\nThe root key is in {} alone. Copy it to two drives that stay offline, and delete it here.\n\
          Only `hailmesh coop sign` needs it. If it is lost, the profile can never change.\n\

@@ -7,4 +7,23 @@ export default [
   { languageOptions: { globals: globals.browser } },
   // Only the app is bound to a browser.
   { ignores: ["crates/*/web/**"], languageOptions: { globals: globals.node } },
+  {
+    files: ["crates/hailmesh-api/web/**"],
+    // A sticker is read before the node has a time.
+    ignores: ["**/backend.js", "**/coop/hail.js"],
+    rules: {
+      "no-restricted-syntax": [
+        "error",
+        {
+          selector: "MemberExpression[object.name=Date][property.name=now], NewExpression[callee.name=Date][arguments.length=0]",
+          message: "A phone's clock may be wrong, and may jump: use now() of backend.js.",
+        },
+      ],
+    },
+  },
+  {
+    files: ["crates/hailmesh-api/web/start.js"],
+    languageOptions: { ecmaVersion: 5, sourceType: "script", globals: { Uint8Array: "readonly" } },
+    rules: { "no-unused-vars": ["error", { caughtErrors: "none" }] },
+  },
 ];

@@ -1,7 +1,7 @@
 //! Words with a meaning of their own, in the spelling of [`crate::words::words`].
 
 /// Kinds of street, each with its abbreviations. People leave them out.
-const STREETS: [&str; 34] = [
+const STREETS: [&str; 40] = [
     "street st str",
     "avenue av ave",
     "road rd",
@@ -36,11 +36,17 @@ const STREETS: [&str; 34] = [
     "sokak sokagi sok sk",
     "jalan jl jln",
     "duong d",
+    "gang gg",
+    "largo lg lgo",
+    "estrada estr",
+    "paseo pso",
+    "passeig pg",
+    "piazza pza",
 ];
 /// More kinds of street.
-const UNABBREVIATED: &str = "شارع ถนน";
-/// Other words with their abbreviations.
-const ABBREVIATED: [&str; 17] = [
+const UNABBREVIATED: &str = "triq placa viale alameda شارع ถนน";
+/// Other words with their abbreviations and other forms.
+const ABBREVIATED: [&str; 39] = [
     "north n",
     "south s",
     "east e",
@@ -49,41 +55,42 @@ const ABBREVIATED: [&str; 17] = [
     "northwest nw",
     "southeast se",
     "southwest sw",
-    "saint sankt sint st",
+    "saint sankt sint sant st",
     "santa sta",
     "santo sao san sto s",
     "doctor doutor doktor dr",
     "general gral gen",
+    "jenderal jendral jend",
+    "coronel colonel cel cnel col",
+    "professor profesor prof",
+    "presidente president pres pdte",
+    "engenheiro ingeniero eng ing",
+    "padre pe",
+    "dom dona don d",
+    "senhora senora senyora sra",
+    "nossa nuestra nostra ntra",
+    "haji hj h",
+    "ii 2",
+    "iii 3",
+    "iv 4",
+    "vi 6",
+    "vii 7",
+    "viii 8",
+    "ix 9",
+    "xv 15",
+    "xxiii 23",
     "mount mt",
     "center centre ctr",
     "hauptbahnhof hbf",
     "international intl",
+    // The kind of a place of worship does not tell these apart.
+    "church kirche iglesia esglesia igreja eglise chiesa gereja",
+    "mosque masjid mesjid mezquita",
+    "cathedral catedral cathedrale katedral",
 ];
-/// Words that say nothing about a place: "number", and articles.
-const FILLERS: &str =
-    "nr no num number nummer numero dom d 号 號 番 番地 번 the of de da do dos das del la el";
-
-/// Kinds of place in OpenStreetMap, and what people call them.
-const KINDS: [(&str, &str); 15] = [
-    (
-        "station halt",
-        "station train bahnhof bhf estacion estacao gare stazione stasiun vokzal istasyon 駅 站",
-    ),
-    ("aerodrome terminal", "airport flughafen aeropuerto aeroporto aeroport bandara havalimani 机场 空港"),
-    ("hospital clinic", "hospital clinic krankenhaus klinik hopital ospedale hastane bolnitsa 医院 病院"),
-    ("pharmacy chemist", "pharmacy chemist drugstore apotheke farmacia pharmacie apotek apteka eczane 药店"),
-    ("hotel hostel guest_house", "hotel hostel otel"),
-    ("supermarket convenience", "supermarket grocery supermarkt supermercado supermarche"),
-    ("school", "school schule escuela escola ecole sekolah shkola okul"),
-    ("university college", "university universitat universidad universidade universite universitas"),
-    ("fuel", "fuel gas petrol station tankstelle gasolinera spbu"),
-    ("restaurant fast_food", "restaurant restaurante ristorante restoran"),
-    ("cafe", "cafe coffee kafe"),
-    ("bank atm", "bank atm banco banque"),
-    ("police", "police polizei policia polisi"),
-    ("place_of_worship", "church mosque temple kirche iglesia igreja masjid"),
-    ("bus_station", "bus station terminal busbahnhof rodoviaria"),
-];
+/// Words that say nothing about a place: "number", articles and prepositions.
+const FILLERS: &str = "nr no num number nummer numero dom d 号 號 番 番地 번 the of and at in near me de da do dos das \
+                       del dels des du di en em la las le les el els los al il ir is it ix iz ta tal tas hal";
 
 /// Kinds of street that are written in one word with the name.
 pub(crate) const ENDINGS: [&str; 10] =
@@ -94,7 +101,7 @@ pub(crate) const ORDINALS: [&str; 12] = [
     "eleventh", "twelfth",
 ];
 
-fn has(list: &str, word: &str) -> bool {
+pub(crate) fn has(list: &str, word: &str) -> bool {
     list.split(' ').any(|known| known == word)
 }
 
@@ -108,19 +115,12 @@ pub(crate) fn is_filler(word: &str) -> bool {
     has(FILLERS, word)
 }
 
-/// Whether a name is whole without this word. A single letter may be the name: "Avenue C".
+/// The words without which a name is whole. A single letter may be the name: "Avenue C".
+pub(crate) fn generic_words() -> impl Iterator<Item = &'static str> {
+    let lists = STREETS.into_iter().chain([UNABBREVIATED, FILLERS]).chain(ENDINGS);
+    lists.flat_map(|list| list.split(' ')).filter(|word| word.len() > 1)
+}
+
 pub(crate) fn is_generic(word: &str) -> bool {
-    let is_street = || STREETS.iter().chain([&UNABBREVIATED]).any(|group| has(group, word));
-    word.len() > 1 && (is_filler(word) || is_street() || ENDINGS.contains(&word))
-}
-
-/// Whether a word says what kind of place this is. "Street" does not: Fifth Street is not Fifth Avenue.
-pub(crate) fn names_kind(word: &str, kind: &str) -> bool {
-    kind.split('_').any(|part| part == word) && !is_generic(word)
-        || KINDS.iter().any(|(kinds, names)| has(kinds, kind) && has(names, word))
-}
-
-/// Whether a word names any kind of place.
-pub(crate) fn is_kind(word: &str) -> bool {
-    KINDS.iter().any(|(_, names)| has(names, word))
+    generic_words().any(|known| known == word)
 }

@@ -4,15 +4,21 @@
 //! says whether one of them is surely meant. The crate uses no files, threads, database or network.
 #![forbid(unsafe_code)]
 
+mod corner;
 mod gazetteer;
 mod house;
+mod kinds;
 mod lexicon;
 mod link;
 mod matching;
+mod ranking;
+mod vocabulary;
 mod words;
 
 use hailmesh_types::GeoPoint;
 
+#[doc(hidden)]
+pub use corner::StreetPair;
 pub use gazetteer::Gazetteer;
 pub use link::{LinkError, position};
 
@@ -21,14 +27,14 @@ pub use link::{LinkError, position};
 pub struct Entry {
     /// Its name; that of an address is its street, a space and its number.
     pub name: String,
-    /// `street`, `address`, `estimate` for a house between two known ones, or the word of OpenStreetMap, such
+    /// `street`, `address`, `estimate` for a house between two known ones, `corner`, or the word of OpenStreetMap, such
     /// as `station` or `cafe`.
     pub kind: String,
-    /// The street or the part of the town.
+    /// The street or the part of the town, and the town.
     pub detail: String,
     /// Where it is.
     pub at: GeoPoint,
-    /// Of equally good matches, those with a lower weight come first.
+    /// Of equally good and equally near matches of one kind, those with a lower weight come first.
     pub weight: u8,
     /// Its names in other languages, its old and short names, and its codes.
     pub other_names: Vec<String>,

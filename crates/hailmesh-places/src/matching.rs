@@ -1,9 +1,11 @@
 //! How well typed words match one name.
 
-use std::collections::BTreeMap;
+use std::ops::Range;
 
-use crate::lexicon::{equivalents, is_filler, is_generic, is_kind};
-use crate::words::{is_number, is_unspaced, words};
+use crate::kinds::kind_words;
+use crate::lexicon::{equivalents, is_filler, is_generic};
+use crate::vocabulary::{Vocabulary, Word};
+use crate::words::{is_number, is_unspaced};
 
 /// Most words of a search that count.
 const WORDS_MAX: usize = 16;
@@ -11,34 +13,6 @@ const WORDS_MAX: usize = 16;
 const TYPO_FROM: usize = 4;
 /// A number of so many digits may be a postcode.
 const POSTCODE_DIGITS: usize = 4;
-
-/// The number of a word in a [`Vocabulary`].
-pub(crate) type Word = usize;
-
-/// All words of a town.
-#[derive(Debug, Default)]
-pub(crate) struct Vocabulary {
-    numbers: BTreeMap<String, Word>,
-    traits: Vec<Traits>,
-}
-
-#[derive(Debug, Clone, Copy)]
-struct Traits {
-    is_generic: bool,
-    is_kind: bool,
-}
-
-impl Vocabulary {
-    pub(crate) fn learn(&mut self, text: &str) -> Vec<Word> {
-        let number = |word: String| {
-            *self.numbers.entry(word).or_insert_with_key(|word| {
-                self.traits.push(Traits { is_generic: is_generic(word), is_kind: is_kind(word) });
-                self.traits.len() - 1
-            })
-        };
-        words(text).into_iter().map(number).collect()
-    }
-}
 
 /// How a typed word is like a word of a name; the closest first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -70,27 +44,40 @@ fn likeness(typed: &str, word: &str) -> Option<Likeness> {
 /// How well a place matches; the best first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Grade {
-    /// Its whole name was typed.
+    /// Its whole name was typed but for articles, or its kind and nothing else.
     Exact,
-    /// The same without words such as "street".
+    /// The same without words such as "street" or "hotel", or without its town.
     Short,
-    /// Whole words of its name were typed, or its kind.
+    /// Whole words of its name were typed, or its kind and where it is.
     Words,
     /// The house is not on the map, but its neighbours are.
     Estimated,
-    /// Beginnings of words were typed, or the name of the place that it is named after; so many words of its
-    /// name were not.
-    Begun(usize),
+    /// Beginnings of words were typed, or the name of the place that it is named after.
+    Begun,
     /// It is a house in the street that was typed.
     InStreet,
-    /// It matches but for a typing error, and so many words of its name were not typed.
-    Mistyped(usize),
-    /// So many of the typed words do not fit, and so many of its own were not typed.
-    Lacks(usize, usize),
+    /// It matches but for a typing error.
+    Mistyped,
+    /// Typed words do not fit: one for each such as "street" or "hotel", two for each other.
+    Lacks(usize),
 }
 
-impl Grade {
-    pub(crate) const WORST: Self = Self::Lacks(usize::MAX, 0);
+/// A grade, and what tells matches of one grade apart; the best first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Verdict {
+    pub(crate) grade: Grade,
+    /// Whether typed words are not in its name, but say where it is.
+    pub(crate) needs_surroundings: bool,
+    /// How many telling words of its name were not typed.
+    pub(crate) missing: u8,
+    /// Whether a kind of place was typed that it is not, as "hospital" for Hospital Road.
+    pub(crate) is_named_after: bool,
+}
+
+impl Verdict {
+    pub(crate) const fn of(grade: Grade) -> Self {
+        Self { grade, needs_surroundings: false, missing: 0, is_named_after: false }
+    }
 }
 
 /// What is known of a place beside its name.
@@ -102,21 +89,31 @@ pub(crate) struct Setting<'a> {
     pub(crate) kind: u32,
     /// The typed words that are its house number, as bits.
     pub(crate) number: u32,
+    /// Whether the name is that of a street.
+    pub(crate) is_street: bool,
+    /// Whether such places take their names from others.
+    pub(crate) borrows_name: bool,
 }
 
 /// Typed words, compared with all words of a town.
 pub(crate) struct Query<'v> {
     pub(crate) words: Vec<String>,
-    /// For each typed word and each word of the town.
-    likeness: Vec<Vec<Option<Likeness>>>,
-    /// Whether nothing but words such as "street" were typed.
-    is_generic: bool,
+    typed: Vec<Typed>,
     vocabulary: &'v Vocabulary,
 }
 
+/// What is known of a typed word.
+#[derive(Clone)]
+struct Typed {
+    /// For each word of the town.
+    likeness: Vec<Option<Likeness>>,
+    is_generic: bool,
+    is_filler: bool,
+    is_kind: bool,
+}
+
 impl<'v> Query<'v> {
-    pub(crate) fn new(text: &str, vocabulary: &'v Vocabulary) -> Self {
-        let mut words = words(text);
+    pub(crate) fn new(mut words: Vec<String>, vocabulary: &'v Vocabulary) -> Self {
         words.truncate(WORDS_MAX);
         let compared = |typed: &String| {
             let mut all = vec![None; vocabulary.traits.len()];
@@ -126,69 +123,108 @@ impl<'v> Query<'v> {
             for number in equivalents(typed).filter_map(|word| vocabulary.numbers.get(word)) {
                 all[*number] = Some(Likeness::Same);
             }
-            all
+            Typed {
+                likeness: all,
+                is_generic: is_generic(typed),
+                is_filler: is_filler(typed) && typed.len() > 1,
+                is_kind: kind_words().any(|word| word == typed),
+            }
         };
-        let is_generic = words.iter().all(|word| is_generic(word));
-        Self { likeness: words.iter().map(compared).collect(), words, is_generic, vocabulary }
+        Self { typed: words.iter().map(compared).collect(), words, vocabulary }
+    }
+
+    /// Some of the typed words alone.
+    pub(crate) fn part(&self, range: Range<usize>) -> Self {
+        let (words, typed) = (self.words[range.clone()].to_vec(), self.typed[range].to_vec());
+        Self { words, typed, vocabulary: self.vocabulary }
+    }
+
+    /// Whether nothing but words such as "street" were typed.
+    pub(crate) fn is_generic(&self) -> bool {
+        self.typed.iter().all(|typed| typed.is_generic)
     }
 
     /// Whether a typed word is like a word that tells this name from others.
     pub(crate) fn touches(&self, name: &[Word]) -> bool {
         let is_generic = |word: &Word| self.vocabulary.traits[*word].is_generic;
-        let counts = |word: &&Word| self.is_generic || !is_generic(word) || name.iter().all(is_generic);
-        name.iter().filter(counts).any(|word| self.likeness.iter().any(|typed| typed[*word].is_some()))
+        let counts = |word: &Word| !is_generic(word) || self.is_generic() || name.iter().all(is_generic);
+        name.iter().any(|word| self.typed.iter().any(|typed| typed.likeness[*word].is_some()) && counts(word))
     }
 
-    pub(crate) fn grade(&self, name: &[Word], setting: Setting<'_>) -> Grade {
+    pub(crate) fn judge(&self, name: &[Word], setting: Setting<'_>) -> Verdict {
         let mut open: Vec<usize> = (0..self.words.len()).filter(|at| setting.number >> at & 1 == 0).collect();
         let mut missing = name.to_vec();
         let mut pair = |open: &mut Vec<usize>, wanted: Likeness| {
             let before = open.len();
             open.retain(|at| {
-                let found = missing.iter().position(|word| self.likeness[*at][*word] == Some(wanted));
+                let found = missing.iter().position(|word| self.typed[*at].likeness[*word] == Some(wanted));
                 found.map(|found| missing.remove(found)).is_none()
             });
             open.len() < before
         };
         pair(&mut open, Likeness::Same);
         let is_inside = pair(&mut open, Likeness::Inside);
-        self.explain(&mut open, setting);
+        let needs_surroundings = self.explain(&mut open, setting);
         let is_begun = pair(&mut open, Likeness::Beginning);
         let is_mistyped = pair(&mut open, Likeness::Typo);
         let unexplained = open.len();
-        open.retain(|at| {
-            !setting.around.iter().any(|word| self.likeness[*at][*word] == Some(Likeness::Beginning))
-        });
-        let traits = || missing.iter().map(|word| self.vocabulary.traits[*word]);
-        // "County Hospital" is not the pharmacy that is named after it.
-        let is_other_kind = || setting.kind == 0 && self.words.iter().any(|word| is_kind(word));
-        match open.len() {
-            1.. => Grade::Lacks(open.len() + usize::from(is_mistyped || is_begun), missing.len()),
-            0 if is_mistyped => Grade::Mistyped(missing.len()),
-            0 if is_begun || unexplained > 0 => Grade::Begun(missing.len()),
-            0 if traits().any(|word| word.is_kind) && is_other_kind() => Grade::Begun(missing.len()),
-            0 if is_inside || traits().any(|word| !word.is_generic) => Grade::Words,
-            0 if missing.is_empty() => Grade::Exact,
+        open.retain(|at| !self.typed[*at].is_filler && !self.is_around(*at, setting, Likeness::Beginning));
+
+        let traits = |word: &Word| self.vocabulary.traits[*word];
+        let is_telling = |word: &&Word| {
+            let is_implied = !setting.is_street && (traits(word).is_kind || setting.around.contains(word));
+            !traits(word).is_generic && !is_implied
+        };
+        let telling = missing.iter().filter(is_telling).count();
+        let is_other_kind =
+            setting.kind == 0 && setting.number == 0 && self.typed.iter().any(|typed| typed.is_kind);
+        let lack = |at: &usize| if self.typed[*at].is_generic || self.typed[*at].is_kind { 1 } else { 2 };
+        let grade = match open.len() {
+            1.. => Grade::Lacks(open.iter().map(lack).sum::<usize>() + usize::from(is_mistyped || is_begun)),
+            0 if is_mistyped => Grade::Mistyped,
+            0 if is_begun || unexplained > 0 => Grade::Begun,
+            // "County Hospital" is not the pharmacy that is named after it.
+            0 if is_other_kind && missing.iter().any(|word| traits(word).is_kind) => Grade::Begun,
+            0 if is_inside || telling > 0 || missing.len() == name.len() => Grade::Words,
+            0 if missing.iter().all(|word| traits(word).is_filler) => Grade::Exact,
             0 => Grade::Short,
+        };
+        Verdict {
+            grade,
+            needs_surroundings,
+            missing: u8::try_from(telling).unwrap_or(u8::MAX),
+            is_named_after: is_other_kind && (grade != Grade::Exact || setting.borrows_name),
         }
     }
 
-    /// Removes the typed words that say where the place is, what it is, or nothing.
-    fn explain(&self, open: &mut Vec<usize>, setting: Setting<'_>) {
-        let is_around =
-            |at: &usize| setting.around.iter().any(|word| self.likeness[*at][*word] == Some(Likeness::Same));
+    fn is_around(&self, at: usize, setting: Setting<'_>, likeness: Likeness) -> bool {
+        setting.around.iter().any(|word| self.typed[at].likeness[*word] == Some(likeness))
+    }
+
+    /// Removes the typed words that say where the place is, what it is, or nothing. Says whether any said where.
+    fn explain(&self, open: &mut Vec<usize>, setting: Setting<'_>) -> bool {
+        let is_around = |at: usize| self.is_around(at, setting, Likeness::Same);
         // After the town come state and country, which a map does not hold.
         let last_own = (0..self.words.len()).rfind(|at| !open.contains(at));
-        let town = open.iter().copied().rfind(|at| is_around(at) && !is_generic(&self.words[*at]));
+        let town = open.iter().copied().rfind(|at| is_around(*at) && !self.typed[*at].is_generic);
         let town = town.filter(|town| last_own.is_some_and(|own| own < *town));
-        open.retain(|at| {
-            let word = self.words[*at].as_str();
+        let mut says_where = false;
+        open.retain(|&at| {
+            let word = self.words[at].as_str();
+            // No name ends with an article, so the last word may be a beginning.
+            let is_last = at + 1 == self.words.len() && word.is_ascii();
+            if self.typed[at].is_filler && !is_last || setting.kind >> at & 1 == 1 {
+                return false;
+            }
             let is_postal = match town {
                 Some(_) if is_number(word) => word.len() >= POSTCODE_DIGITS && setting.number != 0,
-                Some(town) => *at > town && setting.number != 0,
+                Some(town) => at > town && setting.number != 0,
                 None => false,
             };
-            !(is_around(at) || is_postal || is_filler(word) && word.len() > 1 || setting.kind >> at & 1 == 1)
+            let is_place = is_around(at) || is_postal;
+            says_where |= is_place;
+            !is_place
         });
+        says_where
     }
 }

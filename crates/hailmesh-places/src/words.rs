@@ -80,10 +80,27 @@ fn ordinal(word: &str) -> Option<usize> {
     ORDINALS.iter().position(|known| *known == word).map(|at| at + 1).or_else(written)
 }
 
+/// The other ways in which people type a name.
+pub(crate) fn other_spellings(text: &str) -> impl Iterator<Item = String> {
+    spelled_out(text).into_iter().chain(without_elisions(text))
+}
+
 /// A text as it is typed on a keyboard without umlauts, if it has any: `Mühle` as `muehle`.
-pub(crate) fn spelled_out(text: &str) -> Option<String> {
+fn spelled_out(text: &str) -> Option<String> {
     const PAIRS: [(char, &str); 5] = [('ä', "ae"), ('ö', "oe"), ('ü', "ue"), ('å', "aa"), ('ø', "oe")];
+    if !text.contains(['ä', 'ö', 'ü', 'å', 'ø', 'Ä', 'Ö', 'Ü', 'Å', 'Ø', '\u{308}', '\u{30a}']) {
+        return None;
+    }
     let lower: String = text.nfc().flat_map(char::to_lowercase).collect();
-    let spelled = PAIRS.iter().fold(lower.clone(), |text, (letter, pair)| text.replace(*letter, pair));
-    (spelled != lower).then_some(spelled)
+    Some(PAIRS.iter().fold(lower, |text, (letter, pair)| text.replace(*letter, pair)))
+}
+
+/// A text without the articles that are joined to its words, if it has any: `l'Aldosa` as `Aldosa`.
+fn without_elisions(text: &str) -> Option<String> {
+    fn bare(word: &str) -> Option<&str> {
+        let (article, rest) = word.split_once(['\'', '’', '-'])?;
+        ["l", "d", "dell"].iter().any(|known| article.eq_ignore_ascii_case(known)).then_some(rest)
+    }
+    let has_any = text.split(' ').any(|word| bare(word).is_some());
+    has_any.then(|| text.split(' ').map(|word| bare(word).unwrap_or(word)).collect::<Vec<_>>().join(" "))
 }

@@ -43,7 +43,30 @@ supermarket; Freshway; Canal Street
 fuel; BP;
 cafe; Cafe am Stadtschloss;
 aerodrome; Midland International Airport; |MLX|Larkfield
-museum; Stadtschloss; |Town Palace";
+museum; Stadtschloss; |Town Palace
+terminal; Midland International Airport;
+street; Rua Coronel Matos;
+street; Rua de Dom Afonso II;
+street; Jalan Jenderal Wibawa;
+street; Avenida da Boavista;
+street; Marsa;
+street; Hospital Road;
+bus_stop; Hospital;
+restaurant; Airport Grill;
+clinic; Smile;
+hospital; Riverside Hospital;
+bus_stop; Riverside Hospital;
+bus_station; Northgate;
+ferry_terminal; Quay 1;
+mall; The Galleria;
+marketplace; Bolhão;
+hotel; Hotel Bellevue;
+place_of_worship; Església de Sant Pere;
+place_of_worship; Masjid Agung;
+village; l'Aldosa;
+village; Pas de la Casa;
+town; Saint Anne's Bay;
+town; Il-Marsa;";
 
 /// The places of the town lie in a row, 220 m apart.
 fn at(row: f64) -> GeoPoint {
@@ -110,6 +133,21 @@ fn a_place_is_sure_however_it_is_spelled() {
         ("Larkfield", "Midland International Airport"),
         ("Flughafen", "Midland International Airport"),
         ("Town Palace", "Stadtschloss"),
+        ("R. Cel. Matos", "Rua Coronel Matos"),
+        ("rua d. afonso 2", "Rua de Dom Afonso II"),
+        ("Jl. Jend. Wibawa", "Jalan Jenderal Wibawa"),
+        ("St Annes Bay", "Saint Anne's Bay"),
+        ("aldosa", "l'Aldosa"),
+        ("galleria", "The Galleria"),
+        ("bellevue", "Hotel Bellevue"),
+        ("riverside hospital", "Riverside Hospital"),
+        ("mercado do bolhao", "Bolhão"),
+        ("iglesia sant pere", "Església de Sant Pere"),
+        ("mosque", "Masjid Agung"),
+        ("bus station", "Northgate"),
+        ("ferry", "Quay 1"),
+        ("shopping centre", "The Galleria"),
+        ("airport", "Midland International Airport"),
     ] {
         assert_eq!(first(&town, text), (name.to_owned(), Fit::Sure), "{text}");
     }
@@ -124,6 +162,12 @@ fn a_doubtful_place_is_offered_and_never_sure() {
         ("Freshway", "Freshway", Fit::Possible),
         ("pharmacy", "County Hospital Pharmacy", Fit::Possible),
         ("County Hospital", "County Hospital Pharmacy", Fit::Possible),
+        ("Marsa", "Il-Marsa", Fit::Possible),
+        ("riversidehospital", "Riverside Hospital", Fit::Possible),
+        ("riversidehosp", "Riverside Hospital", Fit::Possible),
+        ("pasdelacasa", "Pas de la Casa", Fit::Possible),
+        ("stannesbay", "Saint Anne's Bay", Fit::Possible),
+        ("av boa vista", "Avenida da Boavista", Fit::Possible),
         ("Stadtschl", "Stadtschloss", Fit::Possible),
         ("Stadtschlos", "Stadtschloss", Fit::Possible),
         ("Statdschloss", "Stadtschloss", Fit::Similar),
@@ -142,6 +186,28 @@ fn a_doubtful_place_is_offered_and_never_sure() {
     for text in ["Eschenweg 3", "Lindenweg 21", "Nowhere Road", "\" *) -", "", &"7 ".repeat(100)] {
         assert!(town.search(text, at(0.0), 8).iter().all(|found| found.fit == Fit::Similar), "{text}");
     }
+}
+
+#[test]
+fn a_kind_of_place_comes_before_what_is_named_after_it_and_each_place_once() {
+    let town = town();
+    let kinds = |text: &str| -> Vec<String> {
+        town.search(text, at(0.0), 20).into_iter().map(|found| found.entry.kind).collect()
+    };
+    assert_eq!(kinds("hospital")[..4], ["hospital", "hospital", "hospital", "clinic"]);
+    assert_eq!(kinds("airport"), ["aerodrome", "restaurant"]);
+    assert_eq!(kinds("riverside"), ["hospital"]);
+}
+
+#[test]
+fn a_near_place_comes_before_far_streets_that_fit_a_little_better() {
+    let town = Gazetteer::new(vec![
+        Entry::new("Rua de São Bento", "street", at(110.0), 0),
+        Entry::new("Rua de São Bento da Vitória", "street", at(2.0), 0),
+        Entry::new("Estação São Bento", "bus_stop", at(4.0), 3),
+    ]);
+    assert_eq!(first(&town, "sao bento"), ("Estação São Bento".to_owned(), Fit::Possible));
+    assert_eq!(first(&town, "rua sao bento"), ("Rua de São Bento".to_owned(), Fit::Sure));
 }
 
 #[test]

@@ -1,0 +1,90 @@
+//! The order of matches, and which of them are one place.
+
+use hailmesh_types::GeoPoint;
+
+use crate::Entry;
+use crate::kinds::Prominence;
+use crate::matching::{Grade, Verdict};
+
+/// Equally good matches within this distance are one place, such as a station and its entrance, metres.
+const SAME_PLACE_M: f64 = 100.0;
+/// A stop or a car park within this distance of the place whose name it has is not meant instead, metres.
+const NAMED_AFTER_M: f64 = 1_000.0;
+/// Within these distances one name is listed once: in general, and for the parts of an airport, metres.
+const SAME_NAME_M: f64 = 300.0;
+const SAME_AIRPORT_M: f64 = 5_000.0;
+
+/// A place that matches a search.
+#[derive(Clone, Copy)]
+pub(crate) struct Match<'g> {
+    pub(crate) entry: &'g Entry,
+    pub(crate) prominence: Prominence,
+    pub(crate) verdict: Verdict,
+    /// Whether typed words were joined or split for it.
+    pub(crate) is_respaced: bool,
+    /// The number and position of a house that is estimated beside the entry.
+    pub(crate) estimate: Option<(u32, GeoPoint)>,
+}
+
+/// Sorts the best first. Places that have all typed words come before the others, whatever they cost.
+pub(crate) fn sort(matches: &mut [Match<'_>], near: GeoPoint) {
+    #[expect(clippy::cast_possible_truncation, reason = "a cost is a few hundred")]
+    matches.sort_by_cached_key(|one| {
+        (one.verdict.grade.max(Grade::InStreet), (one.cost(near) * 1e6) as i64, &one.entry.name)
+    });
+}
+
+impl Match<'_> {
+    /// How unlikely it is meant. A word such as "street" that was not typed costs 10, and so do 9 km of distance.
+    fn cost(&self, near: GeoPoint) -> f64 {
+        let Verdict { grade, needs_surroundings, missing, is_named_after } = self.verdict;
+        let missing = f64::from(missing.min(4));
+        let name = match grade {
+            Grade::Exact => 0.0,
+            Grade::Short => 10.0,
+            Grade::Words => 22.0 + 3.0 * missing,
+            Grade::Estimated => 30.0,
+            Grade::Begun => 40.0 + 3.0 * missing,
+            Grade::InStreet => 100.0,
+            Grade::Mistyped | Grade::Lacks(_) => 10.0 * missing,
+        };
+        let kind = match self.prominence {
+            Prominence::Town => -20.0,
+            Prominence::Village => -14.0,
+            Prominence::Hub => -12.0,
+            Prominence::Landmark => -8.0,
+            Prominence::Known => -4.0,
+            Prominence::Ordinary => 0.0,
+            Prominence::Stop => 3.0,
+            Prominence::Minor => 10.0,
+        };
+        let doubts = [(needs_surroundings, 10.0), (is_named_after, 12.0), (self.is_respaced, 6.0)];
+        let doubt: f64 = doubts.iter().filter(|(holds, _)| *holds).map(|(_, cost)| cost).sum();
+        let distance = 5.0 * (1.0 + self.entry.at.distance_m(near) / 3_000.0).log2();
+        name + kind + doubt + distance + 2.0 * f64::from(self.entry.weight)
+    }
+
+    /// Whether a list would seem to show one place twice. Two shops in two streets are two.
+    pub(crate) fn repeats(&self, other: &Self) -> bool {
+        let (one, other) = (self.entry, other.entry);
+        let is_airport = one.kind == "aerodrome" || other.kind == "aerodrome";
+        one.name == other.name
+            && (is_airport || one.kind != other.kind || one.detail == other.detail)
+            && one.at.distance_m(other.at) <= if is_airport { SAME_AIRPORT_M } else { SAME_NAME_M }
+    }
+
+    /// Whether it may be meant as well as the first match.
+    pub(crate) fn rivals(&self, first: &Self) -> bool {
+        let mut bar = (first.verdict.grade, first.verdict.needs_surroundings);
+        let mut same_m = SAME_PLACE_M;
+        if first.prominence.borrows_name() {
+            bar.0 = bar.0.max(Grade::Short);
+        } else if self.prominence.borrows_name() {
+            same_m = NAMED_AFTER_M;
+        }
+        !self.is_respaced
+            && (self.verdict.grade, self.verdict.needs_surroundings) <= bar
+            && self.entry.at.distance_m(first.entry.at) > same_m
+            && !self.repeats(first)
+    }
+}

@@ -4,8 +4,9 @@ use hailmesh_osm::{Tags, tag};
 
 use crate::Vehicle;
 
-/// Rules that keep a taxi out. Others (`destination`, `customers`, `permissive`) let it in.
-const CLOSED: [&str; 11] = [
+/// Rules that keep a vehicle out unless they name it. Others (`destination`, `customers`, `permissive`) let it
+/// in.
+const CLOSED: [&str; 13] = [
     "no",
     "private",
     "permit",
@@ -17,6 +18,8 @@ const CLOSED: [&str; 11] = [
     "emergency",
     "bus",
     "hgv",
+    "psv",
+    "taxi",
 ];
 /// Barriers that cars pass where no rule is given; others, such as bollards, blocks and
 /// chains, they do not.
@@ -35,65 +38,104 @@ const PASSED: [&str; 13] = [
     "height_restrictor",
     "kerb",
 ];
+/// So many of the words for a vehicle, the last ones, also mean other vehicles.
+const BROAD_WORDS: usize = 3;
 const MILE_KM: f64 = 1.609_344;
 const KNOT_KM: f64 = 1.852;
 
-impl Vehicle {
-    /// What rules call this vehicle, the narrowest word first: the first that has a rule decides, so that a
-    /// road closed to all may be open to taxis.
-    pub(crate) const fn words(self) -> &'static [&'static str] {
-        match self {
-            Self::Car => &["taxi", "psv", "motorcar", "motor_vehicle", "vehicle", "access"],
-            Self::Motorbike => &["motorcycle", "moped", "motor_vehicle", "vehicle", "access"],
+/// What the vehicles of a town may do that the map does not say. By default, cars are private cars, and
+/// motorbikes stay off motorways.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Rights {
+    /// Cars are licensed taxis, and follow the rules for `taxi` and `psv`.
+    pub taxis: bool,
+    /// Motorbikes may use motorways that are not closed to them.
+    pub motorbikes_on_motorways: bool,
+}
+
+impl Rights {
+    /// What rules call a vehicle, the narrowest word first: the first that has a rule decides, so that a road
+    /// closed to all may be open to taxis.
+    pub(crate) const fn words(self, vehicle: Vehicle) -> &'static [&'static str] {
+        match vehicle {
+            Vehicle::Car if self.taxis => &["taxi", "psv", "motorcar", "motor_vehicle", "vehicle", "access"],
+            Vehicle::Car => &["motorcar", "motor_vehicle", "vehicle", "access"],
+            Vehicle::Motorbike => &["motorcycle", "motor_vehicle", "vehicle", "access"],
         }
+    }
+
+    /// The value of the narrowest key that is `prefix` and a word for the vehicle.
+    pub(crate) fn rule<'b>(self, tags: Tags<'b>, vehicle: Vehicle, prefix: &str) -> Option<&'b str> {
+        narrowest(tags, self.words(vehicle), prefix, "")
+    }
+
+    /// [`directions`] with these rights.
+    pub(crate) fn directions(self, tags: Tags<'_>, vehicle: Vehicle) -> [bool; 2] {
+        let tag = |key: &str| tag(tags, key);
+        let is_shut = tag("route") == Some("ferry")
+            || ["impassable", "abandoned", "disused"].iter().any(|key| tag(key) == Some("yes"))
+            || tag("smoothness") == Some("impassable")
+            || tag("construction").is_some_and(|what| !["no", "minor", "widening"].contains(&what));
+        let is_round = matches!(tag("junction"), Some("roundabout" | "circular"));
+        let is_motorway = matches!(tag("highway"), Some("motorway" | "motorway_link"));
+        let (forward, backward) = match self.rule(tags, vehicle, "oneway:").or(tag("oneway")) {
+            Some("yes" | "true" | "1") => (true, false),
+            Some("-1" | "reverse") => (false, true),
+            Some("no" | "false" | "0") => (true, true),
+            // The map does not say which way it is at the moment.
+            Some("reversible") => (false, false),
+            _ => (true, !is_round && !is_motorway),
+        };
+        let is_busway = tag("highway") == Some("busway") || matches!(tag("service"), Some("bus" | "busway"));
+        let is_reserved =
+            is_busway || is_motorway && vehicle == Vehicle::Motorbike && !self.motorbikes_on_motorways;
+        let mut words = self.words(vehicle);
+        if is_reserved {
+            // Toll roads that ban motorbikes often have `motor_vehicle=yes`, so only a narrower word opens.
+            words = &words[..words.len() - BROAD_WORDS];
+        }
+        let is_open = |direction: &str| {
+            !is_shut && !closed(tags, words, direction).or(closed(tags, words, "")).unwrap_or(is_reserved)
+        };
+        [forward && is_open(":forward"), backward && is_open(":backward")]
+    }
+
+    /// [`is_barrier`] with these rights.
+    pub(crate) fn is_barrier(self, tags: Tags<'_>, vehicle: Vehicle) -> bool {
+        let is_shut = || {
+            tag(tags, "barrier")
+                .is_some_and(|kind| !PASSED.contains(&kind) || tag(tags, "locked") == Some("yes"))
+        };
+        closed(tags, self.words(vehicle), "").unwrap_or_else(is_shut)
     }
 }
 
-/// The value of the narrowest key that is a word for the vehicle between `before` and `after`.
-pub(crate) fn rule<'b>(tags: Tags<'b>, vehicle: Vehicle, before: &str, after: &str) -> Option<&'b str> {
-    vehicle.words().iter().find_map(|who| {
+/// The value of the first key that is one of the words between `before` and `after`.
+fn narrowest<'b>(tags: Tags<'b>, words: &[&str], before: &str, after: &str) -> Option<&'b str> {
+    words.iter().find_map(|who| {
         let is_key =
             |key: &str| key.strip_prefix(before).and_then(|key| key.strip_prefix(who)) == Some(after);
         tags.iter().find(|(key, _)| is_key(key)).map(|(_, value)| *value)
     })
 }
 
-/// Whether the rule for a vehicle keeps it out; none: there is no rule.
-fn closed(tags: Tags<'_>, vehicle: Vehicle, direction: &str) -> Option<bool> {
-    Some(rule(tags, vehicle, "", direction)?.split(';').all(|one| CLOSED.contains(&one.trim())))
+/// Whether the rule for a vehicle with these words keeps it out; none: there is no rule.
+fn closed(tags: Tags<'_>, words: &[&str], direction: &str) -> Option<bool> {
+    let mut rules = narrowest(tags, words, "", direction)?.split(';').map(str::trim);
+    Some(rules.all(|rule| CLOSED.contains(&rule) && !words.contains(&rule)))
 }
 
-/// Whether a vehicle may drive on a road as it was drawn, and against that.
+/// Whether a vehicle with the default [`Rights`] may drive on a road as it was drawn, and against that.
 #[must_use]
 pub fn directions(tags: Tags<'_>, vehicle: Vehicle) -> [bool; 2] {
-    let tag = |key: &str| tag(tags, key);
-    let is_shut = tag("route") == Some("ferry")
-        || ["impassable", "abandoned", "disused"].iter().any(|key| tag(key) == Some("yes"))
-        || tag("smoothness") == Some("impassable")
-        || tag("construction").is_some_and(|what| !["no", "minor", "widening"].contains(&what));
-    let is_round = matches!(tag("junction"), Some("roundabout" | "circular"));
-    let is_motorway = matches!(tag("highway"), Some("motorway" | "motorway_link"));
-    let (forward, backward) = match rule(tags, vehicle, "oneway:", "").or(tag("oneway")) {
-        Some("yes" | "true" | "1") => (true, false),
-        Some("-1" | "reverse") => (false, true),
-        Some("no" | "false" | "0") => (true, true),
-        // The map does not say which way it is at the moment.
-        Some("reversible") => (false, false),
-        _ => (true, !is_round && !is_motorway),
-    };
-    let is_open = |direction: &str| {
-        !is_shut && !closed(tags, vehicle, direction).or(closed(tags, vehicle, "")).unwrap_or(false)
-    };
-    [forward && is_open(":forward"), backward && is_open(":backward")]
+    Rights::default().directions(tags, vehicle)
 }
 
-/// Whether a vehicle cannot pass a point of a road.
+/// Whether a vehicle with the default [`Rights`] cannot pass a point of a road.
 #[must_use]
 pub fn is_barrier(tags: Tags<'_>, vehicle: Vehicle) -> bool {
-    let is_shut = || {
-        tag(tags, "barrier").is_some_and(|kind| !PASSED.contains(&kind) || tag(tags, "locked") == Some("yes"))
-    };
-    closed(tags, vehicle, "").unwrap_or_else(is_shut)
+    Rights::default().is_barrier(tags, vehicle)
 }
 
 /// A signed speed: `50`, `30 mph`, `10 knots`, `walk`; others (`none`, `signals`,
@@ -119,9 +161,11 @@ pub fn signed_kmh(tags: Tags<'_>) -> Option<f64> {
 mod tests {
     use super::*;
 
+    const TAXIS: Rights = Rights { taxis: true, motorbikes_on_motorways: false };
+
     /// `f`, `b`, `fb` for the directions that are open, `-` for closed ones.
     fn road(tags: &[(&str, &str)]) -> &'static str {
-        match directions(&[&[("highway", "residential")], tags].concat(), Vehicle::Car) {
+        match TAXIS.directions(&[&[("highway", "residential")], tags].concat(), Vehicle::Car) {
             [true, true] => "fb",
             [true, false] => "f",
             [false, true] => "b",
@@ -130,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn the_narrowest_rule_for_a_car_with_a_passenger_decides() {
+    fn the_narrowest_rule_for_a_taxi_decides() {
         let cases: [(&[(&str, &str)], &str); 27] = [
             (&[], "fb"),
             (&[("access", "private")], "-"),
@@ -183,7 +227,7 @@ mod tests {
             (&[("barrier", "no")], false),
         ];
         for (tags, expected) in cases {
-            assert_eq!(is_barrier(tags, Vehicle::Car), expected, "{tags:?}");
+            assert_eq!(TAXIS.is_barrier(tags, Vehicle::Car), expected, "{tags:?}");
         }
     }
 }

@@ -6,7 +6,7 @@ use std::ops::Range;
 use hailmesh_osm::{Members, Tags, tag};
 use hailmesh_types::GeoPoint;
 
-use crate::access::{is_barrier, rule};
+use crate::access::Rights;
 use crate::network::{Edge, LINKS_MAX, Link, Network, NetworkError, POINTS_MAX, Restriction, number};
 use crate::profile::{Profile, whole_kmh};
 use crate::{Speeds, Vehicle, Vehicles};
@@ -19,6 +19,7 @@ const RESTRICTION_EDGES_MAX: usize = 32;
 /// Collects the roads of an extract. Its elements may come in any order, and more than once.
 #[derive(Debug, Default)]
 pub struct Builder {
+    rights: Rights,
     ways: Vec<Way>,
     barriers: BTreeMap<i64, Vehicles>,
     signs: Vec<Sign>,
@@ -53,12 +54,18 @@ struct Sign {
 }
 
 impl Builder {
+    /// For vehicles with these rights.
+    #[must_use]
+    pub fn new(rights: Rights) -> Self {
+        Self { rights, ..Self::default() }
+    }
+
     /// Takes a point.
     pub fn point(&mut self, id: i64, tags: Tags<'_>) {
         if tags.is_empty() {
             return;
         }
-        let stopped = Vehicle::all_that(|vehicle| is_barrier(tags, vehicle));
+        let stopped = Vehicle::all_that(|vehicle| self.rights.is_barrier(tags, vehicle));
         if stopped != 0 {
             self.barriers.insert(id, stopped);
         }
@@ -66,7 +73,7 @@ impl Builder {
 
     /// Takes a way, and says whether it is a road.
     pub fn way(&mut self, id: i64, refs: &[i64], tags: Tags<'_>) -> bool {
-        let profile = Profile::of(tags);
+        let profile = Profile::of(tags, self.rights);
         self.ways.extend(profile.map(|profile| Way { id, refs: refs.to_vec(), profile }));
         profile.is_some()
     }
@@ -83,7 +90,7 @@ impl Builder {
         let (via, via_point) = (with_role(ways, "via"), with_role(points, "via").first().copied());
         for (prefix, is_only) in [("no_", false), ("only_", true)] {
             let vehicles = Vehicle::all_that(|vehicle| {
-                restriction(tags, vehicle).is_some_and(|value| value.starts_with(prefix))
+                restriction(tags, vehicle, self.rights).is_some_and(|value| value.starts_with(prefix))
             });
             if vehicles == 0 || via.is_empty() && via_point.is_none() {
                 continue;
@@ -142,10 +149,10 @@ impl Builder {
 }
 
 /// What a turn restriction says to a vehicle, such as `no_left_turn`.
-fn restriction<'b>(tags: Tags<'b>, vehicle: Vehicle) -> Option<&'b str> {
+fn restriction<'b>(tags: Tags<'b>, vehicle: Vehicle, rights: Rights) -> Option<&'b str> {
     let mut excepted = tag(tags, "except").unwrap_or_default().split(';');
-    let is_excepted = excepted.any(|who| vehicle.words().contains(&who.trim()));
-    rule(tags, vehicle, "restriction:", "").or(tag(tags, "restriction")).filter(|_| !is_excepted)
+    let is_excepted = excepted.any(|who| rights.words(vehicle).contains(&who.trim()));
+    rights.rule(tags, vehicle, "restriction:").or(tag(tags, "restriction")).filter(|_| !is_excepted)
 }
 
 /// A network while it grows.

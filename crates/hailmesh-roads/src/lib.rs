@@ -10,6 +10,7 @@
 pub mod access;
 mod builder;
 mod junctions;
+mod kerbs;
 mod network;
 mod packed;
 mod profile;
@@ -22,8 +23,11 @@ mod turns;
 
 use hailmesh_types::{Class, Duration, GeoPoint};
 
+pub use access::Rights;
 pub use builder::{Builder, Built};
 pub use junctions::{JunctionGraph, Street};
+#[doc(hidden)]
+pub use kerbs::Kerbs;
 pub use network::{LINKS_MAX, Network, NetworkError};
 pub use roads::{Approaches, Roads};
 pub use snap::SNAP_M;

@@ -2,11 +2,11 @@
 
 use hailmesh_osm::{Tags, tag};
 
-use crate::access::{directions, rule, signed_kmh};
+use crate::access::{Rights, signed_kmh};
 use crate::{Vehicle, Vehicles};
 
 /// Kinds of road, and their speeds where none is signed, km/h. A ramp has half of its road's.
-const CLASSES: [(&str, f64); 10] = [
+const CLASSES: [(&str, f64); 11] = [
     ("motorway", 90.0),
     ("trunk", 85.0),
     ("primary", 65.0),
@@ -15,6 +15,7 @@ const CLASSES: [(&str, f64); 10] = [
     ("unclassified", 25.0),
     ("residential", 25.0),
     ("road", 25.0),
+    ("busway", 25.0),
     ("service", 15.0),
     ("living_street", 10.0),
 ];
@@ -46,7 +47,7 @@ pub(crate) struct Profile {
 
 impl Profile {
     /// None for a way that no vehicle may use.
-    pub(crate) fn of(tags: Tags<'_>) -> Option<Self> {
+    pub(crate) fn of(tags: Tags<'_>, rights: Rights) -> Option<Self> {
         let highway = tag(tags, "highway").filter(|_| tag(tags, "area") != Some("yes"))?;
         let (class, share) = highway.strip_suffix("_link").map_or((highway, 1.0), |class| (class, 0.5));
         let class_kmh = CLASSES.iter().find(|(name, _)| *name == class).map(|(_, kmh)| kmh * share);
@@ -58,10 +59,10 @@ impl Profile {
             Vehicle::Car => class_kmh.is_some() && width.is_none_or(|width| width >= CAR_WIDTH_M),
             Vehicle::Motorbike => class_kmh.is_some() || lets_motorbikes_in(tags),
         };
-        let open =
-            [0, 1].map(|way| Vehicle::all_that(|vehicle| fits(vehicle) && directions(tags, vehicle)[way]));
+        let open = [0, 1]
+            .map(|way| Vehicle::all_that(|vehicle| fits(vehicle) && rights.directions(tags, vehicle)[way]));
         let kmh = class_kmh.map_or(SLOW_KMH, |kmh| signed_kmh(tags).map_or(kmh, |limit| limit * OF_LIMIT));
-        let is_local = matches!(rule(tags, Vehicle::Car, "", ""), Some("destination" | "customers"))
+        let is_local = matches!(rights.rule(tags, Vehicle::Car, ""), Some("destination" | "customers"))
             || matches!(tag(tags, "service"), Some("parking_aisle" | "driveway" | "drive-through"));
         let surface = tag(tags, "surface").unwrap_or_default();
         let rough_kmh = SURFACES.iter().find(|(names, _)| names.contains(&surface)).map(|(_, kmh)| *kmh);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime as _};
 use hailmesh_osm::{Members, Tags};
 use hailmesh_roads::{
-    Builder, Built, ByRoad, Network, NetworkError, NoRoute, Roads, Speeds, SpeedsError, Vehicle,
+    Builder, Built, ByRoad, Network, NetworkError, NoRoute, Rights, Roads, Speeds, SpeedsError, Vehicle,
 };
 use hailmesh_types::{Cell, Class, Duration, GeoPoint, Resolution};
 
@@ -25,10 +25,14 @@ fn position(id: i64) -> Option<GeoPoint> {
 /// A ring of two blocks by one with a rung in the middle, and a tail at each end of its south side. Way 1020
 /// leads from point 10 to point 20; `special` gives one way more tags.
 fn town(special: i64, tags: Tags<'_>) -> Builder {
-    let mut builder = Builder::default();
+    town_with(Rights::default(), special, tags)
+}
+
+fn town_with(rights: Rights, special: i64, tags: Tags<'_>) -> Builder {
+    let mut builder = Builder::new(rights);
     for way in [10, 1020, 2030, 3040, 1011, 2021, 3031, 1121, 2131] {
         let more = if way == special { tags } else { &[] };
-        assert!(builder.way(way, &[way / 100, way % 100], &[more, &[STREET]].concat()));
+        builder.way(way, &[way / 100, way % 100], &[more, &[STREET]].concat());
     }
     builder
 }
@@ -92,6 +96,37 @@ fn each_vehicle_keeps_to_its_roads() {
 }
 
 #[test]
+fn bus_lanes_and_motorways_need_a_right_or_a_tag() {
+    const MOTORWAY: (&str, &str) = ("highway", "motorway");
+    let mut all = Rights::default();
+    (all.taxis, all.motorbikes_on_motorways) = (true, true);
+    // Eastward, for a car and a motorbike: by default, and with all rights.
+    let cases: [(Tags<'_>, [u32; 2], [u32; 2]); 14] = [
+        (&[MOTORWAY], [6, 10], [6, 6]),
+        (&[("highway", "motorway_link")], [6, 10], [6, 6]),
+        (&[MOTORWAY, ("motor_vehicle", "designated")], [6, 10], [6, 6]),
+        (&[MOTORWAY, ("motorcycle", "yes")], [6, 6], [6, 6]),
+        (&[MOTORWAY, ("motorcycle", "no")], [6, 10], [6, 10]),
+        (&[("access", "no"), ("psv", "yes")], [10, 10], [6, 10]),
+        (&[("motor_vehicle", "no"), ("taxi", "designated")], [10, 10], [6, 10]),
+        (&[("access", "psv")], [10, 10], [6, 10]),
+        (&[("oneway", "-1"), ("oneway:psv", "no")], [10, 10], [6, 10]),
+        (&[("highway", "service"), ("service", "bus")], [10, 10], [10, 10]),
+        (&[("highway", "busway"), ("taxi", "yes")], [10, 10], [6, 10]),
+        (&[("taxi", "no")], [6, 6], [10, 6]),
+        (&[("motor_vehicle", "no"), ("moped", "yes")], [10, 10], [10, 10]),
+        (&[("moped", "no")], [6, 6], [6, 6]),
+    ];
+    for (tags, by_default, with_rights) in cases {
+        let eastward = |rights| {
+            let roads = roads(town_with(rights, 1020, tags));
+            [Vehicle::Car, Vehicle::Motorbike].map(|vehicle| across(&roads, vehicle)[0])
+        };
+        assert_eq!([eastward(Rights::default()), eastward(all)], [by_default, with_rights], "{tags:?}");
+    }
+}
+
+#[test]
 fn a_barrier_stops_those_it_is_meant_for() {
     let mut builder = town(0, &[]);
     builder.point(20, &[("barrier", "bollard"), ("motorcycle", "yes")]);
@@ -105,11 +140,12 @@ fn turn_restrictions_hold_over_a_point_and_over_ways() {
     let left: Members<'_> = &[(10, "from"), (1011, "to")];
     let far: Members<'_> = &[(10, "from"), (1020, "via"), (2030, "to")];
     let point: Members<'_> = &[(10, "via")];
-    let cases: [(Members<'_>, Members<'_>, Tags<'_>, u32); 6] = [
+    let cases: [(Members<'_>, Members<'_>, Tags<'_>, u32); 7] = [
         (straight, point, &[("restriction", "no_straight_on")], 10),
         (left, point, &[("restriction", "only_left_turn")], 10),
         (far, &[], &[("restriction", "no_straight_on")], 10),
-        (straight, point, &[("restriction", "no_straight_on"), ("except", "bicycle;psv")], 6),
+        (straight, point, &[("restriction", "no_straight_on"), ("except", "bicycle;motorcar")], 6),
+        (straight, point, &[("restriction", "no_straight_on"), ("except", "bicycle;psv")], 10),
         (straight, point, &[("restriction:hgv", "no_straight_on")], 6),
         (&[(10, "from"), (9999, "to")], point, &[("restriction", "only_left_turn")], 6),
     ];

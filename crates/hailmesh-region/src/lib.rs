@@ -4,6 +4,7 @@
 //! roads there are. Nobody else learns what its user looks at. A [`Pack`] is the same town as one download.
 #![forbid(unsafe_code)]
 
+mod corners;
 mod pack;
 mod region;
 mod text;
@@ -24,7 +25,7 @@ use serde::{Deserialize, Serialize};
 
 pub use hailmesh_places as places;
 #[cfg(not(target_family = "wasm"))]
-pub use native::{Imported, import, import_with_speeds};
+pub use native::{Imported, import, import_with_rights, import_with_speeds};
 pub use pack::{PACK_LIMIT, Pack};
 pub use region::{Region, unpacked};
 pub use tiles::{LEVELS, UNITS};
@@ -90,9 +91,9 @@ impl About {
 pub struct Place {
     /// Its name: like all texts of a map, one line without control or direction characters.
     pub name: String,
-    /// `street`, `station`, `address`, or the tag value of OpenStreetMap, such as `cafe`.
+    /// `street`, `station`, `address`, `corner`, or the tag value of OpenStreetMap, such as `cafe`.
     pub kind: String,
-    /// The street or the part of the town.
+    /// The street or the part of the town, and the town.
     pub detail: String,
     /// Where it is.
     pub at: GeoPoint,

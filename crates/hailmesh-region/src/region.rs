@@ -11,6 +11,7 @@ use hailmesh_types::GeoPoint;
 use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
 use tokio::sync::OnceCell;
 
+use crate::corners::corners;
 use crate::pack::{Pack, TileKey};
 use crate::text::inert;
 use crate::tiles::{LEVELS, Spot, Tile, nearest_street};
@@ -113,7 +114,7 @@ impl Region {
         hailmesh_rt::spawn_blocking(read).await.unwrap_or(Err(NetworkError::Unreadable))
     }
 
-    /// The places that match a text best ([`Gazetteer::search`]).
+    /// The places that match a text best ([`Gazetteer::search`]), and before them the corners that it names.
     ///
     /// # Errors
     /// When the file cannot be read.
@@ -122,8 +123,20 @@ impl Region {
         let (region, text) = (self.clone(), text.to_owned());
         let search = async move {
             let gazetteer = Arc::clone(region.gazetteer.get_or_try_init(|| region.index(near)).await?);
-            let found = hailmesh_rt::spawn_blocking(move || gazetteer.search(&text, near, limit.into()));
-            Ok(found.await.map_err(|error| std::io::Error::other(error.to_string()))?)
+            let search = move || gazetteer.search_with_streets(&text, near, limit.into());
+            let found = hailmesh_rt::spawn_blocking(search).await;
+            let (places, pairs) = found.map_err(|error| std::io::Error::other(error.to_string()))?;
+            for pair in pairs {
+                let mut found = corners(&region, &pair, near).await?;
+                if let Some(best) = found.first().map(|corner| corner.fit) {
+                    let others =
+                        places.into_iter().filter(|one| one.fit < Fit::Similar || best == Fit::Similar);
+                    found.extend(others.map(|one| Found { fit: one.fit.max(Fit::Possible), ..one }));
+                    found.truncate(limit.into());
+                    return Ok(found);
+                }
+            }
+            Ok(places)
         };
         hailmesh_rt::spawn(search).await.map_err(|error| std::io::Error::other(error.to_string()))?
     }

@@ -25,6 +25,20 @@ impl Spot {
         Self { x: (point.lon() + 180.0) / 360.0, y: (1.0 - lat.tan().asinh() / std::f64::consts::PI) / 2.0 }
     }
 
+    /// A point of a tile with every street.
+    pub(crate) fn in_tile((x, y): (i32, i32), point: Point) -> Self {
+        let share = |tile: i32, units: f64| {
+            (f64::from(tile) + units / f64::from(UNITS)) / f64::from(1_u32 << LEVELS[1])
+        };
+        Self { x: share(x, point.0), y: share(y, point.1) }
+    }
+
+    /// The reverse of [`Spot::of`].
+    pub(crate) fn point(self) -> Option<GeoPoint> {
+        let lat = (std::f64::consts::PI * (1.0 - 2.0 * self.y)).sinh().atan();
+        GeoPoint::from_degrees(lat.to_degrees(), self.x * 360.0 - 180.0).ok()
+    }
+
     /// In units of the whole map at a level.
     #[expect(clippy::cast_possible_truncation, reason = "less than 2^26")]
     pub(crate) fn units(self, level: u8) -> (i32, i32) {
@@ -42,6 +56,9 @@ impl Spot {
 /// A line: differences from point to point, x before y.
 pub(crate) type Line = Vec<i32>;
 
+/// Units from the corner of a tile.
+pub(crate) type Point = (f64, f64);
+
 /// The content of a tile, as the page draws it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Tile {
@@ -53,24 +70,17 @@ pub(crate) struct Tile {
 
 /// The nearest street with a name, and how far it is from a place, metres.
 pub(crate) fn nearest_street(tiles: &[((i32, i32), Tile)], place: GeoPoint) -> Option<(f64, String)> {
-    let level = LEVELS[1];
-    let (px, py) = Spot::of(place).units(level);
-    // The circumference of the earth, shrunk by the projection at this latitude.
-    let metre =
-        f64::from(UNITS) * f64::from(1_u32 << level) / (40_075_017.0 * place.lat().to_radians().cos());
+    let (px, py) = Spot::of(place).units(LEVELS[1]);
+    let metre = units_per_metre(place);
     let mut nearest: Option<(f64, &str)> = None;
     for ((x, y), tile) in tiles {
+        let place = (f64::from(px - x * UNITS), f64::from(py - y * UNITS));
         for (class, name, line) in &tile.roads {
             if name.is_empty() || !(1..7).contains(class) {
                 continue;
             }
-            let (mut at, mut points) = ((x * UNITS, y * UNITS), Vec::new());
-            for step in line.chunks_exact(2) {
-                at = (at.0 + step[0], at.1 + step[1]);
-                points.push((f64::from(at.0 - px), f64::from(at.1 - py)));
-            }
-            for pair in points.windows(2) {
-                let away = from_origin(pair[0], pair[1]) / metre;
+            for ends in points(line).windows(2) {
+                let away = nearest_on([ends[0], ends[1]], place).0 / metre;
                 if nearest.is_none_or(|(least, _)| away < least) {
                     nearest = Some((away, name));
                 }
@@ -80,10 +90,26 @@ pub(crate) fn nearest_street(tiles: &[((i32, i32), Tile)], place: GeoPoint) -> O
     nearest.map(|(away, name)| (away, name.to_owned()))
 }
 
-/// The distance of a piece of road from the origin.
-fn from_origin(a: (f64, f64), b: (f64, f64)) -> f64 {
+/// In the tiles with every street.
+pub(crate) fn units_per_metre(place: GeoPoint) -> f64 {
+    // The circumference of the earth, shrunk by the projection at this latitude.
+    f64::from(UNITS) * f64::from(1_u32 << LEVELS[1]) / (40_075_017.0 * place.lat().to_radians().cos())
+}
+
+pub(crate) fn points(line: &[i32]) -> Vec<Point> {
+    let next = |at: &mut Point, step: &[i32]| {
+        *at = (at.0 + f64::from(step[0]), at.1 + f64::from(step[1]));
+        Some(*at)
+    };
+    line.chunks_exact(2).scan((0.0, 0.0), next).collect()
+}
+
+/// The distance of a straight piece of road from a point, and its own point that is nearest.
+pub(crate) fn nearest_on([a, b]: [Point; 2], to: Point) -> (f64, Point) {
     let (dx, dy) = (b.0 - a.0, b.1 - a.1);
     let long = dx * dx + dy * dy;
-    let along = if long > 0.0 { (-(a.0 * dx + a.1 * dy) / long).clamp(0.0, 1.0) } else { 0.0 };
-    (a.0 + along * dx).hypot(a.1 + along * dy)
+    let along =
+        if long > 0.0 { (((to.0 - a.0) * dx + (to.1 - a.1) * dy) / long).clamp(0.0, 1.0) } else { 0.0 };
+    let on = (a.0 + along * dx, a.1 + along * dy);
+    ((on.0 - to.0).hypot(on.1 - to.1), on)
 }

@@ -1,6 +1,8 @@
 //! Makes a map from an extract of OpenStreetMap.
 
+mod access_points;
 mod budget;
+mod districts;
 mod houses;
 mod names;
 mod sea;
@@ -10,7 +12,7 @@ mod write;
 
 use std::path::Path;
 
-use hailmesh_roads::{NetworkError, Speeds};
+use hailmesh_roads::{NetworkError, Rights, Speeds};
 
 use crate::{About, RegionError};
 
@@ -43,7 +45,20 @@ pub async fn import_with_speeds(
     speeds: &Speeds,
     map: &Path,
 ) -> Result<Imported, RegionError> {
-    let (town, roads) = town::Town::read(extract, speeds)?;
+    import_with_rights(extract, speeds, Rights::default(), map).await
+}
+
+/// [`import_with_speeds`] for vehicles with other rights than the default.
+///
+/// # Errors
+/// As there.
+pub async fn import_with_rights(
+    extract: &Path,
+    speeds: &Speeds,
+    rights: Rights,
+    map: &Path,
+) -> Result<Imported, RegionError> {
+    let (town, roads) = town::Town::read(extract, speeds, rights)?;
     if *speeds != Speeds::default() && roads.as_ref().is_ok_and(|roads| roads.known_speeds == 0) {
         let what =
             "none of the speeds belongs to one of its roads: they are for another town or an older map";

@@ -7,38 +7,47 @@ use hailmesh_places::Entry;
 use hailmesh_types::GeoPoint;
 
 use super::budget::{Budget, DISTANCE};
+use super::districts::{admin_level, is_settlement};
 use crate::text::inert;
 
-/// Keys whose value says what a named thing is, the most telling first, and how early it is shown.
-const KINDS: [(&str, u8); 12] = [
-    ("railway", 0),
-    ("aeroway", 0),
-    ("place", 0),
-    ("public_transport", 0),
-    ("tourism", 1),
-    ("leisure", 1),
-    ("amenity", 2),
-    ("shop", 3),
-    ("office", 3),
-    ("healthcare", 2),
-    ("historic", 1),
-    ("building", 3),
+/// Keys whose value says what a named thing is, the most telling first; the values that count, or else all; and
+/// how early it is shown.
+const KINDS: [(&str, &[&str], u8); 23] = [
+    ("amenity", &["bus_station", "ferry_terminal"], 0),
+    ("railway", &["station", "halt"], 0),
+    ("railway", &["tram_stop", "subway_entrance", "train_station_entrance"], STOP),
+    ("aeroway", &["aerodrome", "terminal", "heliport", "helipad"], 1),
+    ("place", &[], 0),
+    ("aerialway", &["station"], 2),
+    ("public_transport", &["station"], 0),
+    ("highway", &["bus_stop"], STOP),
+    ("natural", &["beach"], 1),
+    ("tourism", &[], 1),
+    ("leisure", &[], 1),
+    ("amenity", &[], 2),
+    ("shop", &[], 3),
+    ("office", &[], 3),
+    ("healthcare", &[], 2),
+    ("historic", &[], 1),
+    ("craft", &[], 3),
+    ("man_made", &["pier", "lighthouse", "tower", "works"], 3),
+    ("building", &[], 3),
+    (
+        "landuse",
+        &["residential", "retail", "commercial", "industrial", "education", "religious", "cemetery", "port"],
+        3,
+    ),
+    ("natural", &["bay", "cape", "peak"], 3),
+    ("highway", &["services", "rest_area", "footway", "steps"], 3),
+    ("barrier", &["border_control"], 3),
 ];
 /// Things with such a value are no places to go to.
-const NONE: [&str; 10] = [
-    "rail",
-    "tram",
-    "subway",
-    "switch",
-    "signal",
-    "level_crossing",
-    "crossing",
-    "platform",
-    "stop_position",
-    "state",
-];
-/// How early streets and addresses are shown.
+const NONE: [&str; 2] = ["no", "state"];
+/// A thing with such a key is known beyond its town, and is shown first.
+const NOTABLE: [&str; 3] = ["wikidata", "wikipedia", "iata"];
+/// How early streets, stops and addresses are shown.
 const STREET: u8 = 0;
+const STOP: u8 = 3;
 const ADDRESS: u8 = 4;
 /// Keys of other names. Those in further languages follow, up to the most of a place.
 const OTHER_NAMES: [&str; 9] = [
@@ -53,10 +62,31 @@ const OTHER_NAMES: [&str; 9] = [
     "iata",
 ];
 const OTHER_NAMES_MAX: usize = 32;
-/// Parts of a town, and towns, with the distance up to which a place is in one, metres.
-const PARTS: (&[&str], f64) =
-    (&["suburb", "quarter", "neighbourhood", "village", "town", "city", "borough"], 3_000.0);
-const TOWNS: (&[&str], f64) = (&["town", "city"], 15_000.0);
+
+/// A place while its map is made.
+#[derive(Debug)]
+pub(crate) struct Draft {
+    pub(crate) entry: Entry,
+    /// Empty while it is not known.
+    pub(crate) town: String,
+    /// Empty unless it is an area.
+    pub(crate) outline: Vec<GeoPoint>,
+    pub(crate) entrance: Option<GeoPoint>,
+}
+
+impl From<Entry> for Draft {
+    /// The detail of an address is its town.
+    fn from(entry: Entry) -> Self {
+        let town = if entry.kind == "address" { entry.detail.clone() } else { String::new() };
+        Self { entry, town, outline: Vec::new(), entrance: None }
+    }
+}
+
+/// A branch of a chain often has only the name of its brand.
+fn name<'b>(tags: Tags<'b>) -> Option<&'b str> {
+    ["name", "name:en", "brand"].iter().find_map(|key| tag(tags, key))
+}
+
 fn other_names(tags: Tags<'_>) -> Vec<String> {
     let is_language = |key: &str| {
         let language = key.strip_prefix("name:").and_then(|language| language.split(['-', '_']).next());
@@ -68,7 +98,7 @@ fn other_names(tags: Tags<'_>) -> Vec<String> {
         .filter_map(|key| tag(tags, key))
         .chain(languages)
         .flat_map(|names| names.split(';'));
-    names.filter(|name| Some(*name) != tag(tags, "name")).take(OTHER_NAMES_MAX).map(inert).collect()
+    names.filter(|other| Some(*other) != name(tags)).take(OTHER_NAMES_MAX).map(inert).collect()
 }
 
 /// The street of an address, or the village where there are no names of streets.
@@ -83,21 +113,36 @@ fn postal(tags: Tags<'_>) -> String {
 
 /// What a thing is and how early it is shown; none when nobody would look for it by its name.
 pub(crate) fn kind<'b>(tags: Tags<'b>) -> Option<(&'b str, u8)> {
-    let known = KINDS.iter().find_map(|(key, weight)| {
-        Some((tag(tags, key).map(|kind| if kind == "yes" { *key } else { kind })?, *weight))
+    let is = |key: &str, value: &str| tag(tags, key) == Some(value);
+    // A terminal needs no name to be the point of its airport.
+    if name(tags).is_none() && !is("aeroway", "terminal") {
+        return None;
+    }
+    if is("highway", "pedestrian") && is("area", "yes") {
+        return Some(("square", 1));
+    }
+    let known = KINDS.iter().find_map(|(key, values, weight)| {
+        let value = tag(tags, key).filter(|value| values.is_empty() || values.contains(value))?;
+        (!NONE.contains(&value)).then_some((if value == "yes" { *key } else { value }, *weight))
     });
-    known.filter(|(kind, _)| !NONE.contains(kind) && tag(tags, "name").is_some())
+    let stop = || (is("public_transport", "platform") && is("bus", "yes")).then_some(("bus_stop", STOP));
+    let junction = || is("junction", "yes").then_some(("junction", 3));
+    let district = || admin_level(tags).filter(|_| is("type", "boundary")).map(|_| ("administrative", 0));
+    let (kind, weight) = known.or_else(stop).or_else(junction).or_else(district)?;
+    Some((kind, if NOTABLE.iter().any(|key| tag(tags, key).is_some()) { 0 } else { weight }))
 }
 
 /// A thing that people look for by its name.
-pub(crate) fn named(tags: Tags<'_>, at: GeoPoint) -> Option<Entry> {
+pub(crate) fn named(tags: Tags<'_>, at: GeoPoint) -> Option<Draft> {
     let (kind, weight) = kind(tags)?;
-    Some(Entry {
+    let entry = Entry {
         detail: inert(street_of(tags).unwrap_or_default()),
         other_names: other_names(tags),
         postal: postal(tags),
-        ..Entry::new(&inert(tag(tags, "name")?), &inert(kind), at, weight)
-    })
+        ..Entry::new(&inert(name(tags).unwrap_or_default()), &inert(kind), at, weight)
+    };
+    let town = tag(tags, "addr:city").filter(|_| !is_settlement(kind));
+    Some(Draft { town: inert(town.unwrap_or_default()), ..entry.into() })
 }
 
 pub(crate) fn street(name: &str, tags: Tags<'_>, at: GeoPoint) -> Entry {
@@ -115,28 +160,47 @@ pub(crate) fn address(street: &str, number: &str, tags: Tags<'_>, at: GeoPoint) 
 }
 
 /// One of each name and kind within some metres: a street has many pieces, a stop one in each direction. Two
-/// shops in two streets stay two.
-pub(crate) fn merged(mut places: Vec<Entry>, budget: &mut Budget) -> io::Result<Vec<Entry>> {
+/// shops in two streets stay two, and so do the streets of two towns.
+pub(crate) fn merged(mut places: Vec<Draft>, budget: &mut Budget) -> io::Result<Vec<Draft>> {
     const PLACE_M: f64 = 100.0;
     const STOPS_M: f64 = 300.0;
     const STREET_M: f64 = 1_500.0;
-    // Of equal places, the one that says most is kept.
-    let silence =
-        |place: &Entry| (place.detail.is_empty(), place.postal.is_empty(), place.other_names.is_empty());
-    places.sort_by(|a, b| (&a.name, &a.kind, silence(a)).cmp(&(&b.name, &b.kind, silence(b))));
-    let mut kept: Vec<Entry> = Vec::with_capacity(places.len());
+    const SETTLEMENT_M: f64 = 3_000.0;
+    // Of equal places, the one that says most is kept; of a town, its centre and not its area.
+    let rank = |Draft { entry, outline, .. }: &Draft| {
+        let is_area = is_settlement(&entry.kind) && !outline.is_empty();
+        (
+            is_area,
+            entry.detail.is_empty(),
+            entry.postal.is_empty(),
+            entry.other_names.is_empty(),
+            entry.weight,
+        )
+    };
+    places.retain(|place| !place.entry.name.is_empty());
+    places.sort_by(|a, b| {
+        (&a.entry.name, &a.entry.kind)
+            .cmp(&(&b.entry.name, &b.entry.kind))
+            .then_with(|| rank(a).cmp(&rank(b)))
+    });
+    let mut kept: Vec<Draft> = Vec::with_capacity(places.len());
     for place in places {
-        let near = match place.weight {
-            _ if place.kind == "street" => STREET_M,
-            0 => STOPS_M,
+        let Entry { name, kind, detail, at, .. } = &place.entry;
+        let near = match kind.as_str() {
+            "street" | "footway" | "steps" => STREET_M,
+            kind if is_settlement(kind) => SETTLEMENT_M,
+            "bus_stop" | "tram_stop" => STOPS_M,
+            _ if place.entry.weight == 0 => STOPS_M,
             _ => PLACE_M,
         };
         let mut same =
-            kept.iter().rev().take_while(|other| other.name == place.name && other.kind == place.kind);
+            kept.iter().rev().take_while(|other| other.entry.name == *name && other.entry.kind == *kind);
         let mut compared = 0;
         let is_known = same.any(|other| {
             compared += 1;
-            (place.detail.is_empty() || place.detail == other.detail) && other.at.distance_m(place.at) < near
+            (detail.is_empty() || *detail == other.entry.detail)
+                && (kind != "street" || place.town == other.town)
+                && other.entry.at.distance_m(*at) < near
         });
         budget.spend(compared * DISTANCE)?;
         if !is_known {
@@ -144,38 +208,6 @@ pub(crate) fn merged(mut places: Vec<Entry>, budget: &mut Budget) -> io::Result<
         }
     }
     Ok(kept)
-}
-
-/// Gives each place its part of the town and its town, which tell streets of one name apart.
-pub(crate) fn locate(places: &mut [Entry], budget: &mut Budget) -> io::Result<()> {
-    /// A little more than a metre of latitude, 1e-7 degree.
-    const METRE_E7: f64 = 93.0;
-    for (kinds, reach_m) in [PARTS, TOWNS] {
-        let parts = places.iter().filter(|place| kinds.contains(&place.kind.as_str()));
-        let mut parts: Vec<(GeoPoint, String)> = parts.map(|place| (place.at, place.name.clone())).collect();
-        parts.sort_by_key(|part| part.0.lat_e7());
-        for place in &mut *places {
-            let south_of = |metres: f64| {
-                let lat_e7 = f64::from(place.at.lat_e7()) + metres * METRE_E7;
-                parts.partition_point(|part| f64::from(part.0.lat_e7()) < lat_e7)
-            };
-            let band = &parts[south_of(-reach_m)..south_of(reach_m)];
-            budget.spend(band.len() * DISTANCE)?;
-            let nearest = band
-                .iter()
-                .filter(|part| part.1 != place.name)
-                .map(|part| (part.0.distance_m(place.at), &part.1))
-                .min_by(|a, b| a.0.total_cmp(&b.0).then_with(|| a.1.cmp(b.1)));
-            let Some((_, part)) = nearest.filter(|(away, _)| *away < reach_m) else { continue };
-            budget.spend(2 * part.len())?;
-            if place.detail.is_empty() {
-                place.detail.clone_from(part);
-            } else if place.detail != *part && !place.postal.contains(part) {
-                place.postal = format!("{} {part}", place.postal);
-            }
-        }
-    }
-    Ok(())
 }
 
 #[cfg(test)]

@@ -7,20 +7,19 @@ use std::path::Path;
 
 use hailmesh_osm::{Element, Members, PbfError, Tags, tag, try_read_with_places};
 use hailmesh_places::Entry;
-use hailmesh_roads::{Builder, Built, NetworkError, Speeds};
+use hailmesh_roads::{Builder, Built, Kerbs, Network, NetworkError, Rights, Speeds};
 use hailmesh_types::GeoPoint;
 
+use super::access_points::{move_to_roads, move_to_terminals, point_of};
 use super::budget::{Budget, DISTANCE, PLACE, POINT, SHAPE};
+use super::districts::{Boundary, admin_level, describe, find_towns};
 use super::houses::{Houses, Id};
-use super::names::{kind, locate, merged, named, street};
+use super::names::{Draft, kind, merged, named, street};
 use super::sea::{sea, shores};
 use super::tiles::{LEAP_DEGREES, Tiles};
 use crate::text::inert;
 use crate::tiles::Spot;
 use crate::{EXTRACT_LIMIT, POINTS_MAX, RegionError};
-
-/// The middle of a larger area may be far from every road, so a point of its outline stands for it, metres.
-const SMALL_M: f64 = 500.0;
 
 /// The content of a map.
 #[derive(Debug, Default)]
@@ -47,6 +46,10 @@ struct Reading {
     budget: Budget,
     roads: Builder,
     houses: Houses,
+    places: Drafts,
+    boundaries: Vec<Boundary>,
+    /// The points that are main entrances.
+    entrances: BTreeSet<i64>,
     /// By id.
     points: Vec<(i64, GeoPoint)>,
     is_sorted: bool,
@@ -79,7 +82,9 @@ impl Survey {
                     survey.is_mixed |= has_ways;
                 }
                 Element::Way { .. } => has_ways = true,
-                Element::Relation { ways, tags } if area(tags).is_some() || is_place(tags) => {
+                Element::Relation { ways, tags }
+                    if area(tags).is_some() || is_place(tags) || admin_level(tags).is_some() =>
+                {
                     budget.spend(ways.len() * 2 * POINT)?;
                     survey.wanted.extend(ways.iter().map(|(id, _)| *id));
                 }
@@ -91,24 +96,31 @@ impl Survey {
     }
 }
 
-impl Town {
-    fn keep(&mut self, places: impl IntoIterator<Item = Entry>, budget: &mut Budget) -> io::Result<()> {
+/// The places that were read so far.
+#[derive(Default)]
+struct Drafts(Vec<Draft>);
+
+impl Drafts {
+    fn keep(&mut self, places: impl IntoIterator<Item: Into<Draft>>, budget: &mut Budget) -> io::Result<()> {
         for place in places {
-            let texts = [&place.name, &place.kind, &place.detail, &place.postal]
-                .into_iter()
-                .chain(&place.other_names);
-            budget.spend(PLACE + 2 * texts.map(String::len).sum::<usize>())?;
-            self.places.push(place);
+            let place: Draft = place.into();
+            let Entry { name, kind, detail, postal, other_names, .. } = &place.entry;
+            let texts = [name, kind, detail, postal, &place.town].into_iter().chain(other_names);
+            budget.spend(PLACE + 2 * texts.map(String::len).sum::<usize>() + place.outline.len() * POINT)?;
+            self.0.push(place);
         }
         Ok(())
     }
+}
 
+impl Town {
     /// Reads the file twice: relations come last, and say which ways are their outlines. If points follow
     /// ways, it reads them first, in a pass of their own.
     pub(crate) fn read(
         path: &Path,
         speeds: &Speeds,
-    ) -> Result<(Self, Result<Built, NetworkError>), RegionError> {
+        rights: Rights,
+    ) -> Result<(Self, Result<Built, Kerbs, Network, NetworkError>), RegionError> {
         let bytes = std::fs::metadata(path)?.len();
         EXTRACT_LIMIT.check(bytes).map_err(PbfError::Io)?;
         let mut budget = Budget::of(bytes);
@@ -116,8 +128,11 @@ impl Town {
         let mut reading = Reading {
             town: Self::default(),
             budget,
-            roads: Builder::default(),
+            roads: Builder::new(rights),
             houses: Houses::default(),
+            places: Drafts::default(),
+            boundaries: Vec::new(),
+            entrances: BTreeSet::new(),
             points: Vec::with_capacity(points),
             is_sorted: false,
             wanted,
@@ -150,17 +165,23 @@ impl Town {
         let roads = std::mem::take(&mut reading.roads);
         reading.sort();
         let roads = roads.finish(&|id| reading.position(id), speeds);
-        Ok((reading.finish().map_err(PbfError::Io)?, roads))
+        let town = reading.finish(roads.as_ref().ok().map(|roads| &roads.network)).map_err(PbfError::Io)?;
+        Ok((town, roads))
     }
 }
 
 impl Reading {
-    fn finish(mut self) -> io::Result<Town> {
+    fn finish(mut self, roads: Option<&Network>) -> io::Result<Town> {
         self.sea()?;
-        let Self { mut town, mut budget, .. } = self;
-        town.places = merged(town.places, &mut budget)?;
-        locate(&mut town.places, &mut budget)?;
-        Ok(town)
+        let Self { town, mut budget, places: Drafts(mut places), boundaries, .. } = self;
+        move_to_terminals(&mut places, &mut budget)?;
+        if let Some(roads) = roads {
+            move_to_roads(&mut places, &Kerbs::of(roads), &mut budget)?;
+        }
+        find_towns(&mut places, boundaries, &mut budget)?;
+        places = merged(places, &mut budget)?;
+        describe(&mut places, &mut budget)?;
+        Ok(Town { places: places.into_iter().map(|place| place.entry).collect(), ..town })
     }
 
     fn point(&mut self, id: i64, lat: i64, lon: i64, tags: Tags<'_>) -> io::Result<()> {
@@ -174,19 +195,28 @@ impl Reading {
             corner(high.lat_e7().max(at.lat_e7()), high.lon_e7().max(at.lon_e7())),
         ));
         self.roads.point(id, tags);
-        self.name(Some(Id::Point(id)), tags, at)
+        if tag(tags, "entrance") == Some("main") {
+            self.budget.spend(2 * POINT)?;
+            self.entrances.insert(id);
+        }
+        self.name(Some(Id::Point(id)), tags, at, &[])
     }
 
-    /// Keeps a thing by its name and by its address.
-    fn name(&mut self, id: Option<Id>, tags: Tags<'_>, at: GeoPoint) -> io::Result<()> {
+    /// Keeps a thing by its name and by its address. Only an area has an outline.
+    fn name(&mut self, id: Option<Id>, tags: Tags<'_>, at: GeoPoint, outline: &[i64]) -> io::Result<()> {
         if tags.is_empty() {
             return Ok(());
         }
         if tag(tags, "addr:housenumber").is_some() {
             self.budget.spend(SHAPE)?;
         }
-        let places = named(tags, at).into_iter().chain(self.houses.take(id, tags, at));
-        self.town.keep(places, &mut self.budget)
+        if let Some(mut place) = named(tags, at) {
+            place.entrance =
+                outline.iter().find(|id| self.entrances.contains(*id)).and_then(|id| self.position(*id));
+            place.outline = outline.iter().filter_map(|id| self.position(*id)).collect();
+            self.places.keep([place], &mut self.budget)?;
+        }
+        self.places.keep(self.houses.take(id, tags, at), &mut self.budget)
     }
 
     fn sort(&mut self) {
@@ -221,7 +251,7 @@ impl Reading {
         if self.roads.way(id, refs, tags) {
             self.budget.spend(SHAPE + refs.len() * 4 * POINT)?;
         }
-        self.town.keep(self.houses.in_row(refs, tags), &mut self.budget)?;
+        self.places.keep(self.houses.in_row(refs, tags), &mut self.budget)?;
         if tag(tags, "natural") == Some("coastline") {
             self.budget.spend(SHAPE + refs.len() * 2 * POINT)?;
             self.shores.push(refs.to_vec());
@@ -237,12 +267,15 @@ impl Reading {
                 self.town.tiles.road(class, &name, stretch, &mut self.budget)?;
             }
             if !name.is_empty() && (1..7).contains(&class) {
-                self.town.keep([street(&name, tags, middle)], &mut self.budget)?;
+                self.places.keep([street(&name, tags, middle)], &mut self.budget)?;
             }
         } else if let Some(kind) = area(tags).filter(|_| is_closed) {
             self.town.tiles.area(kind, &[spots()], &mut self.budget)?;
         }
-        self.name(Some(Id::Way(id)), tags, centre(&line).filter(|_| is_closed).unwrap_or(middle))
+        match point_of(&line).filter(|_| is_closed) {
+            Some(at) => self.name(Some(Id::Way(id)), tags, at, refs),
+            None => self.name(Some(Id::Way(id)), tags, middle, &[]),
+        }
     }
 
     fn sea(&mut self) -> io::Result<()> {
@@ -266,7 +299,7 @@ impl Reading {
         if self.roads.relation(ways, points, tags) {
             self.budget.spend(ways.len() * ways.len() * SHAPE)?;
         }
-        self.town.keep(self.houses.of_street(ways, points, tags), &mut self.budget)?;
+        self.places.keep(self.houses.of_street(ways, points, tags), &mut self.budget)?;
         if is_place(tags) {
             let mut outline = Vec::new();
             for piece in
@@ -275,12 +308,39 @@ impl Reading {
                 self.budget.spend(piece.len() * 2 * POINT)?;
                 outline.extend(piece);
             }
-            let outline = self.line(&outline);
-            if let Some(at) = centre(&outline).or_else(|| outline.get(outline.len() / 2).copied()) {
-                self.name(None, tags, at)?;
+            self.sort();
+            let centre = points.iter().find(|point| ["admin_centre", "label"].contains(&point.1));
+            if let Some(at) = centre.and_then(|(id, _)| self.position(*id)) {
+                self.name(None, tags, at, &[])?;
+            } else if let Some(at) = point_of(&self.line(&outline)) {
+                self.name(None, tags, at, &outline)?;
             }
         }
+        if let Some(level) = admin_level(tags) {
+            self.boundary(level, ways)?;
+        }
         area(tags).map_or(Ok(()), |kind| self.multipolygon(kind, ways))
+    }
+
+    /// Keeps a boundary, unless the extract has cut it.
+    fn boundary(&mut self, level: u8, ways: Members<'_>) -> io::Result<()> {
+        self.sort();
+        let (mut lines, mut loose_ends) = (Vec::new(), BTreeSet::new());
+        for (id, _) in ways {
+            let Some(refs) = self.outlines.get(id) else { return Ok(()) };
+            self.budget.spend(SHAPE + refs.len() * 2 * POINT)?;
+            let Some(line) = refs.iter().map(|id| self.position(*id)).collect() else { return Ok(()) };
+            lines.push(line);
+            for end in refs.first().into_iter().chain(refs.last()) {
+                if !loose_ends.remove(end) {
+                    loose_ends.insert(*end);
+                }
+            }
+        }
+        if loose_ends.is_empty() {
+            self.boundaries.push(Boundary { level, lines });
+        }
+        Ok(())
     }
 
     /// An area with holes, or one whose outline has several pieces.
@@ -313,18 +373,8 @@ impl Reading {
 
 /// Whether a relation is an area with a name or an address.
 fn is_place(tags: Tags<'_>) -> bool {
-    tag(tags, "type") == Some("multipolygon")
+    matches!(tag(tags, "type"), Some("multipolygon" | "site" | "boundary"))
         && (kind(tags).is_some() || tag(tags, "addr:housenumber").is_some())
-}
-
-/// The middle of a small area.
-fn centre(outline: &[GeoPoint]) -> Option<GeoPoint> {
-    let (lats, lons) = (outline.iter().map(|at| at.lat_e7()), outline.iter().map(|at| at.lon_e7()));
-    let low = GeoPoint::from_e7(lats.clone().min()?, lons.clone().min()?).ok()?;
-    let high = GeoPoint::from_e7(lats.max()?, lons.max()?).ok()?;
-    let centre =
-        GeoPoint::from_e7(low.lat_e7().midpoint(high.lat_e7()), low.lon_e7().midpoint(high.lon_e7()));
-    centre.ok().filter(|_| low.distance_m(high) < SMALL_M)
 }
 
 /// The north-west and the south-east corner around a ring.

@@ -1,5 +1,7 @@
 //! A small town, from its extract to streets and names.
 
+mod search;
+
 use std::path::{Path, PathBuf};
 
 use hailmesh_osm::{Tags, sample};

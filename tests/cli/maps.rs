@@ -3,7 +3,7 @@
 use hailmesh_osm::{Tags, sample};
 use serde_json::Value;
 
-use crate::process::{Node, Place, get, text};
+use crate::process::{AT, Node, Place, get, text};
 
 /// Streets in each direction, and 1e-7 degrees from one to the next.
 const STREETS: i64 = 9;
@@ -55,6 +55,40 @@ fn simulated_nodes_know_what_the_map_has_and_never_more() {
     // A map alone gets an hour of riders, which a dispatcher simulates quickly.
     let town = place.json(0, &["sim", "run", &map, "--fleet", "5", "--policy", "first-come"]);
     assert!(town["runs"][0]["served"].as_u64() > Some(0), "{town}");
+}
+
+#[test]
+fn an_import_opens_bus_lanes_and_motorways_only_when_it_is_told_to() {
+    let place = Place::new("maps-rights");
+    // Three ways from point 2 to point 3: a bus lane of 1.1 km, a motorway of 2.5 km, a street of 9 km.
+    let points = [(0, -1), (0, 0), (0, 10), (0, 11), (10, 5), (-40, 5)];
+    let points: Vec<_> = (1..)
+        .zip(points)
+        .map(|(id, (north, east))| (id, (10_000 + north) * 10_000, (10_000 + east) * 10_000))
+        .collect();
+    let ways: [(&[i64], Tags<'_>); 3] = [
+        (&[2, 3], &[("highway", "motorway"), ("motor_vehicle", "no"), ("psv", "yes")]),
+        (&[2, 5, 3], &[("highway", "motorway")]),
+        (&[1, 2, 6, 3, 4], &[("highway", "residential")]),
+    ];
+    std::fs::write(place.path("town.osm.pbf"), sample::extract(&points, &ways)).expect("written");
+    let home = place.home("rider");
+    let _rider = place.node(&["rider", "--home", &text(&home), "--at", AT]);
+    let read = |name: &str| std::fs::read_to_string(home.join(name)).expect("the node wrote it");
+    let api: Value = serde_json::from_str(&read("api.json")).expect("JSON");
+    let km = |class: &str| {
+        let path = format!("/v1/route?from=10.0,9.999&to=10.0,10.011&class={class}");
+        let answer = get(api["url"].as_str().expect("a URL"), read("api-token").trim(), &path);
+        let route: Value =
+            serde_json::from_str(answer.split_once("\r\n\r\n").expect("a body").1).expect("JSON");
+        route["dist_m"].as_u64().unwrap_or_else(|| panic!("{route}")) / 1_000
+    };
+    for (flags, expected) in
+        [(&[][..], [2, 9]), (&["--taxis"], [1, 9]), (&["--motorbikes-on-motorways"], [2, 2])]
+    {
+        place.refused(0, &[&["--home", &text(&home), "map", "import", "town.osm.pbf"], flags].concat());
+        assert_eq!(["standard", "two-wheeler"].map(km), expected, "{flags:?}");
+    }
 }
 
 #[test]

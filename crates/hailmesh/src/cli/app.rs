@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 
 use clap::builder::FalseyValueParser;
-use clap::{ArgAction, Args, Subcommand, ValueEnum};
+use clap::{Arg, ArgAction, ArgMatches, Args, Subcommand, ValueEnum};
+use hailmesh_roads::Rights;
 
 use super::place::{Spot, spot};
 
@@ -51,6 +52,7 @@ pub enum MapAction {
         place: Spot,
     },
     /// Make the map of a town from an extract of OpenStreetMap. Running nodes use it at once.
+    #[command(args = rights_flags())]
     Import {
         /// The extract, such as helsinki.osm.pbf. Sites such as download.geofabrik.de and
         /// extract.bbbike.org have them.
@@ -70,4 +72,34 @@ pub enum MapAction {
         #[arg(value_name = "FILE")]
         file: PathBuf,
     },
+}
+
+const TAXIS: &str = "taxis";
+const MOTORBIKES_ON_MOTORWAYS: &str = "motorbikes-on-motorways";
+
+/// The fields of `MapAction::Import` are released, so clap gets these flags beside them.
+fn rights_flags() -> [Arg; 2] {
+    let flag = |name: &'static str, variable: &'static str| {
+        Arg::new(name)
+            .long(name)
+            .env(variable)
+            .action(ArgAction::SetTrue)
+            .value_parser(FalseyValueParser::new())
+    };
+    [
+        flag(TAXIS, "HAILMESH_MAP_TAXIS")
+            .help("The cars are licensed taxis: route them through the bus lanes that are open to taxis"),
+        flag(MOTORBIKES_ON_MOTORWAYS, "HAILMESH_MAP_MOTORBIKES_ON_MOTORWAYS")
+            .help("Route motorbikes over motorways, where the law of the country allows it"),
+    ]
+}
+
+/// The rights that a command line gives to `map import`.
+pub(crate) fn rights(matches: &ArgMatches) -> Rights {
+    let mut rights = Rights::default();
+    if let Some(import) = matches.subcommand_matches("map").and_then(|map| map.subcommand_matches("import")) {
+        rights.taxis = import.get_flag(TAXIS);
+        rights.motorbikes_on_motorways = import.get_flag(MOTORBIKES_ON_MOTORWAYS);
+    }
+    rights
 }

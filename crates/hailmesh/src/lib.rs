@@ -89,7 +89,7 @@ pub fn main() -> ExitCode {
     };
     let web = matches.subcommand_matches("relay").map(WebArgs::from_arg_matches).transpose();
     let web = web.unwrap_or_else(|error| error.exit()).unwrap_or_default();
-    let result = runtime.block_on(commands::run_with(cli, web));
+    let result = runtime.block_on(commands::run_with(cli, web, cli::app::rights(&matches)));
     // A thread that still blocks, for example in a name lookup, must not delay the exit.
     runtime.shutdown_timeout(std::time::Duration::from_millis(200));
     match result {

@@ -5,7 +5,7 @@ use std::path::Path;
 use hailmesh_api::types::{DoneJson, LinkJson, LinkRequestJson, MeJson, SavedPlaceJson};
 use hailmesh_node::home::Home;
 use hailmesh_region::{PACK_LIMIT, Region};
-use hailmesh_roads::{SPEEDS_LIMIT, Speeds};
+use hailmesh_roads::{Rights, SPEEDS_LIMIT, Speeds};
 
 use super::locate::locate;
 use super::node;
@@ -91,8 +91,11 @@ async fn save(homes: &Homes, name: Kept, spot: &Spot, out: Output) -> Result<Exi
 
 pub(super) async fn map(
     global: &Global,
+    
     homes: &Homes,
     action: &MapAction,
+   
+    rights: Rights,
     out: Output,
 ) -> Result<Exit, Failure> {
     let (extract, speeds, target) = match action {
@@ -116,7 +119,7 @@ pub(super) async fn map(
     }
     let is_staged = super::coop::prepare_import(global, homes, &target).await?;
     out.remark(format!("reading {}; a large town takes a minute", extract.display()));
-    let made = hailmesh_region::import_with_speeds(extract, &speeds, &target).await;
+    let made = hailmesh_region::import_with_rights(extract, &speeds, rights, &target).await;
     let made = made.map_err(|error| Failure::failed(format!("{}: {error}", extract.display())))?;
     out.remark(match made.roads_m {
         Ok(metres) => format!("fares and times follow {:.0} km of roads", metres / 1_000.0),

@@ -34,6 +34,8 @@ mod statement;
 mod status;
 mod verify;
 
+use hailmesh_roads::Rights;
+
 use crate::cli::web::WebArgs;
 use crate::cli::{Cli, Command, RoleArg};
 use crate::exit::{Exit, Failure};
@@ -45,10 +47,10 @@ use crate::output::Output;
 /// # Errors
 /// The failure with its exit code.
 pub async fn run(cli: Cli) -> Result<Exit, Failure> {
-    run_with(cli, WebArgs::default()).await
+    run_with(cli, WebArgs::default(), Rights::default()).await
 }
 
-pub(crate) async fn run_with(cli: Cli, web: WebArgs) -> Result<Exit, Failure> {
+pub(crate) async fn run_with(cli: Cli, web: WebArgs, rights: Rights) -> Result<Exit, Failure> {
     let global = cli.global;
     let out = Output { json: global.json, quiet: global.quiet };
     let homes = || Homes::new(&global);
@@ -57,7 +59,7 @@ pub(crate) async fn run_with(cli: Cli, web: WebArgs) -> Result<Exit, Failure> {
         Command::Rider(args) => node::rider(&global, &homes()?, &args, false, out).await,
         Command::Relay => node::relay(&global, &homes()?, web, out).await,
         Command::App(args) => app::run(&global, &homes()?, &args, out).await,
-        Command::Map(args) => app::map(&global, &homes()?, &args.action, out).await,
+        Command::Map(args) => app::map(&global, &homes()?, &args.action, rights, out).await,
         Command::Here { place } => here::run(&homes()?, &place, out).await,
         Command::Ride(args) => ride::run(&homes()?, args.action, out).await,
         Command::Quote(trip) => quote::run(&homes()?, &trip, out).await,

@@ -59,8 +59,8 @@ async fn every_currency_is_read_and_shown_alike_by_flag_file_and_api() {
 fn a_whole_number_is_never_silently_a_hundredth() {
     let place = Place::new("whole");
     for (tariff, hint) in [
-        ("base=8000,km=2500,min=300,minimum=10000,currency=IDR", "8000.00 if you mean 8000.00 IDR, or 80.00"),
-        ("base=500,km=150,min=20,minimum=800,currency=NGN", "500.00 if you mean 500.00 NGN"),
+        ("base=8000,km=2500,min=300,minimum=10000,currency=IDR", "8000.00 if you mean 8000 IDR, or 80.00"),
+        ("base=500,km=150,min=20,minimum=800,currency=NGN", "500.00 if you mean 500 NGN"),
         ("base=54,km=36,min=3,minimum=175,currency=TRY", "54.00 if you mean 54.00 TRY"),
         ("base=1,currency=KWD", "1.000 if you mean 1.000 KWD"),
         ("base=3", "3.00 if you mean 3.00 USD"),
@@ -70,19 +70,19 @@ fn a_whole_number_is_never_silently_a_hundredth() {
     }
     let rupiah = "base=8000.00,km=2.500,min=30000,minimum=Rp 10.000,-,currency=idr";
     let driver = place.driver(&["--tariff", rupiah]);
-    let banner = "8000.00 IDR + 2500.00 IDR per km + 300.00 IDR per min, at least 10000.00 IDR";
+    let banner = "8000 IDR + 2500 IDR per km + 300 IDR per min, at least 10000 IDR";
     assert!(driver.stderr().contains(banner) && !driver.stderr().contains("warning"), "{}", driver.stderr());
-    assert!(place.refused(2, &["offer", "--tariff", "km=3000"]).contains("3000.00 if you mean 3000.00 IDR"));
+    assert!(place.refused(2, &["offer", "--tariff", "km=3000"]).contains("3000.00 if you mean 3000 IDR"));
     let warned = place.refused(0, &["offer", "--tariff", "km=50000"]);
-    assert!(warned.contains("warning: per_km = 50000 is read as 500.00 IDR"), "{warned}");
+    assert!(warned.contains("warning: per_km = 50000 is read as 500 IDR"), "{warned}");
     assert!(place.refused(2, &["offer", "--tariff", "km=2.500.00"]).contains("no sum of money"));
     // An offer that was made stays what it was, however low, and the driver is told.
-    let unusual = "far from the usual ones: per_km is 25.00 IDR";
+    let unusual = "far from the usual ones: per_km is 25 IDR";
     assert!(place.refused(0, &["offer", "--tariff", "km=25.00"]).contains(unusual));
     assert_eq!(driver.terminate(), Some(0));
     assert!(place.refused(0, &["config", "check"]).contains(unusual));
     let banner = place.driver(&[]).stderr();
-    assert!(banner.contains("+ 25.00 IDR per km") && banner.contains(unusual), "{banner}");
+    assert!(banner.contains("+ 25 IDR per km") && banner.contains(unusual), "{banner}");
 }
 
 #[test]

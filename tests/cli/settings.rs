@@ -23,7 +23,7 @@ fn prices_in_a_file_follow_the_rules_of_the_flag() {
     let place = Place::new("prices");
     assert!(refusal(&place, "[driver.tariff]\nbase = 3\nper_km = 2\n").contains("3.00 if you mean 3.00 USD"));
     let forint = "[driver.tariff]\ncurrency = 'HUF'\nbase = 1100\nper_km = 440\n";
-    assert!(refusal(&place, forint).contains("1100.00 if you mean 1100.00 HUF"));
+    assert!(refusal(&place, forint).contains("1100.00 if you mean 1100 HUF"));
     assert!(
         refusal(&place, "[driver.tariff]\ncurrency = 'KES'\nbase = 1.500\n").contains("can mean two sums")
     );
@@ -31,7 +31,7 @@ fn prices_in_a_file_follow_the_rules_of_the_flag() {
         refusal(&place, "[driver.tariff]\nbase = 54,50\n").contains("a number with a comma needs quotes")
     );
     for (prices, offer) in [
-        ("currency = 'COP'\nbase = 4.500\nper_km = 1.200", "4500.00 COP + 1200.00 COP per km"),
+        ("currency = 'COP'\nbase = 4.500\nper_km = 1.200", "4500 COP + 1200 COP per km"),
         ("base = 250\nper_km = 1.200", "2.50 USD + 1.20 USD per km"),
         ("currency = 'VND'\nbase = 12000.0\nper_km = 15.000", "12000 VND + 15000 VND per km"),
     ] {

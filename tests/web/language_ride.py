@@ -16,7 +16,7 @@ RUPIAH = {"currency": "IDR", "base": 800_000, "per_km": 250_000, "per_min": 30_0
 SAID = "async texts => texts.map((await import('/app/say.js')).fromNode)"
 # What the node says, and what an Indonesian reads.
 FROM_NODE = {
-    "the bill has extras of 13500.00 IDR, which you have not agreed to: decline it, and the driver can correct it":
+    "the bill has extras of 13500 IDR, which you have not agreed to: decline it, and the driver can correct it":
         "Ada biaya tambahan Rp\xa013.500 di tagihan yang belum kamu setujui. Tolak, supaya driver bisa memperbaikinya.",
     "amber-otter: this ride is about 12.5 km, and the rider's node has stated 3.0 km, which cannot be true: your bill "
     "will ask for 9.50 USD more":

@@ -62,7 +62,7 @@ def ride_in_rupiah(browser, driver, rider, folder):
     fare = json.loads(rider.run("quote", "--from", AT, "--to", TO, "--json"))["items"][0]["fare"]["amount"]
     assert 2_000_000 < fare < 3_000_000, fare
     shown = r.page.locator(".price").inner_text()
-    assert digits_of(shown) == str(fare), shown
+    assert fare % 50_000 == 0 and digits_of(shown) == str(fare // 100), shown
     r.look("rupiah-cars")
     r.press("Pesan sekarang")
     r.sees("heading", "^Drivermu")
@@ -72,11 +72,10 @@ def ride_in_rupiah(browser, driver, rider, folder):
     d.page.get_by_label("Tol atau biaya tambahan").fill("2.500")
     d.press("Selesaikan perjalanan")
 
-    total = fare + 250_000
-    in_terminal = f"{total // 100}.{total % 100:02}"
+    total = fare // 100 + 2500
     r.sees("heading", "^Driver menagih")
     assert digits_of(r.find("heading", "^Driver menagih").inner_text()) == str(total)
-    assert f"{in_terminal} IDR" in rider.run("ride", "show")
+    assert f"{total} IDR" in rider.run("ride", "show")
     rider.run("ride", "accept")
     r.sees("heading", "Bayar ke driver")
     assert digits_of(r.find("heading", "Bayar ke driver").inner_text()) == str(total)
@@ -85,13 +84,13 @@ def ride_in_rupiah(browser, driver, rider, folder):
     d.press("^Nanti")
     d.sees("heading", "^Hari ini")
     driver.run("ride", "receipt", "--out", str(receipt))
-    assert f"total      {in_terminal} IDR, signed by both" in rider.run("verify", str(receipt))
+    assert f"total      {total} IDR, signed by both" in rider.run("verify", str(receipt))
 
     d.press("Pendapatan")
     with d.page.expect_download() as saved:
         d.press("Simpan sebagai tabel")
     rows = list(csv.DictReader(pathlib.Path(saved.value.path()).read_text().splitlines()))
-    assert (rows[0]["total"], rows[0]["currency"]) == (in_terminal, "IDR"), rows[0]
+    assert (rows[0]["total"], rows[0]["currency"]) == (f"{total}.00", "IDR"), rows[0]
     assert "phone" not in rows[0]
     d.press("Kembali")
 

@@ -13,25 +13,26 @@ import { language } from "./language.js";
  */
 const OTHER_DIGITS = await (await fetch("/app/currency-digits.json")).json();
 
+/** The currencies whose minor unit no coin has: `Currency::counts_in_whole_units`. A test compares the two. */
+const IN_WHOLE_UNITS = `
+  AFN ALL AMD AOA ARS BDT CDF COP CRC CZK DOP DZD HUF IDR INR IQD IRR KES KHR KPW KZT LAK LBP LKR MGA
+  MMK MNT MWK NGN NOK NPR PHP PKR RSD RUB SDG SEK SLE SLL SOS SYP THB TWD TZS UAH UYU UZS YER ZWG`;
+
+/** @param {string} currency */
+const digitsOf = currency => OTHER_DIGITS[currency] ?? 2;
+
 /**
  * @param {Money} sum
- * @param {number} leastDigits digits that a whole amount is shown with
+ * @param {boolean} hasZeros whether a whole amount is shown with the digits of the minor unit
  * @param {Intl.NumberFormatOptions} style
  * @returns {string} the amount, never rounded
  */
-function written({ amount, currency }, leastDigits, style) {
-  const digits = OTHER_DIGITS[currency] ?? 2;
-  const shown = amount % 10 ** digits === 0 ? Math.min(digits, leastDigits) : digits;
+function written({ amount, currency }, hasZeros, style) {
+  const digits = digitsOf(currency);
+  const shown = hasZeros || amount % 10 ** digits ? digits : 0;
   const exact = { ...style, minimumFractionDigits: shown, maximumFractionDigits: shown };
   return new Intl.NumberFormat(language.moneyLocale, exact).format(amount / 10 ** digits);
 }
-
-/**
- * @param {string} currency
- * @returns {number} the digits that people write in this currency
- */
-const usualDigits = currency =>
-  new Intl.NumberFormat("en", { style: "currency", currency }).resolvedOptions().maximumFractionDigits ?? 2;
 
 /**
  * An amount as text.
@@ -39,17 +40,37 @@ const usualDigits = currency =>
  * @returns {string}
  */
 export function money(sum) {
-  const text = written(sum, usualDigits(sum.currency), { style: "currency", currency: sum.currency });
+  const text = written(sum, !IN_WHOLE_UNITS.includes(sum.currency), { style: "currency", currency: sum.currency });
   // Prices that are written from right to left would change places in a line of English.
   return text.includes("\u200f") ? `\u2068${text}\u2069` : text;
 }
+
+/**
+ * A rate that the app has worked out, such as the fare for each kilometre, in the units that people use.
+ * @param {Money} rate its amount may have a fraction
+ * @returns {string}
+ */
+export function roughly({ amount, currency }) {
+  const unit = IN_WHOLE_UNITS.includes(currency) ? 10 ** digitsOf(currency) : 1;
+  return money({ amount: Math.round(amount / unit) * unit, currency });
+}
+
+/**
+ * @param {string} decimal whole units, as the node writes them in a sentence
+ * @param {string} currency
+ * @returns {Money}
+ */
+export const fromDecimal = (decimal, currency) => ({
+  amount: Math.round(Number(decimal) * 10 ** digitsOf(currency)),
+  currency,
+});
 
 /**
  * An amount for a field of a form, which {@link readMoney} reads back.
  * @param {Money} sum
  * @returns {string}
  */
-export const editable = sum => written(sum, 0, { useGrouping: false, numberingSystem: "latn" });
+export const editable = sum => written(sum, false, { useGrouping: false, numberingSystem: "latn" });
 
 /**
  * Has the node read what a user has typed. It refuses text that is no amount, or can mean two.

@@ -33,7 +33,7 @@ pub use csv::csv_field;
 pub use file_limit::FileLimit;
 pub use geo::{GeoError, GeoPoint};
 pub use ids::{AgreementId, Hash, KeyError, NetworkName, NetworkNameError, PeerKey, PublicKey, StatementId};
-pub use money::{AMOUNT_MAX, Amount, Currency, Money, MoneyError};
+pub use money::{AMOUNT_MAX, Amount, CashStep, Currency, Money, MoneyError};
 pub use place::Place;
 pub use private::Private;
 pub use role::Role;

@@ -1,6 +1,6 @@
 //! The fare function (P9): the same integers on both sides.
 
-use crate::{Amount, Currency, Duration, MoneyError};
+use crate::{Amount, CashStep, Currency, Duration, MoneyError};
 
 /// Greatest rate or fee per unit, in minor units (P4.4): about 36 USD in Iranian rials.
 const RATE_MAX: u32 = 4_000_000_000;
@@ -178,6 +178,16 @@ impl Tariff {
             (value > max).then_some(TariffError { field, value: value.into(), min: 0, max: max.into() })
         };
         fees.into_iter().filter_map(cap).collect()
+    }
+
+    /// The same with the fees for cancelling and for a no-show rounded down (P9.9).
+    #[must_use]
+    pub fn with_fees_in(self, step: CashStep) -> Self {
+        let round = |fee: u32| {
+            let rounded = Amount::from_minor(fee.into()).map(|fee| step.round(fee).minor());
+            rounded.ok().and_then(|minor| u32::try_from(minor).ok()).unwrap_or(fee)
+        };
+        Self { cancel_fee: round(self.cancel_fee), no_show_fee: round(self.no_show_fee), ..self }
     }
 
     fn fee_max(&self) -> u32 {

@@ -86,7 +86,7 @@ impl<const N: usize> Text<N> {
             '＋' => Some('+'),
             _ => Some(ascii_digit(c).unwrap_or(c)),
         };
-        Self::typed(&text.chars().filter_map(plain).collect::<String>())
+        Self::typed(&without_trunk_prefix(visible(&text.chars().filter_map(plain).collect::<String>())))
     }
 
     /// The text if it has at most `bytes` bytes, else as much of its beginning as fits with an ellipsis.
@@ -142,6 +142,33 @@ pub fn visible(text: &str) -> String {
     let spaced = text.chars().map(|c| if c.is_whitespace() { ' ' } else { c });
     let seen: String = spaced.filter(|c| !is_invisible(*c)).collect();
     seen.trim_matches([' ', '\u{200c}', '\u{200d}']).to_owned()
+}
+
+/// A number without the 0 that is dialled only at home, as in `+44 (0)7700 900123` and `+62 0812 3456`.
+fn without_trunk_prefix(number: String) -> String {
+    /// The calling codes of two digits, but Italy's. People who write `+38 (067)` mean +380.
+    const SHORT_CODES: &str = "20 27 30 31 32 33 34 36 40 41 43 44 45 46 47 48 49 51 52 53 54 55 56 57 58 60 61 \
+                               62 63 64 65 66 81 82 84 86 90 91 92 93 94 95 98";
+    /// Calling codes of three digits after which a 0 is dialled from abroad, too.
+    const WITH_ZERO: &str = "225 229 241 242 378 379";
+    let is_among = |code: &str, codes: &str| codes.split(' ').any(|known| known == code);
+    let start = number.trim_start_matches('(');
+    let Some(abroad) = start.strip_prefix('+').or_else(|| start.strip_prefix("00")) else { return number };
+    let (code, rest) = abroad.split_at(abroad.bytes().take_while(u8::is_ascii_digit).count());
+    let has_trunk = match code.len() {
+        2 => is_among(code, SHORT_CODES),
+        3 => {
+            let is_code = !code.starts_with(['0', '1', '7']) && !code.starts_with("39");
+            is_code && !is_among(&code[..2], SHORT_CODES) && !is_among(code, WITH_ZERO)
+        }
+        _ => false,
+    };
+    let national = rest.trim_start_matches([' ', '-', '.', ')']);
+    match national.strip_prefix("(0)").or_else(|| national.strip_prefix('0')) {
+        Some(national) if has_trunk => format!("+{code} {}", national.trim_start()),
+        None if has_trunk && national.starts_with("(0") => format!("+{code} ({}", &national[2..]),
+        _ => number,
+    }
 }
 
 /// The ASCII digit for one that a keyboard for Arabic, Persian, Hindi, Bengali, Thai, Lao, Burmese, Khmer or
@@ -222,6 +249,17 @@ mod tests {
         );
         for pasted in ["\u{202a}+1 202\u{2011}555\u{202c}", "＋۱\u{a0}۲۰۲-۵۵۵"] {
             assert_eq!(Text::<24>::phone(pasted).unwrap().as_str(), "+1 202-555");
+        }
+    }
+
+    #[test]
+    fn a_number_loses_only_the_zero_that_is_not_dialled_from_abroad() {
+        let phone = |typed| Text::<24>::phone(typed).unwrap().to_string();
+        assert_eq!(phone("+44 (0)7700 900123"), "+44 7700 900123");
+        assert_eq!(phone("0049 (030) 23125"), "+49 (30) 23125");
+        assert_eq!(phone("+234 0803 555 0100"), "+234 803 555 0100");
+        for same in ["+39 06 5550 100", "+38 (067) 555 0100", "+225 07 0555 0100", "(020) 7946 0000"] {
+            assert_eq!(phone(same), same);
         }
     }
 

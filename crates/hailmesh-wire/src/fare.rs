@@ -3,12 +3,33 @@
 //! [`Tariff::fare`] is the function of P9.1. This module applies it to statements: the
 //! greatest fare of an ACCEPT ([`fare_limit`]), the final fare of a COMPLETE
 //! ([`final_fare`], [`check_complete`]) and the fees ([`cancel_fee`], [`no_show_fee`]).
+//! A REQUEST may name a cash step, to which its bills are rounded (P9.9).
 
-use hailmesh_types::{Amount, Duration, FareBreakdown, FareError, MoneyError, Role, Tariff};
+use hailmesh_types::{Amount, CashStep, Duration, FareBreakdown, FareError, MoneyError, Role, Tariff};
 
 use crate::{
-    Accept, Complete, Counter, DecodeError, DriverOffer, FareItem, FareKind, ItemCode, Request, RideState,
+    Accept, Complete, Counter, DecodeError, DriverOffer, Extensions, FareItem, FareKind, ItemCode, Request,
+    RideState,
 };
+
+/// The extension of a DRIVER_OFFER and a REQUEST that names a cash step (P9.9).
+const CASH_STEP: u16 = 0x0040;
+
+impl Extensions {
+    /// The extensions that name this cash step; none for one minor unit.
+    #[must_use]
+    pub fn of_cash_step(step: CashStep) -> Self {
+        let pair = (step != CashStep::ONE).then(|| (CASH_STEP, step.minor().to_be_bytes().to_vec()));
+        Self::new(pair.into_iter().collect()).unwrap_or_default()
+    }
+
+    /// The cash step that they name, or else one minor unit.
+    #[must_use]
+    pub fn cash_step(&self) -> CashStep {
+        let minor = self.get(CASH_STEP).and_then(|value| value.try_into().ok()).map(u32::from_be_bytes);
+        minor.and_then(CashStep::from_minor).unwrap_or(CashStep::ONE)
+    }
+}
 
 /// The measured distance and times of a ride, as a COMPLETE states them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -29,7 +50,7 @@ pub struct FinalFare {
     pub items: Vec<FareItem>,
     /// The sum of the items, less a discount.
     pub total: Amount,
-    /// Whether it differs from the agreed fare, so that only the user can consent.
+    /// Whether it differs from the fare of P9.3. Unless it is only rounded, only the user can consent.
     pub amended: bool,
 }
 
@@ -49,6 +70,13 @@ impl FinalFare {
         self.total = self.total.saturating_sub(off);
         self.amended = true;
         self
+    }
+
+    /// The same with its total rounded down; item 8 takes the rest.
+    #[must_use]
+    pub fn rounded(self, step: CashStep) -> Self {
+        let rest = self.total.saturating_sub(step.round(self.total));
+        self.less(rest)
     }
 }
 
@@ -78,7 +106,7 @@ pub fn fare_limit(
 /// The final fare of P9.3 with its items. `countered` says whether the REQUEST named a
 /// COUNTER: then the fare is settled like a fixed one. `extra` is an amount that both
 /// agreed on besides (tolls, a changed destination); it makes the fare an amended one
-/// (P9.4).
+/// (P9.4). The total is rounded to the cash step of the REQUEST (P9.9).
 ///
 /// # Errors
 /// When an item or the sum is above the greatest amount.
@@ -90,7 +118,9 @@ pub fn final_fare(
     figures: Figures,
     extra: Amount,
 ) -> Result<FinalFare, FareError> {
-    let parts = Parts::of(tariff, request, accept, countered, figures)?;
+    let step = request.ext.cash_step();
+    let exact = Parts::of(tariff, request, accept, countered, figures)?;
+    let parts = exact.rounded(step);
     let total = sum(&[parts.ride, parts.waiting, extra])?;
     let items = [
         (ItemCode::Base, parts.metered.base),
@@ -111,12 +141,12 @@ pub fn final_fare(
         // A COMPLETE has at least one item, even when the ride costs nothing.
         items.push(FareItem { code: ItemCode::Base, amount: Amount::ZERO });
     }
-    Ok(FinalFare { items, total, amended: extra != Amount::ZERO })
+    Ok(FinalFare { items, total, amended: extra != Amount::ZERO || parts != exact }.rounded(step))
 }
 
 /// Checks a COMPLETE against the agreement (P9.3) and returns whether the rider's node may
-/// co-sign it without asking (P9.4). `false` means that the driver amended the fare and the
-/// user has to decide.
+/// co-sign it without asking (P9.4). `false` means that the driver amended the fare by more
+/// than the rounding of P9.9, and the user has to decide.
 ///
 /// # Errors
 /// P9.4 when the items do not add up to the total or hold an unnecessary extra, P9.3 when
@@ -132,11 +162,13 @@ pub fn check_complete(
     if items_total(&complete.items) != Some(complete.total) {
         return Err(DecodeError::new("P9.4", format!("the items do not add up to {}", complete.total)));
     }
-    if complete.amended {
-        return Ok(false);
-    }
     let Complete { dist, ride_time, wait, .. } = *complete;
-    let parts = Parts::of(tariff, request, accept, countered, Figures { dist, ride_time, wait })
+    let figures = Figures { dist, ride_time, wait };
+    if complete.amended {
+        let agreed = final_fare(tariff, request, accept, countered, figures, Amount::ZERO);
+        return Ok(agreed.is_ok_and(|agreed| agreed.amended && agreed.items == complete.items));
+    }
+    let parts = Parts::of(tariff, request, accept, countered, figures)
         .map_err(|error| DecodeError::new("P9.3", error.to_string()))?;
     let total =
         sum(&[parts.ride, parts.waiting]).map_err(|error| DecodeError::new("P9.3", error.to_string()))?;
@@ -208,6 +240,7 @@ fn fee(minor: u32) -> Amount {
 }
 
 /// The parts of a final fare before extras.
+#[derive(Clone, Copy, PartialEq)]
 struct Parts {
     /// Items 1 to 5.
     metered: FareBreakdown,
@@ -235,8 +268,17 @@ impl Parts {
         let metered = tariff.fare(dist, ride_time, Duration::ZERO)?;
         let ride = if is_fixed { accept.fare } else { metered.total.min(accept.fare) };
         let waiting = tariff.fare(0, Duration::ZERO, figures.wait)?.waiting;
+        Ok(Self::new(metered, ride, waiting))
+    }
+
+    fn new(metered: FareBreakdown, ride: Amount, waiting: Amount) -> Self {
         let (up, down) = (ride.saturating_sub(metered.total), metered.total.saturating_sub(ride));
-        Ok(Self { metered, ride, waiting, up, down })
+        Self { metered, ride, waiting, up, down }
+    }
+
+    /// Waiting is rounded by itself, so that the lines of a receipt can be paid, too.
+    fn rounded(self, step: CashStep) -> Self {
+        Self::new(self.metered, step.round(self.ride), step.floor(self.waiting))
     }
 }
 

@@ -161,16 +161,20 @@ fn receipt_in_words(facts: &ReceiptFacts) -> Vec<String> {
     if let Some(bill) = bill {
         lines.push(bill);
         for item in &facts.items {
+            let amount =
+                if item.code == ItemCode::Discount { discount(facts, item.amount) } else { item.amount };
             let what = match item.code {
                 ItemCode::Waiting => {
                     let seconds = facts.waited.as_millis() / 1_000;
                     format!("for {}:{:02} min of waiting", seconds / 60, seconds % 60)
                 }
                 ItemCode::Extra => "for tolls and extras".to_owned(),
-                ItemCode::Discount => "less, as a discount".to_owned(),
+                ItemCode::Discount if amount > Amount::ZERO => {
+                    "less, as a discount or by rounding".to_owned()
+                }
                 _ => continue,
             };
-            lines.push(format!("           {} {what}", money(item.amount.minor())));
+            lines.push(format!("           {} {what}", money(amount.minor())));
         }
     }
     match (fee(facts.fee_conceded), fee(facts.fee_claimed)) {
@@ -201,6 +205,15 @@ fn receipt_in_words(facts: &ReceiptFacts) -> Vec<String> {
     }
     lines.push("It proves what was signed, not that a ride took place.".to_owned());
     lines
+}
+
+/// What a bill takes off the agreed fare. Item 8 also holds by how much a fixed fare is below the tariff.
+fn discount(facts: &ReceiptFacts, item: Amount) -> Amount {
+    let total = facts.total.or(facts.asked).filter(|_| facts.fare_kind == FareKind::Fixed);
+    let mut added =
+        facts.items.iter().filter(|item| matches!(item.code, ItemCode::Waiting | ItemCode::Extra));
+    let full = added.try_fold(facts.fare.0, |sum, item| sum.checked_add(item.amount));
+    full.zip(total).map_or(item, |(full, total)| full.saturating_sub(total).min(item))
 }
 
 /// What a piece of evidence proves about its key (P18).

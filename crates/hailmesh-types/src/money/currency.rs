@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use super::MoneyError;
+use super::{CashStep, MoneyError};
 
 /// An ISO 4217 code: three upper-case ASCII letters.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -61,6 +61,30 @@ impl Currency {
     #[must_use]
     pub fn counts_in_thousands(self) -> bool {
         self.digits() == 0 || self.is_among(THOUSANDS)
+    }
+
+    /// Whether no coin in everyday use is worth less than a whole unit.
+    #[must_use]
+    pub fn counts_in_whole_units(self) -> bool {
+        u64::from(CashStep::of(self).minor()) >= self.unit()
+    }
+
+    /// So many minor units as people write them, never rounded: `8.50` and `8.00` in USD, `11000` in IDR.
+    #[must_use]
+    pub fn written(self, minor: u64) -> String {
+        if self.counts_in_whole_units() && minor.is_multiple_of(self.unit()) {
+            (minor / self.unit()).to_string()
+        } else {
+            self.decimal(minor)
+        }
+    }
+
+    /// So many minor units with all their digits.
+    pub(super) fn decimal(self, minor: u64) -> String {
+        match self.digits() as usize {
+            0 => minor.to_string(),
+            width => format!("{}.{:0width$}", minor / self.unit(), minor % self.unit()),
+        }
     }
 
     /// Whether the code is in a list with spaces between the codes.

@@ -1,10 +1,12 @@
 //! Money in minor units. Flags, files, the API and the app all read and show it by these rules.
 
+mod cash_step;
 mod currency;
 mod read;
 
 use std::fmt;
 
+pub use cash_step::CashStep;
 pub use currency::Currency;
 
 /// Greatest amount a statement may name, in minor units (P2, table of types): a ride of an
@@ -92,7 +94,7 @@ impl fmt::Display for Amount {
     }
 }
 
-/// An amount and its currency: `8.50 USD`.
+/// An amount and its currency: `8.50 USD`, `11000 IDR`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Money {
     /// Minor units.
@@ -106,22 +108,14 @@ impl Money {
     /// amount: `8.50`, `900`.
     #[must_use]
     pub fn number(self) -> String {
-        let number = self.decimal();
+        let number = self.currency.decimal(self.amount.minor());
         // A further zero tells 1.500 dinars from 1,500.
         if Self::read(&number, Some(self.currency)) == Ok(self) { number } else { number + "0" }
-    }
-
-    fn decimal(self) -> String {
-        let (unit, minor) = (self.currency.unit(), self.amount.minor());
-        match self.currency.digits() as usize {
-            0 => minor.to_string(),
-            width => format!("{}.{:0width$}", minor / unit, minor % unit),
-        }
     }
 }
 
 impl fmt::Display for Money {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.decimal(), self.currency)
+        write!(f, "{} {}", self.currency.written(self.amount.minor()), self.currency)
     }
 }

@@ -125,24 +125,24 @@ mod tests {
             ("8,50 €", "8.50 EUR"),
             ("£1,234.56", "1234.56 GBP"),
             ("1.234,56 EUR", "1234.56 EUR"),
-            ("200,000 LBP", "200000.00 LBP"),
-            ("200.000.000 IRR", "200000000.00 IRR"),
+            ("200,000 LBP", "200000 LBP"),
+            ("200.000.000 IRR", "200000000 IRR"),
             ("1'200 CHF", "1200.00 CHF"),
             ("1.234 KWD", "1.234 KWD"),
             ("900 JPY", "900 JPY"),
             ("900.00 JPY", "900 JPY"),
-            ("Rp 2.500", "2500.00 IDR"),
-            ("Rp. 12.500,-", "12500.00 IDR"),
-            ("1,500 PKR", "1500.00 PKR"),
+            ("Rp 2.500", "2500 IDR"),
+            ("Rp. 12.500,-", "12500 IDR"),
+            ("1,500 PKR", "1500 PKR"),
             ("₹1,00,000.50", "100000.50 INR"),
-            ("1 100 Ft", "1100.00 HUF"),
+            ("1 100 Ft", "1100 HUF"),
             ("1\u{202f}234,50\u{a0}€", "1234.50 EUR"),
             ("\u{200f}١٢٫٥٠ EGP", "12.50 EGP"),
-            ("۲۵۰٬۰۰۰ IRR", "250000.00 IRR"),
+            ("۲۵۰٬۰۰۰ IRR", "250000 IRR"),
             ("1,500 TND", "1.500 TND"),
-            ("1,500 IQD", "1500.000 IQD"),
-            ("750.000 IQD", "750.000 IQD"),
-            ("2500.000 IDR", "2500.00 IDR"),
+            ("1,500 IQD", "1500 IQD"),
+            ("750.000 IQD", "750 IQD"),
+            ("2500.000 IDR", "2500 IDR"),
             ("0.500 IDR", "0.50 IDR"),
             (".50 USD", "0.50 USD"),
         ] {
@@ -155,14 +155,14 @@ mod tests {
         for text in ["8.505USD", "8,505 USD", "1.200 EUR", "1.500 IQD"] {
             assert!(read(text).contains("can mean two sums"), "{text}: {}", read(text));
         }
-        assert_eq!(read("15.000 IDR"), "15000.00 IDR");
+        assert_eq!(read("15.000 IDR"), "15000 IDR");
         assert_eq!(read("1,200.00 USD"), "1200.00 USD");
     }
 
     #[test]
     fn a_sign_of_several_currencies_means_the_expected_one() {
         let read = |text, code: &str| Money::read(text, code.parse().ok()).map(|money| money.to_string());
-        assert_eq!(read("$4.500", "COP").unwrap(), "4500.00 COP");
+        assert_eq!(read("$4.500", "COP").unwrap(), "4500 COP");
         assert_eq!(read("45 kr.", "DKK").unwrap(), "45.00 DKK");
         assert!(read("$8", "IDR").is_err());
     }

@@ -1,7 +1,7 @@
 // Says in the user's language what the node has said in English.
 import { codeOf } from "./api.js";
 import { language, t, translate } from "./language.js";
-import { editable, money } from "./money.js";
+import { editable, fromDecimal, money } from "./money.js";
 import { SENTENCES } from "./node-sentences.js";
 
 const TEMPLATES = Object.entries(SENTENCES).map(([template, english]) => {
@@ -40,9 +40,8 @@ function valueOf(name, text) {
     const prices = text.split(", ").map(one => one.split(" is "));
     return prices.map(([field, sum = ""]) => `${priceName(field)}: ${valueOf("sum", sum)}`).join("; ");
   }
-  // The node writes all digits of the minor unit.
   const [, decimal, currency] = text.match(/^(\d+(?:\.\d+)?)(?: ([A-Z]{3}))?$/) ?? [];
-  if (currency) return money({ amount: Number(decimal.replace(".", "")), currency });
+  if (currency) return money(fromDecimal(decimal, currency));
   return decimal ? Number(decimal) : text;
 }
 

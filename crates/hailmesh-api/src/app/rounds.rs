@@ -177,6 +177,7 @@ impl App {
     /// Gives the node the rules and a driver's credential, and makes the offer fit them.
     async fn give(&self, coop: &Coop) -> Result<(), Problem> {
         self.node.coop(CoopCommand::Rules(coop.profile().rules())).await?;
+        self.node.coop(CoopCommand::CashStep(coop.profile().currency, coop.profile().cash_step)).await?;
         self.store_revocations().await?;
         let is_online = self.node.status().await?.snapshot.side_state() != SideState::Offline;
         let Some(before) = self.profile() else { return Ok(()) };

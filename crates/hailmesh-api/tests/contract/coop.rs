@@ -123,6 +123,7 @@ pub(crate) async fn ride<'d>(office: &Office, driver: &mut Party<'d>, rider: &mu
     driver.call("POST", "/v1/peers", "", Some(json!({ "address": invite["invite"] })), 202).await;
     let ride = rider.request_ride("in-a-coop", 90_000, "?wait=90s").await;
     let id = ride["ride_id"].as_str().unwrap();
+    assert_eq!(ride["fare"]["amount"].as_u64().unwrap() % 50, 0, "the co-op's cash step");
     let vouched = rider.call("GET", "/v1/rides/{id}/driver", id, None, 200).await.json();
     assert_eq!((&vouched["coop"], &vouched["checked"]), (&json!("Test Co-op"), &json!(true)));
 

@@ -1,7 +1,7 @@
 // All that a request brings, before the driver says yes.
 import { now } from "../backend.js";
 import { step } from "../main.js";
-import { money } from "../money.js";
+import { money, roughly } from "../money.js";
 import { heading } from "../parts.js";
 import { span, t, way } from "../say.js";
 import { h } from "../view.js";
@@ -18,7 +18,7 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
   const left = Math.max(0, until - now());
   const part = Math.min(1, left / (until - Date.parse(ride.created)));
   const metres = dist && time ? (dist * (time + there)) / time : null;
-  const perKm = metres ? money({ ...fare, amount: Math.round((fare.amount * 1000) / metres) }) : null;
+  const perKm = metres ? roughly({ ...fare, amount: (fare.amount * 1000) / metres }) : null;
   const [disabled, n] = [isOff(`request ${ride.ride_id}`), Math.ceil(left / 1000)];
   const hurry = t("{n, plural, one {# second} other {# seconds}} left. Not answering costs you nothing.", { n });
   return {

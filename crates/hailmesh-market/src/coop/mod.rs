@@ -11,7 +11,7 @@ mod vehicle;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use hailmesh_types::{Amount, Class, Duration, PublicKey, Tariff, Timestamp};
+use hailmesh_types::{Amount, CashStep, Class, Currency, Duration, PublicKey, Tariff, Timestamp};
 use hailmesh_wire::{Credential, CredentialMode, MemberCard, Request, Topic, Verified};
 
 use crate::command::{CommandError, RideRequest};
@@ -98,6 +98,8 @@ pub enum CoopCommand {
     Choices(Choices),
     /// A street hail: a [`RideRequest`] whose `first` is this identity key asks that driver alone.
     Hail(PublicKey),
+    /// The co-op's cash step in this currency from now on, minor units; none for that of the currency (P9.9).
+    CashStep(Currency, Option<u32>),
 }
 
 /// What a node knows of its issuers and their members.
@@ -121,6 +123,7 @@ pub struct CoopView {
 #[derive(Default)]
 pub(crate) struct Coop {
     rules: Option<Rules>,
+    cash_step: Option<(Currency, CashStep)>,
     pub(crate) member: Option<Membership>,
     choices: Choices,
     /// The last identities that the user has hailed: a quote for one must not widen the search for another.
@@ -134,13 +137,25 @@ impl Coop {
         self.rules.as_ref()?.bands.iter().find(|band| band.class == class)
     }
 
+    /// The step to which fares in this currency are rounded (P9.9).
+    pub(crate) fn cash_step(&self, currency: Currency) -> CashStep {
+        self.cash_step
+            .filter(|(of, _)| *of == currency)
+            .map_or_else(|| CashStep::of(currency), |(_, step)| step)
+    }
+
     /// Whether this fare for the ride of a REQUEST is in the band, however it was agreed.
     pub(crate) fn allows_fare(&self, request: &Request, fare: Amount) -> bool {
         let by = |tariff: &Tariff| tariff.fare(request.dist, request.ride_time, Duration::ZERO).ok();
         // Each of two prices is rounded, and so is the surge.
         let slack = 6;
         self.band(request.class).is_none_or(|band| {
-            by(&band.least).is_some_and(|least| fare.minor() + slack >= least.total.minor())
+            // A rider that names no step does not know that fares are rounded.
+            let is_rounded = request.ext.cash_step() != CashStep::ONE;
+            let step = if is_rounded { self.cash_step(band.least.currency) } else { CashStep::ONE };
+            let lowest = |least: Amount| Amount::from_minor(least.minor().saturating_sub(slack));
+            by(&band.least)
+                .is_some_and(|least| lowest(least.total).is_ok_and(|least| fare >= step.round(least)))
                 && by(&band.most).is_none_or(|most| fare.minor() <= most.total.minor() + slack)
         })
     }
@@ -201,6 +216,14 @@ impl Marketplace {
             }
             CoopCommand::Choices(choices) => shared.coop.choices = choices,
             CoopCommand::Hail(identity) => shared.coop.hail(identity),
+            CoopCommand::CashStep(currency, minor) => {
+                let step = minor.and_then(CashStep::from_minor).map(|step| (currency, step));
+                if std::mem::replace(&mut shared.coop.cash_step, step) != step
+                    && let Side::Driver(driver) = &self.side
+                {
+                    driver.offer_changed(shared);
+                }
+            }
         }
         self.run_timers();
         Ok(())
@@ -210,9 +233,10 @@ impl Marketplace {
     /// store has failed.
     #[must_use]
     pub fn coop_commands(&self) -> Vec<CoopCommand> {
-        let Coop { rules, member, choices, hailed, .. } = &*self.shared.coop;
+        let Coop { rules, cash_step, member, choices, hailed, .. } = &*self.shared.coop;
         let revocations = self.shared.admission.certificates().revocations();
         (rules.clone().map(CoopCommand::Rules).into_iter())
+            .chain(cash_step.map(|(currency, step)| CoopCommand::CashStep(currency, Some(step.minor()))))
             .chain(revocations.map(|it| CoopCommand::Revocation(Arc::clone(it.bytes()))))
             .chain(member.is_some().then(|| CoopCommand::Member(member.clone())))
             .chain([CoopCommand::Choices(choices.clone())])

@@ -83,7 +83,9 @@ fn is_beyond(one: &Agreement, metres: f64) -> bool {
 fn fares(shared: &Shared, one: &Agreement, to: GeoPoint) -> Option<(Amount, Amount, u32)> {
     let (request, tariff) = (one.request.body(), tariff_of(one.offer.body())?);
     let (dist_m, time) = shared.estimate_ride(one.pickup()?.point, to, request.class);
-    let fare = |dist_m, time| tariff.fare(dist_m, time, Duration::ZERO).ok().map(|fare| fare.total);
+    let step = request.ext.cash_step();
+    let fare =
+        |dist_m, time| tariff.fare(dist_m, time, Duration::ZERO).ok().map(|fare| step.round(fare.total));
     Some((fare(dist_m, time)?, fare(request.dist, request.ride_time)?, dist_m))
 }
 

@@ -301,6 +301,7 @@ impl Driver {
         let cert = self.shift.cert.as_ref().filter(|_| !shared.config.issuers.is_empty());
         let credential = self.shift.credential.iter().map(|credential| credential.bytes());
         let certs = cert.iter().map(|cert| cert.bytes()).chain(credential).filter(|_| live && cert.is_some());
+        let step = shared.coop.cash_step(profile.tariff.currency);
         let mut body = DriverOffer {
             seq,
             issued: shared.now,
@@ -311,7 +312,7 @@ impl Driver {
                 class: profile.class,
                 seats: profile.seats,
                 features: profile.features,
-                tariff: profile.tariff,
+                tariff: profile.tariff.with_fees_in(step),
                 accept_mode: profile.accept_mode,
             }),
             addrs: if live { shared.addresses.clone() } else { Vec::new() },
@@ -319,7 +320,7 @@ impl Driver {
             certs: certs.map(|bytes| bytes.to_vec()).collect(),
             pow: shared.work_for_offer(&self.shift.key, cell),
             head,
-            ext: Extensions::NONE,
+            ext: if live { Extensions::of_cash_step(step) } else { Extensions::NONE },
         };
         body.fit_addresses();
         Some(shared.sign(&self.shift.signer, body))

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Amount, Currency, Duration, PublicKey, Resolution, Role};
+use hailmesh_types::{Amount, CashStep, Currency, Duration, PublicKey, Resolution, Role};
 use hailmesh_wire::{
     Accept, AcceptMode, Counter, DriverOffer, Extensions, FareKind, Frame, FrameContent, Kind, Opening,
     Outcome, Prev, Purpose, RejectReason, Request, RideState, Verified, agreement_id, commit, fare_limit,
@@ -213,13 +213,19 @@ impl Driver {
         let Ok(ask) = terms.tariff.fare(body.dist, body.ride_time, Duration::ZERO) else {
             return refuse(RejectReason::Tariff);
         };
+        // P9.9: a rider repeats the step of the offer, or knows of none.
+        let (step, named) = (offer.body().ext.cash_step(), body.ext.cash_step());
+        if named != step && named != CashStep::ONE {
+            return refuse(RejectReason::Tariff);
+        }
+        let ask = named.round(ask.total);
         // The driver sees what a rider offers below the tariff: P9.2 binds to that.
         let profile = self.profile.as_ref();
         let decides = profile.is_some_and(|profile| profile.accept_mode == AcceptMode::Ask);
-        let is_offer = decides && may_offer(body.max_fare, ask.total);
-        if counter.is_none() && ask.total > body.max_fare && !is_offer {
+        let is_offer = decides && may_offer(body.max_fare, ask);
+        if counter.is_none() && ask > body.max_fare && !is_offer {
             let discount = u64::from(profile.map_or(0, |profile| profile.discount.min(1_000)));
-            let least = ask.total.minor() - ask.total.minor() * discount / 1_000;
+            let least = ask.minor() - ask.minor() * discount / 1_000;
             let more =
                 self.requests.counters_to(request.signer()) < usize::from(shared.config.limits.counters);
             return Err(if discount > 0 && body.max_fare.minor() >= least && more {
@@ -228,12 +234,14 @@ impl Driver {
                 Guard::Refuse(RejectReason::Tariff)
             });
         }
-        match fare_limit(&terms.tariff, body, counter.as_ref().map(|counter| counter.body())) {
-            Ok(fare) if shared.coop.allows_fare(body, fare) => {
+        let limit = fare_limit(&terms.tariff, body, counter.as_ref().map(|counter| counter.body()));
+        let mut fares = limit.into_iter().flat_map(|limit| [step.round(limit), limit]);
+        match fares.find(|fare| shared.coop.allows_fare(body, *fare)) {
+            Some(fare) => {
                 let identity = standing.identity.filter(|_| standing.level.is_credentialed());
-                Ok(Plan { offer, counter, fare, by_tariff: ask.total, hold, identity })
+                Ok(Plan { offer, counter, fare, by_tariff: step.round(ask).max(fare), hold, identity })
             }
-            _ => refuse(RejectReason::Tariff),
+            None => refuse(RejectReason::Tariff),
         }
     }
 

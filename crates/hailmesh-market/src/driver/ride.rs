@@ -128,7 +128,7 @@ impl Driver {
                 expected: "at most the fare",
             });
         }
-        let fare = fare.less(figures.discount.unwrap_or(Amount::ZERO));
+        let fare = fare.less(figures.discount.unwrap_or(Amount::ZERO)).rounded(request.ext.cash_step());
         let body = Complete {
             to: one.counterparty(),
             issued: shared.now,
@@ -230,11 +230,19 @@ impl Driver {
         let (ride, has_extra) = (one.bound.ride, item(ItemCode::Extra).is_some_and(|sum| sum > Amount::ZERO));
         let figures = Completion {
             extra: Some(Amount::ZERO),
-            discount: item(ItemCode::Discount),
+            discount: discount_given(one, bill, item(ItemCode::Extra).unwrap_or_default()),
             ..Completion::default()
         };
         has_extra && self.complete(shared, ride, figures).is_ok()
     }
+}
+
+/// What the user has taken off a bill. Item 8 also holds what rounding and a lower agreed fare take off.
+fn discount_given(one: &Agreement, bill: &Complete, extra: Amount) -> Option<Amount> {
+    let figures = Figures { dist: bill.dist, ride_time: bill.ride_time, wait: bill.wait };
+    let (tariff, request, accept) = (tariff_of(one.offer.body())?, one.request.body(), one.accept.body());
+    let full = final_fare(tariff, request, accept, one.counter.is_some(), figures, extra).ok()?;
+    Some(full.total.saturating_sub(bill.total))
 }
 
 fn say_en_route(shared: &mut Shared, slot: SlotRef, eta: Duration) {

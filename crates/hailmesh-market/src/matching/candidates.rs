@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use hailmesh_types::{
-    Amount, Class, Duration, Features, GeoPoint, Money, PublicKey, Seats, Tariff, Timestamp,
+    Amount, CashStep, Class, Duration, Features, GeoPoint, Money, PublicKey, Seats, Tariff, Timestamp,
 };
 use hailmesh_wire::{AcceptMode, DriverOffer, DriverTerms, RiderOffer, RiderTerms};
 
@@ -213,7 +213,7 @@ pub fn search_drivers(
     query: &Query<'_, DriverWant>,
 ) -> SearchReport<DriverOffer> {
     search(book, now, query, query.want.min_level, |offer: &DriverOffer| match &offer.live {
-        Some(terms) => judge_driver(terms, &query.want, query.speed_kmh),
+        Some(terms) => judge_driver(terms, offer.ext.cash_step(), &query.want, query.speed_kmh),
         None => Err((Exclusion::Busy, None)),
     })
 }
@@ -290,6 +290,7 @@ fn search<O: Offer, W>(
 
 fn judge_driver(
     terms: &DriverTerms,
+    step: CashStep,
     want: &DriverWant,
     speed_kmh: u16,
 ) -> Result<Option<Money>, (Exclusion, Option<Money>)> {
@@ -304,7 +305,10 @@ fn judge_driver(
         (Some(dist_m), Some(ride_time)) => {
             let fare = terms.tariff.fare(dist_m, ride_time, Duration::ZERO);
             let fare = fare.map_err(|_| (Exclusion::Fare, None))?;
-            Some((Money { amount: fare.total, currency }, super::ride_length(dist_m, ride_time, speed_kmh)))
+            Some((
+                Money { amount: step.round(fare.total), currency },
+                super::ride_length(dist_m, ride_time, speed_kmh),
+            ))
         }
         _ => None,
     };

@@ -118,8 +118,10 @@ impl Rider {
         let ride_request = &search.ride_request;
         let (dist, ride_time) = estimate_trip(shared, ride_request);
         let Ok(fare) = terms.tariff.fare(dist, ride_time, Duration::ZERO) else { return };
+        let step = offer.ext.cash_step();
         // What this node will auto-accept in the end, waiting included (P9.4).
-        let max_fare = ride_request.max_fare.map_or_else(|| with_headroom(fare.total), |most| most.amount);
+        let max_fare =
+            ride_request.max_fare.map_or_else(|| step.round(with_headroom(fare.total)), |most| most.amount);
         let human = terms.accept_mode == AcceptMode::Ask;
         let timers = &shared.config.timers;
         let ttl = if human { timers.ask_human } else { timers.ask_auto };
@@ -145,7 +147,7 @@ impl Rider {
             cert_id: None,
             certs: Vec::new(),
             pow: shared.work_for_request(&search.key),
-            ext: Extensions::NONE,
+            ext: Extensions::of_cash_step(step),
         };
         let request = shared.sign(&chain.signer, body);
         let id = request.id();

@@ -6,6 +6,7 @@ mod arrival;
 mod bills;
 mod book;
 mod cards;
+mod cash_steps;
 mod clocks;
 mod common;
 mod coop;

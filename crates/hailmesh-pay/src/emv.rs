@@ -9,7 +9,8 @@ use crc::{CRC_16_IBM_3740, Crc};
 use hailmesh_types::Money;
 
 use crate::error::PayeeError;
-use crate::reading::{Reading, Scheme, begins, is_open, number};
+use crate::pasted::{bare, plain_lines};
+use crate::reading::{Reading, Scheme, begins, is_hidden, is_open, number};
 
 /// [`STATIC`] or [`DYNAMIC`].
 const INITIATION: usize = 1;
@@ -22,6 +23,16 @@ const CHECKSUM: usize = 63;
 const NETWORK: usize = 0;
 /// In an account of Pix: the address from which a bank fetches one payment.
 const PIX_LOCATION: usize = 25;
+
+/// The first field of every code, and the tag and length of its last.
+const START: &str = "000201";
+const END: &str = "6304";
+/// Parts of the names of [`NETWORKS`], in lower case.
+const NETWORK_PARTS: [&str; 5] = ["0014br.", "br.gov.bcb", "bcb.pix", "id.co.qris", "a000000677"];
+/// How codes go on: with the kind of their initiation, or with the first account.
+const USUAL_STARTS: [&str; 2] = ["0002010102", "00020126"];
+/// An account number may have so many digits, and begin or end like a code by chance.
+const ACCOUNT_DIGITS_MAX: usize = 26;
 
 const STATIC: &str = "11";
 const DYNAMIC: &str = "12";
@@ -50,7 +61,43 @@ struct Field<'a> {
 struct Fields<'a>(Vec<Field<'a>>);
 
 pub(crate) fn is_code(text: &str) -> bool {
-    text.starts_with("000201")
+    text.starts_with(START)
+}
+
+/// The one code in a text, also if it was broken into lines. Its checksum shows where it ends, and that a repair
+/// is right.
+pub(crate) fn find(text: &str) -> Option<String> {
+    let lines = plain_lines(text);
+    [text, &lines.replace('\n', ""), &lines.replace('\n', " ")].into_iter().find_map(|text| {
+        text.match_indices(START).find_map(|(start, _)| {
+            let (before, rest) = text.split_at(start);
+            let ends = rest.rmatch_indices(END).map(|(at, _)| at + END.len());
+            let mut sums = ends.filter_map(|end| Some((end, rest.get(end..end + 4)?)));
+            let (end, _) =
+                sums.find(|(end, stated)| stated.eq_ignore_ascii_case(&checksum(&rest[..*end])))?;
+            let (code, after) = rest.split_at(end + 4);
+            let is_alone = !is_fragment(before) && !is_fragment(after);
+            (is_alone && !code.contains(is_hidden)).then(|| code.to_owned())
+        })
+    })
+}
+
+/// Whether a text has what only a code has: a network, the field of its country, its beginning or its end.
+pub(crate) fn is_fragment(text: &str) -> bool {
+    let lower = text.to_ascii_lowercase();
+    let is_country = |rest: &str| {
+        matches!(rest.as_bytes(), [b'A'..=b'Z', b'A'..=b'Z', b'5' | b'6', b'0'..=b'9', b'0'..=b'9', ..])
+    };
+    let is_edge = |word: &str| {
+        let is_number = word.len() <= ACCOUNT_DIGITS_MAX && word.bytes().all(|b| b.is_ascii_digit());
+        let last = word.get(word.len().saturating_sub(8)..).and_then(|last| last.strip_prefix(END));
+        let ends = last.is_some_and(|sum| sum.len() == 4 && sum.bytes().all(|b| b.is_ascii_hexdigit()));
+        !is_number && (word.starts_with(START) || ends && !word.contains(['+', '/', '-']))
+            || USUAL_STARTS.iter().any(|start| word.starts_with(start))
+    };
+    NETWORK_PARTS.iter().any(|part| lower.contains(part))
+        || text.match_indices("5802").any(|(at, tag)| is_country(&text[at + tag.len()..]))
+        || text.split(|c: char| c.is_whitespace() || c == ':').map(bare).any(is_edge)
 }
 
 pub(crate) fn read(text: &str) -> Result<Reading, PayeeError> {

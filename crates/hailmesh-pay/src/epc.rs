@@ -1,69 +1,62 @@
-//! QR codes for SEPA credit transfers (EPC069-12), and IBANs.
+//! QR codes for SEPA credit transfers (EPC069-12).
 
 use hailmesh_types::Money;
 
 use crate::error::PayeeError;
+use crate::iban::{self, Account};
+use crate::pasted::{bare, plain, unquoted};
 use crate::reading::{Reading, Scheme, number};
 
 /// Service, version, UTF-8, and credit transfer.
 const HEAD: [&str; 4] = ["BCD", "002", "1", "SCT"];
+const FUNCTIONS: [&str; 2] = ["SCT", "INST"];
 // The numbers of the lines, from 0.
 const FUNCTION: usize = 3;
 const NAME: usize = 5;
 const IBAN: usize = 6;
 const AMOUNT: usize = 7;
+const PURPOSE: usize = 8;
 const LINES_MAX: usize = 12;
 
 const BYTES_MAX: usize = 331;
+const PURPOSE_BYTES_MAX: usize = 4;
 const NAME_CHARACTERS_MAX: usize = 70;
 const AMOUNT_MINOR_MAX: u64 = 99_999_999_999;
 const LONGEST_AMOUNT: &str = "EUR999999999.99";
 
-/// The countries of SEPA by the length of their IBANs.
-const LENGTHS: [(usize, &str); 14] = [
-    (15, "NO"),
-    (16, "BE"),
-    (18, "DK FI NL"),
-    (19, "MK SI"),
-    (20, "AT EE LT LU"),
-    (21, "CH HR LI LV"),
-    (22, "BG DE GB IE ME RS VA"),
-    (23, "GI"),
-    (24, "AD CZ ES MD RO SE SK"),
-    (25, "PT"),
-    (26, "IS"),
-    (27, "FR GR IT MC SM"),
-    (28, "AL CY HU PL"),
-    (31, "MT"),
-];
+/// The code in a text, if that has the lines with which one begins.
+pub(crate) fn find(text: &str) -> Option<&str> {
+    let is_start = |at: &usize| *at == 0 || text[*at..].lines().nth(1).is_some_and(is_version);
+    let (before, code) = text.split_at(text.match_indices("BCD\n").map(|(at, _)| at).find(is_start)?);
+    Some(unquoted(before, code))
+}
 
-pub(crate) fn is_code(text: &str) -> bool {
-    text.starts_with("BCD\n") || text.starts_with("BCD\r\n")
+/// Whether a text has two words of the first lines of a code, which has lost its beginning or its line breaks.
+pub(crate) fn is_fragment(text: &str) -> bool {
+    let words: Vec<&str> = text.split_whitespace().map(bare).collect();
+    text.lines().any(|line| FUNCTIONS.contains(&line))
+        || words.windows(2).any(|pair| {
+            pair[0] == HEAD[0] && is_version(pair[1]) || pair[0].len() == 1 && FUNCTIONS.contains(&pair[1])
+        })
 }
 
 pub(crate) fn read(text: &str) -> Result<Reading, PayeeError> {
     let lines: Vec<&str> = text.lines().map(str::trim).collect();
-    if !(IBAN + 1..=LINES_MAX).contains(&lines.len()) || !["SCT", "INST"].contains(&lines[FUNCTION]) {
+    if !(IBAN + 1..=LINES_MAX).contains(&lines.len()) || !FUNCTIONS.contains(&lines[FUNCTION]) {
+        return Err(PayeeError::Damaged);
+    }
+    // Words after a code stand in these lines.
+    let line = |number| lines.get(number).copied().unwrap_or_default();
+    let is_amount =
+        line(AMOUNT).trim_start_matches("EUR").chars().all(|c| matches!(c, '0'..='9' | '.' | ','));
+    if !is_amount || line(PURPOSE).len() > PURPOSE_BYTES_MAX {
         return Err(PayeeError::Damaged);
     }
     reading(&lines)
 }
 
-/// Reads an IBAN, in groups or not, and the name after it. None if the text does not begin like one of SEPA.
-pub(crate) fn read_iban(text: &str) -> Option<Result<Reading, PayeeError>> {
-    let length = length_of(&text.get(..2)?.to_ascii_uppercase())?;
-    let has_check_digits = text.get(2..4)?.bytes().all(|b| b.is_ascii_digit());
-    if !has_check_digits || text.bytes().filter(u8::is_ascii_digit).count() < 8 {
-        return None;
-    }
-    let mut places = text.char_indices().filter(|(_, c)| !c.is_whitespace());
-    let Some((at, last)) = places.nth(length - 1) else { return Some(Err(PayeeError::Iban)) };
-    let (iban, rest) = text.split_at(at + last.len_utf8());
-    if rest.starts_with(char::is_alphanumeric) {
-        return Some(Err(PayeeError::Iban));
-    }
-    let name = rest.trim_start_matches(|c: char| c.is_whitespace() || matches!(c, ',' | ';'));
-    Some(reading(&[&HEAD[..], &["", name, iban]].concat()))
+pub(crate) fn of_account(account: &Account) -> Result<Reading, PayeeError> {
+    reading(&[&HEAD[..], &["", &plain(&account.name), &account.iban]].concat())
 }
 
 pub(crate) fn with_amount(code: &str, total: Money) -> Option<String> {
@@ -74,7 +67,7 @@ pub(crate) fn with_amount(code: &str, total: Money) -> Option<String> {
 /// `lines` reach at least to the IBAN. The bank, the purpose and the reference are kept.
 fn reading(lines: &[&str]) -> Result<Reading, PayeeError> {
     let iban = lines[IBAN].split_whitespace().collect::<String>().to_ascii_uppercase();
-    if !is_iban(&iban) {
+    if !iban::is_valid(&iban) {
         return Err(PayeeError::Iban);
     }
     let name = lines[NAME];
@@ -98,18 +91,6 @@ fn write(lines: &[&str], amount: &str) -> String {
     lines.join("\n").trim_end().to_owned()
 }
 
-/// ISO 13616: with its first four characters at the end, and letters as 10 to 35, it is 1 modulo 97.
-fn is_iban(iban: &str) -> bool {
-    let Some((head, tail)) = iban.split_at_checked(4) else { return false };
-    let rest = tail.chars().chain(head.chars()).try_fold(0, |rest, c| {
-        c.to_digit(36).map(|digit| (rest * if digit < 10 { 10 } else { 100 } + digit) % 97)
-    });
-    // A bank's code may name a country that has joined since.
-    let known = head.get(..2).and_then(length_of);
-    rest == Some(1) && known.map_or((15..=34).contains(&iban.len()), |length| length == iban.len())
-}
-
-fn length_of(country: &str) -> Option<usize> {
-    let has_it = |(_, countries): &&(usize, &str)| countries.split(' ').any(|code| code == country);
-    LENGTHS.iter().find(has_it).map(|(length, _)| *length)
+fn is_version(line: &str) -> bool {
+    matches!(line, "001" | "002")
 }

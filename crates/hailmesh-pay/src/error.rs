@@ -13,7 +13,7 @@ pub enum PayeeError {
     /// It has a control character, or one that changes the order in which text is shown.
     #[error("the payment code has a line break or a hidden character")]
     Hidden,
-    /// It begins as a known code, and its fields are cut, repeated or missing.
+    /// It is a part of a known code, or its fields are cut, repeated or missing.
     #[error("the payment code is incomplete or damaged; scan or copy it again")]
     Damaged,
     /// The CRC of a merchant's code is wrong.
@@ -22,7 +22,7 @@ pub enum PayeeError {
     /// The length or the check digits of an IBAN are wrong.
     #[error("the IBAN has a wrong, missing or extra character")]
     Iban,
-    /// An IBAN comes without a name of 1 to 70 characters.
+    /// An IBAN comes without one name of 1 to 70 characters.
     #[error("write the name of the account holder after the IBAN, in at most 70 characters")]
     Name,
     /// It names an amount or one payment, and must not be changed.

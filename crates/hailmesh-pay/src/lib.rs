@@ -8,11 +8,14 @@ mod coins;
 mod emv;
 mod epc;
 mod error;
+mod iban;
+mod pasted;
 mod payee;
+mod plain_text;
 mod reading;
 mod upi;
 
-pub use coins::{cash, cash_in_steps};
+pub use coins::{cash, cash_in_steps, transfer};
 pub use error::PayeeError;
 pub use payee::{Payee, Request};
 pub use reading::{CODE_BYTES_MAX, Scheme};

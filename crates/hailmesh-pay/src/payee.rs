@@ -6,7 +6,10 @@ use hailmesh_types::Money;
 
 use crate::error::PayeeError;
 use crate::reading::{CODE_BYTES_MAX, Reading, Scheme, is_hidden};
-use crate::{emv, epc, upi};
+use crate::{emv, epc, iban, pasted, plain_text, upi};
+
+/// The longest code with what copying has added.
+const PASTED_BYTES_MAX: usize = 2 * CODE_BYTES_MAX;
 
 /// Where a driver takes transfers. Name and account are what the code says: no bank has confirmed them.
 #[derive(Clone, PartialEq, Eq)]
@@ -20,43 +23,22 @@ pub struct Request {
     pub code: String,
     /// Whether the code names the amount; if not, the payer types it.
     pub has_amount: bool,
-    /// A link that opens a bank's app. It always begins with `upi://pay?`.
+    /// A link that opens a bank's app, for a merchant's account. It always begins with `upi://pay?`.
     pub link: Option<String>,
 }
 
 impl Payee {
-    /// Reads the text of a QR code, an IBAN followed by a name, or a UPI id. Any other text is of
-    /// [`Scheme::Other`].
+    /// Reads the text of a QR code, an IBAN with a name, or a UPI id. Labels, quotes, invisible marks and line
+    /// breaks are removed where the result is beyond doubt, and a part of such a code is refused. Any other text
+    /// is of [`Scheme::Other`].
     ///
     /// # Errors
     /// See [`PayeeError`].
     pub fn parse(text: &str) -> Result<Self, PayeeError> {
-        let text = text.trim();
-        if text.is_empty() {
-            return Err(PayeeError::Empty);
-        }
-        if text.len() > CODE_BYTES_MAX {
+        if text.trim().len() > PASTED_BYTES_MAX {
             return Err(PayeeError::TooLong);
         }
-        let is_epc = epc::is_code(text);
-        let has_hidden = |text: &str| text.chars().any(is_hidden);
-        if if is_epc { text.lines().any(has_hidden) } else { has_hidden(text) } {
-            return Err(PayeeError::Hidden);
-        }
-        let reading = if is_epc {
-            epc::read(text)?
-        } else if emv::is_code(text) {
-            emv::read(text)?
-        } else if upi::is_link(text) {
-            upi::read(text)?
-        } else if upi::is_bare_id(text) {
-            upi::reading(text, "")
-        } else if let Some(reading) = epc::read_iban(text) {
-            reading?
-        } else {
-            let (code, account) = (text.to_owned(), text.to_owned());
-            Reading { scheme: Scheme::Other, code, name: String::new(), account }
-        };
+        let reading = read(text.trim())?;
         // Escapes make a link grow.
         if reading.code.len() > CODE_BYTES_MAX {
             return Err(PayeeError::TooLong);
@@ -88,6 +70,12 @@ impl Payee {
         &self.0.account
     }
 
+    /// Whether an app can scan the code. A bare key or an account number can only be copied.
+    #[must_use]
+    pub fn is_scannable(&self) -> bool {
+        self.scheme() != Scheme::Other || emv::is_code(self.code()) || plain_text::is_code(self.code())
+    }
+
     /// The code for paying `total`. It names the amount if the scheme allows that, the currency is the
     /// scheme's, and the amount is positive and fits the scheme's field.
     #[must_use]
@@ -102,6 +90,50 @@ impl Payee {
         let code = with_amount.unwrap_or_else(|| self.code().to_owned());
         let link = (self.scheme() == Scheme::Upi).then(|| upi::link(&code)).flatten();
         Request { code, has_amount, link }
+    }
+}
+
+fn read(raw: &str) -> Result<Reading, PayeeError> {
+    let text = &pasted::plain_lines(raw);
+    if text.is_empty() {
+        return Err(PayeeError::Empty);
+    }
+    if let Some(code) = epc::find(text) {
+        let has_control = raw.lines().any(|line| line.trim().contains(char::is_control));
+        return if has_control { Err(PayeeError::Hidden) } else { epc::read(code) };
+    }
+    if let Some(code) = emv::find(raw) {
+        return emv::read(&code);
+    }
+    if emv::is_code(text) {
+        // No repair has helped; this names the fault.
+        return Err(emv::read(text).err().unwrap_or(PayeeError::Hidden));
+    }
+    if let Some(inner) = pasted::quoted(text) {
+        return read(inner);
+    }
+    if let Some(link) = upi::find(text) {
+        return upi::read(link);
+    }
+    if epc::is_fragment(text) || upi::is_fragment(text) {
+        return Err(PayeeError::Damaged);
+    }
+    let account = if plain_text::is_random_key(text) { Ok(None) } else { iban::find(text) };
+    if let Ok(Some(account)) = &account {
+        return epc::of_account(account);
+    }
+    if emv::is_fragment(text) {
+        return Err(PayeeError::Damaged);
+    }
+    if let Some(reading) = upi::read_id(text) {
+        return reading;
+    }
+    match (plain_text::after_label(text), account) {
+        (Some(inner), Ok(_)) => read(inner),
+        (Some(inner), Err(_)) if plain_text::is_random_key(inner) => read(inner),
+        (_, Err(error)) => Err(error),
+        (None, Ok(_)) if raw.trim_matches(is_hidden).contains(is_hidden) => Err(PayeeError::Hidden),
+        (None, Ok(_)) => Ok(plain_text::reading(text)),
     }
 }
 

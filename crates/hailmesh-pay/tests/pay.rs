@@ -1,7 +1,7 @@
 //! Codes as banks write them, codes that must be refused, and what holds for any text and any total.
 //! `tests/cli/payment_codes.rs` of the workspace compares with packages that we did not write.
 
-use hailmesh_pay::{CODE_BYTES_MAX, Payee, PayeeError, Scheme, cash};
+use hailmesh_pay::{CODE_BYTES_MAX, Payee, PayeeError, Scheme, cash, transfer};
 use hailmesh_types::{AMOUNT_MAX, Amount, Money};
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
@@ -9,6 +9,8 @@ use proptest::test_runner::{Config, RngSeed};
 
 const SEED: u64 = 1;
 const IBAN: &str = "DE89370400440532013000";
+const MERCHANT: &str =
+    "upi://pay?pa=q1@bank&pn=Test%20Cabs&mc=4121&tr=S1&tid=T1&mode=02&purpose=00&orgid=000000";
 const CURRENCIES: [&str; 10] = ["BRL", "THB", "INR", "EUR", "IDR", "USD", "JPY", "KWD", "CLP", "IQD"];
 
 fn money(minor: u64, currency: &str) -> Money {
@@ -59,6 +61,8 @@ fn samples() -> Vec<String> {
         "upi://pay?pa=asha@okbank&pn=Asha+Devi&am=7".to_owned(),
         "upi://pay?pa=asha@okbank&pn=Asha&sign=QUJD".to_owned(),
         "asha@okbank".to_owned(),
+        MERCHANT.to_owned(),
+        format!("Name: João\nIBAN: {IBAN}"),
         format!("BCD\r\n001\r\n2\r\nSCT\r\nCOBADEFF\r\nJoão\r\n{IBAN}\r\nEUR7.5\r\n\r\n\r\nTaxi"),
         format!("{IBAN} João"),
         "MB WAY 912 345 678".to_owned(),
@@ -105,7 +109,7 @@ fn qris_signed_links_and_unknown_codes_stay_as_they_are() {
     for (code, scheme, currency) in [
         (qris(""), Scheme::Qris, "IDR"),
         (merchant(&(account(26, "SG.PAYNOW", 2, "+6591234567") + "5303702")), Scheme::Other, "SGD"),
-        ("upi://pay?pa=asha@okbank&pn=Asha+Devi&am=0.00&sign=QUJD".to_owned(), Scheme::Upi, "INR"),
+        ("upi://pay?pa=asha@okbank&pn=Asha+Devi&mc=4121&am=0.00&sign=QUJD".to_owned(), Scheme::Upi, "INR"),
         ("maria@example.com".to_owned(), Scheme::Other, "BRL"),
         ("https://example.com/pay".to_owned(), Scheme::Other, "EUR"),
         ("javascript:alert(1)".to_owned(), Scheme::Other, "EUR"),
@@ -122,7 +126,7 @@ fn qris_signed_links_and_unknown_codes_stay_as_they_are() {
 fn a_upi_link_has_four_fields_and_none_of_a_stranger() {
     let read = payee("UPI://PAY?url=https://example.com&pn=Asha+%26am%3D9&pa=asha%40okbank&am=7&cu=USD");
     assert_eq!((read.name(), read.account()), ("Asha &am=9", "asha@okbank"));
-    let link = read.request(money(12_050, "INR")).link.unwrap();
+    let link = read.request(money(12_050, "INR")).code;
     assert_eq!(link, "upi://pay?pa=asha@okbank&pn=Asha%20%26am%3D9&am=120.50&cu=INR");
     assert_eq!(payee("asha@okbank").code(), "upi://pay?pa=asha@okbank&pn=asha@okbank");
 }
@@ -172,6 +176,150 @@ fn what_cannot_serve_is_refused_with_its_reason() {
     assert_eq!(payee(&"x".repeat(CODE_BYTES_MAX)).code().len(), CODE_BYTES_MAX);
 }
 
+/// A code as it arrives from a messenger, a mail or a bank's page.
+fn wrapped(code: &str) -> Vec<String> {
+    let (head, tail) = code.split_at(9);
+    vec![
+        format!("\u{200e}{code}\u{200f}"),
+        format!("\u{feff}\u{202a}{code}\u{202c}\r\n"),
+        format!("{head}\u{200b}\u{200d}{tail}"),
+        format!("\"{code}\""),
+        format!("“{code}”"),
+        format!("<{code}>"),
+        format!("Pague aqui: {code}"),
+        format!("Pay here:\n{code}"),
+        format!("Code: \"{code}\"."),
+    ]
+}
+
+fn codes() -> [String; 7] {
+    [
+        pix("", "Maria da Silva"),
+        promptpay("11", ""),
+        qris(""),
+        MERCHANT.to_owned(),
+        "asha.devi@okbank".to_owned(),
+        format!("BCD\n002\n1\nSCT\n\nMaria\n{IBAN}"),
+        format!("{IBAN} Maria"),
+    ]
+}
+
+#[test]
+fn labels_quotes_and_invisible_marks_are_removed() {
+    for code in codes() {
+        for text in wrapped(&code) {
+            assert_eq!(payee(&text).code(), payee(&code).code(), "{text:?}");
+        }
+    }
+    for (text, code) in [
+        ("Chave Pix: 123.456.789-09", "123.456.789-09"),
+        ("E-mail: \"maria@example.com\"", "maria@example.com"),
+        ("Pay me:\nhttps://example.com/pay", "https://example.com/pay"),
+        ("UPI ID asha@okbank.", "upi://pay?pa=asha@okbank&pn=asha@okbank"),
+    ] {
+        assert_eq!(payee(text).code(), code);
+    }
+}
+
+#[test]
+fn a_line_break_is_repaired_or_refused() {
+    for code in codes() {
+        for (at, _) in code.char_indices().skip(1) {
+            let text = format!("{}\n{}", &code[..at], &code[at..]);
+            let read = Payee::parse(&text);
+            assert!(
+                read.is_ok() || !code.starts_with("000201") || text.contains(" \n") || text.contains("\n ")
+            );
+            assert!(read.ok().is_none_or(|read| read == payee(&code)), "{text:?}");
+        }
+    }
+}
+
+#[test]
+fn a_code_without_its_beginning_or_its_end_is_refused() {
+    for code in &codes()[..3] {
+        let ends = (1..code.len() - 10).map(|at| &code[at..]).filter(|end| end.contains(char::is_alphabetic));
+        for part in ends.chain((11..code.len()).map(|at| &code[..at])) {
+            for text in [part.to_owned(), format!("Code: {part}")] {
+                assert!(Payee::parse(&text).is_err(), "{text:?}");
+            }
+        }
+    }
+    let (sepa, grouped) = (&codes()[5], "DE89 3704 0044 0532 0130 00 Maria");
+    let parts = (1..29).map(|at| &MERCHANT[at..]).chain((1..11).map(|at| &sepa[at..]));
+    let parts = parts.chain([&grouped[1..], &grouped[2..], &grouped[..22], &IBAN[1..], &sepa[..30]]);
+    let cut =
+        ["upi://pay", "upi://pay?pa=q1", "upi://pay?pa=q1@bank&pn=Test%2", "upi://pay?pa=q1@bank&mc=41"];
+    for part in parts.chain(cut).chain(["asha devi@okbank", "IBAN 3704 0044 0532 0130 00 Maria"]) {
+        assert!(Payee::parse(part).is_err(), "{part:?}");
+    }
+    assert_eq!(Payee::parse(&format!("{} {}", qris(""), pix("", "Maria"))), Err(PayeeError::Damaged));
+}
+
+#[test]
+fn an_iban_is_found_among_labels_and_lines() {
+    let iban = "PT54 0000 0000 0000 0000 0012 3";
+    for form in [
+        "Ana Exemplo #",
+        "#\nAna Exemplo",
+        "Ana Exemplo\r\n#",
+        "IBAN # Ana Exemplo",
+        "IBAN:# - Ana Exemplo",
+        "Ana Exemplo, IBAN: #",
+        "Ana Exemplo (#)",
+        "Name: Ana Exemplo IBAN: #",
+        "Titular: Ana Exemplo\nIBAN: #\nBIC: EXMPPTPL\nBanco: Exemplo",
+        "My IBAN is #, Ana Exemplo",
+    ] {
+        for written in [iban.to_owned(), iban.replace(' ', "-"), iban.replace(' ', "\u{a0}")] {
+            let read = payee(&form.replace('#', &written));
+            assert_eq!(
+                (read.name(), read.account()),
+                ("Ana Exemplo", iban.replace(' ', "").as_str()),
+                "{form}"
+            );
+        }
+        for wrong in [iban.replace("12 3", "12 4"), iban.replace("12 3", "12"), iban.replace("PT", "PX")] {
+            assert_eq!(Payee::parse(&form.replace('#', &wrong)), Err(PayeeError::Iban), "{form} {wrong}");
+        }
+    }
+    for unclear in ["Mein IBAN: #", "Ana Exemplo\n#\nThank you", "# #"] {
+        assert_eq!(Payee::parse(&unclear.replace('#', iban)), Err(PayeeError::Name), "{unclear}");
+    }
+}
+
+#[test]
+fn a_merchant_keeps_its_fields_and_only_a_merchant_gets_a_link() {
+    let link = |code: &str| payee(code).request(money(12_000, "INR")).link;
+    assert_eq!(link(MERCHANT), Some(format!("{MERCHANT}&am=120.00&cu=INR")));
+    assert_eq!(payee("upi://pay?pa=a@b&pn=A&mc=4121&tr=ORDER7&am=7").code(), "upi://pay?pa=a@b&pn=A&mc=4121");
+    assert_eq!((link("asha@okbank"), link("upi://pay?pa=asha@okbank&mc=0000")), (None, None));
+}
+
+#[test]
+fn keys_and_numbers_are_kept_for_copying_and_make_no_qr_code() {
+    for (text, is_scannable) in [
+        ("maria@example.com", false),
+        ("de12ab34-1234-4567-89ab-0123456789ab", false),
+        ("0812345678", false),
+        ("1234567890123", false),
+        ("MB WAY: 912 345 678", false),
+        ("IBAN TR33 0006 1005 1978 6457 8413 26 Ali", false),
+        ("https://example.com/pay?ref=DE1234567890", true),
+        ("SPD*1.0*ACC:CZ6508000000192000145399*MSG:Taxi ride", true),
+    ] {
+        let read = payee(text);
+        assert_eq!((read.scheme(), read.code(), read.is_scannable()), (Scheme::Other, text, is_scannable));
+    }
+    assert!(codes().iter().all(|code| payee(code).is_scannable()));
+}
+
+#[test]
+fn a_bank_sends_no_fraction_of_a_rupiah() {
+    assert_eq!(transfer(money(2_913_419, "IDR")), money(2_913_400, "IDR"));
+    assert_eq!(transfer(money(2_347, "BRL")), money(2_347, "BRL"));
+}
+
 #[test]
 fn debug_shows_no_account() {
     let read = payee("asha@okbank");
@@ -188,6 +336,8 @@ fn cash_is_rounded_down_to_coins() {
         (12_099, "INR", 12_000),
         (25_900, "VND", 25_000),
         (4_321, "CLP", 4_320),
+        (1_234, "KWD", 1_230),
+        (123_456, "MNT", 123_400),
         (3_100_000, "IQD", 3_000_000),
         (0, "IDR", 0),
     ] {
@@ -242,8 +392,7 @@ proptest! {
     fn a_wrong_digit_in_a_code_with_a_checksum_is_noticed(which in 0..4_usize, at: Index, by in 1..10_u8) {
         let codes = [pix("", "Maria"), promptpay("11", ""), qris(""), format!("{IBAN} Maria")];
         let mut bytes = codes[which].clone().into_bytes();
-        // With another beginning it is no code of a known kind.
-        let digits: Vec<usize> = (6..bytes.len()).filter(|at| bytes[*at].is_ascii_digit()).collect();
+        let digits: Vec<usize> = (0..bytes.len()).filter(|at| bytes[*at].is_ascii_digit()).collect();
         let digit = &mut bytes[*at.get(&digits)];
         *digit = b'0' + (*digit - b'0' + by) % 10;
         prop_assert!(Payee::parse(str::from_utf8(&bytes).unwrap()).is_err(), "seed {}", SEED);

@@ -6,8 +6,8 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use hailmesh_node::market::{NoteCommand, RideNotes};
 use hailmesh_node::wire::PaymentMethod;
-use hailmesh_pay::{Payee, cash_in_steps};
-use hailmesh_types::{Amount, Money};
+use hailmesh_pay::{Payee, transfer};
+use hailmesh_types::{Amount, CashStep, Currency, Money};
 
 use super::messages::send;
 use crate::app::App;
@@ -24,12 +24,18 @@ fn due(notes: &RideNotes) -> Option<Money> {
         .map(|total| Money { amount: total.amount.checked_add(notes.tip).unwrap_or(total.amount), ..total })
 }
 
-/// What notes and coins can pay of a sum; a co-op may know that better than the table.
-fn cash(app: &App, sum: Money) -> Money {
-    let profile = app.coop.as_ref().map(|coop| coop.profile()).filter(|it| it.currency == sum.currency);
+/// The smallest coin or note; a co-op may know that better than the table.
+pub(super) fn cash_step(app: &App, currency: Currency) -> CashStep {
+    let profile = app.coop.as_ref().map(|coop| coop.profile()).filter(|it| it.currency == currency);
     profile
         .and_then(|it| it.cash_step)
-        .map_or_else(|| hailmesh_pay::cash(sum), |step| cash_in_steps(sum, step.into()))
+        .and_then(CashStep::from_minor)
+        .unwrap_or_else(|| CashStep::of(currency))
+}
+
+/// What notes and coins can pay of a sum.
+fn cash(app: &App, sum: Money) -> Money {
+    Money { amount: cash_step(app, sum.currency).round(sum.amount), ..sum }
 }
 
 /// A code for this sum, if there is one. None for a code that no honest driver sends.
@@ -43,7 +49,7 @@ fn payee_json(code: &str, sum: Option<Money>) -> Option<PayeeJson> {
         scheme: payee.scheme().name().to_owned(),
         name: hailmesh_types::visible(payee.name()),
         account: hailmesh_types::visible(payee.account()),
-        qr: qr_rows(&code).unwrap_or_default(),
+        qr: qr_rows(&code).filter(|_| payee.is_scannable()).unwrap_or_default(),
         code,
         has_amount,
         link,
@@ -63,12 +69,14 @@ pub(crate) async fn show(
 ) -> Result<Json<PaymentJson>, Problem> {
     let notes = app.node.notes(ride).await?;
     let json = |sum: Money| money(sum.amount, sum.currency);
-    let due = due(&notes);
+    // Rounding changes only what an earlier release has signed (P9.9).
+    let due = due(&notes).map(transfer);
     Ok(Json(PaymentJson {
         total: notes.total.map(json),
         tip: notes.total.filter(|_| notes.tip > Amount::ZERO).map(|total| money(notes.tip, total.currency)),
         due: due.map(json),
         cash: due.map(|due| cash(&app, due)).map(json),
+        cash_step: due.map(|due| cash_step(&app, due.currency).minor()),
         payee: notes.payee.and_then(|code| payee_json(code.expose(), due)),
         paid: notes.paid.map(|paid| PaidJson {
             amount: json(paid.amount),
@@ -79,7 +87,7 @@ pub(crate) async fn show(
     }))
 }
 
-/// Adds a tip to a completed ride, until it is paid. For riders.
+/// Adds a tip to a completed ride, until it is paid. It is rounded down to the cash step. For riders.
 #[utoipa::path(post, path = "/v1/rides/{id}/tip", tag = "rides", params(("id" = String, Path, description = "Ride id")), request_body = TipJson,
     responses((status = 200, body = PaymentJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
 pub(crate) async fn tip(
@@ -87,7 +95,16 @@ pub(crate) async fn tip(
     RidePath(ride): RidePath,
     Body(body, _): Body<TipJson>,
 ) -> Result<Json<PaymentJson>, Problem> {
-    send(&app, NoteCommand::Tip(ride, amount(body.amount)?)).await?;
+    let mut tip = amount(body.amount)?;
+    if let Some(Money { currency, .. }) = app.node.notes(ride).await?.total.filter(|_| tip > Amount::ZERO) {
+        let step = cash_step(&app, currency);
+        tip = step.floor(tip);
+        if tip == Amount::ZERO {
+            let sum = Money { amount: amount(step.minor().into())?, currency };
+            return Err(Problem::new(Code::BadValue, format!("the smallest tip is {sum}")));
+        }
+    }
+    send(&app, NoteCommand::Tip(ride, tip)).await?;
     show(State(app), RidePath(ride)).await
 }
 
@@ -109,7 +126,7 @@ pub(crate) async fn paid(
             let unsigned = "the rider has signed no sum: name the amount that you have received";
             let due =
                 due(&app.node.notes(ride).await?).ok_or_else(|| Problem::new(Code::WrongState, unsigned))?;
-            if method == PaymentMethod::Cash { cash(&app, due).amount } else { due.amount }
+            if method == PaymentMethod::Cash { cash(&app, due).amount } else { transfer(due).amount }
         }
     };
     send(&app, NoteCommand::Paid(ride, received, method)).await?;
@@ -134,7 +151,8 @@ pub(crate) async fn proof(State(app): State<App>, RidePath(ride): RidePath) -> R
 #[utoipa::path(get, path = "/v1/payee", tag = "offers", responses((status = 200, body = OwnPayeeJson)))]
 pub(crate) async fn payee(State(app): State<App>) -> Json<OwnPayeeJson> {
     let DriverCardJson { code, phone } = app.card.get();
-    Json(OwnPayeeJson { payee: payee_json(&code, None), code, phone })
+    let refused = app.card.refused().map(|error| error.to_string());
+    Json(OwnPayeeJson { payee: payee_json(&code, None), code, phone, refused })
 }
 
 /// Changes them, also for the next start. With a code the offer has the feature `transfers`. A ride keeps the

@@ -78,10 +78,12 @@ pub struct PaymentJson {
     pub total: Option<Money>,
     /// What the rider adds.
     pub tip: Option<Money>,
-    /// Both together.
+    /// Both together. Where banks send only whole units, it is rounded down to those.
     pub due: Option<Money>,
-    /// That, rounded down to what notes and coins can pay.
+    /// That, rounded down to what notes and coins can pay. It differs only in a ride with an earlier release.
     pub cash: Option<Money>,
+    /// The smallest coin or note, minor units.
+    pub cash_step: Option<u32>,
     /// The driver's code for a transfer of `due`.
     pub payee: Option<PayeeJson>,
     /// The driver's word that the ride is paid.
@@ -104,9 +106,9 @@ pub struct PayeeJson {
     pub code: String,
     /// Whether it holds the amount. If not, the payer types it.
     pub has_amount: bool,
-    /// What opens the payer's app, if the scheme has that.
+    /// What opens the payer's app, if the account is a merchant's and the scheme has links.
     pub link: Option<String>,
-    /// The QR code of `code`, row by row, with 1 for a dark module.
+    /// The QR code of `code`, row by row, with 1 for a dark module; empty for a text that no app scans.
     pub qr: Vec<String>,
 }
 
@@ -161,6 +163,8 @@ pub struct OwnPayeeJson {
     pub phone: String,
     /// The code as a rider gets it, without an amount.
     pub payee: Option<PayeeJson>,
+    /// Why the code that an earlier release has saved is given to no rider.
+    pub refused: Option<String>,
 }
 
 /// How long a driver's device may be silent.

@@ -4,7 +4,7 @@ use std::sync::{Mutex, PoisonError};
 
 use hailmesh_node::market::notes::DriverCard;
 use hailmesh_node::wire::PhoneNumber;
-use hailmesh_pay::Payee;
+use hailmesh_pay::{Payee, PayeeError};
 use hailmesh_types::Private;
 
 use crate::http::problem::{Code, Problem};
@@ -14,11 +14,22 @@ use crate::types::DriverCardJson;
 pub(crate) struct SavedCard {
     document: Document,
     card: Mutex<DriverCardJson>,
+    /// Why the code of the document is not in `card`. It stays there until the card is changed.
+    refused: Mutex<Option<PayeeError>>,
 }
 
 impl SavedCard {
     pub(crate) fn open(document: Document) -> Self {
-        Self { card: Mutex::new(document.read().unwrap_or_default()), document }
+        let saved: DriverCardJson = document.read().unwrap_or_default();
+        let (code, refused) = match Payee::parse(&saved.code) {
+            Ok(payee) => (payee.code().to_owned(), None),
+            Err(error) => (String::new(), Some(error).filter(|error| *error != PayeeError::Empty)),
+        };
+        Self { card: Mutex::new(DriverCardJson { code, ..saved }), refused: Mutex::new(refused), document }
+    }
+
+    pub(crate) fn refused(&self) -> Option<PayeeError> {
+        *self.refused.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn get(&self) -> DriverCardJson {
@@ -40,6 +51,7 @@ impl SavedCard {
         if *known != card {
             self.document.write(&card).map_err(|error| Problem::new(Code::Internal, error))?;
             *known = card;
+            *self.refused.lock().unwrap_or_else(PoisonError::into_inner) = None;
         }
         Ok(DriverCard { payee: code.map(Private), phone })
     }

@@ -23,10 +23,11 @@ export const payeeLines = ({ scheme, name, account }) =>
   );
 
 /**
- * Black on white in every theme, as scanners expect it.
+ * Black on white in every theme, as scanners expect it. Nothing for a text that no app scans.
  * @param {{ qr: string[] }} code
  */
 export function qrCode({ qr }, label = t("QR code for the payment")) {
+  if (!qr.length) return null;
   const size = qr.length + 2 * QUIET_ZONE;
   const runs = qr.flatMap((row, y) =>
     [...row.matchAll(/1+/g)].map(({ index, 0: { length } }) => `M${index} ${y}h${length}v1h-${length}z`),

@@ -46,7 +46,7 @@ function ways(ride, payment) {
   if (!total || !due?.amount) return null;
   const inCash = cash?.amount ? cash : due;
   return [
-    h("div", null, supported && ride.state === "completed" && tips(ride, total, payment.tip?.amount ?? 0)),
+    h("div", null, supported && ride.state === "completed" && tips(ride, total, payment)),
     h(
       "div",
       { class: "way" },
@@ -64,14 +64,15 @@ const sumLine = (name, sum) =>
 
 /** @param {Payee} payee */
 function transfer(payee) {
-  const { scheme, account, code, link, has_amount: hasAmount } = payee;
+  const { scheme, account, code, link, qr, has_amount: hasAmount } = payee;
   // Banks' apps take a Pix code as text; in the other schemes people paste the account.
-  const isAccount = account && ["promptpay", "upi", "sepa"].includes(scheme);
+  const isAccount = account && (!qr.length || ["promptpay", "upi", "sepa"].includes(scheme));
   const text = isAccount ? account : code;
   const name = panel.copied === text ? t("Copied") : isAccount ? t("Copy account") : t("Copy code");
-  const how = hasAmount
+  const scan = hasAmount
     ? t("Scan the code on the driver's phone with your bank's app.")
     : t("Scan the code on the driver's phone with your bank's app, and type the amount.");
+  const how = qr.length ? scan : t("Copy the account into your bank's app, and type the amount.");
   return [
     h("div", { class: "row ends" }, payeeLines(payee), h("button", { onclick: () => copy(text) }, name)),
     link?.startsWith("upi://pay?") && h("a", { class: "button", href: link }, t("Open my payment app")),
@@ -93,16 +94,19 @@ async function copy(text) {
 /**
  * Three sums of the row 1, 2, 5, 10, …, in which the coins and notes of most currencies come.
  * @param {number} fare minor units
+ * @param {number} coin the smallest one, minor units
  * @returns {number[]} minor units
  */
-function tipSteps(fare) {
-  const least = Math.max(1, fare * TIP_PART_MIN);
+function tipSteps(fare, coin) {
+  const least = Math.max(coin, fare * TIP_PART_MIN);
   const power = 10 ** Math.floor(Math.log10(least));
-  return [1, 2, 5, 10, 20, 50].map(step => step * power).filter(sum => sum >= least).slice(0, 3);
+  const row = [1, 2, 5, 10, 20, 50].map(step => step * power).filter(sum => sum >= least);
+  return [...new Set(row.map(sum => sum - (sum % coin)))].slice(0, 3);
 }
 
-/** @type {(ride: Ride, total: Money, tip: number) => unknown} */
-function tips(ride, { amount: fare, currency }, tip) {
+/** @type {(ride: Ride, total: Money, payment: Payment) => unknown} */
+function tips(ride, { amount: fare, currency }, payment) {
+  const tip = payment.tip?.amount ?? 0;
   /** @param {() => Promise<number> | number} read */
   const give = read =>
     act(async () => {
@@ -139,7 +143,7 @@ function tips(ride, { amount: fare, currency }, tip) {
     h(
       "div",
       { class: "buttons" },
-      tipSteps(fare).map(step),
+      tipSteps(fare, payment.cash_step ?? 1).map(step),
       h("button", { "aria-expanded": String(isTyping), onclick: toggleTyping }, t("Other")),
     ),
     isTyping &&

@@ -5,10 +5,15 @@ import { heading } from "../parts.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
 import { payeeLines, qrCode } from "./bank.js";
-import { dialled, numberField } from "./phone.js";
+import { numberField } from "./phone.js";
 import { problemOf } from "./record.js";
 
-/** @typedef {{ code: string | null, phone: string | null, payee: import("./record.js").Payee | null }} Kept */
+/**
+ * @typedef {object} Kept
+ * @property {string | null} phone
+ * @property {import("./record.js").Payee | null} payee
+ * @property {string | null} refused why a saved code is not used
+ */
 
 /** How often the page reads again while it is open, ms. */
 const AGAIN = 10_000;
@@ -36,7 +41,7 @@ async function save(change) {
 const submit = name => event => {
   event.preventDefault();
   const typed = String(new FormData(event.target).get(name)).trim();
-  act(() => save({ [name]: name === "phone" ? dialled(typed) : typed }));
+  act(() => save({ [name]: typed }));
 };
 
 export function payeeScreen() {
@@ -53,15 +58,18 @@ export function payeeScreen() {
 }
 
 /** @param {Kept} kept */
-function codeCard({ payee }) {
+function codeCard({ payee, refused }) {
   const remove = () => act(() => save({ code: "" }));
   const known = payee && [
     h("div", { role: "status" }, h("small", null, t("Riders pay to")), payeeLines(payee)),
     qrCode(payee),
-    h("small", null, t("Scan it once with a bank's app, and check that it names you.")),
+    payee.qr.length
+      ? h("small", null, t("Scan it once with a bank's app, and check that it names you."))
+      : h("small", null, t("This is no QR code of a bank: riders can only copy it.")),
     h("button", { class: "stop", disabled: state.busy, onclick: remove }, t("Remove this code")),
   ];
-  return h("section", { class: "card" }, h("h2", null, t("Your bank's code")), known ?? codeForm());
+  const warning = refused && h("p", { role: "status" }, t("Your saved code is damaged, so riders do not get it."));
+  return h("section", { class: "card" }, h("h2", null, t("Your bank's code")), warning, known ?? codeForm());
 }
 
 function codeForm() {

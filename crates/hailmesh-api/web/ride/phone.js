@@ -28,9 +28,6 @@ export const numberField = () => ({
   "aria-label": t("Your phone number"),
 });
 
-/** @param {string} typed what such a field holds */
-export const dialled = typed => typed.replace(/[^+\d]/g, "");
-
 /** @param {import("./record.js").Ride} ride */
 export function numberPart(ride) {
   if (own.rideId !== ride.ride_id) Object.assign(own, { rideId: ride.ride_id, typed: null, given: "" });
@@ -41,7 +38,7 @@ export function numberPart(ride) {
   /** @param {SubmitEvent} event */
   const give = event => {
     event.preventDefault();
-    const phone = dialled(own.typed ?? "");
+    const phone = (own.typed ?? "").trim();
     act(async () => {
       await change(ride, "messages", { phone });
       own.given = phone;

@@ -108,7 +108,7 @@ fn print(payment: &PaymentJson, out: Output) -> Result<(), Failure> {
         ("paid", paid_in_words(payment)),
     ];
     output::fields(out, fields.into_iter().filter_map(|(name, value)| Some((name, value?))).collect())?;
-    if let Some(payee) = payee {
+    if let Some(payee) = payee.filter(|payee| !payee.qr.is_empty()) {
         out.picture(&drawn(&payee.qr));
         if !payee.has_amount {
             out.remark("this code holds no amount: type it in the bank's app");
@@ -130,6 +130,9 @@ pub(super) async fn payee(homes: &Homes, args: PayeeArgs, out: Output) -> Result
         let transfers = card.payee.as_ref().map_or_else(|| "none: cash only".to_owned(), payee_in_words);
         let phone = if card.phone.is_empty() { "none".to_owned() } else { card.phone };
         output::fields(out, vec![("transfers", transfers), ("phone", phone)])?;
+        if let Some(why) = card.refused {
+            output::say(format!("warning: riders do not get the code that you had saved: {why}"));
+        }
     }
     Ok(Exit::Ok)
 }

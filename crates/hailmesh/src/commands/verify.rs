@@ -4,6 +4,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use hailmesh_node::home::read_within;
+use hailmesh_pay::Payee;
 use hailmesh_types::{FileLimit, visible};
 use hailmesh_wire::{DecodeError, Payment, PaymentFacts};
 use serde_json::json;
@@ -37,18 +38,22 @@ fn check_payment(bytes: &[u8], proof: &Proof) -> Result<PaymentFacts, Refuted> {
 
 fn print(proof: &Proof, payment: Option<&PaymentFacts>, out: Output) -> Result<(), Failure> {
     let payee = payment.and_then(|payment| payment.payee.as_ref()).map(|code| code.expose().as_str());
+    let is_damaged = payee.is_some_and(|code| Payee::parse(code).is_err());
     if out.json {
         let mut document = receipt_report::document(proof);
         if let Some(PaymentFacts { amount, method, .. }) = payment {
             let amount = json!({ "amount": amount.amount.minor(), "currency": amount.currency.as_str() });
-            document["payment"] = json!({ "amount": amount, "method": method.name(), "payee": payee });
+            document["payment"] = json!({ "amount": amount, "method": method.name(), "payee": payee, "payee_damaged": is_damaged });
         }
         return out.document(&document);
     }
     let paid = payment.map(|paid| {
         format!("The driver has signed that it has received {} by {}.", paid.amount, paid.method)
     });
-    let payee = payee.map(|code| format!("Its code for transfers: {}", output::theirs(&visible(code))));
+    let payee = payee.map(|code| {
+        let code = if is_damaged { "a damaged one".to_owned() } else { output::theirs(&visible(code)) };
+        format!("Its code for transfers: {code}")
+    });
     receipt_report::in_words(proof).into_iter().chain(paid).chain(payee).try_for_each(|line| out.line(line))
 }
 

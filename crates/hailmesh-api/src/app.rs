@@ -193,8 +193,9 @@ impl App {
     /// Gives the node the saved card at its start.
     async fn restore_card(self) {
         let saved = self.card.get();
-        if saved != DriverCardJson::default() && self.set_card(&saved).await.is_err() {
-            tracing::warn!("payee.json is not used: set the code and the number again");
+        let (is_given, is_refused) = (saved != DriverCardJson::default(), self.card.refused().is_some());
+        if (is_given || is_refused) && (self.set_card(&saved).await.is_err() || is_refused) {
+            tracing::warn!("payee.json has a code or a number that is not used: set it again");
         }
     }
 

@@ -165,6 +165,7 @@ export const SENTENCES = {
   "a tip follows a completed ride": "You can tip after a completed ride.",
   "the rider has signed no sum{}": "The rider has signed no sum. Say the amount that you have received.",
   "the driver has not said that this ride is paid": "The driver has not confirmed a payment.",
+  "the smallest tip is {sum}": "The smallest tip is {sum}.",
   "this ride is paid already": "This ride is paid already.",
   "the other side's app is too old to take messages": "The other side's app is too old to take messages.",
   "the tip cannot be changed again": "The tip cannot be changed again.",

@@ -51,6 +51,7 @@ import { h } from "../view.js";
  * @property {Money | null} tip
  * @property {Money | null} due
  * @property {Money | null} cash
+ * @property {number | null} cash_step
  * @property {Payee | null} payee
  * @property {{ amount: Money, method: string, at: string } | null} paid
  * @property {boolean} supported

@@ -2,14 +2,14 @@
 import { file } from "../api.js";
 import { statementCard } from "../coop/statement.js";
 import { act, set, toStart } from "../main.js";
-import { money } from "../money.js";
+import { money, roughly } from "../money.js";
 import { heading } from "../parts.js";
 import { openReceipt } from "../ride/receipt.js";
 import { day, hour, span, t, weekday } from "../say.js";
 import { goOffline } from "../shift.js";
 import { h } from "../view.js";
+import { besides, earned } from "./earned.js";
 import { known } from "./known.js";
-import { earned, midnight, unsigned } from "./sums.js";
 
 /** A shorter time online tells nothing of an hour, ms. */
 const TELLING = 900_000;
@@ -36,39 +36,35 @@ export function earningsScreen() {
 }
 
 function week() {
-  const days = [6, 5, 4, 3, 2, 1, 0].map(back => ({
-    at: midnight(back),
-    sum: earned(midnight(back), midnight(back - 1)).signed,
-  }));
+  const { week: sum, days } = earned();
   const most = Math.max(1, ...days.map(one => one.sum.amount));
-  const { signed, claimed, completed } = earned(midnight(6));
-  const time = onlineSince(midnight(6));
-  const anHour = () => money({ ...signed, amount: Math.round((signed.amount * 3_600_000) / time) });
+  const time = onlineSince(days[0]?.at ?? Infinity);
+  const anHour = () => roughly({ ...sum.total, amount: (sum.total.amount * 3_600_000) / time });
   return h(
     "section",
     { class: "card" },
     h("p", { class: "soft" }, t("This week")),
-    total(signed, completed),
-    claims(claimed),
+    total(sum.total, sum.completed),
+    apart(sum),
     time > TELLING && h("small", null, t("{time} online, {price} an hour", { time: span(time), price: anHour() })),
     h(
       "div",
       { class: "bars", role: "img", "aria-label": days.map(one => `${day(one.at)}: ${money(one.sum)}`).join(", ") },
-      days.map(({ at, sum }) =>
-        h("div", null, h("i", { style: { "--tall": `${(sum.amount / most) * 90}px` } }), h("small", null, weekday(at))),
+      days.map(({ at, sum: { amount } }) =>
+        h("div", null, h("i", { style: { "--tall": `${(amount / most) * 90}px` } }), h("small", null, weekday(at))),
       ),
     ),
   );
 }
 
 function today() {
-  const { all, signed, claimed } = earned(midnight());
+  const { today: sum, rides } = earned();
   return h(
     "section",
     { class: "card" },
-    h("div", { class: "row ends" }, h("h2", null, t("Today")), h("b", null, money(signed))),
-    claims(claimed),
-    all.length ? h("ul", { class: "list" }, all.map(line)) : h("p", { class: "soft" }, t("No rides yet")),
+    h("div", { class: "row ends" }, h("h2", null, t("Today")), h("b", null, money(sum.total))),
+    apart(sum),
+    rides.length ? h("ul", { class: "list" }, rides.map(line)) : h("p", { class: "soft" }, t("No rides yet")),
   );
 }
 
@@ -84,14 +80,12 @@ const total = (sum, n) =>
     h("b", null, t("{n, plural, one {# ride} other {# rides}}", { n })),
   );
 
-/** @param {import("./known.js").Money} sum */
-const claims = sum =>
-  sum.amount > 0 && h("small", null, t("Not counted: {price} that riders have not signed.", { price: money(sum) }));
+/** @param {import("./earned.js").Sum} sum */
+const apart = sum => Boolean(besides(sum)) && h("small", null, besides(sum));
 
-/** @param {import("./known.js").Summary} ride */
+/** @param {import("./earned.js").EarnedRide} ride */
 function line(ride) {
-  const { cost, claimed, state } = ride;
-  const open = claimed && money({ ...claimed, amount: unsigned(ride) });
+  const { total: sum, tip, claimed, state } = ride;
   const ending = state === "completed" ? ride.name : state === "no_show" ? t("Did not meet") : t("Cancelled");
   return h(
     "li",
@@ -104,8 +98,9 @@ function line(ride) {
       h(
         "span",
         { class: "drive-sum" },
-        cost && h("b", null, money(cost)),
-        open && h("small", null, t("{price}, not signed", { price: open })),
+        (sum.amount > 0 || !claimed.amount) && h("b", null, money(sum)),
+        tip.amount > 0 && h("small", null, t("and a tip of {tip}", { tip: money(tip) })),
+        claimed.amount > 0 && h("small", null, t("{price}, not signed", { price: money(claimed) })),
       ),
     ),
   );

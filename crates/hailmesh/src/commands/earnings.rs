@@ -2,47 +2,27 @@
 
 use std::collections::BTreeMap;
 
-use hailmesh_api::types::{HoursJson, Money, RidesJson};
-use hailmesh_types::Role;
+use hailmesh_api::types::{EarnedJson, EarningsJson, HoursJson, Money};
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
-use crate::client::{self, Pick};
+use super::statement::{PATIENCE, midnight};
+use crate::client::{self, Client, Pick};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
-/// Rides on a page.
-const PAGE: u16 = 500;
+/// Most days that one request asks for.
+const REQUEST_DAYS_MAX: usize = 366;
 
 pub(super) async fn run(homes: &Homes, days: u16, out: Output) -> Result<Exit, Failure> {
     let node = client::find(homes, Pick::Driver, out).await?;
     let today = jiff::Zoned::now().date();
     let first = today.checked_sub(jiff::Span::new().days(i64::from(days) - 1)).map_err(Failure::usage)?;
-    // By day and currency: rides, and in minor units what both sides have signed and what is unsigned or disputed.
-    let mut sums: BTreeMap<(Date, String), (u32, u64, u64)> = BTreeMap::new();
-    let mut before = None;
-    'pages: loop {
-        let mut query = vec![("limit", PAGE.to_string())];
-        query.extend(before.take().map(|ride| ("before", ride)));
-        let page: RidesJson = node.query("/v1/rides", &query).await?;
-        for ride in page.items {
-            let day = day(ride.created_ms)?;
-            if day < first {
-                break 'pages;
-            }
-            let is_driver = ride.role() == Some(Role::Driver);
-            let is_unsettled = ride.claimed.is_some() || ride.disputed;
-            let money = ride.claimed.or(ride.cost).filter(|money| is_driver && money.amount > 0);
-            let Some(money) = money else { continue };
-            let sum = sums.entry((day, money.currency)).or_default();
-            sum.0 += 1;
-            *(if is_unsettled { &mut sum.2 } else { &mut sum.1 }) += money.amount;
-        }
-        before = page.next;
-        if before.is_none() {
-            break;
-        }
+    let dates: Vec<Date> = first.series(jiff::Span::new().days(1)).take(days.into()).collect();
+    let mut sums = Vec::new();
+    for dates in dates.chunks(REQUEST_DAYS_MAX) {
+        sums.extend(earned(&node, dates).await?);
     }
     let hours: HoursJson = node.get("/v1/hours").await?;
     let mut online: BTreeMap<Date, u64> = BTreeMap::new();
@@ -50,14 +30,14 @@ pub(super) async fn run(homes: &Homes, days: u16, out: Output) -> Result<Exit, F
         *online.entry(day(time.from_ms)?).or_default() += time.to_ms - time.from_ms;
     }
     let online_ms = |day: &Date| online.get(day).copied().unwrap_or_default();
-    let money = |currency: &String, amount| Money { amount, currency: currency.clone() };
     if out.json {
-        let days = sums.iter().map(|((day, currency), (rides, earned, claimed))| {
+        let days = sums.iter().map(|(day, sum)| {
             serde_json::json!({
                 "day": day.to_string(),
-                "rides": rides,
-                "total": money(currency, *earned),
-                "claimed": money(currency, *claimed),
+                "rides": sum.rides,
+                "total": sum.total,
+                "tips": sum.tips,
+                "claimed": sum.claimed,
                 "online_ms": online_ms(day),
             })
         });
@@ -68,24 +48,38 @@ pub(super) async fn run(homes: &Homes, days: u16, out: Output) -> Result<Exit, F
         out.remark(format!("nothing earned since {first}"));
         return Ok(Exit::Ok);
     }
-    let row = |((day, currency), (rides, earned, claimed)): (&(Date, String), &(u32, u64, u64))| {
+    let row = |(day, sum): &(Date, EarnedJson)| {
         let minutes = online_ms(day) / 60_000;
         let online = format!("{}:{:02} h", minutes / 60, minutes % 60);
-        let sum = |amount| output::money(&money(currency, amount));
-        let claimed = if *claimed == 0 { String::new() } else { sum(*claimed) };
-        vec![day.to_string(), rides.to_string(), online, sum(*earned), claimed]
+        let if_any = |sum: &Money| if sum.amount == 0 { String::new() } else { output::money(sum) };
+        let [total, tips] = [&sum.total, &sum.tips].map(output::money);
+        vec![day.to_string(), sum.rides.to_string(), online, total, tips, if_any(&sum.claimed)]
     };
-    let mut columns = vec!["DAY", "RIDES", "ONLINE", "SIGNED BY BOTH", "UNSIGNED OR DISPUTED"];
+    let mut columns = vec!["DAY", "RIDES", "ONLINE", "EARNED", "TIPS", "CLAIMED, NOT SIGNED"];
     let mut rows: Vec<Vec<String>> = sums.iter().rev().map(row).collect();
-    if rows.iter().all(|row| row[4].is_empty()) {
-        columns.truncate(4);
-        rows.iter_mut().for_each(|row| row.truncate(4));
+    if sums.iter().all(|(_, sum)| sum.claimed.amount == 0) {
+        columns.pop();
+        rows.iter_mut().for_each(|row| row.truncate(columns.len()));
     }
     out.table(&columns, rows)?;
     Ok(Exit::Ok)
 }
 
-fn day(created_ms: u64) -> Result<Date, Failure> {
-    let at = jiff::Timestamp::from_millisecond(i64::try_from(created_ms).unwrap_or(i64::MAX));
+/// The node's sums of these consecutive days, one for each currency that has brought something.
+async fn earned(node: &Client, dates: &[Date]) -> Result<Vec<(Date, EarnedJson)>, Failure> {
+    let days = dates.iter().copied().map(Ok).chain(dates.last().map(|last| last.tomorrow()));
+    let times: Vec<String> =
+        days.map(|day| day.and_then(midnight)).collect::<Result<_, _>>().map_err(Failure::usage)?;
+    let [from, split @ .., to] = &times[..] else { return Ok(Vec::new()) };
+    let path = format!("/v1/earnings?from={from}&to={to}&split={}", split.join(","));
+    let answer = node.file_at(&path, "application/json", PATIENCE).await?;
+    let earnings: EarningsJson = serde_json::from_slice(&answer).map_err(Failure::failed)?;
+    let by_day = dates.iter().zip(earnings.periods);
+    let sums = by_day.flat_map(|(day, period)| period.totals.into_iter().map(move |sum| (*day, sum)));
+    Ok(sums.filter(|(_, sum)| sum.rides > 0 || sum.tips.amount > 0).collect())
+}
+
+fn day(at_ms: u64) -> Result<Date, Failure> {
+    let at = jiff::Timestamp::from_millisecond(i64::try_from(at_ms).unwrap_or(i64::MAX));
     Ok(at.map_err(Failure::failed)?.to_zoned(TimeZone::system()).date())
 }

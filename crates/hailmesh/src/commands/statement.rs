@@ -16,8 +16,8 @@ use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
-/// How long a node may take to read and verify the receipts.
-const PATIENCE: Duration = Duration::from_secs(3_600);
+/// How long a node may take to read the rides of years.
+pub(super) const PATIENCE: Duration = Duration::from_secs(3_600);
 
 pub(super) async fn run(homes: &Homes, args: &StatementArgs, out: Output) -> Result<Exit, Failure> {
     let (first, last) = period(args, jiff::Zoned::now().date()).map_err(Failure::usage)?;
@@ -71,7 +71,7 @@ fn period(args: &StatementArgs, today: Date) -> Result<(Date, Date), jiff::Error
 }
 
 /// The beginning of a local day, for a query.
-fn midnight(day: Date) -> Result<String, jiff::Error> {
+pub(super) fn midnight(day: Date) -> Result<String, jiff::Error> {
     let at = day.to_zoned(TimeZone::system())?;
     Ok(at.timestamp().display_with_offset(at.offset()).to_string().replace('+', "%2B"))
 }

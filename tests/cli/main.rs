@@ -14,6 +14,7 @@ mod maps;
 mod money;
 mod names;
 mod notes;
+mod one_price;
 mod package;
 mod payment_codes;
 mod people;

@@ -12,6 +12,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
+use crate::one_price::RUPIAH;
 use crate::process::{AT, FROM, Node, Place, TO, text, texts};
 
 #[test]
@@ -72,6 +73,32 @@ fn rides_in_both_roles(commit: &str) {
                 assert_eq!((&facts["valid"], &facts["agreement"]), (&true.into(), &shown["agreement"]));
                 assert!(facts["states"].as_array().is_some_and(|all| all.contains(&"completed".into())));
             }
+        }
+    }
+}
+
+#[test]
+#[ignore = "builds release 063f4c3; run it with --ignored"]
+fn release_063f4c3_rides_in_rupiah_with_this_program_in_both_roles() {
+    let release = release("063f4c3");
+    for is_driver in [true, false] {
+        let (theirs, ours) = users(&release);
+        let (driver, rider) = if is_driver { (&theirs, &ours) } else { (&ours, &theirs) };
+        let _nodes = [driver.driver(&["--tariff", RUPIAH]), joins(rider, "rider", driver)];
+        rider.wait_offer(&rider.home("rider"));
+        let quote =
+            rider.json(0, &["quote", "--from", FROM, "--to", TO])["items"][0]["fare"]["amount"].as_u64();
+        let firm = rider.json(0, &["ride", "request", "--from", FROM, "--to", TO]);
+        let fare = firm["fare"]["amount"].as_u64().expect("a fare");
+        assert_eq!(Some(fare), quote.map(|quote| if is_driver { quote } else { quote - quote % 50_000 }));
+        let code = rider.wait_state(&rider.home("rider"), &id(&firm), "en_route")["boarding_code"].take();
+        driver.json(0, &["ride", "board", "--code", code.as_str().expect("the rider's code")]);
+        assert_eq!(driver.json(0, &["ride", "complete"])["total"], firm["fare"]);
+        assert_eq!(ours.json(0, &["ride", "pay"])["due"]["amount"], fare - fare % 100);
+        let receipt = text(&driver.path("receipt"));
+        assert!(driver.run(&["ride", "receipt", "--out", &receipt]).status.success());
+        for reader in [&theirs, &ours] {
+            assert_eq!(reader.json(0, &["verify", &receipt])["total"], firm["fare"]);
         }
     }
 }

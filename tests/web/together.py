@@ -13,7 +13,7 @@ from app import HERE, free_port
 from playwright.sync_api import expect
 from town import AT, main
 
-UPI = "upi://pay?pa=asha@okbank&pn=Asha%20Rao"
+UPI = "upi://pay?pa=asha@okbank&pn=Asha%20Rao&mc=4121"
 RUPEES = {"currency": "INR", "base": 4037, "per_km": 1200, "per_min": 0, "minimum": 0}
 MARKUP = "<img src=x onerror=alert(1)> <b>Gate 2</b> & left"
 
@@ -129,7 +129,7 @@ def drive_to_the_end(rider, driver):
 def pay(rider, driver, way):
     """Returns what was paid, as both sides write it."""
     total = call(driver, "GET", f"{ride_of(driver)}/payment")["total"]["amount"]
-    assert total % 100, "the fare must be one that cannot be paid in cash"
+    assert total % 100 == 0, "a tariff with paise must give a fare in whole rupees"
     rider.reads("asha@okbank")
     rider.look("pay")
     rider.press(r"^₹5(\.00)?$")
@@ -140,26 +140,27 @@ def pay(rider, driver, way):
     driver.reads("a tip of ₹25")
     rider.look("pay-tip")
 
-    due, cash = f"{(total + 2500) / 100:.2f}", f"₹{(total + 2500) // 100}.00"
-    expect(driver.find("region", "In cash")).to_contain_text(cash)
-    expect(driver.find("region", "By transfer")).to_contain_text(f"₹{due}")
+    due, paid = f"{(total + 2500) / 100:.2f}", f"₹{(total + 2500) // 100}"
+    for region in "In cash", "By transfer":
+        expect(driver.find("region", region)).to_contain_text(re.compile(rf"{paid}(?![\d.])"))
     payee = call(driver, "GET", f"{ride_of(driver)}/payment")["payee"]
     rider.press("Open my payment app", "link")
     for code in payee["code"], rider.noticed("opened")[-1]:
         fields = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(code).query))
-        assert fields == {"pa": "asha@okbank", "pn": "Asha Rao", "am": due, "cu": "INR"}, code
+        assert fields == {"pa": "asha@okbank", "pn": "Asha Rao", "mc": "4121", "am": due, "cu": "INR"}, code
     driver.look("collect")
     driver.page.emulate_media(color_scheme="dark")
     shows_code(driver, payee["qr"])
     driver.look("collect-dark")
     driver.page.emulate_media(color_scheme="light")
 
-    paid = cash if way == "in cash" else f"₹{due}"
     driver.press(f"Received {way}")
     rider.reads(f"The driver has confirmed {paid} {way}")
     rider.reads("the driver's signed word")
     rider.look("paid")
-    driver.sees("button", "Go offline")
+    driver.reads(f"You earned ₹{total // 100} and a tip of ₹25")
+    driver.reads("Plus ₹25 in tips")
+    driver.look("earned")
     return paid
 
 
@@ -179,7 +180,7 @@ def read_receipt(phone, role, paid, way, verifier):
     phone.look(f"history-{role}")
     phone.press("^Elm Street")
     receipt = phone.find("article", "Receipt")
-    for text in "To Elm Street", "Tip ₹25", f"Total {paid[:-3]}", f"Paid {way} {paid}", "both signed":
+    for text in "To Elm Street", "Tip ₹25", f"Total {paid}", f"Paid {way} {paid}", "both signed":
         expect(receipt).to_contain_text(text)
     phone.look(f"receipt-{role}")
     files = []

@@ -5,6 +5,7 @@ import { readDriver } from "./coop/driver.js";
 import { watchStickers } from "./coop/hail.js";
 import { followCoop, readCoop, rereadCoop } from "./coop/known.js";
 import { troubleSheet } from "./device.js";
+import { readEarnings } from "./driver/earned.js";
 import { TownMap } from "./map.js";
 import { currentScreen, menu, menuButton } from "./menu.js";
 import { announce, hearNotice, laterNotices, news, notesOf } from "./news.js";
@@ -278,7 +279,7 @@ async function refresh() {
   if (state.ride === before) showRide(shown, notes, wasKnown);
   else refreshSoon();
   if (isDriver()) {
-    state.rides = await ridesOfWeek();
+    state.earnings = await readEarnings();
     state.hours = (await call("GET", "/v1/hours")).items;
     state.profile = (await call("GET", "/v1/offer")).profile;
   }
@@ -291,16 +292,6 @@ function showRide(ride, notes, isNews) {
   Object.assign(state, { ride, ...notes });
   announce(ride, isNews);
   if (isCalled) set({ page: "", menu: false });
-}
-
-async function ridesOfWeek() {
-  const rides = [];
-  for (let before = ""; ; ) {
-    const { items, next } = await call("GET", `/v1/rides?limit=500${before}`);
-    rides.push(...items);
-    if (!next || items.find(one => one.ride_id === next).created_ms < now() - 8 * 86_400_000) return rides;
-    before = `&before=${next}`;
-  }
 }
 
 /** One refresh at a time; a further event makes another one follow. */

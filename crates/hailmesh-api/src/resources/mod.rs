@@ -3,6 +3,7 @@
 pub(crate) mod coop;
 pub(crate) mod diagnostics;
 pub(crate) mod drivers;
+pub(crate) mod earnings;
 pub(crate) mod events;
 pub(crate) mod health;
 pub(crate) mod history;

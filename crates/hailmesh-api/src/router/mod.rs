@@ -16,8 +16,8 @@ use crate::app::App;
 use crate::http::problem::{Code, Problem};
 use crate::openapi;
 use crate::resources::{
-    coop, diagnostics, drivers, events, health, history, me, messages, money, network, node, offer, offers,
-    payment, places, rides, routes, sessions, statement, trips,
+    coop, diagnostics, drivers, earnings, events, health, history, me, messages, money, network, node, offer,
+    offers, payment, places, rides, routes, sessions, statement, trips,
 };
 
 /// Longest body.
@@ -107,7 +107,7 @@ operations! {
         events::events,
         places::set_map,
         history::export, history::erase,
-        statement::statement,
+        statement::statement, earnings::earnings,
     }
 }
 

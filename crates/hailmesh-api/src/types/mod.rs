@@ -31,7 +31,7 @@ pub use app::{
 };
 pub use coop::*;
 pub use history::{EraseQuery, ErasedJson, ExportJson, ExportQuery};
-pub use money::{MoneyQuery, ReadMoneyJson};
+pub use money::*;
 pub use notes::{
     AttendedQuery, DriverCardJson, MessageJson, MessagesJson, OwnPayeeJson, PaidJson, PayeeJson, PaymentJson,
     PlaceLabelsJson, ReceivedJson, SayJson, TipJson,

@@ -378,6 +378,8 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     }
     driver.call_with("GET", "/v1/statement", "", "?from=2020-01-01T00:00:00Z", &[], None, 200).await;
     rider.call("GET", "/v1/statement", "", None, 409).await;
+    driver.call_with("GET", "/v1/earnings", "", "?split=2020-01-01T00:00:00Z", &[], None, 200).await;
+    rider.call("GET", "/v1/earnings", "", None, 409).await;
     driver.call("GET", "/v1/events", "", None, 200).await;
     rider.call_with("GET", "/v1/events", "", "?after=0", &[], None, 200).await;
 

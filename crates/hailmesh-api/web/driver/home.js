@@ -11,11 +11,11 @@ import { span, t } from "../say.js";
 import { goOffline, goOnline, whyUnheard } from "../shift.js";
 import { inAppWarning } from "../storage.js";
 import { h } from "../view.js";
+import { besides, earned, earnedBy } from "./earned.js";
 import { known } from "./known.js";
 import { changeOffer } from "./offer.js";
 import { around } from "./on-map.js";
 import { complaints, fact } from "./pieces.js";
-import { earned, midnight, unsigned } from "./sums.js";
 import { shiftWarning, warnings } from "./warnings.js";
 
 /** @returns {import("../screen.js").Screen} */
@@ -59,17 +59,17 @@ function standing() {
 }
 
 function today() {
-  const { signed, claimed, completed } = earned(midnight());
+  const sum = earned().today;
+  const { total, completed } = sum;
   const { riders, drivers } = known().market;
   return [
     h(
       "div",
       { class: "row ends" },
-      heading("online", h("span", { class: "lead" }, t("Today"), " "), h("span", { class: "big" }, money(signed))),
+      heading("online", h("span", { class: "lead" }, t("Today"), " "), h("span", { class: "big" }, money(total))),
       h("button", { class: "quiet", onclick: () => set({ page: "money" }) }, t("Earnings")),
     ),
-    claimed.amount > 0 &&
-      h("p", { class: "soft" }, t("Not counted: {price} that riders have not signed.", { price: money(claimed) })),
+    Boolean(besides(sum)) && h("p", { class: "soft" }, besides(sum)),
     h(
       "div",
       { class: "facts" },
@@ -123,13 +123,7 @@ function advice(place) {
  * @param {import("./known.js").Ride} ride
  */
 function lastRide(ride) {
-  const { cost, claimed } = ride;
-  const open = claimed && { ...claimed, amount: unsigned(ride) };
-  const sentences = [
-    ending(ride),
-    cost?.amount && t("You earned {price}.", { price: money(cost) }),
-    open?.amount && t("You claim {price}, not signed by the rider.", { price: money(open) }),
-  ].filter(Boolean);
+  const sentences = [ending(ride), earnedBy(ride.ride_id)].filter(Boolean);
   // A driver who is on the way must not miss it.
   const look = { role: "status", class: ride.cancelled_by === "rider" && "drive-warning" };
   return [sentences.length > 0 && h("p", look, sentences.join(" ")), complaints(ride)];

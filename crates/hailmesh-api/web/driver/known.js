@@ -68,7 +68,7 @@ import { state } from "../main.js";
  * @property {{ items: { centre: Point }[] }} offers
  * @property {Ride | null} ride
  * @property {Record<"pickup" | "drop" | "waiting_since" | "no_show_at", string | null> | null} [messages]
- * @property {Summary[]} [rides] of the last week
+ * @property {import("./earned.js").Earnings} [earnings]
  * @property {{ from_ms: number, to_ms: number }[]} [hours]
  * @property {Profile} [profile]
  */

@@ -1,0 +1,76 @@
+// What a driver has earned in the last seven days, as the node has summed it.
+import { call } from "../api.js";
+import { money } from "../money.js";
+import { t } from "../say.js";
+import { known } from "./known.js";
+
+/**
+ * @typedef {import("../money.js").Money} Money
+ * @typedef {{ completed: number, total: Money, tips: Money, claimed: Money }} Sum
+ *
+ * @typedef {object} EarnedRide
+ * @property {string} ride_id
+ * @property {string | null} name
+ * @property {string} state
+ * @property {number} created_ms
+ * @property {Money} total
+ * @property {Money} tip
+ * @property {Money} claimed
+ *
+ * @typedef {{ totals: Sum[], periods: { from_ms: number, totals: Sum[] }[], rides: EarnedRide[] }} Earnings
+ */
+
+/** @returns {Promise<Earnings>} with a period for each day on this phone's clock */
+export function readEarnings() {
+  const now = new Date();
+  const [from, ...later] = [6, 5, 4, 3, 2, 1, 0].map(back =>
+    new Date(now.getFullYear(), now.getMonth(), now.getDate() - back).toISOString(),
+  );
+  return call("GET", `/v1/earnings?from=${from}&split=${later.join(",")}`);
+}
+
+/** The week, its days, and today with its rides. Each sum is that in the currency of its newest ride. */
+export function earned() {
+  const { earnings, profile } = known();
+  const nothing = { amount: 0, currency: profile?.tariff?.currency ?? "USD" };
+  const first = (/** @type {Sum[]} */ totals = []) =>
+    totals[0] ?? { completed: 0, total: nothing, tips: nothing, claimed: nothing };
+  const last = earnings?.periods.at(-1);
+  return {
+    week: first(earnings?.totals),
+    days: (earnings?.periods ?? []).map(({ from_ms: at, totals }) => ({ at, sum: first(totals).total })),
+    today: first(last?.totals),
+    rides: (earnings?.rides ?? []).filter(ride => ride.created_ms >= (last?.from_ms ?? 0)),
+  };
+}
+
+/**
+ * What a sum leaves out.
+ * @param {Sum} sum
+ * @returns {string} empty if nothing
+ */
+export const besides = ({ tips, claimed }) =>
+  [
+    tips.amount && t("Plus {tips} in tips.", { tips: money(tips) }),
+    claimed.amount && t("Not counted: {price} that riders have not signed.", { price: money(claimed) }),
+  ]
+    .filter(Boolean)
+    .join(" ");
+
+/**
+ * What one ride has brought.
+ * @param {string} rideId
+ * @returns {string} empty if nothing
+ */
+export function earnedBy(rideId) {
+  const ride = known().earnings?.rides.find(one => one.ride_id === rideId);
+  if (!ride) return "";
+  const [price, tip] = [ride.total, ride.tip].map(money);
+  const sentences = [
+    ride.tip.amount
+      ? t("You earned {price} and a tip of {tip}.", { price, tip })
+      : ride.total.amount && t("You earned {price}.", { price }),
+    ride.claimed.amount && t("You claim {price}, not signed by the rider.", { price: money(ride.claimed) }),
+  ];
+  return sentences.filter(Boolean).join(" ");
+}

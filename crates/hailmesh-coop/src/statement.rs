@@ -112,7 +112,7 @@ impl Total {
 
 impl fmt::Display for Total {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", decimal(self.amount, self.currency), self.currency)
+        write!(f, "{} {}", self.currency.written(self.amount), self.currency)
     }
 }
 
@@ -148,13 +148,6 @@ pub fn write_statement(receipts: impl IntoIterator<Item = Vec<u8>>, offset: Offs
 
 /// A sum for a cell. A further zero tells 1.500 dinars from 1,500.
 pub(crate) fn number(minor: u64, currency: Currency) -> String {
-    decimal(minor, currency) + if currency.digits() == 3 { "0" } else { "" }
-}
-
-/// A sum may be larger than any [`Amount`].
-fn decimal(minor: u64, currency: Currency) -> String {
-    match currency.digits() as usize {
-        0 => minor.to_string(),
-        width => format!("{}.{:0width$}", minor / currency.unit(), minor % currency.unit()),
-    }
+    let number = currency.written(minor);
+    if currency.digits() == 3 && number.contains('.') { number + "0" } else { number }
 }

@@ -1,10 +1,10 @@
 //! Reads a driver's statement, and believes only its receipts. The file may have been saved by a spreadsheet:
-//! with a byte order mark, other separators, decimal commas, another order of rows, or further columns.
+//! in UTF-16, with a title, other separators, decimal commas, another order of rows and columns, or further columns.
 
 use std::collections::BTreeMap;
 
 use csv_core::{ReadRecordResult, Reader, ReaderBuilder};
-use hailmesh_types::{AgreementId, Currency};
+use hailmesh_types::{AgreementId, Currency, Money, plain_text};
 use jiff::tz::Offset;
 
 use crate::statement::{HEADINGS, TOTAL, number};
@@ -13,6 +13,8 @@ use crate::{Base64, STATEMENT_FILE_BYTES_MAX, SignedRide, Total};
 /// Most bytes of a row: the longest receipt takes a third of them.
 const ROW_BYTES_MAX: usize = 64 << 10;
 const COLUMNS_MAX: usize = 64;
+/// The headings stand within so many lines.
+const TITLE_LINES_MAX: usize = 20;
 /// After so many faults the rest of a file is not read.
 const FAULTS_MAX: usize = 100;
 
@@ -60,10 +62,10 @@ impl Tally {
         if file.len() > STATEMENT_FILE_BYTES_MAX {
             return Err((1, format!("a statement has at most {} MiB", STATEMENT_FILE_BYTES_MAX >> 20)));
         }
-        let mut rows = Rows::of(file);
-        if !matches!(rows.next_row(), Ok(Some((_, cells))) if cells == HEADINGS) {
+        let text = plain_text(file);
+        let Some(mut rows) = Rows::of(&text) else {
             return Err((1, format!("not a statement: expected the headings {}", HEADINGS.join(","))));
-        }
+        };
         let mut last = 1;
         while let Some((line, cells)) = rows.next_row()? {
             if self.reading.faults.len() >= FAULTS_MAX {
@@ -104,7 +106,7 @@ impl Tally {
         let proven = ride.cells(Offset::UTC);
         let fits = |heading: &str, cell: &str, proven: &str| match heading {
             "time" => cell.parse::<jiff::Timestamp>().is_ok_and(|time| time == ride.second()),
-            "amount" => is_same_number(cell, proven),
+            "amount" => is_same_number(cell, proven, ride.currency),
             _ => cell == proven,
         };
         let mut columns = HEADINGS.iter().zip(cells).zip(&proven);
@@ -118,7 +120,9 @@ impl Tally {
     fn check_totals(&mut self, last_line: usize) {
         for total in self.reading.totals() {
             self.reading.faults.push(match self.stated.remove(&total.currency) {
-                Some((_, stated)) if is_same_number(&stated, &number(total.amount, total.currency)) => {
+                Some((_, stated))
+                    if is_same_number(&stated, &number(total.amount, total.currency), total.currency) =>
+                {
                     continue;
                 }
                 Some((line, _)) => (line, format!("the total is not the sum of the valid receipts, {total}")),
@@ -133,13 +137,23 @@ impl Tally {
     }
 }
 
-/// Spreadsheets drop or add zeros after the decimal point, and may write it as a comma.
-fn is_same_number(one: &str, other: &str) -> bool {
+/// Spreadsheets drop or add zeros after the decimal point, may write it as a comma, and group thousands.
+fn is_same_number(one: &str, other: &str, currency: Currency) -> bool {
     fn parts(number: &str) -> (&str, &str) {
         let (whole, fraction) = number.split_once(['.', ',']).unwrap_or((number, ""));
         (whole, fraction.trim_end_matches('0'))
     }
-    parts(one) == parts(other)
+    let read = |number| Money::read(number, Some(currency)).ok();
+    parts(one) == parts(other) || read(one).is_some_and(|sum| Some(sum) == read(other))
+}
+
+/// Where each of [`HEADINGS`] stands in a line, if all do.
+fn columns(line: &str, separator: u8) -> Option<[usize; 7]> {
+    let cells = || {
+        line.split(char::from(separator)).take(COLUMNS_MAX).map(|cell| cell.trim().trim_matches('"').trim())
+    };
+    let column = |heading: &&str| cells().position(|cell| cell.eq_ignore_ascii_case(heading));
+    HEADINGS.iter().map(column).collect::<Option<Vec<_>>>()?.try_into().ok()
 }
 
 /// The rows of a file.
@@ -148,21 +162,30 @@ struct Rows<'f> {
     rest: &'f [u8],
     line: usize,
     bytes: Vec<u8>,
+    /// The column of each of [`HEADINGS`].
+    columns: [usize; 7],
 }
 
 impl<'f> Rows<'f> {
-    fn of(file: &'f [u8]) -> Self {
-        let rest = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
-        let separator = rest.iter().copied().find(|byte| b",;\t".contains(byte)).unwrap_or(b',');
-        Self {
-            reader: ReaderBuilder::new().delimiter(separator).build(),
-            rest,
-            line: 1,
-            bytes: vec![0; ROW_BYTES_MAX],
+    /// The rows below the headings, if the text has them.
+    fn of(text: &'f str) -> Option<Self> {
+        let mut start = 0;
+        for line in text.split_inclusive(['\n', '\r']).take(2 * TITLE_LINES_MAX) {
+            let headings =
+                b",;\t|".iter().find_map(|separator| Some((*separator, columns(line, *separator)?)));
+            if let Some((separator, columns)) = headings {
+                let reader = ReaderBuilder::new().delimiter(separator).build();
+                let mut rows =
+                    Self { reader, rest: text.as_bytes(), line: 1, bytes: vec![0; ROW_BYTES_MAX], columns };
+                rows.skip(start);
+                return rows.next_row().is_ok().then_some(rows);
+            }
+            start += line.len();
         }
+        None
     }
 
-    /// The line of the next row and its first cells; those that it lacks are empty.
+    /// The line of the next row and its cells in the order of [`HEADINGS`]; those that it lacks are empty.
     #[expect(clippy::type_complexity, reason = "a line with a row, or with a fault")]
     fn next_row(&mut self) -> Result<Option<(usize, [String; 7])>, (usize, String)> {
         self.skip(self.rest.iter().take_while(|byte| b"\r\n".contains(byte)).count());
@@ -181,10 +204,9 @@ impl<'f> Rows<'f> {
                 }
             }
         }
-        let mut start = 0;
-        let cells = std::array::from_fn(|column| {
-            let end = if column < count { ends[column] } else { start };
-            let cell = &self.bytes[std::mem::replace(&mut start, end)..end];
+        let cells = self.columns.map(|column| {
+            let start = column.checked_sub(1).map_or(0, |before| ends[before]);
+            let cell = if column < count { &self.bytes[start..ends[column]] } else { &[] };
             String::from_utf8_lossy(cell).trim().to_owned()
         });
         Ok(Some((line, cells)))

@@ -51,9 +51,13 @@ fn a_statement_survives_a_spreadsheet() {
         each(|line| format!("\"{}\"\n", line.replace(',', "\",\"").replace('.', ","))),
         each(|line| format!("{line},\"a note\nof two lines\"\n")),
         sorted.join("\n"),
+        format!("sep=,\nRides of January\n\n{}", file.replacen("time,ride", "Time, Ride", 1)),
+        each(|line| format!("{}\r", line.rsplit(',').collect::<Vec<_>>().join(";"))),
     ] {
         assert_eq!(read(&saved), ("61.24 USD".to_owned(), Vec::new()), "{saved}");
     }
+    let wide: Vec<u8> = format!("\u{feff}{file}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    assert_eq!(StatementReading::of(&wide), StatementReading::of(file.as_bytes()));
     assert_eq!(read(&write_statement([], Offset::UTC)), (String::new(), Vec::new()));
 }
 

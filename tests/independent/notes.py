@@ -20,7 +20,7 @@ def amount(content):
 def says(note):
     """P26.2; nothing for what only a later release knows."""
     kind, content = note["type"], note["content"]
-    need(content or not 1 <= kind <= 8, "P26.2", "empty")
+    need(content or not 1 <= kind <= 9, "P26.2", "empty")
     if kind == 1:
         need(len(content) == 1, "P26.2", "not one phrase")
         return {"phrase": PHRASE_NAMES[content[0]]} if content[0] in PHRASE_NAMES else None
@@ -42,6 +42,8 @@ def says(note):
     if kind == 6:
         need(re.fullmatch(rb"\+?[0-9]{6,15}", content), "P26.2", "not a number")
         return {"phone": content.decode()}
+    if kind == 9:
+        return {"agreed": amount(content)}
     return None
 
 

@@ -67,7 +67,7 @@ pub use journal::{Record, RecoverError, RideId, SlotRef};
 pub use marketplace::Marketplace;
 pub use notes::{NoteCommand, RideNotes};
 pub use output::{Event, Output, Verdict};
-pub use ride::{StoredRide, write_boarding_secret};
+pub use ride::{BillParts, RideDetails, StoredRide, write_boarding_secret};
 pub use shared::Keys;
 pub use timers::Timer;
 pub use view::{

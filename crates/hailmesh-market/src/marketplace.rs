@@ -143,6 +143,9 @@ impl Marketplace {
             (Side::Rider(rider), true) => rider.leave_if_other_vehicle(&mut self.shared),
             _ => {}
         }
+        if let Side::Rider(rider) = &self.side {
+            rider.warn_if_revoked(&mut self.shared);
+        }
         if may_open && self.shared.halted.is_none() {
             self.shared.send_prepared_notes();
         }
@@ -278,6 +281,11 @@ impl Marketplace {
 
     fn on_peer_connected(&mut self, peer: PeerKey, origin: Origin) {
         let shared = &mut self.shared;
+        if let Side::Rider(rider) = &mut self.side
+            && shared.presence.is_cut_off()
+        {
+            rider.on_reconnected(shared);
+        }
         shared.connected(peer, origin);
         shared.outbox.wake(&peer, shared.now);
         shared.arm_outbox();

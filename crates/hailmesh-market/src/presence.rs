@@ -24,6 +24,10 @@ impl Presence {
         }
     }
 
+    pub(crate) const fn is_cut_off(&self) -> bool {
+        self.is_cut_off
+    }
+
     pub(crate) const fn lost_last_peer(&mut self) {
         self.is_cut_off = true;
     }

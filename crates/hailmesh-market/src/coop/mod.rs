@@ -225,6 +225,9 @@ impl Marketplace {
                 }
             }
         }
+        if let Side::Rider(rider) = &self.side {
+            rider.warn_if_revoked(shared);
+        }
         self.run_timers();
         Ok(())
     }

@@ -37,6 +37,8 @@ pub struct Vouched {
     pub vehicle: Option<VehicleCard>,
     /// The card that this vehicle names, once it has come. The journal does not keep it.
     pub card: Option<Arc<MemberCard>>,
+    /// Whether the issuer has revoked the credential, while the ride is under way (P27.6).
+    pub is_revoked: bool,
 }
 
 /// What a rider has of the card of its driver.
@@ -70,6 +72,7 @@ pub(crate) fn vouched(one: &Agreement) -> Option<Vouched> {
             CardState::Known(card) => Some(Arc::clone(card)),
             CardState::Unasked | CardState::Asked(_) | CardState::Wrong => None,
         },
+        is_revoked: false,
     })
 }
 
@@ -79,11 +82,35 @@ impl Marketplace {
     #[must_use]
     pub fn vouched(&self, ride: RideId) -> Option<Vouched> {
         let one = self.shared.agreements.get(&self.shared.rides.get(&ride)?.slot?)?;
-        vouched(one).filter(|it| one.ended.is_some() || self.shared.config.issuers.contains(&it.issuer))
+        let vouched =
+            Vouched { is_revoked: one.ended.is_none() && self.shared.is_revoked(one), ..vouched(one)? };
+        (one.ended.is_some() || self.shared.config.issuers.contains(&vouched.issuer)).then_some(vouched)
     }
 }
 
 impl Shared {
+    /// Whether the issuer has revoked the credential of this agreement's driver.
+    pub(crate) fn is_revoked(&self, one: &Agreement) -> bool {
+        let certificates = self.admission.certificates();
+        credential_of(&one.offer).is_some_and(|it| certificates.is_revoked(it.signer(), it.body().serial))
+    }
+
+    /// P27.6: tells a rider, once, that the driver of its firm ride is revoked.
+    pub(crate) fn warn_if_revoked(&mut self, slot: SlotRef) {
+        let is_news = |one: &&Agreement| one.is_firm() && !one.was_told_revoked && self.is_revoked(one);
+        let Some(one) = self.agreements.get(&slot).filter(is_news) else { return };
+        let name = self.name_of(one.bound.ride);
+        let next = if one.is_boarded() {
+            "ask to get out where it is safe"
+        } else {
+            "do not get in, and cancel for free"
+        };
+        if let Some(one) = self.agreements.get_mut(&slot) {
+            one.was_told_revoked = true;
+        }
+        self.notify(Event::Notice(format!("{name}: the credential of your driver has been revoked; {next}")));
+    }
+
     /// The vehicle of a driver's profile, with what ties it to the credential.
     pub(crate) fn vehicle_to_show(&self, vehicle: &VehicleCard) -> VehicleCard {
         let Some(member) = &self.coop.member else { return vehicle.clone() };

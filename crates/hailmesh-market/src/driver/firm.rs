@@ -7,6 +7,7 @@ use super::Driver;
 use crate::exchange::Responder;
 use crate::handshake::{DriverEvent, DriverWrite};
 use crate::journal::{Record, SlotRef};
+use crate::output::Event;
 use crate::ride::EndingTerms;
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -148,6 +149,12 @@ impl Driver {
             }
             shared.note_theirs(slot, cosign)
         });
+        // P6.19: after the end it changes no state, but what the user sees.
+        let ended = ours.and_then(|slot| shared.agreements.get(&slot)).filter(|one| one.ended.is_some());
+        let settled = ended.filter(|_| record.is_some()).map(|one| one.bound.ride);
         self.apply_with(shared, to, body.to, event, record, EndingTerms::default());
+        if let Some(ride) = settled {
+            shared.notify(Event::Seen { ride });
+        }
     }
 }

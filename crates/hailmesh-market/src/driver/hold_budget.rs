@@ -116,15 +116,17 @@ impl HoldBudget {
         self.accounts(from, peer).any(|account| account.is_recent(now))
     }
 
-    /// Whether this rider has to wait. Most drivers remember no address, and ask for none.
-    pub(super) fn is_refused(
+    /// Until when this rider has to wait, if it has to. Most drivers remember no address, and ask for none.
+    pub(super) fn refused_until(
         &self,
         now: Timestamp,
         from: impl Fn() -> Option<Origin>,
         peer: Option<PeerKey>,
-    ) -> bool {
-        let waits = |account: &Account| account.until.is_some_and(|until| now < until);
-        !self.known.is_empty() && self.accounts(from(), peer).any(waits)
+    ) -> Option<Timestamp> {
+        if self.known.is_empty() {
+            return None;
+        }
+        self.accounts(from(), peer).filter_map(|account| account.until).max().filter(|until| now < *until)
     }
 
     fn accounts(&self, from: Option<Origin>, peer: Option<PeerKey>) -> impl Iterator<Item = &Account> {

@@ -108,11 +108,8 @@ impl Driver {
             .iter()
             .filter_map(|one| {
                 let terms = one.booked.offer.body().live.as_ref()?;
-                if self.abuse.hold_budget.is_refused(
-                    now,
-                    || shared.origin(Some(terms.peer)),
-                    Some(terms.peer),
-                ) {
+                let from = || shared.origin(Some(terms.peer));
+                if self.abuse.hold_budget.refused_until(now, from, Some(terms.peer)).is_some() {
                     return None;
                 }
                 let (drive, due) = self.turn_of(shared, here, near, &one.booked);

@@ -106,17 +106,25 @@ impl Driver {
         request: Verified<Request>,
         plan: &Plan,
     ) {
-        if self.requests.pending.len() >= shared.config.limits.pending_asks {
+        let ttl = request.body().ttl;
+        let until = shared.now + ttl;
+        let wanted = self.what_is_wanted(shared, request.body(), plan, until);
+        // A rider that has missed the WAIT asks again. The user decides once.
+        let is_repeated = |pending: &Pending| {
+            pending.request.signer() == request.signer()
+                && pending.request.body().issued <= request.body().issued
+                && Wanted { until, ..pending.wanted } == wanted
+        };
+        let shown =
+            self.requests.pending.iter().find(|(_, pending)| is_repeated(pending)).map(|(ride, _)| *ride);
+        if shown.is_none() && self.requests.pending.len() >= shared.config.limits.pending_asks {
             return self.turn_down(shared, to, &request, RejectReason::Busy);
         }
         let Some(peer) = to.peer else { return };
-        let ttl = request.body().ttl;
-        let ride = shared.new_ride(Role::Driver);
+        let ride = shown.unwrap_or_else(|| shared.new_ride(Role::Driver));
         if let Some(entry) = shared.rides.get_mut(&ride) {
             entry.request = Some(request.id());
         }
-        let until = shared.now + ttl;
-        let wanted = self.what_is_wanted(shared, request.body(), plan, until);
         self.requests.pending.insert(ride, Pending { request, peer, wanted });
         shared.timers.set(Timer::Pending(ride), until);
         shared.notify(Event::Asked { ride, wanted });

@@ -12,6 +12,16 @@ use crate::output::Output;
 use crate::shared::{Shared, Signer};
 use crate::timers::Timer;
 
+/// The longest `retry` of a REJECT (P4.8), and the extension that holds a longer one (P20.2).
+const RETRY_MAX: Duration = Duration::from_secs(600);
+const LONG_RETRY: u16 = 0x0050;
+
+/// After which time a REJECT says that it is worth asking again.
+pub(crate) fn retry_of(reject: &Reject) -> Duration {
+    let long = reject.ext.get(LONG_RETRY).and_then(|bytes| bytes.try_into().ok());
+    long.map_or(reject.retry, |bytes| Duration::from_millis(u32::from_be_bytes(bytes)))
+}
+
 /// A refusal, and what it says beside its reason.
 pub(crate) struct Refusal {
     pub(crate) to: PublicKey,
@@ -142,8 +152,9 @@ impl Shared {
     /// Signs and sends a refusal, and repeats the same one for ten minutes (P6.2).
     pub(crate) fn reject(&mut self, responder: &mut Responder, signer: &Signer, refusal: &Refusal) {
         let Refusal { to, about, reason, slot, retry } = *refusal;
-        let ext = Extensions::NONE;
-        let body = Reject { to, issued: self.now, about, reason, slot, retry, ext };
+        let long = (retry > RETRY_MAX).then(|| (LONG_RETRY, retry.as_millis().to_be_bytes().to_vec()));
+        let ext = Extensions::new(long.into_iter().collect()).unwrap_or(Extensions::NONE);
+        let body = Reject { to, issued: self.now, about, reason, slot, retry: retry.min(RETRY_MAX), ext };
         let statement = self.sign(signer, body);
         let frame = Frame::statement(statement.bytes());
         // A wrong or early question gets a new check next time.

@@ -14,7 +14,7 @@ use crate::tables::HashKey;
 use crate::tables::rates::Buckets;
 use crate::tables::sorted::SortedMap;
 
-pub(crate) use frames::Refusal;
+pub(crate) use frames::{Refusal, retry_of};
 pub(crate) use outbox::{Outbox, outlives_end};
 pub(crate) use responder::{ReplyCache, Responder};
 

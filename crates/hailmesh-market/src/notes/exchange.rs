@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Role, StatementId};
+use hailmesh_types::{Role, StatementId, Timestamp};
 use hailmesh_wire::limits::NOTES_MAX;
 use hailmesh_wire::{Kind, Note, NoteContent, RejectReason, RideState, Verified};
 
@@ -47,11 +47,11 @@ const fn other_side(own: Role) -> &'static str {
 fn hurdle(one: &Agreement, book: &Notebook, content: &NoteContent) -> Option<&'static str> {
     let is_payment = matches!(content, NoteContent::Tip(_) | NoteContent::Paid { .. });
     Some(match content {
-        // A driver's own records need its word, whether or not the rider's node takes it.
         NoteContent::Paid { .. } if one.ended.is_none() => "a ride is paid after its end",
         NoteContent::Tip(_) if one.state() != RideState::Completed => "a tip follows a completed ride",
         _ if is_payment && book.paid().is_some() => "this ride is paid already",
-        NoteContent::Paid { .. } if book.room_for(content) > 0 => return None,
+        // Each side's own records need its word, whether or not the other's node takes it.
+        NoteContent::Paid { .. } | NoteContent::Agreed(_) if book.room_for(content) > 0 => return None,
         _ if book.is_refused => "the other side's app is too old to take messages",
         NoteContent::Tip(_) if book.room_for(content) == 0 => "the tip cannot be changed again",
         _ if book.room_for(content) == 0 => "no more messages can be sent in this ride",
@@ -60,8 +60,13 @@ fn hurdle(one: &Agreement, book: &Notebook, content: &NoteContent) -> Option<&'s
 }
 
 impl Shared {
+    /// Whether notes about an agreement pass now, and its key still signs.
+    pub(crate) fn may_sign_notes(&self, one: &Agreement, now: Timestamp) -> bool {
+        one.takes_notes(now) && self.keys.signer(&one.slot().key).is_some()
+    }
+
     /// Signs a note, stores it, and sends it in its turn.
-    pub(super) fn send_note(&mut self, slot: SlotRef, mut content: NoteContent) -> Result<(), CommandError> {
+    pub(crate) fn send_note(&mut self, slot: SlotRef, mut content: NoteContent) -> Result<(), CommandError> {
         let too_late = || CommandError::Boarding("messages end a day after the ride");
         let one = self.agreements.get(&slot).ok_or_else(too_late)?;
         if one.firm_at.is_none() {
@@ -207,6 +212,7 @@ impl Shared {
             body.read().filter(|content| content.may_come_from(sender)).filter(|content| match content {
                 NoteContent::Payee(_) => !book.has_payee && book.paid().is_none(),
                 NoteContent::Paid { .. } | NoteContent::Tip(_) => book.paid().is_none(),
+                NoteContent::Agreed(sum) => one.open_claim() == Some(*sum),
                 _ => true,
             });
         let is_message = content.as_ref().is_some_and(NoteContent::is_message);

@@ -81,7 +81,7 @@ impl Marketplace {
     #[must_use]
     pub fn notes(&self, ride: RideId, now: Timestamp) -> Option<RideNotes> {
         let one = self.shared.agreements.get(&self.shared.rides.get(&ride)?.slot?)?;
-        Some(notes_of(one, one.takes_notes(now) && self.shared.keys.signer(&one.slot().key).is_some()))
+        Some(notes_of(one, self.shared.may_sign_notes(one, now)))
     }
 }
 
@@ -99,7 +99,9 @@ impl Shared {
                 self.prepared.card = card;
                 // A driver may think of its code only when the rider wants to pay.
                 let last = self.agreements.values().max_by_key(|one| one.bound.at);
-                if let Some(slot) = last.filter(|one| one.signed_cost().is_some()).map(|one| one.slot()) {
+                if let Some(slot) =
+                    last.filter(|one| one.signed_cost().or(one.claim()).is_some()).map(|one| one.slot())
+                {
                     self.send_payee(slot);
                 }
                 self.send_prepared_notes();

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Duration, Timestamp};
+use hailmesh_types::{Amount, Duration, Timestamp};
 use hailmesh_wire::{Note, NoteContent, Signed};
 
 use crate::journal::{Record, SecretPurpose};
@@ -66,7 +66,9 @@ impl Notebook {
 
     /// The envelopes that outlast an erasure, or the others, each behind its length.
     fn envelopes(&self, are_lasting: bool) -> Vec<u8> {
-        let lasts = |entry: &Entry| matches!(entry.content, NoteContent::Tip(_) | NoteContent::Paid { .. });
+        let lasts = |entry: &Entry| {
+            matches!(entry.content, NoteContent::Tip(_) | NoteContent::Paid { .. } | NoteContent::Agreed(_))
+        };
         let mut bytes = Vec::new();
         for envelope in
             self.entries.iter().filter(|entry| lasts(entry) == are_lasting).map(|it| it.note.bytes())
@@ -80,8 +82,15 @@ impl Notebook {
 
 impl Agreement {
     /// Whether notes pass now.
-    pub(super) fn takes_notes(&self, now: Timestamp) -> bool {
+    pub(crate) fn takes_notes(&self, now: Timestamp) -> bool {
         self.firm_at.is_some() && self.ended.is_none_or(|ended| now < ended.at + AFTER_END)
+    }
+
+    /// The driver's claim, if the rider has agreed to it (P9.10).
+    pub(crate) fn agreed_claim(&self) -> Option<Amount> {
+        self.claim()?;
+        self.notebook()
+            .first(|entry| if let NoteContent::Agreed(sum) = entry.content { Some(sum) } else { None })
     }
 
     fn secret(&self, purpose: SecretPurpose) -> &[u8] {

@@ -60,6 +60,10 @@ pub struct RideNotes {
     pub waiting: Option<(Timestamp, Timestamp)>,
     /// What the rider has signed to pay: the final fare, or a fee.
     pub total: Option<Money>,
+    /// What only the driver has signed (P9.10).
+    pub claimed: Option<Money>,
+    /// Whether this side is the rider, and can still agree to that.
+    pub may_agree: bool,
     /// What the rider adds.
     pub tip: Amount,
     /// The driver's code for transfers, as it came.
@@ -95,6 +99,7 @@ pub(crate) fn notes_of(one: &Agreement, may_send: bool) -> RideNotes {
     let envelope = |entry: &Entry| Arc::clone(entry.note.bytes());
     let is_waiting = one.is_firm() && !one.is_boarded() && one.is_car_there();
     let has_room = may_send && !book.is_refused;
+    let claimed = one.open_claim().map(money);
     RideNotes {
         messages: book.entries.iter().filter_map(message).collect(),
         is_refused: book.is_refused,
@@ -110,6 +115,8 @@ pub(crate) fn notes_of(one: &Agreement, may_send: bool) -> RideNotes {
         }),
         waiting: one.waits_since().filter(|_| is_waiting).map(|since| (since, since + one.no_show_wait())),
         total: one.signed_cost().map(money),
+        claimed,
+        may_agree: may_send && claimed.is_some() && one.role() == Role::Rider,
         tip: book
             .last(|entry| if let NoteContent::Tip(tip) = entry.content { Some(tip) } else { None })
             .unwrap_or_default(),

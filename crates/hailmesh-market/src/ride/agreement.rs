@@ -81,6 +81,8 @@ pub(crate) struct Agreement {
     pub(crate) eta: Option<Duration>,
     /// Where the other side last said it was (P8.10).
     pub(crate) seen: Option<Seen>,
+    /// A later position that it cannot have reached from there.
+    pub(crate) jump: Option<Seen>,
     /// Where it was when it last got any further, and when this node heard that.
     pub(crate) moved: Option<Seen>,
     /// When this node last sent its position to the other side, and the time of that position.
@@ -92,6 +94,8 @@ pub(crate) struct Agreement {
     /// A place was opened that the driver has not compared with the REQUEST yet (P9.8).
     pub(crate) has_new_place: bool,
     pub(crate) card: CardState,
+    /// The rider's user has been told that the driver is revoked (P27.6).
+    pub(crate) was_told_revoked: bool,
 }
 
 /// The fault in the stored statements of a slot.
@@ -140,12 +144,14 @@ impl Agreement {
             ended: None,
             eta,
             seen: None,
+            jump: None,
             moved: None,
             told: None,
             positions: Bucket::default(),
             en_route_at: None,
             has_new_place: false,
             card: CardState::Unasked,
+            was_told_revoked: false,
         }
     }
 

@@ -41,16 +41,17 @@ const MISSTATED: &str = "the rider's request did not fit its real pickup or dest
 impl Shared {
     /// P9.5: what it costs this side to cancel now, at most the agreed fare. Nothing if the car is or
     /// will be late or has stalled, while the other side is out of reach, if the car was elsewhere when its driver said
-    /// ARRIVED, or if the user disputes the ride.
+    /// ARRIVED, if the driver is revoked, or if the user disputes the ride.
     pub(crate) fn fee_to_cancel(&self, now: Timestamp, one: &Agreement) -> Amount {
         let Some(tariff) = tariff_of(one.offer.body()) else { return Amount::ZERO };
         let since_ack = one.firm_at.map_or(Duration::ZERO, |at| Duration::between(at, now));
-        let is_silent = now.millis_since(one.heard) > u64::from(self.config.timers.unreach.as_millis());
+        let is_silent = self.is_out_of_reach(now, one);
         let accept = one.accept.body();
         let comes_at = now + self.eta_left(now, one).unwrap_or_default();
         let is_overdue = !one.is_car_there() && comes_at > accept.pickup_by || one.is_car_stalled(now);
         let is_disputed = one.disputes(true).next().is_some();
-        let late = is_overdue || is_silent || one.elsewhere_m.is_some() || is_disputed;
+        let late =
+            is_overdue || is_silent || one.elsewhere_m.is_some() || is_disputed || self.is_revoked(one);
         cancel_fee(tariff, one.role(), one.phase, since_ack, late).unwrap_or_default().min(accept.fare)
     }
 

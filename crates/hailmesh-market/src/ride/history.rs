@@ -7,9 +7,9 @@ use std::sync::Arc;
 use hailmesh_types::{NetworkName, Private, Role, Timestamp};
 use hailmesh_wire::{RideState, Signatures};
 
-use super::Ride;
 use super::agreement::{Agreement, Ending, Missing, StoredStatement};
 use super::view::{receipt_of, view_of};
+use super::{Ride, RideDetails};
 use crate::coop::{CardState, Vouched, vouched};
 use crate::journal::{Bound, Record, RecoverError, RideId, SecretPurpose, SlotRef};
 use crate::marketplace::Marketplace;
@@ -60,6 +60,12 @@ impl StoredRide {
     #[must_use]
     pub fn view(&self) -> RideView {
         view_of(self.ride, &self.entry, Some(&self.agreement))
+    }
+
+    /// What its bill is made of.
+    #[must_use]
+    pub fn details(&self) -> RideDetails {
+        self.agreement.details()
     }
 
     /// Its notes.

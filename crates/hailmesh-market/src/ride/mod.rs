@@ -3,13 +3,15 @@
 //! * `agreement`: one bound slot with all that was said about it.
 //! * `memory`: the rides and agreements that the node remembers.
 //! * `progress`: how statements about it are signed, kept and sent.
-//! * `ending`: how a slot ends, and what cancelling costs (P9.5).
+//! * `ending`: how a slot ends, and what cancelling costs (P9.5); `claim`: a sum that only the driver has signed.
 //! * `status`: what each side knows and lacks (P8.8); `openings`: who is shown what, and when (P8.7).
 //! * `position`: where the parties to a firm ride are (P8.10).
-//! * `view`: what the user sees; `history`: the same from the store.
+//! * `view`, `details`: what the user sees; `history`: the same from the store.
 
 pub(crate) mod agreement;
 mod boarding_code;
+mod claim;
+mod details;
 mod ending;
 mod history;
 mod memory;
@@ -28,6 +30,7 @@ use crate::view::{Choice, NoMatch, Step};
 pub(crate) use agreement::{Agreement, Seen};
 pub(crate) use boarding_code::read_boarding_secret;
 pub use boarding_code::write_boarding_secret;
+pub use details::{BillParts, RideDetails};
 pub(crate) use ending::{EndingTerms, NoShowTerms};
 pub use history::StoredRide;
 pub(crate) use history::{Draft, add_to_draft, made, restore_agreement};
@@ -49,6 +52,16 @@ pub(crate) struct Ride {
     pub(crate) settle_ms: Option<u64>,
     pub(crate) no_match: Option<NoMatch>,
     pub(crate) choice: Option<Choice>,
+    /// While it has no car.
+    pub(crate) refusal: Option<RateRefusal>,
+}
+
+/// A driver refuses this rider for now (P20).
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct RateRefusal {
+    pub(crate) until: Timestamp,
+    /// Whether the driver has named that time.
+    pub(crate) is_told: bool,
 }
 
 impl Ride {
@@ -66,6 +79,7 @@ impl Ride {
             settle_ms: None,
             no_match: None,
             choice: None,
+            refusal: None,
         }
     }
 }

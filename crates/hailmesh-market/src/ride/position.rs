@@ -23,6 +23,9 @@ const AFTER_FIRM: Duration = Duration::from_secs(1);
 const AWAY_M: f64 = 500.0;
 /// The fastest drive through a city, metres a millisecond: 72 km/h.
 const FASTEST_M_MS: f64 = 0.02;
+/// No vehicle is faster, metres a millisecond: 216 km/h. Two fixes of one place may differ by the other figure.
+const POSSIBLE_M_MS: f64 = 0.06;
+const FIX_ERROR_M: f64 = 500.0;
 /// So near to the pickup, metres, the rider sees the car itself.
 const IN_SIGHT_M: f64 = 200.0;
 /// A car that has not got so far, metres, for so long is not coming, as far as its rider can tell (P9.5).
@@ -33,7 +36,24 @@ const STARTS_MAX: usize = 4;
 /// The accuracy that is stated, since none is measured, metres.
 const ACCURACY_M: u16 = 10;
 
+impl Seen {
+    /// Whether a vehicle can have come here from there.
+    fn is_reachable_from(&self, before: &Self) -> bool {
+        let driven = f64::from(Duration::between(before.at, self.at).as_millis()) * POSSIBLE_M_MS;
+        before.point.expose().distance_m(*self.point.expose()) <= FIX_ERROR_M + driven
+    }
+}
+
 impl Agreement {
+    /// Whether the next position of the other side counts. An impossible one does not, unless the one before it
+    /// was there, too: then the last that counted was the wrong one.
+    fn believes(&mut self, next: Seen) -> bool {
+        let follows = |before: Seen| next.is_reachable_from(&before);
+        let is_possible = self.seen.is_none_or(follows) || self.jump.is_some_and(follows);
+        self.jump = (!is_possible).then_some(next);
+        is_possible
+    }
+
     /// How far the car was from the pickup when it was last seen, metres, if that is too far to be there
     /// now.
     fn elsewhere(&self, now: Timestamp) -> Option<u32> {
@@ -107,7 +127,7 @@ impl Shared {
     /// A ride is over: the node forgets the other side's position, and the consent ends.
     pub(crate) fn end_sharing(&mut self, slot: &SlotRef) {
         if let Some(one) = self.agreements.get_mut(slot) {
-            (one.seen, one.moved) = (None, None);
+            (one.seen, one.jump, one.moved) = (None, None, None);
         }
         self.timers.clear(Timer::Share);
         self.shares_position = self.config.share_position;
@@ -168,7 +188,9 @@ impl Shared {
         one.heard = self.now;
         let at = position.time.min(self.now);
         // A newer position has come before this one.
-        if one.seen.is_none_or(|seen| seen.at <= at) {
+        if one.seen.is_none_or(|seen| seen.at <= at)
+            && one.believes(Seen { point: Private(position.point), at })
+        {
             // A car that was not there at its ARRIVED comes later: it drives there, and does not jump.
             let is_in_sight = |place: PickupPlace| place.point.distance_m(position.point) < IN_SIGHT_M;
             let has_come = one.elsewhere_m.is_some()

@@ -1,6 +1,6 @@
 //! STATUS: what each side knows of an agreement, and what it lacks (P8.8).
 
-use hailmesh_types::{Duration, Role, StatementId};
+use hailmesh_types::{Duration, Role, StatementId, Timestamp};
 use hailmesh_wire::{
     Attachment, Extensions, Frame, Kind, RejectReason, RideState, Status, StatusEntry, Verified,
 };
@@ -26,11 +26,16 @@ impl Agreement {
 }
 
 impl Shared {
+    /// Whether the other side has said nothing for T_unreach.
+    pub(crate) fn is_out_of_reach(&self, now: Timestamp, one: &Agreement) -> bool {
+        now.millis_since(one.heard) > u64::from(self.config.timers.unreach.as_millis())
+    }
+
     pub(crate) fn on_status_due(&mut self, slot: SlotRef) {
         let now = self.now;
         let Some(one) = self.agreements.get(&slot).filter(|one| one.ended.is_none()) else { return };
         let periods = self.config.timers;
-        let silent = now.millis_since(one.heard) > u64::from(periods.unreach.as_millis());
+        let silent = self.is_out_of_reach(now, one);
         let (ride, peer, addrs) = (one.bound.ride, one.peer(), one.addrs.clone());
         let next = match one.role() {
             Role::Driver if one.is_firm() && one.pickup().is_none() => WHERE_AGAIN,

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Amount, Duration, NetworkName, Private, Role, Timestamp};
-use hailmesh_wire::{Kind, Outcome, Purpose, Receipt, Release, RideState, VehicleCard, Void, tariff_of};
+use hailmesh_types::{Duration, NetworkName, Private, Role, Timestamp};
+use hailmesh_wire::{Kind, Outcome, Purpose, Receipt, RideState, VehicleCard, tariff_of};
 
 use super::Ride;
-use super::agreement::{Agreement, StoredStatement, decoded};
+use super::agreement::{Agreement, StoredStatement};
 use super::boarding_code::write_boarding_secret;
 use super::position::APART_RELAYED;
 use crate::input::Origin;
@@ -94,22 +94,25 @@ pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>)
     // A rider asks several drivers at a time: the ride has no name before one is taken.
     let had_car = entry.history.iter().any(|step| step.state == RideState::Firm);
     let is_open = entry.role == Role::Rider && entry.state == RideState::Requested && !had_car;
+    // A claim that the rider has agreed to is a signed fare, or a conceded fee.
+    let agreed = agreement.and_then(Agreement::agreed_claim);
+    let agreed_fare = agreed.filter(|_| entry.state == RideState::Completed);
     RideView {
         ride,
         name: entry.request.filter(|_| !is_open).map(|request| request.spoken()),
         role: entry.role,
         state: entry.state,
-        cancelled_by: (entry.state == RideState::Cancelled).then(|| cancelled_by(entry.role, agreement)),
+        cancelled_by: (entry.state == RideState::Cancelled).then(|| cancelled_by(entry, agreement)),
         counterparty: agreement.map(Agreement::counterparty),
         agreement: agreement.map(|one| one.bound.agreement),
         fare: agreement.map(|one| (one.bound.fare, one.bound.currency)),
         tariff: agreement.and_then(|one| tariff_of(one.offer.body()).copied()),
-        total: agreement.and_then(Agreement::total),
+        total: agreed_fare.or(agreement.and_then(Agreement::total)),
         doubt: None,
         declined: agreement.is_some_and(Agreement::is_declined),
-        signed: agreement.is_some_and(Agreement::is_cosigned),
-        claimed: agreement.and_then(claimed),
-        conceded: agreement.and_then(conceded),
+        signed: agreed_fare.is_some() || agreement.is_some_and(Agreement::is_cosigned),
+        claimed: agreement.and_then(Agreement::open_claim),
+        conceded: agreed.filter(|_| agreed_fare.is_none()).or(agreement.and_then(Agreement::conceded)),
         disputes: agreement.map(disputes).unwrap_or_default(),
         created: entry.created,
         history: entry.history.clone(),
@@ -141,43 +144,26 @@ fn first_release_eta(one: &Agreement) -> Option<Duration> {
     one.ended.and(one.eta).filter(|_| one.pickup().is_some_and(|place| *place.contact.as_bytes() == [0; 32]))
 }
 
-/// What the driver's VOID claims, unless the rider has signed the bill after all.
-fn claimed(one: &Agreement) -> Option<Amount> {
-    if one.is_cosigned() {
-        return None;
-    }
-    let void = one.last_statement(Kind::Void, one.role() == Role::Driver)?;
-    let fee = decoded::<Void>(void)?.body().fee;
-    (fee > Amount::ZERO).then_some(fee)
-}
-
-impl Agreement {
-    /// What the rider has signed to pay: the final fare, or a fee.
-    pub(crate) fn signed_cost(&self) -> Option<Amount> {
-        self.total().filter(|_| self.is_cosigned()).or_else(|| conceded(self))
-    }
-}
-
-/// What the rider's RELEASE concedes.
-fn conceded(one: &Agreement) -> Option<Amount> {
-    let release = one.last_statement(Kind::Release, one.role() == Role::Rider)?;
-    let fee = decoded::<Release>(release)?.body().fee;
-    (fee > Amount::ZERO).then_some(fee)
-}
-
+/// What each side disputes. A declined bill is settled once the rider has signed a fare (P8.14).
 fn disputes(one: &Agreement) -> Vec<(Role, String)> {
     let other = if one.role() == Role::Driver { Role::Rider } else { Role::Driver };
-    let of = |role, own| one.disputes(own).map(move |dispute| (role, dispute.body().text.to_string()));
+    let of = |role, own| {
+        let unsettled = one.disputes(own).filter(move |dispute| {
+            !(role == Role::Rider && dispute.body().only_declines_bill() && one.is_fare_signed())
+        });
+        unsettled.map(move |dispute| (role, dispute.body().text.to_string()))
+    };
     of(one.role(), true).chain(of(other, false)).collect()
 }
 
-/// Whose user ended a cancelled ride: the slot's outcome says it. Without a slot only this side
-/// was in it.
-fn cancelled_by(own: Role, agreement: Option<&Agreement>) -> Role {
-    match agreement.and_then(|one| one.ended).map(|ended| ended.outcome) {
+/// Whose user ended a cancelled ride: the slot's outcome says it. Without a slot, or in the search
+/// for another car, only this side was in it.
+fn cancelled_by(entry: &Ride, agreement: Option<&Agreement>) -> Role {
+    let ended = agreement.filter(|_| entry.no_match.is_none()).and_then(|one| one.ended);
+    match ended.map(|ended| ended.outcome) {
         Some(Outcome::DriverCancelled | Outcome::CounterpartyVoid) => Role::Driver,
         Some(Outcome::RiderCancelled | Outcome::RiderReleased) => Role::Rider,
-        _ => own,
+        _ => entry.role,
     }
 }
 

@@ -1,6 +1,6 @@
 //! From an ACCEPT to the end of a slot on the rider's side (P7).
 
-use hailmesh_types::{Money, Role, Tariff, Text};
+use hailmesh_types::{Money, PublicKey, Role, Tariff, Text};
 use hailmesh_wire::{
     Accept, Ack, Attachment, Confirm, ContactCard, DropPlace, EndReason, Extensions, FareKind, Kind, Opening,
     Outcome, PickupPlace, Prev, Purpose, RejectReason, RideState, Verified, Void, agreement_id, board_hash,
@@ -110,8 +110,9 @@ impl Rider {
         let driver = *accept.signer();
         let search = self.search.as_mut();
         let asked = search.and_then(|search| search.take_ask(shared, &body.to, &body.request_id, &driver));
-        // A late ACCEPT is not taken, but it is still an answer.
+        // A late ACCEPT is still an answer.
         let late = if asked.is_none() { self.asked_lately(&body.request_id, &driver) } else { None };
+        let asked = asked.or_else(|| late.clone().filter(|late| self.still_wants(late, &body.to)));
         let behind = asked.as_ref().or(late.as_ref());
         let found = shared.witness.observe_accept(
             shared.now,
@@ -125,6 +126,18 @@ impl Rider {
         if asked.is_some() {
             self.continue_search(shared);
         }
+    }
+
+    /// P7.20: a person need not decide again because a REQUEST was long on its way, while the search that sent it
+    /// goes on.
+    fn still_wants(&self, late: &Asked, key: &PublicKey) -> bool {
+        let request = late.request.body();
+        let is_same = |search: &Search| search.key == *key && search.attempt == request.attempt;
+        late.human
+            && late.request.signer() == key
+            && self.is_shopping()
+            && self.search.as_ref().is_some_and(is_same)
+            && self.chains.get(key).is_some_and(|chain| chain.chain.next_slot() == request.rider_slot)
     }
 
     /// Takes an ACCEPT if it is valid and no other is taken yet; otherwise declines it.
@@ -285,7 +298,7 @@ impl Rider {
         records.extend(shared.queue(slot, Kind::Confirm, draft.confirm.id(), draft.confirm.bytes(), retry));
         shared.persist(records);
         if let Some(entry) = shared.rides.get_mut(&ride) {
-            (entry.slot, entry.request) = (Some(slot), Some(request.id()));
+            (entry.slot, entry.request, entry.refusal) = (Some(slot), Some(request.id()), None);
         }
         for timer in [Timer::Hedge, Timer::Decide, Timer::OpenAfter, Timer::Patience] {
             shared.timers.clear(timer);
@@ -397,6 +410,15 @@ impl Rider {
             "{}: the driver's node has said nothing since it agreed, so yours has left that car at no cost{next}",
             shared.name_of(ride)
         )));
+    }
+
+    /// P27.6: a revocation may have come with any input.
+    pub(crate) fn warn_if_revoked(&self, shared: &mut Shared) {
+        if !shared.config.issuers.is_empty()
+            && let Some(slot) = self.bound()
+        {
+            shared.warn_if_revoked(slot);
+        }
     }
 
     /// P27.3: leaves a car that is not that of its driver's credential.

@@ -10,8 +10,10 @@ use super::Rider;
 use super::choice::estimate_trip;
 use super::search::{REFUSED, Search};
 use crate::book::BookedDriver;
-use crate::exchange::{About, Responder};
+use crate::exchange::{About, Responder, retry_of};
 use crate::matching::with_headroom;
+use crate::output::Event;
+use crate::ride::RateRefusal;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
@@ -230,9 +232,34 @@ impl Rider {
         let pause = match reason {
             RejectReason::Busy if is_over => retry.min(AWAY_MAX),
             RejectReason::Busy | RejectReason::SlotAhead | RejectReason::Expired => BUSY,
+            RejectReason::Rate if retry > Duration::ZERO => retry.clamp(BUSY, REFUSED),
             _ => REFUSED,
         };
+        if reason == RejectReason::Rate {
+            self.note_rate_refusal(shared, &request, retry);
+        }
         self.drop_ask(shared, &request, Why::Refused(reason), pause, is_over);
+    }
+
+    /// P20.2: the user learns that a driver refuses it. Of several refusals, the one that ends first counts.
+    fn note_rate_refusal(&self, shared: &mut Shared, request: &StatementId, retry: Duration) {
+        let search =
+            self.search.as_ref().filter(|search| !search.paused && search.asks.contains_key(request));
+        let Some(entry) = search.and_then(|search| shared.rides.get_mut(&search.ride)) else { return };
+        let (now, is_told) = (shared.now, retry > Duration::ZERO);
+        // Without a time it counts until the driver has been asked again.
+        let until = now + if is_told { retry } else { REFUSED.saturating_mul(2) };
+        let before = entry.refusal.filter(|before| now < before.until);
+        if before.is_none_or(|before| !before.is_told || is_told && until < before.until) {
+            entry.refusal = Some(RateRefusal { until, is_told });
+        }
+        if is_told && before.is_none_or(|before| !before.is_told) {
+            shared.notify(Event::Notice(format!(
+                "a driver near you refuses your requests for {} min, after rides that were booked from your \
+                 connection and not taken",
+                retry.as_millis().div_ceil(60_000)
+            )));
+        }
     }
 
     fn drop_ask(
@@ -275,7 +302,7 @@ impl Rider {
                 }
             }
         }
-        self.on_request_refused(shared, body.about, body.reason, body.retry);
+        self.on_request_refused(shared, body.about, body.reason, retry_of(body));
     }
 
     /// Another fare (P5.10): the rider takes it if it is within the signed tariff and its own limit.

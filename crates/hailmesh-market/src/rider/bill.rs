@@ -4,16 +4,17 @@
 //! counted itself, and a total within its user's limit. In all other cases it asks the user and
 //! says what is odd.
 
-use hailmesh_types::{Amount, Duration, Money, StatementId, Text};
+use hailmesh_types::{Amount, Duration, Money, StatementId, Text, Timestamp};
 use hailmesh_wire::{
-    Complete, FareKind, ItemCode, Kind, RejectReason, RideState, Signed, Verified, check_complete, tariff_of,
+    Complete, Dispute, FareKind, ItemCode, Kind, RejectReason, RideState, Signed, Verified, check_complete,
+    tariff_of,
 };
 
 use crate::command::{Answer, CommandError};
 use crate::exchange::Responder;
 use crate::handshake::RiderEvent;
 use crate::input::Origin;
-use crate::journal::RideId;
+use crate::journal::{RideId, SlotRef};
 use crate::output::Event;
 use crate::ride::agreement::decoded;
 use crate::ride::{Agreement, EndingTerms};
@@ -35,68 +36,74 @@ const EARLY: Duration = Duration::from_secs(60);
 const EARLY_AT_HOME: Duration = Duration::from_secs(420);
 
 impl Agreement {
-    /// Why the driver's bill needs the user's consent, if it does. None without a bill. `from` is where the
-    /// driver's connection comes from.
+    /// The first of [`Agreement::objections`].
     pub(crate) fn objection(&self, from: Option<Origin>) -> Option<BillObjection> {
-        let bill = self.complete.as_ref()?.body();
-        let (request, accept) = (self.request.body(), self.accept.body());
-        let tariff = tariff_of(self.offer.body())?;
+        self.objections(from).first().copied()
+    }
+
+    /// Each reason why the driver's bill needs the user's consent, the gravest first. None without a bill. `from`
+    /// is where the driver's connection comes from.
+    pub(crate) fn objections(&self, from: Option<Origin>) -> Vec<BillObjection> {
+        let (Some(bill), Some(tariff)) = (&self.complete, tariff_of(self.offer.body())) else {
+            return Vec::new();
+        };
+        let (bill, request, accept) = (bill.body(), self.request.body(), self.accept.body());
         let currency = tariff.currency;
         let money = |amount| Money { amount, currency };
         let agreed = match check_complete(tariff, request, accept, self.counter.is_some(), bill) {
-            Err(_) => return Some(BillObjection::Sum),
+            Err(_) => return vec![BillObjection::Sum],
             Ok(agreed) => agreed,
         };
         let waiting = bill.items.iter().find(|item| item.code == ItemCode::Waiting);
         let waiting = waiting.map_or(Amount::ZERO, |item| item.amount);
-        if waiting > Amount::ZERO && self.arrived_at.is_none() {
-            return Some(BillObjection::NotArrived(money(waiting)));
-        }
-        if !self.is_boarded() {
-            return Some(BillObjection::NotBoarded);
-        }
+        let has_not_arrived = waiting > Amount::ZERO && self.arrived_at.is_none();
         // A discount needs no question.
         let extra = bill.items.iter().find(|item| item.code == ItemCode::Extra);
         let extra = extra.map_or(Amount::ZERO, |item| item.amount);
-        let more = extra.max(bill.total.saturating_sub(accept.fare));
-        if !agreed && more > Amount::ZERO {
-            return Some(BillObjection::Amended(money(more)));
-        }
+        let more = if agreed { Amount::ZERO } else { extra.max(bill.total.saturating_sub(accept.fare)) };
         let counted = self.waited();
-        let fair = tariff.fare(0, Duration::ZERO, counted.saturating_add(SLACK)).ok()?.waiting;
-        if waiting > fair {
-            return Some(BillObjection::Waiting { charged: bill.wait, counted });
-        }
-        if let Some(away_m) = self.elsewhere_m.filter(|_| waiting > Amount::ZERO) {
-            return Some(BillObjection::Elsewhere { charged: money(waiting), away_m });
-        }
-        // A driver can date its bill ahead, but not later than this node has heard it.
-        let billed_at = bill.issued.min(self.heard);
-        let on_board = self.boarded_at.map_or(Duration::ZERO, |at| Duration::between(at, billed_at));
-        let early = if from == Some(Origin::Loopback) { EARLY_AT_HOME } else { EARLY };
-        let is_early = self.is_early(on_board) && on_board.saturating_add(early) < request.ride_time;
-        if is_early && accept.fare_kind == FareKind::Fixed {
-            return Some(BillObjection::Early { planned: request.ride_time, on_board });
-        }
+        let fair = tariff.fare(0, Duration::ZERO, counted.saturating_add(SLACK));
+        let is_overcharged = !has_not_arrived && fair.is_ok_and(|fair| waiting > fair.waiting);
+        let elsewhere_m = self.elsewhere_m.filter(|_| waiting > Amount::ZERO);
         // A driver that repeats its bill until enough time has passed would be paid for a ride that
         // the user has left.
         let declined = self.declined().filter_map(|id| self.bills().find(|earlier| earlier.id() == id));
         let fits = |earlier: &Signed<Complete>| {
             check_complete(tariff, request, accept, self.counter.is_some(), earlier.body()).is_ok()
         };
-        if let Some(least) = declined.filter(fits).map(|earlier| earlier.body().total).min()
-            && bill.total >= least
-        {
-            return Some(BillObjection::Declined(money(least)));
-        }
-        if self.declined().any(|id| self.bills().all(|earlier| earlier.id() != id)) {
-            return Some(BillObjection::Disputed);
-        }
-        if bill.total > request.max_fare {
-            return Some(BillObjection::AboveLimit(money(request.max_fare)));
-        }
+        let least = declined.filter(fits).map(|earlier| earlier.body().total).min();
+        let is_disputed = self.declined().any(|id| self.bills().all(|earlier| earlier.id() != id));
+        // Extras have an objection of their own.
+        let is_above_limit = bill.total.saturating_sub(more) > request.max_fare;
+        let on_board = self.on_board_until(bill.issued);
         let metered = BillObjection::Metered { dist_m: bill.dist, billed: bill.ride_time, on_board };
-        (accept.fare_kind == FareKind::Metered).then_some(metered)
+        let objections = [
+            has_not_arrived.then(|| BillObjection::NotArrived(money(waiting))),
+            (!self.is_boarded()).then_some(BillObjection::NotBoarded),
+            (more > Amount::ZERO).then(|| BillObjection::Amended(money(more))),
+            is_overcharged.then_some(BillObjection::Waiting { charged: bill.wait, counted }),
+            elsewhere_m.map(|away_m| BillObjection::Elsewhere { charged: money(waiting), away_m }),
+            self.ended_early(bill.issued, from),
+            least.filter(|least| bill.total >= *least).map(|least| BillObjection::Declined(money(least))),
+            is_disputed.then_some(BillObjection::Disputed),
+            is_above_limit.then(|| BillObjection::AboveLimit(money(request.max_fare))),
+            (accept.fare_kind == FareKind::Metered).then_some(metered),
+        ];
+        objections.into_iter().flatten().collect()
+    }
+
+    /// The objection to a fixed fare for a ride that its driver has ended at this time, long before it should.
+    pub(crate) fn ended_early(&self, at: Timestamp, from: Option<Origin>) -> Option<BillObjection> {
+        let (on_board, planned) = (self.on_board_until(at), self.request.body().ride_time);
+        let early = if from == Some(Origin::Loopback) { EARLY_AT_HOME } else { EARLY };
+        let is_early = self.is_early(on_board) && on_board.saturating_add(early) < planned;
+        (is_early && self.is_boarded() && self.accept.body().fare_kind == FareKind::Fixed)
+            .then_some(BillObjection::Early { planned, on_board })
+    }
+
+    /// A driver can date a statement ahead, but not later than this node has heard it.
+    fn on_board_until(&self, issued: Timestamp) -> Duration {
+        self.boarded_at.map_or(Duration::ZERO, |at| Duration::between(at, issued.min(self.heard)))
     }
 
     /// Whether so much time on board is far below the time that both sides expected.
@@ -159,7 +166,7 @@ impl Rider {
         shared.persist(record);
         to.nothing();
         let is_news = match objection {
-            BillObjection::Sum => shared.dispute(slot, why("the items do not make this fare")),
+            BillObjection::Sum => shared.dispute(slot, why(Dispute::WRONG_SUM)),
             _ => !known,
         };
         if is_news {
@@ -167,13 +174,18 @@ impl Rider {
         }
     }
 
-    /// The user agrees to the bill that it has seen: the one with this total, or the only one.
+    /// The user agrees to the bill that it has seen: the one with this total, or the only one. After the end
+    /// it agrees to the driver's claim.
     pub(super) fn agree_to_fare(
         &mut self,
         shared: &mut Shared,
         ride: RideId,
         total: Option<Amount>,
     ) -> Result<Answer, CommandError> {
+        let has_claim = |slot: &SlotRef| shared.agreements.get(slot).is_some_and(|one| one.claim().is_some());
+        if let Some(slot) = shared.slot_of_ride(ride).ok().filter(has_claim) {
+            return shared.agree_to_claim(slot, total).map(|()| Answer::Ride(ride));
+        }
         let slot = shared.firm_slot(ride, &[RideState::InProgress])?;
         let one = shared.agreements.get(&slot).ok_or(CommandError::UnknownRide(ride))?;
         let Some(asked) = one.total() else { return Err(NO_BILL) };
@@ -205,7 +217,7 @@ impl Rider {
         if one.is_declined() {
             return Ok(Answer::Ride(ride));
         }
-        if shared.dispute(slot, why("the rider does not agree to this fare")) {
+        if shared.dispute(slot, why(Dispute::DECLINED)) {
             Ok(Answer::Ride(ride))
         } else {
             Err(CommandError::Boarding("the limit of disputes of this ride is reached"))

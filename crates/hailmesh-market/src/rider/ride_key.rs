@@ -84,11 +84,14 @@ impl Rider {
         shared.has_worked_for_request(&key);
     }
 
-    /// P17.5: a ride key past its life is erased once its agreements have ended and
-    /// nothing of it is on its way.
+    /// P17.5: a ride key past its life is erased once its agreements have ended, no claim waits
+    /// for its signature, and nothing of it is on its way.
     fn erase_old_keys(&mut self, shared: &mut Shared) {
+        let needs_key = |one: &Agreement| {
+            one.ended.is_none() || one.takes_notes(shared.now) && one.open_claim().is_some()
+        };
         let open = |key: &PublicKey| {
-            shared.agreements.values().any(|one| one.slot().key == *key && one.ended.is_none())
+            shared.agreements.values().any(|one| one.slot().key == *key && needs_key(one))
                 || shared.outbox.has_key(key)
         };
         let current = self.search.as_ref().map(|search| search.key);

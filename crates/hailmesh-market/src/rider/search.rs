@@ -102,6 +102,8 @@ struct Refusal {
     /// Sequence number of the requested offer, if it is over for good. The next offer counts at
     /// once.
     over: Option<u64>,
+    /// The driver has said nothing.
+    is_silence: bool,
 }
 
 impl Search {
@@ -216,7 +218,7 @@ impl Search {
     ) {
         self.refused.retain(|_, refusal| refusal.until > now);
         if self.refused.len() < REFUSALS_MAX {
-            self.refused.insert(driver, Refusal { until: now + pause, over });
+            self.refused.insert(driver, Refusal { until: now + pause, over, is_silence: why.is_silence() });
         }
         self.all_answered &= !why.is_silence();
         *self.answers.entry(why.name()).or_default() += 1;
@@ -389,6 +391,21 @@ impl Rider {
         if search.asks.is_empty() && search.rank_drivers(shared, &self.experience).ranked.is_empty() {
             self.stop_search(shared, RideState::Declined, Some("a driver proposed another fare"));
         }
+    }
+
+    /// P8.17: this node was cut off, so the drivers that have not answered it may never have been asked.
+    pub(crate) fn on_reconnected(&mut self, shared: &mut Shared) {
+        if self.is_shopping()
+            && let Some(search) = self.search.as_mut()
+        {
+            search.refused.retain(|_, refusal| !refusal.is_silence);
+            shared.timers.set_by(Timer::Decide, shared.now);
+        }
+    }
+
+    /// Whether a REQUEST for this ride waits for its answer.
+    pub(crate) fn is_asking(&self, ride: RideId) -> bool {
+        self.search.as_ref().is_some_and(|search| search.ride == ride && !search.asks.is_empty())
     }
 
     /// P7.6: patience is over.

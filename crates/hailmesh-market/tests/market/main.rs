@@ -14,6 +14,7 @@ mod coop_credentials;
 mod coop_rides;
 mod currencies;
 mod edges;
+mod endings;
 mod estimates;
 mod fake_demand;
 mod faults;

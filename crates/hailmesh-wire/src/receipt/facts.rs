@@ -84,7 +84,7 @@ pub struct ReceiptFacts {
     pub fee_conceded: Option<Amount>,
     /// The sides that claim a no-show, and how well each claim is supported.
     pub no_shows: Vec<(Role, ClaimGrade)>,
-    /// What the parties dispute, in their own words.
+    /// What the parties dispute, in their own words. A declined bill is settled by a co-signed one (P8.14).
     pub disputes: Vec<(Role, String)>,
     /// The ratings: the key that rated, and 1 to 5 stars. Two different ratings of one
     /// author cancel each other (P8.12), and so do ratings of a ride that was not
@@ -107,6 +107,12 @@ pub(super) fn facts(
         || parts.void.as_ref().is_some_and(|void| void.body().board_secret.is_some());
     let bill = parts.complete.as_ref().map(|complete| complete.body());
     let asked = bill.map(|bill| bill.total);
+    let is_settled = |dispute: &Verified<Dispute>| {
+        parts.cosign.is_some()
+            && dispute.signer() == parts.confirm.signer()
+            && dispute.body().only_declines_bill()
+    };
+    let unsettled = parts.disputes.iter().filter(|dispute| !is_settled(dispute));
     let mut facts = ReceiptFacts {
         network: network.clone(),
         driver: *parts.accept.signer(),
@@ -137,7 +143,7 @@ pub(super) fn facts(
         fee_claimed: parts.void.as_ref().map(|void| void.body().fee),
         fee_conceded: parts.release.as_ref().map(|release| release.body().fee),
         no_shows: parts.no_shows.iter().map(|no_show| graded(parts, no_show, signatures)).collect(),
-        disputes: parts.disputes.iter().map(|dispute| disputed(parts, dispute)).collect(),
+        disputes: unsettled.map(|dispute| disputed(parts, dispute)).collect(),
         rated: Vec::new(),
     };
     facts.states = states(&facts);

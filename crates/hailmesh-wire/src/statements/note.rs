@@ -171,6 +171,8 @@ pub enum NoteContent {
     PickupLabel(Text<200>),
     /// The rider's name for the destination.
     DropLabel(Text<200>),
+    /// The rider's word that it owes what the driver's VOID claims. The first one counts.
+    Agreed(Amount),
 }
 
 impl NoteContent {
@@ -186,6 +188,7 @@ impl NoteContent {
             Self::Phone(_) => 6,
             Self::PickupLabel(_) => 7,
             Self::DropLabel(_) => 8,
+            Self::Agreed(_) => 9,
         }
     }
 
@@ -201,7 +204,7 @@ impl NoteContent {
         match self {
             Self::Phrase(_) | Self::Text(_) | Self::Phone(_) => true,
             Self::Payee(_) | Self::Paid { .. } => side == Role::Driver,
-            Self::Tip(_) | Self::PickupLabel(_) | Self::DropLabel(_) => side == Role::Rider,
+            Self::Tip(_) | Self::PickupLabel(_) | Self::DropLabel(_) | Self::Agreed(_) => side == Role::Rider,
         }
     }
 
@@ -221,7 +224,7 @@ impl NoteContent {
                 let payee = payee.as_ref().map_or(&[][..], |id| id.as_bytes());
                 [&amount.minor().to_be_bytes()[..], &[method.code()], payee].concat()
             }
-            Self::Tip(amount) => amount.minor().to_be_bytes().into(),
+            Self::Tip(amount) | Self::Agreed(amount) => amount.minor().to_be_bytes().into(),
             Self::Phone(number) => number.as_str().into(),
             Self::PickupLabel(label) | Self::DropLabel(label) => label.as_str().into(),
         };
@@ -248,6 +251,7 @@ impl NoteContent {
             (6, _) => utf8.and_then(PhoneNumber::exact).map(Self::Phone),
             (7, _) => text(bytes).map(Self::PickupLabel),
             (8, _) => text(bytes).map(Self::DropLabel),
+            (9, _) => amount(bytes).map(Self::Agreed),
             _ => return Ok(None),
         };
         let malformed = || DecodeError::new("P26.2", format!("a malformed note of type {content_type}"));

@@ -218,6 +218,21 @@ record! {
 }
 body!(direct Dispute);
 
+impl Dispute {
+    /// What a rider's node writes when its user declines a bill.
+    #[doc(hidden)]
+    pub const DECLINED: &str = "the rider does not agree to this fare";
+    /// What it writes by itself against a bill that does not add up.
+    #[doc(hidden)]
+    pub const WRONG_SUM: &str = "the items do not make this fare";
+
+    /// Whether it only declines a bill, so that the rider's signature of a fare settles it (P8.14).
+    #[must_use]
+    pub fn only_declines_bill(&self) -> bool {
+        [Self::DECLINED, Self::WRONG_SUM].contains(&self.text.as_str())
+    }
+}
+
 record! {
     /// A party rates the other side (P8.12).
     pub struct Rating ("P4.8") {

@@ -220,6 +220,7 @@ fn meaning(content: &NoteContent) -> Value {
         NoteContent::Phone(number) => json!({ "phone": number.as_str() }),
         NoteContent::PickupLabel(label) => json!({ "pickup": label.as_str() }),
         NoteContent::DropLabel(label) => json!({ "drop": label.as_str() }),
+        NoteContent::Agreed(amount) => json!({ "agreed": amount.minor() }),
         other => panic!("{other:?} has no vector"),
     }
 }
@@ -227,7 +228,8 @@ fn meaning(content: &NoteContent) -> Value {
 #[test]
 fn vectors() {
     let known = contents().into_iter().zip(0..).map(|(content, counter)| note(counter, &content));
-    let valid = known.chain(unknown().into_iter().map(|(_, note)| note)).map(|note| {
+    let agreed = note(0, &NoteContent::Agreed(amount(500)));
+    let valid = known.chain(unknown().into_iter().map(|(_, note)| note)).chain([agreed]).map(|note| {
         let (counter, says) = (note.counter, note.read().as_ref().map(meaning));
         json!({ "counter": counter, "says": says, "envelope": hex(sign(DRIVER, note).bytes()) })
     });

@@ -1,0 +1,75 @@
+//! What only the driver has signed at the end of a ride, and the rider's later agreement to it (P9.10).
+//!
+//! The rider's node has answered the VOID with a RELEASE by then, and a COSIGN beside that would be evidence
+//! against it (E8). So it agrees by a note.
+
+use hailmesh_types::{Amount, Role};
+use hailmesh_wire::{Kind, NoteContent, Release, Void};
+
+use super::agreement::{Agreement, decoded};
+use crate::command::CommandError;
+use crate::journal::SlotRef;
+use crate::shared::Shared;
+
+impl Agreement {
+    /// What the driver's VOID claims, unless the rider has co-signed a bill after all.
+    pub(crate) fn claim(&self) -> Option<Amount> {
+        let void = self.last_statement(Kind::Void, self.role() == Role::Driver)?;
+        let fee = decoded::<Void>(void)?.body().fee;
+        (fee > Amount::ZERO && !self.is_cosigned()).then_some(fee)
+    }
+
+    /// That claim, while the rider has not agreed to it.
+    pub(crate) fn open_claim(&self) -> Option<Amount> {
+        self.claim().filter(|_| self.agreed_claim().is_none())
+    }
+
+    /// Whether the rider has signed a bill or a claim.
+    pub(super) fn is_fare_signed(&self) -> bool {
+        self.is_cosigned() || self.agreed_claim().is_some()
+    }
+
+    /// What the rider's RELEASE concedes.
+    pub(super) fn conceded(&self) -> Option<Amount> {
+        let release = self.last_statement(Kind::Release, self.role() == Role::Rider)?;
+        let fee = decoded::<Release>(release)?.body().fee;
+        (fee > Amount::ZERO).then_some(fee)
+    }
+
+    /// What the rider has signed to pay: the final fare, a claim, or a fee.
+    pub(crate) fn signed_cost(&self) -> Option<Amount> {
+        self.total()
+            .filter(|_| self.is_cosigned())
+            .or_else(|| self.agreed_claim())
+            .or_else(|| self.conceded())
+    }
+}
+
+impl Shared {
+    /// The rider's user agrees to the claim that it has seen.
+    pub(crate) fn agree_to_claim(
+        &mut self,
+        slot: SlotRef,
+        total: Option<Amount>,
+    ) -> Result<(), CommandError> {
+        let Some(one) = self.agreements.get(&slot) else { return Ok(()) };
+        let agreed = one.agreed_claim();
+        let Some(total) = total else {
+            return Err(CommandError::Boarding(
+                "the ride has ended with a claim: name the total that you accept",
+            ));
+        };
+        if agreed.or(one.claim()) != Some(total) {
+            return Err(CommandError::Boarding(
+                "this is not the total that the driver asks for: look at the ride again",
+            ));
+        }
+        if agreed.is_some() {
+            return Ok(());
+        }
+        if !self.may_sign_notes(one, self.now) {
+            return Err(CommandError::Boarding("a claim can be agreed to for a day; you can still pay it"));
+        }
+        self.send_note(slot, NoteContent::Agreed(total))
+    }
+}

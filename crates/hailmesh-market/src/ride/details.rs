@@ -1,0 +1,124 @@
+//! What a user must know of a ride beyond its [`RideView`](crate::RideView). All of it follows from the present
+//! state, so each warning ends with its cause.
+
+use hailmesh_types::{Amount, Money, Role, Timestamp};
+use hailmesh_wire::{Complete, FareKind, ItemCode, Kind, Void};
+
+use super::agreement::{Agreement, decoded};
+use crate::journal::RideId;
+use crate::marketplace::{Marketplace, Side};
+use crate::view::BillObjection;
+
+/// The warnings about a ride, and what its bill is made of. The default is that of a ride without either.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RideDetails {
+    /// Whether a REQUEST of this rider waits for its answer.
+    pub is_asking: bool,
+    /// Whether a driver that this rider has asked refuses it for now (P20).
+    pub is_refused: bool,
+    /// Until when, if the driver has said so (P20.2).
+    pub refused_until: Option<Timestamp>,
+    /// Whether the other side of a firm ride has said nothing for so long that either may end it (P9.5).
+    pub is_out_of_reach: bool,
+    /// Each reason why the rider's user decides on the bill or the claim that waits (P9.4).
+    pub objections: Vec<BillObjection>,
+    /// What the bill is made of, unless the ride has ended without its signature.
+    pub bill: Option<BillParts>,
+    /// The bills that the rider declined before it signed a fare (P8.14).
+    pub settled: Vec<Money>,
+}
+
+/// A bill as people read it: `ride` + `waiting` + `extra` − `discount` is its total.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BillParts {
+    /// The agreed fare, or that of the meter.
+    pub ride: Money,
+    /// For waiting at the pickup.
+    pub waiting: Money,
+    /// Tolls and other additions.
+    pub extra: Money,
+    /// What the driver takes off.
+    pub discount: Money,
+}
+
+impl Marketplace {
+    /// The details of a ride; none when this node does not remember it, or has forgotten its statements.
+    #[must_use]
+    pub fn details(&self, ride: RideId, now: Timestamp) -> Option<RideDetails> {
+        let shared = &self.shared;
+        let entry = shared.rides.get(&ride)?;
+        let one = match entry.slot {
+            Some(slot) => Some(shared.agreements.get(&slot)?),
+            None => None,
+        };
+        let mut details = one.map(Agreement::details).unwrap_or_default();
+        let refusal = entry.refusal.filter(|refusal| now < refusal.until);
+        details.is_refused = refusal.is_some();
+        details.refused_until = refusal.filter(|refusal| refusal.is_told).map(|refusal| refusal.until);
+        details.is_asking = matches!(&self.side, Side::Rider(rider) if rider.is_asking(ride));
+        let Some(one) = one else { return Some(details) };
+        details.is_out_of_reach = one.is_firm() && shared.is_out_of_reach(now, one);
+        if one.role() == Role::Rider {
+            let from = shared.origin(Some(one.peer()));
+            details.objections = if one.ended.is_none() {
+                one.objections(from)
+            } else {
+                let void =
+                    one.open_claim().and(one.last_statement(Kind::Void, false)).and_then(decoded::<Void>);
+                let billed_at = one.complete.as_ref().map(|bill| bill.body().issued);
+                let ended_at = void.map(|void| billed_at.unwrap_or(void.body().issued));
+                ended_at.and_then(|at| one.ended_early(at, from)).into_iter().collect()
+            };
+        }
+        Some(details)
+    }
+}
+
+impl Agreement {
+    /// The details that follow from its records.
+    pub(super) fn details(&self) -> RideDetails {
+        let money = |amount| Money { amount, currency: self.bound.currency };
+        let declined = self.disputes(self.role() == Role::Rider).filter(|it| it.body().only_declines_bill());
+        let bills = declined.filter_map(|dispute| {
+            self.statements
+                .iter()
+                .find(|stored| stored.id == dispute.body().about)
+                .and_then(decoded::<Complete>)
+        });
+        let settled = bills.filter(|_| self.is_fare_signed()).map(|bill| money(bill.body().total)).collect();
+        let bill = self.complete.as_ref().filter(|_| self.ended.is_none() || self.is_cosigned());
+        RideDetails { bill: bill.map(|bill| self.parts(bill.body())), settled, ..RideDetails::default() }
+    }
+
+    /// Items 7 and 8 also bring the figures to the agreed fare (P9.3), so extra and discount are differences.
+    fn parts(&self, bill: &Complete) -> BillParts {
+        let money = |amount| Money { amount, currency: self.bound.currency };
+        let sum = |codes: &[ItemCode]| {
+            let items = bill.items.iter().filter(|item| codes.contains(&item.code));
+            items.fold(Amount::ZERO, |sum, item| sum.checked_add(item.amount).unwrap_or(sum))
+        };
+        let metered = sum(&[
+            ItemCode::Base,
+            ItemCode::Distance,
+            ItemCode::Time,
+            ItemCode::Surge,
+            ItemCode::MinimumTopUp,
+        ]);
+        let accept = self.accept.body();
+        let is_fixed = accept.fare_kind == FareKind::Fixed || self.counter.is_some();
+        let ride = if is_fixed { accept.fare } else { metered.min(accept.fare) };
+        let waiting = sum(&[ItemCode::Waiting]);
+        let plain = ride.checked_add(waiting).unwrap_or(ride);
+        let extra = sum(&[ItemCode::Extra]).saturating_sub(ride.saturating_sub(metered));
+        let extra = extra.max(bill.total.saturating_sub(plain));
+        let discount = plain.checked_add(extra).unwrap_or(plain).saturating_sub(bill.total);
+        BillParts {
+            ride: money(ride),
+            waiting: money(waiting),
+            extra: money(extra),
+            discount: money(discount),
+        }
+    }
+}

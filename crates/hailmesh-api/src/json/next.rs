@@ -24,6 +24,7 @@ pub(crate) fn next_step(ride: &RideView, reveal: bool) -> Option<NextJson> {
         let currency = ride.fare.map(|(_, currency)| currency);
         currency.map_or_else(|| amount.to_string(), |currency| Money { amount, currency }.to_string())
     };
+    let cause = if ride.state == RideState::NoShow { "not coming to the car" } else { "cancelling" };
     match (ride.role, ride.state) {
         (Role::Driver, RideState::Requested) if ride.wanted.is_some() => {
             step(Some("accept"), "accept, decline or propose another fare".to_owned())
@@ -73,10 +74,8 @@ pub(crate) fn next_step(ride: &RideView, reveal: bool) -> Option<NextJson> {
         _ if !ride.state.is_over() || !ride.has_receipt => None,
         (Role::Rider, _) if ride.claimed.is_some() => {
             let claimed = ride.claimed.map(money).unwrap_or_default();
-            step(
-                Some("receipt"),
-                format!("the driver claims {claimed}, which you have not signed; keep the receipt"),
-            )
+            let why = if ride.state == RideState::NoShow { format!(" for {cause}") } else { String::new() };
+            step(Some("accept"), format!("the driver claims {claimed}{why}, which you have not signed"))
         }
         (Role::Rider, RideState::Completed) if !ride.signed => {
             step(None, "the driver may claim the fare, which you have not signed".to_owned())
@@ -87,7 +86,14 @@ pub(crate) fn next_step(ride: &RideView, reveal: bool) -> Option<NextJson> {
         }
         (Role::Rider, _) if ride.conceded.is_some() => {
             let fee = ride.conceded.map(money).unwrap_or_default();
-            step(Some("receipt"), format!("you owe the driver {fee} for cancelling; keep the receipt"))
+            step(Some("receipt"), format!("you owe the driver {fee} for {cause}; keep the receipt"))
+        }
+        (Role::Driver, _) if ride.claimed.is_some() => {
+            let claimed = ride.claimed.map(money).unwrap_or_default();
+            let text = format!(
+                "you claim {claimed}, which the rider has not signed; you can collect it, and keep the receipt"
+            );
+            step(Some("receipt"), text)
         }
         (Role::Driver, RideState::Completed) if !ride.signed => step(
             Some("receipt"),
@@ -99,7 +105,7 @@ pub(crate) fn next_step(ride: &RideView, reveal: bool) -> Option<NextJson> {
         }
         (Role::Driver, _) if ride.conceded.is_some() => {
             let fee = ride.conceded.map(money).unwrap_or_default();
-            step(Some("receipt"), format!("the rider owes you {fee} for cancelling; keep the receipt"))
+            step(Some("receipt"), format!("the rider owes you {fee} for {cause}; keep the receipt"))
         }
         _ => None,
     }

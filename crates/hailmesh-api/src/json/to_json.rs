@@ -2,16 +2,17 @@
 
 use base64::Engine as _;
 use hailmesh_node::market::matching::Explain;
-use hailmesh_node::market::{DriverProfile, Quote, RideView, Role, Snapshot, Wanted};
+use hailmesh_node::market::{DriverProfile, Quote, RideDetails, RideView, Role, Snapshot, Wanted};
 use hailmesh_node::wire::{RideState, VehicleCard};
 use hailmesh_node::{NodeStatus, PeerInfo, Problem, QuoteAnswer, SearchAnswer, SearchItem};
 use hailmesh_types::{Amount, Currency, Features, GeoPoint, Place, Tariff, Timestamp};
 
 use crate::json::next::next_step;
 use crate::types::{
-    AdviceJson, ContactJson, DisputedJson, ErrorJson, ExplainJson, Money, NoMatchJson, NodeJson, OfferJson,
-    OffersJson, OwnOfferJson, PeerJson, Point, ProfileJson, QuoteJson, QuotesJson, RideJson, RideSummary,
-    StateJson, StepJson, TariffChangeJson, TariffJson, VehicleJson, WantedJson,
+    AdviceJson, BillJson, ContactJson, DisputedJson, ErrorJson, ExplainJson, Money, NoMatchJson, NodeJson,
+    OfferJson, OffersJson, OwnOfferJson, PeerJson, Point, ProfileJson, QuoteJson, QuotesJson,
+    RideDetailsJson, RideJson, RideSummary, StateJson, StepJson, TariffChangeJson, TariffJson, VehicleJson,
+    WantedJson,
 };
 
 /// Names of the features, by bit.
@@ -375,6 +376,24 @@ pub fn ride_json(ride: &RideView, reveal: bool) -> RideJson {
         }),
         wanted: ride.wanted.as_ref().map(wanted_json),
         next: next_step(ride, reveal),
+    }
+}
+
+pub(crate) fn details_json(details: &RideDetails) -> RideDetailsJson {
+    let sum = |sum: hailmesh_types::Money| money(sum.amount, sum.currency);
+    RideDetailsJson {
+        asking: details.is_asking,
+        refused: details.is_refused,
+        refused_until: details.refused_until.map(time),
+        out_of_reach: details.is_out_of_reach,
+        objections: details.objections.iter().map(ToString::to_string).collect(),
+        bill: details.bill.map(|bill| BillJson {
+            ride: sum(bill.ride),
+            waiting: sum(bill.waiting),
+            extra: sum(bill.extra),
+            discount: sum(bill.discount),
+        }),
+        settled: details.settled.iter().copied().map(sum).collect(),
     }
 }
 

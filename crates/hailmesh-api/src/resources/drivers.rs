@@ -54,6 +54,7 @@ pub(crate) async fn of_ride(
     Ok(Json(VouchedJson {
         coop: profile.filter(|profile| profile.issuers.contains(&vouched.issuer)).map(|profile| profile.name),
         checked: vouched.vehicle.is_some(),
+        revoked: vouched.is_revoked,
         name: vouched.card.as_ref().map(|card| card.name.to_string()),
         photo: vouched.card.as_deref().and_then(photo_url),
         choice: app.choices.get()?.iter().find(|one| one.key == key).map(|one| one.choice),

@@ -16,10 +16,10 @@ use crate::auth::Scope;
 use crate::http::extract::{Body, PageQuery, Params, RidePath, accepts_json};
 use crate::http::problem::{Code, Problem};
 use crate::json::from_json::{completion_from_json, dispute_text, fare, rating_text, total_from_query};
-use crate::json::to_json::{base64, ride_json, summary_json};
+use crate::json::to_json::{base64, details_json, ride_json, summary_json};
 use crate::types::{
     AcceptQuery, BoardJson, CancelQuery, CompleteJson, CounterJson, DisputeJson, EnRouteJson, RateJson,
-    ReceiptJson, RideJson, RidesJson,
+    ReceiptJson, RideDetailsJson, RideJson, RidesJson,
 };
 
 /// How long an action waits for an automatic answer of the other side's node.
@@ -52,6 +52,16 @@ pub(crate) async fn show(
     RidePath(ride): RidePath,
 ) -> Result<Json<RideJson>, Problem> {
     answer(&app, scope, ride).await
+}
+
+/// The warnings about a ride that hold now, and what its bill is made of.
+#[utoipa::path(get, path = "/v1/rides/{id}/details", tag = "rides", params(("id" = String, Path, description = "Ride id")),
+    responses((status = 200, body = RideDetailsJson), (status = 404, description = "No such ride", body = Problem)))]
+pub(crate) async fn details(
+    State(app): State<App>,
+    RidePath(ride): RidePath,
+) -> Result<Json<RideDetailsJson>, Problem> {
+    Ok(Json(details_json(&app.node.details(ride).await?)))
 }
 
 /// The receipt, a file that can be checked offline. The answer is JSON with the file in
@@ -93,7 +103,8 @@ pub(crate) async fn receipt(
     Ok(response)
 }
 
-/// Accepts: a driver a rider's request, a rider the final fare.
+/// Accepts: a driver a rider's request, a rider the final fare. For a day after the end, a rider that names
+/// the `total` accepts the driver's claim.
 #[utoipa::path(post, path = "/v1/rides/{id}/accept", tag = "rides", params(("id" = String, Path, description = "Ride id"), AcceptQuery),
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
 pub(crate) async fn accept(

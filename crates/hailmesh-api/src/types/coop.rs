@@ -179,6 +179,9 @@ pub struct VouchedJson {
     pub coop: Option<String>,
     /// Whether the vehicle of the ride is that of the credential.
     pub checked: bool,
+    /// Whether its credential is revoked, while the ride is under way. Cancelling is free then.
+    #[serde(default)]
+    pub revoked: bool,
     /// Its name, once its node has sent it. The node forgets it when it stops.
     pub name: Option<String>,
     /// Its photograph likewise, as a `data:` URL.

@@ -7,6 +7,7 @@ mod accessors;
 mod actions;
 mod app;
 mod coop;
+mod details;
 mod history;
 mod money;
 mod notes;
@@ -30,6 +31,7 @@ pub use app::{
     PlacesJson, PlacesQuery, PointQuery, SavedPlaceJson, SessionJson, SessionsJson, StreetJson,
 };
 pub use coop::*;
+pub use details::{BillJson, RideDetailsJson};
 pub use history::{EraseQuery, ErasedJson, ExportJson, ExportQuery};
 pub use money::*;
 pub use notes::{
@@ -503,7 +505,7 @@ pub struct RideJson {
     /// Why the user has to decide on the final fare.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub doubt: Option<String>,
-    /// What the two sides dispute.
+    /// What the two sides dispute. A declined bill is settled once the rider has signed a fare.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub disputes: Vec<DisputedJson>,
     /// The driver's binding tariff, with the price of waiting and the fees.

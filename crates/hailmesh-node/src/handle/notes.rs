@@ -1,6 +1,6 @@
-//! Messages and payment.
+//! Messages, payment and the details of a ride.
 
-use hailmesh_market::{CommandError, NoteCommand, RideId, RideNotes};
+use hailmesh_market::{CommandError, NoteCommand, RideDetails, RideId, RideNotes};
 use tokio::sync::oneshot;
 
 use super::NodeHandle;
@@ -31,5 +31,20 @@ impl NodeHandle {
         }
         self.ride(ride).await?.ok_or(CommandError::UnknownRide(ride))?;
         Ok(RideNotes::default())
+    }
+
+    /// The warnings about a ride, and what its bill is made of.
+    ///
+    /// # Errors
+    /// As [`NodeHandle::notes`].
+    pub async fn details(&self, ride: RideId) -> Result<RideDetails, NodeError> {
+        if let Some(details) = self.read(|reply| Lookup::Details(ride, reply)).await? {
+            return Ok(details);
+        }
+        if let Some(stored) = self.stored_ride(ride).await? {
+            return Ok(stored.details());
+        }
+        self.ride(ride).await?.ok_or(CommandError::UnknownRide(ride))?;
+        Ok(RideDetails::default())
     }
 }

@@ -42,13 +42,13 @@ pub enum RideAction {
         #[arg(long, value_name = "FILE", env = "HAILMESH_RECEIPT_OUT")]
         out: Option<PathBuf>,
     },
-    /// Accept a request (driver) or a final fare (rider).
+    /// Accept a request (driver) or a final fare or the driver's claim (rider).
     Accept {
         /// The ride.
         #[command(flatten)]
         ride: RideIdArg,
-        /// The final fare that you accept, as the ride shows it: 9.20USD (rider). Needed after more
-        /// than one bill.
+        /// The final fare that you accept, as the ride shows it: 9.20USD (rider). Needed for a claim,
+        /// and after more than one bill.
         #[arg(long, value_name = "MONEY", env = "HAILMESH_TOTAL")]
         total: Option<String>,
     },

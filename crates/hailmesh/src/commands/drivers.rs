@@ -55,9 +55,10 @@ pub(super) async fn of_ride(node: &Client, ride: &str) -> Option<VouchedJson> {
 
 pub(super) fn in_words(driver: &VouchedJson) -> String {
     let member = driver.coop.as_deref().map(|coop| format!("member of {}", output::theirs(coop)));
+    let revoked = driver.revoked.then(|| "credential revoked".to_owned());
     let parts = [
         driver.name.as_deref().map(output::theirs),
-        member.or(Some("has a credential".to_owned())),
+        revoked.or(member).or(Some("has a credential".to_owned())),
         (!driver.checked).then(|| "vehicle not checked".to_owned()),
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")

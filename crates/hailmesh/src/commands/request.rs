@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::here::position;
 use super::locate::locate;
-use super::ride::{ask, called, confirm, eta, is_firm, next_step, vehicle};
+use super::ride::{ask, called, confirm, details, eta, is_firm, next_step, refusal, vehicle};
 use crate::cli::place;
 use crate::cli::trip::{RequestArgs, TripArgs};
 use crate::client::{self, Client, Pick};
@@ -76,10 +76,14 @@ pub(super) async fn run(
     let patient = async {
         tokio::time::sleep(QUIET).await;
         let asked = node.get::<RideJson>(&format!("/v1/rides/{ride}")).await.map_or(0, |now| now.asked);
-        out.remark(match asked {
-            0 => "still looking: no car fits yet; Ctrl-C stops the search",
-            _ => "still looking: a driver who decides in person has up to 15 s; Ctrl-C stops the search",
+        let is_alone = node.get::<StateJson>("/v1/state").await.is_ok_and(|state| state.peers == 0);
+        let refusal = refusal(&details(&node, &ride).await);
+        let why = refusal.as_deref().unwrap_or(match asked {
+            0 => "no car fits yet",
+            _ if is_alone => "your node is connected to no peer",
+            _ => "a driver who decides in person has up to 15 s",
         });
+        out.remark(format!("still looking: {why}; Ctrl-C stops the search"));
         std::future::pending::<()>().await;
     };
     let settled = tokio::select! {
@@ -362,12 +366,14 @@ async fn refused(node: &Client, ride: &RideJson, out: Output) -> Result<(), Fail
     for obstacle in &obstacles {
         out.remark(format!("{}: {}", obstacle.name, obstacle.detail));
     }
+    let refusal = refusal(&details(node, &ride.summary.ride_id).await);
     let next = match (&no_match.countered, verdict) {
         (Some(fare), _) => {
             let fare = output::money(fare);
             out.remark(format!("a driver offers the ride for {fare}"));
             format!("try again with --max-fare {}", fare.replace(' ', ""))
         }
+        _ if refusal.is_some() => format!("try again later: {}", refusal.unwrap_or_default()),
         _ if !obstacles.is_empty() => obstacles[0].hint.clone().unwrap_or_default(),
         _ if no_match.answers.keys().eq(["too_far"]) => {
             "no driver comes from that far away: try again when a car is nearer".to_owned()

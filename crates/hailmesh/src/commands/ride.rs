@@ -6,8 +6,8 @@ use std::path::Path;
 
 use hailmesh_api::NAMED_ON_THE_WAY;
 use hailmesh_api::types::{
-    BoardJson, CompleteJson, CounterJson, DisputeJson, DoneJson, EnRouteJson, NextJson, RateJson, RideJson,
-    RideSummary, RidesJson, VehicleJson, WantedJson,
+    BoardJson, CompleteJson, CounterJson, DisputeJson, DoneJson, EnRouteJson, NextJson, RateJson,
+    RideDetailsJson, RideJson, RideSummary, RidesJson, VehicleJson, WantedJson,
 };
 use hailmesh_types::{Money, Place, Role};
 use hailmesh_wire::RideState;
@@ -18,7 +18,7 @@ use super::here::position;
 use super::select_ride::{self, Found};
 use super::{notes, quote, request, show, verify};
 use crate::cli::{ListArgs, RideAction, RideIdArg};
-use crate::client;
+use crate::client::{self, Client};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
@@ -215,6 +215,7 @@ fn unanswered(action: &str, after: &RideSummary) -> Result<(), Failure> {
             Err(Failure::failed("the rider's node has not confirmed the code yet")
                 .hint("your node retries automatically; `hailmesh ride show` says when it has the answer"))
         }
+        "accept" if after.role() == Some(Role::Rider) => Ok(()),
         "accept" if after.state() == Some(RideState::Released) => Err(Failure::new(
             Exit::NoMatch,
             "the rider does not need your car any more, and has perhaps taken another: you are free again",
@@ -226,24 +227,30 @@ fn unanswered(action: &str, after: &RideSummary) -> Result<(), Failure> {
     }
 }
 
-/// Accepts a request or a final fare. After more than one bill the rider names the amount that it has seen.
+/// Accepts a request, a final fare or a claim. For a claim, and after more than one bill, the rider names the
+/// amount that it has seen.
 async fn accept(homes: &Homes, ride: &RideIdArg, total: Option<&str>, out: Output) -> Result<(), Failure> {
     let found = select_ride::find(homes, ride.ride.as_deref(), "accept").await?;
     let before: RideJson = found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
     let mut action = "accept".to_owned();
-    if let Some(bill) = before.total.as_ref().filter(|_| before.summary.role() == Some(Role::Rider)) {
+    let claim = before.summary.claimed.as_ref();
+    if let Some(bill) = claim.or(before.total.as_ref()).filter(|_| before.summary.role() == Some(Role::Rider))
+    {
         let Some(total) = total else {
             let sum = output::money(bill).replace(' ', "");
             let is_more = before.summary.fare.as_ref().is_none_or(|fare| bill.amount > fare.amount);
-            if is_more && io::stdin().is_terminal() {
-                let objection = before.doubt.map_or_else(String::new, |text| format!("{text}; "));
-                if !confirm(&format!("{objection}pay {}?", output::money(bill)))? {
+            if (is_more || claim.is_some()) && io::stdin().is_terminal() {
+                let objections = objections(&before, &details(&found.node, &found.ride.ride_id).await);
+                let question = format!("pay {}?", output::money(bill));
+                if !confirm(&[objections, vec![question]].concat().join("; "))? {
+                    let command = if claim.is_some() { "dispute" } else { "decline" };
                     return Err(Failure::failed("the bill is not accepted")
-                        .hint("`hailmesh ride decline` tells the driver"));
+                        .hint(format!("`hailmesh ride {command}` tells the driver")));
                 }
+                action = format!("accept?total={}", bill.amount);
             }
             return act_on(&found, &action, &json!({}), out).await.map_err(|refused| {
-                if refused.message.contains("more than one bill") {
+                if refused.message.contains("name the total") {
                     Failure::usage(format!("{}: add --total {sum}", refused.message))
                 } else {
                     refused
@@ -264,6 +271,32 @@ async fn accept(homes: &Homes, ride: &RideIdArg, total: Option<&str>, out: Outpu
         });
     }
     act_on(&found, &action, &json!({}), out).await
+}
+
+/// The details of a ride. A node of an earlier release has none.
+pub(super) async fn details(node: &Client, ride: &str) -> RideDetailsJson {
+    node.get(&format!("/v1/rides/{ride}/details")).await.unwrap_or_default()
+}
+
+/// Each reason why the rider has to decide on a bill or a claim.
+pub(super) fn objections(ride: &RideJson, details: &RideDetailsJson) -> Vec<String> {
+    if details.objections.is_empty() {
+        ride.doubt.iter().cloned().collect()
+    } else {
+        details.objections.clone()
+    }
+}
+
+/// That a driver refuses this rider, and until when.
+pub(super) fn refusal(details: &RideDetailsJson) -> Option<String> {
+    details.refused.then(|| match &details.refused_until {
+        Some(until) => format!(
+            "a driver near you refuses your requests until {}, after rides that were booked from your connection \
+             and not taken",
+            output::clock(until)
+        ),
+        None => "a driver near you refuses your requests for now".to_owned(),
+    })
 }
 
 /// Proposes another fare, in the currency of the tariff.
@@ -472,6 +505,12 @@ pub(super) fn next_step(ride: &RideJson) -> Option<String> {
     let NextJson { action, text } = ride.next.as_ref()?;
     let name = called(&ride.summary);
     let bill = ride.total.as_ref().map(|total| output::money(total).replace(' ', ""));
+    if let Some(claim) = ride.summary.claimed.as_ref().filter(|_| action.as_deref() == Some("accept")) {
+        let sum = output::money(claim).replace(' ', "");
+        return Some(format!(
+            "{text}: `hailmesh ride accept {name} --total {sum}` or `hailmesh ride dispute`"
+        ));
+    }
     Some(match (action.as_deref(), bill) {
         (None, _) if ride.summary.role() == Some(Role::Rider) && ride.boarding_code.is_none() => {
             format!("{text}; `hailmesh ride show` has it")

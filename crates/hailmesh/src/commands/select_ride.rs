@@ -145,6 +145,7 @@ pub(super) fn fits(action: &str, ride: &RideSummary) -> bool {
     let is = |state: RideState| ride.state() == Some(state);
     let coming = is(RideState::Firm) || is(RideState::EnRoute);
     match action {
+        "accept" if !driver && ride.claimed.is_some() => true,
         "accept" | "decline" => is(if driver { RideState::Requested } else { RideState::InProgress }),
         "counter" => is(RideState::Requested),
         "en-route" | "arrive" => coming,

@@ -2,11 +2,13 @@
 
 use std::time::Duration;
 
-use hailmesh_api::types::{ContactJson, RideJson};
+use hailmesh_api::types::{BillJson, ContactJson, RideJson, StateJson};
 use hailmesh_types::Role;
 use hailmesh_wire::RideState;
 
-use super::ride::{called, cost, eta, next_step, state, state_in_words, vehicle, wanted};
+use super::ride::{
+    called, cost, details, eta, next_step, objections, refusal, state, state_in_words, vehicle, wanted,
+};
 use super::select_ride::Found;
 use super::{drivers, notes};
 use crate::exit::{Exit, Failure};
@@ -35,6 +37,8 @@ pub(super) async fn run(found: &Found, out: Output) -> Result<(), Failure> {
         return out.document(&document);
     }
     let summary = &ride.summary;
+    let details = details(&found.node, &summary.ride_id).await;
+    let warning = warning(found, ride).await;
     let mut lines = vec![
         ("ride", summary.name.clone().unwrap_or_default()),
         ("id", summary.ride_id.clone()),
@@ -47,7 +51,18 @@ pub(super) async fn run(found: &Found, out: Output) -> Result<(), Failure> {
     add("fare", summary.fare.as_ref().map(output::money));
     add("total", ride.total.as_ref().map(output::money).filter(|_| summary.is_open()));
     add("cost", Some(cost(summary)).filter(|_| !summary.is_open()));
-    add("question", ride.doubt.clone());
+    add("items", details.bill.as_ref().and_then(items));
+    for objection in objections(ride, &details) {
+        add("question", Some(objection));
+    }
+    for bill in &details.settled {
+        add(
+            "settled",
+            Some(format!("a bill of {} was declined before the fare was signed", output::money(bill))),
+        );
+    }
+    add("refused", refusal(&details));
+    add("warning", warning.map(str::to_owned));
     for dispute in &ride.disputes {
         add("disputed", Some(format!("by the {}: {}", dispute.by, output::theirs(&dispute.text))));
     }
@@ -118,6 +133,30 @@ pub(super) async fn run(found: &Found, out: Output) -> Result<(), Failure> {
     Ok(())
 }
 
+/// What a bill is made of, if that is more than the ride.
+fn items(bill: &BillJson) -> Option<String> {
+    let others = [("waiting", &bill.waiting), ("extra", &bill.extra), ("discount", &bill.discount)];
+    let others = others.into_iter().filter(|(_, sum)| sum.amount > 0);
+    let others: Vec<String> = others.map(|(name, sum)| format!("{name} {}", output::money(sum))).collect();
+    (!others.is_empty()).then(|| format!("ride {}, {}", output::money(&bill.ride), others.join(", ")))
+}
+
+/// That the driver of a rider's ride is revoked, or that this node is the one that is cut off.
+async fn warning(found: &Found, ride: &RideJson) -> Option<&'static str> {
+    let summary = Some(&ride.summary).filter(|summary| summary.is_open())?;
+    if summary.role() == Some(Role::Rider)
+        && drivers::of_ride(&found.node, &summary.ride_id).await.is_some_and(|driver| driver.revoked)
+    {
+        return Some(if summary.state() == Some(RideState::InProgress) {
+            "the credential of your driver has been revoked: ask to get out where it is safe"
+        } else {
+            "the credential of your driver has been revoked: do not get in; `hailmesh ride cancel` is free"
+        });
+    }
+    let state: StateJson = found.node.get("/v1/state").await.ok()?;
+    (state.peers == 0).then_some("your node is connected to no peer: check your own network")
+}
+
 fn seen_at(ride: &RideJson) -> Option<String> {
     let (point, at) = ride.seen_at.zip(ride.seen.as_ref())?;
     Some(format!("{},{} at {}", point.lat, point.lon, output::clock(at)))
@@ -170,6 +209,9 @@ pub(super) async fn watch(found: &Found, out: Output) -> Result<Exit, Failure> {
         let fare = ride.summary.fare.as_ref().filter(|_| ride.summary.state() == Some(RideState::Firm));
         line.extend(fare.map(|fare| format!(", for {}", output::money(fare))));
         line.extend(arrival(&ride).map(|arrival| format!("; {arrival}")));
+        let details = details(&found.node, &found.ride.ride_id).await;
+        line.extend(details.objections.iter().chain(&refusal(&details)).map(|text| format!("\n{text}")));
+        line.extend(warning(found, &ride).await.map(|warning| format!("\n{warning}")));
         line.extend(silence(&ride).map(|silence| format!("\n{silence}")));
         line.extend(next_step(&ride).map(|next| format!("\nnext: {next}")));
         if line != before {

@@ -17,10 +17,9 @@ use crate::json::to_json::{money, time};
 use crate::qr::qr_rows;
 use crate::types::{DriverCardJson, OwnPayeeJson, PaidJson, PayeeJson, PaymentJson, ReceivedJson, TipJson};
 
-/// The total and the tip.
+/// The total and the tip. A claim counts for the driver, and for a rider who can no longer agree to it.
 fn due(notes: &RideNotes) -> Option<Money> {
-    notes
-        .total
+    (notes.total.or(notes.claimed.filter(|_| !notes.may_agree)))
         .map(|total| Money { amount: total.amount.checked_add(notes.tip).unwrap_or(total.amount), ..total })
 }
 

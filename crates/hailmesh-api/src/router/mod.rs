@@ -94,7 +94,7 @@ operations! {
         trips::position, trips::hide, trips::quotes,
         rides::list, rides::show, rides::receipt, rides::accept, rides::decline, rides::counter,
         rides::cancel, rides::end, rides::en_route, rides::arrive, rides::board, rides::complete,
-        rides::no_show, rides::rate, rides::dispute,
+        rides::no_show, rides::rate, rides::dispute, rides::details,
         messages::list, messages::say, messages::name_places,
         payment::show, payment::tip, payment::paid, payment::proof,
         coop::show, coop::enrol, coop::refresh,

@@ -78,7 +78,7 @@ pub struct PaymentJson {
     pub total: Option<Money>,
     /// What the rider adds.
     pub tip: Option<Money>,
-    /// Both together. Where banks send only whole units, it is rounded down to those.
+    /// Both together. Where banks send only whole units, it is rounded down to those. Without a `total`, the driver's claim takes its place, unless this rider can still accept it.
     pub due: Option<Money>,
     /// That, rounded down to what notes and coins can pay. It differs only in a ride with an earlier release.
     pub cash: Option<Money>,

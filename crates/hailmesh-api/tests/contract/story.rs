@@ -366,6 +366,7 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     for (party, id) in [(&mut *driver, &theirs), (&mut *rider, &id)] {
         party.call("GET", "/v1/rides/{id}/messages", id, None, 200).await;
         party.call("GET", "/v1/rides/{id}/payment", id, None, 200).await;
+        party.call("GET", "/v1/rides/{id}/details", id, None, 200).await;
         party.call("POST", "/v1/rides/{id}/dispute", id, Some(json!({ "text": "no seat belts" })), 200).await;
         party.call("POST", "/v1/rides/{id}/rate", id, Some(json!({ "stars": 5 })), 200).await;
         party.call("GET", "/v1/rides/{id}", id, None, 200).await;

@@ -27,6 +27,7 @@ pub(crate) enum Lookup {
     Rides(Reply<Vec<RideView>>),
     Ride(RideId, Reply<Option<RideView>>),
     Notes(RideId, Reply<Option<hailmesh_market::RideNotes>>),
+    Details(RideId, Reply<Option<hailmesh_market::RideDetails>>),
     Receipt(RideId, Reply<Option<Vec<u8>>>),
     Coop(Reply<CoopView>),
     ComplaintSignature(RideId, Vec<u8>, Reply<Option<[u8; 64]>>),
@@ -68,6 +69,9 @@ impl Engine {
             }
             Lookup::Notes(ride, reply) => {
                 self.when_durable(reply, |engine, now| engine.market.notes(ride, now)).await
+            }
+            Lookup::Details(ride, reply) => {
+                self.when_durable(reply, |engine, now| engine.market.details(ride, now)).await
             }
             Lookup::Receipt(ride, reply) => {
                 self.when_durable(reply, |engine, _| engine.market.receipt(ride)).await

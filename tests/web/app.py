@@ -333,6 +333,8 @@ def left(d, r):
     expect(r.page.get_by_text("Your car does not come")).to_be_visible()
     r.look("left")
     r.key("button", "Stop asking")
+    r.sees("heading", "You stopped asking")
+    expect(r.page.get_by_text("did not take it")).to_be_hidden()
     r.look("left-ended")
     r.key("button", "Look again")
     r.sees("radio", "^Soonest")
@@ -364,7 +366,7 @@ def no_car(r):
     r.sees("heading", "Looking for cars")
     r.look("waiting")
     r.key("button", "Stop asking")
-    r.sees("heading", "No driver took the ride")
+    r.sees("heading", "You stopped asking")
     r.look("ended")
     r.key("button", "^Done")
 

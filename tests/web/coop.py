@@ -106,6 +106,23 @@ def afterwards(rider, driver, coop):
     driver.press("Back")
 
 
+def revoked_on_the_way(rider, driver, coop):
+    rider.press("Back")
+    rider.page.get_by_role("searchbox").fill("elm str")
+    rider.press("^Elm Street")
+    rider.press("Ask for this ride")
+    driver.press("Take this ride")
+    rider.reads(f"Member of {COOP}")
+    coop.revoke(PLATE, "Two complaints in a week")
+    rider.reads("no longer a member. Do not get in")
+    expect(rider.page.get_by_text("Member of Harbour")).to_be_hidden()
+    rider.look("coop-driver-revoked")
+    rider.press("Cancel ride")
+    rider.press("^Yes, cancel")
+    rider.reads("It costs nothing")
+    expect(rider.page.get_by_text("no longer a member")).to_be_hidden()
+
+
 def from_the_link_to_a_revocation(town):
     coop = town.coop("--emergency", "5550112", "--complaints", "5550199", name=COOP)
     driver = enrol(town, coop)
@@ -113,9 +130,9 @@ def from_the_link_to_a_revocation(town):
     hail(rider, driver)
     ride(rider, driver, coop)
     afterwards(rider, driver, coop)
+    revoked_on_the_way(rider, driver, coop)
     rider.context.close()
 
-    coop.revoke(PLATE, "Two complaints in a week")
     stranger = town.phone(f"{coop.url}/#{OTHER_KEY}")
     stranger.sees("heading", "This link does not fit this site")
     stranger.look("coop-other-key")

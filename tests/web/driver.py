@@ -84,6 +84,13 @@ def position_on_android(town):
     with phone.page.expect_request(lambda one: one.url.endswith("/v1/position") and one.post_data_json["lat"] > LAT):
         phone.page.clock.fast_forward(5_000)
     assert positions(phone)[0] == LAT and positions(phone)[-1] == LAT + 0.002, positions(phone)
+    # One fix 5 km away is dropped.
+    phone.move(LAT + 0.045, LON)
+    phone.page.clock.fast_forward(5_000)
+    with phone.page.expect_request(lambda one: one.url.endswith("/v1/position") and one.post_data_json["lat"] < LAT):
+        phone.move(LAT - 0.001, LON)
+        phone.page.clock.fast_forward(5_000)
+    assert max(positions(phone)) == LAT + 0.002, positions(phone)
     phone.lose_position()
     phone.reads("finds no position")
 
@@ -189,9 +196,16 @@ def slow_answers(town):
     rider.run("ride", "cancel")
     assert phone.notices("notified")[0][0] == "The rider has cancelled."
 
+    # The next ride takes the place of the home screen.
+    phone.hide(False)
+    request(rider)
+    phone.sees("button", "I am here")
+    phone.reads("The rider has cancelled. This is another ride")
+    phone.look("driver-cancelled")
+
 
 def claims_on_android(town):
-    """A motorbike with the rider's own names of places, and a ride that the rider does not sign."""
+    """A motorbike with the rider's own names of places, and a ride that the rider signs only after its end."""
     node, phone = offline_driver(town, "android")
     rider = town.node("rider", "--at", AT, "--bootstrap", node.run("invite"))
     phone.press("You charge")
@@ -222,11 +236,27 @@ def claims_on_android(town):
     rider.run("ride", "decline")
     phone.press("End without the other side")
     phone.press("Yes, end the ride")
+    phone.sees("heading", "Collect the fare")
+    phone.reads("not signed by the rider")
+    phone.sees("button", "Received in cash")
+    expect(phone.page.get_by_text("disputes this ride")).to_be_hidden()
+    phone.look("driver-collect-claim")
+    phone.press("^Later")
     phone.reads(r"Not counted: \$\d")
     expect(phone.find("heading", "^Today")).to_contain_text("$0.00")
     phone.look("driver-claim")
     phone.press("Earnings")
     phone.reads(r"\$[\d.]+, not signed")
+
+    claimed = rider.json("ride", "show")["claimed"]
+    passenger = town.app(rider)
+    passenger.reads("ended the ride without your signature")
+    passenger.look("rider-claim")
+    passenger.press(rf"^Agree to \${claimed['amount'] / 100:.2f}")
+    passenger.sees("heading", "Pay the driver")
+    passenger.reads("In cash")
+    expect(phone.page.get_by_text(re.compile(r"\$[\d.]+, not signed"))).to_be_hidden()
+    assert node.json("ride", "show")["cost"] == claimed
     phone.press("End the shift")
     phone.reads("You are offline")
     assert not phone.noticed("isAwake")

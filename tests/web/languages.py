@@ -13,7 +13,7 @@ import sys
 CRATES = pathlib.Path(__file__).resolve().parents[2] / "crates"
 WEB = CRATES / "hailmesh-api/web"
 # The crates whose sentences reach the app.
-NODE = ["api", "coop", "market", "node", "pay", "types"]
+NODE = ["api", "coop", "market", "node", "pay", "types", "wire"]
 LITERAL = r'"(?:[^"\\\n]|\\.)*"'
 CATEGORIES = {"zero", "one", "two", "few", "many", "other"}
 TOKEN = re.compile(r"''|'[{}](?:[^']|'')*'?|.", re.DOTALL)

@@ -197,20 +197,33 @@ def a_car_that_comes(town):
     rider.reads(r"^Arrival about \d+:\d\d.* \d+ min$")
     rider.look("riding")
     assert "(not live)" in shared(rider)
-    car.run("ride", "complete")
+    car.run("ride", "complete", "--extra", "4.00")
+    rider.press("^Do not agree")
+    rider.reads("You did not agree")
+    car.run("ride", "complete", "--extra", "3.00")
+    rider.reads(r"extras of \$3.00")
+    rider.reads("but you were on board for")
+    rider.look("toll")
     rider.press("^Agree")
+    rider.sees("button", "Something is wrong")
     rider.reads("The driver gets your stars")
     rider.reads("In cash")
     rider.sees("button", "^Emergency")
     rider.look("finished")
-    assert "valid receipt" in rider.saved_receipt(car)
+    proven = rider.saved_receipt(car)
+    assert "valid receipt" in proven and "does not agree" not in proven, proven
+    rider.press("^Receipt")
+    receipt = rider.find("article", "Receipt")
+    expect(receipt).to_contain_text(re.compile(r"Toll or extra \$3.00.*was declined. That is settled"))
+    expect(receipt).not_to_contain_text("does not agree")
+    rider.look("receipt-toll")
 
 
 def wishes(town):
     dear = "base=30.00,km=15.00,min=9.00,currency=USD"
     car = town.node("driver", "--at", AT, "--seats", "2", "--tariff", dear)
     bike = town.driver(car, "--class", "two-wheeler", "--seats", "1")
-    _, rider = rider_of(town, car)
+    _, rider = rider_of(town, car, timezone_id="UTC")
     # A label that the driver's map would not give.
     rider.press("^From")
     look_for(rider, "40.7580, -73.9855")
@@ -250,6 +263,15 @@ def wishes(town):
     rider.press("^Yes, cancel|^Cancel and pay")
     rider.sees("heading", "^You have cancelled")
     rider.look("cancelled")
+
+    # A refusal takes minutes of wasted rides from another address, so it is put into the answers of the node.
+    refused = {"asking": False, "refused": True, "refused_until": "2030-01-01T14:31:10Z", "objections": []}
+    rider.page.route("**/details", lambda route: route.fulfill(json=refused))
+    bike.run("offer", "--accept", "ask")
+    rider.press("Look again")
+    rider.press("Ask for this ride")
+    rider.reads(r"takes no requests from you until (0?2|14):32")
+    rider.look("refused-until")
 
 
 if __name__ == "__main__":

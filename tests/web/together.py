@@ -271,6 +271,7 @@ def answers_of_other_rides(rider):
     def one(route, request):
         number, part = re.search(r"OLD(\d+)(.*)", request.url).groups()
         parts = {"/messages": {**messages, "items": [], "drop": f"Stop {number}"}, "/payment": dict.fromkeys(payment)}
+        parts["/details"] = {"objections": [], "settled": [], "bill": None}
         route.fulfill(json=parts.get(part, rides[int(number)]))
 
     rider.page.route(re.compile(r"/v1/rides\?limit=20"), page)
@@ -319,6 +320,11 @@ def in_browsers(town):
     driver, rider = town.phone(f"{relay.link}/drive"), town.phone(relay.link, platform="ios")
     set_up(driver)
     rider.book()
+    rider.context.set_offline(True)
+    rider.reads("You are offline. Check your internet")
+    rider.look("offline")
+    rider.context.set_offline(False)
+    expect(rider.page.get_by_text("You are offline")).to_be_hidden()
     talk(rider, driver)
     after_the_ride(rider, driver, "in cash", relay)
 

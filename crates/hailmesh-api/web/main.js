@@ -1,6 +1,7 @@
 // What the app knows, and which screen shows it. Only `show` touches the page.
 import { Refused, call, events, signIn, signOut } from "./api.js";
 import { backend, now } from "./backend.js";
+import { watchConnection } from "./connection.js";
 import { readDriver } from "./coop/driver.js";
 import { watchStickers } from "./coop/hail.js";
 import { followCoop, readCoop, rereadCoop } from "./coop/known.js";
@@ -46,6 +47,7 @@ export const state = {
   /** The messages and the payment of that ride, once it has an agreement. */
   messages: null,
   payment: null,
+  details: null,
   /** The town's map, if there is one. */
   town: null,
   isTownComing: backend.isInBrowser,
@@ -179,7 +181,7 @@ export const step = (operation, body) =>
 /** The user has seen how a ride ended. */
 export function leaveRide() {
   keepMe({ seen: state.ride.ride_id }).catch(() => {});
-  set({ notices: laterNotices(), ride: null, messages: null, payment: null, to: null, error: "" });
+  set({ notices: laterNotices(), ride: null, messages: null, payment: null, details: null, to: null, error: "" });
 }
 
 export async function keepMe(change) {
@@ -262,7 +264,8 @@ async function refresh() {
   // A node joins a co-op only at its start.
   if (!wasKnown || state.gone) await readCoop();
   Object.assign(state, { node, market });
-  const [open] = state.market.rides;
+  // Others may ask a driver while one ride is agreed.
+  const open = market.rides.find(one => one.state !== "requested") ?? market.rides[0];
   let id = open?.ride_id ?? state.ride?.ride_id;
   if (!id && !isDriver()) {
     const [newest] = (await call("GET", "/v1/rides?limit=1")).items;
@@ -272,12 +275,16 @@ async function refresh() {
   // A node that starts again has forgotten a search that had bound no driver.
   const forgotten = error => (error.code === "unknown_ride" ? null : Promise.reject(error));
   const ride = id ? await call("GET", `/v1/rides/${id}`).catch(forgotten) : null;
+  const isReplaced = isUnderWay(before) && id !== before.ride_id;
+  const former = isReplaced ? await call("GET", `/v1/rides/${before.ride_id}`).catch(forgotten) : null;
   const ended = ride && Date.parse(ride.history.at(-1)?.at ?? ride.created);
   const shown = ride && (isOpen(ride) || ended > now() - FRESH) ? ride : null;
   const [notes] = await Promise.all([notesOf(shown), readDriver(shown)]);
   // What was read may be older than a press of the user, and must not take the screen back.
-  if (state.ride === before) showRide(shown, notes, wasKnown);
-  else refreshSoon();
+  if (state.ride === before) {
+    announce(former, wasKnown);
+    showRide(shown, notes, wasKnown);
+  } else refreshSoon();
   if (isDriver()) {
     state.earnings = await readEarnings();
     state.hours = (await call("GET", "/v1/hours")).items;
@@ -288,7 +295,7 @@ async function refresh() {
 function showRide(ride, notes, isNews) {
   // A driver must not miss a ride behind another page.
   const isCalled = isNews && isDriver() && isOpen(ride) && ride.ride_id !== state.ride?.ride_id && state.page !== "emergency";
-  if (isCalled) state.notices = laterNotices();
+  if (state.ride && ride?.ride_id !== state.ride.ride_id) state.notices = laterNotices();
   Object.assign(state, { ride, ...notes });
   announce(ride, isNews);
   if (isCalled) set({ page: "", menu: false });
@@ -308,7 +315,7 @@ export function refreshSoon() {
     });
 }
 
-const NEWS = ["ride", "asked", "fare_disputed", "seen", "boarding_refused", "offer_published", "offer_withdrawn"];
+const NEWS = ["ride", "asked", "fare_disputed", "seen", "boarding_refused", "offer_published", "offer_withdrawn", "notice"];
 
 /** The last event that has come. */
 let heard = null;
@@ -321,6 +328,8 @@ function hear(event, known) {
   if (["notice", "problem", "offer_withdrawn"].includes(event.type)) rereadCoop();
   // Events that were missed have no type.
   if (!event.type || NEWS.includes(event.type)) refreshSoon();
+  // The last peer has gone, or the first is back.
+  if (event.type === "peers" && event.peers <= 1) refreshSoon();
 }
 
 /** This browser has been signed out. */
@@ -378,6 +387,7 @@ async function start() {
   if (backend.isInBrowser) awaitTown();
   if (isDriver()) beginShift();
   followCoop();
+  watchConnection();
   if (await mayLocate()) {
     if (isDriver()) followPosition();
     else {

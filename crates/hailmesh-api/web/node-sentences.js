@@ -44,6 +44,8 @@ export const SENTENCES = {
     "The driver says that the car is here, but it was {n} m away.",
   "{}: {n} wrong boarding codes were typed, and no more are taken{}":
     "{n} wrong boarding codes were typed. Show the driver the long code instead.",
+  "a driver near you refuses your requests for {}": "A driver near you takes no requests from you for now.",
+  "{}: the credential of your driver has been revoked;{}": "Your driver is no longer a member.",
   "two drivers have cancelled after they learned where you wait{}":
     "Two drivers cancelled after they learned where you wait. If that worries you, ask from another place.",
   "{}: completed {n} s after you boarded{}":
@@ -52,8 +54,8 @@ export const SENTENCES = {
   // Notices for both.
   "{}: the {other} disputes this ride":
     "{other, select, rider {The rider disputes this ride.} other {The driver disputes this ride.}}",
-  "{}: the other side has been out of reach for {n} s{}":
-    "The other side has been out of reach for {n} s. Before boarding you can cancel without blame.",
+  "{}: the other side has been out of reach for {}":
+    "The other side has been out of reach for a while.",
   "{ride}: a new message from the {}": "There is a new message about the ride {ride}. Open it under My rides.",
   "{}: the {other}'s app is too old to take messages":
     "The {other, select, rider {rider's} other {driver's}} app is too old to take messages.",
@@ -151,6 +153,7 @@ export const SENTENCES = {
   "discount{}at most the fare": "A discount cannot be more than the fare.",
   "the driver has sent more than one bill{}": "The driver has sent another bill. Look at it again.",
   "this is not the total that the driver asks for{}": "The driver has sent another bill. Look at it again.",
+  "a claim can be agreed to for a day{}": "It is too late to sign this. You can still pay it.",
   "the driver has not proposed a final fare yet": "The driver has not sent a bill yet.",
   "the limit of disputes of this ride is reached": "No more problems can be reported for this ride.",
   "this ride is rated already": "You have rated this ride already.",

@@ -1,5 +1,6 @@
 // The bill is with the rider.
 import { call } from "../api.js";
+import { isCutOff } from "../connection.js";
 import { act } from "../main.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
@@ -45,7 +46,7 @@ export function billScreen(ride, total) {
       { key: "bill", class: "stack drive-ride" },
       topLine(ride, ride.next?.action === "end" && endAlone(ride)),
       heading("billed", t("You asked for {price}", { price: money(total) })),
-      h("p", { role: "status" }, t("Waiting for the rider to agree…")),
+      h("p", { role: "status" }, isCutOff() ? t("Waiting for a connection…") : t("Waiting for the rider to agree…")),
       contactRow(ride),
       troubles(ride),
       toll && [

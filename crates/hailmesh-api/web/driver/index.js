@@ -24,7 +24,7 @@ export function driveScreen() {
   if (ride && isOpen(ride)) return questionScreen(ride) ?? screenOf(ride);
   if (page === "money") return earningsScreen();
   if (page === "car") return coop() ? pricesScreen() : vehicleScreen();
-  return (ride?.state === "completed" && collectScreen(ride)) || standingScreen() || homeScreen();
+  return (ride && ["completed", "no_show"].includes(ride.state) && collectScreen(ride)) || standingScreen() || homeScreen();
 }
 
 /**

@@ -1,8 +1,10 @@
 // Pieces that several of a driver's screens share.
+import { isCutOff } from "../connection.js";
 import { show, streetAt } from "../main.js";
 import { money } from "../money.js";
 import { navigate } from "../navigate.js";
 import { heading } from "../parts.js";
+import { objections } from "../ride/claim.js";
 import { contactRow } from "../ride/messages.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
@@ -12,8 +14,6 @@ import { warnings } from "./warnings.js";
 
 /** @typedef {import("./known.js").Ride} Ride */
 
-/** What a rider's node writes by itself against a bill. The screens say that in their own words. */
-const DECLINED = "the rider does not agree to this fare";
 /** How long the main button of a new screen ignores taps, ms. */
 const STEADY = 500;
 let shown = { moment: "", isSteady: false };
@@ -46,8 +46,8 @@ export const fact = (figure, meaning) => h("div", null, h("b", null, figure), h(
  * @param {Ride} ride
  */
 export const complaints = ride =>
-  (ride.disputes ?? [])
-    .filter(one => one.by === "rider" && one.text && one.text !== DECLINED)
+  objections(ride)
+    .filter(one => one.by === "rider")
     .map(one => h("p", { class: "alert", role: "status" }, t("The rider says: {text}", { text: one.text })));
 
 /**
@@ -123,6 +123,6 @@ export function passenger(ride, when) {
 /** @param {Ride} ride */
 export const troubles = ride => [
   complaints(ride),
-  ride.silent && h("p", { role: "status" }, t("The other side does not answer now. It may be in a tunnel.")),
+  ride.silent && !isCutOff() && h("p", { role: "status" }, t("The other side does not answer now. It may be in a tunnel.")),
   warnings(),
 ];

@@ -6,6 +6,7 @@ import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { date, hour, t } from "../say.js";
 import { h } from "../view.js";
+import { claimPanel } from "./claim.js";
 import { collectPanel } from "./collect.js";
 import { contactRow } from "./messages.js";
 import { payPanel } from "./pay.js";
@@ -39,7 +40,7 @@ export function receiptScreen() {
   const record = openRecord();
   const title = heading("receipt", t("Receipt"));
   if (!record) return { bar: leavePage(), page: [title, noRecord()] };
-  const { ride, messages, payment } = record;
+  const { ride, messages, payment, details } = record;
   const isUnpaid = !payment.paid && Boolean(payment.due?.amount);
   const settle = ride.role === "driver" ? collectPanel(ride, payment) : payPanel(ride, payment);
   const settling = ride.role === "driver" ? t("Collect the fare") : t("How to pay");
@@ -52,6 +53,7 @@ export function receiptScreen() {
       h(
         "div",
         { class: "stack unprinted" },
+        claimPanel(ride, payment, details),
         mayTalk && contactRow(ride, messages),
         isUnpaid && h("details", { key: "settle" }, h("summary", null, settling), settle),
       ),
@@ -88,11 +90,12 @@ const line = (name, value, kind) =>
   value ? h("div", { class: kind }, h("dt", null, name), " ", h("dd", null, h("bdi", null, value))) : null;
 
 /** @param {RideRecord} record */
-function paper({ ride, payment, from, to }) {
+function paper({ ride, payment, details, from, to }) {
   const { vehicle } = ride;
   const objections = (ride.disputes ?? [])
     .filter(one => one.text)
     .map(one => line(one.by === "rider" ? t("The rider says") : t("The driver says"), one.text));
+  const settled = details.settled.map(bill => t("A bill of {price} was declined. That is settled.", { price: money(bill) }));
   return h(
     "article",
     { class: "card paper", "aria-label": t("Receipt") },
@@ -106,8 +109,9 @@ function paper({ ride, payment, from, to }) {
       line(t("Vehicle"), [vehicle?.colour, vehicle?.model].filter(Boolean).join(" ")),
       line(t("Plate"), vehicle?.plate),
     ),
-    h("dl", null, sums(ride, payment)),
+    h("dl", null, sums(ride, payment, details)),
     h("p", { class: "soft" }, signers(ride), " ", howPaid(payment)),
+    settled.length > 0 && h("p", { class: "soft" }, settled.join(" ")),
     objections.length > 0 && h("dl", null, objections),
     h(
       "dl",
@@ -118,11 +122,14 @@ function paper({ ride, payment, from, to }) {
   );
 }
 
-/** @type {(ride: Ride, payment: Payment) => unknown} */
-function sums({ state: stage, fare, cost, claimed }, { tip, due, paid, payee }) {
-  const total = due ?? cost;
+/** @type {(ride: Ride, payment: Payment, details: RideRecord["details"]) => unknown} */
+function sums({ state: stage, fare, cost, claimed }, { tip, due, paid, payee }, { bill }) {
+  const total = cost && (due ?? cost);
   return [
-    line(t("Agreed price"), fare && fare.amount !== cost?.amount && money(fare)),
+    line(t("Agreed price"), fare && fare.amount !== cost?.amount && money(bill?.ride ?? fare)),
+    line(t("Waiting"), bill?.waiting.amount && money(bill.waiting)),
+    line(t("Toll or extra"), bill?.extra.amount && money(bill.extra)),
+    line(t("Discount"), bill?.discount.amount && `−${money(bill.discount)}`),
     line(stage === "completed" ? t("Fare") : t("Fee"), cost?.amount && money(cost)),
     line(t("Tip"), tip?.amount && money(tip)),
     line(t("Total"), total && money(total), "total"),

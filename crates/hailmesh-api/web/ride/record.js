@@ -21,6 +21,7 @@ import { h } from "../view.js";
  * @property {Money | null} fare
  * @property {Money | null} cost what the rider has signed
  * @property {Money | null} claimed what only the driver has signed
+ * @property {{ no_show_fee: number } | null} [tariff]
  * @property {boolean} [has_receipt]
  * @property {Point | null} [pickup]
  * @property {Point | null} [drop]
@@ -56,7 +57,16 @@ import { h } from "../view.js";
  * @property {{ amount: Money, method: string, at: string } | null} paid
  * @property {boolean} supported
  *
- * @typedef {{ ride: Ride, messages: Messages, payment: Payment, from: string, to: string }} RideRecord
+ * @typedef {object} Details
+ * @property {boolean} asking
+ * @property {boolean} refused
+ * @property {string | null} refused_until
+ * @property {boolean} out_of_reach
+ * @property {string[]} objections
+ * @property {Record<"ride" | "waiting" | "extra" | "discount", Money> | null} bill
+ * @property {Money[]} settled the bills that the rider declined before it signed a fare
+ *
+ * @typedef {{ ride: Ride, messages: Messages, payment: Payment, details: Details, from: string, to: string }} RideRecord
  */
 
 /** The ride of the open page. It is read again after each event of the node. */
@@ -113,10 +123,10 @@ export const problemOf = error => (error.code ? fromNode(error.message) : t("Thi
  * @returns {Promise<RideRecord>}
  */
 export async function readRecord(id) {
-  const parts = ["", "/messages", "/payment"].map(part => call("GET", `/v1/rides/${id}${part}`));
-  const [ride, messages, payment] = await Promise.all(parts);
+  const parts = ["", "/messages", "/payment", "/details"].map(part => call("GET", `/v1/rides/${id}${part}`));
+  const [ride, messages, payment, details] = await Promise.all(parts);
   const [from, to] = await Promise.all([placeName(messages.pickup, ride.pickup), placeName(messages.drop, ride.drop)]);
-  return { ride, messages, payment, from, to };
+  return { ride, messages, payment, details, from, to };
 }
 
 /**
@@ -143,6 +153,13 @@ export async function change({ ride_id: id }, operation, body) {
   if (state.ride?.ride_id === id) state[part] = answer;
   if (opened.id === id && opened.record) opened.record[part] = answer;
   // A reading that is under way may be older than this answer.
+  opened.asOf = "";
+  refreshSoon();
+}
+
+/** @type {(ride: Ride, claimed: Money) => Promise<void>} */
+export async function agreeToClaim({ ride_id: id }, { amount }) {
+  await call("POST", `/v1/rides/${id}/accept?total=${amount}`);
   opened.asOf = "";
   refreshSoon();
 }

@@ -1,7 +1,8 @@
 // The node looks for a driver; the rider is not bound yet.
+import { isCutOff } from "../connection.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
-import { t } from "../say.js";
+import { hour, t } from "../say.js";
 import { h } from "../view.js";
 import { cancel } from "./cancel.js";
 import { around, known, labelsOf, trip } from "./trip.js";
@@ -12,7 +13,9 @@ import { around, known, labelsOf, trip } from "./trip.js";
  */
 export function askingScreen(ride) {
   const isLeft = ride.history.some(one => one.state === "firm");
-  const isAsking = ride.asked > 0 && !isLeft;
+  const { details } = known();
+  const isAsking = !isLeft && (ride.state !== "requested" || (details?.asking ?? ride.asked > 0));
+  const title = isAsking ? t("Asking the driver…") : t("Looking for cars…");
   const { drop } = labelsOf(ride);
   const wish = [
     drop && t("To {name}", { name: drop }),
@@ -24,11 +27,23 @@ export function askingScreen(ride) {
   return {
     things: around(),
     sheet: [
-      heading("asking", isAsking ? t("Asking the driver…") : t("Looking for cars…")),
+      heading("asking", isCutOff() ? t("Waiting for a connection…") : title),
       h("p", null, wish.filter(Boolean).join(" · ")),
       isLeft && h("p", { class: "caution" }, t("Your car does not come. The app looks for another one.")),
-      h("p", { class: "soft", role: "status" }, note),
+      details?.refused && h("p", { class: "caution", role: "status" }, refusal(details)),
+      !isCutOff() && h("p", { class: "soft", role: "status" }, note),
       h("button", { disabled: known().busy, onclick: () => cancel(ride) }, t("Stop asking")),
     ],
   };
+}
+
+/**
+ * That a driver refuses this rider for now, and until when.
+ * @param {import("../ride/record.js").Details} details
+ */
+export function refusal({ refused_until: until }) {
+  if (!until) return t("A driver near you takes no requests from you for now.");
+  // Rounded up, so that asking at that time works.
+  const time = hour(Math.ceil(Date.parse(until) / 60_000) * 60_000);
+  return t("A driver near you takes no requests from you until {time}: rides were booked from your internet connection and not taken.", { time });
 }

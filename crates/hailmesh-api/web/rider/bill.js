@@ -22,6 +22,7 @@ export function billScreen(ride) {
   const total = ride.total ?? ride.fare;
   const more = { ...total, amount: total.amount - ride.fare.amount };
   const agreed = money(ride.fare);
+  const all = known().details?.objections ?? [];
   const compared =
     more.amount > 0
       ? t("That is {more} more than the {price} that you agreed on.", { more: money(more), price: agreed })
@@ -34,14 +35,14 @@ export function billScreen(ride) {
     sheet: [
       heading("bill", t("The driver asks {price}", { price: money(total) })),
       h("p", null, compared),
-      h("p", { class: "said soft" }, fromNode(ride.doubt ?? "")),
+      (all.length ? all : [ride.doubt]).map(text => h("p", { class: "said soft" }, fromNode(text))),
       h(
         "div",
         { class: "pair" },
         answer("", "decline", t("Do not agree")),
         answer("main", `accept?total=${total.amount}`, t("Agree")),
       ),
-      h("small", null, t("The driver sees your answer at once.")),
+      !ride.silent && h("small", null, t("The driver sees your answer at once.")),
       h("div", { class: "stack" }, contactRow(ride)),
     ],
   };

@@ -1,5 +1,6 @@
 // What the screens of an agreed ride say about its car.
 import { now } from "../backend.js";
+import { isCutOff } from "../connection.js";
 import { driverCard } from "../coop/driver.js";
 import { coop } from "../coop/known.js";
 import { money } from "../money.js";
@@ -32,6 +33,7 @@ export function positionNote(ride) {
   // A car that waits at the pickup has no news.
   const isMoving = ride.state !== "arrived";
   const age = isMoving ? staleFor(ride) : 0;
+  if (isCutOff()) return age > 0 && h("p", { class: "soft" }, t("Last seen {time} ago.", { time: span(age) }));
   const why = ride.silent
     ? t("The driver's phone does not answer now. It may be in a tunnel.")
     : age > 0 && t("The driver stands still or has no signal.");

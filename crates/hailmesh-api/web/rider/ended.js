@@ -5,13 +5,16 @@ import { leaveRide } from "../main.js";
 import { menuButton } from "../menu.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
+import { claimPanel } from "../ride/claim.js";
 import { contactRow } from "../ride/messages.js";
 import { payPanel } from "../ride/pay.js";
 import { openReceipt } from "../ride/receipt.js";
 import { emergencyButton } from "../safety/emergency.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
+import { refusal } from "./asking.js";
 import { goTo } from "./places.js";
+import { problemButton } from "./problem.js";
 import { reason } from "./quotes.js";
 import { around, keepBooked, known, trip } from "./trip.js";
 
@@ -33,7 +36,7 @@ export function leave() {
  * @returns {import("../screen.js").Screen}
  */
 export function endedScreen(ride) {
-  const { to } = known();
+  const { to, payment, details } = known();
   const owes = Boolean(ride.cost?.amount);
   const isOpenMatter = owes || Boolean(ride.claimed?.amount);
   const driver = !ride.no_match && afterRide(ride);
@@ -42,31 +45,44 @@ export function endedScreen(ride) {
     leaveRide();
     if (to) goTo(to);
   };
-  const mayAskAgain = to && (ride.no_match || (ride.cancelled_by === "driver" && !isOpenMatter));
+  const mayAskAgain = to && (ride.no_match || (ride.cancelled_by && !isOpenMatter));
+  const isStopped = ride.no_match && ride.cancelled_by === "rider";
+  const why = details?.refused ? refusal(details) : !isStopped && ride.no_match && reason(ride.no_match);
   return {
     bar: ride.history.some(one => one.state === "in_progress") ? barAfterBoarding() : undefined,
     things: around(),
     sheet: [
       heading("ended", title(ride)),
-      h("p", null, ride.no_match ? reason(ride.no_match) : due(ride)),
-      h("div", { class: "stack" }, owes && payPanel(ride), isOpenMatter && contactRow(ride), driver),
+      claimPanel(ride, payment, details) ?? h("p", null, why || due(ride)),
+      h("div", { class: "stack" }, isOpenMatter && payPanel(ride), isOpenMatter && contactRow(ride), driver),
       mayAskAgain && h("button", { class: "main", onclick: again }, t("Look again")),
       h("button", { onclick: leave }, t("Done")),
-      isOpenMatter && h("button", { class: "quiet", onclick: () => openReceipt(ride.ride_id) }, t("Receipt")),
+      isOpenMatter &&
+        h(
+          "div",
+          { class: "row ends wrap tight" },
+          h("button", { class: "quiet", onclick: () => openReceipt(ride.ride_id) }, t("Receipt")),
+          problemButton(ride),
+        ),
     ],
   };
 }
 
 /** @param {Ride} ride */
 function title(ride) {
-  if (ride.no_match) return t("No driver took the ride");
+  if (ride.no_match) return ride.cancelled_by === "rider" ? t("You stopped asking") : t("No driver took the ride");
+  if (ride.state === "no_show") return t("You and the driver did not meet");
   if (ride.cancelled_by === "driver") return t("The driver has cancelled");
   return ride.cancelled_by === "rider" ? t("You have cancelled") : t("The ride has ended");
 }
 
 /** @param {Ride} ride */
-function due({ cost, claimed }) {
-  if (cost?.amount) return t("You owe the driver {price} for cancelling.", { price: money(cost) });
-  if (claimed?.amount) return t("The driver claims {price}. You have not signed that.", { price: money(claimed) });
-  return t("It costs nothing.");
+function due({ state, cost, claimed }) {
+  const sum = cost?.amount ? cost : claimed;
+  if (!sum) return t("It costs nothing.");
+  const price = money(sum);
+  if (known().payment?.paid) return t("Paid");
+  return state === "no_show"
+    ? t("You owe the driver {price} for not coming.", { price })
+    : t("You owe the driver {price} for cancelling.", { price });
 }

@@ -1,6 +1,7 @@
 // What the rider has to say against the ride. The driver reads it, and the form says so first.
 import { step } from "../main.js";
 import { heading } from "../parts.js";
+import { objections } from "../ride/claim.js";
 import { openEmergency } from "../safety/emergency.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
@@ -9,10 +10,11 @@ import { known, openAside } from "./trip.js";
 /** @typedef {import("./trip.js").Ride} Ride */
 
 /** @param {Ride} ride */
-export const problemButton = ride =>
-  ride.disputes?.some(one => one.by === "rider" && one.text)
-    ? h("small", { role: "status" }, t("The driver sees what you wrote, and the receipt keeps it."))
-    : h("button", { class: "quiet", onclick: () => openAside(ride, "problem") }, t("Something is wrong"));
+export const problemButton = ride => [
+  h("button", { class: "quiet", onclick: () => openAside(ride, "problem") }, t("Something is wrong")),
+  objections(ride).some(one => one.by === "rider") &&
+    h("small", { role: "status" }, t("The driver sees what you wrote, and the receipt keeps it.")),
+];
 
 /**
  * @param {Ride} ride

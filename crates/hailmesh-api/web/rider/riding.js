@@ -14,6 +14,8 @@ import { known, labelsOf, metres, openAside } from "./trip.js";
 
 /** Time for a metre of the straight line where the map has no route: 20 km/h, with the detours of a town, ms. */
 const PACE = 180;
+/** So long after boarding, a driver who does not answer may have ended the ride and the shift, ms. */
+const RIDE_OVER = 1_800_000;
 
 /**
  * @param {Ride} ride
@@ -24,6 +26,7 @@ export function ridingScreen(ride) {
   const course = route(car ?? pickup, drop, { moving: true, changed: show });
   const name = labelsOf(ride).drop;
   const isRefused = Boolean(ride.total && ride.doubt);
+  const isLeft = ride.silent && now() - Date.parse(ride.history.at(-1)?.at ?? "") > RIDE_OVER;
   return {
     things: { cars: carOnMap(ride), pins: drop ? [{ ...drop, square: true }] : [], ...course },
     scene: "riding",
@@ -36,10 +39,9 @@ export function ridingScreen(ride) {
         name && h("p", { class: "soft" }, t("To {name}", { name })),
         !isRefused && [arrival(ride, course.timeMs), positionNote(ride)],
       ),
-      isRefused && [
-        h("p", { class: "caution", role: "status" }, t("You did not agree. The driver can send another bill.")),
+      isRefused && h("p", { class: "caution", role: "status" }, t("You did not agree. The driver can send another bill.")),
+      (isRefused || isLeft) &&
         h("button", { disabled: known().busy, onclick: () => step("end", undefined) }, t("End without the other side")),
-      ],
       vehicleRow(ride),
       h("div", { class: "stack" }, contactRow(ride)),
       h(

@@ -62,7 +62,8 @@ import { remember, remembered } from "../settings.js";
  * @property {{ name: string, phone: string, places: Place[], recent: Place[], favourites: string[] }} me
  * @property {{ items: { centre: Point, class: string, eta_ms: number | null }[] }} offers
  * @property {Record<"pickup" | "drop" | "waiting_since" | "no_show_at", string | null> | null} messages
- * @property {{ due: Money | null, paid: { amount: Money } | null } | null} payment
+ * @property {import("../ride/record.js").Payment | null} payment
+ * @property {import("../ride/record.js").Details | null} details
  * @property {unknown} town
  * @property {boolean} isTownComing
  * @property {boolean} busy

@@ -1,5 +1,6 @@
 // Where this phone is. The browser asks its user the first time that a page wants to know.
 import { call } from "./api.js";
+import { isPlausible } from "./jumps.js";
 import { show, state } from "./main.js";
 import { isIos } from "./platform.js";
 import { remember, remembered } from "./settings.js";
@@ -83,7 +84,7 @@ export function followPosition() {
   fix.quality = "searching";
   watch = navigator.geolocation.watchPosition(
     ({ coords }) => {
-      if (judge(coords)) {
+      if (judge(coords) && isPlausible(pointOf(coords))) {
         newest = pointOf(coords);
         Object.assign(state, { from: newest });
         isUnsent = true;

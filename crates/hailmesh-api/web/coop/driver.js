@@ -13,6 +13,7 @@ import { plateOf, portrait } from "./pieces.js";
  * @property {string} key the identity, which lasts over shifts
  * @property {string | null} coop
  * @property {boolean} checked whether the vehicle is that of the credential
+ * @property {boolean} revoked
  * @property {string | null} name
  * @property {string | null} photo
  * @property {"favourite" | "blocked" | null} choice
@@ -90,7 +91,7 @@ export function driverCard(ride, size = "") {
         "div",
         { class: "wide lines" },
         h("b", { class: "coop-name" }, h("bdi", null, driver?.name ?? t("Your driver"))),
-        driver?.coop && h("span", { class: "coop-vouched" }, t("Member of {coop}", { coop: driver.coop })),
+        driver?.coop && !driver.revoked && h("span", { class: "coop-vouched" }, t("Member of {coop}", { coop: driver.coop })),
         h("div", { class: "row wrap coop-vehicle" }, plateOf(vehicle?.plate), h("bdi", null, looksOf(vehicle))),
       ),
     ),
@@ -104,6 +105,6 @@ export function driverCard(ride, size = "") {
  * @returns {string[]}
  */
 export function driverLines(ride) {
-  const { name, coop: vouches } = driverOf(ride) ?? {};
-  return [name ? t("Driver: {name}", { name }) : "", vouches ? t("Member of {coop}", { coop: vouches }) : ""];
+  const { name, coop: vouches, revoked } = driverOf(ride) ?? {};
+  return [name ? t("Driver: {name}", { name }) : "", vouches && !revoked ? t("Member of {coop}", { coop: vouches }) : ""];
 }

@@ -16,19 +16,19 @@ import { change } from "./record.js";
  */
 
 /**
- * The driver's screen after a completed ride; null when there is nothing to collect, or the driver does it later.
+ * The driver's screen after a ride; null when there is nothing to collect, or the driver does it later.
  * @param {Ride} ride
  */
 export function collectScreen(ride) {
   /** @type {Payment | null} */
   const payment = state.payment;
-  if (ride.state !== "completed" || !payment?.due?.amount || payment.paid) return null;
+  if (!payment?.due?.amount || payment.paid) return null;
   if (remembered("collect-later") === ride.ride_id) return null;
   const later = () => {
     remember("collect-later", ride.ride_id);
     show();
   };
-  const title = heading("collect", t("Collect the fare"));
+  const title = heading("collect", ride.state === "completed" ? t("Collect the fare") : t("Collect the fee"));
   const addCode = () => set({ page: "payee" });
   return {
     page: [
@@ -42,7 +42,7 @@ export function collectScreen(ride) {
 
 /** @type {(ride: Ride, payment: Payment) => unknown} */
 export function collectPanel(ride, { total, tip, due, cash, payee, paid }) {
-  if (paid || !total || !due?.amount) return null;
+  if (paid || !due?.amount) return null;
   const inCash = cash?.amount ? cash : due;
   /**
    * The amount is the one on the screen: a tip may arrive while the driver taps.
@@ -53,12 +53,12 @@ export function collectPanel(ride, { total, tip, due, cash, payee, paid }) {
     return h("button", { class: "main", disabled: state.busy, onclick }, text);
   };
   // The line is there without a tip too, so that no button moves under the driver's finger.
-  const fare = money(total);
+  const fare = money(total ?? due);
   const parts = tip?.amount ? t("{fare} and a tip of {tip}", { fare, tip: money(tip) }) : t("Fare: {fare}", { fare });
   return h(
     "div",
     { class: "collect" },
-    h("p", { role: "status" }, h("b", null, parts)),
+    h("p", { role: "status" }, h("b", null, total ? parts : t("You claim {price}, not signed by the rider.", { price: money(due) }))),
     h("small", null, t("Received signs your word for the rider, and cannot be taken back.")),
     h(
       "section",

@@ -43,10 +43,10 @@ function confirmation({ amount, method }) {
 /** @type {(ride: Ride, payment: Payment) => unknown} */
 function ways(ride, payment) {
   const { total, due, cash, payee, supported } = payment;
-  if (!total || !due?.amount) return null;
+  if (!due?.amount) return null;
   const inCash = cash?.amount ? cash : due;
   return [
-    h("div", null, supported && ride.state === "completed" && tips(ride, total, payment)),
+    h("div", null, total && supported && ride.state === "completed" && tips(ride, total, payment)),
     h(
       "div",
       { class: "way" },

@@ -1,5 +1,6 @@
 // What a driver has earned in the last seven days, as the node has summed it.
 import { call } from "../api.js";
+import { now } from "../backend.js";
 import { money } from "../money.js";
 import { t } from "../say.js";
 import { known } from "./known.js";
@@ -22,9 +23,9 @@ import { known } from "./known.js";
 
 /** @returns {Promise<Earnings>} with a period for each day on this phone's clock */
 export function readEarnings() {
-  const now = new Date();
+  const today = new Date(now());
   const [from, ...later] = [6, 5, 4, 3, 2, 1, 0].map(back =>
-    new Date(now.getFullYear(), now.getMonth(), now.getDate() - back).toISOString(),
+    new Date(today.getFullYear(), today.getMonth(), today.getDate() - back).toISOString(),
   );
   return call("GET", `/v1/earnings?from=${from}&split=${later.join(",")}`);
 }

@@ -120,7 +120,7 @@ impl Town {
         path: &Path,
         speeds: &Speeds,
         rights: Rights,
-    ) -> Result<(Self, Result<Built, Kerbs, Network, NetworkError>), RegionError> {
+    ) -> Result<(Self, Result<Built, NetworkError>), RegionError> {
         let bytes = std::fs::metadata(path)?.len();
         EXTRACT_LIMIT.check(bytes).map_err(PbfError::Io)?;
         let mut budget = Budget::of(bytes);

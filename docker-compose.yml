@@ -56,7 +56,7 @@ services:
     volumes: ["relay-home:/data", "tokens:/tokens"]
     networks: [city]
 
-  # A relay for phones: CITY_WEB=https://NAME docker compose --profile phones up --detach
+  # A relay for phones: CITY_WEB=https://NAME CITY_REDIRECT_PORT=80 docker compose --profile phones up --detach
   site:
     <<: *peer
     profiles: [phones]
@@ -65,10 +65,10 @@ services:
       <<: *bootstrap
       HAILMESH_WEB: ${CITY_WEB-}
       HAILMESH_API__ADDR: 127.0.0.1:7785
-    sysctls: { net.ipv4.ip_unprivileged_port_start: 443 }
+    sysctls: { net.ipv4.ip_unprivileged_port_start: 80 }
     volumes: ["site-home:/data"]
     networks: [city]
-    ports: ["443:443"]
+    ports: ["443:443", "${CITY_REDIRECT_PORT:-127.0.0.1:}:80"]
 
   # Browsers trust http only at localhost, so the port is the same inside and outside.
   coop:

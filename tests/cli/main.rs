@@ -3,6 +3,7 @@
 
 mod app;
 mod bad_input;
+mod certificates;
 mod client;
 mod containers;
 mod coop;

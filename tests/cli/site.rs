@@ -1,8 +1,6 @@
-//! `hailmesh relay --web` without a browser: what it refuses, its bounds, and its certificate.
+//! `hailmesh relay --web` without a browser: what it refuses, and its bounds.
 
 use std::net::Ipv4Addr;
-use std::path::Path;
-use std::process::Command;
 
 use hailmesh_net::{Multiaddr, PeerId, WEB_MESSAGE_BYTES_MAX};
 use hailmesh_site::CONNECTIONS_MAX;
@@ -11,7 +9,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::time::timeout;
 
-use crate::process::{DEADLINE, Node, Place, program, text, texts};
+use crate::process::{DEADLINE, Node, Place, text};
 
 const PAGE: &str = "<title>A page</title>";
 /// How a connection of libp2p begins.
@@ -169,16 +167,4 @@ async fn a_bridge_carries_nothing_to_a_third_party() {
     assert!(asked.contains("multistream") && !asked.contains("DELETE"), "{asked}");
     rest(bridge).await;
     assert!(futures::FutureExt::now_or_never(victim.accept()).is_none());
-}
-
-#[test]
-#[cfg_attr(lacks = "pebble", ignore = "needs pebble and the Python package playwright")]
-fn a_certificate_is_ordered_renewed_and_kept() {
-    let place = Place::new("acme");
-    crate::app::certificate(&place.path(""));
-    let mut python = Command::new(env!("PYTHON"));
-    python.arg("-B").arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("web/certificates.py"));
-    let run =
-        python.arg(program()).arg(place.path("")).arg(bundle(&place)).output().expect("Python is installed");
-    assert!(run.status.success(), "{:?}", texts(&run));
 }

@@ -1,17 +1,25 @@
 """A relay gets its certificate from a Pebble of this test, renews it, and has it after a restart.
 
+Pebble reaches the relay through a port that is closed at first, and then slow.
+
     python3 tests/web/certificates.py PROGRAM FOLDER BUNDLE
 
 FOLDER holds cert.pem and key.pem, which Pebble serves its directory with.
 """
 
+import base64
+import contextlib
+import hashlib
 import json
 import os
 import pathlib
+import select
 import socket
 import ssl
 import subprocess
 import sys
+import threading
+import time
 import urllib.request
 
 from app import free_port
@@ -19,6 +27,26 @@ from town import Program
 
 # A relay renews after two thirds of it.
 LIFE_S = 21
+# Longer than the relay waits before it first asks how its order stands.
+VALIDATION_S = 2
+
+
+def pass_on_slowly(listener, port):
+    def pass_on(authority):
+        time.sleep(VALIDATION_S)
+        with authority, socket.create_connection(("127.0.0.1", port)) as site, contextlib.suppress(OSError):
+            other = {authority: site, site: authority}
+            while piece := (ready := select.select(list(other), [], [])[0][0]).recv(4096):
+                other[ready].sendall(piece)
+
+    while True:
+        threading.Thread(target=pass_on, args=[listener.accept()[0]], daemon=True).start()
+
+
+def stored(folder, kind, key):
+    """The file of an account or a certificate, as release 063f4c3 names it."""
+    name = base64.urlsafe_b64encode(hashlib.sha256(key.encode()).digest()).decode().rstrip("=")
+    return (folder / f"relay/acme/cached_{kind}_{name}").read_bytes()
 
 
 def served(port, trusted):
@@ -33,12 +61,14 @@ def served(port, trusted):
 def main(program, folder, bundle):
     folder = pathlib.Path(folder)
     site, directory, management = free_port(), free_port(), free_port()
+    gate = socket.socket()
+    gate.bind(("127.0.0.1", 0))
     config = {
         "listenAddress": f"127.0.0.1:{directory}",
         "managementListenAddress": f"127.0.0.1:{management}",
         "certificate": str(folder / "cert.pem"),
         "privateKey": str(folder / "key.pem"),
-        "tlsPort": site,
+        "tlsPort": gate.getsockname()[1],
         "httpPort": free_port(),
         "certificateValidityPeriod": LIFE_S,
         # Pebble 2.7 and later.
@@ -50,9 +80,18 @@ def main(program, folder, bundle):
     relay = None
     try:
         assert any("ACME directory available" in line for line in pebble.stdout)
-        acme = ["--web-acme", f"https://localhost:{directory}/dir", "--web-acme-root", str(folder / "cert.pem")]
+        url = f"https://localhost:{directory}/dir"
+        acme = ["--web-acme", url, "--web-acme-root", str(folder / "cert.pem")]
         web = ["--web", f"https://localhost:{site}", "--web-bundle", bundle]
         relay = Program(program, folder, "relay", *web, *acme, HAILMESH_LOG__LEVEL="info")
+        line = relay.wait("no new certificate")
+        assert "error:connection" in line and "its port must be open" in line and "retry_minutes=15" in line, line
+        account = stored(folder, "account", url)
+        relay.stop()
+
+        gate.listen()
+        threading.Thread(target=pass_on_slowly, args=[gate, site], daemon=True).start()
+        relay.start()
         relay.wait("the site has a new certificate")
         own = ssl.create_default_context(cafile=folder / "cert.pem")
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=own))
@@ -63,6 +102,9 @@ def main(program, folder, bundle):
         relay.wait("the site has a new certificate")
         second = served(site, trusted)
         assert first != second
+        assert not [line for line in relay.said if "WARN" in line or "ERROR" in line], relay.said
+        assert stored(folder, "account", url) == account
+        assert stored(folder, "cert", f"localhost\0{url}").startswith(b"-----BEGIN PRIVATE KEY-----")
         pebble.kill()
         relay.stop()
         relay.start()

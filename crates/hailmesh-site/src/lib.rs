@@ -5,9 +5,13 @@
 //! configuration before a node starts; [`Site::serve`] then answers for that node.
 #![forbid(unsafe_code)]
 
+mod acme;
 mod bundle;
+mod certificate;
 mod crowd;
+mod health;
 mod link;
+mod redirect;
 mod routes;
 mod server;
 mod socket;
@@ -17,6 +21,7 @@ mod town;
 use std::path::PathBuf;
 
 use axum::Router;
+use futures::future::OptionFuture;
 use hailmesh_coop::{Profile, Sealed};
 use hailmesh_net::Multiaddr;
 use hailmesh_node::NodeHandle;
@@ -25,6 +30,8 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 pub use bundle::Bundle;
+#[doc(hidden)]
+pub use certificate::{CertificateState, Validity};
 pub use link::Link;
 pub use server::{CONNECTIONS_MAX, GREETING};
 pub use socket::BRIDGES_MAX;
@@ -64,6 +71,9 @@ pub struct Site {
     bundle: Bundle,
     profile: Option<watch::Receiver<Sealed<Profile>>>,
     office: Router,
+    /// Port 80.
+    redirect: Option<TcpListener>,
+    is_ready: watch::Receiver<bool>,
 }
 
 impl Site {
@@ -74,7 +84,29 @@ impl Site {
     pub async fn open(link: Link, certificate: CertificateSource, bundle: Bundle) -> Result<Self, SiteError> {
         let tls = tls::Tls::new(&link, certificate).map_err(SiteError::Config)?;
         let (listener, link) = link.bind().await?;
-        Ok(Self { link, listener, tls, bundle, profile: None, office: Router::new() })
+        let (office, (_, is_ready)) = (Router::new(), watch::channel(true));
+        Ok(Self { link, listener, tls, bundle, profile: None, office, redirect: None, is_ready })
+    }
+
+    /// Also binds port 80 and redirects it, if the link is `https` on port 443. A failure is logged.
+    #[must_use]
+    pub async fn with_redirect(self) -> Self {
+        if tls::has_usual_port(&self.link) { Self { redirect: redirect::bind().await, ..self } } else { self }
+    }
+
+    /// Sets what `/readyz` answers.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_readiness(self, is_ready: watch::Receiver<bool>) -> Self {
+        Self { is_ready, ..self }
+    }
+
+    /// What tells the state of the certificate at any time; none without TLS.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn certificate(&self) -> Option<Box<dyn Fn() -> CertificateState + Send + Sync>> {
+        let acceptor = self.tls.acceptor.clone()?;
+        Some(Box::new(move || acceptor.state()))
     }
 
     /// The site of a co-op's relay: browsers get the newest profile, and the routes of `office`, whose requests
@@ -107,8 +139,13 @@ impl Site {
     pub async fn serve(self, node: NodeHandle, settings: Settings, maps: Vec<PathBuf>) {
         let town =
             town::Town::new(&self.link, &settings, self.bundle.hash(), maps, node.clone(), self.profile);
-        let router = routes::router(&self.link, self.bundle, town, node, self.office);
-        let (acceptor, renewal) = self.tls.start();
-        tokio::join!(server::answer(self.listener, acceptor, router), renewal);
+        let office = self.office.merge(health::routes(self.is_ready));
+        let router = routes::router(&self.link, self.bundle, town, node, office);
+        let router = if self.link.is_tls { redirect::require_tls(router) } else { router };
+        tokio::join!(
+            server::answer(self.listener, self.tls.acceptor, router),
+            redirect::answer(self.redirect, &self.link),
+            OptionFuture::from(self.tls.renewal.map(acme::Renewal::run)),
+        );
     }
 }

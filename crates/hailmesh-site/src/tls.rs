@@ -1,20 +1,17 @@
 //! The certificate of the site: from files, or by ACME.
 
-use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use futures::StreamExt as _;
-use hailmesh_api::{Certificate, certificates};
-use hailmesh_node::home::Home;
-use rustls_acme::acme::{ACME_TLS_ALPN_NAME, LETS_ENCRYPT_PRODUCTION_DIRECTORY};
-use rustls_acme::caches::DirCache;
-use rustls_acme::{AcmeConfig, AcmeState, EventOk};
+use hailmesh_api::Certificate;
+use instant_acme::LetsEncrypt;
 use tokio_rustls::TlsAcceptor;
+use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::crypto::aws_lc_rs::default_provider;
-use tokio_rustls::rustls::{ClientConfig, RootCertStore, ServerConfig};
 
 use crate::Link;
+use crate::acme::{CHALLENGE_PROTOCOL, Renewal, Resolver};
+use crate::certificate::{CertificateState, Validity};
 
 /// Where the certificate of an `https` link comes from.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -45,83 +42,61 @@ impl Acme {
         Self { directory: None, root: None, folder }
     }
 
-    fn state(self, link: &Link) -> Result<AcmeState<io::Error>, String> {
+    fn renewal(self, link: &Link) -> Result<Renewal, String> {
         // The port outside may differ from 443 only for an authority of the user's own.
-        let is_public = link.host.contains('.') && link.to_string() == format!("https://{}", link.host);
+        let is_public = link.host.contains('.') && has_usual_port(link);
         if link.ip().is_some() || self.directory.is_none() && !is_public {
             return Err(format!(
                 "{link}: Let's Encrypt certifies a public name on port 443; for any other, name the files of a \
                  certificate with --web-cert and --web-key"
             ));
         }
-        // Only the user may read the keys.
-        Home::open(&self.folder).map_err(|error| error.to_string())?;
-        let mut config = AcmeConfig::new([&link.host])
-            .directory(self.directory.as_deref().unwrap_or(LETS_ENCRYPT_PRODUCTION_DIRECTORY))
-            .cache(DirCache::new(self.folder));
-        if let Some(root) = &self.root {
-            let mut roots = RootCertStore::empty();
-            roots.add_parsable_certificates(certificates(root)?);
-            let client = ClientConfig::builder_with_provider(Arc::new(default_provider()))
-                .with_safe_default_protocol_versions()
-                .map_err(|error| error.to_string())?;
-            config = config
-                .client_tls_config(Arc::new(client.with_root_certificates(roots).with_no_client_auth()));
-        }
-        Ok(config.state())
+        let directory = self.directory.unwrap_or_else(|| LetsEncrypt::Production.url().to_owned());
+        Renewal::new(link.host.clone(), directory, self.root.as_deref(), self.folder)
     }
 }
 
-#[derive(Debug)]
-pub(crate) enum Tls {
-    None,
-    Files(Certificate),
-    Acme(Box<AcmeState<io::Error>>),
+/// Whether a link is `https` on port 443.
+pub(crate) fn has_usual_port(link: &Link) -> bool {
+    link.to_string() == format!("https://{}", link.host)
 }
 
+/// What answers connections, and the work that keeps its certificate fresh.
+#[derive(Debug, Default)]
+pub(crate) struct Tls {
+    pub(crate) acceptor: Option<Acceptor>,
+    pub(crate) renewal: Option<Renewal>,
+}
+
+#[derive(Debug, Clone)]
 pub(crate) enum Acceptor {
-    Files(Certificate),
-    Acme(TlsAcceptor),
+    Files(Arc<Certificate>),
+    Acme(Arc<ServerConfig>, Arc<Resolver>),
 }
 
 impl Tls {
     pub(crate) fn new(link: &Link, source: CertificateSource) -> Result<Self, String> {
         match source {
             CertificateSource::Files(..) if !link.is_tls => Err(format!("{link}: a certificate needs https")),
-            CertificateSource::Acme(_) if !link.is_tls => Ok(Self::None),
-            CertificateSource::Files(chain, key) => Certificate::read(chain, key).map(Self::Files),
-            CertificateSource::Acme(acme) => Ok(Self::Acme(Box::new(acme.state(link)?))),
-        }
-    }
-
-    /// What answers connections, and the work that keeps its certificate fresh.
-    pub(crate) fn start(self) -> (Option<Acceptor>, impl Future<Output = ()>) {
-        let (acceptor, state) = match self {
-            Self::None => (None, None),
-            Self::Files(certificate) => (Some(Acceptor::Files(certificate)), None),
-            Self::Acme(state) => {
-                let mut config = ServerConfig::clone(&state.default_rustls_config());
-                config.alpn_protocols = vec![b"http/1.1".to_vec(), ACME_TLS_ALPN_NAME.to_vec()];
-                (Some(Acceptor::Acme(Arc::new(config).into())), Some(state))
+            CertificateSource::Acme(_) if !link.is_tls => Ok(Self::default()),
+            CertificateSource::Files(chain, key) => {
+                let acceptor = Acceptor::Files(Arc::new(Certificate::read(chain, key)?));
+                Ok(Self { acceptor: Some(acceptor), renewal: None })
             }
-        };
-        (acceptor, renew(state))
-    }
-}
-
-/// Orders a certificate when there is none, and another after two thirds of its life.
-async fn renew(state: Option<Box<AcmeState<io::Error>>>) {
-    let Some(mut state) = state else { return };
-    while let Some(event) = state.next().await {
-        match event {
-            Ok(EventOk::DeployedCachedCert) => tracing::info!("the site has its stored certificate"),
-            Ok(EventOk::CertCacheStore) => tracing::info!("the site has a new certificate"),
-            Ok(_) => {}
-            Err(error) => tracing::warn!(
-                %error,
-                "no new certificate for the site; the relay tries again. Its name must lead to this machine, and \
-                 its port must be open"
-            ),
+            CertificateSource::Acme(acme) => {
+                let renewal = acme.renewal(link)?;
+                let resolver = Arc::clone(&renewal.resolver);
+                let mut config = ServerConfig::builder_with_provider(Arc::new(default_provider()))
+                    .with_safe_default_protocol_versions()
+                    .map_err(|error| error.to_string())?
+                    .with_no_client_auth()
+                    .with_cert_resolver(resolver.clone());
+                config.alpn_protocols = vec![b"http/1.1".to_vec(), CHALLENGE_PROTOCOL.to_vec()];
+                Ok(Self {
+                    acceptor: Some(Acceptor::Acme(Arc::new(config), resolver)),
+                    renewal: Some(renewal),
+                })
+            }
         }
     }
 }
@@ -130,7 +105,17 @@ impl Acceptor {
     pub(crate) fn current(&self) -> TlsAcceptor {
         match self {
             Self::Files(certificate) => certificate.acceptor(),
-            Self::Acme(acceptor) => acceptor.clone(),
+            Self::Acme(config, _) => Arc::clone(config).into(),
+        }
+    }
+
+    pub(crate) fn state(&self) -> CertificateState {
+        match self {
+            Self::Files(certificate) => CertificateState {
+                validity: Validity::of(&certificate.leaf()),
+                ..CertificateState::default()
+            },
+            Self::Acme(_, resolver) => resolver.state(),
         }
     }
 }

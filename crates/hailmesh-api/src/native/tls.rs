@@ -51,7 +51,13 @@ type Written = [Option<SystemTime>; 2];
 pub struct Certificate {
     chain: PathBuf,
     key: PathBuf,
-    open: Mutex<(Written, Arc<ServerConfig>)>,
+    open: Mutex<(Written, Loaded)>,
+}
+
+#[derive(Debug, Clone)]
+struct Loaded {
+    config: Arc<ServerConfig>,
+    leaf: Arc<[u8]>,
 }
 
 impl Certificate {
@@ -66,16 +72,26 @@ impl Certificate {
 
     /// What answers the next connection.
     pub fn acceptor(&self) -> TlsAcceptor {
+        TlsAcceptor::from(self.current().config)
+    }
+
+    /// The certificate that the next connection gets, DER.
+    #[doc(hidden)]
+    pub fn leaf(&self) -> Arc<[u8]> {
+        self.current().leaf
+    }
+
+    fn current(&self) -> Loaded {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         let written = written(&self.chain, &self.key);
         if written != open.0 {
             open.0 = written;
             match read(&self.chain, &self.key) {
-                Ok(config) => open.1 = config,
+                Ok(loaded) => open.1 = loaded,
                 Err(error) => tracing::warn!(error, "the old certificate stays in use"),
             }
         }
-        TlsAcceptor::from(Arc::clone(&open.1))
+        open.1.clone()
     }
 }
 
@@ -83,15 +99,16 @@ fn written(chain: &Path, key: &Path) -> Written {
     [chain, key].map(|path| std::fs::metadata(path).ok()?.modified().ok())
 }
 
-fn read(chain: &Path, key: &Path) -> Result<Arc<ServerConfig>, String> {
+fn read(chain: &Path, key: &Path) -> Result<Loaded, String> {
     let certificates = certificates(chain)?;
+    let leaf = Arc::from(&certificates[0][..]);
     let secret =
         pem(key, "private key without a passphrase", |text| PrivateKeyDer::from_pem_slice(text).ok())?;
     let config = ServerConfig::builder_with_provider(Arc::new(default_provider()))
         .with_safe_default_protocol_versions()
         .and_then(|config| config.with_no_client_auth().with_single_cert(certificates, secret))
         .map_err(|error| format!("{}: {error}", chain.display()))?;
-    Ok(Arc::new(config))
+    Ok(Loaded { config: Arc::new(config), leaf })
 }
 
 /// The certificates of a PEM file.

@@ -2,7 +2,8 @@
 
 use std::path::PathBuf;
 
-use clap::{Arg, Args, Command};
+use clap::builder::FalseyValueParser;
+use clap::{Arg, ArgAction, Args, Command};
 use hailmesh_site::Link;
 
 /// What a relay serves to browsers.
@@ -35,6 +36,9 @@ pub(crate) struct WebArgs {
     /// The folder that `deploy/bundle` has made [default: that of the package, or target/bundle].
     #[arg(long, value_name = "DIR", env = "HAILMESH_WEB_BUNDLE")]
     pub(crate) web_bundle: Option<PathBuf>,
+    /// Leave port 80 to another program. Without this a site on port 443 redirects it.
+    #[arg(long, env = "HAILMESH_WEB_NO_REDIRECT", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub(crate) web_no_redirect: bool,
 }
 
 impl WebArgs {

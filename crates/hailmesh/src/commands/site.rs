@@ -12,6 +12,8 @@ use crate::cli::web::WebArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::Output;
 
+/// In the home: the account and the certificate.
+pub(super) const ACME_FOLDER: &str = "acme";
 /// Where a bundle may be, from the folder of the program: in a package, and in a checkout.
 const BESIDE: [&str; 2] = ["../share/hailmesh/bundle", "../bundle"];
 const HOW: &str =
@@ -25,12 +27,13 @@ pub(super) async fn open(args: WebArgs, home: &Path) -> Result<Option<Site>, Fai
     let certificate = match args.web_cert.zip(args.web_key) {
         Some((chain, key)) => CertificateSource::Files(chain, key),
         None => {
-            let mut acme = Acme::new(home.join("acme"));
+            let mut acme = Acme::new(home.join(ACME_FOLDER));
             (acme.directory, acme.root) = (args.web_acme, args.web_acme_root);
             CertificateSource::Acme(acme)
         }
     };
-    Site::open(link, certificate, bundle).await.map(Some).map_err(refused)
+    let site = Site::open(link, certificate, bundle).await.map_err(refused)?;
+    Ok(Some(if args.web_no_redirect { site } else { site.with_redirect().await }))
 }
 
 fn installed() -> Option<PathBuf> {

@@ -32,3 +32,83 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is behind with its work"
           action: "It needs a faster processor, or another relay beside it."
+  # The checks of `hailmesh doctor`, which holds their thresholds: 1 is a warning, 2 a failure.
+  - name: hailmesh-checks
+    rules:
+      - alert: OfficeStoreFails
+        expr: hailmesh_check_status{check="office"} == 2
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The office on {{ $labels.instance }} cannot use its store"
+          action: "Run `hailmesh doctor`. If the store is damaged, keep a copy and restore a backup."
+      - alert: DiskFull
+        expr: hailmesh_check_status{check="disk"} == 2
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is full, so staff cannot approve or revoke"
+          action: "Make room."
+      - alert: DiskAlmostFull
+        expr: hailmesh_check_status{check="disk"} == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has less than 256 MiB free"
+          action: "Make room, for example by removing old backups."
+      - alert: ProfileNotServed
+        expr: hailmesh_check_status{check="profile"} == 2
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} is not at the link of the signed profile"
+          action: "Restart the co-op."
+      - alert: ProfileNotSigned
+        expr: hailmesh_check_status{check="profile"} == 1
+        for: 1d
+        labels: { severity: warning }
+        annotations:
+          summary: "coop.toml on {{ $labels.instance }} is not what the profile says"
+          action: "Sign it with `hailmesh coop sign`, or take the changes back."
+      - alert: SignedMapMissing
+        expr: hailmesh_check_status{check="map"} == 2
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} does not have the signed map, so new phones get none"
+          action: "`hailmesh doctor` says how to put it back."
+      - alert: ClockWrong
+        expr: hailmesh_check_status{check="clock"} > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The clock of {{ $labels.instance }} seems wrong"
+          action: "Check it with `timedatectl`, and set it with NTP."
+      - alert: CertificateExpiresSoon
+        expr: hailmesh_check_status{check="certificate"} == 1
+        for: 2h
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} is not being renewed"
+          action: "`hailmesh doctor` gives the days left, and why the last order failed."
+      - alert: CertificateInvalid
+        expr: hailmesh_check_status{check="certificate"} == 2
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has no valid certificate, so phones cannot connect"
+          action: "`hailmesh doctor` says why. After a repair, restart the service to order one at once."
+      - alert: RestoreUnfinished
+        expr: hailmesh_check_status{check="restore"} > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "The office on {{ $labels.instance }} is a restored backup, so revoked drivers may get rides"
+          action: "Repeat the revocations since the backup, then run `hailmesh coop sign --new-issuer`."
+      - alert: BackupOverdue
+        expr: hailmesh_check_status{check="backup"} > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "The co-op on {{ $labels.instance }} has no backup of the last two days"
+          action: "`systemctl status hailmesh-coop-backup.timer` and `journalctl -u hailmesh-coop-backup` say why."

@@ -189,16 +189,20 @@ fn ask(url: &str, token: &str) -> u16 {
     answer.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status line")
 }
 
+/// The whole answer of the API of the node in a home.
+pub(crate) fn api_answer(home: &Path, path: &str) -> String {
+    let read = |name: &str| fs::read_to_string(home.join(name)).expect(name);
+    let api: Value = serde_json::from_str(&read("api.json")).expect("JSON");
+    get(api["url"].as_str().expect("url"), read("api-token").trim(), path)
+}
+
 #[test]
 fn the_dashboard_and_the_alerts_name_metrics_that_exist() {
     let place = Place::new("metrics");
     // Some appear only when there is something to count.
-    let nodes = [place.driver(&[]), place.rider(&[])];
-    let home = place.home("rider");
-    place.wait_offer(&home);
-    let read = |name: &str| fs::read_to_string(home.join(name)).expect(name);
-    let api: Value = serde_json::from_str(&read("api.json")).expect("JSON");
-    let metrics = get(api["url"].as_str().expect("url"), read("api-token").trim(), "/metrics");
+    let nodes = [place.driver(&[]), place.rider(&[]), place.node(&["relay"])];
+    place.wait_offer(&place.home("rider"));
+    let metrics = ["rider", "relay"].map(|role| api_answer(&place.home(role), "/metrics")).concat();
     let deploy = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy");
     for file in ["grafana.json", "alerts.yml"] {
         let text = fs::read_to_string(deploy.join(file)).expect(file);

@@ -10,7 +10,7 @@ use hailmesh_node::market::{Command, DriverProfile, NoteCommand, Role, SideState
 use hailmesh_node::{NodeError, NodeHandle, SearchRequest};
 use hailmesh_rt::time::{Duration, sleep};
 use hailmesh_types::{Features, GeoPoint};
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, watch};
 use tokio_util::sync::CancellationToken;
 
 use crate::auth::sessions::Sessions;
@@ -21,7 +21,7 @@ use crate::http::idempotency::Table;
 use crate::http::problem::{Code, Problem};
 use crate::map::{Map, MapSource};
 use crate::storage::{Document, Storage};
-use crate::types::{DriverCardJson, MeJson, Point};
+use crate::types::{CheckJson, DriverCardJson, MeJson, Point};
 use crate::user::choices::SavedChoices;
 use crate::user::driver_card::SavedCard;
 use crate::user::online_time::{self, OnlineTime};
@@ -121,6 +121,8 @@ pub(crate) struct Shared {
     me: Mutex<MeJson>,
     me_document: Document,
     pub(crate) streams: Arc<Semaphore>,
+    /// The checks of the program around the node.
+    pub(crate) checks: watch::Sender<Vec<CheckJson>>,
     /// Ends the streams when the server stops.
     pub(crate) closing: CancellationToken,
 }
@@ -160,6 +162,7 @@ impl App {
             saved_offer: setup.saved_offer,
             rider: setup.rider,
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
+            checks: watch::Sender::default(),
             closing,
         }));
         if app.profile().is_some() {

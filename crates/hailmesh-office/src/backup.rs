@@ -1,53 +1,187 @@
 //! A copy of an office that is a home of its own.
 
-use std::fs::{self, File};
+use std::fs::{self, File, OpenOptions, TryLockError};
+use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use hailmesh_node::home::{Existing, Home, SMALL_FILE_LIMIT, read_within, write_private};
+use age::x25519::Recipient;
+use hailmesh_node::home::{CONFIG_FILE, Home, KEY_FILE, MAP_FILE, SMALL_FILE_LIMIT, read_within};
+use sqlx::Connection as _;
 
 use crate::error::{OfficeError, Result};
-use crate::{DRAFT_FILE, Office, STORE_FILE};
+use crate::time::{column, shown};
+use crate::{DRAFT_FILE, Office, STORE_FILE, health, now};
+
+/// What a backup takes from the home, if it is there.
+const SMALL_FILES: [&str; 3] = [DRAFT_FILE, KEY_FILE, CONFIG_FILE];
+/// In the home: the time of the last backup. A backup holds its lock.
+const RECORD_FILE: &str = "last-backup";
+/// The first file of a backup, which becomes its store at last. A folder that has it holds an unfinished backup.
+pub const PARTIAL_FILE: &str = "office.partial";
+/// In the home: the copy of the store that is being encrypted.
+const STAGED_FILE: &str = "backup.partial";
+
+/// The public key to which a backup is encrypted.
+#[derive(Debug, Clone)]
+pub struct BackupRecipient(Recipient);
+
+impl std::str::FromStr for BackupRecipient {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> std::result::Result<Self, Self::Err> {
+        text.trim().parse().map(Self).map_err(|_| "expected the public key that `age-keygen` prints, age1…")
+    }
+}
+
+/// When the last backup of the office in a home was made.
+#[must_use]
+pub fn last_backup(home: &Path) -> Option<jiff::Timestamp> {
+    String::from_utf8(read_within(&home.join(RECORD_FILE), SMALL_FILE_LIMIT).ok()?).ok()?.trim().parse().ok()
+}
 
 impl Office {
     /// Copies the store, `coop.toml`, the relay's key and configuration, and a map into a new or empty folder, also
     /// while the office is served. Returns the files. The store comes last, so a folder with one is complete.
     ///
     /// # Errors
-    /// When the folder has files, or one cannot be written.
+    /// When the folder has files, or one cannot be written. Nothing is left then.
     pub async fn backup(&self, dir: &Path, map: Option<&Path>) -> Result<Vec<PathBuf>> {
+        self.backup_for(None, dir, map).await
+    }
+
+    /// As [`Office::backup`]. With a recipient each file is encrypted, and its name ends in `.age`.
+    ///
+    /// # Errors
+    /// As [`Office::backup`].
+    #[doc(hidden)]
+    pub async fn backup_for(
+        &self,
+        recipient: Option<&BackupRecipient>,
+        dir: &Path,
+        map: Option<&Path>,
+    ) -> Result<Vec<PathBuf>> {
+        let from = Home::open(&self.dir)?;
+        let mut record = lock_record(&from)?;
+        let (is_new, started) = (!dir.exists(), now());
+        if dir.join(PARTIAL_FILE).exists() && !dir.join(STORE_FILE).exists() {
+            discard(dir);
+        }
         if dir.is_file() || fs::read_dir(dir).is_ok_and(|mut entries| entries.next().is_some()) {
             let why = format!("{} is in use: a backup needs a new or empty folder", dir.display());
             return Err(OfficeError::Conflict(why));
         }
-        let (from, to) = (Home::open(&self.dir)?, Home::open(dir)?);
-        let draft = (from.dir().join(DRAFT_FILE), to.dir().join(DRAFT_FILE));
-        let mut files = Vec::new();
-        for (source, copy) in [draft, (from.key(), to.key()), (from.config(), to.config())] {
-            if source.exists() {
-                let bytes = read_within(&source, SMALL_FILE_LIMIT).map_err(OfficeError::io(&source))?;
-                write_private(&copy, &bytes, Existing::Replace).map_err(OfficeError::io(&copy))?;
-                files.push(copy);
+        let to = Home::open(dir)?;
+        let written = write(&from, &to, map, recipient).await;
+        let _absent = fs::remove_file(from.dir().join(STAGED_FILE));
+        if written.is_err() {
+            let _absent = fs::remove_file(target(dir, STORE_FILE, recipient));
+            discard(dir);
+            if is_new {
+                let _kept = fs::remove_dir(dir);
             }
+        } else if let Err(error) = record.write_all(format!("{}\n", shown(column(started))).as_bytes()) {
+            // Every time has the same length, so only the first needs room on the disk.
+            tracing::warn!(%error, "the backup is complete, but its time is not recorded");
         }
-        if let Some(map) = map {
-            let copy = to.map();
-            fs::copy(map, &copy).and_then(|_| sync(&copy)).map_err(OfficeError::io(&copy))?;
-            files.push(copy);
-        }
-        let (partial, store) = (to.dir().join("office.partial"), to.dir().join(STORE_FILE));
-        let name =
-            partial.to_str().ok_or_else(|| OfficeError::Invalid("expected a path in UTF-8".to_owned()))?;
-        // SQLite fills an empty file, and leaves its mode.
-        write_private(&partial, &[], Existing::Replace).map_err(OfficeError::io(&partial))?;
-        sqlx::query("VACUUM INTO ?").bind(name).execute(&self.pool).await?;
-        crate::store::mark_as_copy(&partial).await?;
-        let placed = sync(&partial).and_then(|()| fs::rename(&partial, &store)).and_then(|()| sync(to.dir()));
-        placed.map_err(OfficeError::io(&store))?;
-        files.push(store);
-        Ok(files)
+        written
     }
 }
 
-fn sync(path: &Path) -> std::io::Result<()> {
+fn lock_record(home: &Home) -> Result<File> {
+    let path = home.dir().join(RECORD_FILE);
+    let file = OpenOptions::new().write(true).create(true).truncate(false).open(&path);
+    let file = file.map_err(OfficeError::io(&path))?;
+    match file.try_lock() {
+        Ok(()) => Ok(file),
+        Err(TryLockError::WouldBlock) => Err(OfficeError::Conflict("another backup is under way".to_owned())),
+        Err(TryLockError::Error(error)) => Err(OfficeError::io(&path)(error)),
+    }
+}
+
+async fn write(
+    from: &Home,
+    to: &Home,
+    map: Option<&Path>,
+    recipient: Option<&BackupRecipient>,
+) -> Result<Vec<PathBuf>> {
+    let partial = to.dir().join(PARTIAL_FILE);
+    create_private(&partial).map_err(OfficeError::io(&partial))?;
+    let mut files = Vec::new();
+    let small =
+        SMALL_FILES.map(|name| (name, from.dir().join(name))).into_iter().filter(|(_, it)| it.exists());
+    for (name, source) in small.chain(map.map(|map| (MAP_FILE, map.to_owned()))) {
+        let file = target(to.dir(), name, recipient);
+        copy(&source, &file, recipient)?;
+        files.push(file);
+    }
+    if recipient.is_some() {
+        let staged = from.dir().join(STAGED_FILE);
+        copy_store(from, &staged).await?;
+        copy(&staged, &partial, recipient)?;
+    } else {
+        copy_store(from, &partial).await?;
+    }
+    let store = target(to.dir(), STORE_FILE, recipient);
+    let placed = sync(&partial).and_then(|()| fs::rename(&partial, &store)).and_then(|()| sync(to.dir()));
+    placed.map_err(OfficeError::io(&store))?;
+    files.push(store);
+    Ok(files)
+}
+
+async fn copy_store(from: &Home, copy: &Path) -> Result<()> {
+    let name = copy.to_str().ok_or_else(|| OfficeError::Invalid("expected a path in UTF-8".to_owned()))?;
+    // SQLite fills an empty file, and leaves its mode.
+    create_private(copy).map_err(OfficeError::io(copy))?;
+    let mut store = health::connect(&from.dir().join(STORE_FILE)).await?;
+    let copied = sqlx::query("VACUUM INTO ?").bind(name).execute(&mut store).await;
+    let _closed = store.close().await;
+    copied.map_err(|error| OfficeError::Machine(format!("the store cannot be copied to {name}: {error}")))?;
+    crate::store::mark_as_copy(copy).await
+}
+
+fn copy(source: &Path, target: &Path, recipient: Option<&BackupRecipient>) -> Result<()> {
+    let mut source = File::open(source).map_err(OfficeError::io(source))?;
+    let copied = create_private(target).and_then(|mut file| {
+        match recipient {
+            None => {
+                io::copy(&mut source, &mut file)?;
+            }
+            Some(BackupRecipient(recipient)) => {
+                let recipients = std::iter::once(recipient as &dyn age::Recipient);
+                let encryptor = age::Encryptor::with_recipients(recipients).map_err(io::Error::other)?;
+                let mut encrypted = encryptor.wrap_output(&mut file)?;
+                io::copy(&mut source, &mut encrypted)?;
+                encrypted.finish()?;
+            }
+        }
+        file.sync_all()
+    });
+    copied.map_err(OfficeError::io(target))
+}
+
+fn target(dir: &Path, name: &str, recipient: Option<&BackupRecipient>) -> PathBuf {
+    dir.join(name).with_added_extension(if recipient.is_some() { "age" } else { "" })
+}
+
+/// Removes what an unfinished backup has written, and nothing else.
+fn discard(dir: &Path) {
+    let files = SMALL_FILES
+        .into_iter()
+        .chain([MAP_FILE])
+        .flat_map(|name| [dir.join(name), dir.join(name).with_added_extension("age")]);
+    for file in files.chain([dir.join(format!("{PARTIAL_FILE}-journal")), dir.join(PARTIAL_FILE)]) {
+        let _absent = fs::remove_file(file);
+    }
+}
+
+/// An empty file that only its owner can read.
+fn create_private(path: &Path) -> io::Result<File> {
+    let mut options = OpenOptions::new();
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    options.write(true).create(true).truncate(true).open(path)
+}
+
+fn sync(path: &Path) -> io::Result<()> {
     if cfg!(unix) { File::open(path)?.sync_all() } else { Ok(()) }
 }

@@ -15,6 +15,7 @@ mod complaints;
 mod draft;
 mod erasure;
 mod error;
+mod health;
 mod lists;
 mod map;
 mod members;
@@ -35,9 +36,13 @@ mod web_files;
 
 pub use applications::{APPLICATION_LIFE, Waiting};
 pub use audit::AuditEntry;
+#[doc(hidden)]
+pub use backup::{BackupRecipient, PARTIAL_FILE, last_backup};
 pub use complaints::{COMPLAINTS_MAX, Filed, OPEN_COMPLAINTS_MAX};
 pub use draft::{DRAFT_FILE, Draft, native_relays, site_relay};
 pub use error::OfficeError;
+#[doc(hidden)]
+pub use health::Inspection;
 pub use map::map_hashes;
 pub use members::{Member, Papers};
 pub use office::{Office, Signing};

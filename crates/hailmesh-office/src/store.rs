@@ -20,7 +20,7 @@ use crate::time::{column, now};
 /// Name of the store in the home.
 pub const STORE_FILE: &str = "office.sqlite";
 /// The files of `migrations/office`. The macro of sqlx would compile SQLite a second time.
-const MIGRATIONS: [(i64, &str, &str); 2] = [
+pub(crate) const MIGRATIONS: [(i64, &str, &str); 2] = [
     (1, "members", include_str!("../../../migrations/office/0001_members.sql")),
     (2, "staff", include_str!("../../../migrations/office/0002_staff.sql")),
 ];

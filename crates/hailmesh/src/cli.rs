@@ -1,6 +1,7 @@
 //! The command line and its help texts, for clap.
 
 pub mod app;
+pub(crate) mod backup;
 pub mod coop;
 pub mod history;
 pub mod member;

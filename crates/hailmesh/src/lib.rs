@@ -57,6 +57,7 @@ use std::process::ExitCode;
 use clap::{CommandFactory as _, FromArgMatches as _};
 
 use crate::cli::Cli;
+use crate::cli::backup::BackupArgs;
 use crate::cli::web::WebArgs;
 use crate::exit::{Exit, Failure};
 
@@ -89,7 +90,10 @@ pub fn main() -> ExitCode {
     };
     let web = matches.subcommand_matches("relay").map(WebArgs::from_arg_matches).transpose();
     let web = web.unwrap_or_else(|error| error.exit()).unwrap_or_default();
-    let result = runtime.block_on(commands::run_with(cli, web, cli::app::rights(&matches)));
+    let backup = matches.subcommand_matches("coop").and_then(|coop| coop.subcommand_matches("backup"));
+    let backup = backup.map(BackupArgs::from_arg_matches).transpose();
+    let backup = backup.unwrap_or_else(|error| error.exit()).unwrap_or_default();
+    let result = runtime.block_on(commands::run_with(cli, web, cli::app::rights(&matches), backup));
     // A thread that still blocks, for example in a name lookup, must not delay the exit.
     runtime.shutdown_timeout(std::time::Duration::from_millis(200));
     match result {

@@ -6,10 +6,13 @@
 //! * `outage`: rides go on without the co-op's machine (4); its sign-in and its logs (6).
 //! * `maps`: a new map waits for the next profile.
 //! * `faults`: a revocation under a full disk, a wrong clock and a restore.
+//! * `health`, `backups`: what an operator is told, and what it keeps.
 //! * `statements`: a driver's statement, and the co-op's report.
 
+mod backups;
 mod faults;
 mod fleet;
+mod health;
 mod maps;
 mod office;
 mod outage;

@@ -29,6 +29,7 @@ use crate::auth::{Scope, Token, digest};
 use crate::coop::Coop;
 use crate::http::problem::Problem;
 use crate::router::router;
+use crate::types::CheckJson;
 
 /// Most connections at a time. Further ones wait, so that a program on this machine cannot use up the
 /// files that the node needs for its network.
@@ -71,6 +72,12 @@ impl Server {
     /// Returns whether the token is new. Open streams continue.
     pub fn replace_token(&self, token: Token) -> bool {
         self.app.replace_token(token)
+    }
+
+    /// Sets the checks of the program around the node, for `/readyz` and `/v1/diagnostics`.
+    #[doc(hidden)]
+    pub fn report(&self, checks: Vec<CheckJson>) {
+        self.app.checks.send_replace(checks);
     }
 
     /// A link that signs one browser of this machine in as an administrator.

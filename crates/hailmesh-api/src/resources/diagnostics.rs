@@ -11,7 +11,10 @@ use crate::types::{CheckJson, DiagnosticsJson};
 /// Checks the parts of the node and gives a hint for each problem.
 #[utoipa::path(get, path = "/v1/diagnostics", tag = "node", responses((status = 200, body = DiagnosticsJson)))]
 pub(crate) async fn diagnostics(State(app): State<App>) -> Result<Json<DiagnosticsJson>, Problem> {
-    let checks = checks(&app.node.status().await?);
+    let mut checks = checks(&app.node.status().await?);
+    let reported = app.checks.borrow().clone();
+    checks.retain(|own| reported.iter().all(|other| other.name != own.name));
+    checks.extend(reported);
     Ok(Json(DiagnosticsJson { ok: checks.iter().all(|check| check.result != "failed"), checks }))
 }
 

@@ -13,18 +13,27 @@ pub(crate) async fn healthz() -> &'static str {
     "ok\n"
 }
 
-/// Whether the node can agree to rides: it runs and its store works. It needs no token.
+/// Whether the node runs and its store works, and no check of a relay fails. It needs no token.
 #[utoipa::path(get, path = "/readyz", tag = "health", security(()), responses(
     (status = 200, description = "`ready`", body = String),
-    (status = 503, description = "The store does not work", body = Problem)
+    (status = 503, description = "The store does not work, or a check fails", body = Problem)
 ))]
 pub(crate) async fn readyz(State(app): State<App>) -> Result<&'static str, Problem> {
     let status = app.node.status().await?;
     match status.snapshot.halted {
-        None if status.store_healthy => Ok("ready\n"),
-        None => Err(Problem::new(Code::StoreUnavailable, "the store is unavailable")),
-        Some(why) => Err(Problem::new(Code::StoreUnavailable, why)),
+        None if status.store_healthy => {}
+        None => return Err(Problem::new(Code::StoreUnavailable, "the store is unavailable")),
+        Some(why) => return Err(Problem::new(Code::StoreUnavailable, why)),
     }
+    // Only their names, since the details hold paths.
+    let checks = app.checks.borrow();
+    let failed: Vec<&str> =
+        checks.iter().filter(|check| check.result == "failed").map(|check| check.name.as_str()).collect();
+    if failed.is_empty() {
+        return Ok("ready\n");
+    }
+    let detail = format!("these checks fail: {}; `hailmesh doctor` says why", failed.join(", "));
+    Err(Problem { title: "The node is not ready".into(), ..Problem::new(Code::StoreUnavailable, detail) })
 }
 
 /// Metrics in the text format of Prometheus. No label holds a place or a key.

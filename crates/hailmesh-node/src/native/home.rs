@@ -15,7 +15,8 @@ pub use crate::home_types::{HomeError, STORE_FILE};
 
 /// Name of the configuration file.
 pub const CONFIG_FILE: &str = "config.toml";
-const KEY_FILE: &str = "identity.key";
+/// Name of the file with the identity key.
+pub const KEY_FILE: &str = "identity.key";
 const LOCK_FILE: &str = "lock";
 const MARK_FILE: &str = "start-mark";
 const API_FILE: &str = "api.json";
@@ -217,8 +218,11 @@ impl Home {
             }
             Err(TryLockError::Error(source)) => return Err(HomeError::io("lock", &path)(source)),
         }
+        // The number is only for messages, so a full disk does not take the lock away.
         let written = file.set_len(0).and_then(|()| writeln!(file, "{}", std::process::id()));
-        written.map_err(HomeError::io("write", &path))?;
+        if let Some(error) = written.err().filter(|error| error.kind() != io::ErrorKind::StorageFull) {
+            return Err(HomeError::io("write", &path)(error));
+        }
         Ok(HomeLock { file })
     }
 

@@ -19,7 +19,7 @@ use crate::{Error, Options, StoreUrl};
 use sql::Database;
 
 pub use inspection::{Condition, Inspection};
-pub use sqlite::room_beside;
+pub use sqlite::{free_bytes, room_beside};
 pub use tls::Tls;
 
 type Opened = Result<Arc<dyn Journal>, Error>;

@@ -84,8 +84,9 @@ pub enum CoopAction {
     /// Copy all but the root key into a folder, also while the co-op is served.
     ///
     /// The folder is a home. To restore it, put it in the place of the relay's home, or name it with --home.
+    #[command(args = super::backup::BackupArgs::flags())]
     Backup {
-        /// A new or empty folder.
+        /// A new or empty folder; with --keep, the folder of the series.
         dir: PathBuf,
     },
     /// Verify members' statements, and add them up.
@@ -230,6 +231,9 @@ pub struct ServeArgs {
     /// The folder that `deploy/bundle` has made [default: that of the package, or target/bundle].
     #[arg(long, value_name = "DIR", env = "HAILMESH_WEB_BUNDLE")]
     pub web_bundle: Option<PathBuf>,
+    /// Leave port 80 to another program. Without this a site on port 443 redirects it.
+    #[arg(long, env = "HAILMESH_WEB_NO_REDIRECT", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub web_no_redirect: bool,
 }
 
 /// The papers of a member.

@@ -11,6 +11,7 @@ use hailmesh_node::config::Settings;
 use hailmesh_node::home::check_private;
 use hailmesh_types::Timestamp;
 
+use super::health::{self, Check};
 use super::{role_of, settings};
 use crate::cli::Global;
 use crate::client::Client;
@@ -85,23 +86,39 @@ async fn examine(global: &Global, homes: &Homes, home: &Path, checks: &mut Vec<C
         store::examine(global, home, settings, checks).await;
         bootstrap(settings, checks).await;
     }
+    let of_office = health::of_office_at_rest(global, homes, home).await;
+    checks.extend(of_office.iter().map(Check::json));
     match Client::open(home).await {
         Ok((client, node)) => {
             checks.push(ok("api", format!("{} answers at {}", node.role, client.file().url)));
             match client.get::<DiagnosticsJson>("/v1/diagnostics").await {
-                Ok(inside) => checks.extend(
-                    inside.checks.into_iter().filter(|check| check.name != "store" || check.result != "ok"),
-                ),
+                Ok(inside) => {
+                    let has_news = |check: &CheckJson| check.name != "store" || check.result != "ok";
+                    for check in inside.checks.into_iter().filter(has_news) {
+                        merge(check, &of_office, checks);
+                    }
+                }
                 Err(failure) => {
                     checks.push(bad("diagnostics", failure.message, "look at the log of the node"))
                 }
             }
         }
-        Err(failure) => checks.push(warning(
-            "api",
-            failure.message,
-            failure.hint.as_deref().unwrap_or("start the node again"),
-        )),
+        Err(failure) => {
+            checks.extend(health::of_certificate_at_rest(home).as_ref().map(Check::json));
+            let hint = failure.hint.as_deref().unwrap_or("start the node again");
+            checks.push(warning("api", failure.message.clone(), hint));
+        }
+    }
+}
+
+/// Adds a check of the running node. Of one that this command has made too, the node's is some seconds older, and
+/// counts only if it has failed.
+fn merge(check: CheckJson, own: &[Check], checks: &mut Vec<CheckJson>) {
+    let is_repeated = own.iter().any(|own| own.name == check.name);
+    match checks.iter_mut().rfind(|known| is_repeated && known.name == check.name) {
+        Some(known) if check.result == "failed" && known.result != "failed" => *known = check,
+        Some(_) => {}
+        None => checks.push(check),
     }
 }
 

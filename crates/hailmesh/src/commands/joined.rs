@@ -10,6 +10,7 @@ use hailmesh_node::NodeHandle;
 use hailmesh_node::config::{Loaded, Settings};
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
+use hailmesh_office::Office;
 use tokio::sync::watch;
 
 use crate::exit::{Exit, Failure};
@@ -18,6 +19,7 @@ use crate::office_client::OfficeClient;
 
 /// The office that a relay serves.
 pub(super) struct Hosted {
+    pub(super) office: Office,
     /// Its newest profile.
     pub(super) profile: watch::Receiver<Sealed<Profile>>,
     /// Where the relay listens, unless that is configured.

@@ -9,6 +9,7 @@ mod drivers;
 mod earnings;
 mod events;
 mod generate;
+mod health;
 mod here;
 mod history;
 mod join;
@@ -36,6 +37,7 @@ mod verify;
 
 use hailmesh_roads::Rights;
 
+use crate::cli::backup::BackupArgs;
 use crate::cli::web::WebArgs;
 use crate::cli::{Cli, Command, RoleArg};
 use crate::exit::{Exit, Failure};
@@ -47,10 +49,15 @@ use crate::output::Output;
 /// # Errors
 /// The failure with its exit code.
 pub async fn run(cli: Cli) -> Result<Exit, Failure> {
-    run_with(cli, WebArgs::default(), Rights::default()).await
+    run_with(cli, WebArgs::default(), Rights::default(), BackupArgs::default()).await
 }
 
-pub(crate) async fn run_with(cli: Cli, web: WebArgs, rights: Rights) -> Result<Exit, Failure> {
+pub(crate) async fn run_with(
+    cli: Cli,
+    web: WebArgs,
+    rights: Rights,
+    backup: BackupArgs,
+) -> Result<Exit, Failure> {
     let global = cli.global;
     let out = Output { json: global.json, quiet: global.quiet };
     let homes = || Homes::new(&global);
@@ -84,7 +91,7 @@ pub(crate) async fn run_with(cli: Cli, web: WebArgs, rights: Rights) -> Result<E
         Command::Enrol(args) => member::enrol(&homes()?, args, out).await,
         Command::Member(args) => member::show(&homes()?, &args, out).await,
         Command::Drivers(args) => drivers::run(&homes()?, &args, out).await,
-        Command::Coop(args) => coop::run(&global, &homes()?, args.action, out).await,
+        Command::Coop(args) => coop::run(&global, &homes()?, args.action, &backup, out).await,
         Command::Completions { shell } => generate::completions(shell, out),
         Command::Man { out: dir } => generate::man(dir.as_deref(), out),
         Command::Openapi => generate::openapi(out),

@@ -7,19 +7,24 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use figment::value::Dict;
+use futures::future::OptionFuture;
 use hailmesh_api::types::RideJson;
 use hailmesh_api::{
     ApiConfig, Coop, PublicAddress, SavedOffer, ServeError, Server, Token, numbered_event, profile_json,
 };
 use hailmesh_market::{Command, RideView, Role};
 use hailmesh_node::config::{Loaded, Settings};
-use hailmesh_node::home::{Existing, Home, SMALL_FILE_LIMIT, check_private, read_within, write_private};
+use hailmesh_node::home::{
+    Existing, Home, HomeLock, SMALL_FILE_LIMIT, check_private, read_within, write_private,
+};
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::{EventItem, Finding, Node, NodeConfig, NodeHandle, StartError};
+use hailmesh_site::Site;
 use hailmesh_types::{Place, Private, plain_text};
 use hailmesh_wire::RideState;
 use prometheus_client::registry::Registry;
 
+use super::health::{Monitor, Subjects};
 pub(super) use super::joined::Hosted;
 use super::ride::{called, next_step, state};
 use super::{app, events, joined, offer, passphrase, settings, site};
@@ -37,6 +42,8 @@ use crate::track::Track;
 const DRIVE_STEP: Duration = Duration::from_secs(2);
 /// How often the node checks the file with the API's token.
 const TOKEN_LOOK: Duration = Duration::from_secs(1);
+/// How often a relay on a full disk tries to write api.json.
+const API_FILE_RETRY_DELAY: Duration = Duration::from_secs(1);
 
 pub(super) async fn driver(
     global: &Global,
@@ -177,6 +184,20 @@ impl Run<'_> {
             }
             RoleArg::Rider | RoleArg::Relay => None,
         };
+        let mut registry = Registry::default();
+        let mut monitor = (self.role == RoleArg::Relay).then(|| {
+            let profile =
+                hosted.as_ref().map(|it| it.profile.clone()).or_else(|| Some(coop.as_ref()?.watch()));
+            let subjects = Subjects {
+                home: home.dir().to_owned(),
+                office: hosted.as_ref().map(|hosted| hosted.office.clone()),
+                certificate: site.as_ref().and_then(Site::certificate),
+                profile: profile.filter(|_| site.is_some()),
+                maps: self.maps(&home),
+            };
+            Monitor::new(subjects, &mut registry)
+        });
+        let lock_without_room = self.lock_without_room(&home)?;
         let config = NodeConfig {
             role: match self.role {
                 RoleArg::Driver => Some(Role::Driver),
@@ -184,9 +205,9 @@ impl Run<'_> {
                 RoleArg::Relay => None,
             },
             settings: self.settings.clone(),
-            home: Some(home.clone()),
+            home: lock_without_room.is_none().then(|| home.clone()),
             identity,
-            registry: Registry::default(),
+            registry,
         };
         let (node, mut task) = Node::start(config).await.map_err(|error| self.refused(&error))?;
         let events = node.events(Some(0));
@@ -203,6 +224,9 @@ impl Run<'_> {
             // A driver in the app goes online with a button. A current ride goes on.
             let _ = node.command(Command::GoOffline).await;
         }
+        if let Some(monitor) = &mut monitor {
+            monitor.check(&node, server.as_ref()).await;
+        }
         self.banner(&node, server.as_ref(), &home, coop.as_deref()).await;
         let site = site.map(|site| {
             let maps = self.maps(&home);
@@ -212,6 +236,10 @@ impl Run<'_> {
             site::banner(&site, root, maps.iter().any(|map| map.exists()), self.out);
             let site = match of_coop {
                 Some((profile, office)) => site.of_coop(profile, office),
+                None => site,
+            };
+            let site = match &monitor {
+                Some(monitor) => site.with_readiness(monitor.readiness()),
                 None => site,
             };
             tokio::spawn(site.serve(node.clone(), self.settings.clone(), maps))
@@ -227,6 +255,7 @@ impl Run<'_> {
             ended = &mut task => Some(ended),
             () = signals.next() => None,
             () = follow_token(&home, server.as_ref()) => None,
+            Some(()) = OptionFuture::from(monitor.map(|monitor| monitor.run(&node, server.as_ref()))) => None,
         };
         for task in drive.into_iter().chain(site) {
             task.abort();
@@ -266,6 +295,20 @@ impl Run<'_> {
                 self.out.remark(format!("warning: {warning}"));
             }
         }
+    }
+
+    /// A relay promises nothing, so on a full disk it runs without its journal. It then holds the lock of its home
+    /// here, in place of the node.
+    fn lock_without_room(&self, home: &Home) -> Result<Option<HomeLock>, Failure> {
+        let has_own_journal = self.role == RoleArg::Relay && self.settings.store.url.is_none();
+        if !has_own_journal || hailmesh_store::room_beside(&home.store()).is_ok() {
+            return Ok(None);
+        }
+        let lock = home.lock().map_err(|error| self.refused(&StartError::from(error)))?;
+        self.warn(&[
+            "the disk is full: until its next start the relay keeps peers and bans in memory".to_owned()
+        ]);
+        Ok(Some(lock))
     }
 
     fn identity(&self, home: &Home) -> Result<IdentityKey, Failure> {
@@ -349,7 +392,12 @@ impl Run<'_> {
             token,
         };
         let server = hailmesh_api::serve_joined(node.clone(), config, coop).await.map_err(Failure::failed)?;
-        write_api_file(node, home, server.url()).await?;
+        match write_api_file(node, home, server.url()).await {
+            Err(_) if self.role == RoleArg::Relay && hailmesh_store::room_beside(&home.store()).is_err() => {
+                tokio::spawn(write_api_file_when_possible(node.clone(), home.clone(), server.url()));
+            }
+            written => written?,
+        }
         Ok(Some(server))
     }
 
@@ -473,6 +521,12 @@ async fn write_api_file(node: &NodeHandle, home: &Home, url: String) -> Result<(
     let failed = |error: &dyn std::fmt::Display| Failure::failed(format!("{}: {error}", path.display()));
     let json = serde_json::to_string(&file).map_err(|error| failed(&error))?;
     write_private(&path, format!("{json}\n").as_bytes(), Existing::Replace).map_err(|error| failed(&error))
+}
+
+async fn write_api_file_when_possible(node: NodeHandle, home: Home, url: String) {
+    while write_api_file(&node, &home, url.clone()).await.is_err() {
+        tokio::time::sleep(API_FILE_RETRY_DELAY).await;
+    }
 }
 
 /// Removes api.json, which says that a node runs here. The token stays for the next start.

@@ -423,7 +423,9 @@ pub(crate) fn migration_failure(
 
 /// Free bytes on the disk of a file. Some network drives do not count their blocks: then
 /// the number is unknown.
-fn free_bytes(path: &Path) -> Option<u64> {
+#[doc(hidden)]
+#[must_use]
+pub fn free_bytes(path: &Path) -> Option<u64> {
     let space = rustix::fs::statvfs(path.parent()?).ok().filter(|space| space.f_blocks > 0)?;
     Some(space.f_bavail.saturating_mul(space.f_frsize))
 }

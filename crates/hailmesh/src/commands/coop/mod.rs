@@ -1,5 +1,6 @@
 //! `hailmesh coop`: the office of a co-op, whose files are in the relay's home.
 
+mod backup;
 mod complaints;
 mod maps;
 mod members;
@@ -16,6 +17,7 @@ use serde_json::json;
 
 pub(super) use self::maps::{Maps, prepare_import};
 use super::settings;
+use crate::cli::backup::BackupArgs;
 use crate::cli::coop::CoopAction;
 use crate::cli::{Global, RoleArg};
 use crate::exit::{Exit, Failure};
@@ -26,6 +28,7 @@ pub(super) async fn run(
     global: &Global,
     homes: &Homes,
     action: CoopAction,
+    backup_args: &BackupArgs,
     out: Output,
 ) -> Result<Exit, Failure> {
     let opening = Office::open(homes.of(RoleArg::Relay));
@@ -49,7 +52,9 @@ pub(super) async fn run(
         CoopAction::ClosedComplaints(args) => complaints::closed(&office.await?, args.page, out).await?,
         CoopAction::Complaints { close: None } => complaints::list(&office.await?, out).await?,
         CoopAction::Complaints { close: Some(id) } => complaints::close(&office.await?, id, out).await?,
-        CoopAction::Backup { dir } => backup(&office.await?, &dir, &Maps::of(global, homes)?, out).await?,
+        CoopAction::Backup { dir } => {
+            backup::run(&office.await?, &dir, &Maps::of(global, homes)?, backup_args, out).await?
+        }
         CoopAction::Report { files } => return report::run(&office.await?, &files, out).await,
     }
     Ok(Exit::Ok)
@@ -57,8 +62,6 @@ pub(super) async fn run(
 
 fn relay_settings(global: &Global, homes: &Homes) -> Result<Settings, Failure> {
     Ok(settings::load(global, homes, &homes.of(RoleArg::Relay), settings::of_global(global))?.settings)
-}
-
 }
 
 fn poster(office: &Office, file: Option<&Path>, out: Output) -> Result<(), Failure> {
@@ -75,19 +78,6 @@ fn poster(office: &Office, file: Option<&Path>, out: Output) -> Result<(), Failu
         return out.document(&json!({ "link": link, "file": file.to_string_lossy() }));
     }
     out.line(format!("wrote {}: open it in a browser, and print it", file.display()))
-}
-
-async fn backup(office: &Office, dir: &Path, maps: &Maps, out: Output) -> Result<(), Failure> {
-    let files = office.backup(dir, maps.find(&office.profile()).await?.as_deref()).await?;
-    let files: Vec<_> = files.iter().map(|file| file.to_string_lossy()).collect();
-    if out.json {
-        return out.document(&json!({ "files": files }));
-    }
-    out.line(files.join("\n"))?;
-    out.remark(
-        "the backup holds the issuer's key and members' personal details: keep it safe, on another machine",
-    );
-    Ok(())
 }
 
 impl From<OfficeError> for Failure {

@@ -34,12 +34,14 @@ pub(super) async fn run(
     let map = maps.keep(&profile).await?;
     check_pack(&profile, &map).await?;
     let link = site_of(&profile.url).map_err(|why| Failure::new(Exit::BadConfig, format!("url: {why}")))?;
-    let ServeArgs { web_cert, web_key, web_acme, web_acme_root, web_bundle } = args;
-    let web = WebArgs { web: Some(link), web_cert, web_key, web_acme, web_acme_root, web_bundle };
+    let ServeArgs { web_cert, web_key, web_acme, web_acme_root, web_bundle, web_no_redirect } = args;
+    let web =
+        WebArgs { web: Some(link), web_cert, web_key, web_acme, web_acme_root, web_bundle, web_no_redirect };
     let (newest, receiver) = watch::channel(sealed);
     let (url, maps) = (profile.url.clone(), vec![map.clone()]);
     // A log in JSON takes no other lines.
     let has_banner = relay_settings(global, homes)?.log.format != "json";
+    let hosted_office = office.clone();
     let routes = Box::new(move |node| {
         if has_banner {
             out.remark(format!("poster     {url}/poster"));
@@ -48,8 +50,14 @@ pub(super) async fn run(
         tokio::spawn(follow(office.clone(), node, newest));
         hailmesh_office::routes(office, maps)
     });
-    node::office(global, homes, web, Hosted { profile: receiver, listen: listen(&profile), map, routes }, out)
-        .await
+    node::office(
+        global,
+        homes,
+        web,
+        Hosted { office: hosted_office, profile: receiver, listen: listen(&profile), map, routes },
+        out,
+    )
+    .await
 }
 
 /// The site at the address of a profile.

@@ -8,6 +8,8 @@
 
 FROM debian:trixie-slim AS base
 # Nothing is installed, so that this needs no network but for the images themselves.
+# The slim image has no root certificates, without which a node cannot join a co-op.
+COPY --from=buildpack-deps:trixie-curl /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
 RUN install -d -m 0700 -o 10001 -g 10001 /data /tokens
 COPY deploy/entrypoint.sh deploy/forward.pl /usr/local/bin/
 USER 10001:10001

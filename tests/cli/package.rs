@@ -25,16 +25,25 @@ pub(crate) fn make(out: &Path) -> String {
 
 /// What happens inside: the files that are there afterwards are those that were there before.
 const INSIDE: &str = r#"set -eu
-files() { find / -xdev \( -path /proc -o -path /sys -o -path /dev -o -path /tmp -o -path /var/log -o -path /var/lib/dpkg \) -prune -o -print | sort; }
+files() { find / -xdev \( -path /proc -o -path /sys -o -path /dev -o -path /run -o -path /tmp -o -path /var/log -o -path /var/lib/dpkg \) -prune -o -print | sort; }
 files > /tmp/before
 dpkg --install /tmp/hailmesh.deb
 for wanted in bin/hailmesh share/applications/hailmesh.desktop share/man/man1/hailmesh.1.gz lib/systemd/user/hailmesh-rider.service \
-  lib/systemd/system/hailmesh-coop.service
+  lib/systemd/system/hailmesh-coop.service lib/systemd/system/hailmesh-coop-backup.timer
 do test -s "/usr/$wanted"; done
 HOME=/tmp hailmesh demo --rides 1
 # It finds its bundle, and gets as far as the certificate.
 HOME=/tmp hailmesh relay --web https://localhost:0 2>&1 | grep -e --web-cert
-dpkg --purge hailmesh
+# With a stand-in for systemd, an upgrade restarts what runs, and a removal stops it.
+mkdir -p /tmp/bin /run/systemd/system
+printf '#!/bin/sh\necho "$*" >> /tmp/asked\n[ $1 != list-units ] || echo user@1000.service loaded\n' > /tmp/bin/systemctl
+chmod +x /tmp/bin/systemctl
+PATH=/tmp/bin:$PATH dpkg --install /tmp/hailmesh.deb
+grep '^try-restart .*hailmesh-coop.service' /tmp/asked
+grep -e '--machine 1000@ try-restart .*hailmesh-driver.service' /tmp/asked
+if grep '^stop' /tmp/asked; then exit 1; fi
+PATH=/tmp/bin:$PATH dpkg --purge hailmesh
+grep '^stop .*hailmesh-coop.service' /tmp/asked
 files > /tmp/after
 diff /tmp/before /tmp/after
 "#;

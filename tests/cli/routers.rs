@@ -125,14 +125,20 @@ impl Internet {
 
     /// Agrees on a ride. Returns what both sides call it.
     fn agree(&mut self, driver: &str, rider: &str) -> (String, String) {
+        let (theirs, ours, settled) = self.agree_timed(driver, rider);
+        assert!(settled < 2_000, "{driver} and {rider} took {settled} ms");
+        (theirs, ours)
+    }
+
+    /// The same without a bound; it also returns the milliseconds that it took.
+    fn agree_timed(&mut self, driver: &str, rider: &str) -> (String, String, u64) {
         self.go_to(rider);
         self.place.wait_offer(&self.place.path(rider));
         let firm = self.run(rider, &["ride", "request", "--from", FROM, "--to", TO]);
         let settled = firm["settle_ms"].as_u64().expect("a firm ride");
-        assert!(settled < 2_000, "{driver} and {rider} took {settled} ms");
         let ride = |value: &Value| value["ride_id"].as_str().expect("an id").to_owned();
         self.go_to(driver);
-        (ride(&self.place.newest(&self.place.path(driver))), ride(&firm))
+        (ride(&self.place.newest(&self.place.path(driver))), ride(&firm), settled)
     }
 
     /// Waits until the connection of a ride is as wanted.
@@ -246,6 +252,26 @@ fn a_ride_goes_on_when_an_address_changes() {
     let since = Instant::now();
     internet.finish("home", &theirs, "office", &ours);
     assert!(since.elapsed() < Duration::from_secs(20), "{:?}", since.elapsed());
+}
+
+#[test]
+#[cfg_attr(lacks = "routers", ignore = "needs user namespaces, ip and nft")]
+fn a_ride_goes_on_when_the_relay_ends_its_circuit() {
+    const ENDED: &str = "a circuit has ended cause=Some(TimedOut)";
+    let machines = "line relay 1; router carrier 2 random,fully-random; router hotel 3 random,fully-random";
+    let mut internet = Internet::new("circuit", machines);
+    let way = internet.way("relay");
+    let short = ["env", "HAILMESH_TEST_CIRCUIT_SECONDS=4", "HAILMESH_LOG__LEVEL=hailmesh_net=debug"];
+    internet.place.go_through(&[&way.each_ref().map(String::as_str)[..], &short].concat());
+    let home = text(&internet.place.path("relay"));
+    let relay = internet.place.node(&["--home", &home, "relay", "--listen", "/ip4/0.0.0.0/tcp/0"]);
+    let line = internet.invite("relay");
+    let _nodes = [internet.node("carrier", "driver", &line), internet.node("hotel", "rider", &line)];
+    let (theirs, ours, _) = internet.agree_timed("carrier", "hotel");
+    for _ in 0..=relay.stderr().matches(ENDED).count() {
+        relay.wait_line(ENDED);
+    }
+    internet.finish("carrier", &theirs, "hotel", &ours);
 }
 
 #[test]

@@ -19,11 +19,12 @@ pub(crate) const REFUSED: Duration = Duration::from_secs(30);
 /// The same for one that has ended a reservation: most often the connection had died, and there is a new one.
 const LOST: Duration = Duration::from_millis(500);
 
-/// How long a connection that is passed on may last, and how much it may carry each way.
+/// How long a connection that is passed on may last. The two ends then make a new one.
 pub(crate) const CIRCUIT_LIFE: Duration = Duration::from_secs(3_600);
+/// How much a circuit may carry in both directions together, and a bridge in each.
 pub(crate) const CIRCUIT_BYTES_MAX: u64 = 2 << 20;
 
-/// The limits of a relay. A ride that cannot become direct needs half of this in an hour.
+/// The limits of a relay.
 pub(crate) fn behaviour(local: PeerId, limits: &Limits) -> relay::Behaviour {
     let config = relay::Config {
         max_reservations: limits.relayed_peers,
@@ -32,7 +33,7 @@ pub(crate) fn behaviour(local: PeerId, limits: &Limits) -> relay::Behaviour {
         reservation_rate_limiters: Vec::new(),
         max_circuits: limits.circuits,
         max_circuits_per_peer: 16,
-        max_circuit_duration: CIRCUIT_LIFE,
+        max_circuit_duration: circuit_life(),
         max_circuit_bytes: CIRCUIT_BYTES_MAX,
         circuit_src_rate_limiters: Vec::new(),
     };
@@ -48,6 +49,13 @@ pub(crate) fn behaviour(local: PeerId, limits: &Limits) -> relay::Behaviour {
     // It would call every node with a reservation a relay.
     behaviour.set_status(Some(relay::Status::Disable));
     behaviour
+}
+
+/// A debug build takes a shorter one from a test, which cannot wait for an hour.
+fn circuit_life() -> Duration {
+    let of_test =
+        cfg!(debug_assertions).then(|| std::env::var("HAILMESH_TEST_CIRCUIT_SECONDS").ok()?.parse().ok());
+    of_test.flatten().map_or(CIRCUIT_LIFE, Duration::from_secs)
 }
 
 /// A reservation at a relay.

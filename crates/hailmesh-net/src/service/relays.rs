@@ -105,7 +105,10 @@ impl Running {
                 served.peers.remove(src_peer_id);
             }
             relay::Event::CircuitReqAccepted { .. } => served.connections += 1,
-            relay::Event::CircuitClosed { .. } => served.connections = served.connections.saturating_sub(1),
+            relay::Event::CircuitClosed { error, .. } => {
+                tracing::debug!(cause = ?error.as_ref().map(std::io::Error::kind), "a circuit has ended");
+                served.connections = served.connections.saturating_sub(1);
+            }
             relay::Event::ReservationReqDenied { .. } | relay::Event::CircuitReqDenied { .. } => {
                 self.metrics.relay_refused.inc();
             }

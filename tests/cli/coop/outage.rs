@@ -67,6 +67,7 @@ async fn members_ride_on_while_the_co_op_is_down_and_nothing_is_lost_or_logged()
     let [complaint] = complaints.as_array().expect("a list").as_slice() else { panic!("{complaints}") };
     assert_eq!([&complaint["text"], &complaint["contact"]], [COMPLAINT, CONTACT]);
     assert_eq!(complaint["ride"], second["name"]);
+    assert_eq!(complaint["signed"], true);
 
     let third = a_new_issuer_replaces_the_old_one(&office, &driver, &rider).await;
     // After a restart, and with receipts of both issuers.

@@ -197,7 +197,8 @@ impl App {
     async fn restore_card(self) {
         let saved = self.card.get();
         let (is_given, is_refused) = (saved != DriverCardJson::default(), self.card.refused().is_some());
-        if (is_given || is_refused) && (self.set_card(&saved).await.is_err() || is_refused) {
+        let has_failed = (is_given || is_refused) && self.set_card(&saved).await.is_err();
+        if has_failed || is_refused {
             tracing::warn!("payee.json has a code or a number that is not used: set it again");
         }
     }

@@ -1,4 +1,5 @@
 // Whether this phone is the one that is cut off, so that the app does not blame the other side.
+import { call } from "./api.js";
 import { backend } from "./backend.js";
 import { isOpen, show, state } from "./main.js";
 
@@ -8,6 +9,8 @@ const DIAL_TIME = 6_000;
 const PROBE_TIMEOUT = 7_000;
 /** How often the connection is looked at, ms. */
 const CHECK_PERIOD = 3_000;
+
+const WEB_RELAY = /^\/(?:dns[46]?|ip4)\/([^/]+)\/tcp\/(\d+)\/(?:tls\/ws|wss)/;
 
 const link = { alonePeriods: 0, isSiteSilent: false, isProbing: false };
 
@@ -24,12 +27,25 @@ function isInDoubt() {
   return Boolean(waits) || link.isSiteSilent || !navigator.onLine;
 }
 
+/** The sites of the other relays that the node is connected to. */
+async function otherSites() {
+  /** @type {{ items: { addresses: string[] }[] }} */
+  const { items } = await call("GET", "/v1/peers");
+  const found = items.flatMap(peer => peer.addresses).map(address => address.match(WEB_RELAY));
+  const sites = found.flatMap(parts => (parts ? [new URL(`https://${parts[1]}:${parts[2]}`).origin] : []));
+  return [...new Set(sites)].filter(site => site !== location.origin);
+}
+
 async function probe() {
   if (link.isProbing) return;
   link.isProbing = true;
   const request = new AbortController();
   const timer = setTimeout(() => request.abort(), PROBE_TIMEOUT);
-  const answer = await fetch("/town.json", { cache: "no-store", signal: request.signal }).catch(() => null);
+  /** @param {string} site */
+  const ask = site => fetch(`${site}/town.json`, { cache: "no-store", mode: "no-cors", signal: request.signal });
+  // The page's own site may be down while another relay carries the ride.
+  const others = otherSites().then(sites => Promise.any(sites.map(ask)));
+  const answer = await Promise.any([ask(""), others]).catch(() => null);
   clearTimeout(timer);
   Object.assign(link, { isSiteSilent: !answer && !document.hidden, isProbing: false });
   show();

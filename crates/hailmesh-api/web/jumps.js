@@ -1,4 +1,6 @@
 // A phone now and then reports a place where it cannot be.
+import { now } from "./backend.js";
+import { state } from "./main.js";
 import { metres } from "./rider/trip.js";
 
 /**
@@ -24,9 +26,12 @@ const follows = (before, next) => metres(before, next) <= FIX_ERROR + Math.abs(n
  * @param {Point} point
  */
 export function isPlausible(point) {
-  const next = { ...point, at: Date.now() };
+  const next = { ...point, at: now() };
   const first = fixes.beyond && follows(fixes.beyond[1], next) ? fixes.beyond[0] : next;
-  const counts = !fixes.good || follows(fixes.good, next) || next.at - first.at >= CONFIRM_TIME;
+  // A wrong fix hardly lands where the ride leads.
+  const goal = state.ride?.state === "in_progress" ? state.ride.drop : state.ride?.pickup;
+  const isAtGoal = Boolean(goal) && metres(goal, next) <= FIX_ERROR;
+  const counts = !fixes.good || isAtGoal || follows(fixes.good, next) || next.at - first.at >= CONFIRM_TIME;
   Object.assign(fixes, counts ? { good: next, beyond: null } : { beyond: [first, next] });
   return counts;
 }

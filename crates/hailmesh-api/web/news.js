@@ -1,6 +1,7 @@
 // What the node tells its user: notices, errors, and turns of a ride that need attention.
 import { alert } from "./alerts.js";
 import { call } from "./api.js";
+import { now } from "./backend.js";
 import { isCutOff } from "./connection.js";
 import { driverOf } from "./coop/driver.js";
 import { explained } from "./from-node.js";
@@ -27,11 +28,11 @@ export function hearNotice(text) {
   if (isMessage && name === state.ride?.name) return;
   const earlier = shownNotices().filter(one => one !== text);
   for (const old of heardAt.keys()) if (!earlier.includes(old)) heardAt.delete(old);
-  heardAt.set(text, Date.now());
+  heardAt.set(text, now());
   set({ notices: [...earlier, text].slice(-NOTICES) });
 }
 
-const shownNotices = () => state.notices.filter(text => holds(text, Date.now() - heardAt.get(text)));
+const shownNotices = () => state.notices.filter(text => holds(text, now() - heardAt.get(text)));
 
 /** The notices that still matter once the ride on the screen is left behind. */
 export const laterNotices = () => state.notices.filter(text => !isAboutRide(text));
@@ -68,7 +69,7 @@ export function announce(ride, isNews) {
   if (ride.ride_id !== last.id) last = { id: ride.ride_id, wasAgreed: false, told: new Set() };
   last.wasAgreed ||= isUnderWay(ride);
   const [what, text] = attention(ride) ?? [];
-  if (what === "cancelled" && !last.told.has(what)) cancellation = { id: ride.ride_id, at: Date.now() };
+  if (what === "cancelled" && !last.told.has(what)) cancellation = { id: ride.ride_id, at: now() };
   if (text && isNews && !last.told.has(what)) alert(text);
   last.told.add(what);
 }
@@ -113,7 +114,7 @@ function warnings() {
     found.push([t("Your driver is no longer a member."), advice]);
   }
   // The home screen says it itself, but another request may take its place at once.
-  if (ride && ride.ride_id !== cancellation.id && Date.now() - cancellation.at < CANCELLATION_TIME) {
+  if (ride && ride.ride_id !== cancellation.id && now() - cancellation.at < CANCELLATION_TIME) {
     found.push([t("The rider has cancelled."), t("This is another ride.")]);
   }
   return found;

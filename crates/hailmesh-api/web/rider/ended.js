@@ -46,8 +46,7 @@ export function endedScreen(ride) {
     if (to) goTo(to);
   };
   const mayAskAgain = to && (ride.no_match || (ride.cancelled_by && !isOpenMatter));
-  const isStopped = ride.no_match && ride.cancelled_by === "rider";
-  const why = details?.refused ? refusal(details) : !isStopped && ride.no_match && reason(ride.no_match);
+  const why = details?.refused ? refusal(details) : !isStopped(ride) && ride.no_match && reason(ride.no_match);
   return {
     bar: ride.history.some(one => one.state === "in_progress") ? barAfterBoarding() : undefined,
     things: around(),
@@ -68,9 +67,15 @@ export function endedScreen(ride) {
   };
 }
 
+/**
+ * After a driver has cancelled, `cancelled_by` goes on naming that driver.
+ * @param {Ride} ride
+ */
+const isStopped = ride => ride.no_match && ride.state === "cancelled";
+
 /** @param {Ride} ride */
 function title(ride) {
-  if (ride.no_match) return ride.cancelled_by === "rider" ? t("You stopped asking") : t("No driver took the ride");
+  if (ride.no_match) return isStopped(ride) ? t("You stopped asking") : t("No driver took the ride");
   if (ride.state === "no_show") return t("You and the driver did not meet");
   if (ride.cancelled_by === "driver") return t("The driver has cancelled");
   return ride.cancelled_by === "rider" ? t("You have cancelled") : t("The ride has ended");

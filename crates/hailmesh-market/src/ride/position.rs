@@ -46,10 +46,12 @@ impl Seen {
 
 impl Agreement {
     /// Whether the next position of the other side counts. An impossible one does not, unless the one before it
-    /// was there, too: then the last that counted was the wrong one.
+    /// was there, too, or the ride leads there: then the last that counted was the wrong one.
     fn believes(&mut self, next: Seen) -> bool {
         let follows = |before: Seen| next.is_reachable_from(&before);
-        let is_possible = self.seen.is_none_or(follows) || self.jump.is_some_and(follows);
+        let goal = if self.is_boarded() { self.destination() } else { self.pickup().map(|it| it.point) };
+        let is_at_goal = goal.is_some_and(|goal| goal.distance_m(*next.point.expose()) < IN_SIGHT_M);
+        let is_possible = self.seen.is_none_or(follows) || self.jump.is_some_and(follows) || is_at_goal;
         self.jump = (!is_possible).then_some(next);
         is_possible
     }

@@ -102,7 +102,7 @@ pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>)
         name: entry.request.filter(|_| !is_open).map(|request| request.spoken()),
         role: entry.role,
         state: entry.state,
-        cancelled_by: (entry.state == RideState::Cancelled).then(|| cancelled_by(entry, agreement)),
+        cancelled_by: (entry.state == RideState::Cancelled).then(|| cancelled_by(entry.role, agreement)),
         counterparty: agreement.map(Agreement::counterparty),
         agreement: agreement.map(|one| one.bound.agreement),
         fare: agreement.map(|one| (one.bound.fare, one.bound.currency)),
@@ -156,14 +156,13 @@ fn disputes(one: &Agreement) -> Vec<(Role, String)> {
     of(one.role(), true).chain(of(other, false)).collect()
 }
 
-/// Whose user ended a cancelled ride: the slot's outcome says it. Without a slot, or in the search
-/// for another car, only this side was in it.
-fn cancelled_by(entry: &Ride, agreement: Option<&Agreement>) -> Role {
-    let ended = agreement.filter(|_| entry.no_match.is_none()).and_then(|one| one.ended);
-    match ended.map(|ended| ended.outcome) {
+/// Whose user ended a cancelled ride: the slot's outcome says it. Without a slot only this side
+/// was in it.
+fn cancelled_by(own: Role, agreement: Option<&Agreement>) -> Role {
+    match agreement.and_then(|one| one.ended).map(|ended| ended.outcome) {
         Some(Outcome::DriverCancelled | Outcome::CounterpartyVoid) => Role::Driver,
         Some(Outcome::RiderCancelled | Outcome::RiderReleased) => Role::Rider,
-        _ => entry.role,
+        _ => own,
     }
 }
 

@@ -1,7 +1,7 @@
 //! Rides that go wrong: claims, refusals, revocations, lost connections and impossible positions.
 
 use hailmesh_market::coop::CoopCommand;
-use hailmesh_market::{BillObjection, Command, Completion, Event, Input, Origin, RideDetails, RideId, Role};
+use hailmesh_market::{BillObjection, Command, Completion, Event, Input, Origin, RideDetails, RideId};
 use hailmesh_types::{Amount, Text};
 use hailmesh_wire::{AcceptMode, Kind, Receipt, ReceiptFacts, RideState};
 
@@ -231,8 +231,8 @@ fn delayed_request(seed: u64, ms: u64) -> (World, Name, Name, RideId) {
 fn a_driver_decides_once_on_a_request_that_was_long_on_its_way() {
     // The driver answers before the rider asks again, or after that.
     for thinks_ms in [500, 14_000] {
-        let (mut world, driver, rider, ride) = delayed_request(1106, 24_000);
-        world.run(24_100 + thinks_ms);
+        let (mut world, driver, rider, ride) = delayed_request(1106, 28_000);
+        world.run(28_100 + thinks_ms);
         let asked = world.rides(driver);
         assert_eq!(asked.len(), 1, "{}", world.transcript());
         assert_eq!(world.times_sent(rider, Kind::Request), if thinks_ms == 500 { 1 } else { 2 });
@@ -282,16 +282,6 @@ fn an_impossible_position_counts_only_when_the_next_one_is_there_too() {
     };
     let seen = [100.0, 5_000.0, 200.0, 5_000.0, -5_000.0, 5_000.0, 5_100.0].map(&mut seen_after);
     assert_eq!(seen, [true, false, true, false, false, false, true]);
-}
-
-#[test]
-fn a_rider_that_stops_the_search_after_its_driver_has_cancelled_has_stopped_it() {
-    let mut pair = Pair::under_way(1110);
-    pair.drive(Command::Cancel).unwrap();
-    pair.world.run(1_000);
-    assert_eq!(pair.state(), RideState::Requested);
-    pair.ride(Command::Cancel).unwrap();
-    assert_eq!(pair.both(|view| view.cancelled_by), [Some(Role::Driver), Some(Role::Rider)]);
 }
 
 #[test]

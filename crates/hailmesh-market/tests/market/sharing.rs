@@ -171,8 +171,8 @@ fn too_many_positions_and_those_of_strangers_are_refused() {
     say(&mut world, PeerKey::from_bytes([9; 32]), place("1.0,1.0"));
     assert_eq!(world.view(rider, ride).seen_at, seen, "not the driver");
     for step in 1..=3 {
-        say(&mut world, driver_peer, place(&format!("{step}.0,1.0")));
+        say(&mut world, driver_peer, place(&format!("40.758{step},-73.9855")));
     }
     let (point, _) = world.view(rider, ride).seen_at.unwrap();
-    assert_eq!(point.0, place("2.0,1.0"), "two at once are as many as P20 allows");
+    assert_eq!(point.0, place("40.7582,-73.9855"), "two at once are as many as P20 allows");
 }

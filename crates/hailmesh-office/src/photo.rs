@@ -138,11 +138,13 @@ impl Picture {
 }
 
 /// Some cameras write no end marker, or data of their own in its place. This is the file up to the first marker
-/// that is no part of a picture. It gets no end marker either, so the decoder still notices one that is cut off.
+/// that is no part of a picture, with an end marker.
 fn without_trailer(file: &[u8]) -> Option<Vec<u8>> {
     let mut at = 2;
     while file.get(at..at + 2)? != [0xff, 0xda] {
         at += match *file.get(at..at + 4)? {
+            // Only its end marker tells a whole progressive picture from one that is cut off.
+            [0xff, 0xc2, ..] => return None,
             [0xff, 0xc0..=0xfe, high, low] => 2 + usize::from(u16::from_be_bytes([high, low])),
             _ => 1,
         };
@@ -150,8 +152,7 @@ fn without_trailer(file: &[u8]) -> Option<Vec<u8>> {
     let is_foreign =
         |pair: &[u8]| pair[0] == 0xff && !matches!(pair[1], 0 | 0xc4 | 0xd0..=0xd7 | 0xda | 0xdd);
     let end = file[at..].windows(2).position(is_foreign).map_or(file.len(), |length| at + length);
-    // The decoder reads a few bytes ahead.
-    Some([&file[..end], &[0; 8]].concat())
+    Some([&file[..end], &[0xff, 0xd9]].concat())
 }
 
 /// How the camera was held, as EXIF numbers it; 1 is upright.

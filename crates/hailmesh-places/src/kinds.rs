@@ -89,12 +89,12 @@ const PROMINENCES: [(Prominence, &str); 7] = [
         Prominence::Landmark,
         "terminal halt hospital mall marketplace university stadium beach attraction museum theme_park zoo",
     ),
-    (Prominence::Known, "hotel resort hamlet neighbourhood square townhall theatre"),
+    (Prominence::Known, "hotel resort hamlet neighbourhood square townhall theatre administrative"),
     (Prominence::Stop, "bus_stop tram_stop"),
     (
         Prominence::Minor,
         "subway_entrance train_station_entrance parking parking_entrance bicycle_parking bicycle_rental taxi \
-         charging_station atm shelter toilets information artwork footway steps administrative peak",
+         charging_station atm shelter toilets information artwork footway steps peak",
     ),
 ];
 

@@ -1,7 +1,7 @@
 //! Words with a meaning of their own, in the spelling of [`crate::words::words`].
 
 /// Kinds of street, each with its abbreviations. People leave them out.
-const STREETS: [&str; 40] = [
+const STREETS: [&str; 38] = [
     "street st str",
     "avenue av ave",
     "road rd",
@@ -20,13 +20,11 @@ const STREETS: [&str; 40] = [
     "straat str",
     "rue r",
     "rua r",
-    "avenida av avda ave",
-    "avinguda av avda",
-    "calle c cl cll",
-    "carrer c",
+    "avenida avinguda av avda ave",
+    "calle carrer c cl cll",
     "carretera ctra",
     "carrera cra kr cr",
-    "plaza pl pza",
+    "plaza placa pl pza",
     "praca pc pca",
     "travessa tv trav",
     "via v",
@@ -44,7 +42,7 @@ const STREETS: [&str; 40] = [
     "piazza pza",
 ];
 /// More kinds of street.
-const UNABBREVIATED: &str = "triq placa viale alameda شارع ถนน";
+const UNABBREVIATED: &str = "triq viale alameda شارع ถนน";
 /// Other words with their abbreviations and other forms.
 const ABBREVIATED: [&str; 39] = [
     "north n",

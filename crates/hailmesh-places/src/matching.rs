@@ -46,7 +46,7 @@ fn likeness(typed: &str, word: &str) -> Option<Likeness> {
 pub(crate) enum Grade {
     /// Its whole name was typed but for articles, or its kind and nothing else.
     Exact,
-    /// The same without words such as "street" or "hotel", or without its town.
+    /// The same without words such as "street" or "hotel", without its town, or with an article that it lacks.
     Short,
     /// Whole words of its name were typed, or its kind and where it is.
     Words,
@@ -164,6 +164,7 @@ impl<'v> Query<'v> {
         };
         pair(&mut open, Likeness::Same);
         let is_inside = pair(&mut open, Likeness::Inside);
+        let has_other_filler = open.iter().any(|at| self.typed[*at].is_filler);
         let needs_surroundings = self.explain(&mut open, setting);
         let is_begun = pair(&mut open, Likeness::Beginning);
         let is_mistyped = pair(&mut open, Likeness::Typo);
@@ -186,7 +187,7 @@ impl<'v> Query<'v> {
             // "County Hospital" is not the pharmacy that is named after it.
             0 if is_other_kind && missing.iter().any(|word| traits(word).is_kind) => Grade::Begun,
             0 if is_inside || telling > 0 || missing.len() == name.len() => Grade::Words,
-            0 if missing.iter().all(|word| traits(word).is_filler) => Grade::Exact,
+            0 if !has_other_filler && missing.iter().all(|word| traits(word).is_filler) => Grade::Exact,
             0 => Grade::Short,
         };
         Verdict {

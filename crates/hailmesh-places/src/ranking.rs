@@ -8,7 +8,7 @@ use crate::matching::{Grade, Verdict};
 
 /// Equally good matches within this distance are one place, such as a station and its entrance, metres.
 const SAME_PLACE_M: f64 = 100.0;
-/// A stop or a car park within this distance of the place whose name it has is not meant instead, metres.
+/// A stop within this distance of the place whose name it has is not meant instead, metres.
 const NAMED_AFTER_M: f64 = 1_000.0;
 /// Within these distances one name is listed once: in general, and for the parts of an airport, metres.
 const SAME_NAME_M: f64 = 300.0;
@@ -76,11 +76,14 @@ impl Match<'_> {
     /// Whether it may be meant as well as the first match.
     pub(crate) fn rivals(&self, first: &Self) -> bool {
         let mut bar = (first.verdict.grade, first.verdict.needs_surroundings);
+        // One hotel of a town is not meant just because it has the town in its name.
+        bar.1 |= bar.0 == Grade::Words;
         let mut same_m = SAME_PLACE_M;
-        if first.prominence.borrows_name() {
-            bar.0 = bar.0.max(Grade::Short);
-        } else if self.prominence.borrows_name() {
-            same_m = NAMED_AFTER_M;
+        match self.prominence {
+            _ if first.prominence.borrows_name() => bar.0 = bar.0.max(Grade::Short),
+            Prominence::Stop => same_m = NAMED_AFTER_M,
+            Prominence::Minor => return false,
+            _ => {}
         }
         !self.is_respaced
             && (self.verdict.grade, self.verdict.needs_surroundings) <= bar

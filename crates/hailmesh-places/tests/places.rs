@@ -66,7 +66,10 @@ place_of_worship; Masjid Agung;
 village; l'Aldosa;
 village; Pas de la Casa;
 town; Saint Anne's Bay;
-town; Il-Marsa;";
+town; Il-Marsa;
+hotel; Hotel Alpina Northgate; Northgate
+hotel; Edelweiss; Northgate
+information; Bolhão;";
 
 /// The places of the town lie in a row, 220 m apart.
 fn at(row: f64) -> GeoPoint {
@@ -137,6 +140,8 @@ fn a_place_is_sure_however_it_is_spelled() {
         ("rua d. afonso 2", "Rua de Dom Afonso II"),
         ("Jl. Jend. Wibawa", "Jalan Jenderal Wibawa"),
         ("St Annes Bay", "Saint Anne's Bay"),
+        ("Il-Marsa", "Il-Marsa"),
+        ("bolhao", "Bolhão"),
         ("aldosa", "l'Aldosa"),
         ("galleria", "The Galleria"),
         ("bellevue", "Hotel Bellevue"),
@@ -163,6 +168,7 @@ fn a_doubtful_place_is_offered_and_never_sure() {
         ("pharmacy", "County Hospital Pharmacy", Fit::Possible),
         ("County Hospital", "County Hospital Pharmacy", Fit::Possible),
         ("Marsa", "Il-Marsa", Fit::Possible),
+        ("hotel northgate", "Hotel Alpina Northgate", Fit::Possible),
         ("riversidehospital", "Riverside Hospital", Fit::Possible),
         ("riversidehosp", "Riverside Hospital", Fit::Possible),
         ("pasdelacasa", "Pas de la Casa", Fit::Possible),

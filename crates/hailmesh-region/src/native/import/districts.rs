@@ -18,9 +18,9 @@ const TOWN: Reach = ("town", 15_000.0, 2.0);
 const VILLAGE: Reach = ("village", 3_000.0, 1.0);
 const PARTS: [Reach; 4] = [
     ("borough", 3_000.0, 1.0),
-    ("suburb", 3_000.0, 1.0),
-    ("quarter", 1_500.0, 1.0),
-    ("neighbourhood", 1_000.0, 1.0),
+    ("suburb", 2_000.0, 1.0),
+    ("quarter", 1_000.0, 1.0),
+    ("neighbourhood", 500.0, 1.0),
 ];
 /// The levels of OpenStreetMap's boundaries that may be those of a town or a part of one.
 const ADMIN_LEVELS: Range<u8> = 5..11;

@@ -268,7 +268,8 @@ def wishes(town):
     refused = {"asking": False, "refused": True, "refused_until": "2030-01-01T14:31:10Z", "objections": []}
     rider.page.route("**/details", lambda route: route.fulfill(json=refused))
     bike.run("offer", "--accept", "ask")
-    rider.press("Look again")
+    rider.press("^Done")
+    rider.choose()
     rider.press("Ask for this ride")
     rider.reads(r"takes no requests from you until (0?2|14):32")
     rider.look("refused-until")

@@ -5,7 +5,7 @@ import { now } from "./backend.js";
 import { isCutOff } from "./connection.js";
 import { driverOf } from "./coop/driver.js";
 import { explained } from "./from-node.js";
-import { isDriver, isUnderWay, set, state } from "./main.js";
+import { isDriver, isOpen, isUnderWay, set, state } from "./main.js";
 import { holds, isAboutRide } from "./notices.js";
 import { t } from "./say.js";
 import { h } from "./view.js";
@@ -114,7 +114,7 @@ function warnings() {
     found.push([t("Your driver is no longer a member."), advice]);
   }
   // The home screen says it itself, but another request may take its place at once.
-  if (ride && ride.ride_id !== cancellation.id && now() - cancellation.at < CANCELLATION_TIME) {
+  if (isOpen(ride) && ride.ride_id !== cancellation.id && now() - cancellation.at < CANCELLATION_TIME) {
     found.push([t("The rider has cancelled."), t("This is another ride.")]);
   }
   return found;

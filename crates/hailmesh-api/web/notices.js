@@ -19,6 +19,8 @@ const OF_RIDE = [
   [/says that it has arrived, but/, () => state.ride?.state === "arrived" && !state.ride.cancel_fee?.amount],
   [/so do not get in/, () => !["in_progress", "completed"].includes(state.ride?.state)],
   [/offer goes out in at most (\d+) s/, ([, seconds], age) => age < Number(seconds) * 1000],
+  // It names a button of the ride's own screen.
+  [/s after you boarded/, () => !state.page],
   [/this ride is about/, () => isUnderWay(state.ride)],
   // A declined bill matters while another can be sent.
   [/disputes this ride$/, () => (isOpen(state.ride) ? state.ride.disputes?.length : objections(state.ride).length)],

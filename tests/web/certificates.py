@@ -43,6 +43,11 @@ def pass_on_slowly(listener, port):
         threading.Thread(target=pass_on, args=[listener.accept()[0]], daemon=True).start()
 
 
+def said(relay, text):
+    """The line with this text, which may have come before the relay was ready."""
+    return next((line for line in relay.said if text in line), None) or relay.wait(text)
+
+
 def stored(folder, kind, key):
     """The file of an account or a certificate, as release 063f4c3 names it."""
     name = base64.urlsafe_b64encode(hashlib.sha256(key.encode()).digest()).decode().rstrip("=")
@@ -84,8 +89,8 @@ def main(program, folder, bundle):
         acme = ["--web-acme", url, "--web-acme-root", str(folder / "cert.pem")]
         web = ["--web", f"https://localhost:{site}", "--web-bundle", bundle]
         relay = Program(program, folder, "relay", *web, *acme, HAILMESH_LOG__LEVEL="info")
-        line = relay.wait("no new certificate")
-        assert "error:connection" in line and "its port must be open" in line and "retry_minutes=15" in line, line
+        line = said(relay, "no new certificate")
+        assert "Failed to connect" in line and "its port must be open" in line and "retry_minutes=15" in line, line
         account = stored(folder, "account", url)
         relay.stop()
 
@@ -108,8 +113,7 @@ def main(program, folder, bundle):
         pebble.kill()
         relay.stop()
         relay.start()
-        if not any("stored certificate" in line for line in relay.said):
-            relay.wait("the site has its stored certificate")
+        said(relay, "the site has its stored certificate")
         assert served(site, trusted) == second
         assert (folder / "relay/acme").stat().st_mode & 0o077 == 0
     finally:

@@ -66,6 +66,8 @@ async fn damaged_files_and_old_backups_are_reported() {
     for name in ["office", "profile", "map", "clock"] {
         shows(&office, name, "ok").await;
     }
+    // Warnings are no failure, and neither is a night without phones.
+    office.place.json(0, &["doctor"]);
     shows(&office, "backup", "warning").await;
     office.run(&["backup", "backup"]);
     shows(&office, "backup", "ok").await;

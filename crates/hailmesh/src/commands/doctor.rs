@@ -82,11 +82,15 @@ async fn examine(global: &Global, homes: &Homes, home: &Path, checks: &mut Vec<C
             None
         }
     };
+    let of_office = health::of_office_at_rest(global, homes, home).await;
+    // A co-op's relay waits for others to dial it.
+    let is_coop = !of_office.is_empty();
     if let Some(settings) = &settings {
         store::examine(global, home, settings, checks).await;
-        bootstrap(settings, checks).await;
+        if !is_coop || !settings.network.bootstrap.is_empty() {
+            bootstrap(settings, checks).await;
+        }
     }
-    let of_office = health::of_office_at_rest(global, homes, home).await;
     checks.extend(of_office.iter().map(Check::json));
     match Client::open(home).await {
         Ok((client, node)) => {
@@ -95,7 +99,8 @@ async fn examine(global: &Global, homes: &Homes, home: &Path, checks: &mut Vec<C
                 Ok(inside) => {
                     let has_news = |check: &CheckJson| check.name != "store" || check.result != "ok";
                     for check in inside.checks.into_iter().filter(has_news) {
-                        merge(check, &of_office, checks);
+                        let is_idle = is_coop && check.name == "peers" && node.peers == 0;
+                        merge(if is_idle { idle() } else { check }, &of_office, checks);
                     }
                 }
                 Err(failure) => {
@@ -109,6 +114,11 @@ async fn examine(global: &Global, homes: &Homes, home: &Path, checks: &mut Vec<C
             checks.push(warning("api", failure.message.clone(), hint));
         }
     }
+}
+
+fn idle() -> CheckJson {
+    let hint = "open the link on a phone; if it does not connect, check the name and the open ports";
+    warning("peers", "no phone or other node is connected".to_owned(), hint)
 }
 
 /// Adds a check of the running node. Of one that this command has made too, the node's is some seconds older, and

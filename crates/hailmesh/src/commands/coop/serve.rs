@@ -45,7 +45,7 @@ pub(super) async fn run(
     let routes = Box::new(move |node| {
         if has_banner {
             out.remark(format!("poster     {url}/poster"));
-            out.remark(format!("staff      {url}/staff; `hailmesh coop staff` prints the link to sign in"));
+            out.remark(format!("staff      {url}/staff; `hailmesh coop clerk link NAME` signs a clerk in"));
         }
         tokio::spawn(follow(office.clone(), node, newest));
         hailmesh_office::routes(office, maps)

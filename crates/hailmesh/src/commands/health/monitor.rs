@@ -73,7 +73,7 @@ impl Monitor {
         // Of two checks with one name, the first counts.
         let mut found: Vec<Check> = status.as_ref().and_then(checks::clock_apart).into_iter().collect();
         found.extend(self.scanned.iter().cloned());
-        found.push(Check::ok("clock", "it agrees with the clocks of other nodes"));
+        found.push(Check::ok("clock", "no other node disagrees with it"));
         found.extend(certificate.iter().map(|state| checks::certificate(&state())));
         found.extend(office.iter().flat_map(|_| [checks::disk(home), checks::backup(home)]));
         found.sort_by_key(|check| check.name);

@@ -58,6 +58,10 @@ pub(crate) const fn memory_limit(_bytes: u64) -> Option<MemoryLimit> {
     None
 }
 
+pub(crate) const fn circuit_life_of_test() -> Option<Duration> {
+    None
+}
+
 pub(crate) const fn mdns(_config: &Config, _local: PeerId, _ipv6: bool) -> Option<Mdns> {
     None
 }

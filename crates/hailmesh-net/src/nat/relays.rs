@@ -9,8 +9,8 @@ use hailmesh_rt::time::Instant;
 use libp2p::core::transport::ListenerId;
 use libp2p::{Multiaddr, PeerId, relay};
 
-use crate::address;
 use crate::config::limits::Limits;
+use crate::{address, platform};
 
 /// How many relays a node wants: one may vanish.
 pub(crate) const WANTED: usize = 2;
@@ -33,7 +33,7 @@ pub(crate) fn behaviour(local: PeerId, limits: &Limits) -> relay::Behaviour {
         reservation_rate_limiters: Vec::new(),
         max_circuits: limits.circuits,
         max_circuits_per_peer: 16,
-        max_circuit_duration: circuit_life(),
+        max_circuit_duration: platform::circuit_life_of_test().unwrap_or(CIRCUIT_LIFE),
         max_circuit_bytes: CIRCUIT_BYTES_MAX,
         circuit_src_rate_limiters: Vec::new(),
     };
@@ -49,13 +49,6 @@ pub(crate) fn behaviour(local: PeerId, limits: &Limits) -> relay::Behaviour {
     // It would call every node with a reservation a relay.
     behaviour.set_status(Some(relay::Status::Disable));
     behaviour
-}
-
-/// A debug build takes a shorter one from a test, which cannot wait for an hour.
-fn circuit_life() -> Duration {
-    let of_test =
-        cfg!(debug_assertions).then(|| std::env::var("HAILMESH_TEST_CIRCUIT_SECONDS").ok()?.parse().ok());
-    of_test.flatten().map_or(CIRCUIT_LIFE, Duration::from_secs)
 }
 
 /// A reservation at a relay.

@@ -36,6 +36,12 @@ pub(crate) fn memory_limit(bytes: u64) -> Option<MemoryLimit> {
     Some(MemoryLimit::with_max_bytes(usize::try_from(bytes).unwrap_or(usize::MAX)))
 }
 
+/// A debug build takes a shorter life of circuits from a test, which cannot wait for an hour.
+pub(crate) fn circuit_life_of_test() -> Option<Duration> {
+    let seconds = std::env::var("HAILMESH_TEST_CIRCUIT_SECONDS").ok().filter(|_| cfg!(debug_assertions))?;
+    seconds.parse().ok().map(Duration::from_secs)
+}
+
 /// Discovery on the local network, for one address family.
 pub(crate) fn mdns(config: &Config, local: PeerId, ipv6: bool) -> Option<Mdns> {
     if !config.mdns {

@@ -30,7 +30,7 @@ function waiting(ride) {
     h("div", { class: "wide", role: "timer" }, since && clock(ride, now() - Date.parse(since))),
     h(
       "button",
-      { disabled: left > 0, onclick: () => askFirst(ride, "no-show") },
+      { disabled: !claimAt || left > 0, onclick: () => askFirst(ride, "no-show") },
       t("Rider did not come"),
       left > 0 && h("small", null, t("Possible in {time}", { time: countdown(left) })),
     ),

@@ -60,7 +60,14 @@ const DIRECTION: [(&str, &[&str]); 21] = [
     ),
     (
         "hailmesh-web",
-        &["hailmesh-api", "hailmesh-coop", "hailmesh-node", "hailmesh-region", "hailmesh-store"],
+        &[
+            "hailmesh-api",
+            "hailmesh-coop",
+            "hailmesh-node",
+            "hailmesh-region",
+            "hailmesh-rt",
+            "hailmesh-store",
+        ],
     ),
     (
         "hailmesh-site",

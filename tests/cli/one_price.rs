@@ -64,6 +64,28 @@ async fn a_ride_in_rupiah_has_one_price_and_its_tip_is_shown_apart() {
 }
 
 #[test]
+fn a_claim_is_round_and_is_earned_once_it_is_received() {
+    let place = Place::new("claim");
+    let (driver, rider) = (text(&place.home("driver")), place.home("rider"));
+    let _nodes = [place.driver(&["--tariff", RUPIAH]), place.rider(&[])];
+    place.wait_offer(&rider);
+    let firm = place.json(0, &["ride", "request", "--from", FROM, "--to", TO]);
+    let ride = firm["ride_id"].as_str().expect("an id");
+    let code = place.wait_state(&rider, ride, "en_route")["boarding_code"].take();
+    place.json(0, &["ride", "board", "--code", code.as_str().expect("six digits")]);
+    // The toll needs the rider's consent, which does not come.
+    place.json(0, &["ride", "complete", "--extra", "7250"]);
+    place.json(0, &["--home", &driver, "ride", "end"]);
+    let sums = || {
+        let mut day = place.json(0, &["earnings"])["items"][0].take();
+        ["total", "claimed", "tips"].map(|name| day[name].take())
+    };
+    assert_eq!(sums(), [rupiah(0), firm["fare"].clone(), rupiah(0)]);
+    place.json(0, &["--home", &driver, "ride", "paid"]);
+    assert_eq!(sums(), [firm["fare"].clone(), rupiah(0), rupiah(0)]);
+}
+
+#[test]
 fn a_saved_code_is_repaired_or_withheld_and_the_number_stays() {
     let place = Place::new("saved-code");
     let first = place.driver(&[]);

@@ -91,10 +91,10 @@ async fn save(homes: &Homes, name: Kept, spot: &Spot, out: Output) -> Result<Exi
 
 pub(super) async fn map(
     global: &Global,
-    
+
     homes: &Homes,
     action: &MapAction,
-   
+
     rights: Rights,
     out: Output,
 ) -> Result<Exit, Failure> {

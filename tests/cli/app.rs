@@ -82,8 +82,12 @@ fn places_have_names_on_the_command_line() {
     );
     let refused = place.refused(2, &to("street"));
     assert!(refused.contains("may be one of") && refused.contains("Oak Street"), "{refused}");
-    let refused = place.refused(2, &to("Nowhere Road"));
-    assert!(refused.contains("no place is called"), "{refused}");
+    for unknown in ["Nowhere Road", "Elm Street #Nowhere", "Elm Street&limit=1"] {
+        let refused = place.refused(2, &to(unknown));
+        assert!(refused.contains("no place is called"), "{refused}");
+    }
+    let corner = place.refused(0, &["--home", &home, "map", "save", "work", "Elm Street & First Avenue"]);
+    assert!(corner.contains("40.717") && corner.contains("-74.038"), "{corner}");
 }
 
 #[test]

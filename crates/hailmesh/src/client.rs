@@ -258,9 +258,8 @@ impl Client {
         path: &str,
         query: &[(&str, String)],
     ) -> Result<T, Failure> {
-        // The values are numbers, words and LAT,LON, and a query may contain a comma.
-        let query: Vec<String> = query.iter().map(|(key, value)| format!("{key}={value}")).collect();
-        self.get(&format!("{path}?{}", query.join("&"))).await
+        let url = reqwest::Url::parse_with_params(&self.file.url, query).map_err(Failure::failed)?;
+        self.get(&format!("{path}?{}", url.query().unwrap_or_default())).await
     }
 
     /// POST with a JSON body.

@@ -87,7 +87,8 @@ fn assert_clean(log: &str, secrets: &[String]) {
 /// Whether a line holds a secret, and not merely digits of a longer number such as a time.
 fn holds(line: &str, secret: &str) -> bool {
     let is_digit = |c: Option<char>| c.is_some_and(|c| c.is_ascii_digit());
-    line.match_indices(secret).any(|(at, _)| {
+    // The microseconds of a time have six digits, as a boarding code has.
+    line.match_indices(secret).filter(|(at, _)| !line[at + secret.len()..].starts_with('Z')).any(|(at, _)| {
         let before = line[..at].chars().next_back();
         !(is_digit(before) && secret.starts_with(|c: char| c.is_ascii_digit())) && before != Some(':')
             || !secret.starts_with(|c: char| c.is_ascii_digit())

@@ -10,7 +10,7 @@ use tokio::net::TcpListener;
 use crate::{Link, server};
 
 const HTTP_PORT: u16 = 80;
-/// A year. Other names below that of the site are not its affair.
+/// A year, and not for subdomains, which may serve something else.
 const STRICT_TRANSPORT_SECURITY: &str = "max-age=31536000";
 
 /// Binds port 80. The site works without it.

@@ -173,3 +173,15 @@ fn with_plain_issuers_both_sides_hear_that_none_vouches_for_the_driver() {
     let search = said("rider", &["ride", "request", "--from", FROM, "--to", TO, "--wait", "1s"]);
     assert!(search.contains("no issuer of your network vouches") && !search.contains("--class"), "{search}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_office_in_trouble_is_not_taken_for_another_site() {
+    for (status, said) in [(503, "cannot answer now"), (404, "is not the office of a co-op")] {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let link = format!("http://localhost:{}/#{}", listener.local_addr().unwrap().port(), public(ROOT));
+        let status = axum::http::StatusCode::from_u16(status).unwrap();
+        tokio::spawn(axum::serve(listener, Router::new().fallback(async move || status)).into_future());
+        let refusal = Place::new("unused").refused(1, &["join", &link]);
+        assert!(refusal.contains(said), "{refusal}");
+    }
+}

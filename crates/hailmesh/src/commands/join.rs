@@ -46,8 +46,13 @@ pub(super) async fn run(homes: &Homes, args: &JoinArgs, out: Output) -> Result<E
 
 async fn news(link: &Link) -> Result<News, Failure> {
     let answer = OfficeClient.call(format!("{}{NEWS_PATH}", link.url), None).await;
-    let (_, bytes) =
+    let (status, bytes) =
         answer.map_err(|why| Failure::failed(format!("{} cannot be reached: {why}", link.url)))?;
+    // P28: from this status on, the office is busy or in trouble.
+    if status >= 429 {
+        let why = format!("{} cannot answer now (status {status})", link.url);
+        return Err(Failure::failed(why).hint("try again later; if it lasts, tell the co-op"));
+    }
     serde_json::from_slice(&bytes)
         .map_err(|_| Failure::failed(format!("{} is not the office of a co-op", link.url)))
 }

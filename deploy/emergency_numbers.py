@@ -1,6 +1,6 @@
 """Makes the app's table of emergency numbers from public data.
 
-    python3 deploy/emergency_numbers.py           writes crates/hailmesh-api/web/safety/countries.js
+    python3 deploy/emergency_numbers.py           writes crates/hailmesh-app/web/safety/countries.js
     python3 deploy/emergency_numbers.py --check   exits with 1 if that file differs from the data
 
 The numbers are those of Google's libphonenumber (Apache-2.0), from the package `phonenumbers`. The countries of
@@ -15,7 +15,7 @@ import sys
 
 import phonenumbers
 
-TABLE = pathlib.Path(__file__).resolve().parents[1] / "crates/hailmesh-api/web/safety/countries.js"
+TABLE = pathlib.Path(__file__).resolve().parents[1] / "crates/hailmesh-app/web/safety/countries.js"
 
 # libphonenumber lists a country's numbers, and not whom they reach. These are taken first, as general lines.
 GENERAL = ["911", "112", "999"]

@@ -12,7 +12,7 @@ import { Linter } from "eslint";
 const data = createRequire(import.meta.url)("@mdn/browser-compat-data");
 const { builtins } = data.javascript;
 
-/** `crates/hailmesh-api/web/start.js` turns older ones away. */
+/** `crates/hailmesh-app/web/start.js` turns older ones away. */
 const OLDEST = { chrome: 100, chrome_android: 100, safari: 16, safari_ios: 16 };
 
 /** The app tests for these, or catches their absence. A name before `?.` needs no entry. */

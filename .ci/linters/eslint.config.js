@@ -8,7 +8,7 @@ export default [
   // Only the app is bound to a browser.
   { ignores: ["crates/*/web/**"], languageOptions: { globals: globals.node } },
   {
-    files: ["crates/hailmesh-api/web/**"],
+    files: ["crates/hailmesh-app/web/**"],
     // A sticker is read before the node has a time.
     ignores: ["**/backend.js", "**/coop/hail.js"],
     rules: {
@@ -22,7 +22,7 @@ export default [
     },
   },
   {
-    files: ["crates/hailmesh-api/web/start.js"],
+    files: ["crates/hailmesh-app/web/start.js"],
     languageOptions: { ecmaVersion: 5, sourceType: "script", globals: { Uint8Array: "readonly" } },
     rules: { "no-unused-vars": ["error", { caughtErrors: "none" }] },
   },

@@ -113,7 +113,7 @@ fn a_saved_code_is_repaired_or_withheld_and_the_number_stays() {
 
 #[test]
 fn the_app_leaves_out_the_minor_units_that_the_terminal_leaves_out() {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/hailmesh-api/web/money.js");
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/hailmesh-app/web/money.js");
     let script = std::fs::read_to_string(file).expect("a file of the app");
     let listed = script.split("IN_WHOLE_UNITS = `").nth(1).and_then(|rest| rest.split('`').next());
     let letters = || b'A'..=b'Z';

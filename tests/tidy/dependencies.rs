@@ -8,7 +8,7 @@ use crate::files::{TextFile, Violations, root, text_file};
 
 /// The table of docs/architecture.md: a crate, and the crates of the workspace that it may
 /// use.
-const DIRECTION: [(&str, &[&str]); 21] = [
+const DIRECTION: [(&str, &[&str]); 23] = [
     ("hailmesh-types", &[]),
     ("hailmesh-wire", &["hailmesh-types"]),
     ("hailmesh-market", &["hailmesh-wire", "hailmesh-types"]),
@@ -47,9 +47,12 @@ const DIRECTION: [(&str, &[&str]); 21] = [
         "hailmesh-region",
         &["hailmesh-osm", "hailmesh-places", "hailmesh-roads", "hailmesh-rt", "hailmesh-types"],
     ),
+    ("hailmesh-account", &[]),
+    ("hailmesh-app", &[]),
     (
         "hailmesh-api",
         &[
+            "hailmesh-app",
             "hailmesh-coop",
             "hailmesh-node",
             "hailmesh-pay",

@@ -11,7 +11,7 @@ import re
 import sys
 
 CRATES = pathlib.Path(__file__).resolve().parents[2] / "crates"
-WEB = CRATES / "hailmesh-api/web"
+WEB = CRATES / "hailmesh-app/web"
 # The crates whose sentences reach the app.
 NODE = ["api", "coop", "market", "node", "pay", "types", "wire"]
 LITERAL = r'"(?:[^"\\\n]|\\.)*"'

@@ -4,8 +4,8 @@ import { keysOf } from "/app/link.js";
 import { keepBundle, ownBundle } from "./bundle.js";
 
 /**
- * @typedef {import("../../hailmesh-api/web/backend.js").Backend} Backend
- * @typedef {import("../../hailmesh-api/web/backend.js").Trouble} Trouble
+ * @typedef {import("../../hailmesh-app/web/backend.js").Backend} Backend
+ * @typedef {import("../../hailmesh-app/web/backend.js").Trouble} Trouble
  */
 
 /** A page that was hidden for so long may have slept, and its connections may be dead, ms. */

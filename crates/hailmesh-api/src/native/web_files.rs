@@ -8,15 +8,9 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Json, Router};
 use hailmesh_types::Currency;
-use rust_embed::RustEmbed;
 
 use crate::app::App;
 use crate::http::problem::{Code, Problem};
-
-/// A debug build reads them from the folder, so that a change needs no build.
-#[derive(RustEmbed)]
-#[folder = "web/"]
-struct Files;
 
 /// The page may load and ask its own node only.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; \
@@ -36,9 +30,9 @@ pub fn file(path: &str) -> Response {
         return Json(other_digits()).into_response();
     }
     if path == "languages.json" {
-        return Json(languages()).into_response();
+        return Json(hailmesh_app::languages()).into_response();
     }
-    let Some(found) = Files::get(path) else {
+    let Some(found) = hailmesh_app::file(path) else {
         return Problem::new(Code::NotFound, "the app has no such file").into_response();
     };
     let headers: [(HeaderName, HeaderValue); 5] = [
@@ -48,7 +42,7 @@ pub fn file(path: &str) -> Response {
         (header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
         (header::CACHE_CONTROL, HeaderValue::from_static("no-cache")),
     ];
-    (HeaderMap::from_iter(headers), found.data.into_owned()).into_response()
+    (HeaderMap::from_iter(headers), found.into_owned()).into_response()
 }
 
 /// The media type of a file of the app.
@@ -65,14 +59,6 @@ pub fn media_type(path: &str) -> &'static str {
         "webmanifest" => "application/manifest+json",
         _ => "text/plain; charset=utf-8",
     }
-}
-
-/// The codes of the languages that have a catalogue.
-fn languages() -> Vec<String> {
-    let code = |path: &str| Some(path.strip_prefix("words/")?.strip_suffix(".json")?.to_owned());
-    let mut codes: Vec<String> = Files::iter().filter_map(|path| code(&path)).collect();
-    codes.sort();
-    codes
 }
 
 /// The digits of each currency that has not two, for the app.

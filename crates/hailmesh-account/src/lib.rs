@@ -1,0 +1,2 @@
+//! A user's account.
+#![forbid(unsafe_code)]

@@ -24,6 +24,20 @@ LOOK_FOR_SESSION = """async () => {
     const { status } = await fetch('/staff/api/office', { credentials: 'include', referrer: '/staff' });
     return { status, texts: JSON.stringify([pages, document.cookie, localStorage, sessionStorage]) };
 }"""
+# Opens the staff page, and reads its window from then on, as often as it can.
+OPEN_AND_READ = """() => {
+    const found = new Set();
+    window.staff = open('/staff');
+    window.read = () => {
+        try {
+            found.add(`${staff.location.href} ${staff.document.documentElement?.textContent ?? ''}`.trim());
+        } catch (error) {
+            found.add(error.name);
+        }
+        return [...found];
+    };
+    setInterval(read);
+}"""
 
 
 class Joined(Program):
@@ -66,9 +80,13 @@ def the_app_cannot_use_the_session(clerk, coop):
     found = app.evaluate(LOOK_FOR_SESSION)
     assert found["status"] == 401 and secret not in found["texts"], found
     with clerk.context.expect_page() as opened:
-        app.evaluate("() => { window.staff = open('/staff') }")
+        app.evaluate(OPEN_AND_READ)
     expect(opened.value.get_by_text("Staff · Ana")).to_be_visible()
-    assert app.evaluate("staff.closed")
+    # The page gets a window of its own. The opener keeps the blank one, and learns a moment later that it is closed.
+    nothing = {"about:blank", "SecurityError"}
+    assert set(app.evaluate("read()")) <= nothing, app.evaluate("read()")
+    app.wait_for_function("() => staff.closed")
+    assert set(app.evaluate("read()")) <= nothing, app.evaluate("read()")
     opened.value.close()
     app.close()
     return secret

@@ -1,4 +1,5 @@
-// Which language the app speaks, and its catalogue: words/CODE.json, keyed by the English.
+// Which language a page speaks, and its catalogue: words/CODE.json beside this file, keyed by the English.
+// The staff page has a copy under /staff/ with catalogues of its own, and of the app's files only these imports.
 import { format, parse } from "./message-format.js";
 import { remember, remembered } from "./settings.js";
 
@@ -8,10 +9,13 @@ const RIGHT_TO_LEFT = ["Adlm", "Arab", "Hebr", "Mand", "Nkoo", "Rohg", "Syrc", "
 const OLD_CODES = new Map([["in", "id"], ["iw", "he"]]);
 
 /** @param {string} path */
-const read = path => fetch(path).then(answer => (answer.ok ? answer.json() : null)).catch(() => null);
+const read = path =>
+  fetch(new URL(path, import.meta.url))
+    .then(answer => (answer.ok ? answer.json() : null))
+    .catch(() => null);
 
 /** @type {string[] | null} the catalogues, if their list can be read */
-const listed = await read("/app/languages.json");
+const listed = await read("languages.json");
 
 /** @param {string} tag */
 function baseOf(tag) {
@@ -48,6 +52,20 @@ const parsed = new Map();
 export const languages = () => [...new Set(["en", ...(listed ?? []), language.code])];
 
 /**
+ * A language as its speakers call it.
+ * @param {string} code
+ */
+export function ownName(code) {
+  // Browsers call it "Indonesia", which is the country.
+  if (code === "id") return "Bahasa Indonesia";
+  const name = new Intl.DisplayNames(code, { type: "language" }).of(code) ?? code;
+  return name[0].toLocaleUpperCase(code) + name.slice(1);
+}
+
+/** The code of the language that the user has chosen; empty for the browser's. */
+export const chosenLanguage = () => String(remembered("language") ?? "");
+
+/**
  * A text in the user's language. What a catalogue lacks or has malformed stays English.
  * @param {string} english in ICU MessageFormat
  * @param {import("./message-format.js").Values} [values]
@@ -82,8 +100,8 @@ export function chooseLanguage(code) {
 async function speak(chosen) {
   const tags = [chosen, ...navigator.languages].filter(Boolean);
   for (const code of new Set([...tags.flatMap(tag => [tag, baseOf(tag)]), "en"])) {
-    const mayExist = listed ? listed.includes(code) : code === baseOf(code);
-    const catalogue = code === "en" ? {} : mayExist && (await read(`/app/words/${code}.json`));
+    const mayExist = listed ? listed.includes(code) : /^[a-z]{2,3}$/.test(code);
+    const catalogue = code === "en" ? {} : mayExist && (await read(`words/${code}.json`));
     if (!catalogue) continue;
     const regional = navigator.languages.find(tag => baseOf(tag) === code && /^[a-z]+-[A-Z\d]+$/.test(tag));
     const locale = regional?.replace(/^[a-z]+/, code) ?? code;
@@ -97,4 +115,4 @@ async function speak(chosen) {
   }
 }
 
-await speak(String(remembered("language") ?? ""));
+await speak(chosenLanguage());

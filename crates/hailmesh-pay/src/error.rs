@@ -1,5 +1,7 @@
 //! Why a payment code is refused.
 
+use hailmesh_types::{Message, messages};
+
 /// Why a text cannot serve as a payment code. No sentence repeats the text, which is personal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
@@ -28,4 +30,33 @@ pub enum PayeeError {
     /// It names an amount or one payment, and must not be changed.
     #[error("this code is for one payment or a fixed amount; use your permanent code, which has no amount")]
     FixedAmount,
+}
+
+messages! {
+    /// The codes of [`PayeeError`].
+    #[doc(hidden)]
+    pub enum PayeeRefusal {
+        Empty = "payee_empty" => PayeeError::Empty,
+        TooLong = "payee_too_long" => PayeeError::TooLong,
+        Hidden = "payee_hidden_character" => PayeeError::Hidden,
+        Damaged = "payee_damaged" => PayeeError::Damaged,
+        Iban = "payee_iban" => PayeeError::Iban,
+        Name = "payee_name" => PayeeError::Name,
+        FixedAmount = "payee_fixed_amount" => PayeeError::FixedAmount,
+    }
+}
+
+impl From<PayeeError> for Message {
+    fn from(error: PayeeError) -> Self {
+        let refusal = match error {
+            PayeeError::Empty => PayeeRefusal::Empty,
+            PayeeError::TooLong => PayeeRefusal::TooLong,
+            PayeeError::Hidden => PayeeRefusal::Hidden,
+            PayeeError::Damaged | PayeeError::Checksum => PayeeRefusal::Damaged,
+            PayeeError::Iban => PayeeRefusal::Iban,
+            PayeeError::Name => PayeeRefusal::Name,
+            PayeeError::FixedAmount => PayeeRefusal::FixedAmount,
+        };
+        refusal.message().with_text(error)
+    }
 }

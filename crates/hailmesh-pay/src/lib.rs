@@ -16,6 +16,6 @@ mod reading;
 mod upi;
 
 pub use coins::{cash, cash_in_steps, transfer};
-pub use error::PayeeError;
+pub use error::{PayeeError, PayeeRefusal};
 pub use payee::{Payee, Request};
 pub use reading::{CODE_BYTES_MAX, Scheme};

@@ -47,9 +47,19 @@ function lacking(entry) {
   const has = ([browser, version]) =>
     [support[browser]].flat().some(one => {
       const since = parseFloat(String(one.version_added).replace("≤", ""));
-      return since <= version && !(parseFloat(one.version_removed) <= version) && !one.flags && !one.prefix && !one.alternative_name;
+      return (
+        since <= version &&
+        !(parseFloat(one.version_removed) <= version) &&
+        !one.flags &&
+        !one.prefix &&
+        !one.alternative_name
+      );
     });
-  return support ? Object.entries(OLDEST).filter(one => !has(one)).map(one => one.join(" ")) : [];
+  return support
+    ? Object.entries(OLDEST)
+        .filter(one => !has(one))
+        .map(one => one.join(" "))
+    : [];
 }
 
 const child = (entry, name) => (entry && Object.hasOwn(entry, name) ? entry[name] : undefined);
@@ -82,7 +92,8 @@ function scriptRule({ sourceCode, report }) {
   const need = (node, name, entry) => {
     const { parent } = node;
     const isGuarded = OPTIONAL.includes(name) || (parent?.optional && (parent.object ?? parent.callee) === node);
-    if (!isGuarded && lacking(entry).length) report({ node, message: `${name} is not in ${lacking(entry).join(", ")}` });
+    if (!isGuarded && lacking(entry).length)
+      report({ node, message: `${name} is not in ${lacking(entry).join(", ")}` });
   };
   const globals = new Set();
   return {

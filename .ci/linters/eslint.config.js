@@ -10,12 +10,13 @@ export default [
   {
     files: ["crates/hailmesh-app/web/**"],
     // A sticker is read before the node has a time.
-    ignores: ["**/backend.js", "**/coop/hail.js"],
+    ignores: ["**/backend.js", "**/actions/sticker.js"],
     rules: {
       "no-restricted-syntax": [
         "error",
         {
-          selector: "MemberExpression[object.name=Date][property.name=now], NewExpression[callee.name=Date][arguments.length=0]",
+          selector:
+            "MemberExpression[object.name=Date][property.name=now], NewExpression[callee.name=Date][arguments.length=0]",
           message: "A phone's clock may be wrong, and may jump: use now() of backend.js.",
         },
       ],

@@ -129,7 +129,7 @@ def enrol_on_ios(town, coop):
     driver.sees("button", "Tap for sound")
     driver.until("document.querySelector('.bar .end').textContent === 'Tap for sound'")
     driver.look("driver-mute")
-    assert driver.page.evaluate("async () => (await import('/app/position.js')).mayLocate()")
+    assert driver.page.evaluate("async () => (await import('/app/actions/position.js')).mayLocate()")
     driver.press("Tap for sound")
     driver.reads("You are online")
     return driver

@@ -15,8 +15,8 @@
  * @property {() => void} onchange called when the trouble changes
  */
 
-/** The `Date` of an answer has whole seconds, and takes time to arrive: smaller differences mean nothing, ms. */
-const TOLERANCE = 5_000;
+/** The `Date` of an answer has whole seconds, and takes time to arrive: smaller differences mean nothing. */
+const CLOCK_TOLERANCE_MS = 5_000;
 
 /** How far the clock of a node on another machine is ahead of this one, ms. */
 let offset = 0;
@@ -30,8 +30,8 @@ async function askOverHttp(path, request) {
   const response = await fetch(path, request);
   const [time, received] = [Date.parse(response.headers.get("date") ?? ""), Date.now()];
   // No cache keeps that answer.
-  if (isOffsetDue && path === "/v1/node" && time && Math.abs(received - sent) < TOLERANCE) {
-    offset = Math.abs(time - received) > TOLERANCE ? time - received : 0;
+  if (isOffsetDue && path === "/v1/node" && time && Math.abs(received - sent) < CLOCK_TOLERANCE_MS) {
+    offset = Math.abs(time - received) > CLOCK_TOLERANCE_MS ? time - received : 0;
     isOffsetDue = false;
   }
   return response;

@@ -2,12 +2,12 @@
 import { fromNode, t } from "./say.js";
 import { h } from "./view.js";
 
-/** @typedef {{ name: string, result: string, detail: string, hint?: string | null }} Check */
+/** @import { CheckJson } from "./schema.js" */
 
 /** The checks that say why the riders of a co-op do not ask a driver. */
-const FLAWS = ["no_credential", "ended", "revoked", "other_class", "other_vehicle", "outside_band"];
+const INELIGIBILITY_CHECKS = ["no_credential", "ended", "revoked", "other_class", "other_vehicle", "outside_band"];
 
-/** @param {Check} check one that has passed; those that mean nothing to a user have no text */
+/** @param {CheckJson} check one that has passed; those that mean nothing to a user have no text */
 const passed = ({ name, detail }) =>
   ({
     store: t("Your rides are being saved"),
@@ -15,7 +15,7 @@ const passed = ({ name, detail }) =>
     peers: t("Connected to {n, plural, one {# other device} other {# other devices}}", { n: parseInt(detail) || 0 }),
   })[name];
 
-/** @param {Check} check */
+/** @param {CheckJson} check */
 const found = ({ name, detail }) =>
   ({
     store: t("Nothing can be saved right now, so no ride can be agreed. Check that there is free space."),
@@ -28,11 +28,11 @@ const found = ({ name, detail }) =>
     peers: t("A connection to others is missing. Check your internet, or ask for an invitation."),
     network: t("Some people near you use another Hailmesh network."),
     position: t("Riders do not see you until your position is known."),
-  })[name] ?? (FLAWS.includes(name) ? fromNode(detail) : t("Something is not working as it should."));
+  })[name] ?? (INELIGIBILITY_CHECKS.includes(name) ? fromNode(detail) : t("Something is not working as it should."));
 
 /**
  * Problems come first, with what the node says of them for the person who runs its machine.
- * @param {Check[]} checks
+ * @param {CheckJson[]} checks
  */
 export function checkList(checks) {
   const problems = checks.filter(one => one.result !== "ok");
@@ -44,7 +44,7 @@ export function checkList(checks) {
       h("span", { class: `mark ${result}`, "aria-hidden": "true" }),
       h("div", { class: "wide" }, content),
     );
-  /** @param {Check} one */
+  /** @param {CheckJson} one */
   const details = ({ detail, hint }) =>
     h(
       "details",

@@ -6,7 +6,10 @@
  * @returns {{ root?: string, hail?: string }}
  */
 export function keysOf(hash) {
-  const text = hash.toLowerCase().replace(/%26|&amp;/g, "&").replaceAll("%3d", "=");
+  const text = hash
+    .toLowerCase()
+    .replace(/%26|&amp;/g, "&")
+    .replaceAll("%3d", "=");
   const root = text.match(/^#([0-9a-f]{16}[0-9a-z]*)/)?.[1];
   return { root, hail: root && text.match(/&hail=([0-9a-z]*)/)?.[1] };
 }

@@ -50,7 +50,7 @@ export function parse(message) {
     const [, name, number, choice] = head;
     /** @type {Map<string, Part[]>} */
     const cases = new Map();
-    for (let key; choice && (key = take(/\s*(=?[\w-]+)\s*\{/y)); ) {
+    for (let key; choice && (key = take(/\s*(=?[\w-]+)\s*\{/y));) {
       cases.set(key[1], parts(isInPlural || choice === "plural"));
       if (!take(/\}/y)) throw fail();
     }

@@ -2,10 +2,7 @@
 import { call } from "./api.js";
 import { language } from "./language.js";
 
-/**
- * An amount of the API, in minor units.
- * @typedef {{ amount: number, currency: string }} Money
- */
+/** @import { Money, PricesJson } from "./schema.js" */
 
 /**
  * Digits of the minor unit by ISO 4217, where they are not two. Browsers have other figures, such as 0 for IDR.
@@ -82,3 +79,5 @@ export async function readMoney(typed, currency) {
   const { amount } = await call("GET", `/v1/money?${new URLSearchParams({ typed, currency })}`);
   return amount;
 }
+
+/** @typedef {keyof PricesJson} PriceName */

@@ -3,9 +3,11 @@ import { icon } from "./parts.js";
 import { t } from "./say.js";
 import { h } from "./view.js";
 
+/** @import { Point } from "./schema.js" */
+
 /**
  * Only Android opens `geo:`, with the app that its user prefers. An iPad calls itself a Macintosh.
- * @param {import("./screen.js").Point} point
+ * @param {Point} point
  */
 function linkTo({ lat, lon }) {
   const at = `${lat.toFixed(6)},${lon.toFixed(6)}`;
@@ -17,5 +19,5 @@ function linkTo({ lat, lon }) {
   return { href, target: "_blank", rel: "noreferrer" };
 }
 
-/** @param {import("./screen.js").Point | null | undefined} point */
+/** @param {Point | null | undefined} point */
 export const navigate = point => point && h("a", { class: "button", ...linkTo(point) }, icon("go"), t("Navigate"));

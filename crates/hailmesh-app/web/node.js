@@ -1,10 +1,13 @@
 // How the node stands, in plain words, and what to do about it.
+import { act } from "./actions.js";
+import { useTown } from "./actions/town.js";
 import { call } from "./api.js";
 import { now } from "./backend.js";
 import { checkList, exclusion } from "./checks.js";
-import { act, isDriver, show, state, toStart, useTown } from "./main.js";
 import { heading } from "./parts.js";
 import { day, t } from "./say.js";
+import { toStart } from "./shell/bar.js";
+import { isDriver, redraw as show, state } from "./store.js";
 import { h } from "./view.js";
 
 /** What the page has read since it was opened. */

@@ -1,8 +1,8 @@
 // What a screen gives to main.js, which lays it out.
 
+/** @import { Point } from "./schema.js" */
+
 /**
- * @typedef {{ lat: number, lon: number }} Point
- *
  * @typedef {object} Screen
  * @property {unknown} [bar] the start of the top bar; the menu's button without it
  * @property {unknown} [chip] a short text at the end of the bar

@@ -27,7 +27,11 @@
         throw new TypeError("the worker is not needed");
       },
     });
-    return holds(function () { return new Worker("", options); }) || isRead;
+    return (
+      holds(function () {
+        return new Worker("", options);
+      }) || isRead
+    );
   }
 
   function runsNode() {
@@ -69,7 +73,9 @@
   function languages() {
     /** @type {string[]} */
     var codes = [];
-    holds(function () { return codes.push(JSON.parse(localStorage["hailmesh.language"])); });
+    holds(function () {
+      return codes.push(JSON.parse(localStorage["hailmesh.language"]));
+    });
     (navigator.languages || [navigator.language]).forEach(function (tag) {
       // Older phones have another code for Indonesian.
       codes.push(tag, tag.split("-")[0].replace(/^in$/, "id"));
@@ -89,10 +95,14 @@
   }
 
   if (holds(runsApp) && (!element.hasAttribute("data-node") || holds(runsNode))) {
-    String(element.dataset.modules).split(" ").forEach(function (path) {
-      // Without `async` they run in their order.
-      document.head.append(Object.assign(document.createElement("script"), { type: "module", async: false, src: path }));
-    });
+    String(element.dataset.modules)
+      .split(" ")
+      .forEach(function (path) {
+        // Without `async` they run in their order.
+        document.head.append(
+          Object.assign(document.createElement("script"), { type: "module", async: false, src: path })
+        );
+      });
   } else {
     sayTooOld();
     translate(languages());

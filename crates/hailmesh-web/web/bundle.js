@@ -1,7 +1,7 @@
 // Keeps bundles for `service-worker.js`. Each file is checked against the list whose hash names the bundle.
 
 /** A table that the relay makes; it holds no code. */
-const DIGITS = "/app/currency-digits.json";
+const CURRENCY_TABLE_PATH = "/app/currency-digits.json";
 
 /** @param {"/newest" | "/current"} which */
 const hashOf = async which => (await caches.match(which, { cacheName: "bundles" }))?.text();
@@ -30,8 +30,11 @@ export async function keepBundle(hash) {
   const [newest, current] = await Promise.all([hashOf("/newest"), hashOf("/current")]);
   if (hash === newest) return;
   const list = await (await fetch(checked("SHA256SUMS", hash))).text();
-  const files = list.trim().split("\n").map(line => checked(line.slice(66), line.slice(0, 64)));
-  await (await caches.open(`bundle-${hash}`)).addAll([...files, DIGITS]);
+  const files = list
+    .trim()
+    .split("\n")
+    .map(line => checked(line.slice(66), line.slice(0, 64)));
+  await (await caches.open(`bundle-${hash}`)).addAll([...files, CURRENCY_TABLE_PATH]);
   await (await caches.open("bundles")).put("/newest", new Response(hash));
   if (newest !== current) await caches.delete(`bundle-${newest}`);
 }

@@ -2,14 +2,14 @@
 // matter what the phone's clock shows or when it is set. That clock only hints at sleep, which stops the other.
 import { keepOffset, siteTime } from "./town.js";
 
-/** Differences up to this are drift, ms. */
-const TOLERANCE = 2_000;
-/** An answer that took longer says too little about the time, ms. */
-const ROUND_TRIP_MAX = 10_000;
-/** How long a node that starts or wakes waits for the time before it goes on with a guess, ms. */
-const GUESS_AFTER = 3_000;
-/** How often the phone's clock is looked at, and the pause after a question without an answer, ms. */
-const [WATCH_INTERVAL, RETRY_PAUSE] = [1_000, 3_000];
+/** Differences up to this are drift. */
+const DRIFT_TOLERANCE_MS = 2_000;
+/** An answer that took longer says too little about the time. */
+const MAX_ROUND_TRIP_MS = 10_000;
+/** How long a node that starts or wakes waits for the time before it goes on with a guess. */
+const TIME_WAIT_MS = 3_000;
+/** How often the phone's clock is looked at, and the pause after a question without an answer. */
+const [WATCH_INTERVAL_MS, RETRY_DELAY_MS] = [1_000, 3_000];
 
 /** @param {number} ms */
 const pause = ms => new Promise(done => setTimeout(done, ms));
@@ -38,7 +38,8 @@ export class SiteClock {
   /** @param {string[]} addresses the WebSockets of the town's other relays, which tell the time without the site */
   useRelays(addresses) {
     this.#relays = addresses.flatMap(address => {
-      const [, kind, host, port, tls] = address.match(/^\/(dns[46]?|ip[46])\/([^/]+)\/tcp\/(\d+)\/(tls\/ws|wss)?/) ?? [];
+      const [, kind, host, port, tls] =
+        address.match(/^\/(dns[46]?|ip[46])\/([^/]+)\/tcp\/(\d+)\/(tls\/ws|wss)?/) ?? [];
       return host ? [`${tls ? "https" : "http"}://${kind === "ip6" ? `[${host}]` : host}:${port}`] : [];
     });
   }
@@ -46,7 +47,7 @@ export class SiteClock {
   /** @param {number} offset what to add to the phone's clock while no answer comes, ms */
   async start(offset) {
     this.#origin += offset;
-    await Promise.race([this.#ask(), pause(GUESS_AFTER)]);
+    await Promise.race([this.#ask(), pause(TIME_WAIT_MS)]);
     this.#report(this.#isKnown, false);
     this.#watch();
   }
@@ -58,9 +59,9 @@ export class SiteClock {
   async wake() {
     const before = this.#origin;
     this.#noteJump();
-    if (this.#jumped > TOLERANCE) {
+    if (this.#jumped > DRIFT_TOLERANCE_MS) {
       this.#isKnown = false;
-      await Promise.race([this.#ask(), pause(GUESS_AFTER)]);
+      await Promise.race([this.#ask(), pause(TIME_WAIT_MS)]);
     }
     const slept = Math.max(0, this.#jumped);
     this.#origin += slept;
@@ -78,10 +79,10 @@ export class SiteClock {
     const [sent, phoneBefore] = [performance.now(), phoneOrigin()];
     const answer = await request();
     const [roundTrip, time] = [performance.now() - sent, answer.now_ms];
-    const mayHaveSlept = Math.abs(phoneOrigin() - phoneBefore) > TOLERANCE;
-    if (typeof time !== "number" || roundTrip > ROUND_TRIP_MAX || mayHaveSlept) return answer;
+    const mayHaveSlept = Math.abs(phoneOrigin() - phoneBefore) > DRIFT_TOLERANCE_MS;
+    if (typeof time !== "number" || roundTrip > MAX_ROUND_TRIP_MS || mayHaveSlept) return answer;
     const ahead = this.now() - time;
-    const isWrong = ahead < -TOLERANCE || ahead > roundTrip + TOLERANCE;
+    const isWrong = ahead < -DRIFT_TOLERANCE_MS || ahead > roundTrip + DRIFT_TOLERANCE_MS;
     if (isWrong) this.#origin -= ahead;
     [this.#phoneOrigin, this.#jumped, this.#isKnown] = [phoneOrigin(), 0, true];
     keepOffset(this.#origin - this.#phoneOrigin);
@@ -98,7 +99,7 @@ export class SiteClock {
 
   #noteJump() {
     const by = phoneOrigin() - this.#phoneOrigin;
-    if (Math.abs(by) <= TOLERANCE) return;
+    if (Math.abs(by) <= DRIFT_TOLERANCE_MS) return;
     this.#phoneOrigin += by;
     this.#jumped += by;
   }
@@ -106,7 +107,7 @@ export class SiteClock {
   async #watch() {
     const isInDoubt = () => !this.#isKnown || this.#jumped !== 0;
     for (;;) {
-      await pause(isInDoubt() ? RETRY_PAUSE : WATCH_INTERVAL);
+      await pause(isInDoubt() ? RETRY_DELAY_MS : WATCH_INTERVAL_MS);
       this.#noteJump();
       if (isInDoubt()) await this.#ask();
     }

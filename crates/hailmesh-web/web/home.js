@@ -4,8 +4,8 @@
 // slept through its replacement can store nothing, and a node sends nothing binding that it has not stored.
 
 /** The version of the database. The journal in it has a format of its own. */
-const VERSION = 1;
-const STORES = ["home", "documents", "journal"];
+const DATABASE_VERSION = 1;
+const OBJECT_STORES = ["home", "documents", "journal"];
 
 /**
  * @template T
@@ -54,7 +54,10 @@ export class Home {
   take() {
     return this.#transact("readwrite", async transaction => {
       const home = transaction.objectStore("home");
-      const [stored, documents] = await Promise.all([result(home.get("identity")), rowsOf(transaction.objectStore("documents"))]);
+      const [stored, documents] = await Promise.all([
+        result(home.get("identity")),
+        rowsOf(transaction.objectStore("documents")),
+      ]);
       const secret = stored ?? crypto.getRandomValues(new Uint8Array(32));
       home.put(secret, "identity");
       home.put(this.#owner, "owner");
@@ -136,7 +139,9 @@ export class Home {
    */
   async #transact(mode, work) {
     try {
-      const transaction = (await (this.#database ??= this.#open())).transaction(STORES, mode, { durability: "strict" });
+      const transaction = (await (this.#database ??= this.#open())).transaction(OBJECT_STORES, mode, {
+        durability: "strict",
+      });
       const committed = new Promise((resolve, reject) => {
         transaction.oncomplete = resolve;
         transaction.onabort = () => reject(transaction.error ?? new DOMException("aborted", "AbortError"));
@@ -144,15 +149,18 @@ export class Home {
       return (await Promise.all([work(transaction), committed]))[0];
     } catch (error) {
       // Safari loses connections while a page is hidden: the next attempt makes a new one.
-      this.#database?.then(database => database.close(), () => {});
+      this.#database?.then(
+        database => database.close(),
+        () => {},
+      );
       this.#database = null;
       throw error;
     }
   }
 
   async #open() {
-    const request = indexedDB.open(this.#name, VERSION);
-    request.onupgradeneeded = () => STORES.forEach(name => request.result.createObjectStore(name));
+    const request = indexedDB.open(this.#name, DATABASE_VERSION);
+    request.onupgradeneeded = () => OBJECT_STORES.forEach(name => request.result.createObjectStore(name));
     const database = await result(request);
     database.onversionchange = database.onclose = () => {
       database.close();

@@ -8,10 +8,10 @@ import { keepBundle, ownBundle } from "./bundle.js";
  * @typedef {import("../../hailmesh-app/web/backend.js").Trouble} Trouble
  */
 
-/** A page that was hidden for so long may have slept, and its connections may be dead, ms. */
-const SLEPT = 3_000;
+/** A page that was hidden for so long may have slept, and its connections may be dead. */
+const MIN_SLEEP_MS = 3_000;
 /** After these the node must not go on. */
-const FINAL = ["elsewhere", "cleared", "failed"];
+const FATAL_TROUBLES = ["elsewhere", "cleared", "failed"];
 
 const isDriver = location.pathname === "/drive";
 const { root } = keysOf(location.hash);
@@ -48,8 +48,8 @@ Object.assign(globalThis, { hailmeshBackend: backend });
  * @param {string} detail
  */
 function report(trouble, detail = "") {
-  if (FINAL.includes(backend.trouble) || backend.trouble === trouble) return;
-  if (FINAL.includes(trouble)) worker?.terminate();
+  if (FATAL_TROUBLES.includes(backend.trouble) || backend.trouble === trouble) return;
+  if (FATAL_TROUBLES.includes(trouble)) worker?.terminate();
   Object.assign(backend, { trouble, detail });
   backend.onchange();
 }
@@ -87,7 +87,7 @@ function watchSleep() {
   let hiddenAt = Date.now();
   addEventListener("visibilitychange", () => {
     if (document.hidden) hiddenAt = Date.now();
-    else if (Math.abs(Date.now() - hiddenAt) >= SLEPT) {
+    else if (Math.abs(Date.now() - hiddenAt) >= MIN_SLEEP_MS) {
       backend.clock = "checking";
       worker?.postMessage({ wake: true });
     }

@@ -42,5 +42,9 @@ scope.addEventListener("fetch", event => {
   // The app can write to the caches, and must not supply the staff page.
   const { origin, pathname } = new URL(request.url);
   if (origin !== location.origin || /^\/staff(\/|$)/.test(pathname)) return;
-  event.respondWith(kept(request).catch(() => {}).then(response => response ?? fetch(request)));
+  event.respondWith(
+    kept(request)
+      .catch(() => {})
+      .then(response => response ?? fetch(request)),
+  );
 });

@@ -10,11 +10,11 @@
  * @property {number} [now_ms] the time of the answer; a kept town has none
  */
 
-const PATH = "/town.json";
+const TOWN_PATH = "/town.json";
 /** The name under which the error of the phone's clock is kept. */
-const OFFSET = "/clock-offset";
-/** How long a site may take to tell the time, ms. */
-const TIME_TIMEOUT = 5_000;
+const CLOCK_OFFSET_KEY = "/clock-offset";
+/** How long a site may take to tell the time. */
+const TIME_REQUEST_TIMEOUT_MS = 5_000;
 
 /** A browser may forbid the cache, or have no room: then everything is downloaded each time. */
 const cache = () => caches.open("town").catch(() => null);
@@ -36,12 +36,12 @@ const read = async name => (await (await cache())?.match(name))?.json();
 const keep = async (name, value) => (await cache())?.put(name, new Response(JSON.stringify(value))).catch(() => {});
 
 /** @returns {Promise<Town | undefined>} */
-export const keptTown = () => read(PATH);
+export const keptTown = () => read(TOWN_PATH);
 
 /** @returns {Promise<Town>} */
 export async function freshTown() {
-  const town = await (await download(PATH, { cache: "no-store" })).json();
-  await keep(PATH, { ...town, now_ms: undefined });
+  const town = await (await download(TOWN_PATH, { cache: "no-store" })).json();
+  await keep(TOWN_PATH, { ...town, now_ms: undefined });
   return town;
 }
 
@@ -51,15 +51,17 @@ export async function freshTown() {
  */
 export async function siteTime(origin) {
   const request = new AbortController();
-  setTimeout(() => request.abort(), TIME_TIMEOUT);
-  return (await download(origin + PATH, { cache: "no-store", credentials: "omit", signal: request.signal })).json();
+  setTimeout(() => request.abort(), TIME_REQUEST_TIMEOUT_MS);
+  return (
+    await download(origin + TOWN_PATH, { cache: "no-store", credentials: "omit", signal: request.signal })
+  ).json();
 }
 
 /** How far the site's clock was ahead of the phone's at its last answer, ms. */
-export const keptOffset = async () => Number(await read(OFFSET).catch(() => 0)) || 0;
+export const keptOffset = async () => Number(await read(CLOCK_OFFSET_KEY).catch(() => 0)) || 0;
 
 /** @param {number} ms */
-export const keepOffset = ms => keep(OFFSET, ms);
+export const keepOffset = ms => keep(CLOCK_OFFSET_KEY, ms);
 
 /** The map that was downloaded last, if any. */
 export async function keptMap() {

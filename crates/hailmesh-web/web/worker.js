@@ -18,15 +18,15 @@ import { freshMap, freshTown, keptMap, keptOffset, keptTown } from "./town.js";
  */
 
 /** Made by `deploy/bundle`. */
-const GLUE = "./node.js";
-/** How often the relay is asked for news of the town, and how soon again after a failure, ms. */
-const [AGAIN, SOON] = [60_000, 3_000];
+const BINDINGS_PATH = "./node.js";
+/** How often the relay is asked for news of the town, and how soon again after a failure. */
+const [TOWN_POLL_INTERVAL_MS, RETRY_DELAY_MS] = [60_000, 3_000];
 /** The paths whose answers depend on the map. */
-const NEEDS_MAP = /^\/v1\/(map|places|quotes|route)/;
-/** Reading a map keeps the thread busy for seconds. Connections and the first offers get this long before it, ms. */
-const HEAD_START = 2_000;
-/** Within this time the node has noticed that its clock has moved, ms. */
-const NODE_TICK = 1_200;
+const MAP_PATH_PATTERN = /^\/v1\/(map|places|quotes|route)/;
+/** Reading a map keeps the thread busy for seconds. Connections and the first offers get this long before it. */
+const MAP_LOAD_DELAY_MS = 2_000;
+/** Within this time the node has noticed that its clock has moved. */
+const CLOCK_NOTICE_DELAY_MS = 1_200;
 
 /** @type {Map<number, () => void>} */
 const cancels = new Map();
@@ -37,7 +37,7 @@ let hasNode = false;
 const clock = new SiteClock((isTimeKnown, hasMoved) => {
   postMessage({ time: clock.now(), isTimeKnown });
   // With its time wrong the node has dropped offers, and others its own. Nodes that connect exchange them.
-  if (hasMoved && hasNode) setTimeout(reconnect, NODE_TICK);
+  if (hasMoved && hasNode) setTimeout(reconnect, CLOCK_NOTICE_DELAY_MS);
 });
 // `src/host.rs` reads it.
 Object.assign(globalThis, { hailmeshNow: clock.now });
@@ -61,7 +61,7 @@ async function currentTown() {
  */
 async function start(isDriver, root) {
   const module = fetch("./node_bg.wasm");
-  const loading = import(GLUE).then(async glue => (await glue.default({ module_or_path: module }), glue));
+  const loading = import(BINDINGS_PATH).then(async glue => (await glue.default({ module_or_path: module }), glue));
   const home = new Home(isDriver ? "hailmesh-driver" : "hailmesh-rider", trouble => postMessage({ trouble }));
   // A site may have got a co-op since the last visit.
   const kept = await keptTown().then(town => (root && town?.profile?.signer !== root ? undefined : town));
@@ -113,10 +113,10 @@ async function follow(node, town, isFresh, settled) {
   /** @param {ArrayBuffer | null} bytes */
   const add = bytes => bytes && node.addMap(new Uint8Array(bytes)).then(settled, () => {});
   const kept = await keptMap();
-  if (kept) await new Promise(resolve => setTimeout(resolve, HEAD_START));
+  if (kept) await new Promise(resolve => setTimeout(resolve, MAP_LOAD_DELAY_MS));
   await add(kept);
   for (; ; isFresh = false) {
-    let pause = AGAIN;
+    let pause = TOWN_POLL_INTERVAL_MS;
     try {
       if (!isFresh) town = await currentTown();
       for (const relay of town.relays.slice(1)) await node.addRelay(relay);
@@ -126,7 +126,7 @@ async function follow(node, town, isFresh, settled) {
       else if (town.map && signed === undefined) await add(await freshMap(town.map));
       postMessage({ bundle: town.bundle });
     } catch {
-      pause = SOON;
+      pause = RETRY_DELAY_MS;
     }
     settled();
     await new Promise(resolve => setTimeout(resolve, pause));
@@ -140,7 +140,7 @@ async function answer({ id, method, path, headers, body }) {
   const cancelled = new Promise(resolve => cancels.set(id, resolve));
   try {
     const { node, home, hasMap } = await running;
-    if (NEEDS_MAP.test(path)) await hasMap;
+    if (MAP_PATH_PATTERN.test(path)) await hasMap;
     await node.call(method, path, headers, body, {
       head: (status, headers) => postMessage({ id, status, headers }),
       piece: bytes => postMessage({ id, bytes }),

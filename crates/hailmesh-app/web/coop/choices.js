@@ -1,34 +1,31 @@
 // A rider's favourite and blocked drivers: the choice after a ride, and the page of them all.
-import { call } from "../api.js";
+import { act, problemOf } from "../actions.js";
+import { chooseDriver, followDriver, readChoices, readDriver } from "../actions/drivers.js";
 import { now } from "../backend.js";
-import { act, show, state, toStart } from "../main.js";
 import { card, heading, icon } from "../parts.js";
-import { problemOf } from "../ride/record.js";
 import { t } from "../say.js";
+import { toStart } from "../shell/bar.js";
+import { redraw, state } from "../store.js";
 import { h } from "../view.js";
 import { complaintButton } from "./complaint.js";
-import { followDriver, readDriver } from "./driver.js";
-import { coop } from "./known.js";
 import { plateOf, portrait } from "./pieces.js";
 
-/**
- * @typedef {"favourite" | "blocked"} Choice
- * @typedef {{ key: string, choice: Choice, name: string | null, plate: string | null }} Chosen
- */
+/** @import { Choice, ChosenJson, RideJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
 
-/** How old the list may be on a screen that uses it, ms. */
-const AGAIN = 10_000;
+/** How old the list may be on a screen that uses it. */
+const POLL_INTERVAL_MS = 10_000;
 
-const list = { items: /** @type {Chosen[] | null} */ (null), askedAt: 0, problem: "" };
+const list = { items: /** @type {ChosenJson[] | null} */ (null), askedAt: 0, problem: "" };
 
 async function read() {
   list.askedAt = now();
   const failed = (/** @type {Error} */ error) => ({ problem: problemOf(error) });
-  Object.assign(list, { problem: "" }, await call("GET", "/v1/drivers").catch(failed));
+  Object.assign(list, { problem: "" }, await readChoices().catch(failed));
 }
 
 function chosen() {
-  if (coop() && now() - list.askedAt > AGAIN) read().then(show);
+  if (state.coop && now() - list.askedAt > POLL_INTERVAL_MS) read().then(redraw);
   return list.items;
 }
 
@@ -36,7 +33,7 @@ export const hasFavourites = () => chosen()?.some(one => one.choice === "favouri
 
 /**
  * The driver of a ride that has ended: favourite, block, complain.
- * @param {import("./driver.js").Ride & { has_receipt?: boolean }} ride
+ * @param {RideJson} ride
  */
 export function afterRide(ride) {
   const driver = followDriver(ride);
@@ -48,7 +45,7 @@ export function afterRide(ride) {
     const isOn = driver.choice === choice;
     const said = { choice, name: name ?? undefined, plate };
     const flip = async () => {
-      await (isOn ? call("DELETE", `/v1/drivers/${key}`) : call("PUT", `/v1/drivers/${key}`, said));
+      await chooseDriver(key, isOn ? null : said);
       await Promise.all([readDriver(ride), read()]);
     };
     const props = { class: choice, "aria-pressed": String(isOn), disabled: state.busy, onclick: () => act(flip) };
@@ -77,7 +74,7 @@ const meaning = choice =>
     ? t("A favourite is asked first, unless another car is much better.")
     : t("A blocked driver is never asked, and is not told.");
 
-/** @returns {import("../screen.js").Screen} */
+/** @returns {Screen} */
 export function choicesScreen() {
   const items = chosen();
   /** @type {(choice: Choice, title: string) => unknown} */
@@ -99,10 +96,10 @@ export function choicesScreen() {
   };
 }
 
-/** @param {Chosen} one */
+/** @param {ChosenJson} one */
 function row({ key, choice, name, plate }) {
   const remove = async () => {
-    await call("DELETE", `/v1/drivers/${key}`);
+    await chooseDriver(key, null);
     await read();
   };
   return h(

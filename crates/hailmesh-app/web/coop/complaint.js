@@ -1,20 +1,19 @@
 // A rider's complaint. It goes to the co-op with the receipt, and not through the driver.
-import { call } from "../api.js";
-import { act, state } from "../main.js";
+import { act } from "../actions.js";
+import { complain, followDriver } from "../actions/drivers.js";
+import { openRecord, openRidePage } from "../actions/record.js";
 import { heading } from "../parts.js";
-import { leavePage, noRecord, openPage, openRecord } from "../ride/record.js";
+import { noRecord } from "../ride/record.js";
 import { date, hour, t } from "../say.js";
+import { leavePage } from "../shell/bar.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
-import { followDriver, readDriver } from "./driver.js";
-import { coop } from "./known.js";
 import { complaintNumber, plateOf } from "./pieces.js";
 
-/**
- * @typedef {import("./driver.js").Ride} Ride
- * @typedef {import("./driver.js").Driver} Driver
- */
+/** @import { RideJson, VouchedJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
 
-/** @param {NonNullable<Driver["complaint"]>} stage */
+/** @param {string} stage */
 const stageText = stage =>
   ({
     waiting: t("Your complaint is kept, and the app tries until the co-op has it."),
@@ -24,19 +23,19 @@ const stageText = stage =>
 
 /**
  * The way to the form, or how the complaint stands.
- * @param {Ride} ride
- * @param {Driver} driver
+ * @param {RideJson} ride
+ * @param {VouchedJson} driver
  */
 export const complaintButton = (ride, { complaint }) => [
   complaint && h("p", { class: complaint === "sent" ? "confirmed" : "caution", role: "status" }, stageText(complaint)),
   (!complaint || complaint === "refused") &&
-    h("button", { class: "quiet", onclick: () => openPage("complaint", ride.ride_id) }, t("Complain to the co-op")),
+    h("button", { class: "quiet", onclick: () => openRidePage("complaint", ride.ride_id) }, t("Complain to the co-op")),
 ];
 
-/** @returns {import("../screen.js").Screen} */
+/** @returns {Screen} */
 export function complaintScreen() {
   const ride = openRecord()?.ride;
-  const title = heading("complaint", t("Complain to {coop}", { coop: coop()?.name ?? "" }));
+  const title = heading("complaint", t("Complain to {coop}", { coop: state.coop?.name ?? "" }));
   if (!ride) return { bar: leavePage(), page: [title, noRecord()] };
   const { complaint, name } = followDriver(ride) ?? {};
   const isOpen = !complaint || complaint === "refused";
@@ -63,16 +62,13 @@ export function complaintScreen() {
   };
 }
 
-/** @param {Ride} ride */
+/** @param {RideJson} ride */
 function form(ride) {
   /** @param {SubmitEvent & { target: HTMLFormElement }} event */
   const send = event => {
     event.preventDefault();
     const said = Object.fromEntries(new FormData(event.target));
-    act(async () => {
-      await call("POST", `/v1/rides/${ride.ride_id}/complaint`, said);
-      await readDriver(ride);
-    });
+    act(() => complain(ride, said));
   };
   const text = { name: "text", dir: "auto", maxlength: "2000", required: true };
   const contact = { name: "contact", dir: "auto", maxlength: "100", value: state.me.phone };

@@ -1,24 +1,29 @@
 // The form by which a driver asks to be a member, or a member to drive another vehicle.
-import { act, set, state } from "../main.js";
+import { act, openPage } from "../actions.js";
+import { askCoop } from "../actions/coop.js";
+import { keepStorage } from "../actions/shift.js";
 import { back, card, heading } from "../parts.js";
 import { t } from "../say.js";
-import { enrolmentAdvice, keepStorage } from "../storage.js";
+import { enrolmentAdvice } from "../shell/storage.js";
+import { redraw, state } from "../store.js";
 import { h } from "../view.js";
-import { askCoop, coop, lastApplication } from "./known.js";
 import { className, declinedNote } from "./pieces.js";
+
+/** @import { ApplicationJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
 
 /** @type {string | null} the class that is ticked and not sent yet */
 let ticked = null;
 
-export const openEnrolment = () => set({ page: "enrol", error: "" });
+export const openEnrolment = () => openPage("enrol");
 
-/** @returns {import("../screen.js").Screen} */
+/** @returns {Screen} */
 export function enrolScreen() {
   if (!document.getElementById("enrolment")) ticked = null;
-  const { name = "", fares = [], member } = coop() ?? {};
+  const { name = "", fares = [], member } = state.coop ?? {};
   const isMember = member?.state === "member";
-  /** @type {Partial<import("./known.js").Application>} */
-  const given = lastApplication() ?? { name: member?.name ?? "", class: member?.vehicle?.class };
+  /** @type {Partial<ApplicationJson>} */
+  const given = state.application ?? { name: member?.name ?? "", class: member?.vehicle?.class };
   const classes = fares.map(one => one.class);
   const chosen = [ticked, given.class].find(one => one && classes.includes(one)) ?? classes[0];
   /** @type {(key: keyof typeof given, label: string, most: number, more?: object) => unknown} */
@@ -31,7 +36,7 @@ export function enrolScreen() {
     );
   const capitals = { required: true, autocapitalize: "characters" };
   return {
-    bar: state.page === "enrol" ? back(() => set({ page: isMember ? "member" : "", error: "" })) : undefined,
+    bar: state.page === "enrol" ? back(() => openPage(isMember ? "member" : "")) : undefined,
     page: [
       h(
         "div",
@@ -88,7 +93,7 @@ function kinds(classes, chosen) {
   const kind = value => {
     const onchange = () => {
       ticked = value;
-      set({});
+      redraw();
     };
     const radio = h("input", { type: "radio", name: "class", value, checked: value === chosen, onchange });
     return h("label", null, radio, h("b", null, className(value)));
@@ -102,6 +107,6 @@ async function send(event) {
   keepStorage();
   const application = Object.fromEntries(new FormData(event.target));
   await act(() => askCoop("enrolment", application));
-  if (!state.error) set({ page: coop()?.member?.state === "member" ? "member" : "" });
+  if (!state.error) openPage(state.coop?.member?.state === "member" ? "member" : "");
   document.querySelector(".page")?.scrollTo(0, 0);
 }

@@ -1,38 +1,32 @@
 // A member's own page, and what the home screen says of the membership.
+import { act, openPage } from "../actions.js";
+import { changeOffer } from "../actions/driver.js";
 import { now } from "../backend.js";
-import { known } from "../driver/known.js";
-import { changeOffer } from "../driver/offer.js";
-import { language } from "../language.js";
-import { act, set, toStart } from "../main.js";
 import { card, heading, item } from "../parts.js";
 import { qrCode } from "../ride/bank.js";
 import { date, fromNode, hour, t } from "../say.js";
+import { toStart } from "../shell/bar.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
 import { openEnrolment } from "./enrol.js";
-import { coop } from "./known.js";
-import { checkButton, declinedNote, portrait, problemNote, vehicleLine } from "./pieces.js";
+import { checkButton, declinedNote, lastDay, portrait, problemNote, vehicleLine } from "./pieces.js";
 import { standingScreen, waiting, waitingTitle } from "./standing.js";
 
-/** @typedef {import("./known.js").Member} Member */
+/** @import { PriceName } from "../money.js" */
+/** @import { MemberJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
 
-/** A credential lasts a week and is renewed daily. With less than this left, renewals have failed, ms. */
-const SHORT = 3 * 86_400_000;
-
-/**
- * The day that the clerk has entered: papers end with a day in UTC.
- * @param {string} end
- */
-export const lastDay = end =>
-  new Intl.DateTimeFormat(language.locale, { dateStyle: "long", timeZone: "UTC" }).format(Date.parse(end) - 1);
+/** A credential lasts a week and is renewed daily. With less than this left, renewals have failed. */
+const CREDENTIAL_WARNING_MS = 3 * 86_400_000;
 
 /** @param {string} time */
 const moment = time => ({ date: date(Date.parse(time)), time: hour(Date.parse(time)) });
 
-const openMembership = () => set({ page: "member", error: "" });
+const openMembership = () => openPage("member");
 
-/** @returns {import("../screen.js").Screen} */
+/** @returns {Screen} */
 export function membershipScreen() {
-  const { member, name = "" } = coop() ?? {};
+  const { member, name = "" } = state.coop ?? {};
   const standing = standingScreen();
   if (standing || !member) return { ...standing, bar: toStart() };
   const { application, vehicle, sticker, papers_end: end, credential_until: until } = member;
@@ -68,7 +62,7 @@ export function membershipScreen() {
 
 /** The line of the home screen that leads to the page. */
 export function membershipItem() {
-  const { member, name = "" } = coop() ?? {};
+  const { member, name = "" } = state.coop ?? {};
   if (!member) return null;
   const note = member.application ? t("Another vehicle waits for a clerk") : member.vehicle?.plate;
   return item("person", t("Member of {coop}", { coop: name }), note, openMembership, null);
@@ -85,7 +79,7 @@ const warning = (what, remedy, button) =>
 
 /** What keeps riders from asking a member, or soon will, each with its way out. */
 export function memberWarnings() {
-  const { member, problem } = coop() ?? {};
+  const { member, problem } = state.coop ?? {};
   if (!member) return null;
   const { papers_end: end, credential_until: until } = member;
   const lastsToEnd = end && until && Date.parse(until) >= Date.parse(end) - 60_000;
@@ -100,7 +94,7 @@ export function memberWarnings() {
     problem &&
       until &&
       !lastsToEnd &&
-      Date.parse(until) - now() < SHORT &&
+      Date.parse(until) - now() < CREDENTIAL_WARNING_MS &&
       warning(
         t("Your credential ends on {date} at {time}.", moment(until)),
         t("The app gets no new one from the co-op. Check your internet, or tell the staff."),
@@ -110,24 +104,27 @@ export function memberWarnings() {
 
 /**
  * Whether the next offer fits. While a driver is offline, `flaw` speaks of the last one.
- * @param {Member["vehicle"]} vehicle
+ * @param {MemberJson["vehicle"]} vehicle
  */
 function willFit(vehicle) {
-  const { market, profile } = known();
-  const band = coop()?.fares.find(one => one.class === vehicle?.class);
+  const { market, profile } = state;
+  const band = state.coop?.fares.find(one => one.class === vehicle?.class);
   const { tariff, vehicle: offered, class: kind } = profile ?? {};
   if (market?.state !== "offline" || !band || !tariff) return false;
-  const prices = /** @type {import("../driver/known.js").Price[]} */ (Object.keys(band.usual));
-  const isInBand = prices.every(name => band.least[name] <= tariff[name] && tariff[name] <= band.most[name]);
+  const prices = /** @type {PriceName[]} */ (Object.keys(band.usual));
+  const isInBand = prices.every(name => {
+    const price = tariff[name] ?? NaN;
+    return band.least[name] <= price && price <= band.most[name];
+  });
   return isInBand && kind === vehicle?.class && offered?.plate === vehicle?.plate;
 }
 
-/** @param {Member} member */
+/** @param {MemberJson} member */
 function flawWarning({ flaw, vehicle }) {
-  if (!flaw || !known().profile || willFit(vehicle)) return null;
+  if (!flaw || !state.profile || willFit(vehicle)) return null;
   const what = t("Riders do not ask you.");
   if (flaw.name === "outside_band") {
-    const change = h("button", { onclick: () => set({ page: "car", error: "" }) }, t("Change my prices"));
+    const change = h("button", { onclick: () => openPage("car") }, t("Change my prices"));
     return warning(what, fromNode(flaw.text), change);
   }
   if (!vehicle) return warning(what, fromNode(flaw.text));

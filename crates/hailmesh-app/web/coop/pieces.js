@@ -1,12 +1,16 @@
 // What several screens of a co-op show.
+import { act } from "../actions.js";
+import { askCoop } from "../actions/coop.js";
 import { now } from "../backend.js";
-import { act, state } from "../main.js";
+import { language } from "../language.js";
 import { icon } from "../parts.js";
 import { dialled } from "../safety/number.js";
 import { looksOf } from "../safety/share.js";
 import { fromNode, hour, t } from "../say.js";
+import { state, wasDeclined } from "../store.js";
 import { h } from "../view.js";
-import { askCoop, coop, wasDeclined } from "./known.js";
+
+/** @import { MemberVehicleJson } from "../schema.js" */
 
 /** @returns {Record<string, string>} */
 export const classNames = () => ({
@@ -33,7 +37,7 @@ export const portrait = (photo, size = "") =>
 /** @param {string | undefined} plate */
 export const plateOf = plate => plate && h("span", { class: "plate", dir: "auto" }, plate);
 
-/** @param {import("./known.js").Vehicle} vehicle */
+/** @param {MemberVehicleJson} vehicle */
 export const vehicleLine = vehicle =>
   h(
     "div",
@@ -44,7 +48,7 @@ export const vehicleLine = vehicle =>
 
 /** The number at which the co-op takes complaints, to dial. */
 export function complaintNumber() {
-  const { complaint_number: number, name } = coop() ?? {};
+  const { complaint_number: number, name } = state.coop ?? {};
   if (!number) return null;
   const text = t("Complaints to {coop}: {number}", { coop: name ?? "", number: `\u2066${number}\u2069` });
   if (!dialled(number)) return h("p", null, text);
@@ -53,7 +57,7 @@ export function complaintNumber() {
 
 /** Why the node has no news of the co-op. */
 export function problemNote() {
-  const problem = coop()?.problem;
+  const problem = state.coop?.problem;
   if (!problem) return null;
   const away = t("The co-op cannot be reached now. The app goes on trying.");
   return h("p", { class: "caution", role: "status" }, problem.name === "unreachable" ? away : fromNode(problem.text));
@@ -70,7 +74,7 @@ const check = () =>
   act(async () => {
     checkedAt = 0;
     await askCoop("refresh");
-    if (!coop()?.problem) checkedAt = now();
+    if (!state.coop?.problem) checkedAt = now();
   });
 
 /** Asks the co-op at once. */
@@ -81,3 +85,10 @@ export const checkButton = (look = "") =>
     h("button", { class: look, disabled: state.busy, onclick: check }, t("Check now")),
     h("small", { role: "status" }, checkedAt > 0 && t("Checked at {time}.", { time: hour(checkedAt) })),
   );
+
+/**
+ * The day that the clerk has entered: papers end with a day in UTC.
+ * @param {string} end
+ */
+export const lastDay = end =>
+  new Intl.DateTimeFormat(language.locale, { dateStyle: "long", timeZone: "UTC" }).format(Date.parse(end) - 1);

@@ -1,22 +1,21 @@
 // A member's prices, within the co-op's band. The vehicle is the one that a clerk has checked.
-import { known } from "../driver/known.js";
-import { changeOffer } from "../driver/offer.js";
-import { act, set, toStart } from "../main.js";
+import { act, openPage } from "../actions.js";
+import { changeOffer } from "../actions/driver.js";
 import { editable, money, readMoney } from "../money.js";
 import { card, heading } from "../parts.js";
 import { t } from "../say.js";
+import { toStart } from "../shell/bar.js";
+import { set, state } from "../store.js";
 import { h } from "../view.js";
 import { openEnrolment } from "./enrol.js";
-import { coop } from "./known.js";
 import { vehicleLine } from "./pieces.js";
 import { standingScreen } from "./standing.js";
 
-/**
- * @typedef {import("../driver/known.js").Price} Price
- * @typedef {import("./known.js").Fares} Fares
- */
+/** @import { PriceName } from "../money.js" */
+/** @import { FaresJson, TariffChangeJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
 
-/** @returns {[Price, string][]} */
+/** @returns {[PriceName, string][]} */
 const labels = () => [
   ["base", t("Each ride")],
   ["per_km", t("Each km")],
@@ -24,19 +23,19 @@ const labels = () => [
   ["minimum", t("Least fare")],
 ];
 
-/** @returns {import("../screen.js").Screen} */
+/** @returns {Screen} */
 export function pricesScreen() {
   const standing = standingScreen();
   if (standing) return { ...standing, bar: toStart() };
-  const { profile, busy } = known();
-  const { member, fares = [], currency = "" } = coop() ?? {};
+  const { profile, busy } = state;
+  const { member, fares = [], currency = "" } = state.coop ?? {};
   const band = fares.find(one => one.class === member?.vehicle?.class);
   const prices = profile?.tariff?.currency === currency ? profile.tariff : band?.usual;
-  /** @type {(band: Fares) => (named: [Price, string]) => unknown} */
+  /** @type {(band: FaresJson) => (named: [PriceName, string]) => unknown} */
   const field =
     band =>
     ([name, label]) => {
-      const value = prices && editable({ amount: prices[name], currency });
+      const value = prices && editable({ amount: prices[name] ?? 0, currency });
       const input = h("input", { name, value, inputmode: "decimal", autocomplete: "off", required: true });
       return h("label", null, label, input, h("small", null, range(band, name, currency)));
     };
@@ -72,7 +71,7 @@ export function pricesScreen() {
   };
 }
 
-/** @type {(band: Fares, name: Price, currency: string) => string} */
+/** @type {(band: FaresJson, name: PriceName, currency: string) => string} */
 function range(band, name, currency) {
   const [least, most] = [band.least, band.most].map(prices => money({ amount: prices[name], currency }));
   return least === most ? least : t("{least} to {most}", { least, most });
@@ -81,13 +80,13 @@ function range(band, name, currency) {
 /** @param {() => Promise<unknown>} work */
 async function thenLeave(work) {
   await act(work);
-  if (known().error) document.querySelector(".page")?.scrollTo(0, 0);
-  else set({ page: "" });
+  if (state.error) document.querySelector(".page")?.scrollTo(0, 0);
+  else openPage("");
 }
 
 /**
  * @param {SubmitEvent} event
- * @param {Fares | undefined} band
+ * @param {FaresJson | undefined} band
  * @param {string} currency
  */
 function save(event, band, currency) {
@@ -96,7 +95,7 @@ function save(event, band, currency) {
   const seats = Number(form.get("seats"));
   return thenLeave(async () => {
     if (!band) return changeOffer({ seats });
-    /** @type {Record<string, string | number>} */
+    /** @type {TariffChangeJson} */
     const tariff = { currency };
     for (const [name, field] of labels()) {
       const price = await readMoney(String(form.get(name)).trim(), currency);

@@ -2,36 +2,36 @@
 import { now } from "../backend.js";
 import { heading } from "../parts.js";
 import { t } from "../say.js";
+import { mayDrive, state, wasDeclined } from "../store.js";
 import { h } from "../view.js";
 import { enrolScreen, openEnrolment } from "./enrol.js";
-import { coop, mayDrive, wasDeclined } from "./known.js";
-import { lastDay } from "./membership.js";
-import { checkButton, declinedNote, problemNote, vehicleLine } from "./pieces.js";
+import { checkButton, declinedNote, lastDay, problemNote, vehicleLine } from "./pieces.js";
 
-/** @typedef {import("./known.js").Member} Member */
+/** @import { ApplicationJson, MemberJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
 
-/** @returns {import("../screen.js").Screen | null} none for a driver who may drive */
+/** @returns {Screen | null} none for a driver who may drive */
 export function standingScreen() {
-  const { member, name = "" } = coop() ?? {};
+  const { member, name = "" } = state.coop ?? {};
   if (!member || mayDrive()) return null;
-  const { state, application, papers_end: end } = member;
-  if (application && state !== "member") {
+  const { state: standing, application, papers_end: end } = member;
+  if (application && standing !== "member") {
     return { page: [heading(`waiting ${Boolean(application.code)}`, waitingTitle(application)), waiting(application)] };
   }
-  if (state === "stranger") return enrolScreen();
+  if (standing === "stranger") return enrolScreen();
   // A credential also ends while the papers count, if it is not renewed.
   const hasPapers = !end || Date.parse(end) > now();
-  const content = state === "revoked" ? revoked(member, name) : hasPapers ? lapsed(name) : ended(end, name);
+  const content = standing === "revoked" ? revoked(member, name) : hasPapers ? lapsed(name) : ended(end, name);
   return { chip: t("Riders do not see you"), page: content };
 }
 
-/** @param {import("./known.js").Application} application */
+/** @param {ApplicationJson} application */
 export const waitingTitle = ({ code }) =>
   code ? t("Show this code to a clerk") : t("Your application is not sent yet");
 
 /**
  * An application that waits for a clerk.
- * @param {import("./known.js").Application} application
+ * @param {ApplicationJson} application
  */
 export function waiting(application) {
   const { code, name, licence } = application;
@@ -41,7 +41,7 @@ export function waiting(application) {
     code
       ? [
           h("output", { class: "coop-code", "aria-label": t("Your code"), dir: "ltr" }, code),
-          h("p", null, t("Bring your driving licence and your insurance to {coop}.", { coop: coop()?.name ?? "" })),
+          h("p", null, t("Bring your driving licence and your insurance to {coop}.", { coop: state.coop?.name ?? "" })),
           h("p", { class: "soft", role: "status" }, t("This page goes on by itself when you are approved.")),
         ]
       : h("p", { role: "status" }, t("It is kept. Your code appears here as soon as the co-op has it.")),
@@ -56,7 +56,7 @@ export function waiting(application) {
   );
 }
 
-/** @type {(member: Member, name: string) => unknown} */
+/** @type {(member: MemberJson, name: string) => unknown} */
 const revoked = ({ reason }, name) => [
   heading("revoked", t("Your membership is revoked")),
   h(

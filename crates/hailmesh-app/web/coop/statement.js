@@ -1,13 +1,9 @@
 // A driver's rides of a period, with their receipts, for the tax office or the co-op.
-import { file } from "../api.js";
+import { act, download } from "../actions.js";
 import { now } from "../backend.js";
-import { act, set, state } from "../main.js";
 import { t } from "../say.js";
+import { set, state } from "../store.js";
 import { h } from "../view.js";
-import { coop } from "./known.js";
-
-/** A browser may read a file that it saves some time after the tap, ms. */
-const SAVING = 60_000;
 
 /**
  * @param {Date} day
@@ -17,7 +13,7 @@ const written = day =>
   [day.getFullYear(), day.getMonth() + 1, day.getDate()].map(part => String(part).padStart(2, "0")).join("-");
 
 export function statementCard() {
-  if (!coop()) return null;
+  if (!state.coop) return null;
   const today = written(new Date(now()));
   /** @type {(name: string, label: string, value: string) => unknown} */
   const field = (name, label, value) =>
@@ -46,9 +42,7 @@ async function save(event) {
   await act(async () => {
     if (to <= from) return set({ error: t("The last day is before the first.") });
     const period = new URLSearchParams({ from: from.toISOString(), to: to.toISOString() });
-    const href = URL.createObjectURL(await file(`/v1/statement?${period}`));
-    Object.assign(document.createElement("a"), { href, download: `statement-${first}-${last}.csv` }).click();
-    setTimeout(() => URL.revokeObjectURL(href), SAVING);
+    await download(`/v1/statement?${period}`, `statement-${first}-${last}.csv`);
   });
   if (state.error) document.querySelector(".page")?.scrollTo(0, 0);
 }

@@ -2,13 +2,15 @@
 import { backend } from "../backend.js";
 import { icon } from "../parts.js";
 import { t } from "../say.js";
+import { rootHash, state } from "../store.js";
 import { h } from "../view.js";
 import { hailNote } from "./hail.js";
-import { coop, rootHash } from "./known.js";
+
+/** @import { ExplainJson } from "../schema.js" */
 
 /** The top of the first screen. */
 export function welcome() {
-  const own = coop();
+  const own = state.coop;
   if (!own) return null;
   return h(
     "div",
@@ -25,11 +27,11 @@ export function welcome() {
 
 /**
  * Why the co-op's rules or the rider's own leave out the cars that are near.
- * @param {import("../rider/trip.js").Explain["excluded"]} excluded
+ * @param {ExplainJson["excluded"]} excluded
  * @returns {string} empty if they leave out none
  */
 export function refusal(excluded) {
-  const own = coop();
+  const own = state.coop;
   if (!own) return "";
   const { passed_over: flaws, name } = own;
   if (excluded.level) {

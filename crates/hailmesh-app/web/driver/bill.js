@@ -1,36 +1,25 @@
 // The bill is with the rider.
-import { call } from "../api.js";
-import { isCutOff } from "../connection.js";
-import { act } from "../main.js";
+import { act } from "../actions.js";
+import { isCutOff } from "../actions/connection.js";
+import { sendBill } from "../actions/driver.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { contactRow } from "../ride/messages.js";
 import { t } from "../say.js";
-import { remember, remembered } from "../settings.js";
+import { remembered } from "../settings.js";
 import { h } from "../view.js";
-import { known } from "./known.js";
 import { onTheWay } from "./on-map.js";
-import { endAlone, isOff, topLine, troubles } from "./pieces.js";
+import { endAlone, topLine, troubles } from "./pieces.js";
+import { isOff } from "./tap-guard.js";
 
-/** @typedef {import("./known.js").Ride} Ride */
-
-/**
- * @param {Ride} ride
- * @param {number} extra tolls and agreed additions, minor units
- */
-export async function sendBill({ ride_id: id }, extra) {
-  // The answer waits some seconds for the rider's signature, and the bill is on the screen before.
-  remember("toll", extra ? { id, extra } : null);
-  /** @type {Ride} */
-  const billed = await call("POST", `/v1/rides/${id}/complete`, { extra });
-  remember("toll", extra ? { id, extra, total: billed.total?.amount } : null);
-  known().ride = billed;
-}
+/** @import { PricedRide } from "../ride-states.js" */
+/** @import { Money } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
 
 /**
- * @param {Ride} ride
- * @param {import("./known.js").Money} total
- * @returns {import("../screen.js").Screen}
+ * @param {PricedRide} ride
+ * @param {Money} total
+ * @returns {Screen}
  */
 export function billScreen(ride, total) {
   const last = remembered("toll");

@@ -1,28 +1,29 @@
 // At the pickup: waiting, and the rider's code.
+import { stepRide } from "../actions.js";
 import { now } from "../backend.js";
-import { show, step } from "../main.js";
 import { money } from "../money.js";
 import { countdown, t } from "../say.js";
+import { redraw, state } from "../store.js";
 import { h } from "../view.js";
-import { known } from "./known.js";
 import { onTheWay } from "./on-map.js";
 import { passenger } from "./pieces.js";
 import { askFirst } from "./question.js";
 
-/** @typedef {import("./known.js").Ride} Ride */
+/** @import { PricedRide } from "../ride-states.js" */
+/** @import { Screen } from "../screen.js" */
 
 /** The ride whose rider gives the long code, which has letters. */
 let longFor = "";
 
 /**
- * @param {Ride} ride
- * @returns {import("../screen.js").Screen}
+ * @param {PricedRide} ride
+ * @returns {Screen}
  */
 export const boardingScreen = ride => ({ ...onTheWay(ride), sheet: [passenger(ride), waiting(ride), codeForm(ride)] });
 
-/** @param {Ride} ride */
+/** @param {PricedRide} ride */
 function waiting(ride) {
-  const { waiting_since: since, no_show_at: claimAt } = known().messages ?? {};
+  const { waiting_since: since, no_show_at: claimAt } = state.messages ?? {};
   const left = claimAt ? Date.parse(claimAt) - now() : 0;
   return h(
     "div",
@@ -39,7 +40,7 @@ function waiting(ride) {
 
 /**
  * Waiting counts from the time that the rider was promised (P9.3).
- * @param {Ride} ride
+ * @param {PricedRide} ride
  * @param {number} waited ms; below zero for a car that is early
  */
 function clock({ tariff, fare }, waited) {
@@ -57,17 +58,17 @@ function clock({ tariff, fare }, waited) {
   return [h("b", null, t("Waiting {time}", { time: countdown(waited - 999) })), h("small", null, terms)];
 }
 
-/** @param {Ride} ride */
+/** @param {PricedRide} ride */
 function codeForm(ride) {
   const isLong = longFor === ride.ride_id;
   /** @param {SubmitEvent & { target: HTMLFormElement }} event */
   const start = event => {
     event.preventDefault();
-    step("board", { code: String(new FormData(event.target).get("code")).replaceAll(" ", "") });
+    stepRide("board", { body: { code: String(new FormData(event.target).get("code")).replaceAll(" ", "") } });
   };
   const change = () => {
     longFor = isLong ? "" : ride.ride_id;
-    show();
+    redraw();
   };
   const input = h("input", {
     name: "code",
@@ -93,7 +94,7 @@ function codeForm(ride) {
       "form",
       { key: ride.ride_id, class: "drive-foot", onsubmit: start },
       h("label", { class: isLong ? "field" : "field code-field" }, input),
-      h("button", { class: "main", disabled: known().busy }, t("Start the ride")),
+      h("button", { class: "main", disabled: state.busy }, t("Start the ride")),
     ),
   ];
 }

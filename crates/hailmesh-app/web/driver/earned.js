@@ -1,40 +1,15 @@
 // What a driver has earned in the last seven days, as the node has summed it.
-import { call } from "../api.js";
-import { now } from "../backend.js";
 import { money } from "../money.js";
 import { t } from "../say.js";
-import { known } from "./known.js";
+import { state } from "../store.js";
 
-/**
- * @typedef {import("../money.js").Money} Money
- * @typedef {{ completed: number, total: Money, tips: Money, claimed: Money }} Sum
- *
- * @typedef {object} EarnedRide
- * @property {string} ride_id
- * @property {string | null} name
- * @property {string} state
- * @property {number} created_ms
- * @property {Money} total
- * @property {Money} tip
- * @property {Money} claimed
- *
- * @typedef {{ totals: Sum[], periods: { from_ms: number, totals: Sum[] }[], rides: EarnedRide[] }} Earnings
- */
-
-/** @returns {Promise<Earnings>} with a period for each day on this phone's clock */
-export function readEarnings() {
-  const today = new Date(now());
-  const [from, ...later] = [6, 5, 4, 3, 2, 1, 0].map(back =>
-    new Date(today.getFullYear(), today.getMonth(), today.getDate() - back).toISOString(),
-  );
-  return call("GET", `/v1/earnings?from=${from}&split=${later.join(",")}`);
-}
+/** @import { EarnedJson } from "../schema.js" */
 
 /** The week, its days, and today with its rides. Each sum is that in the currency of its newest ride. */
 export function earned() {
-  const { earnings, profile } = known();
+  const { earnings, profile } = state;
   const nothing = { amount: 0, currency: profile?.tariff?.currency ?? "USD" };
-  const first = (/** @type {Sum[]} */ totals = []) =>
+  const first = (/** @type {EarnedJson[]} */ totals = []) =>
     totals[0] ?? { completed: 0, total: nothing, tips: nothing, claimed: nothing };
   const last = earnings?.periods.at(-1);
   return {
@@ -47,7 +22,7 @@ export function earned() {
 
 /**
  * What a sum leaves out.
- * @param {Sum} sum
+ * @param {EarnedJson} sum
  * @returns {string} empty if nothing
  */
 export const besides = ({ tips, claimed }) =>
@@ -64,7 +39,7 @@ export const besides = ({ tips, claimed }) =>
  * @returns {string} empty if nothing
  */
 export function earnedBy(rideId) {
-  const ride = known().earnings?.rides.find(one => one.ride_id === rideId);
+  const ride = state.earnings?.rides.find(one => one.ride_id === rideId);
   if (!ride) return "";
   const [price, tip] = [ride.total, ride.tip].map(money);
   const sentences = [

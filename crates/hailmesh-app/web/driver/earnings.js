@@ -1,32 +1,35 @@
 // What the week and the day have brought.
-import { file } from "../api.js";
+import { act, download, openPage } from "../actions.js";
+import { goOffline } from "../actions/shift.js";
 import { statementCard } from "../coop/statement.js";
-import { act, set, toStart } from "../main.js";
 import { money, roughly } from "../money.js";
 import { heading } from "../parts.js";
-import { openReceipt } from "../ride/receipt.js";
+import { openReceipt } from "../ride/record.js";
 import { day, hour, span, t, weekday } from "../say.js";
-import { goOffline } from "../shift.js";
+import { toStart } from "../shell/bar.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
 import { besides, earned } from "./earned.js";
-import { known } from "./known.js";
 
-/** A shorter time online tells nothing of an hour, ms. */
-const TELLING = 900_000;
+/** @import { EarnedJson, EarnedRideJson, Money } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
 
-/** @returns {import("../screen.js").Screen} */
+/** A shorter time online tells nothing of an hour. */
+const MIN_ONLINE_MS = 900_000;
+
+/** @returns {Screen} */
 export function earningsScreen() {
-  const { busy, market } = known();
+  const { busy, market } = state;
   const end = async () => {
     await goOffline();
-    set({ page: "" });
+    openPage("");
   };
   return {
     bar: toStart(),
     page: [
       heading("money", t("Earnings")),
       week(),
-      market.state !== "offline" &&
+      market?.state !== "offline" &&
         h("button", { class: "main", disabled: busy, onclick: () => act(end) }, t("End the shift")),
       today(),
       statementCard(),
@@ -46,7 +49,8 @@ function week() {
     h("p", { class: "soft" }, t("This week")),
     total(sum.total, sum.completed),
     apart(sum),
-    time > TELLING && h("small", null, t("{time} online, {price} an hour", { time: span(time), price: anHour() })),
+    time > MIN_ONLINE_MS &&
+      h("small", null, t("{time} online, {price} an hour", { time: span(time), price: anHour() })),
     h(
       "div",
       { class: "bars", role: "img", "aria-label": days.map(one => `${day(one.at)}: ${money(one.sum)}`).join(", ") },
@@ -69,7 +73,7 @@ function today() {
 }
 
 /**
- * @param {import("./known.js").Money} sum
+ * @param {Money} sum
  * @param {number} n rides
  */
 const total = (sum, n) =>
@@ -80,13 +84,13 @@ const total = (sum, n) =>
     h("b", null, t("{n, plural, one {# ride} other {# rides}}", { n })),
   );
 
-/** @param {import("./earned.js").Sum} sum */
+/** @param {EarnedJson} sum */
 const apart = sum => Boolean(besides(sum)) && h("small", null, besides(sum));
 
-/** @param {import("./earned.js").EarnedRide} ride */
+/** @param {EarnedRideJson} ride */
 function line(ride) {
-  const { total: sum, tip, claimed, state } = ride;
-  const ending = state === "completed" ? ride.name : state === "no_show" ? t("Did not meet") : t("Cancelled");
+  const { total: sum, tip, claimed, state: stage } = ride;
+  const ending = stage === "completed" ? ride.name : stage === "no_show" ? t("Did not meet") : t("Cancelled");
   return h(
     "li",
     null,
@@ -111,11 +115,7 @@ function line(ride) {
  * @returns {number} ms
  */
 const onlineSince = from =>
-  (known().hours ?? []).reduce((sum, one) => sum + Math.max(0, one.to_ms - Math.max(one.from_ms, from)), 0);
+  state.hours.reduce((sum, one) => sum + Math.max(0, one.to_ms - Math.max(one.from_ms, from)), 0);
 
 /** All rides, for other programs. */
-async function saveTable() {
-  const url = URL.createObjectURL(await file("/v1/export?anonymous=true"));
-  Object.assign(document.createElement("a"), { href: url, download: "hailmesh.csv" }).click();
-  URL.revokeObjectURL(url);
-}
+const saveTable = () => download("/v1/export?anonymous=true", "hailmesh.csv");

@@ -1,27 +1,32 @@
 // Between rides: the day so far, and going online and offline.
-import { canSound } from "../alerts.js";
+import { act, openPage } from "../actions.js";
+import { canSound } from "../actions/alerts.js";
+import { changeOffer } from "../actions/driver.js";
+import { goOffline, goOnline, whyUnheard } from "../actions/shift.js";
+import { streetAt } from "../actions/town.js";
 import { backend } from "../backend.js";
 import { memberWarnings, membershipItem } from "../coop/membership.js";
-import { act, set, state, streetAt } from "../main.js";
 import { money } from "../money.js";
 import { navigate } from "../navigate.js";
 import { heading, item, toggle } from "../parts.js";
 import { contactRow, unread } from "../ride/messages.js";
 import { span, t } from "../say.js";
-import { goOffline, goOnline, whyUnheard } from "../shift.js";
-import { inAppWarning } from "../storage.js";
+import { inAppWarning } from "../shell/storage.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
 import { besides, earned, earnedBy } from "./earned.js";
-import { known } from "./known.js";
-import { changeOffer } from "./offer.js";
 import { around } from "./on-map.js";
 import { complaints, fact } from "./pieces.js";
 import { shiftWarning, warnings } from "./warnings.js";
 
-/** @returns {import("../screen.js").Screen} */
+/** @import { PriceName } from "../money.js" */
+/** @import { AdviceJson, RideJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
+
+/** @returns {Screen} */
 export function homeScreen() {
-  const { market, from, profile, ride, busy } = known();
-  const isOn = market.state !== "offline";
+  const { market, from, profile, ride, busy } = state;
+  const isOn = market?.state !== "offline";
   const ask = (/** @type {boolean} */ isAsked) => act(() => changeOffer({ accept: isAsked ? "ask" : "auto" }));
   return {
     chip: isOn ? standing() : t("You are offline"),
@@ -37,8 +42,9 @@ export function homeScreen() {
         isOn ? [shiftWarning(), warnings()] : inAppWarning(),
         ride && lastRide(ride),
         ride && state.messages && unread(ride, state.messages) > 0 && contactRow(ride),
-        market.advice && advice(market.advice),
-        isOn && backend.isInBrowser &&
+        market?.advice && advice(market.advice),
+        isOn &&
+          backend.isInBrowser &&
           h("p", { class: "soft" }, t("Keep this page in front. Riders do not see you while it is hidden.")),
       ),
       h("div", null, prices(), toggle(t("Ask me before each ride"), profile?.accept === "ask", ask)),
@@ -61,13 +67,13 @@ function standing() {
 function today() {
   const sum = earned().today;
   const { total, completed } = sum;
-  const { riders, drivers } = known().market;
+  const { riders = 0, drivers = 0 } = state.market ?? {};
   return [
     h(
       "div",
       { class: "row ends" },
       heading("online", h("span", { class: "lead" }, t("Today"), " "), h("span", { class: "big" }, money(total))),
-      h("button", { class: "quiet", onclick: () => set({ page: "money" }) }, t("Earnings")),
+      h("button", { class: "quiet", onclick: () => openPage("money") }, t("Earnings")),
     ),
     Boolean(besides(sum)) && h("p", { class: "soft" }, besides(sum)),
     h(
@@ -81,9 +87,9 @@ function today() {
 }
 
 function prices() {
-  const { tariff, vehicle } = known().profile ?? {};
-  const price = (/** @type {import("./known.js").Price} */ name) =>
-    tariff ? money({ amount: tariff[name], currency: tariff.currency }) : "–";
+  const { tariff, vehicle } = state.profile ?? {};
+  const price = (/** @type {PriceName} */ name) =>
+    tariff?.currency ? money({ amount: tariff[name] ?? 0, currency: tariff.currency }) : "–";
   const rates = t("{base} + {km}/km + {min}/min", { base: price("base"), km: price("per_km"), min: price("per_min") });
   const change = h("span", { class: "soft" }, t("Change"));
   return [
@@ -92,7 +98,7 @@ function prices() {
     h(
       "ul",
       { class: "list" },
-      item("car", rates, t("You charge"), () => set({ page: "car" }), change),
+      item("car", rates, t("You charge"), () => openPage("car"), change),
       membershipItem(),
     ),
   ];
@@ -100,7 +106,7 @@ function prices() {
 
 /**
  * Where riders wait for whom this car is too far away, or the way back from riders who did not take it.
- * @param {import("./known.js").Advice} place
+ * @param {AdviceJson} place
  */
 function advice(place) {
   const [n, time, street] = [place.riders, span(place.drive_ms), streetAt(place)];
@@ -120,7 +126,7 @@ function advice(place) {
 
 /**
  * How the ride that has just ended went.
- * @param {import("./known.js").Ride} ride
+ * @param {RideJson} ride
  */
 function lastRide(ride) {
   const sentences = [ending(ride), earnedBy(ride.ride_id)].filter(Boolean);
@@ -129,7 +135,7 @@ function lastRide(ride) {
   return [sentences.length > 0 && h("p", look, sentences.join(" ")), complaints(ride)];
 }
 
-/** @param {import("./known.js").Ride} ride */
+/** @param {RideJson} ride */
 function ending({ state, cancelled_by: by }) {
   if (state === "completed" || state === "declined") return "";
   if (by) return by === "rider" ? t("The rider has cancelled.") : t("You have cancelled.");

@@ -1,14 +1,18 @@
 // On the way to the rider.
-import { step } from "../main.js";
+import { stepRide } from "../actions.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
 import { arrival } from "./arrival.js";
 import { onTheWay } from "./on-map.js";
-import { isOff, passenger } from "./pieces.js";
+import { passenger } from "./pieces.js";
+import { isOff } from "./tap-guard.js";
+
+/** @import { PricedRide } from "../ride-states.js" */
+/** @import { Screen } from "../screen.js" */
 
 /**
- * @param {import("./known.js").Ride} ride
- * @returns {import("../screen.js").Screen}
+ * @param {PricedRide} ride
+ * @returns {Screen}
  */
 export const pickupScreen = ride => ({
   ...onTheWay(ride),
@@ -19,7 +23,7 @@ export const pickupScreen = ride => ({
       { class: "drive-foot" },
       h(
         "button",
-        { class: "main", disabled: isOff(`pickup ${ride.ride_id}`), onclick: () => step("arrive") },
+        { class: "main", disabled: isOff(`pickup ${ride.ride_id}`), onclick: () => stepRide("arrive") },
         t("I am here"),
       ),
     ),

@@ -1,39 +1,19 @@
 // Pieces that several of a driver's screens share.
-import { isCutOff } from "../connection.js";
-import { show, streetAt } from "../main.js";
+import { isCutOff } from "../actions/connection.js";
+import { streetAt } from "../actions/town.js";
 import { money } from "../money.js";
 import { navigate } from "../navigate.js";
 import { heading } from "../parts.js";
-import { objections } from "../ride/claim.js";
+import { objections } from "../ride-states.js";
 import { contactRow } from "../ride/messages.js";
 import { t } from "../say.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
-import { known } from "./known.js";
 import { askFirst } from "./question.js";
 import { warnings } from "./warnings.js";
 
-/** @typedef {import("./known.js").Ride} Ride */
-
-/** How long the main button of a new screen ignores taps, ms. */
-const STEADY = 500;
-let shown = { moment: "", isSteady: false };
-
-/**
- * Whether a screen's main button is off. It lies where the last one was: a double tap on "Start the ride" must not
- * finish it.
- * @param {string} moment names the screen and its ride
- */
-export function isOff(moment) {
-  if (moment !== shown.moment) {
-    const fresh = { moment, isSteady: false };
-    shown = fresh;
-    setTimeout(() => {
-      fresh.isSteady = true;
-      show();
-    }, STEADY);
-  }
-  return known().busy || !shown.isSteady;
-}
+/** @import { PricedRide } from "../ride-states.js" */
+/** @import { RideJson } from "../schema.js" */
 
 /**
  * @param {string | number} figure
@@ -43,7 +23,7 @@ export const fact = (figure, meaning) => h("div", null, h("b", null, figure), h(
 
 /**
  * What the rider says against the ride.
- * @param {Ride} ride
+ * @param {RideJson} ride
  */
 export const complaints = ride =>
   objections(ride)
@@ -52,7 +32,7 @@ export const complaints = ride =>
 
 /**
  * The first line of a ride's sheet. What ends the ride is here, far from the main button.
- * @param {Ride} ride
+ * @param {PricedRide} ride
  * @param {unknown} [end]
  */
 export const topLine = (ride, end) =>
@@ -69,18 +49,18 @@ export const topLine = (ride, end) =>
     end,
   );
 
-/** @param {Ride} ride */
+/** @param {RideJson} ride */
 export const endAlone = ride =>
   h("button", { class: "stop", onclick: () => askFirst(ride, "end") }, t("End without the other side"));
 
 /**
  * A place in the rider's own words, with the street of the map if they leave it out.
- * @param {Ride} ride
+ * @param {RideJson} ride
  * @param {"pickup" | "drop"} which
  * @param {string} [when] the time to it
  */
 export function place(ride, which, when) {
-  const [label, street] = [known().messages?.[which], streetAt(ride[which])];
+  const [label, street] = [state.messages?.[which], streetAt(ride[which])];
   return h(
     "div",
     { class: "drive-place" },
@@ -101,7 +81,7 @@ export function place(ride, which, when) {
 
 /**
  * The rider, as far as the driver may know. It is one element, so that a form below it keeps what was typed.
- * @param {Ride} ride
+ * @param {PricedRide} ride
  * @param {string} [when] the time to the pickup
  */
 export function passenger(ride, when) {
@@ -120,9 +100,11 @@ export function passenger(ride, when) {
   );
 }
 
-/** @param {Ride} ride */
+/** @param {RideJson} ride */
 export const troubles = ride => [
   complaints(ride),
-  ride.silent && !isCutOff() && h("p", { role: "status" }, t("The other side does not answer now. It may be in a tunnel.")),
+  ride.silent &&
+    !isCutOff() &&
+    h("p", { role: "status" }, t("The other side does not answer now. It may be in a tunnel.")),
   warnings(),
 ];

@@ -1,38 +1,40 @@
 // Asks before a step that ends a ride and cannot be taken back.
-import { show, step } from "../main.js";
+import { stepRide } from "../actions.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { t } from "../say.js";
+import { redraw } from "../store.js";
 import { h } from "../view.js";
 import { onTheWay } from "./on-map.js";
-import { isOff } from "./pieces.js";
+import { isOff } from "./tap-guard.js";
 
-/**
- * @typedef {import("./known.js").Ride} Ride
- * @typedef {"cancel" | "no-show" | "end"} Ending
- */
+/** @import { PricedRide } from "../ride-states.js" */
+/** @import { RideJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
+
+/** @typedef {"cancel" | "no-show" | "end"} Ending */
 
 /** @type {{ moment: string, ending: Ending } | null} */
 let open = null;
 
 /**
  * A question lapses when the ride moves on.
- * @param {Ride} ride
+ * @param {RideJson} ride
  */
 const momentOf = ride => `${ride.ride_id} ${ride.next?.action}`;
 
 /**
- * @param {Ride} ride
+ * @param {RideJson} ride
  * @param {Ending} ending
  */
 export function askFirst(ride, ending) {
   open = { moment: momentOf(ride), ending };
-  show();
+  redraw();
 }
 
 /**
- * @param {Ride} ride
- * @returns {import("../screen.js").Screen | null} null if nothing is asked
+ * @param {PricedRide} ride
+ * @returns {Screen | null} null if nothing is asked
  */
 export function questionScreen(ride) {
   if (open?.moment !== momentOf(ride)) return (open = null);
@@ -41,7 +43,7 @@ export function questionScreen(ride) {
   const disabled = isOff(`${ending} ${open.moment}`);
   const close = () => {
     open = null;
-    show();
+    redraw();
   };
   return {
     ...onTheWay(ride),
@@ -49,14 +51,14 @@ export function questionScreen(ride) {
     sheet: [
       heading(`ask ${ending}`, title),
       h("p", null, outcome),
-      h("button", { class: "drive-end", disabled, onclick: () => step(ending).then(close) }, yes),
+      h("button", { class: "drive-end", disabled, onclick: () => stepRide(ending).then(close) }, yes),
       h("button", { class: "main", onclick: close }, no),
     ],
   };
 }
 
 /**
- * @param {Ride} ride
+ * @param {PricedRide} ride
  * @param {Ending} ending
  * @returns {string[]} the question, what follows from a yes, and the two answers
  */

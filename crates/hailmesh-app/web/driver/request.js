@@ -1,17 +1,21 @@
 // All that a request brings, before the driver says yes.
+import { stepRide } from "../actions.js";
 import { now } from "../backend.js";
-import { step } from "../main.js";
 import { money, roughly } from "../money.js";
 import { heading } from "../parts.js";
 import { span, t, way } from "../say.js";
 import { h } from "../view.js";
 import { around } from "./on-map.js";
-import { fact, isOff } from "./pieces.js";
+import { fact } from "./pieces.js";
+import { isOff } from "./tap-guard.js";
+
+/** @import { RideJson, WantedJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
 
 /**
- * @param {import("./known.js").Ride} ride
- * @param {import("./known.js").Wanted} wanted
- * @returns {import("../screen.js").Screen}
+ * @param {RideJson} ride
+ * @param {WantedJson} wanted
+ * @returns {Screen}
  */
 export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride_time_ms: time, ...wanted }) {
   const until = Date.parse(wanted.until);
@@ -51,14 +55,14 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
       h(
         "div",
         { class: "pair second" },
-        h("button", { disabled, onclick: () => step("decline") }, t("Decline")),
-        h("button", { class: "main", disabled, onclick: () => step("accept") }, t("Take this ride")),
+        h("button", { disabled, onclick: () => stepRide("decline") }, t("Decline")),
+        h("button", { class: "main", disabled, onclick: () => stepRide("accept") }, t("Take this ride")),
       ),
     ],
   };
 }
 
-/** @param {string | null} towards */
+/** @param {WantedJson["towards"]} towards */
 const direction = towards =>
   ({
     north: t("north"),

@@ -1,18 +1,22 @@
 // With the rider on board, and again after a bill that the rider has declined.
-import { act } from "../main.js";
+import { act } from "../actions.js";
+import { sendBill } from "../actions/driver.js";
 import { readMoney } from "../money.js";
 import { heading } from "../parts.js";
 import { contactRow } from "../ride/messages.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
 import { arrival } from "./arrival.js";
-import { sendBill } from "./bill.js";
 import { onTheWay } from "./on-map.js";
-import { endAlone, isOff, place, topLine, troubles } from "./pieces.js";
+import { endAlone, place, topLine, troubles } from "./pieces.js";
+import { isOff } from "./tap-guard.js";
+
+/** @import { PricedRide } from "../ride-states.js" */
+/** @import { Screen } from "../screen.js" */
 
 /**
- * @param {import("./known.js").Ride} ride
- * @returns {import("../screen.js").Screen}
+ * @param {PricedRide} ride
+ * @returns {Screen}
  */
 export function tripScreen(ride) {
   const isDeclined = Boolean(ride.total);
@@ -49,6 +53,6 @@ export function tripScreen(ride) {
   };
 }
 
-/** @param {import("./known.js").Ride} ride */
+/** @param {PricedRide} ride */
 const destination = ride =>
   ride.drop ? place(ride, "drop", arrival(ride.drop)) : h("p", null, t("Ask the rider where to."));

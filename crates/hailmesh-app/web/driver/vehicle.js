@@ -1,23 +1,28 @@
 // The vehicle and its prices. Prices are typed in whole units of the currency.
-import { act, set, toStart } from "../main.js";
+import { act, openPage } from "../actions.js";
+import { changeOffer } from "../actions/driver.js";
 import { editable, readMoney } from "../money.js";
 import { heading, item } from "../parts.js";
 import { t } from "../say.js";
+import { toStart } from "../shell/bar.js";
+import { redraw, state } from "../store.js";
 import { h } from "../view.js";
-import { known } from "./known.js";
-import { changeOffer } from "./offer.js";
 
-const MOTORBIKE = "two-wheeler";
+/** @import { PriceName } from "../money.js" */
+/** @import { ProfileJson, TariffChangeJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
+
+const MOTORBIKE_CLASS = "two-wheeler";
 /** The seats of a usual car. */
-const SEATS = 4;
+const DEFAULT_CAR_SEATS = 4;
 
 /** @type {string | null} the class that is ticked and not saved yet */
 let ticked = null;
 
-/** @returns {import("../screen.js").Screen} */
+/** @returns {Screen} */
 export function vehicleScreen() {
   if (!document.getElementById("vehicle")) ticked = null;
-  const { profile, busy } = known();
+  const { profile, busy } = state;
   const payee = item("wallet", t("Getting paid"), t("Your bank’s code and your phone number"), toPayee, null);
   return {
     bar: toStart(),
@@ -36,19 +41,20 @@ export function vehicleScreen() {
   };
 }
 
-const toPayee = () => set({ page: "payee", error: "" });
+const toPayee = () => openPage("payee");
 
-/** @param {import("./known.js").Profile} profile */
+/** @param {ProfileJson} profile */
 function vehicle(profile) {
-  const chosen = ticked ?? profile.class;
+  const saved = profile.class ?? "standard";
+  const chosen = ticked ?? saved;
   // A large or a premium car stays what it is.
-  const car = profile.class === MOTORBIKE ? "standard" : profile.class;
-  const seats = chosen === profile.class ? profile.seats : chosen === MOTORBIKE ? 1 : SEATS;
+  const car = saved === MOTORBIKE_CLASS ? "standard" : saved;
+  const seats = chosen === saved ? profile.seats : chosen === MOTORBIKE_CLASS ? 1 : DEFAULT_CAR_SEATS;
   /** @type {(value: string, name: string) => unknown} */
   const kind = (value, name) => {
     const onchange = () => {
       ticked = value;
-      set({});
+      redraw();
     };
     const radio = h("input", { type: "radio", name: "class", value, checked: chosen === value, onchange });
     return h("label", null, radio, h("b", null, name));
@@ -58,7 +64,7 @@ function vehicle(profile) {
       "fieldset",
       { class: "choice drive-kinds", "aria-label": t("What you drive") },
       kind(car, t("Car")),
-      kind(MOTORBIKE, t("Motorbike")),
+      kind(MOTORBIKE_CLASS, t("Motorbike")),
     ),
     h(
       "div",
@@ -71,12 +77,12 @@ function vehicle(profile) {
   ];
 }
 
-/** @param {import("./known.js").Tariff | undefined} tariff */
+/** @param {ProfileJson["tariff"]} tariff */
 function prices(tariff) {
   const currency = tariff?.currency ?? "USD";
-  /** @type {(name: import("./known.js").Price, label: string) => unknown} */
+  /** @type {(name: PriceName, label: string) => unknown} */
   const price = (name, label) =>
-    field(name, label, tariff && editable({ amount: tariff[name], currency }), { inputmode: "decimal" });
+    field(name, label, tariff ? editable({ amount: tariff[name] ?? 0, currency }) : "", { inputmode: "decimal" });
   return h(
     "div",
     { class: "form drive-form" },
@@ -104,14 +110,14 @@ async function save(event) {
   const said = (/** @type {string} */ name) => String(form.get(name)).trim();
   await act(async () => {
     const currency = said("currency").toUpperCase();
-    /** @type {Record<string, string | number>} */
+    /** @type {TariffChangeJson} */
     const tariff = { currency };
-    for (const name of ["base", "per_km", "per_min", "minimum"]) {
+    for (const name of /** @type {const} */ (["base", "per_km", "per_min", "minimum"])) {
       if (said(name)) tariff[name] = await readMoney(said(name), currency);
     }
     const described = { plate: said("plate"), model: said("model"), colour: said("colour") };
     await changeOffer({ class: said("class"), seats: Number(said("seats")), vehicle: described, tariff });
   });
-  if (known().error) document.querySelector(".page")?.scrollTo(0, 0);
-  else set({ page: "" });
+  if (state.error) document.querySelector(".page")?.scrollTo(0, 0);
+  else openPage("");
 }

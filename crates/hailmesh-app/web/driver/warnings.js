@@ -1,10 +1,10 @@
 // What keeps a phone from doing a driver's work, each with its way out.
-import { canSound } from "../alerts.js";
+import { canSound } from "../actions/alerts.js";
+import { fix } from "../actions/position.js";
+import { needsTap, prepare, whyUnheard } from "../actions/shift.js";
 import { backend } from "../backend.js";
 import { isIos } from "../platform.js";
-import { fix } from "../position.js";
 import { t, way } from "../say.js";
-import { needsTap, prepare, whyUnheard } from "../shift.js";
 import { h } from "../view.js";
 
 /** For a driver who is online or has a ride. */

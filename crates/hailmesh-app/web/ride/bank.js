@@ -2,16 +2,16 @@
 import { t } from "../say.js";
 import { h } from "../view.js";
 
-/** @typedef {import("./record.js").Payee} Payee */
+/** @import { PayeeJson } from "../schema.js" */
 
 /** @type {Record<string, string | undefined>} */
-const SCHEMES = { qris: "QRIS", pix: "Pix", promptpay: "PromptPay", upi: "UPI", sepa: "SEPA" };
+const SCHEME_NAMES = { qris: "QRIS", pix: "Pix", promptpay: "PromptPay", upi: "UPI", sepa: "SEPA" };
 /** The white border that a scanner needs, in modules (ISO/IEC 18004). */
-const QUIET_ZONE = 4;
+const QUIET_ZONE_MODULES = 4;
 
 /**
  * Whom a code pays.
- * @param {Payee} payee
+ * @param {PayeeJson} payee
  */
 export const payeeLines = ({ scheme, name, account }) =>
   h(
@@ -19,7 +19,7 @@ export const payeeLines = ({ scheme, name, account }) =>
     { class: "payee" },
     h("b", null, h("bdi", null, name || account || t("The code names no payee"))),
     " ",
-    h("small", null, SCHEMES[scheme] ?? t("Other code"), name && account && [" · ", h("bdi", null, account)]),
+    h("small", null, SCHEME_NAMES[scheme] ?? t("Other code"), name && account && [" · ", h("bdi", null, account)]),
   );
 
 /**
@@ -28,7 +28,7 @@ export const payeeLines = ({ scheme, name, account }) =>
  */
 export function qrCode({ qr }, label = t("QR code for the payment")) {
   if (!qr.length) return null;
-  const size = qr.length + 2 * QUIET_ZONE;
+  const size = qr.length + 2 * QUIET_ZONE_MODULES;
   const runs = qr.flatMap((row, y) =>
     [...row.matchAll(/1+/g)].map(({ index, 0: { length } }) => `M${index} ${y}h${length}v1h-${length}z`),
   );
@@ -36,6 +36,6 @@ export function qrCode({ qr }, label = t("QR code for the payment")) {
     "svg",
     { class: "bank-code", viewBox: `0 0 ${size} ${size}`, role: "img", "aria-label": label },
     h("rect", { width: size, height: size, fill: "#fff" }),
-    h("path", { d: runs.join(""), fill: "#000", transform: `translate(${QUIET_ZONE} ${QUIET_ZONE})` }),
+    h("path", { d: runs.join(""), fill: "#000", transform: `translate(${QUIET_ZONE_MODULES} ${QUIET_ZONE_MODULES})` }),
   );
 }

@@ -1,36 +1,25 @@
 // A sum that only the driver has signed, and the rider's agreement to it after the end of the ride.
-import { act, state } from "../main.js";
+import { act } from "../actions.js";
+import { agreeToClaim } from "../actions/record.js";
 import { money } from "../money.js";
 import { fromNode, t } from "../say.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
-import { agreeToClaim } from "./record.js";
 
-/**
- * @typedef {import("./record.js").Ride} Ride
- * @typedef {import("./record.js").Payment} Payment
- * @typedef {import("./record.js").Details} Details
- */
-
-/** What a rider's node writes by itself against a bill. The screens say that in their own words. */
-const DECLINES = ["the rider does not agree to this fare", "the items do not make this fare"];
-
-/**
- * What the two people have written against a ride.
- * @param {Pick<Ride, "disputes"> | null} ride
- */
-export const objections = ride => (ride?.disputes ?? []).filter(one => one.text && !DECLINES.includes(one.text));
+/** @import { PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
 
 /**
  * What the driver claims and why, with Agree while that is possible.
- * @param {Ride} ride
- * @param {Payment | null} payment
- * @param {Details | null} details
+ * @param {RideJson} ride
+ * @param {PaymentJson | null} payment
+ * @param {RideDetailsJson | null} details
  */
 export function claimPanel(ride, payment, details) {
   const { claimed, fare, tariff } = ride;
   if (!claimed || !fare || ride.role !== "rider" || payment?.paid) return null;
   const isNoShow = ride.state === "no_show";
-  const agreed = ride.state === "completed" ? fare.amount : Math.min(fare.amount, isNoShow ? (tariff?.no_show_fee ?? 0) : 0);
+  const agreed =
+    ride.state === "completed" ? fare.amount : Math.min(fare.amount, isNoShow ? (tariff?.no_show_fee ?? 0) : 0);
   const more = { more: money({ ...fare, amount: claimed.amount - agreed }), price: money({ ...fare, amount: agreed }) };
   const agree = () => act(() => agreeToClaim(ride, claimed));
   return h(
@@ -45,6 +34,10 @@ export function claimPanel(ride, payment, details) {
     // The node names a sum to pay once it is too late to sign.
     payment &&
       !payment.due &&
-      h("button", { class: "main", disabled: state.busy, onclick: agree }, t("Agree to {price}", { price: money(claimed) })),
+      h(
+        "button",
+        { class: "main", disabled: state.busy, onclick: agree },
+        t("Agree to {price}", { price: money(claimed) }),
+      ),
   );
 }

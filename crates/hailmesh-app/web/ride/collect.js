@@ -1,35 +1,31 @@
 // How the driver is paid: the sum in cash, the bank's code for the rider to scan, and Received.
-import { act, set, show, state } from "../main.js";
+import { act, openPage } from "../actions.js";
+import { confirmPayment } from "../actions/record.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { t } from "../say.js";
 import { remember, remembered } from "../settings.js";
+import { redraw, state } from "../store.js";
 import { h } from "../view.js";
 import { payeeLines, qrCode } from "./bank.js";
 import { contactRow, unread } from "./messages.js";
-import { change } from "./record.js";
 
-/**
- * @typedef {import("../money.js").Money} Money
- * @typedef {import("./record.js").Ride} Ride
- * @typedef {import("./record.js").Payment} Payment
- */
+/** @import { Money, PaidJson, PaymentJson, RideJson } from "../schema.js" */
 
 /**
  * The driver's screen after a ride; null when there is nothing to collect, or the driver does it later.
- * @param {Ride} ride
+ * @param {RideJson} ride
  */
 export function collectScreen(ride) {
-  /** @type {Payment | null} */
-  const payment = state.payment;
+  const { payment } = state;
   if (!payment?.due?.amount || payment.paid) return null;
   if (remembered("collect-later") === ride.ride_id) return null;
   const later = () => {
     remember("collect-later", ride.ride_id);
-    show();
+    redraw();
   };
   const title = heading("collect", ride.state === "completed" ? t("Collect the fare") : t("Collect the fee"));
-  const addCode = () => set({ page: "payee" });
+  const addCode = () => openPage("payee");
   return {
     page: [
       h("div", { class: "row ends" }, title, h("button", { onclick: later }, t("Later"))),
@@ -40,16 +36,16 @@ export function collectScreen(ride) {
   };
 }
 
-/** @type {(ride: Ride, payment: Payment) => unknown} */
+/** @type {(ride: RideJson, payment: PaymentJson) => unknown} */
 export function collectPanel(ride, { total, tip, due, cash, payee, paid }) {
   if (paid || !due?.amount) return null;
   const inCash = cash?.amount ? cash : due;
   /**
    * The amount is the one on the screen: a tip may arrive while the driver taps.
-   * @type {(method: string, sum: Money, text: string) => unknown}
+   * @type {(method: PaidJson["method"], sum: Money, text: string) => unknown}
    */
   const received = (method, { amount }, text) => {
-    const onclick = () => act(() => change(ride, "paid", { method, amount }));
+    const onclick = () => act(() => confirmPayment(ride, { method, amount }));
     return h("button", { class: "main", disabled: state.busy, onclick }, text);
   };
   // The line is there without a tip too, so that no button moves under the driver's finger.
@@ -58,7 +54,11 @@ export function collectPanel(ride, { total, tip, due, cash, payee, paid }) {
   return h(
     "div",
     { class: "collect" },
-    h("p", { role: "status" }, h("b", null, total ? parts : t("You claim {price}, not signed by the rider.", { price: money(due) }))),
+    h(
+      "p",
+      { role: "status" },
+      h("b", null, total ? parts : t("You claim {price}, not signed by the rider.", { price: money(due) })),
+    ),
     h("small", null, t("Received signs your word for the rider, and cannot be taken back.")),
     h(
       "section",

@@ -1,24 +1,18 @@
 // The rides of this node, newest first.
-import { call } from "../api.js";
-import { now } from "../backend.js";
-import { isOpen, set, show, state, toStart } from "../main.js";
+import { openPage, problemOf } from "../actions.js";
+import { readHistory } from "../actions/record.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
+import { isOpen } from "../ride-states.js";
 import { date, hour, t } from "../say.js";
+import { toStart } from "../shell/bar.js";
+import { redraw, state } from "../store.js";
 import { h } from "../view.js";
 import { unread, unreadMark } from "./messages.js";
-import { openReceipt, outcome } from "./receipt.js";
-import { problemOf, readRecord } from "./record.js";
+import { outcome } from "./receipt.js";
+import { openReceipt } from "./record.js";
 
-/**
- * @typedef {import("./record.js").Ride} Ride
- * @typedef {import("./record.js").RideRecord} RideRecord
- */
-
-/** So many rides are read at a time. */
-const PAGE = 20;
-/** Nothing is added to a ride that began so long ago, ms. */
-const SETTLED = 48 * 3_600_000;
+/** @import { RideRecord } from "../actions/record.js" */
 
 /** The rides that are shown. `starts` holds the `before` of each page that leads here, the first being empty. */
 const list = {
@@ -30,35 +24,21 @@ const list = {
   problem: "",
 };
 
-/** @param {string} start */
-async function readPage(start) {
-  /** @type {Map<string, Ride>} */
-  const rides = new Map();
-  let next = start;
-  // A search that found no driver is no ride, so that a page of the node may hold none.
-  do {
-    const page = await call("GET", `/v1/rides?limit=${PAGE - rides.size}${next && `&before=${next}`}`);
-    for (const ride of page.items) if (ride.agreement) rides.set(ride.ride_id, ride);
-    next = page.next ?? "";
-  } while (next && rides.size < PAGE);
-  const settled = list.records?.filter(({ ride }) => !isOpen(ride) && ride.created_ms < now() - SETTLED);
-  const records = [...rides.keys()].map(id => settled?.find(one => one.ride.ride_id === id) ?? readRecord(id));
-  return { next, records: await Promise.all(records) };
-}
-
 async function read() {
   const { starts } = list;
   list.isReading = true;
-  const page = await readPage(starts.at(-1) ?? "").catch(error => ({ problem: problemOf(error) }));
+  const page = await readHistory(starts.at(-1) ?? "", list.records ?? []).catch(error => ({
+    problem: problemOf(error),
+  }));
   if (starts === list.starts) Object.assign(list, { problem: "" }, page);
   list.isReading = false;
-  show();
+  redraw();
 }
 
 /** @param {string[]} starts */
 function turnTo(starts) {
   Object.assign(list, { starts, records: null, next: "", asOf: "" });
-  show();
+  redraw();
 }
 
 export function historyScreen() {
@@ -94,7 +74,7 @@ export function historyScreen() {
 
 /** @param {RideRecord} record */
 function row({ ride, messages, payment, from, to }) {
-  const onclick = () => (isOpen(ride) ? set({ page: "" }) : openReceipt(ride.ride_id));
+  const onclick = () => (isOpen(ride) ? openPage("") : openReceipt(ride.ride_id));
   const isClaim = !ride.cost?.amount && Boolean(ride.claimed?.amount);
   const sum = isClaim ? ride.claimed : (payment.paid?.amount ?? payment.due ?? ride.cost);
   const note = isClaim ? t("Claimed, not signed") : payment.paid && t("Paid");

@@ -1,27 +1,26 @@
 // The conversation of a rider and a driver.
-import { act, isDriver, set, show, state } from "../main.js";
+import { act } from "../actions.js";
+import { fix } from "../actions/position.js";
+import { openRecord, openRidePage, sendMessage } from "../actions/record.js";
 import { heading } from "../parts.js";
-import { fix } from "../position.js";
 import { hour, t } from "../say.js";
 import { remember, remembered } from "../settings.js";
+import { leavePage } from "../shell/bar.js";
+import { isDriver, redraw, set, state } from "../store.js";
 import { h } from "../view.js";
 import { callLink, numberPart } from "./phone.js";
 import { phrasesFor, wording } from "./phrases.js";
-import { change, leavePage, noRecord, openPage, openRecord } from "./record.js";
+import { noRecord } from "./record.js";
 
-/**
- * @typedef {import("./record.js").Ride} Ride
- * @typedef {import("./record.js").Message} Message
- * @typedef {import("./record.js").Messages} Messages
- */
+/** @import { MessageJson, MessagesJson, RideJson } from "../schema.js" */
 
-const TEXT_BYTES_MAX = 600;
-/** A driver who is faster than a walker gets no field to type in, m/s. */
-const WALKING = 2;
+const MAX_TEXT_BYTES = 600;
+/** A driver who is faster than a walker gets no field to type in. */
+const MAX_TYPING_SPEED_M_PER_S = 2;
 /** From so few messages on, the user is told how many are left. */
-const FEW = 5;
+const LOW_MESSAGE_COUNT = 5;
 /** For so many rides the app remembers how much was read. */
-const RIDES_REMEMBERED = 100;
+const MAX_READ_COUNTS = 100;
 
 /** What is being written. It outlasts a look at the map, and a drive between two stops. */
 const draft = { rideId: "", text: "" };
@@ -29,17 +28,17 @@ const draft = { rideId: "", text: "" };
 /** @returns {Record<string, number | undefined>} how many of the other side's messages were read, by ride */
 const readCounts = () => remembered("messages-read") ?? {};
 
-/** @param {Messages} messages */
+/** @param {MessagesJson} messages */
 const received = messages => messages.items.filter(one => !one.own).length;
 
-/** @type {(ride: Ride, messages: Messages) => number} */
+/** @type {(ride: RideJson, messages: MessagesJson) => number} */
 export const unread = (ride, messages) => Math.max(0, received(messages) - (readCounts()[ride.ride_id] ?? 0));
 
-/** @type {(ride: Ride, messages: Messages) => void} */
+/** @type {(ride: RideJson, messages: MessagesJson) => void} */
 function markRead(ride, messages) {
   if (document.hidden || !unread(ride, messages)) return;
   const counts = Object.entries({ ...readCounts(), [ride.ride_id]: received(messages) });
-  remember("messages-read", Object.fromEntries(counts.slice(-RIDES_REMEMBERED)));
+  remember("messages-read", Object.fromEntries(counts.slice(-MAX_READ_COUNTS)));
 }
 
 /** @param {number} n */
@@ -48,13 +47,13 @@ export const unreadMark = n =>
 
 /**
  * The buttons Message and Call, and the latest message.
- * @param {Ride} ride
- * @param {Messages | null} [messages] those of the present ride, unless given
+ * @param {RideJson} ride
+ * @param {MessagesJson | null} [messages] those of the present ride, unless given
  */
 export function contactRow(ride, messages = state.messages) {
   const latest = messages?.items.at(-1);
   const fresh = messages ? unread(ride, messages) : 0;
-  const onclick = () => openPage("messages", ride.ride_id);
+  const onclick = () => openRidePage("messages", ride.ride_id);
   return h(
     "div",
     { key: "contact", class: "contact" },
@@ -70,10 +69,11 @@ export function contactRow(ride, messages = state.messages) {
   );
 }
 
-/** @param {Message} message */
+/** @param {MessageJson} message */
 const author = ({ own }) => (own ? t("You") : isDriver() ? t("Rider") : t("Driver"));
 
-const isMoving = () => isDriver() && ["good", "poor"].includes(fix.quality) && (fix.speed ?? 0) > WALKING;
+const isMoving = () =>
+  isDriver() && ["good", "poor"].includes(fix.quality) && (fix.speed ?? 0) > MAX_TYPING_SPEED_M_PER_S;
 
 export function messagesScreen() {
   const record = openRecord();
@@ -99,7 +99,7 @@ export function messagesScreen() {
   };
 }
 
-/** @param {Message} message */
+/** @param {MessageJson} message */
 function bubble(message) {
   const { own, delivered, at } = message;
   return h(
@@ -116,7 +116,7 @@ function bubble(message) {
   );
 }
 
-/** @param {Messages} messages */
+/** @param {MessagesJson} messages */
 function whyClosed({ supported }) {
   const tooOld = isDriver()
     ? t("The rider's app is too old for messages, so the rider gets none of yours.")
@@ -125,13 +125,14 @@ function whyClosed({ supported }) {
   return h("p", { role: "status" }, supported ? over : tooOld);
 }
 
-/** @type {(ride: Ride, messages: Messages, mayType: boolean) => unknown} */
+/** @type {(ride: RideJson, messages: MessagesJson, mayType: boolean) => unknown} */
 function composer(ride, { left }, mayType) {
   /** @param {string} phrase */
   const button = phrase =>
-    h("button", { onclick: () => act(() => change(ride, "messages", { phrase })) }, wording({ phrase }));
+    h("button", { onclick: () => act(() => sendMessage(ride, { phrase })) }, wording({ phrase }));
   const reader = isDriver() ? t("Only the rider reads this.") : t("Only the driver reads this.");
-  const few = left <= FEW && t("{n, plural, one {# message is left.} other {# messages are left.}}", { n: left });
+  const few =
+    left <= LOW_MESSAGE_COUNT && t("{n, plural, one {# message is left.} other {# messages are left.}}", { n: left });
   return [
     h("div", { class: "phrases", role: "group", "aria-label": t("Quick messages") }, phrasesFor(ride).map(button)),
     h("small", null, reader, " ", few),
@@ -139,18 +140,18 @@ function composer(ride, { left }, mayType) {
   ];
 }
 
-/** @param {Ride} ride */
+/** @param {RideJson} ride */
 function textForm(ride) {
   /** @param {SubmitEvent} event */
   const send = event => {
     event.preventDefault();
     const typed = draft.text;
     const text = typed.trim();
-    if (new TextEncoder().encode(text).length > TEXT_BYTES_MAX) {
+    if (new TextEncoder().encode(text).length > MAX_TEXT_BYTES) {
       set({ error: t("This message is too long. Send it in two parts.") });
     } else if (text) {
       act(async () => {
-        await change(ride, "messages", { text });
+        await sendMessage(ride, { text });
         // What was typed meanwhile is the beginning of the next message.
         if (draft.text.startsWith(typed)) draft.text = draft.text.slice(typed.length);
       });
@@ -161,7 +162,7 @@ function textForm(ride) {
   /** @param {{ target: HTMLInputElement }} event */
   const oninput = event => {
     draft.text = event.target.value;
-    show();
+    redraw();
   };
   return h(
     "form",

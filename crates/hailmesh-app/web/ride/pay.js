@@ -1,34 +1,30 @@
 // How the rider pays: cash or the driver's bank code, a tip, and the driver's word that it has come.
-import { act, set, show, state } from "../main.js";
+import { act } from "../actions.js";
+import { giveTip } from "../actions/record.js";
 import { money, readMoney } from "../money.js";
 import { t } from "../say.js";
+import { redraw, set, state } from "../store.js";
 import { h } from "../view.js";
 import { payeeLines } from "./bank.js";
-import { change } from "./record.js";
 
-/**
- * @typedef {import("../money.js").Money} Money
- * @typedef {import("./record.js").Ride} Ride
- * @typedef {import("./record.js").Payee} Payee
- * @typedef {import("./record.js").Payment} Payment
- */
+/** @import { Money, PayeeJson, PaymentJson, RideJson } from "../schema.js" */
 
 /** The least tip that is offered, as a part of the fare. */
-const TIP_PART_MIN = 0.05;
+const MIN_TIP_FRACTION = 0.05;
 
 /** The ride whose tip is being typed, and what was copied last. */
 const panel = { typingFor: "", copied: "" };
 
 /**
- * @param {Ride} ride
- * @param {Payment | null} [payment] that of the present ride, unless given
+ * @param {RideJson} ride
+ * @param {PaymentJson | null} [payment] that of the present ride, unless given
  */
 export function payPanel(ride, payment = state.payment) {
   const content = payment && (payment.paid ? confirmation(payment.paid) : ways(ride, payment));
   return h("div", { key: "pay", class: "pay" }, content);
 }
 
-/** @param {NonNullable<Payment["paid"]>} paid */
+/** @param {NonNullable<PaymentJson["paid"]>} paid */
 function confirmation({ amount, method }) {
   const sum = money(amount);
   const text =
@@ -40,7 +36,7 @@ function confirmation({ amount, method }) {
   return h("p", { class: "confirmed", role: "status" }, h("b", null, text), " ", h("small", null, whose));
 }
 
-/** @type {(ride: Ride, payment: Payment) => unknown} */
+/** @type {(ride: RideJson, payment: PaymentJson) => unknown} */
 function ways(ride, payment) {
   const { total, due, cash, payee, supported } = payment;
   if (!due?.amount) return null;
@@ -62,7 +58,7 @@ function ways(ride, payment) {
 const sumLine = (name, sum) =>
   h("p", { class: "row ends" }, h("b", null, name), " ", h("span", { class: "price" }, money(sum)));
 
-/** @param {Payee} payee */
+/** @param {PayeeJson} payee */
 function transfer(payee) {
   const { scheme, account, code, link, qr, has_amount: hasAmount } = payee;
   // Banks' apps take a Pix code as text; in the other schemes people paste the account.
@@ -85,7 +81,7 @@ async function copy(text) {
   try {
     await navigator.clipboard.writeText(text);
     panel.copied = text;
-    show();
+    redraw();
   } catch {
     set({ error: t("This browser does not allow copying. Scan the code on the driver's phone.") });
   }
@@ -98,19 +94,19 @@ async function copy(text) {
  * @returns {number[]} minor units
  */
 function tipSteps(fare, coin) {
-  const least = Math.max(coin, fare * TIP_PART_MIN);
+  const least = Math.max(coin, fare * MIN_TIP_FRACTION);
   const power = 10 ** Math.floor(Math.log10(least));
   const row = [1, 2, 5, 10, 20, 50].map(step => step * power).filter(sum => sum >= least);
   return [...new Set(row.map(sum => sum - (sum % coin)))].slice(0, 3);
 }
 
-/** @type {(ride: Ride, total: Money, payment: Payment) => unknown} */
+/** @type {(ride: RideJson, total: Money, payment: PaymentJson) => unknown} */
 function tips(ride, { amount: fare, currency }, payment) {
   const tip = payment.tip?.amount ?? 0;
   /** @param {() => Promise<number> | number} read */
   const give = read =>
     act(async () => {
-      await change(ride, "tip", { amount: await read() });
+      await giveTip(ride, await read());
       panel.typingFor = "";
     });
   /** @param {number} amount */
@@ -121,7 +117,7 @@ function tips(ride, { amount: fare, currency }, payment) {
   const isTyping = panel.typingFor === ride.ride_id;
   const toggleTyping = () => {
     panel.typingFor = isTyping ? "" : ride.ride_id;
-    show();
+    redraw();
   };
   /** @param {SubmitEvent & { target: HTMLFormElement }} event */
   const onsubmit = event => {

@@ -1,39 +1,35 @@
 // Where the driver enters their bank's code and a phone number, which each rider gets.
-import { call } from "../api.js";
-import { act, show, state, toStart } from "../main.js";
+import { act, problemOf } from "../actions.js";
+import { readPayee, savePayee } from "../actions/driver.js";
 import { heading } from "../parts.js";
 import { t } from "../say.js";
+import { toStart } from "../shell/bar.js";
+import { redraw, set, state } from "../store.js";
 import { h } from "../view.js";
 import { payeeLines, qrCode } from "./bank.js";
 import { numberField } from "./phone.js";
-import { problemOf } from "./record.js";
 
-/**
- * @typedef {object} Kept
- * @property {string | null} phone
- * @property {import("./record.js").Payee | null} payee
- * @property {string | null} refused why a saved code is not used
- */
+/** @import { DriverCardJson, OwnPayeeJson } from "../schema.js" */
 
-/** How often the page reads again while it is open, ms. */
-const AGAIN = 10_000;
-const seen = { at: -Infinity, kept: /** @type {Kept | null} */ (null), problem: "", isPhoneSaved: false };
+/** How often the page reads again while it is open. */
+const POLL_INTERVAL_MS = 10_000;
+const seen = { at: -Infinity, kept: /** @type {OwnPayeeJson | null} */ (null), problem: "", isPhoneSaved: false };
 
 async function read() {
   const at = (seen.at = performance.now());
   try {
-    const kept = await call("GET", "/v1/payee");
+    const kept = await readPayee();
     if (at === seen.at) seen.kept = kept;
   } catch (error) {
-    seen.problem = problemOf(/** @type {Error} */ (error));
+    seen.problem = problemOf(error);
   }
-  show();
+  redraw();
 }
 
-/** @param {{ code?: string, phone?: string }} change */
+/** @param {DriverCardJson} change */
 async function save(change) {
   seen.isPhoneSaved = false;
-  seen.kept = await call("PUT", "/v1/payee", change);
+  seen.kept = await savePayee(change);
   Object.assign(seen, { at: performance.now(), isPhoneSaved: "phone" in change });
 }
 
@@ -45,7 +41,7 @@ const submit = name => event => {
 };
 
 export function payeeScreen() {
-  if (performance.now() - seen.at > AGAIN) read();
+  if (performance.now() - seen.at > POLL_INTERVAL_MS) read();
   const { kept } = seen;
   return {
     bar: toStart(),
@@ -57,10 +53,10 @@ export function payeeScreen() {
   };
 }
 
-/** @param {Kept} kept */
+/** @param {OwnPayeeJson} kept */
 function codeCard({ payee, refused }) {
   const remove = () => act(() => save({ code: "" }));
-  const known = payee && [
+  const saved = payee && [
     h("div", { role: "status" }, h("small", null, t("Riders pay to")), payeeLines(payee)),
     qrCode(payee),
     payee.qr.length
@@ -69,7 +65,7 @@ function codeCard({ payee, refused }) {
     h("button", { class: "stop", disabled: state.busy, onclick: remove }, t("Remove this code")),
   ];
   const warning = refused && h("p", { role: "status" }, t("Your saved code is damaged, so riders do not get it."));
-  return h("section", { class: "card" }, h("h2", null, t("Your bank's code")), warning, known ?? codeForm());
+  return h("section", { class: "card" }, h("h2", null, t("Your bank's code")), warning, saved ?? codeForm());
 }
 
 function codeForm() {
@@ -98,7 +94,7 @@ function codeForm() {
 
 /**
  * @typedef {{ detect(image: ImageBitmap): Promise<{ rawValue: string }[]> }} Scanner
- * @typedef {new (wish: { formats: string[] }) => Scanner} Detector
+ * @typedef {new (options: { formats: string[] }) => Scanner} Detector
  */
 
 /** @type {(Detector: Detector) => (event: { target: HTMLInputElement }) => void} */
@@ -112,12 +108,12 @@ const scanWith = Detector => event => {
       .then(image => new Detector({ formats: ["qr_code"] }).detect(image))
       .catch(() => []);
     if (codes.length === 1) await save({ code: codes[0].rawValue });
-    else if (codes.length) state.error = t("This photo shows several codes. Take one of yours alone.");
-    else state.error = t("No QR code was found in this photo. Take a sharper one, or paste the text of the code.");
+    else if (codes.length) set({ error: t("This photo shows several codes. Take one of yours alone.") });
+    else set({ error: t("No QR code was found in this photo. Take a sharper one, or paste the text of the code.") });
   });
 };
 
-/** @param {Kept} kept */
+/** @param {OwnPayeeJson} kept */
 function phoneCard({ phone }) {
   const field = { ...numberField(), name: "phone", value: phone ?? "" };
   return h(

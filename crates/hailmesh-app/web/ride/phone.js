@@ -1,16 +1,19 @@
 // Calls between a rider and a driver: the other side's number, and giving one's own.
-import { call } from "../api.js";
-import { act, isDriver, show, state } from "../main.js";
+import { act } from "../actions.js";
+import { readPayee } from "../actions/driver.js";
+import { sendMessage } from "../actions/record.js";
 import { t } from "../say.js";
+import { isDriver, redraw, state } from "../store.js";
 import { h } from "../view.js";
-import { change } from "./record.js";
+
+/** @import { MessagesJson, RideJson } from "../schema.js" */
 
 /** The form for one's own number; `typed` is null while it is closed. */
 const own = { rideId: "", typed: /** @type {string | null} */ (null), given: "" };
 
 /**
  * Other signs than `+` and digits would make codes that change a phone's settings.
- * @param {import("./record.js").Messages | null} messages
+ * @param {MessagesJson | null} messages
  */
 export function callLink(messages) {
   const phone = messages?.phone ?? "";
@@ -28,7 +31,7 @@ export const numberField = () => ({
   "aria-label": t("Your phone number"),
 });
 
-/** @param {import("./record.js").Ride} ride */
+/** @param {RideJson} ride */
 export function numberPart(ride) {
   if (own.rideId !== ride.ride_id) Object.assign(own, { rideId: ride.ride_id, typed: null, given: "" });
   if (own.given) {
@@ -40,7 +43,7 @@ export function numberPart(ride) {
     event.preventDefault();
     const phone = (own.typed ?? "").trim();
     act(async () => {
-      await change(ride, "messages", { phone });
+      await sendMessage(ride, { phone });
       own.given = phone;
     });
   };
@@ -61,12 +64,12 @@ export function numberPart(ride) {
 }
 
 async function openForm() {
-  const kept = isDriver() ? await call("GET", "/v1/payee").catch(() => null) : state.me;
+  const kept = isDriver() ? await readPayee().catch(() => null) : state.me;
   showForm(kept?.phone ?? "");
 }
 
 /** @param {string | null} typed */
 function showForm(typed) {
   own.typed = typed;
-  show();
+  redraw();
 }

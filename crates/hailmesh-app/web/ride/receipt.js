@@ -1,31 +1,25 @@
 // A ride's receipt for people to read and print, and the signed files that prove it.
-import { file } from "../api.js";
+import { act, download } from "../actions.js";
+import { openRecord } from "../actions/record.js";
 import { afterRide } from "../coop/choices.js";
-import { act, isOpen, state } from "../main.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
+import { isOpen } from "../ride-states.js";
 import { date, hour, t } from "../say.js";
+import { leavePage } from "../shell/bar.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
 import { claimPanel } from "./claim.js";
 import { collectPanel } from "./collect.js";
 import { contactRow } from "./messages.js";
 import { payPanel } from "./pay.js";
-import { leavePage, noRecord, openPage, openRecord } from "./record.js";
+import { noRecord } from "./record.js";
+
+/** @import { RideRecord } from "../actions/record.js" */
+/** @import { PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
 
 /**
- * @typedef {import("./record.js").Ride} Ride
- * @typedef {import("./record.js").Payment} Payment
- * @typedef {import("./record.js").RideRecord} RideRecord
- */
-
-/** A browser may read a file that it saves some time after the tap, ms. */
-const SAVING = 60_000;
-
-/** @param {string} rideId */
-export const openReceipt = rideId => openPage("receipt", rideId);
-
-/**
- * @param {Ride} ride
+ * @param {RideJson} ride
  * @returns {string} how the ride stands; empty for a completed one
  */
 export function outcome(ride) {
@@ -75,13 +69,9 @@ export function receiptScreen() {
   };
 }
 
-/** @type {(ride: Ride, path: string, ending: string, text: string) => unknown} */
+/** @type {(ride: RideJson, path: string, ending: string, text: string) => unknown} */
 function saveButton(ride, path, ending, text) {
-  const save = async () => {
-    const href = URL.createObjectURL(await file(`/v1/rides/${ride.ride_id}/${path}`));
-    Object.assign(document.createElement("a"), { href, download: `${ride.name ?? "ride"}.${ending}` }).click();
-    setTimeout(() => URL.revokeObjectURL(href), SAVING);
-  };
+  const save = () => download(`/v1/rides/${ride.ride_id}/${path}`, `${ride.name ?? "ride"}.${ending}`);
   return h("button", { disabled: state.busy, onclick: () => act(save) }, text);
 }
 
@@ -95,7 +85,9 @@ function paper({ ride, payment, details, from, to }) {
   const objections = (ride.disputes ?? [])
     .filter(one => one.text)
     .map(one => line(one.by === "rider" ? t("The rider says") : t("The driver says"), one.text));
-  const settled = details.settled.map(bill => t("A bill of {price} was declined. That is settled.", { price: money(bill) }));
+  const settled = details.settled.map(bill =>
+    t("A bill of {price} was declined. That is settled.", { price: money(bill) }),
+  );
   return h(
     "article",
     { class: "card paper", "aria-label": t("Receipt") },
@@ -122,7 +114,7 @@ function paper({ ride, payment, details, from, to }) {
   );
 }
 
-/** @type {(ride: Ride, payment: Payment, details: RideRecord["details"]) => unknown} */
+/** @type {(ride: RideJson, payment: PaymentJson, details: RideDetailsJson) => unknown} */
 function sums({ state: stage, fare, cost, claimed }, { tip, due, paid, payee }, { bill }) {
   const total = cost && (due ?? cost);
   return [
@@ -139,14 +131,14 @@ function sums({ state: stage, fare, cost, claimed }, { tip, due, paid, payee }, 
   ];
 }
 
-/** @param {Ride} ride */
+/** @param {RideJson} ride */
 function signers({ state: stage, cost, claimed }) {
   if (claimed?.amount) return t("Only the driver has signed the claim. The rider has not agreed to it.");
   if (!cost?.amount) return t("Rider and driver signed the agreed price. Nothing is due.");
   return stage === "completed" ? t("Rider and driver have both signed the fare.") : t("The rider has signed the fee.");
 }
 
-/** @param {Payment} payment */
+/** @param {PaymentJson} payment */
 function howPaid({ paid, due }) {
   if (!paid) return due?.amount ? t("The driver has not confirmed a payment.") : "";
   const at = Date.parse(paid.at);

@@ -1,35 +1,35 @@
 // A bill that the node does not sign without its user.
-import { step } from "../main.js";
+import { stepRide } from "../actions.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { contactRow } from "../ride/messages.js";
 import { fromNode, t } from "../say.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
 import { ridingScreen } from "./riding.js";
-import { known } from "./trip.js";
 
-/** @typedef {import("./trip.js").Ride} Ride */
+/** @import { PricedRide } from "../ride-states.js" */
+/** @import { Screen } from "../screen.js" */
 
-/** @param {Ride} ride */
+/** @param {PricedRide} ride */
 export const isBillOpen = ride =>
   ride.state === "in_progress" && Boolean(ride.total && ride.doubt) && ride.next?.action === "accept";
 
 /**
- * @param {Ride} ride
- * @returns {import("../screen.js").Screen}
+ * @param {PricedRide} ride
+ * @returns {Screen}
  */
 export function billScreen(ride) {
   const total = ride.total ?? ride.fare;
   const more = { ...total, amount: total.amount - ride.fare.amount };
   const agreed = money(ride.fare);
-  const all = known().details?.objections ?? [];
+  const all = state.details?.objections ?? [];
   const compared =
     more.amount > 0
       ? t("That is {more} more than the {price} that you agreed on.", { more: money(more), price: agreed })
       : t("You agreed on {price}.", { price: agreed });
-  /** @type {(look: string, operation: string, text: string) => unknown} */
-  const answer = (look, operation, text) =>
-    h("button", { class: look, disabled: known().busy, onclick: () => step(operation, undefined) }, text);
+  /** @type {(look: string, onclick: () => unknown, text: string) => unknown} */
+  const answer = (look, onclick, text) => h("button", { class: look, disabled: state.busy, onclick }, text);
   return {
     ...ridingScreen(ride),
     sheet: [
@@ -39,8 +39,8 @@ export function billScreen(ride) {
       h(
         "div",
         { class: "pair" },
-        answer("", "decline", t("Do not agree")),
-        answer("main", `accept?total=${total.amount}`, t("Agree")),
+        answer("", () => stepRide("decline"), t("Do not agree")),
+        answer("main", () => stepRide("accept", { query: { total: total.amount } }), t("Agree")),
       ),
       !ride.silent && h("small", null, t("The driver sees your answer at once.")),
       h("div", { class: "stack" }, contactRow(ride)),

@@ -1,25 +1,26 @@
 // The question before a ride is cancelled, with what that costs.
-import { Refused, call } from "../api.js";
+import { openAside } from "../actions/booking.js";
+import { cancelRide } from "../actions/rider.js";
 import { now } from "../backend.js";
-import { act } from "../main.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { countdown, hour, t } from "../say.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
-import { known, openAside } from "./trip.js";
 
-/** @typedef {import("./trip.js").Ride} Ride */
+/** @import { RideJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
 
 /**
  * The times at which a driver agreed, since the last search.
- * @param {Ride} ride
+ * @param {RideJson} ride
  */
 export const agreements = ({ history }) =>
   history.slice(history.findLastIndex(one => one.state === "requested") + 1).filter(one => one.state === "firm");
 
 /**
  * What cancelling costs now.
- * @param {Ride} ride
+ * @param {RideJson} ride
  */
 export function terms(ride) {
   const { cancel_fee: fee, late_at: late, tariff } = ride;
@@ -34,26 +35,8 @@ export function terms(ride) {
 }
 
 /**
- * Cancels for no more than the fee that the screen has shown.
- * @param {Ride} ride
- */
-export const cancel = ride =>
-  act(async () => {
-    const path = `/v1/rides/${ride.ride_id}`;
-    try {
-      known().ride = await call("POST", `${path}/cancel?fee=${ride.cancel_fee?.amount ?? 0}`);
-    } catch (error) {
-      if (!(error instanceof Refused) || error.code !== "fee_due") throw error;
-      // It has just begun to cost something: the user has to see what.
-      const dearer = await call("GET", path);
-      known().ride = dearer;
-      openAside(dearer, "cancel");
-    }
-  });
-
-/**
- * @param {Ride} ride
- * @returns {import("../screen.js").Screen}
+ * @param {RideJson} ride
+ * @returns {Screen}
  */
 export function cancelScreen(ride) {
   const fee = ride.cancel_fee;
@@ -62,7 +45,7 @@ export function cancelScreen(ride) {
     sheet: [
       heading("cancel", t("Cancel this ride?")),
       h("p", null, terms(ride)),
-      h("button", { class: "stop edged", disabled: known().busy, onclick: () => cancel(ride) }, yes),
+      h("button", { class: "stop edged", disabled: state.busy, onclick: () => cancelRide(ride) }, yes),
       // It lies where "Cancel ride" was, so that a double tap keeps the ride.
       h("button", { class: "main", onclick: () => openAside(ride, "") }, t("Keep the ride")),
     ],

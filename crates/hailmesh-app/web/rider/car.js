@@ -1,33 +1,35 @@
 // What the screens of an agreed ride say about its car.
+import { isBike } from "../actions/booking.js";
+import { isCutOff } from "../actions/connection.js";
 import { now } from "../backend.js";
-import { isCutOff } from "../connection.js";
 import { driverCard } from "../coop/driver.js";
-import { coop } from "../coop/known.js";
 import { money } from "../money.js";
 import { icon } from "../parts.js";
 import { looksOf } from "../safety/share.js";
 import { span, t } from "../say.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
-import { isBike } from "./trip.js";
 
-/** @typedef {import("./trip.js").Ride} Ride */
+/** @import { PricedRide } from "../ride-states.js" */
+/** @import { RideJson } from "../schema.js" */
 
-/** A car that moves reports every 5 s, through a relay every 15 s. This leaves time for a red light, ms. */
-const FRESH = 60_000;
-const BIKE = "M5 13a3 3 0 1 0 0 6 3 3 0 0 0 0-6M19 13a3 3 0 1 0 0 6 3 3 0 0 0 0-6M19 16L15 6h-3M5 16h7l4-6M4 10h5l3 6";
+/** A car that moves reports every 5 s, through a relay every 15 s. This leaves time for a red light. */
+const MAX_POSITION_AGE_MS = 60_000;
+const MOTORBIKE_ICON_PATH =
+  "M5 13a3 3 0 1 0 0 6 3 3 0 0 0 0-6M19 13a3 3 0 1 0 0 6 3 3 0 0 0 0-6M19 16L15 6h-3M5 16h7l4-6M4 10h5l3 6";
 
 /**
- * @param {Ride} ride
+ * @param {RideJson} ride
  * @returns {number} the age of the car's position if that is too old to count on, ms; else 0
  */
 export function staleFor({ seen }) {
   const age = seen ? now() - Date.parse(seen) : 0;
-  return age >= FRESH ? age : 0;
+  return age >= MAX_POSITION_AGE_MS ? age : 0;
 }
 
 /**
  * Says that the car's position is old or missing, or that its phone does not answer.
- * @param {Ride} ride
+ * @param {RideJson} ride
  */
 export function positionNote(ride) {
   // A car that waits at the pickup has no news.
@@ -49,14 +51,18 @@ export function positionNote(ride) {
 
 /**
  * The vehicle, its plate and the agreed price.
- * @param {Ride} ride
+ * @param {PricedRide} ride
  */
 export function vehicleRow(ride) {
   const { vehicle } = ride;
   const price = h("small", null, t("{price}, agreed and signed", { price: money(ride.fare) }));
-  if (coop()) return h("div", { class: "lines" }, driverCard(ride), price);
+  if (state.coop) return h("div", { class: "lines" }, driverCard(ride), price);
   const looks = looksOf(vehicle) || (vehicle?.plate ? "" : t("The driver has not said which car it is"));
-  const bike = h("svg", { class: "icon", viewBox: "0 0 24 24", "aria-hidden": "true" }, h("path", { d: BIKE }));
+  const bike = h(
+    "svg",
+    { class: "icon", viewBox: "0 0 24 24", "aria-hidden": "true" },
+    h("path", { d: MOTORBIKE_ICON_PATH }),
+  );
   return h(
     "div",
     { class: "vehicle" },
@@ -69,6 +75,6 @@ export function vehicleRow(ride) {
 
 /**
  * The car, for the map.
- * @param {Ride} ride
+ * @param {RideJson} ride
  */
 export const carOnMap = ({ seen_at: car }) => (car ? [{ ...car, mine: true }] : []);

@@ -1,41 +1,38 @@
 // Which car, and at what price.
-import { prepareAlerts } from "../alerts.js";
-import { call } from "../api.js";
-import { backend } from "../backend.js";
+import { act } from "../actions.js";
+import { prepareAlerts } from "../actions/alerts.js";
+import { requestRide } from "../actions/rider.js";
+import { route } from "../actions/route.js";
+import { hailed } from "../actions/sticker.js";
 import { hasFavourites } from "../coop/choices.js";
-import { hailNote, hailQuery, hailed, notFree } from "../coop/hail.js";
-import { coop } from "../coop/known.js";
-import { act, keepMe, set, show } from "../main.js";
+import { hailNote, notFree } from "../coop/hail.js";
 import { money, readMoney } from "../money.js";
 import { back, heading } from "../parts.js";
-import { route } from "../route.js";
 import { span, t, way } from "../say.js";
+import { set, setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
 import { kinds, options } from "./options.js";
-import { labelOf, roughWarning } from "./places.js";
-import { needs, reason, sure } from "./quotes.js";
-import { around, change, keepBooked, known, sendLabels, trip } from "./trip.js";
+import { carsAround, reason, roughWarning } from "./pieces.js";
 import { carsNear } from "./where.js";
 
-/**
- * @typedef {import("./trip.js").Quote} Quote
- * @typedef {import("./trip.js").Explain} Explain
- * @typedef {import("../money.js").Money} Money
- * @typedef {{ key: string, name: string, car: Quote }} Choice
- */
+/** @import { ExplainJson, Money, QuoteJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
+/** @import { Place } from "../store.js" */
 
-const ends = () => /** @type {Record<"from" | "to", import("./trip.js").Place>} */ (known());
+/** @typedef {{ key: string, name: string, car: QuoteJson }} CarChoice */
 
-/** @returns {import("../screen.js").Screen} */
-export function carsScreen() {
-  const { from, to } = ends();
-  const course = route(from, to, { moving: false, changed: show });
+/** How long the node searches for a car that is near, and for one that the rider waits for. */
+const [SEARCH_MS, LONG_SEARCH_MS] = [60_000, 600_000];
+
+/** @type {(from: Place, to: Place) => Screen} */
+export function carsScreen(from, to) {
+  const course = route(from, to, { moving: false });
   const first = trip.quotes?.items[0];
   const size = first && t("{way} · about {time}", { way: way(first.dist_m), time: span(first.ride_time_ms) });
   return {
     bar: back(() => set({ to: null, error: "" })),
     chip: carsNear(),
-    things: { ...around(), pins: [from, { ...to, square: true }], ...course },
+    things: { ...carsAround(), pins: [from, { ...to, square: true }], ...course },
     scene: `cars ${to.lat} ${to.lon}`,
     points: [from, to, ...course.line],
     sheet: [
@@ -66,33 +63,36 @@ function offer() {
   if (!items.length) return explain.passed_over ? expensive(explain.passed_over, explain) : noCars(explain);
   const all = choices(items);
   const chosen = all.find(({ key }) => key === trip.choice) ?? all[0];
-  /** @param {Choice} one */
+  /** @param {CarChoice} one */
   const line = one => {
     // An offer's place is rough, so it would put a car that stands in front of the rider minutes away.
     const eta = !hailed() && t("There in {time}", { time: span(one.car.eta_ms) });
     const when = [eta, one.car.accept === "ask" && t("the driver must agree")].filter(Boolean).join(" · ");
-    return card(one.name, when, one.car.fare, { checked: one === chosen, onchange: () => change({ choice: one.key }) });
+    return card(one.name, when, one.car.fare, {
+      checked: one === chosen,
+      onchange: () => setTrip({ choice: one.key }),
+    });
   };
-  const showAll = () => change({ showsAll: true });
+  const showAll = () => setTrip({ showsAll: true });
   return [
     group(all.map(line)),
     items.length > all.length &&
       h("button", { class: "quiet", onclick: showAll }, t("All {n} cars", { n: items.length })),
-    h("button", { class: "main", disabled: known().busy, onclick: () => ask(chosen.car) }, t("Ask for this ride")),
+    h("button", { class: "main", disabled: state.busy, onclick: () => ask(chosen.car) }, t("Ask for this ride")),
     h("small", null, t("Never more than the price shown, unless you agree. You pay the driver.")),
   ];
 }
 
 /**
- * @param {Quote[]} cars at least one
- * @returns {Choice[]}
+ * @param {QuoteJson[]} cars at least one
+ * @returns {CarChoice[]}
  */
 function choices(cars) {
   if (hailed()) return [{ key: "best", name: t("This car"), car: cars[0] }];
-  /** @param {(car: Quote) => number} key */
+  /** @param {(car: QuoteJson) => number} key */
   const least = key => cars.reduce((a, b) => (key(b) < key(a) ? b : a));
   const [soonest, cheapest] = [least(one => one.eta_ms), least(one => one.fare.amount)];
-  const liked = cars.find(one => known().me.favourites.includes(one.driver));
+  const liked = cars.find(one => state.me.favourites.includes(one.driver));
   const best = [{ key: "soonest", name: t("Soonest"), car: soonest }];
   if (cheapest.fare.amount < soonest.fare.amount) best.push({ key: "cheapest", name: t("Cheapest"), car: cheapest });
   if (liked) best.push({ key: "favourite", name: t("Your favourite"), car: liked });
@@ -119,24 +119,24 @@ const card = (name, detail, fare, input) =>
 /**
  * A car that the node would not ask by itself.
  * @param {Money} fare
- * @param {Explain} explain
+ * @param {ExplainJson} explain
  */
 function expensive(fare, { excluded }) {
-  const [only, another] = known().offers.items.filter(one => one.class === trip.kind);
+  const [only, another] = state.offers.items.filter(one => one.class === trip.kind);
   const eta = another ? null : only?.eta_ms;
   const when = eta ? t("There in {time}", { time: span(eta) }) : t("The cheapest near you");
   const mark = h("span", { class: "dear" }, excluded.fare ? t("Expensive") : t("Check the price"));
   const take = t("Pay up to {price}", { price: money(fare) });
   return [
     group(card(mark, when, fare, { checked: true })),
-    h("button", { class: "main", disabled: known().busy, onclick: () => ask({ fare }) }, take),
+    h("button", { class: "main", disabled: state.busy, onclick: () => ask({ fare }) }, take),
     h("small", null, t("That is more than the app expects. You decide whether it is a fair price here.")),
   ];
 }
 
 /**
  * The rider may wait for a car, up to a price of their own.
- * @param {Explain} explain
+ * @param {ExplainJson} explain
  */
 function noCars(explain) {
   /** @param {SubmitEvent} event */
@@ -145,10 +145,12 @@ function noCars(explain) {
     prepareAlerts();
     const said = new FormData(/** @type {HTMLFormElement} */ (event.target));
     const currency = String(said.get("currency")).toUpperCase();
-    await act(async () => request({ amount: await readMoney(String(said.get("most")), currency), currency }, 600_000));
+    await act(async () =>
+      requestRide({ amount: await readMoney(String(said.get("most")), currency), currency }, LONG_SEARCH_MS),
+    );
   };
   const currency = { name: "currency", pattern: "[A-Za-z]{3}", maxlength: "3", required: true };
-  Object.assign(currency, { value: coop()?.currency ?? trip.currency, readonly: Boolean(coop()) });
+  Object.assign(currency, { value: state.coop?.currency ?? trip.currency, readonly: Boolean(state.coop) });
   const none = trip.kind === "two-wheeler" ? t("No motorbike can take you now") : t("No car can take you now");
   return [
     h("p", { role: "status" }, h("b", null, none), h("br"), reason(explain)),
@@ -157,7 +159,7 @@ function noCars(explain) {
       { class: "form", onsubmit: wait },
       h("label", null, t("The most that you pay"), h("input", { name: "most", inputmode: "decimal", required: true })),
       h("label", null, t("Currency"), h("input", currency)),
-      h("button", { class: "main", style: { "grid-column": "1 / -1" }, disabled: known().busy }, t("Wait for a car")),
+      h("button", { class: "main", style: { "grid-column": "1 / -1" }, disabled: state.busy }, t("Wait for a car")),
     ),
   ];
 }
@@ -165,28 +167,5 @@ function noCars(explain) {
 /** @param {{ fare: Money, driver?: string }} car */
 function ask({ fare, driver }) {
   prepareAlerts();
-  return act(() => request(fare, 60_000, driver));
-}
-
-/**
- * Asks for a ride at this price.
- * @param {Money} fare
- * @param {number} patience how long to search, ms
- * @param {string} [driver] the one to ask first
- */
-async function request(fare, patience, driver) {
-  const [{ from, to }, { me }, hail] = [ends(), known(), hailed()];
-  if (backend.isInBrowser) navigator.storage?.persist?.();
-  const wish = {
-    ...{ from: sure(from), to: sure(to), ...needs(), name: me.name, phone: me.phone, note: trip.note.trim() },
-    ...{ patience_ms: patience, max_fare: fare.amount, currency: fare.currency, driver: hail ? undefined : driver },
-    change_car: !hail && !["favourite", driver].includes(trip.choice),
-  };
-  const ride = await call("POST", `/v1/rides${hailQuery()}`, wish, { "idempotency-key": crypto.randomUUID() });
-  keepBooked({ id: ride.ride_id, pickup: labelOf(from), drop: labelOf(to), kind: trip.kind, hailedAt: hail?.at });
-  Object.assign(trip, { currency: fare.currency, limit: fare, stars: 0, showsOptions: false });
-  // An event may have brought a later state of it already.
-  if (known().ride?.ride_id !== ride.ride_id) known().ride = ride;
-  await sendLabels(ride);
-  await keepMe({ recent: [{ label: "", ...to }, ...me.recent.filter(one => one.name !== to.name)].slice(0, 8) });
+  return act(() => requestRide(fare, SEARCH_MS, driver));
 }

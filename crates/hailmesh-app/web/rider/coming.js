@@ -1,30 +1,33 @@
 // The car is on its way, or waits at the pickup.
-import { call } from "../api.js";
+import { act } from "../actions.js";
+import { isBike, labelsOf, openAside } from "../actions/booking.js";
+import { fix, locate } from "../actions/position.js";
+import { rereadRide, sharePosition } from "../actions/rider.js";
+import { route } from "../actions/route.js";
 import { now } from "../backend.js";
-import { act, show } from "../main.js";
 import { money } from "../money.js";
 import { heading, toggle } from "../parts.js";
-import { fix, locate } from "../position.js";
 import { contactRow } from "../ride/messages.js";
-import { route } from "../route.js";
 import { countdown, hour, span, t, way } from "../say.js";
+import { set, setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
 import { agreements, terms } from "./cancel.js";
 import { carOnMap, positionNote, staleFor, vehicleRow } from "./car.js";
-import { change, isBike, known, labelsOf, openAside, trip } from "./trip.js";
 
-/** @typedef {import("./trip.js").Ride} Ride */
+/** @import { PricedRide } from "../ride-states.js" */
+/** @import { RideJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
 
 /**
- * @param {Ride} ride
- * @returns {import("../screen.js").Screen}
+ * @param {PricedRide} ride
+ * @returns {Screen}
  */
 export function comingScreen(ride) {
   const isHere = ride.state === "arrived";
   const { seen_at: car, pickup } = ride;
   const name = labelsOf(ride).pickup;
   const where = name ? t("Pickup: {name}", { name }) : t("It comes to where you are");
-  const course = route(isHere ? null : car, pickup, { moving: true, changed: show });
+  const course = route(isHere ? null : car, pickup, { moving: true });
   return {
     things: { cars: carOnMap(ride), pins: pickup ? [pickup] : [], ...course },
     scene: `coming ${car ? "car" : ""}`,
@@ -47,7 +50,7 @@ export function comingScreen(ride) {
       h(
         "div",
         { class: "rest" },
-        toggle(t("Show the driver where I am"), ride.sharing, showMe),
+        toggle(t("Show the driver where I am"), ride.sharing, (/** @type {boolean} */ isOn) => showMe(ride, isOn)),
         h(
           "div",
           { class: "row ends wrap" },
@@ -69,7 +72,7 @@ const nearer = () => t("A nearer car comes instead, and the price is not higher.
 
 /**
  * A time is promised only for a car that is seen to move.
- * @param {Ride} ride
+ * @param {PricedRide} ride
  */
 function title(ride) {
   const bike = isBike(ride);
@@ -83,10 +86,10 @@ function title(ride) {
 
 /**
  * How long the driver has waited, and what that costs.
- * @param {Ride} ride
+ * @param {PricedRide} ride
  */
 function waiting({ history, tariff, fare }) {
-  const { messages } = known();
+  const { messages } = state;
   const since = history.findLast(one => one.state === "arrived")?.at;
   if (!since || !tariff) return null;
   const waited = now() - Date.parse(since);
@@ -110,17 +113,17 @@ function waiting({ history, tariff, fare }) {
   );
 }
 
-/** @param {Ride} ride */
+/** @param {PricedRide} ride */
 function code(ride) {
   const { boarding_code: short, boarding_secret: long } = ride;
   // After wrong codes only the long one counts.
-  const isLong = long !== null && (!short || trip.longFor === ride.ride_id);
+  const isLong = Boolean(long) && (!short || trip.longFor === ride.ride_id);
   const whyLong = short
     ? t("The long code works without a connection.")
     : t("Wrong codes were typed. Now the driver needs this one.");
-  const shown = (isLong ? long.match(/.{1,4}/g) : short?.match(/.../g))?.join(" ") ?? "…";
+  const shown = (isLong ? long?.match(/.{1,4}/g) : short?.match(/.../g))?.join(" ") ?? "…";
   const how = isLong ? whyLong : t("Say it when you get in");
-  const flip = () => change({ longFor: isLong ? "" : ride.ride_id });
+  const flip = () => setTrip({ longFor: isLong ? "" : ride.ride_id });
   return h(
     "div",
     { class: "lines" },
@@ -141,15 +144,14 @@ function code(ride) {
   );
 }
 
-/** @param {boolean} isOn */
-const showMe = isOn =>
+/** @type {(ride: RideJson, isOn: boolean) => unknown} */
+const showMe = (ride, isOn) =>
   act(async () => {
     const at = isOn ? await locate() : null;
     // A poor fix would send the driver to another street.
-    if (at && fix.quality === "good") await call("PUT", "/v1/position", { ...at, sure: true, share: true });
-    else if (isOn) known().error = notShown();
-    else await call("DELETE", "/v1/position");
-    known().ride = await call("GET", `/v1/rides/${known().ride?.ride_id}`);
+    if (!isOn || (at && fix.quality === "good")) await sharePosition(at);
+    else set({ error: notShown() });
+    await rereadRide(ride);
   });
 
 function notShown() {

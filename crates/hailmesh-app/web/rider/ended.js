@@ -1,61 +1,52 @@
 // A ride that found no driver, was cancelled, or ended without a bill that both have signed.
+import { goTo } from "../actions/places.js";
+import { closeRide, endTrip } from "../actions/rider.js";
 import { afterRide } from "../coop/choices.js";
-import { endHail } from "../coop/hail.js";
-import { leaveRide } from "../main.js";
-import { menuButton } from "../menu.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { claimPanel } from "../ride/claim.js";
 import { contactRow } from "../ride/messages.js";
 import { payPanel } from "../ride/pay.js";
-import { openReceipt } from "../ride/receipt.js";
+import { openReceipt } from "../ride/record.js";
 import { emergencyButton } from "../safety/emergency.js";
 import { t } from "../say.js";
+import { menuButton } from "../shell/bar.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
 import { refusal } from "./asking.js";
-import { goTo } from "./places.js";
+import { carsAround, reason } from "./pieces.js";
 import { problemButton } from "./problem.js";
-import { reason } from "./quotes.js";
-import { around, keepBooked, known, trip } from "./trip.js";
 
-/** @typedef {import("./trip.js").Ride} Ride */
+/** @import { RideJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
 
 /** A driver can end a ride while the rider is still in the car, so that Emergency stays. */
 export const barAfterBoarding = () => [menuButton(), emergencyButton()];
 
-/** The rider has seen the end; the next ride begins with no wishes of this one. */
-export function leave() {
-  endHail(known().ride);
-  keepBooked(null);
-  Object.assign(trip, { note: "", seats: 1, stars: 0, limit: null });
-  leaveRide();
-}
-
 /**
- * @param {Ride} ride
- * @returns {import("../screen.js").Screen}
+ * @param {RideJson} ride
+ * @returns {Screen}
  */
 export function endedScreen(ride) {
-  const { to, payment, details } = known();
+  const { to, payment, details } = state;
   const owes = Boolean(ride.cost?.amount);
   const isOpenMatter = owes || Boolean(ride.claimed?.amount);
   const driver = !ride.no_match && afterRide(ride);
   const again = () => {
-    keepBooked(null);
-    leaveRide();
+    closeRide();
     if (to) goTo(to);
   };
   const mayAskAgain = to && (ride.no_match || (ride.cancelled_by && !isOpenMatter));
   const why = details?.refused ? refusal(details) : !isStopped(ride) && ride.no_match && reason(ride.no_match);
   return {
     bar: ride.history.some(one => one.state === "in_progress") ? barAfterBoarding() : undefined,
-    things: around(),
+    things: carsAround(),
     sheet: [
       heading("ended", title(ride)),
       claimPanel(ride, payment, details) ?? h("p", null, why || due(ride)),
       h("div", { class: "stack" }, isOpenMatter && payPanel(ride), isOpenMatter && contactRow(ride), driver),
       mayAskAgain && h("button", { class: "main", onclick: again }, t("Look again")),
-      h("button", { onclick: leave }, t("Done")),
+      h("button", { onclick: endTrip }, t("Done")),
       isOpenMatter &&
         h(
           "div",
@@ -69,11 +60,11 @@ export function endedScreen(ride) {
 
 /**
  * After a driver has cancelled, `cancelled_by` goes on naming that driver.
- * @param {Ride} ride
+ * @param {RideJson} ride
  */
 const isStopped = ride => ride.no_match && ride.state === "cancelled";
 
-/** @param {Ride} ride */
+/** @param {RideJson} ride */
 function title(ride) {
   if (ride.no_match) return isStopped(ride) ? t("You stopped asking") : t("No driver took the ride");
   if (ride.state === "no_show") return t("You and the driver did not meet");
@@ -81,13 +72,13 @@ function title(ride) {
   return ride.cancelled_by === "rider" ? t("You have cancelled") : t("The ride has ended");
 }
 
-/** @param {Ride} ride */
-function due({ state, cost, claimed }) {
+/** @param {RideJson} ride */
+function due({ state: stage, cost, claimed }) {
   const sum = cost?.amount ? cost : claimed;
   if (!sum) return t("It costs nothing.");
   const price = money(sum);
-  if (known().payment?.paid) return t("Paid");
-  return state === "no_show"
+  if (state.payment?.paid) return t("Paid");
+  return stage === "no_show"
     ? t("You owe the driver {price} for not coming.", { price })
     : t("You owe the driver {price} for cancelling.", { price });
 }

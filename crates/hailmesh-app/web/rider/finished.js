@@ -1,38 +1,42 @@
 // The rider is there: paying, the stars, the receipt.
-import { call } from "../api.js";
+import { act, saveMe } from "../actions.js";
+import { saveReceipt } from "../actions/record.js";
+import { endTrip, rateRide } from "../actions/rider.js";
 import { afterRide } from "../coop/choices.js";
-import { coop } from "../coop/known.js";
-import { saveReceipt } from "../device.js";
-import { act, keepMe } from "../main.js";
 import { money } from "../money.js";
 import { heading, icon, toggle } from "../parts.js";
 import { contactRow } from "../ride/messages.js";
 import { payPanel } from "../ride/pay.js";
-import { openReceipt } from "../ride/receipt.js";
+import { openReceipt } from "../ride/record.js";
 import { t } from "../say.js";
+import { setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
-import { barAfterBoarding, leave } from "./ended.js";
+import { barAfterBoarding } from "./ended.js";
 import { problemButton } from "./problem.js";
-import { change, known, trip } from "./trip.js";
+
+/** @import { PricedRide } from "../ride-states.js" */
+/** @import { Money } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
 
 /**
- * @param {import("./trip.js").Ride} ride
- * @returns {import("../screen.js").Screen}
+ * @param {PricedRide} ride
+ * @returns {Screen}
  */
 export function finishedScreen(ride) {
-  const { counterparty: driver, pickup, drop } = ride;
-  const { me, busy, payment } = known();
+  const { pickup, drop } = ride;
+  const driver = ride.counterparty ?? "";
+  const { me, busy, payment } = state;
   const shown = payment?.paid?.amount ?? payment?.due ?? ride.cost ?? ride.fare;
   const others = me.favourites.filter(one => one !== driver);
   /** @param {boolean} isOn */
-  const like = isOn => act(() => keepMe({ favourites: (isOn ? [driver, ...others] : others).slice(0, 20) }));
+  const like = isOn => act(() => saveMe({ favourites: (isOn ? [driver, ...others] : others).slice(0, 20) }));
   // A ride is rated once, so that the stars go out when the user has chosen.
   const done = () =>
     act(async () => {
       const { stars } = trip;
       trip.stars = 0;
-      if (stars) await call("POST", `/v1/rides/${ride.ride_id}/rate`, { stars });
-      leave();
+      if (stars) await rateRide(ride, stars);
+      endTrip();
     });
   return {
     bar: barAfterBoarding(),
@@ -62,7 +66,7 @@ export function finishedScreen(ride) {
         ),
         [1, 2, 3, 4, 5].map(star),
       ),
-      coop()
+      state.coop
         ? h("div", { class: "stack" }, afterRide(ride))
         : toggle(t("Ask this driver first next time"), me.favourites.includes(driver), like),
       h("button", { class: "main", disabled: busy, onclick: done }, t("Done")),
@@ -79,8 +83,8 @@ export function finishedScreen(ride) {
 }
 
 /**
- * @param {import("../money.js").Money | null} cost
- * @param {import("../money.js").Money} shown with a tip, or rounded for cash
+ * @param {Money | null | undefined} cost
+ * @param {Money} shown with a tip, or rounded for cash
  */
 function signed(cost, shown) {
   if (!cost) return t("The driver has not signed yet");
@@ -98,7 +102,7 @@ const star = n =>
       name: "stars",
       "aria-label": t("{n, plural, one {# star} other {# stars}}", { n }),
       checked: n === trip.stars,
-      onchange: () => change({ stars: n }),
+      onchange: () => setTrip({ stars: n }),
     }),
     icon("star"),
   );

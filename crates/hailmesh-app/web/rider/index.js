@@ -1,6 +1,8 @@
 // The rider's side, from a typed street to the receipt: which screen is shown.
+import { asideOf, repeatLabels } from "../actions/booking.js";
 import { compareScreen } from "../coop/hail.js";
-import { isOpen } from "../main.js";
+import { hasFare, isOpen, isSearching } from "../ride-states.js";
+import { state, trip } from "../store.js";
 import { askingScreen } from "./asking.js";
 import { billScreen, isBillOpen } from "./bill.js";
 import { cancelScreen } from "./cancel.js";
@@ -12,17 +14,18 @@ import { pickScreen } from "./pick.js";
 import { problemScreen } from "./problem.js";
 import { ridingScreen } from "./riding.js";
 import { sharingScreen } from "./sharing.js";
-import { asideOf, known, repeatLabels, trip } from "./trip.js";
 import { whereScreen } from "./where.js";
 
-export { seek } from "./places.js";
+/** @import { RideJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
 
-/** @returns {import("../screen.js").Screen} */
+/** @returns {Screen} */
 export function rideScreen() {
-  const { ride, to } = known();
-  if (!ride) return trip.picking ? pickScreen(trip.picking) : to && trip.seeks === "to" ? carsScreen() : whereScreen();
-  if (["requested", "held", "committed"].includes(ride.state)) return askingScreen(ride);
-  if (isBillOpen(ride)) return billScreen(ride);
+  const { ride, from, to } = state;
+  if (!ride && trip.picking) return pickScreen(trip.picking);
+  if (!ride) return from && to && trip.seeks === "to" ? carsScreen(from, to) : whereScreen();
+  if (isSearching(ride)) return askingScreen(ride);
+  if (hasFare(ride) && isBillOpen(ride)) return billScreen(ride);
   if (isOpen(ride)) repeatLabels(ride);
   const screen = ofRide(ride);
   const aside = asideOf(ride);
@@ -31,8 +34,9 @@ export function rideScreen() {
   return { ...screen, ...{ cancel: cancelScreen, share: sharingScreen, problem: problemScreen }[aside](ride) };
 }
 
-/** @param {import("./trip.js").Ride} ride */
+/** @param {RideJson} ride */
 function ofRide(ride) {
+  if (!hasFare(ride)) return endedScreen(ride);
   if (ride.state === "in_progress") return ridingScreen(ride);
   if (isOpen(ride)) return compareScreen(ride) ?? comingScreen(ride);
   return ride.state === "completed" && !ride.claimed ? finishedScreen(ride) : endedScreen(ride);

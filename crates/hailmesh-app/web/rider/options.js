@@ -1,19 +1,18 @@
-// What a rider may wish before asking: the kind of vehicle, seats, a transfer instead of cash, a note.
-import { hailed } from "../coop/hail.js";
-import { coop } from "../coop/known.js";
+// What a rider may choose before asking: the kind of vehicle, seats, a transfer instead of cash, a note.
+import { needs, quote } from "../actions/quotes.js";
+import { hailed } from "../actions/sticker.js";
 import { classNames } from "../coop/pieces.js";
 import { toggle } from "../parts.js";
 import { t } from "../say.js";
 import { remember } from "../settings.js";
+import { setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
-import { needs, quote } from "./quotes.js";
-import { change, known, trip } from "./trip.js";
 
-const MOST_SEATS = 8;
+const MAX_SEATS = 8;
 
-/** @param {Partial<typeof trip>} wish */
-function want(wish) {
-  change({ ...wish, quotes: null, choice: "", showsAll: false });
+/** @param {Partial<typeof trip>} option */
+function want(option) {
+  setTrip({ ...option, quotes: null, choice: "", showsAll: false });
   remember("kind", trip.kind);
   remember("no-cash", trip.hasNoCash);
   quote();
@@ -21,8 +20,8 @@ function want(wish) {
 
 /** The classes of the co-op; without one, car and motorbike, and each other kind that is near. */
 export function kinds() {
-  const near = known().offers.items.map(one => one.class);
-  const offered = coop()?.fares.map(one => one.class) ?? ["standard", "two-wheeler", trip.kind, ...near];
+  const near = state.offers.items.map(one => one.class);
+  const offered = state.coop?.fares.map(one => one.class) ?? ["standard", "two-wheeler", trip.kind, ...near];
   if (hailed() || offered.length < 2) return null;
   /** @param {[string, string]} kind */
   const radio = ([kind, name]) =>
@@ -43,7 +42,7 @@ export function options() {
     trip.hasNoCash ? t("no cash") : t("cash"),
     trip.note.trim() ? t("with a note") : t("no note"),
   ];
-  const flip = () => change({ showsOptions: !trip.showsOptions });
+  const flip = () => setTrip({ showsOptions: !trip.showsOptions });
   return h(
     "div",
     { class: "options" },
@@ -66,7 +65,7 @@ function seats() {
   /** @type {(by: number, sign: string, name: string) => unknown} */
   const more = (by, sign, name) => {
     const n = trip.seats + by;
-    const disabled = n < 1 || n > MOST_SEATS;
+    const disabled = n < 1 || n > MAX_SEATS;
     return h("button", { "aria-label": name, disabled, onclick: () => want({ seats: n }) }, sign);
   };
   return h(
@@ -93,7 +92,7 @@ const note = () =>
         maxlength: "100",
         placeholder: t("Side entrance, red coat"),
         value: trip.note,
-        oninput: (/** @type {{ target: HTMLInputElement }} */ event) => change({ note: event.target.value }),
+        oninput: (/** @type {{ target: HTMLInputElement }} */ event) => setTrip({ note: event.target.value }),
       }),
     ),
   );

@@ -1,15 +1,17 @@
 // What the rider has to say against the ride. The driver reads it, and the form says so first.
-import { step } from "../main.js";
+import { stepRide } from "../actions.js";
+import { openAside } from "../actions/booking.js";
 import { heading } from "../parts.js";
-import { objections } from "../ride/claim.js";
+import { objections } from "../ride-states.js";
 import { openEmergency } from "../safety/emergency.js";
 import { t } from "../say.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
-import { known, openAside } from "./trip.js";
 
-/** @typedef {import("./trip.js").Ride} Ride */
+/** @import { RideJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
 
-/** @param {Ride} ride */
+/** @param {RideJson} ride */
 export const problemButton = ride => [
   h("button", { class: "quiet", onclick: () => openAside(ride, "problem") }, t("Something is wrong")),
   objections(ride).some(one => one.by === "rider") &&
@@ -17,15 +19,15 @@ export const problemButton = ride => [
 ];
 
 /**
- * @param {Ride} ride
- * @returns {import("../screen.js").Screen}
+ * @param {RideJson} ride
+ * @returns {Screen}
  */
 export function problemScreen(ride) {
-  const { busy } = known();
+  const { busy } = state;
   /** @param {unknown} text */
   const dispute = async text => {
-    await step("dispute", { text });
-    if (!known().error) openAside(ride, "");
+    await stepRide("dispute", { body: { text } });
+    if (!state.error) openAside(ride, "");
   };
   /** @param {SubmitEvent} event */
   const send = event => {

@@ -1,32 +1,32 @@
 // The rider is in the car.
+import { stepRide } from "../actions.js";
+import { labelsOf, openAside } from "../actions/booking.js";
+import { route } from "../actions/route.js";
 import { now } from "../backend.js";
-import { show, step } from "../main.js";
 import { heading } from "../parts.js";
 import { contactRow } from "../ride/messages.js";
-import { route } from "../route.js";
 import { hour, span, t } from "../say.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
 import { carOnMap, positionNote, staleFor, vehicleRow } from "./car.js";
 import { problemButton } from "./problem.js";
-import { known, labelsOf, metres, openAside } from "./trip.js";
 
-/** @typedef {import("./trip.js").Ride} Ride */
+/** @import { PricedRide } from "../ride-states.js" */
+/** @import { Screen } from "../screen.js" */
 
-/** Time for a metre of the straight line where the map has no route: 20 km/h, with the detours of a town, ms. */
-const PACE = 180;
-/** So long after boarding, a driver who does not answer may have ended the ride and the shift, ms. */
-const RIDE_OVER = 1_800_000;
+/** So long after boarding, a driver who does not answer may have ended the ride and the shift. */
+const ABANDONED_RIDE_AGE_MS = 1_800_000;
 
 /**
- * @param {Ride} ride
- * @returns {import("../screen.js").Screen}
+ * @param {PricedRide} ride
+ * @returns {Screen}
  */
 export function ridingScreen(ride) {
   const { drop, seen_at: car, pickup } = ride;
-  const course = route(car ?? pickup, drop, { moving: true, changed: show });
+  const course = route(car ?? pickup, drop, { moving: true });
   const name = labelsOf(ride).drop;
   const isRefused = Boolean(ride.total && ride.doubt);
-  const isLeft = ride.silent && now() - Date.parse(ride.history.at(-1)?.at ?? "") > RIDE_OVER;
+  const isLeft = ride.silent && now() - Date.parse(ride.history.at(-1)?.at ?? "") > ABANDONED_RIDE_AGE_MS;
   return {
     things: { cars: carOnMap(ride), pins: drop ? [{ ...drop, square: true }] : [], ...course },
     scene: "riding",
@@ -39,9 +39,10 @@ export function ridingScreen(ride) {
         name && h("p", { class: "soft" }, t("To {name}", { name })),
         !isRefused && [arrival(ride, course.timeMs), positionNote(ride)],
       ),
-      isRefused && h("p", { class: "caution", role: "status" }, t("You did not agree. The driver can send another bill.")),
+      isRefused &&
+        h("p", { class: "caution", role: "status" }, t("You did not agree. The driver can send another bill.")),
       (isRefused || isLeft) &&
-        h("button", { disabled: known().busy, onclick: () => step("end", undefined) }, t("End without the other side")),
+        h("button", { disabled: state.busy, onclick: () => stepRide("end") }, t("End without the other side")),
       vehicleRow(ride),
       h("div", { class: "stack" }, contactRow(ride)),
       h(
@@ -56,13 +57,11 @@ export function ridingScreen(ride) {
 
 /**
  * The time that is left from the car's last position, so that it stands still with the car.
- * @param {Ride} ride
- * @param {number | null} byRoad ms
+ * @param {PricedRide} ride
+ * @param {number | null} left ms; none until the node has answered
  */
-function arrival(ride, byRoad) {
-  const from = ride.seen_at ?? ride.pickup;
-  if (!from || !ride.drop) return null;
-  const left = byRoad ?? metres(from, ride.drop) * PACE;
+function arrival(ride, left) {
+  if (left === null) return null;
   const time = span(left);
   if (!ride.seen_at) return h("p", null, t("The whole ride takes about {time}.", { time }));
   if (staleFor(ride)) return h("p", null, t("About {time} were left.", { time }));

@@ -1,4 +1,5 @@
 // Tells a friend about the ride, in a text that needs no app.
+import { labelsOf, openAside } from "../actions/booking.js";
 import { driverLines } from "../coop/driver.js";
 import { heading } from "../parts.js";
 import { dialled } from "../safety/number.js";
@@ -6,16 +7,16 @@ import { mapLink, placeLine, preview, sendButtons, vehicleLines } from "../safet
 import { t } from "../say.js";
 import { remembered } from "../settings.js";
 import { h } from "../view.js";
-import { labelsOf, openAside } from "./trip.js";
 
-/** @typedef {import("./trip.js").Ride} Ride */
+/** @import { RideJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
 
 /**
- * @param {Ride} ride
- * @returns {import("../screen.js").Screen}
+ * @param {RideJson} ride
+ * @returns {Screen}
  */
 export function sharingScreen(ride) {
-  const text = story(ride);
+  const text = shareMessage(ride);
   return {
     sheet: [
       heading("share", t("Share my ride")),
@@ -27,8 +28,8 @@ export function sharingScreen(ride) {
   };
 }
 
-/** @param {Ride} ride */
-function story(ride) {
+/** @param {RideJson} ride */
+function shareMessage(ride) {
   const { name, seen_at: car, seen, pickup } = ride;
   const labels = labelsOf(ride);
   const isAboard = ride.state === "in_progress";

@@ -1,30 +1,33 @@
 // The first screen: where to, and from where.
-import { call } from "../api.js";
+import { act, openPage } from "../actions.js";
+import { goTo, pick, searchPlaces, seek, settle, useHere } from "../actions/places.js";
 import { backend } from "../backend.js";
 import { welcome } from "../coop/welcome.js";
-import { act, set, show } from "../main.js";
+import { metres } from "../distance.js";
 import { back, heading, icon, item } from "../parts.js";
 import { t, way } from "../say.js";
+import { assign, state, trip } from "../store.js";
 import { h } from "../view.js";
-import { goTo, pick, question, roughWarning, seek, settle, useHere } from "./places.js";
-import { around, known, metres, trip } from "./trip.js";
+import { carsAround, question, roughWarning } from "./pieces.js";
 
-/** @typedef {import("./trip.js").Question} Question */
+/** @import { PlaceJson, Point } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
+/** @import { PlacePurpose } from "../store.js" */
 
 export const carsNear = () =>
   t("{n, plural, =0 {No cars near you yet} one {# car near you} other {# cars near you}}", {
-    n: known().offers.items.length,
+    n: state.offers.items.length,
   });
 
-/** @returns {import("../screen.js").Screen} */
+/** @returns {Screen} */
 export function whereScreen() {
   const what = trip.seeks;
-  const { from } = known();
+  const { from } = state;
   const others = () => [onMap(what), what === "from" && here()];
   return {
     bar: what === "to" ? undefined : back(leave),
     chip: from && carsNear(),
-    things: around(),
+    things: carsAround(),
     scene: `where ${from?.lat} ${from?.lon}`,
     points: from ? [0, 0.008, -0.008].map(north => ({ lat: from.lat + north, lon: from.lon })) : [],
     sheet: [
@@ -38,11 +41,11 @@ export function whereScreen() {
 
 function leave() {
   // Without a pickup there are no cars to go back to.
-  if (!known().from) known().to = null;
+  if (!state.from) assign({ to: null });
   seek("to");
 }
 
-/** @param {Question} what */
+/** @param {PlacePurpose} what */
 const field = what =>
   h(
     "label",
@@ -54,27 +57,27 @@ const field = what =>
       "aria-label": question(what),
       placeholder: t("Street or place"),
       value: trip.query,
-      oninput: (/** @type {{ target: HTMLInputElement }} */ event) => search(event.target.value),
+      oninput: (/** @type {{ target: HTMLInputElement }} */ event) => searchPlaces(event.target.value),
       onkeydown: (/** @type {KeyboardEvent} */ event) => {
         if (event.key === "Enter" && trip.found[0]?.sure) act(() => settle(what, trip.found[0]));
       },
     }),
   );
 
-/** @param {Question} what */
+/** @param {PlacePurpose} what */
 const onMap = what => h("button", { onclick: () => pick(what) }, icon("pin"), t("Choose on the map"));
 
-const here = () => h("button", { disabled: known().busy, onclick: useHere }, icon("go"), t("Use where I am"));
+const here = () => h("button", { disabled: state.busy, onclick: useHere }, icon("go"), t("Use where I am"));
 
-/** @param {import("../screen.js").Point} to */
+/** @param {Point} to */
 function away(to) {
-  const { from } = known();
+  const { from } = state;
   return from ? way(metres(from, to)) : "";
 }
 
-/** @param {Question} what */
+/** @param {PlacePurpose} what */
 function results(what) {
-  /** @param {import("./trip.js").Found} one */
+  /** @param {PlaceJson} one */
   const line = one => {
     const detail = [!one.fits && t("Not an exact match"), one.detail, away(one)].filter(Boolean).join(" · ");
     return item("pin", one.name, detail, () => act(() => settle(what, one)), null);
@@ -91,13 +94,13 @@ function whyNone() {
   if (trip.query.includes("://")) {
     return t("This link holds no position. Open it, and copy the coordinates of the place or type its name.");
   }
-  if (known().town) return t("No place has this name.");
-  if (known().isTownComing) return t("The map of the town is loading.");
+  if (state.town) return t("No place has this name.");
+  if (state.isTownComing) return t("The map of the town is loading.");
   return t("Without a map of your town, type a position such as 60.17, 24.94, or choose on the map.");
 }
 
 function shortcuts() {
-  const { from, me, town } = known();
+  const { from, me, town } = state;
   /** @type {(label: "home" | "work", name: string) => unknown} */
   const saved = (label, name) => {
     const place = me.places.find(one => one.label === label);
@@ -121,22 +124,6 @@ function shortcuts() {
     ),
     !town &&
       !backend.isInBrowser &&
-      item("pin", t("Add the map of your town"), whyMap, () => set({ page: "node" }), null).children,
+      item("pin", t("Add the map of your town"), whyMap, () => openPage("node"), null).children,
   ];
-}
-
-/** @param {string} text */
-async function search(text) {
-  trip.query = text;
-  const { from, town, isTownComing } = known();
-  if (isTownComing) show();
-  const near = from ? `&near=${from.lat},${from.lon}` : "";
-  const ask = () => call("GET", `/v1/places?q=${encodeURIComponent(text)}${near}`).catch(() => ({ items: [] }));
-  // Without a map, only a position or a link can be found.
-  const isWorthAsking = town || isTownComing ? text.trim() : /\d\D+\d|:\/\//.test(text);
-  const found = isWorthAsking ? (await ask()).items : [];
-  // A slow answer may belong to what was typed before.
-  if (trip.query !== text) return;
-  trip.found = found;
-  show();
 }

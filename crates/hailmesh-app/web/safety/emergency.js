@@ -1,30 +1,31 @@
 // Help for a rider or a driver in danger. It asks the node nothing, so that it works without one and the other
 // side cannot learn of it.
+import { openPage } from "../actions.js";
+import { labelsOf } from "../actions/booking.js";
+import { driverOf } from "../actions/drivers.js";
+import { fix, locate, mayLocate } from "../actions/position.js";
 import { now } from "../backend.js";
-import { driverCard, driverLines, driverOf } from "../coop/driver.js";
-import { coop } from "../coop/known.js";
+import { driverCard, driverLines } from "../coop/driver.js";
 import { complaintNumber } from "../coop/pieces.js";
-import { isDriver, set, show, state } from "../main.js";
 import { back, heading } from "../parts.js";
-import { fix, locate, mayLocate } from "../position.js";
-import { labelsOf } from "../rider/trip.js";
 import { hour, t, way } from "../say.js";
 import { remember, remembered } from "../settings.js";
+import { isDriver, redraw, state } from "../store.js";
 import { h } from "../view.js";
 import { correctNumber, dialled, emergencyNumber } from "./number.js";
 import { coordinates, looksOf, placeLine, preview, sendButtons, vehicleLines } from "./share.js";
 
-/**
- * @typedef {import("../rider/trip.js").Ride} Ride
- * @typedef {{ point: import("../screen.js").Point, at: number, doubt: string }} Whereabouts
- */
+/** @import { Point, RideJson, VehicleJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
 
-/** How often the open screen asks the phone for its position, ms. */
-const AGAIN = 10_000;
-const SHIELD = "M12 3l8 3v6c0 4.500-3.200 8-8 9-4.800-1-8-4.500-8-9V6zM12 8v5M12 16v.1";
+/** @typedef {{ point: Point, at: number, doubt: string }} Whereabouts */
+
+/** How often the open screen asks the phone for its position. */
+const LOCATE_INTERVAL_MS = 10_000;
+const SHIELD_ICON_PATH = "M12 3l8 3v6c0 4.500-3.200 8-8 9-4.800-1-8-4.500-8-9V6zM12 8v5M12 16v.1";
 
 const own = {
-  /** @type {{ point: import("../screen.js").Point, at: number, roughBy: number } | null} */
+  /** @type {{ point: Point, at: number, roughBy: number } | null} */
   found: null,
   askedAt: 0,
   isEditing: false,
@@ -32,33 +33,32 @@ const own = {
 };
 
 /** The emergency number of the co-op; empty without one. */
-const given = () => dialled(coop()?.emergency_number);
+const given = () => dialled(state.coop?.emergency_number);
 
 export function openEmergency() {
   own.askedAt = 0;
-  set({ page: "emergency", menu: false, error: "" });
+  openPage("emergency");
 }
 
 export const emergencyButton = () =>
   h(
     "button",
     { key: "emergency", class: "chip emergency", onclick: openEmergency },
-    h("svg", { class: "icon", viewBox: "0 0 24 24", "aria-hidden": "true" }, h("path", { d: SHIELD })),
+    h("svg", { class: "icon", viewBox: "0 0 24 24", "aria-hidden": "true" }, h("path", { d: SHIELD_ICON_PATH })),
     t("Emergency"),
   );
 
-/** @returns {import("../screen.js").Screen} */
+/** @returns {Screen} */
 export function emergencyScreen() {
-  const ride = /** @type {Ride | null} */ (state.ride);
-  const { profile } = /** @type {{ profile?: any }} */ (state);
-  const currency = ride?.fare?.currency ?? profile?.tariff?.currency;
+  const { ride, profile } = state;
+  const currency = ride?.fare?.currency ?? profile?.tariff?.currency ?? undefined;
   const vehicle = isDriver() ? profile?.vehicle : ride?.vehicle;
   const [number, contact] = [emergencyNumber(currency, given()), dialled(remembered("emergency-contact"))];
   keepLocating();
   const where = whereabouts(ride);
-  const text = cry(ride, vehicle, where);
+  const text = helpMessage(ride, vehicle, where);
   return {
-    bar: back(() => set({ page: "", error: "" })),
+    bar: back(() => openPage("")),
     page: [
       h(
         "div",
@@ -86,7 +86,7 @@ export function emergencyScreen() {
 
 /** The browser's question would cover the button that calls, so it is asked only after a tap. */
 async function keepLocating() {
-  if (now() - own.askedAt < AGAIN) return;
+  if (now() - own.askedAt < LOCATE_INTERVAL_MS) return;
   own.askedAt = now();
   if (await mayLocate()) await findMe();
 }
@@ -94,12 +94,12 @@ async function keepLocating() {
 async function findMe() {
   const point = await locate();
   if (point) own.found = { point, at: now(), roughBy: fix.quality === "poor" ? fix.accuracy : 0 };
-  show();
+  redraw();
 }
 
 /**
  * This phone's own fix comes first: the position of the car is the driver's word.
- * @param {Ride | null} ride
+ * @param {RideJson | null} ride
  * @returns {Whereabouts | null}
  */
 function whereabouts(ride) {
@@ -117,11 +117,11 @@ function whereabouts(ride) {
 }
 
 /**
- * @param {Ride | null} ride
- * @param {import("./share.js").Vehicle | null | undefined} vehicle
+ * @param {RideJson | null} ride
+ * @param {VehicleJson | null | undefined} vehicle
  * @param {Whereabouts | null} where
  */
-function cry(ride, vehicle, where) {
+function helpMessage(ride, vehicle, where) {
   const drop = ride && labelsOf(ride).drop;
   return [
     isDriver() ? t("I need help. I am driving a Hailmesh ride.") : t("I need help. I am on a Hailmesh ride."),
@@ -137,8 +137,8 @@ function cry(ride, vehicle, where) {
 
 /**
  * What the person who takes the call asks first.
- * @param {Ride | null} ride
- * @param {import("./share.js").Vehicle | null | undefined} vehicle
+ * @param {RideJson | null} ride
+ * @param {VehicleJson | null | undefined} vehicle
  * @param {Whereabouts | null} where
  */
 const facts = (ride, vehicle, where) =>
@@ -163,9 +163,7 @@ const facts = (ride, vehicle, where) =>
           h("small", { class: "below" }, t("Position at {time}.", { time: hour(where.at) }), " ", where.doubt),
         )
       : h("p", null, t("Your position is not known.")),
-    where?.point !== own.found?.point || !where
-      ? h("button", { onclick: findMe }, t("Use where I am"))
-      : null,
+    where?.point !== own.found?.point || !where ? h("button", { onclick: findMe }, t("Use where I am")) : null,
     fix.quality === "refused" && h("small", null, t("Location is blocked for this site in your browser's settings.")),
   );
 
@@ -178,7 +176,7 @@ function numbers(currency, number, contact) {
   /** @param {boolean} isEditing */
   const edit = (isEditing, isWrong = false) => {
     Object.assign(own, { isEditing, isWrong });
-    show();
+    redraw();
   };
   if (!own.isEditing) return h("button", { onclick: () => edit(true) }, t("Change the number or the contact"));
   /** @param {SubmitEvent} event */

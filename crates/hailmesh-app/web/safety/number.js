@@ -3,7 +3,7 @@ import { remember, remembered } from "../settings.js";
 import { COUNTRIES } from "./countries.js";
 
 /** Mobile networks of most countries put this one through. */
-const ANYWHERE = "112";
+const FALLBACK_NUMBER = "112";
 
 /**
  * The zone names the country. A currency does not, since many are used abroad: it only chooses among the countries
@@ -15,7 +15,7 @@ const ANYWHERE = "112";
 export function localNumber(currency, zone) {
   const has = (/** @type {string} */ zones) => zone !== "" && zones.split(" ").includes(zone);
   const guest = COUNTRIES.find(([country, , , shared]) => currency?.startsWith(country) && has(shared));
-  return (guest ?? COUNTRIES.find(([, , own]) => has(own)))?.[1] ?? ANYWHERE;
+  return (guest ?? COUNTRIES.find(([, , own]) => has(own)))?.[1] ?? FALLBACK_NUMBER;
 }
 
 /**

@@ -1,12 +1,9 @@
 // What a friend is told of a ride, and the ways to send it. Nothing here asks the node.
-import { show } from "../main.js";
 import { hour, t } from "../say.js";
+import { redraw } from "../store.js";
 import { h } from "../view.js";
 
-/**
- * @typedef {{ lat: number, lon: number }} Point
- * @typedef {{ colour: string, model: string, plate: string }} Vehicle
- */
+/** @import { Point, VehicleJson } from "../schema.js" */
 
 /** @param {Point} point */
 export const coordinates = ({ lat, lon }) => `${lat.toFixed(5)}, ${lon.toFixed(5)}`;
@@ -27,11 +24,11 @@ export function mapLink(point) {
  */
 export const smsLink = (number, text) => `sms:${number}?&body=${encodeURIComponent(text)}`;
 
-/** @param {Vehicle | null | undefined} vehicle */
+/** @param {VehicleJson | null | undefined} vehicle */
 export const looksOf = vehicle => [vehicle?.colour, vehicle?.model].filter(Boolean).join(" ");
 
 /**
- * @param {Vehicle | null | undefined} vehicle
+ * @param {VehicleJson | null | undefined} vehicle
  * @returns {string[]}
  */
 export const vehicleLines = vehicle => [
@@ -57,7 +54,7 @@ async function handOver(text) {
     () => (copied = text),
     () => {},
   );
-  show();
+  redraw();
 }
 
 /**

@@ -1,9 +1,9 @@
 // Gets a person's attention: sound and vibration while the page is in front, a notification while it is hidden.
-import { show } from "./main.js";
+import { redraw } from "../store.js";
 
-const VIBRATION = [300, 200, 300];
+const VIBRATION_PATTERN_MS = [300, 200, 300];
 /** The notes of the chime, Hz, and the length of each, s. */
-const [NOTES, BEAT] = [[880, 1175, 1568], 0.16];
+const [CHIME_NOTES_HZ, CHIME_NOTE_LENGTH_S] = [[880, 1175, 1568], 0.16];
 
 /** @type {AudioContext | null} */
 let audio = null;
@@ -13,7 +13,7 @@ let registration = null;
 /** Browsers let a page sound only after a tap, and iOS takes that back when the page is hidden. */
 function allowSound() {
   try {
-    audio ??= Object.assign(new AudioContext(), { onstatechange: show });
+    audio ??= Object.assign(new AudioContext(), { onstatechange: redraw });
     if (audio.state !== "running") audio.resume().catch(() => {});
   } catch {
     // A browser without sound still vibrates and notifies.
@@ -48,15 +48,15 @@ export async function prepareAlerts() {
 
 function chime() {
   if (audio?.state !== "running") return;
-  for (const [n, frequency] of NOTES.entries()) {
-    const from = audio.currentTime + n * BEAT;
+  for (const [n, frequency] of CHIME_NOTES_HZ.entries()) {
+    const from = audio.currentTime + n * CHIME_NOTE_LENGTH_S;
     const [tone, volume] = [audio.createOscillator(), audio.createGain()];
     tone.frequency.value = frequency;
     volume.gain.setValueAtTime(0.5, from);
-    volume.gain.exponentialRampToValueAtTime(0.01, from + 2 * BEAT);
+    volume.gain.exponentialRampToValueAtTime(0.01, from + 2 * CHIME_NOTE_LENGTH_S);
     tone.connect(volume).connect(audio.destination);
     tone.start(from);
-    tone.stop(from + 2 * BEAT);
+    tone.stop(from + 2 * CHIME_NOTE_LENGTH_S);
   }
 }
 
@@ -64,7 +64,7 @@ function chime() {
 async function notify(text) {
   if (Notification.permission !== "granted") return;
   const { lang } = document.documentElement;
-  const options = { tag: "hailmesh", renotify: true, vibrate: VIBRATION, icon: "/app/icon.svg", lang };
+  const options = { tag: "hailmesh", renotify: true, vibrate: VIBRATION_PATTERN_MS, icon: "/app/icon.svg", lang };
   await (await registered())?.showNotification(text, options);
 }
 
@@ -72,10 +72,12 @@ async function notify(text) {
  * It never throws.
  * @param {string} text for a lock screen: never what a person has written
  */
-export function alert(text) {
-  const vibrate = () => navigator.vibrate?.(VIBRATION);
+export function alertUser(text) {
+  const vibrate = () => navigator.vibrate?.(VIBRATION_PATTERN_MS);
   for (const sign of [chime, document.hidden ? () => notify(text) : vibrate]) {
-    Promise.resolve().then(/** @type {() => unknown} */ (sign)).catch(() => {});
+    Promise.resolve()
+      .then(/** @type {() => unknown} */ (sign))
+      .catch(() => {});
   }
 }
 

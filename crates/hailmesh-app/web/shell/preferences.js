@@ -1,28 +1,20 @@
 // The page Settings: the language, and a rider's name, phone and places.
-import { chooseLanguage, language, languages } from "./language.js";
-import { act, isDriver, keepMe, set, show, state, toStart } from "./main.js";
-import { card, form, heading, item } from "./parts.js";
-import { seek } from "./rider/index.js";
-import { t } from "./say.js";
-import { remembered } from "./settings.js";
-import { h } from "./view.js";
+import { act, openPage, saveMe } from "../actions.js";
+import { seek } from "../actions/places.js";
+import { chooseLanguage, chosenLanguage, language, languages, ownName } from "../language.js";
+import { card, form, heading, item } from "../parts.js";
+import { t } from "../say.js";
+import { isDriver, redraw, state } from "../store.js";
+import { h } from "../view.js";
+import { toStart } from "./bar.js";
+
+/** @import { Screen } from "../screen.js" */
 
 /** Whether the form holds what the node has kept. */
 let isSaved = false;
 
-/**
- * A language as its speakers call it.
- * @param {string} code
- */
-function ownName(code) {
-  // Browsers call it "Indonesia", which is the country.
-  if (code === "id") return "Bahasa Indonesia";
-  const name = new Intl.DisplayNames(code, { type: "language" }).of(code) ?? code;
-  return name[0].toLocaleUpperCase(code) + name.slice(1);
-}
-
 function languageCard() {
-  const chosen = remembered("language") ?? "";
+  const chosen = chosenLanguage();
   /** @type {(code: string, name: string) => unknown} */
   const option = (code, name) =>
     h(
@@ -32,7 +24,7 @@ function languageCard() {
         type: "radio",
         name: "language",
         checked: code === chosen,
-        onchange: () => chooseLanguage(code).then(show),
+        onchange: () => chooseLanguage(code).then(redraw),
       }),
       h("b", { lang: code || null }, name),
     );
@@ -51,13 +43,13 @@ function languageCard() {
 /** @param {{ name: string, phone: string }} said */
 const save = said =>
   act(async () => {
-    await keepMe(said);
+    await saveMe(said);
     isSaved = true;
   });
 
 function edit() {
   isSaved = false;
-  show();
+  redraw();
 }
 
 const meCard = () =>
@@ -76,11 +68,10 @@ const meCard = () =>
   );
 
 function placesCard() {
-  /** @type {{ label: string, name: string }[]} */
-  const places = state.me.places;
+  const { places } = state.me;
   const rows = Object.entries({ home: t("Home"), work: t("Work") }).map(([label, name]) => {
     const change = () => {
-      set({ page: "" });
+      openPage("");
       seek(label === "home" ? "home" : "work");
     };
     const kept = places.find(one => one.label === label);
@@ -89,14 +80,17 @@ function placesCard() {
   return card(t("Your places"), h("ul", { class: "list" }, rows));
 }
 
-/** @returns {import("./screen.js").Screen} */
+/** @returns {Screen} */
 export function preferencesScreen() {
-  const paying = () => set({ page: "payee" });
+  const paying = () => openPage("payee");
   const own = isDriver()
-    ? card(t("What your riders see"), h("ul", { class: "list" }, [
-        item("car", t("My car"), t("Plate, model and price"), () => set({ page: "car" })),
-        item("wallet", t("Getting paid"), t("Your payment code and phone number"), paying),
-      ]))
+    ? card(
+        t("What your riders see"),
+        h("ul", { class: "list" }, [
+          item("car", t("My car"), t("Plate, model and price"), () => openPage("car")),
+          item("wallet", t("Getting paid"), t("Your payment code and phone number"), paying),
+        ]),
+      )
     : meCard();
   return {
     bar: toStart(),

@@ -1,28 +1,24 @@
 // A driver's key and membership last as long as the storage of the browser. A phone has several: that of its
 // browser, one for each app that shows pages, and on iOS one for each icon on the home screen.
-import { backend } from "./backend.js";
-import { coop, rootHash } from "./coop/known.js";
-import { show } from "./main.js";
-import { isIos } from "./platform.js";
-import { t } from "./say.js";
-import { h } from "./view.js";
+import { backend } from "../backend.js";
+import { isIos } from "../platform.js";
+import { t } from "../say.js";
+import { redraw, rootHash, state } from "../store.js";
+import { h } from "../view.js";
 
 /** What Android's WebView and the browsers inside common apps say of themselves. */
-const IN_APP = /; wv\)|\b(FBAN|FBAV|FB_IAB|Instagram|Line\/|MicroMessenger|musical_ly|Snapchat|Telegram)/;
+const IN_APP_BROWSER_PATTERN =
+  /; wv\)|\b(FBAN|FBAV|FB_IAB|Instagram|Line\/|MicroMessenger|musical_ly|Snapchat|Telegram)/;
 
 let isCopied = false;
 
-const isInstalled = () => Reflect.get(navigator, "standalone") === true || matchMedia("(display-mode: standalone)").matches;
+const isInstalled = () =>
+  Reflect.get(navigator, "standalone") === true || matchMedia("(display-mode: standalone)").matches;
 
 /** On iOS only real browsers call themselves Safari. */
 function isInApp() {
   const { userAgent } = navigator;
-  return !isInstalled() && (IN_APP.test(userAgent) || (isIos() && !userAgent.includes("Safari/")));
-}
-
-/** Asks the browser not to delete this site's data when the phone is short of space. Call it in a tap. */
-export function keepStorage() {
-  if (backend.isInBrowser) navigator.storage?.persist?.().catch(() => {});
+  return !isInstalled() && (IN_APP_BROWSER_PATTERN.test(userAgent) || (isIos() && !userAgent.includes("Safari/")));
 }
 
 /** For a driver in the browser of another app. */
@@ -30,8 +26,11 @@ export function inAppWarning() {
   if (!backend.isInBrowser || !isInApp()) return null;
   const link = `${location.origin}/drive${rootHash()}`;
   const copy = async () => {
-    isCopied = await navigator.clipboard?.writeText(link).then(() => true, () => false);
-    show();
+    isCopied = await navigator.clipboard?.writeText(link).then(
+      () => true,
+      () => false,
+    );
+    redraw();
   };
   return h(
     "div",
@@ -50,10 +49,14 @@ export function inAppWarning() {
 
 /** What a driver must know before enrolling in this storage. */
 export function enrolmentAdvice() {
-  if (!backend.isInBrowser || coop()?.member?.state !== "stranger") return null;
+  if (!backend.isInBrowser || state.coop?.member?.state !== "stranger") return null;
   if (isInApp() || !isIos()) return inAppWarning();
   if (isInstalled()) {
-    return h("p", { class: "soft" }, t("Already enrolled in Safari? This app cannot see that. Drive there, or enrol again here."));
+    return h(
+      "p",
+      { class: "soft" },
+      t("Already enrolled in Safari? This app cannot see that. Drive there, or enrol again here."),
+    );
   }
   return h(
     "p",

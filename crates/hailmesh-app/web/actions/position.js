@@ -1,20 +1,20 @@
 // Where this phone is. The browser asks its user the first time that a page wants to know.
-import { call } from "./api.js";
+import { askNode } from "../client.js";
+import { isIos } from "../platform.js";
+import { remember, remembered } from "../settings.js";
+import { assign, redraw } from "../store.js";
 import { isPlausible } from "./jumps.js";
-import { show, state } from "./main.js";
-import { isIos } from "./platform.js";
-import { remember, remembered } from "./settings.js";
 
-/** @typedef {{ lat: number, lon: number }} Point */
+/** @import { Point } from "../schema.js" */
 
-/** A fix that may be further off than this would put a car into another street, m. */
-const GOOD = 100;
-/** Least time between two positions that the node gets, ms. */
-const MOVE = 5_000;
-/** How long a rough fix waits for a good one, ms. */
-const SETTLE = 3_000;
-/** How long a phone may search, ms. */
-const SEARCH = 15_000;
+/** A fix that may be further off than this would put a car into another street. */
+const MAX_FIX_ERROR_M = 100;
+/** Least time between two positions that the node gets. */
+const REPORT_INTERVAL_MS = 5_000;
+/** How long a rough fix waits for a good one. */
+const GOOD_FIX_WAIT_MS = 3_000;
+/** How long a phone may search. */
+const FIX_TIMEOUT_MS = 15_000;
 
 /** What the browser has said last. */
 export const fix = {
@@ -57,7 +57,7 @@ export function locate() {
     };
     const id = navigator.geolocation.watchPosition(
       ({ coords }) => {
-        if (!best) setTimeout(end, SETTLE);
+        if (!best) setTimeout(end, GOOD_FIX_WAIT_MS);
         if (!best || coords.accuracy <= best.accuracy) best = coords;
         if (judge(best)) end();
       },
@@ -65,7 +65,7 @@ export function locate() {
         if (!best) fix.quality = reasonOf(error);
         end();
       },
-      { enableHighAccuracy: true, timeout: SEARCH, maximumAge: 10_000 },
+      { enableHighAccuracy: true, timeout: FIX_TIMEOUT_MS, maximumAge: 10_000 },
     );
   });
 }
@@ -86,16 +86,16 @@ export function followPosition() {
     ({ coords }) => {
       if (judge(coords) && isPlausible(pointOf(coords))) {
         newest = pointOf(coords);
-        Object.assign(state, { from: newest });
+        assign({ from: { ...newest, name: "" } });
         isUnsent = true;
         send();
       }
-      show();
+      redraw();
     },
     error => {
       if (reasonOf(error) === "refused") stopFollowing();
       fix.quality = reasonOf(error);
-      show();
+      redraw();
     },
     { enableHighAccuracy: true, maximumAge: 0 },
   );
@@ -114,8 +114,10 @@ async function send() {
   setTimeout(() => {
     isResting = false;
     send();
-  }, MOVE);
-  await call("PUT", "/v1/position", { ...newest, sure: true }).catch(() => (isUnsent ||= fix.quality === "good"));
+  }, REPORT_INTERVAL_MS);
+  await askNode("PUT /v1/position", { body: { ...newest, sure: true } }).catch(
+    () => (isUnsent ||= fix.quality === "good"),
+  );
 }
 
 /**
@@ -124,8 +126,8 @@ async function send() {
  */
 function judge({ accuracy, speed }) {
   noteAnswer(true);
-  Object.assign(fix, { quality: accuracy <= GOOD ? "good" : "poor", accuracy, speed });
-  return accuracy <= GOOD;
+  Object.assign(fix, { quality: accuracy <= MAX_FIX_ERROR_M ? "good" : "poor", accuracy, speed });
+  return accuracy <= MAX_FIX_ERROR_M;
 }
 
 /** @param {GeolocationCoordinates} coords */

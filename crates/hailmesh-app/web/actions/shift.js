@@ -1,21 +1,20 @@
 // A driver's shift. While it lasts the page tells the position, keeps the screen on, and reports to the node, which
 // goes offline when the reports end.
+import { backend, now } from "../backend.js";
+import { askNode } from "../client.js";
+import { isOpen } from "../ride-states.js";
+import { remember, remembered } from "../settings.js";
+import { mayDrive, redraw, set, state } from "../store.js";
 import { prepareAlerts } from "./alerts.js";
-import { call } from "./api.js";
-import { backend, now } from "./backend.js";
-import { coop, mayDrive, readCoop } from "./coop/known.js";
-import { known } from "./driver/known.js";
-import { isOpen, set, show } from "./main.js";
 import { fix, followPosition, stopFollowing } from "./position.js";
-import { remember, remembered } from "./settings.js";
-import { keepStorage } from "./storage.js";
+import { readCoop } from "./refresh.js";
 
-/** Time between two reports, ms. */
-const REPORT = 10_000;
-/** After so long without a report the node may have gone offline, ms. */
-const LAPSE = 60_000;
-/** A page that was away for longer, and has no ride, does not put its driver online unasked, ms. */
-const BREAK = 1_800_000;
+/** Time between two reports. */
+const REPORT_INTERVAL_MS = 10_000;
+/** After so long without a report the node may have gone offline. */
+const REPORT_TIMEOUT_MS = 60_000;
+/** A page that was away for longer, and has no ride, does not put its driver online unasked. */
+const MAX_BREAK_MS = 1_800_000;
 
 let isOnDuty = false;
 /** Whether the shift began in this app. One that began on the command line does not end with a page. */
@@ -64,7 +63,7 @@ export function prepare() {
   followPosition();
   prepareAlerts();
   keepStorage();
-  show();
+  redraw();
 }
 
 /** Whether the screen may lock during the shift, which a tap would prevent. */
@@ -75,11 +74,11 @@ export const needsTap = () => isOnDuty && isLockDenied;
  * @returns {"" | "connection" | "clock" | "position" | "membership" | "offer"} empty if they can
  */
 export function whyUnheard() {
-  const { cell, offer, peers } = known().market;
+  const { cell, offer, peers } = state.market ?? {};
   if (!peers) return "connection";
   if (isClockApart || backend.clock === "guessed") return "clock";
   if (!cell) return "position";
-  if (!mayDrive() || coop()?.member?.flaw) return "membership";
+  if (!mayDrive() || state.coop?.member?.flaw) return "membership";
   return offer && backend.clock === "known" ? "" : "offer";
 }
 
@@ -105,7 +104,8 @@ export function beginShift() {
 }
 
 function attend() {
-  const { gone, node, market, ride } = known();
+  const { gone, node, market, ride } = state;
+  if (!node) return;
   if (gone || node.uptime_ms < uptime) isInterrupted = isOnDuty;
   uptime = node.uptime_ms;
   if (gone || !market || turns > 0 || backend.trouble || (backend.isInBrowser && document.hidden)) return;
@@ -117,19 +117,19 @@ function attend() {
   if (!isOnDuty) {
     // It was started online, or put online elsewhere.
     if (market.state === "free") inTurn(adopt).catch(() => {});
-  } else if (away > BREAK && mayHaveLeft && !isOpen(ride)) {
+  } else if (away > MAX_BREAK_MS && mayHaveLeft && !isOpen(ride)) {
     endDuty();
-  } else if (isInterrupted || away > LAPSE) {
+  } else if (isInterrupted || away > REPORT_TIMEOUT_MS) {
     inTurn(resume).catch(() => {});
-  } else if (away >= REPORT || away < 0 || market.state === "offline") {
+  } else if (away >= REPORT_INTERVAL_MS || away < 0 || market.state === "offline") {
     inTurn(carryOn).catch(() => {});
   }
 }
 
 /** What the page knows may be older than the last change of the offer. */
 async function isOffline() {
-  set({ market: await call("GET", "/v1/state") });
-  return known().market.state === "offline";
+  set({ market: await askNode("GET /v1/state") });
+  return state.market?.state === "offline";
 }
 
 async function adopt() {
@@ -142,14 +142,14 @@ async function adopt() {
 async function carryOn() {
   if (!(await isOffline())) return report();
   // Unless the node has just started again, it was told to go offline, and that holds.
-  const { uptime_ms: since } = await call("GET", "/v1/node");
+  const { uptime_ms: since } = await askNode("GET /v1/node");
   return since < now() - reported ? resume() : endDuty();
 }
 
 async function resume() {
   if (!mayDrive()) return endDuty();
   // A new node knows no position, and a phone that stands still reports none to an old watch.
-  if (fix.quality !== "unasked" || !known().market.cell) {
+  if (fix.quality !== "unasked" || !state.market?.cell) {
     stopFollowing();
     followPosition();
   }
@@ -160,15 +160,14 @@ async function resume() {
 }
 
 async function report() {
-  if (isOwn) await call("POST", "/v1/offer/attended");
+  if (isOwn) await askNode("POST /v1/offer/attended");
   reported = now();
   if (isOwn) remember("shift", reported);
   if (!backend.isInBrowser) readClockCheck().catch(() => {});
 }
 
 async function readClockCheck() {
-  /** @type {{ checks: import("./checks.js").Check[] }} */
-  const { checks } = await call("GET", "/v1/diagnostics");
+  const { checks } = await askNode("GET /v1/diagnostics");
   isClockApart = checks.some(check => check.name === "clock" && check.result !== "ok");
 }
 
@@ -176,15 +175,15 @@ function endDuty() {
   isOnDuty = isOwn = isInterrupted = false;
   remember("shift", null);
   lock?.release().catch(() => {});
-  if (!isOpen(known().ride)) stopFollowing();
-  show();
+  if (!isOpen(state.ride)) stopFollowing();
+  redraw();
 }
 
 /** @param {boolean} isOnline */
 async function offer(isOnline) {
-  await (isOnline ? call("PUT", "/v1/offer?online=true", {}) : call("DELETE", "/v1/offer"));
-  if (coop()) await readCoop();
-  set({ market: await call("GET", "/v1/state") });
+  await (isOnline ? askNode("PUT /v1/offer", { query: { online: true }, body: {} }) : askNode("DELETE /v1/offer"));
+  if (state.coop) await readCoop();
+  set({ market: await askNode("GET /v1/state") });
 }
 
 /** @param {() => Promise<void>} work */
@@ -202,5 +201,10 @@ async function stayAwake() {
   if (granted) lock?.release().catch(() => {});
   lock = granted ?? lock;
   isLockDenied = lock?.released !== false;
-  show();
+  redraw();
+}
+
+/** Asks the browser not to delete this site's data when the phone is short of space. Call it in a tap. */
+export function keepStorage() {
+  if (backend.isInBrowser) navigator.storage?.persist?.().catch(() => {});
 }

@@ -1,0 +1,93 @@
+// What every screen may do. The actions of one subject are in actions/.
+import { Refused, file, signOut } from "./api.js";
+import { askNode, isRefusal } from "./client.js";
+import { fromNode, t } from "./say.js";
+import { assign, set, state } from "./store.js";
+
+/** @import { Arguments } from "./client.js" */
+/** @import { MeJson } from "./schema.js" */
+
+/** A browser may read a file that it saves some time after the tap. */
+const DOWNLOAD_LIFETIME_MS = 60_000;
+
+/**
+ * Does what a person has asked for, and says what went wrong.
+ * @param {() => unknown} work
+ */
+export async function act(work) {
+  if (state.busy) return;
+  set({ busy: true, error: "" });
+  try {
+    await work();
+  } catch (error) {
+    if (isRefusal(error, "unauthorised")) endSession();
+    else assign({ error: error instanceof Refused ? error.message : t("Your node does not answer") });
+  }
+  set({ busy: false });
+}
+
+/**
+ * The back button of the browser leads from page to page.
+ * @param {string} page a key of the pages in screens.js
+ * @param {string} error what it says above the page
+ */
+export function openPage(page, error = "") {
+  if (page !== state.page) history.pushState(null, "", page ? `#${page}` : location.pathname);
+  assign({ page });
+  set({ menu: false, error });
+}
+
+/**
+ * Calls an operation of the present ride; its answer is the ride as it is then.
+ * @param {"accept" | "arrive" | "board" | "cancel" | "decline" | "dispute" | "end" | "no-show"} operation
+ * @param {Pick<Arguments, "query" | "body">} [given]
+ */
+export const stepRide = (operation, given) =>
+  act(async () => {
+    const ride = await askNode(`POST /v1/rides/{id}/${operation}`, { ...given, id: state.ride?.ride_id });
+    // An event may have brought a later state of it already.
+    const isOld = state.ride?.ride_id === ride.ride_id && state.ride.history.length > ride.history.length;
+    if (!isOld) assign({ ride });
+  });
+
+export async function readMe() {
+  assign({ me: { ...state.me, ...(await askNode("GET /v1/me").catch(() => null)) } });
+}
+
+/** @param {MeJson} change */
+export async function saveMe(change) {
+  const before = state.me;
+  assign({ me: { ...before, ...change } });
+  try {
+    await askNode("PUT /v1/me", { body: change });
+  } catch (error) {
+    assign({ me: before });
+    throw error;
+  }
+}
+
+/**
+ * Saves a file that the node makes.
+ * @param {string} path
+ * @param {string} name
+ */
+export async function download(path, name) {
+  const href = URL.createObjectURL(await file(path));
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_LIFETIME_MS);
+}
+
+/** This browser has been signed out. */
+export function endSession() {
+  signOut();
+  set({ signedIn: false, error: "" });
+}
+
+/**
+ * Why a page could not be read.
+ * @param {unknown} error
+ */
+export const problemOf = error => (error instanceof Refused ? fromNode(error.message) : t("This could not be loaded."));
+
+/** @param {number} ms */
+export const pause = ms => new Promise(done => setTimeout(done, ms));

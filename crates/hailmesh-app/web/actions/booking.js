@@ -1,0 +1,80 @@
+// What a rider has booked: the labels of its places, and what covers its screen.
+import { askNode } from "../client.js";
+import { remember, remembered } from "../settings.js";
+import { setTrip, state, trip } from "../store.js";
+
+/** @import { RideJson } from "../schema.js" */
+
+/** @param {RideJson} ride */
+const moment = ride => `${ride.ride_id} ${ride.state === "firm" ? "en_route" : ride.state}`;
+
+/**
+ * @param {RideJson} ride
+ * @param {typeof trip.aside.name} name
+ */
+export const openAside = (ride, name) => setTrip({ aside: { name, during: moment(ride) } });
+
+/**
+ * News of the ride, such as a car that has come, closes it.
+ * @param {RideJson} ride
+ */
+export const asideOf = ride => (trip.aside.during === moment(ride) ? trip.aside.name : "");
+
+/**
+ * @typedef {object} Booked what outlasts a reload
+ * @property {string} id
+ * @property {string} pickup
+ * @property {string} drop
+ * @property {string} kind
+ * @property {number} [hailedAt] when the sticker of a street hail was scanned
+ * @property {string | null} [compared] the agreement whose car and driver the rider has recognised
+ */
+
+/** @param {Booked | null} booked */
+export const keepBooked = booked => remember("booked", booked);
+
+/**
+ * @param {RideJson} ride
+ * @returns {Booked | null}
+ */
+export function bookedAs(ride) {
+  const booked = remembered("booked");
+  return booked?.id === ride.ride_id ? booked : null;
+}
+
+/** @param {RideJson} ride */
+export const isBike = ride => bookedAs(ride)?.kind === "two-wheeler";
+
+/**
+ * The rider's names of both places; empty where there is none.
+ * @param {RideJson} ride
+ */
+export function labelsOf(ride) {
+  const [booked, { messages }] = [bookedAs(ride), state];
+  return { pickup: booked?.pickup || messages?.pickup || "", drop: booked?.drop || messages?.drop || "" };
+}
+
+/** The agreement and the state in which this page has repeated the labels last. */
+let repeatedFor = "";
+
+/** @param {RideJson} ride */
+export async function sendLabels(ride) {
+  const booked = bookedAs(ride);
+  if (!booked) return;
+  // The ride goes on without them, and `repeatLabels` tries again.
+  const body = { pickup: booked.pickup, drop: booked.drop };
+  await askNode("PUT /v1/rides/{id}/places", { id: ride.ride_id, body }).catch(() => {});
+}
+
+/**
+ * A node that has started again, or has missed the first call, lacks the labels. It keeps the destination's only
+ * from boarding on.
+ * @param {RideJson} ride
+ */
+export function repeatLabels(ride) {
+  const { messages } = state;
+  const now = `${ride.agreement} ${ride.state}`;
+  if (!messages || messages.drop || repeatedFor === now) return;
+  repeatedFor = now;
+  sendLabels(ride);
+}

@@ -1,0 +1,67 @@
+// What the cars around would charge.
+import { pause } from "../actions.js";
+import { Refused } from "../api.js";
+import { now } from "../backend.js";
+import { askNode } from "../client.js";
+import { redraw, set, state, trip } from "../store.js";
+import { readCoop } from "./refresh.js";
+import { hailed } from "./sticker.js";
+
+/** @import { Point } from "../schema.js" */
+
+/** Right after a start the node has heard few cars, so that "none" is said only after this time. */
+const OFFER_WAIT_MS = 5_000;
+/** The pause after an answer with cars, and after one without. */
+const [QUOTE_INTERVAL_MS, EMPTY_QUOTE_INTERVAL_MS] = [4_000, 400];
+
+/** @param {Point} point */
+export const sure = ({ lat, lon }) => ({ lat, lon, sure: true });
+
+/** What the vehicle must be and have. */
+export const needs = (kind = trip.kind) => ({
+  class: kind,
+  seats: kind === "two-wheeler" ? 1 : trip.seats,
+  features: trip.hasNoCash ? ["transfers"] : [],
+});
+
+/**
+ * The prices for the chosen class. A sticker does not say the class of its vehicle, so each of the co-op's is tried.
+ * @param {Point} from
+ * @param {Point} to
+ */
+async function prices(from, to) {
+  const classes = state.coop?.fares.map(one => one.class) ?? [trip.kind];
+  const chosen = classes.includes(trip.kind) ? trip.kind : classes[0];
+  const answers = [];
+  for (const kind of hailed() ? new Set([chosen, ...classes]) : [chosen]) {
+    const body = { from: sure(from), to: sure(to), ...needs(kind) };
+    const answer = await askNode("POST /v1/quotes", { query: { hail: hailed()?.key }, body });
+    if (answer.items.length || answer.explain.passed_over) return { kind, answer };
+    answers.push(answer);
+  }
+  if (state.coop && answers[0].explain.excluded.level) await readCoop();
+  return { kind: chosen, answer: answers[0] };
+}
+
+/** Counts the calls of `quote`: a later one ends the earlier. */
+let round = 0;
+
+/** Asks the node for prices until the user has decided: cars come and go. */
+export async function quote() {
+  const { from, to } = state;
+  const [own, began] = [(round += 1), now()];
+  const isWanted = () => own === round && state.to === to && state.from === from && !state.ride;
+  while (from && to && isWanted()) {
+    const found = await prices(from, to).catch(error => (error instanceof Refused ? error : null));
+    if (!isWanted()) return;
+    if (found instanceof Refused) return set({ to: null, error: found.message });
+    // A node that does not answer may come back.
+    if (found) {
+      const { items, explain, currency } = found.answer;
+      if (items.length || explain.passed_over || now() - began > OFFER_WAIT_MS) trip.quotes = found.answer;
+      Object.assign(trip, { kind: found.kind, currency: items[0]?.fare.currency ?? currency ?? trip.currency });
+    }
+    redraw();
+    await pause(found?.answer.items.length ? QUOTE_INTERVAL_MS : EMPTY_QUOTE_INTERVAL_MS);
+  }
+}

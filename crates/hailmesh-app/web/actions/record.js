@@ -1,0 +1,151 @@
+// What the node knows of one ride, also of an old one.
+import { act, download, problemOf } from "../actions.js";
+import { now } from "../backend.js";
+import { askNode } from "../client.js";
+import { isOpen } from "../ride-states.js";
+import { assign, redraw, set, state } from "../store.js";
+import { refreshSoon } from "./refresh.js";
+import { readStreet } from "./town.js";
+
+/** @import { MessagesJson, Money, PaymentJson, Point, ReceivedJson, RideDetailsJson, RideJson, RideSummary, SayJson } from "../schema.js" */
+
+/**
+ * @typedef {object} RideRecord
+ * @property {RideJson} ride
+ * @property {MessagesJson} messages
+ * @property {PaymentJson} payment
+ * @property {RideDetailsJson} details
+ * @property {string} from
+ * @property {string} to
+ */
+
+/** So many rides of the history are read at a time. */
+const HISTORY_PAGE_SIZE = 20;
+/** A ride that began so long ago is not read again while its page is open. */
+const SETTLED_RIDE_AGE_MS = 48 * 3_600_000;
+
+/** The ride of the open page. It is read again after each event of the node. */
+export const opened = { id: "", asOf: "", turn: 0, record: /** @type {RideRecord | null} */ (null), problem: "" };
+
+/**
+ * Opens a page about one ride. The browser's history keeps which one, for Back and for a reload.
+ * @param {string} page
+ * @param {string} rideId
+ */
+export function openRidePage(page, rideId) {
+  history.pushState({ rideId }, "", `#${page}`);
+  opened.asOf = "";
+  assign({ page });
+  set({ error: "" });
+}
+
+/** @returns {RideRecord | null} the ride of the open page; null until it is read */
+export function openRecord() {
+  const id = history.state?.rideId ?? state.ride?.ride_id ?? "";
+  const asOf = `${id} ${state.market?.as_of_event}`;
+  if (id !== opened.id) Object.assign(opened, { id, record: null, problem: "" });
+  if (id && asOf !== opened.asOf) {
+    opened.asOf = asOf;
+    readOpened(id);
+  }
+  return opened.record;
+}
+
+/** @param {string} id */
+async function readOpened(id) {
+  const turn = ++opened.turn;
+  const read = await readRecord(id).then(
+    record => ({ record, problem: "" }),
+    error => ({ problem: problemOf(error) }),
+  );
+  if (turn !== opened.turn || id !== opened.id) return;
+  Object.assign(opened, read);
+  redraw();
+}
+
+/**
+ * @param {string} id
+ * @returns {Promise<RideRecord>}
+ */
+async function readRecord(id) {
+  const [ride, messages, payment, details] = await Promise.all([
+    askNode("GET /v1/rides/{id}", { id }),
+    askNode("GET /v1/rides/{id}/messages", { id }),
+    askNode("GET /v1/rides/{id}/payment", { id }),
+    askNode("GET /v1/rides/{id}/details", { id }),
+  ]);
+  const [from, to] = await Promise.all([placeName(messages.pickup, ride.pickup), placeName(messages.drop, ride.drop)]);
+  return { ride, messages, payment, details, from, to };
+}
+
+/**
+ * The rider's own name of a place, or else its street, or else its position.
+ * @param {string | null | undefined} label
+ * @param {Point | null | undefined} point
+ */
+async function placeName(label, point) {
+  if (label || !point) return label ?? "";
+  return (await readStreet(point).catch(() => null)) ?? `${point.lat.toFixed(4)}, ${point.lon.toFixed(4)}`;
+}
+
+/**
+ * @param {string} start the `next` of the page before; empty for the newest rides
+ * @param {RideRecord[]} shown what was read before
+ */
+export async function readHistory(start, shown) {
+  /** @type {Set<string>} */
+  const ids = new Set();
+  let next = start;
+  // A search that found no driver is no ride, so that a page of the node may hold none.
+  do {
+    const page = await askNode("GET /v1/rides", {
+      query: { limit: HISTORY_PAGE_SIZE - ids.size, before: next || null },
+    });
+    for (const ride of page.items) if (ride.agreement) ids.add(ride.ride_id);
+    next = page.next ?? "";
+  } while (next && ids.size < HISTORY_PAGE_SIZE);
+  const settled = shown.filter(({ ride }) => !isOpen(ride) && ride.created_ms < now() - SETTLED_RIDE_AGE_MS);
+  const records = [...ids].map(id => settled.find(one => one.ride.ride_id === id) ?? readRecord(id));
+  return { next, records: await Promise.all(records) };
+}
+
+/** The latest rides that have cost something. */
+export const readBilledRides = async () =>
+  (await askNode("GET /v1/rides", { query: { limit: 500 } })).items.filter(ride => ride.cost);
+
+/** @param {RideSummary} ride */
+export const saveReceipt = ride =>
+  act(() => download(`/v1/rides/${ride.ride_id}/receipt`, `${ride.name ?? "ride"}.receipt`));
+
+/** @type {(ride: RideJson, body: SayJson) => Promise<void>} */
+export async function sendMessage({ ride_id: id }, body) {
+  showEverywhere(id, { messages: await askNode("POST /v1/rides/{id}/messages", { id, body }) });
+}
+
+/** @type {(ride: RideJson, amount: number) => Promise<void>} */
+export async function giveTip({ ride_id: id }, amount) {
+  showEverywhere(id, { payment: await askNode("POST /v1/rides/{id}/tip", { id, body: { amount } }) });
+}
+
+/** @type {(ride: RideJson, body: ReceivedJson) => Promise<void>} */
+export async function confirmPayment({ ride_id: id }, body) {
+  showEverywhere(id, { payment: await askNode("POST /v1/rides/{id}/paid", { id, body }) });
+}
+
+/** @type {(ride: RideJson, claimed: Money) => Promise<void>} */
+export async function agreeToClaim({ ride_id: id }, { amount }) {
+  await askNode("POST /v1/rides/{id}/accept", { id, query: { total: amount } });
+  showEverywhere(id, {});
+}
+
+/**
+ * @param {string} id of a ride
+ * @param {Partial<Pick<RideRecord, "messages" | "payment">>} change
+ */
+function showEverywhere(id, change) {
+  if (state.ride?.ride_id === id) assign(change);
+  if (opened.id === id && opened.record) Object.assign(opened.record, change);
+  // A reading that is under way may be older than this answer.
+  opened.asOf = "";
+  refreshSoon();
+}

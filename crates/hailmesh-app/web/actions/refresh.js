@@ -1,0 +1,145 @@
+// Reads what the node knows into the store.
+import { openPage } from "../actions.js";
+import { backend, now } from "../backend.js";
+import { askNode, isRefusal } from "../client.js";
+import { isOpen, isUnderWay } from "../ride-states.js";
+import { assign, isDriver, redraw, state } from "../store.js";
+import { readDriver } from "./drivers.js";
+import { announce, laterNotices } from "./notices.js";
+import { useTown } from "./town.js";
+
+/** @import { CoopJson, RideJson } from "../schema.js" */
+/** @import { State } from "../store.js" */
+
+/** An ended ride is shown until its user has seen it, at most this long. */
+const ENDED_RIDE_DISPLAY_MS = 600_000;
+/** A page that opens looks for an unseen end among rides that began within this time. */
+const RECENT_RIDE_AGE_MS = 12 * 3_600_000;
+
+export async function refresh() {
+  const before = state.ride;
+  const node = await askNode("GET /v1/node");
+  // It may have been made since.
+  if (!state.town && !backend.isInBrowser) useTown(await askNode("GET /v1/map"));
+  const market = await askNode("GET /v1/state");
+  const wasKnown = state.node !== null;
+  // A node joins a co-op only at its start.
+  if (!wasKnown || state.gone) await readCoop();
+  assign({ node, market });
+  // Others may ask a driver while one ride is agreed.
+  const open = market.rides.find(one => one.state !== "requested") ?? market.rides.at(0);
+  const id = open?.ride_id ?? state.ride?.ride_id ?? (isDriver() ? null : await unseenRideId());
+  const ride = id ? await readRide(id) : null;
+  const former = before && isUnderWay(before) && id !== before.ride_id ? await readRide(before.ride_id) : null;
+  const shown = ride && (isOpen(ride) || endOf(ride) > now() - ENDED_RIDE_DISPLAY_MS) ? ride : null;
+  const [parts] = await Promise.all([readParts(shown), readDriver(shown)]);
+  // What was read may be older than a press of the user, and must not take the screen back.
+  if (state.ride === before) {
+    announce(former, wasKnown);
+    showRide(shown, parts, wasKnown);
+  } else refreshSoon();
+  if (isDriver()) {
+    assign({ earnings: await readEarnings() });
+    assign({ hours: (await askNode("GET /v1/hours")).items });
+    assign({ profile: (await askNode("GET /v1/offer")).profile ?? null });
+  }
+}
+
+async function unseenRideId() {
+  const [newest] = (await askNode("GET /v1/rides", { query: { limit: 1 } })).items;
+  const isRecent = newest?.agreement && newest.created_ms > now() - RECENT_RIDE_AGE_MS;
+  return isRecent && state.me.seen !== newest.ride_id ? newest.ride_id : null;
+}
+
+/**
+ * A node that starts again has forgotten a search that had bound no driver.
+ * @param {string} id
+ */
+const readRide = id =>
+  askNode("GET /v1/rides/{id}", { id }).catch(error =>
+    isRefusal(error, "unknown_ride") ? null : Promise.reject(error),
+  );
+
+/** @param {RideJson} ride */
+const endOf = ride => Date.parse(ride.history.at(-1)?.at ?? ride.created);
+
+/**
+ * What cannot be read now stays as it was.
+ * @param {RideJson | null} ride
+ * @returns {Promise<Pick<State, "messages" | "payment" | "details">>}
+ */
+async function readParts(ride) {
+  if (!ride) return { messages: null, payment: null, details: null };
+  const id = ride.ride_id;
+  const last = () => (state.ride?.ride_id === id ? state : { messages: null, payment: null, details: null });
+  const [messages, payment, details] = await Promise.all([
+    ride.agreement ? askNode("GET /v1/rides/{id}/messages", { id }).catch(() => last().messages) : null,
+    ride.agreement ? askNode("GET /v1/rides/{id}/payment", { id }).catch(() => last().payment) : null,
+    askNode("GET /v1/rides/{id}/details", { id }).catch(() => last().details),
+  ]);
+  return { messages, payment, details };
+}
+
+/**
+ * @param {RideJson | null} ride
+ * @param {Pick<State, "messages" | "payment" | "details">} parts
+ * @param {boolean} isNews false for what a page finds when it opens
+ */
+function showRide(ride, parts, isNews) {
+  const isAnother = ride?.ride_id !== state.ride?.ride_id;
+  if (state.ride && isAnother) assign({ notices: laterNotices() });
+  assign({ ride, ...parts });
+  announce(ride, isNews);
+  // A driver must not miss a ride behind another page.
+  if (isNews && isDriver() && isOpen(ride) && isAnother && state.page !== "emergency") openPage("", state.error);
+}
+
+/** With a period for each of the last seven days on this phone's clock. */
+function readEarnings() {
+  const today = new Date(now());
+  const [from, ...later] = [6, 5, 4, 3, 2, 1, 0].map(back =>
+    new Date(today.getFullYear(), today.getMonth(), today.getDate() - back).toISOString(),
+  );
+  return askNode("GET /v1/earnings", { query: { from, split: later.join(",") } });
+}
+
+/** @type {Promise<void> | null} */
+let running = null;
+let isAnotherDue = false;
+
+/** One refresh at a time; a further call makes another one follow. */
+export function refreshSoon() {
+  isAnotherDue = running !== null;
+  running ??= refresh()
+    .catch(() => {})
+    .finally(() => {
+      running = null;
+      redraw();
+      if (isAnotherDue) refreshSoon();
+    });
+}
+
+/** When the co-op was read last, and how many answers the user has caused: a reading from before one is older. */
+export const coopReading = { at: 0, turn: 0 };
+
+/** What cannot be read now stays as it was. */
+export async function readCoop() {
+  const { turn } = coopReading;
+  coopReading.at = now();
+  try {
+    const coop = await askNode("GET /v1/coop");
+    if (turn === coopReading.turn) useCoop(coop);
+  } catch (error) {
+    if (isRefusal(error, "not_found")) useCoop(null);
+  }
+}
+
+/** @param {CoopJson | null} coop */
+export function useCoop(coop) {
+  const [before, after] = [state.coop?.member, coop?.member];
+  assign({ coop, application: after?.application ?? (after?.declined ? state.application : null) });
+  if (!before || !after) return;
+  const isSame = JSON.stringify([before.state, before.vehicle]) === JSON.stringify([after.state, after.vehicle]);
+  // With an approval the node changes its offer.
+  if (!isSame || before.flaw?.name !== after.flaw?.name) refreshSoon();
+}

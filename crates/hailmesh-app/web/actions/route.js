@@ -1,0 +1,52 @@
+// The route that the map draws, and its time. The node finds it on its own map.
+import { askNode } from "../client.js";
+import { metres } from "../distance.js";
+import { redraw } from "../store.js";
+
+/** @import { Answers, Point } from "../schema.js" */
+
+/**
+ * The last route that was asked for. While the car moves on, it stands until the next one comes.
+ * @type {{ from: string, to: string, found: Answers["GET /v1/route"] | null }}
+ */
+let last = { from: "", to: "", found: null };
+
+/**
+ * @param {Point | null | undefined} from
+ * @param {Point | null | undefined} to
+ * @param {{ moving: boolean }} how whether a car is under way
+ * @returns {{ line: Point[], isRoute: boolean, timeMs: number | null, distM: number | null }} the route or the straight
+ * line; no time until the node has answered, and no length without a route
+ */
+export function route(from, to, { moving }) {
+  if (!from || !to) return { line: [], isRoute: false, timeMs: null, distM: null };
+  const ends = { from: rounded(from), to: rounded(to) };
+  if (ends.from !== last.from || ends.to !== last.to) {
+    const asked = { ...ends, found: moving && ends.to === last.to ? last.found : null };
+    last = asked;
+    askNode("GET /v1/route", { query: { ...ends, moving } }).then(
+      found => {
+        asked.found = found;
+        if (last === asked) redraw();
+      },
+      // The straight line serves until an end changes.
+      () => {},
+    );
+  }
+  const { found } = last;
+  const line = found && !found.fallback ? found.line : null;
+  return {
+    line: line ?? [from, to],
+    isRoute: line !== null,
+    timeMs: found?.time_ms ?? metres(from, to) * 180,
+    distM: found?.dist_m ?? null,
+  };
+}
+
+/** @param {Point} point */
+const rounded = ({ lat, lon }) => `${lat.toFixed(5)},${lon.toFixed(5)}`;
+
+/** Forgets the route, as when the map is new. */
+export function forgetRoute() {
+  last = { from: "", to: "", found: null };
+}

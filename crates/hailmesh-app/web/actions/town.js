@@ -1,0 +1,89 @@
+// The town's map, the names of places on it, and who is near.
+import { pause } from "../actions.js";
+import { askNode, pointParameter } from "../client.js";
+import { t } from "../say.js";
+import { assign, isDriver, redraw, set, state } from "../store.js";
+import { forgetRoute } from "./route.js";
+
+/** @import { MapJson, Point } from "../schema.js" */
+/** @import { Place } from "../store.js" */
+
+/** How often the offers nearby are read, and a map that has not come is asked for. */
+export const OFFER_POLL_INTERVAL_MS = 3_000;
+/** The first offers come within moments, and without an event. */
+const FIRST_OFFER_POLL_INTERVAL_MS = 250;
+
+/** @param {MapJson | null} town */
+export function useTown(town) {
+  if (town !== state.town) forgetRoute();
+  assign({ town });
+}
+
+/** A node in this browser answers once it has downloaded the map; the page does not wait for that. */
+export async function awaitTown() {
+  for (; !state.town; await pause(OFFER_POLL_INTERVAL_MS)) {
+    const town = await askNode("GET /v1/map").catch(() => null);
+    if (town) useTown(town);
+    if (town && state.from?.name === t("here")) state.from.name = await nameOf(state.from);
+    set({ isTownComing: false });
+  }
+}
+
+/**
+ * @param {Point} point
+ * @returns {Promise<string | null>} none without a map, or far from a street
+ */
+export async function readStreet(point) {
+  const found = state.town && (await askNode("GET /v1/places/street", { query: { point: pointParameter(point) } }));
+  return found?.street ?? null;
+}
+
+/** @param {Point} point */
+export const nameOf = async point => (await readStreet(point)) ?? t("here");
+
+/** @type {Map<string, string>} */
+const streets = new Map();
+
+/**
+ * For screens that name a place again and again.
+ * @param {Point | null | undefined} point
+ * @returns {string} empty until it is read
+ */
+export function streetAt(point) {
+  if (!point) return "";
+  const key = pointParameter(point);
+  if (!streets.has(key)) {
+    streets.set(key, "");
+    readStreet(point).then(
+      street => streets.set(key, street ?? ""),
+      () => streets.delete(key),
+    );
+  }
+  return streets.get(key) ?? "";
+}
+
+/** @param {Place} from a rider's pickup */
+export async function startAt(from) {
+  set({ from });
+  await askNode("PUT /v1/position", { body: { lat: from.lat, lon: from.lon, sure: true } });
+  await readOffers();
+  awaitFirstOffer();
+}
+
+async function awaitFirstOffer() {
+  for (let waited = 0; waited < OFFER_POLL_INTERVAL_MS && !state.offers.items.length;) {
+    await pause(FIRST_OFFER_POLL_INTERVAL_MS).then(readOffers);
+    waited += FIRST_OFFER_POLL_INTERVAL_MS;
+  }
+  redraw();
+}
+
+/** Reads the cars or the riders around, for the map and the page of the node. */
+export async function readOffers() {
+  const { from } = state;
+  if (!from && !isDriver()) return;
+  const query = { side: isDriver() ? "riders" : "drivers", near: from && pointParameter(from), limit: 100 };
+  assign({ offers: await askNode("GET /v1/offers", { query }).catch(() => state.offers) });
+  // Where riders wait changes without an event.
+  if (isDriver()) assign({ market: await askNode("GET /v1/state").catch(() => state.market) });
+}

@@ -1,0 +1,37 @@
+// Which stage a ride is in.
+
+/** @import { Money, RideJson, RideSummary } from "./schema.js" */
+
+/** @typedef {RideJson & { fare: Money }} PricedRide a ride has its fare from the agreement on */
+
+/** States in which a rider looks for a driver. */
+const SEARCH_STATES = ["requested", "held", "committed"];
+/** States in which two people meet. */
+const UNDER_WAY_STATES = ["firm", "en_route", "arrived", "in_progress"];
+
+/** @param {RideSummary | null} ride */
+export const isSearching = ride => SEARCH_STATES.includes(ride?.state ?? "");
+
+/** @param {RideSummary | null} ride */
+export const isUnderWay = ride => UNDER_WAY_STATES.includes(ride?.state ?? "");
+
+/**
+ * Whether it has not ended.
+ * @param {RideSummary | null} ride
+ */
+export const isOpen = ride => isSearching(ride) || isUnderWay(ride);
+
+/**
+ * @param {RideJson} ride
+ * @returns {ride is PricedRide}
+ */
+export const hasFare = ride => Boolean(ride.fare);
+
+/** What a rider's node writes by itself against a bill. The screens say that in their own words. */
+const DECLINES = ["the rider does not agree to this fare", "the items do not make this fare"];
+
+/**
+ * What the two people have written against a ride.
+ * @param {RideJson | null} ride
+ */
+export const objections = ride => (ride?.disputes ?? []).filter(one => one.text && !DECLINES.includes(one.text));

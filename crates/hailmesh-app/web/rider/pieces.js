@@ -1,0 +1,55 @@
+// What several of a rider's screens show.
+import { pick, pickupErrorM } from "../actions/places.js";
+import { hailed } from "../actions/sticker.js";
+import { refusal } from "../coop/welcome.js";
+import { money } from "../money.js";
+import { t, way } from "../say.js";
+import { state } from "../store.js";
+import { h } from "../view.js";
+
+/** @import { ExplainJson, NoMatchJson } from "../schema.js" */
+/** @import { PlacePurpose } from "../store.js" */
+
+/** The free cars and the pickup, for the map. */
+export function carsAround() {
+  const { offers, from } = state;
+  return { cars: offers.items.map(one => one.centre), pins: from ? [from] : [] };
+}
+
+/** @param {PlacePurpose} what */
+export function question(what) {
+  if (what === "to") return t("Where to?");
+  if (what === "from") return t("From: choose a place");
+  return t("Save as {name}", { name: what === "home" ? t("Home") : t("Work") });
+}
+
+/** Says that the pickup comes from a poor fix. */
+export function roughWarning() {
+  const errorM = pickupErrorM();
+  if (!errorM) return null;
+  return h(
+    "div",
+    { class: "caution stack", role: "status" },
+    t("Your position is poor: it may be off by {distance}.", { distance: way(errorM) }),
+    h("button", { onclick: () => pick("from") }, t("Set the pickup on the map")),
+  );
+}
+
+/**
+ * Why no car can be had.
+ * @param {ExplainJson & Partial<NoMatchJson>} explain
+ */
+export function reason({ peers, passed_over: dear, heard, in_range: near, asked, excluded }) {
+  if (!peers) return t("You are not connected to others. Check your internet connection.");
+  if (dear) return t("The other cars cost {price} or more.", { price: money(dear) });
+  if (hailed() && asked) return t("Its driver did not take the ride.");
+  if (hailed()) return t("It is not free, or the co-op does not vouch for it. Do not get in without a booking.");
+  if (!heard) return t("No driver is near. The app goes on looking.");
+  if (!near) return t("The nearest cars are too far away.");
+  if (asked) return t("The drivers near you did not take it.");
+  if (refusal(excluded)) return refusal(excluded);
+  if (excluded.features) return t("The drivers near you take only cash.");
+  if (excluded.seats) return t("The cars near you have too few seats.");
+  if (excluded.class) return t("Only other kinds of vehicle are near.");
+  return t("Cars are near, but none of them takes such a ride now.");
+}

@@ -1,0 +1,858 @@
+// Generated from docs/openapi.json, which describes each field. Do not edit: run `npm run --prefix .ci/linters schema`.
+
+export type Choice = "favourite" | "blocked";
+export type RideJson = RideSummary & {
+  asked: number;
+  boarding_code?: string | null;
+  boarding_secret?: string | null;
+  cancel_fee?: Money | null;
+  contact?: ContactJson | null;
+  created: string;
+  disputes?: DisputedJson[];
+  doubt?: string | null;
+  drop?: Point | null;
+  eta_ms?: number | null;
+  has_receipt: boolean;
+  history: StepJson[];
+  late_at?: string | null;
+  next?: NextJson | null;
+  no_match?: NoMatchJson | null;
+  pickup?: Point | null;
+  relayed?: boolean;
+  seen?: string | null;
+  seen_at?: Point | null;
+  settle_ms?: number | null;
+  sharing?: boolean;
+  silent?: boolean;
+  tariff?: TariffJson | null;
+  total?: Money | null;
+  vehicle?: VehicleJson | null;
+  wanted?: WantedJson | null;
+};
+export type NoMatchJson = ExplainJson & {
+  answers: {
+    [k: string]: number;
+  };
+  asked: number;
+  countered?: Money | null;
+};
+export type Fallback = "no_map" | "old_map" | "no_roads" | "off_road" | "no_connection";
+export type Code =
+  | "unauthorised"
+  | "scope_missing"
+  | "host_not_allowed"
+  | "origin_not_allowed"
+  | "not_found"
+  | "method_not_allowed"
+  | "not_json"
+  | "bad_body"
+  | "bad_parameter"
+  | "too_large"
+  | "timeout"
+  | "fee_due"
+  | "idempotency_key_missing"
+  | "idempotency_key_reused"
+  | "unknown_ride"
+  | "wrong_state"
+  | "wrong_role"
+  | "busy"
+  | "bad_value"
+  | "boarding"
+  | "too_early"
+  | "store_unavailable"
+  | "cloned"
+  | "shutting_down"
+  | "no_receipt"
+  | "no_offer"
+  | "no_map"
+  | "no_address"
+  | "too_many_streams"
+  | "internal";
+export type EventJson =
+  | RideEvent
+  | AskedEvent
+  | FareDisputedEvent
+  | SeenEvent
+  | BoardingRefusedEvent
+  | OfferPublishedEvent
+  | OfferWithdrawnEvent
+  | EvidenceEvent
+  | ClonedEvent
+  | KeyReplacedEvent
+  | NoticeEvent
+  | PeersEvent
+  | ProblemEvent;
+
+export interface Answers {
+  "DELETE /v1/contacts": ErasedJson;
+  "GET /v1/coop": CoopJson;
+  "POST /v1/coop/enrolment": CoopJson;
+  "POST /v1/coop/refresh": CoopJson;
+  "GET /v1/diagnostics": DiagnosticsJson;
+  "GET /v1/drivers": DriversJson;
+  "PUT /v1/drivers/{key}": DriversJson;
+  "DELETE /v1/drivers/{key}": DriversJson;
+  "GET /v1/earnings": EarningsJson;
+  "GET /v1/export": ExportJson;
+  "GET /v1/hours": HoursJson;
+  "GET /v1/invite": InviteJson;
+  "POST /v1/links": LinkJson;
+  "GET /v1/map": MapJson | null;
+  "PUT /v1/map": MapJson;
+  "GET /v1/map/squares/{level}/{x}/{y}": unknown;
+  "GET /v1/me": MeJson;
+  "PUT /v1/me": DoneJson;
+  "GET /v1/money": ReadMoneyJson;
+  "GET /v1/node": NodeJson;
+  "GET /v1/offer": OwnOfferJson;
+  "PUT /v1/offer": ProfileJson;
+  "DELETE /v1/offer": DoneJson;
+  "POST /v1/offer/attended": DoneJson;
+  "GET /v1/offers": OffersJson;
+  "GET /v1/payee": OwnPayeeJson;
+  "PUT /v1/payee": OwnPayeeJson;
+  "GET /v1/peers": PeersJson;
+  "POST /v1/peers": DoneJson;
+  "GET /v1/places": PlacesJson;
+  "GET /v1/places/street": StreetJson;
+  "PUT /v1/position": DoneJson;
+  "DELETE /v1/position": DoneJson;
+  "POST /v1/quotes": QuotesJson;
+  "GET /v1/rides": RidesJson;
+  "POST /v1/rides": RideJson;
+  "GET /v1/rides/{id}": RideJson;
+  "POST /v1/rides/{id}/accept": RideJson;
+  "POST /v1/rides/{id}/arrive": RideJson;
+  "POST /v1/rides/{id}/board": RideJson;
+  "POST /v1/rides/{id}/cancel": RideJson;
+  "POST /v1/rides/{id}/complaint": VouchedJson;
+  "POST /v1/rides/{id}/complete": RideJson;
+  "POST /v1/rides/{id}/counter": RideJson;
+  "POST /v1/rides/{id}/decline": RideJson;
+  "GET /v1/rides/{id}/details": RideDetailsJson;
+  "POST /v1/rides/{id}/dispute": RideJson;
+  "GET /v1/rides/{id}/driver": VouchedJson;
+  "POST /v1/rides/{id}/en-route": RideJson;
+  "POST /v1/rides/{id}/end": RideJson;
+  "GET /v1/rides/{id}/messages": MessagesJson;
+  "POST /v1/rides/{id}/messages": MessagesJson;
+  "POST /v1/rides/{id}/no-show": RideJson;
+  "POST /v1/rides/{id}/paid": PaymentJson;
+  "GET /v1/rides/{id}/payment": PaymentJson;
+  "PUT /v1/rides/{id}/places": DoneJson;
+  "POST /v1/rides/{id}/rate": RideJson;
+  "GET /v1/rides/{id}/receipt": ReceiptJson;
+  "POST /v1/rides/{id}/tip": PaymentJson;
+  "GET /v1/route": RouteJson;
+  "GET /v1/sessions": SessionsJson;
+  "POST /v1/sessions": JoinedJson;
+  "DELETE /v1/sessions/{id}": DoneJson;
+  "GET /v1/state": StateJson;
+  "GET /v1/tokens": TokensJson;
+}
+export interface ErasedJson {
+  forget_contacts_after: string;
+  rides: number;
+}
+export interface CoopJson {
+  cash_step?: number | null;
+  complaint_number?: string | null;
+  currency: string;
+  emergency_number?: string | null;
+  fares: FaresJson[];
+  link: string;
+  member?: MemberJson | null;
+  name: string;
+  number: number;
+  passed_over: {
+    [k: string]: number;
+  };
+  problem?: NamedJson | null;
+  street_hails: boolean;
+}
+export interface FaresJson {
+  class: string;
+  least: PricesJson;
+  most: PricesJson;
+  usual: PricesJson;
+}
+export interface PricesJson {
+  base: number;
+  minimum: number;
+  per_km: number;
+  per_min: number;
+}
+export interface MemberJson {
+  application?: ApplicationJson | null;
+  credential_until?: string | null;
+  declined: boolean;
+  ends_soon: boolean;
+  flaw?: NamedJson | null;
+  name?: string | null;
+  papers_end?: string | null;
+  photo?: string | null;
+  reason?: string | null;
+  state: string;
+  sticker?: StickerJson | null;
+  vehicle?: MemberVehicleJson | null;
+}
+export interface ApplicationJson {
+  class: string;
+  code?: string | null;
+  colour: string;
+  licence: string;
+  model: string;
+  name: string;
+  plate: string;
+}
+export interface NamedJson {
+  name: string;
+  text: string;
+}
+export interface StickerJson {
+  link: string;
+  qr: string[];
+}
+export interface MemberVehicleJson {
+  class: string;
+  colour: string;
+  model: string;
+  plate: string;
+}
+export interface DiagnosticsJson {
+  checks: CheckJson[];
+  ok: boolean;
+}
+export interface CheckJson {
+  detail: string;
+  hint?: string | null;
+  name: string;
+  result: string;
+}
+export interface DriversJson {
+  items: ChosenJson[];
+}
+export interface ChosenJson {
+  choice: Choice;
+  key: string;
+  name: string;
+  plate: string;
+}
+export interface EarningsJson {
+  periods: PeriodJson[];
+  rides: EarnedRideJson[];
+  totals: EarnedJson[];
+}
+export interface PeriodJson {
+  from_ms: number;
+  totals: EarnedJson[];
+}
+export interface EarnedJson {
+  claimed: Money;
+  completed: number;
+  rides: number;
+  tips: Money;
+  total: Money;
+}
+export interface Money {
+  amount: number;
+  currency: string;
+}
+export interface EarnedRideJson {
+  claimed: Money;
+  created_ms: number;
+  name?: string | null;
+  ride_id: string;
+  state: string;
+  tip: Money;
+  total: Money;
+}
+export interface ExportJson {
+  items: RideJson[];
+}
+export interface RideSummary {
+  agreement?: string | null;
+  cancelled_by?: string | null;
+  claimed?: Money | null;
+  cost?: Money | null;
+  counterparty?: string | null;
+  created_ms: number;
+  disputed?: boolean;
+  fare?: Money | null;
+  name?: string | null;
+  ride_id: string;
+  role: "driver" | "rider" | "relay";
+  state: string;
+}
+export interface ContactJson {
+  name: string;
+  note: string;
+  phone: string;
+}
+export interface DisputedJson {
+  by: "driver" | "rider";
+  text: string;
+}
+export interface Point {
+  lat: number;
+  lon: number;
+  sure?: boolean;
+}
+export interface StepJson {
+  at: string;
+  reason?: string | null;
+  state: string;
+}
+export interface NextJson {
+  action?: string | null;
+  text: string;
+}
+export interface ExplainJson {
+  excluded: {
+    [k: string]: number;
+  };
+  heard: number;
+  in_range: number;
+  last_offer_ms?: number | null;
+  nearest_m?: number | null;
+  passed_over?: Money | null;
+  peers: number;
+}
+export interface TariffJson {
+  base: number;
+  cancel_fee: number;
+  cancel_free_ms: number;
+  currency: string;
+  minimum: number;
+  no_show_fee: number;
+  per_km: number;
+  per_min: number;
+  surge: number;
+  wait_free_ms: number;
+  wait_per_min: number;
+}
+export interface VehicleJson {
+  colour?: string;
+  model?: string;
+  plate?: string;
+}
+export interface WantedJson {
+  away_m?: number | null;
+  dist_m?: number | null;
+  fare: Money;
+  pickup_ms: number;
+  ride_time_ms?: number | null;
+  seats: number;
+  tariff_fare: Money;
+  towards?: string | null;
+  until: string;
+}
+export interface HoursJson {
+  items: OnlineJson[];
+}
+export interface OnlineJson {
+  from_ms: number;
+  to_ms: number;
+}
+export interface InviteJson {
+  invite: string;
+}
+export interface LinkJson {
+  qr: string[];
+  url: string;
+  valid_ms: number;
+}
+export interface MapJson {
+  attribution: string;
+  bounds: number[];
+  places: number;
+}
+export interface MeJson {
+  favourites?: string[];
+  name?: string;
+  phone?: string;
+  places?: SavedPlaceJson[];
+  recent?: SavedPlaceJson[];
+  seen?: string;
+}
+export interface SavedPlaceJson {
+  label?: string;
+  lat: number;
+  lon: number;
+  name: string;
+}
+export interface DoneJson {}
+export interface ReadMoneyJson {
+  amount: number;
+  currency: string;
+  digits: number;
+  text: string;
+}
+export interface NodeJson {
+  addresses: string[];
+  connected_ms?: number | null;
+  hindrance?: string | null;
+  hints: string[];
+  key?: string | null;
+  last_error?: ErrorJson | null;
+  listen: string[];
+  mesh_peers: number;
+  network: string;
+  peer_id: string;
+  peers: number;
+  reachability: string;
+  role: "driver" | "rider" | "relay";
+  store: string;
+  store_healthy: boolean;
+  transport_note?: string | null;
+  uptime_ms: number;
+  version: string;
+}
+export interface ErrorJson {
+  at: string;
+  hint: string;
+  what: string;
+}
+export interface OwnOfferJson {
+  issued?: string | null;
+  profile?: ProfileJson | null;
+  seq?: number | null;
+}
+export interface ProfileJson {
+  accept?: string | null;
+  class?: string | null;
+  discount?: number | null;
+  features?: string[] | null;
+  precision?: number | null;
+  seats?: number | null;
+  tariff?: TariffChangeJson | null;
+  vehicle?: VehicleJson | null;
+}
+export interface TariffChangeJson {
+  base?: number | null;
+  cancel_fee?: number | null;
+  cancel_free_ms?: number | null;
+  currency?: string | null;
+  minimum?: number | null;
+  no_show_fee?: number | null;
+  per_km?: number | null;
+  per_min?: number | null;
+  surge?: number | null;
+  wait_free_ms?: number | null;
+  wait_per_min?: number | null;
+}
+export interface OffersJson {
+  explain: ExplainJson;
+  hint?: string | null;
+  items: OfferJson[];
+}
+export interface OfferJson {
+  accept?: string | null;
+  age_ms: number;
+  author: string;
+  cell: string;
+  centre: Point;
+  class: string;
+  distance_max_m: number;
+  distance_min_m: number;
+  eta_ms?: number | null;
+  expires_ms: number;
+  features: string[];
+  max_fare?: Money | null;
+  seats: number;
+  side: "driver" | "rider";
+  tariff?: TariffJson | null;
+}
+export interface OwnPayeeJson {
+  code: string;
+  payee?: PayeeJson | null;
+  phone: string;
+  refused?: string | null;
+}
+export interface PayeeJson {
+  account: string;
+  code: string;
+  has_amount: boolean;
+  link?: string | null;
+  name: string;
+  qr: string[];
+  scheme: string;
+}
+export interface PeersJson {
+  items: PeerJson[];
+}
+export interface PeerJson {
+  addresses: string[];
+  agent?: string | null;
+  connected_ms: number;
+  inbound: boolean;
+  mesh_topics: number;
+  peer_id: string;
+}
+export interface PlacesJson {
+  items: PlaceJson[];
+}
+export interface PlaceJson {
+  detail: string;
+  fits: boolean;
+  kind: string;
+  lat: number;
+  lon: number;
+  name: string;
+  sure?: boolean;
+}
+export interface StreetJson {
+  street?: string | null;
+}
+export interface QuotesJson {
+  currency?: string | null;
+  explain: ExplainJson;
+  fallback?: Fallback | null;
+  items: QuoteJson[];
+}
+export interface QuoteJson {
+  accept: "auto" | "ask";
+  dist_m: number;
+  driver: string;
+  eta_ms: number;
+  fare: Money;
+  ride_time_ms: number;
+  tariff: TariffJson;
+}
+export interface RidesJson {
+  items: RideSummary[];
+  next?: string | null;
+}
+export interface VouchedJson {
+  checked: boolean;
+  choice?: Choice | null;
+  complaint?: string | null;
+  coop?: string | null;
+  key: string;
+  name?: string | null;
+  photo?: string | null;
+  revoked?: boolean;
+}
+export interface RideDetailsJson {
+  asking: boolean;
+  bill?: BillJson | null;
+  objections: string[];
+  out_of_reach: boolean;
+  refused: boolean;
+  refused_until?: string | null;
+  settled: Money[];
+}
+export interface BillJson {
+  discount: Money;
+  extra: Money;
+  ride: Money;
+  waiting: Money;
+}
+export interface MessagesJson {
+  drop?: string | null;
+  items: MessageJson[];
+  left: number;
+  no_show_at?: string | null;
+  phone?: string | null;
+  pickup?: string | null;
+  supported: boolean;
+  waiting_since?: string | null;
+}
+export interface MessageJson {
+  at: string;
+  by: "driver" | "rider";
+  delivered: boolean;
+  own: boolean;
+  phrase?: string | null;
+  text: string;
+}
+export interface PaymentJson {
+  cash?: Money | null;
+  cash_step?: number | null;
+  due?: Money | null;
+  paid?: PaidJson | null;
+  payee?: PayeeJson | null;
+  supported: boolean;
+  tip?: Money | null;
+  total?: Money | null;
+}
+export interface PaidJson {
+  amount: Money;
+  at: string;
+  method: "cash" | "transfer";
+}
+export interface ReceiptJson {
+  bytes: number;
+  receipt: string;
+  ride_id: string;
+}
+export interface RouteJson {
+  dist_m?: number | null;
+  fallback?: Fallback | null;
+  line: Point[];
+  time_ms?: number | null;
+}
+export interface SessionsJson {
+  items: SessionJson[];
+}
+export interface SessionJson {
+  device: string;
+  id: string;
+  own: boolean;
+  scope: "read" | "ride" | "drive" | "admin";
+  since: string;
+  used: string;
+}
+export interface JoinedJson {
+  session: SessionJson;
+  token: string;
+}
+export interface StateJson {
+  advice?: AdviceJson | null;
+  as_of_event: number;
+  bans: number;
+  cell?: string | null;
+  drivers: number;
+  halted?: string | null;
+  heard: number;
+  last_offer_ms?: number | null;
+  offer?: OwnOfferJson | null;
+  outbox: number;
+  peers: number;
+  riders: number;
+  rides: RideSummary[];
+  slot: number;
+  state: string;
+  stopped: {
+    [k: string]: number;
+  };
+  topics: number;
+}
+export interface AdviceJson {
+  drive_ms: number;
+  lat: number;
+  lon: number;
+  riders: number;
+}
+export interface TokensJson {
+  drive: string;
+  read: string;
+  ride: string;
+}
+export interface AddPeerJson {
+  address: string;
+}
+export interface AskedEvent {
+  at: string;
+  away_m?: number | null;
+  dist_m?: number | null;
+  fare: Money;
+  id: number;
+  name?: string | null;
+  pickup_ms: number;
+  ride_id: string;
+  ride_time_ms?: number | null;
+  seats: number;
+  tariff_fare: Money;
+  towards?: string | null;
+  type: "asked";
+  until: string;
+  valid_ms: number;
+}
+export interface BoardJson {
+  code: string;
+}
+export interface BoardingRefusedEvent {
+  at: string;
+  id: number;
+  name?: string | null;
+  reason: string;
+  ride_id: string;
+  type: "boarding_refused";
+}
+export interface ChoiceJson {
+  choice: Choice;
+  name?: string | null;
+  plate?: string | null;
+}
+export interface ClonedEvent {
+  at: string;
+  id: number;
+  key: string;
+  type: "cloned";
+}
+export interface ComplaintJson {
+  contact?: string;
+  text: string;
+}
+export interface CompleteJson {
+  discount?: number | null;
+  dist_m?: number | null;
+  extra?: number | null;
+  ride_time_ms?: number | null;
+}
+export interface CounterJson {
+  fare: number;
+}
+export interface DisputeJson {
+  text: string;
+}
+export interface DriverCardJson {
+  code?: string;
+  phone?: string;
+}
+export interface EnRouteJson {
+  eta_ms?: number;
+}
+export interface EnrolmentJson {
+  class?: string | null;
+  colour?: string;
+  licence: string;
+  model?: string;
+  name: string;
+  plate: string;
+}
+export interface RideEvent {
+  at: string;
+  cancelled_by?: string | null;
+  id: number;
+  name?: string | null;
+  reason?: string | null;
+  ride_id: string;
+  role: "driver" | "rider" | "relay";
+  state: string;
+  type: "ride";
+}
+export interface FareDisputedEvent {
+  at: string;
+  doubt: string;
+  id: number;
+  name?: string | null;
+  ride_id: string;
+  total: number;
+  type: "fare_disputed";
+}
+export interface SeenEvent {
+  at: string;
+  id: number;
+  name?: string | null;
+  ride_id: string;
+  type: "seen";
+}
+export interface OfferPublishedEvent {
+  at: string;
+  id: number;
+  role: "driver" | "rider" | "relay";
+  seq: number;
+  type: "offer_published";
+}
+export interface OfferWithdrawnEvent {
+  at: string;
+  id: number;
+  role: "driver" | "rider" | "relay";
+  type: "offer_withdrawn";
+}
+export interface EvidenceEvent {
+  accused: string;
+  at: string;
+  code: string;
+  id: number;
+  type: "evidence";
+}
+export interface KeyReplacedEvent {
+  at: string;
+  id: number;
+  key: string;
+  type: "key_replaced";
+}
+export interface NoticeEvent {
+  at: string;
+  id: number;
+  text: string;
+  type: "notice";
+}
+export interface PeersEvent {
+  at: string;
+  change: string;
+  id: number;
+  peers: number;
+  type: "peers";
+}
+export interface ProblemEvent {
+  at: string;
+  hint: string;
+  id: number;
+  type: "problem";
+  what: string;
+}
+export interface JoinJson {
+  code: string;
+  device?: string;
+}
+export interface LaggedJson {
+  missed: number;
+}
+export interface LinkRequestJson {
+  phone?: boolean;
+  scope?: string | null;
+}
+export interface PlaceLabelsJson {
+  drop?: string;
+  pickup?: string;
+}
+export interface PositionJson {
+  lat: number;
+  lon: number;
+  share?: boolean | null;
+  sure?: boolean;
+}
+export interface Problem {
+  allowed?: string[] | null;
+  code: Code;
+  detail: string;
+  state?: string | null;
+  status: number;
+  title: string;
+  type: string;
+}
+export interface QuoteRequestJson {
+  class?: string | null;
+  features?: string[];
+  from: Point;
+  pickup_within_ms?: number | null;
+  seats?: number | null;
+  to?: Point | null;
+}
+export interface RateJson {
+  stars: number;
+  text?: string;
+}
+export interface ReceivedJson {
+  amount?: number | null;
+  method: "cash" | "transfer";
+}
+export interface RideRequestJson {
+  change_car?: boolean | null;
+  class?: string | null;
+  currency?: string | null;
+  driver?: string | null;
+  features?: string[];
+  from: Point;
+  max_fare?: number | null;
+  name?: string;
+  note?: string;
+  open?: boolean | null;
+  patience_ms?: number | null;
+  phone?: string;
+  pickup_within_ms?: number | null;
+  seats?: number | null;
+  to?: Point | null;
+}
+export interface SayJson {
+  phone?: string | null;
+  phrase?: string | null;
+  text?: string | null;
+}
+export interface TipJson {
+  amount: number;
+}

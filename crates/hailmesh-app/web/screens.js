@@ -1,0 +1,76 @@
+// Which screen draws each page. To add one, write its function in a folder of screens and give it a row below.
+import { backend } from "./backend.js";
+import { choicesScreen } from "./coop/choices.js";
+import { complaintScreen } from "./coop/complaint.js";
+import { enrolScreen } from "./coop/enrol.js";
+import { membershipScreen } from "./coop/membership.js";
+import { pricesScreen } from "./coop/prices.js";
+import { earningsScreen } from "./driver/earnings.js";
+import { driveScreen } from "./driver/index.js";
+import { vehicleScreen } from "./driver/vehicle.js";
+import { nodeScreen } from "./node.js";
+import { isOpen } from "./ride-states.js";
+import { historyScreen } from "./ride/history.js";
+import { messagesScreen } from "./ride/messages.js";
+import { payeeScreen } from "./ride/payee.js";
+import { receiptScreen } from "./ride/receipt.js";
+import { rideScreen } from "./rider/index.js";
+import { emergencyScreen } from "./safety/emergency.js";
+import { t } from "./say.js";
+import { deviceScreen } from "./shell/device.js";
+import { preferencesScreen } from "./shell/preferences.js";
+import { isDriver, state } from "./store.js";
+
+/** @import { Screen } from "./screen.js" */
+
+/**
+ * @typedef {object} Page
+ * @property {() => Screen} screen
+ * @property {boolean} [isOffered] false where this node has no such page
+ * @property {{ icon: string, label: string }} [menu] its line in the menu
+ */
+
+/** @returns {Record<string, Page>} by the name after the `#` of the address, in the order of the menu */
+function pages() {
+  const [drives, hasCoop] = [isDriver(), state.coop !== null];
+  return {
+    "": { screen: drives ? driveScreen : rideScreen, menu: { icon: "go", label: drives ? t("Drive") : t("Ride") } },
+    history: { screen: historyScreen, menu: { icon: "clock", label: t("My rides") } },
+    money: { screen: unlessDriving(earningsScreen), isOffered: drives, menu: { icon: "chart", label: t("Earnings") } },
+    car: {
+      screen: unlessDriving(hasCoop ? pricesScreen : vehicleScreen),
+      isOffered: drives,
+      menu: { icon: "car", label: t("My car") },
+    },
+    payee: { screen: payeeScreen, isOffered: drives, menu: { icon: "wallet", label: t("Getting paid") } },
+    member: {
+      screen: membershipScreen,
+      isOffered: hasCoop && drives,
+      menu: { icon: "person", label: t("Membership") },
+    },
+    drivers: { screen: choicesScreen, isOffered: hasCoop && !drives, menu: { icon: "star", label: t("My drivers") } },
+    settings: { screen: preferencesScreen, menu: { icon: "sliders", label: t("Settings") } },
+    node: backend.isInBrowser
+      ? { screen: deviceScreen, menu: { icon: "signal", label: t("This phone") } }
+      : { screen: nodeScreen, menu: { icon: "signal", label: t("Connection and devices") } },
+    messages: { screen: messagesScreen },
+    receipt: { screen: receiptScreen },
+    emergency: { screen: emergencyScreen },
+    enrol: { screen: enrolScreen, isOffered: hasCoop && drives },
+    complaint: { screen: complaintScreen, isOffered: hasCoop && !drives },
+  };
+}
+
+/**
+ * A driver's open ride takes the place of this screen.
+ * @param {() => Screen} screen
+ */
+const unlessDriving = screen => (isOpen(state.ride) ? driveScreen : screen);
+
+/** @param {string} name */
+export const isPage = name => Object.hasOwn(pages(), name);
+
+/** The pages of this node, with their names. */
+export const offeredPages = () => Object.entries(pages()).filter(([, page]) => page.isOffered !== false);
+
+export const currentScreen = () => (new Map(offeredPages()).get(state.page) ?? pages()[""]).screen();

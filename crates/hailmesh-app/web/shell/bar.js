@@ -1,0 +1,23 @@
+// The buttons at the start of the top bar.
+import { openPage } from "../actions.js";
+import { back, icon } from "../parts.js";
+import { t } from "../say.js";
+import { set, state } from "../store.js";
+import { h } from "../view.js";
+
+export const toStart = () => back(() => openPage(""));
+
+/** Leads from a page about one ride to where it was opened. */
+export const leavePage = () => back(() => (history.state?.rideId ? history.back() : openPage("")));
+
+export const menuButton = () =>
+  h(
+    "button",
+    {
+      class: "chip",
+      "aria-label": t("Menu"),
+      "aria-expanded": String(state.menu),
+      onclick: () => set({ menu: !state.menu }),
+    },
+    icon("menu"),
+  );

@@ -1,0 +1,61 @@
+// The warnings, the notices and the error, above every screen.
+import { isCutOff } from "../actions/connection.js";
+import { driverOf } from "../actions/drivers.js";
+import { followsCancellation, shownNotices } from "../actions/notices.js";
+import { explained } from "../from-node.js";
+import { isOpen, isUnderWay } from "../ride-states.js";
+import { t } from "../say.js";
+import { set, state } from "../store.js";
+import { h } from "../view.js";
+
+/**
+ * @param {{ text: string, english: string }} said
+ * @param {Record<string, string>} props
+ */
+const paragraph = ({ text, english }, props) =>
+  h("p", props, text, english && h("small", { class: "english", lang: "en", dir: "ltr" }, english));
+
+/**
+ * What is wrong now, and what follows from it.
+ * @returns {string[][]}
+ */
+function warnings() {
+  const { ride, details } = state;
+  const isAboard = ride?.state === "in_progress";
+  const found = [];
+  if (isCutOff()) found.push([t("You are offline."), t("Check your internet. The app goes on as soon as it is back.")]);
+  else if (isUnderWay(ride) && details?.out_of_reach) {
+    found.push([
+      t("The other side has been out of reach for a while."),
+      isAboard ? "" : t("You can cancel without blame."),
+    ]);
+  }
+  if (isUnderWay(ride) && driverOf(ride)?.revoked) {
+    const advice = isAboard ? t("You can ask to get out where it is safe.") : t("Do not get in. Cancelling is free.");
+    found.push([t("Your driver is no longer a member."), advice]);
+  }
+  // The home screen says it itself, but another request may take its place at once.
+  if (ride && isOpen(ride) && followsCancellation(ride)) {
+    found.push([t("The rider has cancelled."), t("This is another ride.")]);
+  }
+  return found;
+}
+
+export const news = () =>
+  h(
+    "div",
+    { key: "alerts", class: "alerts" },
+    warnings().map(([what, next]) => h("p", { key: what, class: "notices", role: "status" }, what, " ", next)),
+    shownNotices().length > 0 &&
+      h(
+        "div",
+        { key: "notices", class: "notices row ends", role: "status", "aria-label": t("Hailmesh has news for you") },
+        h(
+          "div",
+          null,
+          shownNotices().map(text => paragraph(explained(text), { class: "said" })),
+        ),
+        h("button", { class: "chip", onclick: () => set({ notices: [] }) }, t("Close")),
+      ),
+    state.error && paragraph(explained(state.error), { class: "alert", role: "alert" }),
+  );

@@ -1,0 +1,132 @@
+// What the app knows. Actions change it, screens read it, and main.js draws after each change.
+import { backend } from "./backend.js";
+import { remembered } from "./settings.js";
+
+/** @import { ApplicationJson, CoopJson, EarningsJson, ExplainJson, MapJson, MeJson, MessagesJson, Money, NodeJson, OfferJson, OnlineJson, PaymentJson, PlaceJson, Point, ProfileJson, QuotesJson, RideDetailsJson, RideJson, StateJson } from "./schema.js" */
+
+/**
+ * @typedef {Point & { name: string }} Place
+ * @typedef {"to" | "from" | "home" | "work"} PlacePurpose
+ *
+ * @typedef {object} State
+ * @property {boolean} signedIn
+ * @property {boolean} gone whether the node has stopped answering
+ * @property {string} page a key of the pages in screens.js; empty for the ride itself
+ * @property {boolean} menu whether the menu is open
+ * @property {string} error why the user's last action has failed
+ * @property {string[]} notices what the node has told its user, until the user closes it
+ * @property {boolean} busy whether an action of the user is under way
+ * @property {NodeJson | null} node
+ * @property {StateJson | null} market
+ * @property {CoopJson | null} coop none where the node has no co-op
+ * @property {ApplicationJson | null} application the last one that this page has seen, unless it is approved
+ * @property {Required<MeJson>} me
+ * @property {RideJson | null} ride the ride under way, or the one that has just ended
+ * @property {MessagesJson | null} messages of that ride, once it has an agreement
+ * @property {PaymentJson | null} payment of that ride, once it has an agreement
+ * @property {RideDetailsJson | null} details of that ride
+ * @property {MapJson | null} town the town's map, if there is one
+ * @property {boolean} isTownComing whether a node in this browser still downloads that map
+ * @property {Place | null} from a rider's pickup, or a driver's position
+ * @property {Place | null} to a rider's destination
+ * @property {{ items: OfferJson[], explain: ExplainJson | null }} offers those of the other side nearby
+ * @property {ProfileJson | null} profile what a driver offers
+ * @property {EarningsJson | null} earnings a driver's, of the last seven days
+ * @property {OnlineJson[]} hours when a driver was online
+ */
+
+/** @type {Readonly<State>} */
+export const state = {
+  signedIn: false,
+  gone: false,
+  page: "",
+  menu: false,
+  error: "",
+  notices: [],
+  busy: false,
+  node: null,
+  market: null,
+  coop: null,
+  application: null,
+  me: { name: "", phone: "", places: [], recent: [], favourites: [], seen: "" },
+  ride: null,
+  messages: null,
+  payment: null,
+  details: null,
+  town: null,
+  isTownComing: backend.isInBrowser,
+  from: null,
+  to: null,
+  offers: { items: [], explain: null },
+  profile: null,
+  earnings: null,
+  hours: [],
+};
+
+/** What a rider's screens remember between them. */
+export const trip = {
+  seeks: /** @type {PlacePurpose} */ ("to"),
+  picking: /** @type {PlacePurpose | ""} */ (""),
+  query: "",
+  found: /** @type {PlaceJson[]} */ ([]),
+  quotes: /** @type {QuotesJson | null} */ (null),
+  /** `best`, `soonest`, `cheapest`, `favourite`, or a driver's key; empty for the first that is shown. */
+  choice: "",
+  showsAll: false,
+  showsOptions: false,
+  currency: "USD",
+  limit: /** @type {Money | null} */ (null),
+  /** The class of vehicle. */
+  kind: String(remembered("kind") ?? "standard"),
+  seats: 1,
+  hasNoCash: remembered("no-cash") === true,
+  note: "",
+  stars: 0,
+  /** What covers the screen of a ride, and in which ride and state it was opened. */
+  aside: { name: /** @type {"" | "cancel" | "share" | "problem"} */ (""), during: "" },
+  /** The ride whose long boarding code is shown. */
+  longFor: "",
+};
+
+/** @type {(() => void)[]} */
+const subscribers = [];
+
+/** @param {() => void} subscriber called after each change */
+export const subscribe = subscriber => void subscribers.push(subscriber);
+
+/** Has the page drawn again, as after a change of what only one screen keeps. */
+export function redraw() {
+  for (const subscriber of subscribers) subscriber();
+}
+
+/**
+ * Changes the state without drawing, for a step of an action that draws at its end.
+ * @param {Partial<State>} change
+ */
+export const assign = change => void Object.assign(state, change);
+
+/** @param {Partial<Omit<State, "page">>} change `openPage` changes the page */
+export function set(change) {
+  assign(change);
+  redraw();
+}
+
+/** @param {Partial<typeof trip>} change */
+export function setTrip(change) {
+  Object.assign(trip, change);
+  redraw();
+}
+
+export const isDriver = () => state.node?.role === "driver";
+
+export const wasDeclined = () => state.coop?.member?.declined ?? false;
+
+/** Whether a driver may go online: with a valid credential, or without a co-op. */
+export function mayDrive() {
+  const member = state.coop?.member;
+  if (!member) return true;
+  return member.state === "member" && !["no_credential", "ended", "revoked"].includes(member.flaw?.name ?? "");
+}
+
+/** The co-op's root key as the end of a link; empty without a co-op. */
+export const rootHash = () => (state.coop ? new URL(state.coop.link).hash : "");

@@ -159,7 +159,7 @@ class Person:
                 self.page.screenshot(path=str(self.folder / f"{screen}-{size}-{theme}.png"))
         self.page.set_viewport_size(SIZES["phone"])
         self.page.emulate_media(color_scheme="light")
-        for code in ("es", "id"):
+        for code in ("es", "id", "pt"):
             self.page.evaluate(SPEAK, code)
             faults += [f"{code}: {fault}" for fault in self.page.evaluate(FAULTS)]
             self.page.screenshot(path=str(self.folder / f"{screen}-phone-{code}.png"))

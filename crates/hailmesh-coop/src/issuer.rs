@@ -18,7 +18,7 @@ pub const RENEW_AFTER: Duration = Duration::from_secs(86_400);
 /// Most serials of one revocation. A serial is needed there only while a credential of it lasts.
 pub const REVOKED_MAX: usize = 256;
 /// A credential begins so much earlier, for phones whose clock is behind.
-const EARLY: Duration = Duration::from_secs(3_600);
+const CREDENTIAL_BACKDATING: Duration = Duration::from_secs(3_600);
 /// A revocation begins so much earlier than it is signed, so that it counts although the issuer's clock is ahead.
 #[doc(hidden)]
 pub const REVOCATION_EARLY: Duration = Duration::from_secs(5 * 86_400);
@@ -85,7 +85,7 @@ impl Issuer {
             mode: CredentialMode::Accountable,
             subject: grant.identity,
             roles: Roles::DRIVER,
-            from: now - EARLY,
+            from: now - CREDENTIAL_BACKDATING,
             until: grant.papers_end.min(now + CREDENTIAL_LIFE),
             classes: vec![grant.vehicle.class],
             vehicle_commit: VehicleCard { photo, credential_salt, ..grant.vehicle.card()? }

@@ -62,16 +62,16 @@ mod tests {
     use super::*;
 
     /// The keys of the first two test vectors of RFC 8032.
-    const ROOT: &str = "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a";
-    const CAR: &str = "3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c";
+    const ROOT_KEY: &str = "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a";
+    const MEMBER_KEY: &str = "3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c";
 
     fn read(text: &str) -> Result<String, &'static str> {
-        let link: Link = text.replace("ROOT", ROOT).replace("CAR", CAR).parse()?;
-        Ok(link.to_string().replace(ROOT, "ROOT").replace(CAR, "CAR"))
+        let link: Link = text.replace("ROOT", ROOT_KEY).replace("CAR", MEMBER_KEY).parse()?;
+        Ok(link.to_string().replace(ROOT_KEY, "ROOT").replace(MEMBER_KEY, "CAR"))
     }
 
     #[test]
-    fn a_link_survives_what_messengers_add() {
+    fn ignores_text_that_messengers_append_to_a_link() {
         for text in [
             "https://a.org/#ROOT.",
             "(https://a.org/#ROOT)",
@@ -95,7 +95,7 @@ mod tests {
 
     #[test]
     fn a_damaged_link_is_refused() {
-        let short = format!("https://a.org/#{}.", &ROOT[..63]);
+        let short = format!("https://a.org/#{}.", &ROOT_KEY[..63]);
         for text in [
             &*short,
             "https://a.org/#ROOT0",

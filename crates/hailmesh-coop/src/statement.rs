@@ -15,7 +15,7 @@ pub const STATEMENT_FILE_BYTES_MAX: usize = 128 << 20;
 
 pub(crate) const HEADINGS: [&str; 7] = ["time", "ride", "kind", "disputed", "amount", "currency", "receipt"];
 /// The first cell of a row that holds a total.
-pub(crate) const TOTAL: &str = "total";
+pub(crate) const TOTAL_LABEL: &str = "total";
 
 /// A fare or fee that a rider has signed, as its receipt proves it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -141,7 +141,7 @@ pub fn write_statement(receipts: impl IntoIterator<Item = Vec<u8>>, offset: Offs
         }
     }
     for total in Total::of(&rides) {
-        row([TOTAL, "", "", "", &number(total.amount, total.currency), total.currency.as_str(), ""]);
+        row([TOTAL_LABEL, "", "", "", &number(total.amount, total.currency), total.currency.as_str(), ""]);
     }
     text
 }

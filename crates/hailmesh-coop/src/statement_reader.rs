@@ -7,7 +7,7 @@ use csv_core::{ReadRecordResult, Reader, ReaderBuilder};
 use hailmesh_types::{AgreementId, Currency, Money, plain_text};
 use jiff::tz::Offset;
 
-use crate::statement::{HEADINGS, TOTAL, number};
+use crate::statement::{HEADINGS, TOTAL_LABEL, number};
 use crate::{Base64, STATEMENT_FILE_BYTES_MAX, SignedRide, Total};
 
 /// Most bytes of a row: the longest receipt takes a third of them.
@@ -33,7 +33,7 @@ impl StatementReading {
     /// Verifies every receipt, and compares the rows and totals with them.
     #[must_use]
     pub fn of(file: &[u8]) -> Self {
-        let mut tally = Tally::default();
+        let mut tally = StatementReader::default();
         if let Err(fault) = tally.read(file) {
             tally.reading.faults.push(fault);
         }
@@ -49,14 +49,14 @@ impl StatementReading {
 
 /// A statement while it is read.
 #[derive(Default)]
-struct Tally {
+struct StatementReader {
     reading: StatementReading,
     lines: BTreeMap<AgreementId, usize>,
     /// The line and the amount of each total.
     stated: BTreeMap<Currency, (usize, String)>,
 }
 
-impl Tally {
+impl StatementReader {
     /// The error is the fault that ends the reading.
     fn read(&mut self, file: &[u8]) -> Result<(), (usize, String)> {
         if file.len() > STATEMENT_FILE_BYTES_MAX {
@@ -72,7 +72,7 @@ impl Tally {
                 return Err((line, format!("not read from here on, after {FAULTS_MAX} faults")));
             }
             let taken = match &cells {
-                [first, .., amount, currency, receipt] if first == TOTAL && receipt.is_empty() => {
+                [first, .., amount, currency, receipt] if first == TOTAL_LABEL && receipt.is_empty() => {
                     self.take_total(line, amount, currency)
                 }
                 _ if cells.iter().all(String::is_empty) => continue,

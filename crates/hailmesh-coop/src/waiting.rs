@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 /// Most applications that wait.
 pub const WAITING_MAX: usize = 1_000;
 
-/// Which application gives way to a new one: none while there is room, else the newest of the source that has
-/// the most in the newer half. So a flood pushes out itself, and never the half that was there first.
+/// The application to evict for a new one: none while there is room, else the newest of the source that has
+/// the most in the newer half. So a flood evicts its own applications, and never the older half.
 ///
 /// `waiting` has the source of each application, such as the prefix of its address, the oldest first.
 #[must_use]
-pub fn gives_way<S: Ord>(waiting: &[S]) -> Option<usize> {
+pub fn eviction_candidate<S: Ord>(waiting: &[S]) -> Option<usize> {
     if waiting.len() < WAITING_MAX {
         return None;
     }
@@ -20,4 +20,11 @@ pub fn gives_way<S: Ord>(waiting: &[S]) -> Option<usize> {
         (*count, *newest) = (*count + 1, index);
     }
     by_source.into_values().max().map(|(_, newest)| newest)
+}
+
+/// An alias of [`eviction_candidate`].
+#[deprecated(note = "use `eviction_candidate`")]
+#[must_use]
+pub fn gives_way<S: Ord>(waiting: &[S]) -> Option<usize> {
+    eviction_candidate(waiting)
 }

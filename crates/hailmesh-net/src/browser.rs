@@ -24,7 +24,7 @@ pub(crate) use libp2p::swarm::dummy::{Behaviour as Mdns, Behaviour as MemoryLimi
 /// Whether WebSocket is the only transport.
 pub(crate) const WEB_ONLY: bool = true;
 /// How often a silent socket is asked whether it has closed.
-const LOOK: Duration = Duration::from_millis(250);
+const CLOSE_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// No browser connects to a browser.
 pub(crate) type Browsers = ();
@@ -79,7 +79,7 @@ pub(crate) fn transport(
     _circuits: Shared<relay::client::Transport>,
 ) -> (Boxed<(PeerId, StreamMuxerBox)>, Browsers) {
     let transport = websocket_websys::Transport::default()
-        .map(|inner, _| Socket { inner, look: Box::pin(sleep(LOOK)) })
+        .map(|inner, _| Socket { inner, look: Box::pin(sleep(CLOSE_POLL_INTERVAL)) })
         .upgrade(Version::V1Lazy)
         .authenticate(noise.clone())
         .multiplex(yamux::Config::default())
@@ -96,7 +96,7 @@ struct Socket {
 impl Socket {
     fn or_look_again<T>(&mut self, context: &mut Context<'_>, result: Poll<T>) -> Poll<T> {
         while result.is_pending() && self.look.as_mut().poll(context).is_ready() {
-            self.look = Box::pin(sleep(LOOK));
+            self.look = Box::pin(sleep(CLOSE_POLL_INTERVAL));
         }
         result
     }

@@ -25,7 +25,7 @@ pub const MATCH_PROTOCOL: &str = "/hailmesh/match/1";
 pub const FRAME_CONTENT_BYTES_MAX: usize = FRAME_BYTES_MAX - 4;
 
 /// After this time without an answer the connection counts as dead.
-pub(crate) const OVERDUE: Duration = Duration::from_secs(2);
+pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The libp2p behaviour for frames.
 pub(crate) type Exchange = Behaviour<FrameCodec>;
@@ -128,18 +128,18 @@ pub(crate) fn failure(error: &OutboundFailure) -> SendFailure {
 
 /// An exchange that this node has begun.
 #[derive(Debug)]
-pub(crate) struct Ask {
+pub(crate) struct OutboundExchange {
     /// The node's number for it.
     pub(crate) ask: u64,
     /// The peer.
     pub(crate) peer: PeerId,
     /// When it began.
     pub(crate) begun: Instant,
-    state: AskState,
+    state: OutboundState,
 }
 
 #[derive(Debug)]
-enum AskState {
+enum OutboundState {
     Waiting {
         frame: Vec<u8>,
         addrs: Vec<Multiaddr>,
@@ -153,8 +153,8 @@ enum AskState {
     Sent(Option<OutboundRequestId>),
 }
 
-/// An exchange to give to libp2p; call [`Asks::sent`] afterwards.
-pub(crate) struct Sending {
+/// An exchange to give to libp2p; call [`OutboundExchanges::sent`] afterwards.
+pub(crate) struct ReadyExchange {
     pub(crate) ticket: u64,
     pub(crate) peer: PeerId,
     pub(crate) frame: Vec<u8>,
@@ -171,20 +171,20 @@ struct Queue {
 
 /// The exchanges that this node has begun. Each peer has a limit; further ones wait.
 #[derive(Debug)]
-pub(crate) struct Asks {
+pub(crate) struct OutboundExchanges {
     per_peer: usize,
     waiting: usize,
     in_all: usize,
     timeout: Duration,
     /// The exchanges by ticket. Tickets rise and all have the same timeout, so the first
     /// entry always expires next.
-    asks: BTreeMap<u64, Ask>,
+    asks: BTreeMap<u64, OutboundExchange>,
     next_ticket: u64,
     sent: HashMap<OutboundRequestId, u64>,
     queues: HashMap<PeerId, Queue>,
 }
 
-impl Asks {
+impl OutboundExchanges {
     pub(crate) fn new(limits: &Limits) -> Self {
         Self {
             per_peer: limits.exchanges_per_peer,
@@ -209,7 +209,7 @@ impl Asks {
         addrs: Vec<Multiaddr>,
         frame: Vec<u8>,
         now: Instant,
-    ) -> Result<Option<Sending>, SendFailure> {
+    ) -> Result<Option<ReadyExchange>, SendFailure> {
         if frame.len() > FRAME_CONTENT_BYTES_MAX {
             return Err(SendFailure::TooLarge);
         }
@@ -222,22 +222,22 @@ impl Asks {
         let ticket = self.next_ticket;
         self.next_ticket += 1;
         queue.waiting.push_back(ticket);
-        let state = AskState::Waiting { frame, addrs };
-        self.asks.insert(ticket, Ask { ask, peer, begun: now, state });
+        let state = OutboundState::Waiting { frame, addrs };
+        self.asks.insert(ticket, OutboundExchange { ask, peer, begun: now, state });
         Ok(self.next(peer))
     }
 
     /// Notes the id that libp2p has given to an exchange.
     pub(crate) fn sent(&mut self, ticket: u64, id: OutboundRequestId) {
         if let Some(ask) = self.asks.get_mut(&ticket) {
-            ask.state = AskState::Sent(Some(id));
+            ask.state = OutboundState::Sent(Some(id));
             self.sent.insert(id, ticket);
         }
     }
 
     /// Ends the exchange with this id of libp2p, unless it has expired, and returns the
     /// next one to send.
-    pub(crate) fn end(&mut self, id: OutboundRequestId) -> Option<(Ask, Option<Sending>)> {
+    pub(crate) fn end(&mut self, id: OutboundRequestId) -> Option<(OutboundExchange, Option<ReadyExchange>)> {
         let ticket = self.sent.remove(&id)?;
         self.abandon(ticket)
     }
@@ -247,19 +247,19 @@ impl Asks {
         if let Some(ask) = self.asks.get_mut(&ticket)
             && let Some(queue) = self.queues.get_mut(&ask.peer)
         {
-            ask.state = AskState::Held { frame, addrs };
+            ask.state = OutboundState::Held { frame, addrs };
             queue.held.push(ticket);
         }
     }
 
     /// The held exchanges with a peer, to be sent or abandoned.
-    pub(crate) fn take_held(&mut self, peer: &PeerId) -> Vec<Sending> {
+    pub(crate) fn take_held(&mut self, peer: &PeerId) -> Vec<ReadyExchange> {
         let held = self.queues.get_mut(peer).map(|queue| std::mem::take(&mut queue.held));
         let sending = |ticket: u64| match std::mem::replace(
             &mut self.asks.get_mut(&ticket)?.state,
-            AskState::Sent(None),
+            OutboundState::Sent(None),
         ) {
-            AskState::Held { frame, addrs } => Some(Sending { ticket, peer: *peer, frame, addrs }),
+            OutboundState::Held { frame, addrs } => Some(ReadyExchange { ticket, peer: *peer, frame, addrs }),
             _ => None,
         };
         held.into_iter().flatten().filter_map(sending).collect()
@@ -267,33 +267,33 @@ impl Asks {
 
     /// Ends an exchange that has had its turn and that libp2p does not have, and returns the next one
     /// to send.
-    pub(crate) fn abandon(&mut self, ticket: u64) -> Option<(Ask, Option<Sending>)> {
+    pub(crate) fn abandon(&mut self, ticket: u64) -> Option<(OutboundExchange, Option<ReadyExchange>)> {
         let ask = self.asks.remove(&ticket)?;
         let next = self.release(ask.peer);
         Some((ask, next))
     }
 
     /// Ends one expired exchange, and returns the next one to send.
-    pub(crate) fn expire(&mut self, now: Instant) -> Option<(Ask, Option<Sending>)> {
+    pub(crate) fn expire(&mut self, now: Instant) -> Option<(OutboundExchange, Option<ReadyExchange>)> {
         let entry = self.asks.first_entry()?;
         if entry.get().begun + self.timeout > now {
             return None;
         }
         let (ticket, ask) = entry.remove_entry();
         let next = match ask.state {
-            AskState::Sent(id) => {
+            OutboundState::Sent(id) => {
                 if let Some(id) = id {
                     self.sent.remove(&id);
                 }
                 self.release(ask.peer)
             }
-            AskState::Held { .. } => {
+            OutboundState::Held { .. } => {
                 if let Some(queue) = self.queues.get_mut(&ask.peer) {
                     queue.held.retain(|held| *held != ticket);
                 }
                 self.release(ask.peer)
             }
-            AskState::Waiting { .. } => {
+            OutboundState::Waiting { .. } => {
                 if let Some(queue) = self.queues.get_mut(&ask.peer) {
                     queue.waiting.retain(|waiting| *waiting != ticket);
                 }
@@ -311,8 +311,8 @@ impl Asks {
 
     /// Peers that have not answered for a while, though every node answers at once.
     pub(crate) fn overdue(&self, now: Instant) -> BTreeSet<PeerId> {
-        let is_sent = |ask: &&Ask| matches!(ask.state, AskState::Sent(_));
-        let late = self.asks.values().take_while(|ask| ask.begun + OVERDUE <= now);
+        let is_sent = |ask: &&OutboundExchange| matches!(ask.state, OutboundState::Sent(_));
+        let late = self.asks.values().take_while(|ask| ask.begun + STALL_TIMEOUT <= now);
         late.filter(is_sent).map(|ask| ask.peer).collect()
     }
 
@@ -326,24 +326,24 @@ impl Asks {
         self.asks.len()
     }
 
-    fn release(&mut self, peer: PeerId) -> Option<Sending> {
+    fn release(&mut self, peer: PeerId) -> Option<ReadyExchange> {
         if let Some(queue) = self.queues.get_mut(&peer) {
             queue.in_flight = queue.in_flight.saturating_sub(1);
         }
         self.next(peer)
     }
 
-    fn next(&mut self, peer: PeerId) -> Option<Sending> {
+    fn next(&mut self, peer: PeerId) -> Option<ReadyExchange> {
         let queue = self.queues.get_mut(&peer)?;
         if queue.in_flight < self.per_peer
             && let Some(ticket) = queue.waiting.pop_front()
         {
             queue.in_flight += 1;
             if let Some(ask) = self.asks.get_mut(&ticket)
-                && let AskState::Waiting { frame, addrs } =
-                    std::mem::replace(&mut ask.state, AskState::Sent(None))
+                && let OutboundState::Waiting { frame, addrs } =
+                    std::mem::replace(&mut ask.state, OutboundState::Sent(None))
             {
-                return Some(Sending { ticket, peer, frame, addrs });
+                return Some(ReadyExchange { ticket, peer, frame, addrs });
             }
         }
         self.tidy(peer);
@@ -359,13 +359,13 @@ impl Asks {
 
 /// The open requests of other peers. The streams of the connections limit their number.
 #[derive(Default)]
-pub(crate) struct Requests {
+pub(crate) struct InboundRequests {
     next: u64,
     open: BTreeMap<u64, (InboundRequestId, ResponseChannel<Vec<u8>>)>,
     by_id: HashMap<InboundRequestId, (u64, PeerId)>,
 }
 
-impl Requests {
+impl InboundRequests {
     /// Adds a request and returns its number.
     pub(crate) fn begin(
         &mut self,
@@ -426,7 +426,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_frame_is_refused() {
+    fn malformed_frames_are_refused() {
         let good = pad(&[7; 100]).unwrap();
         let mut filler = good.clone();
         filler[511] = 1;
@@ -443,13 +443,13 @@ mod tests {
         assert!(read(&good).is_ok());
     }
 
-    fn asks() -> (Asks, PeerId, Instant) {
+    fn asks() -> (OutboundExchanges, PeerId, Instant) {
         let limits = Limits { exchanges_per_peer: 2, exchanges_waiting: 2, ..Limits::default() };
-        (Asks::new(&limits), PeerId::random(), Instant::now())
+        (OutboundExchanges::new(&limits), PeerId::random(), Instant::now())
     }
 
     #[test]
-    fn the_third_waits_and_the_fifth_is_refused() {
+    fn the_third_exchange_with_a_peer_waits_and_the_fifth_is_refused() {
         let (mut asks, peer, now) = asks();
         let mut begin = |n| asks.begin(n, peer, Vec::new(), vec![n as u8], now);
         assert!(begin(0).unwrap().is_some());
@@ -462,7 +462,7 @@ mod tests {
     }
 
     #[test]
-    fn time_ends_every_exchange_once_and_leaves_nothing() {
+    fn every_exchange_times_out_once_and_is_removed() {
         let (mut asks, peer, now) = asks();
         for n in 0..4 {
             asks.begin(n, peer, Vec::new(), Vec::new(), now).unwrap();
@@ -482,7 +482,7 @@ mod tests {
     #[test]
     fn a_held_exchange_goes_on_once_or_expires() {
         let (mut asks, peer, now) = asks();
-        for (n, begun) in [(0, now), (1, now + OVERDUE)] {
+        for (n, begun) in [(0, now), (1, now + STALL_TIMEOUT)] {
             let sending = asks.begin(n, peer, Vec::new(), vec![n as u8], begun).unwrap().unwrap();
             asks.hold(sending.ticket, sending.frame, sending.addrs);
         }

@@ -20,7 +20,7 @@ const CARS: usize = 300;
 /// As in `run_osrm.py`.
 const PICKUPS: u32 = 20;
 /// Places are at most so far from the middle of the map, in degrees.
-const AROUND: f64 = 0.05;
+const RADIUS_DEGREES: f64 = 0.05;
 const FIGURES: [&str; 4] = ["import, s", "a route, ms", "ranking 300 cars, ms", "memory, MB"];
 
 #[tokio::main(flavor = "current_thread")]
@@ -72,7 +72,7 @@ async fn ours(extract: &Path) -> Outcome<([f64; 4], Vec<GeoPoint>)> {
 
 /// Places by a road, evenly spread by an additive recurrence.
 fn places(roads: &Roads, centre: GeoPoint) -> Outcome<Vec<GeoPoint>> {
-    let offset = |n: u32, step: f64| AROUND * (2.0 * (f64::from(n) * step).fract() - 1.0);
+    let offset = |n: u32, step: f64| RADIUS_DEGREES * (2.0 * (f64::from(n) * step).fract() - 1.0);
     let spread = (0..100_000).filter_map(|n| {
         GeoPoint::from_degrees(centre.lat() + offset(n, 0.754_877), centre.lon() + offset(n, 0.569_84)).ok()
     });

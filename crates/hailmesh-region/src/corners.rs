@@ -7,7 +7,7 @@ use hailmesh_types::GeoPoint;
 use serde::Deserialize;
 
 use crate::text::inert;
-use crate::tiles::{LEVELS, Line, Point, Spot, UNITS, nearest_on, points, units_per_metre};
+use crate::tiles::{LEVELS, Line, MapPoint, Point, UNITS, nearest_on, points, units_per_metre};
 use crate::{Region, RegionError, unpacked};
 
 /// Most tiles that are read for a pair of streets, most segments of each street in a tile, and most corners.
@@ -15,12 +15,12 @@ const TILES_MAX: usize = 32;
 const SEGMENTS_MAX: usize = 2_000;
 const CORNERS_MAX: usize = 50;
 /// Streets whose entries are farther apart are not followed, metres.
-const APART_M_MAX: f64 = 10_000.0;
+const STREET_DISTANCE_M_MAX: f64 = 10_000.0;
 /// Lines within the first distance touch; those within the second meet at a roundabout or a square, metres.
-const TOUCH_M: f64 = 3.0;
+const TOUCH_DISTANCE_M: f64 = 3.0;
 const GAP_M_MAX: f64 = 50.0;
 /// Meetings of two streets within this distance are one corner, as on a dual carriageway, metres.
-const SAME_CORNER_M: f64 = 200.0;
+const CORNER_MERGE_DISTANCE_M: f64 = 200.0;
 
 #[derive(Deserialize)]
 struct TileRoads {
@@ -71,9 +71,9 @@ fn first_tiles(streets: &[Found], others: &[Found]) -> Vec<(i32, i32)> {
     let apart =
         |at: GeoPoint| others.iter().map(|other| other.entry.at.distance_m(at)).fold(f64::MAX, f64::min);
     let mut starts: Vec<_> = streets.iter().map(|street| (apart(street.entry.at), street.entry.at)).collect();
-    starts.retain(|(apart_m, _)| *apart_m <= APART_M_MAX);
+    starts.retain(|(apart_m, _)| *apart_m <= STREET_DISTANCE_M_MAX);
     starts.sort_by(|a, b| b.0.total_cmp(&a.0));
-    starts.into_iter().map(|(_, at)| Spot::of(at).tile(LEVELS[1])).collect()
+    starts.into_iter().map(|(_, at)| MapPoint::of(at).tile(LEVELS[1])).collect()
 }
 
 fn segments<'s>(roads: &[(u8, String, Line)], names: &BTreeMap<&str, &'s Found>) -> Vec<Segment<'s>> {
@@ -87,7 +87,7 @@ fn segments<'s>(roads: &[(u8, String, Line)], names: &BTreeMap<&str, &'s Found>)
 
 /// Adds the corners in a tile, each at the point where its streets are closest.
 fn meet<'s>(tile: (i32, i32), [first, second]: &[Vec<Segment<'s>>; 2], corners: &mut Vec<Corner<'s>>) {
-    let Some(origin) = Spot::in_tile(tile, (0.0, 0.0)).point() else { return };
+    let Some(origin) = MapPoint::in_tile(tile, (0.0, 0.0)).point() else { return };
     let metre = units_per_metre(origin);
     for (one, other) in first.iter().flat_map(|one| second.iter().map(move |other| (one, other))) {
         let (gap, point) = closest(one.1, other.1);
@@ -95,9 +95,9 @@ fn meet<'s>(tile: (i32, i32), [first, second]: &[Vec<Segment<'s>>; 2], corners: 
         if gap_m > GAP_M_MAX || one.0.entry.name == other.0.entry.name {
             continue;
         }
-        let Some(at) = Spot::in_tile(tile, point).point() else { continue };
+        let Some(at) = MapPoint::in_tile(tile, point).point() else { continue };
         let corner = Corner { streets, at, gap_m };
-        match corners.iter().position(|known| known.at.distance_m(at) <= SAME_CORNER_M) {
+        match corners.iter().position(|known| known.at.distance_m(at) <= CORNER_MERGE_DISTANCE_M) {
             Some(known) if corner.rank() < corners[known].rank() => corners[known] = corner,
             None if corners.len() < CORNERS_MAX => corners.push(corner),
             _ => {}
@@ -125,12 +125,12 @@ impl Corner<'_> {
     }
 
     fn rank(&self) -> (Fit, f64) {
-        (self.fit(), self.gap_m.max(TOUCH_M))
+        (self.fit(), self.gap_m.max(TOUCH_DISTANCE_M))
     }
 }
 
 fn listed(mut corners: Vec<Corner<'_>>, pair: &StreetPair, near: GeoPoint) -> Vec<Found> {
-    let class = |corner: &Corner<'_>| (corner.fit(), corner.gap_m > TOUCH_M);
+    let class = |corner: &Corner<'_>| (corner.fit(), corner.gap_m > TOUCH_DISTANCE_M);
     corners.sort_by(|a, b| {
         class(a).cmp(&class(b)).then(a.at.distance_m(near).total_cmp(&b.at.distance_m(near)))
     });

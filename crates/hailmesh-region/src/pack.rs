@@ -21,7 +21,7 @@ pub const PACK_LIMIT: FileLimit = FileLimit::mib(128);
 /// Most places that a search knows. A town of a million people has a fifth as many.
 pub(crate) const PLACES_MAX: u32 = 1_000_000;
 /// Most bytes of the places, unpacked.
-const UNPACKED_MAX: usize = 128 << 20;
+const UNPACKED_BYTES_MAX: usize = 128 << 20;
 /// Places are kept to 1e-6 degree, a decimetre: so many 1e-7 degrees.
 pub(crate) const STEP_E7: i32 = 10;
 
@@ -79,7 +79,7 @@ impl Pack {
     /// The places, for a [`Gazetteer`](hailmesh_places::Gazetteer). None if they are damaged.
     #[must_use]
     pub fn places(&self) -> Option<Vec<Entry>> {
-        let columns = decompress_to_vec_zlib_with_limit(&self.places, UNPACKED_MAX).ok()?;
+        let columns = decompress_to_vec_zlib_with_limit(&self.places, UNPACKED_BYTES_MAX).ok()?;
         let (texts, lats, lons, weights): Columns = minicbor::decode(&columns).ok()?;
         let mut texts = texts.each_ref().map(|column| column.split('\n'));
         let (mut lat, mut lon) = (0_i32, 0_i32);

@@ -14,13 +14,13 @@ use tokio::sync::OnceCell;
 use crate::corners::corners;
 use crate::pack::{Pack, TileKey};
 use crate::text::inert;
-use crate::tiles::{LEVELS, Spot, Tile, nearest_street};
+use crate::tiles::{LEVELS, MapPoint, Tile, nearest_street};
 use crate::{About, Place, RegionError};
 
 /// A place farther from every street than this has no street, metres.
-const STREET_M: f64 = 150.0;
+const STREET_DISTANCE_M_MAX: f64 = 150.0;
 /// Most bytes of a tile; a dense one has 100 kB.
-const TILE_MAX: usize = 16 << 20;
+const TILE_BYTES_MAX: usize = 16 << 20;
 
 /// A map that is read.
 #[derive(Debug, Clone)]
@@ -169,14 +169,14 @@ impl Region {
     /// # Errors
     /// When the file cannot be read.
     pub async fn street(&self, place: GeoPoint) -> Result<Option<String>, RegionError> {
-        let (x, y) = Spot::of(place).tile(LEVELS[1]);
+        let (x, y) = MapPoint::of(place).tile(LEVELS[1]);
         let mut tiles = Vec::new();
         for at in (x - 1..=x + 1).flat_map(|x| (y - 1..=y + 1).map(move |y| (x, y))) {
             let (Ok(x), Ok(y)) = (u32::try_from(at.0), u32::try_from(at.1)) else { continue };
             let Some(packed) = self.tile(LEVELS[1], x, y).await? else { continue };
             tiles.extend(serde_json::from_slice::<Tile>(&unpacked(&packed)).ok().map(|tile| (at, tile)));
         }
-        let nearest = nearest_street(&tiles, place).filter(|(away, _)| *away < STREET_M);
+        let nearest = nearest_street(&tiles, place).filter(|(away, _)| *away < STREET_DISTANCE_M_MAX);
         Ok(nearest.map(|(_, name)| inert(&name)))
     }
 }
@@ -184,5 +184,5 @@ impl Region {
 /// The JSON of a tile; empty if its bytes are damaged.
 #[must_use]
 pub fn unpacked(tile: &[u8]) -> Vec<u8> {
-    decompress_to_vec_zlib_with_limit(tile, TILE_MAX).unwrap_or_default()
+    decompress_to_vec_zlib_with_limit(tile, TILE_BYTES_MAX).unwrap_or_default()
 }

@@ -3,7 +3,7 @@
 use hailmesh_types::Text;
 
 /// Most characters of a text: what OpenStreetMap allows.
-const TEXT_MAX: usize = 255;
+const TEXT_CHARS_MAX: usize = 255;
 
 /// A text of a map as one line that cannot steer a terminal or reorder the text around it. Any user of
 /// OpenStreetMap can write a name.
@@ -13,8 +13,8 @@ pub(crate) fn inert(text: &str) -> String {
         _ if Text::<4>::new(c).is_ok() => Some(c),
         _ if c.is_whitespace() => Some(' '),
         _ if c.is_control() => Some(char::REPLACEMENT_CHARACTER),
-        // Marks of direction have no shape.
+        // Bidirectional control characters are invisible.
         _ => None,
     };
-    text.chars().take(TEXT_MAX).filter_map(shown).collect()
+    text.chars().take(TEXT_CHARS_MAX).filter_map(shown).collect()
 }

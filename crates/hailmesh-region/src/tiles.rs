@@ -13,12 +13,12 @@ pub const UNITS: i32 = 4_096;
 
 /// A place on the map: 0 to 1 from west to east and from north to south.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub(crate) struct Spot {
+pub(crate) struct MapPoint {
     pub(crate) x: f64,
     pub(crate) y: f64,
 }
 
-impl Spot {
+impl MapPoint {
     /// By the Mercator projection of web maps.
     pub(crate) fn of(point: GeoPoint) -> Self {
         let lat = point.lat().clamp(-85.05, 85.05).to_radians();
@@ -33,7 +33,7 @@ impl Spot {
         Self { x: share(x, point.0), y: share(y, point.1) }
     }
 
-    /// The reverse of [`Spot::of`].
+    /// The reverse of [`MapPoint::of`].
     pub(crate) fn point(self) -> Option<GeoPoint> {
         let lat = (std::f64::consts::PI * (1.0 - 2.0 * self.y)).sinh().atan();
         GeoPoint::from_degrees(lat.to_degrees(), self.x * 360.0 - 180.0).ok()
@@ -70,7 +70,7 @@ pub(crate) struct Tile {
 
 /// The nearest street with a name, and how far it is from a place, metres.
 pub(crate) fn nearest_street(tiles: &[((i32, i32), Tile)], place: GeoPoint) -> Option<(f64, String)> {
-    let (px, py) = Spot::of(place).units(LEVELS[1]);
+    let (px, py) = MapPoint::of(place).units(LEVELS[1]);
     let metre = units_per_metre(place);
     let mut nearest: Option<(f64, &str)> = None;
     for ((x, y), tile) in tiles {

@@ -16,8 +16,8 @@ use sha2::{Digest as _, Sha256};
 use crate::SiteError;
 
 /// The list of files and their hashes, in the form of `sha256sum`. Its own hash is that of the bundle.
-const LIST: &str = "SHA256SUMS";
-const LIST_LIMIT: FileLimit = FileLimit::kib(64);
+const CHECKSUM_FILE: &str = "SHA256SUMS";
+const CHECKSUM_FILE_LIMIT: FileLimit = FileLimit::kib(64);
 const FILE_LIMIT: FileLimit = FileLimit::mib(32);
 /// The encodings of HTTP, the best first, and the endings of the files that have them.
 const ENCODINGS: [(&str, &str); 2] = [("br", "br"), ("gzip", "gz")];
@@ -40,7 +40,7 @@ impl Bundle {
     /// Whether a folder seems to hold a bundle.
     #[must_use]
     pub fn is_in(folder: &Path) -> bool {
-        folder.join(LIST).is_file()
+        folder.join(CHECKSUM_FILE).is_file()
     }
 
     /// Reads the files that the list in this folder names.
@@ -49,13 +49,14 @@ impl Bundle {
     /// When one is missing, or is not what the list says.
     pub fn read(folder: &Path) -> Result<Self, SiteError> {
         let failed = |why: String| SiteError::Bundle { folder: folder.to_owned(), why };
-        let list = read_within(&folder.join(LIST), LIST_LIMIT)
-            .map_err(|error| failed(format!("{LIST}: {error}")))?;
+        let list = read_within(&folder.join(CHECKSUM_FILE), CHECKSUM_FILE_LIMIT)
+            .map_err(|error| failed(format!("{CHECKSUM_FILE}: {error}")))?;
         let mut files = BTreeMap::new();
         for line in String::from_utf8_lossy(&list).lines() {
             let is_inside = |name: &str| name.split('/').all(|part| !["", ".", ".."].contains(&part));
             let entry = line.split_once("  ").filter(|(_, name)| is_inside(name));
-            let (hash, name) = entry.ok_or_else(|| failed(format!("{LIST} is no list of sha256sum")))?;
+            let (hash, name) =
+                entry.ok_or_else(|| failed(format!("{CHECKSUM_FILE} is no list of sha256sum")))?;
             let file = File::read(folder.join(name)).map_err(|error| failed(format!("{name:?}: {error}")))?;
             if file.hash != hash {
                 return Err(failed(format!("{name:?} has changed since the bundle was made")));
@@ -63,16 +64,16 @@ impl Bundle {
             files.insert(name.to_owned(), file);
         }
         if !files.contains_key("index.html") {
-            return Err(failed(format!("{LIST} names no index.html")));
+            return Err(failed(format!("{CHECKSUM_FILE} names no index.html")));
         }
-        files.insert(LIST.to_owned(), File::new(list));
+        files.insert(CHECKSUM_FILE.to_owned(), File::new(list));
         Ok(Self { files })
     }
 
     /// The SHA-256 of its list of files, in hexadecimal.
     #[must_use]
     pub fn hash(&self) -> &str {
-        &self.files[LIST].hash
+        &self.files[CHECKSUM_FILE].hash
     }
 
     pub(crate) fn bytes(&self, name: &str) -> Option<&[u8]> {

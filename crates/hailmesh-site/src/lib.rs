@@ -8,8 +8,8 @@
 mod acme;
 mod bundle;
 mod certificate;
-mod crowd;
 mod health;
+mod limiter;
 mod link;
 mod redirect;
 mod routes;
@@ -33,7 +33,9 @@ pub use bundle::Bundle;
 #[doc(hidden)]
 pub use certificate::{CertificateState, Validity};
 pub use link::Link;
-pub use server::{CONNECTIONS_MAX, GREETING};
+#[expect(deprecated, reason = "a released name")]
+pub use server::GREETING;
+pub use server::{CONNECTIONS_MAX, HANDSHAKE_TIMEOUT};
 pub use socket::BRIDGES_MAX;
 pub use tls::{Acme, CertificateSource};
 
@@ -143,7 +145,7 @@ impl Site {
         let router = routes::router(&self.link, self.bundle, town, node, office);
         let router = if self.link.is_tls { redirect::require_tls(router) } else { router };
         tokio::join!(
-            server::answer(self.listener, self.tls.acceptor, router),
+            server::serve(self.listener, self.tls.acceptor, router),
             redirect::answer(self.redirect, &self.link),
             OptionFuture::from(self.tls.renewal.map(acme::Renewal::run)),
         );

@@ -28,7 +28,7 @@ pub(crate) async fn answer(listener: Option<TcpListener>, link: &Link) {
         let path = url.path_and_query().map(|path| path.as_str()).filter(|path| path.starts_with('/'));
         std::future::ready(Redirect::permanent(&format!("{site}{}", path.unwrap_or("/"))))
     };
-    server::answer(listener, None, Router::new().fallback(redirect)).await;
+    server::serve(listener, None, Router::new().fallback(redirect)).await;
 }
 
 /// Tells browsers never to ask for this name without TLS (HSTS).

@@ -16,20 +16,20 @@ use hailmesh_net::{BRIDGE_PATH, BridgeTarget};
 use hailmesh_node::NodeHandle;
 use serde_json::Value;
 
-use crate::crowd::Crowd;
+use crate::limiter::ConnectionLimiter;
 use crate::server::Visitor;
 use crate::socket::{self, BRIDGES_MAX};
 use crate::town::Town;
 use crate::{Bundle, Link};
 
-struct Parts {
+struct RouterState {
     bundle: Bundle,
     town: Town,
     node: NodeHandle,
-    bridges: Crowd,
+    bridges: ConnectionLimiter,
 }
 
-type Shared = State<Arc<Parts>>;
+type SharedState = State<Arc<RouterState>>;
 
 pub(crate) fn router(link: &Link, bundle: Bundle, town: Town, node: NodeHandle, office: Router) -> Router {
     // The page loads code from this site alone, and its node may dial other relays, ask them for the time, and
@@ -50,7 +50,7 @@ pub(crate) fn router(link: &Link, bundle: Bundle, town: Town, node: NodeHandle, 
         response.headers_mut().entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-cache"));
         std::future::ready((headers.clone(), response))
     };
-    let parts = Arc::new(Parts { bundle, town, node, bridges: Crowd::new(BRIDGES_MAX) });
+    let parts = Arc::new(RouterState { bundle, town, node, bridges: ConnectionLimiter::new(BRIDGES_MAX) });
     // The first visitor need not wait for the map to be packed.
     tokio::spawn(describe(State(Arc::clone(&parts))));
     Router::new()
@@ -58,11 +58,11 @@ pub(crate) fn router(link: &Link, bundle: Bundle, town: Town, node: NodeHandle, 
         .route("/drive", get(page))
         .route(
             "/ride.webmanifest",
-            get(async |State(parts): Shared| manifest(&parts, "app/manifest.webmanifest")),
+            get(async |State(parts): SharedState| manifest(&parts, "app/manifest.webmanifest")),
         )
         .route(
             "/drive.webmanifest",
-            get(async |State(parts): Shared| manifest(&parts, "node/drive.webmanifest")),
+            get(async |State(parts): SharedState| manifest(&parts, "node/drive.webmanifest")),
         )
         .route("/town.json", get(describe))
         .route("/map/{hash}", get(map))
@@ -76,7 +76,7 @@ pub(crate) fn router(link: &Link, bundle: Bundle, town: Town, node: NodeHandle, 
 
 /// The page, and the WebSocket of its node.
 async fn root(
-    State(parts): Shared,
+    State(parts): SharedState,
     Extension(visitor): Extension<Visitor>,
     headers: HeaderMap,
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
@@ -87,11 +87,11 @@ async fn root(
     }
 }
 
-async fn page(State(parts): Shared, headers: HeaderMap) -> Response {
+async fn page(State(parts): SharedState, headers: HeaderMap) -> Response {
     parts.bundle.answer("index.html", &headers).unwrap_or_else(missing)
 }
 
-async fn file(State(parts): Shared, url: Uri, headers: HeaderMap) -> Response {
+async fn file(State(parts): SharedState, url: Uri, headers: HeaderMap) -> Response {
     let redirect = || Some(Redirect::temporary(&meant_page(url.path())?).into_response());
     parts
         .bundle
@@ -113,7 +113,7 @@ fn meant_page(path: &str) -> Option<String> {
 }
 
 /// An app on the home screen of iOS has a storage of its own, so its first address must name the co-op.
-fn manifest(parts: &Parts, name: &str) -> Response {
+fn manifest(parts: &RouterState, name: &str) -> Response {
     let read = parts.bundle.bytes(name).and_then(|bytes| serde_json::from_slice::<Value>(bytes).ok());
     let Some(mut manifest) = read else { return missing() };
     if let (Some(Value::String(start)), Some(root)) = (manifest.get_mut("start_url"), parts.town.root()) {
@@ -123,7 +123,7 @@ fn manifest(parts: &Parts, name: &str) -> Response {
 }
 
 /// The town, and the time at which the answer leaves. Pages of other relays of the town may read it.
-async fn describe(State(parts): Shared) -> Response {
+async fn describe(State(parts): SharedState) -> Response {
     let mut town = parts.town.describe().await;
     let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     town["now_ms"] = u64::try_from(since.as_millis()).unwrap_or(u64::MAX).into();
@@ -131,12 +131,12 @@ async fn describe(State(parts): Shared) -> Response {
     (headers, Json(town)).into_response()
 }
 
-async fn map(State(parts): Shared, Path(hash): Path<String>, headers: HeaderMap) -> Response {
+async fn map(State(parts): SharedState, Path(hash): Path<String>, headers: HeaderMap) -> Response {
     parts.town.map(&hash).await.map_or_else(missing, |map| map.answer("application/octet-stream", &headers))
 }
 
 async fn bridge(
-    State(parts): Shared,
+    State(parts): SharedState,
     Extension(visitor): Extension<Visitor>,
     url: Uri,
     upgrade: WebSocketUpgrade,
@@ -154,7 +154,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_path_with_punctuation_means_its_page() {
+    fn trailing_punctuation_in_a_path_is_ignored() {
         for (path, meant) in [
             ("/drive/", "/drive"),
             ("/Drive).", "/drive"),

@@ -10,30 +10,30 @@ use hailmesh_net::{BridgeTarget, Handle, WEB_MESSAGE_BYTES_MAX};
 use rw_stream_sink::RwStreamSink;
 use tokio::time::timeout;
 
-use crate::crowd::Crowd;
-use crate::server::{GREETING, Visitor};
+use crate::limiter::ConnectionLimiter;
+use crate::server::{HANDSHAKE_TIMEOUT, Visitor};
 
 /// Most bridges at a time.
 pub const BRIDGES_MAX: usize = 1_024;
 /// The buffers of a socket: most messages are smaller, and a relay has thousands.
 const BUFFER_BYTES: usize = 4 << 10;
 
-/// Makes the visitor a peer. It keeps its seat until it has proved a key.
+/// Makes the visitor a peer. It keeps its permit until it has proved a key.
 pub(crate) fn peer(upgrade: WebSocketUpgrade, visitor: Visitor, net: Handle) -> Response {
     bounded(upgrade).on_upgrade(async move |socket| {
-        visitor.seat.keep_for(timeout(GREETING, net.accept(bytes_of(socket), visitor.from))).await;
+        visitor.permit.run(timeout(HANDSHAKE_TIMEOUT, net.accept(bytes_of(socket), visitor.from))).await;
     })
 }
 
 pub(crate) fn bridge(
     upgrade: WebSocketUpgrade,
     visitor: &Visitor,
-    bridges: &Crowd,
+    bridges: &ConnectionLimiter,
     net: Handle,
     target: BridgeTarget,
 ) -> Response {
-    let seat = bridges.seat(visitor.from.ip());
-    bounded(upgrade).on_upgrade(async move |socket| seat.keep_for(net.bridge(bytes_of(socket), target)).await)
+    let permit = bridges.acquire(visitor.from.ip());
+    bounded(upgrade).on_upgrade(async move |socket| permit.run(net.bridge(bytes_of(socket), target)).await)
 }
 
 fn bounded(upgrade: WebSocketUpgrade) -> WebSocketUpgrade {

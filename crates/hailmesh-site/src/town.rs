@@ -18,7 +18,7 @@ use crate::bundle::File;
 /// Most further relays that a browser is told of.
 const RELAYS_MAX: usize = 3;
 /// For so long every visitor gets the same answer, so that a flood causes no work.
-const FRESH: Duration = Duration::from_secs(1);
+const CACHE_TTL: Duration = Duration::from_secs(1);
 
 pub(crate) struct Town {
     /// What never changes.
@@ -27,11 +27,11 @@ pub(crate) struct Town {
     maps: Vec<PathBuf>,
     node: NodeHandle,
     profile: Option<watch::Receiver<Sealed<Profile>>>,
-    latest: Mutex<Latest>,
+    latest: Mutex<Cache>,
 }
 
 #[derive(Default)]
-struct Latest {
+struct Cache {
     made: Option<(Instant, Value)>,
     /// The file of the map, and when it was written.
     source: Option<(PathBuf, SystemTime)>,
@@ -70,7 +70,7 @@ impl Town {
 
     pub(crate) async fn describe(&self) -> Value {
         let mut latest = self.latest.lock().await;
-        if let Some((_, town)) = latest.made.as_ref().filter(|(at, _)| at.elapsed() < FRESH) {
+        if let Some((_, town)) = latest.made.as_ref().filter(|(at, _)| at.elapsed() < CACHE_TTL) {
             return town.clone();
         }
         self.follow_map(&mut latest).await;
@@ -92,7 +92,7 @@ impl Town {
     }
 
     /// Packs the map whenever its file is new.
-    async fn follow_map(&self, latest: &mut Latest) {
+    async fn follow_map(&self, latest: &mut Cache) {
         let source =
             self.maps.iter().find_map(|path| Some((path.clone(), path.metadata().ok()?.modified().ok()?)));
         if source == latest.source {

@@ -19,9 +19,9 @@ use hailmesh_wire::{Kind, Outcome};
 /// Number of settlements.
 const RIDES: u64 = 150;
 /// Numbers of keys; those from 0 on belong to rides.
-const TO: u64 = 1 << 40;
-const PEER: u64 = TO + 1;
-const SHIFT: u64 = TO + 2;
+const FIRST_FIXED_KEY: u64 = 1 << 40;
+const PEER: u64 = FIRST_FIXED_KEY + 1;
+const SHIFT: u64 = FIRST_FIXED_KEY + 2;
 /// Bytes of a page with its header in the log.
 const FRAME_BYTES: u64 = 4_096 + 24;
 
@@ -83,12 +83,12 @@ impl Side {
     }
 }
 
-struct Said {
+struct SlotStatements {
     slot: SlotRef,
     number: u64,
 }
 
-impl Said {
+impl SlotStatements {
     fn id(&self, kind: Kind) -> StatementId {
         StatementId::from_bytes(digest((self.number + 1_000) * 256 + u64::from(kind.code())))
     }
@@ -98,7 +98,7 @@ impl Said {
     }
 
     fn outbox(&self, kind: Kind, bytes: usize) -> Record {
-        let (to, peer) = (key(TO), PeerKey::from_bytes(*key(PEER).as_bytes()));
+        let (to, peer) = (key(FIRST_FIXED_KEY), PeerKey::from_bytes(*key(PEER).as_bytes()));
         Record::OutboxPut {
             slot: self.slot,
             statement: self.id(kind),
@@ -120,7 +120,7 @@ impl Said {
             slot: self.slot,
             role,
             ride: RideId::from_bytes(ride),
-            counterparty: key(TO),
+            counterparty: key(FIRST_FIXED_KEY),
             peer: PeerKey::from_bytes(*key(PEER).as_bytes()),
             request: self.id(Kind::Request),
             accept: self.id(Kind::Accept),
@@ -170,8 +170,8 @@ async fn measure() {
     for number in 0..RIDES {
         let theirs = key(number);
         rider.store.append(&[new_key(theirs, Role::Rider)]).await.expect("stored");
-        let there = Said { slot: SlotRef { key: shift, lane: 0, slot: number }, number };
-        let here = Said { slot: SlotRef { key: theirs, lane: 0, slot: 0 }, number };
+        let there = SlotStatements { slot: SlotRef { key: shift, lane: 0, slot: number }, number };
+        let here = SlotStatements { slot: SlotRef { key: theirs, lane: 0, slot: 0 }, number };
         let accepted = [
             there.bound(Role::Driver),
             there.statement(Kind::DriverOffer, true, 420),

@@ -93,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_three_forms() {
+    fn parses_sqlite_postgres_and_memory() {
         assert_eq!("memory".parse(), Ok(StoreUrl::Memory));
         assert_eq!("sqlite:a b.db".parse(), Ok(StoreUrl::Sqlite("a b.db".into())));
         assert_eq!("sqlite:/x/y.db".parse(), Ok(StoreUrl::Sqlite("/x/y.db".into())));

@@ -8,17 +8,17 @@ use libp2p::PeerId;
 use libp2p::multihash::Multihash;
 
 /// Code of the multihash that is its own preimage.
-const IDENTITY: u64 = 0;
+const IDENTITY_HASH_CODE: u64 = 0;
 /// Protobuf: field 1 (key type) = 1 (Ed25519), field 2 (key) of 32 bytes.
-const PREFIX: [u8; 4] = [0x08, 0x01, 0x12, 0x20];
+const ED25519_KEY_PREFIX: [u8; 4] = [0x08, 0x01, 0x12, 0x20];
 
 /// The libp2p name of the holder of `key`.
 #[must_use]
 pub fn peer_id(key: &PeerKey) -> PeerId {
     let mut encoded = [0; 36];
-    encoded[..4].copy_from_slice(&PREFIX);
+    encoded[..4].copy_from_slice(&ED25519_KEY_PREFIX);
     encoded[4..].copy_from_slice(key.as_bytes());
-    let hash = Multihash::wrap(IDENTITY, &encoded).expect("36 bytes fit a multihash of 64");
+    let hash = Multihash::wrap(IDENTITY_HASH_CODE, &encoded).expect("36 bytes fit a multihash of 64");
     PeerId::from_multihash(hash).expect("an identity multihash of 36 bytes is a peer id")
 }
 
@@ -27,10 +27,10 @@ pub fn peer_id(key: &PeerKey) -> PeerId {
 #[must_use]
 pub fn peer_key(peer: &PeerId) -> Option<PeerKey> {
     let hash: &Multihash<64> = peer.as_ref();
-    if hash.code() != IDENTITY {
+    if hash.code() != IDENTITY_HASH_CODE {
         return None;
     }
-    let key = hash.digest().strip_prefix(&PREFIX)?;
+    let key = hash.digest().strip_prefix(&ED25519_KEY_PREFIX)?;
     Some(PeerKey::from_bytes(key.try_into().ok()?))
 }
 
@@ -58,7 +58,7 @@ mod tests {
         assert_eq!(peer_key(&PeerId::from_multihash(hashed).unwrap()), None);
         let mut encoded = [0; 36];
         encoded[..4].copy_from_slice(&[0x08, 0x02, 0x12, 0x20]);
-        let inline = Multihash::wrap(IDENTITY, &encoded).unwrap();
+        let inline = Multihash::wrap(IDENTITY_HASH_CODE, &encoded).unwrap();
         assert_eq!(peer_key(&PeerId::from_multihash(inline).unwrap()), None);
     }
 }

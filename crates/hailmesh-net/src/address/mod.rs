@@ -26,7 +26,7 @@ pub(crate) enum Scope {
 
 /// The transport of an address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Carrier {
+pub(crate) enum TransportKind {
     /// TCP with noise and yamux.
     Tcp,
     /// QUIC version 1.
@@ -151,16 +151,16 @@ fn masked(ip: Ipv6Addr) -> Ipv6Addr {
 
 /// The transport of `addr` when it is one that this crate speaks, `/p2p` at its end
 /// apart: `/ip4|ip6|dns…/…/tcp/…`, `/…/udp/…/quic-v1` or `/memory/…`.
-pub(crate) fn carrier(addr: &Multiaddr) -> Option<Carrier> {
+pub(crate) fn carrier(addr: &Multiaddr) -> Option<TransportKind> {
     let (bare, _) = split_peer(addr);
     let mut parts = bare.iter();
     let host = parts.next()?;
     if let Protocol::Memory(_) = host {
-        return parts.next().is_none().then_some(Carrier::Memory);
+        return parts.next().is_none().then_some(TransportKind::Memory);
     }
     match (is_host(&host), parts.next()?, parts.next(), parts.next()) {
-        (true, Protocol::Tcp(_), None, None) => Some(Carrier::Tcp),
-        (true, Protocol::Udp(_), Some(Protocol::QuicV1), None) => Some(Carrier::Quic),
+        (true, Protocol::Tcp(_), None, None) => Some(TransportKind::Tcp),
+        (true, Protocol::Udp(_), Some(Protocol::QuicV1), None) => Some(TransportKind::Quic),
         _ => None,
     }
 }
@@ -181,7 +181,7 @@ pub(crate) fn dialable(addr: &Multiaddr, memory: bool) -> bool {
         None => true,
     };
     let port = !addr.iter().any(|part| matches!(part, Protocol::Tcp(0) | Protocol::Udp(0)));
-    let known = carrier(addr).is_some_and(|carrier| memory || carrier != Carrier::Memory);
+    let known = carrier(addr).is_some_and(|carrier| memory || carrier != TransportKind::Memory);
     host && port && known
 }
 
@@ -232,7 +232,7 @@ pub(crate) fn offered(
     let hosts: Vec<Option<IpAddr>> = own.iter().map(|(_, addr)| ip(addr)).collect();
     own.sort_by_key(|(index, addr)| {
         let host = hosts.iter().position(|host| *host == ip(addr));
-        (std::cmp::Reverse(scope(addr)), host, carrier(addr) != Some(Carrier::Quic), *index)
+        (std::cmp::Reverse(scope(addr)), host, carrier(addr) != Some(TransportKind::Quic), *index)
     });
     let is_v6 = |addr: &Multiaddr| ip(addr).map(|ip| ip.is_ipv6());
     let first = own.first().map(|(_, addr)| is_v6(addr));
@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn scopes() {
+    fn classifies_addresses_by_scope() {
         for (text, expected) in [
             ("/ip4/127.0.0.1/tcp/1", Scope::Loopback),
             ("/ip6/::1/tcp/1", Scope::Loopback),
@@ -360,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn prefixes() {
+    fn groups_addresses_by_prefix() {
         assert_eq!(prefix(&addr("/ip4/203.0.113.5/tcp/1")), Some("203.0.0.0".parse().unwrap()));
         assert_eq!(prefix(&addr("/ip6/2001:db8:1:2::3/tcp/1")), Some("2001:db8:1::".parse().unwrap()));
         assert_eq!(prefix(&addr("/ip4/10.0.0.1/tcp/1")), None);

@@ -9,26 +9,26 @@ use std::time::Duration;
 use hailmesh_rt::time::Instant;
 use libp2p::{Multiaddr, PeerId};
 
-use crate::address::{self, Carrier};
+use crate::address::{self, TransportKind};
 
 /// Most peer ids that are dialled at one unverified address at a time; an honest address has one. Once as many
 /// were tried on a host over QUIC, only TCP is used: a dial to a machine that does not answer sends it
 /// 8,400 bytes over QUIC and next to nothing over TCP.
 const PEERS_MAX: usize = 2;
 /// How long a peer counts that was not found there.
-const COUNTED: Duration = Duration::from_secs(60);
+const FAILED_DIAL_TTL: Duration = Duration::from_secs(60);
 /// Most addresses remembered.
 const ADDRS_MAX: usize = 4_096;
 
 /// Who was looked for where, and not found yet.
 #[derive(Default)]
-pub(crate) struct Unproven(BTreeMap<Multiaddr, Vec<(PeerId, Instant)>>);
+pub(crate) struct UnprovenDials(BTreeMap<Multiaddr, Vec<(PeerId, Instant)>>);
 
-impl Unproven {
+impl UnprovenDials {
     /// Whether a peer may be looked for at an address that a stranger has named. If so, it counts.
     pub(crate) fn allows(&mut self, addr: &Multiaddr, peer: &PeerId, now: Instant) -> bool {
         if self.0.len() >= ADDRS_MAX && !self.0.contains_key(addr) {
-            self.0.retain(|_, tried| tried.iter().any(|(_, at)| *at + COUNTED > now));
+            self.0.retain(|_, tried| tried.iter().any(|(_, at)| *at + FAILED_DIAL_TTL > now));
             if self.0.len() >= ADDRS_MAX {
                 return false;
             }
@@ -37,7 +37,7 @@ impl Unproven {
             return false;
         }
         let tried = self.0.entry(addr.clone()).or_default();
-        tried.retain(|(_, at)| *at + COUNTED > now);
+        tried.retain(|(_, at)| *at + FAILED_DIAL_TTL > now);
         if tried.iter().any(|(other, _)| other == peer) {
             return true;
         }
@@ -52,7 +52,7 @@ impl Unproven {
     fn looked_for_over_quic(&self, addr: &Multiaddr, peer: &PeerId, now: Instant) -> usize {
         let there = self.0.iter().filter(|(other, _)| is_quic(other) && is_one_machine(other, addr));
         let tried = there.flat_map(|(_, tried)| tried);
-        tried.filter(|(other, at)| other != peer && *at + COUNTED > now).count()
+        tried.filter(|(other, at)| other != peer && *at + FAILED_DIAL_TTL > now).count()
     }
 
     /// Another peer than the one that was looked for answers there. It may be looked for from now on:
@@ -75,7 +75,7 @@ impl Unproven {
 }
 
 fn is_quic(addr: &Multiaddr) -> bool {
-    address::carrier(addr) == Some(Carrier::Quic)
+    address::carrier(addr) == Some(TransportKind::Quic)
 }
 
 fn is_one_machine(one: &Multiaddr, other: &Multiaddr) -> bool {
@@ -87,8 +87,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_is_found_makes_room_and_time_does_too() {
-        let (mut unproven, now) = (Unproven::default(), Instant::now());
+    fn a_connection_or_a_timeout_frees_a_dial_slot() {
+        let (mut unproven, now) = (UnprovenDials::default(), Instant::now());
         let addr: Multiaddr = "/ip4/192.0.2.1/tcp/80".parse().unwrap();
         let peers: Vec<PeerId> = (0..4).map(|_| PeerId::random()).collect();
         assert!(peers[..2].iter().all(|peer| unproven.allows(&addr, peer, now)));
@@ -96,12 +96,12 @@ mod tests {
         assert!(unproven.allows(&addr, &peers[0], now), "it counts once");
         unproven.found(&addr, &peers[0]);
         assert!(unproven.allows(&addr, &peers[2], now) && !unproven.allows(&addr, &peers[3], now));
-        assert!(unproven.allows(&addr, &peers[3], now + COUNTED));
+        assert!(unproven.allows(&addr, &peers[3], now + FAILED_DIAL_TTL));
     }
 
     #[test]
-    fn forged_offers_do_not_hide_who_is_there() {
-        let (mut unproven, now, honest) = (Unproven::default(), Instant::now(), PeerId::random());
+    fn forged_offers_do_not_block_the_real_peer_of_an_address() {
+        let (mut unproven, now, honest) = (UnprovenDials::default(), Instant::now(), PeerId::random());
         let addr: Multiaddr = "/ip4/192.0.2.1/tcp/80".parse().unwrap();
         assert!((0..2).all(|_| unproven.allows(&addr, &PeerId::random(), now)));
         assert!(!unproven.allows(&addr, &honest, now));
@@ -111,7 +111,7 @@ mod tests {
 
     #[test]
     fn a_machine_that_stays_silent_is_tried_over_tcp_only() {
-        let (mut unproven, now) = (Unproven::default(), Instant::now());
+        let (mut unproven, now) = (UnprovenDials::default(), Instant::now());
         let quic = |port: usize| format!("/ip4/192.0.2.1/udp/{port}/quic-v1").parse().unwrap();
         let tcp = |port: usize| format!("/ip4/192.0.2.1/tcp/{port}").parse().unwrap();
         let peers: Vec<PeerId> = (0..4).map(|_| PeerId::random()).collect();
@@ -129,12 +129,12 @@ mod tests {
     }
 
     #[test]
-    fn it_remembers_no_more_than_it_may() {
-        let (mut unproven, now, peer) = (Unproven::default(), Instant::now(), PeerId::random());
+    fn remembered_addresses_are_bounded() {
+        let (mut unproven, now, peer) = (UnprovenDials::default(), Instant::now(), PeerId::random());
         let addr = |port: usize| format!("/ip4/192.0.2.1/tcp/{port}").parse().unwrap();
         assert!((1..=ADDRS_MAX).all(|port| unproven.allows(&addr(port), &peer, now)));
         assert!(!unproven.allows(&addr(ADDRS_MAX + 1), &peer, now));
-        assert!(unproven.allows(&addr(ADDRS_MAX + 1), &peer, now + COUNTED));
+        assert!(unproven.allows(&addr(ADDRS_MAX + 1), &peer, now + FAILED_DIAL_TTL));
         assert_eq!(unproven.0.len(), 1);
     }
 }

@@ -10,7 +10,7 @@ use hailmesh_wire::limits::TOPICS_MAX;
 use libp2p::Multiaddr;
 
 use crate::address::peer_key;
-use crate::address::{self, Carrier};
+use crate::address::{self, TransportKind};
 use crate::config::limits::Limits;
 use crate::tap::Tap;
 
@@ -264,14 +264,14 @@ impl Config {
     }
 
     fn validate_addresses(&self) -> Result<(), ConfigError> {
-        const LISTEN: &str =
+        const EXPECTED_LISTEN_ADDR: &str =
             "/ip4|ip6/<address>/udp/<port>/quic-v1, /ip4|ip6/<address>/tcp/<port> or /memory/<port>";
-        const DIAL: &str =
+        const EXPECTED_DIAL_ADDR: &str =
             "/ip4|ip6|dns/<host>/udp/<port>/quic-v1 or /…/tcp/<port>, then at most /p2p/<Ed25519 peer>";
         for addr in &self.listen {
-            let local = address::ip(addr).is_some() || address::carrier(addr) == Some(Carrier::Memory);
+            let local = address::ip(addr).is_some() || address::carrier(addr) == Some(TransportKind::Memory);
             let bare = address::split_peer(addr).1.is_none();
-            check("listen", addr, LISTEN, local && bare && address::carrier(addr).is_some())?;
+            check("listen", addr, EXPECTED_LISTEN_ADDR, local && bare && address::carrier(addr).is_some())?;
         }
         let dialable = |addr: &Multiaddr, may_be_web: bool| {
             let (bare, peer) = address::split_peer(addr);
@@ -279,10 +279,10 @@ impl Config {
             is_known && peer.is_none_or(|peer| peer_key(&peer).is_some())
         };
         for addr in &self.external {
-            check("external", addr, DIAL, dialable(addr, self.is_relay))?;
+            check("external", addr, EXPECTED_DIAL_ADDR, dialable(addr, self.is_relay))?;
         }
         for addr in &self.bootstrap {
-            check("bootstrap", addr, DIAL, dialable(addr, crate::platform::WEB_ONLY))?;
+            check("bootstrap", addr, EXPECTED_DIAL_ADDR, dialable(addr, crate::platform::WEB_ONLY))?;
         }
         Ok(())
     }
@@ -297,7 +297,7 @@ impl GossipConfig {
     }
 
     fn validate(&self) -> Result<(), ConfigError> {
-        const MESH: &str =
+        const EXPECTED_MESH: &str =
             "mesh_outbound_min <= mesh_low <= mesh <= mesh_high <= 1024 and mesh_outbound_min <= mesh / 2";
         let ordered = self.mesh_outbound_min <= self.mesh_low
             && self.mesh_low <= self.mesh
@@ -305,7 +305,7 @@ impl GossipConfig {
             && self.mesh_high <= 1_024
             && self.mesh > 0;
         let mesh = format!("{}/{}/{}/{}", self.mesh_outbound_min, self.mesh_low, self.mesh, self.mesh_high);
-        check("gossip.mesh", mesh, MESH, ordered && 2 * self.mesh_outbound_min <= self.mesh)?;
+        check("gossip.mesh", mesh, EXPECTED_MESH, ordered && 2 * self.mesh_outbound_min <= self.mesh)?;
         within("gossip.heartbeat", self.heartbeat, 100, 60_000, "100 ms to 60 s")?;
         within("gossip.heartbeat_delay", self.heartbeat_delay, 0, 60_000, "0 to 60 s")?;
         check("gossip.lazy", self.lazy, "0 to 64", self.lazy <= 64)?;
@@ -329,30 +329,50 @@ impl GossipConfig {
 
 impl ScoreConfig {
     fn validate(&self) -> Result<(), ConfigError> {
-        const REWARD: &str = "a number from 0 to 1000000";
-        const CAP: &str = "a number above 0, at most 1000000";
-        const PENALTY: &str = "a number from -1000000 to 0";
-        const DECAY: &str = "above 0 and below 1";
+        const EXPECTED_REWARD: &str = "a number from 0 to 1000000";
+        const EXPECTED_CAP: &str = "a number above 0, at most 1000000";
+        const EXPECTED_PENALTY: &str = "a number from -1000000 to 0";
+        const EXPECTED_DECAY: &str = "above 0 and below 1";
         let reward = |value: f64| (0.0..=1e6).contains(&value);
         let cap = |value: f64| value > 0.0 && value <= 1e6;
         let penalty = |value: f64| (-1e6..=0.0).contains(&value);
         let decay = |value: f64| value > 0.0 && value < 1.0;
-        check("gossip.score.time_in_mesh", self.time_in_mesh, REWARD, reward(self.time_in_mesh))?;
-        check("gossip.score.time_in_mesh_cap", self.time_in_mesh_cap, CAP, cap(self.time_in_mesh_cap))?;
-        check("gossip.score.first_delivery", self.first_delivery, REWARD, reward(self.first_delivery))?;
+        check("gossip.score.time_in_mesh", self.time_in_mesh, EXPECTED_REWARD, reward(self.time_in_mesh))?;
+        check(
+            "gossip.score.time_in_mesh_cap",
+            self.time_in_mesh_cap,
+            EXPECTED_CAP,
+            cap(self.time_in_mesh_cap),
+        )?;
+        check(
+            "gossip.score.first_delivery",
+            self.first_delivery,
+            EXPECTED_REWARD,
+            reward(self.first_delivery),
+        )?;
         let fades = decay(self.first_delivery_decay);
-        check("gossip.score.first_delivery_decay", self.first_delivery_decay, DECAY, fades)?;
-        check("gossip.score.first_delivery_cap", self.first_delivery_cap, CAP, cap(self.first_delivery_cap))?;
-        check("gossip.score.invalid", self.invalid, PENALTY, penalty(self.invalid))?;
-        check("gossip.score.invalid_decay", self.invalid_decay, DECAY, decay(self.invalid_decay))?;
-        check("gossip.score.misbehaviour", self.misbehaviour, PENALTY, penalty(self.misbehaviour))?;
+        check("gossip.score.first_delivery_decay", self.first_delivery_decay, EXPECTED_DECAY, fades)?;
+        check(
+            "gossip.score.first_delivery_cap",
+            self.first_delivery_cap,
+            EXPECTED_CAP,
+            cap(self.first_delivery_cap),
+        )?;
+        check("gossip.score.invalid", self.invalid, EXPECTED_PENALTY, penalty(self.invalid))?;
+        check("gossip.score.invalid_decay", self.invalid_decay, EXPECTED_DECAY, decay(self.invalid_decay))?;
+        check("gossip.score.misbehaviour", self.misbehaviour, EXPECTED_PENALTY, penalty(self.misbehaviour))?;
         let above = self.misbehaviour_above;
-        check("gossip.score.misbehaviour_above", above, REWARD, reward(above))?;
-        check("gossip.score.bootstrap", self.bootstrap, REWARD, reward(self.bootstrap))?;
-        check("gossip.score.graft_threshold", self.graft_threshold, REWARD, reward(self.graft_threshold))?;
+        check("gossip.score.misbehaviour_above", above, EXPECTED_REWARD, reward(above))?;
+        check("gossip.score.bootstrap", self.bootstrap, EXPECTED_REWARD, reward(self.bootstrap))?;
+        check(
+            "gossip.score.graft_threshold",
+            self.graft_threshold,
+            EXPECTED_REWARD,
+            reward(self.graft_threshold),
+        )?;
         let (gossip, publish, graylist) =
             (self.gossip_threshold, self.publish_threshold, self.graylist_threshold);
-        check("gossip.score.gossip_threshold", gossip, PENALTY, penalty(gossip))?;
+        check("gossip.score.gossip_threshold", gossip, EXPECTED_PENALTY, penalty(gossip))?;
         let ordered = penalty(publish) && publish <= gossip;
         check("gossip.score.publish_threshold", publish, "at most gossip_threshold", ordered)?;
         let ordered = penalty(graylist) && graylist <= publish;
@@ -376,14 +396,14 @@ impl DiscoveryConfig {
 impl Limits {
     fn validate(&self) -> Result<(), ConfigError> {
         let count = |value: usize, max: usize| (1..=max).contains(&value);
-        const CONNECTIONS: &str = "1 to 65536";
+        const EXPECTED_CONNECTIONS: &str = "1 to 65536";
         for (key, value) in [
             ("limits.connections", self.connections),
             ("limits.pending_inbound", self.pending_inbound),
             ("limits.pending_outbound", self.pending_outbound),
             ("limits.per_peer", self.per_peer),
         ] {
-            check(key, value, CONNECTIONS, count(value as usize, 65_536))?;
+            check(key, value, EXPECTED_CONNECTIONS, count(value as usize, 65_536))?;
         }
         let inbound = self.connections_inbound;
         let room = inbound <= self.connections;
@@ -451,7 +471,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_default_is_possible() {
+    fn the_default_is_valid() {
         assert_eq!(Config::default().validate(), Ok(()));
     }
 

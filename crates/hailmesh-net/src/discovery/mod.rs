@@ -24,11 +24,11 @@ const ADDRS_PER_PEER: usize = 3;
 /// A peer is removed after this many failures in a row.
 const FAILURES_MAX: u32 = 8;
 /// Longest pause while no peer is connected.
-const ALONE: Duration = Duration::from_secs(4);
+const ISOLATED_BACKOFF_MAX: Duration = Duration::from_secs(4);
 /// For how long a peer of another network is not dialled.
-const STRANGER: Duration = Duration::from_secs(600);
+const OTHER_NETWORK_BACKOFF: Duration = Duration::from_secs(600);
 /// Most stored peers of other networks.
-const STRANGERS_MAX: usize = 1_000;
+const OTHER_NETWORK_PEERS_MAX: usize = 1_000;
 /// With more connected peers than this, peers of the local network are not dialled at once.
 const LOCAL_PEERS_MAX: usize = 64;
 
@@ -56,7 +56,8 @@ impl Backoff {
     /// Whether the pause is over. Without any connection it is most likely this node's own network that
     /// failed, and it may be back.
     fn is_over(&self, now: Instant, is_alone: bool) -> bool {
-        self.next <= now || is_alone && self.failed + ALONE <= now && self.failures < FAILURES_MAX * 4
+        self.next <= now
+            || is_alone && self.failed + ISOLATED_BACKOFF_MAX <= now && self.failures < FAILURES_MAX * 4
     }
 }
 
@@ -80,7 +81,7 @@ struct Bootstrap {
 }
 
 #[derive(Debug)]
-struct Known {
+struct KnownPeer {
     addrs: Vec<Multiaddr>,
     /// Whether a connection ever succeeded in this run.
     proven: bool,
@@ -92,7 +93,7 @@ struct Known {
     dialling: bool,
 }
 
-impl Known {
+impl KnownPeer {
     /// Gossip does not cross relays, so only these are worth a dial of the search.
     fn direct(&self) -> impl Iterator<Item = &Multiaddr> {
         self.addrs.iter().filter(|addr| !address::is_relayed(addr))
@@ -109,7 +110,7 @@ enum Origin {
 
 /// A failure that the node should know.
 #[derive(Debug, PartialEq)]
-pub(crate) struct Failed {
+pub(crate) struct DialFailure {
     pub(crate) addr: Multiaddr,
     pub(crate) peer: Option<PeerKey>,
     pub(crate) reason: String,
@@ -124,7 +125,7 @@ pub(crate) struct Discovery {
     remembered_max: usize,
     per_prefix_max: usize,
     bootstrap: Vec<Bootstrap>,
-    known: BTreeMap<PeerId, Known>,
+    known: BTreeMap<PeerId, KnownPeer>,
     strangers: BTreeMap<PeerId, Instant>,
     dials: HashMap<ConnectionId, Origin>,
 }
@@ -193,7 +194,7 @@ impl Discovery {
         }
         fresh.truncate(ADDRS_PER_PEER);
         if self.make_room(&fresh[0]) {
-            let known = Known {
+            let known = KnownPeer {
                 addrs: fresh,
                 proven: false,
                 eager: false,
@@ -210,7 +211,7 @@ impl Discovery {
     fn make_room(&mut self, addr: &Multiaddr) -> bool {
         let prefix = address::prefix(addr);
         let same =
-            |known: &Known| prefix.is_some() && known.addrs.iter().any(|a| address::prefix(a) == prefix);
+            |known: &KnownPeer| prefix.is_some() && known.addrs.iter().any(|a| address::prefix(a) == prefix);
         let crowded = self.known.values().filter(|known| same(known)).count() >= self.per_prefix_max;
         if !crowded && self.known.len() < self.remembered_max {
             return true;
@@ -241,16 +242,16 @@ impl Discovery {
             entry.backoff.failures = 16;
             entry.backoff.fail(now, &self.config);
         }
-        if self.strangers.len() >= STRANGERS_MAX {
-            self.strangers.retain(|_, since| *since + STRANGER > now);
+        if self.strangers.len() >= OTHER_NETWORK_PEERS_MAX {
+            self.strangers.retain(|_, since| *since + OTHER_NETWORK_BACKOFF > now);
         }
-        if self.strangers.len() < STRANGERS_MAX {
+        if self.strangers.len() < OTHER_NETWORK_PEERS_MAX {
             self.strangers.insert(peer, now);
         }
     }
 
     fn is_stranger(&self, peer: &PeerId, now: Instant) -> bool {
-        self.strangers.get(peer).is_some_and(|since| *since + STRANGER > now)
+        self.strangers.get(peer).is_some_and(|since| *since + OTHER_NETWORK_BACKOFF > now)
     }
 
     /// The addresses to dial now, with `peers` connected peers.
@@ -395,7 +396,7 @@ impl Discovery {
         connection: ConnectionId,
         error: &DialError,
         now: Instant,
-    ) -> Option<Failed> {
+    ) -> Option<DialFailure> {
         match self.dials.remove(&connection)? {
             Origin::Bootstrap(index) => {
                 let entry = self.bootstrap.get_mut(index)?;
@@ -415,7 +416,7 @@ impl Discovery {
                     return None;
                 }
                 let peer = entry.pinned.as_ref().and_then(peer_key);
-                Some(Failed { addr: entry.addr.clone(), peer, reason: reason(error) })
+                Some(DialFailure { addr: entry.addr.clone(), peer, reason: reason(error) })
             }
             Origin::Known(peer) => {
                 let known = self.known.get_mut(&peer)?;
@@ -435,7 +436,7 @@ impl Discovery {
                     return None;
                 }
                 let peer = address::split_peer(&addr).1.as_ref().and_then(peer_key);
-                Some(Failed { addr, peer, reason: reason(error) })
+                Some(DialFailure { addr, peer, reason: reason(error) })
             }
         }
     }
@@ -463,7 +464,7 @@ impl Discovery {
 
     /// The peers to store for the next run, the best first.
     pub(crate) fn good_peers(&self) -> Vec<(PeerKey, Multiaddr)> {
-        let mut known: Vec<(&PeerId, &Known)> = self.known.iter().collect();
+        let mut known: Vec<(&PeerId, &KnownPeer)> = self.known.iter().collect();
         known.sort_by_key(|(_, known)| {
             (!known.proven, known.backoff.failures, std::cmp::Reverse(known.last_seen))
         });
@@ -571,7 +572,7 @@ mod tests {
     }
 
     #[test]
-    fn a_prefix_holds_eight_and_gives_way_only_when_failing() {
+    fn a_prefix_keeps_eight_peers_and_evicts_only_failing_ones() {
         let remembered = (1..=9).map(|n| (key(n), addr(&format!("/ip4/203.0.113.{n}/tcp/1")))).collect();
         let (mut discovery, now) = discovery(&Config { remembered, ..Config::default() });
         assert_eq!(discovery.known.len(), 8);
@@ -603,8 +604,8 @@ mod tests {
         discovery.mark_foreign(peer, now);
         discovery.discovered(peer, &addr("/ip4/10.0.0.1/tcp/1"), now);
         assert!(discovery.due(now, 0, false, |_| false).is_empty());
-        discovery.discovered(peer, &addr("/ip4/10.0.0.1/tcp/1"), now + STRANGER);
-        assert_eq!(discovery.due(now + STRANGER, 0, false, |_| false).len(), 1);
+        discovery.discovered(peer, &addr("/ip4/10.0.0.1/tcp/1"), now + OTHER_NETWORK_BACKOFF);
+        assert_eq!(discovery.due(now + OTHER_NETWORK_BACKOFF, 0, false, |_| false).len(), 1);
     }
 
     #[test]

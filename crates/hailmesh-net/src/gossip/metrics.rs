@@ -14,7 +14,7 @@ use prometheus_client::registry::Registry;
 use crate::gossip::Gossip;
 
 /// The sums: the router's name of the metric, the name here, and the description.
-const SUMS: [(&str, &str, &str); 3] = [
+const SUMMED_METRICS: [(&str, &str, &str); 3] = [
     (
         "topic_msg_recv_counts_unfiltered_total",
         "gossip_copies",
@@ -29,23 +29,23 @@ pub(crate) fn count(router: Gossip, registry: Option<&mut Registry>) -> Gossip {
     let Some(registry) = registry else { return router };
     let mut topics = Registry::default();
     let router = router.with_metrics(&mut topics, MetricsConfig::default());
-    registry.sub_registry_with_prefix("net").register_collector(Box::new(Sums(topics)));
+    registry.sub_registry_with_prefix("net").register_collector(Box::new(SummedMetrics(topics)));
     router
 }
 
-struct Sums(Registry);
+struct SummedMetrics(Registry);
 
-impl fmt::Debug for Sums {
+impl fmt::Debug for SummedMetrics {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Sums")
     }
 }
 
-impl Collector for Sums {
+impl Collector for SummedMetrics {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> fmt::Result {
         let mut all = String::new();
         text::encode(&mut all, &self.0)?;
-        for (theirs, ours, help) in SUMS {
+        for (theirs, ours, help) in SUMMED_METRICS {
             let counter = ConstCounter::new(sum(&all, theirs));
             let metric = encoder.encode_descriptor(ours, help, None, counter.metric_type())?;
             counter.encode(metric)?;
@@ -81,7 +81,7 @@ mod tests {
         router.subscribe(&IdentTopic::new(topic.to_string())).unwrap();
         let mut shown = String::new();
         text::encode(&mut shown, &registry).unwrap();
-        for (_, ours, _) in SUMS {
+        for (_, ours, _) in SUMMED_METRICS {
             assert!(shown.contains(&format!("net_{ours}_total 0")), "{shown}");
         }
         assert!(!shown.contains("offers"), "{shown}");

@@ -30,9 +30,9 @@ const PACKET_BYTES_MAX: usize = 65_536;
 /// Most subscriptions and unsubscriptions in one packet of a peer.
 const SUBSCRIPTIONS_PER_PACKET_MAX: usize = 2 * SUBSCRIPTIONS_MAX;
 /// Greatest absolute value of the application's part of a score.
-const GIVEN_SCORE_MAX: f64 = 10_000.0;
+const APP_SCORE_MAX: f64 = 10_000.0;
 /// Most stored scores of disconnected peers.
-const GIVEN_SCORES_MAX: usize = 1_000;
+const STORED_SCORES_MAX: usize = 1_000;
 
 /// The router, with a limit of topics per peer, all of one network.
 pub(crate) type Gossip = Behaviour<IdentityTransform, MaxCountSubscriptionFilter<NetworkTopics>>;
@@ -124,7 +124,7 @@ fn topic_params(score: &ScoreConfig, topics: usize) -> TopicScoreParams {
         topic_weight: 1.0 / topics.max(1) as f64,
         time_in_mesh_weight: score.time_in_mesh,
         time_in_mesh_quantum: Duration::from_secs(1),
-        // libp2p limits the seconds, the configuration the points.
+        // libp2p caps the time in seconds; the configuration caps the score.
         time_in_mesh_cap: if score.time_in_mesh > 0.0 {
             score.time_in_mesh_cap / score.time_in_mesh
         } else {
@@ -186,13 +186,13 @@ pub(crate) fn publish(router: &mut Gossip, topic: &Topic, data: Vec<u8>) -> Publ
 
 /// Own messages for topics without subscribers: the latest few per topic.
 #[derive(Debug)]
-pub(crate) struct Unsent {
+pub(crate) struct UnsentMessages {
     per_topic: usize,
     keep: Duration,
     topics: BTreeMap<Topic, VecDeque<(Instant, Vec<u8>)>>,
 }
 
-impl Unsent {
+impl UnsentMessages {
     pub(crate) fn new(limits: &Limits) -> Self {
         Self { per_topic: limits.unsent_per_topic, keep: limits.unsent, topics: BTreeMap::new() }
     }
@@ -238,7 +238,7 @@ pub(crate) struct Scores {
 
 impl Scores {
     /// Stores the node's part of a score. `connected` says which entries must stay.
-    pub(crate) fn give(&mut self, peer: PeerId, score: f64, connected: impl Fn(&PeerId) -> bool) {
+    pub(crate) fn set(&mut self, peer: PeerId, score: f64, connected: impl Fn(&PeerId) -> bool) {
         if score.is_nan() {
             return;
         }
@@ -246,8 +246,8 @@ impl Scores {
             self.given.remove(&peer);
             return;
         }
-        self.given.insert(peer, score.clamp(-GIVEN_SCORE_MAX, GIVEN_SCORE_MAX));
-        if self.given.len() > GIVEN_SCORES_MAX {
+        self.given.insert(peer, score.clamp(-APP_SCORE_MAX, APP_SCORE_MAX));
+        if self.given.len() > STORED_SCORES_MAX {
             let gone = self.given.keys().find(|given| **given != peer && !connected(given)).copied();
             if let Some(gone) = gone {
                 self.given.remove(&gone);
@@ -292,7 +292,7 @@ mod tests {
     #[test]
     fn the_latest_unsent_messages_are_kept_for_a_while() {
         let limits = Limits::default();
-        let mut unsent = Unsent::new(&limits);
+        let mut unsent = UnsentMessages::new(&limits);
         let now = Instant::now();
         for n in 0..6 {
             unsent.keep(topic("main"), vec![n], now);
@@ -312,14 +312,14 @@ mod tests {
         let config = ScoreConfig::default();
         let mut scores = Scores::default();
         let peer = PeerId::random();
-        scores.give(peer, -20.0, |_| true);
+        scores.set(peer, -20.0, |_| true);
         assert_eq!(scores.of(&peer, true, &config), 0.0);
-        scores.give(peer, f64::NAN, |_| true);
+        scores.set(peer, f64::NAN, |_| true);
         assert_eq!(scores.of(&peer, false, &config), -20.0);
-        for _ in 0..2 * GIVEN_SCORES_MAX {
-            scores.give(PeerId::random(), 1.0, |given| *given == peer);
+        for _ in 0..2 * STORED_SCORES_MAX {
+            scores.set(PeerId::random(), 1.0, |given| *given == peer);
         }
-        assert_eq!(scores.given.len(), GIVEN_SCORES_MAX);
+        assert_eq!(scores.given.len(), STORED_SCORES_MAX);
         assert!(scores.given.contains_key(&peer));
     }
 }

@@ -23,9 +23,9 @@ pub(crate) struct Note {
     pseudonym: [u8; 32],
 }
 
-pub(crate) type Notes = Behaviour<NoteCodec>;
+pub(crate) type NoteBehaviour = Behaviour<NoteCodec>;
 
-pub(crate) fn behaviour() -> Notes {
+pub(crate) fn behaviour() -> NoteBehaviour {
     let protocols = [(StreamProtocol::new("/hailmesh/origin/1"), ProtocolSupport::Full)];
     Behaviour::with_codec(NoteCodec, protocols, Config::default().with_max_concurrent_streams(STREAMS_MAX))
 }
@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_address_is_one_origin_for_one_reader_and_one_relay() {
+    fn a_pseudonym_depends_on_address_reader_and_relay() {
         let (teller, mut origins) = (Origins::new(&[1; 32]), Origins::new(&[2; 32]));
         let [relay, other_relay, reader, other_reader] = [(); 4].map(|()| PeerId::random());
         let mut origin = |relay, number, at: &str, reader| {

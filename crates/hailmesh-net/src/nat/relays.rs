@@ -13,14 +13,14 @@ use crate::config::limits::Limits;
 use crate::{address, platform};
 
 /// How many relays a node wants: one may vanish.
-pub(crate) const WANTED: usize = 2;
+pub(crate) const RESERVATIONS_WANTED: usize = 2;
 /// How long a relay that refused is left alone.
-pub(crate) const REFUSED: Duration = Duration::from_secs(30);
+pub(crate) const REFUSED_BACKOFF: Duration = Duration::from_secs(30);
 /// The same for one that has ended a reservation: most often the connection had died, and there is a new one.
-const LOST: Duration = Duration::from_millis(500);
+const LOST_BACKOFF: Duration = Duration::from_millis(500);
 
 /// How long a connection that is passed on may last. The two ends then make a new one.
-pub(crate) const CIRCUIT_LIFE: Duration = Duration::from_secs(3_600);
+pub(crate) const CIRCUIT_DURATION_MAX: Duration = Duration::from_secs(3_600);
 /// How much a circuit may carry in both directions together, and a bridge in each.
 pub(crate) const CIRCUIT_BYTES_MAX: u64 = 2 << 20;
 
@@ -33,7 +33,7 @@ pub(crate) fn behaviour(local: PeerId, limits: &Limits) -> relay::Behaviour {
         reservation_rate_limiters: Vec::new(),
         max_circuits: limits.circuits,
         max_circuits_per_peer: 16,
-        max_circuit_duration: platform::circuit_life_of_test().unwrap_or(CIRCUIT_LIFE),
+        max_circuit_duration: platform::circuit_life_of_test().unwrap_or(CIRCUIT_DURATION_MAX),
         max_circuit_bytes: CIRCUIT_BYTES_MAX,
         circuit_src_rate_limiters: Vec::new(),
     };
@@ -46,7 +46,7 @@ pub(crate) fn behaviour(local: PeerId, limits: &Limits) -> relay::Behaviour {
         .circuit_src_per_peer(of_peer, Duration::from_secs(2))
         .circuit_src_per_ip(of_address, Duration::from_millis(100));
     let mut behaviour = relay::Behaviour::new(local, config);
-    // It would call every node with a reservation a relay.
+    // By itself, libp2p would announce every node with a reservation as a relay.
     behaviour.set_status(Some(relay::Status::Disable));
     behaviour
 }
@@ -62,7 +62,7 @@ pub(crate) struct Reservation {
 
 /// What this node passes on for others.
 #[derive(Debug, Default)]
-pub(crate) struct Served {
+pub(crate) struct RelayLoad {
     pub(crate) peers: BTreeSet<PeerId>,
     pub(crate) connections: u32,
 }
@@ -94,7 +94,7 @@ impl Reservations {
         let Some(relay) = relay else { return false };
         let was_granted = self.by_relay.remove(&relay).is_some_and(|reservation| reservation.is_granted);
         self.refused.retain(|_, until| *until > now);
-        self.refused.insert(relay, now + if was_granted { LOST } else { REFUSED });
+        self.refused.insert(relay, now + if was_granted { LOST_BACKOFF } else { REFUSED_BACKOFF });
         true
     }
 
@@ -105,7 +105,7 @@ impl Reservations {
         candidates: impl Iterator<Item = Candidate>,
         now: Instant,
     ) -> Option<Candidate> {
-        if self.by_relay.len() >= WANTED {
+        if self.by_relay.len() >= RESERVATIONS_WANTED {
             return None;
         }
         let homes: Vec<Option<IpAddr>> =
@@ -177,7 +177,7 @@ mod tests {
                 && !reservations.close(first, now)
         );
         assert_eq!(choose(&reservations, now), Some(candidates[0].relay));
-        let later = now + LOST;
+        let later = now + LOST_BACKOFF;
         assert_eq!(
             choose(&reservations, later),
             Some(candidates[1].relay),
@@ -185,6 +185,6 @@ mod tests {
         );
         take(&mut reservations, &candidates[1], true);
         assert_eq!(choose(&reservations, later), Some(candidates[0].relay), "the other one has refused");
-        assert_eq!(choose(&reservations, now + REFUSED), Some(candidates[2].relay));
+        assert_eq!(choose(&reservations, now + REFUSED_BACKOFF), Some(candidates[2].relay));
     }
 }

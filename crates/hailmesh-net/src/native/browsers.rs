@@ -20,14 +20,14 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::names;
 use crate::address::web::BridgeTarget;
-use crate::nat::relays::{CIRCUIT_BYTES_MAX, CIRCUIT_LIFE};
+use crate::nat::relays::{CIRCUIT_BYTES_MAX, CIRCUIT_DURATION_MAX};
 use crate::service::{Handle, Order};
 use crate::shared_transport::Shared;
 
 /// Most connections that wait for the swarm.
 const WAITING_MAX: usize = 256;
 /// Time to find the other end of a bridge; less than a browser waits.
-const FIND: Duration = Duration::from_secs(8);
+const BRIDGE_DIAL_TIMEOUT: Duration = Duration::from_secs(8);
 
 trait Pipe: AsyncRead + AsyncWrite + Send + Unpin {}
 
@@ -51,17 +51,17 @@ impl std::fmt::Debug for Browsers {
 }
 
 /// A transport whose inbound connections are made elsewhere.
-pub(super) struct Inlet<T>(ListenerId, mpsc::Receiver<(T, SocketAddr)>);
+pub(super) struct InboundTransport<T>(ListenerId, mpsc::Receiver<(T, SocketAddr)>);
 
 pub(super) fn inlet(
     noise: noise::Config,
     circuits: Shared<relay::client::Transport>,
-) -> (Inlet<Connection>, Browsers) {
+) -> (InboundTransport<Connection>, Browsers) {
     let (inlet, connections) = mpsc::channel(WAITING_MAX);
-    (Inlet(ListenerId::next(), connections), Browsers { noise, inlet, circuits })
+    (InboundTransport(ListenerId::next(), connections), Browsers { noise, inlet, circuits })
 }
 
-impl<T> Transport for Inlet<T> {
+impl<T> Transport for InboundTransport<T> {
     type Output = T;
     type Error = io::Error;
     type ListenerUpgrade = Ready<io::Result<T>>;
@@ -110,7 +110,7 @@ impl Handle {
     ) -> io::Result<()> {
         let (one, streams) = mpsc::channel(1);
         let _room = one.try_send((Box::new(stream) as Stream, from));
-        let mut handshakes = Inlet(ListenerId::next(), streams)
+        let mut handshakes = InboundTransport(ListenerId::next(), streams)
             .upgrade(Version::V1Lazy)
             .authenticate(self.browsers().noise.clone())
             .multiplex(yamux::Config::default())
@@ -127,7 +127,7 @@ impl Handle {
     /// # Errors
     /// When the node is not found.
     pub async fn bridge(&self, browser: impl AsyncRead + AsyncWrite, target: BridgeTarget) -> io::Result<()> {
-        let node = timeout(FIND, self.find(target)).await??;
+        let node = timeout(BRIDGE_DIAL_TIMEOUT, self.find(target)).await??;
         let ((from_browser, mut to_browser), (from_node, mut to_node)) = (browser.split(), node.split());
         let passing = async {
             tokio::select! {
@@ -135,7 +135,7 @@ impl Handle {
                 _ = pass(from_node, &mut to_browser) => {}
             }
         };
-        let _too_long = timeout(CIRCUIT_LIFE, passing).await;
+        let _too_long = timeout(CIRCUIT_DURATION_MAX, passing).await;
         Ok(())
     }
 

@@ -23,13 +23,13 @@ use crate::address::{self, Scope};
 use crate::shared_transport::Shared;
 
 /// Time for a lookup, including the wait for its turn. A resolver tries its second server after 5 s.
-const LOOKUP: Duration = Duration::from_secs(8);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(8);
 /// Time for one address of a name while others wait.
-const ATTEMPT: Duration = Duration::from_secs(4);
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(4);
 /// Most addresses of one name that are dialled.
 const ADDRS_MAX: usize = 16;
 /// Most names remembered of those that commands have given.
-const DIALLED_MAX: usize = 64;
+const USER_NAMES_MAX: usize = 64;
 /// Most lookups at a time in this process, for the user's names and again for those of strangers: a
 /// stranger's name server may never answer.
 const LOOKUPS_MAX: usize = 8;
@@ -38,8 +38,8 @@ static USER_LOOKUPS: Semaphore = Semaphore::const_new(LOOKUPS_MAX);
 static STRANGER_LOOKUPS: Semaphore = Semaphore::const_new(LOOKUPS_MAX);
 
 type Connection = (PeerId, StreamMuxerBox);
-type Numeric = Boxed<Connection>;
-type Upgrade = <Numeric as Transport>::ListenerUpgrade;
+type IpTransport = Boxed<Connection>;
+type Upgrade = <IpTransport as Transport>::ListenerUpgrade;
 
 /// The names that the user has given. All others come from strangers.
 #[derive(Clone)]
@@ -59,7 +59,7 @@ impl UserNames {
         let mut dialled = locked(&self.dialled);
         dialled.retain(|other| *other != name);
         dialled.push_front(name);
-        dialled.truncate(DIALLED_MAX);
+        dialled.truncate(USER_NAMES_MAX);
     }
 
     fn contains(&self, name: &String) -> bool {
@@ -68,23 +68,23 @@ impl UserNames {
 }
 
 /// A transport that dials names over one that dials numeric addresses.
-pub(crate) struct Names {
-    numeric: Shared<Numeric>,
+pub(crate) struct DnsTransport {
+    numeric: Shared<IpTransport>,
     of_user: UserNames,
     listeners: Vec<Multiaddr>,
 }
 
-impl Names {
-    pub(crate) fn new(numeric: Numeric, of_user: UserNames) -> Self {
+impl DnsTransport {
+    pub(crate) fn new(numeric: IpTransport, of_user: UserNames) -> Self {
         Self { numeric: Shared::new(numeric), of_user, listeners: Vec::new() }
     }
 }
 
-impl Transport for Names {
+impl Transport for DnsTransport {
     type Output = Connection;
     type Error = io::Error;
     type ListenerUpgrade = Upgrade;
-    type Dial = <Numeric as Transport>::Dial;
+    type Dial = <IpTransport as Transport>::Dial;
 
     fn listen_on(&mut self, id: ListenerId, addr: Multiaddr) -> Result<(), TransportError<io::Error>> {
         self.numeric.listen_on(id, addr)
@@ -167,7 +167,7 @@ async fn look_up(
         })?;
         answer.await.map_err(io::Error::other)?
     };
-    timeout(LOOKUP, looking).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
+    timeout(LOOKUP_TIMEOUT, looking).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
 }
 
 fn ips_of(name: &str) -> io::Result<Vec<IpAddr>> {
@@ -197,7 +197,7 @@ fn is_allowed(addr: &Multiaddr, listeners: &[Multiaddr]) -> bool {
 
 /// Dials one address after the other. The error is that of the last one.
 async fn dial_in_turn(
-    mut numeric: Shared<Numeric>,
+    mut numeric: Shared<IpTransport>,
     addrs: Vec<Multiaddr>,
     opts: DialOpts,
 ) -> io::Result<Connection> {
@@ -207,7 +207,9 @@ async fn dial_in_turn(
         let dialled = match numeric.dial(addr, opts) {
             Err(error) => Err(io::Error::other(error)),
             Ok(dial) if addrs.peek().is_none() => dial.await,
-            Ok(dial) => timeout(ATTEMPT, dial).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())),
+            Ok(dial) => {
+                timeout(ATTEMPT_TIMEOUT, dial).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
+            }
         };
         match dialled {
             Ok(connection) => return Ok(connection),
@@ -219,7 +221,11 @@ async fn dial_in_turn(
 
 /// Dials `/dnsaddr`. The system's resolver does not give its text records, so libp2p asks for them,
 /// with the settings of this moment.
-async fn dial_listed(numeric: Shared<Numeric>, addr: Multiaddr, opts: DialOpts) -> io::Result<Connection> {
+async fn dial_listed(
+    numeric: Shared<IpTransport>,
+    addr: Multiaddr,
+    opts: DialOpts,
+) -> io::Result<Connection> {
     // There libp2p reads the settings from the Java side of an app, and panics in any other program.
     if cfg!(target_os = "android") {
         return Err(io::Error::other("/dnsaddr is not supported on Android: use /dns, /dns4 or /dns6"));
@@ -265,21 +271,21 @@ mod tests {
     #[test]
     fn the_newest_names_of_commands_and_all_bootstrap_names_are_the_users() {
         let names = UserNames::new(&[addr("/dns4/first.example/tcp/1")]);
-        (0..=DIALLED_MAX).for_each(|n| names.add(&addr(&format!("/dnsaddr/{n}.example"))));
+        (0..=USER_NAMES_MAX).for_each(|n| names.add(&addr(&format!("/dnsaddr/{n}.example"))));
         let holds = |name: &str| names.contains(&format!("{name}.example"));
         assert!(holds("first") && holds("1") && !holds("0") && !holds("other"));
     }
 
     #[tokio::test]
-    async fn a_lookup_that_hangs_keeps_its_turn_until_it_ends() {
-        static TURNS: Semaphore = Semaphore::const_new(1);
+    async fn a_lookup_that_hangs_keeps_its_permit_until_it_ends() {
+        static PERMITS: Semaphore = Semaphore::const_new(1);
         let (end, ended) = std::sync::mpsc::channel::<()>();
-        let hanging = look_up(&TURNS, move || ended.recv().map(|()| Vec::new()).map_err(io::Error::other));
-        // Its dial gives up.
+        let hanging = look_up(&PERMITS, move || ended.recv().map(|()| Vec::new()).map_err(io::Error::other));
+        // The dial drops the future, and the thread goes on.
         assert!(hanging.now_or_never().is_none());
-        assert_eq!(TURNS.available_permits(), 0);
+        assert_eq!(PERMITS.available_permits(), 0);
         end.send(()).unwrap();
-        let ips = look_up(&TURNS, || ips_of("192.0.2.1")).await.unwrap();
+        let ips = look_up(&PERMITS, || ips_of("192.0.2.1")).await.unwrap();
         assert_eq!(ips, [IpAddr::from([192, 0, 2, 1])]);
     }
 }

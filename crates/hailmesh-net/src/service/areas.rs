@@ -4,13 +4,13 @@ use hailmesh_rt::time::Instant;
 use hailmesh_wire::NetworkId;
 use libp2p::{Multiaddr, PeerId, kad};
 
-use super::Running;
+use super::EventLoop;
 use crate::address::{self, Scope};
 
 /// So many peers of an area are enough.
-const WANTED: usize = 2;
+const AREA_PEERS_WANTED: usize = 2;
 
-impl Running {
+impl EventLoop {
     /// Says in which areas this node listens, if it has a public address, and looks for others there.
     pub(crate) fn look_around(&mut self, now: Instant) {
         let network = NetworkId::of(&self.config.network);
@@ -40,7 +40,7 @@ impl Running {
             .iter()
             .filter(|peer| **peer != self.local_peer)
             .partition(|peer| self.peers.contains_key(peer));
-        for peer in others.into_iter().take(WANTED.saturating_sub(here.len())) {
+        for peer in others.into_iter().take(AREA_PEERS_WANTED.saturating_sub(here.len())) {
             let opts = self.swarm.behaviour_mut().areas.dial(peer);
             self.dial(opts, now);
         }

@@ -20,20 +20,20 @@ use crate::exchange::{self, Exchange};
 use crate::gossip;
 use crate::gossip::no_relayed_gossip::DirectOnly;
 use crate::metrics::Metrics;
-use crate::nat::punch::Punch;
+use crate::nat::punch::HolePunching;
 use crate::nat::{origins, relays};
 use crate::platform::{self, Browsers, Mdns, MemoryLimit, UserNames};
 use crate::shared_transport::Shared;
 
 /// Time for a connection to be established.
-const CONNECT: Duration = Duration::from_secs(10);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time for a peer to answer a ping, which goes out every 15 s.
-const PING: Duration = Duration::from_secs(10);
+const PING_TIMEOUT: Duration = Duration::from_secs(10);
 /// Most addresses of one peer that are dialled at the same time.
 const DIAL_CONCURRENCY: NonZeroU8 = NonZeroU8::new(4).unwrap();
 
 /// How the agent of a node in a browser ends.
-pub(crate) const IN_BROWSER: &str = " (browser)";
+pub(crate) const BROWSER_AGENT_SUFFIX: &str = " (browser)";
 
 /// The protocols on each connection. Those that can refuse connections come first.
 #[derive(NetworkBehaviour)]
@@ -52,8 +52,8 @@ pub(crate) struct Behaviour {
     pub(crate) relay: relay::Behaviour,
     /// Reaches others, and is reached, through relays.
     relayed: relay::client::Behaviour,
-    pub(crate) origins: origins::Notes,
-    pub(crate) punch: Punch,
+    pub(crate) origins: origins::NoteBehaviour,
+    pub(crate) punch: HolePunching,
     pub(crate) areas: Areas,
 }
 
@@ -76,8 +76,11 @@ pub(crate) fn swarm(
     let local = keypair.public().to_peer_id();
     let mut registry = registry;
     let limits = &config.limits;
-    let agent =
-        format!("hailmesh/{}{}", env!("CARGO_PKG_VERSION"), if platform::WEB_ONLY { IN_BROWSER } else { "" });
+    let agent = format!(
+        "hailmesh/{}{}",
+        env!("CARGO_PKG_VERSION"),
+        if platform::WEB_ONLY { BROWSER_AGENT_SUFFIX } else { "" }
+    );
     let identify = identify::Config::new(protocol_version(config), keypair.public())
         .with_agent_version(agent)
         .with_cache_size(0)
@@ -94,13 +97,13 @@ pub(crate) fn swarm(
         )),
         exchange: exchange::behaviour(limits, metrics.frames_refused.clone()),
         identify: identify::Behaviour::new(identify),
-        ping: ping::Behaviour::new(ping::Config::new().with_timeout(PING)),
+        ping: ping::Behaviour::new(ping::Config::new().with_timeout(PING_TIMEOUT)),
         mdns: platform::mdns(config, local, false).into(),
         mdns6: platform::mdns(config, local, true).into(),
         relay: relays::behaviour(local, limits),
         relayed,
         origins: origins::behaviour(),
-        punch: Punch::new(local),
+        punch: HolePunching::new(local),
         areas: Areas::new(local, metrics.areas_refused.clone()),
     };
     let swarm_config = swarm::Config::with_executor(|task| drop(hailmesh_rt::spawn(task)))
@@ -130,5 +133,5 @@ fn transport(
         .multiplex(yamux::Config::default())
         .map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
     let all = OrTransport::new(circuits, direct).map(|either, _| either.into_inner());
-    Ok((TransportTimeout::new(all, CONNECT).boxed(), browsers))
+    Ok((TransportTimeout::new(all, CONNECT_TIMEOUT).boxed(), browsers))
 }

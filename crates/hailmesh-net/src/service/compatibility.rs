@@ -10,10 +10,10 @@ use libp2p::PeerId;
 use libp2p::swarm::DialError;
 use libp2p::swarm::dial_opts::DialOpts;
 
-use super::Running;
+use super::EventLoop;
 use crate::address::peer_key;
 use crate::event::{Event, Report, SendFailure};
-use crate::exchange::Sending;
+use crate::exchange::ReadyExchange;
 
 /// How the incompatible release names itself.
 const INCOMPATIBLE_AGENT: &str = "hailmesh/0.0.0";
@@ -23,7 +23,7 @@ pub(crate) fn is_compatible(agent: &str) -> bool {
     agent != INCOMPATIBLE_AGENT
 }
 
-impl Running {
+impl EventLoop {
     /// It is known now whether a peer is compatible. The exchanges that waited for that go on.
     pub(crate) fn identified(&mut self, peer: PeerId, is_compatible: bool) {
         let (Some(state), Some(key)) = (self.peers.get_mut(&peer), peer_key(&peer)) else { return };
@@ -55,8 +55,8 @@ impl Running {
     }
 
     /// Sends a request of this node, holds it, or lets it fail.
-    pub(crate) fn send(&mut self, sending: Option<Sending>) {
-        let Some(Sending { ticket, peer, frame, addrs }) = sending else { return };
+    pub(crate) fn send(&mut self, sending: Option<ReadyExchange>) {
+        let Some(ReadyExchange { ticket, peer, frame, addrs }) = sending else { return };
         let is_compatible = self.peers.get(&peer).and_then(|state| state.is_compatible);
         if is_compatible == Some(true) || !leads_to_match(&frame) {
             let id = self.swarm.behaviour_mut().exchange.send_request_with_addresses(&peer, frame, addrs);

@@ -8,7 +8,7 @@ use libp2p::Multiaddr;
 use libp2p::multiaddr::Protocol;
 use tokio::sync::{mpsc, oneshot, watch};
 
-use super::Reach;
+use super::OwnAddresses;
 use crate::address::peer_id;
 use crate::address::web::BridgeTarget;
 use crate::address::{self, Scope};
@@ -43,7 +43,7 @@ struct Shared {
     external: Vec<Multiaddr>,
     tell_listeners: bool,
     orders: mpsc::Sender<Order>,
-    reach: watch::Receiver<Reach>,
+    reach: watch::Receiver<OwnAddresses>,
     browsers: Browsers,
 }
 
@@ -68,7 +68,7 @@ impl Handle {
         local: PeerKey,
         config: &Config,
         orders: mpsc::Sender<Order>,
-        reach: watch::Receiver<Reach>,
+        reach: watch::Receiver<OwnAddresses>,
         browsers: Browsers,
     ) -> Self {
         let (external, tell_listeners) = (config.external.clone(), config.tell_listeners);

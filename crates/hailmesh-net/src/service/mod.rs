@@ -28,18 +28,18 @@ use libp2p::{Multiaddr, PeerId, TransportError};
 use prometheus_client::registry::Registry;
 use tokio::sync::{mpsc, oneshot, watch};
 
-use crate::address::unproven::Unproven;
-use crate::address::{self, Carrier, Scope};
+use crate::address::unproven::UnprovenDials;
+use crate::address::{self, Scope, TransportKind};
 use crate::address::{peer_id, peer_key};
 use crate::config::{Config, SUBSCRIPTIONS_MAX};
 use crate::discovery::Discovery;
 use crate::error::{Error, ListenReason};
 use crate::event::{Command, Event, PeerInfo, PublishOutcome, Report, SendFailure, Verdict};
-use crate::exchange::{Asks, Requests};
-use crate::gossip::{self, Scores, Unsent};
+use crate::exchange::{InboundRequests, OutboundExchanges};
+use crate::gossip::{self, Scores, UnsentMessages};
 use crate::metrics::Metrics;
 use crate::nat::origins::Origins;
-use crate::nat::relays::{Reservations, Served};
+use crate::nat::relays::{RelayLoad, Reservations};
 use crate::platform::{UserNames, WEB_ONLY, listenable};
 use crate::tap::Tapped;
 use behaviour::Behaviour;
@@ -50,15 +50,15 @@ use redial::Redial;
 /// Most orders in one turn of the loop.
 const ORDERS_PER_TURN: usize = 64;
 /// How long an unspecified address may take to find its interfaces.
-const LISTEN: Duration = Duration::from_secs(2);
+const LISTEN_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long the other listeners may take after the first: the machine may lack a family.
-const LISTEN_OTHERS: Duration = Duration::from_millis(250);
+const OTHER_LISTENERS_TIMEOUT: Duration = Duration::from_millis(250);
 /// So many peers that listen already are told to a node that joins a topic.
-const LISTENERS_TOLD: usize = 4;
+const REPORTED_LISTENERS_MAX: usize = 4;
 /// Least time between two requests for more peers.
-const PEERS_WANTED: Duration = Duration::from_secs(10);
+const PEER_REQUEST_INTERVAL: Duration = Duration::from_secs(10);
 /// How long closing the connections may take.
-const CLOSE_WITHIN: Duration = Duration::from_millis(500);
+const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The network service of a node.
 #[derive(Debug)]
@@ -108,22 +108,22 @@ impl Service {
             peer_key(&local_peer).ok_or_else(|| Error::Build("not an Ed25519 identity".to_owned()))?;
         let (orders, inbox) = mpsc::channel(config.limits.commands);
         let (outbox, events) = mpsc::channel(config.limits.events);
-        let (reach, reached) = watch::channel(Reach::default());
+        let (reach, reached) = watch::channel(OwnAddresses::default());
         let handle = Handle::new(local, &config, orders, reached, browsers);
         let now = Instant::now();
-        let memory = config.listen.iter().any(|addr| address::carrier(addr) == Some(Carrier::Memory));
-        let mut running = Running {
+        let memory = config.listen.iter().any(|addr| address::carrier(addr) == Some(TransportKind::Memory));
+        let mut running = EventLoop {
             swarm,
             memory,
             local_peer,
             protocol_version: behaviour::protocol_version(&config),
             topics: BTreeMap::new(),
-            unsent: Unsent::new(&config.limits),
+            unsent: UnsentMessages::new(&config.limits),
             scores: Scores::default(),
-            asks: Asks::new(&config.limits),
-            requests: Requests::default(),
+            asks: OutboundExchanges::new(&config.limits),
+            requests: InboundRequests::default(),
             discovery: Discovery::new(&config, local_peer, memory, now),
-            unproven: Unproven::default(),
+            unproven: UnprovenDials::default(),
             names,
             peers: BTreeMap::new(),
             metrics,
@@ -132,13 +132,13 @@ impl Service {
             reach,
             is_dialled: false,
             reservations: Reservations::default(),
-            served: Served::default(),
+            served: RelayLoad::default(),
             origins: Origins::new(secret),
             locating: Vec::new(),
             listener_ids: Vec::new(),
             leaving: Vec::new(),
             next_tick: now,
-            peers_wanted_at: now + PEERS_WANTED / 5,
+            peers_wanted_at: now + PEER_REQUEST_INTERVAL / 5,
             has_moved: false,
             config,
         };
@@ -167,14 +167,14 @@ pub(crate) struct Peer {
     pub(crate) redial: Option<Redial>,
     /// Whether it says that it passes connections on.
     pub(crate) is_relay: bool,
-    pub(crate) announced: web::Announced,
+    pub(crate) announced: web::AnnouncedAddresses,
     /// When the last exchange with it began.
     pub(crate) used: Instant,
 }
 
 /// How others reach this node.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Reach {
+pub(crate) struct OwnAddresses {
     /// The addresses that this node listens on.
     pub(crate) listeners: Vec<Multiaddr>,
     /// Those behind relays.
@@ -186,19 +186,19 @@ pub(crate) struct Reach {
 }
 
 /// The running service.
-pub(crate) struct Running {
+pub(crate) struct EventLoop {
     pub(crate) swarm: Swarm<Behaviour>,
     pub(crate) config: Config,
     pub(crate) memory: bool,
     pub(crate) local_peer: PeerId,
     pub(crate) protocol_version: String,
     pub(crate) topics: BTreeMap<Topic, TopicHash>,
-    pub(crate) unsent: Unsent,
+    pub(crate) unsent: UnsentMessages,
     pub(crate) scores: Scores,
-    pub(crate) asks: Asks,
-    pub(crate) requests: Requests,
+    pub(crate) asks: OutboundExchanges,
+    pub(crate) requests: InboundRequests,
     pub(crate) discovery: Discovery,
-    pub(crate) unproven: Unproven,
+    pub(crate) unproven: UnprovenDials,
     names: UserNames,
     pub(crate) peers: BTreeMap<PeerId, Peer>,
     pub(crate) metrics: Metrics,
@@ -207,11 +207,11 @@ pub(crate) struct Running {
     /// events.
     pub(crate) backlog: VecDeque<Report>,
     outbox: mpsc::Sender<Report>,
-    pub(crate) reach: watch::Sender<Reach>,
+    pub(crate) reach: watch::Sender<OwnAddresses>,
     /// Whether others can dial this node at a public address.
     pub(crate) is_dialled: bool,
     pub(crate) reservations: Reservations,
-    pub(crate) served: Served,
+    pub(crate) served: RelayLoad,
     pub(crate) origins: Origins,
     /// Bridges that wait to hear where a peer listens.
     pub(crate) locating: Vec<(PeerId, oneshot::Sender<SocketAddr>)>,
@@ -227,7 +227,7 @@ pub(crate) struct Running {
     pub(crate) has_moved: bool,
 }
 
-impl Running {
+impl EventLoop {
     /// Opens all listeners, and waits until each has an address.
     async fn listen(&mut self) -> Result<(), Error> {
         for addr in self.config.external.clone() {
@@ -244,7 +244,7 @@ impl Running {
             })?;
             self.listener_ids.push(id);
         }
-        let mut deadline = Instant::now() + LISTEN;
+        let mut deadline = Instant::now() + LISTEN_TIMEOUT;
         while !self.listener_ids.is_empty() {
             let Ok(event) = timeout_at(deadline, self.swarm.select_next_some()).await else {
                 if self.swarm.listeners().next().is_none() {
@@ -258,7 +258,7 @@ impl Running {
             }
             self.on_swarm_event(event);
             if self.swarm.listeners().next().is_some() {
-                deadline = deadline.min(Instant::now() + LISTEN_OTHERS);
+                deadline = deadline.min(Instant::now() + OTHER_LISTENERS_TIMEOUT);
             }
         }
         if public || self.config.is_relay {
@@ -333,7 +333,7 @@ impl Running {
         for peer in self.peers.keys() {
             let _was_connected = self.swarm.disconnect_peer_id(*peer);
         }
-        let deadline = Instant::now() + CLOSE_WITHIN;
+        let deadline = Instant::now() + CLOSE_TIMEOUT;
         while !self.peers.is_empty() {
             let Ok(event) = timeout_at(deadline, self.swarm.select_next_some()).await else { break };
             if let SwarmEvent::ConnectionClosed { peer_id, num_established: 0, .. } = event {
@@ -421,7 +421,7 @@ impl Running {
             Command::SetScore { peer, score } => {
                 let peer = peer_id(&peer);
                 let peers = &self.peers;
-                self.scores.give(peer, score, |other| peers.contains_key(other));
+                self.scores.set(peer, score, |other| peers.contains_key(other));
                 self.apply_score(&peer);
             }
         }
@@ -454,7 +454,7 @@ impl Running {
             .all_peers()
             .filter(|(_, topics)| topics.contains(&&hash))
             .map(|(peer, _)| *peer)
-            .take(LISTENERS_TOLD)
+            .take(REPORTED_LISTENERS_MAX)
             .collect();
         for peer in listeners.iter().filter_map(peer_key) {
             self.emit(Event::Subscribed { peer, topic: topic.clone() });
@@ -603,7 +603,7 @@ impl Running {
         let due = self.discovery.due(now, chosen, peers.is_empty(), |peer| peers.contains_key(peer));
         let is_short = due.is_empty() && chosen < self.config.discovery.peers_wanted && !peers.is_empty();
         if is_short && !self.discovery.is_dialling() && now >= self.peers_wanted_at {
-            self.peers_wanted_at = now + PEERS_WANTED;
+            self.peers_wanted_at = now + PEER_REQUEST_INTERVAL;
             self.emit(Event::PeersWanted);
         }
         for opts in due {

@@ -6,19 +6,19 @@ use libp2p::core::transport::ListenerId;
 use libp2p::swarm::ConnectionId;
 use libp2p::{Multiaddr, PeerId, relay, request_response};
 
-use super::{Peer, Running};
+use super::{EventLoop, Peer};
 use crate::address::{self, Scope, peer_id, peer_key};
 use crate::event::{Event, Report};
 use crate::nat::origins::Note;
-use crate::nat::relays::{Candidate, REFUSED, Reservation, WANTED};
+use crate::nat::relays::{Candidate, REFUSED_BACKOFF, RESERVATIONS_WANTED, Reservation};
 
 /// A relayed connection without an exchange is closed after this time.
-const IDLE: Duration = Duration::from_secs(60);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// The same when there is a direct one, too. An exchange that the other side has just begun on it
 /// would be lost, so it is not closed in the middle of a handshake.
-const IDLE_REPLACED: Duration = Duration::from_secs(1);
+const REPLACED_IDLE_TIMEOUT: Duration = Duration::from_secs(1);
 
-impl Running {
+impl EventLoop {
     /// Whether a node that is behind NAT can use this peer as a relay: it says that it is one, and
     /// this node has dialled it at a public address. What a relay says about its own addresses does
     /// not count, since it could name those of a third party. A browser has to take its word: others
@@ -52,7 +52,7 @@ impl Running {
         candidates.sort_unstable_by_key(|candidate| (!candidate.is_bootstrap, candidate.since));
         candidates
             .iter()
-            .take(WANTED)
+            .take(RESERVATIONS_WANTED)
             .map(|candidate| address::behind(&candidate.addr, candidate.relay))
             .collect()
     }
@@ -73,7 +73,7 @@ impl Running {
             }
             Err(error) => {
                 tracing::debug!(%error, "no reservation at a relay");
-                self.reservations.refused.insert(relay, now + REFUSED);
+                self.reservations.refused.insert(relay, now + REFUSED_BACKOFF);
             }
         }
     }
@@ -204,7 +204,8 @@ impl Running {
                 continue;
             }
             let is_replaced = relayed().count() < state.links.len();
-            if now.duration_since(state.used) > if is_replaced { IDLE_REPLACED } else { IDLE } {
+            if now.duration_since(state.used) > if is_replaced { REPLACED_IDLE_TIMEOUT } else { IDLE_TIMEOUT }
+            {
                 idle.extend(relayed().map(|(connection, _)| *connection));
             }
         }

@@ -12,10 +12,10 @@ use libp2p::request_response::{self, Message};
 use libp2p::swarm::{ConnectionId, DialError, SwarmEvent};
 use libp2p::{Multiaddr, PeerId, gossipsub, identify, ping, relay};
 
-use super::behaviour::{BehaviourEvent, IN_BROWSER};
+use super::behaviour::{BROWSER_AGENT_SUFFIX, BehaviourEvent};
 use super::compatibility;
-use super::web::Announced;
-use super::{Peer, Running};
+use super::web::AnnouncedAddresses;
+use super::{EventLoop, Peer};
 use crate::address::peer_key;
 use crate::address::{self, Scope};
 use crate::event::{Event, Report, SendFailure, Verdict};
@@ -25,11 +25,11 @@ use crate::{gossip, platform};
 /// Most characters stored of a text that a peer sends about itself.
 const TEXT_CHARS_MAX: usize = 64;
 /// Most addresses used of those that a peer announces.
-const SAID_ADDRS_MAX: usize = 16;
+const ANNOUNCED_ADDRS_MAX: usize = 16;
 /// Connection slots that are free for newcomers, or a quarter of all if that is less.
 const FREE_SLOTS: usize = 8;
 
-impl Running {
+impl EventLoop {
     pub(crate) fn on_swarm_event(&mut self, event: SwarmEvent<BehaviourEvent>) {
         self.record(&event);
         let now = Instant::now();
@@ -182,7 +182,7 @@ impl Running {
             has_answered: false,
             redial: None,
             is_relay: false,
-            announced: Announced::default(),
+            announced: AnnouncedAddresses::default(),
             used: now,
         });
         let is_upgrade =
@@ -273,7 +273,7 @@ impl Running {
     fn on_identified(&mut self, peer: PeerId, connection: ConnectionId, info: &identify::Info, now: Instant) {
         let Some(key) = peer_key(&peer) else { return };
         let is_stranger = info.protocol_version != self.protocol_version;
-        if info.agent_version.ends_with(IN_BROWSER) {
+        if info.agent_version.ends_with(BROWSER_AGENT_SUFFIX) {
             self.backlog.push_back(Report::Browser { peer: key });
         }
         // For a peer of another network, the network is the reason to report.
@@ -295,8 +295,8 @@ impl Running {
         let dialled =
             state.links.values().find(|addr| !address::is_indirect(addr)).filter(|_| !state.inbound).cloned();
         let seen_from = state.links.values().map(address::scope).min().unwrap_or(Scope::Global);
-        let said = &info.listen_addrs[..info.listen_addrs.len().min(SAID_ADDRS_MAX)];
-        state.announced = Announced::of(peer, said, state.links.get(&connection));
+        let said = &info.listen_addrs[..info.listen_addrs.len().min(ANNOUNCED_ADDRS_MAX)];
+        state.announced = AnnouncedAddresses::of(peer, said, state.links.get(&connection));
         // A browser takes the WebSockets of relays from its page alone.
         if !platform::WEB_ONLY {
             self.discovery.learn(peer, said, seen_from, now);

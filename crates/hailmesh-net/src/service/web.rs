@@ -9,16 +9,16 @@ use libp2p::swarm::dial_opts::DialOpts;
 use libp2p::{Multiaddr, PeerId};
 use tokio::sync::oneshot;
 
-use super::{Peer, Running};
+use super::{EventLoop, Peer};
 use crate::address::web::{self, BridgeTarget};
-use crate::address::{self, Carrier};
+use crate::address::{self, TransportKind};
 
 /// Most bridges that wait for their nodes to identify themselves.
-const LOCATING_MAX: usize = 1_024;
+const PENDING_BRIDGES_MAX: usize = 1_024;
 
 /// What browsers need of the addresses that a peer announces.
 #[derive(Debug, Default)]
-pub(crate) struct Announced {
+pub(crate) struct AnnouncedAddresses {
     /// Its WebSocket.
     pub(crate) socket: Option<Multiaddr>,
     /// Where other nodes dial it. A browser's offers name its relay by this.
@@ -28,9 +28,9 @@ pub(crate) struct Announced {
     tcp: Option<SocketAddr>,
 }
 
-impl Announced {
+impl AnnouncedAddresses {
     pub(crate) fn of(peer: PeerId, said: &[Multiaddr], link: Option<&Multiaddr>) -> Self {
-        let is_tcp = |addr: &Multiaddr| address::carrier(addr) == Some(Carrier::Tcp);
+        let is_tcp = |addr: &Multiaddr| address::carrier(addr) == Some(TransportKind::Tcp);
         let dialable = || {
             said.iter().map(|addr| address::split_peer(addr).0).filter(|addr| address::dialable(addr, false))
         };
@@ -56,7 +56,7 @@ impl Peer {
     }
 }
 
-impl Running {
+impl EventLoop {
     /// Where a browser dials a peer: behind those of its own relays that the peer names; or else behind any of
     /// them, and over the bridge of the oldest.
     pub(crate) fn ways_of_browser(&self, peer: &PeerId, named: &[Multiaddr]) -> Vec<Multiaddr> {
@@ -91,7 +91,8 @@ impl Running {
         self.keep_allowed(&mut named, &peer, now);
         let (circuits, direct): (Vec<_>, Vec<_>) = named.into_iter().partition(address::is_relayed);
         self.locating.retain(|(_, tcp)| !tcp.is_closed());
-        if self.locating.len() < LOCATING_MAX && (self.peers.contains_key(&peer) || !direct.is_empty()) {
+        if self.locating.len() < PENDING_BRIDGES_MAX && (self.peers.contains_key(&peer) || !direct.is_empty())
+        {
             self.locating.push((peer, tcp));
             self.tell_located(&peer);
             self.dial(DialOpts::peer_id(peer).addresses(direct).build(), now);
@@ -132,7 +133,7 @@ mod tests {
     fn a_bridge_leads_only_to_the_machine_of_the_peer() {
         let tcp = |said: &[&str], link: &str| {
             let said: Vec<Multiaddr> = said.iter().map(|addr| addr.parse().unwrap()).collect();
-            Announced::of(PeerId::random(), &said, Some(&link.parse().unwrap()))
+            AnnouncedAddresses::of(PeerId::random(), &said, Some(&link.parse().unwrap()))
                 .tcp
                 .map(|addr| addr.to_string())
         };

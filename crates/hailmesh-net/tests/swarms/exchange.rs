@@ -35,7 +35,7 @@ async fn result(node: &mut Node, name: u64) -> Result<Vec<u8>, SendFailure> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_frame_goes_there_and_another_comes_back() {
+async fn a_request_gets_its_response() {
     for listen in [TCP, QUIC] {
         let mut here = Node::start("here", config(listen)).await;
         let there = Node::start("there", config(listen)).await;
@@ -67,7 +67,7 @@ async fn a_frame_goes_there_and_another_comes_back() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn many_at_once_wait_their_turn() {
+async fn concurrent_requests_are_queued() {
     let mut here = Node::start("here", config(QUIC)).await;
     let there = Node::start("there", config(QUIC)).await;
     for name in 0..37 {
@@ -95,7 +95,7 @@ async fn many_at_once_wait_their_turn() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_failure_has_its_name() {
+async fn each_failure_reports_its_reason() {
     let mut here_config = config(TCP);
     here_config.limits.exchange = Duration::from_millis(500);
     let mut here = Node::start("here", here_config).await;
@@ -213,7 +213,7 @@ async fn garbage_answers_are_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_does_not_look_is_not_drowned_and_can_still_send() {
+async fn unread_events_are_bounded_and_do_not_block_sending() {
     let mut narrow = config(TCP);
     narrow.limits.events = 1;
     narrow.limits.commands = 1;

@@ -155,7 +155,7 @@ async fn topics_of_others_are_not_joined() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_no_statement_can_be_is_rejected_unseen() {
+async fn impossible_messages_are_rejected_before_delivery() {
     let mut node = Node::start("node", config(TCP)).await;
     node.send(Command::Subscribe(evidence())).await;
     node.send(Command::Publish { topic: evidence(), data: vec![1; 4_097] }).await;
@@ -181,7 +181,7 @@ async fn what_no_statement_can_be_is_rejected_unseen() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_given_score_shuts_a_peer_out() {
+async fn a_low_application_score_blocks_a_peer() {
     let mut nodes = [Node::start("abuser", config(TCP)).await, Node::start("node", config(TCP)).await];
     line(&mut nodes).await;
     let [abuser, node] = &mut nodes;

@@ -84,7 +84,7 @@ async fn nodes_of_one_process_can_meet_in_memory() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn another_network_is_told_apart_by_both() {
+async fn both_sides_detect_another_network() {
     let mut here = Node::start("here", config(TCP)).await;
     let elsewhere =
         Config { network: "elsewhere".parse().unwrap(), bootstrap: vec![here.addr()], ..config(TCP) };
@@ -124,7 +124,7 @@ async fn a_dead_bootstrap_address_is_reported_and_tried_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_pinned_bootstrap_peer_must_be_the_one() {
+async fn a_pinned_bootstrap_peer_must_have_that_id() {
     let there = Node::start("there", config(TCP)).await;
     let stranger = peer_id(&hailmesh_types::PeerKey::from_bytes([9; 32]));
     let addr = there.handle.listeners()[0].clone().with_p2p(stranger).unwrap();
@@ -278,7 +278,7 @@ async fn silent_peers_do_not_close_a_node_to_newcomers() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn however_many_phones_have_one_address_the_next_gets_in() {
+async fn a_new_phone_connects_however_many_share_its_address() {
     let mut config_of_relay = config(TCP);
     config_of_relay.limits.connections_inbound = 16;
     let relay = Node::start("relay", config_of_relay).await;

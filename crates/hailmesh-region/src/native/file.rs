@@ -18,10 +18,10 @@ use crate::text::inert;
 use crate::{About, RegionError};
 
 /// Most bytes of the roads. A town of a million people has 1 MB.
-const ROADS_MAX: u32 = 128 << 20;
+const ROADS_BYTES_MAX: u32 = 128 << 20;
 
 /// Of too many places, the houses that are farthest away are left out.
-const PLACES: &str = "SELECT * FROM place ORDER BY weight, abs(lat_e7 - ?) + abs(lon_e7 - ?) LIMIT ?";
+const PLACES_QUERY: &str = "SELECT * FROM place ORDER BY weight, abs(lat_e7 - ?) + abs(lon_e7 - ?) LIMIT ?";
 
 impl Region {
     /// Opens a map, or a [`Pack`].
@@ -70,13 +70,13 @@ impl MapFile {
         if tables.fetch_optional(&self.0).await.map_err(|_| NetworkError::Unreadable)?.is_none() {
             return Ok(None);
         }
-        let data = sqlx::query_scalar("SELECT data FROM roads WHERE length(data) <= ?").bind(ROADS_MAX);
+        let data = sqlx::query_scalar("SELECT data FROM roads WHERE length(data) <= ?").bind(ROADS_BYTES_MAX);
         let data = data.fetch_optional(&self.0).await.map_err(|_| NetworkError::Unreadable)?;
         data.ok_or(NetworkError::NoRoads).map(Some)
     }
 
     async fn places(&self, near: GeoPoint) -> Result<Vec<Entry>, RegionError> {
-        let places = sqlx::query(PLACES).bind(near.lat_e7()).bind(near.lon_e7()).bind(PLACES_MAX);
+        let places = sqlx::query(PLACES_QUERY).bind(near.lat_e7()).bind(near.lon_e7()).bind(PLACES_MAX);
         Ok(places.map(|row| entry(&row)).fetch_all(&self.0).await?.into_iter().flatten().collect())
     }
 }

@@ -157,7 +157,7 @@ async fn an_extract_beyond_a_limit_or_with_an_unknown_feature_is_refused_and_the
 }
 
 #[tokio::test]
-async fn an_ocean_is_drawn_near_its_shore_and_a_stray_point_costs_only_its_piece_of_road() {
+async fn an_ocean_is_drawn_near_its_shore_and_a_stray_point_drops_only_its_road_segment() {
     let dir = tempfile::tempdir().unwrap();
     let places = [
         (1, 401_000_000, -740_000_000),
@@ -175,7 +175,7 @@ async fn an_ocean_is_drawn_near_its_shore_and_a_stray_point_costs_only_its_piece
 }
 
 #[tokio::test]
-async fn names_are_one_line_of_text_also_in_a_map_that_holds_worse() {
+async fn names_are_sanitised_on_import_and_on_reading() {
     const WRITTEN: &str = "Elm \u{1b}[31mA\nnext:\u{202e} \u{9b}fake";
     const SHOWN: &str = "Elm \u{fffd}[31mA next: \u{fffd}fake";
     let dir = tempfile::tempdir().unwrap();

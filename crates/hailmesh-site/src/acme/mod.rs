@@ -44,10 +44,10 @@ pub(crate) struct Renewal {
 
 /// Chooses the certificate for each connection.
 #[derive(Debug, Default)]
-pub(crate) struct Resolver(Mutex<Served>);
+pub(crate) struct Resolver(Mutex<Certificates>);
 
 #[derive(Debug, Default)]
-struct Served {
+struct Certificates {
     site: Option<(Arc<CertifiedKey>, Validity)>,
     challenge: Option<Arc<CertifiedKey>>,
     problem: Option<String>,
@@ -153,7 +153,7 @@ impl Resolver {
         CertificateState { validity, is_automatic: true, problem: served.problem.clone() }
     }
 
-    fn served(&self) -> MutexGuard<'_, Served> {
+    fn served(&self) -> MutexGuard<'_, Certificates> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -13,9 +13,9 @@ use tokio_rustls::rustls::sign::CertifiedKey;
 
 use super::{ORDER_TIMEOUT, Renewal};
 
-const POLLING: RetryPolicy = RetryPolicy::new().backoff(1.5).timeout(ORDER_TIMEOUT);
+const POLL_POLICY: RetryPolicy = RetryPolicy::new().backoff(1.5).timeout(ORDER_TIMEOUT);
 /// The problems in which the authority could not reach this site.
-const UNREACHED: [&str; 4] = [":connection", ":dns", ":tls", ":unauthorized"];
+const UNREACHABLE_PROBLEMS: [&str; 4] = [":connection", ":dns", ":tls", ":unauthorized"];
 
 /// Returns the new key and its chain as PEM.
 pub(super) async fn place(renewal: &Renewal, account_key: &[u8]) -> Result<Vec<u8>, Error> {
@@ -24,7 +24,7 @@ pub(super) async fn place(renewal: &Renewal, account_key: &[u8]) -> Result<Vec<u
     let (account, _credentials) = account.create_from_key(key, renewal.directory.clone()).await?;
     let mut order = account.new_order(&NewOrder::new(&[Identifier::Dns(renewal.host.clone())])).await?;
     answer_challenges(renewal, &mut order).await?;
-    if order.poll_ready(&POLLING).await? != OrderStatus::Ready {
+    if order.poll_ready(&POLL_POLICY).await? != OrderStatus::Ready {
         return Err(refusal(&mut order).await?);
     }
     let mut request = CertificateParams::new([renewal.host.clone()]).map_err(other)?;
@@ -32,7 +32,7 @@ pub(super) async fn place(renewal: &Renewal, account_key: &[u8]) -> Result<Vec<u
     let key = KeyPair::generate().map_err(other)?;
     let request = request.serialize_request(&key).map_err(other)?;
     order.finalize_csr(request.der()).await?;
-    let chain = order.poll_certificate(&POLLING).await?;
+    let chain = order.poll_certificate(&POLL_POLICY).await?;
     Ok(format!("{}\n{chain}", key.serialize_pem()).into_bytes())
 }
 
@@ -41,7 +41,7 @@ pub(super) fn explain(error: Error) -> String {
     match error {
         Error::Api(problem) => {
             let kind = problem.r#type.unwrap_or_default();
-            let is_unreached = UNREACHED.iter().any(|end| kind.ends_with(end));
+            let is_unreached = UNREACHABLE_PROBLEMS.iter().any(|end| kind.ends_with(end));
             let hint = "; the name must lead to this machine, and its port must be open";
             let detail = problem.detail.unwrap_or_default();
             format!("the authority says: {detail} ({kind}){}", if is_unreached { hint } else { "" })

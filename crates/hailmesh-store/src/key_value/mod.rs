@@ -20,7 +20,7 @@ use codec::{decode, encode};
 const FORMAT: u64 = 1;
 /// As much as a ride writes.
 const PROBE_BYTES: usize = 16 << 10;
-const WHAT: &str = "the journal";
+const STORE_NAME: &str = "the journal";
 
 /// A name, and its new value; none removes it.
 pub type Change = (String, Option<Vec<u8>>);
@@ -58,12 +58,12 @@ impl Rows {
             let format: u64 = value("format").and_then(decode).ok_or_else(|| damaged("format"))?;
             if format != FORMAT {
                 let [found, known] = [format, FORMAT].map(u64::cast_signed);
-                return Err(Error::Newer { what: WHAT.to_owned(), found, known });
+                return Err(Error::Newer { what: STORE_NAME.to_owned(), found, known });
             }
             let stored: PublicKey = value("identity").and_then(decode).ok_or_else(|| damaged("identity"))?;
             if stored != *identity {
                 let [stored, given] = [&stored, identity].map(|key| hex(&key.as_bytes()[..4]));
-                return Err(Error::OtherIdentity { what: WHAT.to_owned(), stored, given });
+                return Err(Error::OtherIdentity { what: STORE_NAME.to_owned(), stored, given });
             }
         }
         Ok(Self { state: Mutex::new(State::Open(memory_of(all)?)), values })
@@ -82,7 +82,7 @@ impl Rows {
                 State::Closed => {
                     *state = State::Closed;
                     return Err(Error::Unavailable {
-                        what: WHAT.to_owned(),
+                        what: STORE_NAME.to_owned(),
                         detail: "it is closed".to_owned(),
                     });
                 }
@@ -112,8 +112,8 @@ fn memory_of(all: Vec<(String, Vec<u8>)>) -> Result<Box<Memory>, Error> {
         read.ok_or_else(|| damaged(name.split('/').next().unwrap_or_default()))?;
     }
     let restored = Memory::restore(rows);
-    let mut memory =
-        restored.map_err(|error| Error::Corrupt { what: WHAT.to_owned(), detail: error.to_string() })?;
+    let mut memory = restored
+        .map_err(|error| Error::Corrupt { what: STORE_NAME.to_owned(), detail: error.to_string() })?;
     peers.reverse();
     memory.remember_peers(&peers);
     memory.start_mark = start_mark;
@@ -139,7 +139,10 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 fn damaged(row: &str) -> Error {
-    Error::Corrupt { what: WHAT.to_owned(), detail: format!("a row of the kind {row:?} cannot be read") }
+    Error::Corrupt {
+        what: STORE_NAME.to_owned(),
+        detail: format!("a row of the kind {row:?} cannot be read"),
+    }
 }
 
 impl Journal for Rows {

@@ -21,13 +21,13 @@ use crate::{EndedRides, Error};
 pub(crate) use changes::Row;
 
 /// Ended slots kept in memory. Older ones are removed, except the last of a chain.
-const ENDED_KEPT: usize = 4_096;
+const ENDED_SLOTS_MAX: usize = 4_096;
 
 /// When a key was first stored, what it is, and whether it is erased.
 type KeyRow = (u64, KeyRecord, bool);
 
 /// The accused key, the kind and the bytes of evidence.
-type Charge = (PublicKey, u8, Arc<[u8]>);
+type EvidenceRow = (PublicKey, u8, Arc<[u8]>);
 
 /// The content of a journal, and the data to undo the last append.
 #[derive(Default)]
@@ -36,7 +36,7 @@ pub(crate) struct Memory {
     sequences: BTreeMap<PublicKey, u64>,
     slots: BTreeMap<SlotRef, (u64, SlotRow)>,
     outbox: BTreeMap<StatementId, (u64, Record)>,
-    evidence: BTreeMap<u64, (Charge, Timestamp)>,
+    evidence: BTreeMap<u64, (EvidenceRow, Timestamp)>,
     bans: BTreeMap<PublicKey, Option<Timestamp>>,
     /// The peer that was good least recently comes first.
     peers: VecDeque<(PeerKey, String)>,
@@ -44,7 +44,7 @@ pub(crate) struct Memory {
     /// Counts the rows, to keep their order.
     counter: u64,
     // Derived from the evidence and the slots.
-    charges: BTreeSet<Charge>,
+    charges: BTreeSet<EvidenceRow>,
     by_order: BTreeMap<u64, SlotRef>,
     by_request: BTreeMap<(PublicKey, StatementId), SlotRef>,
     by_ride: BTreeSet<(RideId, u64)>,
@@ -351,8 +351,8 @@ impl Memory {
             self.touch(Row::Ban(key));
         }
         let ended = self.slots.len() - self.live.len();
-        if ended > ENDED_KEPT {
-            let old: Vec<SlotRef> = self.by_order.values().copied().take(ended - ENDED_KEPT).collect();
+        if ended > ENDED_SLOTS_MAX {
+            let old: Vec<SlotRef> = self.by_order.values().copied().take(ended - ENDED_SLOTS_MAX).collect();
             for slot in old {
                 if !self.live.contains(&slot) && !self.is_last(&slot) {
                     self.set_slot(slot, None);

@@ -23,7 +23,7 @@ use libp2p::swarm::{
 use libp2p::{Multiaddr, PeerId, StreamProtocol};
 use prometheus_client::metrics::counter::Counter;
 
-use crate::address::unproven::Unproven;
+use crate::address::unproven::UnprovenDials;
 use crate::address::{self, Scope};
 use negotiated_stream::Negotiated;
 
@@ -33,14 +33,14 @@ const AREAS_MAX: usize = 1_024;
 const NODES_MAX: usize = 64;
 const NODES_OF_ADDRESS_MAX: usize = 4;
 /// Nodes in one answer.
-const TOLD_MAX: usize = 16;
+const ANSWER_NODES_MAX: usize = 16;
 /// How long an entry lasts, and how often a node repeats its own.
 const TTL: Duration = Duration::from_secs(600);
-const REPEAT: Duration = Duration::from_secs(240);
-const QUERY: Duration = Duration::from_secs(10);
+const REPUBLISH_INTERVAL: Duration = Duration::from_secs(240);
+const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
 /// How often a node looks for others in an area, the first time once it has peers to ask.
-const LOOK: Duration = Duration::from_secs(600);
-const LOOK_FIRST: Duration = Duration::from_secs(1);
+const LOOKUP_INTERVAL: Duration = Duration::from_secs(600);
+const FIRST_LOOKUP_DELAY: Duration = Duration::from_secs(1);
 
 /// The share of the table that this node holds.
 pub(crate) struct Table {
@@ -106,7 +106,7 @@ impl RecordStore for Table {
     fn providers(&self, key: &RecordKey) -> Vec<ProviderRecord> {
         let others = self.others.get(key).map_or(&[][..], |nodes| nodes);
         // The newest first: they are most likely to be there.
-        self.own.get(key).into_iter().chain(others.iter().rev()).take(TOLD_MAX).cloned().collect()
+        self.own.get(key).into_iter().chain(others.iter().rev()).take(ANSWER_NODES_MAX).cloned().collect()
     }
 
     fn provided(&self) -> Self::ProvidedIter<'_> {
@@ -126,7 +126,7 @@ impl RecordStore for Table {
 pub(crate) struct Areas {
     inner: kad::Behaviour<Table>,
     dials: BTreeSet<ConnectionId>,
-    unproven: Unproven,
+    unproven: UnprovenDials,
     /// When to look for others next, by area.
     looks: BTreeMap<Cell, Instant>,
     /// Whether any peer holds a share of the table.
@@ -137,9 +137,9 @@ impl Areas {
     pub(crate) fn new(local: PeerId, refused: Counter) -> Self {
         let mut config = kad::Config::new(PROTOCOL);
         config
-            .set_query_timeout(QUERY)
+            .set_query_timeout(QUERY_TIMEOUT)
             .set_provider_record_ttl(Some(TTL))
-            .set_provider_publication_interval(Some(REPEAT))
+            .set_provider_publication_interval(Some(REPUBLISH_INTERVAL))
             .set_kbucket_inserts(kad::BucketInserts::Manual)
             .set_periodic_bootstrap_interval(None);
         let table = Table { local, own: HashMap::new(), others: HashMap::new(), refused };
@@ -148,7 +148,7 @@ impl Areas {
         Self {
             inner,
             dials: BTreeSet::new(),
-            unproven: Unproven::default(),
+            unproven: UnprovenDials::default(),
             looks: BTreeMap::new(),
             has_peers: false,
         }
@@ -183,12 +183,14 @@ impl Areas {
             self.looks.remove(&area);
             self.inner.stop_providing(&key(network, area));
         }
-        here.into_iter().filter(|area| *self.looks.entry(*area).or_insert(now + LOOK_FIRST) <= now).collect()
+        here.into_iter()
+            .filter(|area| *self.looks.entry(*area).or_insert(now + FIRST_LOOKUP_DELAY) <= now)
+            .collect()
     }
 
     /// Searches for others in an area. A node with a public address also announces itself there.
     pub(crate) fn search(&mut self, network: NetworkId, area: Cell, is_public: bool, now: Instant) {
-        self.looks.insert(area, now + LOOK);
+        self.looks.insert(area, now + LOOKUP_INTERVAL);
         let key = key(network, area);
         if is_public && !self.inner.store_mut().own.contains_key(&key) {
             // It fails only if the store does, and this one takes every own record.
@@ -314,7 +316,7 @@ mod tests {
         let mut table = table();
         let taken = (0..5_000).filter(|number| table.add_provider(record(1, *number)).is_ok()).count();
         assert_eq!(taken, NODES_MAX);
-        assert_eq!(table.providers(&RecordKey::new(&1_u16.to_be_bytes())).len(), TOLD_MAX);
+        assert_eq!(table.providers(&RecordKey::new(&1_u16.to_be_bytes())).len(), ANSWER_NODES_MAX);
         let taken = (2..5_000).filter(|area| table.add_provider(record(*area, 1)).is_ok()).count();
         assert_eq!(taken, AREAS_MAX - 1);
         assert_eq!(table.refused.get(), (5_000 - NODES_MAX + 4_998 - taken) as u64);
@@ -331,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn old_entries_make_room() {
+    fn expired_entries_are_evicted() {
         let mut table = table();
         for number in 0..NODES_MAX {
             let expires = Some(hailmesh_rt::clock::Instant::now());

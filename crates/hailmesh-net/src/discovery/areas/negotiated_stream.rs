@@ -18,9 +18,9 @@ type Proposal = <Inner as ConnectionHandler>::OutboundProtocol;
 /// The handler of Kademlia, with streams that wait.
 pub(crate) struct Negotiated(pub(crate) Inner);
 
-pub(crate) struct Twice(Proposal);
+pub(crate) struct RepeatedProposal(Proposal);
 
-impl UpgradeInfo for Twice {
+impl UpgradeInfo for RepeatedProposal {
     type Info = StreamProtocol;
     type InfoIter = Vec<StreamProtocol>;
 
@@ -29,7 +29,7 @@ impl UpgradeInfo for Twice {
     }
 }
 
-impl OutboundUpgrade<Stream> for Twice {
+impl OutboundUpgrade<Stream> for RepeatedProposal {
     type Output = <Proposal as OutboundUpgrade<Stream>>::Output;
     type Error = <Proposal as OutboundUpgrade<Stream>>::Error;
     type Future = <Proposal as OutboundUpgrade<Stream>>::Future;
@@ -43,7 +43,7 @@ impl ConnectionHandler for Negotiated {
     type FromBehaviour = <Inner as ConnectionHandler>::FromBehaviour;
     type ToBehaviour = <Inner as ConnectionHandler>::ToBehaviour;
     type InboundProtocol = <Inner as ConnectionHandler>::InboundProtocol;
-    type OutboundProtocol = Twice;
+    type OutboundProtocol = RepeatedProposal;
     type InboundOpenInfo = ();
     type OutboundOpenInfo = ();
 
@@ -54,15 +54,15 @@ impl ConnectionHandler for Negotiated {
     fn poll(
         &mut self,
         context: &mut Context<'_>,
-    ) -> Poll<ConnectionHandlerEvent<Twice, (), Self::ToBehaviour>> {
-        self.0.poll(context).map(|event| event.map_protocol(Twice))
+    ) -> Poll<ConnectionHandlerEvent<RepeatedProposal, (), Self::ToBehaviour>> {
+        self.0.poll(context).map(|event| event.map_protocol(RepeatedProposal))
     }
 
     fn on_behaviour_event(&mut self, event: Self::FromBehaviour) {
         self.0.on_behaviour_event(event);
     }
 
-    fn on_connection_event(&mut self, event: ConnectionEvent<'_, Self::InboundProtocol, Twice>) {
+    fn on_connection_event(&mut self, event: ConnectionEvent<'_, Self::InboundProtocol, RepeatedProposal>) {
         self.0.on_connection_event(match event {
             ConnectionEvent::FullyNegotiatedOutbound(FullyNegotiatedOutbound { protocol, info }) => {
                 ConnectionEvent::FullyNegotiatedOutbound(FullyNegotiatedOutbound { protocol, info })

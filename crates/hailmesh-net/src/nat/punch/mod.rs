@@ -18,22 +18,22 @@ use libp2p::swarm::{
 };
 use libp2p::{Multiaddr, PeerId, dcutr};
 
-use crate::address::unproven::Unproven;
-use crate::address::{self, Carrier};
+use crate::address::unproven::UnprovenDials;
+use crate::address::{self, TransportKind};
 
 /// Most addresses that one side names. A node has up to four: QUIC and TCP, over IPv4 and IPv6. Behind
 /// a router that takes another port for every peer it sees more, and none of them helps.
 const ADDRS_MAX: usize = 6;
 
 /// Hole punching with bounds.
-pub(crate) struct Punch {
+pub(crate) struct HolePunching {
     inner: dcutr::Behaviour,
     local: PeerId,
     /// Where others see this node, the newest first: one for each open connection at most.
     seen: VecDeque<Observation>,
     /// Dials whose addresses the other side has named.
     dials: BTreeSet<ConnectionId>,
-    unproven: Unproven,
+    unproven: UnprovenDials,
 }
 
 /// The public address at which the peer of a connection sees this node.
@@ -46,15 +46,15 @@ struct Observation {
 
 /// The other side named addresses that this node does not dial for a stranger.
 #[derive(Debug)]
-struct Aimed;
+struct RefusedAddresses;
 
-impl fmt::Display for Aimed {
+impl fmt::Display for RefusedAddresses {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("addresses that a stranger may not aim this node at")
     }
 }
 
-impl std::error::Error for Aimed {}
+impl std::error::Error for RefusedAddresses {}
 
 /// The machine of an address, whatever the port.
 fn machine(addr: &Multiaddr) -> Option<Multiaddr> {
@@ -63,17 +63,17 @@ fn machine(addr: &Multiaddr) -> Option<Multiaddr> {
 
 /// The machine of an address, and whether it is one of QUIC.
 fn path(addr: &Multiaddr) -> (Option<IpAddr>, bool) {
-    (address::ip(addr), address::carrier(addr) == Some(Carrier::Quic))
+    (address::ip(addr), address::carrier(addr) == Some(TransportKind::Quic))
 }
 
-impl Punch {
+impl HolePunching {
     pub(crate) fn new(local: PeerId) -> Self {
         Self {
             inner: dcutr::Behaviour::new(local),
             local,
             seen: VecDeque::new(),
             dials: BTreeSet::new(),
-            unproven: Unproven::default(),
+            unproven: UnprovenDials::default(),
         }
     }
 
@@ -141,7 +141,7 @@ impl Punch {
     }
 }
 
-impl NetworkBehaviour for Punch {
+impl NetworkBehaviour for HolePunching {
     type ConnectionHandler = <dcutr::Behaviour as NetworkBehaviour>::ConnectionHandler;
     type ToSwarm = dcutr::Event;
 
@@ -153,7 +153,7 @@ impl NetworkBehaviour for Punch {
         _role: Endpoint,
     ) -> Result<Vec<Multiaddr>, ConnectionDenied> {
         let is_aimed = self.dials.remove(&connection) && !peer.is_some_and(|peer| self.allows(&peer, addrs));
-        if is_aimed { Err(ConnectionDenied::new(Aimed)) } else { Ok(Vec::new()) }
+        if is_aimed { Err(ConnectionDenied::new(RefusedAddresses)) } else { Ok(Vec::new()) }
     }
 
     fn handle_established_inbound_connection(

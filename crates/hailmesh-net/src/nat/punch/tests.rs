@@ -24,8 +24,8 @@ fn connection(id: usize) -> ConnectionId {
 }
 
 #[test]
-fn a_stranger_cannot_aim_a_punch() {
-    let mut punch = Punch::new(PeerId::random());
+fn a_stranger_cannot_direct_hole_punching_at_a_third_party() {
+    let mut punch = HolePunching::new(PeerId::random());
     let peers: Vec<PeerId> = (0..4).map(|_| PeerId::random()).collect();
     for bad in ["/ip4/127.0.0.1/tcp/5432", "/ip4/192.168.1.1/tcp/80", "/ip4/203.0.113.1/udp/53"] {
         assert!(!punch.allows(&peers[0], &[addr(bad)]), "{bad}");
@@ -39,7 +39,7 @@ fn a_stranger_cannot_aim_a_punch() {
 
 #[test]
 fn only_a_few_public_addresses_are_named() {
-    let mut punch = Punch::new(PeerId::random());
+    let mut punch = HolePunching::new(PeerId::random());
     punch.observed(connection(0), &addr("/ip4/192.168.1.1/tcp/80"));
     assert!(punch.named().is_empty());
     for port in 1..20 {
@@ -47,7 +47,7 @@ fn only_a_few_public_addresses_are_named() {
     }
     assert_eq!(punch.named().len(), ADDRS_MAX);
     assert!(punch.is_port_new_for_each());
-    let mut punch = Punch::new(PeerId::random());
+    let mut punch = HolePunching::new(PeerId::random());
     punch.observed(connection(0), &addr("/ip4/203.0.113.1/tcp/1"));
     punch.observed(connection(1), &host(1));
     assert!(!punch.is_port_new_for_each());
@@ -55,7 +55,7 @@ fn only_a_few_public_addresses_are_named() {
 
 #[test]
 fn a_connection_counts_with_its_last_observation_only() {
-    let mut punch = Punch::new(PeerId::random());
+    let mut punch = HolePunching::new(PeerId::random());
     punch.observed(connection(0), &host(1));
     (2..20).for_each(|n| punch.observed(connection(1), &host(n)));
     assert_eq!(punch.named(), [&host(19), &host(1)]);
@@ -71,7 +71,7 @@ fn a_connection_counts_with_its_last_observation_only() {
 struct Node {
     relay: relay::Behaviour,
     relayed: relay::client::Behaviour,
-    punch: Punch,
+    punch: HolePunching,
 }
 
 /// A node that reaches nothing outside of this process.
@@ -86,7 +86,7 @@ fn node() -> Swarm<Node> {
         .multiplex(yamux::Config::default())
         .map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
     let relay = relay::Behaviour::new(local, relay::Config::default());
-    let node = Node { relay, relayed, punch: Punch::new(local) };
+    let node = Node { relay, relayed, punch: HolePunching::new(local) };
     Swarm::new(transport.boxed(), node, local, swarm::Config::with_tokio_executor())
 }
 

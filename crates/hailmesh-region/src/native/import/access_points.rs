@@ -5,19 +5,19 @@ use std::io;
 use hailmesh_roads::Kerbs;
 use hailmesh_types::GeoPoint;
 
-use super::budget::{Budget, DISTANCE, PLACE, POINT, SHAPE};
-use super::names::Draft;
+use super::budget::{Budget, DISTANCE_STEPS, PLACE_STEPS, POINT_STEPS, SHAPE_STEPS};
+use super::names::PlaceDraft;
 
 /// An area whose corners are nearer than this is small, metres.
-const SMALL_M: f64 = 500.0;
+const SMALL_AREA_SPAN_M: f64 = 500.0;
 /// The middle of a small area stands for it if a road is this near, metres.
-const WALK_M: f64 = 100.0;
+const WALK_DISTANCE_M: f64 = 100.0;
 /// So many points of an outline, evenly spread, are looked at.
-const SAMPLES: u32 = 32;
+const OUTLINE_SAMPLES: u32 = 32;
 /// A metre from a road to an area counts as so many towards its middle.
 const WALK_FACTOR: f64 = 4.0;
 /// The terminals of an airport that is mapped as a point are within this distance, metres.
-const TERMINAL_M: f64 = 3_000.0;
+const TERMINAL_RADIUS_M: f64 = 3_000.0;
 const IATA_LETTERS: usize = 3;
 /// What is added to the weight of a place that no road comes near.
 const OFF_ROAD_WEIGHT: u8 = 4;
@@ -39,14 +39,19 @@ fn extent(outline: &[GeoPoint]) -> Option<(GeoPoint, f64)> {
 
 /// The middle of a small area. That of a larger one may be far from every road, so a point of its outline.
 pub(crate) fn point_of(outline: &[GeoPoint]) -> Option<GeoPoint> {
-    extent(outline).map(|(middle, size_m)| if size_m < SMALL_M { middle } else { outline[outline.len() / 2] })
+    extent(outline)
+        .map(|(middle, size_m)| if size_m < SMALL_AREA_SPAN_M { middle } else { outline[outline.len() / 2] })
 }
 
 /// Moves each area to its main entrance or to a road.
-pub(crate) fn move_to_roads(places: &mut [Draft], kerbs: &Kerbs<'_>, budget: &mut Budget) -> io::Result<()> {
+pub(crate) fn move_to_roads(
+    places: &mut [PlaceDraft],
+    kerbs: &Kerbs<'_>,
+    budget: &mut Budget,
+) -> io::Result<()> {
     let mut kerb = |at: GeoPoint| {
         let (kerb, compared) = kerbs.nearest(at);
-        budget.spend(SHAPE + compared * DISTANCE).map(|()| kerb)
+        budget.spend(SHAPE_STEPS + compared * DISTANCE_STEPS).map(|()| kerb)
     };
     for place in places.iter_mut().filter(|place| !["street", "address"].contains(&&*place.entry.kind)) {
         match access_point(place, &mut kerb)? {
@@ -59,18 +64,20 @@ pub(crate) fn move_to_roads(places: &mut [Draft], kerbs: &Kerbs<'_>, budget: &mu
 
 /// None if no road comes near.
 fn access_point(
-    place: &Draft,
+    place: &PlaceDraft,
     kerb: &mut dyn FnMut(GeoPoint) -> io::Result<Option<GeoPoint>>,
 ) -> io::Result<Option<GeoPoint>> {
     if let Some(entrance) = place.entrance
-        && kerb(entrance)?.is_some_and(|kerb| kerb.distance_m(entrance) <= WALK_M)
+        && kerb(entrance)?.is_some_and(|kerb| kerb.distance_m(entrance) <= WALK_DISTANCE_M)
     {
         return Ok(Some(entrance));
     }
     let Some((middle, size_m)) = extent(&place.outline) else {
         return Ok(kerb(place.entry.at)?.map(|_| place.entry.at));
     };
-    if size_m < SMALL_M && kerb(middle)?.is_some_and(|kerb| kerb.distance_m(middle) <= WALK_M) {
+    if size_m < SMALL_AREA_SPAN_M
+        && kerb(middle)?.is_some_and(|kerb| kerb.distance_m(middle) <= WALK_DISTANCE_M)
+    {
         return Ok(Some(middle));
     }
     let mut best: Option<(f64, GeoPoint)> = None;
@@ -86,7 +93,7 @@ fn access_point(
 
 fn samples(outline: &[GeoPoint]) -> Vec<GeoPoint> {
     let sides = || outline.windows(2).map(|ends| (ends[0], ends[1], ends[0].distance_m(ends[1])));
-    let step_m = (sides().map(|side| side.2).sum::<f64>() / f64::from(SAMPLES)).max(1.0);
+    let step_m = (sides().map(|side| side.2).sum::<f64>() / f64::from(OUTLINE_SAMPLES)).max(1.0);
     let (mut samples, mut ahead_m) = (Vec::new(), 0.0);
     for (from, to, length_m) in sides() {
         while ahead_m < length_m {
@@ -99,12 +106,12 @@ fn samples(outline: &[GeoPoint]) -> Vec<GeoPoint> {
 }
 
 /// Moves each airport to its largest terminal for passengers, and gives its terminals its name and codes.
-pub(crate) fn move_to_terminals(places: &mut [Draft], budget: &mut Budget) -> io::Result<()> {
+pub(crate) fn move_to_terminals(places: &mut [PlaceDraft], budget: &mut Budget) -> io::Result<()> {
     let of_kind = |kind: &str| -> Vec<usize> {
         (0..places.len()).filter(|at| places[*at].entry.kind == kind).collect()
     };
     let (airports, terminals) = (of_kind("aerodrome"), of_kind("terminal"));
-    let rank = |terminal: &Draft| {
+    let rank = |terminal: &PlaceDraft| {
         let name = terminal.entry.name.to_lowercase();
         let is_for_passengers =
             !["cargo", "carga", "kargo", "fracht", "fret", "freight"].iter().any(|word| name.contains(word));
@@ -113,20 +120,20 @@ pub(crate) fn move_to_terminals(places: &mut [Draft], budget: &mut Budget) -> io
     let mut terminals: Vec<_> = terminals.into_iter().map(|at| (rank(&places[at]), at)).collect();
     terminals.sort_by(|(a, _), (b, _)| b.0.cmp(&a.0).then(b.1.total_cmp(&a.1)));
     for airport in airports {
-        budget.spend(terminals.len() * DISTANCE)?;
+        budget.spend(terminals.len() * DISTANCE_STEPS)?;
         let (entry, field) = (places[airport].entry.clone(), bounds(&places[airport].outline));
         let is_own = |at: GeoPoint| match field {
             Some([low, high]) => {
                 (low.lat()..=high.lat()).contains(&at.lat()) && (low.lon()..=high.lon()).contains(&at.lon())
             }
-            None => at.distance_m(entry.at) <= TERMINAL_M,
+            None => at.distance_m(entry.at) <= TERMINAL_RADIUS_M,
         };
-        let middle = |place: &Draft| point_of(&place.outline).unwrap_or(place.entry.at);
-        budget.spend(terminals.iter().map(|(_, at)| places[*at].outline.len() * POINT).sum())?;
+        let middle = |place: &PlaceDraft| point_of(&place.outline).unwrap_or(place.entry.at);
+        budget.spend(terminals.iter().map(|(_, at)| places[*at].outline.len() * POINT_STEPS).sum())?;
         let own: Vec<usize> =
             terminals.iter().map(|(_, at)| *at).filter(|at| is_own(middle(&places[*at]))).collect();
         for &terminal in &own {
-            budget.spend(PLACE + 2 * places[terminal].entry.postal.len())?;
+            budget.spend(PLACE_STEPS + 2 * places[terminal].entry.postal.len())?;
             let terminal = &mut places[terminal].entry;
             terminal.detail.clone_from(&entry.name);
             for code in entry.other_names.iter().filter(|name| name.len() == IATA_LETTERS) {

@@ -7,16 +7,16 @@
 use std::io;
 
 /// Steps that any extract may take, and more for each of its bytes.
-const STEPS: u64 = 400_000_000;
+const BASE_STEPS: u64 = 400_000_000;
 const STEPS_PER_BYTE: u64 = 400;
 
 /// What things cost, in steps: a tile of the map, a line or outline in a tile, a place without its
 /// texts, a point that is kept or clipped, and a distance.
-pub(crate) const TILE: usize = 4_000;
-pub(crate) const SHAPE: usize = 200;
-pub(crate) const PLACE: usize = 1_000;
-pub(crate) const POINT: usize = 16;
-pub(crate) const DISTANCE: usize = 8;
+pub(crate) const TILE_STEPS: usize = 4_000;
+pub(crate) const SHAPE_STEPS: usize = 200;
+pub(crate) const PLACE_STEPS: usize = 1_000;
+pub(crate) const POINT_STEPS: usize = 16;
+pub(crate) const DISTANCE_STEPS: usize = 8;
 
 /// The steps that are left.
 #[derive(Debug)]
@@ -25,7 +25,7 @@ pub(crate) struct Budget(u64);
 impl Budget {
     /// For an extract of so many bytes.
     pub(crate) const fn of(bytes: u64) -> Self {
-        Self(STEPS + STEPS_PER_BYTE * bytes)
+        Self(BASE_STEPS + STEPS_PER_BYTE * bytes)
     }
 
     pub(crate) fn spend(&mut self, steps: usize) -> io::Result<()> {
@@ -33,7 +33,7 @@ impl Budget {
             let what = format!(
                 "its map needs more work than the limit of {} million steps and {STEPS_PER_BYTE} for each byte \
                  of the file: take an extract of a town or a small country",
-                STEPS / 1_000_000
+                BASE_STEPS / 1_000_000
             );
             io::Error::new(io::ErrorKind::FileTooLarge, what)
         })?;

@@ -7,16 +7,16 @@ use std::ops::Range;
 use hailmesh_osm::{Tags, tag};
 use hailmesh_types::GeoPoint;
 
-use super::budget::{Budget, DISTANCE};
-use super::names::Draft;
+use super::budget::{Budget, DISTANCE_STEPS};
+use super::names::PlaceDraft;
 
 /// Kinds of place, how far one reaches from its centre, and by what a distance to it is divided: a city begins
 /// farther from its centre than a village. Metres.
-type Reach = (&'static str, f64, f64);
-const CITY: Reach = ("city", 15_000.0, 4.0);
-const TOWN: Reach = ("town", 15_000.0, 2.0);
-const VILLAGE: Reach = ("village", 3_000.0, 1.0);
-const PARTS: [Reach; 4] = [
+type SettlementKind = (&'static str, f64, f64);
+const CITY: SettlementKind = ("city", 15_000.0, 4.0);
+const TOWN: SettlementKind = ("town", 15_000.0, 2.0);
+const VILLAGE: SettlementKind = ("village", 3_000.0, 1.0);
+const TOWN_PARTS: [SettlementKind; 4] = [
     ("borough", 3_000.0, 1.0),
     ("suburb", 2_000.0, 1.0),
     ("quarter", 1_000.0, 1.0),
@@ -47,13 +47,13 @@ pub(crate) fn is_settlement(kind: &str) -> bool {
 }
 
 fn is_part(kind: &str) -> bool {
-    PARTS.iter().any(|reach| reach.0 == kind)
+    TOWN_PARTS.iter().any(|reach| reach.0 == kind)
 }
 
 /// Gives each place a town, unless its address names one: the nearest within the smallest boundary that has any,
 /// or else the nearest of all. Sorts the places from south to north.
 pub(crate) fn find_towns(
-    places: &mut Vec<Draft>,
+    places: &mut Vec<PlaceDraft>,
     mut boundaries: Vec<Boundary>,
     budget: &mut Budget,
 ) -> io::Result<()> {
@@ -74,7 +74,7 @@ pub(crate) fn find_towns(
 }
 
 /// Gives some places that have no town the nearest among themselves. A town is in no other.
-fn settle(places: &mut [Draft], some: &[usize], budget: &mut Budget) -> io::Result<()> {
+fn settle(places: &mut [PlaceDraft], some: &[usize], budget: &mut Budget) -> io::Result<()> {
     let centres = Centres::among(places, some, &[CITY, TOWN, VILLAGE]);
     for &at in some {
         let place = &places[at];
@@ -90,7 +90,7 @@ fn settle(places: &mut [Draft], some: &[usize], budget: &mut Budget) -> io::Resu
 }
 
 /// The places within a boundary: those east of which it passes an odd number of times.
-fn inside(places: &[Draft], boundary: &Boundary, budget: &mut Budget) -> io::Result<Vec<usize>> {
+fn inside(places: &[PlaceDraft], boundary: &Boundary, budget: &mut Budget) -> io::Result<Vec<usize>> {
     let south_of = |at: &GeoPoint| places.partition_point(|place| place.entry.at.lat_e7() < at.lat_e7());
     let rows = || boundary.lines.iter().flatten().map(south_of);
     let band = rows().min().unwrap_or(0)..rows().max().unwrap_or(0);
@@ -98,7 +98,7 @@ fn inside(places: &[Draft], boundary: &Boundary, budget: &mut Budget) -> io::Res
     for ends in boundary.lines.iter().flat_map(|line| line.windows(2)) {
         let (a, b) = (ends[0], ends[1]);
         let beside = south_of(&a).min(south_of(&b))..south_of(&a).max(south_of(&b));
-        budget.spend(DISTANCE + beside.len())?;
+        budget.spend(DISTANCE_STEPS + beside.len())?;
         for at in beside {
             let place = places[at].entry.at;
             let lon = a.lon() + (place.lat() - a.lat()) / (b.lat() - a.lat()) * (b.lon() - a.lon());
@@ -111,12 +111,13 @@ fn inside(places: &[Draft], boundary: &Boundary, budget: &mut Budget) -> io::Res
 
 /// Writes into each place its street or its part of the town, and its town. Larger towns nearby can be typed,
 /// too, because a postal address may name them. Sorts the places from south to north.
-pub(crate) fn describe(places: &mut [Draft], budget: &mut Budget) -> io::Result<()> {
+pub(crate) fn describe(places: &mut [PlaceDraft], budget: &mut Budget) -> io::Result<()> {
     places.sort_by_key(|place| place.entry.at.lat_e7());
     let all: Vec<usize> = (0..places.len()).collect();
-    let (parts, towns) = (Centres::among(places, &all, &PARTS), Centres::among(places, &all, &[CITY, TOWN]));
+    let (parts, towns) =
+        (Centres::among(places, &all, &TOWN_PARTS), Centres::among(places, &all, &[CITY, TOWN]));
     for at in all {
-        let Draft { entry, town, .. } = &places[at];
+        let PlaceDraft { entry, town, .. } = &places[at];
         if entry.kind == CITY.0 || entry.kind == TOWN.0 {
             continue;
         }
@@ -142,11 +143,11 @@ pub(crate) fn describe(places: &mut [Draft], budget: &mut Budget) -> io::Result<
 }
 
 /// For each of some kinds, its places from south to north.
-struct Centres(Vec<(Reach, Vec<(GeoPoint, usize)>)>);
+struct Centres(Vec<(SettlementKind, Vec<(GeoPoint, usize)>)>);
 
 impl Centres {
-    fn among(places: &[Draft], some: &[usize], reaches: &[Reach]) -> Self {
-        let of_kind = |reach: &Reach| {
+    fn among(places: &[PlaceDraft], some: &[usize], reaches: &[SettlementKind]) -> Self {
+        let of_kind = |reach: &SettlementKind| {
             let own = some.iter().filter(|at| places[**at].entry.kind == reach.0);
             (*reach, own.map(|at| (places[*at].entry.at, *at)).collect())
         };
@@ -162,7 +163,7 @@ impl Centres {
                 centres.partition_point(|centre| f64::from(centre.0.lat_e7()) < lat_e7)
             };
             let band = &centres[south_of(-reach_m)..south_of(*reach_m)];
-            budget.spend(1 + band.len() * DISTANCE)?;
+            budget.spend(1 + band.len() * DISTANCE_STEPS)?;
             for (centre, index) in band {
                 let away_m = centre.distance_m(at);
                 if away_m < *reach_m && nearest.is_none_or(|(least, _)| away_m / size < least) {

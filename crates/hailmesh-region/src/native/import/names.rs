@@ -6,7 +6,7 @@ use hailmesh_osm::{Tags, tag};
 use hailmesh_places::Entry;
 use hailmesh_types::GeoPoint;
 
-use super::budget::{Budget, DISTANCE};
+use super::budget::{Budget, DISTANCE_STEPS};
 use super::districts::{admin_level, is_settlement};
 use crate::text::inert;
 
@@ -15,12 +15,12 @@ use crate::text::inert;
 const KINDS: [(&str, &[&str], u8); 23] = [
     ("amenity", &["bus_station", "ferry_terminal"], 0),
     ("railway", &["station", "halt"], 0),
-    ("railway", &["tram_stop", "subway_entrance", "train_station_entrance"], STOP),
+    ("railway", &["tram_stop", "subway_entrance", "train_station_entrance"], STOP_WEIGHT),
     ("aeroway", &["aerodrome", "terminal", "heliport", "helipad"], 1),
     ("place", &[], 0),
     ("aerialway", &["station"], 2),
     ("public_transport", &["station"], 0),
-    ("highway", &["bus_stop"], STOP),
+    ("highway", &["bus_stop"], STOP_WEIGHT),
     ("natural", &["beach"], 1),
     ("tourism", &[], 1),
     ("leisure", &[], 1),
@@ -42,15 +42,15 @@ const KINDS: [(&str, &[&str], u8); 23] = [
     ("barrier", &["border_control"], 3),
 ];
 /// Things with such a value are no places to go to.
-const NONE: [&str; 2] = ["no", "state"];
+const IGNORED_VALUES: [&str; 2] = ["no", "state"];
 /// A thing with such a key is known beyond its town, and is shown first.
-const NOTABLE: [&str; 3] = ["wikidata", "wikipedia", "iata"];
+const NOTABLE_KEYS: [&str; 3] = ["wikidata", "wikipedia", "iata"];
 /// How early streets, stops and addresses are shown.
-const STREET: u8 = 0;
-const STOP: u8 = 3;
-const ADDRESS: u8 = 4;
+const STREET_WEIGHT: u8 = 0;
+const STOP_WEIGHT: u8 = 3;
+const ADDRESS_WEIGHT: u8 = 4;
 /// Keys of other names. Those in further languages follow, up to the most of a place.
-const OTHER_NAMES: [&str; 9] = [
+const OTHER_NAME_KEYS: [&str; 9] = [
     "name:en",
     "int_name",
     "alt_name",
@@ -65,7 +65,7 @@ const OTHER_NAMES_MAX: usize = 32;
 
 /// A place while its map is made.
 #[derive(Debug)]
-pub(crate) struct Draft {
+pub(crate) struct PlaceDraft {
     pub(crate) entry: Entry,
     /// Empty while it is not known.
     pub(crate) town: String,
@@ -74,7 +74,7 @@ pub(crate) struct Draft {
     pub(crate) entrance: Option<GeoPoint>,
 }
 
-impl From<Entry> for Draft {
+impl From<Entry> for PlaceDraft {
     /// The detail of an address is its town.
     fn from(entry: Entry) -> Self {
         let town = if entry.kind == "address" { entry.detail.clone() } else { String::new() };
@@ -90,10 +90,10 @@ fn name<'b>(tags: Tags<'b>) -> Option<&'b str> {
 fn other_names(tags: Tags<'_>) -> Vec<String> {
     let is_language = |key: &str| {
         let language = key.strip_prefix("name:").and_then(|language| language.split(['-', '_']).next());
-        language.is_some_and(|language| language.len() <= 3) && !OTHER_NAMES.contains(&key)
+        language.is_some_and(|language| language.len() <= 3) && !OTHER_NAME_KEYS.contains(&key)
     };
     let languages = tags.iter().filter(|(key, _)| is_language(key)).map(|(_, name)| *name);
-    let names = OTHER_NAMES
+    let names = OTHER_NAME_KEYS
         .iter()
         .filter_map(|key| tag(tags, key))
         .chain(languages)
@@ -123,17 +123,18 @@ pub(crate) fn kind<'b>(tags: Tags<'b>) -> Option<(&'b str, u8)> {
     }
     let known = KINDS.iter().find_map(|(key, values, weight)| {
         let value = tag(tags, key).filter(|value| values.is_empty() || values.contains(value))?;
-        (!NONE.contains(&value)).then_some((if value == "yes" { *key } else { value }, *weight))
+        (!IGNORED_VALUES.contains(&value)).then_some((if value == "yes" { *key } else { value }, *weight))
     });
-    let stop = || (is("public_transport", "platform") && is("bus", "yes")).then_some(("bus_stop", STOP));
+    let stop =
+        || (is("public_transport", "platform") && is("bus", "yes")).then_some(("bus_stop", STOP_WEIGHT));
     let junction = || is("junction", "yes").then_some(("junction", 3));
     let district = || admin_level(tags).filter(|_| is("type", "boundary")).map(|_| ("administrative", 0));
     let (kind, weight) = known.or_else(stop).or_else(junction).or_else(district)?;
-    Some((kind, if NOTABLE.iter().any(|key| tag(tags, key).is_some()) { 0 } else { weight }))
+    Some((kind, if NOTABLE_KEYS.iter().any(|key| tag(tags, key).is_some()) { 0 } else { weight }))
 }
 
 /// A thing that people look for by its name.
-pub(crate) fn named(tags: Tags<'_>, at: GeoPoint) -> Option<Draft> {
+pub(crate) fn named(tags: Tags<'_>, at: GeoPoint) -> Option<PlaceDraft> {
     let (kind, weight) = kind(tags)?;
     let entry = Entry {
         detail: inert(street_of(tags).unwrap_or_default()),
@@ -142,11 +143,11 @@ pub(crate) fn named(tags: Tags<'_>, at: GeoPoint) -> Option<Draft> {
         ..Entry::new(&inert(name(tags).unwrap_or_default()), &inert(kind), at, weight)
     };
     let town = tag(tags, "addr:city").filter(|_| !is_settlement(kind));
-    Some(Draft { town: inert(town.unwrap_or_default()), ..entry.into() })
+    Some(PlaceDraft { town: inert(town.unwrap_or_default()), ..entry.into() })
 }
 
 pub(crate) fn street(name: &str, tags: Tags<'_>, at: GeoPoint) -> Entry {
-    Entry { other_names: other_names(tags), ..Entry::new(name, "street", at, STREET) }
+    Entry { other_names: other_names(tags), ..Entry::new(name, "street", at, STREET_WEIGHT) }
 }
 
 pub(crate) fn address(street: &str, number: &str, tags: Tags<'_>, at: GeoPoint) -> Entry {
@@ -155,19 +156,19 @@ pub(crate) fn address(street: &str, number: &str, tags: Tags<'_>, at: GeoPoint) 
         detail: inert(tag(tags, "addr:city").unwrap_or_default()),
         postal: postal(tags),
         number: number.clone(),
-        ..Entry::new(&format!("{} {number}", inert(street)), "address", at, ADDRESS)
+        ..Entry::new(&format!("{} {number}", inert(street)), "address", at, ADDRESS_WEIGHT)
     }
 }
 
 /// One of each name and kind within some metres: a street has many pieces, a stop one in each direction. Two
 /// shops in two streets stay two, and so do the streets of two towns.
-pub(crate) fn merged(mut places: Vec<Draft>, budget: &mut Budget) -> io::Result<Vec<Draft>> {
-    const PLACE_M: f64 = 100.0;
-    const STOPS_M: f64 = 300.0;
-    const STREET_M: f64 = 1_500.0;
-    const SETTLEMENT_M: f64 = 3_000.0;
+pub(crate) fn merged(mut places: Vec<PlaceDraft>, budget: &mut Budget) -> io::Result<Vec<PlaceDraft>> {
+    const PLACE_RADIUS_M: f64 = 100.0;
+    const STOP_RADIUS_M: f64 = 300.0;
+    const STREET_RADIUS_M: f64 = 1_500.0;
+    const SETTLEMENT_RADIUS_M: f64 = 3_000.0;
     // Of equal places, the one that says most is kept; of a town, its centre and not its area.
-    let rank = |Draft { entry, outline, .. }: &Draft| {
+    let rank = |PlaceDraft { entry, outline, .. }: &PlaceDraft| {
         let is_area = is_settlement(&entry.kind) && !outline.is_empty();
         (
             is_area,
@@ -183,15 +184,15 @@ pub(crate) fn merged(mut places: Vec<Draft>, budget: &mut Budget) -> io::Result<
             .cmp(&(&b.entry.name, &b.entry.kind))
             .then_with(|| rank(a).cmp(&rank(b)))
     });
-    let mut kept: Vec<Draft> = Vec::with_capacity(places.len());
+    let mut kept: Vec<PlaceDraft> = Vec::with_capacity(places.len());
     for place in places {
         let Entry { name, kind, detail, at, .. } = &place.entry;
         let near = match kind.as_str() {
-            "street" | "footway" | "steps" => STREET_M,
-            kind if is_settlement(kind) => SETTLEMENT_M,
-            "bus_stop" | "tram_stop" => STOPS_M,
-            _ if place.entry.weight == 0 => STOPS_M,
-            _ => PLACE_M,
+            "street" | "footway" | "steps" => STREET_RADIUS_M,
+            kind if is_settlement(kind) => SETTLEMENT_RADIUS_M,
+            "bus_stop" | "tram_stop" => STOP_RADIUS_M,
+            _ if place.entry.weight == 0 => STOP_RADIUS_M,
+            _ => PLACE_RADIUS_M,
         };
         let mut same =
             kept.iter().rev().take_while(|other| other.entry.name == *name && other.entry.kind == *kind);
@@ -202,7 +203,7 @@ pub(crate) fn merged(mut places: Vec<Draft>, budget: &mut Budget) -> io::Result<
                 && (kind != "street" || place.town == other.town)
                 && other.entry.at.distance_m(*at) < near
         });
-        budget.spend(compared * DISTANCE)?;
+        budget.spend(compared * DISTANCE_STEPS)?;
         if !is_known {
             kept.push(place);
         }

@@ -3,28 +3,28 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
-use super::budget::{Budget, POINT, SHAPE, TILE};
-use crate::tiles::{LEVELS, Line, Spot, Tile, UNITS};
+use super::budget::{Budget, POINT_STEPS, SHAPE_STEPS, TILE_STEPS};
+use crate::tiles::{LEVELS, Line, MapPoint, Tile, UNITS};
 
 /// Lines and areas go on so far beyond the edge of a tile, so that no seam shows.
-const MARGIN: i32 = 64;
+const MARGIN_UNITS: i32 = 64;
 /// The least class of a road in the overview.
-const MAJOR: u8 = 4;
+const OVERVIEW_CLASS_MIN: u8 = 4;
 /// The least width of an area in the overview, units.
-const LARGE: i32 = 24;
+const OVERVIEW_WIDTH_MIN: i32 = 24;
 /// An area that spans more tiles than this, such as an ocean, is drawn only near its own points and
 /// near roads.
-const SPAN_MAX: i64 = 128 * 128;
+const AREA_TILES_MAX: i64 = 128 * 128;
 /// How near, tiles.
-const NEAR: i32 = 2;
+const NEARBY_TILES: i32 = 2;
 /// Two points of a road that are farther apart are a mistake of the extract, or lie on both sides of the
 /// 180th meridian, and no line joins them. Degrees of longitude, or as far on the map to the north.
-pub(crate) const LEAP_DEGREES: f64 = 3.0;
+pub(crate) const SEGMENT_DEGREES_MAX: f64 = 3.0;
 
-impl Spot {
+impl MapPoint {
     /// Whether a road can lead straight to another one.
     pub(crate) fn reaches(&self, other: &Self) -> bool {
-        (self.x - other.x).abs().max((self.y - other.y).abs()) * 360.0 <= LEAP_DEGREES
+        (self.x - other.x).abs().max((self.y - other.y).abs()) * 360.0 <= SEGMENT_DEGREES_MAX
     }
 }
 
@@ -36,7 +36,7 @@ type Ring = Vec<(i32, i32)>;
 pub(crate) struct Tiles(pub(crate) BTreeMap<(u8, i32, i32), Tile>);
 
 /// An area that is being cut into the tiles of a level.
-struct Cutting<'a> {
+struct AreaClipper<'a> {
     level: u8,
     kind: &'a str,
     budget: &'a mut Budget,
@@ -48,11 +48,11 @@ impl Tiles {
         &mut self,
         class: u8,
         name: &str,
-        line: &[Spot],
+        line: &[MapPoint],
         budget: &mut Budget,
     ) -> io::Result<()> {
         for level in LEVELS {
-            if level < LEVELS[1] && !(MAJOR..7).contains(&class) {
+            if level < LEVELS[1] && !(OVERVIEW_CLASS_MIN..7).contains(&class) {
                 continue;
             }
             for ((x, y), pieces) in pieces(&thinned(line, level), budget)? {
@@ -65,19 +65,25 @@ impl Tiles {
     }
 
     /// Adds an area with its holes.
-    pub(crate) fn area(&mut self, kind: &str, rings: &[Vec<Spot>], budget: &mut Budget) -> io::Result<()> {
+    pub(crate) fn area(
+        &mut self,
+        kind: &str,
+        rings: &[Vec<MapPoint>],
+        budget: &mut Budget,
+    ) -> io::Result<()> {
         for level in LEVELS {
             let rings: Vec<Ring> = rings.iter().map(|ring| thinned(ring, level)).collect();
             let (west, east) = bounds(rings.iter().flatten().map(|point| point.0));
             let (north, south) = bounds(rings.iter().flatten().map(|point| point.1));
-            if level < LEVELS[1] && (kind == "building" || east - west < LARGE) {
+            if level < LEVELS[1] && (kind == "building" || east - west < OVERVIEW_WIDTH_MIN) {
                 continue;
             }
-            let part = [west - MARGIN, north - MARGIN, east + MARGIN, south + MARGIN].map(tile_of);
+            let part = [west - MARGIN_UNITS, north - MARGIN_UNITS, east + MARGIN_UNITS, south + MARGIN_UNITS]
+                .map(tile_of);
             let span = i64::from(part[2] - part[0] + 1) * i64::from(part[3] - part[1] + 1);
-            let anchors = (span > SPAN_MAX).then(|| self.anchors(level, &rings));
+            let anchors = (span > AREA_TILES_MAX).then(|| self.anchors(level, &rings));
             budget.spend(if anchors.is_some() { self.0.len() } else { 0 })?;
-            self.cut(&mut Cutting { level, kind, budget }, &rings, part, anchors.as_deref())?;
+            self.cut(&mut AreaClipper { level, kind, budget }, &rings, part, anchors.as_deref())?;
         }
         Ok(())
     }
@@ -93,16 +99,17 @@ impl Tiles {
     /// to look at all of them for each tile. With anchors, only tiles near one of them are drawn.
     fn cut(
         &mut self,
-        area: &mut Cutting<'_>,
+        area: &mut AreaClipper<'_>,
         rings: &[Ring],
         part: [i32; 4],
         anchors: Option<&[(i32, i32)]>,
     ) -> io::Result<()> {
         let [west, north, east, south] = part;
         let points: usize = rings.iter().map(Vec::len).sum();
-        area.budget.spend(SHAPE + points * POINT + anchors.map_or(0, <[_]>::len))?;
+        area.budget.spend(SHAPE_STEPS + points * POINT_STEPS + anchors.map_or(0, <[_]>::len))?;
         let is_near = |(x, y): &(i32, i32)| {
-            (west - NEAR..=east + NEAR).contains(x) && (north - NEAR..=south + NEAR).contains(y)
+            (west - NEARBY_TILES..=east + NEARBY_TILES).contains(x)
+                && (north - NEARBY_TILES..=south + NEARBY_TILES).contains(y)
         };
         let anchors: Option<Vec<_>> = anchors.map(|all| all.iter().copied().filter(is_near).collect());
         if anchors.as_ref().is_some_and(Vec::is_empty) {
@@ -130,14 +137,14 @@ impl Tiles {
 
     fn tile(&mut self, at: (u8, i32, i32), budget: &mut Budget) -> io::Result<&mut Tile> {
         if !self.0.contains_key(&at) {
-            budget.spend(TILE)?;
+            budget.spend(TILE_STEPS)?;
         }
         Ok(self.0.entry(at).or_default())
     }
 }
 
 /// In units, without points that the eye cannot tell from the one before.
-fn thinned(line: &[Spot], level: u8) -> Vec<(i32, i32)> {
+fn thinned(line: &[MapPoint], level: u8) -> Vec<(i32, i32)> {
     let near = if level < LEVELS[1] { 12 } else { 2 };
     let mut points: Vec<(i32, i32)> = Vec::with_capacity(line.len());
     for (at, spot) in line.iter().enumerate() {
@@ -166,15 +173,15 @@ const fn tile_of(units: i32) -> i32 {
 /// The tiles in which a straight line may be seen, with their margins.
 fn passed(a: (i32, i32), b: (i32, i32)) -> impl Iterator<Item = (i32, i32)> {
     let (a, b) = (a.min(b), a.max(b));
-    (tile_of(a.0 - MARGIN)..=tile_of(b.0 + MARGIN)).flat_map(move |column| {
+    (tile_of(a.0 - MARGIN_UNITS)..=tile_of(b.0 + MARGIN_UNITS)).flat_map(move |column| {
         #[expect(clippy::cast_possible_truncation, reason = "between two points of the map")]
         let y_at = |x: i32| {
             let part = f64::from(x.clamp(a.0, b.0) - a.0) / f64::from(b.0 - a.0);
             a.1 + (part * f64::from(b.1 - a.1)) as i32
         };
-        let edges = [column * UNITS - MARGIN, (column + 1) * UNITS + MARGIN];
+        let edges = [column * UNITS - MARGIN_UNITS, (column + 1) * UNITS + MARGIN_UNITS];
         let (north, south) = bounds(if a.0 == b.0 { [a.1, b.1] } else { edges.map(y_at) }.into_iter());
-        (tile_of(north - MARGIN)..=tile_of(south + MARGIN)).map(move |row| (column, row))
+        (tile_of(north - MARGIN_UNITS)..=tile_of(south + MARGIN_UNITS)).map(move |row| (column, row))
     })
 }
 
@@ -185,10 +192,10 @@ fn pieces(points: &[(i32, i32)], budget: &mut Budget) -> io::Result<BTreeMap<(i3
         for tile in passed(pair[0], pair[1]) {
             let pieces = tiles.entry(tile).or_default();
             if let Some(piece) = pieces.last_mut().filter(|piece| piece.last() == Some(&pair[0])) {
-                budget.spend(POINT)?;
+                budget.spend(POINT_STEPS)?;
                 piece.push(pair[1]);
             } else {
-                budget.spend(SHAPE)?;
+                budget.spend(SHAPE_STEPS)?;
                 pieces.push(pair.to_vec());
             }
         }
@@ -199,8 +206,8 @@ fn pieces(points: &[(i32, i32)], budget: &mut Budget) -> io::Result<BTreeMap<(i3
 /// The part of an area in the tiles from one corner to another, by the algorithm of Sutherland and
 /// Hodgman.
 fn clipped(ring: &[(i32, i32)], [west, north, east, south]: [i32; 4]) -> Ring {
-    let (west, north) = (west * UNITS - MARGIN, north * UNITS - MARGIN);
-    let (east, south) = ((east + 1) * UNITS + MARGIN, (south + 1) * UNITS + MARGIN);
+    let (west, north) = (west * UNITS - MARGIN_UNITS, north * UNITS - MARGIN_UNITS);
+    let (east, south) = ((east + 1) * UNITS + MARGIN_UNITS, (south + 1) * UNITS + MARGIN_UNITS);
     // Each edge: whether it bounds x, the limit, and on which side the tile lies.
     let edges = [(true, west, 1), (true, east, -1), (false, north, 1), (false, south, -1)];
     let mut ring = ring.to_vec();
@@ -248,7 +255,7 @@ mod tests {
         let wide = [(-10_000, 100), (10_000, 100), (10_000, 200), (-10_000, 200)];
         let cut = clipped(&wide, [0; 4]);
         assert_eq!(cut.len(), 4);
-        assert!(cut.iter().all(|point| (-MARGIN..=UNITS + MARGIN).contains(&point.0)));
+        assert!(cut.iter().all(|point| (-MARGIN_UNITS..=UNITS + MARGIN_UNITS).contains(&point.0)));
         assert!(clipped(&wide, [0, 1, 0, 1]).is_empty());
     }
 

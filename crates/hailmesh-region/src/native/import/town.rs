@@ -11,14 +11,14 @@ use hailmesh_roads::{Builder, Built, Kerbs, Network, NetworkError, Rights, Speed
 use hailmesh_types::GeoPoint;
 
 use super::access_points::{move_to_roads, move_to_terminals, point_of};
-use super::budget::{Budget, DISTANCE, PLACE, POINT, SHAPE};
+use super::budget::{Budget, DISTANCE_STEPS, PLACE_STEPS, POINT_STEPS, SHAPE_STEPS};
 use super::districts::{Boundary, admin_level, describe, find_towns};
 use super::houses::{Houses, Id};
-use super::names::{Draft, kind, merged, named, street};
+use super::names::{PlaceDraft, kind, merged, named, street};
 use super::sea::{sea, shores};
-use super::tiles::{LEAP_DEGREES, Tiles};
+use super::tiles::{SEGMENT_DEGREES_MAX, Tiles};
 use crate::text::inert;
-use crate::tiles::Spot;
+use crate::tiles::MapPoint;
 use crate::{EXTRACT_LIMIT, POINTS_MAX, RegionError};
 
 /// The content of a map.
@@ -32,7 +32,7 @@ pub(crate) struct Town {
 
 /// What must be known of an extract before it is drawn.
 #[derive(Default)]
-struct Survey {
+struct ExtractIndex {
     points: usize,
     /// Whether points follow ways, as in extracts that were joined.
     is_mixed: bool,
@@ -41,7 +41,7 @@ struct Survey {
 }
 
 /// What an extract holds while it is read.
-struct Reading {
+struct TownBuilder {
     town: Town,
     budget: Budget,
     roads: Builder,
@@ -68,7 +68,7 @@ fn pass(
     Ok(try_read_with_places(BufReader::new(File::open(path)?.take(EXTRACT_LIMIT.bytes())), each)?)
 }
 
-impl Survey {
+impl ExtractIndex {
     /// Keeps no points, so that an extract with too many is refused before it fills the memory.
     fn of(path: &Path, budget: &mut Budget) -> Result<Self, RegionError> {
         let (mut survey, mut has_ways) = (Self::default(), false);
@@ -85,7 +85,7 @@ impl Survey {
                 Element::Relation { ways, tags }
                     if area(tags).is_some() || is_place(tags) || admin_level(tags).is_some() =>
                 {
-                    budget.spend(ways.len() * 2 * POINT)?;
+                    budget.spend(ways.len() * 2 * POINT_STEPS)?;
                     survey.wanted.extend(ways.iter().map(|(id, _)| *id));
                 }
                 Element::Relation { .. } => {}
@@ -98,15 +98,21 @@ impl Survey {
 
 /// The places that were read so far.
 #[derive(Default)]
-struct Drafts(Vec<Draft>);
+struct Drafts(Vec<PlaceDraft>);
 
 impl Drafts {
-    fn keep(&mut self, places: impl IntoIterator<Item: Into<Draft>>, budget: &mut Budget) -> io::Result<()> {
+    fn keep(
+        &mut self,
+        places: impl IntoIterator<Item: Into<PlaceDraft>>,
+        budget: &mut Budget,
+    ) -> io::Result<()> {
         for place in places {
-            let place: Draft = place.into();
+            let place: PlaceDraft = place.into();
             let Entry { name, kind, detail, postal, other_names, .. } = &place.entry;
             let texts = [name, kind, detail, postal, &place.town].into_iter().chain(other_names);
-            budget.spend(PLACE + 2 * texts.map(String::len).sum::<usize>() + place.outline.len() * POINT)?;
+            budget.spend(
+                PLACE_STEPS + 2 * texts.map(String::len).sum::<usize>() + place.outline.len() * POINT_STEPS,
+            )?;
             self.0.push(place);
         }
         Ok(())
@@ -124,8 +130,8 @@ impl Town {
         let bytes = std::fs::metadata(path)?.len();
         EXTRACT_LIMIT.check(bytes).map_err(PbfError::Io)?;
         let mut budget = Budget::of(bytes);
-        let Survey { points, is_mixed, wanted } = Survey::of(path, &mut budget)?;
-        let mut reading = Reading {
+        let ExtractIndex { points, is_mixed, wanted } = ExtractIndex::of(path, &mut budget)?;
+        let mut reading = TownBuilder {
             town: Self::default(),
             budget,
             roads: Builder::new(rights),
@@ -157,7 +163,7 @@ impl Town {
         })?;
         if reading.town.tiles.0.is_empty() {
             let what = format!(
-                "it has no streets: the points of its roads are farther apart than the limit of {LEAP_DEGREES} degrees"
+                "it has no streets: the points of its roads are farther apart than the limit of {SEGMENT_DEGREES_MAX} degrees"
             );
             let leaps = PbfError::Io(io::Error::new(io::ErrorKind::InvalidData, what));
             return Err(if reading.has_leaps { leaps.into() } else { RegionError::Empty });
@@ -170,7 +176,7 @@ impl Town {
     }
 }
 
-impl Reading {
+impl TownBuilder {
     fn finish(mut self, roads: Option<&Network>) -> io::Result<Town> {
         self.sea()?;
         let Self { town, mut budget, places: Drafts(mut places), boundaries, .. } = self;
@@ -196,7 +202,7 @@ impl Reading {
         ));
         self.roads.point(id, tags);
         if tag(tags, "entrance") == Some("main") {
-            self.budget.spend(2 * POINT)?;
+            self.budget.spend(2 * POINT_STEPS)?;
             self.entrances.insert(id);
         }
         self.name(Some(Id::Point(id)), tags, at, &[])
@@ -208,7 +214,7 @@ impl Reading {
             return Ok(());
         }
         if tag(tags, "addr:housenumber").is_some() {
-            self.budget.spend(SHAPE)?;
+            self.budget.spend(SHAPE_STEPS)?;
         }
         if let Some(mut place) = named(tags, at) {
             place.entrance =
@@ -237,7 +243,7 @@ impl Reading {
     /// Keeps a way that an area is made of.
     fn outline(&mut self, id: i64, refs: &[i64]) -> io::Result<()> {
         if self.wanted.contains(&id) {
-            self.budget.spend(refs.len() * POINT)?;
+            self.budget.spend(refs.len() * POINT_STEPS)?;
             self.outlines.insert(id, refs.to_vec());
         }
         Ok(())
@@ -247,22 +253,22 @@ impl Reading {
         if tags.is_empty() {
             return Ok(());
         }
-        self.budget.spend(refs.len() * POINT)?;
+        self.budget.spend(refs.len() * POINT_STEPS)?;
         if self.roads.way(id, refs, tags) {
-            self.budget.spend(SHAPE + refs.len() * 4 * POINT)?;
+            self.budget.spend(SHAPE_STEPS + refs.len() * 4 * POINT_STEPS)?;
         }
         self.places.keep(self.houses.in_row(refs, tags), &mut self.budget)?;
         if tag(tags, "natural") == Some("coastline") {
-            self.budget.spend(SHAPE + refs.len() * 2 * POINT)?;
+            self.budget.spend(SHAPE_STEPS + refs.len() * 2 * POINT_STEPS)?;
             self.shores.push(refs.to_vec());
         }
         let line = self.line(refs);
         let Some(middle) = line.get(line.len() / 2).copied() else { return Ok(()) };
-        let spots = || line.iter().copied().map(Spot::of).collect::<Vec<_>>();
+        let spots = || line.iter().copied().map(MapPoint::of).collect::<Vec<_>>();
         let is_closed = refs.len() > 3 && refs.first() == refs.last();
         if let Some(class) = road(tags).filter(|_| line.len() > 1) {
             let name = inert(tag(tags, "name").unwrap_or_default());
-            for stretch in spots().chunk_by(Spot::reaches) {
+            for stretch in spots().chunk_by(MapPoint::reaches) {
                 self.has_leaps |= stretch.len() < line.len();
                 self.town.tiles.road(class, &name, stretch, &mut self.budget)?;
             }
@@ -279,25 +285,26 @@ impl Reading {
     }
 
     fn sea(&mut self) -> io::Result<()> {
-        let Some((low, high)) = self.town.corners.map(|(low, high)| (Spot::of(low), Spot::of(high))) else {
+        let Some((low, high)) = self.town.corners.map(|(low, high)| (MapPoint::of(low), MapPoint::of(high)))
+        else {
             return Ok(());
         };
         let shores = shores(std::mem::take(&mut self.shores));
-        let point = |point| (Spot::of(point).x, Spot::of(point).y);
+        let point = |point| (MapPoint::of(point).x, MapPoint::of(point).y);
         let shores: Vec<Vec<_>> =
             shores.iter().map(|shore| self.line(shore).into_iter().map(point).collect()).collect();
         // Each open shore looks for its successor among all others, by its distances from the four edges.
         let open = shores.iter().filter(|shore| shore.len() > 2 && shore.first() != shore.last()).count();
-        self.budget.spend(open.saturating_mul(open).saturating_mul(4 * DISTANCE))?;
+        self.budget.spend(open.saturating_mul(open).saturating_mul(4 * DISTANCE_STEPS))?;
         let outlines = sea(shores, [low.x, high.y, high.x, low.y]);
-        let spots = |ring: Vec<_>| ring.into_iter().map(|(x, y)| Spot { x, y }).collect();
-        let rings: Vec<Vec<Spot>> = outlines.into_iter().map(spots).collect();
+        let spots = |ring: Vec<_>| ring.into_iter().map(|(x, y)| MapPoint { x, y }).collect();
+        let rings: Vec<Vec<MapPoint>> = outlines.into_iter().map(spots).collect();
         self.town.tiles.area("water", &rings, &mut self.budget)
     }
 
     fn relation(&mut self, ways: Members<'_>, points: Members<'_>, tags: Tags<'_>) -> io::Result<()> {
         if self.roads.relation(ways, points, tags) {
-            self.budget.spend(ways.len() * ways.len() * SHAPE)?;
+            self.budget.spend(ways.len() * ways.len() * SHAPE_STEPS)?;
         }
         self.places.keep(self.houses.of_street(ways, points, tags), &mut self.budget)?;
         if is_place(tags) {
@@ -305,7 +312,7 @@ impl Reading {
             for piece in
                 ways.iter().filter(|way| way.1 != "inner").filter_map(|way| self.outlines.get(&way.0))
             {
-                self.budget.spend(piece.len() * 2 * POINT)?;
+                self.budget.spend(piece.len() * 2 * POINT_STEPS)?;
                 outline.extend(piece);
             }
             self.sort();
@@ -328,7 +335,7 @@ impl Reading {
         let (mut lines, mut loose_ends) = (Vec::new(), BTreeSet::new());
         for (id, _) in ways {
             let Some(refs) = self.outlines.get(id) else { return Ok(()) };
-            self.budget.spend(SHAPE + refs.len() * 2 * POINT)?;
+            self.budget.spend(SHAPE_STEPS + refs.len() * 2 * POINT_STEPS)?;
             let Some(line) = refs.iter().map(|id| self.position(*id)).collect() else { return Ok(()) };
             lines.push(line);
             for end in refs.first().into_iter().chain(refs.last()) {
@@ -349,25 +356,27 @@ impl Reading {
         for ring in outer {
             self.budget.spend(holes.len())?;
             let (low, high) = corners(&ring);
-            let is_within = |at: &Spot| (low.x..=high.x).contains(&at.x) && (low.y..=high.y).contains(&at.y);
+            let is_within =
+                |at: &MapPoint| (low.x..=high.x).contains(&at.x) && (low.y..=high.y).contains(&at.y);
             let own = holes.iter().filter(|hole| hole.get(hole.len() / 2).is_some_and(is_within));
-            let rings: Vec<Vec<Spot>> = std::iter::once(ring).chain(own.cloned()).collect();
+            let rings: Vec<Vec<MapPoint>> = std::iter::once(ring).chain(own.cloned()).collect();
             self.town.tiles.area(kind, &rings, &mut self.budget)?;
         }
         Ok(())
     }
 
     /// The outer rings of a relation, or its holes.
-    fn rings(&mut self, ways: &[(i64, &str)], is_hole: bool) -> io::Result<Vec<Vec<Spot>>> {
+    fn rings(&mut self, ways: &[(i64, &str)], is_hole: bool) -> io::Result<Vec<Vec<MapPoint>>> {
         let of_role = ways.iter().filter(|(_, role)| (*role == "inner") == is_hole);
         let pieces: Vec<&Vec<i64>> = of_role.filter_map(|(id, _)| self.outlines.get(id)).collect();
         let points: usize = pieces.iter().map(|piece| piece.len()).sum();
         // Each open piece looks for its successor among all others.
         let open = pieces.iter().filter(|piece| piece.first() != piece.last()).count();
-        self.budget
-            .spend(points.saturating_mul(2 * POINT).saturating_add(open.saturating_mul(pieces.len())))?;
+        self.budget.spend(
+            points.saturating_mul(2 * POINT_STEPS).saturating_add(open.saturating_mul(pieces.len())),
+        )?;
         let rings = joined(pieces.into_iter().cloned().collect());
-        Ok(rings.iter().map(|ring| self.line(ring).into_iter().map(Spot::of).collect()).collect())
+        Ok(rings.iter().map(|ring| self.line(ring).into_iter().map(MapPoint::of).collect()).collect())
     }
 }
 
@@ -378,9 +387,12 @@ fn is_place(tags: Tags<'_>) -> bool {
 }
 
 /// The north-west and the south-east corner around a ring.
-fn corners(ring: &[Spot]) -> (Spot, Spot) {
-    ring.iter().fold((Spot { x: 1.0, y: 1.0 }, Spot { x: 0.0, y: 0.0 }), |(low, high), at| {
-        (Spot { x: low.x.min(at.x), y: low.y.min(at.y) }, Spot { x: high.x.max(at.x), y: high.y.max(at.y) })
+fn corners(ring: &[MapPoint]) -> (MapPoint, MapPoint) {
+    ring.iter().fold((MapPoint { x: 1.0, y: 1.0 }, MapPoint { x: 0.0, y: 0.0 }), |(low, high), at| {
+        (
+            MapPoint { x: low.x.min(at.x), y: low.y.min(at.y) },
+            MapPoint { x: high.x.max(at.x), y: high.y.max(at.y) },
+        )
     })
 }
 

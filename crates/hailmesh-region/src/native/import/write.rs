@@ -14,7 +14,7 @@ const ATTRIBUTION: &str = "© OpenStreetMap contributors";
 
 /// Maps of release 9cefeb8 lack the table `roads` and the last three columns of `place`. A map without routes
 /// has no row in `roads`.
-const TABLES: &str = "
+const SCHEMA: &str = "
 CREATE TABLE about (text TEXT NOT NULL) STRICT;
 CREATE TABLE square (level INTEGER, x INTEGER, y INTEGER, data BLOB NOT NULL, PRIMARY KEY (level, x, y))
   STRICT, WITHOUT ROWID;
@@ -47,10 +47,10 @@ async fn fill(path: &Path, town: &Town, roads: Option<&Network>) -> Result<About
     let options = SqliteConnectOptions::new()
         .filename(path)
         .create_if_missing(true)
-        // Until it is whole, a cut-off file is made anew anyway.
+        // No durability is needed: an incomplete file is written again.
         .journal_mode(SqliteJournalMode::Off);
     let mut connection = options.connect().await?;
-    sqlx::raw_sql(TABLES).execute(&mut connection).await?;
+    sqlx::raw_sql(SCHEMA).execute(&mut connection).await?;
     let mut all = connection.begin().await?;
     for ((level, x, y), tile) in &town.tiles.0 {
         let text = serde_json::to_vec(tile).unwrap_or_default();

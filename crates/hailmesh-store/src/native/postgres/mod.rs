@@ -26,11 +26,11 @@ use crate::native::sqlite::migration_failure;
 use crate::{Condition, Error, Inspection, StoreUrl, Tls};
 
 /// How long a process that has ended may still hold the lock.
-const LOCK_PATIENCE: Duration = Duration::from_secs(1);
+const LOCK_TIMEOUT: Duration = Duration::from_secs(1);
 /// How often the store tries to get the lock.
-const LOCK_RETRY: Duration = Duration::from_millis(50);
+const LOCK_RETRY_DELAY: Duration = Duration::from_millis(50);
 /// Timeout of each step of closing a connection.
-const CLOSE_WITHIN: Duration = Duration::from_secs(1);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 static MIGRATIONS: LazyLock<Migrations> = LazyLock::new(migrations::postgres);
 
@@ -137,7 +137,7 @@ impl Postgres {
     /// Takes the advisory lock. The server frees the lock of an ended process only a moment
     /// later, so a quick restart has to wait for it.
     async fn take_lock(&self, session: &mut Session) -> Result<(), Error> {
-        let deadline = tokio::time::Instant::now() + LOCK_PATIENCE.min(self.timeout);
+        let deadline = tokio::time::Instant::now() + LOCK_TIMEOUT.min(self.timeout);
         // A session that has the lock already has it from another client, and would get it again.
         let sql = format!(
             "SELECT CASE WHEN pg_backend_pid() IN ({}) THEN -1 \
@@ -154,7 +154,7 @@ impl Postgres {
             if tokio::time::Instant::now() >= deadline {
                 return Err(Error::InUse { what: self.what.clone() });
             }
-            tokio::time::sleep(LOCK_RETRY).await;
+            tokio::time::sleep(LOCK_RETRY_DELAY).await;
         }
     }
 
@@ -232,7 +232,7 @@ pub(crate) struct Session {
     connection: PgConnection,
     what: String,
     timeout: Duration,
-    /// The answer to [`pooler::PROCESS`] of the session that holds the advisory lock.
+    /// The answer to [`pooler::BACKEND_PID_QUERY`] of the session that holds the advisory lock.
     locked_by: Option<Vec<Row>>,
 }
 
@@ -249,7 +249,7 @@ impl Session {
     /// Ends the connection; the timeout prevents a delay when the server is gone.
     async fn hang_up(self) {
         let closing = sqlx::Connection::close(self.connection);
-        if !matches!(tokio::time::timeout(self.timeout.min(CLOSE_WITHIN), closing).await, Ok(Ok(()))) {
+        if !matches!(tokio::time::timeout(self.timeout.min(CLOSE_TIMEOUT), closing).await, Ok(Ok(()))) {
             tracing::debug!(store = self.what, "closing the connection failed");
         }
     }
@@ -294,7 +294,7 @@ impl Connection for Session {
 
     /// Only the session with the lock may write, even if a pooler changes its mode later.
     async fn begin(&mut self) -> Result<(), Error> {
-        let process = self.ask(&format!("BEGIN; {}", pooler::PROCESS)).await?;
+        let process = self.ask(&format!("BEGIN; {}", pooler::BACKEND_PID_QUERY)).await?;
         if self.locked_by == Some(process) {
             return Ok(());
         }
@@ -329,7 +329,7 @@ impl Connection for Session {
         // session is left alone: its locks are those of other clients.
         if self.locked_by.is_some() {
             let unlocked = self.connection.execute("SELECT pg_advisory_unlock_all()");
-            tokio::time::timeout(self.timeout.min(CLOSE_WITHIN), unlocked).await.ok();
+            tokio::time::timeout(self.timeout.min(CLOSE_TIMEOUT), unlocked).await.ok();
         }
         self.hang_up().await;
     }

@@ -10,11 +10,11 @@ use crate::Error;
 use crate::native::sql::Row;
 
 /// Names the server process of a session.
-pub(super) const PROCESS: &str = "SELECT pg_backend_pid()";
+pub(super) const BACKEND_PID_QUERY: &str = "SELECT pg_backend_pid()";
 /// How often the two connections take turns.
 const ROUNDS: usize = 3;
 /// How long the second connection may wait for a session.
-const PATIENCE: Duration = Duration::from_secs(2);
+const SESSION_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The error for a connection whose session is not its own.
 pub(super) fn refusal(what: &str) -> Error {
@@ -30,19 +30,21 @@ impl Postgres {
     /// both the same process; any other order gives one of them several. The questions are plain
     /// queries, which leave nothing behind in a session that other clients get.
     pub(super) async fn own_process(&self, session: &mut Session) -> Result<Vec<Row>, Error> {
-        let own = session.ask(PROCESS).await?;
+        let own = session.ask(BACKEND_PID_QUERY).await?;
         // A second connection fails where the server or a session pool has no room for it.
-        let mut second = self.dial(PATIENCE.min(self.timeout)).await.ok();
+        let mut second = self.dial(SESSION_TIMEOUT.min(self.timeout)).await.ok();
         let is_own = async {
             for _ in 0..ROUNDS {
                 if let Some(other) = &mut second {
-                    match other.ask(PROCESS).await {
+                    match other.ask(BACKEND_PID_QUERY).await {
                         Ok(process) if process == own => return Ok(false),
                         Ok(_) => {}
                         Err(_) => second = None,
                     }
                 }
-                if session.ask(PROCESS).await? != own || session.ask(PROCESS).await? != own {
+                if session.ask(BACKEND_PID_QUERY).await? != own
+                    || session.ask(BACKEND_PID_QUERY).await? != own
+                {
                     return Ok(false);
                 }
             }

@@ -12,7 +12,7 @@ use crate::{EndedRides, Error};
 
 /// The contact details in rides from $3 to $4 all of whose slots ended before $5. $1 is
 /// their purpose in a driver's slots, $2 in a rider's, $6 that of personal notes.
-const CHOSEN: &str = "SELECT s.ride, s.key, s.lane, s.slot, t.purpose FROM slots AS s JOIN secrets AS t \
+const CONTACTS_QUERY: &str = "SELECT s.ride, s.key, s.lane, s.slot, t.purpose FROM slots AS s JOIN secrets AS t \
      ON t.key = s.key AND t.lane = s.lane AND t.slot = s.slot \
      WHERE t.purpose IN (CASE s.role WHEN 1 THEN $1 ELSE $2 END, $6) AND s.ride BETWEEN $3 AND $4 \
      AND NOT EXISTS (SELECT 1 FROM slots AS other WHERE other.ride = s.ride \
@@ -32,7 +32,7 @@ pub(super) async fn erase<C: Connection>(
     let values =
         [purpose(Role::Driver), purpose(Role::Rider), (&first).into(), (&last).into(), before.into(), notes];
     let mut erased = BTreeSet::new();
-    for row in c.fetch(CHOSEN, &values).await? {
+    for row in c.fetch(CONTACTS_QUERY, &values).await? {
         let mut columns = Columns::new(what, "secrets", row);
         let ride = RideId::from_bytes(columns.array()?);
         if spared.contains(&ride) {

@@ -20,7 +20,7 @@ use tokio::sync::{Mutex, MutexGuard};
 use crate::native::migrations::Migrations;
 use crate::{CONTACTS_KEPT, Condition, EndedRides, Error, Inspection};
 pub(crate) use format::Format;
-pub(crate) use script::{Owned, Script};
+pub(crate) use script::{OwnedValue, Script};
 
 /// A parameter of a statement. Absent values keep their type, which Postgres needs.
 #[derive(Clone, Copy)]
@@ -144,10 +144,10 @@ pub(crate) trait Backend: Send + Sync {
 
 /// With less free space than this the store accepts no new promises; open rides need the
 /// rest.
-const ROOM_BYTES: u64 = 256 * 1024;
+const FREE_BYTES_MIN: u64 = 256 * 1024;
 /// A store that was full works again only with this much, so that it is not full again at
 /// once.
-pub(crate) const ROOM_BYTES_AGAIN: u64 = 4 * ROOM_BYTES;
+pub(crate) const RESUME_FREE_BYTES_MIN: u64 = 4 * FREE_BYTES_MIN;
 
 /// Checks the free space, if it is known; the error is a text.
 pub(crate) fn enough(free: Option<u64>, wanted: u64) -> Result<(), String> {
@@ -290,7 +290,7 @@ impl<B: Backend> Database<B> {
     }
 
     pub(crate) fn room(&self) -> Result<(), Error> {
-        self.has_free(ROOM_BYTES)
+        self.has_free(FREE_BYTES_MIN)
     }
 
     fn has_free(&self, bytes: u64) -> Result<(), Error> {
@@ -298,7 +298,7 @@ impl<B: Backend> Database<B> {
     }
 
     pub(crate) async fn check(&self) -> Result<(), Error> {
-        self.has_free(ROOM_BYTES_AGAIN)?;
+        self.has_free(RESUME_FREE_BYTES_MIN)?;
         let mut session = self.ready().await?;
         let result = write::try_out(session.connection()?).await;
         self.settle(session, result).await

@@ -89,21 +89,21 @@ struct Selection {
     steps: &'static str,
 }
 
-const RECOVERED: Selection = Selection {
+const RECOVERY_QUERIES: Selection = Selection {
     slots: slots_sql!(recovered!()),
     statements: statements_sql!(recovered!()),
     secrets: secrets_sql!(recovered!()),
     steps: steps_sql!(recovered!()),
 };
 
-const OF_RIDES: Selection = Selection {
+const RIDE_QUERIES: Selection = Selection {
     slots: slots_sql!(of_rides!()),
     statements: statements_sql!(of_rides!()),
     secrets: secrets_sql!(of_rides!()),
     steps: steps_sql!(of_rides!()),
 };
 
-const KEYS: &str = concat!(
+const KEYS_QUERY: &str = concat!(
     "SELECT key, role, secret, cert, created, until, replaces_lost FROM keys WHERE secret IS NOT NULL \
      OR key IN (SELECT key FROM slots WHERE seq IN (",
     recovered!(),
@@ -115,7 +115,7 @@ pub(super) async fn load<C: Connection>(c: &mut C, what: &str) -> Result<Vec<Rec
     let mut records = Vec::new();
     let mut given_back = std::collections::BTreeSet::new();
     let kept = [count(ENDED_SLOTS_KEPT), count(ERASED_KEYS_KEPT)];
-    for row in c.fetch(KEYS, &kept).await? {
+    for row in c.fetch(KEYS_QUERY, &kept).await? {
         let mut columns = Columns::new(what, "keys", row);
         let key = columns.public_key()?;
         let role = columns.role()?;
@@ -142,7 +142,7 @@ pub(super) async fn load<C: Connection>(c: &mut C, what: &str) -> Result<Vec<Rec
             records.push(Record::SeqReserved { key, below });
         }
     }
-    for slot in slots(c, what, &RECOVERED, &kept[..1]).await?.into_values() {
+    for slot in slots(c, what, &RECOVERY_QUERIES, &kept[..1]).await?.into_values() {
         slot.records(&mut records);
     }
     let outbox = "SELECT key, lane, slot, statement, recipient, peer, bytes, due_at FROM outbox ORDER BY seq";
@@ -198,7 +198,7 @@ pub(super) async fn ended<C: Connection>(
         return Ok(Vec::new());
     };
     let mut found: BTreeMap<[u8; 16], Vec<Record>> = rides.iter().map(|ride| (*ride, Vec::new())).collect();
-    for slot in slots(c, what, &OF_RIDES, &[oldest.into(), newest.into()]).await?.into_values() {
+    for slot in slots(c, what, &RIDE_QUERIES, &[oldest.into(), newest.into()]).await?.into_values() {
         // A ride in between may not have ended.
         if let Some(records) = found.get_mut(&slot.bound.ride.to_bytes()) {
             slot.records(records);
@@ -211,7 +211,7 @@ pub(super) async fn ended<C: Connection>(
 pub(super) async fn ride<C: Connection>(c: &mut C, what: &str, ride: RideId) -> Result<Vec<Record>, Error> {
     let ride = ride.to_bytes();
     let mut records = Vec::new();
-    for slot in slots(c, what, &OF_RIDES, &[(&ride).into(), (&ride).into()]).await?.into_values() {
+    for slot in slots(c, what, &RIDE_QUERIES, &[(&ride).into(), (&ride).into()]).await?.into_values() {
         slot.records(&mut records);
     }
     Ok(records)

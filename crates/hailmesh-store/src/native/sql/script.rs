@@ -11,13 +11,13 @@ use crate::Error;
 
 /// A value that outlives its record.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Owned {
+pub(crate) enum OwnedValue {
     Int(Option<i64>),
     Bytes(Option<Vec<u8>>),
     Text(Option<String>),
 }
 
-impl From<&Value<'_>> for Owned {
+impl From<&Value<'_>> for OwnedValue {
     fn from(value: &Value<'_>) -> Self {
         match *value {
             Value::Int(value) => Self::Int(value),
@@ -28,13 +28,13 @@ impl From<&Value<'_>> for Owned {
 }
 
 /// Fails when the previous statement changed nothing, because the value must not be null.
-const GUARD: &str = "INSERT INTO meta (name, value) SELECT 'guard', NULL WHERE changes() = 0;";
+const GUARD_STATEMENT: &str = "INSERT INTO meta (name, value) SELECT 'guard', NULL WHERE changes() = 0;";
 
 /// A transaction as one text, with numbered parameters.
 #[derive(Debug)]
 pub(crate) struct Script {
     sql: String,
-    values: Vec<Owned>,
+    values: Vec<OwnedValue>,
 }
 
 impl Default for Script {
@@ -45,7 +45,7 @@ impl Default for Script {
 
 impl Script {
     /// The complete text, and the values.
-    pub(crate) fn finish(self) -> (String, Vec<Owned>) {
+    pub(crate) fn finish(self) -> (String, Vec<OwnedValue>) {
         (self.sql + "COMMIT", self.values)
     }
 
@@ -64,11 +64,11 @@ impl Script {
             self.sql.push_str(&part[digits..]);
         }
         self.sql.push(';');
-        self.values.extend(values.iter().map(Owned::from));
+        self.values.extend(values.iter().map(OwnedValue::from));
         let plain = sql.starts_with("INSERT") && sql.contains(" VALUES ") && !sql.contains(" ON CONFLICT ");
         // An insert or delete without an error has the intended result.
         if !plain && !sql.starts_with("DELETE") {
-            self.sql.push_str(GUARD);
+            self.sql.push_str(GUARD_STATEMENT);
         }
     }
 }
@@ -91,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parameters_are_numbered_through_and_silence_is_guarded() {
+    fn numbers_parameters_across_statements_and_guards_against_no_change() {
         let mut script = Script::default();
         let row = [1.into(), [7_u8, 8].as_slice().into()];
         script.add("INSERT INTO a VALUES ($1, $2) ON CONFLICT (x) DO NOTHING", &row);
@@ -101,12 +101,12 @@ mod tests {
         let expected = [
             "BEGIN IMMEDIATE;INSERT INTO a VALUES ($1, $2);DELETE FROM b;",
             "UPDATE c SET x = $4 WHERE y = $3 AND z > $3;",
-            GUARD,
+            GUARD_STATEMENT,
             "COMMIT",
         ];
         assert_eq!(sql, expected.concat());
-        let texts = [Owned::Text(Some("k".to_owned())), Owned::Int(Some(12))];
-        assert_eq!(values[..2], [Owned::Int(Some(1)), Owned::Bytes(Some(vec![7, 8]))]);
+        let texts = [OwnedValue::Text(Some("k".to_owned())), OwnedValue::Int(Some(12))];
+        assert_eq!(values[..2], [OwnedValue::Int(Some(1)), OwnedValue::Bytes(Some(vec![7, 8]))]);
         assert_eq!(values[2..], texts);
     }
 }

@@ -86,7 +86,7 @@ pub(super) async fn set_meta<C: Connection>(
 
 /// Bytes written to test the store: as many as a ride writes from REQUEST to receipt, with
 /// its indexes.
-const TRIAL_BYTES: usize = 128 * 1024;
+const PROBE_BYTES: usize = 128 * 1024;
 
 /// Writes a value durably and removes it again.
 pub(super) async fn try_out<C: Connection>(c: &mut C) -> Result<(), Error> {
@@ -96,7 +96,7 @@ pub(super) async fn try_out<C: Connection>(c: &mut C) -> Result<(), Error> {
         state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         state.to_be_bytes()[0]
     });
-    set_meta(c, "trial", &noise.take(TRIAL_BYTES).collect::<Vec<u8>>()).await?;
+    set_meta(c, "trial", &noise.take(PROBE_BYTES).collect::<Vec<u8>>()).await?;
     c.execute("DELETE FROM meta WHERE name = 'trial'", &[]).await.map(drop)
 }
 

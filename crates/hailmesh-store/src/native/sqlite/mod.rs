@@ -18,7 +18,7 @@ use sqlx::{AssertSqlSafe, Column, ConnectOptions, Row as _, Sqlite as Dialect, T
 
 use crate::native::migrations::{self, Migrations};
 use crate::native::sql::{
-    Backend, Cell, Connection, Execute, Format, Owned, Row, Script, Value, first_release,
+    Backend, Cell, Connection, Execute, Format, OwnedValue, Row, Script, Value, first_release,
 };
 use crate::{Error, StoreUrl};
 
@@ -29,7 +29,7 @@ const PAGE_BYTES: u64 = 4_096;
 /// The largest file that is checked completely at every opening.
 const CHECKED_BYTES_MAX: u64 = 256 * 1024 * 1024;
 /// The log is truncated to this size when it starts again.
-const LOG_BYTES_KEPT: u64 = 8 * 1024 * 1024;
+const WAL_BYTES_MAX: u64 = 8 * 1024 * 1024;
 /// How long to wait for the lock of another process. A node holds its lock as long as it
 /// runs, so waiting longer would not help.
 const BUSY_TIMEOUT: Duration = Duration::from_millis(300);
@@ -87,7 +87,7 @@ impl Sqlite {
             .pragma("fullfsync", "ON")
             .pragma("checkpoint_fullfsync", "ON")
             .pragma("trusted_schema", "OFF")
-            .pragma("journal_size_limit", LOG_BYTES_KEPT.to_string())
+            .pragma("journal_size_limit", WAL_BYTES_MAX.to_string())
             .disable_statement_logging();
         if let Some(bytes) = self.max_bytes {
             options = options.pragma("max_page_count", (bytes / PAGE_BYTES).max(1).to_string());
@@ -296,9 +296,9 @@ impl Connection for File {
         // The text comes only from this crate.
         let query = sqlx::query::<Dialect>(AssertSqlSafe(sql));
         let query = values.into_iter().fold(query, |query, value| match value {
-            Owned::Int(value) => query.bind(value),
-            Owned::Bytes(value) => query.bind(value),
-            Owned::Text(value) => query.bind(value),
+            OwnedValue::Int(value) => query.bind(value),
+            OwnedValue::Bytes(value) => query.bind(value),
+            OwnedValue::Text(value) => query.bind(value),
         });
         query.execute(&mut self.connection).await.map(drop).map_err(|error| failure(&self.what, &error))
     }
@@ -316,12 +316,9 @@ impl Connection for File {
     }
 
     async fn rollback(&mut self) -> Result<(), Error> {
-        match self.execute("ROLLBACK", &[]).await {
-            Ok(_) => Ok(()),
-            // Some errors have already ended the transaction.
-            Err(Error::Unavailable { detail, .. }) if detail.contains("no transaction is active") => Ok(()),
-            Err(error) => Err(error),
-        }
+        // Some errors have already ended the transaction, and ROLLBACK fails without one. BEGIN takes no lock.
+        let _fails_in_a_transaction = self.execute("BEGIN", &[]).await;
+        self.execute("ROLLBACK", &[]).await.map(drop)
     }
 
     async fn wipe(&mut self) -> Result<(), Error> {
@@ -436,7 +433,7 @@ pub fn free_bytes(path: &Path) -> Option<u64> {
 /// [`Error::Unavailable`] when there is too little.
 pub fn room_beside(path: &Path) -> Result<(), Error> {
     let what = StoreUrl::Sqlite(path.to_owned()).to_string();
-    crate::native::sql::enough(free_bytes(path), crate::native::sql::ROOM_BYTES_AGAIN)
+    crate::native::sql::enough(free_bytes(path), crate::native::sql::RESUME_FREE_BYTES_MIN)
         .map_err(|detail| Error::Unavailable { what, detail })
 }
 

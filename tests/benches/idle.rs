@@ -15,7 +15,7 @@ use std::path::Path;
 use std::process::{ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
-use common::{Other, judge, machine};
+use common::{ChildProcess, judge, machine};
 use ed25519_dalek::SigningKey;
 use hailmesh_net::{self as net, Multiaddr, Service};
 use hailmesh_types::Role;
@@ -27,17 +27,17 @@ use hailmesh_wire::{
 };
 use serde_json::Value;
 
-const HERE: &str = "40.7580,-73.9855";
+const POSITION: &str = "40.7580,-73.9855";
 const NETWORK: &str = "bench";
 const OFFERS: u32 = 1_000;
 /// The most resident memory, MiB.
 const TARGET_MIB: f64 = 60.0;
 /// A peer may forward 50 offers a second on a topic (P20).
-const PACE: Duration = Duration::from_millis(21);
+const OFFER_INTERVAL: Duration = Duration::from_millis(21);
 /// How long the node rests before the measurement, and during it.
-const REST: Duration = Duration::from_secs(8);
+const IDLE_DURATION: Duration = Duration::from_secs(8);
 /// Timeout of every step.
-const DEADLINE: Duration = Duration::from_secs(30);
+const STEP_TIMEOUT: Duration = Duration::from_secs(30);
 
 fn main() -> ExitCode {
     if common::part().is_some() {
@@ -53,15 +53,15 @@ async fn measure() {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a folder");
     let home = dir.path();
     let mut command = common::command("node");
-    command.arg("driver").arg("--home").arg(home).args(["--at", HERE, "--network", NETWORK]);
+    command.arg("driver").arg("--home").arg(home).args(["--at", POSITION, "--network", NETWORK]);
     // The node must listen to all offers for this measurement.
     command.env("HAILMESH_TIMERS__LISTEN_AHEAD_MS", "0");
     command.args(["--no-mdns", "--quiet", "--listen", "/ip4/127.0.0.1/udp/0/quic-v1"]);
     command.args(["--listen", "/ip4/127.0.0.1/tcp/0"]);
-    let node = Other::start(command);
+    let node = ChildProcess::start(command);
     let id = node.id();
     wait_until("the node is ready", async || home.join("api.json").exists()).await;
-    tokio::time::sleep(REST / 4).await;
+    tokio::time::sleep(IDLE_DURATION / 4).await;
     let empty = memory_mib(id, "VmRSS:");
 
     let addr = address(home);
@@ -71,14 +71,14 @@ async fn measure() {
         let data = offer(number, &topic);
         let publish = net::Command::Publish { topic: topic.clone(), data };
         handle.send(publish).await.expect("the service runs");
-        while let Ok(Some(_)) = tokio::time::timeout(PACE, events.next()).await {}
+        while let Ok(Some(_)) = tokio::time::timeout(OFFER_INTERVAL, events.next()).await {}
     }
     let drain = tokio::spawn(async move { while events.next().await.is_some() {} });
     wait_until("every offer is in the book", async || drivers(home) >= u64::from(OFFERS)).await;
     let filled = began.elapsed();
-    tokio::time::sleep(REST).await;
+    tokio::time::sleep(IDLE_DURATION).await;
     let mut most = 0.0_f64;
-    for _ in 0..REST.as_secs() {
+    for _ in 0..IDLE_DURATION.as_secs() {
         tokio::time::sleep(Duration::from_secs(1)).await;
         most = most.max(memory_mib(id, "VmRSS:"));
     }
@@ -126,12 +126,12 @@ fn drivers(home: &Path) -> u64 {
 async fn join(addr: Multiaddr) -> (net::Handle, net::Events, Topic) {
     let network: NetworkName = NETWORK.parse().expect("a name");
     let listen = vec!["/ip4/127.0.0.1/tcp/0".parse().expect("an address")];
-    let here: GeoPoint = HERE.parse().expect("a place");
+    let here: GeoPoint = POSITION.parse().expect("a place");
     let home = Topic::drivers(&network, Cell::at(here, Resolution::TOPIC));
     let config = net::Config { network, listen, mdns: false, ..net::Config::default() };
     let (handle, mut events, _) = Service::start(config, &[3; 32], None).await.expect("a service");
     handle.send(net::Command::Dial { addr }).await.expect("the service runs");
-    let deadline = Instant::now() + DEADLINE;
+    let deadline = Instant::now() + STEP_TIMEOUT;
     loop {
         match tokio::time::timeout_at(deadline.into(), events.next()).await {
             Ok(Some(net::Event::Subscribed { topic, .. })) if topic == home => break,
@@ -208,7 +208,7 @@ fn place(number: u32, district: Cell) -> Cell {
 }
 
 async fn wait_until(what: &str, done: impl AsyncFn() -> bool) {
-    let deadline = Instant::now() + DEADLINE;
+    let deadline = Instant::now() + STEP_TIMEOUT;
     while !done().await {
         assert!(Instant::now() < deadline, "waited in vain: {what}");
         tokio::time::sleep(Duration::from_millis(500)).await;

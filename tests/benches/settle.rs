@@ -21,7 +21,7 @@ use std::io::Write as _;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use common::{Other, Times, judge, machine};
+use common::{ChildProcess, Times, judge, machine};
 use hailmesh_market::{Answer, Command, Event, RideId, RideRequest, Role};
 use hailmesh_net::{self as net, Multiaddr, Service};
 use hailmesh_node::config::Settings;
@@ -33,16 +33,16 @@ use hailmesh_wire::{
     Address, AnyStatement, Attachment, Frame, Kind, PickupPlace, Receipt, RideState, VehicleCard,
 };
 
-const HERE: &str = "40.7580,-73.9855";
-const NEAR: &str = "40.7590,-73.9845";
-const THERE: &str = "40.7484,-73.9857";
+const DRIVER_POSITION: &str = "40.7580,-73.9855";
+const PICKUP: &str = "40.7590,-73.9845";
+const DESTINATION: &str = "40.7484,-73.9857";
 const NETWORK: &str = "bench";
 /// Rides before the measured ones.
-const WARM_UP: usize = 20;
+const WARM_UP_RIDES: usize = 20;
 /// A ride costs its rider three exchanges with the driver, and a peer gets 20 a second (P20).
-const PACE: Duration = Duration::from_millis(155);
+const RIDE_INTERVAL: Duration = Duration::from_millis(155);
 /// Timeout of every step.
-const DEADLINE: Duration = Duration::from_secs(40);
+const STEP_TIMEOUT: Duration = Duration::from_secs(40);
 /// Bytes written before each fsync.
 const BLOCK: [u8; 4_096] = [0x5a; 4_096];
 
@@ -160,7 +160,7 @@ impl Sizes {
             with.into_iter().fold(frame, Frame::with).encode().len()
         };
         let pickup = PickupPlace {
-            point: NEAR.parse().expect("a place"),
+            point: PICKUP.parse().expect("a place"),
             contact: Hash::from_bytes([0; 32]),
             peer: PeerKey::from_bytes([0; 32]),
             addrs,
@@ -219,7 +219,7 @@ async fn driver(part: &str) {
     let words: Vec<&str> = part.splitn(3, ' ').collect();
     let [listen, store, dir] = words.as_slice() else { panic!("{part:?}: expected LISTEN STORE DIR") };
     let mut settings = settings(listen);
-    settings.driver.at = Some(HERE.to_owned());
+    settings.driver.at = Some(DRIVER_POSITION.to_owned());
     settings.driver.vehicle.plate = "T123".to_owned();
     settings.driver.vehicle.model = "Toyota Prius".to_owned();
     settings.driver.vehicle.colour = "white".to_owned();
@@ -250,24 +250,24 @@ async fn rider(scenario: &Scenario) -> Figures {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a folder");
     let home = dir.path().join("driver");
     let part = format!("{listen} {store} {}", home.display());
-    let mut other = Other::start(common::command(&part));
+    let mut other = ChildProcess::start(common::command(&part));
     let (invite, echo) = (other.line(), other.line());
 
-    let mut bare = Bare::connect(listen, &echo).await;
+    let mut bare = BareService::connect(listen, &echo).await;
     let mut settings = settings(listen);
     settings.network.bootstrap = vec![invite];
-    settings.rider.at = Some(NEAR.to_owned());
+    settings.rider.at = Some(PICKUP.to_owned());
     let node = start(Role::Rider, settings, store, &dir.path().join("rider")).await;
     let mut log = File::create(dir.path().join("block")).expect("a file");
     let mut events = node.events(None);
 
     let mut figures = Figures::default();
     let mut next = Instant::now();
-    for number in 0..WARM_UP + rides {
+    for number in 0..WARM_UP_RIDES + rides {
         wait_for_offer(&node).await;
         tokio::time::sleep_until(next.into()).await;
-        next = Instant::now() + PACE;
-        let counts = number >= WARM_UP;
+        next = Instant::now() + RIDE_INTERVAL;
+        let counts = number >= WARM_UP_RIDES;
 
         let begin = Instant::now();
         let ride = request(&node).await;
@@ -283,7 +283,7 @@ async fn rider(scenario: &Scenario) -> Figures {
         node.command(Command::Cancel(ride)).await.expect("a firm ride can be cancelled");
         wait_heard(&node).await;
         // The pause is as long as the one before the ride.
-        tokio::time::sleep(PACE / 3).await;
+        tokio::time::sleep(RIDE_INTERVAL / 3).await;
 
         let begin = Instant::now();
         let first = bare.exchange(figures.sizes.request, figures.sizes.accept).await;
@@ -309,20 +309,20 @@ async fn rider(scenario: &Scenario) -> Figures {
 }
 
 /// The network service alone.
-struct Bare {
+struct BareService {
     handle: net::Handle,
     events: net::Events,
     peer: PeerKey,
     asked: u64,
 }
 
-impl Bare {
+impl BareService {
     async fn connect(listen: &str, to: &str) -> Self {
         let to: Multiaddr = to.parse().expect("an address");
         let (handle, mut events, _) = Service::start(alone(listen), &[1; 32], None).await.expect("a service");
         handle.send(net::Command::Dial { addr: to }).await.expect("the service runs");
         let peer = loop {
-            match tokio::time::timeout(DEADLINE, events.next()).await.expect("a connection") {
+            match tokio::time::timeout(STEP_TIMEOUT, events.next()).await.expect("a connection") {
                 Some(net::Event::Connected { peer, .. }) => break peer,
                 Some(_) => {}
                 None => panic!("the service has ended"),
@@ -358,8 +358,8 @@ impl Bare {
 fn ride_request() -> Box<RideRequest> {
     let point = |text: &str| Private(text.parse::<GeoPoint>().expect("a place"));
     Box::new(RideRequest {
-        from: point(NEAR),
-        to: Some(point(THERE)),
+        from: point(PICKUP),
+        to: Some(point(DESTINATION)),
         max_fare: None,
         class: Class::STANDARD,
         party: Seats::ONE,
@@ -397,7 +397,7 @@ async fn wait_firm(events: &mut EventStream, wanted: RideId) {
             }
         }
     };
-    tokio::time::timeout(DEADLINE, firm).await.expect("a ride becomes firm");
+    tokio::time::timeout(STEP_TIMEOUT, firm).await.expect("a ride becomes firm");
 }
 
 /// Waits until the driver knows that the ride is cancelled.
@@ -422,5 +422,5 @@ async fn poll(what: &str, done: impl AsyncFn() -> bool) {
             tokio::time::sleep(Duration::from_millis(2)).await;
         }
     };
-    tokio::time::timeout(DEADLINE, waiting).await.unwrap_or_else(|_| panic!("waited in vain: {what}"));
+    tokio::time::timeout(STEP_TIMEOUT, waiting).await.unwrap_or_else(|_| panic!("waited in vain: {what}"));
 }

@@ -17,7 +17,7 @@ use std::path::Path;
 use std::process::{ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
-use common::{Other, machine};
+use common::{ChildProcess, machine};
 use hailmesh_node::config::Settings;
 use hailmesh_node::market::{Command, Role};
 use hailmesh_node::{Node, NodeConfig, NodeHandle};
@@ -27,15 +27,15 @@ use serde_json::Value;
 const NETWORK: &str = "traffic";
 const DRIVERS: u32 = 1_000;
 /// The side of the town, degrees: 13.4 km.
-const TOWN: (f64, f64) = (0.1205, 0.1591);
+const TOWN_DEGREES: (f64, f64) = (0.1205, 0.1591);
 const CORNER: (f64, f64) = (40.70, -74.02);
 /// What a car drives between two positions.
-const STEP: f64 = 0.0015;
-const MOVES: Duration = Duration::from_secs(15);
+const STEP_DEGREES: f64 = 0.0015;
+const MOVE_INTERVAL: Duration = Duration::from_secs(15);
 /// How long the nodes rest before the measurement, and how long it takes.
-const REST: Duration = Duration::from_secs(60);
-const MEASURED: Duration = Duration::from_secs(120);
-const DAY: f64 = 86_400.0;
+const WARM_UP: Duration = Duration::from_secs(60);
+const MEASURED_DURATION: Duration = Duration::from_secs(120);
+const SECONDS_PER_DAY: f64 = 86_400.0;
 
 fn main() -> ExitCode {
     if common::part().is_some() {
@@ -51,7 +51,7 @@ fn main() -> ExitCode {
 struct Process {
     name: &'static str,
     home: std::path::PathBuf,
-    other: Other,
+    other: ChildProcess,
 }
 
 impl Process {
@@ -60,7 +60,7 @@ impl Process {
         let mut command = common::command(name);
         command.args(args).arg("--home").arg(&home).args(["--network", NETWORK, "--no-mdns", "--quiet"]);
         command.args(["--listen", "/ip4/127.0.0.1/udp/0/quic-v1"]).stderr(Stdio::inherit());
-        let other = Other::start(command);
+        let other = ChildProcess::start(command);
         let deadline = Instant::now() + Duration::from_secs(30);
         while !home.join("api.json").exists() {
             assert!(Instant::now() < deadline, "{name} does not start");
@@ -124,7 +124,7 @@ async fn measure() {
     for number in 0..DRIVERS {
         drivers.push((start(number, &invite).await, place(number)));
     }
-    let middle = format!("{:.4},{:.4}", CORNER.0 + TOWN.0 / 2.0, CORNER.1 + TOWN.1 / 2.0);
+    let middle = format!("{:.4},{:.4}", CORNER.0 + TOWN_DEGREES.0 / 2.0, CORNER.1 + TOWN_DEGREES.1 / 2.0);
     let at = ["--at", &middle, "--bootstrap", &invite];
     let mut processes = vec![relay];
     for (name, role, saver) in [
@@ -136,10 +136,10 @@ async fn measure() {
         let saver = if saver { &["--saver"][..] } else { &[] };
         processes.push(Process::start(dir.path(), name, &[&[role], &at[..], saver].concat()).await);
     }
-    drive(&mut drivers, REST).await;
+    drive(&mut drivers, WARM_UP).await;
     let before: Vec<Usage> = processes.iter().map(Process::usage).collect();
     let began = Instant::now();
-    drive(&mut drivers, MEASURED).await;
+    drive(&mut drivers, MEASURED_DURATION).await;
     let seconds = began.elapsed().as_secs_f64();
     println!(
         "\n{:<18} {:>12} {:>16} {:>14} {:>14}",
@@ -147,7 +147,7 @@ async fn measure() {
     );
     for (process, before) in processes.iter().zip(before) {
         let now = process.usage();
-        let day = |now: f64, before: f64| (now - before) / seconds * DAY;
+        let day = |now: f64, before: f64| (now - before) / seconds * SECONDS_PER_DAY;
         let offers = process.read("/metrics");
         let offers = offers.lines().find_map(|line| line.strip_prefix("hailmesh_offers{side=\"driver\"} "));
         println!(
@@ -177,7 +177,7 @@ async fn start(number: u32, invite: &str) -> NodeHandle {
 /// Evenly over the town.
 fn place(number: u32) -> (f64, f64) {
     let (column, row) = (number % 32, number / 32);
-    (CORNER.0 + TOWN.0 * f64::from(row) / 32.0, CORNER.1 + TOWN.1 * f64::from(column) / 32.0)
+    (CORNER.0 + TOWN_DEGREES.0 * f64::from(row) / 32.0, CORNER.1 + TOWN_DEGREES.1 * f64::from(column) / 32.0)
 }
 
 /// Every second car drives up and down its street.
@@ -186,11 +186,11 @@ async fn drive(drivers: &mut [(NodeHandle, (f64, f64))], time: Duration) {
     let mut turn = 0_u32;
     while Instant::now() < end {
         turn += 1;
-        let away = f64::from(if turn % 20 < 10 { turn % 10 } else { 10 - turn % 10 }) * STEP;
+        let away = f64::from(if turn % 20 < 10 { turn % 10 } else { 10 - turn % 10 }) * STEP_DEGREES;
         for (driver, (lat, lon)) in drivers.iter().step_by(2) {
             let point = GeoPoint::from_degrees(lat + away, *lon).expect("a place");
             driver.command(Command::Move(Private(point))).await.expect("it runs");
         }
-        tokio::time::sleep(MOVES.min(end.saturating_duration_since(Instant::now()))).await;
+        tokio::time::sleep(MOVE_INTERVAL.min(end.saturating_duration_since(Instant::now()))).await;
     }
 }

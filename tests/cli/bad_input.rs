@@ -139,7 +139,7 @@ fn an_address_that_does_not_answer_is_explained() {
 }
 
 #[test]
-fn another_network_is_never_a_match_and_both_are_told() {
+fn nodes_of_different_networks_never_match_and_both_report_it() {
     let place = Place::new("here");
     let _driver = place.driver(&[]);
     let invite = place.json(0, &["invite"])["invite"].as_str().expect("a line").to_owned();

@@ -12,7 +12,7 @@ use crate::machine::{api_answer, faketime};
 use crate::process::{DEADLINE, Node, Place, finish, program, texts};
 use crate::site::bundle;
 
-const FILES: [&str; 4] = ["--web-cert", "cert.pem", "--web-key", "key.pem"];
+const CERTIFICATE_FLAGS: [&str; 4] = ["--web-cert", "cert.pem", "--web-key", "key.pem"];
 
 /// An authority that never answers by itself: its directory, and each connection after the head of its request.
 fn authority() -> (String, Receiver<TcpStream>) {
@@ -109,7 +109,7 @@ fn an_order_without_an_answer_is_given_up_and_placed_again() {
 async fn a_certificate_of_files_is_watched_until_it_is_replaced() {
     let place = Place::new("days");
     write_certificate(&place, 6);
-    let relay = relay(&place, "https://localhost:0", &FILES);
+    let relay = relay(&place, "https://localhost:0", &CERTIFICATE_FLAGS);
     let link = relay.wait_line("riders     https").split_whitespace().last().expect("a link").to_owned();
     relay.wait_ready();
     let check = certificate_check(&place);
@@ -148,7 +148,7 @@ fn port_80_leads_to_the_site_unless_it_is_taken_or_left_alone() {
         texts(&finish(command)).0
     };
     let start = |more: &[&str]| {
-        let relay = relay(&place, "https://localhost", &[&FILES[..], more].concat());
+        let relay = relay(&place, "https://localhost", &[&CERTIFICATE_FLAGS[..], more].concat());
         relay.wait_ready();
         relay
     };

@@ -223,7 +223,7 @@ fn a_port_in_use_is_named() {
 }
 
 #[test]
-fn files_made_from_the_program_itself() {
+fn generates_completions_manual_pages_and_openapi() {
     let place = Place::new("made");
     for args in [
         &["completions", "bash"][..],

@@ -75,7 +75,7 @@ fn a_full_disk_offers_nothing_for_as_long_as_it_is_full() {
 
 #[test]
 #[cfg_attr(lacks = "script", ignore = "needs script of util-linux")]
-fn a_closed_terminal_ends_a_node_in_order() {
+fn a_closed_terminal_stops_a_node_cleanly() {
     let place = Place::new("hang-up");
     // `script` provides a terminal, which closes when `script` is killed. Tests that run under `nohup`
     // would pass an ignored SIGHUP on to the node.
@@ -173,7 +173,7 @@ fn machines_with_ipv6_only_find_each_other() {
 }
 
 #[test]
-fn few_open_files_are_more_after_the_start_or_named() {
+fn a_low_limit_of_open_files_is_raised_or_reported() {
     let mut place = Place::new("files");
     let demo = ["demo", "--drivers", "12", "--riders", "2", "--rides", "1"];
     place.go_through(&["sh", "-c", "ulimit -Sn 32; exec \"$0\" \"$@\""]);

@@ -10,23 +10,23 @@ use hailmesh_net::{Config, Event, Events, Handle, Multiaddr, SendFailure, Servic
 use crate::process::{AT, DEADLINE, Place, finish, texts};
 
 /// Set for the copy of this test that runs in the namespaces.
-const INSIDE: &str = "NAMES_TEST_INSIDE";
+const IN_NAMESPACE_VARIABLE: &str = "NAMES_TEST_INSIDE";
 /// A cache daemon would ask the name servers of the real machine.
-const BARE_MACHINE: &str = "ip link set lo up && ip addr add 10.9.0.1/16 dev lo \
+const SETUP_SCRIPT: &str = "ip link set lo up && ip addr add 10.9.0.1/16 dev lo \
                             && { [ ! -d /run/nscd ] || mount -t tmpfs tmpfs /run/nscd; } \
                             && mount -t tmpfs tmpfs /etc && exec \"$0\" \"$@\"";
-const CAR: &str = "/ip4/127.0.0.1/tcp/4001";
+const DRIVER_ADDRESS: &str = "/ip4/127.0.0.1/tcp/4001";
 
 #[test]
 #[cfg_attr(lacks = "namespaces", ignore = "needs unshare, ip and user namespaces")]
 fn a_node_that_starts_before_the_network_resolves_names_later() {
-    if std::env::var_os(INSIDE).is_some() {
+    if std::env::var_os(IN_NAMESPACE_VARIABLE).is_some() {
         return on_a_bare_machine();
     }
     let name = "names::a_node_that_starts_before_the_network_resolves_names_later";
     let mut inside = Command::new("unshare");
-    inside.args(["-rmn", "sh", "-c", BARE_MACHINE]).arg(std::env::current_exe().expect("this test"));
-    inside.args(["--exact", name]).env(INSIDE, "1");
+    inside.args(["-rmn", "sh", "-c", SETUP_SCRIPT]).arg(std::env::current_exe().expect("this test"));
+    inside.args(["--exact", name]).env(IN_NAMESPACE_VARIABLE, "1");
     let output = finish(inside);
     let (out, err) = texts(&output);
     assert!(output.status.success() && out.contains("1 passed"), "{out}\n{err}");
@@ -34,7 +34,7 @@ fn a_node_that_starts_before_the_network_resolves_names_later() {
 
 fn on_a_bare_machine() {
     let place = Place::new("names");
-    let _driver = place.driver(&["--store", "memory", "--listen", CAR]);
+    let _driver = place.driver(&["--store", "memory", "--listen", DRIVER_ADDRESS]);
     let peer = place.json(0, &["status"])["peer_id"].as_str().expect("an id").parse().expect("a peer id");
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     let mut early: Vec<_> = (1..=4).map(|seed| runtime.block_on(Peer::start(seed))).collect();
@@ -112,17 +112,18 @@ fn name_server(ip: &str, host: &'static str) {
 
 /// The answer to a query with one question (RFC 1035, 4.1).
 fn answer(query: &[u8], host: &str) -> Vec<u8> {
-    const HEADER: usize = 12;
-    const A: u8 = 1;
-    const TXT: u8 = 16;
-    let name_end = HEADER + query[HEADER..].iter().position(|byte| *byte == 0).expect("a name");
-    let (question, kind) = (&query[HEADER..name_end + 5], query[name_end + 2]);
-    let name = String::from_utf8_lossy(&query[HEADER..name_end]).to_lowercase();
+    const DNS_HEADER_BYTES: usize = 12;
+    const TYPE_A: u8 = 1;
+    const TYPE_TXT: u8 = 16;
+    let name_end =
+        DNS_HEADER_BYTES + query[DNS_HEADER_BYTES..].iter().position(|byte| *byte == 0).expect("a name");
+    let (question, kind) = (&query[DNS_HEADER_BYTES..name_end + 5], query[name_end + 2]);
+    let name = String::from_utf8_lossy(&query[DNS_HEADER_BYTES..name_end]).to_lowercase();
     let is_known = name.ends_with(&format!("{host}\x07example"));
     let with_length = |bytes: &[u8]| [&[u8::try_from(bytes.len()).expect("short")], bytes].concat();
     let value = match kind {
-        A if is_known => Some(vec![127, 0, 0, 1]),
-        TXT if is_known => Some(with_length(format!("dnsaddr={CAR}").as_bytes())),
+        TYPE_A if is_known => Some(vec![127, 0, 0, 1]),
+        TYPE_TXT if is_known => Some(with_length(format!("dnsaddr={DRIVER_ADDRESS}").as_bytes())),
         _ => None,
     };
     let code = if is_known { 0 } else { 3 };

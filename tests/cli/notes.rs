@@ -26,7 +26,7 @@ impl Place {
 }
 
 #[test]
-fn two_people_write_pay_and_keep_a_proof_that_no_other_payee_fits() {
+fn messages_and_payment_leave_a_proof_that_names_the_payee() {
     let place = Place::new("notes");
     let (driver, rider) = (place.home("driver"), place.home("rider"));
     let first = place.driver(&[]);

@@ -24,7 +24,7 @@ pub(crate) fn make(out: &Path) -> String {
 }
 
 /// What happens inside: the files that are there afterwards are those that were there before.
-const INSIDE: &str = r#"set -eu
+const CONTAINER_SCRIPT: &str = r#"set -eu
 files() { find / -xdev \( -path /proc -o -path /sys -o -path /dev -o -path /run -o -path /tmp -o -path /var/log -o -path /var/lib/dpkg \) -prune -o -print | sort; }
 files > /tmp/before
 dpkg --install /tmp/hailmesh.deb
@@ -54,7 +54,7 @@ fn the_package_installs_runs_and_leaves_nothing_behind_in_a_bare_debian() {
     let place = Place::new("package");
     let package = make(&place.path("out"));
     let inside = place.path("inside.sh");
-    std::fs::write(&inside, INSIDE).expect("a folder of ours");
+    std::fs::write(&inside, CONTAINER_SCRIPT).expect("a folder of ours");
     // The program wants the C library of the system that built it, or a newer one.
     let system = run(Command::new("sh").args(["-c", ". /etc/os-release; echo $VERSION_CODENAME"]));
     let mut debian = Command::new("mmdebstrap");

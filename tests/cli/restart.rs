@@ -95,7 +95,7 @@ fn a_rider_that_is_killed_in_every_phase() {
 }
 
 #[test]
-fn the_price_that_was_said_last_counts_after_a_restart() {
+fn the_latest_price_survives_a_restart() {
     let place = Place::new("kill-price");
     let starts_with = |flags: &[&str], offered: &str| {
         let driver = place.driver(flags);

@@ -13,7 +13,7 @@ const TO: &str = "40.7600,-73.9840";
 
 /// Makes namespaces: `line` one with the public address 50.N.0.2, `router` one behind a router that has
 /// it. Routers let in only what was asked for, like those of homes.
-const INTERNET: &str = r#"
+const SETUP_SCRIPT: &str = r#"
 set -e
 mount -t tmpfs tmpfs /run
 mkdir /run/netns
@@ -67,7 +67,12 @@ impl Internet {
     pub(crate) fn new(name: &str, machines: &str) -> Self {
         let place = Place::new(name);
         let mut command = Command::new("unshare");
-        command.args(["-rnm", "sh", "-c", &format!("{INTERNET}\n{machines}\necho made\nexec sleep 1000")]);
+        command.args([
+            "-rnm",
+            "sh",
+            "-c",
+            &format!("{SETUP_SCRIPT}\n{machines}\necho made\nexec sleep 1000"),
+        ]);
         let holder = Node::spawn(command);
         holder.wait_stdout(|line| line == "made");
         Self { place, holder }
@@ -219,14 +224,14 @@ fn the_network_outlives_the_node_that_it_began_with() {
 
 #[test]
 #[cfg_attr(lacks = "routers", ignore = "needs user namespaces, ip and nft")]
-fn a_quiet_node_is_reached_behind_a_router_that_forgets() {
+fn an_idle_node_is_reached_behind_a_router_with_short_mappings() {
     /// Routers keep a connection over UDP for 30 s or more; these give up sooner.
-    const FORGETS: u64 = 18;
+    const UDP_MAPPING_TIMEOUT_S: u64 = 18;
     let mut internet = Internet::new("forgets", "line relay 1; router home 2; router office 3");
     for router in ["home-router", "office-router"] {
         let forget = "for t in udp_timeout udp_timeout_stream; do \
                       echo $0 > /proc/sys/net/netfilter/nf_conntrack_$t || exit 1; done";
-        internet.shell(router, forget, &FORGETS.to_string());
+        internet.shell(router, forget, &UDP_MAPPING_TIMEOUT_S.to_string());
     }
     let _relay = internet.node("relay", "relay", "");
     let line = internet.invite("relay");
@@ -234,7 +239,7 @@ fn a_quiet_node_is_reached_behind_a_router_that_forgets() {
     internet.go_to("office");
     internet.place.wait_offer(&internet.place.path("office"));
     // Nothing happens in this time, and that is what the test is about.
-    std::thread::sleep(Duration::from_secs(FORGETS + 5));
+    std::thread::sleep(Duration::from_secs(UDP_MAPPING_TIMEOUT_S + 5));
     let (theirs, ours) = internet.agree("home", "office");
     internet.finish("home", &theirs, "office", &ours);
 }
@@ -257,7 +262,7 @@ fn a_ride_goes_on_when_an_address_changes() {
 #[test]
 #[cfg_attr(lacks = "routers", ignore = "needs user namespaces, ip and nft")]
 fn a_ride_goes_on_when_the_relay_ends_its_circuit() {
-    const ENDED: &str = "a circuit has ended cause=Some(TimedOut)";
+    const CIRCUIT_ENDED_LOG: &str = "a circuit has ended cause=Some(TimedOut)";
     let machines = "line relay 1; router carrier 2 random,fully-random; router hotel 3 random,fully-random";
     let mut internet = Internet::new("circuit", machines);
     let way = internet.way("relay");
@@ -268,8 +273,8 @@ fn a_ride_goes_on_when_the_relay_ends_its_circuit() {
     let line = internet.invite("relay");
     let _nodes = [internet.node("carrier", "driver", &line), internet.node("hotel", "rider", &line)];
     let (theirs, ours, _) = internet.agree_timed("carrier", "hotel");
-    for _ in 0..=relay.stderr().matches(ENDED).count() {
-        relay.wait_line(ENDED);
+    for _ in 0..=relay.stderr().matches(CIRCUIT_ENDED_LOG).count() {
+        relay.wait_line(CIRCUIT_ENDED_LOG);
     }
     internet.finish("carrier", &theirs, "hotel", &ours);
 }

@@ -290,7 +290,7 @@ fn sizes_are_printed_one_a_line() {
 }
 
 #[test]
-fn live_nodes_report_as_the_demo_does_and_more() {
+fn a_live_run_reports_the_fields_of_the_demo_and_the_model() {
     let place = Place::new("sim-live");
     let live = place.json(0, &["sim", "live", "--nodes", "4", "--rides", "2"]);
     assert_eq!((live["nodes"].as_u64(), live["riders"].as_u64()), (Some(4), Some(1)));

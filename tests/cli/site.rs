@@ -13,7 +13,7 @@ use crate::process::{DEADLINE, Node, Place, text};
 
 const PAGE: &str = "<title>A page</title>";
 /// How a connection of libp2p begins.
-const GREETING: &[u8] = b"\x13/multistream/1.0.0\n";
+const MULTISTREAM_HEADER: &[u8] = b"\x13/multistream/1.0.0\n";
 
 fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
@@ -96,7 +96,7 @@ async fn a_relay_shows_its_link_and_serves_only_its_bundle() {
 }
 
 #[test]
-fn a_site_that_cannot_work_is_refused_with_the_way_out() {
+fn a_site_that_cannot_work_is_refused_with_a_hint() {
     let place = Place::new("no-site");
     let (bundle, empty) = (bundle(&place), text(&place.path("")));
     let refused = |code, link: &str, bundle: &str, more: &[&str]| {
@@ -123,7 +123,7 @@ async fn oversized_and_slow_clients_are_closed() {
     let slow = [send(1, port, b"").await, send(1, port, b"GET / HT").await, socket(port, "/").await];
     for (length, is_answered) in [(WEB_MESSAGE_BYTES_MAX, true), (WEB_MESSAGE_BYTES_MAX + 1, false)] {
         let mut stream = socket(port, "/").await;
-        let _closed = stream.write_all(&message(GREETING, length)).await;
+        let _closed = stream.write_all(&message(MULTISTREAM_HEADER, length)).await;
         assert_eq!(rest(stream).await.contains("multistream"), is_answered, "{length}");
     }
     let long = rest(send(1, port, get(&"/a".repeat(10_000)).as_bytes()).await).await;
@@ -134,7 +134,7 @@ async fn oversized_and_slow_clients_are_closed() {
 }
 
 #[tokio::test]
-async fn a_flood_of_connections_pushes_out_only_itself() {
+async fn a_flood_evicts_only_its_own_connections() {
     hailmesh_rt::fd_limit::raise_limit();
     let place = Place::new("flood");
     let (_relay, port) = relay(&place);

@@ -8,27 +8,27 @@ use hailmesh_tests::lines::Lines;
 use hailmesh_tests::process::Process;
 
 /// Set in processes that a bench starts from its own program.
-const PART: &str = "BENCH_PART";
+const PART_VARIABLE: &str = "BENCH_PART";
 
 /// The part of this process; none in the bench itself.
 pub(crate) fn part() -> Option<String> {
-    std::env::var(PART).ok()
+    std::env::var(PART_VARIABLE).ok()
 }
 
 /// This program again, as `part`.
 pub(crate) fn command(part: &str) -> Command {
     let mut command = Command::new(std::env::current_exe().expect("the program has a path"));
-    command.env(PART, part);
+    command.env(PART_VARIABLE, part);
     command
 }
 
 /// A child process that is killed when this value is dropped.
-pub(crate) struct Other {
+pub(crate) struct ChildProcess {
     process: Process,
     lines: Lines,
 }
 
-impl Other {
+impl ChildProcess {
     /// Starts it with pipes to its input and from its output.
     pub(crate) fn start(mut command: Command) -> Self {
         command.stdin(Stdio::piped()).stdout(Stdio::piped());

@@ -8,10 +8,10 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::node::{Node, Role};
-use crate::stage::{Ended, Stage};
+use crate::stage::{Ended, SharedState};
 
 /// Ticks of `/proc/PID/stat` in a second: the same on every Linux.
-const TICKS: f64 = 100.0;
+const TICKS_PER_SECOND: f64 = 100.0;
 
 /// A sample of a process.
 #[derive(Debug, Clone, Copy)]
@@ -53,7 +53,7 @@ impl Samples {
     }
 
     /// Takes a sample of every running process.
-    pub(crate) fn take(&mut self, stage: &Stage) {
+    pub(crate) fn take(&mut self, stage: &SharedState) {
         let at = stage.begun.elapsed();
         for node in stage.nodes.iter().filter(|node| node.client().is_some()) {
             let Some(pid) = node.pid() else { continue };
@@ -75,7 +75,7 @@ impl Samples {
     /// Processor time of all nodes, seconds.
     #[expect(clippy::cast_precision_loss, reason = "figures for people")]
     fn processor_s(&self) -> f64 {
-        self.ticks.values().sum::<u64>() as f64 / TICKS
+        self.ticks.values().sum::<u64>() as f64 / TICKS_PER_SECOND
     }
 
     fn of(&self, wanted: impl Fn(&Sample) -> bool) -> (Option<[f64; 3]>, Option<[f64; 3]>) {
@@ -119,7 +119,7 @@ fn journal_kib(node: &Node) -> u64 {
     (size("hailmesh.db") + size("hailmesh.db-wal")) / 1024
 }
 
-fn journals(stage: &Stage) -> Value {
+fn journals(stage: &SharedState) -> Value {
     let of = |role: Role| {
         let nodes = stage.nodes.iter().filter(|node| node.role == role);
         spread(nodes.map(|node| mib(journal_kib(node))).collect())
@@ -128,7 +128,7 @@ fn journals(stage: &Stage) -> Value {
 }
 
 /// Ended rides of riders, by outcome.
-fn outcomes(stage: &Stage) -> (u64, BTreeMap<&'static str, u64>, BTreeMap<String, u64>) {
+fn outcomes(stage: &SharedState) -> (u64, BTreeMap<&'static str, u64>, BTreeMap<String, u64>) {
     let (mut firm, mut counts, mut details) = (0, BTreeMap::new(), BTreeMap::new());
     for name in ["completed", "cancelled", "no_show", "expired", "forgotten"] {
         counts.insert(name, 0);
@@ -153,7 +153,7 @@ fn outcomes(stage: &Stage) -> (u64, BTreeMap<&'static str, u64>, BTreeMap<String
 }
 
 /// Rides and kills so far.
-fn tally(stage: &Stage) -> Value {
+fn tally(stage: &SharedState) -> Value {
     let (firm, ended, _) = outcomes(stage);
     let down = stage.nodes.iter().filter(|node| node.is_taken()).count();
     let board = stage.board();
@@ -174,7 +174,7 @@ fn tally(stage: &Stage) -> Value {
 }
 
 /// One line for every minute.
-pub(crate) fn minute(stage: &Stage, samples: &Samples, minute: u64) {
+pub(crate) fn minute(stage: &SharedState, samples: &Samples, minute: u64) {
     let begun = Duration::from_secs(60 * (minute.saturating_sub(1)));
     let (memory, files) = samples.since(begun);
     println!(
@@ -187,7 +187,7 @@ pub(crate) fn minute(stage: &Stage, samples: &Samples, minute: u64) {
 }
 
 /// The summary at the end.
-pub(crate) fn summary(stage: &Stage, samples: &Samples, load: Duration, drained: Option<Duration>) {
+pub(crate) fn summary(stage: &SharedState, samples: &Samples, load: Duration, drained: Option<Duration>) {
     let (_, _, details) = outcomes(stage);
     let spared = |role: Role| {
         let node = stage.nodes.iter().find(|node| node.role == role && node.spared).map(|node| node.index);

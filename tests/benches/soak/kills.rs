@@ -12,16 +12,16 @@ use tokio::time::{sleep, timeout};
 
 use crate::node::Role;
 use crate::people::draws;
-use crate::stage::{Moment, Stage};
+use crate::stage::{KillTrigger, SharedState};
 
 /// The random stream of the plan; people use those below.
-const STREAM: u64 = 1 << 32;
+const PLAN_STREAM: u64 = 1 << 32;
 /// How long a kill that needs a settlement waits for one.
-const WAIT: Duration = Duration::from_secs(30);
+const SETTLEMENT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The target of a kill.
 #[derive(Debug, Clone, Copy)]
-enum Aim {
+enum KillTarget {
     /// Any node, in any state.
     Any,
     /// A rider, this long after it has requested a ride.
@@ -36,7 +36,7 @@ enum Aim {
     Relay,
 }
 
-impl Aim {
+impl KillTarget {
     const fn name(self) -> &'static str {
         match self {
             Self::Any => "any node",
@@ -51,32 +51,32 @@ impl Aim {
 
 /// A kill of the plan.
 #[derive(Debug)]
-struct Strike {
+struct PlannedKill {
     /// Time since the previous kill.
     after: Duration,
-    aim: Aim,
+    aim: KillTarget,
     /// Chooses among the possible victims.
     draw: u64,
     /// Time until the process is started again.
     down: Duration,
 }
 
-impl Strike {
+impl PlannedKill {
     fn draw(rng: &mut ChaCha8Rng, per_minute: u32) -> Self {
         let share = f64::from(rng.random_range(1..=1_000_000)) / 1_000_000.0;
         let mean = Duration::from_secs(60).as_secs_f64() / f64::from(per_minute);
         // A settlement takes ten to twenty milliseconds with a disk.
         let aim = match rng.random_range(0..100) {
-            0..26 => Aim::Any,
-            26..52 => Aim::Asking(Duration::from_millis(rng.random_range(0..30))),
-            52..74 => Aim::Accepting(Duration::from_millis(rng.random_range(0..8))),
-            74..89 => Aim::Riding,
-            89..97 => Aim::Both,
-            _ => Aim::Relay,
+            0..26 => KillTarget::Any,
+            26..52 => KillTarget::Asking(Duration::from_millis(rng.random_range(0..30))),
+            52..74 => KillTarget::Accepting(Duration::from_millis(rng.random_range(0..8))),
+            74..89 => KillTarget::Riding,
+            89..97 => KillTarget::Both,
+            _ => KillTarget::Relay,
         };
         // Mostly a quick restart; often one after holds and ACK timeouts have expired (15 s), if
         // there may be one; sometimes one after the other side has given up (60 s).
-        let is_settling = matches!(aim, Aim::Asking(_) | Aim::Accepting(_));
+        let is_settling = matches!(aim, KillTarget::Asking(_) | KillTarget::Accepting(_));
         let down = match rng.random_range(0..100) {
             0..40 => 0..1_000,
             40..60 => 1_000..8_000,
@@ -97,12 +97,12 @@ impl Strike {
 ///
 /// With `roll_back` drivers restart with an old copy of their home: the soak must detect
 /// this.
-pub(crate) async fn run(stage: Arc<Stage>, per_minute: u32, roll_back: bool) {
-    let mut rng = draws(stage.seed, STREAM);
+pub(crate) async fn run(stage: Arc<SharedState>, per_minute: u32, roll_back: bool) {
+    let mut rng = draws(stage.seed, PLAN_STREAM);
     let mut moments = stage.moments.subscribe();
     let mut restarts = JoinSet::new();
     while !stage.is_closing() {
-        let strike = Strike::draw(&mut rng, per_minute.max(1));
+        let strike = PlannedKill::draw(&mut rng, per_minute.max(1));
         let closing = stage.closing.notified();
         tokio::select! {
             () = sleep(strike.after) => {}
@@ -126,39 +126,39 @@ pub(crate) async fn run(stage: Arc<Stage>, per_minute: u32, roll_back: bool) {
 }
 
 /// The victims of a kill; none when there is no possible victim.
-async fn aim(stage: &Stage, strike: &Strike, moments: &mut Receiver<Moment>) -> Vec<usize> {
+async fn aim(stage: &SharedState, strike: &PlannedKill, moments: &mut Receiver<KillTrigger>) -> Vec<usize> {
     let one = |from: &[usize]| -> Vec<usize> {
         let number = usize::try_from(strike.draw % from.len().max(1) as u64).unwrap_or_default();
         from.get(number).copied().into_iter().collect()
     };
     match strike.aim {
-        Aim::Any => {
+        KillTarget::Any => {
             let all = stage.nodes.iter().filter(|node| !node.spared && node.role != Role::Relay);
             one(&all.map(|node| node.index).collect::<Vec<_>>())
         }
-        Aim::Relay => {
+        KillTarget::Relay => {
             stage.nodes.iter().filter(|node| node.role == Role::Relay).map(|node| node.index).collect()
         }
-        Aim::Asking(after) => {
+        KillTarget::Asking(after) => {
             let asks = |moment| match moment {
-                Moment::Asked(node) => (!stage.nodes[node].spared).then_some(node),
-                Moment::Held(_) => None,
+                KillTrigger::Asked(node) => (!stage.nodes[node].spared).then_some(node),
+                KillTrigger::Held(_) => None,
             };
             next(moments, asks, after).await
         }
-        Aim::Accepting(after) => {
+        KillTarget::Accepting(after) => {
             let accepts = |moment| match moment {
-                Moment::Held(node) => (!stage.nodes[node].spared).then_some(node),
-                Moment::Asked(_) => None,
+                KillTrigger::Held(node) => (!stage.nodes[node].spared).then_some(node),
+                KillTrigger::Asked(_) => None,
             };
             next(moments, accepts, after).await
         }
-        Aim::Riding | Aim::Both => {
+        KillTarget::Riding | KillTarget::Both => {
             let bound: Vec<(usize, String)> =
                 stage.board().bound.iter().map(|(node, agreement)| (*node, agreement.clone())).collect();
             let nodes: Vec<usize> = bound.iter().map(|(node, _)| *node).collect();
             let first = one(&nodes);
-            if matches!(strike.aim, Aim::Riding) {
+            if matches!(strike.aim, KillTarget::Riding) {
                 return first;
             }
             let agreement =
@@ -170,8 +170,8 @@ async fn aim(stage: &Stage, strike: &Strike, moments: &mut Receiver<Moment>) -> 
 
 /// Waits for the next matching moment, and then for the delay.
 async fn next(
-    moments: &mut Receiver<Moment>,
-    wanted: impl Fn(Moment) -> Option<usize>,
+    moments: &mut Receiver<KillTrigger>,
+    wanted: impl Fn(KillTrigger) -> Option<usize>,
     after: Duration,
 ) -> Vec<usize> {
     // Earlier moments do not count.
@@ -189,13 +189,13 @@ async fn next(
             }
         }
     };
-    let Ok(Some(node)) = timeout(WAIT, found).await else { return Vec::new() };
+    let Ok(Some(node)) = timeout(SETTLEMENT_TIMEOUT, found).await else { return Vec::new() };
     sleep(after).await;
     vec![node]
 }
 
 /// Restarts a killed node.
-async fn again(stage: Arc<Stage>, victim: usize, down: Duration) {
+async fn again(stage: Arc<SharedState>, victim: usize, down: Duration) {
     let node = &stage.nodes[victim];
     // All nodes run again when the kills are over.
     if !stage.is_closing() {

@@ -16,7 +16,7 @@
 //! * a completed ride has a receipt on both sides that `hailmesh verify` accepts;
 //! * no node has evidence against another, no key is replaced, nothing panics;
 //! * every process starts again, and none ends by itself, stays silent or refuses to sign;
-//! * after the last kill every ride ends within [`DRAIN`].
+//! * after the last kill every ride ends within [`DRAIN_TIMEOUT`].
 //!
 //! `cargo bench -p hailmesh-tests --bench soak -- --minutes 60`; a JSON line every minute,
 //! a summary at the end, also after an interrupt; the exit code is 1 after a violation, and
@@ -44,15 +44,15 @@ use tokio::time::{MissedTickBehavior, interval, timeout};
 use figures::Samples;
 use node::{Node, Role};
 use people::{Person, draws, place};
-use stage::Stage;
+use stage::SharedState;
 
 /// How long the last rides may take after the last kill. The longest has a driver who waits
 /// three minutes for a rider who does not come, or two minutes for the rider's signature.
-const DRAIN: Duration = Duration::from_secs(300);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(300);
 /// How often the soak takes samples of the processes.
-const SAMPLE: Duration = Duration::from_secs(15);
+const SAMPLE_INTERVAL: Duration = Duration::from_secs(15);
 /// The random stream for the places of drivers; people use those below, kills those above.
-const PLACES: u64 = 1 << 31;
+const PLACES_STREAM: u64 = 1 << 31;
 
 struct Args {
     minutes: u64,
@@ -129,7 +129,7 @@ async fn soak(args: &Args, folder: PathBuf) -> bool {
     let mut signals = Signals::new().expect("signals can be listened to");
     let (tell, mut told) = tokio::sync::mpsc::unbounded_channel();
     let nodes = city(args, &folder, &tell).await;
-    let stage = Arc::new(Stage::new(nodes, folder, args.seed));
+    let stage = Arc::new(SharedState::new(nodes, folder, args.seed));
     let mut tasks = JoinSet::new();
     for index in 0..stage.nodes.len() {
         let stage = Arc::clone(&stage);
@@ -152,7 +152,7 @@ async fn soak(args: &Args, folder: PathBuf) -> bool {
 
     let load = Duration::from_secs(60 * args.minutes);
     let mut samples = Samples::default();
-    let mut looks = interval(SAMPLE);
+    let mut looks = interval(SAMPLE_INTERVAL);
     looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut minute = 0;
     while stage.begun.elapsed() < load {
@@ -176,7 +176,7 @@ async fn soak(args: &Args, folder: PathBuf) -> bool {
     kills.await.expect("kills do not panic");
     let begun = Instant::now();
     let drained = tokio::select! {
-        over = timeout(DRAIN, until_over(&stage)) => over.is_ok(),
+        over = timeout(DRAIN_TIMEOUT, until_over(&stage)) => over.is_ok(),
         () = signals.next() => false,
     };
     let drained = drained.then(|| begun.elapsed());
@@ -211,9 +211,9 @@ async fn soak(args: &Args, folder: PathBuf) -> bool {
 async fn city(
     args: &Args,
     folder: &std::path::Path,
-    tell: &tokio::sync::mpsc::UnboundedSender<node::Told>,
+    tell: &tokio::sync::mpsc::UnboundedSender<node::ProcessMessage>,
 ) -> Vec<Node> {
-    let mut rng = draws(args.seed, PLACES);
+    let mut rng = draws(args.seed, PLACES_STREAM);
     let network = format!("soak-{}", args.seed % 100_000);
     let mut ports = free_ports();
     let mut nodes: Vec<Node> = Vec::new();
@@ -258,8 +258,8 @@ fn free_ports() -> impl Iterator<Item = u16> {
 }
 
 /// Checks the relay.
-async fn watch(stage: &Stage, node: &Node) {
-    let mut looks = interval(SAMPLE);
+async fn watch(stage: &SharedState, node: &Node) {
+    let mut looks = interval(SAMPLE_INTERVAL);
     loop {
         looks.tick().await;
         if let Some(client) = node.client() {
@@ -269,7 +269,7 @@ async fn watch(stage: &Stage, node: &Node) {
 }
 
 /// Waits until no node has an open ride or an unanswered statement.
-async fn until_over(stage: &Stage) {
+async fn until_over(stage: &SharedState) {
     let mut looks = interval(Duration::from_secs(1));
     while stage.board().open.values().any(|(rides, outbox)| *rides > 0 || *outbox > 0) {
         looks.tick().await;
@@ -277,7 +277,7 @@ async fn until_over(stage: &Stage) {
 }
 
 /// Checks every ride and every receipt of every node once more.
-async fn read_everything(stage: &Stage) {
+async fn read_everything(stage: &SharedState) {
     for node in &stage.nodes {
         let Some(client) = node.client() else {
             stage.violation(format!("{} does not run at the end", node.name));

@@ -40,7 +40,7 @@ impl Role {
 
 /// A message from a process.
 #[derive(Debug)]
-pub(crate) enum Told {
+pub(crate) enum ProcessMessage {
     /// An event, as `--json` prints it.
     Event(usize, Value),
     /// A line of stderr that reports a panic.
@@ -72,17 +72,17 @@ pub(crate) struct Node {
     /// Whether it is never killed, so that its memory shows a long run.
     pub(crate) spared: bool,
     args: Vec<String>,
-    alive: Mutex<Option<Alive>>,
+    alive: Mutex<Option<RunningProcess>>,
     /// Counts starts; the end of an earlier process was a kill.
     life: Arc<AtomicU32>,
     /// Killed and not started again yet: no other task may kill or start it.
     taken: AtomicBool,
     /// Signals an event of this node.
     pub(crate) wake: Notify,
-    tell: mpsc::UnboundedSender<Told>,
+    tell: mpsc::UnboundedSender<ProcessMessage>,
 }
 
-struct Alive {
+struct RunningProcess {
     process: Process,
     client: Option<Client>,
 }
@@ -94,7 +94,7 @@ impl Node {
         role: Role,
         folder: &Path,
         args: Vec<String>,
-        tell: mpsc::UnboundedSender<Told>,
+        tell: mpsc::UnboundedSender<ProcessMessage>,
     ) -> Self {
         let home = folder.join(&name);
         // One node of each side runs from the beginning to the end.
@@ -126,7 +126,7 @@ impl Node {
         let (ready, is_ready) = oneshot::channel();
         let last = self.read_errors(&mut process, ready);
         self.read_events(&mut process, life);
-        *self.alive() = Some(Alive { process, client: None });
+        *self.alive() = Some(RunningProcess { process, client: None });
         let took = match tokio::time::timeout(DEADLINE, is_ready).await {
             Ok(Ok(())) => begun.elapsed(),
             Ok(Err(_)) => return Err(format!("it ended before it was ready: {}", joined(&last))),
@@ -156,7 +156,7 @@ impl Node {
                     let _gone = ready.send(());
                 }
                 if line.contains("panicked at") {
-                    let _at_the_end = tell.send(Told::Panic(index, line.clone()));
+                    let _at_the_end = tell.send(ProcessMessage::Panic(index, line.clone()));
                 }
                 let _full = writeln!(log, "{line}");
                 let mut kept = kept.lock().unwrap_or_else(PoisonError::into_inner);
@@ -176,11 +176,11 @@ impl Node {
             for line in all_lines(pipe) {
                 // A kill may have cut the last line.
                 if let Ok(event) = serde_json::from_str(&line) {
-                    let _at_the_end = tell.send(Told::Event(index, event));
+                    let _at_the_end = tell.send(ProcessMessage::Event(index, event));
                 }
             }
             if lives.load(Ordering::SeqCst) == life {
-                let _at_the_end = tell.send(Told::Ended(index));
+                let _at_the_end = tell.send(ProcessMessage::Ended(index));
             }
         });
     }
@@ -232,7 +232,7 @@ impl Node {
     /// Sends SIGTERM; returns the exit code, or the reason why there is none.
     pub(crate) async fn terminate(&self) -> Result<i32, String> {
         self.life.fetch_add(1, Ordering::SeqCst);
-        let Some(Alive { mut process, .. }) = self.alive().take() else {
+        let Some(RunningProcess { mut process, .. }) = self.alive().take() else {
             return Err("it does not run".to_owned());
         };
         let stopped = tokio::task::spawn_blocking(move || process.stop(Signal::Terminate)).await;
@@ -241,7 +241,7 @@ impl Node {
         status.code().ok_or_else(|| format!("ended with {status}"))
     }
 
-    fn alive(&self) -> std::sync::MutexGuard<'_, Option<Alive>> {
+    fn alive(&self) -> std::sync::MutexGuard<'_, Option<RunningProcess>> {
         self.alive.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -11,31 +11,34 @@ use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
 
 use crate::node::Node;
-use crate::stage::{Moment, Stage};
+use crate::stage::{KillTrigger, SharedState};
 
 /// People check their nodes after an event, and at least this often.
-const LOOK: Duration = Duration::from_millis(1_500);
+const POLL_INTERVAL: Duration = Duration::from_millis(1_500);
 /// Pause before a refused action is tried again.
-const AGAIN: Duration = Duration::from_secs(5);
+const RETRY_DELAY: Duration = Duration::from_secs(5);
 /// Times, milliseconds: between two rides of a rider, to the pickup, of the ride.
-const PAUSE: std::ops::Range<u64> = 4_000..25_000;
-const PICKUP: std::ops::Range<u64> = 2_000..12_000;
-const RIDE: std::ops::Range<u64> = 3_000..20_000;
+const RIDE_PAUSE_MS: std::ops::Range<u64> = 4_000..25_000;
+const PICKUP_MS: std::ops::Range<u64> = 2_000..12_000;
+const RIDE_MS: std::ops::Range<u64> = 3_000..20_000;
 /// How long a rider searches for a driver, milliseconds.
 const SEARCH_MS: u64 = 20_000;
 /// How long a rider waits for the pickup before it cancels, and on board before it ends the
 /// ride without the driver, and how long a driver waits at the pickup before it claims a
 /// no-show (P9.6 requires 180 s).
-const WAITS: Duration = Duration::from_secs(120);
-const RIDES: Duration = Duration::from_secs(240);
-const STANDS: Duration = Duration::from_secs(185);
+const PICKUP_TIMEOUT: Duration = Duration::from_secs(120);
+const RIDE_TIMEOUT: Duration = Duration::from_secs(240);
+const NO_SHOW_DELAY: Duration = Duration::from_secs(185);
 /// Half the width and height of the city around Times Square, degrees.
-const REACH: f64 = 0.018;
+const RADIUS_DEGREES: f64 = 0.018;
 const CENTRE: (f64, f64) = (40.758, -73.9855);
 
 /// A random place in the city.
 pub(crate) fn place(rng: &mut ChaCha8Rng) -> (f64, f64) {
-    (CENTRE.0 + rng.random_range(-REACH..REACH), CENTRE.1 + rng.random_range(-REACH..REACH))
+    (
+        CENTRE.0 + rng.random_range(-RADIUS_DEGREES..RADIUS_DEGREES),
+        CENTRE.1 + rng.random_range(-RADIUS_DEGREES..RADIUS_DEGREES),
+    )
 }
 
 /// The random numbers of a person or a plan.
@@ -68,7 +71,7 @@ struct Plan {
 
 /// One person and its node.
 pub(crate) struct Person<'a> {
-    stage: &'a Stage,
+    stage: &'a SharedState,
     node: &'a Node,
     rng: ChaCha8Rng,
     plans: BTreeMap<String, Plan>,
@@ -79,9 +82,9 @@ pub(crate) struct Person<'a> {
 }
 
 impl<'a> Person<'a> {
-    pub(crate) fn new(stage: &'a Stage, node: &'a Node) -> Self {
+    pub(crate) fn new(stage: &'a SharedState, node: &'a Node) -> Self {
         let mut rng = draws(stage.seed, node.index as u64 + 1);
-        let next = Instant::now() + ms(&mut rng, 0..PAUSE.end);
+        let next = Instant::now() + ms(&mut rng, 0..RIDE_PAUSE_MS.end);
         Self { stage, node, rng, plans: BTreeMap::new(), next, asking: None, asked: 0 }
     }
 
@@ -90,7 +93,7 @@ impl<'a> Person<'a> {
         loop {
             let Some((client, rides)) = self.look().await else { continue };
             for ride in &rides {
-                self.give(&client, ride).await;
+                self.drive_ride(&client, ride).await;
             }
         }
     }
@@ -110,7 +113,7 @@ impl<'a> Person<'a> {
 
     /// Waits for the next check, and returns the open rides with their states.
     async fn look(&mut self) -> Option<(Client, Vec<Value>)> {
-        let _at_the_latest = timeout(LOOK, self.node.wake.notified()).await;
+        let _at_the_latest = timeout(POLL_INTERVAL, self.node.wake.notified()).await;
         let client = self.node.client()?;
         let rides = self.stage.look(self.node, &client).await?;
         let mut open = BTreeSet::new();
@@ -135,7 +138,7 @@ impl<'a> Person<'a> {
             let last = self.plans[&id].state.clone();
             if self.stage.finish(self.node, &client, &id, &last).await {
                 self.plans.remove(&id);
-                self.next = Instant::now() + ms(&mut self.rng, PAUSE);
+                self.next = Instant::now() + ms(&mut self.rng, RIDE_PAUSE_MS);
             }
         }
         Some((client, rides))
@@ -150,7 +153,7 @@ impl<'a> Person<'a> {
             3..9 => Some(now + ms(&mut self.rng, 1_000..15_000)),
             _ => None,
         };
-        let (way, ride) = (ms(&mut self.rng, PICKUP), ms(&mut self.rng, RIDE));
+        let (way, ride) = (ms(&mut self.rng, PICKUP_MS), ms(&mut self.rng, RIDE_MS));
         Plan {
             state: "requested".to_owned(),
             since: now,
@@ -165,12 +168,12 @@ impl<'a> Person<'a> {
     }
 
     /// A driver's next step.
-    async fn give(&mut self, client: &Client, ride: &Value) {
+    async fn drive_ride(&mut self, client: &Client, ride: &Value) {
         let (Some(id), Some(agreement)) = (ride["ride_id"].as_str(), ride["agreement"].as_str()) else {
             return;
         };
         let Some(plan) = self.plans.get_mut(id) else { return };
-        if plan.tried.is_some_and(|at| at.elapsed() < AGAIN) {
+        if plan.tried.is_some_and(|at| at.elapsed() < RETRY_DELAY) {
             return;
         }
         let path = |step: &str| format!("/v1/rides/{id}/{step}");
@@ -191,7 +194,7 @@ impl<'a> Person<'a> {
                 if let Some(code) = code {
                     plan.tried = Some(Instant::now());
                     let _later = client.post::<Value>(&path("board"), &json!({ "code": code })).await;
-                } else if plan.since.elapsed() > STANDS {
+                } else if plan.since.elapsed() > NO_SHOW_DELAY {
                     plan.tried = Some(Instant::now());
                     let _later = client.post::<Value>(&path("no-show"), &none).await;
                 }
@@ -213,15 +216,15 @@ impl<'a> Person<'a> {
         let Some(plan) = self.plans.get_mut(id) else { return };
         let path = |step: &str| format!("/v1/rides/{id}/{step}");
         let none = json!({});
-        let is_late = plan.since.elapsed() > WAITS && !plan.stays_away;
+        let is_late = plan.since.elapsed() > PICKUP_TIMEOUT && !plan.stays_away;
         match plan.state.as_str() {
-            "in_progress" if plan.tried.is_none_or(|at| at.elapsed() > AGAIN) => {
+            "in_progress" if plan.tried.is_none_or(|at| at.elapsed() > RETRY_DELAY) => {
                 plan.tried = Some(Instant::now());
                 // In compressed time a ride ends too early for the node, so it asks its user.
                 let Ok(view) = client.get::<Value>(&format!("/v1/rides/{id}")).await else { return };
                 if let Some(total) = view["total"]["amount"].as_u64() {
                     let _refused = client.post::<Value>(&path(&format!("accept?total={total}")), &none).await;
-                } else if plan.since.elapsed() > RIDES {
+                } else if plan.since.elapsed() > RIDE_TIMEOUT {
                     let _refused = client.post::<Value>(&path("end"), &none).await;
                 }
             }
@@ -262,7 +265,7 @@ impl<'a> Person<'a> {
         }
         let Some((key, request)) = self.asking.clone() else { return };
         // Sent before the answer, because a kill may wait for this moment.
-        let _unheard = self.stage.moments.send(Moment::Asked(self.node.index));
+        let _unheard = self.stage.moments.send(KillTrigger::Asked(self.node.index));
         match client.post_once::<Value>("/v1/rides", &request, &key, Duration::ZERO).await {
             Ok(view) => {
                 self.asking = None;
@@ -272,10 +275,10 @@ impl<'a> Person<'a> {
                 }
             }
             // The node was killed during the request: use the same key again when it runs.
-            Err(failure) if failure.exit == hailmesh::exit::Exit::Unreachable => sleep(LOOK).await,
+            Err(failure) if failure.exit == hailmesh::exit::Exit::Unreachable => sleep(POLL_INTERVAL).await,
             Err(failure) => {
                 self.asking = None;
-                self.next = Instant::now() + AGAIN;
+                self.next = Instant::now() + RETRY_DELAY;
                 self.stage.note(format!("a request was refused: {}", failure.message));
             }
         }

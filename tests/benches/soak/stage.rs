@@ -13,14 +13,14 @@ use hailmesh_sim::checker::Receipts;
 use serde_json::{Value, json};
 use tokio::sync::{Notify, broadcast};
 
-use crate::node::{Node, Role, Told, command};
+use crate::node::{Node, ProcessMessage, Role, command};
 
 /// How long a running node may be silent, or refuse to sign.
-const PATIENCE: Duration = Duration::from_secs(60);
+const SILENCE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// An event that a kill may wait for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Moment {
+pub(crate) enum KillTrigger {
     /// A rider has just asked for a ride.
     Asked(usize),
     /// A driver has just signed an ACCEPT.
@@ -38,7 +38,7 @@ pub(crate) struct Ended {
 
 /// The observations so far.
 #[derive(Default)]
-pub(crate) struct Board {
+pub(crate) struct Observations {
     /// Ended rides, by node and name.
     pub(crate) ended: BTreeMap<(usize, String), Ended>,
     /// Agreements that are binding now, by node.
@@ -65,20 +65,20 @@ pub(crate) struct Meeting {
     pub(crate) code: Option<String>,
 }
 
-pub(crate) struct Stage {
+pub(crate) struct SharedState {
     pub(crate) nodes: Vec<Node>,
     pub(crate) folder: PathBuf,
     pub(crate) seed: u64,
     pub(crate) begun: Instant,
-    pub(crate) moments: broadcast::Sender<Moment>,
+    pub(crate) moments: broadcast::Sender<KillTrigger>,
     /// Set at the end: no more rides and no more kills.
     pub(crate) is_closing: AtomicBool,
     pub(crate) closing: Notify,
-    board: Mutex<Board>,
+    board: Mutex<Observations>,
     kerb: Mutex<BTreeMap<String, Meeting>>,
 }
 
-impl Stage {
+impl SharedState {
     pub(crate) fn new(nodes: Vec<Node>, folder: PathBuf, seed: u64) -> Self {
         Self {
             nodes,
@@ -93,7 +93,7 @@ impl Stage {
         }
     }
 
-    pub(crate) fn board(&self) -> MutexGuard<'_, Board> {
+    pub(crate) fn board(&self) -> MutexGuard<'_, Observations> {
         self.board.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -124,11 +124,15 @@ impl Stage {
     }
 
     /// Handles a message of a process.
-    pub(crate) fn told(&self, told: &Told) {
+    pub(crate) fn told(&self, told: &ProcessMessage) {
         match told {
-            Told::Panic(node, line) => self.violation(format!("{}: {line}", self.nodes[*node].name)),
-            Told::Ended(node) => self.violation(format!("{} ended by itself", self.nodes[*node].name)),
-            Told::Event(node, event) => self.event(&self.nodes[*node], event),
+            ProcessMessage::Panic(node, line) => {
+                self.violation(format!("{}: {line}", self.nodes[*node].name))
+            }
+            ProcessMessage::Ended(node) => {
+                self.violation(format!("{} ended by itself", self.nodes[*node].name))
+            }
+            ProcessMessage::Event(node, event) => self.event(&self.nodes[*node], event),
         }
     }
 
@@ -137,7 +141,7 @@ impl Stage {
             "ride" => {
                 if node.role == Role::Driver && event["state"] == "held" {
                     // Usually no kill waits for this moment.
-                    let _unheard = self.moments.send(Moment::Held(node.index));
+                    let _unheard = self.moments.send(KillTrigger::Held(node.index));
                 }
                 node.wake.notify_one();
             }
@@ -209,7 +213,7 @@ impl Stage {
         {
             let board = self.board();
             for node in self.nodes.iter().filter(|node| !node.is_taken()) {
-                let too_long = |at: Option<&Instant>| at.is_some_and(|at| at.elapsed() > PATIENCE);
+                let too_long = |at: Option<&Instant>| at.is_some_and(|at| at.elapsed() > SILENCE_TIMEOUT);
                 if too_long(board.answered.get(&node.index)) {
                     stuck.push(format!("{} does not answer", node.name));
                 }

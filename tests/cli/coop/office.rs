@@ -101,8 +101,8 @@ pub(super) fn photo() -> Vec<u8> {
 /// A profile names its ports before anything listens on them. These are below the range that systems assign, so
 /// they stay free while a node is stopped.
 fn free_port() -> u16 {
-    static TAKEN: AtomicU16 = AtomicU16::new(0);
+    static PORTS_TAKEN: AtomicU16 = AtomicU16::new(0);
     let first = 11_000 + 50 * u16::try_from(std::process::id() % 190).expect("a small number");
-    let mut ports = std::iter::repeat_with(|| first + TAKEN.fetch_add(1, Ordering::Relaxed));
+    let mut ports = std::iter::repeat_with(|| first + PORTS_TAKEN.fetch_add(1, Ordering::Relaxed));
     ports.find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()).expect("a free port")
 }

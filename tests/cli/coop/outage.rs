@@ -9,7 +9,8 @@ use super::people::{DRIVER, LICENCE, PLATE, Person, path_of, until};
 use super::statements;
 use crate::process::{DEADLINE, Place, texts};
 
-const REVOKED: [&str; 7] = ["enrol", "--name", "Driver Two", "--licence", "LIC-QX-0815", "--plate", "HM 2"];
+const REVOKED_DRIVER_ARGS: [&str; 7] =
+    ["enrol", "--name", "Driver Two", "--licence", "LIC-QX-0815", "--plate", "HM 2"];
 const COMPLAINT: &str = "The seat belt was torn";
 const CONTACT: &str = "rider@example.org";
 
@@ -29,7 +30,9 @@ async fn members_ride_on_while_the_co_op_is_down_and_nothing_is_lost_or_logged()
 
     // A second member is revoked while its node is off, so that only the others can know.
     let mut revoked = Person::joined(&office.link, "driver");
-    office.approve(revoked.run(&REVOKED)["member"]["application"]["code"].as_str().expect("a code"));
+    office.approve(
+        revoked.run(&REVOKED_DRIVER_ARGS)["member"]["application"]["code"].as_str().expect("a code"),
+    );
     revoked.run(&["member", "--refresh"]);
     rider.sees(&[driver.shift_key(), revoked.shift_key()]).await;
     revoked.node.kill();
@@ -79,7 +82,17 @@ async fn members_ride_on_while_the_co_op_is_down_and_nothing_is_lost_or_logged()
     assert!(log.contains("TRACE") || log.contains("DEBUG"), "something was logged");
     // The ends of both files, since all JPEGs begin alike.
     let photos = [Base64(photo()).to_string(), card].map(|text| text[text.len() - 60..].to_owned());
-    let texts = [DRIVER, LICENCE, REVOKED[2], REVOKED[4], COMPLAINT, CONTACT, &token, &photos[0], &photos[1]];
+    let texts = [
+        DRIVER,
+        LICENCE,
+        REVOKED_DRIVER_ARGS[2],
+        REVOKED_DRIVER_ARGS[4],
+        COMPLAINT,
+        CONTACT,
+        &token,
+        &photos[0],
+        &photos[1],
+    ];
     // A JPEG as Base64, and as the list of its bytes.
     for secret in texts.into_iter().chain(["/9j/", "255, 216, 255"]) {
         assert_eq!(log.lines().find(|line| line.contains(secret)), None, "{secret:?} is in a log");

@@ -175,7 +175,7 @@ fn with_plain_issuers_both_sides_hear_that_none_vouches_for_the_driver() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_office_in_trouble_is_not_taken_for_another_site() {
+async fn an_error_of_the_office_is_not_reported_as_a_wrong_site() {
     for (status, said) in [(503, "cannot answer now"), (404, "is not the office of a co-op")] {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let link = format!("http://localhost:{}/#{}", listener.local_addr().unwrap().port(), public(ROOT));

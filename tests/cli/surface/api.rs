@@ -9,10 +9,10 @@ use super::facts::{Facts, REQUIRES};
 use crate::process::Place;
 
 /// All errors have one form, so the record keeps them for this route only.
-const WITH_ERRORS: &str = "/v1/node";
+const ROUTE_WITH_ERRORS: &str = "/v1/node";
 
 /// Keys of the document that only explain.
-const PROSE: [&str; 8] =
+const PROSE_KEYS: [&str; 8] =
     ["description", "example", "examples", "headers", "security", "summary", "tags", "title"];
 
 #[test]
@@ -28,7 +28,7 @@ fn outline(document: &Value) -> String {
     let lines = |entries: &Value| {
         let line = |(name, entry): (&String, &Value)| {
             let mut entry = entry.clone();
-            strip(&mut entry, name == WITH_ERRORS);
+            strip(&mut entry, name == ROUTE_WITH_ERRORS);
             format!("{}:{entry}", json!(name))
         };
         members(entries).map(line).collect::<Vec<_>>().join(",\n")
@@ -41,7 +41,7 @@ fn strip(value: &mut Value, keeps_errors: bool) {
     match value {
         Value::Array(items) => items.iter_mut().for_each(|item| strip(item, keeps_errors)),
         Value::Object(object) => {
-            object.retain(|key, _| !PROSE.contains(&key.as_str()));
+            object.retain(|key, _| !PROSE_KEYS.contains(&key.as_str()));
             for (key, inner) in object {
                 if let ("responses", Some(answers)) = (key.as_str(), inner.as_object_mut()) {
                     answers.retain(|status, _| keeps_errors || status.starts_with('2'));
@@ -60,7 +60,7 @@ fn strip(value: &mut Value, keeps_errors: bool) {
 }
 
 fn facts(document: &Value) -> Facts {
-    let mut walk = Walk { document, facts: Facts::default(), inside: Vec::new(), is_answer: false };
+    let mut walk = SchemaWalker { document, facts: Facts::default(), inside: Vec::new(), is_answer: false };
     for (path, methods) in members(&document["paths"]) {
         for (method, operation) in members(methods) {
             walk.operation(&format!("{} {path}", method.to_uppercase()), operation);
@@ -70,7 +70,7 @@ fn facts(document: &Value) -> Facts {
 }
 
 /// Follows references, so that a field is named by the route on which a caller meets it.
-struct Walk<'d> {
+struct SchemaWalker<'d> {
     document: &'d Value,
     facts: Facts,
     /// The references that lead here: a schema may contain itself.
@@ -78,7 +78,7 @@ struct Walk<'d> {
     is_answer: bool,
 }
 
-impl<'d> Walk<'d> {
+impl<'d> SchemaWalker<'d> {
     fn operation(&mut self, route: &str, operation: &'d Value) {
         // Generated clients name their functions by it.
         self.facts.of(route).extend(operation["operationId"].as_str().map(|id| format!("is called {id}")));

@@ -10,7 +10,7 @@ use super::facts::Facts;
 use super::{assert_kept, root};
 
 /// Hexadecimal digits that are kept of a hash: enough against accidents.
-const DIGITS: usize = 10;
+const HASH_DIGITS: usize = 10;
 
 #[test]
 fn released_migrations_and_golden_vectors_are_unchanged() {
@@ -43,5 +43,5 @@ fn files(folder: &str) -> Vec<(String, Vec<u8>)> {
 
 fn hash(bytes: &[u8]) -> String {
     let digits = Sha256::digest(bytes).into_iter().flat_map(|byte| [byte >> 4, byte & 15]);
-    digits.take(DIGITS).filter_map(|digit| char::from_digit(digit.into(), 16)).collect()
+    digits.take(HASH_DIGITS).filter_map(|digit| char::from_digit(digit.into(), 16)).collect()
 }

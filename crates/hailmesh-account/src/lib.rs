@@ -1,2 +1,44 @@
-//! A user's account.
+//! What a node keeps and does for its user beside the market: stored documents, the membership of a co-op,
+//! the map, and the background tasks that give all this to the node. It runs natively and in a browser, with
+//! or without the API.
+//!
+//! A program reads an [`AccountSetup`], which completes its settings, starts the node with them, and calls
+//! [`Account::start`].
+//!
+//! This crate serves the other crates of Hailmesh. Its items may change in any release; the names and formats
+//! of its documents do not.
 #![forbid(unsafe_code)]
+#![doc(hidden)]
+
+mod account;
+mod clock;
+mod coop;
+pub mod earnings;
+mod error;
+mod map;
+mod setup;
+mod storage;
+mod user;
+
+// The one place of this crate that knows the platform.
+#[cfg(not(target_family = "wasm"))]
+mod native;
+#[cfg(not(target_family = "wasm"))]
+pub use native::{MapFiles, folder};
+
+pub use account::Account;
+pub use clock::now;
+pub use coop::Coop;
+pub use coop::complaints::ComplaintStatus;
+pub use coop::joined::{Joined, apply_profile};
+pub use coop::membership::MembershipState;
+pub use coop::office::{HttpAnswer, OfficeTransport, SyncError};
+pub use error::{AccountRefusal, Error};
+pub use map::{Map, MapSource, MissingRoads};
+pub use setup::AccountSetup;
+pub use storage::{Document, Storage};
+pub use user::choices::{Choice, ChosenDriver};
+pub use user::details::{SavedPlace, UserDetails};
+pub use user::driver_card::{PayeeCard, phone_number};
+pub use user::online_time::OnlinePeriod;
+pub use user::saved_offer::{FEATURE_NAMES, SavedOffer, feature_names};

@@ -1,0 +1,142 @@
+//! A driver's offer, its card and its time online.
+
+use std::sync::PoisonError;
+
+use hailmesh_node::market::coop::Ineligibility;
+use hailmesh_node::market::{Command, DriverProfile, NoteCommand, Role, SideState};
+use hailmesh_pay::PayeeError;
+use hailmesh_rt::time::{Duration, sleep};
+use hailmesh_types::Features;
+
+use super::Account;
+use crate::clock::now;
+use crate::error::{AccountRefusal, Error};
+use crate::user::driver_card::PayeeCard;
+use crate::user::online_time::{OnlinePeriod, SAMPLE_INTERVAL};
+
+impl Account {
+    /// Checks that the node is a driver.
+    ///
+    /// # Errors
+    /// [`Error::WrongRole`].
+    pub fn require_driver(&self) -> Result<(), Error> {
+        if self.node().role() == Some(Role::Driver) {
+            Ok(())
+        } else {
+            Err(Error::WrongRole("only the driver can say that"))
+        }
+    }
+
+    /// The offer of this driver, published or not.
+    #[must_use]
+    pub fn offer(&self) -> Option<DriverProfile> {
+        self.0.offer.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Changes the offer, also for the next start. With `go_online`, a driver that is offline publishes it.
+    ///
+    /// # Errors
+    /// When the co-op's riders would not take it, the node refuses it, or it is not stored.
+    pub async fn change_offer(&self, offer: DriverProfile, go_online: bool) -> Result<(), Error> {
+        let snapshot = self.node().status().await?.snapshot;
+        let is_offline = snapshot.role == Some(Role::Driver) && snapshot.side_state() == SideState::Offline;
+        if let Some(coop) = self.coop() {
+            coop.check_offer(&offer)?;
+            let refusal = match coop.ineligibility(self.node().coop_view().await?.flaw) {
+                Some(Ineligibility::NoCredential) => Some(AccountRefusal::NoCredential),
+                Some(Ineligibility::Ended) => Some(AccountRefusal::CredentialEnded),
+                Some(Ineligibility::Revoked) => Some(AccountRefusal::CredentialRevoked),
+                _ => None,
+            };
+            if let Some(refusal) = refusal.filter(|_| is_offline && go_online) {
+                return Err(Error::WrongState(refusal.into()));
+            }
+        }
+        if go_online || !is_offline {
+            self.node().execute(Command::GoOnline(offer.clone())).await?;
+        }
+        self.save_offer(offer)
+    }
+
+    pub(super) fn save_offer(&self, offer: DriverProfile) -> Result<(), Error> {
+        let saved = self.0.saved_offer.as_ref().map_or(Ok(()), |saved| saved.save(&offer));
+        *self.0.offer.lock().unwrap_or_else(PoisonError::into_inner) = Some(offer);
+        saved.map_err(|error| Error::Storage(format!("changed now, but not for the next start: {error}")))
+    }
+
+    /// Takes the driver offline after this time, unless this is called again; with none, never.
+    pub fn go_offline_after(&self, silence: Option<Duration>) {
+        let timer = self.closing().child_token();
+        let mut running = self.0.offline_timer.lock().unwrap_or_else(PoisonError::into_inner);
+        std::mem::replace(&mut *running, timer.clone()).cancel();
+        let (Some(silence), node) = (silence, self.node().clone()) else { return };
+        hailmesh_rt::spawn(async move {
+            if timer.run_until_cancelled(sleep(silence)).await.is_some()
+                && node.execute(Command::GoOffline).await.is_ok()
+            {
+                tracing::info!("the driver's app is silent: no rides are offered");
+            }
+        });
+    }
+
+    /// The code and the number that this driver gives each of its riders.
+    #[must_use]
+    pub fn card(&self) -> PayeeCard {
+        self.0.card.get()
+    }
+
+    /// Why the saved code is not in the card.
+    #[must_use]
+    pub fn card_error(&self) -> Option<PayeeError> {
+        self.0.card.refused()
+    }
+
+    /// Saves a driver's card and gives it to the node. With a code its offer says that it takes transfers.
+    ///
+    /// # Errors
+    /// When the node is no driver, the code or the number is none, or the card is not stored.
+    pub async fn set_card(&self, wanted: &PayeeCard) -> Result<(), Error> {
+        self.require_driver()?;
+        let card = self.0.card.set(wanted)?;
+        let takes_transfers = card.payee.is_some();
+        self.node().execute(NoteCommand::Card(card)).await?;
+        let is_stale = |it: &DriverProfile| it.features.contains(Features::TRANSFERS) != takes_transfers;
+        let Some(mut offer) = self.offer().filter(is_stale) else { return Ok(()) };
+        offer.features = Features::from_bits(offer.features.bits() ^ Features::TRANSFERS.bits());
+        if self.is_online().await? {
+            self.node().execute(Command::GoOnline(offer.clone())).await?;
+        }
+        self.save_offer(offer)
+    }
+
+    /// Gives the node the saved card at its start.
+    pub(super) async fn restore_card(self) {
+        let saved = self.card();
+        let (is_given, is_refused) = (saved != PayeeCard::default(), self.card_error().is_some());
+        let has_failed = (is_given || is_refused) && self.set_card(&saved).await.is_err();
+        if has_failed || is_refused {
+            tracing::warn!("payee.json has a code or a number that is not used: set it again");
+        }
+    }
+
+    /// When the driver was online, oldest first.
+    #[must_use]
+    pub fn online_periods(&self) -> Vec<OnlinePeriod> {
+        self.0.online_time.all()
+    }
+
+    pub(super) async fn count_online_time(self) {
+        while let Ok(is_online) = self.is_online().await {
+            if is_online {
+                self.0.online_time.note(now().as_millis());
+            }
+            if !self.is_open_after(SAMPLE_INTERVAL).await {
+                return;
+            }
+        }
+    }
+
+    pub(super) async fn is_online(&self) -> Result<bool, Error> {
+        Ok(self.node().status().await?.snapshot.side_state() != SideState::Offline)
+    }
+}

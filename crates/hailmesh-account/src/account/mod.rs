@@ -1,0 +1,171 @@
+//! A running account: its documents, and the tasks that give them to the node.
+//!
+//! * `driver`: the offer, the card and the time online; `rider`: favourite and blocked drivers.
+//! * `sync`: the exchange with the co-op, and revocations.
+
+mod driver;
+mod rider;
+mod sync;
+
+use std::fmt;
+use std::sync::{Arc, Mutex};
+
+use hailmesh_node::NodeHandle;
+use hailmesh_node::market::{DriverProfile, Role};
+use hailmesh_rt::time::{Duration, sleep};
+use hailmesh_types::{CashStep, Class, Currency};
+use tokio_util::sync::CancellationToken;
+
+use crate::coop::Coop;
+use crate::error::Error;
+use crate::map::Map;
+use crate::setup::AccountSetup;
+use crate::storage::{Document, Storage};
+use crate::user::choices::SavedChoices;
+use crate::user::details::{SavedDetails, UserDetails};
+use crate::user::driver_card::SavedCard;
+use crate::user::online_time::OnlineTime;
+use crate::user::saved_offer::SavedOffer;
+
+/// How often an idle node looks for a new map.
+const MAP_POLL_INTERVAL: Duration = Duration::from_secs(10);
+
+/// The account of a node's user; cloning shares it.
+#[derive(Clone)]
+pub struct Account(Arc<Shared>);
+
+struct Shared {
+    node: NodeHandle,
+    storage: Option<Arc<dyn Storage>>,
+    details: SavedDetails,
+    offer: Mutex<Option<DriverProfile>>,
+    saved_offer: Option<SavedOffer>,
+    card: SavedCard,
+    online_time: OnlineTime,
+    /// Cancels the timer that takes a driver with a silent device offline.
+    offline_timer: Mutex<CancellationToken>,
+    choices: SavedChoices,
+    coop: Option<Arc<Coop>>,
+    sync: sync::CoopSync,
+    map: Map,
+    closing: CancellationToken,
+}
+
+impl Account {
+    /// Opens the documents and starts the background tasks, which run until `closing`.
+    #[must_use]
+    pub fn start(node: NodeHandle, setup: AccountSetup, closing: CancellationToken) -> Self {
+        let AccountSetup { storage, offer, saved_offer, coop, map } = setup;
+        if let (Some(saved), Some(offer)) = (&saved_offer, &offer)
+            && let Err(error) = saved.renew(offer)
+        {
+            tracing::warn!(error, "storing the offer failed");
+        }
+        let document = |name: &str| Document::new(storage.clone(), name);
+        let account = Self(Arc::new(Shared {
+            details: SavedDetails::open(document("me.json")),
+            card: SavedCard::open(document("payee.json")),
+            online_time: OnlineTime::open(document("hours.json")),
+            choices: SavedChoices::open(document("drivers.json")),
+            sync: sync::CoopSync::new(document("revocations.json")),
+            map: Map::new(map, node.clone()),
+            offer: Mutex::new(offer),
+            offline_timer: Mutex::default(),
+            node,
+            storage,
+            saved_offer,
+            coop,
+            closing,
+        }));
+        if account.offer().is_some() {
+            hailmesh_rt::spawn(account.clone().count_online_time());
+            hailmesh_rt::spawn(account.clone().restore_card());
+        }
+        if account.node().role() == Some(Role::Rider) {
+            hailmesh_rt::spawn(account.clone().restore_choices());
+        }
+        hailmesh_rt::spawn(account.clone().follow_coop());
+        hailmesh_rt::spawn(account.clone().watch_revocations());
+        hailmesh_rt::spawn(account.clone().watch_map());
+        account
+    }
+
+    /// Its node.
+    #[must_use]
+    pub fn node(&self) -> &NodeHandle {
+        &self.0.node
+    }
+
+    /// The token that ends its background tasks.
+    #[must_use]
+    pub fn closing(&self) -> &CancellationToken {
+        &self.0.closing
+    }
+
+    /// A further document in its storage.
+    #[must_use]
+    pub fn document(&self, name: &str) -> Document {
+        Document::new(self.0.storage.clone(), name)
+    }
+
+    /// The map of the town.
+    #[must_use]
+    pub fn map(&self) -> &Map {
+        &self.0.map
+    }
+
+    /// The co-op that the node has joined.
+    #[must_use]
+    pub fn coop(&self) -> Option<&Coop> {
+        self.0.coop.as_deref()
+    }
+
+    /// The class that a co-op's riders get unless they name one.
+    #[must_use]
+    pub fn usual_class(&self) -> Option<Class> {
+        Some(self.coop()?.profile().fares.first()?.class)
+    }
+
+    /// The smallest coin or note; a co-op may know that better than the table.
+    #[must_use]
+    pub fn cash_step(&self, currency: Currency) -> CashStep {
+        let profile = self.coop().map(Coop::profile).filter(|it| it.currency == currency);
+        profile
+            .and_then(|it| it.cash_step)
+            .and_then(CashStep::from_minor)
+            .unwrap_or_else(|| CashStep::of(currency))
+    }
+
+    /// What the node knows of its user.
+    #[must_use]
+    pub fn details(&self) -> UserDetails {
+        self.0.details.get()
+    }
+
+    /// Stores what the node knows of its user.
+    ///
+    /// # Errors
+    /// When the document cannot be written.
+    pub fn set_details(&self, details: UserDetails) -> Result<(), Error> {
+        self.0.details.set(details)
+    }
+
+    /// Gives the node each new map.
+    async fn watch_map(self) {
+        self.map().region().await;
+        while self.is_open_after(MAP_POLL_INTERVAL).await {
+            self.map().region().await;
+        }
+    }
+
+    /// Waits for this time. Returns false as soon as the account closes.
+    async fn is_open_after(&self, delay: Duration) -> bool {
+        self.closing().run_until_cancelled(sleep(delay)).await.is_some()
+    }
+}
+
+impl fmt::Debug for Account {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Account").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,123 @@
+//! A rider's complaints, kept in `complaints.json` until the office has them (P28.6).
+
+use hailmesh_coop::{Base64, COMPLAINTS_PATH, Complaint, SignedComplaint};
+use hailmesh_node::market::codes::Refusal;
+use hailmesh_node::market::{Action, Response, RideId};
+use hailmesh_node::{ActionError, NodeHandle};
+use serde::de::IgnoredAny;
+use serde::{Deserialize, Serialize};
+
+use super::Coop;
+use super::office::SyncError;
+use crate::error::{AccountRefusal, Error};
+
+/// Most complaints that wait, and most that are remembered.
+const WAITING_COMPLAINTS_MAX: usize = 32;
+const COMPLAINTS_MAX: usize = 256;
+
+/// What has become of a complaint.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum ComplaintStatus {
+    /// The office does not have it yet.
+    Waiting,
+    /// The office has taken it.
+    Sent,
+    /// The office has refused it.
+    Refused,
+}
+
+impl ComplaintStatus {
+    /// Its stable name.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Waiting => "waiting",
+            Self::Sent => "sent",
+            Self::Refused => "refused",
+        }
+    }
+}
+
+/// A complaint. Its receipt stays in the journal, and its words go once the office has answered.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct FiledComplaint {
+    ride: String,
+    #[serde(rename = "fate")]
+    status: ComplaintStatus,
+    words: Option<Complaint>,
+}
+
+impl Coop {
+    /// Keeps a complaint for the next sync.
+    ///
+    /// # Errors
+    /// When a text is not allowed, too many wait, or it is not stored.
+    pub fn complain(&self, ride: RideId, text: String, contact: String) -> Result<(), Error> {
+        let words =
+            Complaint { receipt: Base64::default(), text, contact }.checked().map_err(Error::BadValue)?;
+        let filed =
+            FiledComplaint { ride: ride.to_string(), status: ComplaintStatus::Waiting, words: Some(words) };
+        let changed = self.complaints.change(|all| {
+            if all.contains(&filed) {
+                return Ok(());
+            }
+            if all.iter().filter(|one| one.status == ComplaintStatus::Waiting).count()
+                >= WAITING_COMPLAINTS_MAX
+            {
+                return Err(Error::WrongState(AccountRefusal::TooManyComplaints.into()));
+            }
+            if let Some(oldest) = all
+                .iter()
+                .position(|one| one.status != ComplaintStatus::Waiting)
+                .filter(|_| all.len() >= COMPLAINTS_MAX)
+            {
+                all.remove(oldest);
+            }
+            all.push(filed);
+            Ok(())
+        });
+        changed.map(drop)
+    }
+
+    /// What has become of the last complaint about a ride.
+    ///
+    /// # Errors
+    /// When the document is damaged.
+    pub fn complaint_status(&self, ride: RideId) -> Result<Option<ComplaintStatus>, Error> {
+        Ok(self.complaints.get()?.iter().rfind(|one| one.ride == ride.to_string()).map(|one| one.status))
+    }
+
+    /// Sends those that wait. One that the office cannot take yet holds up no other.
+    pub(crate) async fn send_complaints(&self, node: &NodeHandle) -> Result<(), SyncError> {
+        let mut outcome = Ok(());
+        for filed in self.complaints.get()? {
+            let (Some(words), Ok(ride)) = (filed.words.clone(), filed.ride.parse()) else { continue };
+            let receipt = Base64(node.receipt(ride).await.map_err(Error::from)?.unwrap_or_default());
+            let complaint = Complaint { receipt, ..words };
+            let sign = Action::SignComplaint { ride, content: complaint.signed_bytes() };
+            let signature = match node.execute(sign).await {
+                Ok(Response::Signature(signature)) => Some(signature),
+                Ok(_) | Err(ActionError::Refused(Refusal::KeyErased)) => None,
+                Err(error) => return Err(Error::from(error).into()),
+            };
+            let signed = SignedComplaint::new(complaint, signature);
+            let status = match self.post::<IgnoredAny>(COMPLAINTS_PATH, &signed).await {
+                Ok(_) => ComplaintStatus::Sent,
+                Err(SyncError::Refused(_)) => ComplaintStatus::Refused,
+                Err(failure) => {
+                    outcome = Err(failure);
+                    continue;
+                }
+            };
+            self.complaints.change(|all| {
+                all.iter_mut()
+                    .filter(|one| **one == filed)
+                    .for_each(|one| (one.status, one.words) = (status, None));
+                Ok(())
+            })?;
+        }
+        outcome
+    }
+}

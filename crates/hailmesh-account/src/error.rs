@@ -1,0 +1,63 @@
+//! Why an account refuses something, or fails.
+
+use hailmesh_node::market::coop::Ineligibility;
+use hailmesh_node::{ActionError, NodeError};
+use hailmesh_types::{Message, messages};
+
+/// Why an account refuses something, or fails.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// The node refuses or fails.
+    #[error(transparent)]
+    Node(#[from] ActionError),
+    /// A document cannot be read or written; the text names it.
+    #[error("{0}")]
+    Storage(String),
+    /// The node has no co-op.
+    #[error("this node has joined no co-op")]
+    NoCoop,
+    /// This kind of node cannot do that.
+    #[error("{0}")]
+    WrongRole(&'static str),
+    /// A value is not allowed.
+    #[error(transparent)]
+    BadValue(Message),
+    /// That is not possible now.
+    #[error(transparent)]
+    WrongState(Message),
+}
+
+impl From<NodeError> for Error {
+    fn from(error: NodeError) -> Self {
+        Self::Node(error.into())
+    }
+}
+
+impl Error {
+    /// Its code, its arguments and its English.
+    #[must_use]
+    pub fn message(&self) -> Message {
+        match self {
+            Self::BadValue(message) | Self::WrongState(message) => message.clone(),
+            Self::Node(ActionError::Refused(refusal)) => refusal.message(),
+            Self::Node(_) | Self::Storage(_) | Self::NoCoop | Self::WrongRole(_) => Message::plain(self),
+        }
+    }
+}
+
+messages! {
+    /// What an account tells its user when it refuses.
+    pub enum AccountRefusal {
+        BadPhone = "bad_phone" => "phone: expected 6 to 15 digits, perhaps after a +",
+        TooManyDrivers { max: usize } = "too_many_drivers" => format!("at most {max} drivers can be kept"),
+        TooManyComplaints = "too_many_complaints" => "too many complaints wait for the co-op",
+        CoopUnreachable = "coop_unreachable" => "the co-op cannot be reached",
+        NoCredential = "offer_without_credential" => Ineligibility::NoCredential,
+        CredentialEnded = "offer_credential_ended" => Ineligibility::Ended,
+        CredentialRevoked = "offer_credential_revoked" => Ineligibility::Revoked,
+        OtherClass = "offer_other_class" => format!("{}: enrol again to change it", Ineligibility::OtherClass),
+        OtherVehicle = "offer_other_vehicle" => format!("{}: enrol again to change it", Ineligibility::OtherVehicle),
+        OutsideBand = "offer_outside_band" => Ineligibility::OutsideBand,
+    }
+}

@@ -1,0 +1,53 @@
+//! Documents as the files of a folder.
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use hailmesh_node::config::DriverSettings;
+use hailmesh_node::home::{Existing, SMALL_FILE_LIMIT, read_within, write_private};
+
+use crate::storage::{Document, Storage};
+use crate::user::saved_offer::SavedOffer;
+
+#[derive(Debug)]
+struct Folder(PathBuf);
+
+/// The storage whose documents are the files of a folder.
+#[must_use]
+pub fn folder(path: &Path) -> Arc<dyn Storage> {
+    Arc::new(Folder(path.to_owned()))
+}
+
+impl Storage for Folder {
+    fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
+        match read_within(&self.0.join(name), SMALL_FILE_LIMIT) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            read => read.map(Some),
+        }
+    }
+
+    fn write(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        write_private(&self.0.join(name), bytes, Existing::Replace)
+    }
+
+    fn describe(&self, name: &str) -> String {
+        self.0.join(name).display().to_string()
+    }
+}
+
+impl SavedOffer {
+    /// [`SavedOffer::read`] from a file.
+    ///
+    /// # Errors
+    /// The error in the file or the settings, with what to do.
+    pub fn open(
+        path: &Path,
+        settings: &mut DriverSettings,
+        is_set: impl Fn(&str) -> bool,
+    ) -> Result<Self, String> {
+        let storage = folder(path.parent().unwrap_or(Path::new("")));
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        Self::of(Document::new(Some(storage), &name), settings, is_set)
+    }
+}

@@ -1,0 +1,110 @@
+//! Small JSON documents that outlast a restart.
+
+use std::fmt::Debug;
+use std::io;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use hailmesh_types::plain_text;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::error::Error;
+
+/// Keeps bytes under names: the files of a home, or what a browser offers.
+pub trait Storage: Debug + Send + Sync {
+    /// The bytes under a name; none if there are none.
+    ///
+    /// # Errors
+    /// When they cannot be read.
+    fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>>;
+
+    /// Replaces the bytes under a name, wholly or not at all. Only the user may read them.
+    ///
+    /// # Errors
+    /// When they are not stored.
+    fn write(&self, name: &str, bytes: &[u8]) -> io::Result<()>;
+
+    /// Where a name is, for messages.
+    fn describe(&self, name: &str) -> String;
+}
+
+/// One document. Without a storage it is empty, and writing it does nothing.
+#[derive(Debug, Clone)]
+pub struct Document {
+    storage: Option<Arc<dyn Storage>>,
+    name: String,
+}
+
+impl Document {
+    /// The document of this name.
+    #[must_use]
+    pub fn new(storage: Option<Arc<dyn Storage>>, name: &str) -> Self {
+        Self { storage, name: name.to_owned() }
+    }
+
+    /// A sentence that names the document and what is wrong with it.
+    pub(crate) fn explain(&self, error: impl std::fmt::Display) -> String {
+        let place = self.storage.as_ref().map_or_else(|| self.name.clone(), |it| it.describe(&self.name));
+        format!("{place}: {error}")
+    }
+
+    pub(crate) fn bytes(&self) -> Result<Option<Vec<u8>>, String> {
+        self.storage.as_ref().map_or(Ok(None), |it| it.read(&self.name)).map_err(|error| self.explain(error))
+    }
+
+    /// The content; none if it is missing, too large or damaged. The node starts all the same.
+    #[must_use]
+    pub fn read<T: DeserializeOwned>(&self) -> Option<T> {
+        let bytes = self.bytes().inspect_err(|error| tracing::warn!(error, "a file of the home is not read"));
+        serde_json::from_str(&plain_text(&bytes.ok()??)).ok()
+    }
+
+    /// The content; none if it is missing.
+    pub(crate) fn read_whole<T: DeserializeOwned>(&self) -> Result<Option<T>, String> {
+        let read = |bytes: Vec<u8>| serde_json::from_str(&plain_text(&bytes));
+        self.bytes()?
+            .map(read)
+            .transpose()
+            .map_err(|error| self.explain(format!("{error}; repair or remove it")))
+    }
+
+    /// Replaces the content.
+    ///
+    /// # Errors
+    /// A sentence that names the document.
+    pub fn write(&self, content: &impl Serialize) -> Result<(), String> {
+        let Some(storage) = &self.storage else { return Ok(()) };
+        let text = serde_json::to_string(content).map_err(|error| self.explain(error))? + "\n";
+        storage.write(&self.name, text.as_bytes()).map_err(|error| self.explain(error))
+    }
+}
+
+/// A value and its document. One that cannot be read is never overwritten.
+#[derive(Debug)]
+pub(crate) struct Saved<T> {
+    document: Document,
+    value: Mutex<Result<T, String>>,
+}
+
+impl<T: Clone + Default + PartialEq + Serialize + DeserializeOwned> Saved<T> {
+    pub(crate) fn open(document: Document) -> Self {
+        Self { value: Mutex::new(document.read_whole().map(Option::unwrap_or_default)), document }
+    }
+
+    pub(crate) fn get(&self) -> Result<T, Error> {
+        self.value.lock().unwrap_or_else(PoisonError::into_inner).clone().map_err(Error::Storage)
+    }
+
+    /// Changes the value, once the change is stored.
+    pub(crate) fn change(&self, change: impl FnOnce(&mut T) -> Result<(), Error>) -> Result<T, Error> {
+        let mut known = self.value.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = known.as_mut().map_err(|error| Error::Storage(error.clone()))?;
+        let mut changed = known.clone();
+        change(&mut changed)?;
+        if changed != *known {
+            self.document.write(&changed).map_err(Error::Storage)?;
+            *known = changed.clone();
+        }
+        Ok(changed)
+    }
+}

@@ -6,15 +6,24 @@ FOLDER holds town.map, and cert.pem with key.pem. Exits with 1 at the first thin
 """
 
 import datetime
+import json
 import pathlib
 import re
 import tempfile
 
 from app import SIZES
+from languages import STAFF, texts
 from playwright.sync_api import expect
 from town import AT, Program, main
 
 NAME = "<img src=x> Driver <b>One</b>"
+ICON = "/app/icon.svg"
+# A warning, an entry of the audit log and its actor, in each language.
+TRANSLATED = {
+    "es": ("Esta licencia fue revocada como miembro", "matrícula HM 1, licencia hasta el", "Ana, del personal"),
+    "id": ("SIM ini pernah dicabut sebagai anggota", "pelat HM 1, SIM sampai", "petugas Ana"),
+    "pt": ("Esta carta foi revogada como membro", "placa HM 1, carta até", "Ana, do pessoal"),
+}
 LOOK_FOR_SESSION = """async () => {
     const page = options => fetch('/staff', options).then(answer => answer.text(), String);
     const pages = [
@@ -87,9 +96,42 @@ def the_app_cannot_use_the_session(clerk, coop):
     assert set(app.evaluate("read()")) <= nothing, app.evaluate("read()")
     app.wait_for_function("() => staff.closed")
     assert set(app.evaluate("read()")) <= nothing, app.evaluate("read()")
+    # The service worker answers all other paths from caches that the app can write.
+    loaded = opened.value.evaluate("performance.getEntriesByType('resource').map(one => new URL(one.name).pathname)")
+    assert "/staff/language.js" in loaded and all(path.startswith("/staff/") for path in set(loaded) - {ICON}), loaded
     opened.value.close()
     app.close()
     return secret
+
+
+def look_for_english(clerk, screen, words):
+    """No phrase of a text that has a translation is on the page."""
+    shown = clerk.page.inner_text("body")
+    for key, english in texts(STAFF)[0].items():
+        for phrase in re.findall(r"(?:^|})([^{}]{6,})", english):
+            assert phrase in words[key] or not re.search(rf"\b{re.escape(phrase.strip())}\b", shown), (screen, phrase)
+    look(clerk, screen)
+
+
+def in_every_language(clerk, code_of_application):
+    """The choice needs no reload, and outlasts one."""
+    page = clerk.page
+    for code, (warning, detail, actor) in TRANSLATED.items():
+        words = json.loads((STAFF / f"words/{code}.json").read_text())
+        page.get_by_role("combobox").select_option(code)
+        page.get_by_label(words["Code on the driver's phone"]).fill(code_of_application)
+        clerk.reads(rf"{warning} \d+, .*The phone is lost")
+        look_for_english(clerk, f"{code}-approve", words)
+        clerk.press(f"^{words['Show member']}")
+        clerk.reads(detail)
+        look_for_english(clerk, f"{code}-member", words)
+        clerk.press(f"^{words['Log']}$")
+        expect(page.get_by_text(actor).filter(visible=True).first).to_be_visible()
+        look_for_english(clerk, f"{code}-log", words)
+    page.reload()
+    expect(page.locator("html")).to_have_attribute("lang", code)
+    page.get_by_role("combobox").select_option("")
+    page.get_by_label("Code on the driver's phone").fill(code_of_application)
 
 
 def a_clerks_day(town):
@@ -150,6 +192,8 @@ def a_clerks_day(town):
     assert not driver.standing()["ends_soon"]
     clerk.press("^Sticker")
     clerk.sees("img", "^QR code")
+    clerk.reads("Leia o QR e viaje")
+    look(clerk, "sticker")
     assert pages(clerk) == 1
     clerk.press("^Close$")
 
@@ -163,6 +207,7 @@ def a_clerks_day(town):
     clerk.press("^Enrol")
     clerk.reads("This licence was revoked.*The phone is lost")
     look(clerk, "warning")
+    in_every_language(clerk, other.standing()["application"]["code"])
     clerk.press("^Show member")
     clerk.press("^Erase personal details")
     clerk.press("^Erase for good")
@@ -183,8 +228,13 @@ def a_clerks_day(town):
     assert "Driver" not in page.content()
     page.reload()
     clerk.sees("heading", "^Staff sign-in")
+    for locale in ("pt-BR", "pt-PT"):
+        visitor = town.phone(link, locale=locale)
+        visitor.reads("Este link está errado")
+    look(visitor, "pt-sign-in")
     page.goto(f"{coop.url}/poster")
     clerk.sees("heading", "^Scan to ride")
+    page.screenshot(path=str(town.pictures / "poster.png"))
     assert (pages(clerk), pages(clerk, "Letter")) == (1, 1)
 
 

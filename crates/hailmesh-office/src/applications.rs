@@ -3,17 +3,18 @@
 use std::net::{IpAddr, Ipv6Addr};
 
 use hailmesh_coop::{
-    Application, DECLINED, MemberState, MemberStatus, Question, Sealed, Vehicle, WAITING_MAX, gives_way,
+    Application, DECLINED, MemberState, MemberStatus, OfficeRefusal, Question, Sealed, Vehicle, WAITING_MAX,
+    eviction_candidate,
 };
 use hailmesh_types::{Duration, PublicKey, Timestamp};
 use serde::Serialize;
 use sqlx::Row as _;
 
-use crate::audit::Action;
-use crate::error::{OfficeError, Result};
+use crate::error::{CodedError, CodedResult, OfficeError, Result};
+use crate::messages::{Action, AuditDetail, StaffRefusal};
 use crate::overview::as_text;
 use crate::plain::plain;
-use crate::store::{self, Books};
+use crate::store::{self, OfficeTransaction};
 use crate::time::{column, shown};
 use crate::{Office, Warning, random};
 
@@ -54,41 +55,50 @@ impl Office {
         from: IpAddr,
         sealed: &Sealed<Question>,
     ) -> Result<MemberStatus> {
-        let (accepted, identity) = (sealed.accept(&self.link().root, now), sealed.signer);
-        if accepted.as_ref().is_err_and(|refusal| refusal.field == "clock")
+        Ok(self.answer_coded(now, from, sealed).await?)
+    }
+
+    pub(crate) async fn answer_coded(
+        &self,
+        now: Timestamp,
+        from: IpAddr,
+        sealed: &Sealed<Question>,
+    ) -> CodedResult<MemberStatus> {
+        let (accepted, identity) = (sealed.checked(&self.link().root, now), sealed.signer);
+        if accepted.as_ref().is_err_and(|refusal| refusal.code == OfficeRefusal::ClockWrong.message().code)
             && let Some(Ok(Question { at, .. })) = sealed.open()
             && let Err(error) = self.report_clock(now, &identity, at).await
         {
             tracing::debug!(%error, "a member's time is not noted");
         }
-        let question = accepted?;
-        let mut books = self.books().await?;
-        books.expire_applications(now).await?;
-        let record = books.record_of(&identity).await?;
+        let question = accepted.map_err(CodedError::invalid)?;
+        let mut tx = self.begin_write().await?;
+        tx.expire_applications(now).await?;
+        let record = tx.record_of(&identity).await?;
         let mut status = match &record {
-            Some(record) => books.status(now, record).await?,
+            Some(record) => tx.status(now, record).await?,
             None => MemberStatus::default(),
         };
         if status.state == MemberState::Member {
-            books.clear_clock_reports().await?;
+            tx.clear_clock_reports().await?;
         }
         let kept = sqlx::query("SELECT code, form FROM application WHERE identity = ?");
-        let kept = kept.bind(identity.to_string()).fetch_optional(&mut *books.sql).await?;
+        let kept = kept.bind(identity.to_string()).fetch_optional(&mut *tx.sql).await?;
         status.code = kept.as_ref().map(|row| row.try_get("code")).transpose()?.flatten();
         if let Some(form) = question.application {
-            let form = form.cleaned(&books.profile)?;
+            let form = form.checked(&tx.profile).map_err(CodedError::invalid)?;
             if kept.as_ref().map(store::form).transpose()?.as_ref() != Some(&form) {
-                books.drop_application(&identity).await?;
+                tx.drop_application(&identity).await?;
                 // A node sends its application until it has seen the approval.
                 let is_approved =
                     status.state != MemberState::Revoked && record.is_some_and(|it| it.form == form);
                 status.code =
-                    if is_approved { None } else { Some(books.queue(now, from, &identity, &form).await?) };
+                    if is_approved { None } else { Some(tx.queue(now, from, &identity, &form).await?) };
             } else if status.code.is_none() {
                 status.reason = Some(DECLINED.to_owned());
             }
         }
-        books.commit().await?;
+        tx.commit().await?;
         Ok(status)
     }
 
@@ -97,28 +107,31 @@ impl Office {
     /// # Errors
     /// When no application has this code.
     pub async fn decline(&self, now: Timestamp, code: &str) -> Result<()> {
-        let mut books = self.books().await?;
-        let (identity, _) = books.application(now, code).await?;
+        Ok(self.decline_coded(now, code).await?)
+    }
+
+    pub(crate) async fn decline_coded(&self, now: Timestamp, code: &str) -> CodedResult<()> {
+        let mut tx = self.begin_write().await?;
+        let (identity, _) = tx.application(now, code).await?;
         let decline =
             sqlx::query("UPDATE application SET code = NULL, source = '', at = ? WHERE identity = ?");
-        decline.bind(column(now)).bind(identity.to_string()).execute(&mut *books.sql).await?;
-        books.log(now, Action::Declined, &format!("application {}", plain(code))).await?;
-        books.commit().await
+        decline.bind(column(now)).bind(identity.to_string()).execute(&mut *tx.sql).await?;
+        tx.log(now, Action::Declined, Some(AuditDetail::Application { code: plain(code) })).await?;
+        Ok(tx.commit().await?)
     }
 }
 
-impl Books {
+impl OfficeTransaction {
     /// The application with a code, however it is typed.
     pub(crate) async fn application(
         &mut self,
         now: Timestamp,
         code: &str,
-    ) -> Result<(PublicKey, Application)> {
+    ) -> CodedResult<(PublicKey, Application)> {
         self.expire_applications(now).await?;
         let row = sqlx::query("SELECT identity, form FROM application WHERE code = ?").bind(plain(code));
-        let unknown = "no application waits with this code: compare it with the driver's screen";
-        let row =
-            row.fetch_optional(&mut *self.sql).await?.ok_or_else(|| OfficeError::Unknown(unknown.into()))?;
+        let unknown = || CodedError::new(OfficeError::Unknown, StaffRefusal::NoApplication);
+        let row = row.fetch_optional(&mut *self.sql).await?.ok_or_else(unknown)?;
         Ok((store::parsed(&row, "identity")?, store::form(&row)?))
     }
 
@@ -153,7 +166,7 @@ impl Books {
         if rows.is_empty() {
             return Ok(Vec::new());
         }
-        let register = self.register().await?;
+        let member_index = self.member_index().await?;
         let mut waiting = Vec::new();
         for row in rows {
             let (identity, form): (PublicKey, _) = (store::parsed(&row, "identity")?, store::form(&row)?);
@@ -161,8 +174,8 @@ impl Books {
                 code: row.try_get("code")?,
                 at: shown(row.try_get("at")?),
                 member: row.try_get("serial")?,
-                same_licence: register.same_licence(&identity, &form.licence),
-                warnings: register.warnings(&identity, &form),
+                same_licence: member_index.same_licence(&identity, &form.licence),
+                warnings: member_index.warnings(&identity, &form),
                 name: form.name,
                 licence: form.licence,
                 vehicle: form.vehicle,
@@ -206,7 +219,7 @@ impl Books {
         let all = sqlx::query_as("SELECT id, source FROM application WHERE code IS NOT NULL ORDER BY id");
         let all: Vec<(i64, String)> = all.fetch_all(&mut *self.sql).await?;
         let (ids, sources): (Vec<i64>, Vec<String>) = all.into_iter().unzip();
-        if let Some(index) = gives_way(&sources) {
+        if let Some(index) = eviction_candidate(&sources) {
             sqlx::query("DELETE FROM application WHERE id = ?")
                 .bind(ids[index])
                 .execute(&mut *self.sql)

@@ -2,14 +2,15 @@
 
 use std::net::IpAddr;
 
-use hailmesh_types::{Duration, PublicKey, Timestamp};
+use hailmesh_types::{Duration, Message, PublicKey, Timestamp};
 use serde::Serialize;
 use sqlx::Row as _;
 use sqlx::sqlite::SqliteRow;
 
 use crate::error::Result;
+use crate::messages::{Action, Actor, AuditDetail};
 use crate::overview::as_text;
-use crate::store::Books;
+use crate::store::{self, OfficeTransaction};
 use crate::time::{column, shown};
 use crate::{Office, Page};
 
@@ -29,6 +30,8 @@ pub struct AuditEntry {
     pub at: jiff::Timestamp,
     /// Who did it: `clerk NAME`, `terminal ACCOUNT`, `token`, `program` or `stranger`.
     pub actor: String,
+    /// The same as a code.
+    pub by: Message,
     /// What was done, such as `approved`, `renewed`, `revoked` or `erased`.
     pub action: String,
     /// The serial that the member had afterwards.
@@ -39,43 +42,10 @@ pub struct AuditEntry {
     pub name: Option<String>,
     /// A reason, dates or a code; empty once the member is erased.
     pub detail: String,
+    /// The same as a code; none if it is empty, or was stored without one.
+    pub message: Option<Message>,
     /// How many wrong sign-ins it stands for; 1 for all else.
     pub count: u32,
-}
-
-#[derive(Clone, Copy)]
-pub(crate) enum Action {
-    Approved,
-    Declined,
-    Renewed,
-    Revoked,
-    Erased,
-    ClosedComplaint,
-    SignedProfile,
-    ReplacedToken,
-    MadeLink,
-    SignedIn,
-    SignedOut,
-    WrongSignIn,
-}
-
-impl Action {
-    const fn name(self) -> &'static str {
-        match self {
-            Self::Approved => "approved",
-            Self::Declined => "declined",
-            Self::Renewed => "renewed",
-            Self::Revoked => "revoked",
-            Self::Erased => "erased",
-            Self::ClosedComplaint => "closed_complaint",
-            Self::SignedProfile => "signed_profile",
-            Self::ReplacedToken => "replaced_token",
-            Self::MadeLink => "made_link",
-            Self::SignedIn => "signed_in",
-            Self::SignedOut => "signed_out",
-            Self::WrongSignIn => "wrong_sign_in",
-        }
-    }
 }
 
 impl Office {
@@ -84,60 +54,71 @@ impl Office {
     /// # Errors
     /// When the store fails.
     pub async fn audit_log(&self, member: Option<&PublicKey>, page: u32) -> Result<Page<AuditEntry>> {
-        let (mut books, member) = (self.read_books().await?, member.map(ToString::to_string));
+        let (mut tx, member) = (self.begin_read().await?, member.map(ToString::to_string));
         let total = sqlx::query_scalar("SELECT count(*) FROM audit WHERE ?1 IS NULL OR member = ?1");
-        let mut page = Page::nearest(page, total.bind(&member).fetch_one(&mut *books.sql).await?);
+        let mut page = Page::nearest(page, total.bind(&member).fetch_one(&mut *tx.sql).await?);
         let (limit, offset) = page.limit_and_offset();
         let rows = sqlx::query(
             "SELECT audit.*, nullif(json_extract(form, '$.name'), '') AS name \
              FROM audit LEFT JOIN member ON identity = audit.member \
              WHERE ?1 IS NULL OR audit.member = ?1 ORDER BY id DESC LIMIT ?2 OFFSET ?3",
         );
-        let rows = rows.bind(&member).bind(limit).bind(offset).fetch_all(&mut *books.sql).await?;
+        let rows = rows.bind(&member).bind(limit).bind(offset).fetch_all(&mut *tx.sql).await?;
         let entry = |row: &SqliteRow| {
             Ok(AuditEntry {
                 id: row.try_get("id")?,
                 at: shown(row.try_get("at")?),
                 actor: row.try_get("actor")?,
+                by: Actor::from_column(row.try_get("actor")?).message(),
                 action: row.try_get("action")?,
                 serial: row.try_get("serial")?,
                 key: row.try_get("member")?,
                 name: row.try_get("name")?,
                 detail: row.try_get("detail")?,
+                message: row
+                    .try_get::<Option<&str>, _>("message")?
+                    .and_then(|it| serde_json::from_str(it).ok()),
                 count: row.try_get("count")?,
             })
         };
         page.items = rows.iter().map(entry).collect::<Result<_>>()?;
-        books.commit().await.map(|()| page)
+        tx.commit().await.map(|()| page)
     }
 
     pub(crate) async fn log_wrong_sign_in(&self, now: Timestamp, from: IpAddr) -> Result<()> {
-        let (mut books, action) = (self.acting_as("stranger").books().await?, Action::WrongSignIn);
+        let mut tx = self.acting_as("stranger").begin_write().await?;
+        let action = Action::WrongSignIn.message().code;
         let count = sqlx::query(
             "UPDATE audit SET count = min(count + 1, 1000000000) \
              WHERE id = (SELECT max(id) FROM audit WHERE action = ?) AND at BETWEEN ? AND ?",
         );
-        let count = count.bind(action.name()).bind(column(now - WRONG_SIGN_IN_PERIOD));
+        let count = count.bind(&action).bind(column(now - WRONG_SIGN_IN_PERIOD));
         // A request that came a moment later may have had its turn first.
         let count = count.bind(column(now + WRONG_SIGN_IN_PERIOD));
-        if count.execute(&mut *books.sql).await?.rows_affected() == 0 {
+        if count.execute(&mut *tx.sql).await?.rows_affected() == 0 {
             tracing::warn!(
                 "a sign-in to the staff page was wrong; `hailmesh coop audit` counts further ones"
             );
-            books.log(now, action, &format!("the first from {}", from.to_canonical())).await?;
+            let detail = AuditDetail::FirstAddress { address: from.to_canonical().to_string() };
+            tx.log(now, Action::WrongSignIn, Some(detail)).await?;
             let trim = sqlx::query(
                 "DELETE FROM audit WHERE id IN \
                  (SELECT id FROM audit WHERE action = ? ORDER BY id DESC LIMIT -1 OFFSET ?)",
             );
-            trim.bind(action.name()).bind(WRONG_SIGN_IN_ENTRIES_MAX).execute(&mut *books.sql).await?;
+            trim.bind(&action).bind(WRONG_SIGN_IN_ENTRIES_MAX).execute(&mut *tx.sql).await?;
         }
-        books.commit().await
+        tx.commit().await
     }
 }
 
-impl Books {
+impl OfficeTransaction {
     /// The detail stays for good, so it must name no driver.
-    pub(crate) async fn log(&mut self, now: Timestamp, action: Action, detail: &str) -> Result<()> {
+    pub(crate) async fn log(
+        &mut self,
+        now: Timestamp,
+        action: Action,
+        detail: Option<AuditDetail>,
+    ) -> Result<()> {
         self.log_about(now, action, None, None, detail).await
     }
 
@@ -147,19 +128,35 @@ impl Books {
         action: Action,
         member: Option<&PublicKey>,
         serial: Option<u32>,
-        detail: &str,
+        detail: Option<AuditDetail>,
     ) -> Result<()> {
+        let message = detail.map(Message::from).filter(|message| !message.text.is_empty());
         sqlx::query(
-            "INSERT INTO audit (at, actor, action, member, serial, detail) VALUES (?, ?, ?, ?, ?, ?)",
+            "INSERT INTO audit (at, actor, action, member, serial, detail, message) VALUES (?, ?, ?, ?, ?, ?, ?)",
         )
         .bind(column(now))
         .bind(&*self.actor)
-        .bind(action.name())
+        .bind(action.message().code)
         .bind(member.map(ToString::to_string))
         .bind(serial)
-        .bind(detail)
+        .bind(message.as_ref().map_or("", |message| &message.text))
+        .bind(message.as_ref().map(store::json).transpose()?)
         .execute(&mut *self.sql)
         .await?;
         Ok(())
+    }
+}
+
+impl Actor {
+    /// The column `actor` holds a kind, and after a space perhaps a name.
+    fn from_column(actor: &str) -> Self {
+        match actor.split_once(' ').unwrap_or((actor, "")) {
+            ("clerk", name) => Self::Clerk { name: name.to_owned() },
+            ("terminal", account) => Self::Terminal { account: account.to_owned() },
+            ("token", "") => Self::Token,
+            ("program", "") => Self::Program,
+            ("stranger", "") => Self::Stranger,
+            _ => Self::Other { name: actor.to_owned() },
+        }
     }
 }

@@ -15,7 +15,7 @@ use crate::{DRAFT_FILE, Office, STORE_FILE, health, now};
 /// What a backup takes from the home, if it is there.
 const SMALL_FILES: [&str; 3] = [DRAFT_FILE, KEY_FILE, CONFIG_FILE];
 /// In the home: the time of the last backup. A backup holds its lock.
-const RECORD_FILE: &str = "last-backup";
+const LAST_BACKUP_FILE: &str = "last-backup";
 /// The first file of a backup, which becomes its store at last. A folder that has it holds an unfinished backup.
 pub const PARTIAL_FILE: &str = "office.partial";
 /// In the home: the copy of the store that is being encrypted.
@@ -36,7 +36,11 @@ impl std::str::FromStr for BackupRecipient {
 /// When the last backup of the office in a home was made.
 #[must_use]
 pub fn last_backup(home: &Path) -> Option<jiff::Timestamp> {
-    String::from_utf8(read_within(&home.join(RECORD_FILE), SMALL_FILE_LIMIT).ok()?).ok()?.trim().parse().ok()
+    String::from_utf8(read_within(&home.join(LAST_BACKUP_FILE), SMALL_FILE_LIMIT).ok()?)
+        .ok()?
+        .trim()
+        .parse()
+        .ok()
 }
 
 impl Office {
@@ -88,7 +92,7 @@ impl Office {
 }
 
 fn lock_record(home: &Home) -> Result<File> {
-    let path = home.dir().join(RECORD_FILE);
+    let path = home.dir().join(LAST_BACKUP_FILE);
     let file = OpenOptions::new().write(true).create(true).truncate(false).open(&path);
     let file = file.map_err(OfficeError::io(&path))?;
     match file.try_lock() {

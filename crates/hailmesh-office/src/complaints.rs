@@ -5,7 +5,7 @@
 
 use std::net::{IpAddr, Ipv4Addr};
 
-use hailmesh_coop::{Complaint, SignedComplaint};
+use hailmesh_coop::{Complaint, OfficeRefusal, SignedComplaint};
 use hailmesh_types::{Money, Timestamp};
 use hailmesh_wire::{Header, Kind, Receipt, ReceiptFacts};
 use serde::Serialize;
@@ -14,10 +14,10 @@ use sqlx::Row as _;
 use sqlx::sqlite::SqliteRow;
 
 use crate::applications::source;
-use crate::audit::Action;
-use crate::error::{OfficeError, Result};
+use crate::error::{CodedError, CodedResult, OfficeError, Result};
+use crate::messages::{Action, AuditDetail, StaffRefusal};
 use crate::overview::as_text;
-use crate::store::{self, Books};
+use crate::store::{self, OfficeTransaction};
 use crate::time::{column, shown};
 use crate::{Office, Page};
 
@@ -25,7 +25,7 @@ use crate::{Office, Page};
 /// senders with few of them get room. Those that get none are counted for the staff, and their senders try again.
 pub const OPEN_COMPLAINTS_MAX: u32 = 100;
 /// Most of each of the two kinds, whoever sends them.
-const OPEN_COMPLAINTS_CEILING: u32 = 500;
+const OPEN_COMPLAINTS_HARD_MAX: u32 = 500;
 /// What "few" means. It is also the most that one sender has open about one ride.
 const SENDER_COMPLAINTS_MAX: u32 = 3;
 /// Most open complaints about one ride that its rider has not signed.
@@ -90,18 +90,27 @@ impl Office {
     /// # Errors
     /// When the receipt is not that of a member's ride, or there is no room.
     pub async fn complain_from(&self, now: Timestamp, from: IpAddr, sent: &SignedComplaint) -> Result<()> {
-        let Complaint { receipt, text, contact } = sent.complaint.cleaned()?;
+        Ok(self.complain_from_coded(now, from, sent).await?)
+    }
+
+    pub(crate) async fn complain_from_coded(
+        &self,
+        now: Timestamp,
+        from: IpAddr,
+        sent: &SignedComplaint,
+    ) -> CodedResult<()> {
+        let Complaint { receipt, text, contact } = sent.complaint.checked().map_err(CodedError::invalid)?;
         let facts = self.ride_of(&receipt.0)?;
-        let mut books = self.books().await?;
+        let mut tx = self.begin_write().await?;
         let stranger = || OfficeError::Invalid("receipt: its driver is no member of this co-op".to_owned());
         let identity = facts.driver_identity.ok_or_else(stranger)?;
-        books.record_of(&identity).await?.ok_or_else(stranger)?;
+        tx.record_of(&identity).await?.ok_or_else(stranger)?;
         // The receipt of a ride grows, by a rating for one, so it is no part of what makes two the same.
         let words = store::json(&[&text, &contact])?;
         let digest = Sha256::new().chain_update(facts.agreement.as_bytes()).chain_update(words).finalize();
         let known = sqlx::query("SELECT 1 FROM complaint WHERE digest = ?").bind(&digest[..]);
-        if known.fetch_optional(&mut *books.sql).await?.is_some() {
-            return books.commit().await;
+        if known.fetch_optional(&mut *tx.sql).await?.is_some() {
+            return Ok(tx.commit().await?);
         }
         let member = identity.to_string();
         let source = Sha256::new().chain_update(&member).chain_update(source(from).to_string()).finalize();
@@ -111,14 +120,13 @@ impl Office {
             is_rider: sent.is_signed_by(&facts.rider),
             source: source[..8].to_vec(),
         };
-        if !books.make_room_for_complaint(&sender).await? {
+        if !tx.make_room_for_complaint(&sender).await? {
             let count = sqlx::query(
                 "UPDATE member SET refused_complaints = min(refused_complaints + 1, 1000000000) WHERE identity = ?",
             );
-            count.bind(member).execute(&mut *books.sql).await?;
-            books.commit().await?;
-            let why = "too many complaints are open; the staff see that one more is waiting";
-            return Err(OfficeError::Full(why.to_owned()));
+            count.bind(member).execute(&mut *tx.sql).await?;
+            tx.commit().await?;
+            return Err(CodedError::new(OfficeError::Full, OfficeRefusal::ComplaintsFull));
         }
         sqlx::query(
             "INSERT INTO complaint (digest, member, at, ride, ride_at, total, text, contact, receipt, \
@@ -137,9 +145,9 @@ impl Office {
         .bind(sender.agreement)
         .bind(sender.is_rider)
         .bind(sender.source)
-        .execute(&mut *books.sql)
+        .execute(&mut *tx.sql)
         .await?;
-        books.commit().await
+        Ok(tx.commit().await?)
     }
 
     /// Marks a complaint as dealt with.
@@ -147,26 +155,30 @@ impl Office {
     /// # Errors
     /// When there is none with this number.
     pub async fn close_complaint(&self, id: i64) -> Result<()> {
-        let mut books = self.books().await?;
+        Ok(self.close_complaint_coded(id).await?)
+    }
+
+    pub(crate) async fn close_complaint_coded(&self, id: i64) -> CodedResult<()> {
+        let mut tx = self.begin_write().await?;
         let close = sqlx::query_scalar(
             "UPDATE complaint SET closed = 1, source = NULL WHERE id = ? RETURNING member",
         )
         .bind(id);
-        let member: String = close.fetch_all(&mut *books.sql).await?.pop().ok_or_else(|| no_complaint(id))?;
+        let member: String = close.fetch_all(&mut *tx.sql).await?.pop().ok_or_else(|| no_complaint(id))?;
         let reset = sqlx::query(
             "UPDATE member SET refused_complaints = 0 \
              WHERE identity = ?1 AND NOT EXISTS (SELECT 1 FROM complaint WHERE member = ?1 AND NOT closed)",
         );
-        reset.bind(&member).execute(&mut *books.sql).await?;
+        reset.bind(&member).execute(&mut *tx.sql).await?;
         let erase = sqlx::query(
             "DELETE FROM complaint WHERE id = ? AND (SELECT erased FROM member WHERE identity = ?)",
         );
-        erase.bind(id).bind(&member).execute(&mut *books.sql).await?;
+        erase.bind(id).bind(&member).execute(&mut *tx.sql).await?;
         let identity = member.parse().map_err(|_| OfficeError::damaged("a member's key"))?;
-        let serial = books.record_of(&identity).await?.map(|record| record.serial);
-        let detail = format!("complaint {id}");
-        books.log_about(crate::now(), Action::ClosedComplaint, Some(&identity), serial, &detail).await?;
-        books.commit().await
+        let serial = tx.record_of(&identity).await?.map(|record| record.serial);
+        let detail = Some(AuditDetail::Complaint { id: id.to_string() });
+        tx.log_about(crate::now(), Action::ClosedComplaint, Some(&identity), serial, detail).await?;
+        Ok(tx.commit().await?)
     }
 
     /// A page of the closed or of the open complaints, the newest first.
@@ -174,12 +186,12 @@ impl Office {
     /// # Errors
     /// When the store fails.
     pub async fn complaints(&self, closed: bool, page: u32) -> Result<Page<Filed>> {
-        let mut books = self.read_books().await?;
+        let mut tx = self.begin_read().await?;
         let total = sqlx::query_scalar("SELECT count(*) FROM complaint WHERE closed = ?").bind(closed);
-        let mut page = Page::nearest(page, total.fetch_one(&mut *books.sql).await?);
+        let mut page = Page::nearest(page, total.fetch_one(&mut *tx.sql).await?);
         let (limit, offset) = page.limit_and_offset();
-        page.items = books.complaints_that_are(closed, limit, offset).await?;
-        books.commit().await.map(|()| page)
+        page.items = tx.complaints_that_are(closed, limit, offset).await?;
+        tx.commit().await.map(|()| page)
     }
 
     /// The receipt that came with a complaint.
@@ -187,6 +199,10 @@ impl Office {
     /// # Errors
     /// When there is none with this number.
     pub async fn receipt(&self, id: i64) -> Result<Vec<u8>> {
+        Ok(self.receipt_coded(id).await?)
+    }
+
+    pub(crate) async fn receipt_coded(&self, id: i64) -> CodedResult<Vec<u8>> {
         let receipt = sqlx::query_scalar("SELECT receipt FROM complaint WHERE id = ?").bind(id);
         receipt.fetch_optional(&self.pool).await?.ok_or_else(|| no_complaint(id))
     }
@@ -211,7 +227,7 @@ impl Office {
     }
 }
 
-impl Books {
+impl OfficeTransaction {
     /// The open complaints and the latest closed ones, the newest first.
     pub(crate) async fn complaints(&mut self) -> Result<Vec<Filed>> {
         let mut all = self.complaints_that_are(false, u32::MAX, 0).await?;
@@ -267,7 +283,7 @@ impl Books {
             of_both < SENDER_COMPLAINTS_MAX && of_ride < UNSIGNED_RIDE_COMPLAINTS_MAX
         };
         let most =
-            if of_source < SENDER_COMPLAINTS_MAX { OPEN_COMPLAINTS_CEILING } else { OPEN_COMPLAINTS_MAX };
+            if of_source < SENDER_COMPLAINTS_MAX { OPEN_COMPLAINTS_HARD_MAX } else { OPEN_COMPLAINTS_MAX };
         let has_room = ride_has_room && open < most;
         if !has_room || all < COMPLAINTS_MAX {
             return Ok(has_room);
@@ -278,6 +294,6 @@ impl Books {
     }
 }
 
-fn no_complaint(id: i64) -> OfficeError {
-    OfficeError::Unknown(format!("there is no complaint {id}"))
+fn no_complaint(id: i64) -> CodedError {
+    CodedError::new(OfficeError::Unknown, StaffRefusal::NoComplaint { id: id.to_string() })
 }

@@ -44,7 +44,7 @@ pub struct Draft {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Written {
+struct DraftToml {
     name: String,
     url: String,
     relays: Vec<String>,
@@ -53,12 +53,12 @@ struct Written {
     emergency_number: Option<String>,
     complaint_number: Option<String>,
     street_hails: bool,
-    fares: Vec<WrittenFares>,
+    fares: Vec<FaresToml>,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct WrittenFares {
+struct FaresToml {
     class: String,
     base: Value,
     per_km: Value,
@@ -101,7 +101,7 @@ impl Draft {
     }
 
     fn from_toml(text: &str) -> Result<Self, String> {
-        let written: Written =
+        let written: DraftToml =
             toml::from_str(text).map_err(|error| error.to_string().trim_end().to_owned())?;
         let currency = written.currency.parse().map_err(|error| format!("currency: {error}"))?;
         let step = |value: &Value| {
@@ -223,7 +223,7 @@ street_hails = {street_hails}
     }
 }
 
-impl WrittenFares {
+impl FaresToml {
     fn read(&self, currency: Currency) -> Result<Fares, String> {
         let class = self.class.parse().map_err(|error| format!("fares: {error}"))?;
         let read = |name: &str, value: &Value| {

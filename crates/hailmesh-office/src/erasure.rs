@@ -3,8 +3,8 @@
 use hailmesh_coop::{Application, Vehicle};
 use hailmesh_types::Timestamp;
 
-use crate::audit::Action;
-use crate::error::{OfficeError, Result};
+use crate::error::{CodedError, CodedResult, OfficeError, Result};
+use crate::messages::{Action, StaffRefusal};
 use crate::warnings::licence_digest;
 use crate::{Member, Office, store};
 
@@ -16,21 +16,25 @@ impl Office {
     /// # Errors
     /// When there is no such member, or it is not revoked.
     pub async fn erase(&self, now: Timestamp, serial: u32) -> Result<Member> {
-        let mut books = self.books().await?;
-        let record = books.record(serial).await?;
+        Ok(self.erase_coded(now, serial).await?)
+    }
+
+    pub(crate) async fn erase_coded(&self, now: Timestamp, serial: u32) -> CodedResult<Member> {
+        let mut tx = self.begin_write().await?;
+        let record = tx.record(serial).await?;
         if !record.is_revoked() {
-            return Err(OfficeError::Conflict(format!("member {serial} is not revoked: revoke it first")));
+            return Err(CodedError::new(OfficeError::Conflict, StaffRefusal::MemberNotRevoked { serial }));
         }
         let key = record.identity.to_string();
         let licences =
             sqlx::query_as("SELECT serial, licence FROM revoked WHERE member = ? AND licence IS NOT NULL");
-        let licences: Vec<(u32, String)> = licences.bind(&key).fetch_all(&mut *books.sql).await?;
+        let licences: Vec<(u32, String)> = licences.bind(&key).fetch_all(&mut *tx.sql).await?;
         for (serial, licence) in licences {
             let replace = sqlx::query(
                 "UPDATE revoked SET licence = NULL, licence_digest = ?, reason = '' WHERE serial = ?",
             );
-            let digest = licence_digest(&books.sealed.signer, &licence);
-            replace.bind(digest).bind(serial).execute(&mut *books.sql).await?;
+            let digest = licence_digest(&tx.sealed.signer, &licence);
+            replace.bind(digest).bind(serial).execute(&mut *tx.sql).await?;
         }
         let (class, none) = (record.form.vehicle.class, String::new);
         let vehicle = Vehicle { class, plate: none(), model: none(), colour: none() };
@@ -39,16 +43,17 @@ impl Office {
             "UPDATE member SET erased = 1, form = ?, photo = x'', salt = zeroblob(32), revoked_for = '', \
                  licence_ends = '1970-01-01', insurance_ends = '1970-01-01' WHERE identity = ?",
         );
-        blank.bind(form).bind(&key).execute(&mut *books.sql).await?;
+        blank.bind(form).bind(&key).execute(&mut *tx.sql).await?;
         for statement in [
             "DELETE FROM application WHERE identity = ?",
             "DELETE FROM complaint WHERE member = ? AND closed",
-            "UPDATE audit SET detail = '' WHERE member = ?",
+            "UPDATE audit SET detail = '', message = NULL WHERE member = ?",
         ] {
-            sqlx::query(statement).bind(&key).execute(&mut *books.sql).await?;
+            sqlx::query(statement).bind(&key).execute(&mut *tx.sql).await?;
         }
-        books.log_about(now, Action::Erased, Some(&record.identity), Some(serial), "").await?;
-        let member = books.member(now, serial).await?;
-        books.commit().await.map(|()| member)
+        tx.log_about(now, Action::Erased, Some(&record.identity), Some(serial), None).await?;
+        let member = tx.member(now, serial).await?;
+        tx.commit().await?;
+        Ok(member)
     }
 }

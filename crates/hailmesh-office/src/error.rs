@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use hailmesh_coop::FieldError;
+use hailmesh_types::Message;
 
 /// Why the office cannot do something. Nothing has changed then.
 #[derive(Debug, thiserror::Error)]
@@ -70,3 +71,41 @@ impl From<hailmesh_node::home::HomeError> for OfficeError {
 }
 
 pub(crate) type Result<T> = std::result::Result<T, OfficeError>;
+
+/// An [`OfficeError`] with the code that the routes send. Its variants hold text alone, so a public method that a
+/// route needs wraps one that ends in `_coded`.
+pub(crate) struct CodedError {
+    pub(crate) error: OfficeError,
+    pub(crate) message: Message,
+}
+
+impl CodedError {
+    pub(crate) fn new(variant: fn(String) -> OfficeError, message: impl Into<Message>) -> Self {
+        let message = message.into();
+        Self { error: variant(message.text.clone()), message }
+    }
+
+    pub(crate) fn invalid(message: impl Into<Message>) -> Self {
+        Self::new(OfficeError::Invalid, message)
+    }
+}
+
+impl From<CodedError> for OfficeError {
+    fn from(coded: CodedError) -> Self {
+        coded.error
+    }
+}
+
+impl From<OfficeError> for CodedError {
+    fn from(error: OfficeError) -> Self {
+        Self { message: Message::plain(&error), error }
+    }
+}
+
+impl From<sqlx::Error> for CodedError {
+    fn from(error: sqlx::Error) -> Self {
+        OfficeError::from(error).into()
+    }
+}
+
+pub(crate) type CodedResult<T> = std::result::Result<T, CodedError>;

@@ -19,6 +19,7 @@ mod health;
 mod lists;
 mod map;
 mod members;
+mod messages;
 mod office;
 mod overview;
 mod page;
@@ -45,6 +46,8 @@ pub use error::OfficeError;
 pub use health::Inspection;
 pub use map::map_hashes;
 pub use members::{Member, Papers};
+#[doc(hidden)]
+pub use messages::codes;
 pub use office::{Office, Signing};
 pub use overview::Overview;
 pub use page::Page;

@@ -4,13 +4,14 @@ use hailmesh_types::{Duration, PublicKey, Timestamp};
 use serde::Serialize;
 use sqlx::Row as _;
 
-use crate::error::{OfficeError, Result};
+use crate::error::{CodedError, CodedResult, OfficeError, Result};
+use crate::messages::StaffRefusal;
 use crate::plain::plain;
 use crate::time::{column, day_of};
 use crate::{APPLICATION_LIFE, Member, Office, Page, Waiting, Warning, store};
 
 /// Papers end soon if they end within this time.
-const SOON: Duration = Duration::from_secs(14 * 86_400);
+const EXPIRY_WARNING_PERIOD: Duration = Duration::from_secs(14 * 86_400);
 
 /// The head of the staff page.
 #[derive(Serialize)]
@@ -29,19 +30,22 @@ pub(crate) struct Summary {
 
 impl Office {
     pub(crate) async fn summary(&self, now: Timestamp) -> Result<Summary> {
-        let mut books = self.read_books().await?;
+        let mut tx = self.begin_read().await?;
         let counts = sqlx::query_as(
             "SELECT (SELECT count(code) FROM application WHERE at > ?1), count(*), \
                  count(*) FILTER (WHERE ends >= ?2), count(*) FILTER (WHERE ends BETWEEN ?2 AND ?3), \
                  (SELECT count(*) FROM complaint WHERE NOT closed), (SELECT count(*) FROM complaint WHERE closed) \
              FROM (SELECT iif(revoked_for IS NULL, min(licence_ends, insurance_ends), NULL) AS ends FROM member)",
         );
-        let counts = counts.bind(column(now - APPLICATION_LIFE)).bind(day_of(now)).bind(day_of(now + SOON));
+        let counts = counts
+            .bind(column(now - APPLICATION_LIFE))
+            .bind(day_of(now))
+            .bind(day_of(now + EXPIRY_WARNING_PERIOD));
         let (waiting, members, driving, ending_soon, open_complaints, closed_complaints) =
-            counts.fetch_one(&mut *books.sql).await?;
+            counts.fetch_one(&mut *tx.sql).await?;
         let summary = Summary {
-            warnings: books.warnings(now).await?,
-            name: books.profile.name.clone(),
+            warnings: tx.warnings(now).await?,
+            name: tx.profile.name.clone(),
             clerk: None,
             waiting,
             members,
@@ -50,7 +54,7 @@ impl Office {
             open_complaints,
             closed_complaints,
         };
-        books.commit().await.map(|()| summary)
+        tx.commit().await.map(|()| summary)
     }
 
     /// The applications, the newest first; with a code, that one alone.
@@ -60,23 +64,25 @@ impl Office {
         code: Option<&str>,
         page: u32,
     ) -> Result<Page<Waiting>> {
-        let mut books = self.read_books().await?;
-        let mut waiting = books.waiting(now, code).await?;
+        let mut tx = self.begin_read().await?;
+        let mut waiting = tx.waiting(now, code).await?;
         waiting.reverse();
-        books.commit().await.map(|()| Page::of(page, waiting))
+        tx.commit().await.map(|()| Page::of(page, waiting))
     }
 
     /// The members with this serial or key, or with this in their name, licence number or plate. Those whose papers
     /// end soon come first, then those whose papers have ended, the others, and the revoked, each by name.
     pub(crate) async fn members_page(&self, now: Timestamp, search: &str, page: u32) -> Result<Page<Member>> {
-        let (mut books, wanted) = (self.read_books().await?, plain(search));
+        let (mut tx, wanted) = (self.begin_read().await?, plain(search));
         let rows = sqlx::query(
             "SELECT serial, identity, form, min(licence_ends, insurance_ends) AS ends FROM member ORDER BY \
                  CASE WHEN revoked_for IS NOT NULL THEN 3 + erased WHEN ends < ?1 THEN 1 WHEN ends <= ?2 THEN 0 ELSE 2 END, \
                  iif(revoked_for IS NULL AND ends <= ?2, ends, ''), lower(json_extract(form, '$.name')), serial",
         );
         let mut serials = Vec::new();
-        for row in rows.bind(day_of(now)).bind(day_of(now + SOON)).fetch_all(&mut *books.sql).await? {
+        for row in
+            rows.bind(day_of(now)).bind(day_of(now + EXPIRY_WARNING_PERIOD)).fetch_all(&mut *tx.sql).await?
+        {
             let serial: u32 = row.try_get("serial")?;
             let is_found = wanted.is_empty() || {
                 let (form, key) = (store::form(&row)?, row.try_get::<&str, _>("identity")?);
@@ -89,16 +95,20 @@ impl Office {
         }
         let (page, mut members) = (Page::of(page, serials), Vec::new());
         for serial in &page.items {
-            members.push(books.member(now, *serial).await?);
+            members.push(tx.member(now, *serial).await?);
         }
-        books.commit().await.map(|()| page.with(members))
+        tx.commit().await.map(|()| page.with(members))
     }
 
-    pub(crate) async fn member_with_key(&self, now: Timestamp, key: &PublicKey) -> Result<Member> {
-        let mut books = self.read_books().await?;
-        let record = books.record_of(key).await?;
-        let record = record.ok_or_else(|| OfficeError::Unknown(format!("no member has the key {key}")))?;
-        let member = books.member(now, record.serial).await?;
-        books.commit().await.map(|()| member)
+    pub(crate) async fn member_with_key(&self, now: Timestamp, key: &PublicKey) -> CodedResult<Member> {
+        let mut tx = self.begin_read().await?;
+        let record = tx.record_of(key).await?;
+        let unknown = StaffRefusal::NoMember { serial: None }
+            .message()
+            .with_text(format!("no member has the key {key}"));
+        let record = record.ok_or_else(|| CodedError::new(OfficeError::Unknown, unknown))?;
+        let member = tx.member(now, record.serial).await?;
+        tx.commit().await?;
+        Ok(member)
     }
 }

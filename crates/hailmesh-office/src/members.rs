@@ -10,16 +10,16 @@ use serde::Serialize;
 use sqlx::Row as _;
 use sqlx::sqlite::SqliteRow;
 
-use crate::audit::Action;
-use crate::error::{OfficeError, Result};
+use crate::error::{CodedError, CodedResult, OfficeError, Result};
+use crate::messages::{Action, AuditDetail, StaffRefusal};
 use crate::overview::{as_optional_text, as_text};
 use crate::plain::plain;
-use crate::store::{self, Books};
+use crate::store::{self, OfficeTransaction};
 use crate::time::{column, date_of, end_of, from_column, shown};
 use crate::{Office, Photo, Warning, random};
 
 /// Most characters of the reason for a revocation.
-const REASON_MAX: usize = 200;
+const REASON_CHARACTERS_MAX: usize = 200;
 /// Most years that a paper may still last. A licence for life fits, and a mistyped year does not.
 const PAPER_YEARS_MAX: i16 = 100;
 
@@ -89,7 +89,7 @@ pub struct Papers {
 
 /// The row of a member.
 #[derive(Clone)]
-pub(crate) struct Record {
+pub(crate) struct MemberRecord {
     pub(crate) identity: PublicKey,
     pub(crate) serial: u32,
     pub(crate) form: Application,
@@ -109,21 +109,30 @@ impl Office {
     /// # Errors
     /// When no application has this code, or a paper is missing, has ended, or lasts more than 100 years.
     pub async fn approve(&self, now: Timestamp, code: &str, papers: Papers) -> Result<Member> {
-        let mut books = self.books().await?;
-        let (identity, form) = books.application(now, code).await?;
-        let form = form.cleaned(&books.profile)?;
-        let known = books.record_of(&identity).await?;
+        Ok(self.approve_coded(now, code, papers).await?)
+    }
+
+    pub(crate) async fn approve_coded(
+        &self,
+        now: Timestamp,
+        code: &str,
+        papers: Papers,
+    ) -> CodedResult<Member> {
+        let mut tx = self.begin_write().await?;
+        let (identity, form) = tx.application(now, code).await?;
+        let outdated = |why| CodedError::invalid(StaffRefusal::ApplicationOutdated.message().with_text(why));
+        let form = form.cleaned(&tx.profile).map_err(outdated)?;
+        let known = tx.record_of(&identity).await?;
         // The papers of a driver who returns are checked anew.
         let old = known.as_ref().filter(|it| !it.is_revoked());
         check_ends(now, papers.licence_ends, papers.insurance_ends)?;
-        let mut warnings = books.register().await?.warnings(&identity, &form);
+        let mut warnings = tx.member_index().await?.warnings(&identity, &form);
         warnings.retain(|warning| warning.kind != "changes_member");
         let licence_ends = papers.licence_ends.or(old.map(|it| it.licence_ends));
         let insurance_ends = papers.insurance_ends.or(old.map(|it| it.insurance_ends));
         let photo = papers.photo.map(Photo::into_jpeg).or_else(|| old.map(|it| it.photo.clone()));
-        let missing =
-            |field: &str| OfficeError::Invalid(format!("{field}: a new or revoked member needs one"));
-        let record = Record {
+        let missing = |field| CodedError::invalid(StaffRefusal::PaperMissing { field });
+        let record = MemberRecord {
             identity,
             serial: old.map_or(0, |it| it.serial),
             form,
@@ -138,14 +147,20 @@ impl Office {
         };
         check_not_ended(now, "licence_ends", record.licence_ends)?;
         check_not_ended(now, "insurance_ends", record.insurance_ends)?;
-        books.drop_application(&identity).await?;
-        let mut detail = format!("plate {}, {}", record.form.vehicle.plate, record.papers_in_words());
+        tx.drop_application(&identity).await?;
+        let mut detail = AuditDetail::Approval {
+            plate: record.form.vehicle.plate.clone(),
+            licence_ends: record.licence_ends.to_string(),
+            insurance_ends: record.insurance_ends.to_string(),
+        };
         if !warnings.is_empty() {
-            let kinds: Vec<_> = warnings.iter().map(|warning| warning.kind.replace('_', " ")).collect();
-            detail = format!("{detail}; warned of: {}", kinds.join(", "));
+            // Their kinds alone: a warning names another member, whose erasure would not reach this entry.
+            let warnings =
+                warnings.iter().map(|warning| AuditDetail::Warning { kind: warning.kind }).collect();
+            detail = AuditDetail::ApprovalDespite { approval: detail.message(), warnings };
         }
-        let record = books.admit(now, record, old).await?;
-        Ok(Member { warnings, ..books.finish(now, &record, Action::Approved, &detail).await? })
+        let record = tx.admit(now, record, old).await?;
+        Ok(Member { warnings, ..tx.finish(now, &record, Action::Approved, detail).await? })
     }
 
     /// Enters new papers or a new photograph. If the papers then end before the member's credential does, it gets a
@@ -154,60 +169,82 @@ impl Office {
     /// # Errors
     /// When there is no such member or it is revoked, nothing is given, or a given day has passed.
     pub async fn renew(&self, now: Timestamp, serial: u32, papers: Papers) -> Result<Member> {
+        Ok(self.renew_coded(now, serial, papers).await?)
+    }
+
+    pub(crate) async fn renew_coded(
+        &self,
+        now: Timestamp,
+        serial: u32,
+        papers: Papers,
+    ) -> CodedResult<Member> {
         let Papers { licence_ends, insurance_ends, photo } = papers;
         if licence_ends.is_none() && insurance_ends.is_none() && photo.is_none() {
-            let why = "expected the end of the licence, the end of the insurance, or a photograph";
-            return Err(OfficeError::Invalid(why.to_owned()));
+            return Err(CodedError::invalid(StaffRefusal::NothingToRenew));
         }
         check_ends(now, licence_ends, insurance_ends)?;
-        let mut books = self.books().await?;
-        let old = books.record(serial).await?;
+        let mut tx = self.begin_write().await?;
+        let old = tx.record(serial).await?;
         if old.revoked_for.is_some() {
-            let why = format!("member {serial} is revoked: the driver must enrol again, and be approved");
-            return Err(OfficeError::Conflict(why));
+            return Err(CodedError::new(OfficeError::Conflict, StaffRefusal::MemberRevoked { serial }));
         }
-        let new_photo = if photo.is_some() { ", new photograph" } else { "" };
-        let record = Record {
+        let has_photo = photo.is_some();
+        let record = MemberRecord {
             licence_ends: licence_ends.unwrap_or(old.licence_ends),
             insurance_ends: insurance_ends.unwrap_or(old.insurance_ends),
             photo: photo.map_or_else(|| old.photo.clone(), Photo::into_jpeg),
             pass_at: None,
             ..old.clone()
         };
-        let record = books.admit(now, record, Some(&old)).await?;
-        books.finish(now, &record, Action::Renewed, &format!("{}{new_photo}", record.papers_in_words())).await
+        let record = tx.admit(now, record, Some(&old)).await?;
+        let (licence_ends, insurance_ends) =
+            (record.licence_ends.to_string(), record.insurance_ends.to_string());
+        let detail = AuditDetail::Renewal { licence_ends, insurance_ends, has_photo };
+        tx.finish(now, &record, Action::Renewed, detail).await
     }
 
     /// Revokes a member, who reads the reason. For one that is revoked already, a reason replaces the old one.
     /// The warnings of the result say why the driver may get rides all the same.
     ///
     /// # Errors
-    /// When there is no such member or it is erased, the reason has more than 200 characters, or the revocation is full.
+    /// When there is no such member or it is erased, the reason has over 200 characters, or the revocation is full.
     pub async fn revoke(&self, now: Timestamp, serial: u32, reason: &str) -> Result<Member> {
-        let reason = Text::<REASON_MAX>::typed(&reason.split_whitespace().collect::<Vec<_>>().join(" "));
-        let reason = reason.map_err(|error| OfficeError::Invalid(format!("reason: {error}")))?.to_string();
-        let mut books = self.books().await?;
-        let mut record = books.record(serial).await?;
+        Ok(self.revoke_coded(now, serial, reason).await?)
+    }
+
+    pub(crate) async fn revoke_coded(
+        &self,
+        now: Timestamp,
+        serial: u32,
+        reason: &str,
+    ) -> CodedResult<Member> {
+        let reason =
+            Text::<REASON_CHARACTERS_MAX>::typed(&reason.split_whitespace().collect::<Vec<_>>().join(" "));
+        let refusal = |why| {
+            StaffRefusal::BadReason { max: REASON_CHARACTERS_MAX }.message().with_text(why).in_field("reason")
+        };
+        let reason = reason.map_err(refusal).map_err(CodedError::invalid)?.to_string();
+        let mut tx = self.begin_write().await?;
+        let mut record = tx.record(serial).await?;
         if record.form.name.is_empty() {
-            return Err(OfficeError::Conflict(format!("member {serial} is revoked and erased already")));
+            return Err(CodedError::new(OfficeError::Conflict, StaffRefusal::MemberErased { serial }));
         }
         if record.revoked_for.is_none() {
-            books.revoke_serial(now, serial, Some(&record.identity), record.credential_until).await?;
-            books.drop_application(&record.identity).await?;
+            tx.revoke_serial(now, serial, Some(&record.identity), record.credential_until).await?;
+            tx.drop_application(&record.identity).await?;
         }
         record.revoked_for =
             record.revoked_for.filter(|_| reason.is_empty()).or_else(|| Some(reason.clone()));
         record.credential_until = None;
         // It outlasts the member's return.
         let keep = sqlx::query("UPDATE revoked SET reason = ?, licence = ? WHERE serial = ?");
-        keep.bind(&record.revoked_for)
-            .bind(&record.form.licence)
-            .bind(serial)
-            .execute(&mut *books.sql)
-            .await?;
-        let mut warnings = books.register().await?.other_phones(&record.identity, &record.form.licence);
-        warnings.extend(books.warnings(now).await?);
-        Ok(Member { warnings, ..books.finish(now, &record, Action::Revoked, &reason).await? })
+        keep.bind(&record.revoked_for).bind(&record.form.licence).bind(serial).execute(&mut *tx.sql).await?;
+        let mut warnings = tx.member_index().await?.other_phones(&record.identity, &record.form.licence);
+        warnings.extend(tx.warnings(now).await?);
+        Ok(Member {
+            warnings,
+            ..tx.finish(now, &record, Action::Revoked, AuditDetail::Reason { reason }).await?
+        })
     }
 
     /// All members as they stand by the machine's clock, revoked ones too.
@@ -215,9 +252,9 @@ impl Office {
     /// # Errors
     /// When the store fails.
     pub async fn members(&self) -> Result<Vec<Member>> {
-        let mut books = self.read_books().await?;
-        let members = books.members(crate::now(), None).await?;
-        books.commit().await.map(|()| members)
+        let mut tx = self.begin_read().await?;
+        let members = tx.members(crate::now(), None).await?;
+        tx.commit().await.map(|()| members)
     }
 
     /// The member with this serial, plate or key. Of several, the one that is not revoked.
@@ -265,6 +302,10 @@ impl Office {
     /// # Errors
     /// When there is no such member.
     pub async fn photo(&self, serial: u32) -> Result<Vec<u8>> {
+        Ok(self.photo_coded(serial).await?)
+    }
+
+    pub(crate) async fn photo_coded(&self, serial: u32) -> CodedResult<Vec<u8>> {
         let photo =
             sqlx::query_scalar("SELECT photo FROM member WHERE serial = ? AND NOT erased").bind(serial);
         photo.fetch_optional(&self.pool).await?.ok_or_else(|| no_member(serial))
@@ -275,22 +316,27 @@ impl Office {
     /// # Errors
     /// When there is no such member.
     pub async fn sticker(&self, serial: u32) -> Result<Link> {
-        let mut books = self.read_books().await?;
-        let identity = books.record(serial).await?.identity;
-        let link = books.sticker(identity);
-        books.commit().await.map(|()| link)
+        Ok(self.sticker_coded(serial).await?)
+    }
+
+    pub(crate) async fn sticker_coded(&self, serial: u32) -> CodedResult<Link> {
+        let mut tx = self.begin_read().await?;
+        let identity = tx.record(serial).await?.identity;
+        let link = tx.sticker(identity);
+        tx.commit().await?;
+        Ok(link)
     }
 }
 
-impl Books {
-    pub(crate) async fn record_of(&mut self, identity: &PublicKey) -> Result<Option<Record>> {
+impl OfficeTransaction {
+    pub(crate) async fn record_of(&mut self, identity: &PublicKey) -> Result<Option<MemberRecord>> {
         let row = sqlx::query("SELECT * FROM member WHERE identity = ?").bind(identity.to_string());
-        row.fetch_optional(&mut *self.sql).await?.as_ref().map(Record::read).transpose()
+        row.fetch_optional(&mut *self.sql).await?.as_ref().map(MemberRecord::read).transpose()
     }
 
-    pub(crate) async fn record(&mut self, serial: u32) -> Result<Record> {
+    pub(crate) async fn record(&mut self, serial: u32) -> CodedResult<MemberRecord> {
         let row = sqlx::query("SELECT * FROM member WHERE serial = ?").bind(serial);
-        Record::read(&row.fetch_optional(&mut *self.sql).await?.ok_or_else(|| no_member(serial))?)
+        Ok(MemberRecord::read(&row.fetch_optional(&mut *self.sql).await?.ok_or_else(|| no_member(serial))?)?)
     }
 
     /// The members in the order of their first approval; with a serial, that one alone.
@@ -302,7 +348,7 @@ impl Books {
         let rows = rows.bind(serial.unwrap_or(0)).bind(serial.unwrap_or(u32::MAX));
         let rows = rows.fetch_all(&mut *self.sql).await?;
         let member = |row: &SqliteRow| {
-            let record = Record::read(row)?;
+            let record = MemberRecord::read(row)?;
             Ok(Member {
                 serial: record.serial,
                 identity: record.identity,
@@ -326,12 +372,12 @@ impl Books {
         rows.iter().map(member).collect()
     }
 
-    pub(crate) async fn member(&mut self, now: Timestamp, serial: u32) -> Result<Member> {
+    pub(crate) async fn member(&mut self, now: Timestamp, serial: u32) -> CodedResult<Member> {
         self.members(now, Some(serial)).await?.pop().ok_or_else(|| no_member(serial))
     }
 
     /// What a member is told. Signatures are deterministic, so the time of issue is all that is kept of a pass.
-    pub(crate) async fn status(&mut self, now: Timestamp, record: &Record) -> Result<MemberStatus> {
+    pub(crate) async fn status(&mut self, now: Timestamp, record: &MemberRecord) -> Result<MemberStatus> {
         let (state, papers_end) = (record.state(now), record.papers_end());
         let status = MemberStatus {
             state,
@@ -345,7 +391,8 @@ impl Books {
         let kept = record.pass_at.filter(|at| (*at..*at + RENEW_AFTER).contains(&now));
         if kept.is_none() {
             let until = record.credential_until.max(Some(papers_end.min(now + CREDENTIAL_LIFE)));
-            self.save(&Record { pass_at: Some(now), credential_until: until, ..record.clone() }).await?;
+            self.save(&MemberRecord { pass_at: Some(now), credential_until: until, ..record.clone() })
+                .await?;
         }
         let name = Text::typed(&record.form.name).map_err(|_| OfficeError::damaged("a name"))?;
         let grant = Grant {
@@ -360,7 +407,12 @@ impl Books {
     }
 
     /// Gives a member a new serial if it has none that counts, or a credential of the old one would claim too much.
-    async fn admit(&mut self, now: Timestamp, mut record: Record, old: Option<&Record>) -> Result<Record> {
+    async fn admit(
+        &mut self,
+        now: Timestamp,
+        mut record: MemberRecord,
+        old: Option<&MemberRecord>,
+    ) -> CodedResult<MemberRecord> {
         let keeps_serial = old.is_some_and(|old| {
             (&old.form.name, &old.form.vehicle) == (&record.form.name, &record.form.vehicle)
                 && old.credential_until.is_none_or(|until| until <= record.papers_end())
@@ -391,17 +443,18 @@ impl Books {
     async fn finish(
         mut self,
         now: Timestamp,
-        record: &Record,
+        record: &MemberRecord,
         action: Action,
-        detail: &str,
-    ) -> Result<Member> {
+        detail: AuditDetail,
+    ) -> CodedResult<Member> {
         self.save(record).await?;
-        self.log_about(now, action, Some(&record.identity), Some(record.serial), detail).await?;
+        self.log_about(now, action, Some(&record.identity), Some(record.serial), Some(detail)).await?;
         let member = self.member(now, record.serial).await?;
-        self.commit().await.map(|()| member)
+        self.commit().await?;
+        Ok(member)
     }
 
-    async fn save(&mut self, record: &Record) -> Result<()> {
+    async fn save(&mut self, record: &MemberRecord) -> Result<()> {
         sqlx::query(
             "INSERT INTO member (identity, serial, form, photo, salt, licence_ends, insurance_ends, approved_at, \
                  pass_at, credential_until, revoked_for) \
@@ -431,7 +484,7 @@ impl Books {
     }
 }
 
-impl Record {
+impl MemberRecord {
     fn read(row: &SqliteRow) -> Result<Self> {
         let moment = |name: &str| row.try_get::<Option<i64>, _>(name).map(|ms| ms.map(from_column));
         Ok(Self {
@@ -453,10 +506,6 @@ impl Record {
         self.revoked_for.is_some()
     }
 
-    fn papers_in_words(&self) -> String {
-        format!("licence until {}, insurance until {}", self.licence_ends, self.insurance_ends)
-    }
-
     fn papers_end(&self) -> Timestamp {
         end_of(self.licence_ends.min(self.insurance_ends))
     }
@@ -474,28 +523,25 @@ impl Record {
     }
 }
 
-fn check_ends(now: Timestamp, licence: Option<Date>, insurance: Option<Date>) -> Result<()> {
+fn check_ends(now: Timestamp, licence: Option<Date>, insurance: Option<Date>) -> CodedResult<()> {
     for (field, day) in [("licence_ends", licence), ("insurance_ends", insurance)] {
         let Some(day) = day else { continue };
         check_not_ended(now, field, day)?;
         if day.year() > date_of(now).year() + PAPER_YEARS_MAX {
-            let why =
-                format!("{field}: {day} is too far ahead; expected a day within {PAPER_YEARS_MAX} years");
-            return Err(OfficeError::Invalid(why));
+            let (day, years) = (day.to_string(), PAPER_YEARS_MAX.unsigned_abs());
+            return Err(CodedError::invalid(StaffRefusal::PaperTooLong { field, day, years }));
         }
     }
     Ok(())
 }
 
-fn check_not_ended(now: Timestamp, field: &str, day: Date) -> Result<()> {
+fn check_not_ended(now: Timestamp, field: &'static str, day: Date) -> CodedResult<()> {
     if end_of(day) <= now {
-        return Err(OfficeError::Invalid(format!(
-            "{field}: {day} has passed; expected today (UTC) or later"
-        )));
+        return Err(CodedError::invalid(StaffRefusal::PaperEnded { field, day: day.to_string() }));
     }
     Ok(())
 }
 
-fn no_member(serial: u32) -> OfficeError {
-    OfficeError::Unknown(format!("no member has the serial {serial}"))
+fn no_member(serial: u32) -> CodedError {
+    CodedError::new(OfficeError::Unknown, StaffRefusal::NoMember { serial: Some(serial) })
 }

@@ -10,11 +10,11 @@ use hailmesh_types::{NetworkName, PublicKey};
 use hailmesh_wire::SigningKey;
 use sqlx::SqlitePool;
 
-use crate::audit::Action;
 use crate::draft::{DRAFT_FILE, Draft};
 use crate::error::{OfficeError, Result};
+use crate::messages::{Action, AuditDetail};
 use crate::random;
-use crate::store::{self, Books, STORE_FILE};
+use crate::store::{self, OfficeTransaction, STORE_FILE};
 
 /// The office of a co-op. Clones share the store.
 #[derive(Clone)]
@@ -90,9 +90,9 @@ impl Office {
 
     async fn of(dir: &Path, pool: SqlitePool) -> Result<Self> {
         let actor = Arc::from("program");
-        let books = Books::of(pool.begin().await?, Arc::clone(&actor)).await?;
-        let (root, latest) = (books.sealed.signer, Arc::new(Mutex::new(books.profile.clone())));
-        books.commit().await?;
+        let tx = OfficeTransaction::of(pool.begin().await?, Arc::clone(&actor)).await?;
+        let (root, latest) = (tx.sealed.signer, Arc::new(Mutex::new(tx.profile.clone())));
+        tx.commit().await?;
         Ok(Self { dir: dir.to_owned(), pool, root, latest, actor })
     }
 
@@ -131,45 +131,45 @@ impl Office {
             let why = format!("this is not the co-op's root key, whose public key is {}", self.root);
             return Err(OfficeError::Invalid(why));
         }
-        let mut books = self.books().await?;
-        let (last, network) = (books.profile.number, books.profile.network.clone());
+        let mut tx = self.begin_write().await?;
+        let (last, network) = (tx.profile.number, tx.profile.network.clone());
         let number = signing.number.map_or(last + 1, u64::from);
         if number <= last {
             return Err(OfficeError::Invalid(format!("number {number}: expected more than {last}")));
         }
         if signing.new_issuer {
             let secret = random::bytes()?;
-            books.issuer = Issuer::new(SigningKey::from_bytes(&secret), &network);
+            tx.issuer = Issuer::new(SigningKey::from_bytes(&secret), &network);
             let replace = sqlx::query("UPDATE office SET issuer_secret = ?, copied_at = NULL");
-            replace.bind(&secret[..]).execute(&mut *books.sql).await?;
+            replace.bind(&secret[..]).execute(&mut *tx.sql).await?;
             let void = sqlx::query("UPDATE member SET pass_at = NULL, credential_until = NULL");
-            void.execute(&mut *books.sql).await?;
+            void.execute(&mut *tx.sql).await?;
         }
-        let profile = draft.profile(number, network, books.issuer.public(), signing.map);
+        let profile = draft.profile(number, network, tx.issuer.public(), signing.map);
         let profile = profile.map_err(|why| OfficeError::Draft { path: self.dir.join(DRAFT_FILE), why })?;
         let sealed = store::json(&Sealed::new(root, &profile))?;
-        sqlx::query("UPDATE office SET profile = ?").bind(sealed).execute(&mut *books.sql).await?;
-        let issuer = if signing.new_issuer { ", with a new issuer" } else { "" };
-        books.log(crate::now(), Action::SignedProfile, &format!("number {number}{issuer}")).await?;
-        books.commit().await?;
+        sqlx::query("UPDATE office SET profile = ?").bind(sealed).execute(&mut *tx.sql).await?;
+        let detail = AuditDetail::Profile { number, has_new_issuer: signing.new_issuer };
+        tx.log(crate::now(), Action::SignedProfile, Some(detail)).await?;
+        tx.commit().await?;
         self.remember(&profile);
         Ok(profile)
     }
 
     /// A transaction that holds the write lock. One that took it later would fail at once if another process had it.
-    pub(crate) async fn books(&self) -> Result<Books> {
-        self.books_after("BEGIN IMMEDIATE").await
+    pub(crate) async fn begin_write(&self) -> Result<OfficeTransaction> {
+        self.begin_with("BEGIN IMMEDIATE").await
     }
 
     /// A transaction that only reads.
-    pub(crate) async fn read_books(&self) -> Result<Books> {
-        self.books_after("BEGIN").await
+    pub(crate) async fn begin_read(&self) -> Result<OfficeTransaction> {
+        self.begin_with("BEGIN").await
     }
 
-    async fn books_after(&self, begin: &'static str) -> Result<Books> {
-        let books = Books::of(self.pool.begin_with(begin).await?, Arc::clone(&self.actor)).await?;
-        self.remember(&books.profile);
-        Ok(books)
+    async fn begin_with(&self, begin: &'static str) -> Result<OfficeTransaction> {
+        let tx = OfficeTransaction::of(self.pool.begin_with(begin).await?, Arc::clone(&self.actor)).await?;
+        self.remember(&tx.profile);
+        Ok(tx)
     }
 
     fn remember(&self, profile: &Profile) {

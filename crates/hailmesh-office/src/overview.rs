@@ -36,19 +36,19 @@ impl Office {
     /// # Errors
     /// When the store fails.
     pub async fn overview(&self, now: Timestamp) -> Result<Overview> {
-        let mut books = self.read_books().await?;
-        let members = books.members(now, None).await?;
+        let mut tx = self.begin_read().await?;
+        let members = tx.members(now, None).await?;
         let overview = Overview {
-            waiting: books.waiting(now, None).await?,
-            complaints: books.complaints().await?,
-            warnings: books.warnings(now).await?,
+            waiting: tx.waiting(now, None).await?,
+            complaints: tx.complaints().await?,
+            warnings: tx.warnings(now).await?,
             members,
-            name: books.profile.name.clone(),
+            name: tx.profile.name.clone(),
             link: self.link().to_string(),
-            number: books.profile.number,
-            classes: books.profile.fares.iter().map(|fares| fares.class.to_string()).collect(),
+            number: tx.profile.number,
+            classes: tx.profile.fares.iter().map(|fares| fares.class.to_string()).collect(),
         };
-        books.commit().await.map(|()| overview)
+        tx.commit().await.map(|()| overview)
     }
 }
 

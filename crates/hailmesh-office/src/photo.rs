@@ -18,8 +18,8 @@ pub const PHOTO_FILE_LIMIT: FileLimit = FileLimit::mib(8);
 /// Most pixels of a photograph: those of a phone's camera at its best.
 const PIXELS_MAX: usize = 52_000_000;
 /// The sides in pixels and the qualities that are tried, until the file is small enough.
-const SIDES: [usize; 4] = [224, 176, 128, 80];
-const QUALITIES: [u8; 4] = [85, 75, 60, 45];
+const SIDES_PX: [usize; 4] = [224, 176, 128, 80];
+const JPEG_QUALITIES: [u8; 4] = [85, 75, 60, 45];
 
 /// A photograph as riders get it. `Debug` shows its size.
 #[derive(Clone)]
@@ -39,9 +39,9 @@ impl Photo {
     /// When it is no JPEG, is damaged, or has more than 52 megapixels.
     pub fn from_jpeg(file: &[u8]) -> Result<Self> {
         let (picture, orientation) = (Picture::read(file)?, orientation(file));
-        for side in SIDES {
+        for side in SIDES_PX {
             let square = picture.square(side, orientation);
-            for quality in QUALITIES {
+            for quality in JPEG_QUALITIES {
                 let jpeg = square.encode(quality)?;
                 if jpeg.len() <= PHOTO_BYTES_MAX {
                     return Ok(Self(jpeg));

@@ -9,20 +9,20 @@ use hailmesh_coop::{Base64, CREDENTIAL_LIFE, News, REVOCATION_EARLY, REVOCATION_
 use hailmesh_types::{Duration, PublicKey, Timestamp};
 
 use crate::Office;
-use crate::audit::Action;
-use crate::error::{OfficeError, Result};
-use crate::store::Books;
+use crate::error::{CodedError, CodedResult, OfficeError, Result};
+use crate::messages::{Action, AuditDetail, StaffRefusal};
+use crate::store::OfficeTransaction;
 use crate::time::{DAY_MS, column, from_column};
 
 /// A serial takes up room so much longer than its last credential, for nodes whose clock is behind.
-const MARGIN: Duration = Duration::from_secs(3_600);
+const CLOCK_SKEW_MARGIN: Duration = Duration::from_secs(3_600);
 /// The `seq` of a list is the store's, times this, plus the number of its day: a revocation outranks any date.
-const DAYS_MAX: i64 = 100_000;
+const SEQ_DAYS_MAX: i64 = 100_000;
 /// Most lists in the news, and how many of the latest revocations may ask for one of their own date.
 const LISTS_MAX: usize = 3;
 const DATED_REVOCATIONS_MAX: u32 = 16;
 /// How far a restored store skips ahead, beyond the lists that it has forgotten, even those of a fast clock.
-const RESTORED_LEAD: Duration = Duration::from_secs(30 * 86_400);
+const RESTORED_SEQ_ADVANCE: Duration = Duration::from_secs(30 * 86_400);
 
 impl Office {
     /// The profile and the revocation, which is signed anew each day. Applications that have expired are erased on
@@ -31,14 +31,14 @@ impl Office {
     /// # Errors
     /// When the store cannot be read.
     pub async fn news(&self, now: Timestamp) -> Result<News> {
-        let mut books = self.read_books().await?;
-        let news = News { revocations: books.revocations(now).await?, profile: books.sealed.clone() };
-        let has_expired = books.has_expired_applications(now).await?;
-        books.commit().await?;
+        let mut tx = self.begin_read().await?;
+        let news = News { revocations: tx.revocations(now).await?, profile: tx.sealed.clone() };
+        let has_expired = tx.has_expired_applications(now).await?;
+        tx.commit().await?;
         let expire = async {
-            let mut books = self.books().await?;
-            books.expire_applications(now).await?;
-            books.commit().await
+            let mut tx = self.begin_write().await?;
+            tx.expire_applications(now).await?;
+            tx.commit().await
         };
         if has_expired && let Err(error) = expire.await {
             tracing::debug!(%error, "expired applications stay for now");
@@ -52,24 +52,24 @@ impl Office {
     /// # Errors
     /// When it is or was the serial of a member who is not revoked, or the revocation is full.
     pub async fn revoke_unknown(&self, now: Timestamp, serial: u32) -> Result<()> {
-        let mut books = self.books().await?;
+        let mut tx = self.begin_write().await?;
         let holder = sqlx::query_scalar(
             "SELECT serial FROM member WHERE revoked_for IS NULL \
              AND (serial = ?1 OR identity IN (SELECT member FROM revoked WHERE serial = ?1))",
         );
-        let holder: Option<u32> = holder.bind(serial).fetch_optional(&mut *books.sql).await?;
+        let holder: Option<u32> = holder.bind(serial).fetch_optional(&mut *tx.sql).await?;
         if let Some(present) = holder {
             return Err(OfficeError::Conflict(format!(
                 "the driver who had the serial {serial} is member {present}: revoke that one"
             )));
         }
-        books.revoke_serial(now, serial, None, None).await?;
-        books.log_about(now, Action::Revoked, None, Some(serial), "no member has this serial").await?;
-        books.commit().await
+        tx.revoke_serial(now, serial, None, None).await?;
+        tx.log_about(now, Action::Revoked, None, Some(serial), Some(AuditDetail::UnknownSerial)).await?;
+        tx.commit().await
     }
 }
 
-impl Books {
+impl OfficeTransaction {
     /// Lists a serial until its latest credential ends, and at least for the whole life of one: a restored store
     /// does not know of the latest.
     pub(crate) async fn revoke_serial(
@@ -78,18 +78,15 @@ impl Books {
         serial: u32,
         member: Option<&PublicKey>,
         credential_until: Option<Timestamp>,
-    ) -> Result<()> {
+    ) -> CodedResult<()> {
         let issuer = self.issuer.public().to_string();
         let listed = sqlx::query_scalar("SELECT count(*) FROM revoked WHERE issuer = ? AND until > ?");
         let listed: i64 = listed.bind(&issuer).bind(column(now)).fetch_one(&mut *self.sql).await?;
         if listed >= REVOKED_MAX as i64 {
-            return Err(OfficeError::Conflict(format!(
-                "{REVOKED_MAX} serials were revoked within seven days, and the list holds no more: \
-                 `hailmesh coop sign --new-issuer` makes room"
-            )));
+            return Err(CodedError::new(OfficeError::Conflict, StaffRefusal::RevocationsFull));
         }
         // By the clock it also rises above the lists that a restored store has forgotten.
-        let least = if self.copied_at.is_some() { now + RESTORED_LEAD } else { now };
+        let least = if self.copied_at.is_some() { now + RESTORED_SEQ_ADVANCE } else { now };
         let raise = sqlx::query("UPDATE office SET revocation_seq = max(revocation_seq + 1, ?)");
         raise.bind(column(least)).execute(&mut *self.sql).await?;
         sqlx::query(
@@ -99,7 +96,7 @@ impl Books {
         )
         .bind(serial)
         .bind(issuer)
-        .bind(column(credential_until.unwrap_or(now).max(now + CREDENTIAL_LIFE) + MARGIN))
+        .bind(column(credential_until.unwrap_or(now).max(now + CREDENTIAL_LIFE) + CLOCK_SKEW_MARGIN))
         .bind(member.map(ToString::to_string))
         .bind(credential_until.map(column))
         .execute(&mut *self.sql)
@@ -137,7 +134,7 @@ impl Books {
             .bind(self.issuer.public().to_string())
             .bind(REVOKED_MAX as i64);
             let serials: Vec<u32> = serials.fetch_all(&mut *self.sql).await?;
-            let seq = (seq * DAYS_MAX + column(day) / DAY_MS).cast_unsigned();
+            let seq = (seq * SEQ_DAYS_MAX + column(day) / DAY_MS).cast_unsigned();
             lists.push(Base64(self.issuer.revocation(day, seq, &BTreeSet::from_iter(serials))?.to_vec()));
         }
         Ok(lists)

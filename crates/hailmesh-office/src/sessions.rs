@@ -5,18 +5,18 @@ use serde::Serialize;
 use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
 
-use crate::audit::Action;
 use crate::error::{OfficeError, Result};
+use crate::messages::{Action, AuditDetail};
 use crate::overview::{as_optional_text, as_text};
 use crate::time::{column, shown};
 use crate::{Office, now, random};
 
 /// How long a sign-in link can be used.
-const LINK_LIFE: Duration = Duration::from_secs(86_400);
+const LINK_LIFETIME: Duration = Duration::from_secs(86_400);
 /// How long a session lasts.
-pub(crate) const SESSION_LIFE: Duration = Duration::from_secs(30 * 86_400);
+pub(crate) const SESSION_LIFETIME: Duration = Duration::from_secs(30 * 86_400);
 /// Most characters of a clerk's name.
-const NAME_MAX: usize = 64;
+const NAME_CHARACTERS_MAX: usize = 64;
 
 /// A clerk's session, or a link that is not used yet.
 #[derive(Clone, Serialize)]
@@ -34,12 +34,12 @@ pub struct Session {
 
 /// Who has sent a request.
 #[derive(Clone)]
-pub(crate) enum Staff {
+pub(crate) enum StaffIdentity {
     Clerk(String),
     Token,
 }
 
-impl Staff {
+impl StaffIdentity {
     pub(crate) fn actor(&self) -> String {
         match self {
             Self::Clerk(name) => format!("clerk {name}"),
@@ -55,21 +55,18 @@ impl Office {
     /// When the name has no letter or digit, or more than 64 characters.
     pub async fn sign_in_link(&self, now: Timestamp, clerk: &str) -> Result<String> {
         let (clerk, code) = (clerk_name(clerk)?, random::token()?);
-        let mut books = self.books().await?;
-        sqlx::query("DELETE FROM session WHERE until <= ?")
-            .bind(column(now))
-            .execute(&mut *books.sql)
-            .await?;
+        let mut tx = self.begin_write().await?;
+        sqlx::query("DELETE FROM session WHERE until <= ?").bind(column(now)).execute(&mut *tx.sql).await?;
         let insert = sqlx::query("INSERT INTO session (digest, clerk, until) VALUES (?, ?, ?)");
         insert
             .bind(digest(&code))
             .bind(&clerk)
-            .bind(column(now + LINK_LIFE))
-            .execute(&mut *books.sql)
+            .bind(column(now + LINK_LIFETIME))
+            .execute(&mut *tx.sql)
             .await?;
-        books.log(now, Action::MadeLink, &format!("for {clerk}")).await?;
-        let link = format!("{}/staff#join={code}", books.profile.url);
-        books.commit().await.map(|()| link)
+        tx.log(now, Action::MadeLink, Some(AuditDetail::Link { clerk })).await?;
+        let link = format!("{}/staff#join={code}", tx.profile.url);
+        tx.commit().await.map(|()| link)
     }
 
     /// The sessions and unused links that have not ended.
@@ -94,19 +91,19 @@ impl Office {
     /// # Errors
     /// When there is none under this name.
     pub async fn sign_out(&self, now: Timestamp, clerk: &str) -> Result<u64> {
-        let (clerk, mut books) = (clerk_name(clerk)?, self.books().await?);
+        let (clerk, mut tx) = (clerk_name(clerk)?, self.begin_write().await?);
         let names = sqlx::query_scalar("SELECT DISTINCT clerk FROM session");
-        let names: Vec<String> = names.fetch_all(&mut *books.sql).await?;
+        let names: Vec<String> = names.fetch_all(&mut *tx.sql).await?;
         let mut ended = 0;
         for name in names.iter().filter(|name| name.to_lowercase() == clerk.to_lowercase()) {
             let delete = sqlx::query("DELETE FROM session WHERE clerk = ?").bind(name);
-            ended += delete.execute(&mut *books.sql).await?.rows_affected();
+            ended += delete.execute(&mut *tx.sql).await?.rows_affected();
         }
         if ended == 0 {
             return Err(OfficeError::Unknown(format!("no clerk called {clerk:?} has a session or a link")));
         }
-        books.log(now, Action::SignedOut, &format!("all sessions of {clerk}")).await?;
-        books.commit().await.map(|()| ended)
+        tx.log(now, Action::SignedOut, Some(AuditDetail::AllSessions { clerk })).await?;
+        tx.commit().await.map(|()| ended)
     }
 
     /// The token with which programs use the staff API.
@@ -122,38 +119,38 @@ impl Office {
     /// # Errors
     /// When the store fails.
     pub async fn replace_staff_token(&self) -> Result<String> {
-        let (token, mut books) = (random::token()?, self.books().await?);
-        sqlx::query("UPDATE office SET staff_token = ?").bind(&token).execute(&mut *books.sql).await?;
-        sqlx::query("DELETE FROM session").execute(&mut *books.sql).await?;
-        books.log(now(), Action::ReplacedToken, "all clerks are signed out").await?;
-        books.commit().await.map(|()| token)
+        let (token, mut tx) = (random::token()?, self.begin_write().await?);
+        sqlx::query("UPDATE office SET staff_token = ?").bind(&token).execute(&mut *tx.sql).await?;
+        sqlx::query("DELETE FROM session").execute(&mut *tx.sql).await?;
+        tx.log(now(), Action::ReplacedToken, Some(AuditDetail::AllClerks)).await?;
+        tx.commit().await.map(|()| token)
     }
 
     /// Spends the code of a link, and returns the secret of its session.
     pub(crate) async fn sign_in(&self, now: Timestamp, code: &str) -> Result<Option<String>> {
-        let (secret, mut books) = (random::token()?, self.books().await?);
+        let (secret, mut tx) = (random::token()?, self.begin_write().await?);
         let spend = sqlx::query_scalar(
             "UPDATE session SET digest = ?1, signed_in_at = ?2, until = ?3 \
              WHERE digest = ?4 AND signed_in_at IS NULL AND until > ?2 RETURNING clerk",
         );
-        let spend = spend.bind(digest(&secret)).bind(column(now)).bind(column(now + SESSION_LIFE));
-        let mut clerks: Vec<String> = spend.bind(digest(code)).fetch_all(&mut *books.sql).await?;
+        let spend = spend.bind(digest(&secret)).bind(column(now)).bind(column(now + SESSION_LIFETIME));
+        let mut clerks: Vec<String> = spend.bind(digest(code)).fetch_all(&mut *tx.sql).await?;
         let Some(clerk) = clerks.pop() else { return Ok(None) };
-        books.actor = Staff::Clerk(clerk).actor().into();
-        books.log(now, Action::SignedIn, "").await?;
-        books.commit().await.map(|()| Some(secret))
+        tx.actor = StaffIdentity::Clerk(clerk).actor().into();
+        tx.log(now, Action::SignedIn, None).await?;
+        tx.commit().await.map(|()| Some(secret))
     }
 
     pub(crate) async fn end_session(&self, now: Timestamp, secret: &str) -> Result<()> {
-        let mut books = self.books().await?;
+        let mut tx = self.begin_write().await?;
         let delete = sqlx::query("DELETE FROM session WHERE digest = ?").bind(digest(secret));
-        if delete.execute(&mut *books.sql).await?.rows_affected() > 0 {
-            books.log(now, Action::SignedOut, "").await?;
+        if delete.execute(&mut *tx.sql).await?.rows_affected() > 0 {
+            tx.log(now, Action::SignedOut, None).await?;
         }
-        books.commit().await
+        tx.commit().await
     }
 
-    pub(crate) async fn staff_with(&self, now: Timestamp, secret: &str) -> Result<Option<Staff>> {
+    pub(crate) async fn staff_with(&self, now: Timestamp, secret: &str) -> Result<Option<StaffIdentity>> {
         let known = sqlx::query_as(
             "SELECT staff_token, \
                  (SELECT clerk FROM session WHERE digest = ? AND signed_in_at IS NOT NULL AND until > ?) \
@@ -162,13 +159,13 @@ impl Office {
         let (token, clerk): (String, Option<String>) =
             known.bind(digest(secret)).bind(column(now)).fetch_one(&self.pool).await?;
         let is_token = bool::from(token.as_bytes().ct_eq(secret.as_bytes()));
-        Ok(clerk.map(Staff::Clerk).or(is_token.then_some(Staff::Token)))
+        Ok(clerk.map(StaffIdentity::Clerk).or(is_token.then_some(StaffIdentity::Token)))
     }
 }
 
 fn clerk_name(typed: &str) -> Result<String> {
-    let name =
-        Text::<NAME_MAX>::typed(typed).map_err(|error| OfficeError::Invalid(format!("name: {error}")))?;
+    let name = Text::<NAME_CHARACTERS_MAX>::typed(typed)
+        .map_err(|error| OfficeError::Invalid(format!("name: {error}")))?;
     if crate::plain::plain(name.as_str()).is_empty() {
         return Err(OfficeError::Invalid("name: expected at least one letter or digit".to_owned()));
     }

@@ -20,9 +20,10 @@ use crate::time::{column, now};
 /// Name of the store in the home.
 pub const STORE_FILE: &str = "office.sqlite";
 /// The files of `migrations/office`. The macro of sqlx would compile SQLite a second time.
-pub(crate) const MIGRATIONS: [(i64, &str, &str); 2] = [
+pub(crate) const MIGRATIONS: [(i64, &str, &str); 3] = [
     (1, "members", include_str!("../../../migrations/office/0001_members.sql")),
     (2, "staff", include_str!("../../../migrations/office/0002_staff.sql")),
+    (3, "audit_codes", include_str!("../../../migrations/office/0003_audit_codes.sql")),
 ];
 /// How long a process waits for the transaction of another.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(20);
@@ -70,7 +71,7 @@ pub(crate) async fn mark_as_copy(path: &Path) -> Result<()> {
 }
 
 /// A transaction, with the profile and the issuer that are in force.
-pub(crate) struct Books {
+pub(crate) struct OfficeTransaction {
     pub(crate) sql: Transaction<'static, Sqlite>,
     pub(crate) sealed: Sealed<Profile>,
     pub(crate) profile: Profile,
@@ -81,7 +82,7 @@ pub(crate) struct Books {
     pub(crate) actor: Arc<str>,
 }
 
-impl Books {
+impl OfficeTransaction {
     pub(crate) async fn of(mut sql: Transaction<'static, Sqlite>, actor: Arc<str>) -> Result<Self> {
         let row = sqlx::query_as("SELECT profile, issuer_secret, copied_at FROM office");
         let row: Option<(String, Vec<u8>, Option<i64>)> = row.fetch_optional(&mut *sql).await?;

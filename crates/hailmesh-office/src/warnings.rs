@@ -1,21 +1,22 @@
-//! What staff must know before they act. Terminal and page show these very sentences.
+//! What staff must know before they act.
 
 use std::collections::BTreeMap;
 
 use hailmesh_coop::{Application, QUESTION_LIFE};
-use hailmesh_types::{Duration, PublicKey, Timestamp};
+use hailmesh_types::{Duration, Message, PublicKey, Timestamp};
 use serde::Serialize;
 use sha2::{Digest as _, Sha256};
 use sqlx::Row as _;
 
 use crate::Office;
 use crate::error::Result;
+use crate::messages::{MemberDescription, StaffWarning};
 use crate::plain::plain;
-use crate::store::{self, Books};
+use crate::store::{self, OfficeTransaction};
 use crate::time::{column, shown};
 
 /// How long it counts that a member's clock disagreed.
-const CLOCK_REPORT_LIFE: Duration = Duration::from_secs(3_600);
+const CLOCK_REPORT_LIFETIME: Duration = Duration::from_secs(3_600);
 /// So many members must disagree with the office's clock, unless it has fewer.
 const CLOCK_REPORTS_MIN: usize = 2;
 
@@ -28,11 +29,18 @@ pub struct Warning {
     pub kind: &'static str,
     /// The warning in sentences.
     pub text: String,
+    /// The same as a code with arguments.
+    pub message: Message,
     /// The key of the member that it names.
     pub member: Option<String>,
 }
 
 impl Warning {
+    fn new(kind: &'static str, warning: &StaffWarning, member: Option<String>) -> Self {
+        let message = warning.message();
+        Self { kind, text: message.text.clone(), message, member }
+    }
+
     /// Whether it is about the office, so that a revocation may not reach every rider.
     #[must_use]
     pub const fn is_of_office(&self) -> bool {
@@ -41,21 +49,21 @@ impl Warning {
 }
 
 /// The members that are not revoked and all revocations by staff, by what a driver may share with them.
-pub(crate) struct Register {
+pub(crate) struct MemberIndex {
     root: PublicKey,
-    members: Vec<Entry>,
+    members: Vec<IndexedMember>,
     by_licence: BTreeMap<String, Vec<usize>>,
     by_plate: BTreeMap<String, Vec<usize>>,
-    revocations: Vec<(Entry, Revoked)>,
+    revocations: Vec<(IndexedMember, Revocation)>,
 }
 
-struct Entry {
+struct IndexedMember {
     key: String,
     serial: u32,
     form: Application,
 }
 
-struct Revoked {
+struct Revocation {
     licence_digest: Option<Vec<u8>>,
     reason: String,
 }
@@ -66,14 +74,14 @@ impl Office {
     /// # Errors
     /// When the store fails.
     pub async fn warnings(&self, now: Timestamp) -> Result<Vec<Warning>> {
-        let mut books = self.read_books().await?;
-        let warnings = books.warnings(now).await?;
-        books.commit().await.map(|()| warnings)
+        let mut tx = self.begin_read().await?;
+        let warnings = tx.warnings(now).await?;
+        tx.commit().await.map(|()| warnings)
     }
 
     /// Notes the time of a question that was refused for it, if a member has asked.
     pub(crate) async fn report_clock(&self, now: Timestamp, asker: &PublicKey, theirs_ms: u64) -> Result<()> {
-        let mut books = self.books().await?;
+        let mut tx = self.begin_write().await?;
         sqlx::query(
             "INSERT INTO clock_report SELECT identity, ?1, ?2 FROM member WHERE identity = ?3 AND revoked_for IS NULL \
              ON CONFLICT (member) DO UPDATE SET at = ?1, ahead_ms = ?2 WHERE abs(at - ?1) > ?4",
@@ -82,35 +90,24 @@ impl Office {
         .bind(column(now).saturating_sub_unsigned(theirs_ms))
         .bind(asker.to_string())
         .bind(QUESTION_LIFE.as_millis())
-        .execute(&mut *books.sql)
+        .execute(&mut *tx.sql)
         .await?;
-        books.commit().await
+        tx.commit().await
     }
 }
 
-impl Books {
+impl OfficeTransaction {
     pub(crate) async fn warnings(&mut self, now: Timestamp) -> Result<Vec<Warning>> {
         let restored = self.copied_at.map(|at| {
-            let text = format!(
-                "This office was restored from a backup of {} UTC, and knows nothing of later credentials and \
-                 revocations. Revoked drivers may get rides until you repeat those revocations, bring the root \
-                 key, and run `hailmesh coop sign --new-issuer`.",
-                shown(at).strftime("%Y-%m-%d %H:%M")
-            );
-            Warning { kind: "restored", text, member: None }
+            let backup_utc = shown(at).strftime("%Y-%m-%d %H:%M").to_string();
+            Warning::new("restored", &StaffWarning::Restored { backup_utc }, None)
         });
         let clock = self.clock_ahead_ms(now).await?.map(|ahead_ms| {
-            let side = if ahead_ms > 0 { "ahead of" } else { "behind" };
-            let by = match ahead_ms.unsigned_abs().saturating_add(30_000) / 60_000 {
-                minutes @ ..120 => format!("{minutes} minutes"),
-                minutes @ ..2_880 => format!("{} hours", (minutes + 30) / 60),
-                minutes => format!("{} days", (minutes + 720) / 1_440),
-            };
-            let text = format!(
-                "The clock of the co-op's machine is {by} {side} the drivers' clocks. Until it is set, drivers get \
-                 no new credentials, riders may find no car, and revocations may reach riders late."
-            );
-            Warning { kind: "clock", text, member: None }
+            Warning::new(
+                "clock",
+                &StaffWarning::Clock { by_ms: ahead_ms.unsigned_abs(), is_ahead: ahead_ms > 0 },
+                None,
+            )
         });
         Ok(restored.into_iter().chain(clock).collect())
     }
@@ -126,16 +123,16 @@ impl Books {
         let reports = sqlx::query_scalar(
             "SELECT ahead_ms FROM clock_report WHERE at BETWEEN ? AND ? ORDER BY ahead_ms",
         );
-        let reports = reports.bind(column(now - CLOCK_REPORT_LIFE)).bind(column(now + QUESTION_LIFE));
+        let reports = reports.bind(column(now - CLOCK_REPORT_LIFETIME)).bind(column(now + QUESTION_LIFE));
         let reports: Vec<i64> = reports.fetch_all(&mut *self.sql).await?;
         let members = sqlx::query("SELECT 1 FROM member WHERE revoked_for IS NULL LIMIT ?");
         let needed = members.bind(CLOCK_REPORTS_MIN as i64).fetch_all(&mut *self.sql).await?.len();
         Ok(reports.get(reports.len() / 2).copied().filter(|_| reports.len() >= needed))
     }
 
-    pub(crate) async fn register(&mut self) -> Result<Register> {
-        let entry = |row: &sqlx::sqlite::SqliteRow| -> Result<Entry> {
-            Ok(Entry {
+    pub(crate) async fn member_index(&mut self) -> Result<MemberIndex> {
+        let entry = |row: &sqlx::sqlite::SqliteRow| -> Result<IndexedMember> {
+            Ok(IndexedMember {
                 key: row.try_get("identity")?,
                 serial: row.try_get("serial")?,
                 form: store::form(row)?,
@@ -144,7 +141,7 @@ impl Books {
         let root = self.sealed.signer;
         let rows =
             sqlx::query("SELECT identity, serial, form FROM member WHERE revoked_for IS NULL ORDER BY rowid");
-        let members: Vec<Entry> =
+        let members: Vec<IndexedMember> =
             rows.fetch_all(&mut *self.sql).await?.iter().map(entry).collect::<Result<_>>()?;
         let index = |text: fn(&Application) -> &str| {
             let mut index = BTreeMap::<String, Vec<usize>>::new();
@@ -165,55 +162,52 @@ impl Books {
                 Some(licence) => licence_digest(&root, licence),
                 None => row.try_get("licence_digest")?,
             };
-            revocations.push((entry(&row)?, Revoked { licence_digest, reason: row.try_get("reason")? }));
+            revocations.push((entry(&row)?, Revocation { licence_digest, reason: row.try_get("reason")? }));
         }
-        Ok(Register { root, members, by_licence, by_plate, revocations })
+        Ok(MemberIndex { root, members, by_licence, by_plate, revocations })
     }
 }
 
-impl Register {
+impl MemberIndex {
     /// What speaks against approving this application of this phone.
     pub(crate) fn warnings(&self, identity: &PublicKey, form: &Application) -> Vec<Warning> {
         let (key, digest) = (identity.to_string(), licence_digest(&self.root, &form.licence));
         let mut warnings = Vec::new();
-        for (entry, Revoked { licence_digest, reason }) in &self.revocations {
-            let (kind, what) = if entry.key == key {
-                ("revoked_phone", "This phone")
+        for (entry, Revocation { licence_digest, reason }) in &self.revocations {
+            let (member, has_reason, reason) = (entry.described(), !reason.is_empty(), quotable(reason));
+            if entry.key == key {
+                warnings.push(
+                    entry
+                        .warning("revoked_phone", &StaffWarning::RevokedPhone { member, has_reason, reason }),
+                );
             } else if digest.is_some() && *licence_digest == digest {
-                ("revoked_licence", "This licence")
-            } else {
-                continue;
-            };
-            let reason =
-                if reason.is_empty() { String::new() } else { format!(" Reason: {}", quoted(reason)) };
-            warnings
-                .push(entry.warning(kind, format!("{what} was revoked as {}.{reason}", entry.described())));
+                warnings.push(entry.warning(
+                    "revoked_licence",
+                    &StaffWarning::RevokedLicence { member, has_reason, reason },
+                ));
+            }
         }
-        warnings.extend(self.members.iter().find(|entry| entry.key == key).map(|entry| {
-            let text =
-                format!("This phone belongs to {}. Approving replaces those details.", entry.described());
-            entry.warning("changes_member", text)
-        }));
-        warnings.extend(self.with_licence(identity, &form.licence).map(|entry| {
-            let advice = "If this is a new phone, revoke that member, or the old phone can still take rides.";
-            entry.warning(
-                "same_licence",
-                format!("A member has the same licence number: {}. {advice}", entry.described()),
-            )
-        }));
-        warnings.extend(self.others(&self.by_plate, identity, &form.vehicle.plate).map(|entry| {
-            let advice = "Approve only if the two share the vehicle.";
-            entry.warning("same_plate", format!("This plate is taken by {}. {advice}", entry.described()))
-        }));
+        if let Some(entry) = self.members.iter().find(|entry| entry.key == key) {
+            warnings.push(
+                entry.warning("changes_member", &StaffWarning::ChangesMember { member: entry.described() }),
+            );
+        }
+        for entry in self.with_licence(identity, &form.licence) {
+            warnings.push(
+                entry.warning("same_licence", &StaffWarning::SameLicence { member: entry.described() }),
+            );
+        }
+        for entry in self.others(&self.by_plate, identity, &form.vehicle.plate) {
+            warnings
+                .push(entry.warning("same_plate", &StaffWarning::SamePlate { member: entry.described() }));
+        }
         warnings
     }
 
     /// The other phones with which a revoked driver still gets rides.
     pub(crate) fn other_phones(&self, identity: &PublicKey, licence: &str) -> Vec<Warning> {
-        let warning = |entry: &Entry| {
-            let text =
-                format!("This licence number also belongs to {}, who still gets rides.", entry.described());
-            entry.warning("same_licence", text)
+        let warning = |entry: &IndexedMember| {
+            entry.warning("same_licence", &StaffWarning::LicenceStillDrives { member: entry.described() })
         };
         self.with_licence(identity, licence).map(warning).collect()
     }
@@ -223,7 +217,7 @@ impl Register {
         self.with_licence(identity, licence).next().map(|entry| entry.serial)
     }
 
-    fn with_licence(&self, identity: &PublicKey, licence: &str) -> impl Iterator<Item = &Entry> {
+    fn with_licence(&self, identity: &PublicKey, licence: &str) -> impl Iterator<Item = &IndexedMember> {
         self.others(&self.by_licence, identity, licence)
     }
 
@@ -232,23 +226,23 @@ impl Register {
         index: &'a BTreeMap<String, Vec<usize>>,
         identity: &PublicKey,
         text: &str,
-    ) -> impl Iterator<Item = &'a Entry> + use<'a> {
+    ) -> impl Iterator<Item = &'a IndexedMember> + use<'a> {
         let (places, key) = (index.get(&plain(text)).into_iter().flatten(), identity.to_string());
         places.map(|place| &self.members[*place]).filter(move |entry| entry.key != key)
     }
 }
 
-impl Entry {
-    fn described(&self) -> String {
+impl IndexedMember {
+    fn described(&self) -> MemberDescription {
         let Self { serial, form: Application { name, vehicle, .. }, .. } = self;
         if name.is_empty() {
-            return format!("member {serial}, whose details are erased");
+            return MemberDescription::Erased { serial: *serial };
         }
-        format!("member {serial}, {}, plate {}", quoted(name), quoted(&vehicle.plate))
+        MemberDescription::Named { serial: *serial, name: quotable(name), plate: quotable(&vehicle.plate) }
     }
 
-    fn warning(&self, kind: &'static str, text: String) -> Warning {
-        Warning { kind, text, member: Some(self.key.clone()) }
+    fn warning(&self, kind: &'static str, warning: &StaffWarning) -> Warning {
+        Warning::new(kind, warning, Some(self.key.clone()))
     }
 }
 
@@ -258,7 +252,7 @@ pub(crate) fn licence_digest(root: &PublicKey, licence: &str) -> Option<Vec<u8>>
     Some(Sha256::new().chain_update(root.as_bytes()).chain_update(licence).finalize().to_vec())
 }
 
-/// A person's words, which cannot pass for the office's.
-fn quoted(text: &str) -> String {
-    format!("\"{}\"", text.replace('"', "'"))
+/// A person's words, which cannot end the quotation that they stand in, and so pass for the office's.
+fn quotable(text: &str) -> String {
+    text.replace('"', "'")
 }

@@ -1,8 +1,15 @@
 // The staff API, and the secret that this page holds for it. No storage has the secret: the app's pages could read it.
 
+import { fromOffice, t } from "./words.js";
+
 /** @typedef {{ class: string, plate: string, model: string, colour: string }} Vehicle */
 
-/** @typedef {{ kind: string, text: string, member: string | null }} Warning `member` is a key; none: it is about the office. */
+/** @typedef {import("./words.js").Message} Message */
+
+/**
+ * `member` is a key; without one it is about the office.
+ * @typedef {{ kind: string, message: Message, member: string | null }} Warning
+ */
 
 /**
  * @typedef {object} Application
@@ -52,12 +59,13 @@
 /**
  * @typedef {object} Entry Of the audit log.
  * @property {string} at
- * @property {string} actor
- * @property {string} action
+ * @property {Message} by
+ * @property {string} action A code.
  * @property {number | null} serial
  * @property {string | null} key
  * @property {string | null} name
  * @property {string} detail
+ * @property {Message | null} message The detail as a code.
  * @property {number} count
  */
 
@@ -79,7 +87,7 @@
  * @typedef {{ items: Item[], page: number, pages: number, total: number }} Page
  */
 
-const TIMEOUT_MS = 30_000;
+const REQUEST_TIMEOUT_MS = 30_000;
 
 /** What the co-op has answered instead. The status is 0 if it has not answered. */
 export class Refusal extends Error {
@@ -135,7 +143,10 @@ export function reader() {
   return async (path, query) => {
     const [turn, known] = [++turns, kept];
     const url = query ? `${urlOf(path)}?${new URLSearchParams(query)}` : urlOf(path);
-    const answer = await send("GET", url, { authorization: `Bearer ${token}`, ...(known && { "if-none-match": known.tag }) });
+    const answer = await send("GET", url, {
+      authorization: `Bearer ${token}`,
+      ...(known && { "if-none-match": known.tag }),
+    });
     const document = known && answer.status === 304 ? known.document : await answer.json();
     if (!kept || kept.turn < turn) kept = { turn, tag: answer.headers.get("etag") ?? "", document };
     return kept.document;
@@ -143,12 +154,12 @@ export function reader() {
 }
 
 /** @param {(string | number)[]} path */
-const urlOf = (path) => `/staff/api/${path.map(encodeURIComponent).join("/")}`;
+const urlOf = path => `/staff/api/${path.map(encodeURIComponent).join("/")}`;
 
 /** @param {string} method @param {string} url @param {Record<string, string>} headers @param {object} [body] */
 async function send(method, url, headers, body) {
   const deadline = new AbortController();
-  setTimeout(() => deadline.abort(), TIMEOUT_MS);
+  setTimeout(() => deadline.abort(), REQUEST_TIMEOUT_MS);
   const answer = await fetch(url, {
     method,
     headers: { ...headers, ...(body && { "content-type": "application/json" }) },
@@ -156,9 +167,13 @@ async function send(method, url, headers, body) {
     cache: "no-store",
     signal: deadline.signal,
   }).catch(() => {
-    throw new Refusal(0, "The co-op's machine does not answer. Check the connection.");
+    throw new Refusal(0, t("The co-op's machine does not answer. Check the connection."));
   });
   if (answer.ok || answer.status === 304) return answer;
   const refusal = await answer.json().catch(() => null);
-  throw new Refusal(answer.status, refusal?.detail ?? `The co-op's machine answers with error ${answer.status}.`);
+  const { status } = answer;
+  throw new Refusal(
+    status,
+    refusal?.message ? fromOffice(refusal.message) : t("The co-op's machine answers with error {status}.", { status }),
+  );
 }

@@ -2,34 +2,58 @@
 // cannot put that application's code on the driver's phone.
 
 import { ask, reader } from "./api.js";
-import { dateFields, moment } from "./papers.js";
-import { action, alertLine, box, button, car, counted, dialog, draw, el, facts, field, folded, form, pager, plate, typed, warningLine } from "./parts.js";
+import { dateFields } from "./papers.js";
+import {
+  action,
+  alertLine,
+  box,
+  button,
+  car,
+  dialog,
+  draw,
+  el,
+  facts,
+  field,
+  folded,
+  form,
+  pager,
+  plate,
+  typed,
+  warningLine,
+} from "./parts.js";
 import { photoField } from "./photo.js";
+import { moment, t } from "./words.js";
 
 /** @typedef {import("./api.js").Application} Application */
 /** @typedef {import("./api.js").Member} Member */
-/** @typedef {import("./parts.js").Desk} Desk */
+/** @typedef {import("./parts.js").Shell} Shell */
 
 const CODE_LENGTH = 6;
 
-/** @param {Desk} desk @returns {import("./parts.js").Screen} */
-export function applications(desk) {
-  const code = el("input", { class: "code", autocomplete: "off", autocapitalize: "characters", spellcheck: "false", maxlength: "20" });
+/** @param {Shell} shell @returns {import("./parts.js").Screen} */
+export function applications(shell) {
+  const code = el("input", {
+    class: "code",
+    autocomplete: "off",
+    autocapitalize: "characters",
+    spellcheck: "false",
+    maxlength: "20",
+  });
   const hint = el("p", { class: "soft", role: "status" });
   const [opened, warnings, summary, list] = [box("stack"), box("stack"), el("summary"), el("ul", { class: "list" })];
-  const pages = pager(desk);
+  const pages = pager(shell);
   const all = el("details", { class: "card" }, summary, list, pages.element);
   /** @type {ReturnType<typeof reader<import("./api.js").Page<Application>>>[]} */
   const [readOne, readAll] = [reader(), reader()];
   /** @type {ReturnType<typeof reader<Member>>} */
   const readMember = reader();
 
-  /** @type {Desk} */
+  /** @type {Shell} */
   const clearing = {
-    ...desk,
+    ...shell,
     done(text, warned) {
       code.value = "";
-      return desk.done(text, warned);
+      return shell.done(text, warned);
     },
   };
 
@@ -41,71 +65,104 @@ export function applications(desk) {
     const member = changed ? await readMember(["members", changed]) : undefined;
     if (wanted !== folded(code.value)) return;
     hint.textContent = isWhole
-      ? "No application has this code. Compare it with the driver's phone, which must be online."
-      : "The driver opens the co-op's link, taps Drive, fills in the form and shows you the code.";
+      ? t("No application has this code. Compare it with the driver's phone, which must be online.")
+      : t("The driver opens the co-op's link, taps Drive, fills in the form and shows you the code.");
     hint.hidden = Boolean(found);
     draw(opened, found?.code, () => [found && approval(found, member, warnings, clearing)]);
-    draw(warnings, found?.warnings, () => found?.warnings.map((one) => warningLine(one, desk)) ?? []);
+    draw(warnings, found?.warnings, () => found?.warnings.map(one => warningLine(one, shell)) ?? []);
   }
 
-  code.addEventListener("input", desk.refresh);
-  all.addEventListener("toggle", desk.refresh);
+  code.addEventListener("input", shell.refresh);
+  all.addEventListener("toggle", shell.refresh);
   return {
-    element: box("stack", box("card", el("h2", {}, "Enrol a driver"), field("Code on the driver's phone", code), hint), opened, all),
+    element: box(
+      "stack",
+      box("card", el("h2", {}, t("Enrol a driver")), field(t("Code on the driver's phone"), code), hint),
+      opened,
+      all,
+    ),
     async load({ waiting }) {
       all.hidden = waiting === 0;
-      summary.textContent = `${counted(waiting, "application")} waiting`;
+      summary.textContent = t("{n, plural, one {# application} other {# applications}} waiting", { n: waiting });
       await loadOne();
       if (!all.open) return;
       const page = await readAll(["applications"], pages.query());
-      draw(list, page.items, () => page.items.map((one) => row(one, desk)));
+      draw(list, page.items, () => page.items.map(one => row(one, shell)));
       pages.show(page);
     },
   };
 }
 
-/** @param {Application} application @param {Member | undefined} member @param {Node} warnings @param {Desk} desk */
-function approval(application, member, warnings, desk) {
+/** @param {Application} application @param {Member | undefined} member @param {Node} warnings @param {Shell} shell */
+function approval(application, member, warnings, shell) {
   const { code, name, licence, vehicle, at } = application;
   const hasPhoto = Boolean(member?.has_photo);
-  const photo = photoField(hasPhoto ? "Without a new photograph the present one stays." : "Riders see this photograph before they board.");
+  const photo = photoField(
+    hasPhoto
+      ? t("Without a new photograph the present one stays.")
+      : t("Riders see this photograph before they board."),
+  );
   const dates = dateFields(member);
 
   async function send() {
-    if (!photo.value() && !hasPhoto) throw new Error("Take a photo of the driver first.");
+    if (!photo.value() && !hasPhoto) throw new Error(t("Take a photo of the driver first."));
     await ask("POST", ["applications", code, "approve"], { photo: photo.value(), ...dates.values() });
-    await desk.done(`${name} is approved. The driver's phone shows it in a moment.`);
+    await shell.done(t("{name} is approved. The driver's phone shows it in a moment.", { name }));
   }
 
-  const beside = button("Decline", "stop", () => decline(application, desk));
+  const beside = button(t("Decline"), "stop", () => decline(application, shell));
   return box(
     "card",
     el("h2", {}, typed(name)),
     warnings,
-    el("p", { class: "soft" }, "The driver has typed all of this. Compare it with the licence, the insurance and the vehicle."),
-    facts([["Licence number", typed(licence)], ["Plate", plate(vehicle)], ["Vehicle", car(vehicle)], ["Applied", moment(at)]]),
-    form({ label: "Approve", beside, send }, box("columns", photo.element, dates.element)),
+    el(
+      "p",
+      { class: "soft" },
+      t("The driver has typed all of this. Compare it with the licence, the insurance and the vehicle."),
+    ),
+    facts([
+      [t("Licence number"), typed(licence)],
+      [t("Plate"), plate(vehicle)],
+      [t("Vehicle"), car(vehicle)],
+      [t("Applied"), moment(at)],
+    ]),
+    form({ label: t("Approve"), beside, send }, box("columns", photo.element, dates.element)),
   );
 }
 
-/** @param {Application} application @param {Desk} desk */
-function row(application, desk) {
-  const who = box("wide", el("b", {}, typed(application.name)), el("small", {}, typed(application.vehicle.plate), ` · ${moment(application.at)}`));
-  return el("li", { class: "row" }, who, button("Decline", "stop", () => decline(application, desk)));
+/** @param {Application} application @param {Shell} shell */
+function row(application, shell) {
+  const who = box(
+    "wide",
+    el("b", {}, typed(application.name)),
+    el("small", {}, typed(application.vehicle.plate), ` · ${moment(application.at)}`),
+  );
+  return el(
+    "li",
+    { class: "row" },
+    who,
+    button(t("Decline"), "stop", () => decline(application, shell)),
+  );
 }
 
-/** @param {Application} application @param {Desk} desk */
-function decline({ code, name }, desk) {
-  dialog("Decline an application", (close) => {
+/** @param {Application} application @param {Shell} shell */
+function decline({ code, name }, shell) {
+  dialog(t("Decline an application"), close => {
     const alert = alertLine();
-    const confirm = action("Decline", "grave", alert, async () => {
+    const confirm = action(t("Decline"), "grave", alert, async () => {
       await ask("DELETE", ["applications", code]);
       close();
-      await desk.done(`The application of ${name} is declined.`);
+      await shell.done(t("The application of {name} is declined.", { name }));
     });
-    const keep = button("Keep it", "quiet", close);
+    const keep = button(t("Keep it"), "quiet", close);
     keep.autofocus = true;
-    const question = el("h2", {}, "Decline the application of ", typed(name), "?");
-    return box("stack", question, el("p", {}, "The driver can apply again with corrected details."), alert, box("row", confirm, keep));
+    const question = el("h2", {}, t("Decline the application of {name}?", { name }));
+    return box(
+      "stack",
+      question,
+      el("p", {}, t("The driver can apply again with corrected details.")),
+      alert,
+      box("row", confirm, keep),
+    );
   });
 }

@@ -1,15 +1,15 @@
 // The audit log: who did what, and when.
 
 import { reader } from "./api.js";
-import { moment } from "./papers.js";
 import { box, button, draw, el, pager, typed } from "./parts.js";
+import { fromOffice, moment, t } from "./words.js";
 
 /** @typedef {import("./api.js").Entry} Entry */
-/** @typedef {import("./parts.js").Desk} Desk */
+/** @typedef {import("./parts.js").Shell} Shell */
 
-/** @param {string} title @param {Desk} desk @param {string} [member] A key, for the entries of that member alone. */
-export function auditList(title, desk, member) {
-  const [list, pages] = [el("ul", { class: "list" }), pager(desk)];
+/** @param {string} title @param {Shell} shell @param {string} [member] A key, for the entries of that member alone. */
+export function auditList(title, shell, member) {
+  const [list, pages] = [el("ul", { class: "list" }), pager(shell)];
   /** @type {ReturnType<typeof reader<import("./api.js").Page<Entry>>>} */
   const read = reader();
   return {
@@ -17,18 +17,25 @@ export function auditList(title, desk, member) {
     async load() {
       const page = await read(["audit"], { ...(member && { member }), ...pages.query() });
       draw(list, page.items, () => [
-        ...page.items.map((one) => row(one, member ? undefined : desk)),
-        page.total === 0 && el("li", { class: "soft" }, "Nothing is recorded."),
+        ...page.items.map(one => row(one, member ? undefined : shell)),
+        page.total === 0 && el("li", { class: "soft" }, t("Nothing is recorded.")),
       ]);
       pages.show(page);
     },
   };
 }
 
-/** @param {Entry} entry @param {Desk} [desk] With it the row names its member, and leads there. */
-function row({ at, actor, action, serial, key, name, detail, count }, desk) {
-  const what = action[0].toUpperCase() + action.slice(1).replaceAll("_", " ") + (count > 1 ? `, ${count} times` : "");
-  const whom = desk && serial !== null ? [": ", typed(name ?? `serial ${serial}`)] : [];
-  const text = box("wide", el("b", {}, what, ...whom), detail && el("small", {}, typed(detail)), el("small", {}, typed(actor), ` · ${moment(at)}`));
-  return el("li", { class: "row" }, text, desk && key && button("Show", "quiet", () => desk.showMember(key)));
+/** @param {Entry} entry @param {Shell} [shell] With it the row names its member, and leads there. */
+function row({ at, by, action, serial, key, name, detail, message, count }, shell) {
+  const act = fromOffice({ code: action, args: {}, text: action });
+  const what = count > 1 ? t("{act}, {count} times", { act, count }) : act;
+  const more = message ? fromOffice(message) : detail;
+  const whom = shell && serial !== null ? [": ", typed(name ?? t("serial {serial}", { serial: String(serial) }))] : [];
+  const text = box(
+    "wide",
+    el("b", {}, what, ...whom),
+    more && el("small", {}, typed(more)),
+    el("small", {}, typed(fromOffice(by)), ` · ${moment(at)}`),
+  );
+  return el("li", { class: "row" }, text, shell && key && button(t("Show"), "quiet", () => shell.showMember(key)));
 }

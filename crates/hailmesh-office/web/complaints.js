@@ -1,76 +1,82 @@
 // Riders' complaints, each with the receipt of its ride.
 
 import { ask, reader } from "./api.js";
-import { moment } from "./papers.js";
-import { action, alertLine, box, button, counted, draw, el, facts, pager, typed } from "./parts.js";
+import { action, alertLine, box, button, draw, el, facts, pager, typed } from "./parts.js";
+import { moment, t } from "./words.js";
 
 /** @typedef {import("./api.js").Complaint} Complaint */
-/** @typedef {import("./parts.js").Desk} Desk */
+/** @typedef {import("./parts.js").Shell} Shell */
 
 /** How long the browser may take to begin a download. */
-const DOWNLOAD_MS = 60_000;
+const DOWNLOAD_TIMEOUT_MS = 60_000;
 
-/** @param {Desk} desk @returns {import("./parts.js").Screen} */
-export function complaints(desk) {
-  const [open, closed, summary] = [list(false, desk), list(true, desk), el("summary")];
+/** @param {Shell} shell @returns {import("./parts.js").Screen} */
+export function complaints(shell) {
+  const [open, closed, summary] = [list(false, shell), list(true, shell), el("summary")];
   const archive = el("details", {}, summary, closed.element);
-  archive.addEventListener("toggle", desk.refresh);
+  archive.addEventListener("toggle", shell.refresh);
   return {
     element: box("stack", open.element, archive),
     async load({ closed_complaints: count }) {
       archive.hidden = count === 0;
-      summary.textContent = counted(count, "closed complaint");
+      summary.textContent = t("{n, plural, one {# closed complaint} other {# closed complaints}}", { n: count });
       await open.load();
       if (archive.open) await closed.load();
     },
   };
 }
 
-/** @param {boolean} closed @param {Desk} desk */
-function list(closed, desk) {
-  const [cards, pages] = [box("stack"), pager(desk)];
+/** @param {boolean} closed @param {Shell} shell */
+function list(closed, shell) {
+  const [cards, pages] = [box("stack"), pager(shell)];
   /** @type {ReturnType<typeof reader<import("./api.js").Page<Complaint>>>} */
   const read = reader();
   return {
     element: box("stack", cards, pages.element),
     async load() {
       const page = await read(["complaints"], { closed: String(closed), ...pages.query() });
-      draw(cards, page.items, () => [...page.items.map((one) => card(one, desk)), !closed && page.total === 0 && nothingOpen()]);
+      draw(cards, page.items, () => [
+        ...page.items.map(one => card(one, shell)),
+        !closed && page.total === 0 && nothingOpen(),
+      ]);
       pages.show(page);
     },
   };
 }
 
 function nothingOpen() {
-  const how = "A rider complains in the app, after a ride. The complaint comes straight here, not through the driver.";
-  return box("card", el("h2", {}, "No open complaints"), el("p", { class: "soft" }, how));
+  const how = t(
+    "A rider complains in the app, after a ride. The complaint comes straight here, not through the driver.",
+  );
+  return box("card", el("h2", {}, t("No open complaints")), el("p", { class: "soft" }, how));
 }
 
-/** @param {Complaint} complaint @param {Desk} desk */
-function card(complaint, desk) {
-  const alert = alertLine();
+/** @param {Complaint} complaint @param {Shell} shell */
+function card(complaint, shell) {
+  const [alert, id] = [alertLine(), String(complaint.id)];
+  const about = complaint.name ? t("About {name}", { name: complaint.name }) : t("About an erased member");
   async function close() {
     await ask("POST", ["complaints", complaint.id, "close"]);
-    await desk.done(`Complaint ${complaint.id} is closed.`);
+    await shell.done(t("Complaint {id} is closed.", { id }));
   }
   return el(
     "article",
     { class: "card" },
-    el("div", {}, el("h2", {}, "About ", typed(complaint.name || "an erased member")), el("small", {}, `Complaint ${complaint.id} · ${moment(complaint.at)}`)),
+    el("div", {}, el("h2", {}, about), el("small", {}, t("Complaint {id}", { id }), ` · ${moment(complaint.at)}`)),
     el("p", { class: "words", dir: "auto" }, complaint.text),
     facts([
-      ["Rider's contact", complaint.contact ? typed(complaint.contact) : "None given"],
-      ["Sent by", complaint.signed ? "The rider" : "Someone with the receipt"],
-      ["Ride", complaint.ride],
-      ["Agreed", moment(complaint.ride_at)],
-      ["Fare", complaint.total ?? "None signed"],
+      [t("Rider's contact"), complaint.contact ? typed(complaint.contact) : t("None given")],
+      [t("Sent by"), complaint.signed ? t("The rider") : t("Someone with the receipt")],
+      [t("Ride"), complaint.ride],
+      [t("Agreed"), moment(complaint.ride_at)],
+      [t("Fare"), complaint.total ?? t("None signed")],
     ]),
     alert,
     box(
       "row",
-      button("Show member", "", () => desk.showMember(complaint.key)),
-      action("Save receipt", "", alert, () => saveReceipt(complaint)),
-      !complaint.closed && action("Close complaint", "quiet", alert, close),
+      button(t("Show member"), "", () => shell.showMember(complaint.key)),
+      action(t("Save receipt"), "", alert, () => saveReceipt(complaint)),
+      !complaint.closed && action(t("Close complaint"), "quiet", alert, close),
     ),
   );
 }
@@ -79,5 +85,5 @@ function card(complaint, desk) {
 async function saveReceipt({ id }) {
   const href = URL.createObjectURL(await (await ask("GET", ["complaints", id, "receipt"])).blob());
   el("a", { href, download: `complaint-${id}.receipt` }).click();
-  setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_MS);
+  setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_TIMEOUT_MS);
 }

@@ -3,19 +3,27 @@
 import { reader } from "./api.js";
 import { memberCard } from "./member.js";
 import { stateTag } from "./papers.js";
-import { box, button, counted, draw, el, field, pager, typed } from "./parts.js";
+import { box, button, className, draw, el, field, memberName, pager, typed } from "./parts.js";
+import { t } from "./words.js";
 
 /** @typedef {import("./api.js").Member} Member */
 
 /**
- * @param {import("./parts.js").Desk} desk
+ * @param {import("./parts.js").Shell} shell
  * @returns {import("./parts.js").Screen & { open: (key?: string) => void }}
  */
-export function members(desk) {
+export function members(shell) {
   const search = el("input", { type: "search", autocomplete: "off", dir: "auto" });
   const [total, list, opened] = [el("p", { class: "soft" }), el("ul", { class: "list" }), box("stack")];
-  const pages = pager(desk);
-  const overview = box("card", el("h2", {}, "Members"), total, field("Search by name, plate or licence", search), list, pages.element);
+  const pages = pager(shell);
+  const overview = box(
+    "card",
+    el("h2", {}, t("Members")),
+    total,
+    field(t("Search by name, plate or licence"), search),
+    list,
+    pages.element,
+  );
   /** @type {ReturnType<typeof reader<import("./api.js").Page<Member>>>} */
   const readList = reader();
   /** @type {ReturnType<typeof reader<Member>>} */
@@ -33,7 +41,7 @@ export function members(desk) {
 
   function back() {
     open();
-    desk.refresh();
+    shell.refresh();
   }
 
   /** @param {string} key */
@@ -41,8 +49,8 @@ export function members(desk) {
     const member = await readOne(["members", key]);
     if (member.key !== chosen) return;
     const isNew = !card;
-    card ??= memberCard(member, desk);
-    if (isNew) opened.replaceChildren(button("‹ All members", "quiet back", back), card.element);
+    card ??= memberCard(member, shell);
+    if (isNew) opened.replaceChildren(button(t("‹ All members"), "quiet back", back), card.element);
     const loading = card.update(member);
     if (isNew) opened.querySelector("h2")?.focus();
     await loading;
@@ -50,7 +58,7 @@ export function members(desk) {
 
   search.addEventListener("input", () => {
     pages.reset();
-    desk.refresh();
+    shell.refresh();
   });
   return {
     element: box("stack", overview, opened),
@@ -58,10 +66,14 @@ export function members(desk) {
     async load({ members: all, driving }) {
       if (chosen) return loadOne(chosen);
       const page = await readList(["members"], { search: search.value, ...pages.query() });
-      total.textContent = `${driving} of ${all} may drive. Papers that end within two weeks come first.`;
+      total.textContent = t("{driving} of {all} may drive. Papers that end within two weeks come first.", {
+        driving,
+        all,
+      });
       draw(list, [page.items, all, new Date().toDateString()], () => [
-        ...page.items.map((one) => row(one, () => desk.showMember(one.key))),
-        page.total === 0 && el("li", { class: "soft" }, all ? "No member matches." : "Approved drivers appear here."),
+        ...page.items.map(one => row(one, () => shell.showMember(one.key))),
+        page.total === 0 &&
+          el("li", { class: "soft" }, all ? t("No member matches.") : t("Approved drivers appear here.")),
       ]);
       return pages.show(page);
     },
@@ -70,10 +82,19 @@ export function members(desk) {
 
 /** @param {Member} member @param {() => void} pressed */
 function row(member, pressed) {
-  const details = !member.erased && el("small", {}, typed(member.vehicle.plate), " · ", typed(member.vehicle.model || member.vehicle.class));
+  const details =
+    !member.erased &&
+    el("small", {}, typed(member.vehicle.plate), " · ", typed(member.vehicle.model || className(member.vehicle.class)));
   const item = button("", "item row", pressed);
-  item.append(el("span", { class: "wide" }, el("b", {}, typed(member.name || `Member ${member.serial}`)), details));
-  if (member.open_complaints) item.append(el("span", { class: "tag bad" }, counted(member.open_complaints, "complaint")));
+  item.append(el("span", { class: "wide" }, el("b", {}, memberName(member)), details));
+  if (member.open_complaints)
+    item.append(
+      el(
+        "span",
+        { class: "tag bad" },
+        t("{n, plural, one {# complaint} other {# complaints}}", { n: member.open_complaints }),
+      ),
+    );
   item.append(stateTag(member));
   return el("li", {}, item);
 }

@@ -1,10 +1,11 @@
 // The dates at which a member's licence and insurance end.
 
-import { counted, el, field } from "./parts.js";
+import { el, field } from "./parts.js";
+import { t } from "./words.js";
 
 /** @typedef {import("./api.js").Member} Member */
 
-const SOON_DAYS = 14;
+const EXPIRY_WARNING_DAYS = 14;
 const PAPER_YEARS_MAX = 100;
 const DAY_MS = 86_400_000;
 
@@ -14,15 +15,9 @@ function today() {
   return new Date(now.getTime() - now.getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
 }
 
-/** @param {string} date YYYY-MM-DD */
-export const day = (date) => new Date(date).toLocaleDateString(undefined, { dateStyle: "medium", timeZone: "UTC" });
-
-/** @param {string} time RFC 3339 */
-export const moment = (time) => new Date(time).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "short" });
-
 /** The paper that ends first, and in how many days. @param {Member} member */
 function firstEnd({ licence_ends, insurance_ends }) {
-  const [paper, date] = licence_ends <= insurance_ends ? ["Licence", licence_ends] : ["Insurance", insurance_ends];
+  const [paper, date] = licence_ends <= insurance_ends ? ["licence", licence_ends] : ["insurance", insurance_ends];
   return { paper, days: Math.round((Date.parse(date) - Date.parse(today())) / DAY_MS) };
 }
 
@@ -31,18 +26,32 @@ export function stateTag(member) {
   const { paper, days } = firstEnd(member);
   /** @param {string} style @param {string} text */
   const tag = (style, text) => el("span", { class: `tag ${style}` }, text);
-  if (member.state === "revoked") return tag("over", member.erased ? "Revoked, erased" : "Revoked");
-  if (member.state === "ended") return tag("bad", `${paper} has ended`);
-  if (days > SOON_DAYS) return tag("", "Member");
-  return tag("soon", `${paper} ends ${days > 0 ? `in ${counted(days, "day")}` : "today"}`);
+  if (member.state === "revoked") return tag("over", member.erased ? t("Revoked, erased") : t("Revoked"));
+  if (member.state === "ended")
+    return tag("bad", t("{paper, select, licence {Licence} other {Insurance}} has ended", { paper }));
+  if (days > EXPIRY_WARNING_DAYS) return tag("", t("Member"));
+  return tag(
+    "soon",
+    t(
+      "{paper, select, licence {Licence} other {Insurance}} ends {n, plural, =0 {today} one {in # day} other {in # days}}",
+      { paper, n: Math.max(days, 0) },
+    ),
+  );
 }
 
 /** The two fields of a form, filled with a member's dates if there is one. @param {Member} [member] */
 export function dateFields(member) {
-  const input = (value = "") => el("input", { type: "date", required: "", min: today(), max: `${new Date().getFullYear() + PAPER_YEARS_MAX}-12-31`, value });
+  const input = (value = "") =>
+    el("input", {
+      type: "date",
+      required: "",
+      min: today(),
+      max: `${new Date().getFullYear() + PAPER_YEARS_MAX}-12-31`,
+      value,
+    });
   const [licence, insurance] = [input(member?.licence_ends), input(member?.insurance_ends)];
   return {
-    element: el("div", { class: "stack" }, field("Licence ends", licence), field("Insurance ends", insurance)),
+    element: el("div", { class: "stack" }, field(t("Licence ends"), licence), field(t("Insurance ends"), insurance)),
     values: () => ({ licence_ends: licence.value, insurance_ends: insurance.value }),
   };
 }

@@ -1,10 +1,12 @@
 // The elements that all screens are made of. Strings become text nodes, never markup.
 
+import { chooseLanguage, chosenLanguage, fromOffice, language, languages, ownName, t } from "./words.js";
+
 /** @typedef {Node | string | false | null | undefined} Child */
 
 /**
  * What a screen may ask of the page around it.
- * @typedef {object} Desk
+ * @typedef {object} Shell
  * @property {(text: string, warnings?: import("./api.js").Warning[]) => Promise<void>} done Reports a change, and refreshes.
  * @property {() => Promise<void>} refresh Loads what the open screen shows.
  * @property {(key: string) => void} showMember
@@ -30,32 +32,58 @@ export function el(tag, attributes = {}, ...children) {
 }
 
 /** @param {Child[]} children */
-const present = (children) => children.flatMap((child) => (child ? [child] : []));
+const present = children => children.flatMap(child => (child ? [child] : []));
 
 /** @param {string} style @param {Child[]} children */
 export const box = (style, ...children) => el("div", { class: style }, ...children);
 
 /** A user's text, which may run in either direction. @param {string} text */
-export const typed = (text) => el("bdi", { dir: "auto" }, text);
+export const typed = text => el("bdi", { dir: "auto" }, text);
 
 /** @param {import("./api.js").Vehicle} vehicle */
-export const plate = (vehicle) => el("span", { class: "plate", dir: "auto" }, vehicle.plate);
+export const plate = vehicle => el("span", { class: "plate", dir: "auto" }, vehicle.plate);
 
 /** @param {import("./api.js").Vehicle} vehicle */
-export const car = (vehicle) => typed([`${vehicle.colour} ${vehicle.model}`.trim(), vehicle.class].filter(Boolean).join(", "));
+export const car = vehicle =>
+  typed([`${vehicle.colour} ${vehicle.model}`.trim(), className(vehicle.class)].filter(Boolean).join(", "));
 
-/** @param {string} label @param {HTMLInputElement} input */
+/** @param {string} kind A class of vehicle. */
+export const className = kind =>
+  ({
+    standard: t("Car"),
+    "two-wheeler": t("Motorbike"),
+    "three-wheeler": t("Three-wheeler"),
+    large: t("Large car"),
+    premium: t("Premium"),
+    wheelchair: t("Wheelchair"),
+  })[kind] ?? kind;
+
+/** @param {import("./api.js").Member} member */
+export const memberName = ({ name, serial }) => typed(name || t("Member {serial}", { serial: String(serial) }));
+
+/** @param {string} label @param {HTMLInputElement | HTMLSelectElement} input */
 export const field = (label, input) => el("label", { class: "field" }, label, input);
 
+/** The choice of a language, which this browser keeps. @param {() => void} redraw */
+export function languageField(redraw) {
+  const options = languages().map(code => el("option", { value: code, lang: code }, ownName(code)));
+  const choice = el("select", {}, el("option", { value: "" }, t("Same as this device")), ...options);
+  choice.value = languages().includes(chosenLanguage()) ? chosenLanguage() : "";
+  choice.addEventListener("change", () => chooseLanguage(choice.value).then(redraw));
+  const origin =
+    language.code !== "en" && el("small", {}, t("An AI model made this translation. No speaker has checked it yet."));
+  return el("footer", { class: "stack" }, field(t("Language"), choice), origin);
+}
+
 /** @param {[string, Child][]} pairs */
-export const facts = (pairs) =>
+export const facts = pairs =>
   el("dl", {}, ...pairs.map(([name, value]) => el("div", {}, el("dt", {}, name), el("dd", {}, value))));
 
 /** The place for an error. It takes no room while it is empty. */
 export const alertLine = () => el("p", { class: "alert", role: "alert" });
 
 /** @param {unknown} error */
-export const sentence = (error) => (error instanceof Error ? error.message : String(error));
+export const sentence = error => (error instanceof Error ? error.message : String(error));
 
 /** @param {string} label @param {string} style @param {() => void} pressed */
 export function button(label, style, pressed) {
@@ -81,7 +109,7 @@ export function action(label, style, alert, work) {
 export function form({ label, style = "main", beside, send }, ...children) {
   const [alert, submit] = [alertLine(), el("button", { class: style }, label)];
   const element = el("form", { class: "stack" }, ...children, alert, box("row", submit, beside));
-  element.addEventListener("submit", (event) => {
+  element.addEventListener("submit", event => {
     event.preventDefault();
     attempt(submit, alert, send);
   });
@@ -125,22 +153,26 @@ export function draw(element, state, children) {
   element.replaceChildren(...present(children()));
 }
 
-/** @param {import("./api.js").Warning} warning @param {Desk} desk */
-export function warningLine({ text, member }, desk) {
-  return box("warning row", el("p", { class: "wide" }, text), member && button("Show member", "", () => desk.showMember(member)));
+/** @param {import("./api.js").Warning} warning @param {Shell} shell */
+export function warningLine({ message, member }, shell) {
+  return box(
+    "warning row",
+    el("p", { class: "wide" }, fromOffice(message)),
+    member && button(t("Show member"), "", () => shell.showMember(member)),
+  );
 }
 
-/** The buttons under a list that has several pages. `query` names the page that is wanted. @param {Desk} desk */
-export function pager(desk) {
+/** The buttons under a list that has several pages. `query` names the page that is wanted. @param {Shell} shell */
+export function pager(shell) {
   let wanted = 1;
   const [element, place] = [box("row"), el("span", { class: "soft" })];
   /** @param {number} by */
-  const turn = async (by) => {
+  const turn = async by => {
     wanted += by;
-    await desk.refresh();
+    await shell.refresh();
     element.previousElementSibling?.scrollIntoView();
   };
-  const [back, on] = [button("‹ Previous", "quiet", () => turn(-1)), button("Next ›", "quiet", () => turn(1))];
+  const [back, on] = [button(t("‹ Previous"), "quiet", () => turn(-1)), button(t("Next ›"), "quiet", () => turn(1))];
   element.append(back, place, on);
   element.hidden = true;
   return {
@@ -151,14 +183,15 @@ export function pager(desk) {
     show({ page, pages }) {
       wanted = Math.min(Math.max(wanted, 1), pages);
       element.hidden = pages === 1;
-      place.textContent = `Page ${page} of ${pages}`;
+      place.textContent = t("Page {page} of {pages}", { page, pages });
       [back.disabled, on.disabled] = [page === 1, page === pages];
     },
   };
 }
 
 /** A text as it is compared in a search: without case, accents, spaces and punctuation. @param {string} text */
-export const folded = (text) => text.normalize("NFKD").toLowerCase().replace(/[^\p{L}\p{N}]/gu, "");
-
-/** @param {number} count @param {string} thing */
-export const counted = (count, thing) => `${count} ${thing}${count === 1 ? "" : "s"}`;
+export const folded = text =>
+  text
+    .normalize("NFKD")
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N}]/gu, "");

@@ -1,13 +1,19 @@
 // Takes or chooses a photograph, and cuts a small square out of it. The original never leaves the browser.
 
 import { alertLine, box, el } from "./parts.js";
+import { t } from "./words.js";
 
 const SIDE_PX = 480;
-const QUALITY = 0.9;
+const JPEG_QUALITY = 0.9;
 /** How far an arrow key moves the picture, as a part of the square. */
-const STEP = 0.05;
+const ARROW_STEP = 0.05;
 /** @type {Record<string, [number, number] | undefined>} */
-const ARROWS = { ArrowLeft: [-STEP, 0], ArrowRight: [STEP, 0], ArrowUp: [0, -STEP], ArrowDown: [0, STEP] };
+const ARROW_MOVES = {
+  ArrowLeft: [-ARROW_STEP, 0],
+  ArrowRight: [ARROW_STEP, 0],
+  ArrowUp: [0, -ARROW_STEP],
+  ArrowDown: [0, ARROW_STEP],
+};
 
 /** The part of a form for a photograph. Its `value` is a JPEG in Base64, if one was chosen. @param {string} hint */
 export function photoField(hint) {
@@ -23,7 +29,7 @@ export function photoField(hint) {
         crop.show(await createImageBitmap(file));
         alert.textContent = "";
       } catch {
-        alert.textContent = "This browser cannot read that file as a picture. Choose a JPEG or a PNG.";
+        alert.textContent = t("This browser cannot read that file as a picture. Choose a JPEG or a PNG.");
       }
       // The same file may be chosen again.
       input.value = "";
@@ -31,17 +37,21 @@ export function photoField(hint) {
     return el("label", { class: "button" }, label, input);
   }
 
-  const sources = box("row", source("Take a photo", { capture: "environment" }), source("Choose a file", {}));
+  const sources = box("row", source(t("Take a photo"), { capture: "environment" }), source(t("Choose a file"), {}));
   return { element: box("stack", crop.element, sources, el("small", {}, hint), alert), value: crop.value };
 }
 
 /** A square window on a picture, which is dragged and enlarged. */
 function cropper() {
-  const label = "The photograph as riders see it. Drag it or use the arrow keys to move it.";
+  const label = t("The photograph as riders see it. Drag it or use the arrow keys to move it.");
   const size = { width: String(SIDE_PX), height: String(SIDE_PX) };
   const canvas = el("canvas", { class: "crop", role: "img", "aria-label": label, tabindex: "0", ...size });
   const zoom = el("input", { type: "range", min: "1", max: "4", step: "0.05", value: "1" });
-  const element = box("stack", canvas, el("label", { class: "zoom" }, "Drag the face to the middle, and zoom", zoom));
+  const element = box(
+    "stack",
+    canvas,
+    el("label", { class: "zoom" }, t("Drag the face to the middle, and zoom"), zoom),
+  );
   element.hidden = true;
   /** @type {ImageBitmap | undefined} */
   let picture;
@@ -64,17 +74,17 @@ function cropper() {
 
   let pointer = { x: 0, y: 0 };
   zoom.addEventListener("input", () => paint());
-  canvas.addEventListener("pointerdown", (event) => {
+  canvas.addEventListener("pointerdown", event => {
     canvas.setPointerCapture(event.pointerId);
     pointer = event;
   });
-  canvas.addEventListener("pointermove", (event) => {
+  canvas.addEventListener("pointermove", event => {
     if (!event.isPrimary || !canvas.hasPointerCapture(event.pointerId)) return;
     paint((event.x - pointer.x) / canvas.clientWidth, (event.y - pointer.y) / canvas.clientHeight);
     pointer = event;
   });
-  canvas.addEventListener("keydown", (event) => {
-    const step = ARROWS[event.key];
+  canvas.addEventListener("keydown", event => {
+    const step = ARROW_MOVES[event.key];
     if (!step) return;
     event.preventDefault();
     paint(...step);
@@ -90,6 +100,6 @@ function cropper() {
       element.hidden = false;
       paint();
     },
-    value: () => picture && canvas.toDataURL("image/jpeg", QUALITY).split(",")[1],
+    value: () => picture && canvas.toDataURL("image/jpeg", JPEG_QUALITY).split(",")[1],
   };
 }

@@ -4,6 +4,7 @@ mod public;
 mod sign_in;
 mod staff;
 
+use std::fmt::Display;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,86 +13,100 @@ use axum::body::{Body, to_bytes};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Json, Router};
-use hailmesh_coop::Refusal;
+use hailmesh_coop::{CodedRefusal, OfficeRefusal};
+use hailmesh_types::Message;
 use serde::de::DeserializeOwned;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::timeout;
 
+use crate::error::CodedError;
 use crate::{Office, OfficeError};
 
 /// How long a request may take to send its body, and again to wait for its turn.
-const DEADLINE: Duration = Duration::from_secs(20);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
 /// Most requests without a sign-in that use the store at once, and so stand before a clerk's.
-const STRANGERS_MAX: usize = 2;
+const ANONYMOUS_REQUESTS_MAX: usize = 2;
 
 /// The routes of an office. The first of `maps` that exists is its map. Requests must carry
 /// `ConnectInfo<SocketAddr>`.
 pub fn routes(office: Office, maps: Vec<PathBuf>) -> Router {
-    let desk = Arc::new(Desk { office, maps, turns: Semaphore::new(STRANGERS_MAX) });
-    public::routes().merge(staff::routes(&desk)).with_state(desk)
+    let state = Arc::new(RouterState { office, maps, permits: Semaphore::new(ANONYMOUS_REQUESTS_MAX) });
+    public::routes().merge(staff::routes(&state)).with_state(state)
 }
 
-struct Desk {
+struct RouterState {
     office: Office,
     maps: Vec<PathBuf>,
-    turns: Semaphore,
+    permits: Semaphore,
 }
 
-impl Desk {
-    async fn turn(&self) -> Answer<SemaphorePermit<'_>> {
-        let turn = timeout(DEADLINE, self.turns.acquire()).await.ok().and_then(Result::ok);
-        turn.ok_or_else(|| Refused::new(StatusCode::SERVICE_UNAVAILABLE, "the office is busy"))
+impl RouterState {
+    async fn permit(&self) -> RouteResult<SemaphorePermit<'_>> {
+        let permit = timeout(REQUEST_TIMEOUT, self.permits.acquire()).await.ok().and_then(Result::ok);
+        permit.ok_or_else(|| ErrorResponse::new(StatusCode::SERVICE_UNAVAILABLE, OfficeRefusal::Busy))
     }
 }
 
-type Answer<T> = Result<T, Refused>;
+type RouteResult<T> = Result<T, ErrorResponse>;
 
-struct Refused {
+struct ErrorResponse {
     status: StatusCode,
-    detail: String,
+    message: Message,
 }
 
-impl Refused {
-    fn new(status: StatusCode, detail: impl Into<String>) -> Self {
-        Self { status, detail: detail.into() }
+impl ErrorResponse {
+    fn new(status: StatusCode, message: impl Into<Message>) -> Self {
+        Self { status, message: message.into() }
+    }
+
+    /// For a request that neither the staff page nor a node sends.
+    fn plain(status: StatusCode, detail: impl Display) -> Self {
+        Self::new(status, Message::plain(detail))
     }
 }
 
-impl From<OfficeError> for Refused {
-    fn from(error: OfficeError) -> Self {
+impl From<CodedError> for ErrorResponse {
+    fn from(CodedError { error, message }: CodedError) -> Self {
         match error {
-            OfficeError::Invalid(why) => Self::new(StatusCode::UNPROCESSABLE_ENTITY, why),
-            OfficeError::Unknown(why) => Self::new(StatusCode::NOT_FOUND, why),
-            OfficeError::Conflict(why) => Self::new(StatusCode::CONFLICT, why),
-            OfficeError::Full(why) => Self::new(StatusCode::TOO_MANY_REQUESTS, why),
+            OfficeError::Invalid(_) => Self::new(StatusCode::UNPROCESSABLE_ENTITY, message),
+            OfficeError::Unknown(_) => Self::new(StatusCode::NOT_FOUND, message),
+            OfficeError::Conflict(_) => Self::new(StatusCode::CONFLICT, message),
+            OfficeError::Full(_) => Self::new(StatusCode::TOO_MANY_REQUESTS, message),
             error => {
                 tracing::error!(%error, "the office cannot answer");
-                Self::new(
-                    StatusCode::SERVICE_UNAVAILABLE,
-                    "the office cannot use its files; its log says why",
-                )
+                Self::new(StatusCode::SERVICE_UNAVAILABLE, OfficeRefusal::Failed)
             }
         }
     }
 }
 
-impl IntoResponse for Refused {
+impl From<OfficeError> for ErrorResponse {
+    fn from(error: OfficeError) -> Self {
+        CodedError::from(error).into()
+    }
+}
+
+impl IntoResponse for ErrorResponse {
     fn into_response(self) -> Response {
-        (self.status, Json(Refusal { detail: self.detail })).into_response()
+        (self.status, Json(CodedRefusal::from(self.message))).into_response()
     }
 }
 
 /// Reads JSON of any content type: a browser posts `text/plain`, which needs no preflight.
-async fn read<T: DeserializeOwned>(body: Body, bytes_max: usize) -> Answer<T> {
+async fn read<T: DeserializeOwned>(body: Body, bytes_max: usize) -> RouteResult<T> {
     // Not 408, after which a node would give up.
-    let slow = |_| Refused::new(StatusCode::SERVICE_UNAVAILABLE, "the request took too long to arrive");
+    let slow = |_| {
+        let message = OfficeRefusal::Busy.message().with_text("the request took too long to arrive");
+        ErrorResponse::new(StatusCode::SERVICE_UNAVAILABLE, message)
+    };
     let large = |_| {
-        Refused::new(
+        ErrorResponse::plain(
             StatusCode::PAYLOAD_TOO_LARGE,
             format!("expected a body of at most {} KiB", bytes_max >> 10),
         )
     };
-    let bytes = timeout(DEADLINE, to_bytes(body, bytes_max)).await.map_err(slow)?.map_err(large)?;
-    serde_json::from_slice(&bytes)
-        .map_err(|error| Refused::new(StatusCode::BAD_REQUEST, format!("the body cannot be read: {error}")))
+    let bytes = timeout(REQUEST_TIMEOUT, to_bytes(body, bytes_max)).await.map_err(slow)?.map_err(large)?;
+    serde_json::from_slice(&bytes).map_err(|error| {
+        ErrorResponse::plain(StatusCode::BAD_REQUEST, format!("the body cannot be read: {error}"))
+    })
 }

@@ -14,13 +14,13 @@ use hailmesh_coop::{COMPLAINTS_PATH, MAP_PATH, MEMBER_PATH, MemberStatus, NEWS_P
 use serde_json::{Value, json};
 use tokio_util::io::ReaderStream;
 
-use super::{Answer, Desk, Refused, read};
+use super::{ErrorResponse, RouteResult, RouterState, read};
 use crate::{OfficeError, now};
 
 const QUESTION_BYTES_MAX: usize = 8 << 10;
 const COMPLAINT_BYTES_MAX: usize = 64 << 10;
 
-pub(super) fn routes() -> Router<Arc<Desk>> {
+pub(super) fn routes() -> Router<Arc<RouterState>> {
     let to_all = async |response: Response| ([(header::ACCESS_CONTROL_ALLOW_ORIGIN, "*")], response);
     Router::new()
         .route(NEWS_PATH, get(news))
@@ -30,35 +30,35 @@ pub(super) fn routes() -> Router<Arc<Desk>> {
         .route(MAP_PATH, get(map))
 }
 
-async fn news(State(desk): State<Arc<Desk>>) -> Answer<Json<News>> {
-    let _turn = desk.turn().await?;
-    Ok(Json(desk.office.news(now()).await?))
+async fn news(State(state): State<Arc<RouterState>>) -> RouteResult<Json<News>> {
+    let _permit = state.permit().await?;
+    Ok(Json(state.office.news(now()).await?))
 }
 
 async fn member(
-    State(desk): State<Arc<Desk>>,
+    State(state): State<Arc<RouterState>>,
     ConnectInfo(from): ConnectInfo<SocketAddr>,
     body: Body,
-) -> Answer<Json<MemberStatus>> {
+) -> RouteResult<Json<MemberStatus>> {
     let question = read(body, QUESTION_BYTES_MAX).await?;
-    let _turn = desk.turn().await?;
-    Ok(Json(desk.office.answer(now(), from.ip(), &question).await?))
+    let _permit = state.permit().await?;
+    Ok(Json(state.office.answer_coded(now(), from.ip(), &question).await?))
 }
 
 async fn complain(
-    State(desk): State<Arc<Desk>>,
+    State(state): State<Arc<RouterState>>,
     ConnectInfo(from): ConnectInfo<SocketAddr>,
     body: Body,
-) -> Answer<Json<Value>> {
+) -> RouteResult<Json<Value>> {
     let complaint = read(body, COMPLAINT_BYTES_MAX).await?;
-    let _turn = desk.turn().await?;
-    desk.office.complain_from(now(), from.ip(), &complaint).await?;
+    let _permit = state.permit().await?;
+    state.office.complain_from_coded(now(), from.ip(), &complaint).await?;
     Ok(Json(json!({})))
 }
 
-async fn map(State(desk): State<Arc<Desk>>) -> Answer<Response> {
-    let path = desk.maps.iter().find(|path| path.is_file());
-    let path = path.ok_or_else(|| Refused::new(StatusCode::NOT_FOUND, "this co-op has no map"))?;
+async fn map(State(state): State<Arc<RouterState>>) -> RouteResult<Response> {
+    let path = state.maps.iter().find(|path| path.is_file());
+    let path = path.ok_or_else(|| ErrorResponse::plain(StatusCode::NOT_FOUND, "this co-op has no map"))?;
     let file = tokio::fs::File::open(path).await.map_err(OfficeError::io(path))?;
     let length = file.metadata().await.map_err(OfficeError::io(path))?.len();
     let headers = [

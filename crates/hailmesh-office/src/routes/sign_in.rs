@@ -17,11 +17,12 @@ use axum::{Extension, Json};
 use serde::Deserialize;
 use serde_json::json;
 
-use super::{Answer, Desk, Refused, read};
-use crate::sessions::SESSION_LIFE;
+use super::{ErrorResponse, RouteResult, RouterState, read};
+use crate::messages::StaffRefusal;
+use crate::sessions::SESSION_LIFETIME;
 use crate::{Office, now, web_files};
 
-const COOKIE: &str = "hailmesh-staff";
+const COOKIE_NAME: &str = "hailmesh-staff";
 const CODE_BYTES_MAX: usize = 1 << 10;
 
 #[derive(Deserialize)]
@@ -32,19 +33,19 @@ struct CodeJson {
 
 /// Lets staff through, with their name and with an office that acts under it.
 pub(super) async fn guard(
-    State(desk): State<Arc<Desk>>,
+    State(state): State<Arc<RouterState>>,
     ConnectInfo(from): ConnectInfo<SocketAddr>,
     mut request: Request,
     next: Next,
-) -> Answer<Response> {
-    let why = "sign in with a link of `hailmesh coop clerk link NAME`, or the token of `hailmesh coop staff`";
+) -> RouteResult<Response> {
+    let why = StaffRefusal::SignInNeeded;
     let Some(secret) = bearer(request.headers()) else { return Ok(unauthorised(why)) };
-    let turn = desk.turn().await?;
-    let Some(staff) = desk.office.staff_with(now(), &secret).await? else {
-        return Ok(wrong_sign_in(&desk, from, why).await);
+    let permit = state.permit().await?;
+    let Some(staff) = state.office.staff_with(now(), &secret).await? else {
+        return Ok(wrong_sign_in(&state, from, why).await);
     };
-    drop(turn);
-    request.extensions_mut().insert(desk.office.acting_as(&staff.actor()));
+    drop(permit);
+    request.extensions_mut().insert(state.office.acting_as(&staff.actor()));
     request.extensions_mut().insert(staff);
     Ok(([(header::CACHE_CONTROL, "no-store")], next.run(request).await).into_response())
 }
@@ -56,7 +57,7 @@ pub(super) async fn page(headers: HeaderMap) -> impl IntoResponse {
     let cookies = headers.get_all(header::COOKIE).iter().filter_map(|line| line.to_str().ok());
     let secret = cookies
         .flat_map(|line| line.split(';'))
-        .filter_map(|cookie| cookie.trim().strip_prefix(COOKIE)?.strip_prefix('='))
+        .filter_map(|cookie| cookie.trim().strip_prefix(COOKIE_NAME)?.strip_prefix('='))
         .find(|secret| is_tab && secret.bytes().all(|byte| byte.is_ascii_hexdigit()));
     let page = web_files::file("staff.html").unwrap_or_default();
     let page = String::from_utf8_lossy(&page).replace("{{session}}", secret.unwrap_or_default());
@@ -65,28 +66,27 @@ pub(super) async fn page(headers: HeaderMap) -> impl IntoResponse {
 }
 
 pub(super) async fn sign_in(
-    State(desk): State<Arc<Desk>>,
+    State(state): State<Arc<RouterState>>,
     ConnectInfo(from): ConnectInfo<SocketAddr>,
     body: Body,
-) -> Answer<Response> {
+) -> RouteResult<Response> {
     let CodeJson { code } = read(body, CODE_BYTES_MAX).await?;
-    let _turn = desk.turn().await?;
-    let Some(secret) = desk.office.sign_in(now(), &code).await? else {
-        let why = "This link is wrong, has been used, or is more than a day old. Ask for a new one.";
-        return Ok(wrong_sign_in(&desk, from, why).await);
+    let _permit = state.permit().await?;
+    let Some(secret) = state.office.sign_in(now(), &code).await? else {
+        return Ok(wrong_sign_in(&state, from, StaffRefusal::WrongLink).await);
     };
-    let cookie = cookie(&desk, &secret, SESSION_LIFE.as_millis() / 1_000);
+    let cookie = cookie(&state, &secret, SESSION_LIFETIME.as_millis() / 1_000);
     let headers = [(header::SET_COOKIE, cookie), (header::CACHE_CONTROL, "no-store".to_owned())];
     Ok((headers, Json(json!({ "token": secret }))).into_response())
 }
 
 pub(super) async fn sign_out(
-    State(desk): State<Arc<Desk>>,
+    State(state): State<Arc<RouterState>>,
     Extension(office): Extension<Office>,
     headers: HeaderMap,
-) -> Answer<impl IntoResponse> {
+) -> RouteResult<impl IntoResponse> {
     office.end_session(now(), &bearer(&headers).unwrap_or_default()).await?;
-    Ok(([(header::SET_COOKIE, cookie(&desk, "", 0))], Json(json!({}))))
+    Ok(([(header::SET_COOKIE, cookie(&state, "", 0))], Json(json!({}))))
 }
 
 fn bearer(headers: &HeaderMap) -> Option<String> {
@@ -94,18 +94,19 @@ fn bearer(headers: &HeaderMap) -> Option<String> {
     scheme.eq_ignore_ascii_case("bearer").then(|| secret.trim().to_owned())
 }
 
-fn cookie(desk: &Desk, secret: &str, life_s: u32) -> String {
-    let secure = if desk.office.profile().url.starts_with("https:") { "; Secure" } else { "" };
-    format!("{COOKIE}={secret}; Path=/staff; Max-Age={life_s}; HttpOnly; SameSite=Lax{secure}")
+fn cookie(state: &RouterState, secret: &str, life_s: u32) -> String {
+    let secure = if state.office.profile().url.starts_with("https:") { "; Secure" } else { "" };
+    format!("{COOKIE_NAME}={secret}; Path=/staff; Max-Age={life_s}; HttpOnly; SameSite=Lax{secure}")
 }
 
-async fn wrong_sign_in(desk: &Desk, from: SocketAddr, why: &str) -> Response {
-    if let Err(error) = desk.office.log_wrong_sign_in(now(), from.ip()).await {
+async fn wrong_sign_in(state: &RouterState, from: SocketAddr, why: StaffRefusal) -> Response {
+    if let Err(error) = state.office.log_wrong_sign_in(now(), from.ip()).await {
         tracing::debug!(%error, "a wrong sign-in is not in the audit log");
     }
     unauthorised(why)
 }
 
-fn unauthorised(why: &str) -> Response {
-    ([(header::WWW_AUTHENTICATE, "Bearer")], Refused::new(StatusCode::UNAUTHORIZED, why)).into_response()
+fn unauthorised(why: StaffRefusal) -> Response {
+    ([(header::WWW_AUTHENTICATE, "Bearer")], ErrorResponse::new(StatusCode::UNAUTHORIZED, why))
+        .into_response()
 }

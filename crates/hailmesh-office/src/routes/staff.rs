@@ -18,9 +18,12 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use super::{Answer, Desk, Refused, read, sign_in};
+use super::{ErrorResponse, RouteResult, RouterState, read, sign_in};
+use crate::error::CodedError;
 use crate::lists::Summary;
-use crate::sessions::Staff;
+use crate::messages::{PrintedText, StaffRefusal};
+use crate::poster::in_every_language;
+use crate::sessions::StaffIdentity;
 use crate::{
     AuditEntry, Filed, Member, Office, OfficeError, Overview, Page, Papers, Photo, Waiting, now, read_day,
     web_files,
@@ -31,8 +34,8 @@ const PAPERS_BYTES_MAX: usize = 1_368 << 10;
 const REASON_BYTES_MAX: usize = 8 << 10;
 
 /// The office, acting under the name of whoever has signed in.
-type Acting = Extension<Office>;
-type Asked = Result<Query<ListQuery>, QueryRejection>;
+type ActingOffice = Extension<Office>;
+type ListQueryResult = Result<Query<ListQuery>, QueryRejection>;
 
 /// Which part of a list is wanted.
 #[derive(Default, Deserialize)]
@@ -59,7 +62,7 @@ struct ReasonJson {
     reason: Option<String>,
 }
 
-pub(super) fn routes(desk: &Arc<Desk>) -> Router<Arc<Desk>> {
+pub(super) fn routes(state: &Arc<RouterState>) -> Router<Arc<RouterState>> {
     Router::new()
         .route("/staff/api/office", get(overview))
         .route("/staff/api/summary", get(summary))
@@ -80,15 +83,20 @@ pub(super) fn routes(desk: &Arc<Desk>) -> Router<Arc<Desk>> {
         .route("/staff/api/complaints/{id}/close", post(close))
         .route("/staff/api/complaints/{id}/receipt", get(receipt))
         // It guards the routes above it.
-        .route_layer(from_fn_with_state(Arc::clone(desk), sign_in::guard))
+        .route_layer(from_fn_with_state(Arc::clone(state), sign_in::guard))
         .route("/staff/sign-in", post(sign_in::sign_in))
         .route("/staff", get(sign_in::page))
+        .route("/staff/languages.json", get(async || Json(web_files::languages())))
         .route("/staff/{file}", get(async |Path(name): Path<String>| file(&name)))
-        .route("/poster", get(async |State(desk): State<Arc<Desk>>| Html(desk.office.served_poster())))
+        .route("/staff/words/{file}", get(async |Path(name): Path<String>| file(&format!("words/{name}"))))
+        .route(
+            "/poster",
+            get(async |State(state): State<Arc<RouterState>>| Html(state.office.served_poster())),
+        )
 }
 
 /// Gives a document an `ETag`, and answers 304 to one who has it already.
-async fn unless_unchanged(request: Request, next: Next) -> Answer<Response> {
+async fn unless_unchanged(request: Request, next: Next) -> RouteResult<Response> {
     let (is_get, known) =
         (request.method() == Method::GET, request.headers().get(header::IF_NONE_MATCH).cloned());
     let response = next.run(request).await;
@@ -107,118 +115,150 @@ async fn unless_unchanged(request: Request, next: Next) -> Answer<Response> {
     Ok(Response::from_parts(head, body.into()))
 }
 
-fn file(name: &str) -> Answer<Response> {
+fn file(name: &str) -> RouteResult<Response> {
     let found = web_files::media_type(name).zip(web_files::file(name));
     let (media_type, bytes) =
-        found.ok_or_else(|| Refused::new(StatusCode::NOT_FOUND, "there is no such file"))?;
+        found.ok_or_else(|| ErrorResponse::plain(StatusCode::NOT_FOUND, "there is no such file"))?;
     Ok(([(header::CONTENT_TYPE, media_type)], bytes).into_response())
 }
 
-async fn overview(Extension(office): Acting) -> Answer<Json<Overview>> {
+async fn overview(Extension(office): ActingOffice) -> RouteResult<Json<Overview>> {
     Ok(Json(office.overview(now()).await?))
 }
 
-async fn summary(Extension(office): Acting, Extension(staff): Extension<Staff>) -> Answer<Json<Summary>> {
+async fn summary(
+    Extension(office): ActingOffice,
+    Extension(staff): Extension<StaffIdentity>,
+) -> RouteResult<Json<Summary>> {
     let mut summary = office.summary(now()).await?;
-    if let Staff::Clerk(name) = staff {
+    if let StaffIdentity::Clerk(name) = staff {
         summary.clerk = Some(name);
     }
     Ok(Json(summary))
 }
 
-async fn applications(Extension(office): Acting, asked: Asked) -> Answer<Json<Page<Waiting>>> {
+async fn applications(
+    Extension(office): ActingOffice,
+    asked: ListQueryResult,
+) -> RouteResult<Json<Page<Waiting>>> {
     let ListQuery { code, page, .. } = query(asked)?;
     Ok(Json(office.waiting_page(now(), code.as_deref(), page).await?))
 }
 
-async fn members(Extension(office): Acting, asked: Asked) -> Answer<Json<Page<Member>>> {
+async fn members(Extension(office): ActingOffice, asked: ListQueryResult) -> RouteResult<Json<Page<Member>>> {
     let ListQuery { search, page, .. } = query(asked)?;
     Ok(Json(office.members_page(now(), &search, page).await?))
 }
 
 /// By its key, which outlasts its serials.
-async fn member(Extension(office): Acting, Path(name): Path<String>) -> Answer<Json<Member>> {
+async fn member(Extension(office): ActingOffice, Path(name): Path<String>) -> RouteResult<Json<Member>> {
     Ok(Json(office.member_with_key(now(), &key(&name)?).await?))
 }
 
-async fn complaints(Extension(office): Acting, asked: Asked) -> Answer<Json<Page<Filed>>> {
+async fn complaints(
+    Extension(office): ActingOffice,
+    asked: ListQueryResult,
+) -> RouteResult<Json<Page<Filed>>> {
     let ListQuery { closed, page, .. } = query(asked)?;
     Ok(Json(office.complaints(closed, page).await?))
 }
 
-async fn audit(Extension(office): Acting, asked: Asked) -> Answer<Json<Page<AuditEntry>>> {
+async fn audit(
+    Extension(office): ActingOffice,
+    asked: ListQueryResult,
+) -> RouteResult<Json<Page<AuditEntry>>> {
     let ListQuery { member, page, .. } = query(asked)?;
     let member = member.as_deref().map(key).transpose()?;
     Ok(Json(office.audit_log(member.as_ref(), page).await?))
 }
 
-async fn approve(Extension(office): Acting, Path(code): Path<String>, body: Body) -> Answer<Json<Member>> {
+async fn approve(
+    Extension(office): ActingOffice,
+    Path(code): Path<String>,
+    body: Body,
+) -> RouteResult<Json<Member>> {
     let papers = papers(body).await?;
-    Ok(Json(office.approve(now(), &code, papers).await?))
+    Ok(Json(office.approve_coded(now(), &code, papers).await?))
 }
 
-async fn decline(Extension(office): Acting, Path(code): Path<String>) -> Answer<Json<Value>> {
-    office.decline(now(), &code).await?;
+async fn decline(Extension(office): ActingOffice, Path(code): Path<String>) -> RouteResult<Json<Value>> {
+    office.decline_coded(now(), &code).await?;
     Ok(Json(json!({})))
 }
 
-async fn renew(Extension(office): Acting, Path(serial): Path<String>, body: Body) -> Answer<Json<Member>> {
+async fn renew(
+    Extension(office): ActingOffice,
+    Path(serial): Path<String>,
+    body: Body,
+) -> RouteResult<Json<Member>> {
     let papers = papers(body).await?;
-    Ok(Json(office.renew(now(), number(&serial)?, papers).await?))
+    Ok(Json(office.renew_coded(now(), number(&serial)?, papers).await?))
 }
 
-async fn revoke(Extension(office): Acting, Path(serial): Path<String>, body: Body) -> Answer<Json<Member>> {
+async fn revoke(
+    Extension(office): ActingOffice,
+    Path(serial): Path<String>,
+    body: Body,
+) -> RouteResult<Json<Member>> {
     let ReasonJson { reason } = read(body, REASON_BYTES_MAX).await?;
-    Ok(Json(office.revoke(now(), number(&serial)?, &reason.unwrap_or_default()).await?))
+    Ok(Json(office.revoke_coded(now(), number(&serial)?, &reason.unwrap_or_default()).await?))
 }
 
-async fn erase(Extension(office): Acting, Path(serial): Path<String>) -> Answer<Json<Member>> {
-    Ok(Json(office.erase(now(), number(&serial)?).await?))
+async fn erase(Extension(office): ActingOffice, Path(serial): Path<String>) -> RouteResult<Json<Member>> {
+    Ok(Json(office.erase_coded(now(), number(&serial)?).await?))
 }
 
-async fn photo(Extension(office): Acting, Path(serial): Path<String>) -> Answer<impl IntoResponse> {
-    Ok(([(header::CONTENT_TYPE, "image/jpeg")], office.photo(number(&serial)?).await?))
+async fn photo(
+    Extension(office): ActingOffice,
+    Path(serial): Path<String>,
+) -> RouteResult<impl IntoResponse> {
+    Ok(([(header::CONTENT_TYPE, "image/jpeg")], office.photo_coded(number(&serial)?).await?))
 }
 
-async fn sticker(Extension(office): Acting, Path(serial): Path<String>) -> Answer<Json<Value>> {
-    let link = office.sticker(number(&serial)?).await?.to_string();
-    Ok(Json(json!({ "qr": qr_rows(&link), "link": link })))
+async fn sticker(Extension(office): ActingOffice, Path(serial): Path<String>) -> RouteResult<Json<Value>> {
+    let link = office.sticker_coded(number(&serial)?).await?.to_string();
+    let words = in_every_language([PrintedText::Heading]).into_iter();
+    let words: Vec<_> =
+        words.map(|(language, [text])| json!({ "language": language, "text": text })).collect();
+    Ok(Json(json!({ "qr": qr_rows(&link), "link": link, "words": words })))
 }
 
-async fn close(Extension(office): Acting, Path(id): Path<String>) -> Answer<Json<Value>> {
-    office.close_complaint(number(&id)?).await?;
+async fn close(Extension(office): ActingOffice, Path(id): Path<String>) -> RouteResult<Json<Value>> {
+    office.close_complaint_coded(number(&id)?).await?;
     Ok(Json(json!({})))
 }
 
-async fn receipt(Extension(office): Acting, Path(id): Path<String>) -> Answer<Vec<u8>> {
-    Ok(office.receipt(number(&id)?).await?)
+async fn receipt(Extension(office): ActingOffice, Path(id): Path<String>) -> RouteResult<Vec<u8>> {
+    Ok(office.receipt_coded(number(&id)?).await?)
 }
 
-fn query(asked: Asked) -> Answer<ListQuery> {
-    asked.map(|Query(query)| query).map_err(|why| Refused::new(StatusCode::BAD_REQUEST, why.body_text()))
+fn query(asked: ListQueryResult) -> RouteResult<ListQuery> {
+    asked
+        .map(|Query(query)| query)
+        .map_err(|why| ErrorResponse::plain(StatusCode::BAD_REQUEST, why.body_text()))
 }
 
-fn key(text: &str) -> Answer<PublicKey> {
-    text.parse().map_err(|_| Refused::new(StatusCode::NOT_FOUND, "expected the key of a member"))
+fn key(text: &str) -> RouteResult<PublicKey> {
+    text.parse().map_err(|_| ErrorResponse::plain(StatusCode::NOT_FOUND, "expected the key of a member"))
 }
 
-fn number<T: FromStr>(text: &str) -> Answer<T> {
-    text.parse().map_err(|_| Refused::new(StatusCode::NOT_FOUND, "expected a number in the path"))
+fn number<T: FromStr>(text: &str) -> RouteResult<T> {
+    text.parse().map_err(|_| ErrorResponse::plain(StatusCode::NOT_FOUND, "expected a number in the path"))
 }
 
-async fn papers(body: Body) -> Answer<Papers> {
+async fn papers(body: Body) -> RouteResult<Papers> {
     let PapersJson { photo, licence_ends, insurance_ends } = read(body, PAPERS_BYTES_MAX).await?;
-    let day = |field: &str, text: Option<String>| {
+    let day = |field, text: Option<String>| {
         text.as_deref()
             .map(read_day)
             .transpose()
-            .map_err(|why| OfficeError::Invalid(format!("{field}: {why}")))
+            .map_err(|_| CodedError::invalid(StaffRefusal::BadDay { field }))
     };
     let (licence_ends, insurance_ends) =
         (day("licence_ends", licence_ends)?, day("insurance_ends", insurance_ends)?);
     let shrunk =
         tokio::task::spawn_blocking(|| photo.map(|file| Photo::from_jpeg(&file.0)).transpose()).await;
-    let photo =
-        shrunk.map_err(|_| OfficeError::Invalid("photo: this JPEG file cannot be read".to_owned()))??;
+    let photo = shrunk.map_err(|_| CodedError::invalid(StaffRefusal::BadPhoto))?;
+    let photo = photo.map_err(|why| CodedError::invalid(StaffRefusal::BadPhoto.message().with_text(why)))?;
     Ok(Papers { licence_ends, insurance_ends, photo })
 }

@@ -71,3 +71,14 @@ async fn the_store_of_a_newer_release_is_refused() {
     sqlx::query(newer).execute(&mut raw).await.unwrap();
     assert!(matches!(Office::open(dir.path()).await, Err(OfficeError::Newer(_))));
 }
+
+#[tokio::test]
+async fn an_audit_entry_that_was_stored_without_a_code_keeps_its_detail() {
+    let (dir, office) = founded().await;
+    office.sign_in_link(day(1), "Ana").await.unwrap();
+    let mut raw = SqliteConnectOptions::new().filename(dir.path().join(STORE_FILE)).connect().await.unwrap();
+    let older = "ALTER TABLE audit DROP COLUMN message; DELETE FROM _sqlx_migrations WHERE version = 3";
+    sqlx::raw_sql(older).execute(&mut raw).await.unwrap();
+    let log = Office::open(dir.path()).await.unwrap().audit_log(None, 1).await.unwrap().items;
+    assert_eq!((log[0].detail.as_str(), &log[0].message), ("for Ana", &None));
+}

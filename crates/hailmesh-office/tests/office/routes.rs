@@ -1,5 +1,6 @@
 //! The office over HTTP.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
 use axum::Router;
@@ -7,7 +8,7 @@ use axum::body::{Body, to_bytes};
 use axum::extract::ConnectInfo;
 use axum::http::{HeaderMap, Request, header};
 use hailmesh_coop::Base64;
-use hailmesh_office::{Office, now, routes};
+use hailmesh_office::{Office, codes, now, routes};
 use serde_json::{Value, json};
 use tower::ServiceExt as _;
 
@@ -189,11 +190,100 @@ async fn strangers_get_the_map_the_poster_and_refusals_that_any_origin_can_read(
     }
     assert_eq!(send(&router, "GET /coop/map", "", "").await.2, "streets");
     assert_eq!(send(&router, "GET /staff", "", "").await.0, 200);
-    assert_eq!(send(&router, "GET /staff/..%2Fweb%2Fstaff.html", "", "").await.0, 404);
+    for outside in ["..%2Fweb%2Fstaff.html", "words/..%2Fmain.js", "from-node.js"] {
+        assert_eq!(send(&router, &format!("GET /staff/{outside}"), "", "").await.0, 404);
+    }
     for (poster, style) in
         [(send(&router, "GET /poster", "", "").await.2, "<link"), (office.poster(), "<style>")]
     {
         let parts = ["&lt;Town&gt; &quot;Taxi&quot; {{link}}", &office.link().to_string(), "<svg", style];
         assert!(parts.iter().all(|part| poster.contains(part)), "{poster}");
+        for heading in ["Scan to ride", "Escanea y viaja", "Pindai dan pesan", "Leia o QR e viaje"] {
+            assert!(poster.contains(&format!("<h2>{heading}</h2>")), "{poster}");
+        }
     }
+}
+
+/// `tests/web/languages.py` demands the arguments of the English in each translation.
+#[tokio::test]
+async fn every_code_has_a_text_in_every_language() {
+    let (_dir, office) = founded().await;
+    let router = routes(office, Vec::new());
+    let get = async |path: &str| send(&router, &format!("GET /staff/{path}"), "", "").await.2;
+    let languages: Vec<String> = serde_json::from_str(&get("languages.json").await).unwrap();
+    assert!(
+        ["en", "es", "id", "pt"].iter().all(|code| languages.iter().any(|it| it == code)),
+        "{languages:?}"
+    );
+    let all = codes();
+    assert_eq!(
+        all.iter().map(|(code, _)| code).collect::<BTreeSet<_>>().len(),
+        all.len(),
+        "a code is used twice"
+    );
+    for language in languages {
+        let catalogue: BTreeMap<String, String> =
+            serde_json::from_str(&get(&format!("words/{language}.json")).await).unwrap();
+        for (code, arguments) in &all {
+            let text = catalogue.get(*code).filter(|text| !text.is_empty());
+            let text = text.unwrap_or_else(|| panic!("{language}.json lacks {code}"));
+            // In a choice, later braces also begin its cases.
+            let is_choice = text.contains(", select,");
+            let mut names = text.split('{').skip(1).filter_map(|rest| rest.split([',', '}']).next());
+            let is_given = |name| arguments.contains(&name);
+            let fits = if is_choice { names.next().is_some_and(is_given) } else { names.all(is_given) };
+            assert!(fits, "{language}.json: {code} has the arguments {arguments:?}");
+        }
+        assert!(language != "en" || catalogue.len() == all.len(), "en.json has a key that is no code");
+    }
+}
+
+#[tokio::test]
+async fn refusals_warnings_and_the_audit_log_have_codes_beside_their_english() {
+    let (_dir, office) = founded().await;
+    let (token, router) = (office.staff_token().await.unwrap(), routes(office.clone(), Vec::new()));
+    let call = async |line: &str, body: Value| {
+        serde_json::from_str::<Value>(&send(&router, line, &token, body).await.2).unwrap()
+    };
+    let serial = enrol(&office, now(), 1, "AA-1").await.serial;
+    let (renew, revoke, erase) =
+        ["renew", "revoke", "erase"].map(|act| format!("POST /staff/api/members/{serial}/{act}")).into();
+    let late = json!(question(now() - HOUR, 1, None));
+    for (line, body, code, args) in [
+        (renew.as_str(), json!({}), "nothing_to_renew", json!({})),
+        (
+            &renew,
+            json!({ "licence_ends": "2001-02-03" }),
+            "paper_ended",
+            json!({ "field": "licence_ends", "day": "2001-02-03" }),
+        ),
+        (&renew, json!({ "photo": "AAAA" }), "bad_photo", json!({})),
+        (&revoke, json!({ "reason": "x".repeat(201) }), "bad_reason", json!({ "max": 200 })),
+        (&erase, json!({}), "member_not_revoked", json!({ "serial": serial })),
+        ("DELETE /staff/api/applications/AAAAAA", json!({}), "no_application", json!({})),
+        ("POST /staff/api/complaints/7/close", json!({}), "no_complaint", json!({ "id": "7" })),
+        ("POST /coop/member", late, "clock_wrong", json!({})),
+    ] {
+        let refusal = call(line, body).await;
+        assert_eq!(refusal["message"], json!({ "code": code, "args": args, "text": refusal["detail"] }));
+    }
+
+    let code = call("POST /coop/member", json!(question(now(), 2, Some("BB-1")))).await["code"].take();
+    let photo = Base64(jpeg(16, 16, &[], |_, _| [9; 3]));
+    let papers = json!({ "photo": photo, "licence_ends": "2098-01-01", "insurance_ends": "2097-01-01" });
+    let member =
+        call(&format!("POST /staff/api/applications/{}/approve", code.as_str().unwrap()), papers).await;
+    let Value::Object(warning) = &member["warnings"][0] else { panic!("{member}") };
+    assert_eq!(
+        (&warning["message"]["code"], &warning["message"]["text"]),
+        (&json!("same_licence"), &warning["text"])
+    );
+    let named = json!({ "serial": serial, "name": "Driver One", "plate": "AA-1" });
+    assert_eq!(warning["message"]["args"]["member"]["args"], named);
+    let entry = call("GET /staff/api/audit", Value::Null).await["items"][0].take();
+    let detail = "plate BB-1, licence until 2098-01-01, insurance until 2097-01-01; warned of: same licence";
+    assert_eq!((&entry["detail"], &entry["by"]["code"]), (&json!(detail), &json!("by_token")));
+    assert_eq!(entry["message"]["args"]["approval"]["args"]["plate"], "BB-1");
+    // Erasing the other member would not reach this entry.
+    assert!(!entry["message"].to_string().contains("AA-1"), "{entry}");
 }

@@ -5,28 +5,31 @@ import { applications } from "./applications.js";
 import { auditList } from "./audit.js";
 import { complaints } from "./complaints.js";
 import { members } from "./members.js";
-import { action, alertLine, box, button, draw, el, warningLine } from "./parts.js";
+import { action, alertLine, box, button, draw, el, languageField, warningLine } from "./parts.js";
+import { t } from "./words.js";
 
 /** @typedef {import("./api.js").Summary} Summary */
 
-const TOKEN_WARNING =
-  "You use the token for programs. It stays in this browser's history, and the audit log cannot name you. Ask for a sign-in link of your own.";
-
-/** @param {{ refresh: () => Promise<void>, signOut: () => Promise<void> }} session */
-export function deskPage({ refresh, signOut }) {
+/** @param {{ refresh: () => Promise<void>, signOut: () => Promise<void>, redraw: () => void }} session */
+export function signedInPage({ refresh, signOut, redraw }) {
   const [name, trouble, report] = [el("h1", { dir: "auto" }), alertLine(), el("p", { class: "done", role: "status" })];
-  const [who, officeWarnings, actWarnings, leaving] = [el("small", {}, "Staff"), box("stack"), box("stack"), alertLine()];
+  const [who, officeWarnings, actWarnings, leaving] = [
+    el("small", {}, t("Staff")),
+    box("stack"),
+    box("stack"),
+    alertLine(),
+  ];
   /** @type {ReturnType<typeof reader<Summary>>} */
   const readSummary = reader();
 
-  /** @type {import("./parts.js").Desk} */
-  const desk = {
+  /** @type {import("./parts.js").Shell} */
+  const shell = {
     name: () => name.textContent ?? "",
     refresh,
     async done(text, warnings = []) {
       await refresh();
       report.textContent = text;
-      actWarnings.replaceChildren(...warnings.map((one) => warningLine(one, desk)));
+      actWarnings.replaceChildren(...warnings.map(one => warningLine(one, shell)));
       scrollTo(0, 0);
     },
     showMember(key) {
@@ -36,12 +39,12 @@ export function deskPage({ refresh, signOut }) {
     },
   };
 
-  const memberScreen = members(desk);
+  const memberScreen = members(shell);
   const tabs = [
-    tab("Enrol", applications(desk), (summary) => summary.waiting),
-    tab("Members", memberScreen, (summary) => summary.ending_soon),
-    tab("Complaints", complaints(desk), (summary) => summary.open_complaints),
-    tab("Log", auditList("Audit log", desk), () => 0),
+    tab(t("Enrol"), applications(shell), summary => summary.waiting),
+    tab(t("Members"), memberScreen, summary => summary.ending_soon),
+    tab(t("Complaints"), complaints(shell), summary => summary.open_complaints),
+    tab(t("Log"), auditList(t("Audit log"), shell), () => 0),
   ];
 
   /** @param {string} label @param {import("./parts.js").Screen} screen @param {(summary: Summary) => number} due */
@@ -69,16 +72,27 @@ export function deskPage({ refresh, signOut }) {
   }
 
   choose(tabs[0].screen);
-  const poster = el("a", { class: "button quiet", href: "/poster", target: "_blank" }, "Poster");
-  const head = el("header", {}, who, poster, action("Sign out", "quiet", leaving, signOut), name);
+  const poster = el("a", { class: "button quiet", href: "/poster", target: "_blank" }, t("Poster"));
+  const head = el("header", {}, who, poster, action(t("Sign out"), "quiet", leaving, signOut), name);
   const screens = el("main", {}, ...tabs.map(({ screen }) => screen.element));
   screens.addEventListener("input", () => (report.textContent = ""));
 
   return {
-    element: box("page", head, el("nav", {}, ...tabs.map(({ handle }) => handle)), leaving, trouble, officeWarnings, report, actWarnings, screens),
+    element: box(
+      "page",
+      head,
+      el("nav", {}, ...tabs.map(({ handle }) => handle)),
+      leaving,
+      trouble,
+      officeWarnings,
+      report,
+      actWarnings,
+      screens,
+      languageField(redraw),
+    ),
     /** @param {string} why */
     failed(why) {
-      const text = `${why} This page may be out of date, and keeps trying.`;
+      const text = t("{why} This page may be out of date, and keeps trying.", { why });
       if (trouble.textContent !== text) trouble.textContent = text;
     },
     /** Loads the counts, and what the open screen shows. */
@@ -86,10 +100,17 @@ export function deskPage({ refresh, signOut }) {
       const summary = await readSummary(["summary"]);
       const { clerk, warnings } = summary;
       name.textContent = summary.name;
-      who.textContent = clerk ? `Staff · ${clerk}` : "Staff";
+      who.textContent = clerk ? t("Staff · {clerk}", { clerk }) : t("Staff");
       draw(officeWarnings, [clerk, warnings], () => [
-        !clerk && el("p", { class: "warning" }, TOKEN_WARNING),
-        ...warnings.map((one) => warningLine(one, desk)),
+        !clerk &&
+          el(
+            "p",
+            { class: "warning" },
+            t(
+              "You use the token for programs. It stays in this browser's history, and the audit log cannot name you. Ask for a sign-in link of your own.",
+            ),
+          ),
+        ...warnings.map(one => warningLine(one, shell)),
       ]);
       for (const { count, due } of tabs) {
         count.textContent = String(due(summary));

@@ -1,0 +1,53 @@
+// Texts, the office's codes and dates in the clerk's language.
+
+// The office serves the app's script beside this one, where it finds the staff page's catalogues.
+/** @type {typeof import("../../hailmesh-app/web/language.js")} */
+const shared = await import(new URL("language.js", import.meta.url).href);
+
+export const { t, language, languages, ownName, chosenLanguage, chooseLanguage } = shared;
+
+/**
+ * What the office says: a code with arguments, and the same in English.
+ * @typedef {{ code: string, args: Record<string, Argument>, text: string }} Message
+ * @typedef {string | number | boolean | Message | Message[]} Argument
+ */
+
+const DAY_ARGUMENTS = ["day", "licence_ends", "insurance_ends"];
+
+/** @param {string} date YYYY-MM-DD */
+export const day = date => new Date(date).toLocaleDateString(language.locale, { dateStyle: "medium", timeZone: "UTC" });
+
+/** @param {string} time RFC 3339 */
+export const moment = time =>
+  new Date(time).toLocaleString(language.locale, { dateStyle: "medium", timeStyle: "short" });
+
+/**
+ * A message of the office. One whose code has no text stays English.
+ * @param {Message} message
+ * @returns {string}
+ */
+export function fromOffice({ code, args, text }) {
+  if (!shared.isKnownCode(code)) return text;
+  return shared.translate(
+    code,
+    Object.fromEntries(Object.entries(args).map(([name, value]) => [name, shown(name, value)])),
+  );
+}
+
+/** @param {string} name @param {Argument} value */
+function shown(name, value) {
+  if (Array.isArray(value)) return value.map(fromOffice).join(", ");
+  if (typeof value === "object") return fromOffice(value);
+  if (DAY_ARGUMENTS.includes(name)) return day(String(value));
+  if (name.endsWith("_ms")) return span(Number(value));
+  // A serial is searched for as it is shown, so its digits are not grouped.
+  return name === "serial" ? String(value) : value;
+}
+
+/** @param {number} ms */
+function span(ms) {
+  const minutes = ms / 60_000;
+  const [unit, count] =
+    minutes < 120 ? ["minute", minutes] : minutes < 2_880 ? ["hour", minutes / 60] : ["day", minutes / 1_440];
+  return new Intl.NumberFormat(language.locale, { style: "unit", unit, unitDisplay: "long" }).format(Math.round(count));
+}

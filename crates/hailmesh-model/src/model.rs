@@ -25,11 +25,11 @@ pub struct CityModel {
 thread_local! {
     /// The last state of this thread with its violated properties: the checker asks for
     /// every property of a state, and then for its actions and their results.
-    static LAST: RefCell<Option<Look>> = const { RefCell::new(None) };
+    static LAST: RefCell<Option<EvaluatedState>> = const { RefCell::new(None) };
 }
 
 /// A state of a run that has been evaluated.
-struct Look {
+struct EvaluatedState {
     run: u64,
     packed: Packed,
     city: City,
@@ -44,7 +44,7 @@ impl CityModel {
             if !fresh {
                 let config = &self.world.config;
                 let city = City::unpack(state, config.riders, config.drivers, &self.world.book);
-                *last = Some(Look { run, packed: state.clone(), city, broken: None });
+                *last = Some(EvaluatedState { run, packed: state.clone(), city, broken: None });
             }
             let last = last.as_mut().expect("it was just put there");
             look(&last.city, &mut last.broken)

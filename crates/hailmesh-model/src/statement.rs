@@ -186,10 +186,10 @@ impl Statement {
 
 /// Every statement of one run, numbered in the order in which they were first signed.
 #[derive(Debug, Default)]
-pub struct Book(RwLock<Pages>);
+pub struct Book(RwLock<StatementTable>);
 
 #[derive(Debug, Default)]
-struct Pages {
+struct StatementTable {
     numbers: HashMap<Statement, Id>,
     statements: Vec<Statement>,
 }
@@ -242,7 +242,7 @@ impl Book {
         self.len() == 0
     }
 
-    fn read(&self) -> std::sync::RwLockReadGuard<'_, Pages> {
+    fn read(&self) -> std::sync::RwLockReadGuard<'_, StatementTable> {
         self.0.read().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 }

@@ -13,7 +13,7 @@ use crate::{DecodeError, Kind, hash};
 /// The version that this crate speaks.
 pub const VERSION: u8 = 1;
 /// Elements of an envelope.
-const ELEMENTS: u64 = 6;
+const ENVELOPE_ELEMENTS: u64 = 6;
 /// Bytes of an Ed25519 signature.
 const SIGNATURE_BYTES: usize = 64;
 /// The bytes between body and signature: the head of a byte string of 64 bytes.
@@ -78,7 +78,7 @@ impl Header {
         check_size(bytes, EVIDENCE_BYTES_MAX)?;
         let mut input = Reader::new(bytes);
         let elements = input.array().map_err(|error| error.in_field("P2.1", "envelope"))?;
-        if elements != ELEMENTS {
+        if elements != ENVELOPE_ELEMENTS {
             return Err(DecodeError::new("P2.1", format!("an envelope of {elements} elements: expected 6")));
         }
         let version = small(&mut input, "version")?;
@@ -154,7 +154,7 @@ impl Header {
 
     /// A complete envelope around `body`, signed by `sign`.
     pub(crate) fn seal(
-        kind: Kind,
+        kind_code: u8,
         network: NetworkId,
         signer: [u8; 32],
         body: &[u8],
@@ -162,7 +162,7 @@ impl Header {
     ) -> (Self, Vec<u8>) {
         let mut header = Self {
             version: VERSION,
-            kind_code: kind.code(),
+            kind_code,
             network,
             signer,
             body: 0..body.len(),
@@ -179,7 +179,7 @@ impl Header {
     }
 }
 
-fn check_size(bytes: &[u8], max: usize) -> Result<(), DecodeError> {
+pub(crate) fn check_size(bytes: &[u8], max: usize) -> Result<(), DecodeError> {
     if bytes.len() <= max {
         Ok(())
     } else {

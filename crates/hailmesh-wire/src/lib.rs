@@ -21,12 +21,15 @@
 //! one encoding (P2.4). The value keeps the received bytes, and nodes store, forward and
 //! show those (P2.10).
 //!
+//! [`Kind`] is closed: each further kind of statement is a variant of [`AddedStatement`].
+//!
 //! `Debug` prints no place, address, contact, free text or secret, here as everywhere.
 //!
 //! There is no clock here, no randomness and no I/O. Clause numbers such as `P2.4` refer
 //! to `docs/protocol.md`.
 #![forbid(unsafe_code)]
 
+mod added;
 mod any;
 mod card;
 mod chain;
@@ -49,6 +52,7 @@ mod signed;
 mod statements;
 mod topic;
 
+pub use added::AddedStatement;
 pub use any::{AnyStatement, AnyVerified};
 pub use card::{CardFrame, MemberCard};
 pub use claim::SlotClaim;

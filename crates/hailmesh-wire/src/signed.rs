@@ -8,15 +8,18 @@ use ed25519_dalek::SigningKey;
 use hailmesh_types::{PublicKey, StatementId, Timestamp};
 
 use crate::claim::SlotClaim;
-use crate::envelope::Header;
+use crate::envelope::{Header, VERSION, check_size};
 use crate::signatures::{Ed25519, SignatureTag, Signatures};
 use crate::statements::DriverOffer;
 use crate::{AnyStatement, DecodeError, Extensions, Kind, NetworkId};
 
 /// The body of a kind of statement.
 pub trait Body: Clone + Debug + PartialEq + Eq {
-    /// Its kind.
+    /// Its kind. That of an [`AddedStatement`](crate::AddedStatement) is NOTE, whose bounds it has.
     const KIND: Kind;
+
+    /// The code of its kind on the wire.
+    const CODE: u8 = Self::KIND.code();
 
     /// The canonical encoding.
     fn encode_body(&self) -> Vec<u8>;
@@ -111,10 +114,11 @@ impl<T: Body> Signed<T> {
         header: Header,
         decode_body: impl FnOnce(&[u8]) -> Result<T, DecodeError>,
     ) -> Result<Self, DecodeError> {
-        let kind = header.kind()?;
-        if kind != T::KIND {
+        if (header.version, header.kind_code) != (VERSION, T::CODE) {
+            let kind = header.kind()?;
             return Err(DecodeError::new("P4.1", format!("a {kind}: expected a {}", T::KIND)));
         }
+        check_size(&bytes, T::KIND.bytes_max())?;
         let raw = &bytes[header.body.clone()];
         // The body comes first: refusing it is cheaper than decompressing a key.
         let body = decode_body(raw)?;
@@ -277,7 +281,7 @@ impl<T: Body> Verified<T> {
         }
         let signer = PublicKey::from(key.verifying_key());
         let sign = |message: &[u8]| signatures.sign(key, message);
-        let (header, bytes) = Header::seal(T::KIND, network, *signer.as_bytes(), &raw, sign);
+        let (header, bytes) = Header::seal(T::CODE, network, *signer.as_bytes(), &raw, sign);
         debug_assert!(bytes.len() <= T::KIND.bytes_max(), "a {} of {} bytes", T::KIND, bytes.len());
         let id = header.id(&raw);
         Self { signed: Signed { inner: Arc::new(Inner::new(bytes.into(), header, signer, id, body)) } }

@@ -75,16 +75,16 @@ impl Parts {
 
     /// Signer and addressee of the statements that only one side signs: those of the
     /// driver, then those of the rider.
-    pub(super) fn signed_by_side(&self) -> (Vec<Letter<'_>>, Vec<Letter<'_>>) {
+    pub(super) fn signed_by_side(&self) -> (Vec<Parties<'_>>, Vec<Parties<'_>>) {
         macro_rules! letters {
             ($($field:ident),*) => {
-                [$( self.$field.as_ref().map(|statement| Letter {
+                [$( self.$field.as_ref().map(|statement| Parties {
                     from: statement.signer(),
                     to: &statement.body().to,
                 }) ),*]
             };
         }
-        let required = |from, to| Some(Letter { from, to });
+        let required = |from, to| Some(Parties { from, to });
         let mut driver = vec![required(self.accept.signer(), &self.accept.body().to)];
         driver.extend(letters!(counter, ack, arrived, boarded, complete, void));
         let mut rider = vec![
@@ -96,16 +96,16 @@ impl Parts {
     }
 
     /// Signer and addressee of the statements that either side may sign.
-    pub(super) fn signed_by_either(&self) -> Vec<Letter<'_>> {
+    pub(super) fn signed_by_either(&self) -> Vec<Parties<'_>> {
         let no_shows = self.no_shows.iter().map(|no_show| (no_show.signer(), &no_show.body().to));
         let disputes = self.disputes.iter().map(|dispute| (dispute.signer(), &dispute.body().to));
         let ratings = self.ratings.iter().map(|rating| (rating.signer(), &rating.body().to));
-        no_shows.chain(disputes).chain(ratings).map(|(from, to)| Letter { from, to }).collect()
+        no_shows.chain(disputes).chain(ratings).map(|(from, to)| Parties { from, to }).collect()
     }
 }
 
 /// Signer and addressee of a statement.
-pub(super) struct Letter<'s> {
+pub(super) struct Parties<'s> {
     pub(super) from: &'s PublicKey,
     pub(super) to: &'s PublicKey,
 }

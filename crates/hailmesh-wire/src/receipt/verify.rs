@@ -4,7 +4,7 @@
 use hailmesh_types::{Amount, PublicKey, Role, StatementId, Tariff};
 
 use super::facts::facts;
-use super::parts::{Letter, Parts};
+use super::parts::{Parties, Parts};
 use super::{Receipt, ReceiptFacts};
 use crate::chain::{Cert, Standing, standing};
 use crate::{
@@ -175,7 +175,8 @@ fn check_parties(parts: &Parts) -> Result<(), DecodeError> {
     if parts.offer.signer() != driver {
         return refuse("driver");
     }
-    let goes = |letter: &Letter<'_>, from: &PublicKey, to: &PublicKey| letter.from == from && letter.to == to;
+    let goes =
+        |letter: &Parties<'_>, from: &PublicKey, to: &PublicKey| letter.from == from && letter.to == to;
     let (by_driver, by_rider) = parts.signed_by_side();
     if !by_driver.iter().all(|letter| goes(letter, driver, rider)) {
         return refuse("driver");
@@ -183,7 +184,7 @@ fn check_parties(parts: &Parts) -> Result<(), DecodeError> {
     if !by_rider.iter().all(|letter| goes(letter, rider, driver)) {
         return refuse("rider");
     }
-    let either = |letter: &Letter<'_>| goes(letter, driver, rider) || goes(letter, rider, driver);
+    let either = |letter: &Parties<'_>| goes(letter, driver, rider) || goes(letter, rider, driver);
     if parts.signed_by_either().iter().all(either) { Ok(()) } else { refuse("parties") }
 }
 

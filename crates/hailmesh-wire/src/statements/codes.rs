@@ -209,3 +209,9 @@ codes! {
         Discount = 8 "discount",
     }
 }
+
+impl hailmesh_types::ToArg for RideState {
+    fn to_arg(&self) -> Option<hailmesh_types::Arg> {
+        self.name().to_arg()
+    }
+}

@@ -33,7 +33,7 @@ record! {
 
 /// Good proofs that a thread remembers. A node checks the proof in one ACCEPT up to four times:
 /// before it takes the ACCEPT, and when it compares it with others.
-const REMEMBERED: usize = 16;
+const PROOF_CACHE_SIZE: usize = 16;
 
 /// The bytes of a proof, as which kind they were read, and by which signatures.
 type Proof = (SignatureTag, Kind, [u8; 32]);
@@ -128,7 +128,7 @@ impl Prev {
             .map_err(broken)?;
         let id = accept_id(statement.body());
         GOOD.with_borrow_mut(|good| {
-            good.truncate(REMEMBERED - 1);
+            good.truncate(PROOF_CACHE_SIZE - 1);
             good.push_front((key, id));
         });
         Ok(id)

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::files::{TextFile, Violations, rust_files};
 
 /// The crates that build for a browser too.
-const PORTABLE: [&str; 6] = ["api", "net", "node", "region", "rt", "store"];
+const PORTABLE: [&str; 7] = ["account", "api", "net", "node", "region", "rt", "store"];
 
 /// The path of a module or an item from the root of its crate.
 type Path = Vec<String>;
@@ -15,7 +15,7 @@ type Imports = BTreeMap<Path, BTreeSet<Path>>;
 #[test]
 fn only_a_module_and_its_children_import_each_other() {
     let mut violations = Violations::default();
-    for name in ["api", "net", "node"] {
+    for name in ["account", "api", "market", "net", "node"] {
         for cycle in cycles(&imports(&sources(name))) {
             violations.add(format!("crates/hailmesh-{name}/src"), 1, format!("an import cycle of {cycle}"));
         }

@@ -14,6 +14,10 @@
 //! [`Marketplace::recover`] once the store works again: memory has run ahead of it. All
 //! that may still be asked of the old one is [`Marketplace::final_withdrawal`].
 //!
+//! [`Marketplace::execute`] takes every command and [`Marketplace::poll_effect`] gives every output, under the same
+//! contract. Their types may gain variants, and they carry [`codes`]. `command`, `note`, `coop` and `poll_output`
+//! call them, and give closed types with English.
+//!
 //! # Where to find what
 //!
 //! * `marketplace`: the entry point; `shared`: what both sides of the market use; `driver`, `rider`:
@@ -30,8 +34,10 @@
 //! Clause numbers such as `P6.4` refer to `docs/protocol.md`.
 #![forbid(unsafe_code)]
 
+mod action;
 pub mod admission;
 pub mod book;
+pub mod codes;
 pub mod command;
 pub mod config;
 pub mod coop;
@@ -57,8 +63,10 @@ pub mod tables;
 pub mod timers;
 pub mod topics;
 pub mod trust;
+mod update;
 pub mod view;
 
+pub use action::{Action, Response};
 pub use command::{Answer, Command, CommandError, Completion, DriverProfile, RideRequest};
 pub use config::{Config, ConfigError, Timers};
 pub use hailmesh_types::Role;
@@ -67,9 +75,12 @@ pub use journal::{Record, RecoverError, RideId, SlotRef};
 pub use marketplace::Marketplace;
 pub use notes::{NoteCommand, RideNotes};
 pub use output::{Event, Output, Verdict};
-pub use ride::{BillParts, RideDetails, StoredRide, write_boarding_secret};
+pub use ride::details::{BillParts, RideDetails};
+pub use ride::history::StoredRide;
+pub use ride::write_boarding_secret;
 pub use shared::Keys;
 pub use timers::Timer;
+pub use update::{Effect, Update};
 pub use view::{
     BillObjection, Choice, NoMatch, Quote, Repositioning, RideView, SideState, Snapshot, Step, Trip, Wanted,
 };

@@ -11,18 +11,23 @@ use hailmesh_wire::{
     RejectReason, RideState, Signatures, Topic,
 };
 
+use crate::action::{Action, Response};
+use crate::codes::{BoardingRefusal, Reason, Refusal};
 use crate::command::{Answer, Command, CommandError};
 use crate::config::{Config, ConfigError};
-use crate::driver::{Driver, NO_MORE_CODES, Shifts, boarding_refused};
+use crate::coop::CoopCommand;
+use crate::driver::{Driver, Shifts, boarding_refused};
 use crate::exchange::{About, Responder};
 use crate::input::{InboundId, Input, Origin, OutboundId};
 use crate::journal::SecretSeed;
 use crate::matching::TravelTime;
+use crate::notes::NoteCommand;
 use crate::output::Output;
 use crate::ride::Agreement;
-use crate::rider::{Rider, Why};
+use crate::rider::{AskFailure, Rider};
 use crate::shared::{Halt, Keys, Shared};
 use crate::timers::Timer;
+use crate::update::Effect;
 
 /// The marketplace of one node. See the crate's documentation for its contract.
 pub struct Marketplace {
@@ -158,8 +163,48 @@ impl Marketplace {
     ///
     /// # Errors
     /// Why it cannot be done; nothing has changed then.
-    pub fn command(&mut self, now: Timestamp, command: Command) -> Result<Answer, CommandError> {
+    pub fn execute(&mut self, now: Timestamp, action: impl Into<Action>) -> Result<Response, Refusal> {
         self.shared.advance_to(now);
+        match action.into() {
+            Action::Command(command) => self.on_command(command).map(Response::from),
+            Action::Note(command) => {
+                self.shared.is_running()?;
+                let result = self.shared.on_note_command(command);
+                self.run_timers();
+                result.map(|()| Response::Done)
+            }
+            Action::Coop(command) => self.on_coop_command(command).map(|()| Response::Done),
+            Action::SignComplaint { ride, content } => {
+                self.complaint_signature(ride, &content).map(Response::Signature).ok_or(Refusal::KeyErased)
+            }
+        }
+    }
+
+    /// As [`Marketplace::execute`], without the code of a refusal.
+    ///
+    /// # Errors
+    /// Why it cannot be done; nothing has changed then.
+    pub fn command(&mut self, now: Timestamp, command: Command) -> Result<Answer, CommandError> {
+        Ok(self.execute(now, command)?.into())
+    }
+
+    /// As [`Marketplace::command`], for notes.
+    ///
+    /// # Errors
+    /// Why it cannot be said; nothing has changed then.
+    pub fn note(&mut self, now: Timestamp, command: NoteCommand) -> Result<(), CommandError> {
+        Ok(self.execute(now, command).map(drop)?)
+    }
+
+    /// As [`Marketplace::command`], for issuers and their members.
+    ///
+    /// # Errors
+    /// When a credential is not for this driver; nothing has changed then.
+    pub fn coop(&mut self, now: Timestamp, command: CoopCommand) -> Result<(), CommandError> {
+        Ok(self.execute(now, command).map(drop)?)
+    }
+
+    fn on_command(&mut self, command: Command) -> Result<Answer, Refusal> {
         if let Command::Shutdown = command {
             self.shut_down();
             return Ok(Answer::Done);
@@ -186,15 +231,20 @@ impl Marketplace {
             (_, Command::Dispute(ride, text)) => shared.dispute_ride(ride, text),
             (Side::Driver(driver), command) => driver.command(shared, command),
             (Side::Rider(rider), command) => rider.command(shared, command),
-            (Side::Relay, _) => Err(CommandError::WrongRole("a relay neither drives nor rides")),
+            (Side::Relay, _) => Err(Refusal::Relay),
         };
         self.run_timers();
         answer
     }
 
-    /// The next output; none when the caller has taken them all.
+    /// The next effect; none when the caller has taken them all.
+    pub fn poll_effect(&mut self) -> Option<Effect> {
+        self.shared.poll_effect()
+    }
+
+    /// As [`Marketplace::poll_effect`], with events in English.
     pub fn poll_output(&mut self) -> Option<Output> {
-        self.shared.poll_output()
+        self.poll_effect().map(Output::from)
     }
 
     /// When to give [`Input::Timeout`], and why.
@@ -359,7 +409,7 @@ impl Marketplace {
         let shared = &mut self.shared;
         match &mut self.side {
             Side::Driver(driver) => driver.withdraw(shared),
-            Side::Rider(rider) => rider.stop_search(shared, RideState::Cancelled, Some("the node stopped")),
+            Side::Rider(rider) => rider.stop_search(shared, RideState::Cancelled, Some(Reason::NodeStopped)),
             Side::Relay => {}
         }
         shared.flush();
@@ -410,7 +460,7 @@ impl Marketplace {
         self.shared.outbox.answered(id);
         let mut from = Responder::answered_by(peer, about);
         match Frame::decode(frame) {
-            Err(_) => self.on_no_answer(about, Why::NoAnswer),
+            Err(_) => self.on_no_answer(about, AskFailure::NoAnswer),
             Ok(frame) => {
                 from.attachments = frame.attachments;
                 match frame.content {
@@ -442,12 +492,12 @@ impl Marketplace {
             (Side::Rider(rider), About::Request(request)) if self.shared.is_incompatible(&peer) => {
                 rider.on_request_withheld(&mut self.shared, request);
             }
-            _ => self.on_no_answer(about, Why::Unreachable),
+            _ => self.on_no_answer(about, AskFailure::Unreachable),
         }
         self.shared.arm_outbox();
     }
 
-    fn on_no_answer(&mut self, about: About, why: Why) {
+    fn on_no_answer(&mut self, about: About, why: AskFailure) {
         match (&mut self.side, about) {
             (Side::Rider(rider), About::Request(request)) => {
                 rider.on_request_failed(&mut self.shared, request, why);
@@ -474,7 +524,7 @@ impl Marketplace {
                 shared.heard(&id);
             }
             (Side::Driver(driver), About::Board(slot)) => driver.on_board_answer(shared, slot, from),
-            (_, about) => self.on_no_answer(about, Why::NoAnswer),
+            (_, about) => self.on_no_answer(about, AskFailure::NoAnswer),
         }
     }
 
@@ -493,9 +543,9 @@ impl Marketplace {
                 self.shared.outbox.forget(&id);
             }
             (_, About::Board(slot)) if reason == RejectReason::Rate => {
-                boarding_refused(&mut self.shared, slot, NO_MORE_CODES);
+                boarding_refused(&mut self.shared, slot, BoardingRefusal::NoMoreCodes);
             }
-            (_, About::Board(slot)) => boarding_refused(&mut self.shared, slot, "the rider's node refused"),
+            (_, About::Board(slot)) => boarding_refused(&mut self.shared, slot, BoardingRefusal::Refused),
             _ => {}
         }
     }

@@ -4,9 +4,9 @@
 use hailmesh_types::{Duration, Timestamp};
 
 /// A timer that is so late shows that the node did not run.
-const LATE: Duration = Duration::from_secs(1);
+const TIMER_DELAY_MAX: Duration = Duration::from_secs(1);
 /// How long a node that is back listens before it judges: enough to dial through a relay and get an answer.
-const GRACE: Duration = Duration::from_secs(10);
+const GRACE_PERIOD: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default)]
 pub(crate) struct Presence {
@@ -19,7 +19,7 @@ pub(crate) struct Presence {
 impl Presence {
     /// Takes the time of an input, and that of the first timer.
     pub(crate) fn runs(&mut self, now: Timestamp, due: Option<Timestamp>) {
-        if due.is_some_and(|due| now >= due + LATE) {
+        if due.is_some_and(|due| now >= due + TIMER_DELAY_MAX) {
             self.back_at = Some(now);
         }
     }
@@ -40,7 +40,7 @@ impl Presence {
 
     /// The end of the grace, if the node has only just come back.
     pub(crate) fn grace_until(&self, now: Timestamp) -> Option<Timestamp> {
-        self.back_at.filter(|at| *at <= now).map(|at| at + GRACE).filter(|until| now < *until)
+        self.back_at.filter(|at| *at <= now).map(|at| at + GRACE_PERIOD).filter(|until| now < *until)
     }
 
     /// Whether silence says something about the other side.

@@ -8,7 +8,7 @@ use crate::input::WorkOrder;
 const PERIOD_MS: u64 = 3_600_000;
 /// Work of the next hour is ordered when an offer goes out so shortly before it: a refresh
 /// comes sooner than that (P13.9).
-const AHEAD: Duration = Duration::from_secs(180);
+const WORK_LEAD_TIME: Duration = Duration::from_secs(180);
 /// Proofs remembered.
 const KEPT_MAX: usize = 64;
 
@@ -62,5 +62,5 @@ impl ProofsOfWork {
 
 /// The time for which the next hour's work is ordered now, if it is so near.
 pub(crate) fn next_hour(now: Timestamp) -> Option<Timestamp> {
-    Some(now + AHEAD).filter(|ahead| period(*ahead) > period(now))
+    Some(now + WORK_LEAD_TIME).filter(|ahead| period(*ahead) > period(now))
 }

@@ -11,7 +11,7 @@ use crate::handshake::LaneState;
 use crate::journal::RideId;
 use crate::marketplace::{Marketplace, Side};
 use crate::matching::{DriverWant, Explain, Query, RiderWant, SearchReport, search_drivers, search_riders};
-use crate::ride::receipt_of;
+use crate::ride::view::receipt_of;
 use crate::rider::{Experience, quotes};
 use crate::shared::Halt;
 use crate::view::{Quote, Repositioning, RideView, SideState, Snapshot};

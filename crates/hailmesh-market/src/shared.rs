@@ -13,14 +13,14 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::admission::Admission;
 use crate::book::OfferBook;
-use crate::command::CommandError;
+use crate::codes::Refusal;
 use crate::config::{Config, ConfigError};
 use crate::coop::Coop;
 use crate::exchange::{Exchanges, Outbox};
 use crate::input::{Origin, WorkOrder};
 use crate::journal::{Record, RideId, SlotRef};
 use crate::matching::{Exclusion, Pace, StraightLine, TravelTime};
-use crate::notes::Prepared;
+use crate::notes::PreparedNotes;
 use crate::output::{Event, Output};
 use crate::presence::Presence;
 use crate::proof_of_work::{ProofsOfWork, next_hour};
@@ -31,6 +31,7 @@ use crate::timers::{Timer, Timers};
 use crate::topics::Listening;
 use crate::trust::compatibility::Compatibility;
 use crate::trust::witness::Witness;
+use crate::update::{Effect, Update};
 
 /// The cost of one abuse of an exchange for a peer (P13.11), and how many count.
 const ABUSE_SCORE: i32 = -20;
@@ -134,7 +135,7 @@ pub(crate) struct Shared {
     pub(crate) class: Class,
     /// Reads an offer that has come in a frame.
     pub(crate) read_offer: fn(&[u8]) -> Heard,
-    outputs: VecDeque<Output>,
+    outputs: VecDeque<Effect>,
     pub(crate) timers: Timers,
     pub(crate) peers: SortedMap<PeerKey, Peer>,
     pub(crate) presence: Presence,
@@ -156,7 +157,7 @@ pub(crate) struct Shared {
     pub(crate) rides: SortedMap<RideId, Ride>,
     pub(crate) exchanges: Exchanges,
     pub(crate) outbox: Outbox,
-    pub(crate) prepared: Box<Prepared>,
+    pub(crate) prepared: Box<PreparedNotes>,
     pub(crate) coop: Box<Coop>,
     /// Evidence that this node found, on its way out.
     pub(crate) evidence: Vec<PendingEvidence>,
@@ -236,10 +237,10 @@ impl Shared {
     // ---- out ----
 
     pub(crate) fn out(&mut self, output: Output) {
-        self.outputs.push_back(output);
+        self.outputs.push_back(Effect::Output(output));
     }
 
-    pub(crate) fn poll_output(&mut self) -> Option<Output> {
+    pub(crate) fn poll_effect(&mut self) -> Option<Effect> {
         let output = self.outputs.pop_front();
         if self.outputs.is_empty() {
             // Memory that was freed a moment ago is in the cache; that of the last input may not be.
@@ -271,8 +272,14 @@ impl Shared {
         self.out(Output::Publish { topic, bytes: Arc::clone(bytes) });
     }
 
+    /// Tells the user a notice, or another update.
+    pub(crate) fn tell(&mut self, update: impl Into<Update>) {
+        self.outputs.push_back(Effect::Notify(update.into()));
+    }
+
+    /// Tells the user an event that holds no English.
     pub(crate) fn notify(&mut self, event: Event) {
-        self.out(Output::Notify(event));
+        self.tell(Update::Event(event));
     }
 
     pub(crate) fn sign<T: Body>(&self, signer: &SigningKey, body: T) -> Verified<T> {
@@ -400,10 +407,10 @@ impl Shared {
     }
 
     /// Fails once the node signs nothing any more.
-    pub(crate) const fn is_running(&self) -> Result<(), CommandError> {
+    pub(crate) const fn is_running(&self) -> Result<(), Refusal> {
         match self.halted {
-            Some(Halt::Cloned) => Err(CommandError::Cloned),
-            Some(Halt::Shutdown) => Err(CommandError::ShuttingDown),
+            Some(Halt::Cloned) => Err(Refusal::Cloned),
+            Some(Halt::Shutdown) => Err(Refusal::ShuttingDown),
             None => Ok(()),
         }
     }
@@ -415,12 +422,12 @@ impl Shared {
 }
 
 /// Sequence numbers reserved at once (W10).
-pub(crate) const SEQ_BLOCK: u64 = 1_024;
+pub(crate) const SEQ_BLOCK_SIZE: u64 = 1_024;
 
 /// An unused sequence number from the block that `sent` belongs to. An offer is sent only after its
 /// block is durable.
 pub(crate) fn spare_seq(seq: &mut u64, limit: u64, sent: u64) -> Option<u64> {
-    let durable = limit.checked_sub(SEQ_BLOCK).is_some_and(|first| sent >= first);
+    let durable = limit.checked_sub(SEQ_BLOCK_SIZE).is_some_and(|first| sent >= first);
     let next = *seq + 1;
     (durable && next < limit).then(|| {
         *seq = next;

@@ -1,5 +1,6 @@
 //! The errors of a node.
 
+use hailmesh_market::codes::Refusal;
 use hailmesh_market::{CommandError, RecoverError};
 
 use crate::home_types::HomeError;
@@ -32,6 +33,27 @@ impl NodeError {
         match error {
             hailmesh_store::Error::Corrupt { .. } => Self::History(error.to_string()),
             error => Self::Store(error.to_string()),
+        }
+    }
+}
+
+/// Why a running node has not carried out an action.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum ActionError {
+    /// The marketplace refuses it.
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    /// The node has ended, or the effects may not be durable.
+    #[error(transparent)]
+    Node(#[from] NodeError),
+}
+
+impl From<ActionError> for NodeError {
+    fn from(error: ActionError) -> Self {
+        match error {
+            ActionError::Refused(refusal) => Self::Command(refusal.into()),
+            ActionError::Node(error) => error,
         }
     }
 }

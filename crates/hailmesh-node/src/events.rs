@@ -5,8 +5,8 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 
-use futures::{FutureExt, Stream};
-use hailmesh_market::{Event, Role};
+use futures::{FutureExt, Stream, StreamExt};
+use hailmesh_market::{Event, Role, Update};
 use hailmesh_types::Timestamp;
 use tokio::sync::watch;
 
@@ -68,10 +68,20 @@ pub enum EventItem {
     },
 }
 
+/// An item of [`NodeHandle::updates`](crate::NodeHandle::updates).
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct NodeUpdate {
+    /// The event with its place in the sequence, or a gap.
+    pub item: EventItem,
+    /// The typed form of a [`NodeEvent::Market`].
+    pub update: Option<Update>,
+}
+
 /// The sequence of events of one process.
 #[derive(Debug)]
 pub(crate) struct EventLog {
-    kept: Mutex<VecDeque<Numbered>>,
+    kept: Mutex<VecDeque<(Numbered, Option<Update>)>>,
     last: watch::Sender<u64>,
 }
 
@@ -80,22 +90,22 @@ impl EventLog {
         Arc::new(Self { kept: Mutex::new(VecDeque::with_capacity(EVENTS_KEPT)), last: watch::Sender::new(0) })
     }
 
-    fn kept(&self) -> MutexGuard<'_, VecDeque<Numbered>> {
+    fn kept(&self) -> MutexGuard<'_, VecDeque<(Numbered, Option<Update>)>> {
         self.kept.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn push(&self, at: Timestamp, event: NodeEvent) {
-        self.push_of(at, event, RideTag::default());
+        self.push_of(at, event, None, RideTag::default());
     }
 
-    /// Adds an event of a ride.
-    pub(crate) fn push_of(&self, at: Timestamp, event: NodeEvent, ride: RideTag) {
+    /// Adds an event of the marketplace.
+    pub(crate) fn push_of(&self, at: Timestamp, event: NodeEvent, update: Option<Update>, ride: RideTag) {
         let mut kept = self.kept();
         let id = *self.last.borrow() + 1;
         if kept.len() == EVENTS_KEPT {
             kept.pop_front();
         }
-        kept.push_back(Numbered { id, at, event, ride });
+        kept.push_back((Numbered { id, at, event, ride }, update));
         // Sent under the lock, so that a reader that sees the id finds the event.
         self.last.send_replace(id);
     }
@@ -105,11 +115,15 @@ impl EventLog {
     }
 
     /// Everything after `after`; without it only new events.
-    pub(crate) fn stream(self: &Arc<Self>, after: Option<u64>, closed: watch::Receiver<bool>) -> EventStream {
+    pub(crate) fn stream(
+        self: &Arc<Self>,
+        after: Option<u64>,
+        closed: watch::Receiver<bool>,
+    ) -> UpdateStream {
         let last = self.last_id();
         let next = after.map_or(last + 1, |after| after.saturating_add(1));
         let ahead = next > last + 1;
-        EventStream {
+        UpdateStream {
             log: Arc::clone(self),
             next: if ahead { 1 } else { next },
             lagged: ahead.then_some(0),
@@ -121,9 +135,9 @@ impl EventLog {
 
 type Wait = Pin<Box<dyn Future<Output = bool> + Send>>;
 
-/// Events in order, see [`NodeHandle::events`](crate::NodeHandle::events). Ends when the
+/// Events in order, see [`NodeHandle::updates`](crate::NodeHandle::updates). Ends when the
 /// node has ended and everything was read.
-pub struct EventStream {
+pub struct UpdateStream {
     log: Arc<EventLog>,
     next: u64,
     lagged: Option<u64>,
@@ -131,42 +145,42 @@ pub struct EventStream {
     wait: Option<Wait>,
 }
 
-impl std::fmt::Debug for EventStream {
+impl std::fmt::Debug for UpdateStream {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("EventStream").field("next", &self.next).finish_non_exhaustive()
+        f.debug_struct("UpdateStream").field("next", &self.next).finish_non_exhaustive()
     }
 }
 
-impl EventStream {
+impl UpdateStream {
     /// The next event; waits for it. None when the node has ended.
-    pub async fn next(&mut self) -> Option<EventItem> {
-        futures::StreamExt::next(self).await
+    pub async fn next(&mut self) -> Option<NodeUpdate> {
+        StreamExt::next(self).await
     }
 
-    fn take(&mut self) -> Option<EventItem> {
+    fn take_next(&mut self) -> Option<NodeUpdate> {
         if let Some(missed) = self.lagged.take() {
-            return Some(EventItem::Lagged { missed });
+            return Some(NodeUpdate { item: EventItem::Lagged { missed }, update: None });
         }
         let kept = self.log.kept();
-        let first = kept.front()?.id;
+        let first = kept.front()?.0.id;
         if self.next < first {
             let missed = first - self.next;
             self.next = first;
-            return Some(EventItem::Lagged { missed });
+            return Some(NodeUpdate { item: EventItem::Lagged { missed }, update: None });
         }
         let at = usize::try_from(self.next - first).ok()?;
-        let found = kept.get(at)?.clone();
+        let (found, update) = kept.get(at)?.clone();
         self.next += 1;
-        Some(EventItem::Numbered(found))
+        Some(NodeUpdate { item: EventItem::Numbered(found), update })
     }
 }
 
-impl Stream for EventStream {
-    type Item = EventItem;
+impl Stream for UpdateStream {
+    type Item = NodeUpdate;
 
-    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<EventItem>> {
+    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<NodeUpdate>> {
         loop {
-            if let Some(item) = self.take() {
+            if let Some(item) = self.take_next() {
                 return Poll::Ready(Some(item));
             }
             let next = self.next;
@@ -187,11 +201,30 @@ impl Stream for EventStream {
                 Poll::Ready(arrived) => {
                     self.wait = None;
                     if !arrived {
-                        return Poll::Ready(self.take());
+                        return Poll::Ready(self.take_next());
                     }
                 }
             }
         }
+    }
+}
+
+/// An [`UpdateStream`] without the typed form, see [`NodeHandle::events`](crate::NodeHandle::events).
+#[derive(Debug)]
+pub struct EventStream(pub(crate) UpdateStream);
+
+impl EventStream {
+    /// The next event; waits for it. None when the node has ended.
+    pub async fn next(&mut self) -> Option<EventItem> {
+        StreamExt::next(self).await
+    }
+}
+
+impl Stream for EventStream {
+    type Item = EventItem;
+
+    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<EventItem>> {
+        self.0.poll_next_unpin(context).map(|next| next.map(|next| next.item))
     }
 }
 
@@ -223,8 +256,8 @@ mod tests {
     async fn ids_rise_by_one_and_the_past_can_be_read() {
         let log = log_of(5);
         let closed = watch::Sender::new(false);
-        let mut stream = log.stream(Some(2), closed.subscribe());
-        let mut fresh = log.stream(None, closed.subscribe());
+        let mut stream = EventStream(log.stream(Some(2), closed.subscribe()));
+        let mut fresh = EventStream(log.stream(None, closed.subscribe()));
         log.push(Timestamp::MIN, NodeEvent::PeerDown { peers: 0 });
         closed.send_replace(true);
         assert_eq!(ids(&mut stream, 9).await, [3, 4, 5, 6]);
@@ -235,7 +268,7 @@ mod tests {
     async fn a_slow_reader_is_told_what_it_lost() {
         let log = log_of(EVENTS_KEPT as u64 + 10);
         let closed = watch::Sender::new(true);
-        let mut stream = log.stream(Some(3), closed.subscribe());
+        let mut stream = EventStream(log.stream(Some(3), closed.subscribe()));
         assert_eq!(stream.next().await, Some(EventItem::Lagged { missed: 7 }));
         assert_eq!(ids(&mut stream, 2).await, [11, 12]);
     }
@@ -244,7 +277,7 @@ mod tests {
     async fn a_reader_of_an_earlier_run_begins_anew() {
         let log = log_of(2);
         let closed = watch::Sender::new(true);
-        let mut stream = log.stream(Some(900), closed.subscribe());
+        let mut stream = EventStream(log.stream(Some(900), closed.subscribe()));
         assert_eq!(stream.next().await, Some(EventItem::Lagged { missed: 0 }));
         assert_eq!(ids(&mut stream, 9).await, [1, 2]);
     }
@@ -253,7 +286,7 @@ mod tests {
     async fn waits_for_what_comes() {
         let log = log_of(0);
         let closed = watch::Sender::new(false);
-        let mut stream = log.stream(None, closed.subscribe());
+        let mut stream = EventStream(log.stream(None, closed.subscribe()));
         let reader = hailmesh_rt::spawn(async move { ids(&mut stream, 2).await });
         tokio::task::yield_now().await;
         log.push(Timestamp::MIN, NodeEvent::PeerUp { peers: 1 });

@@ -48,11 +48,11 @@ pub(crate) const MARK_BYTES: usize = 32;
 pub(crate) type Mark = [u8; MARK_BYTES];
 
 /// The mark for "no journal yet".
-pub(crate) const ABSENT: Mark = [0; MARK_BYTES];
+pub(crate) const ABSENT_MARK: Mark = [0; MARK_BYTES];
 
 /// Whether the marks of journal and file agree.
 pub(crate) fn agree(journal: Option<Mark>, file: &[Mark]) -> bool {
-    file.contains(&journal.unwrap_or(ABSENT))
+    file.contains(&journal.unwrap_or(ABSENT_MARK))
 }
 
 #[cfg(test)]
@@ -62,9 +62,9 @@ mod tests {
     #[test]
     fn only_a_crash_between_the_writes_is_forgiven() {
         let (old, new, other) = ([1; 32], [2; 32], [3; 32]);
-        assert!(agree(None, &[ABSENT]));
+        assert!(agree(None, &[ABSENT_MARK]));
         assert!(agree(Some(old), &[old]));
-        assert!(agree(None, &[ABSENT, new]));
+        assert!(agree(None, &[ABSENT_MARK, new]));
         assert!(agree(Some(old), &[old, new]) && agree(Some(new), &[old, new]));
         assert!(!agree(Some(other), &[old, new]));
         assert!(!agree(Some(old), &[]) && !agree(None, &[old]));

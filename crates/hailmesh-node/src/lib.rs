@@ -54,8 +54,10 @@ use browser as platform;
 use native as platform;
 
 pub use engine::fail_point::{FailPoint, FailPoints};
-pub use error::{NodeError, StartError};
-pub use events::{EVENTS_KEPT, EventItem, EventStream, NodeEvent, Numbered, RideTag};
+pub use error::{ActionError, NodeError, StartError};
+pub use events::{
+    EVENTS_KEPT, EventItem, EventStream, NodeEvent, NodeUpdate, Numbered, RideTag, UpdateStream,
+};
 pub use hailmesh_market as market;
 pub use hailmesh_net::{Multiaddr, PeerId, PeerInfo, peer_id};
 pub use hailmesh_roads as roads;

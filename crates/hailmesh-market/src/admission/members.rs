@@ -7,7 +7,7 @@ use hailmesh_wire::{Revocation, Signed};
 
 use super::Admission;
 use crate::book::OfferBook;
-use crate::coop::credential_of;
+use crate::coop::credential::credential_of;
 
 impl Admission {
     /// From now on the book takes only drivers for whom one of these issuers vouches.

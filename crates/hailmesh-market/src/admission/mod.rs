@@ -97,13 +97,13 @@ impl Route {
 }
 
 /// Kinds of offer and the news they make.
-trait Newsworthy: Offer {
+trait IntoNews: Offer {
     const ROLE: Role;
 
     fn news(booked: Booked<Self>) -> News;
 }
 
-impl Newsworthy for DriverOffer {
+impl IntoNews for DriverOffer {
     const ROLE: Role = Role::Driver;
 
     fn news(booked: BookedDriver) -> News {
@@ -111,7 +111,7 @@ impl Newsworthy for DriverOffer {
     }
 }
 
-impl Newsworthy for RiderOffer {
+impl IntoNews for RiderOffer {
     const ROLE: Role = Role::Rider;
 
     fn news(booked: BookedRider) -> News {
@@ -392,7 +392,7 @@ impl Admission {
         }
     }
 
-    fn admit<O: Newsworthy>(
+    fn admit<O: IntoNews>(
         &mut self,
         book: &mut OfferBook,
         now: Timestamp,
@@ -407,7 +407,7 @@ impl Admission {
     }
 
     /// Steps 7 to 18.
-    fn try_admit<O: Newsworthy>(
+    fn try_admit<O: IntoNews>(
         &mut self,
         book: &mut OfferBook,
         now: Timestamp,
@@ -541,7 +541,7 @@ impl Admission {
 
     /// Steps 17 and 18 of the book: an offer enters, a withdrawal removes one, and an offer that
     /// ended within the clock tolerance changes nothing.
-    fn settle<O: Newsworthy>(
+    fn settle<O: IntoNews>(
         &self,
         book: &mut OfferBook,
         now: Timestamp,

@@ -1,27 +1,30 @@
 //! What an issuer adds to the market (P27): a driver that presents a credential, and a rider that checks it.
 //!
-//! * `flaw`: why riders do not take a driver.
+//! * `commands`: how a marketplace is told of it.
+//! * `ineligibility`: why riders do not take a driver; `checks`: how a node finds that out.
 //! * `vehicle`: the check of the car that comes, and the card with its driver's name and photograph.
 //!
 //! The journal keeps none of this. The caller gives it again after each start.
 
-mod flaw;
-mod vehicle;
+mod checks;
+mod commands;
+pub(crate) mod credential;
+mod ineligibility;
+pub(crate) mod vehicle;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use hailmesh_types::{Amount, CashStep, Class, Currency, Duration, PublicKey, Tariff, Timestamp};
-use hailmesh_wire::{Credential, CredentialMode, MemberCard, Request, Topic, Verified};
+use hailmesh_wire::{Credential, MemberCard, Request, VehicleCard, Verified};
 
-use crate::command::{CommandError, RideRequest};
-use crate::marketplace::{Marketplace, Side};
-use crate::output::Output;
-use crate::shared::Shared;
+use crate::command::RideRequest;
 
-pub use flaw::Flaw;
-pub use vehicle::Vouched;
-pub(crate) use vehicle::{CardState, OTHER_VEHICLE, credential_of, vouched};
+pub use ineligibility::Ineligibility;
+
+/// [`Ineligibility`].
+#[deprecated(note = "use `Ineligibility`")]
+pub type Flaw = Ineligibility;
 
 /// Keeps the signature of a complaint from counting for anything else (P28.6).
 #[doc(hidden)]
@@ -114,9 +117,25 @@ pub struct CoopView {
     /// issuer (P27.7).
     pub unknown_issuer: Option<PublicKey>,
     /// Why riders do not take this driver.
-    pub flaw: Option<Flaw>,
+    pub flaw: Option<Ineligibility>,
     /// How many drivers in the book this node would not ask, by reason.
-    pub passed_over: BTreeMap<Flaw, u32>,
+    pub passed_over: BTreeMap<Ineligibility, u32>,
+}
+
+/// Who stands behind the driver of a ride.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Vouched {
+    /// The key that the credential is for: a member's identity key.
+    pub identity: PublicKey,
+    /// Its issuer.
+    pub issuer: PublicKey,
+    /// The vehicle, once it is shown and is that of the credential.
+    pub vehicle: Option<VehicleCard>,
+    /// The card that this vehicle names, once it has come. The journal does not keep it.
+    pub card: Option<Arc<MemberCard>>,
+    /// Whether the issuer has revoked the credential, while the ride is under way (P27.6).
+    pub is_revoked: bool,
 }
 
 /// What the commands have set.
@@ -179,122 +198,5 @@ impl Coop {
     /// The identity of the only driver that this request is for.
     pub(crate) fn hailed_by(&self, ride_request: &RideRequest) -> Option<PublicKey> {
         ride_request.first.filter(|first| self.hailed.contains(first))
-    }
-}
-
-impl Marketplace {
-    /// As [`Marketplace::command`], for issuers and their members.
-    ///
-    /// # Errors
-    /// When a credential is not for this driver; nothing has changed then.
-    pub fn coop(&mut self, now: Timestamp, command: CoopCommand) -> Result<(), CommandError> {
-        let shared = &mut self.shared;
-        shared.advance_to(now);
-        shared.is_running()?;
-        match command {
-            CoopCommand::Rules(rules) => {
-                Arc::make_mut(&mut shared.config).issuers.clone_from(&rules.issuers);
-                shared.admission.admit_members_of(&mut shared.book, rules.issuers.clone());
-                if shared.coop.rules.as_ref().is_some_and(|before| before.issuers != rules.issuers) {
-                    // It has ignored the offers of drivers who had their new credential first (P27.7).
-                    shared.catch_up_again();
-                }
-                shared.coop.rules = Some(rules);
-            }
-            CoopCommand::Member(member) => {
-                let Side::Driver(driver) = &mut self.side else {
-                    return Err(CommandError::WrongRole("only a driver is a member"));
-                };
-                member.iter().try_for_each(|member| shared.check_own(&member.credential))?;
-                shared.coop.member = member;
-                driver.follow_credential(shared);
-            }
-            CoopCommand::Revocation(bytes) => {
-                if shared.take_revocation(&bytes) {
-                    shared.out(Output::Publish { topic: Topic::evidence(&shared.config.network), bytes });
-                }
-            }
-            CoopCommand::Choices(choices) => shared.coop.choices = choices,
-            CoopCommand::Hail(identity) => shared.coop.hail(identity),
-            CoopCommand::CashStep(currency, minor) => {
-                let step = minor.and_then(CashStep::from_minor).map(|step| (currency, step));
-                if std::mem::replace(&mut shared.coop.cash_step, step) != step
-                    && let Side::Driver(driver) = &self.side
-                {
-                    driver.offer_changed(shared);
-                }
-            }
-        }
-        if let Side::Rider(rider) = &self.side {
-            rider.warn_if_revoked(shared);
-        }
-        self.run_timers();
-        Ok(())
-    }
-
-    /// The commands that bring a new marketplace to the state of this one. They may be asked of one whose
-    /// store has failed.
-    #[must_use]
-    pub fn coop_commands(&self) -> Vec<CoopCommand> {
-        let Coop { rules, cash_step, member, choices, hailed, .. } = &*self.shared.coop;
-        let revocations = self.shared.admission.certificates().revocations();
-        (rules.clone().map(CoopCommand::Rules).into_iter())
-            .chain(cash_step.map(|(currency, step)| CoopCommand::CashStep(currency, Some(step.minor()))))
-            .chain(revocations.map(|it| CoopCommand::Revocation(Arc::clone(it.bytes()))))
-            .chain(member.is_some().then(|| CoopCommand::Member(member.clone())))
-            .chain([CoopCommand::Choices(choices.clone())])
-            .chain(hailed.iter().copied().map(CoopCommand::Hail))
-            .collect()
-    }
-
-    /// Signs a rider's complaint with the key of its ride (P28.6); none once that key is erased (P17.5).
-    #[doc(hidden)]
-    #[must_use]
-    pub fn sign_complaint(&self, ride: crate::RideId, content: &[u8]) -> Option<[u8; 64]> {
-        let Side::Rider(rider) = &self.side else { return None };
-        let signer = rider.signer_of(&self.shared.rides.get(&ride)?.slot?.key)?;
-        Some(self.shared.signatures.sign(signer, &hailmesh_wire::prefixed(COMPLAINT_PREFIX, &[content])))
-    }
-
-    /// What this node knows of its issuers and their members.
-    #[must_use]
-    pub fn coop_view(&self, now: Timestamp) -> CoopView {
-        let shared = &self.shared;
-        let mut passed_over = BTreeMap::new();
-        let live = shared.book.drivers().filter(|booked| booked.expires() > now);
-        for flaw in live.filter_map(|booked| shared.flaw_of(booked, now)) {
-            *passed_over.entry(flaw).or_default() += 1;
-        }
-        let revocations = shared.admission.certificates().revocations();
-        CoopView {
-            issuers: shared.config.issuers.clone(),
-            revocations: revocations.map(|it| Arc::clone(it.bytes())).collect(),
-            unknown_issuer: shared.admission.unknown_issuer,
-            flaw: self.own_flaw(now),
-            passed_over,
-        }
-    }
-}
-
-impl Shared {
-    fn check_own(&self, credential: &Verified<Credential>) -> Result<(), CommandError> {
-        let body = credential.body();
-        let value = if body.subject != PublicKey::from(self.keys.identity.verifying_key()) {
-            "of another driver"
-        } else if credential.network() != self.network {
-            "of another network"
-        } else if body.mode != CredentialMode::Accountable || !body.roles.allows(hailmesh_types::Role::Driver)
-        {
-            "of another kind"
-        } else {
-            return Ok(());
-        };
-        let expected = "one that was made for this node's identity key";
-        Err(CommandError::BadValue { what: "credential", value: value.to_owned(), expected })
-    }
-
-    /// Takes a REVOCATION that did not come by gossip. Returns whether it is valid and new.
-    pub(crate) fn take_revocation(&mut self, bytes: &Arc<[u8]>) -> bool {
-        self.admission.take_revocation(&mut self.book, self.now, bytes)
     }
 }

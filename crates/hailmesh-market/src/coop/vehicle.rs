@@ -2,63 +2,26 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{AgreementId, Duration, PeerKey, PublicKey, Role, Timestamp};
-use hailmesh_wire::{
-    AnyStatement, CardFrame, Credential, DriverOffer, MemberCard, RejectReason, RideState, Signed,
-    VehicleCard,
-};
+use hailmesh_types::{AgreementId, Duration, PeerKey, Role};
+use hailmesh_wire::{CardFrame, RejectReason, RideState, VehicleCard};
 
+use super::Vouched;
+use super::credential::credential_of;
+use crate::codes::Notice;
 use crate::exchange::{About, Responder};
-use crate::journal::{RideId, SecretPurpose, SlotRef};
-use crate::marketplace::Marketplace;
+use crate::journal::{SecretPurpose, SlotRef};
 use crate::output::{Event, Output};
 use crate::ride::Agreement;
+use crate::ride::agreement::CardState;
 use crate::shared::Shared;
 
-/// Why a rider has left a car.
-pub(crate) const OTHER_VEHICLE: &str = "the vehicle is not the one that its issuer has checked";
 /// How long the rider does not ask that driver again, and how many such drivers it remembers.
-pub(super) const SHUNNED_FOR: Duration = Duration::from_secs(3_600);
-const SHUNNED_MAX: usize = 256;
+pub(super) const MISSTATED_BAN_TIME: Duration = Duration::from_secs(3_600);
+const MISSTATED_MAX: usize = 256;
 /// A driver that still speaks so long after the ACK, and has not shown its vehicle, withholds it.
-const SHOWN_WITHIN: Duration = Duration::from_secs(25);
+const VEHICLE_TIMEOUT: Duration = Duration::from_secs(25);
 /// Least time between two questions for the card.
-const ASK_AGAIN: Duration = Duration::from_secs(3);
-
-/// Who stands behind the driver of a ride.
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Vouched {
-    /// The key that the credential is for: a member's identity key.
-    pub identity: PublicKey,
-    /// Its issuer.
-    pub issuer: PublicKey,
-    /// The vehicle, once it is shown and is that of the credential.
-    pub vehicle: Option<VehicleCard>,
-    /// The card that this vehicle names, once it has come. The journal does not keep it.
-    pub card: Option<Arc<MemberCard>>,
-    /// Whether the issuer has revoked the credential, while the ride is under way (P27.6).
-    pub is_revoked: bool,
-}
-
-/// What a rider has of the card of its driver.
-#[derive(Debug, Clone, Default)]
-pub(crate) enum CardState {
-    #[default]
-    Unasked,
-    Asked(Timestamp),
-    Known(Arc<MemberCard>),
-    /// Another card has come. Asking again would only use up what a relay carries for the ride.
-    Wrong,
-}
-
-/// The credential that an offer carries. Admission has checked it.
-pub(crate) fn credential_of(offer: &Signed<DriverOffer>) -> Option<&Signed<Credential>> {
-    (0..offer.body().certs.len()).find_map(|index| match offer.certificate(index)? {
-        Ok(AnyStatement::Credential(credential)) => Some(credential),
-        _ => None,
-    })
-}
+const CARD_RETRY_INTERVAL: Duration = Duration::from_secs(3);
 
 pub(crate) fn vouched(one: &Agreement) -> Option<Vouched> {
     let credential = credential_of(&one.offer)?;
@@ -76,18 +39,6 @@ pub(crate) fn vouched(one: &Agreement) -> Option<Vouched> {
     })
 }
 
-impl Marketplace {
-    /// Who stands behind the driver of a ride; none without an agreement, or without a credential of an issuer
-    /// that counts here.
-    #[must_use]
-    pub fn vouched(&self, ride: RideId) -> Option<Vouched> {
-        let one = self.shared.agreements.get(&self.shared.rides.get(&ride)?.slot?)?;
-        let vouched =
-            Vouched { is_revoked: one.ended.is_none() && self.shared.is_revoked(one), ..vouched(one)? };
-        (one.ended.is_some() || self.shared.config.issuers.contains(&vouched.issuer)).then_some(vouched)
-    }
-}
-
 impl Shared {
     /// Whether the issuer has revoked the credential of this agreement's driver.
     pub(crate) fn is_revoked(&self, one: &Agreement) -> bool {
@@ -99,16 +50,16 @@ impl Shared {
     pub(crate) fn warn_if_revoked(&mut self, slot: SlotRef) {
         let is_news = |one: &&Agreement| one.is_firm() && !one.was_told_revoked && self.is_revoked(one);
         let Some(one) = self.agreements.get(&slot).filter(is_news) else { return };
-        let name = self.name_of(one.bound.ride);
-        let next = if one.is_boarded() {
-            "ask to get out where it is safe"
+        let ride = self.name_of(one.bound.ride);
+        let notice = if one.is_boarded() {
+            Notice::DriverRevokedOnBoard { ride }
         } else {
-            "do not get in, and cancel for free"
+            Notice::DriverRevoked { ride }
         };
         if let Some(one) = self.agreements.get_mut(&slot) {
             one.was_told_revoked = true;
         }
-        self.notify(Event::Notice(format!("{name}: the credential of your driver has been revoked; {next}")));
+        self.tell(notice);
     }
 
     /// The vehicle of a driver's profile, with what ties it to the credential.
@@ -129,7 +80,7 @@ impl Shared {
         }
         let Some(Vouched { identity, vehicle, .. }) = vouched(one) else { return false };
         if let Some(vehicle) = vehicle {
-            let is_due = !matches!(one.card, CardState::Asked(at) if now < at + ASK_AGAIN);
+            let is_due = !matches!(one.card, CardState::Asked(at) if now < at + CARD_RETRY_INTERVAL);
             if is_due && vehicle.photo.is_some() {
                 one.card = CardState::Asked(now);
                 let (peer, addrs, who) = (one.peer(), one.addrs.clone(), CardFrame::Who(one.bound.agreement));
@@ -139,11 +90,11 @@ impl Shared {
         }
         // The rider is about to get in when the car is there.
         let is_withheld = one.phase == RideState::Arrived
-            || one.firm_at.is_some_and(|at| one.heard > at.max(self.started) + SHOWN_WITHIN);
+            || one.firm_at.is_some_and(|at| one.heard > at.max(self.started) + VEHICLE_TIMEOUT);
         if one.is_boarded() || !(is_withheld || one.secrets.contains_key(&SecretPurpose::Vehicle)) {
             return false;
         }
-        if self.coop.misstated.len() >= SHUNNED_MAX {
+        if self.coop.misstated.len() >= MISSTATED_MAX {
             self.coop.misstated.pop_front();
         }
         self.coop.misstated.push_back((identity, now));

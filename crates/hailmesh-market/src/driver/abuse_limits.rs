@@ -20,7 +20,7 @@ use crate::trust::certificates::Level;
 const LAPSES_MAX: usize = 1_024;
 
 /// For so long after a rider has shown a credential, riders are taken to get some (P20.1).
-const VOUCHED_FOR: Duration = Duration::from_secs(24 * 3_600);
+const CREDENTIAL_SEEN_TTL: Duration = Duration::from_secs(24 * 3_600);
 
 /// A hold that has lapsed (P20).
 struct Lapse {
@@ -84,7 +84,8 @@ impl AbuseLimits {
                 return Err(Guard::Refuse(RejectReason::Rate));
             }
         }
-        let separate = self.vouched_at.is_some_and(|at| shared.now < at + VOUCHED_FOR) && level < Level::L2;
+        let separate =
+            self.vouched_at.is_some_and(|at| shared.now < at + CREDENTIAL_SEEN_TTL) && level < Level::L2;
         if separate {
             let used: u64 = recent().filter(|one| !one.credentialed).map(|one| u64::from(one.held_ms)).sum();
             if used >= u64::from(limits.lapsed_uncredentialed.as_millis()) {

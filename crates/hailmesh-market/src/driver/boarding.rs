@@ -4,25 +4,23 @@ use hailmesh_types::{Duration, Timestamp};
 use hailmesh_wire::{Attachment, BoardAsk, Boarded, Extensions, Frame, RideState, board_hash};
 
 use super::Driver;
-use crate::command::{Answer, CommandError};
+use crate::codes::{BoardingRefusal, Refusal};
+use crate::command::Answer;
 use crate::exchange::{About, Responder};
 use crate::handshake::DriverEvent;
 use crate::journal::{RideId, SecretPurpose, SlotRef};
-use crate::output::Event;
 use crate::ride::read_boarding_secret;
 use crate::shared::Shared;
 use crate::timers::Timer;
+use crate::update::Update;
 
-/// After too many wrong boarding codes (P8.6).
-pub(crate) const NO_MORE_CODES: &str =
-    "no more codes are taken: type the 26 characters that the rider's `hailmesh ride show` prints";
 /// For so long a BOARD_ASK is repeated: a phone that was unlocked to show its code is still reconnecting.
-const ASK_FOR: Duration = Duration::from_secs(10);
+const BOARD_ASK_TIMEOUT: Duration = Duration::from_secs(10);
 /// The pause before a BOARD_ASK that did not get through is repeated.
-const ASK_AGAIN: Duration = Duration::from_secs(1);
+const BOARD_ASK_RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// The BOARD_ASK with the code that was typed last.
-pub(super) struct Asking {
+pub(super) struct PendingBoardAsk {
     slot: SlotRef,
     frame: Vec<u8>,
     until: Timestamp,
@@ -31,12 +29,7 @@ pub(super) struct Asking {
 impl Driver {
     /// P8.6: with six digits the node asks the rider's node for the secret; 26 characters are the
     /// secret.
-    pub(super) fn board(
-        &mut self,
-        shared: &mut Shared,
-        ride: RideId,
-        code: &str,
-    ) -> Result<Answer, CommandError> {
+    pub(super) fn board(&mut self, shared: &mut Shared, ride: RideId, code: &str) -> Result<Answer, Refusal> {
         let phases = [RideState::Firm, RideState::EnRoute, RideState::Arrived];
         let slot = shared.firm_slot(ride, &phases)?;
         let text: String = code.chars().filter(|c| !c.is_whitespace() && *c != '-').collect();
@@ -44,18 +37,14 @@ impl Driver {
             return if self.boarded(shared, slot, secret) {
                 Ok(Answer::Ride(ride))
             } else {
-                Err(CommandError::Boarding("these 26 characters are not the secret of this ride"))
+                Err(Refusal::WrongSecret)
             };
         }
         let digits: Option<[u8; 6]> = text.as_bytes().try_into().ok();
         let Some(code) = digits.filter(|digits| digits.iter().all(u8::is_ascii_digit)) else {
-            return Err(CommandError::BadValue {
-                what: "boarding code",
-                value: format!("of {} characters", text.len()),
-                expected: "the six digits that the rider says, or the 26 characters of the QR code",
-            });
+            return Err(Refusal::MalformedCode { length: text.len() });
         };
-        let one = shared.agreements.get(&slot).ok_or(CommandError::UnknownRide(ride))?;
+        let one = shared.agreements.get(&slot).ok_or(Refusal::UnknownRide { ride })?;
         let body = BoardAsk {
             to: one.counterparty(),
             issued: shared.now,
@@ -65,7 +54,7 @@ impl Driver {
         };
         let ask = shared.sign(&self.shift.signer, body);
         let frame = Frame::statement(ask.bytes()).encode();
-        self.asking = Some(Asking { slot, frame, until: shared.now + ASK_FOR });
+        self.asking = Some(PendingBoardAsk { slot, frame, until: shared.now + BOARD_ASK_TIMEOUT });
         self.send_code(shared);
         Ok(Answer::Ride(ride))
     }
@@ -73,7 +62,7 @@ impl Driver {
     /// Sends the last BOARD_ASK, unless the ride has begun or ended.
     pub(super) fn send_code(&self, shared: &mut Shared) {
         shared.timers.clear(Timer::Code);
-        let Some(Asking { slot, frame, .. }) = &self.asking else { return };
+        let Some(PendingBoardAsk { slot, frame, .. }) = &self.asking else { return };
         if let Some(one) = shared.agreements.get(slot).filter(|one| one.is_firm() && !one.is_boarded()) {
             shared.begin_exchange(one.peer(), one.addrs.clone(), frame.clone(), About::Board(*slot));
         }
@@ -81,11 +70,11 @@ impl Driver {
 
     /// A BOARD_ASK, or its answer, was lost.
     pub(crate) fn on_code_lost(&self, shared: &mut Shared, slot: SlotRef) {
-        let next = shared.now + ASK_AGAIN;
+        let next = shared.now + BOARD_ASK_RETRY_DELAY;
         if self.asking.as_ref().is_some_and(|asking| asking.slot == slot && next <= asking.until) {
             shared.timers.set(Timer::Code, next);
         } else {
-            boarding_refused(shared, slot, "the rider cannot be reached");
+            boarding_refused(shared, slot, BoardingRefusal::RiderUnreachable);
         }
     }
 
@@ -99,7 +88,7 @@ impl Driver {
         shared.take_openings(slot, answer);
         if !self.end_if_misstated(shared) && !secret.is_some_and(|secret| self.boarded(shared, slot, secret))
         {
-            boarding_refused(shared, slot, "the rider's node did not give the secret");
+            boarding_refused(shared, slot, BoardingRefusal::NoSecret);
         }
     }
 
@@ -114,10 +103,8 @@ impl Driver {
                     one.wrong_codes
                 });
                 let reason = match most.saturating_sub(tried) {
-                    0 => NO_MORE_CODES,
-                    1 => "wrong code: 1 try is left",
-                    2 => "wrong code: 2 tries are left",
-                    _ => "wrong code",
+                    0 => BoardingRefusal::NoMoreCodes,
+                    left => BoardingRefusal::WrongCode { left },
                 };
                 boarding_refused(shared, slot, reason);
             }
@@ -150,8 +137,8 @@ impl Driver {
 }
 
 /// Tells the user why the boarding code was not taken.
-pub(crate) fn boarding_refused(shared: &mut Shared, slot: SlotRef, reason: &'static str) {
+pub(crate) fn boarding_refused(shared: &mut Shared, slot: SlotRef, refusal: BoardingRefusal) {
     if let Some(ride) = shared.agreements.get(&slot).map(|one| one.bound.ride) {
-        shared.notify(Event::BoardingRefused { ride, reason });
+        shared.tell(Update::BoardingRefused { ride, refusal });
     }
 }

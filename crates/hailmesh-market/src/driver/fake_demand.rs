@@ -9,27 +9,23 @@ use hailmesh_types::{Cell, Duration, Timestamp};
 use hailmesh_wire::RiderOffer;
 
 use super::Driver;
-use super::repositioning::NEAR;
+use super::repositioning::SERVED_DRIVE_MAX;
+use crate::codes::Notice;
 use crate::matching::Candidate;
-use crate::output::Event;
 use crate::shared::Shared;
 use crate::view::Repositioning;
 
 /// Within this drive, a pair's turn comes in about half a minute ([`Reach`](crate::matching::Reach)).
-const NEARBY: Duration = Duration::from_secs(240);
+const NEARBY_DRIVE_MAX: Duration = Duration::from_secs(240);
 /// So many riders nearby need the car. One or two may have left without withdrawing their offers.
-const SEVERAL: usize = 3;
+const NEARBY_RIDERS_MIN: usize = 3;
 /// Riders nearby take a car within this time, if they exist.
-const TAKEN_NEARBY: Duration = Duration::from_secs(60);
+const NEARBY_REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// A car that has repositioned is taken within this time after it should be there. The riders that
 /// it came for may have other cars by then, so it waits for the next ones.
-const TAKEN_THERE: Duration = Duration::from_secs(120);
+const REPOSITIONED_REQUEST_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long the node distrusts rider offers after they have proved fake.
-const DISTRUST: Duration = Duration::from_secs(3_600);
-
-/// What the driver is told then.
-const NOT_TAKEN: &str = "riders seem to wait around you, but none has taken your car: they may not exist, so \
-                         wait where you usually find rides";
+const DISTRUST_TIME: Duration = Duration::from_secs(3_600);
 
 /// What a driver has seen of whether waiting riders exist.
 #[derive(Clone, Copy, Default)]
@@ -75,7 +71,7 @@ impl DemandCheck {
 /// Whether several of these riders wait nearby.
 pub(super) fn are_nearby(shared: &Shared, here: Cell, riders: &[Candidate<RiderOffer>]) -> bool {
     let drives = riders.iter().map(|rider| shared.drive(here, rider.booked.offer.body().cell));
-    drives.filter(|drive| *drive <= NEARBY).take(SEVERAL).count() == SEVERAL
+    drives.filter(|drive| *drive <= NEARBY_DRIVE_MAX).take(NEARBY_RIDERS_MIN).count() == NEARBY_RIDERS_MIN
 }
 
 impl Driver {
@@ -88,13 +84,14 @@ impl Driver {
             (wait.trip, wait.last) = (self.trip_after_move(shared, &wait, here), here);
         }
         wait.nearby_since = are_nearby(shared, here, riders).then(|| wait.nearby_since.unwrap_or(now));
-        let is_left_standing = wait.nearby_since.is_some_and(|since| now >= since + TAKEN_NEARBY);
+        let is_left_standing = wait.nearby_since.is_some_and(|since| now >= since + NEARBY_REQUEST_TIMEOUT);
         if is_left_standing || matches!(wait.trip, Trip::Followed(by) if now >= by) {
             if !self.demand.is_distrusted(now) {
-                shared.notify(Event::Notice(NOT_TAKEN.to_owned()));
-                wait.trip = if shared.drive(here, wait.start) > NEAR { Trip::InVain } else { Trip::None };
+                shared.tell(Notice::DemandSuspect);
+                wait.trip =
+                    if shared.drive(here, wait.start) > SERVED_DRIVE_MAX { Trip::InVain } else { Trip::None };
             }
-            self.demand.distrusted_until = Some(now + DISTRUST);
+            self.demand.distrusted_until = Some(now + DISTRUST_TIME);
         }
         self.demand.wait = Some(wait);
     }
@@ -118,15 +115,19 @@ impl Driver {
         let is_distrusted = self.demand.is_distrusted(shared.now);
         let target = match wait.trip {
             Trip::Followed(_) => return wait.trip,
-            Trip::InVain if is_distrusted && shared.drive(here, wait.start) > NEAR => return wait.trip,
+            Trip::InVain if is_distrusted && shared.drive(here, wait.start) > SERVED_DRIVE_MAX => {
+                return wait.trip;
+            }
             _ if is_distrusted => None,
             // One-way streets may lead away from the place at first.
-            Trip::Begun(target) if left(&target) <= target.drive.saturating_add(NEAR) => Some(target),
+            Trip::Begun(target) if left(&target) <= target.drive.saturating_add(SERVED_DRIVE_MAX) => {
+                Some(target)
+            }
             _ => self.shortage(shared, wait.last, shared.now),
         };
         match target {
             Some(target) if left(&target) <= target.drive.half() => {
-                Trip::Followed(shared.now + left(&target) + TAKEN_THERE)
+                Trip::Followed(shared.now + left(&target) + REPOSITIONED_REQUEST_TIMEOUT)
             }
             target => target.map_or(Trip::None, Trip::Begun),
         }

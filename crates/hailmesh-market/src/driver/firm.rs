@@ -8,12 +8,12 @@ use crate::exchange::Responder;
 use crate::handshake::{DriverEvent, DriverWrite};
 use crate::journal::{Record, SlotRef};
 use crate::output::Event;
-use crate::ride::EndingTerms;
+use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
 /// How long after its ACK a driver asks where to come. By then the rider is firm, too.
-const ASK_WHERE: Duration = Duration::from_millis(300);
+const PICKUP_QUERY_DELAY: Duration = Duration::from_millis(300);
 
 impl Driver {
     /// P6.10: the rider has not confirmed in time.
@@ -89,7 +89,7 @@ impl Driver {
         records.extend(shared.queue(slot, Kind::Ack, ack.id(), ack.bytes(), retry));
         shared.persist(records);
         shared.timers.clear(Timer::Hold(slot));
-        shared.timers.set(Timer::Status(slot), now + ASK_WHERE);
+        shared.timers.set(Timer::Status(slot), now + PICKUP_QUERY_DELAY);
         shared.begin_sharing();
         self.requests.invites.clear();
         self.expect_end(shared, slot);

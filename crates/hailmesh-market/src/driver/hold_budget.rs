@@ -16,14 +16,14 @@ use crate::input::Origin;
 use crate::tables::sorted::SortedMap;
 
 /// An honest rider that takes another car says so within this.
-const SHORT_HOLD: Duration = Duration::from_secs(1);
+const SHORT_HOLD_MAX: Duration = Duration::from_secs(1);
 /// Burst allowance for short holds. It refills by one second in [`PENALTY_FACTOR`].
-const BURST: Duration = Duration::from_secs(3);
+const BURST_ALLOWANCE: Duration = Duration::from_secs(3);
 /// Each second of a wasted hold costs an address this many seconds: of time that its riders have spent in the
 /// car, or else of being refused.
 const PENALTY_FACTOR: u32 = 6;
 /// How long an address is remembered for what it has cost.
-const REMEMBERED: Duration = Duration::from_secs(600);
+const ACCOUNT_TTL: Duration = Duration::from_secs(600);
 /// Most time in the car that counts: it pays for 10 min.
 const RIDDEN_MAX: Duration = Duration::from_secs(3_600);
 /// Most addresses remembered.
@@ -62,7 +62,7 @@ impl HoldBudget {
         browser: Option<PeerKey>,
         kept: Duration,
     ) -> Duration {
-        if kept <= SHORT_HOLD && self.is_within_burst(now, kept) {
+        if kept <= SHORT_HOLD_MAX && self.is_within_burst(now, kept) {
             return Duration::ZERO;
         }
         let costs = kept.saturating_mul(PENALTY_FACTOR);
@@ -89,10 +89,10 @@ impl HoldBudget {
     /// Counts a short hold, and says whether it is within the allowance. Many of them are as bad as a long
     /// one.
     fn is_within_burst(&mut self, now: Timestamp, kept: Duration) -> bool {
-        let refilled_at = self.refilled_at.unwrap_or(now).clamp(now, now + REMEMBERED)
+        let refilled_at = self.refilled_at.unwrap_or(now).clamp(now, now + ACCOUNT_TTL)
             + kept.saturating_mul(PENALTY_FACTOR);
         self.refilled_at = Some(refilled_at);
-        refilled_at <= now + BURST.saturating_mul(PENALTY_FACTOR)
+        refilled_at <= now + BURST_ALLOWANCE.saturating_mul(PENALTY_FACTOR)
     }
 
     /// A rider from there has been in the car for so long, and both have signed the bill.
@@ -136,6 +136,6 @@ impl HoldBudget {
 
 impl Account {
     fn is_recent(&self, now: Timestamp) -> bool {
-        self.at.is_some_and(|at| now < at + REMEMBERED)
+        self.at.is_some_and(|at| now < at + ACCOUNT_TTL)
     }
 }

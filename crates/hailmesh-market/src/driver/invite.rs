@@ -18,15 +18,15 @@ use crate::timers::Timer;
 /// Most open INVITEs (P5.11).
 const INVITES_MAX: usize = 3;
 /// How long an INVITE is valid (P12).
-const INVITE_VALID: Duration = Duration::from_secs(5);
+const INVITE_TTL: Duration = Duration::from_secs(5);
 /// INVITEs of one slot that are remembered, the latest: a rider is invited once for it.
 const INVITED_MAX: usize = 256;
 /// Most waiting riders that a driver compares.
 const VIEW_MAX: usize = 64;
 /// Without an event, the driver looks at the market again after this many decision periods.
-const LOOKS_IDLE: u32 = 50;
+const IDLE_DECISION_PERIODS: u32 = 50;
 /// The next best car is searched among this many cars near the pickup.
-const NEXT_BEST_OF: usize = 8;
+const NEXT_BEST_CANDIDATES: usize = 8;
 
 /// A rider that could be invited.
 struct Waiting {
@@ -47,7 +47,7 @@ impl Driver {
         let now = shared.now;
         let limit = shared.config.limits.invites_open.min(INVITES_MAX);
         let period = DECISION_PERIOD;
-        let later = now + period.saturating_mul(LOOKS_IDLE);
+        let later = now + period.saturating_mul(IDLE_DECISION_PERIODS);
         if !self.online || !self.is_free() || self.away || shared.halted.is_some() {
             return; // looked at again when that changes
         }
@@ -165,7 +165,7 @@ impl Driver {
             offer_id: own.id(),
             slot,
             eta: shared.eta(cell, rider_offer.cell),
-            valid: INVITE_VALID,
+            valid: INVITE_TTL,
             ext: Extensions::NONE,
         };
         let invite = shared.sign(&self.shift.signer, body);
@@ -173,7 +173,7 @@ impl Driver {
         if self.requests.invites.len() >= INVITED_MAX {
             self.requests.invites.remove(0);
         }
-        let until = shared.now + INVITE_VALID;
+        let until = shared.now + INVITE_TTL;
         self.requests.invites.push(OpenInvite { rider: *rider, attempt: terms.attempt, slot, until });
         let frame = Frame::statement(invite.bytes()).with(Attachment::DriverOffer(own.bytes().to_vec()));
         // Anybody can publish a rider offer, so it names no address. The node is connected, or has met the
@@ -183,7 +183,7 @@ impl Driver {
 
     /// The published offer, or the next one (P5.11): the invited rider need not have heard it.
     fn offer_to_show(&mut self, shared: &mut Shared, cell: Cell) -> Option<Verified<DriverOffer>> {
-        let lasts = shared.now + INVITE_VALID;
+        let lasts = shared.now + INVITE_TTL;
         let out = self.offer.history.last().filter(|own| {
             let body = own.body();
             self.offer.live && body.slot == self.lane.slot && body.cell == cell && body.expires() > lasts
@@ -204,7 +204,7 @@ impl Driver {
         let Some(here) = self.cell() else { return i64::MIN };
         let drive = |from: Cell| shared.drive(from, pickup);
         let others = shared.book.nearest_drivers(pickup.centre(), shared.now);
-        let others = others.filter(|(booked, _)| *booked.key() != self.shift.key).take(NEXT_BEST_OF);
+        let others = others.filter(|(booked, _)| *booked.key() != self.shift.key).take(NEXT_BEST_CANDIDATES);
         let next = others.map(|(booked, _)| drive(booked.offer.body().cell)).min();
         worth(drive(here), next)
     }

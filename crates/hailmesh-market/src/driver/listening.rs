@@ -5,25 +5,25 @@ use hailmesh_types::{Duration, Money, Resolution, Role, Tariff, Timestamp};
 use hailmesh_wire::DriverOffer;
 
 use super::Driver;
+use crate::codes::Notice;
 use crate::journal::SlotRef;
-use crate::matching::{CARS_TO_COMPARE, GoingRate, fare_as_time};
-use crate::output::Event;
+use crate::matching::{COMPARED_CARS_MIN, GoingRate, fare_as_time};
 use crate::shared::Shared;
 use crate::timers::Timer;
 use crate::topics::Width;
 
 /// A shorter absence is not worth it: after a node has left a topic, its peers do not take it back
 /// into the mesh for a minute (P13.2).
-const AWAY_LEAST: Duration = Duration::from_secs(60);
+const ABSENCE_MIN: Duration = Duration::from_secs(60);
 /// How long a free driver among many does not listen to the others, and by how much that
 /// varies.
 const CROWD_PAUSE: Duration = Duration::from_secs(180);
 const CROWD_PAUSE_JITTER: Duration = Duration::from_secs(60);
 /// How long it listens before it counts the others.
-const COUNT_AFTER: Duration = Duration::from_secs(15);
+const COUNT_DELAY: Duration = Duration::from_secs(15);
 /// Prices are compared for a ride of this length, in metres and time.
-const USUAL_M: u32 = 5_000;
-const USUAL: Duration = Duration::from_secs(900);
+const SAMPLE_RIDE_M: u32 = 5_000;
+const SAMPLE_RIDE_TIME: Duration = Duration::from_secs(900);
 
 impl Driver {
     /// Joins and leaves topics by place and situation (P13.2).
@@ -61,7 +61,7 @@ impl Driver {
         let crowd = shared.config.idle_crowd + shared.book.live_count(Role::Rider, shared.now);
         let few = || shared.count_near::<DriverOffer>(cell.centre()) < crowd;
         let pause = if stays || !self.offer.live || few() {
-            COUNT_AFTER
+            COUNT_DELAY
         } else {
             let pause = CROWD_PAUSE.saturating_add(shared.jitter(CROWD_PAUSE_JITTER));
             self.crowded_until = shared.now + pause;
@@ -97,7 +97,7 @@ impl Driver {
         }
         // An offer that is still out is withdrawn first.
         let Some(until) = self.ride_ends.map(|ends| ends - ahead) else { return };
-        if self.is_free() || self.offer.live || self.away || until < shared.now + AWAY_LEAST {
+        if self.is_free() || self.offer.live || self.away || until < shared.now + ABSENCE_MIN {
             return;
         }
         self.away = true;
@@ -118,7 +118,7 @@ impl Driver {
     /// Sets when a free driver checks whether it has to listen to other cars.
     pub(super) fn judge_crowd_later(&self, shared: &mut Shared) {
         if self.is_free() {
-            shared.timers.set(Timer::Listen, shared.now + COUNT_AFTER);
+            shared.timers.set(Timer::Listen, shared.now + COUNT_DELAY);
         }
     }
 
@@ -140,23 +140,20 @@ impl Driver {
             return;
         }
         let price = |tariff: &Tariff| {
-            let fare = tariff.fare(USUAL_M, USUAL, Duration::ZERO).ok()?;
+            let fare = tariff.fare(SAMPLE_RIDE_M, SAMPLE_RIDE_TIME, Duration::ZERO).ok()?;
             fare_as_time(None, Money { amount: fare.total, currency: tariff.currency })
         };
         let others = shared.book.drivers().filter_map(|other| other.offer.body().live.as_ref());
         let others: Vec<u64> = others.filter_map(|terms| price(&terms.tariff)).collect();
-        let Some(own) = price(&tariff).filter(|_| others.len() >= CARS_TO_COMPARE) else { return };
+        let Some(own) = price(&tariff).filter(|_| others.len() >= COMPARED_CARS_MIN) else { return };
         self.compared = Some(tariff);
         let rate = GoingRate::of(others);
         // A price of zero is no typing error.
-        let how = match own {
-            _ if rate.is_exceeded_tenfold(own) => "more than ten times",
-            1.. if rate.is_undercut_tenfold(own) => "less than a tenth of",
+        let notice = match own {
+            _ if rate.is_exceeded_tenfold(own) => Notice::PricesHigh,
+            1.. if rate.is_undercut_tenfold(own) => Notice::PricesLow,
             _ => return,
         };
-        let text = format!(
-            "your prices are {how} what other cars near you ask: `hailmesh offer` shows and changes them"
-        );
-        shared.notify(Event::Notice(text));
+        shared.tell(notice);
     }
 }

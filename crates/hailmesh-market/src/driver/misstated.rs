@@ -8,12 +8,13 @@ use hailmesh_types::{Amount, Cell, Duration, GeoPoint, Money};
 use hailmesh_wire::{EndReason, FareKind, tariff_of};
 
 use super::Driver;
+use crate::codes::Notice;
 use crate::command::Completion;
 use crate::exchange::Responder;
 use crate::handshake::DriverEvent;
 use crate::matching::RIDE_MAX_M;
-use crate::output::Event;
-use crate::ride::{Agreement, EndingTerms};
+use crate::ride::Agreement;
+use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
 
 /// How far a pickup and a destination may lie outside their cells, metres.
@@ -25,9 +26,9 @@ const ROUNDING_M: f64 = 10.0;
 const PARKED_M: f64 = 500.0;
 /// For so long after boarding the car is still at the pickup. Ending later would give a rider who holds back its
 /// destination a free ride.
-const AT_THE_KERB: Duration = Duration::from_secs(30);
+const END_AFTER_BOARDING_MAX: Duration = Duration::from_secs(30);
 /// The driver is told of a fare below this many quarters of its own estimate.
-const LOW_QUARTERS: u64 = 3;
+const LOW_FARE_QUARTERS: u64 = 3;
 
 impl Driver {
     /// Checks newly opened places. Returns whether that has ended the ride.
@@ -38,17 +39,14 @@ impl Driver {
             return false;
         }
         let one = one.clone();
-        let (name, is_misstated) = (shared.name_of(one.bound.ride), is_misstated(&one));
-        if !is_misstated || one.boarded_at.is_some_and(|at| shared.now > at + AT_THE_KERB) {
-            if let Some(text) = warning(shared, &one, is_misstated) {
-                shared.notify(Event::Notice(format!("{name}: {text}")));
+        let is_misstated = is_misstated(&one);
+        if !is_misstated || one.boarded_at.is_some_and(|at| shared.now > at + END_AFTER_BOARDING_MAX) {
+            if let Some(notice) = warning(shared, &one, is_misstated) {
+                shared.tell(notice);
             }
             return false;
         }
-        shared.notify(Event::Notice(format!(
-            "{name}: the rider asked for a shorter or another ride than this one, so your node has ended it: do \
-             not drive, nobody owes anything"
-        )));
+        shared.tell(Notice::MisstatedEnded { ride: shared.name_of(one.bound.ride) });
         let mut event = DriverEvent::Cancel;
         if one.is_boarded() {
             // After boarding only a bill leads to an end (P6.18). It is for nothing.
@@ -89,19 +87,15 @@ fn fares(shared: &Shared, one: &Agreement, to: GeoPoint) -> Option<(Amount, Amou
     Some((fare(dist_m, time)?, fare(request.dist, request.ride_time)?, dist_m))
 }
 
-fn warning(shared: &Shared, one: &Agreement, is_misstated: bool) -> Option<String> {
+fn warning(shared: &Shared, one: &Agreement, is_misstated: bool) -> Option<Notice> {
     let (own, stated, dist_m) = fares(shared, one, one.destination()?)?;
-    let more = Money { amount: own.saturating_sub(stated), currency: one.bound.currency };
-    let km = |metres: u32| f64::from(metres) / 1_000.0;
-    let (own_km, stated_km) = (km(dist_m), km(one.request.body().dist));
-    let facts =
-        format!("this ride is about {own_km:.1} km, and the rider's node has stated {stated_km:.1} km");
+    let sum = Money { amount: own.saturating_sub(stated), currency: one.bound.currency };
+    let (ride, stated_m) = (shared.name_of(one.bound.ride), one.request.body().dist);
     if is_misstated && own > stated {
-        Some(format!("{facts}, which cannot be true: your bill will ask for {more} more"))
+        Some(Notice::MisstatedBilled { ride, dist_m, stated_m, sum })
     } else {
-        (stated.minor() * 4 < own.minor() * LOW_QUARTERS).then(|| {
-            format!("{facts}: by your tariff it is worth {more} more, which you can ask for as an extra")
-        })
+        let is_low = stated.minor() * 4 < own.minor() * LOW_FARE_QUARTERS;
+        is_low.then_some(Notice::Underpriced { ride, dist_m, stated_m, sum })
     }
 }
 

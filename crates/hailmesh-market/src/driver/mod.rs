@@ -30,7 +30,8 @@ use std::collections::{BTreeMap, VecDeque};
 use hailmesh_types::{Cell, GeoPoint, PeerKey, PublicKey, StatementId, Tariff, Timestamp};
 use hailmesh_wire::{Counter, Request, Verified};
 
-use crate::command::{Answer, Command, CommandError, DriverProfile};
+use crate::codes::Refusal;
+use crate::command::{Answer, Command, DriverProfile};
 use crate::handshake::{DriverLane, LaneState};
 use crate::input::InboundId;
 use crate::journal::{RideId, SlotRef};
@@ -42,8 +43,8 @@ use crate::topics::published_cell::PublishedPosition;
 use crate::view::Wanted;
 
 use abuse_limits::AbuseLimits;
-use boarding::Asking;
-pub(crate) use boarding::{NO_MORE_CODES, boarding_refused};
+use boarding::PendingBoardAsk;
+pub(crate) use boarding::boarding_refused;
 use fake_demand::DemandCheck;
 use offer::OwnOffer;
 use shift_key::Shift;
@@ -68,7 +69,7 @@ pub(crate) struct Driver {
     free_since: Timestamp,
     /// Since when the open slot can be taken.
     open_since: Timestamp,
-    asking: Option<Asking>,
+    asking: Option<PendingBoardAsk>,
     /// When the ride under way is expected to end.
     ride_ends: Option<Timestamp>,
     /// Until then a passenger that has ended its ride may still be in the car.
@@ -201,7 +202,7 @@ impl Driver {
     }
 
     /// Carries out a command of the user that is not the same for both sides.
-    pub(crate) fn command(&mut self, shared: &mut Shared, command: Command) -> Result<Answer, CommandError> {
+    pub(crate) fn command(&mut self, shared: &mut Shared, command: Command) -> Result<Answer, Refusal> {
         match command {
             Command::GoOnline(profile) => self.go_online(shared, profile),
             Command::GoOffline => {
@@ -218,15 +219,9 @@ impl Driver {
             Command::Complete(ride, figures) => self.complete(shared, ride, figures),
             Command::EndAlone(ride) => self.end_alone(shared, ride),
             Command::NoShow(ride) => self.claim_no_show(shared, ride),
-            Command::SharePosition(_) => {
-                Err(CommandError::WrongRole("a driver's position goes to the rider of a firm ride by itself"))
-            }
-            Command::RequestRide(_) => {
-                Err(CommandError::WrongRole("this node drives: rides are requested from a rider node"))
-            }
-            Command::AcceptFare(..) => {
-                Err(CommandError::WrongRole("this is for the rider: this node drives"))
-            }
+            Command::SharePosition(_) => Err(Refusal::DriverAlwaysShares),
+            Command::RequestRide(_) => Err(Refusal::DriverCannotRequest),
+            Command::AcceptFare(..) => Err(Refusal::RidersOnly),
             Command::Move(_) | Command::Rate(..) | Command::Dispute(..) | Command::Shutdown => {
                 Ok(Answer::Done)
             }

@@ -5,30 +5,27 @@ use hailmesh_wire::{AnyStatement, DriverOffer, DriverTerms, Extensions, Verified
 
 use super::Driver;
 use super::own_offers::OwnOffers;
-use crate::command::{Answer, CommandError, DriverProfile};
+use crate::codes::{Notice, Refusal};
+use crate::command::{Answer, DriverProfile};
 use crate::journal::Record;
 use crate::matching::DECISION_PERIOD;
 use crate::output::{Event, Output};
-use crate::shared::{SEQ_BLOCK, Shared, spare_seq};
+use crate::shared::{SEQ_BLOCK_SIZE, Shared, spare_seq};
 use crate::tables::rates::Bucket;
 use crate::timers::Timer;
 use crate::topics::published_cell::PublishedPosition;
 
 /// How long a car publishes nothing if it is held again right after a ride.
-const QUIET_WHILE_HELD: Duration = Duration::from_secs(1);
+const HELD_PUBLISH_DELAY: Duration = Duration::from_secs(1);
 /// Least time between own offers, except for a burst of three (P13.9).
-const APART: Duration = Duration::from_secs(10);
+const OFFER_INTERVAL_MIN: Duration = Duration::from_secs(10);
 /// Several new addresses come within this time of each other.
-const ADDRESSES_COME: Duration = Duration::from_millis(100);
+const ADDRESS_DEBOUNCE: Duration = Duration::from_millis(100);
 /// Number of offers after a start that are refreshed early. Peers may have used up this author's rate limit
 /// just before its restart, and then they pass nothing on (P13.9).
-const FIRST_REFRESHES: u64 = 2;
+const EARLY_REFRESH_COUNT: u64 = 2;
 /// After a longer break a new shift begins (P14.9).
 const BREAK_MAX: Duration = Duration::from_secs(3_600);
-
-/// A driver that has named its home waits there in vain.
-const AT_HOME: &str = "no offer goes out near the home that you have named (`driver.home`): drive on, and riders see \
-                       you again";
 
 /// What the driver has offered under its present shift key.
 #[derive(Default)]
@@ -60,7 +57,7 @@ impl OwnOffer {
     fn next_seq(&mut self, shared: &mut Shared, key: PublicKey) -> u64 {
         self.seq += 1;
         if self.seq >= self.seq_limit {
-            self.seq_limit = self.seq + SEQ_BLOCK;
+            self.seq_limit = self.seq + SEQ_BLOCK_SIZE;
             shared.persist([Record::SeqReserved { key, below: self.seq_limit }]);
         }
         self.seq
@@ -72,19 +69,14 @@ impl Driver {
         &mut self,
         shared: &mut Shared,
         profile: DriverProfile,
-    ) -> Result<Answer, CommandError> {
-        profile.tariff.check().map_err(|error| CommandError::BadValue {
-            what: error.field,
+    ) -> Result<Answer, Refusal> {
+        profile.tariff.check().map_err(|error| Refusal::TariffOutOfBounds {
+            field: error.field,
             value: error.value.to_string(),
-            expected: "a value within the bounds of P4.4",
         })?;
         let precision = profile.precision;
         if !(7..=10).contains(&precision.get()) {
-            return Err(CommandError::BadValue {
-                what: "precision",
-                value: precision.get().to_string(),
-                expected: "7 to 10",
-            });
+            return Err(Refusal::PrecisionOutOfBounds { value: precision.get() });
         }
         let exact = self.place();
         self.position.iter_mut().for_each(|position| position.set_resolution(precision));
@@ -166,7 +158,7 @@ impl Driver {
     /// The driver has other addresses. Riders need them at once, and since the offer names them, its
     /// moment hides nothing.
     pub(crate) fn addresses_changed(&self, shared: &mut Shared) {
-        self.publish_after(shared, ADDRESSES_COME);
+        self.publish_after(shared, ADDRESS_DEBOUNCE);
     }
 
     fn publish_after(&self, shared: &mut Shared, delay: Duration) {
@@ -201,8 +193,8 @@ impl Driver {
     /// Publishes the offer of the open or held slot, as far as the author's rate limit allows.
     pub(crate) fn publish(&mut self, shared: &mut Shared) {
         let now = shared.now;
-        let refresh = if self.offer.published < FIRST_REFRESHES {
-            now + APART.saturating_add(shared.jitter(Duration::from_secs(2)))
+        let refresh = if self.offer.published < EARLY_REFRESH_COUNT {
+            now + OFFER_INTERVAL_MIN.saturating_add(shared.jitter(Duration::from_secs(2)))
         } else {
             shared.refresh_after()
         };
@@ -212,7 +204,7 @@ impl Driver {
         };
         if self.is_home(shared) {
             if !std::mem::replace(&mut self.offer.told_home, true) {
-                shared.notify(Event::Notice(AT_HOME.to_owned()));
+                shared.tell(Notice::AtHome);
             }
             return self.withdraw(shared);
         }
@@ -226,12 +218,12 @@ impl Driver {
         }
         // A car that is held before its offer is out publishes nothing, unless the hold takes long
         // (P6.21).
-        let told_by = self.free_since + QUIET_WHILE_HELD;
+        let told_by = self.free_since + HELD_PUBLISH_DELAY;
         if !self.is_free() && (self.offer.drafted || !self.offer.live) && now < told_by {
             return shared.timers.set(Timer::Publish, told_by);
         }
         let Some(offer) = self.current_offer(shared, cell) else {
-            return shared.timers.set(Timer::Publish, now + APART);
+            return shared.timers.set(Timer::Publish, now + OFFER_INTERVAL_MIN);
         };
         let seq = offer.body().seq;
         self.offer.drafted = false;
@@ -249,7 +241,7 @@ impl Driver {
         if has_ended || self.is_home(shared) {
             return None;
         }
-        let drafted = self.offer.drafted && shared.now < self.free_since + APART;
+        let drafted = self.offer.drafted && shared.now < self.free_since + OFFER_INTERVAL_MIN;
         let draft = self.offer.history.last().filter(|_| drafted);
         if let Some(draft) = draft.filter(|own| own.body().slot == self.lane.slot && own.body().cell == cell)
         {

@@ -7,7 +7,7 @@ use hailmesh_types::{Duration, StatementId, Timestamp};
 use hailmesh_wire::{DriverOffer, RejectReason, Signatures, Verified};
 
 /// Own offers remembered (P6.20).
-const KEPT: usize = 32;
+const OFFERS_MAX: usize = 32;
 /// Grace after the end of an offer's life, milliseconds (P9.2).
 const GRACE_MS: u32 = 30_000;
 
@@ -38,7 +38,7 @@ impl OwnOffers {
         while let Some(oldest) = self.older.pop_front_if(|oldest| is_over(oldest.expires, now)) {
             self.lapsed.push_back(oldest.id);
         }
-        while self.lapsed.len() + self.older.len() >= KEPT {
+        while self.lapsed.len() + self.older.len() >= OFFERS_MAX {
             if self.lapsed.pop_front().is_none() {
                 self.older.pop_front();
             }

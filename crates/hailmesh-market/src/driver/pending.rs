@@ -6,8 +6,10 @@ use hailmesh_wire::{Counter, Extensions, Frame, FrameContent, RejectReason, Requ
 
 use super::request::Plan;
 use super::{Collected, Driver, Pending, Requests};
-use crate::command::{Answer, CommandError};
-use crate::exchange::{About, Refusal, Responder};
+use crate::codes::{Reason, Refusal};
+use crate::command::Answer;
+use crate::exchange::frames::Rejection;
+use crate::exchange::{About, Responder};
 use crate::handshake::{DriverEvent, Guard};
 use crate::journal::RideId;
 use crate::output::Event;
@@ -18,9 +20,9 @@ use crate::view::{Trip, Wanted};
 /// Declined ride keys remembered; a key lives as long as one wanted ride.
 const DECLINED_MAX: usize = 64;
 /// How long a COUNTER is valid (P12).
-const COUNTER_VALID: Duration = Duration::from_secs(20);
+const COUNTER_TTL: Duration = Duration::from_secs(20);
 /// How long a driver collects REQUESTs when several riders may want it (P6.22).
-const COLLECT: Duration = Duration::from_millis(150);
+const COLLECT_WINDOW: Duration = Duration::from_millis(150);
 
 impl Requests {
     /// COUNTERs to this rider that still stand.
@@ -28,7 +30,7 @@ impl Requests {
         self.counters.values().filter(|counter| counter.body().to == *rider).count()
     }
 
-    fn take_pending(&mut self, shared: &mut Shared, ride: RideId) -> Result<Pending, CommandError> {
+    fn take_pending(&mut self, shared: &mut Shared, ride: RideId) -> Result<Pending, Refusal> {
         let pending = self.pending.remove(&ride);
         let pending = pending.ok_or_else(|| shared.wrong_state(ride, &[RideState::Requested]))?;
         shared.timers.clear(Timer::Pending(ride));
@@ -69,7 +71,7 @@ impl Driver {
             n: u8::try_from(self.requests.counters_to(&rider) + 1).unwrap_or(3).min(3),
             fare,
             eta: shared.eta(cell, request.body().pickup_cell),
-            valid: COUNTER_VALID,
+            valid: COUNTER_TTL,
             ext: Extensions::NONE,
         };
         let counter = shared.sign(&self.shift.signer, body);
@@ -94,7 +96,7 @@ impl Driver {
         reason: RejectReason,
     ) {
         let (rider, about, slot) = (*request.signer(), request.id(), Some(self.lane.slot));
-        let refusal = Refusal { to: rider, about, reason, slot, retry: Duration::ZERO };
+        let refusal = Rejection { to: rider, about, reason, slot, retry: Duration::ZERO };
         shared.reject(to, &self.shift.signer, &refusal);
     }
 
@@ -158,18 +160,14 @@ impl Driver {
 
     pub(super) fn on_pending_overdue(&mut self, shared: &mut Shared, ride: RideId) {
         if self.requests.pending.remove(&ride).is_some() {
-            shared.set_ride(ride, RideState::Expired, Some("no answer in time"));
+            shared.set_ride(ride, RideState::Expired, Some(Reason::RequestExpired));
         }
     }
 
     /// The user agrees to a REQUEST that waits (P5.9).
-    pub(super) fn accept_request(
-        &mut self,
-        shared: &mut Shared,
-        ride: RideId,
-    ) -> Result<Answer, CommandError> {
+    pub(super) fn accept_request(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
         if !shared.rides.contains_key(&ride) {
-            return Err(CommandError::UnknownRide(ride));
+            return Err(Refusal::UnknownRide { ride });
         }
         if !self.is_free() {
             let live = shared.agreements.values().find(|one| one.ended.is_none()).map(|one| one.bound.ride);
@@ -177,7 +175,7 @@ impl Driver {
             if live == Some(ride) {
                 return Ok(Answer::Ride(ride));
             }
-            return Err(CommandError::Busy(live.unwrap_or(ride)));
+            return Err(Refusal::Busy { ride: live.unwrap_or(ride) });
         }
         let pending = self.requests.pending.get(&ride);
         let pending = pending.ok_or_else(|| shared.wrong_state(ride, &[RideState::Requested]))?;
@@ -188,16 +186,12 @@ impl Driver {
             return Ok(Answer::Ride(ride));
         }
         self.requests.take_pending(shared, ride)?;
-        shared.set_ride(ride, RideState::Expired, Some("the request no longer fits the offer"));
+        shared.set_ride(ride, RideState::Expired, Some(Reason::OfferChanged));
         Err(shared.wrong_state(ride, &[RideState::Requested]))
     }
 
     /// The user does not agree.
-    pub(super) fn decline_request(
-        &mut self,
-        shared: &mut Shared,
-        ride: RideId,
-    ) -> Result<Answer, CommandError> {
+    pub(super) fn decline_request(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
         let Pending { request, peer, .. } = self.requests.take_pending(shared, ride)?;
         self.requests.decline_for_good(*request.signer());
         let mut to = Responder::toward(peer, *request.signer());
@@ -212,26 +206,21 @@ impl Driver {
         shared: &mut Shared,
         ride: RideId,
         fare: Amount,
-    ) -> Result<Answer, CommandError> {
+    ) -> Result<Answer, Refusal> {
         // A rider's node never auto-accepts more than the signed tariff (P5.10).
         if let Some(by_tariff) = self.requests.pending.get(&ride).map(|pending| pending.wanted.by_tariff)
             && fare > by_tariff
         {
-            return Err(CommandError::BadValue {
-                what: "fare",
-                value: "above your tariff".to_owned(),
-                expected: "at most what your tariff says; to ask more, change the prices of your offer",
-            });
+            return Err(Refusal::FareAboveTariff);
         }
         let pending = self.requests.pending.get(&ride);
         if pending.is_some_and(|pending| !shared.coop.allows_fare(pending.request.body(), fare)) {
-            let value = "below the co-op's fare band".to_owned();
-            return Err(CommandError::BadValue { what: "fare", value, expected: "a fare within it" });
+            return Err(Refusal::FareBelowBand);
         }
         let Pending { request, peer, .. } = self.requests.take_pending(shared, ride)?;
         let mut to = Responder::toward(peer, *request.signer());
         self.counter(shared, &mut to, &request, fare);
-        shared.set_ride(ride, RideState::Declined, Some("another fare was proposed"));
+        shared.set_ride(ride, RideState::Declined, Some(Reason::Countered));
         Ok(Answer::Ride(ride))
     }
 
@@ -242,7 +231,7 @@ impl Driver {
             return to.refuse(RejectReason::Busy);
         }
         self.requests.collected.push(Collected { exchange: to.defer(), peer, request });
-        shared.timers.set_by(Timer::Collect, shared.now + COLLECT);
+        shared.timers.set_by(Timer::Collect, shared.now + COLLECT_WINDOW);
     }
 
     /// Answers the REQUEST that is worth most first; the table refuses the others.

@@ -16,17 +16,17 @@ use crate::shared::Shared;
 use crate::view::Repositioning;
 
 /// How long a car has stood before it is sent elsewhere: most find a rider sooner.
-const STOOD: Duration = Duration::from_secs(10);
+const IDLE_TIME_MIN: Duration = Duration::from_secs(10);
 /// A rider so near is about to be served from here.
-pub(super) const NEAR: Duration = Duration::from_secs(60);
+pub(super) const SERVED_DRIVE_MAX: Duration = Duration::from_secs(60);
 /// A rider that has waited longer has drawn its cars, and may not exist.
-const YOUNG: Duration = Duration::from_secs(180);
+const RIDER_WAIT_MAX: Duration = Duration::from_secs(180);
 /// Most waiting riders that a driver counts. The nearest few are only the edge of a shortage.
 const COUNTED_MAX: usize = 512;
 /// A place draws a car for every so many riders there, rounded up: cars that drop off serve the others.
 const RIDERS_PER_CAR: u32 = 2;
 /// Riders at so many places are no shortage. Each further place lets every place draw one car more.
-const FEW_PLACES: u32 = 3;
+const SHORTAGE_THRESHOLD: u32 = 3;
 
 impl Driver {
     /// Where this car is to go, if it is free.
@@ -34,7 +34,7 @@ impl Driver {
         let here = self.cell().filter(|_| self.online && self.is_free())?;
         if self.demand.is_distrusted(now) {
             self.way_back(shared, here)
-        } else if now >= self.free_since + STOOD {
+        } else if now >= self.free_since + IDLE_TIME_MIN {
             self.shortage(shared, here, now)
         } else {
             None
@@ -56,15 +56,15 @@ impl Driver {
             return None;
         }
         let mut waiting: BTreeMap<Cell, u32> = BTreeMap::new();
-        for rider in riders.iter().filter(|rider| now < rider.booked.since + YOUNG) {
+        for rider in riders.iter().filter(|rider| now < rider.booked.since + RIDER_WAIT_MAX) {
             *waiting.entry(rider.booked.offer.body().cell).or_default() += 1;
         }
-        let most = u32::try_from(waiting.len()).unwrap_or(u32::MAX).saturating_sub(FEW_PLACES);
+        let most = u32::try_from(waiting.len()).unwrap_or(u32::MAX).saturating_sub(SHORTAGE_THRESHOLD);
         let wanted =
             waiting.iter().map(|(place, riders)| (*place, riders.div_ceil(RIDERS_PER_CAR).min(most)));
         let cell = self.place_of(shared, here, wanted.filter(|(_, cars)| *cars > 0).collect(), now)?;
         let drive = shared.drive(here, cell);
-        let goes = drive > NEAR && is_near(shared, here, cell);
+        let goes = drive > SERVED_DRIVE_MAX && is_near(shared, here, cell);
         goes.then(|| Repositioning { cell, drive, riders: waiting[&cell] })
     }
 
@@ -81,8 +81,10 @@ impl Driver {
             let centre = place.centre();
             // The bits of numbers that are not negative have the order of the numbers.
             let own = (here.distance_m(centre).to_bits(), self.shift.key, place);
-            let others =
-                shared.book.nearest_drivers(centre, now).filter(move |(car, _)| now >= car.since + STOOD);
+            let others = shared
+                .book
+                .nearest_drivers(centre, now)
+                .filter(move |(car, _)| now >= car.since + IDLE_TIME_MIN);
             let others = others.map(move |(car, far)| (far.centre_m.to_bits(), *car.key(), place));
             others.take_while(move |other| *other < own).chain([own])
         });

@@ -11,7 +11,8 @@ use hailmesh_wire::{
 
 use super::Driver;
 use super::invite::is_near;
-use crate::exchange::{Refusal, Responder};
+use crate::exchange::Responder;
+use crate::exchange::frames::Rejection;
 use crate::handshake::{DriverEvent, DriverWrite, Guard};
 use crate::journal::{Bound, Record, SecretPurpose};
 use crate::matching::{StraightLine, TravelTime, least_ride_time, may_offer};
@@ -107,7 +108,7 @@ impl Driver {
                 let from = || shared.origin(to.peer);
                 if let Some(until) = self.abuse.hold_budget.refused_until(shared.now, from, to.peer) {
                     let (slot, retry) = (Some(self.lane.slot), Duration::between(shared.now, until));
-                    let refusal = Refusal { to: rider, about: id, reason: RejectReason::Rate, slot, retry };
+                    let refusal = Rejection { to: rider, about: id, reason: RejectReason::Rate, slot, retry };
                     return shared.reject(to, &self.shift.signer, &refusal);
                 }
                 !may_be_vouched(shared, request.body()) || self.abuse.allows_origin(shared, to)

@@ -7,13 +7,14 @@ use hailmesh_wire::{
 };
 
 use super::Driver;
-use crate::command::{Answer, CommandError, Completion};
+use crate::codes::{Notice, Refusal};
+use crate::command::{Answer, Completion};
 use crate::exchange::Responder;
 use crate::handshake::DriverEvent;
 use crate::journal::{RideId, SlotRef};
 use crate::matching::Spot;
-use crate::output::Event;
-use crate::ride::{Agreement, EndingTerms, NoShowTerms};
+use crate::ride::Agreement;
+use crate::ride::ending::{EndingTerms, NoShowTerms};
 use crate::shared::Shared;
 use crate::timers::Timer;
 
@@ -29,7 +30,7 @@ impl Driver {
         shared: &mut Shared,
         ride: RideId,
         eta: Duration,
-    ) -> Result<Answer, CommandError> {
+    ) -> Result<Answer, Refusal> {
         let slot = shared.firm_slot(ride, &[RideState::Firm, RideState::EnRoute])?;
         say_en_route(shared, slot, eta);
         Ok(Answer::Ride(ride))
@@ -47,9 +48,9 @@ impl Driver {
     }
 
     /// P8.3: at the pickup.
-    pub(super) fn arrive(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, CommandError> {
+    pub(super) fn arrive(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
         let slot = shared.firm_slot(ride, &[RideState::Firm, RideState::EnRoute])?;
-        let one = shared.agreements.get(&slot).ok_or(CommandError::UnknownRide(ride))?;
+        let one = shared.agreements.get(&slot).ok_or(Refusal::UnknownRide { ride })?;
         let pickup = one.pickup().map(|pickup| pickup.point);
         let pickup_cell = one.request.body().pickup_cell;
         let (to, agreement_id) = (one.counterparty(), one.bound.agreement);
@@ -73,14 +74,12 @@ impl Driver {
         shared: &mut Shared,
         ride: RideId,
         figures: Completion,
-    ) -> Result<Answer, CommandError> {
-        let unknown = || CommandError::UnknownRide(ride);
+    ) -> Result<Answer, Refusal> {
+        let unknown = || Refusal::UnknownRide { ride };
         let slot = shared.firm_slot(ride, &[RideState::InProgress])?;
         let one = shared.agreements.get(&slot).ok_or_else(unknown)?;
         if one.completes().len() >= usize::from(shared.config.limits.complete) {
-            return Err(CommandError::Boarding(
-                "no more final fares can be proposed: wait for the rider, or end the ride alone",
-            ));
+            return Err(Refusal::TooManyBills);
         }
         // A driver who presses the button twice does not want another bill, without the tolls.
         if figures == Completion::default() && one.complete.is_some() && !one.is_declined() {
@@ -91,11 +90,7 @@ impl Driver {
         let last = one.complete.as_ref().map(|complete| complete.body());
         let dist = figures.dist_m.or(last.map(|last| last.dist));
         if accept.fare_kind == FareKind::Metered && dist.is_none() {
-            return Err(CommandError::BadValue {
-                what: "distance",
-                value: "missing".to_owned(),
-                expected: "how far you drove, since the ride had no destination",
-            });
+            return Err(Refusal::DistanceMissing);
         }
         let (tariff, confirm) = tariff_of(one.offer.body()).zip(one.confirm.as_ref()).ok_or_else(unknown)?;
         let driven = || Duration::between(one.boarded_at.unwrap_or(shared.now), shared.now);
@@ -114,19 +109,11 @@ impl Driver {
         let shortfall = super::misstated::shortfall(shared, one).filter(|_| is_plain);
         let extra = figures.extra.or(shortfall).unwrap_or(Amount::ZERO);
         let fare = final_fare(tariff, request, accept, one.counter.is_some(), measured, extra);
-        let fare = fare.map_err(|error| CommandError::BadValue {
-            what: "fare",
-            value: error.to_string(),
-            expected: "at most 1,000,000,000,000 minor units",
-        })?;
+        let fare = fare.map_err(|error| Refusal::FareTooLarge { detail: error.to_string() })?;
         if let Some(discount) = figures.discount.filter(|discount| *discount > fare.total) {
             let currency = tariff.currency;
-            let money = |amount| Money { amount, currency }.to_string();
-            return Err(CommandError::BadValue {
-                what: "discount",
-                value: format!("{} on a fare of {}", money(discount), money(fare.total)),
-                expected: "at most the fare",
-            });
+            let money = |amount| Money { amount, currency };
+            return Err(Refusal::DiscountAboveFare { discount: money(discount), fare: money(fare.total) });
         }
         let fare = fare.less(figures.discount.unwrap_or(Amount::ZERO)).rounded(request.ext.cash_step());
         let body = Complete {
@@ -156,7 +143,7 @@ impl Driver {
     // ---- ends ----
 
     /// P6.14: ends a ride before boarding, or declines one that waits for the user.
-    pub(super) fn cancel(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, CommandError> {
+    pub(super) fn cancel(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
         match shared.slot_to_cancel(ride)? {
             Some(slot) => {
                 let rider = shared.agreements.get(&slot).map(Agreement::counterparty);
@@ -171,41 +158,30 @@ impl Driver {
     /// P8.15: there is no way to the rider.
     pub(crate) fn leave_silent(&mut self, shared: &mut Shared, slot: SlotRef) {
         let Some(ride) = shared.agreements.get(&slot).map(|one| one.bound.ride) else { return };
-        shared.notify(Event::Notice(format!(
-            "{}: the rider's node has not said where to come, so yours has cancelled: you are free again",
-            shared.name_of(ride)
-        )));
+        shared.tell(Notice::PickupMissing { ride: shared.name_of(ride) });
         let terms = EndingTerms { reason: EndReason::Unreachable, ..EndingTerms::default() };
         self.apply_with(shared, &mut Responder::none(), slot.key, DriverEvent::Cancel, None, terms);
     }
 
     /// P6.15, P9.6: the rider did not come.
-    pub(super) fn claim_no_show(
-        &mut self,
-        shared: &mut Shared,
-        ride: RideId,
-    ) -> Result<Answer, CommandError> {
-        let (slot, ending) = shared.claim_no_show(ride, |one: &Agreement| {
-            let tariff = tariff_of(one.offer.body());
-            let fee = tariff.map(|tariff| Amount::from_minor(tariff.no_show_fee.into()).unwrap_or_default());
-            NoShowTerms {
-                since: one.waits_since(),
-                wait: one.no_show_wait(),
-                fee: fee.unwrap_or_default().min(one.accept.body().fare),
-                allowed: &[RideState::Arrived],
-            }
+    pub(super) fn claim_no_show(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
+        let (slot, ending) = shared.claim_no_show(ride, |one: &Agreement| NoShowTerms {
+            since: one.waits_since(),
+            wait: one.no_show_wait(),
+            fee: one.no_show_fee().unwrap_or_default(),
+            allowed: &[RideState::Arrived],
         })?;
         self.apply_with(shared, &mut Responder::none(), slot.key, DriverEvent::NoShow, None, ending);
         Ok(Answer::Ride(ride))
     }
 
     /// P6.18: ends a ride after boarding without the rider's signature.
-    pub(super) fn end_alone(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, CommandError> {
+    pub(super) fn end_alone(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
         let slot = shared.slot_of_ride(ride)?;
         let one = shared.agreements.get(&slot).filter(|one| one.is_boarded() && one.ended.is_none());
         let Some(one) = one else { return Err(shared.wrong_state(ride, &[RideState::InProgress])) };
         if one.complete.is_none() {
-            return Err(CommandError::Boarding("propose the final fare first: complete the ride"));
+            return Err(Refusal::NotCompleted);
         }
         self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::EndAlone);
         Ok(Answer::Ride(ride))

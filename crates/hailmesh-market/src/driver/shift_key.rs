@@ -7,7 +7,7 @@ use hailmesh_types::{Duration, PublicKey, Role, StatementId, Timestamp};
 use hailmesh_wire::{Credential, Extensions, Replacement, Replaces, ShiftCert, Verified};
 
 use super::Driver;
-use crate::coop::credential_of;
+use crate::coop::credential::credential_of;
 use crate::handshake::{DriverLane, DriverSlot, Held};
 use crate::journal::{KeyRecord, Record, SecretSeed};
 use crate::output::Event;
@@ -18,12 +18,12 @@ use crate::timers::Timer;
 /// Life of a shift key, at most 12 h (P17.4).
 const SHIFT_LIFE: Duration = Duration::from_secs(12 * 3_600);
 /// How long before its end a shift key is replaced, if the lane is free.
-const ROTATE_BEFORE: Duration = Duration::from_secs(1_800);
+const ROTATION_LEAD_TIME: Duration = Duration::from_secs(1_800);
 /// When to try again while the lane is bound.
-const ROTATE_RETRY: Duration = Duration::from_secs(60);
+const ROTATION_RETRY_DELAY: Duration = Duration::from_secs(60);
 /// The driver waits for a certificate that begins at most this much later, because clocks are never
 /// exact.
-const AHEAD: Duration = Duration::from_secs(60);
+const CLOCK_SKEW_MAX: Duration = Duration::from_secs(60);
 
 /// When the shift keys of a journal were certified: no two windows may overlap (E7).
 #[derive(Default)]
@@ -131,7 +131,7 @@ impl Shift {
     fn rotate_at(&self) -> Timestamp {
         let cut = self.windows.known.iter().any(|(from, _)| *from == self.until);
         let is_last = self.named().is_some() && self.until < self.from + SHIFT_LIFE;
-        if cut || is_last { self.until } else { self.until - ROTATE_BEFORE }
+        if cut || is_last { self.until } else { self.until - ROTATION_LEAD_TIME }
     }
 
     /// The credential that the certificate names.
@@ -166,7 +166,7 @@ impl Shift {
     /// begun. If the clock was ahead at the start, no peer takes the certificate yet, and it covers
     /// nothing that is signed now (P8.9).
     fn is_usable(&self, now: Timestamp) -> bool {
-        now < self.rotate_at() && self.from <= now + AHEAD
+        now < self.rotate_at() && self.from <= now + CLOCK_SKEW_MAX
     }
 
     fn record(&self, now: Timestamp) -> KeyRecord {
@@ -247,7 +247,7 @@ impl Driver {
         };
         let begins = shared.coop.member.as_ref().map(|member| member.credential.body().from);
         let due = begins.filter(|from| *from > now).map_or(due, |from| due.min(from));
-        shared.timers.set(Timer::Rotate, due.max(now + ROTATE_RETRY));
+        shared.timers.set(Timer::Rotate, due.max(now + ROTATION_RETRY_DELAY));
     }
 
     /// P16.3: replaces the shift key. The node still answers for what continues under the old one.
@@ -293,7 +293,7 @@ impl Driver {
     /// The shift key nears its end: planned replacement happens only in FREE (P16.3).
     pub(super) fn rotate_key(&mut self, shared: &mut Shared) {
         if !self.is_free() || !self.requests.pending.is_empty() || shared.halted == Some(Halt::Shutdown) {
-            return shared.timers.set(Timer::Rotate, shared.now + ROTATE_RETRY);
+            return shared.timers.set(Timer::Rotate, shared.now + ROTATION_RETRY_DELAY);
         }
         // A copy of this home may still be heard, and a new key would hide it (P11.9).
         if shared.now < shared.quiet_until {

@@ -5,17 +5,19 @@ use hailmesh_types::{Duration, Money, PublicKey, StatementId, Timestamp};
 use hailmesh_wire::{EndReason, Extensions, Kind, Outcome, RejectReason, Void};
 
 use super::Driver;
-use crate::exchange::{Refusal, Responder, outlives_end};
+use crate::codes::Notice;
+use crate::exchange::frames::Rejection;
+use crate::exchange::{Responder, outlives_end};
 use crate::handshake::{DriverEvent, DriverSend, DriverWrite};
 use crate::input::Origin;
 use crate::journal::{Record, SlotRef};
-use crate::output::Event;
-use crate::ride::{Agreement, EndingTerms};
+use crate::ride::Agreement;
+use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
 /// The user is told that its node refuses an address if the refusal lasts at least this long.
-const REFUSAL_NOTICE: Duration = Duration::from_secs(60);
+const REFUSAL_NOTICE_MIN: Duration = Duration::from_secs(60);
 
 impl Driver {
     /// Applies an event to the lane of `key` and does what it asks for.
@@ -89,7 +91,7 @@ impl Driver {
         // ended shift is over for good; a hold may end soon.
         let is_over = reason == RejectReason::Busy && (self.is_firm() || !self.online);
         let retry = if is_over { shared.config.timers.offer_ttl } else { Duration::ZERO };
-        let refusal = Refusal { to: rider, about, reason, slot: Some(self.lane.slot), retry };
+        let refusal = Rejection { to: rider, about, reason, slot: Some(self.lane.slot), retry };
         shared.reject(to, &self.shift.signer, &refusal);
     }
 
@@ -138,12 +140,8 @@ impl Driver {
             let kept = Duration::between(one.bound.at, shared.now);
             let browser = one.is_from_browser.then(|| one.peer());
             let refused = self.abuse.hold_budget.note(shared.now, origin, browser, kept);
-            if refused >= REFUSAL_NOTICE {
-                shared.notify(Event::Notice(format!(
-                    "riders who share an address have booked this car and left it again, so your node \
-                     refuses riders from there for {} min",
-                    refused.as_millis().div_ceil(60_000)
-                )));
+            if refused >= REFUSAL_NOTICE_MIN {
+                shared.tell(Notice::RidersRefused { time_ms: refused });
             }
         }
         if let Some(boarded) = one.boarded_at.filter(|_| outcome == Outcome::Completed) {
@@ -186,12 +184,7 @@ impl Driver {
         let wait = shared.config.timers.cosign;
         self.occupied_until = self.ride_ends.unwrap_or(shared.now).min(shared.now + wait);
         let fare = Money { amount: one.owed(shared.now, shared.here.as_ref()), currency: one.bound.currency };
-        let name = shared.name_of(one.bound.ride);
-        shared.notify(Event::Notice(format!(
-            "{name}: the rider ended the ride without signing a bill, and the receipt claims {fare}; your next \
-             offer goes out in at most {} s, or as soon as you offer rides again",
-            wait.as_millis() / 1_000
-        )));
+        shared.tell(Notice::EndedUnsigned { ride: shared.name_of(one.bound.ride), sum: fare, time_ms: wait });
     }
 }
 

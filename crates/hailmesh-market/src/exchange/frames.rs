@@ -3,27 +3,27 @@
 use std::sync::Arc;
 
 use hailmesh_types::{Duration, PeerKey, PublicKey, StatementId, Timestamp};
-use hailmesh_wire::{Address, AnyStatement, Extensions, Frame, Header, Kind, Reject, RejectReason};
+use hailmesh_wire::{AddedStatement, Address, AnyStatement, Extensions, Frame, Kind, Reject, RejectReason};
 
 use super::{About, Responder};
 use crate::input::OutboundId;
-use crate::journal::SlotRef;
+use crate::journal::{Record, SlotRef};
 use crate::output::Output;
 use crate::shared::{Shared, Signer};
 use crate::timers::Timer;
 
 /// The longest `retry` of a REJECT (P4.8), and the extension that holds a longer one (P20.2).
 const RETRY_MAX: Duration = Duration::from_secs(600);
-const LONG_RETRY: u16 = 0x0050;
+const LONG_RETRY_EXTENSION: u16 = 0x0050;
 
 /// After which time a REJECT says that it is worth asking again.
 pub(crate) fn retry_of(reject: &Reject) -> Duration {
-    let long = reject.ext.get(LONG_RETRY).and_then(|bytes| bytes.try_into().ok());
+    let long = reject.ext.get(LONG_RETRY_EXTENSION).and_then(|bytes| bytes.try_into().ok());
     long.map_or(reject.retry, |bytes| Duration::from_millis(u32::from_be_bytes(bytes)))
 }
 
 /// A refusal, and what it says beside its reason.
-pub(crate) struct Refusal {
+pub(crate) struct Rejection {
     pub(crate) to: PublicKey,
     pub(crate) about: StatementId,
     pub(crate) reason: RejectReason,
@@ -34,6 +34,23 @@ pub(crate) struct Refusal {
 }
 
 impl Shared {
+    /// Puts a statement of ours into the outbox and gives its record. It is first sent at `due`.
+    pub(crate) fn queue(
+        &mut self,
+        slot: SlotRef,
+        kind: Kind,
+        statement: StatementId,
+        bytes: &Arc<[u8]>,
+        due: Timestamp,
+    ) -> Option<Record> {
+        let one = self.agreements.get(&slot)?;
+        let (to, peer) = (one.counterparty(), one.peer());
+        let periods = self.config.timers;
+        self.outbox.put(slot, statement, kind, peer, Arc::clone(bytes), due, &periods);
+        self.arm_outbox();
+        Some(Record::OutboxPut { slot, statement, to, peer, bytes: Arc::clone(bytes), at: due })
+    }
+
     /// Sends a frame to a peer: as the answer if the peer waits for one, otherwise in a new
     /// exchange.
     pub(crate) fn send(
@@ -150,9 +167,10 @@ impl Shared {
     }
 
     /// Signs and sends a refusal, and repeats the same one for ten minutes (P6.2).
-    pub(crate) fn reject(&mut self, responder: &mut Responder, signer: &Signer, refusal: &Refusal) {
-        let Refusal { to, about, reason, slot, retry } = *refusal;
-        let long = (retry > RETRY_MAX).then(|| (LONG_RETRY, retry.as_millis().to_be_bytes().to_vec()));
+    pub(crate) fn reject(&mut self, responder: &mut Responder, signer: &Signer, refusal: &Rejection) {
+        let Rejection { to, about, reason, slot, retry } = *refusal;
+        let long =
+            (retry > RETRY_MAX).then(|| (LONG_RETRY_EXTENSION, retry.as_millis().to_be_bytes().to_vec()));
         let ext = Extensions::new(long.into_iter().collect()).unwrap_or(Extensions::NONE);
         let body = Reject { to, issued: self.now, about, reason, slot, retry: retry.min(RETRY_MAX), ext };
         let statement = self.sign(signer, body);
@@ -172,8 +190,8 @@ impl Shared {
     /// The checks of P5.6 before the signature. Returns a statement that passes, and answers the
     /// others.
     pub(crate) fn open(&mut self, to: &mut Responder, bytes: Vec<u8>) -> Option<AnyStatement> {
-        // Another version, or a kind that this one does not know.
-        if Header::peek(&bytes).is_ok_and(|header| header.kind().is_err()) {
+        // Another version, or a kind that this node does not handle.
+        if AddedStatement::decode(&bytes).is_some() {
             to.refuse(RejectReason::Unsupported);
             return None;
         }

@@ -1,6 +1,6 @@
 //! Frames to and from one peer (P5): what is answered, what is repeated, what is kept.
 
-mod frames;
+pub(crate) mod frames;
 mod outbox;
 mod responder;
 
@@ -14,7 +14,6 @@ use crate::tables::HashKey;
 use crate::tables::rates::Buckets;
 use crate::tables::sorted::SortedMap;
 
-pub(crate) use frames::{Refusal, retry_of};
 pub(crate) use outbox::{Outbox, outlives_end};
 pub(crate) use responder::{ReplyCache, Responder};
 

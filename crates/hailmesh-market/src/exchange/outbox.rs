@@ -8,8 +8,7 @@ use hailmesh_wire::Kind;
 
 use crate::config::Timers as Periods;
 use crate::input::OutboundId;
-use crate::journal::{Record, SlotRef};
-use crate::shared::Shared;
+use crate::journal::SlotRef;
 use crate::tables::sorted::SortedMap;
 
 /// After this long a row is sent only when STATUS asks for it, milliseconds (P12). The sum of the
@@ -166,25 +165,6 @@ impl Outbox {
             row.next = now;
             row.in_flight = None;
         }
-    }
-}
-
-impl Shared {
-    /// Puts a statement of ours into the outbox and gives its record. It is first sent at `due`.
-    pub(crate) fn queue(
-        &mut self,
-        slot: SlotRef,
-        kind: Kind,
-        statement: StatementId,
-        bytes: &Arc<[u8]>,
-        due: Timestamp,
-    ) -> Option<Record> {
-        let one = self.agreements.get(&slot)?;
-        let (to, peer) = (one.counterparty(), one.peer());
-        let periods = self.config.timers;
-        self.outbox.put(slot, statement, kind, peer, Arc::clone(bytes), due, &periods);
-        self.arm_outbox();
-        Some(Record::OutboxPut { slot, statement, to, peer, bytes: Arc::clone(bytes), at: due })
     }
 }
 

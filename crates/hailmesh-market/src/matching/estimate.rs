@@ -4,15 +4,16 @@
 use hailmesh_types::{Cell, Class, Duration, GeoPoint, Resolution};
 use hailmesh_wire::Outcome;
 
-use super::{DETOUR, DRIVE_MAX, Pace, Spot, StraightLine, least_ride_time, ride_length, rounded_up};
+use super::{
+    DETOUR_FACTOR, DRIVE_MAX, Pace, RIDE_MAX_M, Spot, StraightLine, least_ride_time, ride_length, rounded_up,
+};
 use crate::journal::SlotRef;
 use crate::shared::Shared;
 
-/// The greatest length and time that a REQUEST can state (P4.5).
-pub(crate) const RIDE_MAX_M: u32 = 500_000;
+/// The greatest time that a REQUEST can state (P4.5).
 const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
 /// A node that starts, or gets a new map, learns from so many of its last rides. Each costs a route.
-const RELEARNED: usize = 64;
+const RELEARNED_RIDES_MAX: usize = 64;
 
 impl Shared {
     /// The expected drive of a vehicle.
@@ -42,7 +43,7 @@ impl Shared {
             return (dist_m.clamp(1, RIDE_MAX_M), self.pace.correct(self.now, time).max(least).min(RIDE_MAX));
         }
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most half the globe")]
-        let dist_m = ((from.distance_m(to) * DETOUR).ceil() as u32).clamp(1, RIDE_MAX_M);
+        let dist_m = ((from.distance_m(to) * DETOUR_FACTOR).ceil() as u32).clamp(1, RIDE_MAX_M);
         let drive = self.travel.drive(Spot::Point(from), Spot::Point(to));
         if drive < DRIVE_MAX {
             return (dist_m, drive);
@@ -69,7 +70,7 @@ impl Shared {
         let ridden = self.agreements.values().filter_map(|one| Some((one.boarded_at?, one.slot())));
         let mut ridden: Vec<_> = ridden.collect();
         ridden.sort_unstable();
-        for (_, slot) in &ridden[ridden.len().saturating_sub(RELEARNED)..] {
+        for (_, slot) in &ridden[ridden.len().saturating_sub(RELEARNED_RIDES_MAX)..] {
             self.learn_from(*slot);
         }
     }

@@ -18,16 +18,19 @@ use hailmesh_types::{Amount, Duration};
 pub use candidates::{
     Candidate, DriverWant, Exclusion, Explain, Query, RiderWant, SearchReport, search_drivers, search_riders,
 };
-pub(crate) use estimate::RIDE_MAX_M;
 pub(crate) use pace::Pace;
-pub(crate) use price::{CARS_TO_COMPARE, GoingRate, inflated, is_high, ride_length, usual_ms, with_headroom};
+pub(crate) use price::{
+    COMPARED_CARS_MIN, GoingRate, inflated, is_high, ride_length, usual_ms, with_headroom,
+};
 pub use price::{fare_as_time, hour_value};
 pub use reach::Reach;
-pub(crate) use travel::{DETOUR, least_ride_time};
+pub(crate) use travel::{DETOUR_FACTOR, least_ride_time};
 pub use travel::{DRIVE_MAX, Spot, StraightLine, TravelTime};
 
 /// Statements give times in steps of 30 s (P14.6).
 pub const ETA_STEP: Duration = Duration::from_secs(30);
+/// The greatest length that a REQUEST can state (P4.5).
+pub(crate) const RIDE_MAX_M: u32 = 500_000;
 /// Shortest time between two decisions on the offers.
 pub(crate) const DECISION_PERIOD: Duration = Duration::from_millis(100);
 /// Greatest benefit of one car for a rider: all greater ones count the same.

@@ -3,24 +3,24 @@
 
 use hailmesh_types::{Duration, Timestamp};
 
-const HOURS: usize = 24;
+const HOURS_PER_DAY: usize = 24;
 /// The least and the greatest correction.
-const FACTOR: (f64, f64) = (0.5, 2.0);
+const FACTOR_RANGE: (f64, f64) = (0.5, 2.0);
 /// A ride that differs from its estimate by more than this factor was no plain drive.
-const OUTLIER: f64 = 3.0;
+const OUTLIER_FACTOR: f64 = 3.0;
 /// Shorter rides are mostly boarding.
-const SHORTEST: Duration = Duration::from_secs(120);
+const RIDE_TIME_MIN: Duration = Duration::from_secs(120);
 /// The map counts as much as so many seconds of riding.
 const PRIOR_S: f64 = 900.0;
 /// How much a ride counts for the hours beside its own, and for all others.
-const NEIGHBOUR: f64 = 0.5;
-const ELSE: f64 = 0.1;
+const ADJACENT_HOUR_WEIGHT: f64 = 0.5;
+const OTHER_HOUR_WEIGHT: f64 = 0.1;
 /// What is left of an earlier ride's weight after each new one of the same hour.
-const FADING: f64 = 0.95;
+const DECAY_FACTOR: f64 = 0.95;
 
 /// For each hour of the day in UTC, weighted sums of the seconds that rides were expected to take, and took.
 #[derive(Debug, Default)]
-pub(crate) struct Pace(Option<Box<[(f64, f64); HOURS]>>);
+pub(crate) struct Pace(Option<Box<[(f64, f64); HOURS_PER_DAY]>>);
 
 fn hour(at: Timestamp) -> usize {
     usize::try_from(at.as_millis() / 3_600_000 % 24).unwrap_or_default()
@@ -30,16 +30,18 @@ impl Pace {
     /// Takes a ride that began at a time.
     pub(crate) fn learn(&mut self, at: Timestamp, expected: Duration, took: Duration) {
         let [expected_s, took_s] = [expected, took].map(|time| f64::from(time.as_millis()) / 1_000.0);
-        if expected < SHORTEST || !(1.0 / OUTLIER..=OUTLIER).contains(&(took_s / expected_s)) {
+        if expected < RIDE_TIME_MIN
+            || !(1.0 / OUTLIER_FACTOR..=OUTLIER_FACTOR).contains(&(took_s / expected_s))
+        {
             return;
         }
         for (other, sums) in self.0.get_or_insert_default().iter_mut().enumerate() {
-            let weight = match (other + HOURS - hour(at)) % HOURS {
+            let weight = match (other + HOURS_PER_DAY - hour(at)) % HOURS_PER_DAY {
                 0 => 1.0,
-                1 | 23 => NEIGHBOUR,
-                _ => ELSE,
+                1 | 23 => ADJACENT_HOUR_WEIGHT,
+                _ => OTHER_HOUR_WEIGHT,
             };
-            let kept = 1.0 - weight * (1.0 - FADING);
+            let kept = 1.0 - weight * (1.0 - DECAY_FACTOR);
             *sums = (sums.0 * kept + weight * expected_s, sums.1 * kept + weight * took_s);
         }
     }
@@ -49,7 +51,7 @@ impl Pace {
     pub(crate) fn correct(&self, at: Timestamp, time: Duration) -> Duration {
         let Some(sums) = &self.0 else { return time };
         let (expected_s, took_s) = sums[hour(at)];
-        let factor = ((took_s + PRIOR_S) / (expected_s + PRIOR_S)).clamp(FACTOR.0, FACTOR.1);
+        let factor = ((took_s + PRIOR_S) / (expected_s + PRIOR_S)).clamp(FACTOR_RANGE.0, FACTOR_RANGE.1);
         Duration::from_millis((f64::from(time.as_millis()) * factor) as u32)
     }
 }
@@ -58,7 +60,7 @@ impl Pace {
 mod tests {
     use super::*;
 
-    const MINUTES: Duration = Duration::from_secs(600);
+    const RIDE_TIME: Duration = Duration::from_secs(600);
 
     fn at(hour: u64) -> Timestamp {
         Timestamp::from_millis((500_016 + hour) * 3_600_000).unwrap()
@@ -67,19 +69,19 @@ mod tests {
     #[test]
     fn a_slow_hour_counts_most_for_itself_and_at_most_twice() {
         let mut pace = Pace::default();
-        (0..3).for_each(|_| pace.learn(at(23), MINUTES, Duration::from_secs(900)));
-        let times = [23, 24, 12].map(|hour| pace.correct(at(hour), MINUTES));
-        assert!(times[0] > times[1] && times[1] > times[2] && times[2] > MINUTES, "{times:?}");
-        (0..100).for_each(|_| pace.learn(at(23), MINUTES, Duration::from_secs(1_700)));
-        assert_eq!(pace.correct(at(47), MINUTES), Duration::from_secs(1_200));
+        (0..3).for_each(|_| pace.learn(at(23), RIDE_TIME, Duration::from_secs(900)));
+        let times = [23, 24, 12].map(|hour| pace.correct(at(hour), RIDE_TIME));
+        assert!(times[0] > times[1] && times[1] > times[2] && times[2] > RIDE_TIME, "{times:?}");
+        (0..100).for_each(|_| pace.learn(at(23), RIDE_TIME, Duration::from_secs(1_700)));
+        assert_eq!(pace.correct(at(47), RIDE_TIME), Duration::from_secs(1_200));
     }
 
     #[test]
     fn a_trial_or_a_forgotten_ride_teaches_nothing() {
         let mut pace = Pace::default();
-        pace.learn(at(8), MINUTES, Duration::from_secs(5));
-        pace.learn(at(8), MINUTES, Duration::from_secs(7_200));
+        pace.learn(at(8), RIDE_TIME, Duration::from_secs(5));
+        pace.learn(at(8), RIDE_TIME, Duration::from_secs(7_200));
         pace.learn(at(8), Duration::from_secs(30), Duration::from_secs(80));
-        assert_eq!(pace.correct(at(8), MINUTES), MINUTES);
+        assert_eq!(pace.correct(at(8), RIDE_TIME), RIDE_TIME);
     }
 }

@@ -49,26 +49,27 @@ const HOUR_VALUES: [(u64, &str); 33] = [
 ];
 
 /// Currencies that have kept their value for decades, and those that are pegged to one of them.
-const STABLE: &str = "USD EUR GBP CHF JPY CAD AUD NZD SGD HKD NOK SEK DKK AED SAR QAR BHD KWD OMR JOD";
+const STABLE_CURRENCIES: &str =
+    "USD EUR GBP CHF JPY CAD AUD NZD SGD HKD NOK SEK DKK AED SAR QAR BHD KWD OMR JOD";
 /// How many times too low the table may be for a stable currency, and for another one. This bounds what a
 /// stranger with several keys gets from a rider who has heard no other car.
 const INFLATION_MAX: (u64, u64) = (3, 30);
 /// So many cars show what is usual in a place.
-pub(crate) const CARS_TO_COMPARE: usize = 3;
+pub(crate) const COMPARED_CARS_MIN: usize = 3;
 
 /// A fare of more than so many tenths of the median of cars nearby needs the user's agreement, unless it
 /// is usual for such a ride.
-const MEDIAN_TENTHS: u64 = 15;
+const MEDIAN_FACTOR_TENTHS: u64 = 15;
 /// The same for a fare above so many times the usual one. The median says nothing about a single
 /// car, and nothing true about many false ones.
-const USUAL_TIMES: u64 = 3;
-/// A usual ride costs what the rider earns in so many times its duration, and [`USUAL_MORE`].
-const RIDE_TIMES: u64 = 2;
-/// See [`RIDE_TIMES`].
-const USUAL_MORE: u64 = 900_000;
+const HIGH_FARE_FACTOR: u64 = 3;
+/// A usual ride costs what the rider earns in so many times its duration, and [`BASE_FARE_MS`].
+const RIDE_TIME_FACTOR: u64 = 2;
+/// See [`RIDE_TIME_FACTOR`].
+const BASE_FARE_MS: u64 = 900_000;
 /// An agreed fare may grow by this many thousandths through waiting before the node asks its user
 /// (P9.4), unless the user has set a limit.
-const HEADROOM: u64 = 250;
+const HEADROOM_PER_MILLE: u64 = 250;
 
 /// The value of an hour to a rider: its own setting for that currency, or else the table's. None
 /// for money that people do not earn, such as gold.
@@ -87,7 +88,7 @@ pub(crate) fn inflated(own: Option<Money>, currency: Currency) -> Option<Money> 
     if own.is_some_and(|own| own.currency == currency) {
         return None;
     }
-    let times = if currency.is_among(STABLE) { INFLATION_MAX.0 } else { INFLATION_MAX.1 };
+    let times = if currency.is_among(STABLE_CURRENCIES) { INFLATION_MAX.0 } else { INFLATION_MAX.1 };
     let amount = Amount::from_minor(hour_value(None, currency)?.minor() * times).ok()?;
     Some(Money { amount, currency })
 }
@@ -109,12 +110,12 @@ pub(crate) fn ride_length(dist_m: u32, ride_time: Duration, speed_kmh: u16) -> D
 
 /// What a ride of this length usually costs, as time.
 pub(crate) fn usual_ms(ride_time: Duration) -> u64 {
-    RIDE_TIMES * u64::from(ride_time.as_millis()) + USUAL_MORE
+    RIDE_TIME_FACTOR * u64::from(ride_time.as_millis()) + BASE_FARE_MS
 }
 
 /// The most that any ride of this length costs, as time, without a limit of the user's own.
 pub(crate) fn dearest_ms(ride_time: Duration) -> u64 {
-    USUAL_TIMES * usual_ms(ride_time)
+    HIGH_FARE_FACTOR * usual_ms(ride_time)
 }
 
 /// Whether a fare is so high that a rider first looks for other cars for a while.
@@ -139,7 +140,7 @@ impl GoingRate {
     /// costs, that the user has to set a limit.
     #[must_use]
     pub(crate) fn is_dear(&self, fare_ms: u64, ride_time: Duration) -> bool {
-        fare_ms > (self.0.saturating_mul(MEDIAN_TENTHS) / 10).max(usual_ms(ride_time))
+        fare_ms > (self.0.saturating_mul(MEDIAN_FACTOR_TENTHS) / 10).max(usual_ms(ride_time))
     }
 
     /// The same rate for a ride of another length.
@@ -172,7 +173,7 @@ impl GoingRate {
 /// included, where the user has named no limit.
 #[must_use]
 pub(crate) fn with_headroom(fare: Amount) -> Amount {
-    Amount::from_minor(fare.minor() + fare.minor() * HEADROOM / 1_000).unwrap_or(Amount::MAX)
+    Amount::from_minor(fare.minor() + fare.minor() * HEADROOM_PER_MILLE / 1_000).unwrap_or(Amount::MAX)
 }
 
 #[cfg(test)]

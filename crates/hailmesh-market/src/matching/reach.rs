@@ -30,19 +30,19 @@
 
 use hailmesh_types::{Duration, Timestamp};
 
-use super::travel::DETOUR;
+use super::travel::DETOUR_FACTOR;
 
 /// Of several idle cars the nearer ones invite first: a car waits a second for every so many seconds
 /// of driving. Otherwise a whole street would invite one rider.
-const HEAD_START: u32 = 40;
+const INVITE_DELAY_DIVISOR: u32 = 40;
 
 /// The time after which a pair reaches twice as far, chosen from simulations of a rush hour with 3,000 to
 /// 5,000 cars.
-const STRETCH: Duration = Duration::from_secs(6);
+const REACH_DOUBLING_TIME: Duration = Duration::from_secs(6);
 
 /// A rider that has waited so long reaches twice as far. A shorter time serves more riders and makes the
 /// mean wait longer (ADR 0010).
-const AGEING: Duration = Duration::from_secs(300);
+const WAIT_DOUBLING_TIME: Duration = Duration::from_secs(300);
 
 /// No pair waits for a shorter drive than this, seconds.
 const LEAST_S: f64 = 40.0;
@@ -69,7 +69,7 @@ impl Reach {
             return None;
         }
         // As the crow flies, km/s.
-        let speed = f64::from(speed_kmh.max(1)) / 3_600.0 / DETOUR;
+        let speed = f64::from(speed_kmh.max(1)) / 3_600.0 / DETOUR_FACTOR;
         let for_two_s = (3.0 / (std::f64::consts::PI * flow_per_s_km2 * speed * speed)).cbrt();
         let near_s = (for_two_s / 2.0).max(LEAST_S);
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most an hour")]
@@ -79,13 +79,13 @@ impl Reach {
     /// [`Reach::near`] for a rider that had waited so long when the car became free.
     #[must_use]
     pub fn aged(&self, near: Duration, waited: Duration) -> Duration {
-        grown(near, waited, AGEING)
+        grown(near, waited, WAIT_DOUBLING_TIME)
     }
 
     /// The longest drive for a pair that has been there together for so long.
     #[must_use]
     pub fn limit(&self, near: Duration, together: Duration) -> Duration {
-        grown(near, together, STRETCH)
+        grown(near, together, REACH_DOUBLING_TIME)
     }
 
     /// From when on a car invites a rider. It is free since its last ride, and its slot is open since a
@@ -101,7 +101,7 @@ impl Reach {
     ) -> Timestamp {
         let together = free.max(waiting).min(now);
         let idle = Duration::between(free.max(open).min(now), now);
-        let turn = Duration::from_millis(drive.min(idle).as_millis() / HEAD_START);
+        let turn = Duration::from_millis(drive.min(idle).as_millis() / INVITE_DELAY_DIVISOR);
         self.due(near, drive, together).max(together + turn)
     }
 
@@ -112,7 +112,8 @@ impl Reach {
         let Some(near) = near else { return together };
         // The limit gains near / stretch a millisecond.
         let missing = u64::from(drive.saturating_sub(near).as_millis());
-        let ms = (missing * u64::from(STRETCH.as_millis())).div_ceil(u64::from(near.as_millis()).max(1));
+        let ms = (missing * u64::from(REACH_DOUBLING_TIME.as_millis()))
+            .div_ceil(u64::from(near.as_millis()).max(1));
         together + Duration::from_millis(u32::try_from(ms).unwrap_or(u32::MAX))
     }
 }

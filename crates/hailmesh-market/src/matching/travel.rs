@@ -3,11 +3,11 @@
 use hailmesh_types::{Cell, Class, Duration, GeoPoint};
 
 /// Roads are longer than great circles: the usual detour factor of a city.
-pub(crate) const DETOUR: f64 = 1.3;
+pub(crate) const DETOUR_FACTOR: f64 = 1.3;
 /// The longest time that a statement can hold (P4.6); longer drives count as this.
 pub const DRIVE_MAX: Duration = Duration::from_secs(7_200);
 /// A driver knows the destination only by its cell: its estimate may be wrong by this.
-const ROUGHLY: Duration = Duration::from_secs(300);
+const ESTIMATE_TOLERANCE: Duration = Duration::from_secs(300);
 
 /// An end of a drive, as exactly as the node that asks knows it.
 ///
@@ -61,7 +61,7 @@ pub trait TravelTime: Send + Sync {
 /// The least `ride_time` that a driver with these times accepts (P6.20): two thirds of its own estimate.
 /// Otherwise the rider would pay for less time than the ride takes.
 pub(crate) fn least_ride_time(travel: &dyn TravelTime, pickup: Cell, drop: Cell) -> Duration {
-    let estimate = travel.drive(Spot::Cell(pickup), Spot::Cell(drop)).saturating_sub(ROUGHLY);
+    let estimate = travel.drive(Spot::Cell(pickup), Spot::Cell(drop)).saturating_sub(ESTIMATE_TOLERANCE);
     Duration::from_millis(estimate.saturating_mul(2).as_millis().div_ceil(3))
 }
 
@@ -77,7 +77,8 @@ impl StraightLine {
     #[must_use]
     pub fn over(self, distance_m: f64) -> Duration {
         let metres_per_ms = f64::from(self.speed_kmh.max(1)) / 3_600.0;
-        let ms = (DETOUR * distance_m / metres_per_ms).ceil().clamp(0.0, f64::from(DRIVE_MAX.as_millis()));
+        let ms =
+            (DETOUR_FACTOR * distance_m / metres_per_ms).ceil().clamp(0.0, f64::from(DRIVE_MAX.as_millis()));
         // Between 0 and two hours, and a whole number.
         #[expect(
             clippy::cast_possible_truncation,

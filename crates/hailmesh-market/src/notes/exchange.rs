@@ -8,7 +8,7 @@ use hailmesh_wire::limits::NOTES_MAX;
 use hailmesh_wire::{Kind, Note, NoteContent, RejectReason, RideState, Verified};
 
 use super::notebook::Notebook;
-use crate::command::CommandError;
+use crate::codes::{Notice, Refusal};
 use crate::exchange::Responder;
 use crate::journal::SlotRef;
 use crate::output::Event;
@@ -36,25 +36,25 @@ impl Notebook {
     }
 }
 
-const fn other_side(own: Role) -> &'static str {
+const fn other_side(own: Role) -> Role {
     match own {
-        Role::Driver => "rider",
-        Role::Rider => "driver",
+        Role::Driver => Role::Rider,
+        Role::Rider => Role::Driver,
     }
 }
 
 /// Why this side cannot say this now, if so.
-fn hurdle(one: &Agreement, book: &Notebook, content: &NoteContent) -> Option<&'static str> {
+fn hurdle(one: &Agreement, book: &Notebook, content: &NoteContent) -> Option<Refusal> {
     let is_payment = matches!(content, NoteContent::Tip(_) | NoteContent::Paid { .. });
     Some(match content {
-        NoteContent::Paid { .. } if one.ended.is_none() => "a ride is paid after its end",
-        NoteContent::Tip(_) if one.state() != RideState::Completed => "a tip follows a completed ride",
-        _ if is_payment && book.paid().is_some() => "this ride is paid already",
+        NoteContent::Paid { .. } if one.ended.is_none() => Refusal::PaymentTooEarly,
+        NoteContent::Tip(_) if one.state() != RideState::Completed => Refusal::TipTooEarly,
+        _ if is_payment && book.paid().is_some() => Refusal::AlreadyPaid,
         // Each side's own records need its word, whether or not the other's node takes it.
         NoteContent::Paid { .. } | NoteContent::Agreed(_) if book.room_for(content) > 0 => return None,
-        _ if book.is_refused => "the other side's app is too old to take messages",
-        NoteContent::Tip(_) if book.room_for(content) == 0 => "the tip cannot be changed again",
-        _ if book.room_for(content) == 0 => "no more messages can be sent in this ride",
+        _ if book.is_refused => Refusal::MessagesUnsupported,
+        NoteContent::Tip(_) if book.room_for(content) == 0 => Refusal::TooManyTips,
+        _ if book.room_for(content) == 0 => Refusal::TooManyMessages,
         _ => return None,
     })
 }
@@ -66,27 +66,26 @@ impl Shared {
     }
 
     /// Signs a note, stores it, and sends it in its turn.
-    pub(crate) fn send_note(&mut self, slot: SlotRef, mut content: NoteContent) -> Result<(), CommandError> {
-        let too_late = || CommandError::Boarding("messages end a day after the ride");
+    pub(crate) fn send_note(&mut self, slot: SlotRef, mut content: NoteContent) -> Result<(), Refusal> {
+        let too_late = || Refusal::MessagesClosed;
         let one = self.agreements.get(&slot).ok_or_else(too_late)?;
         if one.firm_at.is_none() {
             return Err(self.wrong_state(one.bound.ride, &[RideState::Firm]));
         }
         if !content.may_come_from(one.role()) {
-            return Err(CommandError::WrongRole(match one.role() {
-                Role::Driver => "only the rider can say that",
-                Role::Rider => "only the driver can say that",
-            }));
+            return Err(match one.role() {
+                Role::Driver => Refusal::RidersNote,
+                Role::Rider => Refusal::DriversNote,
+            });
         }
         if !content.is_well_formed() {
-            let value = "that is empty or too long".to_owned();
-            return Err(CommandError::BadValue { what: "text", value, expected: "1 to 600 bytes" });
+            return Err(Refusal::MessageMalformed);
         }
         let signer =
             self.keys.signer(&slot.key).filter(|_| one.takes_notes(self.now)).ok_or_else(too_late)?;
         let mut book = one.notebook();
         if let Some(why) = hurdle(one, &book, &content) {
-            return Err(CommandError::Boarding(why));
+            return Err(why);
         }
         if let NoteContent::Paid { payee, .. } = &mut content {
             *payee = book.payee().map(|entry| entry.note.id());
@@ -179,8 +178,7 @@ impl Shared {
         book.is_refused = !is_taken;
         self.keep_notes(slot, &book);
         if loses_message {
-            let name = self.name_of(ride);
-            self.notify(Event::Notice(format!("{name}: the {other}'s app is too old to take messages")));
+            self.tell(Notice::MessageUndeliverable { ride: self.name_of(ride), to: other });
         }
     }
 
@@ -206,7 +204,7 @@ impl Shared {
             return to.refuse(RejectReason::Busy);
         }
         let (slot, ride, role) = (one.slot(), one.bound.ride, one.role());
-        let sender = if role == Role::Driver { Role::Rider } else { Role::Driver };
+        let sender = other_side(role);
         // What does not count uses up its number all the same.
         let content =
             body.read().filter(|content| content.may_come_from(sender)).filter(|content| match content {
@@ -224,8 +222,7 @@ impl Shared {
         self.keep_notes(slot, &book);
         to.nothing();
         if is_message {
-            let (name, other) = (self.name_of(ride), other_side(role));
-            self.notify(Event::Notice(format!("{name}: a new message from the {other}")));
+            self.tell(Notice::NewMessage { ride: self.name_of(ride), from: sender });
         }
     }
 }

@@ -12,7 +12,7 @@ use crate::journal::{Record, SecretPurpose};
 use crate::ride::Agreement;
 
 /// How long after the end of a ride notes still pass (P26.3).
-const AFTER_END: Duration = Duration::from_secs(24 * 3_600);
+const WINDOW_AFTER_END: Duration = Duration::from_secs(24 * 3_600);
 
 /// A note, and what it says.
 pub(super) struct Entry {
@@ -83,7 +83,7 @@ impl Notebook {
 impl Agreement {
     /// Whether notes pass now.
     pub(crate) fn takes_notes(&self, now: Timestamp) -> bool {
-        self.firm_at.is_some() && self.ended.is_none_or(|ended| now < ended.at + AFTER_END)
+        self.firm_at.is_some() && self.ended.is_none_or(|ended| now < ended.at + WINDOW_AFTER_END)
     }
 
     /// The driver's claim, if the rider has agreed to it (P9.10).

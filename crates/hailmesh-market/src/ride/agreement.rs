@@ -7,11 +7,10 @@ use hailmesh_types::{
 };
 use hailmesh_wire::{
     Accept, Address, Body, Complete, Confirm, ContactCard, Cosign, Counter, Dispute, DriverOffer, DropPlace,
-    EnRoute, Figures, Kind, Opening, Outcome, PickupPlace, Request, RideState, Signatures, Signed, Verified,
-    final_fare, tariff_of,
+    EnRoute, Figures, Kind, MemberCard, Opening, Outcome, PickupPlace, Request, RideState, Signatures,
+    Signed, Verified, final_fare, tariff_of,
 };
 
-use crate::coop::CardState;
 use crate::input::Origin;
 use crate::journal::{Bound, Record, SecretPurpose, SlotRef};
 use crate::tables::rates::Bucket;
@@ -21,6 +20,17 @@ use crate::tables::sorted::SortedMap;
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 /// Least time after its arrival before a driver may claim a no-show (P9.6).
 const NO_SHOW_WAIT: Duration = Duration::from_secs(180);
+
+/// What a rider has of the card of its driver.
+#[derive(Debug, Clone, Default)]
+pub(crate) enum CardState {
+    #[default]
+    Unasked,
+    Asked(Timestamp),
+    Known(Arc<MemberCard>),
+    /// Another card has come. Asking again would only use up what a relay carries for the ride.
+    Wrong,
+}
 
 /// A place, and when a party was there.
 #[derive(Debug, Clone, Copy)]

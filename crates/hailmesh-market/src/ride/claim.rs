@@ -7,7 +7,7 @@ use hailmesh_types::{Amount, Role};
 use hailmesh_wire::{Kind, NoteContent, Release, Void};
 
 use super::agreement::{Agreement, decoded};
-use crate::command::CommandError;
+use crate::codes::Refusal;
 use crate::journal::SlotRef;
 use crate::shared::Shared;
 
@@ -47,28 +47,20 @@ impl Agreement {
 
 impl Shared {
     /// The rider's user agrees to the claim that it has seen.
-    pub(crate) fn agree_to_claim(
-        &mut self,
-        slot: SlotRef,
-        total: Option<Amount>,
-    ) -> Result<(), CommandError> {
+    pub(crate) fn agree_to_claim(&mut self, slot: SlotRef, total: Option<Amount>) -> Result<(), Refusal> {
         let Some(one) = self.agreements.get(&slot) else { return Ok(()) };
         let agreed = one.agreed_claim();
         let Some(total) = total else {
-            return Err(CommandError::Boarding(
-                "the ride has ended with a claim: name the total that you accept",
-            ));
+            return Err(Refusal::ClaimNeedsTotal);
         };
         if agreed.or(one.claim()) != Some(total) {
-            return Err(CommandError::Boarding(
-                "this is not the total that the driver asks for: look at the ride again",
-            ));
+            return Err(Refusal::OtherTotal);
         }
         if agreed.is_some() {
             return Ok(());
         }
         if !self.may_sign_notes(one, self.now) {
-            return Err(CommandError::Boarding("a claim can be agreed to for a day; you can still pay it"));
+            return Err(Refusal::ClaimExpired);
         }
         self.send_note(slot, NoteContent::Agreed(total))
     }

@@ -2,12 +2,13 @@
 //! state, so each warning ends with its cause.
 
 use hailmesh_types::{Amount, Money, Role, Timestamp};
-use hailmesh_wire::{Complete, FareKind, ItemCode, Kind, Void};
+use hailmesh_wire::{Complete, FareKind, ItemCode, Kind, Void, tariff_of};
 
 use super::agreement::{Agreement, decoded};
+use super::view::disputes;
+use crate::codes::{Objection, Reason};
 use crate::journal::RideId;
 use crate::marketplace::{Marketplace, Side};
-use crate::view::BillObjection;
 
 /// The warnings about a ride, and what its bill is made of. The default is that of a ride without either.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -22,11 +23,19 @@ pub struct RideDetails {
     /// Whether the other side of a firm ride has said nothing for so long that either may end it (P9.5).
     pub is_out_of_reach: bool,
     /// Each reason why the rider's user decides on the bill or the claim that waits (P9.4).
-    pub objections: Vec<BillObjection>,
+    pub objections: Vec<Objection>,
     /// What the bill is made of, unless the ride has ended without its signature.
     pub bill: Option<BillParts>,
     /// The bills that the rider declined before it signed a fare (P8.14).
     pub settled: Vec<Money>,
+    /// The reason of each step in the ride's [`history`](crate::RideView::history). The journal keeps none.
+    pub reasons: Vec<Option<Reason>>,
+    /// The reason of each of its [`disputes`](crate::RideView::disputes); none for a person's own words.
+    pub dispute_reasons: Vec<Option<Reason>>,
+    /// What the driver may claim if the rider does not come (P9.6).
+    pub no_show_fee: Option<Money>,
+    /// Until when cancelling is free by the tariff (P9.5).
+    pub cancel_free_until: Option<Timestamp>,
 }
 
 /// A bill as people read it: `ride` + `waiting` + `extra` − `discount` is its total.
@@ -54,6 +63,7 @@ impl Marketplace {
             None => None,
         };
         let mut details = one.map(Agreement::details).unwrap_or_default();
+        details.reasons = entry.history.iter().map(|change| change.reason.clone()).collect();
         let refusal = entry.refusal.filter(|refusal| now < refusal.until);
         details.is_refused = refusal.is_some();
         details.refused_until = refusal.filter(|refusal| refusal.is_told).map(|refusal| refusal.until);
@@ -89,7 +99,15 @@ impl Agreement {
         });
         let settled = bills.filter(|_| self.is_fare_signed()).map(|bill| money(bill.body().total)).collect();
         let bill = self.complete.as_ref().filter(|_| self.ended.is_none() || self.is_cosigned());
-        RideDetails { bill: bill.map(|bill| self.parts(bill.body())), settled, ..RideDetails::default() }
+        let tariff = tariff_of(self.offer.body());
+        RideDetails {
+            bill: bill.map(|bill| self.parts(bill.body())),
+            settled,
+            dispute_reasons: disputes(self).iter().map(|(_, dispute)| Reason::of_dispute(dispute)).collect(),
+            no_show_fee: self.no_show_fee().map(money),
+            cancel_free_until: self.firm_at.zip(tariff).map(|(at, tariff)| at + tariff.cancel_free),
+            ..RideDetails::default()
+        }
     }
 
     /// Items 7 and 8 also bring the figures to the agreed fare (P9.3), so extra and discount are differences.

@@ -6,7 +6,7 @@ use hailmesh_wire::{
 };
 
 use super::agreement::{Agreement, Ending, decoded};
-use crate::command::CommandError;
+use crate::codes::{Reason, Refusal};
 use crate::journal::{Record, RideId, SlotRef};
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -34,9 +34,13 @@ pub(crate) struct NoShowTerms {
     pub(crate) allowed: &'static [RideState],
 }
 
-/// Why a driver's ride is over.
-const LOST_TO_NEARER: &str = "a nearer car took the rider, while cancelling was free by your tariff";
-const MISSTATED: &str = "the rider's request did not fit its real pickup or destination";
+impl Agreement {
+    /// What the driver may claim if the rider does not come, at most the agreed fare (P9.6).
+    pub(crate) fn no_show_fee(&self) -> Option<Amount> {
+        let fee = Amount::from_minor(tariff_of(self.offer.body())?.no_show_fee.into()).ok()?;
+        Some(fee.min(self.accept.body().fare))
+    }
+}
 
 impl Shared {
     /// P9.5: what it costs this side to cancel now, at most the agreed fare. Nothing if the car is or
@@ -80,8 +84,8 @@ impl Shared {
                 self.admission.remember(&identity, Level::L1);
             }
             if role == Role::Driver {
-                let why = self.has_lost_to_nearer(&slot).then_some(LOST_TO_NEARER);
-                let why = why.or(self.is_ended_as_misstated(&slot).then_some(MISSTATED));
+                let why = self.has_lost_to_nearer(&slot).then_some(Reason::LostToNearerCar);
+                let why = why.or(self.is_ended_as_misstated(&slot).then_some(Reason::Misstated));
                 self.set_ride(ride, shown, why);
             }
         }
@@ -133,7 +137,7 @@ impl Shared {
     }
 
     /// P6.14, P7.12: the live slot of a ride that can still be cancelled, if it has one.
-    pub(crate) fn slot_to_cancel(&self, ride: RideId) -> Result<Option<SlotRef>, CommandError> {
+    pub(crate) fn slot_to_cancel(&self, ride: RideId) -> Result<Option<SlotRef>, Refusal> {
         let allowed = [
             RideState::Requested,
             RideState::Held,
@@ -142,7 +146,7 @@ impl Shared {
             RideState::EnRoute,
             RideState::Arrived,
         ];
-        let entry = self.rides.get(&ride).ok_or(CommandError::UnknownRide(ride))?;
+        let entry = self.rides.get(&ride).ok_or(Refusal::UnknownRide { ride })?;
         if !allowed.contains(&entry.state) {
             return Err(self.wrong_state(ride, &allowed));
         }
@@ -156,16 +160,16 @@ impl Shared {
         &mut self,
         ride: RideId,
         terms: impl Fn(&Agreement) -> NoShowTerms,
-    ) -> Result<(SlotRef, EndingTerms), CommandError> {
+    ) -> Result<(SlotRef, EndingTerms), Refusal> {
         let slot = self.slot_of_ride(ride)?;
-        let one = self.agreements.get(&slot).ok_or(CommandError::UnknownRide(ride))?;
+        let one = self.agreements.get(&slot).ok_or(Refusal::UnknownRide { ride })?;
         let NoShowTerms { since, wait, fee, allowed } = terms(one);
         let Some(since) = since.filter(|_| one.is_firm() && !one.is_boarded()) else {
             return Err(self.wrong_state(ride, allowed));
         };
         let possible = since + wait;
         if self.now < possible {
-            return Err(CommandError::TooEarly(possible.millis_since(self.now).div_ceil(1_000)));
+            return Err(Refusal::TooEarly { time_ms: Duration::between(self.now, possible) });
         }
         // P9.7: a STATUS of the other side that names ARRIVED raises the grade.
         let heard = one.last_statement(Kind::Status, false).map(|stored| stored.bytes.to_vec());
@@ -179,7 +183,7 @@ impl Shared {
             heard: heard.filter(|bytes| bytes.len() <= 400),
             ext: Extensions::NONE,
         };
-        let signer = self.keys.signer(&slot.key).ok_or(CommandError::UnknownRide(ride))?;
+        let signer = self.keys.signer(&slot.key).ok_or(Refusal::UnknownRide { ride })?;
         let no_show = self.sign(&signer, body);
         let id = no_show.id();
         let mut records: Vec<Record> = Vec::new();

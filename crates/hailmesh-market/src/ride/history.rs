@@ -7,14 +7,16 @@ use std::sync::Arc;
 use hailmesh_types::{NetworkName, Private, Role, Timestamp};
 use hailmesh_wire::{RideState, Signatures};
 
-use super::agreement::{Agreement, Ending, Missing, StoredStatement};
+use super::agreement::{Agreement, CardState, Ending, Missing, StoredStatement};
+use super::details::RideDetails;
 use super::view::{receipt_of, view_of};
-use super::{Ride, RideDetails};
-use crate::coop::{CardState, Vouched, vouched};
+use super::{Ride, StateChange};
+use crate::coop::Vouched;
+use crate::coop::vehicle::vouched;
 use crate::journal::{Bound, Record, RecoverError, RideId, SecretPurpose, SlotRef};
 use crate::marketplace::Marketplace;
 use crate::notes::{RideNotes, notes_of};
-use crate::view::{RideView, Step};
+use crate::view::RideView;
 
 /// A ride that is in the store, read back from the records of all its slots.
 #[derive(Debug)]
@@ -130,7 +132,7 @@ impl Ride {
         {
             // A count of wrong codes repeats the phase it happened in.
             if last != Some(state) {
-                self.history.push(Step { at, state, reason: None });
+                self.history.push(StateChange { at, state, reason: None });
             }
             last = Some(state);
         }

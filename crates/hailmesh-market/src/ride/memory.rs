@@ -3,12 +3,11 @@
 use hailmesh_types::{AgreementId, Role, StatementId, Timestamp};
 use hailmesh_wire::RideState;
 
-use super::{Agreement, Ride};
-use crate::command::CommandError;
+use super::{Agreement, Ride, StateChange};
+use crate::codes::{Reason, Refusal};
 use crate::journal::{RideId, SlotRef};
-use crate::output::Event;
 use crate::shared::Shared;
-use crate::view::Step;
+use crate::update::Update;
 
 /// Rides remembered in memory; the oldest that are over go first.
 const RIDES_MAX: usize = 1_024;
@@ -17,23 +16,23 @@ const AGREEMENTS_MAX: usize = 512;
 
 impl Shared {
     /// Adds a state to a ride's history and tells the user.
-    pub(crate) fn set_ride(&mut self, ride: RideId, state: RideState, reason: Option<&str>) {
+    pub(crate) fn set_ride(&mut self, ride: RideId, state: RideState, reason: Option<Reason>) {
         let at = self.now;
         let Some(entry) = self.rides.get_mut(&ride) else { return };
         if entry.state == state && reason.is_none() {
             return;
         }
         entry.state = state;
-        entry.history.push(Step { at, state, reason: reason.map(str::to_owned) });
+        entry.history.push(StateChange { at, state, reason: reason.clone() });
         let role = entry.role;
-        self.notify(Event::Ride { ride, role, state, reason: reason.map(str::to_owned) });
+        self.tell(Update::Ride { ride, role, state, reason });
     }
 
     pub(crate) fn new_ride(&mut self, role: Role) -> RideId {
         let random = u128::from_le_bytes(self.random());
         let ride = RideId::new(self.now, random);
         self.add_ride(ride, role, self.now);
-        self.notify(Event::Ride { ride, role, state: RideState::Requested, reason: None });
+        self.tell(Update::Ride { ride, role, state: RideState::Requested, reason: None });
         ride
     }
 
@@ -67,16 +66,16 @@ impl Shared {
     }
 
     /// The slot of a ride that a command is about.
-    pub(crate) fn slot_of_ride(&self, ride: RideId) -> Result<SlotRef, CommandError> {
-        let entry = self.rides.get(&ride).ok_or(CommandError::UnknownRide(ride))?;
+    pub(crate) fn slot_of_ride(&self, ride: RideId) -> Result<SlotRef, Refusal> {
+        let entry = self.rides.get(&ride).ok_or(Refusal::UnknownRide { ride })?;
         let live = entry.slot.filter(|slot| self.agreements.contains_key(slot));
         live.ok_or_else(|| self.wrong_state(ride, &[RideState::Firm]))
     }
 
     /// The same for a firm ride in one of these phases.
-    pub(crate) fn firm_slot(&self, ride: RideId, phases: &[RideState]) -> Result<SlotRef, CommandError> {
+    pub(crate) fn firm_slot(&self, ride: RideId, phases: &[RideState]) -> Result<SlotRef, Refusal> {
         let slot = self.slot_of_ride(ride).map_err(|error| match error {
-            CommandError::WrongState { .. } => self.wrong_state(ride, phases),
+            Refusal::WrongState { .. } | Refusal::StepMissing { .. } => self.wrong_state(ride, phases),
             other => other,
         })?;
         match self.agreements.get(&slot) {
@@ -91,10 +90,10 @@ impl Shared {
         request.map_or_else(|| ride.to_string(), |request| request.spoken())
     }
 
-    pub(crate) fn wrong_state(&self, ride: RideId, allowed: &[RideState]) -> CommandError {
+    pub(crate) fn wrong_state(&self, ride: RideId, allowed: &[RideState]) -> Refusal {
         match self.rides.get(&ride) {
-            Some(entry) => CommandError::WrongState { ride, state: entry.state, allowed: allowed.to_vec() },
-            None => CommandError::UnknownRide(ride),
+            Some(entry) => Refusal::of_state(ride, entry.state, allowed.to_vec()),
+            None => Refusal::UnknownRide { ride },
         }
     }
 }

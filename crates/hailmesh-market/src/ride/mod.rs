@@ -11,38 +11,33 @@
 pub(crate) mod agreement;
 mod boarding_code;
 mod claim;
-mod details;
-mod ending;
-mod history;
+pub(crate) mod details;
+pub(crate) mod ending;
+pub(crate) mod history;
 mod memory;
-mod openings;
+pub(crate) mod openings;
 mod position;
 mod progress;
 mod status;
-mod view;
+pub(crate) mod view;
 
 use hailmesh_types::{Role, StatementId, Timestamp};
 use hailmesh_wire::RideState;
 
+use crate::codes::Reason;
 use crate::journal::SlotRef;
-use crate::view::{Choice, NoMatch, Step};
+use crate::view::{Choice, NoMatch};
 
 pub(crate) use agreement::{Agreement, Seen};
 pub(crate) use boarding_code::read_boarding_secret;
 pub use boarding_code::write_boarding_secret;
-pub use details::{BillParts, RideDetails};
-pub(crate) use ending::{EndingTerms, NoShowTerms};
-pub use history::StoredRide;
-pub(crate) use history::{Draft, add_to_draft, made, restore_agreement};
-pub(crate) use openings::Stage;
-pub(crate) use view::receipt_of;
 
 /// A ride as its user follows it, over all slots that it took.
 #[derive(Debug, Clone)]
 pub(crate) struct Ride {
     pub(crate) role: Role,
     pub(crate) state: RideState,
-    history: Vec<Step>,
+    history: Vec<StateChange>,
     created: Timestamp,
     /// The slot that counts now, or the last one.
     pub(crate) slot: Option<SlotRef>,
@@ -54,6 +49,14 @@ pub(crate) struct Ride {
     pub(crate) choice: Option<Choice>,
     /// While it has no car.
     pub(crate) refusal: Option<RateRefusal>,
+}
+
+/// A state that a ride has entered, and why, when that is not obvious.
+#[derive(Debug, Clone)]
+struct StateChange {
+    at: Timestamp,
+    state: RideState,
+    reason: Option<Reason>,
 }
 
 /// A driver refuses this rider for now (P20).
@@ -71,7 +74,7 @@ impl Ride {
         Self {
             role,
             state,
-            history: vec![Step { at, state, reason: None }],
+            history: vec![StateChange { at, state, reason: None }],
             created: at,
             slot: None,
             request: None,

@@ -11,14 +11,14 @@ use crate::journal::{Record, SecretPurpose, SlotRef};
 use crate::output::Event;
 use crate::shared::Shared;
 use crate::timers::Timer;
-use crate::topics::published_cell::START;
+use crate::topics::published_cell::START_RESOLUTION;
 
 /// Least time between two positions to the other side.
-const APART: Duration = Duration::from_secs(5);
+const POSITION_INTERVAL: Duration = Duration::from_secs(5);
 /// The same over a relay, which allows a ride only so many bytes.
-pub(super) const APART_RELAYED: Duration = Duration::from_secs(15);
+pub(super) const RELAYED_POSITION_INTERVAL: Duration = Duration::from_secs(15);
 /// How long after FIRM the first position follows: by then the other side is firm, too.
-const AFTER_FIRM: Duration = Duration::from_secs(1);
+const FIRST_POSITION_DELAY: Duration = Duration::from_secs(1);
 /// A car that was farther away than this, metres, and than it can have driven since, is not there.
 const AWAY_M: f64 = 500.0;
 /// The fastest drive through a city, metres a millisecond: 72 km/h.
@@ -30,7 +30,7 @@ const FIX_ERROR_M: f64 = 500.0;
 const IN_SIGHT_M: f64 = 200.0;
 /// A car that has not got so far, metres, for so long is not coming, as far as its rider can tell (P9.5).
 const STEP_M: f64 = 50.0;
-const STALLED: Duration = Duration::from_secs(180);
+const STALL_TIMEOUT: Duration = Duration::from_secs(180);
 /// Places that stay hidden because a shift began there, the latest.
 const STARTS_MAX: usize = 4;
 /// The accuracy that is stated, since none is measured, metres.
@@ -70,7 +70,7 @@ impl Agreement {
     /// Whether a rider has seen the car, and not seen it move for a long time.
     pub(super) fn is_car_stalled(&self, now: Timestamp) -> bool {
         let is_coming = self.role() == Role::Rider && !self.is_car_there();
-        self.moved.is_some_and(|moved| is_coming && now >= moved.at + STALLED)
+        self.moved.is_some_and(|moved| is_coming && now >= moved.at + STALL_TIMEOUT)
     }
 
     /// A rider hears ARRIVED. Waiting begins with the first one of a car that can be there. Returns the
@@ -114,7 +114,7 @@ impl Shared {
     /// The driver may live where the car is now (P14.9).
     pub(crate) fn begin_shift(&mut self) {
         if let Some(here) = self.here.filter(|_| self.config.hide_start) {
-            let start = Cell::at(*here.point.expose(), START);
+            let start = Cell::at(*here.point.expose(), START_RESOLUTION);
             self.starts.retain(|known| *known != start);
             self.starts.insert(0, start);
             self.starts.truncate(STARTS_MAX);
@@ -123,7 +123,7 @@ impl Shared {
 
     /// A ride is firm: from now on this node may send its position to the other side.
     pub(crate) fn begin_sharing(&mut self) {
-        self.timers.set(Timer::Share, self.now + AFTER_FIRM);
+        self.timers.set(Timer::Share, self.now + FIRST_POSITION_DELAY);
     }
 
     /// A ride is over: the node forgets the other side's position, and the consent ends.
@@ -145,7 +145,7 @@ impl Shared {
     /// may live (P14.9).
     fn is_shown(&self, one: &Agreement, car: GeoPoint) -> bool {
         let is_near = |place: PickupPlace| place.point.distance_m(car) < IN_SIGHT_M;
-        let is_start = self.starts.contains(&Cell::at(car, START));
+        let is_start = self.starts.contains(&Cell::at(car, START_RESOLUTION));
         one.role() == Role::Rider || !is_start || one.pickup().is_some_and(is_near)
     }
 
@@ -159,8 +159,8 @@ impl Shared {
         }
         let apart = match self.origin(Some(peer)) {
             None => return,
-            Some(Origin::Relay(_)) => APART_RELAYED,
-            Some(_) => APART,
+            Some(Origin::Relay(_)) => RELAYED_POSITION_INTERVAL,
+            Some(_) => POSITION_INTERVAL,
         };
         if let Some((last, _)) = one.told
             && last + apart > self.now

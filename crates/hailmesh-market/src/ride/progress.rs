@@ -3,10 +3,10 @@
 use hailmesh_types::{AgreementId, PeerKey, Role, Text};
 use hailmesh_wire::{Body, Dispute, Extensions, Kind, Rating, RejectReason, RideState, Verified};
 
-use crate::command::{Answer, CommandError};
+use crate::codes::{Notice, Refusal};
+use crate::command::Answer;
 use crate::exchange::Responder;
 use crate::journal::{Record, RideId, SlotRef};
-use crate::output::Event;
 use crate::shared::Shared;
 
 /// Most statements that a slot keeps of a kind that one party signs once. One more shows a
@@ -92,24 +92,20 @@ impl Shared {
         self.follow_peer(slot, to.peer);
         let record = self.note_theirs(slot, statement);
         if T::KIND == Kind::Dispute && record.is_some() {
-            let other = if role == Role::Driver { "rider" } else { "driver" };
-            self.notify(Event::Notice(format!("{}: the {other} disputes this ride", self.name_of(ride))));
+            let by = if role == Role::Driver { Role::Rider } else { Role::Driver };
+            self.tell(Notice::Disputed { ride: self.name_of(ride), by });
         }
         self.persist(record);
         to.nothing();
     }
 
     /// P8.14: the user disputes a ride, during it or afterwards.
-    pub(crate) fn dispute_ride(&mut self, ride: RideId, text: Text<256>) -> Result<Answer, CommandError> {
+    pub(crate) fn dispute_ride(&mut self, ride: RideId, text: Text<256>) -> Result<Answer, Refusal> {
         let slot = self.slot_of_ride(ride)?;
         if self.agreements.get(&slot).is_none_or(|one| one.firm_at.is_none()) {
             return Err(self.wrong_state(ride, &[RideState::Firm]));
         }
-        if self.dispute(slot, text) {
-            Ok(Answer::Ride(ride))
-        } else {
-            Err(CommandError::Boarding("the limit of disputes of this ride is reached"))
-        }
+        if self.dispute(slot, text) { Ok(Answer::Ride(ride)) } else { Err(Refusal::TooManyDisputes) }
     }
 
     /// Signs a DISPUTE of the driver's bill, or else of the last statement of the other side, unless
@@ -136,21 +132,17 @@ impl Shared {
     }
 
     /// P8.12: rates the other side, once per ride.
-    pub(crate) fn rate(&mut self, ride: RideId, stars: u8, text: Text<140>) -> Result<Answer, CommandError> {
+    pub(crate) fn rate(&mut self, ride: RideId, stars: u8, text: Text<140>) -> Result<Answer, Refusal> {
         if !(1..=5).contains(&stars) {
-            return Err(CommandError::BadValue {
-                what: "stars",
-                value: stars.to_string(),
-                expected: "1 to 5",
-            });
+            return Err(Refusal::StarsOutOfBounds { value: stars });
         }
         let slot = self.slot_of_ride(ride)?;
-        let one = self.agreements.get(&slot).ok_or(CommandError::UnknownRide(ride))?;
+        let one = self.agreements.get(&slot).ok_or(Refusal::UnknownRide { ride })?;
         if one.state() != RideState::Completed {
             return Err(self.wrong_state(ride, &[RideState::Completed]));
         }
         if one.last_statement(Kind::Rating, true).is_some() {
-            return Err(CommandError::Boarding("this ride is rated already"));
+            return Err(Refusal::AlreadyRated);
         }
         let body = Rating {
             to: one.counterparty(),
@@ -164,7 +156,7 @@ impl Shared {
         };
         match self.sign_and_send(slot, body, []) {
             Some(_) => Ok(Answer::Ride(ride)),
-            None => Err(CommandError::Boarding("the key of this ride is erased")),
+            None => Err(Refusal::KeyErased),
         }
     }
 }

@@ -6,16 +6,17 @@ use hailmesh_wire::{
 };
 
 use super::agreement::Agreement;
+use crate::codes::Notice;
 use crate::exchange::{About, Responder};
 use crate::journal::SlotRef;
-use crate::output::{Event, Output};
+use crate::output::Output;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
 /// Statements that one STATUS brings along (P8.8).
 const ATTACHED_MAX: usize = 4;
 /// How often a driver asks where to come: as often as the rider's node answers (P20).
-const WHERE_AGAIN: Duration = Duration::from_secs(2);
+const PICKUP_QUERY_INTERVAL: Duration = Duration::from_secs(2);
 
 impl Agreement {
     fn status_entry(&self) -> Option<StatusEntry> {
@@ -38,18 +39,14 @@ impl Shared {
         let silent = self.is_out_of_reach(now, one);
         let (ride, peer, addrs) = (one.bound.ride, one.peer(), one.addrs.clone());
         let next = match one.role() {
-            Role::Driver if one.is_firm() && one.pickup().is_none() => WHERE_AGAIN,
+            Role::Driver if one.is_firm() && one.pickup().is_none() => PICKUP_QUERY_INTERVAL,
             Role::Rider if one.is_unheard() => one.silence_max.half(),
             _ => periods.status,
         };
         let before = Duration::between(one.heard, now).saturating_sub(periods.status);
         // The notice comes once, in the period in which it becomes true.
         if silent && before <= periods.unreach && self.presence.grace_until(now).is_none() {
-            self.notify(Event::Notice(format!(
-                "{}: the other side has been out of reach for {} s; before boarding you can cancel without blame",
-                self.name_of(ride),
-                periods.unreach.as_millis() / 1_000
-            )));
+            self.tell(Notice::OutOfReach { ride: self.name_of(ride), time_ms: periods.unreach });
         }
         if self.peers.contains_key(&peer) {
             self.send_status(slot);

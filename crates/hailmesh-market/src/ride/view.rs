@@ -3,17 +3,18 @@
 use std::sync::Arc;
 
 use hailmesh_types::{Duration, NetworkName, Private, Role, Timestamp};
-use hailmesh_wire::{Kind, Outcome, Purpose, Receipt, RideState, VehicleCard, tariff_of};
+use hailmesh_wire::{Dispute, Kind, Outcome, Purpose, Receipt, RideState, VehicleCard, tariff_of};
 
-use super::Ride;
 use super::agreement::{Agreement, StoredStatement};
 use super::boarding_code::write_boarding_secret;
-use super::position::APART_RELAYED;
+use super::position::RELAYED_POSITION_INTERVAL;
+use super::{Ride, StateChange};
+use crate::codes::Reason;
 use crate::input::Origin;
 use crate::journal::{RideId, SecretPurpose};
 use crate::matching::Spot;
 use crate::shared::Shared;
-use crate::view::RideView;
+use crate::view::{RideView, Step};
 
 impl Shared {
     /// One ride, without what only this side knows.
@@ -27,7 +28,8 @@ impl Shared {
         view.agreement = last.map(|one| one.bound.agreement);
         view.doubt = agreement
             .filter(|one| one.ended.is_none() && one.role() == Role::Rider)
-            .and_then(|one| one.objection(self.origin(Some(one.peer()))));
+            .and_then(|one| one.objection(self.origin(Some(one.peer()))))
+            .map(Into::into);
         view.eta = agreement.and_then(|one| self.eta_shown(now, one)).or(view.eta);
         view.sharing = agreement.is_some_and(|one| self.shares_with(one));
         view.silent = agreement
@@ -56,7 +58,8 @@ impl Shared {
 
     /// The same for the user: it counts down only until the next position is due (P8.10).
     fn eta_shown(&self, now: Timestamp, one: &Agreement) -> Option<Duration> {
-        self.eta_counted(now, one).map(|(drive, gone)| drive.saturating_sub(gone.min(APART_RELAYED)))
+        self.eta_counted(now, one)
+            .map(|(drive, gone)| drive.saturating_sub(gone.min(RELAYED_POSITION_INTERVAL)))
     }
 
     /// The drive to the pickup, and how long ago that was estimated.
@@ -113,9 +116,13 @@ pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>)
         signed: agreed_fare.is_some() || agreement.is_some_and(Agreement::is_cosigned),
         claimed: agreement.and_then(Agreement::open_claim),
         conceded: agreed.filter(|_| agreed_fare.is_none()).or(agreement.and_then(Agreement::conceded)),
-        disputes: agreement.map(disputes).unwrap_or_default(),
+        disputes: agreement
+            .into_iter()
+            .flat_map(disputes)
+            .map(|(role, it)| (role, it.text.to_string()))
+            .collect(),
         created: entry.created,
-        history: entry.history.clone(),
+        history: entry.history.iter().map(step).collect(),
         eta: agreement.and_then(first_release_eta),
         settle_ms: entry.settle_ms,
         asked: entry.asked,
@@ -138,6 +145,10 @@ pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>)
     }
 }
 
+fn step(change: &StateChange) -> Step {
+    Step { at: change.at, state: change.state, reason: change.reason.as_ref().map(Reason::to_string) }
+}
+
 /// An ended ride of release 3337542 shows the last ETA that its driver stated, as in that release.
 /// The migration gives its pickup zeros for the commitment to the contact.
 fn first_release_eta(one: &Agreement) -> Option<Duration> {
@@ -145,13 +156,13 @@ fn first_release_eta(one: &Agreement) -> Option<Duration> {
 }
 
 /// What each side disputes. A declined bill is settled once the rider has signed a fare (P8.14).
-fn disputes(one: &Agreement) -> Vec<(Role, String)> {
+pub(super) fn disputes(one: &Agreement) -> Vec<(Role, Dispute)> {
     let other = if one.role() == Role::Driver { Role::Rider } else { Role::Driver };
     let of = |role, own| {
         let unsettled = one.disputes(own).filter(move |dispute| {
             !(role == Role::Rider && dispute.body().only_declines_bill() && one.is_fare_signed())
         });
-        unsettled.map(move |dispute| (role, dispute.body().text.to_string()))
+        unsettled.map(move |dispute| (role, dispute.body().clone()))
     };
     of(one.role(), true).chain(of(other, false)).collect()
 }

@@ -7,19 +7,18 @@ use hailmesh_wire::{
     commit, fare_limit, tariff_hash, tariff_of,
 };
 
-use super::change::NEARER_COMES;
 use super::choice::longest_drive;
 use super::search::Search;
 use super::{Asked, Rider};
-use crate::command::{Answer, CommandError};
-use crate::coop::OTHER_VEHICLE;
+use crate::codes::{Notice, Reason, Refusal};
+use crate::command::Answer;
 use crate::exchange::{About, Responder};
 use crate::handshake::{RiderEvent, RiderWrite};
 use crate::journal::{Bound, Record, RideId, SecretPurpose, SlotRef};
 use crate::matching::ETA_STEP;
-use crate::output::Event;
+use crate::ride::Agreement;
 use crate::ride::agreement::opening_bytes;
-use crate::ride::{Agreement, EndingTerms, NoShowTerms};
+use crate::ride::ending::{EndingTerms, NoShowTerms};
 use crate::shared::Shared;
 use crate::timers::Timer;
 
@@ -251,7 +250,7 @@ impl Rider {
     ) {
         let Some(search) = self.search.as_mut() else { return };
         let (ride, now) = (search.ride, shared.now);
-        let why = (!records.is_empty()).then_some(NEARER_COMES);
+        let why = (!records.is_empty()).then_some(Reason::NearerCar);
         search.paused = true;
         let ack_timeout = search.ack_timeout(shared);
         let driver = *accept.signer();
@@ -360,8 +359,8 @@ impl Rider {
         shared.begin_sharing();
         let before = self.search.as_mut().and_then(|search| search.note_firm(shared, ride, known));
         self.end_asking(shared);
-        let news = before.map(|_| format!("another car comes, for {agreed}"));
-        shared.set_ride(ride, RideState::Firm, news.as_deref());
+        let news = before.map(|_| Reason::OtherCar { sum: agreed });
+        shared.set_ride(ride, RideState::Firm, news);
         self.experience.standings.answered(ack.signer());
         self.leave_if_firm(shared);
     }
@@ -405,11 +404,12 @@ impl Rider {
         self.experience.standings.left(shared.now, driver);
         let terms = EndingTerms { reason: EndReason::Unreachable, ..EndingTerms::default() };
         self.apply(shared, &mut Responder::none(), slot, RiderEvent::Cancel, None, terms);
-        let next = if self.search.is_some() { " and looks for another" } else { ": ask again for another" };
-        shared.notify(Event::Notice(format!(
-            "{}: the driver's node has said nothing since it agreed, so yours has left that car at no cost{next}",
-            shared.name_of(ride)
-        )));
+        let ride = shared.name_of(ride);
+        shared.tell(if self.search.is_some() {
+            Notice::LeftSilentDriverSearching { ride }
+        } else {
+            Notice::LeftSilentDriver { ride }
+        });
     }
 
     /// P27.6: a revocation may have come with any input.
@@ -431,13 +431,13 @@ impl Rider {
         let name = shared.name_of(ride);
         let terms = EndingTerms { reason: EndReason::VehicleMismatch, ..EndingTerms::default() };
         self.apply(shared, &mut Responder::none(), slot, RiderEvent::Cancel, None, terms);
-        shared.notify(Event::Notice(format!("{name}: {OTHER_VEHICLE}, so do not get in; you owe nothing")));
+        shared.tell(Notice::LeftOtherVehicle { ride: name });
     }
 
     // ---- the user's own ends ----
 
     /// P7.6, P7.12: ends a ride before boarding, or a search.
-    pub(super) fn cancel(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, CommandError> {
+    pub(super) fn cancel(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
         match shared.slot_to_cancel(ride)? {
             None => self.stop_search(shared, RideState::Cancelled, None),
             Some(slot) => {
@@ -450,11 +450,7 @@ impl Rider {
     }
 
     /// P7.18: the driver did not come.
-    pub(super) fn claim_no_show(
-        &mut self,
-        shared: &mut Shared,
-        ride: RideId,
-    ) -> Result<Answer, CommandError> {
+    pub(super) fn claim_no_show(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
         let wait = shared.config.timers.no_show_late;
         let (slot, terms) = shared.claim_no_show(ride, |one: &Agreement| NoShowTerms {
             since: (!one.is_car_there()).then_some(one.accept.body().pickup_by),
@@ -467,7 +463,7 @@ impl Rider {
     }
 
     /// P7.17: ends a ride after boarding without the driver's signature.
-    pub(super) fn end_alone(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, CommandError> {
+    pub(super) fn end_alone(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
         let slot = shared.slot_of_ride(ride)?;
         let can = |one: &Agreement| one.is_boarded() && one.ended.is_none();
         if !shared.agreements.get(&slot).is_some_and(can) {

@@ -8,19 +8,20 @@ use hailmesh_wire::{
 
 use super::Rider;
 use super::choice::estimate_trip;
-use super::search::{REFUSED, Search};
+use super::search::{REFUSAL_BACKOFF, Search};
 use crate::book::BookedDriver;
-use crate::exchange::{About, Responder, retry_of};
+use crate::codes::Notice;
+use crate::exchange::frames::retry_of;
+use crate::exchange::{About, Responder};
 use crate::matching::with_headroom;
-use crate::output::Event;
 use crate::ride::RateRefusal;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
 /// How long a rider does not ask a driver that is busy for the moment.
-const BUSY: Duration = Duration::from_secs(3);
+const BUSY_BACKOFF: Duration = Duration::from_secs(3);
 /// A node answers at once. Without an answer after so long, it may not exist.
-const SILENT: Duration = Duration::from_millis(800);
+const SILENCE_THRESHOLD: Duration = Duration::from_millis(800);
 /// Longest pause that a driver can ask for: the life of an offer.
 const AWAY_MAX: Duration = Duration::from_secs(120);
 /// REQUESTs that the rider remembers after their search.
@@ -44,7 +45,7 @@ impl Asked {
 
     /// When the driver begins to count as silent; never, if its node has said anything.
     pub(super) fn silent_at(&self) -> Option<Timestamp> {
-        (!self.waits).then(|| self.request.body().issued + SILENT)
+        (!self.waits).then(|| self.request.body().issued + SILENCE_THRESHOLD)
     }
 
     pub(super) fn is_silent(&self, now: Timestamp) -> bool {
@@ -54,7 +55,7 @@ impl Asked {
 
 /// Why a driver that was asked does not come.
 #[derive(Clone, Copy)]
-pub(crate) enum Why {
+pub(crate) enum AskFailure {
     NoAnswer,
     Unreachable,
     Refused(RejectReason),
@@ -62,7 +63,7 @@ pub(crate) enum Why {
     Misfit(&'static str),
 }
 
-impl Why {
+impl AskFailure {
     pub(super) const fn is_silence(self) -> bool {
         matches!(self, Self::NoAnswer | Self::Unreachable)
     }
@@ -197,12 +198,18 @@ impl Rider {
     pub(super) fn on_ask_overdue(&mut self, shared: &mut Shared, request: StatementId) {
         let asks = self.search.as_ref().map(|search| &search.asks);
         let human = asks.and_then(|asks| asks.get(&request)).is_some_and(|asked| asked.human);
-        self.drop_ask(shared, &request, Why::NoAnswer, if human { REFUSED } else { BUSY }, false);
+        self.drop_ask(
+            shared,
+            &request,
+            AskFailure::NoAnswer,
+            if human { REFUSAL_BACKOFF } else { BUSY_BACKOFF },
+            false,
+        );
     }
 
     /// A REQUEST has got no answer.
-    pub(crate) fn on_request_failed(&mut self, shared: &mut Shared, request: StatementId, why: Why) {
-        self.drop_ask(shared, &request, why, REFUSED, false);
+    pub(crate) fn on_request_failed(&mut self, shared: &mut Shared, request: StatementId, why: AskFailure) {
+        self.drop_ask(shared, &request, why, REFUSAL_BACKOFF, false);
     }
 
     /// P25.3: the driver is incompatible, so the REQUEST has not left this node. That is neither silence
@@ -231,14 +238,14 @@ impl Rider {
         let is_over = reason == RejectReason::Busy && retry > Duration::ZERO;
         let pause = match reason {
             RejectReason::Busy if is_over => retry.min(AWAY_MAX),
-            RejectReason::Busy | RejectReason::SlotAhead | RejectReason::Expired => BUSY,
-            RejectReason::Rate if retry > Duration::ZERO => retry.clamp(BUSY, REFUSED),
-            _ => REFUSED,
+            RejectReason::Busy | RejectReason::SlotAhead | RejectReason::Expired => BUSY_BACKOFF,
+            RejectReason::Rate if retry > Duration::ZERO => retry.clamp(BUSY_BACKOFF, REFUSAL_BACKOFF),
+            _ => REFUSAL_BACKOFF,
         };
         if reason == RejectReason::Rate {
             self.note_rate_refusal(shared, &request, retry);
         }
-        self.drop_ask(shared, &request, Why::Refused(reason), pause, is_over);
+        self.drop_ask(shared, &request, AskFailure::Refused(reason), pause, is_over);
     }
 
     /// P20.2: the user learns that a driver refuses it. Of several refusals, the one that ends first counts.
@@ -248,17 +255,13 @@ impl Rider {
         let Some(entry) = search.and_then(|search| shared.rides.get_mut(&search.ride)) else { return };
         let (now, is_told) = (shared.now, retry > Duration::ZERO);
         // Without a time it counts until the driver has been asked again.
-        let until = now + if is_told { retry } else { REFUSED.saturating_mul(2) };
+        let until = now + if is_told { retry } else { REFUSAL_BACKOFF.saturating_mul(2) };
         let before = entry.refusal.filter(|before| now < before.until);
         if before.is_none_or(|before| !before.is_told || is_told && until < before.until) {
             entry.refusal = Some(RateRefusal { until, is_told });
         }
         if is_told && before.is_none_or(|before| !before.is_told) {
-            shared.notify(Event::Notice(format!(
-                "a driver near you refuses your requests for {} min, after rides that were booked from your \
-                 connection and not taken",
-                retry.as_millis().div_ceil(60_000)
-            )));
+            shared.tell(Notice::RequestsRefused { time_ms: retry });
         }
     }
 
@@ -266,7 +269,7 @@ impl Rider {
         &mut self,
         shared: &mut Shared,
         request: &StatementId,
-        why: Why,
+        why: AskFailure,
         pause: Duration,
         is_over: bool,
     ) {

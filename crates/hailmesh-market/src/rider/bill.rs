@@ -10,40 +10,41 @@ use hailmesh_wire::{
     tariff_of,
 };
 
-use crate::command::{Answer, CommandError};
+use crate::codes::{Objection, Refusal};
+use crate::command::Answer;
 use crate::exchange::Responder;
 use crate::handshake::RiderEvent;
 use crate::input::Origin;
 use crate::journal::{RideId, SlotRef};
-use crate::output::Event;
+use crate::ride::Agreement;
 use crate::ride::agreement::decoded;
-use crate::ride::{Agreement, EndingTerms};
+use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
-use crate::view::BillObjection;
+use crate::update::Update;
 
 use super::Rider;
 use super::ride::rider_slot;
 
 /// Greatest difference between two nodes that count the same wait, since each starts when it hears
 /// of it.
-const SLACK: Duration = Duration::from_secs(5);
+const WAIT_TOLERANCE: Duration = Duration::from_secs(5);
 /// At night an honest ride takes less than half of its estimate, but hardly a third.
-const EARLY_PART: u32 = 3;
+const EARLY_END_DIVISOR: u32 = 3;
 /// A ride may end so much before its time without a question: the rider got out early, or the estimate was
 /// too long.
-const EARLY: Duration = Duration::from_secs(60);
+const EARLY_END_TOLERANCE: Duration = Duration::from_secs(60);
 /// The same between two nodes on one machine, where a developer tries out short rides.
-const EARLY_AT_HOME: Duration = Duration::from_secs(420);
+const LOOPBACK_EARLY_END_TOLERANCE: Duration = Duration::from_secs(420);
 
 impl Agreement {
     /// The first of [`Agreement::objections`].
-    pub(crate) fn objection(&self, from: Option<Origin>) -> Option<BillObjection> {
+    pub(crate) fn objection(&self, from: Option<Origin>) -> Option<Objection> {
         self.objections(from).first().copied()
     }
 
     /// Each reason why the driver's bill needs the user's consent, the gravest first. None without a bill. `from`
     /// is where the driver's connection comes from.
-    pub(crate) fn objections(&self, from: Option<Origin>) -> Vec<BillObjection> {
+    pub(crate) fn objections(&self, from: Option<Origin>) -> Vec<Objection> {
         let (Some(bill), Some(tariff)) = (&self.complete, tariff_of(self.offer.body())) else {
             return Vec::new();
         };
@@ -51,7 +52,7 @@ impl Agreement {
         let currency = tariff.currency;
         let money = |amount| Money { amount, currency };
         let agreed = match check_complete(tariff, request, accept, self.counter.is_some(), bill) {
-            Err(_) => return vec![BillObjection::Sum],
+            Err(_) => return vec![Objection::Sum],
             Ok(agreed) => agreed,
         };
         let waiting = bill.items.iter().find(|item| item.code == ItemCode::Waiting);
@@ -62,7 +63,7 @@ impl Agreement {
         let extra = extra.map_or(Amount::ZERO, |item| item.amount);
         let more = if agreed { Amount::ZERO } else { extra.max(bill.total.saturating_sub(accept.fare)) };
         let counted = self.waited();
-        let fair = tariff.fare(0, Duration::ZERO, counted.saturating_add(SLACK));
+        let fair = tariff.fare(0, Duration::ZERO, counted.saturating_add(WAIT_TOLERANCE));
         let is_overcharged = !has_not_arrived && fair.is_ok_and(|fair| waiting > fair.waiting);
         let elsewhere_m = self.elsewhere_m.filter(|_| waiting > Amount::ZERO);
         // A driver that repeats its bill until enough time has passed would be paid for a ride that
@@ -76,29 +77,31 @@ impl Agreement {
         // Extras have an objection of their own.
         let is_above_limit = bill.total.saturating_sub(more) > request.max_fare;
         let on_board = self.on_board_until(bill.issued);
-        let metered = BillObjection::Metered { dist_m: bill.dist, billed: bill.ride_time, on_board };
+        let metered =
+            Objection::Metered { dist_m: bill.dist, billed_ms: bill.ride_time, on_board_ms: on_board };
         let objections = [
-            has_not_arrived.then(|| BillObjection::NotArrived(money(waiting))),
-            (!self.is_boarded()).then_some(BillObjection::NotBoarded),
-            (more > Amount::ZERO).then(|| BillObjection::Amended(money(more))),
-            is_overcharged.then_some(BillObjection::Waiting { charged: bill.wait, counted }),
-            elsewhere_m.map(|away_m| BillObjection::Elsewhere { charged: money(waiting), away_m }),
+            has_not_arrived.then(|| Objection::NotArrived { sum: money(waiting) }),
+            (!self.is_boarded()).then_some(Objection::NotBoarded),
+            (more > Amount::ZERO).then(|| Objection::Amended { sum: money(more) }),
+            is_overcharged.then_some(Objection::Waiting { charged_ms: bill.wait, counted_ms: counted }),
+            elsewhere_m.map(|away_m| Objection::Elsewhere { charged: money(waiting), away_m }),
             self.ended_early(bill.issued, from),
-            least.filter(|least| bill.total >= *least).map(|least| BillObjection::Declined(money(least))),
-            is_disputed.then_some(BillObjection::Disputed),
-            is_above_limit.then(|| BillObjection::AboveLimit(money(request.max_fare))),
+            least.filter(|least| bill.total >= *least).map(|least| Objection::Declined { sum: money(least) }),
+            is_disputed.then_some(Objection::Disputed),
+            is_above_limit.then(|| Objection::AboveLimit { sum: money(request.max_fare) }),
             (accept.fare_kind == FareKind::Metered).then_some(metered),
         ];
         objections.into_iter().flatten().collect()
     }
 
     /// The objection to a fixed fare for a ride that its driver has ended at this time, long before it should.
-    pub(crate) fn ended_early(&self, at: Timestamp, from: Option<Origin>) -> Option<BillObjection> {
+    pub(crate) fn ended_early(&self, at: Timestamp, from: Option<Origin>) -> Option<Objection> {
         let (on_board, planned) = (self.on_board_until(at), self.request.body().ride_time);
-        let early = if from == Some(Origin::Loopback) { EARLY_AT_HOME } else { EARLY };
+        let early =
+            if from == Some(Origin::Loopback) { LOOPBACK_EARLY_END_TOLERANCE } else { EARLY_END_TOLERANCE };
         let is_early = self.is_early(on_board) && on_board.saturating_add(early) < planned;
         (is_early && self.is_boarded() && self.accept.body().fare_kind == FareKind::Fixed)
-            .then_some(BillObjection::Early { planned, on_board })
+            .then_some(Objection::Early { planned_ms: planned, on_board_ms: on_board })
     }
 
     /// A driver can date a statement ahead, but not later than this node has heard it.
@@ -108,7 +111,7 @@ impl Agreement {
 
     /// Whether so much time on board is far below the time that both sides expected.
     pub(super) fn is_early(&self, on_board: Duration) -> bool {
-        on_board.saturating_mul(EARLY_PART) < self.request.body().ride_time
+        on_board.saturating_mul(EARLY_END_DIVISOR) < self.request.body().ride_time
     }
 
     /// The bills that the driver has sent.
@@ -166,11 +169,11 @@ impl Rider {
         shared.persist(record);
         to.nothing();
         let is_news = match objection {
-            BillObjection::Sum => shared.dispute(slot, why(Dispute::WRONG_SUM)),
+            Objection::Sum => shared.dispute(slot, why(Dispute::WRONG_SUM)),
             _ => !known,
         };
         if is_news {
-            shared.notify(Event::FareDisputed { ride, total: body.total, doubt: objection });
+            shared.tell(Update::FareDisputed { ride, total: body.total, objection });
         }
     }
 
@@ -181,28 +184,24 @@ impl Rider {
         shared: &mut Shared,
         ride: RideId,
         total: Option<Amount>,
-    ) -> Result<Answer, CommandError> {
+    ) -> Result<Answer, Refusal> {
         let has_claim = |slot: &SlotRef| shared.agreements.get(slot).is_some_and(|one| one.claim().is_some());
         if let Some(slot) = shared.slot_of_ride(ride).ok().filter(has_claim) {
             return shared.agree_to_claim(slot, total).map(|()| Answer::Ride(ride));
         }
         let slot = shared.firm_slot(ride, &[RideState::InProgress])?;
-        let one = shared.agreements.get(&slot).ok_or(CommandError::UnknownRide(ride))?;
-        let Some(asked) = one.total() else { return Err(NO_BILL) };
+        let one = shared.agreements.get(&slot).ok_or(Refusal::UnknownRide { ride })?;
+        let Some(asked) = one.total() else { return Err(Refusal::NoBill) };
         if total.is_none() && one.count_heard(Kind::Complete) > 1 {
-            return Err(CommandError::Boarding(
-                "the driver has sent more than one bill: name the total that you accept",
-            ));
+            return Err(Refusal::SeveralBills);
         }
         if total.is_some_and(|total| total != asked) {
-            return Err(CommandError::Boarding(
-                "this is not the total that the driver asks for: look at the ride again",
-            ));
+            return Err(Refusal::OtherTotal);
         }
-        if let Some(objection @ (BillObjection::Sum | BillObjection::NotArrived(_))) =
+        if let Some(objection @ (Objection::Sum | Objection::NotArrived { .. })) =
             one.objection(shared.origin(Some(one.peer())))
         {
-            return Err(CommandError::Bill(objection));
+            return Err(Refusal::BillUnacceptable { objection });
         }
         let event =
             RiderEvent::Complete { accept: one.bound.accept, driver: one.counterparty(), agreed: true };
@@ -211,21 +210,19 @@ impl Rider {
     }
 
     /// The user does not agree to the bill.
-    pub(super) fn dispute_fare(&self, shared: &mut Shared, ride: RideId) -> Result<Answer, CommandError> {
+    pub(super) fn dispute_fare(&self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
         let slot = shared.firm_slot(ride, &[RideState::InProgress])?;
-        let one = shared.agreements.get(&slot).filter(|one| one.complete.is_some()).ok_or(NO_BILL)?;
+        let one = shared.agreements.get(&slot).filter(|one| one.complete.is_some()).ok_or(Refusal::NoBill)?;
         if one.is_declined() {
             return Ok(Answer::Ride(ride));
         }
         if shared.dispute(slot, why(Dispute::DECLINED)) {
             Ok(Answer::Ride(ride))
         } else {
-            Err(CommandError::Boarding("the limit of disputes of this ride is reached"))
+            Err(Refusal::TooManyDisputes)
         }
     }
 }
-
-const NO_BILL: CommandError = CommandError::Boarding("the driver has not proposed a final fare yet");
 
 fn why(text: &str) -> Text<256> {
     Text::new(text).unwrap_or_default()

@@ -12,31 +12,27 @@ use super::Rider;
 use super::choice::Ranked;
 use super::search::CHANGES_MAX;
 use crate::book::BookedDriver;
-use crate::coop::credential_of;
+use crate::coop::credential::credential_of;
 use crate::journal::{Record, SlotRef};
 use crate::matching::ETA_STEP;
-use crate::ride::EndingTerms;
+use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
 use crate::timers::Timer;
 use crate::trust::certificates::Level;
-
-/// What the user is told.
-pub(super) const NEARER_COMES: &str =
-    "a nearer car comes instead: leaving the first one is free, and the fare is not higher";
 
 /// Longest drive of a car that is worth a change.
 const DRIVE_MAX: Duration = Duration::from_secs(180);
 /// Beyond this drive, riders without a car take longer to ask it: it is left over a second later for every
 /// three seconds more.
-const BESIDE: Duration = Duration::from_secs(90);
+const NEARBY_DRIVE_MAX: Duration = Duration::from_secs(90);
 /// What the first change has to save; each later one as much more.
-const GAIN: Duration = Duration::from_secs(30);
+const GAIN_MIN: Duration = Duration::from_secs(30);
 /// Riders without a car come first: a car that none of them has taken for so long is left over. By then most
 /// cars that were taken have withdrawn their offers, too (P6.21).
-const LEFT_OVER: Duration = Duration::from_secs(3);
+const UNTAKEN_TIME_MIN: Duration = Duration::from_secs(3);
 
 /// The car that is on its way and may be left.
-pub(super) struct Leavable {
+pub(super) struct ReplaceableCar {
     slot: SlotRef,
     /// A car must be so near to be taken instead.
     within: Duration,
@@ -44,7 +40,7 @@ pub(super) struct Leavable {
 
 impl Rider {
     /// The agreement that the rider can leave for a nearer car, if it has one.
-    pub(super) fn leavable(&self, shared: &Shared) -> Option<Leavable> {
+    pub(super) fn leavable(&self, shared: &Shared) -> Option<ReplaceableCar> {
         let search = self
             .search
             .as_ref()
@@ -55,8 +51,8 @@ impl Rider {
         }
         let is_free = shared.fee_to_cancel(shared.now, one) == Amount::ZERO;
         let left = shared.eta_left(shared.now, one).filter(|_| is_free)?;
-        let within = left.saturating_sub(GAIN.saturating_mul(search.changes + 1)).min(DRIVE_MAX);
-        (within > Duration::ZERO).then(|| Leavable { slot: one.slot(), within })
+        let within = left.saturating_sub(GAIN_MIN.saturating_mul(search.changes + 1)).min(DRIVE_MAX);
+        (within > Duration::ZERO).then(|| ReplaceableCar { slot: one.slot(), within })
     }
 
     /// A driver's offer came in while another car is on its way.
@@ -131,5 +127,7 @@ impl Rider {
 
 /// From when on a rider that has a car may ask this one.
 fn left_over_at(car: &BookedDriver, drive: Duration) -> Timestamp {
-    car.since + LEFT_OVER + Duration::from_millis(drive.saturating_sub(BESIDE).as_millis() / 3)
+    car.since
+        + UNTAKEN_TIME_MIN
+        + Duration::from_millis(drive.saturating_sub(NEARBY_DRIVE_MAX).as_millis() / 3)
 }

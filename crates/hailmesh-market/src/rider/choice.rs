@@ -12,7 +12,7 @@ use super::standing::Standings;
 use crate::book::BookedDriver;
 use crate::command::RideRequest;
 use crate::matching::{
-    CARS_TO_COMPARE, DECISION_PERIOD, DRIVE_MAX, DriverWant, Exclusion, Explain, GoingRate, Query, Spot,
+    COMPARED_CARS_MIN, DECISION_PERIOD, DRIVE_MAX, DriverWant, Exclusion, Explain, GoingRate, Query, Spot,
     fare_as_time, inflated, is_high, ride_length, search_drivers, usual_ms,
 };
 use crate::shared::Shared;
@@ -25,13 +25,13 @@ const VIEW_MAX: usize = 64;
 /// Distance assumed for a ride without a destination, metres: an hour in a city. It only caps the fare.
 const OPEN_RIDE_M: u32 = 20_000;
 /// Time assumed for a ride without a destination.
-const OPEN_RIDE: Duration = Duration::from_secs(3_600);
+const OPEN_RIDE_TIME: Duration = Duration::from_secs(3_600);
 
 /// How much more than the best car a favourite may cost, in time and money together, milliseconds (P27.5).
 const FAVOURITE_MS: u64 = 300_000;
 
 /// How long a rider remembers what cars asked.
-const REMEMBERED: Duration = Duration::from_secs(3_600);
+const PRICE_TTL: Duration = Duration::from_secs(3_600);
 
 /// What a rider knows from its earlier searches.
 #[derive(Default)]
@@ -53,7 +53,7 @@ impl Experience {
     }
 
     fn rate(&self, now: Timestamp, ride_time: Duration) -> Option<GoingRate> {
-        let (rate, of, _) = self.rate.filter(|(_, _, at)| now < *at + REMEMBERED)?;
+        let (rate, of, _) = self.rate.filter(|(_, _, at)| now < *at + PRICE_TTL)?;
         Some(rate.scaled(of, ride_time))
     }
 }
@@ -185,7 +185,7 @@ fn rank(
         // Every car costs more than the table allows. If several do, or did a while ago, prices have risen.
         let want = DriverWant { hour_value: Some(hour), ..query.want.clone() };
         let around = search_drivers(&shared.book, now, &Query { want, ..query });
-        if around.candidates.len() >= CARS_TO_COMPARE || known_rate.is_some() {
+        if around.candidates.len() >= COMPARED_CARS_MIN || known_rate.is_some() {
             report = around;
         }
     }
@@ -266,7 +266,7 @@ fn rank(
 
 /// The rider's own estimate of the ride, metres and time (P4.5).
 pub(super) fn estimate_trip(shared: &Shared, ride_request: &RideRequest) -> (u32, Duration) {
-    let Some(to) = &ride_request.to else { return (OPEN_RIDE_M, OPEN_RIDE) };
+    let Some(to) = &ride_request.to else { return (OPEN_RIDE_M, OPEN_RIDE_TIME) };
     shared.estimate_ride(*ride_request.from.expose(), *to.expose(), ride_request.class)
 }
 

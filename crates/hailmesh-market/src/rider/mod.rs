@@ -23,7 +23,8 @@ use std::collections::VecDeque;
 
 use hailmesh_types::{Cell, Duration, GeoPoint, Private, PublicKey, Resolution, Timestamp};
 
-use crate::command::{Answer, Command, CommandError};
+use crate::codes::Refusal;
+use crate::command::{Answer, Command};
 use crate::handshake::{RiderChain, RiderState};
 use crate::input::Origin;
 use crate::journal::SlotRef;
@@ -34,7 +35,7 @@ use crate::timers::Timer;
 use crate::topics::Width;
 use crate::view::SideState;
 
-pub(crate) use ask::{Asked, Why};
+pub(crate) use ask::{AskFailure, Asked};
 pub(crate) use choice::{Experience, quotes};
 use search::Search;
 
@@ -111,7 +112,7 @@ impl Rider {
     }
 
     /// Carries out a command of the user that is not the same for both sides.
-    pub(crate) fn command(&mut self, shared: &mut Shared, command: Command) -> Result<Answer, CommandError> {
+    pub(crate) fn command(&mut self, shared: &mut Shared, command: Command) -> Result<Answer, Refusal> {
         match command {
             Command::RequestRide(ride_request) => self.request_ride(shared, *ride_request),
             Command::Accept(ride) => self.agree_to_fare(shared, ride, None),
@@ -125,9 +126,7 @@ impl Rider {
                 shared.share_position();
                 Ok(Answer::Done)
             }
-            Command::GoOnline(_) | Command::GoOffline => {
-                Err(CommandError::WrongRole("this node does not drive"))
-            }
+            Command::GoOnline(_) | Command::GoOffline => Err(Refusal::RiderCannotDrive),
             Command::Counter(ride, _)
             | Command::EnRoute(ride, _)
             | Command::Arrive(ride)
@@ -135,13 +134,13 @@ impl Rider {
             | Command::Complete(ride, _)
                 if shared.rides.contains_key(&ride) =>
             {
-                Err(CommandError::WrongRole("this is for the driver: this node rides"))
+                Err(Refusal::DriversOnly)
             }
             Command::Counter(ride, _)
             | Command::EnRoute(ride, _)
             | Command::Arrive(ride)
             | Command::Board(ride, _)
-            | Command::Complete(ride, _) => Err(CommandError::UnknownRide(ride)),
+            | Command::Complete(ride, _) => Err(Refusal::UnknownRide { ride }),
             Command::Move(_) | Command::Rate(..) | Command::Dispute(..) | Command::Shutdown => {
                 Ok(Answer::Done)
             }

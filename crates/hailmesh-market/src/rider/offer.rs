@@ -6,7 +6,7 @@ use hailmesh_wire::{AnyStatement, Extensions, RiderOffer, RiderTerms, Verified};
 use super::{Chain, Rider};
 use crate::journal::Record;
 use crate::output::{Event, Output};
-use crate::shared::{SEQ_BLOCK, Shared, spare_seq};
+use crate::shared::{SEQ_BLOCK_SIZE, Shared, spare_seq};
 use crate::timers::Timer;
 
 impl Rider {
@@ -125,7 +125,7 @@ impl Chain {
     fn next_seq(&mut self, shared: &mut Shared, key: &hailmesh_types::PublicKey) -> u64 {
         self.seq += 1;
         if self.seq >= self.seq_limit {
-            self.seq_limit = self.seq + SEQ_BLOCK;
+            self.seq_limit = self.seq + SEQ_BLOCK_SIZE;
             shared.persist([Record::SeqReserved { key: *key, below: self.seq_limit }]);
         }
         self.seq

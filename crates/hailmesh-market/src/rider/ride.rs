@@ -8,11 +8,13 @@ use hailmesh_wire::{
 use subtle::ConstantTimeEq;
 
 use super::Rider;
-use crate::exchange::{Refusal, Responder};
+use crate::codes::Notice;
+use crate::exchange::Responder;
+use crate::exchange::frames::Rejection;
 use crate::handshake::RiderEvent;
 use crate::journal::{Record, SecretPurpose, SlotRef};
-use crate::output::Event;
-use crate::ride::{EndingTerms, Stage};
+use crate::ride::ending::EndingTerms;
+use crate::ride::openings::Stage;
 use crate::shared::Shared;
 
 /// The slot of ours that a driver's statement about an agreement belongs to.
@@ -92,10 +94,7 @@ impl Rider {
         shared.persist(records.chain(progress));
         shared.set_ride(ride, RideState::Arrived, None);
         if let Some(away_m) = elsewhere_m {
-            let name = shared.name_of(ride);
-            let text =
-                format!("{name}: the driver says that it has arrived, but its car was {away_m} m away");
-            shared.notify(Event::Notice(text));
+            shared.tell(Notice::ArrivedElsewhere { ride: shared.name_of(ride), away_m });
         }
     }
 
@@ -128,15 +127,11 @@ impl Rider {
         let record = Record::Progress { slot, phase: one.phase, wrong_codes: one.wrong_codes, at: now };
         shared.persist([record]);
         if is_last {
-            let name = shared.name_of(ride);
-            shared.notify(Event::Notice(format!(
-                "{name}: {most} wrong boarding codes were typed, and no more are taken; show the driver the 26 \
-                 characters of the ride instead"
-            )));
+            shared.tell(Notice::BoardingLocked { ride: shared.name_of(ride), count: most });
         }
         if let Some(signer) = shared.keys.signer(&slot.key) {
             let (driver, about, reason) = (*ask.signer(), ask.id(), RejectReason::Bad);
-            let refusal = Refusal { to: driver, about, reason, slot: None, retry: Duration::ZERO };
+            let refusal = Rejection { to: driver, about, reason, slot: None, retry: Duration::ZERO };
             shared.reject(to, &signer, &refusal);
         }
     }

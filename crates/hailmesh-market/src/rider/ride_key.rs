@@ -7,6 +7,7 @@ use hailmesh_types::{Duration, Private, PublicKey, Role, Timestamp};
 use hailmesh_wire::RideState;
 
 use super::{Chain, Rider};
+use crate::codes::Reason;
 use crate::handshake::{Binding, RiderChain, RiderSlot};
 use crate::journal::{KeyRecord, Record, SecretSeed};
 use crate::ride::Agreement;
@@ -55,7 +56,7 @@ impl Rider {
         let open = shared.rides.iter().filter(|(_, ride)| !ride.state.is_over());
         let open: Vec<_> = open.map(|(id, _)| *id).collect();
         for ride in open {
-            let why = Some("the journal was restored or copied: its keys sign nothing any more");
+            let why = Some(Reason::JournalRestored);
             shared.set_ride(ride, RideState::Cancelled, why);
         }
     }

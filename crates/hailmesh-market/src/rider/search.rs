@@ -6,50 +6,47 @@ use hailmesh_types::{Duration, Money, PublicKey, Role, StatementId, Tariff, Time
 use hailmesh_wire::{Address, RideState, RiderOffer, Verified};
 
 use super::choice::{Ranked, Survey};
-use super::{Asked, Chain, Rider, Why};
+use super::{AskFailure, Asked, Chain, Rider};
 use crate::book::BookedDriver;
-use crate::command::{Answer, CommandError, RideRequest};
+use crate::codes::{Notice, Reason, Refusal};
+use crate::command::{Answer, RideRequest};
 use crate::handshake::{RiderChain, RiderEvent};
 use crate::journal::RideId;
-use crate::matching::{DECISION_PERIOD, DETOUR, GoingRate};
-use crate::output::Event;
+use crate::matching::{DECISION_PERIOD, DETOUR_FACTOR, GoingRate};
 use crate::shared::Shared;
 use crate::timers::Timer;
 use crate::view::NoMatch;
 
 /// How long a rider does not ask a driver again that has declined.
-pub(super) const REFUSED: Duration = Duration::from_secs(20);
+pub(super) const REFUSAL_BACKOFF: Duration = Duration::from_secs(20);
 /// Most changes to a nearer car in one ride (P7.24).
 pub(super) const CHANGES_MAX: u32 = 2;
 /// Without an event, the rider looks at the market again after this many decision periods.
-const LOOKS_IDLE: u32 = 50;
+const IDLE_DECISION_PERIODS: u32 = 50;
 /// Most drivers remembered as having declined.
 const REFUSALS_MAX: usize = 1_000;
 /// How long a driver who decides has the rider to itself. Then a car that auto-accepts is asked,
 /// too.
-const HUMAN_FIRST: Duration = Duration::from_secs(5);
+const MANUAL_DRIVER_EXCLUSIVE_TIME: Duration = Duration::from_secs(5);
 /// A driver that agrees and vanishes counts for so many silent ones.
 const VANISHED_WEIGHT: u32 = 3;
 /// The ACK timeout after another driver of this search has failed or was left: cars
 /// that agree and vanish may be many.
-const ACK_TIMEOUT_AGAIN: Duration = Duration::from_secs(2);
+const RETRY_ACK_TIMEOUT: Duration = Duration::from_secs(2);
 /// After so many silent drivers the user is told.
-const SILENT_DRIVERS_WARNING: u32 = 5;
+const SILENT_DRIVERS_THRESHOLD: u32 = 5;
 /// How many drivers a rider chooses among, quadrupled per escalation.
-const CANDIDATES: usize = 8;
+const CANDIDATE_COUNT: usize = 8;
 /// From this escalation on the rider asks every second driver at random.
-const RANDOM_FROM: u32 = 4;
+const RANDOM_ESCALATION_MIN: u32 = 4;
 /// Of cars farther away than this, fewer are drawn, in proportion.
-const AT_HAND: Duration = Duration::from_secs(120);
+const NEARBY_DRIVE_MAX: Duration = Duration::from_secs(120);
 /// The highest escalation. Each one doubles the number of open REQUESTs and halves the pause between them
 /// (P5.14).
 const ESCALATION_MAX: u32 = 4;
 /// How long a rider looks for other cars before it takes one with a high fare: a node that has just
 /// started has not heard of all.
-const LOOK_AROUND: Duration = Duration::from_secs(10);
-
-/// Why a ride is over whose driver has cancelled.
-const NO_OTHER: &str = "no other car was found at that price";
+const HIGH_FARE_DELAY: Duration = Duration::from_secs(10);
 
 /// One search of a rider.
 pub(crate) struct Search {
@@ -63,7 +60,7 @@ pub(crate) struct Search {
     pub(super) first_request: Option<Timestamp>,
     pub(super) last_request: Option<Timestamp>,
     pub(super) asks: BTreeMap<StatementId, Asked>,
-    refused: BTreeMap<PublicKey, Refusal>,
+    refused: BTreeMap<PublicKey, Backoff>,
     /// When the rider last looked at the market.
     pub(super) looked: Option<Timestamp>,
     /// The lowest going rate so far. Cars that are busy, or have been asked, still show what is
@@ -97,7 +94,7 @@ pub(crate) struct Search {
 
 /// A driver that has declined is not asked for a while.
 #[derive(Debug, Clone, Copy)]
-struct Refusal {
+struct Backoff {
     until: Timestamp,
     /// Sequence number of the requested offer, if it is over for good. The next offer counts at
     /// once.
@@ -140,7 +137,7 @@ impl Search {
     /// How long the rider waits for the ACK of a driver (P7.11), and then for its first message (P8.15).
     pub(super) fn ack_timeout(&self, shared: &Shared) -> Duration {
         let ack_timeout = shared.config.timers.doubt;
-        if self.attempt > 1 { ack_timeout.min(ACK_TIMEOUT_AGAIN) } else { ack_timeout }
+        if self.attempt > 1 { ack_timeout.min(RETRY_ACK_TIMEOUT) } else { ack_timeout }
     }
 
     /// P8.16: whether the user would have to be asked about this car, since it knows of a better one: it costs
@@ -153,9 +150,9 @@ impl Search {
         is_dearer || !tariff.has_known_fees(known)
     }
 
-    /// From when on the rider knows the cars around it: after [`LOOK_AROUND`], or half its patience.
+    /// From when on the rider knows the cars around it: after [`HIGH_FARE_DELAY`], or half its patience.
     pub(super) fn has_looked_around(&self) -> Timestamp {
-        self.started + self.ride_request.patience.half().min(LOOK_AROUND)
+        self.started + self.ride_request.patience.half().min(HIGH_FARE_DELAY)
     }
 
     /// Whether the rider does not ask a driver, whose newest offer has this number, for now.
@@ -212,13 +209,13 @@ impl Search {
         &mut self,
         now: Timestamp,
         driver: PublicKey,
-        why: Why,
+        why: AskFailure,
         pause: Duration,
         over: Option<u64>,
     ) {
         self.refused.retain(|_, refusal| refusal.until > now);
         if self.refused.len() < REFUSALS_MAX {
-            self.refused.insert(driver, Refusal { until: now + pause, over, is_silence: why.is_silence() });
+            self.refused.insert(driver, Backoff { until: now + pause, over, is_silence: why.is_silence() });
         }
         self.all_answered &= !why.is_silence();
         *self.answers.entry(why.name()).or_default() += 1;
@@ -232,13 +229,9 @@ impl Search {
 
     /// Tells the user, once, that many drivers do not answer.
     fn warn_of_silence(&mut self, shared: &mut Shared) {
-        if self.silent.values().sum::<u32>() >= SILENT_DRIVERS_WARNING && !self.told {
+        if self.silent.values().sum::<u32>() >= SILENT_DRIVERS_THRESHOLD && !self.told {
             self.told = true;
-            let text = format!(
-                "{SILENT_DRIVERS_WARNING} cars near you do not answer and may not exist; keep waiting while \
-                 your node asks others"
-            );
-            shared.notify(Event::Notice(text));
+            shared.tell(Notice::CarsSilent { count: SILENT_DRIVERS_THRESHOLD });
         }
     }
 
@@ -247,17 +240,13 @@ impl Search {
         let is_dear = survey.rate.is_some_and(|rate| rate.is_exceeded_tenfold(chosen.fare_ms));
         if let Some(fare) = chosen.fare.filter(|_| is_dear && !self.warned) {
             self.warned = true;
-            let text = format!(
-                "your node asks a car for {fare}, more than ten times what others near you take: your \
-                 limit allows it, so cancel the ride if that is too much"
-            );
-            shared.notify(Event::Notice(text));
+            shared.tell(Notice::FareHigh { sum: fare });
         }
     }
 
     /// An answer that does not fit counts as a refusal.
     pub(super) fn note_misfit(&mut self, now: Timestamp, driver: PublicKey, why: &'static str) {
-        self.refuse(now, driver, Why::Misfit(why), REFUSED, None);
+        self.refuse(now, driver, AskFailure::Misfit(why), REFUSAL_BACKOFF, None);
     }
 
     /// Remembers the fare that a driver proposes. Only the user can agree to it.
@@ -275,29 +264,21 @@ impl Rider {
         &mut self,
         shared: &mut Shared,
         ride_request: RideRequest,
-    ) -> Result<Answer, CommandError> {
+    ) -> Result<Answer, Refusal> {
         if let Some(search) = &self.search {
-            return Err(CommandError::Busy(search.ride));
+            return Err(Refusal::Busy { ride: search.ride });
         }
         if let Some(slot) = self.bound() {
             let ride = shared.agreements.get(&slot).map(|one| one.bound.ride);
-            return Err(ride.map_or(CommandError::StoreUnavailable, CommandError::Busy));
+            return Err(ride.map_or(Refusal::StoreUnavailable, |ride| Refusal::Busy { ride }));
         }
         if ride_request.patience.as_millis() < 1_000 {
-            return Err(CommandError::BadValue {
-                what: "patience",
-                value: format!("{} ms", ride_request.patience.as_millis()),
-                expected: "at least 1 s",
-            });
+            return Err(Refusal::PatienceTooShort { time_ms: ride_request.patience });
         }
         if let Some(to) = &ride_request.to
-            && to.expose().distance_m(*ride_request.from.expose()) * DETOUR > 500_000.0
+            && to.expose().distance_m(*ride_request.from.expose()) * DETOUR_FACTOR > 500_000.0
         {
-            return Err(CommandError::BadValue {
-                what: "destination",
-                value: "more than 500 km away by road".to_owned(),
-                expected: "a ride of at most 500 km",
-            });
+            return Err(Refusal::RideTooLong);
         }
         let (signer, until) = self.take_ride_key(shared);
         let key = PublicKey::from(signer.verifying_key());
@@ -336,19 +317,19 @@ impl Rider {
         // Each REQUEST to a driver who decides makes a phone ring, so there is one at a time (P5.8).
         let mut heard = search.asks.values().filter(|asked| !asked.is_silent(now));
         let idle = heard.clone().next().is_none();
-        let step = if heard.any(|asked| asked.human) { HUMAN_FIRST } else { pause };
+        let step = if heard.any(|asked| asked.human) { MANUAL_DRIVER_EXCLUSIVE_TIME } else { pause };
         let step_over = search.last_request.map(|last| last + step);
         let mut could = survey.ranked.iter().filter(|one| idle || !one.is_human());
         let pick = if escalation == 0 {
             could.find(|one| one.due <= now)
         } else {
             // The cheapest may all be fakes. After so many, look farther and leave it to chance.
-            let is_random = escalation >= RANDOM_FROM && search.asks.len() % 2 == 1;
+            let is_random = escalation >= RANDOM_ESCALATION_MIN && search.asks.len() % 2 == 1;
             let salt = u64::from_le_bytes(shared.random());
-            could.take(CANDIDATES << (2 * escalation)).min_by_key(|one| {
+            could.take(CANDIDATE_COUNT << (2 * escalation)).min_by_key(|one| {
                 let key = one.booked.key();
                 let is_unknown = is_random && !shared.peers.contains_key(&key.to_peer_key());
-                let far = u64::from(one.drive.max(AT_HAND).as_millis());
+                let far = u64::from(one.drive.max(NEARBY_DRIVE_MAX).as_millis());
                 // A cell is drawn first, so hundreds of cars at one corner count as one.
                 let cell = shuffled(one.booked.offer.body().cell.index(), salt).saturating_mul(far);
                 let [a, b, c, d, e, f, g, h, ..] = *key.as_bytes();
@@ -366,7 +347,7 @@ impl Rider {
                 search.warn_of_fare(shared, chosen, &survey);
                 search.note_choice(shared, chosen, &survey);
                 self.ask(shared, chosen.booked.clone(), None, None);
-                let step = if chosen.is_human() { HUMAN_FIRST } else { pause };
+                let step = if chosen.is_human() { MANUAL_DRIVER_EXCLUSIVE_TIME } else { pause };
                 shared.timers.set(Timer::Hedge, now + step);
             }
             _ => {
@@ -380,7 +361,7 @@ impl Rider {
         }
         let next = survey.ranked.iter().map(|one| one.due).filter(|due| *due > now).min();
         let soon = now + DECISION_PERIOD;
-        let later = now + DECISION_PERIOD.saturating_mul(LOOKS_IDLE);
+        let later = now + DECISION_PERIOD.saturating_mul(IDLE_DECISION_PERIODS);
         shared.timers.set_by(Timer::Decide, next.unwrap_or(later).clamp(soon, later));
     }
 
@@ -389,7 +370,7 @@ impl Rider {
     pub(super) fn stop_if_alone(&mut self, shared: &mut Shared) {
         let Some(search) = self.search.as_ref() else { return };
         if search.asks.is_empty() && search.rank_drivers(shared, &self.experience).ranked.is_empty() {
-            self.stop_search(shared, RideState::Declined, Some("a driver proposed another fare"));
+            self.stop_search(shared, RideState::Declined, Some(Reason::DriverCountered));
         }
     }
 
@@ -411,11 +392,11 @@ impl Rider {
     /// P7.6: patience is over.
     pub(super) fn on_patience_over(&mut self, shared: &mut Shared) {
         let was_left = self.search.as_ref().is_some_and(|search| search.agreed.is_some());
-        self.stop_search(shared, RideState::Expired, was_left.then_some(NO_OTHER));
+        self.stop_search(shared, RideState::Expired, was_left.then_some(Reason::NoOtherCar));
     }
 
     /// Ends the search that is on, with the reasons why no driver was found.
-    pub(crate) fn stop_search(&mut self, shared: &mut Shared, shown: RideState, reason: Option<&str>) {
+    pub(crate) fn stop_search(&mut self, shared: &mut Shared, shown: RideState, reason: Option<Reason>) {
         if !self.is_shopping() {
             return;
         }

@@ -9,7 +9,7 @@ use hailmesh_types::{Duration, PublicKey, Timestamp};
 use crate::tables::sorted::SortedMap;
 
 /// How long a cancelled ride counts against its driver.
-const LEFT_FOR: Duration = Duration::from_secs(3_600);
+const CANCELLATION_TTL: Duration = Duration::from_secs(3_600);
 /// The longest pause of a driver that stays silent.
 const PAUSE_MAX: Duration = Duration::from_secs(3_600);
 /// Most drivers remembered.
@@ -46,7 +46,7 @@ impl Standings {
     pub(super) fn left(&mut self, now: Timestamp, driver: PublicKey) -> bool {
         let is_first = self.leavers(now) == 0;
         let silent = self.0.get(&driver).map_or(0, |standing| standing.silent);
-        self.put(driver, Standing { has_left: true, silent, until: now + LEFT_FOR });
+        self.put(driver, Standing { has_left: true, silent, until: now + CANCELLATION_TTL });
         is_first
     }
 

@@ -5,18 +5,14 @@ use hailmesh_types::{Duration, PublicKey, StatementId};
 use hailmesh_wire::{Cosign, EndReason, Extensions, Frame, Kind, Outcome, Release, RideState};
 
 use super::Rider;
-use super::search::REFUSED;
-use crate::coop::OTHER_VEHICLE;
+use super::search::REFUSAL_BACKOFF;
+use crate::codes::{Notice, Reason};
 use crate::exchange::{About, Responder, outlives_end};
 use crate::handshake::{RiderEvent, RiderSend, RiderWrite};
 use crate::journal::{Record, SlotRef};
-use crate::output::Event;
-use crate::ride::{Agreement, EndingTerms};
+use crate::ride::Agreement;
+use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
-
-/// Two drivers learned where the rider waits, and did not come.
-const LEFT_TWICE: &str = "two drivers have cancelled after they learned where you wait; if that worries you, wait \
-                          somewhere else and ask for a ride from there";
 
 impl Rider {
     /// Applies an event to the chain of a slot and does what it asks for.
@@ -188,7 +184,7 @@ impl Rider {
             // The next one may only want to know where people wait: then the user decides.
             was_left = self.experience.standings.left(shared.now, driver);
             if self.experience.standings.leavers(shared.now) == 2 {
-                shared.notify(Event::Notice(LEFT_TWICE.to_owned()));
+                shared.tell(Notice::CancelledTwice);
             }
         }
         if let Some(search) = self.search.as_mut().filter(|_| was_left) {
@@ -196,24 +192,22 @@ impl Rider {
         }
         let was_alone = was_firm && outcome == Outcome::RiderCancelled && why == EndReason::Unreachable;
         if outcome == Outcome::NoAck || was_alone {
-            self.experience.standings.stayed_silent(shared.now, driver, REFUSED);
+            self.experience.standings.stayed_silent(shared.now, driver, REFUSAL_BACKOFF);
             if let (Some(search), Some(booked)) = (self.search.as_mut(), shared.book.driver(&driver)) {
                 search.note_silent(booked, true);
             }
         }
         let was_other = outcome == Outcome::RiderCancelled && why == EndReason::VehicleMismatch;
         let reason = match outcome {
-            Outcome::RiderCancelled if was_other => Some(OTHER_VEHICLE),
-            Outcome::RiderCancelled if was_alone => {
-                Some("the driver's node has said nothing since it agreed")
-            }
-            Outcome::NoAck => Some("the driver did not acknowledge in time"),
+            Outcome::RiderCancelled if was_other => Some(Reason::OtherVehicle),
+            Outcome::RiderCancelled if was_alone => Some(Reason::DriverSilent),
+            Outcome::NoAck => Some(Reason::NoAck),
             Outcome::CounterpartyVoid => theirs.map(|theirs| match theirs {
-                Outcome::HoldLapsed => "the driver's hold had run out",
-                Outcome::DriverCancelled => "the driver cancelled",
-                Outcome::NoShowClaimed => "the driver says that you did not come",
-                Outcome::CompletedUnilateral => "the driver ended the ride alone",
-                _ => "the driver ended the agreement",
+                Outcome::HoldLapsed => Reason::HoldLapsed,
+                Outcome::DriverCancelled => Reason::DriverCancelled,
+                Outcome::NoShowClaimed => Reason::NoShowClaimed,
+                Outcome::CompletedUnilateral => Reason::DriverEndedAlone,
+                _ => Reason::DriverEnded,
             }),
             _ => None,
         };
@@ -227,11 +221,7 @@ impl Rider {
         self.drop_search(shared, ride);
         shared.set_ride(ride, shown, reason);
         if let Some(span) = early {
-            shared.notify(Event::Notice(format!(
-                "{}: completed {} s after you boarded; if you are not where you wanted to go, dispute the ride",
-                shared.name_of(ride),
-                span.as_millis() / 1_000
-            )));
+            shared.tell(Notice::CompletedEarly { ride: shared.name_of(ride), time_ms: span });
         }
     }
 }

@@ -80,7 +80,7 @@ impl Hasher for KeyHasher {
 }
 
 /// The least room of a table: that of the smallest one.
-const ROWS_LEAST: usize = 3;
+const ROWS_MIN: usize = 3;
 
 /// Rows by key, in no order.
 #[derive(Clone)]
@@ -143,7 +143,7 @@ impl<K: Eq + Hash, V> Table<K, V> {
         }
         self.0.retain(keep);
         let rows = self.0.len();
-        self.0.shrink_to((2 * rows).max(ROWS_LEAST));
+        self.0.shrink_to((2 * rows).max(ROWS_MIN));
         self.0.reserve(rows);
     }
 

@@ -10,6 +10,7 @@ use hailmesh_wire::{
     AnyStatement, DriverOffer, Frame, FrameContent, Kind, Near, RejectReason, RiderOffer, Subject, Topic,
 };
 
+use super::state::INITIAL_PAUSE;
 use crate::admission::News;
 use crate::book::Offer;
 use crate::exchange::{About, Responder};
@@ -19,77 +20,17 @@ use crate::shared::Shared;
 use crate::timers::Timer;
 
 /// Peers that a node asks as soon as it listens at a place: one may know nothing, or hide what it knows.
-const FIRST: usize = 4;
+const INITIAL_PEERS: usize = 4;
 /// So many of them are also asked for offers of the node's own side: it waits its turn among them.
-const FIRST_OF_OWN: usize = 2;
+const INITIAL_OWN_SIDE_PEERS: usize = 2;
 /// After the first pause it asks the nearest peers until so many have told it something.
-const CHOSEN: usize = 3;
-/// Listeners of one topic know the same offers, so each further one counts as so much farther, metres.
-const ALIKE_M: f64 = 700.0;
-/// Pause after the first questions at a place; it doubles up to the longest.
-const PAUSE: Duration = Duration::from_secs(1);
+const ANSWERING_PEERS_MIN: usize = 3;
+/// The longest pause between two rounds of questions.
 const PAUSE_MAX: Duration = Duration::from_secs(300);
 /// A node asks for more as long as half of an answer is news, up to this many offers.
-const ENOUGH: u16 = 128;
-/// Peers remembered that may know more.
-const SOURCES_MAX: usize = 16;
+const OFFERS_MAX: u16 = 128;
 /// Room that an answer leaves for the frame around its offers, bytes.
-const AROUND: usize = 64;
-
-/// Whom a node asks, and about which place.
-pub(crate) struct CatchUp {
-    /// Peers that listen to offers around, the nearest first.
-    sources: Vec<Source>,
-    /// Where the node listens, and what it tells peers of that.
-    here: Option<Cell>,
-    around: Option<Cell>,
-    /// Sources that have had their turn since the node came there.
-    turn: usize,
-    /// How many of them have told it something.
-    told: usize,
-    /// Peers asked since the node came there.
-    asked: usize,
-    pause: Duration,
-}
-
-/// A peer that may know more.
-struct Source {
-    peer: PeerKey,
-    /// The topic of the other side that it listens to.
-    topic: Option<Cell>,
-    /// How far that is from this node, metres; infinite without one.
-    far_m: f64,
-}
-
-impl CatchUp {
-    pub(crate) const fn new() -> Self {
-        Self { sources: Vec::new(), here: None, around: None, turn: 0, told: 0, asked: 0, pause: PAUSE }
-    }
-
-    /// Keeps a peer if it is among the nearest. Returns whether it was unknown.
-    fn add(&mut self, peer: PeerKey, topic: Option<Cell>) -> bool {
-        let alike = self.sources.iter().filter(|source| source.topic == topic).map(|_| ALIKE_M).sum::<f64>();
-        let apart = topic.zip(self.here).map(|(topic, here)| topic.centre().distance_m(here.centre()));
-        let far_m = apart.unwrap_or(f64::INFINITY) + alike;
-        let known = self.sources.iter().position(|source| source.peer == peer);
-        if known.is_none_or(|known| far_m < self.sources[known].far_m) {
-            self.sources.retain(|source| source.peer != peer);
-            let place = self.sources.partition_point(|source| source.far_m <= far_m);
-            if place < SOURCES_MAX {
-                self.sources.truncate(SOURCES_MAX - 1);
-                self.sources.insert(place, Source { peer, topic, far_m });
-            }
-        }
-        known.is_none()
-    }
-
-    pub(crate) fn forget(&mut self, peer: &PeerKey) {
-        self.sources.retain(|source| source.peer != *peer);
-        if self.sources.is_empty() {
-            (self.asked, self.pause) = (0, PAUSE);
-        }
-    }
-}
+const FRAME_OVERHEAD_BYTES: usize = 64;
 
 impl Shared {
     /// The node listens around this place. It has missed everything if it did not listen near there
@@ -100,16 +41,16 @@ impl Shared {
         catch_up.here = Some(here);
         let before = catch_up.around.replace(cell);
         if is_new {
-            (catch_up.asked, catch_up.turn, catch_up.pause) = (0, 0, PAUSE);
+            (catch_up.asked, catch_up.turn, catch_up.pause) = (0, 0, INITIAL_PAUSE);
             for source in &mut catch_up.sources {
                 (source.topic, source.far_m) = (None, f64::INFINITY);
             }
-            let first = catch_up.sources.iter().take(FIRST).map(|source| source.peer);
+            let first = catch_up.sources.iter().take(INITIAL_PEERS).map(|source| source.peer);
             for peer in first.collect::<Vec<_>>() {
                 self.ask_first(peer, cell);
             }
         } else if before.is_some_and(|before| before.resolution() < cell.resolution()) {
-            (catch_up.turn, catch_up.pause) = (0, PAUSE);
+            (catch_up.turn, catch_up.pause) = (0, INITIAL_PAUSE);
             self.timers.set_by(Timer::CatchUp, self.now);
         }
     }
@@ -133,7 +74,7 @@ impl Shared {
         let catch_up = &mut self.listening.catch_up;
         if self.listening.partners.holds(cell)
             && catch_up.add(peer, topic)
-            && let Some(cell) = catch_up.around.filter(|_| catch_up.asked < FIRST)
+            && let Some(cell) = catch_up.around.filter(|_| catch_up.asked < INITIAL_PEERS)
         {
             self.ask_first(peer, cell);
         }
@@ -143,10 +84,10 @@ impl Shared {
         let side = self.own_side();
         self.listening.catch_up.asked += 1;
         self.ask_near(peer, Near { side: side.other(), cell, skip: 0 });
-        if self.listening.catch_up.asked <= FIRST_OF_OWN {
+        if self.listening.catch_up.asked <= INITIAL_OWN_SIDE_PEERS {
             self.ask_near(peer, Near { side, cell, skip: 0 });
         }
-        self.timers.set_by(Timer::CatchUp, self.now + PAUSE);
+        self.timers.set_by(Timer::CatchUp, self.now + INITIAL_PAUSE);
     }
 
     /// Asks the peers whose turn it is, and sets when to ask the next one.
@@ -159,11 +100,11 @@ impl Shared {
             catch_up.told = 0;
         }
         let untried = catch_up.sources.len().saturating_sub(catch_up.turn);
-        let lacking = CHOSEN.saturating_sub(catch_up.told).min(untried);
+        let lacking = ANSWERING_PEERS_MIN.saturating_sub(catch_up.told).min(untried);
         let number = lacking.max(1);
         let next = catch_up.sources.iter().cycle().skip(catch_up.turn % catch_up.sources.len());
         let peers: Vec<PeerKey> = next.take(number).map(|source| source.peer).collect();
-        let pause = if lacking > 0 { PAUSE } else { catch_up.pause.saturating_mul(2).min(PAUSE_MAX) };
+        let pause = if lacking > 0 { INITIAL_PAUSE } else { catch_up.pause.saturating_mul(2).min(PAUSE_MAX) };
         (catch_up.turn, catch_up.pause) = (catch_up.turn + number, pause);
         for peer in peers {
             self.ask_near(peer, Near { side: self.own_side().other(), cell, skip: 0 });
@@ -198,7 +139,7 @@ impl Shared {
         let own = self.own_offer.iter().filter(|_| near.side == self.own_side());
         let known =
             self.book.nearest::<O>(near.cell.centre(), self.now).map(|(booked, _)| booked.offer.bytes());
-        let mut room = FRAME_BYTES_MAX - AROUND;
+        let mut room = FRAME_BYTES_MAX - FRAME_OVERHEAD_BYTES;
         let mut offers = Vec::new();
         // They come first, so that a newcomer takes no offer of a revoked driver from any peer (P27.6).
         let revocations =
@@ -267,7 +208,7 @@ impl Marketplace {
         // A peer that knows nothing still has its own offer.
         self.shared.listening.catch_up.told += usize::from(asked.skip == 0 && count > 1);
         let skip = asked.skip.saturating_add(count);
-        if fresh > 0 && fresh >= count / 2 && skip < ENOUGH {
+        if fresh > 0 && fresh >= count / 2 && skip < OFFERS_MAX {
             self.shared.ask_near(peer, Near { skip, ..asked });
         }
     }

@@ -1,76 +1,29 @@
 //! Which offers a node listens to: those of the other side as far around as it needs, and those of
 //! its own side in its own cell.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use hailmesh_types::{Cell, Duration, GeoPoint, PeerKey, Resolution, Role, Timestamp};
 use hailmesh_wire::{DriverOffer, Near, RiderOffer, Subject, Topic};
 
-use super::catch_up::CatchUp;
-use super::ring::{RingChange, TopicRing, Width};
-use super::withdrawals::Withdrawals;
+use super::ring::{RingChange, Width};
+use super::state::{EVIDENCE_TOPICS, OWN_TOPICS};
 use crate::book::Offer;
 use crate::output::Output;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
-/// The topic of a node's own side in its cell.
-const OWN_TOPICS: usize = 1;
-/// The topic of evidence, which every node joins.
-const EVIDENCE_TOPICS: usize = 1;
 /// With fewer live offers than this of each side, a node listens farther around (P13.2). With many
 /// of one side it does not: a car among cars gains nothing from more cars.
-const SPARSE: usize = 8;
+const SPARSE_THRESHOLD: usize = 8;
 /// With this many live offers within the distance below, a node listens to near topics only.
-const CROWD: usize = 100;
-const CROWD_M: f64 = 1_500.0;
+const DENSE_THRESHOLD: usize = 100;
+const DENSE_RADIUS_M: f64 = 1_500.0;
 /// Once it listens less far, the number must fall by this factor before it listens farther again.
 /// Otherwise it would join and leave topics in turn.
-const SLACK: usize = 2;
+const HYSTERESIS_FACTOR: usize = 2;
 /// Mean area of a resolution-7 cell, km² (P14.1).
 const TOPIC_KM2: f64 = 5.161;
-
-/// The offer topics that a node has joined.
-pub(crate) struct Listening {
-    /// Topics of the other side.
-    pub(crate) partners: TopicRing,
-    /// The cell whose topic of this node's own side is joined.
-    pub(super) own: Option<Cell>,
-    /// Offers known when the ring was last looked at.
-    known: usize,
-    /// Topics that a relay has joined because these peers have.
-    followed: BTreeMap<Topic, BTreeSet<PeerKey>>,
-    /// What this node has missed.
-    pub(crate) catch_up: CatchUp,
-    /// What the peers of a relay may have missed.
-    pub(crate) withdrawals: Withdrawals,
-    /// Whether it tells peers no more of its place than the topics that it joins: it seeks no ride.
-    pub(crate) is_idle: bool,
-}
-
-impl Listening {
-    pub(crate) fn new(topics_max: usize) -> Self {
-        Self {
-            partners: TopicRing::new(topics_max.saturating_sub(OWN_TOPICS + EVIDENCE_TOPICS)),
-            own: None,
-            known: 0,
-            followed: BTreeMap::new(),
-            catch_up: CatchUp::new(),
-            withdrawals: Withdrawals::default(),
-            is_idle: false,
-        }
-    }
-
-    /// Whether a relay has joined this topic for its peers.
-    pub(crate) fn follows(&self, topic: &Topic) -> bool {
-        self.followed.contains_key(topic)
-    }
-
-    /// How many topics of offers are joined in all.
-    pub(crate) fn len(&self) -> usize {
-        self.partners.len() + usize::from(self.own.is_some()) + self.followed.len()
-    }
-}
 
 impl Shared {
     /// The side that this node stands on. A relay listens as riders do.
@@ -175,7 +128,7 @@ impl Shared {
     /// be able to listen less far around.
     pub(crate) fn knows_more(&mut self) -> bool {
         let known = self.listening.known;
-        let more = self.book.len() >= known + (known / 4).max(SPARSE);
+        let more = self.book.len() >= known + (known / 4).max(SPARSE_THRESHOLD);
         if more {
             self.listening.known = self.book.len();
         }
@@ -185,22 +138,27 @@ impl Shared {
     /// How far around its cell this node listens to the other side.
     pub(crate) fn width(&self, cell: Cell) -> Width {
         let width = self.listening.partners.width();
-        let slack = |now_less: bool| if now_less { SLACK } else { 1 };
+        let slack = |now_less: bool| if now_less { HYSTERESIS_FACTOR } else { 1 };
         let (sparse, crowd) = (slack(width != Width::Wide), slack(width == Width::Near));
-        let is_sparse =
-            Role::ALL.into_iter().all(|side| self.book.live_count(side, self.now) < SPARSE / sparse);
+        let is_sparse = Role::ALL
+            .into_iter()
+            .all(|side| self.book.live_count(side, self.now) < SPARSE_THRESHOLD / sparse);
         if is_sparse {
             return Width::Wide;
         }
         let here = cell.centre();
         let near = || self.count_near::<DriverOffer>(here) + self.count_near::<RiderOffer>(here);
-        if self.book.len() >= CROWD / 2 && near() >= CROWD / crowd { Width::Near } else { Width::Usual }
+        if self.book.len() >= DENSE_THRESHOLD / 2 && near() >= DENSE_THRESHOLD / crowd {
+            Width::Near
+        } else {
+            Width::Usual
+        }
     }
 
     /// How many offers of a side are within 1.5 km. Of its own side a node hears one cell, which has
     /// about two thirds of them.
     pub(crate) fn count_near<O: Offer>(&self, here: GeoPoint) -> usize {
-        let known = self.book.count_within::<O>(here, CROWD_M, self.now);
+        let known = self.book.count_within::<O>(here, DENSE_RADIUS_M, self.now);
         if O::SIDE == self.own_side() { known + known / 2 } else { known }
     }
 

@@ -4,7 +4,8 @@ mod catch_up;
 mod listening;
 pub mod published_cell;
 pub mod ring;
+mod state;
 mod withdrawals;
 
-pub(crate) use listening::Listening;
 pub(crate) use ring::Width;
+pub(crate) use state::Listening;

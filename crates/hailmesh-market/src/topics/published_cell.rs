@@ -5,12 +5,12 @@
 use hailmesh_types::{Cell, Duration, GeoPoint, Resolution, Timestamp};
 
 /// How long a position may be outside its published cell (P14.3).
-const DWELL: Duration = Duration::from_secs(60);
+const DWELL_TIME: Duration = Duration::from_secs(60);
 /// Mean radius of the Earth, metres, as in `hailmesh-types`.
 const EARTH_RADIUS_M: f64 = 6_371_008.8;
 
 /// What a listener learns of the place where a shift begins (P14.9): a cell of 0.7 km².
-pub(crate) const START: Resolution = Resolution::RIDER;
+pub(crate) const START_RESOLUTION: Resolution = Resolution::RIDER;
 
 /// The cell that a node publishes instead of its position, with the hysteresis of P14.3. It changes
 /// when the position is further than the margin of the resolution outside the cell, or has been
@@ -77,7 +77,7 @@ impl PublishedPosition {
             return None;
         }
         let since = *self.outside_since.get_or_insert(now);
-        if now >= since + DWELL || metres_outside(published, point) > published.resolution().margin_m() {
+        if now >= since + DWELL_TIME || metres_outside(published, point) > published.resolution().margin_m() {
             self.outside_since = None;
             self.cell = Some(here);
             return self.cell;
@@ -86,9 +86,9 @@ impl PublishedPosition {
     }
 
     fn shown(&self, point: GeoPoint) -> Cell {
-        let wide = Cell::at(point, START);
+        let wide = Cell::at(point, START_RESOLUTION);
         let is_start = self.starts.contains(&wide);
-        if is_start && START < self.resolution { wide } else { Cell::at(point, self.resolution) }
+        if is_start && START_RESOLUTION < self.resolution { wide } else { Cell::at(point, self.resolution) }
     }
 
     /// Time has passed: a position that has been outside for 60 s moves the cell.
@@ -99,7 +99,7 @@ impl PublishedPosition {
     /// When [`PublishedPosition::tick`] has something to do.
     #[must_use]
     pub fn next_deadline(&self) -> Option<Timestamp> {
-        self.outside_since.map(|since| since + DWELL)
+        self.outside_since.map(|since| since + DWELL_TIME)
     }
 }
 
@@ -227,7 +227,7 @@ mod tests {
     #[test]
     fn the_start_is_hidden_again_when_the_car_comes_back() {
         let home = place(40.758, -73.9855);
-        let (work, wide) = (place(40.80, -73.9855), Cell::at(home, START));
+        let (work, wide) = (place(40.80, -73.9855), Cell::at(home, START_RESOLUTION));
         let mut published = PublishedPosition::new(Resolution::DRIVER);
         published.hide_in(&[wide]);
         assert_eq!(published.update(start(), home), Some(wide));
@@ -250,7 +250,7 @@ mod tests {
             point = place(point.lat() - 0.0001, point.lon());
         }
         assert_eq!(published.update(start(), point), None);
-        assert_eq!(published.next_deadline(), Some(start() + DWELL));
+        assert_eq!(published.next_deadline(), Some(start() + DWELL_TIME));
         assert_eq!(published.tick(start() + Duration::from_secs(59)), None);
         // A step back inside forgets the minute.
         assert_eq!(published.update(start() + Duration::from_secs(59), centre), None);

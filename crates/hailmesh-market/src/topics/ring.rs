@@ -11,7 +11,7 @@ use hailmesh_types::{Cell, Duration, Resolution, Timestamp};
 /// How far around its cell a node listens in a crowd, metres.
 const NEAR_M: f64 = 600.0;
 /// How long a topic is kept after the ring has moved on (P13.2).
-const LINGER: Duration = Duration::from_secs(120);
+const LINGER_TIME: Duration = Duration::from_secs(120);
 /// Topics to join and to leave, each as its resolution-7 cell, in order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RingChange {
@@ -42,7 +42,7 @@ pub enum Width {
 }
 
 /// Topics of two rings.
-const WIDE: usize = 19;
+const TWO_RING_TOPICS: usize = 19;
 
 /// The offer topics of the other side that a node follows, around it (P13.2).
 #[derive(Debug, Clone)]
@@ -59,7 +59,7 @@ impl TopicRing {
     /// No topics yet, and never more than `limit`, which is at least the 19 of two rings.
     #[must_use]
     pub fn new(limit: usize) -> Self {
-        Self { joined: BTreeMap::new(), limit: limit.max(WIDE), width: Width::Wide, wanted: None }
+        Self { joined: BTreeMap::new(), limit: limit.max(TWO_RING_TOPICS), width: Width::Wide, wanted: None }
     }
 
     /// The joined topics as resolution-7 cells, in order.
@@ -111,7 +111,7 @@ impl TopicRing {
             } else if passed.binary_search(joined).is_ok() && leave_at.is_none() {
                 *leave_at = Some(now);
             } else {
-                leave_at.get_or_insert(now + LINGER);
+                leave_at.get_or_insert(now + LINGER_TIME);
             }
         }
         for cell in wanted.iter() {
@@ -219,7 +219,7 @@ mod tests {
         assert_eq!(ring.follow(start(), away, Width::Usual).join.len(), 7);
         assert_eq!(ring.len(), 14);
         let leave_at = ring.next_deadline().unwrap();
-        assert_eq!(leave_at, start() + LINGER);
+        assert_eq!(leave_at, start() + LINGER_TIME);
         assert_eq!(ring.follow(leave_at, away, Width::Usual).leave.len(), 7);
         assert_eq!(ring.next_deadline(), None);
     }

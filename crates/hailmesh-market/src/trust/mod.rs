@@ -4,4 +4,5 @@ mod accusations;
 pub(crate) mod bans;
 pub mod certificates;
 pub(crate) mod compatibility;
+mod screening;
 pub mod witness;

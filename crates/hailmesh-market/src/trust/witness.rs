@@ -18,11 +18,11 @@ use hailmesh_wire::{
 use crate::tables::hashed::{HashKey, Keyed, Register};
 
 /// ACCEPTs kept, and statements of each other sort (P20).
-const KEPT: usize = 64;
+const STATEMENTS_MAX: usize = 64;
 /// How long a statement is kept (P20).
-const SPAN: Duration = Duration::from_secs(600);
+const STATEMENT_TTL: Duration = Duration::from_secs(600);
 /// Authors whose last offer is kept to compare its head.
-const HEADS: usize = 4_096;
+const HEADS_MAX: usize = 4_096;
 
 /// Keeps statements of strangers and reports contradictions. It takes only verified statements, so
 /// it cannot accuse an honest key.
@@ -31,19 +31,19 @@ pub struct Witness {
     signatures: Arc<dyn Signatures>,
     kept: usize,
     span: Duration,
-    accepts: Shelf,
-    confirms: Shelf,
-    acks: Shelf,
+    accepts: StatementQueue,
+    confirms: StatementQueue,
+    acks: StatementQueue,
     /// VOID, RELEASE and COSIGN.
-    ends: Shelf,
-    certs: Shelf,
+    ends: StatementQueue,
+    certs: StatementQueue,
     heads: Register<Head>,
 }
 
 impl Default for Witness {
     /// With the limits of P20.
     fn default() -> Self {
-        Self::new(KEPT, SPAN)
+        Self::new(STATEMENTS_MAX, STATEMENT_TTL)
     }
 }
 
@@ -56,11 +56,11 @@ impl Witness {
             signatures: Arc::new(Ed25519),
             kept,
             span,
-            accepts: Shelf::default(),
-            confirms: Shelf::default(),
-            acks: Shelf::default(),
-            ends: Shelf::default(),
-            certs: Shelf::default(),
+            accepts: StatementQueue::default(),
+            confirms: StatementQueue::default(),
+            acks: StatementQueue::default(),
+            ends: StatementQueue::default(),
+            certs: StatementQueue::default(),
             heads: Register::new(HashKey::default()),
         }
     }
@@ -287,9 +287,9 @@ impl Witness {
         if let Some(head) = self.heads.get_mut(offer.signer().as_bytes()) {
             return Some(std::mem::replace(head, Head::of(now, offer)));
         }
-        if self.heads.len() >= HEADS {
+        if self.heads.len() >= HEADS_MAX {
             // An eighth at once, so that not every new author needs a search of the full table.
-            self.heads.drop_first(HEADS / 8, |head| (head.at, *head.key()));
+            self.heads.drop_first(HEADS_MAX / 8, |head| (head.at, *head.key()));
         }
         self.heads.put(Head::of(now, offer));
         None
@@ -352,9 +352,9 @@ fn beginning(signer: &PublicKey) -> [u8; 4] {
 
 /// Statements in the order in which they were seen.
 #[derive(Debug, Clone, Default)]
-struct Shelf(VecDeque<Kept>);
+struct StatementQueue(VecDeque<Kept>);
 
-impl Shelf {
+impl StatementQueue {
     fn of<'s>(&'s self, signer: &'s PublicKey) -> impl Iterator<Item = &'s AnyVerified> {
         let begins = beginning(signer);
         let maybe = self.0.iter().filter(move |kept| kept.signer == begins);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use hailmesh_market::coop::{CoopCommand, Flaw, Rules};
+use hailmesh_market::coop::{CoopCommand, Ineligibility, Rules};
 use hailmesh_market::{Command, Config, DriverProfile, Event, Input, Origin, Role, StoredRide, Verdict};
 use hailmesh_types::{Class, NetworkName, SURGE_MAX, Tariff};
 use hailmesh_wire::limits::{ADDR_BYTES_MAX, STATEMENT_BYTES_MAX};
@@ -62,7 +62,7 @@ fn enrolment_replaces_the_key_by_one_that_names_the_credential_and_ends_with_it(
     world.run(590_000);
     assert_eq!(world.would_ask(rider), [*offer.signer()]);
     world.run(10_000);
-    assert_eq!((world.would_ask(rider), world.coop_view(driver).flaw), (vec![], Some(Flaw::Ended)));
+    assert_eq!((world.would_ask(rider), world.coop_view(driver).flaw), (vec![], Some(Ineligibility::Ended)));
     assert_blameless(&mut world);
 }
 
@@ -267,24 +267,27 @@ fn a_driver_knows_why_riders_do_not_take_it() {
     let outside = world.driver(HERE);
     assert_eq!(world.coop_view(outside).flaw, None, "no issuer");
     let driver = world.join_coop(Some(Role::Driver));
-    assert_eq!(world.coop_view(driver).flaw, Some(Flaw::NoCredential));
+    assert_eq!(world.coop_view(driver).flaw, Some(Ineligibility::NoCredential));
     world.present(driver, ISSUER + 1, world.credential(driver, &profile()));
-    assert_eq!(world.coop_view(driver).flaw, Some(Flaw::NoCredential), "of another issuer");
+    assert_eq!(world.coop_view(driver).flaw, Some(Ineligibility::NoCredential), "of another issuer");
     let until = world.enrol(driver).body().until;
     for (offered, flaw) in [
-        (DriverProfile { class: Class::LARGE, ..profile() }, Some(Flaw::OtherClass)),
-        (with_plate("HM 2"), Some(Flaw::OtherVehicle)),
-        (DriverProfile { tariff: tariff(130), ..profile() }, Some(Flaw::OutsideBand)),
+        (DriverProfile { class: Class::LARGE, ..profile() }, Some(Ineligibility::OtherClass)),
+        (with_plate("HM 2"), Some(Ineligibility::OtherVehicle)),
+        (DriverProfile { tariff: tariff(130), ..profile() }, Some(Ineligibility::OutsideBand)),
         (profile(), None),
     ] {
         world.go_online_at(driver, HERE, offered);
         assert_eq!(world.coop_view(driver).flaw, flaw);
     }
-    assert_eq!(world.hosts[driver].market.as_ref().unwrap().own_flaw(until + secs(1)), Some(Flaw::Ended));
+    assert_eq!(
+        world.hosts[driver].market.as_ref().unwrap().own_flaw(until + secs(1)),
+        Some(Ineligibility::Ended)
+    );
     let relay = world.join_coop(None);
     world.coop(relay, CoopCommand::Revocation(world.revocation(1, &[driver]))).unwrap();
     world.run(100);
-    assert_eq!(world.coop_view(driver).flaw, Some(Flaw::Revoked));
+    assert_eq!(world.coop_view(driver).flaw, Some(Ineligibility::Revoked));
 }
 
 #[test]
@@ -294,7 +297,7 @@ fn a_rider_with_a_configured_issuer_knows_that_a_car_lacks_its_credential() {
     let rider = world.join(Some(Role::Rider), Config { issuers: rules(ISSUER).issuers, ..Config::default() });
     world.request(rider, NEAR, THERE);
     world.run(1_000);
-    assert_eq!(world.coop_view(rider).passed_over, BTreeMap::from([(Flaw::NoCredential, 1)]));
+    assert_eq!(world.coop_view(rider).passed_over, BTreeMap::from([(Ineligibility::NoCredential, 1)]));
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use hailmesh_market::coop::{Choices, CoopCommand, Flaw, Rules};
+use hailmesh_market::coop::{Choices, CoopCommand, Ineligibility, Rules};
 use hailmesh_market::{Command, CommandError, DriverProfile, RideId, RideRequest, Role};
 use hailmesh_sim::cluster::Arrival;
 use hailmesh_types::{AgreementId, Class, NetworkName, PeerKey, Tariff, Text};
@@ -53,7 +53,7 @@ fn assert_left_free(world: &mut World, rider: Name) {
     assert_eq!(ends, [(EndReason::VehicleMismatch, 0)], "{}", world.transcript());
     assert_eq!(world.warned(rider, "do not get in"), 1);
     world.run(5_000);
-    assert_eq!(world.coop_view(rider).passed_over, BTreeMap::from([(Flaw::OtherVehicle, 1)]));
+    assert_eq!(world.coop_view(rider).passed_over, BTreeMap::from([(Ineligibility::OtherVehicle, 1)]));
 }
 
 fn answers(world: &mut World, rider: Name, ride: RideId) -> Vec<String> {
@@ -71,11 +71,14 @@ fn another_class_and_prices_outside_the_band_are_not_asked() {
     let (driver, rider) = (world.member(HERE), world.coop_rider());
     let priced = |tariff| DriverProfile { tariff, ..profile() };
     for (offered, flaw) in [
-        (DriverProfile { class: Class::PREMIUM, ..profile() }, Some(Flaw::OtherClass)),
-        (priced(tariff(79)), Some(Flaw::OutsideBand)),
-        (priced(tariff(121)), Some(Flaw::OutsideBand)),
-        (priced(Tariff { surge: 1_300, ..tariff(100) }), Some(Flaw::OutsideBand)),
-        (priced(Tariff { currency: "EUR".parse().unwrap(), ..tariff(100) }), Some(Flaw::OutsideBand)),
+        (DriverProfile { class: Class::PREMIUM, ..profile() }, Some(Ineligibility::OtherClass)),
+        (priced(tariff(79)), Some(Ineligibility::OutsideBand)),
+        (priced(tariff(121)), Some(Ineligibility::OutsideBand)),
+        (priced(Tariff { surge: 1_300, ..tariff(100) }), Some(Ineligibility::OutsideBand)),
+        (
+            priced(Tariff { currency: "EUR".parse().unwrap(), ..tariff(100) }),
+            Some(Ineligibility::OutsideBand),
+        ),
         (priced(tariff(80)), None),
         (priced(tariff(120)), None),
     ] {

@@ -1,7 +1,8 @@
 //! Rides that go wrong: claims, refusals, revocations, lost connections and impossible positions.
 
+use hailmesh_market::codes::Objection;
 use hailmesh_market::coop::CoopCommand;
-use hailmesh_market::{BillObjection, Command, Completion, Event, Input, Origin, RideDetails, RideId};
+use hailmesh_market::{Command, Completion, Event, Input, Origin, RideDetails, RideId};
 use hailmesh_types::{Amount, Text};
 use hailmesh_wire::{AcceptMode, Kind, Receipt, ReceiptFacts, RideState};
 
@@ -103,7 +104,7 @@ fn a_claim_keeps_the_warning_of_a_short_ride_and_can_be_agreed_to_for_a_day() {
     let mut pair = Pair::of(1101, |_| {}, |request| request.to = Some(place("40.6413,-73.7781")));
     pair.world.run(2_000);
     let claimed = pair.claim(false);
-    assert!(matches!(pair.details()[1].objections[..], [BillObjection::Early { .. }]));
+    assert!(matches!(pair.details()[1].objections[..], [Objection::Early { .. }]));
     // The key of the ride has outlived its time, and waits for the claim.
     pair.world.crash(pair.driver);
     pair.world.run(24 * 3_600_000 - 60_000);
@@ -123,10 +124,7 @@ fn a_toll_hides_no_warning_and_has_its_line() {
     pair.part();
     pair.send_bill(300);
     let objections = pair.details()[1].objections.clone();
-    assert!(
-        matches!(objections[..], [BillObjection::Amended(_), BillObjection::Early { .. }]),
-        "{objections:?}"
-    );
+    assert!(matches!(objections[..], [Objection::Amended { .. }, Objection::Early { .. }]), "{objections:?}");
     let total = pair.both(|view| view.total)[1].unwrap();
     pair.ride(|ride| Command::AcceptFare(ride, total)).unwrap();
     pair.world.run(1_000);

@@ -8,6 +8,7 @@ mod book;
 mod cards;
 mod cash_steps;
 mod clocks;
+mod codes;
 mod common;
 mod coop;
 mod coop_credentials;

@@ -1,6 +1,7 @@
 //! Erases contact details: first from the store, beside the loop, then from the marketplace.
 
-use hailmesh_market::{Event, RideId};
+use hailmesh_market::RideId;
+use hailmesh_market::codes::Notice;
 use hailmesh_rt::JoinSet;
 use hailmesh_rt::time::Duration;
 use hailmesh_store::{EndedRides, Error};
@@ -13,7 +14,7 @@ use crate::error::NodeError;
 
 /// How often the node looks for expired contact details; a shorter retention period takes
 /// its place.
-const EVERY: Duration = Duration::from_secs(3_600);
+const ERASE_INTERVAL: Duration = Duration::from_secs(3_600);
 
 pub(super) type Reply = oneshot::Sender<Result<usize, NodeError>>;
 
@@ -53,7 +54,7 @@ impl Engine {
         let now = self.clock.now();
         // The clock may also have been set back.
         let since = Duration::from_millis(now.as_millis().abs_diff(self.erasing.looked.as_millis()));
-        if since < period.min(EVERY) || self.halt.is_some() || !self.erasing.running.is_empty() {
+        if since < period.min(ERASE_INTERVAL) || self.halt.is_some() || !self.erasing.running.is_empty() {
             return;
         }
         self.erasing.looked = now;
@@ -83,11 +84,10 @@ impl Engine {
             // The caller may be gone: then the answer is dropped.
             (count, Some(reply)) => drop(reply.send(count.map_err(NodeError::of_store))),
             (Ok(0), None) => {}
-            (Ok(count), None) => self.notify(Event::Notice(format!(
-                "erased other people's contact details from {count} {} that ended more than {} ago",
-                if count == 1 { "ride" } else { "rides" },
-                self.erasing.retention
-            ))),
+            (Ok(count), None) => {
+                let retention = self.erasing.retention.to_string();
+                self.notify(Notice::ContactsErased { count, retention }.into());
+            }
             (Err(error), None) => self.problem(
                 &format!("expired contact details were not erased: {error}"),
                 "check the disk space, or the database server; the node tries again within an hour",

@@ -14,11 +14,11 @@ use hailmesh_types::Private;
 use hailmesh_wire::Topic;
 use tokio::sync::oneshot;
 
-use super::{Effect, Engine};
+use super::{Engine, Queued};
 use crate::error::NodeError;
 
 /// Pause between two attempts to resume.
-const RETRY: Duration = Duration::from_secs(1);
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The state of a halted node.
 pub(crate) struct Halt {
@@ -42,9 +42,9 @@ impl Halt {
     }
 }
 
-const UNAVAILABLE: &str = "the store is unavailable";
-const REFUSED: &str = "the store refused a record";
-const RESTARTING: &str = "the marketplace is being rebuilt";
+const UNAVAILABLE_TEXT: &str = "the store is unavailable";
+const REFUSED_TEXT: &str = "the store refused a record";
+const RESTARTING_TEXT: &str = "the marketplace is being rebuilt";
 
 /// The result of the current attempt; without one it never returns.
 pub(super) async fn reloaded(halt: &mut Option<Halt>) -> Option<Result<Vec<Record>, Error>> {
@@ -66,20 +66,22 @@ impl Engine {
     fn hint_for(error: &Error) -> (&'static str, bool, &'static str) {
         match error {
             Error::Unavailable { .. } => (
-                UNAVAILABLE,
+                UNAVAILABLE_TEXT,
                 true,
                 "the node signs nothing until the store works again, and then continues by itself; check the \
                  disk space and permissions, or the database server",
             ),
             Error::Conflict { .. } => (
-                REFUSED,
+                REFUSED_TEXT,
                 false,
                 "the node signs nothing more; restart it, and if it happens again look for a second copy \
                  of this home",
             ),
-            _ => {
-                (UNAVAILABLE, false, "the node signs nothing more; repair the journal, then restart the node")
-            }
+            _ => (
+                UNAVAILABLE_TEXT,
+                false,
+                "the node signs nothing more; repair the journal, then restart the node",
+            ),
         }
     }
 
@@ -96,11 +98,11 @@ impl Engine {
         self.stop_deciding(why, text.clone());
         if let Some(withdrawal) = withdrawal {
             tracing::info!("the offer is withdrawn: the node cannot agree to rides without the store");
-            self.queue.push(Effect::Output(withdrawal));
+            self.queue.push(Queued::Output(withdrawal));
         }
         self.problem(&text, hint);
         if again {
-            self.attempt(RETRY);
+            self.attempt(RETRY_INTERVAL);
         }
     }
 
@@ -108,7 +110,7 @@ impl Engine {
     /// in progress, because its records would be missing.
     pub(super) fn rebuild_from_store(&mut self) {
         self.stop_deciding(
-            RESTARTING,
+            RESTARTING_TEXT,
             "the marketplace is being rebuilt after a jump of the clock".to_owned(),
         );
         self.attempt(Duration::ZERO);
@@ -121,8 +123,8 @@ impl Engine {
         last.offer = None;
         for effect in self.queue.abandon() {
             match effect {
-                Effect::Reply(reply) => reply(Some(NodeError::Store(error.clone()))),
-                Effect::Output(_) => {}
+                Queued::Reply(reply) => reply(Some(NodeError::Store(error.clone()))),
+                Queued::Output(_) | Queued::Update(_) => {}
             }
         }
         self.halt = Some(Halt { why, error, last: Box::new(last), attempt: None });
@@ -162,7 +164,7 @@ impl Engine {
                     halt.attempt = None;
                 }
                 if again {
-                    self.attempt(RETRY);
+                    self.attempt(RETRY_INTERVAL);
                 } else {
                     self.halt_for(&error);
                 }

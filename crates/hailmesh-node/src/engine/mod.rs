@@ -18,11 +18,11 @@ mod translate;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use hailmesh_market::coop::CoopCommand;
+use hailmesh_market::codes::Refusal;
 use hailmesh_market::matching::TravelTime;
 use hailmesh_market::{
-    Answer, Command, CommandError, Config as MarketConfig, DriverProfile, Event, Input, Keys, Marketplace,
-    NoteCommand, OutboundId, Output, Record, Role, SideState,
+    Action, Command, CommandError, Config as MarketConfig, DriverProfile, Effect, Event, Input, Keys,
+    Marketplace, NoteCommand, OutboundId, Output, Record, Response, Role, SideState, Update,
 };
 use hailmesh_net as net;
 use hailmesh_rt::time::{Duration, Instant, MissedTickBehavior, interval, sleep_until};
@@ -31,7 +31,7 @@ use hailmesh_wire::{AnyStatement, RideState, Topic};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::clock::Clock;
-use crate::error::NodeError;
+use crate::error::{ActionError, NodeError};
 use crate::events::{EventLog, NodeEvent, RideTag};
 use crate::home_types::Mark;
 use crate::keys::IdentityKey;
@@ -47,32 +47,30 @@ use queue::Queue;
 pub(crate) use erasing::Erasing;
 use halting::Halt;
 pub(crate) use network::{Current, Link};
-pub(crate) use reading::{Core, Lookup};
+pub(crate) use reading::{EngineStatus, Lookup};
 
 /// Most events of the network in one turn.
 const EVENTS_PER_TURN: usize = 64;
 /// How often the loop checks the clock and updates the metrics.
-pub(crate) const TICK: Duration = Duration::from_secs(1);
+pub(crate) const TICK_INTERVAL: Duration = Duration::from_secs(1);
 /// The same on battery.
-pub(crate) const TICK_SAVING: Duration = Duration::from_secs(10);
+pub(crate) const BATTERY_TICK_INTERVAL: Duration = Duration::from_secs(10);
 /// How often the node stores good peers.
-const REMEMBER: Duration = Duration::from_secs(60);
+const PEER_SAVE_INTERVAL: Duration = Duration::from_secs(60);
 /// How soon the node stores good peers after its start, and after the other side of a ride
 /// has connected. The peer has time to send its addresses, and a node that is killed early
 /// still finds its peers again.
-pub(crate) const REMEMBER_SOON: Duration = Duration::from_secs(5);
+pub(crate) const PEER_SAVE_DELAY: Duration = Duration::from_secs(5);
 /// How long a handshake in progress may delay the end.
 const HANDSHAKE_GRACE: Duration = Duration::from_secs(5);
 /// How long the node does not repeat the same problem.
-const PROBLEM_AGAIN_MS: u64 = 60_000;
+const PROBLEM_REPEAT_MS: u64 = 60_000;
 /// How long the network has to send the last messages.
 const FLUSH_GRACE: Duration = Duration::from_millis(250);
 
 /// A request of a handle to the loop.
 pub(crate) enum Request {
-    Command(Box<Command>, oneshot::Sender<Result<Answer, NodeError>>),
-    Note(Box<NoteCommand>, oneshot::Sender<Result<(), NodeError>>),
-    Coop(Box<CoopCommand>, oneshot::Sender<Result<(), NodeError>>),
+    Execute(Box<Action>, oneshot::Sender<Result<Response, ActionError>>),
     Read(Lookup),
     EraseContacts(hailmesh_store::EndedRides, oneshot::Sender<Result<usize, NodeError>>),
     Dial(net::Multiaddr),
@@ -82,11 +80,22 @@ pub(crate) enum Request {
 }
 
 /// An effect that happens when all earlier records are durable.
-pub(crate) enum Effect {
+pub(crate) enum Queued {
     /// An output of the marketplace.
     Output(Output),
+    /// An event for the user.
+    Update(Update),
     /// Answers a caller, with an error if the earlier records could not be stored.
     Reply(Box<dyn FnOnce(Option<NodeError>) + Send>),
+}
+
+impl From<Effect> for Queued {
+    fn from(effect: Effect) -> Self {
+        match effect {
+            Effect::Notify(update) => Self::Update(update),
+            effect => Self::Output(effect.into()),
+        }
+    }
 }
 
 /// The identity of the node, which stays the same while it runs.
@@ -133,7 +142,7 @@ pub(crate) struct Engine {
     pub(crate) written: mpsc::Receiver<WriterEvent>,
     pub(crate) work: mpsc::UnboundedSender<hailmesh_market::WorkOrder>,
     pub(crate) work_done: mpsc::Receiver<Found>,
-    pub(crate) queue: Queue<Effect>,
+    pub(crate) queue: Queue<Queued>,
     pub(crate) erasing: Erasing,
     pub(crate) link: Link,
     /// Connected peers and where they connect from.
@@ -279,16 +288,16 @@ impl Engine {
     }
 
     async fn collect(&mut self) {
-        while let Some(output) = self.market.poll_output() {
-            match output {
-                Output::Persist(records) => {
+        while let Some(effect) = self.market.poll_effect() {
+            match Queued::from(effect) {
+                Queued::Output(Output::Persist(records)) => {
                     if records.iter().any(|record| matches!(record, Record::Bound(_) | Record::Peer { .. })) {
                         self.remember_soon();
                     }
                     self.queue.push_batch(records);
                 }
-                Output::Judge { message, verdict } => self.judge(message, verdict).await,
-                output => self.queue.push(Effect::Output(output)),
+                Queued::Output(Output::Judge { message, verdict }) => self.judge(message, verdict).await,
+                queued => self.queue.push(queued),
             }
         }
     }
@@ -321,8 +330,9 @@ impl Engine {
     async fn release(&mut self) {
         while let Some(effect) = self.queue.pop() {
             match effect {
-                Effect::Output(output) => self.perform(output).await,
-                Effect::Reply(reply) => reply(None),
+                Queued::Output(output) => self.perform(output).await,
+                Queued::Update(update) => self.notify(update),
+                Queued::Reply(reply) => reply(None),
             }
         }
     }
@@ -402,9 +412,8 @@ impl Engine {
                     tracing::warn!("the worker for proofs of work has ended");
                 }
             }
-            Output::Notify(event) => self.notify(event),
             // These outputs were handled before.
-            Output::Persist(_) | Output::Judge { .. } => {}
+            Output::Persist(_) | Output::Judge { .. } | Output::Notify(_) => {}
         }
     }
 
@@ -419,7 +428,8 @@ impl Engine {
         self.link.send(net::Command::Judge { message, verdict }).await;
     }
 
-    fn notify(&mut self, event: Event) {
+    fn notify(&mut self, update: Update) {
+        let event = Event::from(update.clone());
         match &event {
             Event::Ride { ride, role, state, reason } => {
                 let reason = reason.as_deref().unwrap_or_default();
@@ -449,14 +459,12 @@ impl Engine {
         let now = self.clock.now();
         let view = event.ride().and_then(|ride| self.market.ride(ride, now));
         let ride = view.map(|view| RideTag { name: view.name, cancelled_by: view.cancelled_by });
-        self.log.push_of(now, NodeEvent::Market(event), ride.unwrap_or_default());
+        self.log.push_of(now, NodeEvent::Market(event), Some(update), ride.unwrap_or_default());
     }
 
     async fn on_request(&mut self, request: Request) {
         match request {
-            Request::Command(command, reply) => self.on_command(*command, reply).await,
-            Request::Note(command, reply) => self.on_note(*command, reply).await,
-            Request::Coop(command, reply) => self.on_coop(*command, reply).await,
+            Request::Execute(action, reply) => self.execute(*action, reply).await,
             Request::Read(reading) => self.read(reading).await,
             Request::EraseContacts(rides, reply) => self.erase(rides, Some(reply)),
             Request::Dial(addr) => self.link.send(net::Command::Dial { addr }).await,
@@ -469,52 +477,25 @@ impl Engine {
         }
     }
 
-    async fn on_command(&mut self, command: Command, reply: oneshot::Sender<Result<Answer, NodeError>>) {
+    /// A refused action changes nothing, but it waits for its turn, so that answers keep the order of the
+    /// actions.
+    async fn execute(&mut self, action: Action, reply: oneshot::Sender<Result<Response, ActionError>>) {
         if self.halt.is_some() {
             // The caller may be gone, here and below: then the answer is dropped.
-            let _ = reply.send(Err(CommandError::StoreUnavailable.into()));
+            let _ = reply.send(Err(Refusal::StoreUnavailable.into()));
             return;
         }
-        let setting = command.clone();
-        let result = self.market.command(self.clock.now(), command);
-        if result.is_ok() {
-            self.remember_setting(setting);
+        let result = self.market.execute(self.clock.now(), action.clone());
+        match action {
+            Action::Command(command) if result.is_ok() => self.remember_setting(command),
+            Action::Note(note @ (NoteCommand::Card(_) | NoteCommand::Places(..))) => {
+                self.last.notes = Some(note)
+            }
+            _ => {}
         }
-        self.answer(result, reply).await;
-    }
-
-    async fn on_coop(&mut self, command: CoopCommand, reply: oneshot::Sender<Result<(), NodeError>>) {
-        if self.halt.is_some() {
-            let _ = reply.send(Err(CommandError::StoreUnavailable.into()));
-            return;
-        }
-        let result = self.market.coop(self.clock.now(), command);
-        self.answer(result, reply).await;
-    }
-
-    async fn on_note(&mut self, command: NoteCommand, reply: oneshot::Sender<Result<(), NodeError>>) {
-        if self.halt.is_some() {
-            let _ = reply.send(Err(CommandError::StoreUnavailable.into()));
-            return;
-        }
-        if matches!(command, NoteCommand::Card(_) | NoteCommand::Places(..)) {
-            self.last.notes = Some(command.clone());
-        }
-        let result = self.market.note(self.clock.now(), command);
-        self.answer(result, reply).await;
-    }
-
-    /// A refused command changes nothing, but it waits for its turn, so that answers keep the order of the
-    /// commands.
-    async fn answer<T: Send + 'static>(
-        &mut self,
-        result: Result<T, CommandError>,
-        reply: oneshot::Sender<Result<T, NodeError>>,
-    ) {
         self.collect().await;
-        let result = result.map_err(NodeError::Command);
-        self.queue.push(Effect::Reply(Box::new(move |failure| {
-            let _ = reply.send(failure.map_or(result, Err));
+        self.queue.push(Queued::Reply(Box::new(move |failure| {
+            let _ = reply.send(failure.map_or(result.map_err(ActionError::from), |error| Err(error.into())));
         })));
         self.flush().await;
     }
@@ -575,7 +556,7 @@ impl Engine {
     /// then.
     pub(super) fn problem(&mut self, what: &str, hint: &str) {
         let at = self.clock.now();
-        let same = |last: &&Problem| last.what == what && at.millis_since(last.at) < PROBLEM_AGAIN_MS;
+        let same = |last: &&Problem| last.what == what && at.millis_since(last.at) < PROBLEM_REPEAT_MS;
         if self.last_error.as_ref().filter(same).is_some() {
             return;
         }
@@ -626,11 +607,11 @@ impl Engine {
 
     /// Stores good peers soon.
     pub(super) fn remember_soon(&mut self) {
-        self.remember_at = self.remember_at.min(Instant::now() + REMEMBER_SOON);
+        self.remember_at = self.remember_at.min(Instant::now() + PEER_SAVE_DELAY);
     }
 
     fn remember_peers(&mut self) {
-        self.remember_at = Instant::now() + REMEMBER;
+        self.remember_at = Instant::now() + PEER_SAVE_INTERVAL;
         let (journal, link) = (self.journal.clone(), self.link.handle());
         hailmesh_rt::spawn(async move {
             let good = link.good_peers().await;

@@ -5,10 +5,10 @@ use hailmesh_wire::pow_search;
 use tokio::sync::mpsc;
 
 /// Most proofs that may wait for the loop.
-const FOUND: usize = 64;
+const PENDING_PROOFS_MAX: usize = 64;
 /// Candidates tried in one piece: a hundredth of a second or two. A browser has one thread, and its node runs
 /// between the pieces.
-const TRIES: u64 = 1 << 14;
+const TRIES_PER_BATCH: u64 = 1 << 14;
 
 /// An order and its proof.
 pub(crate) type Found = (WorkOrder, [u8; 8]);
@@ -17,7 +17,7 @@ pub(crate) type Found = (WorkOrder, [u8; 8]);
 /// has no limit: the marketplace gives few at a time, and none may be lost.
 pub(crate) fn spawn_worker() -> (mpsc::UnboundedSender<WorkOrder>, mpsc::Receiver<Found>) {
     let (orders, mut inbox) = mpsc::unbounded_channel::<WorkOrder>();
-    let (outbox, found) = mpsc::channel(FOUND);
+    let (outbox, found) = mpsc::channel(PENDING_PROOFS_MAX);
     hailmesh_rt::spawn(async move {
         while let Some(order) = inbox.recv().await {
             let Some(pow) = find(&order, || !outbox.is_closed()).await else { break };
@@ -33,12 +33,12 @@ async fn find(order: &WorkOrder, wanted: impl Fn() -> bool) -> Option<[u8; 8]> {
     let mut first = order.first;
     while wanted() {
         let WorkOrder { network, signer, cell, issued, bits, .. } = *order;
-        let piece = move || pow_search(network, &signer, cell, issued, bits, first, TRIES);
+        let piece = move || pow_search(network, &signer, cell, issued, bits, first, TRIES_PER_BATCH);
         let found = hailmesh_rt::spawn_blocking(piece).await.ok()?;
         if found.is_some() {
             return found;
         }
-        first = first.wrapping_add(TRIES);
+        first = first.wrapping_add(TRIES_PER_BATCH);
     }
     None
 }

@@ -24,7 +24,7 @@ enum Item<E> {
     /// The records of the current commit.
     InFlight,
     /// An effect.
-    Effect(E),
+    Queued(E),
 }
 
 impl<E> Default for Queue<E> {
@@ -40,13 +40,13 @@ impl<E> Queue<E> {
     }
 
     pub(crate) fn push(&mut self, effect: E) {
-        self.items.push_back(Item::Effect(effect));
+        self.items.push_back(Item::Queued(effect));
     }
 
     /// The next effect that no record holds back.
     pub(crate) fn pop(&mut self) -> Option<E> {
         match self.items.pop_front()? {
-            Item::Effect(effect) => Some(effect),
+            Item::Queued(effect) => Some(effect),
             held => {
                 self.items.push_front(held);
                 None
@@ -86,7 +86,7 @@ impl<E> Queue<E> {
     pub(crate) fn abandon(&mut self) -> Vec<E> {
         self.committing = false;
         let effects = self.items.drain(..).filter_map(|item| match item {
-            Item::Effect(effect) => Some(effect),
+            Item::Queued(effect) => Some(effect),
             Item::Batch(_) | Item::InFlight => None,
         });
         effects.collect()

@@ -1,14 +1,14 @@
 //! Queries to the marketplace, which change nothing.
 
 use hailmesh_market::Role;
-use hailmesh_market::coop::{CoopView, Flaw, Vouched};
+use hailmesh_market::coop::{CoopView, Ineligibility, Vouched};
 use hailmesh_market::matching::{Candidate, DRIVE_MAX, DriverWant, Query, RiderWant};
 use hailmesh_market::{RideId, RideRequest, RideView, Snapshot};
 use hailmesh_types::{GeoPoint, SEATS_MAX, Seats, Timestamp};
 use hailmesh_wire::{DriverOffer, RiderOffer};
 use tokio::sync::oneshot;
 
-use super::{Effect, Engine};
+use super::{Engine, Queued};
 use crate::error::NodeError;
 use crate::search::{QuoteAnswer, SearchAnswer, SearchItem, SearchRequest};
 use crate::status::clock_skew::ClockSkew;
@@ -21,7 +21,7 @@ type Reply<T> = oneshot::Sender<Result<T, NodeError>>;
 
 /// A query.
 pub(crate) enum Lookup {
-    Core(oneshot::Sender<Core>),
+    Core(oneshot::Sender<EngineStatus>),
     Search(Box<SearchRequest>, Reply<SearchAnswer>),
     Quote(Box<RideRequest>, Reply<QuoteAnswer>),
     Rides(Reply<Vec<RideView>>),
@@ -30,12 +30,11 @@ pub(crate) enum Lookup {
     Details(RideId, Reply<Option<hailmesh_market::RideDetails>>),
     Receipt(RideId, Reply<Option<Vec<u8>>>),
     Coop(Reply<CoopView>),
-    ComplaintSignature(RideId, Vec<u8>, Reply<Option<[u8; 64]>>),
     Vouched(RideId, Reply<Option<Vouched>>),
 }
 
 /// The part of a status that only the loop knows.
-pub(crate) struct Core {
+pub(crate) struct EngineStatus {
     pub(crate) snapshot: Snapshot,
     pub(crate) now: Timestamp,
     pub(crate) connected_ms: Option<u64>,
@@ -46,7 +45,7 @@ pub(crate) struct Core {
     pub(crate) seen: Observations,
     pub(crate) skew: ClockSkew,
     pub(crate) positioned: bool,
-    pub(crate) flaw: Option<Flaw>,
+    pub(crate) flaw: Option<Ineligibility>,
 }
 
 impl Engine {
@@ -57,9 +56,6 @@ impl Engine {
             Lookup::Search(request, reply) => drop(reply.send(self.search(&request))),
             Lookup::Quote(request, reply) => drop(reply.send(Ok(self.quote(&request)))),
             Lookup::Coop(reply) => drop(reply.send(Ok(self.market.coop_view(self.clock.now())))),
-            Lookup::ComplaintSignature(ride, content, reply) => {
-                drop(reply.send(Ok(self.market.sign_complaint(ride, &content))));
-            }
             Lookup::Vouched(ride, reply) => {
                 self.when_durable(reply, |engine, _| engine.market.vouched(ride)).await
             }
@@ -91,15 +87,15 @@ impl Engine {
             return;
         }
         let seen = look(self, self.clock.now());
-        self.queue.push(Effect::Reply(Box::new(move |failure| {
+        self.queue.push(Queued::Reply(Box::new(move |failure| {
             let _ = reply.send(failure.map_or(Ok(seen), Err));
         })));
         self.flush().await;
     }
 
-    fn core(&self) -> Core {
+    fn core(&self) -> EngineStatus {
         let now = self.clock.now();
-        Core {
+        EngineStatus {
             snapshot: self.snapshot(),
             now,
             connected_ms: self.connected_since.map(|since| now.millis_since(since)),

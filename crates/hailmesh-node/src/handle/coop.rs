@@ -2,10 +2,9 @@
 
 use hailmesh_market::RideId;
 use hailmesh_market::coop::{CoopCommand, CoopView, Vouched};
-use tokio::sync::oneshot;
 
 use super::NodeHandle;
-use crate::engine::{Lookup, Request};
+use crate::engine::Lookup;
 use crate::error::NodeError;
 
 impl NodeHandle {
@@ -14,9 +13,7 @@ impl NodeHandle {
     /// # Errors
     /// Why it is refused; [`NodeError::Store`] when its effects may not be durable.
     pub async fn coop(&self, command: CoopCommand) -> Result<(), NodeError> {
-        let (reply, answer) = oneshot::channel();
-        self.send(Request::Coop(Box::new(command), reply)).await?;
-        answer.await.unwrap_or(Err(NodeError::Stopped))
+        Ok(self.execute(command).await.map(drop)?)
     }
 
     /// What this node knows of its issuers and their members.
@@ -25,19 +22,6 @@ impl NodeHandle {
     /// [`NodeError::Stopped`].
     pub async fn coop_view(&self) -> Result<CoopView, NodeError> {
         self.read(Lookup::Coop).await
-    }
-
-    /// The signature of a rider's complaint by the key of its ride; none once that key is erased.
-    ///
-    /// # Errors
-    /// [`NodeError::Stopped`].
-    #[doc(hidden)]
-    pub async fn sign_complaint(
-        &self,
-        ride: RideId,
-        content: Vec<u8>,
-    ) -> Result<Option<[u8; 64]>, NodeError> {
-        self.read(|reply| Lookup::ComplaintSignature(ride, content, reply)).await
     }
 
     /// Who stands behind the driver of a ride; none for an unknown ride, and for a driver without a credential.

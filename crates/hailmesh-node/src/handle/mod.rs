@@ -8,7 +8,7 @@ mod travel;
 
 use std::sync::Arc;
 
-use hailmesh_market::{Answer, Command, RideId, RideRequest, RideView, Role};
+use hailmesh_market::{Action, Answer, Command, Response, RideId, RideRequest, RideView, Role};
 use hailmesh_net::{Multiaddr, PeerId, PeerInfo, peer_id};
 use hailmesh_rt::time::{Duration, timeout};
 use hailmesh_store::Store;
@@ -17,16 +17,16 @@ use prometheus_client::registry::Registry;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::contacts::Retention;
-use crate::engine::{Core, Current, Lookup, Request};
-use crate::error::NodeError;
-use crate::events::{EventItem, EventLog, EventStream, NodeEvent};
+use crate::engine::{Current, EngineStatus, Lookup, Request};
+use crate::error::{ActionError, NodeError};
+use crate::events::{EventItem, EventLog, EventStream, NodeEvent, UpdateStream};
 use crate::search::{QuoteAnswer, SearchAnswer, SearchRequest};
 use crate::status::diagnostics::{Facts, findings};
 use crate::status::{self, NodeStatus};
 use history::lacks_statements;
 
 /// How long a node may take to find a relay before its user hears that it has none, milliseconds.
-const RESERVED_MS: u64 = 10_000;
+const RESERVATION_TIMEOUT_MS: u64 = 10_000;
 
 /// Controls a node. Clones are cheap; the node ends when the last one is dropped.
 #[derive(Clone)]
@@ -58,16 +58,24 @@ impl std::fmt::Debug for NodeHandle {
 }
 
 impl NodeHandle {
-    /// Passes a command to the marketplace. The answer comes when all its effects are
+    /// Passes any command to the marketplace. The answer comes when all its effects are
     /// durable.
+    ///
+    /// # Errors
+    /// Why it is refused; [`NodeError::Store`] when its effects may not be durable.
+    pub async fn execute(&self, action: impl Into<Action>) -> Result<Response, ActionError> {
+        let (reply, answer) = oneshot::channel();
+        self.send(Request::Execute(Box::new(action.into()), reply)).await?;
+        answer.await.unwrap_or(Err(NodeError::Stopped.into()))
+    }
+
+    /// As [`NodeHandle::execute`], without the code of a refusal.
     ///
     /// # Errors
     /// Why the command is refused; [`NodeError::Store`] when its effects may not be
     /// durable.
     pub async fn command(&self, command: Command) -> Result<Answer, NodeError> {
-        let (reply, answer) = oneshot::channel();
-        self.send(Request::Command(Box::new(command), reply)).await?;
-        answer.await.unwrap_or(Err(NodeError::Stopped))
+        Ok(self.execute(command).await?.into())
     }
 
     /// Searches the book. It sends no messages.
@@ -166,7 +174,7 @@ impl NodeHandle {
         Ok(self.complete(core, &peers, mesh_peers))
     }
 
-    fn complete(&self, core: Core, peers: &[PeerInfo], mesh_peers: usize) -> NodeStatus {
+    fn complete(&self, core: EngineStatus, peers: &[PeerInfo], mesh_peers: usize) -> NodeStatus {
         let shared = &*self.shared;
         let net = self.net();
         let addresses: Vec<Multiaddr> =
@@ -180,8 +188,8 @@ impl NodeHandle {
             store_error: core.store_error.as_deref(),
             seen: &core.seen,
             skew: &core.skew,
-            reachability: &reachability,
-            is_far: is_far && core.connected_ms.is_some_and(|ms| ms > RESERVED_MS),
+            reachability,
+            is_far: is_far && core.connected_ms.is_some_and(|ms| ms > RESERVATION_TIMEOUT_MS),
             link_local: net.listeners().iter().any(|address| address.to_string().starts_with("/ip6/fe80:")),
             peers: peers.len(),
             mesh_peers,
@@ -198,7 +206,7 @@ impl NodeHandle {
             peer_id: peer_id(&net.local_peer()),
             key: core.snapshot.key,
             listen: net.listeners(),
-            reachability,
+            reachability: reachability.to_string(),
             hindrance,
             addresses,
             peers: peers.len(),
@@ -249,8 +257,14 @@ impl NodeHandle {
     /// Events after the one with this id, as far as they are kept; without it those to
     /// come.
     #[must_use]
-    pub fn events(&self, after: Option<u64>) -> EventStream {
+    pub fn updates(&self, after: Option<u64>) -> UpdateStream {
         self.shared.log.stream(after, self.shared.closed.clone())
+    }
+
+    /// As [`NodeHandle::updates`], without the typed form.
+    #[must_use]
+    pub fn events(&self, after: Option<u64>) -> EventStream {
+        EventStream(self.updates(after))
     }
 
     /// The id of the latest event; 0 before the first.

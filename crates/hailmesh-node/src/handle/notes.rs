@@ -1,10 +1,9 @@
 //! Messages, payment and the details of a ride.
 
 use hailmesh_market::{CommandError, NoteCommand, RideDetails, RideId, RideNotes};
-use tokio::sync::oneshot;
 
 use super::NodeHandle;
-use crate::engine::{Lookup, Request};
+use crate::engine::Lookup;
 use crate::error::NodeError;
 
 impl NodeHandle {
@@ -13,9 +12,7 @@ impl NodeHandle {
     /// # Errors
     /// Why it is refused; [`NodeError::Store`] when its effects may not be durable.
     pub async fn note(&self, command: NoteCommand) -> Result<(), NodeError> {
-        let (reply, answer) = oneshot::channel();
-        self.send(Request::Note(Box::new(command), reply)).await?;
-        answer.await.unwrap_or(Err(NodeError::Stopped))
+        Ok(self.execute(command).await.map(drop)?)
     }
 
     /// What the two sides of a ride have told each other.

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use hailmesh_market::matching::{StraightLine, TravelTime};
 use hailmesh_roads::{ByRoad, Network, Roads};
+use hailmesh_types::{Duration, GeoPoint};
 
 use super::NodeHandle;
 use crate::engine::Request;
@@ -24,6 +25,15 @@ impl NodeHandle {
             None => self.use_travel_time(Arc::new(line)).await?,
         }
         Ok(roads)
+    }
+
+    /// The time that this node assumes for a drive where it has no route.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn time_without_route(&self, from: GeoPoint, to: GeoPoint) -> Duration {
+        // The straight line stops at two hours, and a ride may take longer.
+        let per_km = StraightLine { speed_kmh: self.shared.speed_kmh }.over(1_000.0);
+        Duration::from_millis((f64::from(per_km.as_millis()) * from.distance_m(to) / 1_000.0).ceil() as u32)
     }
 
     /// Estimates with these driving times from now on. The nodes of one process can share them.

@@ -27,7 +27,7 @@ pub const MAP_FILE: &str = "town.map";
 const TOKEN_FILE: &str = "api-token";
 /// Permission bits of everyone but the owner.
 #[cfg(unix)]
-const OTHERS: u32 = 0o077;
+const GROUP_AND_OTHER_BITS: u32 = 0o077;
 
 impl HomeError {
     fn io(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
@@ -85,7 +85,7 @@ impl Home {
         use std::os::unix::fs::PermissionsExt;
         let mode =
             fs::metadata(&self.0).map_err(HomeError::io("read", &self.0))?.permissions().mode() & 0o7777;
-        if mode & OTHERS != 0 {
+        if mode & GROUP_AND_OTHER_BITS != 0 {
             // A folder without secrets may get the right permissions.
             if !self.is_new()? {
                 return Err(HomeError::Loose { path: self.0.clone(), mode, wanted: 0o700 });
@@ -270,7 +270,7 @@ pub fn check_private(path: &Path) -> Result<(), HomeError> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
         Err(source) => return Err(HomeError::io("read", path)(source)),
     };
-    if mode & OTHERS == 0 {
+    if mode & GROUP_AND_OTHER_BITS == 0 {
         Ok(())
     } else {
         Err(HomeError::Loose { path: path.to_owned(), mode, wanted: 0o600 })

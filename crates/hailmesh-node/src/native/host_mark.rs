@@ -14,11 +14,11 @@ use super::home::{Existing, Home, SMALL_FILE_LIMIT, read_within, write_private};
 use crate::error::StartError;
 
 /// Where Linux keeps the id of the machine.
-const MACHINE_ID: &str = "/etc/machine-id";
+const MACHINE_ID_FILE: &str = "/etc/machine-id";
 
 /// The mark of this host, if it has one.
 fn current() -> Option<[u8; 32]> {
-    let id = std::fs::read_to_string(MACHINE_ID).ok()?;
+    let id = std::fs::read_to_string(MACHINE_ID_FILE).ok()?;
     let id = id.trim();
     (!id.is_empty()).then(|| prefixed("hailmesh-host-v1", &[id.as_bytes()]))
 }

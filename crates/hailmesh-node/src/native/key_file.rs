@@ -15,7 +15,7 @@ use zeroize::{Zeroize, Zeroizing};
 
 use super::home::{Existing, Home, check_private, read_within, write_private};
 use super::start_mark;
-use crate::home_types::ABSENT;
+use crate::home_types::ABSENT_MARK;
 use crate::keys::{IdentityKey, KEY_FILE_LIMIT, KeyFileError, WORK_LOG2_MAX, WORK_LOG2_MIN};
 
 /// First line of a plain key file.
@@ -26,7 +26,7 @@ const AGE_MAGIC: &[u8] = b"age-encryption.org/v1";
 const WORK_LOG2: u8 = 18;
 /// Editors of Windows put it before the text of a passphrase file.
 const BYTE_ORDER_MARK: char = '\u{feff}';
-const TOO_LARGE: &str = "it is larger than the limit of 16 KiB";
+const TOO_LARGE_TEXT: &str = "it is larger than the limit of 16 KiB";
 
 impl KeyFileError {
     fn io(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
@@ -75,7 +75,7 @@ impl IdentityKey {
         // The mark says that the key has signed nothing yet. An imported key has no mark,
         // because it may have signed statements elsewhere.
         let path = home.start_mark();
-        start_mark::write(&path, &[ABSENT]).map_err(KeyFileError::io("write", &path))?;
+        start_mark::write(&path, &[ABSENT_MARK]).map_err(KeyFileError::io("write", &path))?;
         Ok(key)
     }
 
@@ -198,7 +198,7 @@ impl IdentityKey {
 fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, KeyFileError> {
     let explain = |source: io::Error| match source.kind() {
         io::ErrorKind::NotFound => KeyFileError::Missing { path: path.to_owned() },
-        io::ErrorKind::FileTooLarge => KeyFileError::Corrupt { path: path.to_owned(), what: TOO_LARGE },
+        io::ErrorKind::FileTooLarge => KeyFileError::Corrupt { path: path.to_owned(), what: TOO_LARGE_TEXT },
         _ => KeyFileError::io("read", path)(source),
     };
     read_within(path, KEY_FILE_LIMIT).map(Zeroizing::new).map_err(explain)

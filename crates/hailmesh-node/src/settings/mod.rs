@@ -17,7 +17,9 @@ pub use convert::ValueError;
 pub(crate) use convert::{INVITE_PREFIX, dialable};
 pub use error::ConfigError;
 pub(crate) use error::clipped;
-pub use tariff::{WHOLE_NUMBER, fit_tariff, price, price_warning, tariff_overrides};
+pub use tariff::{
+    TariffNotice, WHOLE_NUMBER, fit_tariff, fit_tariff_messages, price, price_warning, tariff_overrides,
+};
 pub use template::{ENV_PREFIX, KEYS, Key, example_toml};
 
 /// Everything that can be set. `Default` holds the embedded defaults.

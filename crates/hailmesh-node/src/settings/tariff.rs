@@ -4,7 +4,7 @@ use std::fmt::Display;
 
 use figment::value::{Dict, Value};
 use hailmesh_market::matching::hour_value;
-use hailmesh_types::{Amount, Currency, Money, MoneyError, Tariff, TariffError};
+use hailmesh_types::{Amount, Currency, Message, Money, MoneyError, Tariff, TariffError, messages};
 
 use super::KEYS;
 use super::TariffSettings;
@@ -13,14 +13,28 @@ use super::convert::{ValueError, small, span};
 /// Ends what an error or a warning says about a price without a decimal point.
 pub const WHOLE_NUMBER: &str = "a whole number counts the smallest unit";
 /// A whole number below a tenth of the usual price is refused: the user probably meant euros, not cents.
-const REFUSED_BELOW: u64 = 10;
+const REFUSAL_DIVISOR: u64 = 10;
 /// The same for a warning.
-const WARNED_BELOW: u64 = 3;
+const WARNING_DIVISOR: u64 = 3;
 /// Any price gets a warning below the usual one divided by the first of these, and above it times the second.
-const UNUSUAL: (u64, u64) = (20, 100);
+const UNUSUAL_PRICE_FACTORS: (u64, u64) = (20, 100);
 /// Release 3337542 allowed fees of so many times the least fare, and this price of waiting in minor units.
 /// Up to these, a fee is capped instead of refused.
 const RELEASED_BOUNDS: (u64, u64) = (5, 10_000_000);
+
+messages! {
+    /// What a driver is told of a tariff. `field` is the name of a price.
+    #[doc(hidden)]
+    pub enum TariffNotice {
+        FeeCapped { field: &'static str, asked: Money, most: Money } = "fee_capped" =>
+            format!("{field} of {asked} is capped at {most}, the most that the other prices allow"),
+        UnusualPrices { prices: Vec<Message> } = "unusual_prices" => format!(
+            "check your prices, which are far from the usual ones: {}",
+            prices.iter().map(Message::to_string).collect::<Vec<_>>().join(", ")
+        ),
+        Price { field: &'static str, sum: Money } = "price" => format!("{field} is {sum}"),
+    }
+}
 
 impl TariffSettings {
     /// What a ride costs, checked against the bounds of P4.4. [`TariffSettings::warnings`] names the fees that
@@ -87,6 +101,12 @@ impl TariffSettings {
 /// The first field outside its bounds, or a fee that no release has allowed. The fees named in `kept` come from
 /// an earlier tariff, and are lowered however high they are: the driver may have no way to name them.
 pub fn fit_tariff(tariff: &mut Tariff, kept: &[&str]) -> Result<Vec<String>, TariffError> {
+    Ok(fit_tariff_messages(tariff, kept)?.into_iter().map(|message| message.text).collect())
+}
+
+/// As [`fit_tariff`], with the codes of [`TariffNotice`].
+#[doc(hidden)]
+pub fn fit_tariff_messages(tariff: &mut Tariff, kept: &[&str]) -> Result<Vec<Message>, TariffError> {
     let capped = tariff.cap_fees();
     tariff.check()?;
     let (times, wait_max) = RELEASED_BOUNDS;
@@ -96,22 +116,22 @@ pub fn fit_tariff(tariff: &mut Tariff, kept: &[&str]) -> Result<Vec<String>, Tar
             return Err(fee);
         }
         let (asked, most) = (money(fee.value, tariff.currency), money(fee.max, tariff.currency));
-        Ok(format!("{} of {asked} is capped at {most}, the most that the other prices allow", fee.field))
+        Ok(TariffNotice::FeeCapped { field: fee.field, asked, most }.message())
     };
     capped.into_iter().map(said).chain(unusual_prices(tariff).map(Ok)).collect()
 }
 
-fn unusual_prices(tariff: &Tariff) -> Option<String> {
+fn unusual_prices(tariff: &Tariff) -> Option<Message> {
     let Tariff { currency, base, per_km, per_min, minimum, .. } = *tariff;
-    let unusual = |(name, minor): (&str, u32)| {
+    let unusual = |(name, minor): (&'static str, u32)| {
         let (minor, usual) = (u64::from(minor), usual_price(name, currency));
-        let is_unusual = minor > 0 && (minor * UNUSUAL.0 < usual || minor > usual * UNUSUAL.1);
-        is_unusual.then(|| format!("{name} is {}", money(minor, currency)))
+        let is_unusual =
+            minor > 0 && (minor * UNUSUAL_PRICE_FACTORS.0 < usual || minor > usual * UNUSUAL_PRICE_FACTORS.1);
+        is_unusual.then(|| TariffNotice::Price { field: name, sum: money(minor, currency) }.message())
     };
     let prices = [("base", base), ("per_km", per_km), ("per_min", per_min), ("minimum", minimum)];
-    let found: Vec<String> = prices.into_iter().filter_map(unusual).collect();
-    (!found.is_empty())
-        .then(|| format!("check your prices, which are far from the usual ones: {}", found.join(", ")))
+    let prices: Vec<Message> = prices.into_iter().filter_map(unusual).collect();
+    (!prices.is_empty()).then(|| TariffNotice::UnusualPrices { prices }.message())
 }
 
 fn out_of_bounds(error: &TariffError, currency: Currency) -> ValueError {
@@ -141,7 +161,7 @@ pub fn price(name: &str, text: &str, currency: Option<Currency>) -> Result<u32, 
         ValueError::new(&key, text, format!("a price such as {example} ({why})"))
     };
     let minor = match (whole_number(text), currency) {
-        (Some(number), Some(currency)) if is_too_low(name, number, currency, REFUSED_BELOW) => {
+        (Some(number), Some(currency)) if is_too_low(name, number, currency, REFUSAL_DIVISOR) => {
             return Err(ValueError::new(&key, text, both_readings(number, currency)));
         }
         (Some(number), _) => number,
@@ -159,7 +179,7 @@ pub fn price(name: &str, text: &str, currency: Option<Currency>) -> Result<u32, 
 /// A sentence about a [`price`] that is a whole number, and makes sense both in minor and in whole units.
 #[must_use]
 pub fn price_warning(name: &str, text: &str, currency: Currency) -> Option<String> {
-    let number = whole_number(text).filter(|number| is_too_low(name, *number, currency, WARNED_BELOW))?;
+    let number = whole_number(text).filter(|number| is_too_low(name, *number, currency, WARNING_DIVISOR))?;
     let read = money(number, currency);
     Some(format!("{name} = {number} is read as {read}; write {}", both_readings(number, currency)))
 }
@@ -167,7 +187,8 @@ pub fn price_warning(name: &str, text: &str, currency: Currency) -> Option<Strin
 /// Money as it is read everywhere. A tariff also tells what `1.200` USD means: 1.20 is a price there.
 fn decimal(name: &str, text: &str, currency: Option<Currency>) -> Result<Money, MoneyError> {
     Money::read(text, currency).or_else(|error| {
-        let is_price = |money: &Money| !is_too_low(name, money.amount.minor(), money.currency, REFUSED_BELOW);
+        let is_price =
+            |money: &Money| !is_too_low(name, money.amount.minor(), money.currency, REFUSAL_DIVISOR);
         let is_unclear_point = matches!(error, MoneyError::Unclear(_)) && text.contains('.');
         let as_decimal = Money::read(&format!("{}0", text.trim()), currency).ok();
         as_decimal.filter(|money| is_unclear_point && is_price(money)).ok_or(error)

@@ -9,7 +9,7 @@ use super::{Settings, TimerSettings};
 pub const ENV_PREFIX: &str = "HAILMESH_";
 
 /// Settings of release 3337542 that are now ignored, each with the value that was its default.
-pub(crate) const RETIRED: [(&str, &str); 11] = [
+pub(crate) const RETIRED_SETTINGS: [(&str, &str); 11] = [
     ("policy.matching", "\"nearest\""),
     ("policy.seniority", "200"),
     ("policy.idleness", "500"),
@@ -279,7 +279,7 @@ pub fn example_toml() -> String {
                 split(key.path).1
             ));
         }
-        let retired = RETIRED.iter().filter(|(path, _)| split(path).0 == section(&keys[0]));
+        let retired = RETIRED_SETTINGS.iter().filter(|(path, _)| split(path).0 == section(&keys[0]));
         let retired: String =
             retired.map(|(path, value)| format!("# {} = {value}\n", split(path).1)).collect();
         if !retired.is_empty() {

@@ -19,11 +19,13 @@ use crate::engine::fail_point::FailPoints;
 use crate::engine::journal::{Journal, spawn_writer};
 use crate::engine::proof_of_work::spawn_worker;
 use crate::engine::queue::Queue;
-use crate::engine::{Engine, Erasing, Identity, LastSettings, Link, TICK, TICK_SAVING};
+use crate::engine::{
+    BATTERY_TICK_INTERVAL, Engine, Erasing, Identity, LastSettings, Link, Queued, TICK_INTERVAL,
+};
 use crate::error::{NodeError, StartError};
 use crate::events::EventLog;
 use crate::handle::{NodeHandle, Shared};
-use crate::home_types::{ABSENT, Mark, agree};
+use crate::home_types::{ABSENT_MARK, Mark, agree};
 use crate::keys::IdentityKey;
 use crate::platform::home::{Home, HomeLock};
 use crate::settings::Settings;
@@ -32,7 +34,7 @@ use crate::status::clock_skew::ClockSkew;
 use crate::status::metrics::Metrics;
 
 /// Most requests that may wait for the loop.
-const REQUESTS: usize = 256;
+const PENDING_REQUESTS_MAX: usize = 256;
 
 /// The configuration of a node's start.
 #[derive(Debug)]
@@ -270,10 +272,10 @@ impl Opening<'_> {
         )
         .map_err(StartError::Recover)?;
         let seed = market.transport_seed().map_or(own_seed, |seed| Zeroizing::new(seed.0));
-        let tick = if settings.network.saver { TICK_SAVING } else { TICK };
+        let tick = if settings.network.saver { BATTERY_TICK_INTERVAL } else { TICK_INTERVAL };
         let (commits, written) = spawn_writer(journal.clone(), tick);
         let (work, work_done) = spawn_worker();
-        let (requests, inbox) = mpsc::channel(REQUESTS);
+        let (requests, inbox) = mpsc::channel(PENDING_REQUESTS_MAX);
         let log = EventLog::new();
         let mut start = Start { market, queue: Queue::default() };
         // A key may sign or be named only when it is durable (W9).
@@ -318,7 +320,7 @@ impl Opening<'_> {
             peers: std::collections::BTreeMap::new(),
             connected_since: None,
             topics: std::collections::BTreeSet::new(),
-            remember_at: hailmesh_rt::time::Instant::now() + crate::engine::REMEMBER_SOON,
+            remember_at: hailmesh_rt::time::Instant::now() + crate::engine::PEER_SAVE_DELAY,
             key_replaced: false,
             rebuild_due: false,
             seen: Observations::default(),
@@ -344,16 +346,16 @@ impl Opening<'_> {
 /// A marketplace before its first message.
 struct Start {
     market: Marketplace,
-    queue: Queue<crate::engine::Effect>,
+    queue: Queue<Queued>,
 }
 
 impl Start {
     /// Makes the records of recovery durable, and keeps the effects for later.
     async fn settle(&mut self, journal: &Journal) -> Result<(), StartError> {
-        while let Some(output) = self.market.poll_output() {
-            match output {
-                hailmesh_market::Output::Persist(records) => self.queue.push_batch(records),
-                output => self.queue.push(crate::engine::Effect::Output(output)),
+        while let Some(effect) = self.market.poll_effect() {
+            match Queued::from(effect) {
+                Queued::Output(hailmesh_market::Output::Persist(records)) => self.queue.push_batch(records),
+                queued => self.queue.push(queued),
             }
         }
         if let Some(batches) = self.queue.begin_commit() {
@@ -427,7 +429,7 @@ impl<'a> Marks<'a> {
     /// Writes the new mark to both. The file keeps the old one until the journal has the
     /// new one.
     async fn write(&self, store: &Store) -> Result<(), StartError> {
-        self.home.set_start_marks(&[self.journal.unwrap_or(ABSENT), self.mark])?;
+        self.home.set_start_marks(&[self.journal.unwrap_or(ABSENT_MARK), self.mark])?;
         store.set_start_mark(self.mark).await?;
         self.home.set_start_marks(&[self.mark])
     }

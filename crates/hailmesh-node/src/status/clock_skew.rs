@@ -11,7 +11,7 @@ use hailmesh_types::{PeerKey, Timestamp};
 /// Most authors that are remembered; a new one replaces the one not heard for longest.
 const AUTHORS_MAX: usize = 32;
 /// Number of offers of an author that count.
-const OFFERS: usize = 3;
+const OFFERS_PER_AUTHOR: usize = 3;
 /// An author counts for this long after its last offer, milliseconds.
 const HEARD_MS: u64 = 300_000;
 /// The first offers of an author may be old, because they waited for their first listener.
@@ -41,7 +41,7 @@ struct Author {
 
 /// The difference between this clock and those of others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Apart {
+pub(crate) struct ClockOffset {
     /// How far this clock is ahead of the others, milliseconds; negative: behind.
     pub(crate) ahead_ms: i64,
     /// How many others say so.
@@ -56,7 +56,7 @@ impl ClockSkew {
         author.last = now;
         let ms = |at: Timestamp| i64::try_from(at.as_millis()).unwrap_or(i64::MAX);
         author.ages_ms.push_back(ms(now) - ms(issued));
-        if author.ages_ms.len() > OFFERS {
+        if author.ages_ms.len() > OFFERS_PER_AUTHOR {
             author.ages_ms.pop_front();
         }
         if self.0.len() >= AUTHORS_MAX {
@@ -71,12 +71,12 @@ impl ClockSkew {
     }
 
     /// The difference, if this clock and those of most others are too far apart.
-    pub(crate) fn apart(&self, now: Timestamp) -> Option<Apart> {
+    pub(crate) fn apart(&self, now: Timestamp) -> Option<ClockOffset> {
         let says = |author: &Author| {
             // The freshest offer is the most reliable: the others may have been delayed.
             let ahead = author.ages_ms.iter().min().copied()?;
             let oldest = author.ages_ms.iter().max().copied()?;
-            let steady = author.ages_ms.len() == OFFERS && oldest - ahead <= STEADY_MS;
+            let steady = author.ages_ms.len() == OFFERS_PER_AUTHOR && oldest - ahead <= STEADY_MS;
             let certain = steady || !(TOLERANCE_MS..=BUSY_MS).contains(&ahead);
             let settled = ahead.abs() <= TOLERANCE_MS || now.millis_since(author.first) >= SETTLED_MS;
             (certain && settled && now.millis_since(author.last) < HEARD_MS).then_some(ahead)
@@ -86,7 +86,7 @@ impl ClockSkew {
         let middle = *ahead.get(ahead.len() / 2)?;
         let authors = ahead.iter().filter(|ms| ms.abs() > TOLERANCE_MS).count();
         (middle.abs() > TOLERANCE_MS && 2 * authors > ahead.len())
-            .then_some(Apart { ahead_ms: middle, authors })
+            .then_some(ClockOffset { ahead_ms: middle, authors })
     }
 }
 
@@ -115,8 +115,8 @@ mod tests {
         };
         assert_eq!(apart(&[]), None);
         assert_eq!(apart(&[0, 12, -20]), None);
-        assert_eq!(apart(&[300]), Some(Apart { ahead_ms: 300_000, authors: 1 }));
-        assert_eq!(apart(&[-300, -301, 0]), Some(Apart { ahead_ms: -300_000, authors: 2 }));
+        assert_eq!(apart(&[300]), Some(ClockOffset { ahead_ms: 300_000, authors: 1 }));
+        assert_eq!(apart(&[-300, -301, 0]), Some(ClockOffset { ahead_ms: -300_000, authors: 2 }));
         assert_eq!(apart(&[300, 0, 0]), None, "one of three is wrong, and it is not this one");
     }
 
@@ -133,7 +133,7 @@ mod tests {
         }
         let now = now + Duration::from_secs(120);
         assert_eq!(busy.apart(now), None);
-        assert_eq!(wrong.apart(now), Some(Apart { ahead_ms: 40_000, authors: 1 }));
+        assert_eq!(wrong.apart(now), Some(ClockOffset { ahead_ms: 40_000, authors: 1 }));
     }
 
     #[test]

@@ -7,12 +7,12 @@
 use std::fmt;
 
 use hailmesh_market::admission::Stop;
-use hailmesh_market::coop::Flaw;
+use hailmesh_market::coop::Ineligibility;
 use hailmesh_market::{Role, SideState, Snapshot};
 use hailmesh_types::{NetworkName, Timestamp};
 
-use crate::status::Observations;
 use crate::status::clock_skew::ClockSkew;
+use crate::status::{Observations, Reachability};
 
 /// A problem of this node, and what to do about it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -51,7 +51,7 @@ pub(crate) struct Facts<'a> {
     pub(crate) store_error: Option<&'a str>,
     pub(crate) seen: &'a Observations,
     pub(crate) skew: &'a ClockSkew,
-    pub(crate) reachability: &'a str,
+    pub(crate) reachability: Reachability,
     /// Whether it has had peers on the internet for a while.
     pub(crate) is_far: bool,
     /// Whether the node has a link-local IPv6 address, which is valid on one network
@@ -62,7 +62,7 @@ pub(crate) struct Facts<'a> {
     pub(crate) bootstrap: usize,
     pub(crate) mdns: bool,
     pub(crate) positioned: bool,
-    pub(crate) flaw: Option<Flaw>,
+    pub(crate) flaw: Option<Ineligibility>,
     pub(crate) now: Timestamp,
 }
 
@@ -105,17 +105,23 @@ pub(crate) fn urgent(seen: &Observations, skew: &ClockSkew, now: Timestamp) -> V
 }
 
 /// Why riders do not take a driver, if it offers rides in vain or has to learn that it is revoked.
-pub(crate) fn urgent_flaw(found: Option<Flaw>, snapshot: &Snapshot, lasted_ms: u64) -> Option<Finding> {
-    let matters = |found: &Flaw| snapshot.side_state() != SideState::Offline || *found == Flaw::Revoked;
+pub(crate) fn urgent_flaw(
+    found: Option<Ineligibility>,
+    snapshot: &Snapshot,
+    lasted_ms: u64,
+) -> Option<Finding> {
+    let matters = |found: &Ineligibility| {
+        snapshot.side_state() != SideState::Offline || *found == Ineligibility::Revoked
+    };
     found.filter(|found| matters(found) && lasted_ms >= CREDENTIAL_COMES_MS).map(flaw)
 }
 
-fn flaw(flaw: Flaw) -> Finding {
+fn flaw(flaw: Ineligibility) -> Finding {
     let hint = match flaw {
-        Flaw::NoCredential => {
+        Ineligibility::NoCredential => {
             "apply with `hailmesh enrol`; a node outside a co-op needs `hailmesh join LINK` first"
         }
-        Flaw::OutsideBand => {
+        Ineligibility::OutsideBand => {
             "`hailmesh member` shows the band, and `hailmesh offer --tariff` changes your prices"
         }
         _ => "`hailmesh member` says more; your co-op's staff can help",
@@ -195,9 +201,9 @@ fn later_release(facts: &Facts<'_>) -> Option<Finding> {
 
 fn reach(facts: &Facts<'_>) -> Option<Finding> {
     let what = match facts.reachability {
-        "nowhere" => "this node listens on no address that others could dial",
-        "this machine" => "this node can be reached from this machine only",
-        "this network" if facts.is_far => {
+        Reachability::Nowhere => "this node listens on no address that others could dial",
+        Reachability::ThisMachine => "this node can be reached from this machine only",
+        Reachability::ThisNetwork if facts.is_far => {
             return Some(Finding::blocking(
                 "reach",
                 "no node outside of its network can reach this one: none of its peers is a relay",
@@ -396,7 +402,7 @@ mod tests {
             store_error: None,
             seen,
             skew: &skew,
-            reachability: "this network",
+            reachability: Reachability::ThisNetwork,
             is_far: false,
             link_local: false,
             peers,
@@ -480,7 +486,7 @@ mod tests {
         let halted = Snapshot { halted: Some("the store is unavailable"), ..snapshot() };
         let all = found(&halted, &seen, 0, |facts| {
             facts.store_error = Some("the disk is full");
-            facts.reachability = "this machine";
+            facts.reachability = Reachability::ThisMachine;
             facts.now = later + Duration::from_secs(10);
         });
         let names: Vec<&str> = all.iter().filter(|found| found.blocks).map(|found| found.name).collect();
@@ -493,7 +499,7 @@ mod tests {
     #[test]
     fn a_link_local_address_alone_is_named() {
         let text = told(&snapshot(), &Observations::default(), 0, |facts| {
-            (facts.reachability, facts.link_local) = ("this machine", true);
+            (facts.reachability, facts.link_local) = (Reachability::ThisMachine, true);
         });
         assert!(text.contains("this machine only") && text.contains("fe80::"), "{text}");
     }

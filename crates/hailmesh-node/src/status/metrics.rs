@@ -53,7 +53,7 @@ pub(crate) struct Metrics {
 }
 
 /// The label of offers that passed every step.
-const ADMITTED: &str = "accepted";
+const ADMITTED_LABEL: &str = "accepted";
 
 impl Metrics {
     pub(crate) fn register(registry: &mut Registry) -> Self {
@@ -127,7 +127,7 @@ impl Metrics {
         self.halted.set(i64::from(halted || snapshot.halted.is_some()));
         self.uptime.set(uptime.as_secs_f64());
         let stopped: u64 = snapshot.stopped.values().sum();
-        self.count(ADMITTED, snapshot.heard.saturating_sub(stopped));
+        self.count(ADMITTED_LABEL, snapshot.heard.saturating_sub(stopped));
         for (step, total) in &snapshot.stopped {
             self.count(step, *total);
         }
@@ -186,15 +186,15 @@ impl Metrics {
 
 /// All metrics of these registries as one OpenMetrics text.
 pub(crate) fn text(registries: &[&Registry]) -> String {
-    const END: &str = "# EOF\n";
+    const EOF_LINE: &str = "# EOF\n";
     let mut out = String::new();
     for registry in registries {
         let mut part = String::new();
         // Writing to a String cannot fail.
         if prometheus_client::encoding::text::encode(&mut part, registry).is_ok() {
-            out.push_str(part.strip_suffix(END).unwrap_or(&part));
+            out.push_str(part.strip_suffix(EOF_LINE).unwrap_or(&part));
         }
     }
-    out.push_str(END);
+    out.push_str(EOF_LINE);
     out
 }

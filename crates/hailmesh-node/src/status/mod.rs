@@ -86,13 +86,39 @@ impl NodeStatus {
 pub(crate) const TRANSPORT_NOTE: &str =
     "one transport identity serves this whole run: peers can link the rides of one run with each other";
 
-/// How others reach this node.
-pub(crate) fn reachability(net: &Handle, addresses: &[Multiaddr]) -> String {
+/// How others reach this node. The first four say what its addresses allow, the narrowest first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Reachability {
+    Nowhere,
+    ThisMachine,
+    ThisNetwork,
+    PublicAddress,
+    /// Through so many relays.
+    Relayed(usize),
+    /// A peer has dialled it.
+    Direct,
+}
+
+impl std::fmt::Display for Reachability {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            Self::Nowhere => "nowhere",
+            Self::ThisMachine => "this machine",
+            Self::ThisNetwork => "this network",
+            Self::PublicAddress => "public address",
+            Self::Relayed(1) => "through 1 relay",
+            Self::Relayed(relays) => return write!(f, "through {relays} relays"),
+            Self::Direct => "directly",
+        })
+    }
+}
+
+/// How others reach a node with these addresses.
+pub(crate) fn reachability(net: &Handle, addresses: &[Multiaddr]) -> Reachability {
     match net.relayed().len() {
-        _ if net.is_dialled() => "directly".to_owned(),
-        0 => range(addresses).to_owned(),
-        1 => "through 1 relay".to_owned(),
-        relays => format!("through {relays} relays"),
+        _ if net.is_dialled() => Reachability::Direct,
+        0 => addresses.iter().map(range).max().unwrap_or(Reachability::Nowhere),
+        relays => Reachability::Relayed(relays),
     }
 }
 
@@ -110,28 +136,25 @@ pub(crate) fn hindrance(net: &Handle, peers: &[PeerInfo]) -> Option<&'static str
 
 /// Whether an address is on the internet.
 pub(crate) fn is_far(address: &Multiaddr) -> bool {
-    range(std::slice::from_ref(address)) == "public address"
+    range(address) == Reachability::PublicAddress
 }
 
-/// From where the best of these addresses can be reached, as far as the addresses tell: the
-/// node does not know whether a router lets connections in.
-fn range(addresses: &[Multiaddr]) -> &'static str {
-    let reach = |address: &Multiaddr| {
-        let text = address.to_string();
-        let ip = text.split('/').nth(2).and_then(|host| host.parse::<std::net::IpAddr>().ok());
-        match ip.map(|ip| ip.to_canonical()) {
-            None if text.starts_with("/memory/") => 0,
-            Some(ip) if ip.is_loopback() => 0,
-            Some(std::net::IpAddr::V4(v4)) if v4.is_private() || v4.is_link_local() || is_shared(v4) => 1,
-            Some(std::net::IpAddr::V6(v6)) if v6.is_unique_local() || v6.is_unicast_link_local() => 1,
-            _ => 2,
+/// From where an address can be reached, as far as it tells: the node does not know whether a router lets
+/// connections in.
+fn range(address: &Multiaddr) -> Reachability {
+    use std::net::IpAddr;
+    let text = address.to_string();
+    let ip = text.split('/').nth(2).and_then(|host| host.parse::<IpAddr>().ok());
+    match ip.map(|ip| ip.to_canonical()) {
+        None if text.starts_with("/memory/") => Reachability::ThisMachine,
+        Some(ip) if ip.is_loopback() => Reachability::ThisMachine,
+        Some(IpAddr::V4(v4)) if v4.is_private() || v4.is_link_local() || is_shared(v4) => {
+            Reachability::ThisNetwork
         }
-    };
-    match addresses.iter().map(reach).max() {
-        None => "nowhere",
-        Some(0) => "this machine",
-        Some(1) => "this network",
-        Some(_) => "public address",
+        Some(IpAddr::V6(v6)) if v6.is_unique_local() || v6.is_unicast_link_local() => {
+            Reachability::ThisNetwork
+        }
+        _ => Reachability::PublicAddress,
     }
 }
 

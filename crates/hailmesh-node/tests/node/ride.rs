@@ -5,9 +5,12 @@ use std::time::Duration;
 use hailmesh_node::config::Settings;
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
-use hailmesh_node::market::{Answer, Command, Completion, RideId, RideRequest, RideView, Role};
+use hailmesh_node::market::codes::{BoardingRefusal, Refusal};
+use hailmesh_node::market::{
+    Answer, Command, Completion, Event, RideId, RideRequest, RideView, Role, Update,
+};
 use hailmesh_node::wire::{Receipt, RideState};
-use hailmesh_node::{EventItem, Node, NodeConfig, NodeError, NodeEvent, NodeHandle, StartError};
+use hailmesh_node::{ActionError, EventItem, Node, NodeConfig, NodeError, NodeEvent, NodeHandle, StartError};
 use hailmesh_types::{Class, Features, GeoPoint, Private, Seats, Text};
 use prometheus_client::registry::Registry;
 use tokio::task::JoinHandle;
@@ -144,6 +147,23 @@ async fn a_ride_from_request_to_receipt() {
         driver.command(Command::EnRoute(ride, hailmesh_types::Duration::ZERO)).await.is_err(),
         "not its ride"
     );
+    let malformed = driver.execute(Command::Board(theirs, "123".to_owned())).await;
+    assert_eq!(malformed, Err(ActionError::Refused(Refusal::MalformedCode { length: 3 })));
+    let mut updates = driver.updates(None);
+    driver.execute(Command::Board(theirs, wrong.to_owned())).await.unwrap();
+    let refused = async {
+        loop {
+            let next = updates.next().await.expect("the node runs");
+            if let (Some(Update::BoardingRefused { refusal, .. }), EventItem::Numbered(numbered)) =
+                (next.update, next.item)
+            {
+                return (refusal, numbered.event);
+            }
+        }
+    };
+    let (refusal, event) = timeout(DEADLINE, refused).await.unwrap();
+    assert!(matches!(refusal, BoardingRefusal::WrongCode { .. }), "{refusal:?}");
+    assert_eq!(event, NodeEvent::Market(Event::BoardingRefused { ride: theirs, reason: refusal.into() }));
     driver.command(Command::Board(theirs, code)).await.unwrap();
     until(&rider, ride, &[RideState::InProgress]).await;
     until(&driver, theirs, &[RideState::InProgress]).await;

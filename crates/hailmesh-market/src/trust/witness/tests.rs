@@ -295,7 +295,7 @@ fn junk_does_not_push_out_what_was_asked_for() {
         let junk = accept(key, 0, Prev::FIRST, &request(2, key, &offers));
         witness.observe_accept(at(2), &junk, None, None, None);
         witness.observe_confirm(at(2), &confirm(key, &junk, 0, Prev::FIRST), false);
-        assert!(witness.accepts.0.len() <= KEPT && witness.confirms.0.len() <= KEPT);
+        assert!(witness.accepts.0.len() <= STATEMENTS_MAX && witness.confirms.0.len() <= STATEMENTS_MAX);
     }
     let second = accept(1, 0, Prev::FIRST, &request(3, 1, &offers));
     assert_eq!(kinds(&witness.observe_accept(at(3), &second, None, None, None)), [EvidenceKind::E1]);
@@ -336,7 +336,7 @@ fn kept_statements_are_bounded_in_number_and_time() {
         body.slot = 2 * n;
         body.prev = if n == 0 { Prev::FIRST } else { ended(Outcome::HoldLapsed, &template, None) };
         witness.observe_accept(at(1), &sign(9, body), None, None, None);
-        assert!(witness.accepts.0.len() <= KEPT);
+        assert!(witness.accepts.0.len() <= STATEMENTS_MAX);
     }
     // The oldest went first.
     let second = accept(1, 0, Prev::FIRST, &request(4, 1, &offers));

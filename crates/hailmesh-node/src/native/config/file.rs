@@ -11,12 +11,12 @@ use super::layers;
 use crate::settings::{ConfigError, clipped};
 
 /// The file that `config init` writes has 12 KiB.
-const LIMIT: FileLimit = FileLimit::kib(256);
+const FILE_LIMIT: FileLimit = FileLimit::kib(256);
 
 /// The file that the user names, or that of the home if there is one.
 pub(super) fn read(home: &Path, named: Option<&Path>) -> Result<Option<layers::File>, ConfigError> {
     let path = named.map_or_else(|| home.join(crate::native::home::CONFIG_FILE), Path::to_path_buf);
-    match std::fs::File::open(&path).and_then(|file| LIMIT.read(file)) {
+    match std::fs::File::open(&path).and_then(|file| FILE_LIMIT.read(file)) {
         Ok(bytes) => parse(path, &plain_text(&bytes)).map(Some),
         Err(error) if named.is_none() && error.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(source) => Err(ConfigError::Unreadable { path, source }),

@@ -10,9 +10,9 @@ use crate::settings::template::env_name;
 use crate::settings::{ConfigError, ENV_PREFIX, KEYS, Settings, TariffSettings};
 
 /// Name of the layer of flags; the origin of a value adds the flag.
-pub(super) const FLAGS: &str = "flag";
+pub(super) const FLAGS_LAYER: &str = "flag";
 /// Begins the name of the layer of a variable.
-pub(super) const ENVIRONMENT: &str = "environment";
+pub(super) const ENVIRONMENT_LAYER: &str = "environment";
 
 /// The embedded defaults, with prices for this currency.
 pub(super) struct Defaults(pub(super) Option<Currency>);
@@ -66,7 +66,7 @@ impl One {
         let rest = name.strip_prefix(ENV_PREFIX).unwrap_or_default().to_ascii_lowercase();
         if rest.contains("__") {
             return Ok(Some(Self {
-                origin: format!("{ENVIRONMENT} {name}"),
+                origin: format!("{ENVIRONMENT_LAYER} {name}"),
                 path: rest.replace("__", "."),
                 value,
             }));
@@ -75,7 +75,7 @@ impl One {
         let meant = KEYS.iter().find(|key| key.path.replace('.', "_") == rest);
         match meant {
             Some(key) => Err(ConfigError::Unknown {
-                origin: ENVIRONMENT.to_owned(),
+                origin: ENVIRONMENT_LAYER.to_owned(),
                 key: name,
                 suggestion: Some(env_name(key.path)),
             }),
@@ -100,7 +100,7 @@ pub(super) struct Flags(pub(super) Dict);
 
 impl Provider for Flags {
     fn metadata(&self) -> Metadata {
-        Metadata::named(FLAGS)
+        Metadata::named(FLAGS_LAYER)
     }
 
     fn data(&self) -> Result<Map<Profile, Dict>, Error> {

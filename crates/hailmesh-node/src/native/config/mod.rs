@@ -134,8 +134,8 @@ fn with_whole_paths(
         let path = value.strip_prefix(scheme).filter(is_relative);
         let Some((path, layer)) = path.zip(figment.find_metadata(key)) else { continue };
         let base = match &*layer.name {
-            layers::FLAGS => Path::new(""),
-            name if name.starts_with(layers::ENVIRONMENT) => home,
+            layers::FLAGS_LAYER => Path::new(""),
+            name if name.starts_with(layers::ENVIRONMENT_LAYER) => home,
             _ => file_dir,
         };
         let (whole, warning) = paths::resolve(Path::new(path), base);
@@ -204,7 +204,7 @@ fn origin(figment: &Figment, key: &str) -> String {
 }
 
 fn described(metadata: &Metadata, key: &str) -> String {
-    if metadata.name == layers::FLAGS {
+    if metadata.name == layers::FLAGS_LAYER {
         let flag = KEYS.iter().find(|known| known.path == key).and_then(|known| known.flag);
         return flag.map_or_else(|| "flag".to_owned(), |flag| format!("flag {flag}"));
     }

@@ -1,9 +1,9 @@
 //! Settings of release 3337542 that are now ignored. A configuration that names one still loads, with a warning.
 
-use crate::settings::template::RETIRED;
+use crate::settings::template::RETIRED_SETTINGS;
 
 pub(super) fn is_retired(key: &str) -> bool {
-    RETIRED.iter().any(|(retired, _)| *retired == key)
+    RETIRED_SETTINGS.iter().any(|(retired, _)| *retired == key)
 }
 
 /// Takes these keys out of a file, and returns those that it had.
@@ -12,7 +12,7 @@ pub(super) fn remove(table: &mut toml::Table) -> Vec<&'static str> {
         let (section, name) = key.split_once('.')?;
         table.get_mut(section)?.as_table_mut()?.remove(name)
     };
-    RETIRED.into_iter().map(|(key, _)| key).filter(|key| take(key).is_some()).collect()
+    RETIRED_SETTINGS.into_iter().map(|(key, _)| key).filter(|key| take(key).is_some()).collect()
 }
 
 pub(super) fn warning(keys: &[&str], origin: &str) -> String {

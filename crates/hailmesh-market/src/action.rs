@@ -1,0 +1,75 @@
+//! The one way into a marketplace for its user. A new command is a variant of [`Action`].
+
+use crate::command::{Answer, Command};
+use crate::coop::CoopCommand;
+use crate::journal::RideId;
+use crate::notes::NoteCommand;
+
+/// What the local user asks of [`Marketplace::execute`](crate::Marketplace::execute).
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Action {
+    /// An offer, a request, or a step of a ride.
+    Command(Command),
+    /// Something for the other side of a ride.
+    Note(NoteCommand),
+    /// Something about issuers and their members.
+    Coop(CoopCommand),
+    /// Sign a rider's complaint with the key of its ride (P28.6).
+    #[doc(hidden)]
+    SignComplaint {
+        /// The ride.
+        ride: RideId,
+        /// What the signature covers.
+        content: Vec<u8>,
+    },
+}
+
+impl From<Command> for Action {
+    fn from(command: Command) -> Self {
+        Self::Command(command)
+    }
+}
+
+impl From<NoteCommand> for Action {
+    fn from(command: NoteCommand) -> Self {
+        Self::Note(command)
+    }
+}
+
+impl From<CoopCommand> for Action {
+    fn from(command: CoopCommand) -> Self {
+        Self::Coop(command)
+    }
+}
+
+/// The answer to an [`Action`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Response {
+    /// Done.
+    Done,
+    /// This ride was begun or changed.
+    Ride(RideId),
+    /// The signature that was asked for.
+    #[doc(hidden)]
+    Signature([u8; 64]),
+}
+
+impl From<Answer> for Response {
+    fn from(answer: Answer) -> Self {
+        match answer {
+            Answer::Done => Self::Done,
+            Answer::Ride(ride) => Self::Ride(ride),
+        }
+    }
+}
+
+impl From<Response> for Answer {
+    fn from(response: Response) -> Self {
+        match response {
+            Response::Ride(ride) => Self::Ride(ride),
+            _ => Self::Done,
+        }
+    }
+}

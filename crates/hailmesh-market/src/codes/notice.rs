@@ -1,0 +1,106 @@
+//! What a node tells its user unasked.
+
+use hailmesh_types::{Duration, Money, Role, messages};
+
+messages! {
+    /// Something that the user should know. An argument `ride` is the name of a ride (P8.13), or its id before it
+    /// has one.
+    pub enum Notice {
+        // ---- for a driver ----
+        AtHome = "at_home" =>
+            "no offer goes out near the home that you have named (`driver.home`): drive on, and riders see you again",
+        DemandSuspect = "demand_suspect" =>
+            "riders seem to wait around you, but none has taken your car: they may not exist, so wait where you \
+             usually find rides",
+        MisstatedBilled { ride: String, dist_m: u32, stated_m: u32, sum: Money } = "misstated_billed" => format!(
+            "{ride}: {}, which cannot be true: your bill will ask for {sum} more",
+            distances(*dist_m, *stated_m)
+        ),
+        Underpriced { ride: String, dist_m: u32, stated_m: u32, sum: Money } = "underpriced" => format!(
+            "{ride}: {}: by your tariff it is worth {sum} more, which you can ask for as an extra",
+            distances(*dist_m, *stated_m)
+        ),
+        MisstatedEnded { ride: String } = "misstated_ended" => format!(
+            "{ride}: the rider asked for a shorter or another ride than this one, so your node has ended it: do not \
+             drive, nobody owes anything"
+        ),
+        PickupMissing { ride: String } = "pickup_missing" => format!(
+            "{ride}: the rider's node has not said where to come, so yours has cancelled: you are free again"
+        ),
+        PricesHigh = "prices_high" =>
+            "your prices are more than ten times what other cars near you ask: `hailmesh offer` shows and changes them",
+        PricesLow = "prices_low" =>
+            "your prices are less than a tenth of what other cars near you ask: `hailmesh offer` shows and changes them",
+        RidersRefused { time_ms: Duration } = "riders_refused" => format!(
+            "riders who share an address have booked this car and left it again, so your node refuses riders from \
+             there for {} min",
+            time_ms.as_millis().div_ceil(60_000)
+        ),
+        EndedUnsigned { ride: String, sum: Money, time_ms: Duration } = "ended_unsigned" => format!(
+            "{ride}: the rider ended the ride without signing a bill, and the receipt claims {sum}; your next offer \
+             goes out in at most {} s, or as soon as you offer rides again",
+            time_ms.as_millis() / 1_000
+        ),
+
+        // ---- for a rider ----
+        CarsSilent { count: u32 } = "cars_silent" =>
+            format!("{count} cars near you do not answer and may not exist; keep waiting while your node asks others"),
+        FareHigh { sum: Money } = "fare_high" => format!(
+            "your node asks a car for {sum}, more than ten times what others near you take: your limit allows it, so \
+             cancel the ride if that is too much"
+        ),
+        LeftSilentDriver { ride: String } = "left_silent_driver" => format!(
+            "{ride}: the driver's node has said nothing since it agreed, so yours has left that car at no cost: ask \
+             again for another"
+        ),
+        LeftSilentDriverSearching { ride: String } = "left_silent_driver_searching" => format!(
+            "{ride}: the driver's node has said nothing since it agreed, so yours has left that car at no cost and \
+             looks for another"
+        ),
+        ArrivedElsewhere { ride: String, away_m: u32 } = "arrived_elsewhere" =>
+            format!("{ride}: the driver says that it has arrived, but its car was {away_m} m away"),
+        BoardingLocked { ride: String, count: u8 } = "boarding_locked" => format!(
+            "{ride}: {count} wrong boarding codes were typed, and no more are taken; show the driver the 26 characters \
+             of the ride instead"
+        ),
+        RequestsRefused { time_ms: Duration } = "requests_refused" => format!(
+            "a driver near you refuses your requests for {} min, after rides that were booked from your connection \
+             and not taken",
+            time_ms.as_millis().div_ceil(60_000)
+        ),
+        DriverRevoked { ride: String } = "driver_revoked" =>
+            format!("{ride}: the credential of your driver has been revoked; do not get in, and cancel for free"),
+        DriverRevokedOnBoard { ride: String } = "driver_revoked_on_board" =>
+            format!("{ride}: the credential of your driver has been revoked; ask to get out where it is safe"),
+        LeftOtherVehicle { ride: String } = "left_other_vehicle" => format!(
+            "{ride}: the vehicle is not the one that its issuer has checked, so do not get in; you owe nothing"
+        ),
+        CancelledTwice = "cancelled_twice" =>
+            "two drivers have cancelled after they learned where you wait; if that worries you, wait somewhere else \
+             and ask for a ride from there",
+        CompletedEarly { ride: String, time_ms: Duration } = "completed_early" => format!(
+            "{ride}: completed {} s after you boarded; if you are not where you wanted to go, dispute the ride",
+            time_ms.as_millis() / 1_000
+        ),
+
+        // ---- for both ----
+        Disputed { ride: String, by: Role } = "disputed" => format!("{ride}: the {} disputes this ride", by.name()),
+        OutOfReach { ride: String, time_ms: Duration } = "out_of_reach" => format!(
+            "{ride}: the other side has been out of reach for {} s; before boarding you can cancel without blame",
+            time_ms.as_millis() / 1_000
+        ),
+        NewMessage { ride: String, from: Role } = "new_message" =>
+            format!("{ride}: a new message from the {}", from.name()),
+        MessageUndeliverable { ride: String, to: Role } = "message_undeliverable" =>
+            format!("{ride}: the {}'s app is too old to take messages", to.name()),
+        ContactsErased { count: usize, retention: String } = "contacts_erased" => format!(
+            "erased other people's contact details from {count} {} that ended more than {retention} ago",
+            if *count == 1 { "ride" } else { "rides" }
+        ),
+    }
+}
+
+fn distances(dist_m: u32, stated_m: u32) -> String {
+    let [own, stated] = [dist_m, stated_m].map(|metres| f64::from(metres) / 1_000.0);
+    format!("this ride is about {own:.1} km, and the rider's node has stated {stated:.1} km")
+}

@@ -1,0 +1,28 @@
+//! Why a rider's node leaves a bill to its user (P9.4).
+
+use hailmesh_types::{Duration, Money};
+
+use super::messages_as;
+use crate::view::BillObjection;
+
+messages_as! {
+    /// Why a rider's node does not auto-accept a bill. [`BillObjection`] explains each one.
+    #[derive(Copy)]
+    pub enum Objection -> BillObjection {
+        Sum = "bill_sum" => BillObjection::Sum,
+        NotArrived { sum: Money } = "bill_not_arrived" => BillObjection::NotArrived(*sum),
+        NotBoarded = "bill_not_boarded" => BillObjection::NotBoarded,
+        Amended { sum: Money } = "bill_amended" => BillObjection::Amended(*sum),
+        Waiting { charged_ms: Duration, counted_ms: Duration } = "bill_waiting" =>
+            BillObjection::Waiting { charged: *charged_ms, counted: *counted_ms },
+        AboveLimit { sum: Money } = "bill_above_limit" => BillObjection::AboveLimit(*sum),
+        Elsewhere { charged: Money, away_m: u32 } = "bill_elsewhere" =>
+            BillObjection::Elsewhere { charged: *charged, away_m: *away_m },
+        Early { planned_ms: Duration, on_board_ms: Duration } = "bill_early" =>
+            BillObjection::Early { planned: *planned_ms, on_board: *on_board_ms },
+        Disputed = "bill_disputed" => BillObjection::Disputed,
+        Declined { sum: Money } = "bill_declined_before" => BillObjection::Declined(*sum),
+        Metered { dist_m: u32, billed_ms: Duration, on_board_ms: Duration } = "bill_metered" =>
+            BillObjection::Metered { dist_m: *dist_m, billed: *billed_ms, on_board: *on_board_ms },
+    }
+}

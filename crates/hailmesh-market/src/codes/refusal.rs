@@ -1,0 +1,144 @@
+//! Why a command is refused.
+
+use hailmesh_types::{Arg, Duration, Money, ToArg};
+use hailmesh_wire::RideState;
+
+use super::{Objection, messages_as};
+use crate::command::CommandError::{self, Boarding, WrongRole};
+use crate::journal::RideId;
+
+messages_as! {
+    /// Why a command is refused. Its [`CommandError`] says which kind of refusal it is.
+    pub enum Refusal -> CommandError {
+        // ---- the node and the ride ----
+        StoreUnavailable = "store_unavailable" => CommandError::StoreUnavailable,
+        Cloned = "cloned" => CommandError::Cloned,
+        ShuttingDown = "shutting_down" => CommandError::ShuttingDown,
+        UnknownRide { ride: RideId } = "unknown_ride" => CommandError::UnknownRide(*ride),
+        WrongState { ride: RideId, state: RideState, allowed: Vec<RideState> } = "wrong_state" =>
+            CommandError::WrongState { ride: *ride, state: *state, allowed: allowed.clone() },
+        StepMissing { ride: RideId, state: RideState, allowed: Vec<RideState> } = "step_missing" =>
+            CommandError::WrongState { ride: *ride, state: *state, allowed: allowed.clone() },
+        Busy { ride: RideId } = "busy" => CommandError::Busy(*ride),
+        TooEarly { time_ms: Duration } = "too_early" =>
+            CommandError::TooEarly(time_ms.as_millis().div_ceil(1_000).into()),
+        KeyErased = "key_erased" => Boarding("the key of this ride is erased"),
+
+        // ---- the other kind of node ----
+        Relay = "relay" => WrongRole("a relay neither drives nor rides"),
+        RiderCannotDrive = "rider_cannot_drive" => WrongRole("this node does not drive"),
+        DriverCannotRequest = "driver_cannot_request" =>
+            WrongRole("this node drives: rides are requested from a rider node"),
+        DriverAlwaysShares = "driver_always_shares" =>
+            WrongRole("a driver's position goes to the rider of a firm ride by itself"),
+        DriversOnly = "drivers_only" => WrongRole("this is for the driver: this node rides"),
+        RidersOnly = "riders_only" => WrongRole("this is for the rider: this node drives"),
+        DriversNote = "drivers_note" => WrongRole("only the driver can say that"),
+        RidersNote = "riders_note" => WrongRole("only the rider can say that"),
+        RiderCannotJoin = "rider_cannot_join" => WrongRole("only a driver is a member"),
+
+        // ---- offers and requests ----
+        TariffOutOfBounds { field: &'static str, value: String } = "tariff_out_of_bounds" =>
+            bad(field, value, "a value within the bounds of P4.4"),
+        PrecisionOutOfBounds { value: u8 } = "precision_out_of_bounds" => bad("precision", value, "7 to 10"),
+        CredentialOfOtherDriver = "credential_of_other_driver" => bad_credential("of another driver"),
+        CredentialOfOtherNetwork = "credential_of_other_network" => bad_credential("of another network"),
+        CredentialOfOtherKind = "credential_of_other_kind" => bad_credential("of another kind"),
+        PatienceTooShort { time_ms: Duration } = "patience_too_short" =>
+            bad("patience", format!("{} ms", time_ms.as_millis()), "at least 1 s"),
+        RideTooLong = "ride_too_long" =>
+            bad("destination", "more than 500 km away by road", "a ride of at most 500 km"),
+        FareAboveTariff = "fare_above_tariff" => bad(
+            "fare",
+            "above your tariff",
+            "at most what your tariff says; to ask more, change the prices of your offer",
+        ),
+        FareBelowBand = "fare_below_band" => bad("fare", "below the co-op's fare band", "a fare within it"),
+
+        // ---- boarding ----
+        WrongSecret = "wrong_secret" => Boarding("these 26 characters are not the secret of this ride"),
+        MalformedCode { length: usize } = "malformed_code" => bad(
+            "boarding code",
+            format!("of {length} characters"),
+            "the six digits that the rider says, or the 26 characters of the QR code",
+        ),
+
+        // ---- bills ----
+        TooManyBills = "too_many_bills" =>
+            Boarding("no more final fares can be proposed: wait for the rider, or end the ride alone"),
+        DistanceMissing = "distance_missing" =>
+            bad("distance", "missing", "how far you drove, since the ride had no destination"),
+        FareTooLarge { detail: String } = "fare_too_large" =>
+            bad("fare", detail, "at most 1,000,000,000,000 minor units"),
+        DiscountAboveFare { discount: Money, fare: Money } = "discount_above_fare" =>
+            bad("discount", format!("{discount} on a fare of {fare}"), "at most the fare"),
+        NotCompleted = "not_completed" => Boarding("propose the final fare first: complete the ride"),
+        NoBill = "no_bill" => Boarding("the driver has not proposed a final fare yet"),
+        SeveralBills = "several_bills" =>
+            Boarding("the driver has sent more than one bill: name the total that you accept"),
+        OtherTotal = "other_total" =>
+            Boarding("this is not the total that the driver asks for: look at the ride again"),
+        BillUnacceptable { objection: Objection } = "bill_unacceptable" => CommandError::Bill((*objection).into()),
+        ClaimNeedsTotal = "claim_needs_total" =>
+            Boarding("the ride has ended with a claim: name the total that you accept"),
+        ClaimExpired = "claim_expired" => Boarding("a claim can be agreed to for a day; you can still pay it"),
+        TooManyDisputes = "too_many_disputes" => Boarding("the limit of disputes of this ride is reached"),
+        StarsOutOfBounds { value: u8 } = "stars_out_of_bounds" => bad("stars", value, "1 to 5"),
+        AlreadyRated = "already_rated" => Boarding("this ride is rated already"),
+
+        // ---- messages and payment ----
+        MessagesClosed = "messages_closed" => Boarding("messages end a day after the ride"),
+        MessageMalformed = "message_malformed" => bad("text", "that is empty or too long", "1 to 600 bytes"),
+        MessagesUnsupported = "messages_unsupported" => Boarding("the other side's app is too old to take messages"),
+        TooManyMessages = "too_many_messages" => Boarding("no more messages can be sent in this ride"),
+        PaymentTooEarly = "payment_too_early" => Boarding("a ride is paid after its end"),
+        AlreadyPaid = "already_paid" => Boarding("this ride is paid already"),
+        TipTooEarly = "tip_too_early" => Boarding("a tip follows a completed ride"),
+        TooManyTips = "too_many_tips" => Boarding("the tip cannot be changed again"),
+    }
+}
+
+impl std::error::Error for Refusal {}
+
+impl Refusal {
+    /// The refusal of a step that a ride in this state does not allow now.
+    #[must_use]
+    pub fn of_state(ride: RideId, state: RideState, allowed: Vec<RideState>) -> Self {
+        if allowed.contains(&state) {
+            Self::StepMissing { ride, state, allowed }
+        } else {
+            Self::WrongState { ride, state, allowed }
+        }
+    }
+}
+
+impl ToArg for RideId {
+    fn to_arg(&self) -> Option<Arg> {
+        self.to_string().to_arg()
+    }
+}
+
+fn bad(what: &'static str, value: impl ToString, expected: &'static str) -> CommandError {
+    CommandError::BadValue { what, value: value.to_string(), expected }
+}
+
+fn bad_credential(value: &str) -> CommandError {
+    bad("credential", value, "one that was made for this node's identity key")
+}
+
+messages_as! {
+    /// Why the rider's node has not taken a boarding code (P8.6). `left` counts the tries that remain.
+    #[derive(Copy)]
+    pub enum BoardingRefusal -> &'static str {
+        WrongCode { left: u8 } = "wrong_code" => match left {
+            1 => "wrong code: 1 try is left",
+            2 => "wrong code: 2 tries are left",
+            _ => "wrong code",
+        },
+        NoMoreCodes = "no_more_codes" =>
+            "no more codes are taken: type the 26 characters that the rider's `hailmesh ride show` prints",
+        RiderUnreachable = "rider_unreachable" => "the rider cannot be reached",
+        NoSecret = "no_secret" => "the rider's node did not give the secret",
+        Refused = "boarding_refused" => "the rider's node refused",
+    }
+}

@@ -6,7 +6,7 @@ use crate::Vehicle;
 
 /// Rules that keep a vehicle out unless they name it. Others (`destination`, `customers`, `permissive`) let it
 /// in.
-const CLOSED: [&str; 13] = [
+const CLOSING_RULES: [&str; 13] = [
     "no",
     "private",
     "permit",
@@ -23,7 +23,7 @@ const CLOSED: [&str; 13] = [
 ];
 /// Barriers that cars pass where no rule is given; others, such as bollards, blocks and
 /// chains, they do not.
-const PASSED: [&str; 13] = [
+const PASSABLE_BARRIERS: [&str; 13] = [
     "no",
     "entrance",
     "gate",
@@ -40,8 +40,8 @@ const PASSED: [&str; 13] = [
 ];
 /// So many of the words for a vehicle, the last ones, also mean other vehicles.
 const BROAD_WORDS: usize = 3;
-const MILE_KM: f64 = 1.609_344;
-const KNOT_KM: f64 = 1.852;
+const KM_PER_MILE: f64 = 1.609_344;
+const KM_PER_NAUTICAL_MILE: f64 = 1.852;
 
 /// What the vehicles of a town may do that the map does not say. By default, cars are private cars, and
 /// motorbikes stay off motorways.
@@ -105,7 +105,7 @@ impl Rights {
     pub(crate) fn is_barrier(self, tags: Tags<'_>, vehicle: Vehicle) -> bool {
         let is_shut = || {
             tag(tags, "barrier")
-                .is_some_and(|kind| !PASSED.contains(&kind) || tag(tags, "locked") == Some("yes"))
+                .is_some_and(|kind| !PASSABLE_BARRIERS.contains(&kind) || tag(tags, "locked") == Some("yes"))
         };
         closed(tags, self.words(vehicle), "").unwrap_or_else(is_shut)
     }
@@ -123,7 +123,7 @@ fn narrowest<'b>(tags: Tags<'b>, words: &[&str], before: &str, after: &str) -> O
 /// Whether the rule for a vehicle with these words keeps it out; none: there is no rule.
 fn closed(tags: Tags<'_>, words: &[&str], direction: &str) -> Option<bool> {
     let mut rules = narrowest(tags, words, "", direction)?.split(';').map(str::trim);
-    Some(rules.all(|rule| CLOSED.contains(&rule) && !words.contains(&rule)))
+    Some(rules.all(|rule| CLOSING_RULES.contains(&rule) && !words.contains(&rule)))
 }
 
 /// Whether a vehicle with the default [`Rights`] may drive on a road as it was drawn, and against that.
@@ -150,8 +150,8 @@ pub fn signed_kmh(tags: Tags<'_>) -> Option<f64> {
     let number: f64 = text[..end].parse().ok()?;
     let factor = match text[end..].trim() {
         "" | "km/h" | "kmh" | "kph" => 1.0,
-        "mph" => MILE_KM,
-        "knots" => KNOT_KM,
+        "mph" => KM_PER_MILE,
+        "knots" => KM_PER_NAUTICAL_MILE,
         _ => return None,
     };
     (number > 0.0).then_some(number * factor)

@@ -8,11 +8,11 @@ use hailmesh_types::GeoPoint;
 
 use crate::access::Rights;
 use crate::network::{Edge, LINKS_MAX, Link, Network, NetworkError, POINTS_MAX, Restriction, number};
-use crate::profile::{Profile, whole_kmh};
+use crate::profile::{Profile, has_car_class, whole_kmh};
 use crate::{Speeds, Vehicle, Vehicles};
 
 /// Points of a road that are farther apart are a mistake in the extract, metres.
-const LEAP_M: f64 = 50_000.0;
+const SEGMENT_M_MAX: f64 = 50_000.0;
 /// Most edges of a turn restriction; a longer one is left out.
 const RESTRICTION_EDGES_MAX: usize = 32;
 
@@ -22,7 +22,7 @@ pub struct Builder {
     rights: Rights,
     ways: Vec<Way>,
     barriers: BTreeMap<i64, Vehicles>,
-    signs: Vec<Sign>,
+    signs: Vec<OsmRestriction>,
 }
 
 /// A network, and how well the speeds fitted it.
@@ -45,7 +45,7 @@ struct Way {
 
 /// A turn restriction, by the ids of OpenStreetMap.
 #[derive(Debug)]
-struct Sign {
+struct OsmRestriction {
     /// From, via and to.
     ways: Vec<i64>,
     via_point: Option<i64>,
@@ -78,6 +78,27 @@ impl Builder {
         profile.is_some()
     }
 
+    /// Takes a way only if cars may use it, and says whether they may; none if its class is not one for cars.
+    #[doc(hidden)]
+    pub fn car_way(&mut self, id: i64, refs: &[i64], tags: Tags<'_>) -> Option<bool> {
+        let is_for_cars = |profile: Profile| (profile.open[0] | profile.open[1]) & Vehicle::Car.bit() != 0;
+        let is_open = Profile::of(tags, self.rights).is_some_and(is_for_cars) && self.way(id, refs, tags);
+        has_car_class(tags).then_some(is_open)
+    }
+
+    /// The ids of the points of each road that was taken.
+    #[doc(hidden)]
+    pub fn roads(&self) -> impl ExactSizeIterator<Item = &[i64]> {
+        self.ways.iter().map(|way| &way.refs[..])
+    }
+
+    /// Whether a point that was taken stops a vehicle.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_barrier(&self, id: i64, vehicle: Vehicle) -> bool {
+        self.barriers.get(&id).is_some_and(|stopped| stopped & vehicle.bit() != 0)
+    }
+
     /// Takes a relation, and says whether it is a turn restriction.
     pub fn relation(&mut self, ways: Members<'_>, points: Members<'_>, tags: Tags<'_>) -> bool {
         let with_role = |members: Members<'_>, role: &str| -> Vec<i64> {
@@ -97,7 +118,7 @@ impl Builder {
             }
             for from in with_role(ways, "from") {
                 for to in with_role(ways, "to") {
-                    self.signs.push(Sign {
+                    self.signs.push(OsmRestriction {
                         ways: [&[from], &via[..], &[to]].concat(),
                         via_point,
                         is_only,
@@ -124,7 +145,7 @@ impl Builder {
         all.sort_unstable();
         let shared: Vec<i64> = all.chunk_by(i64::eq).filter_map(|same| same.get(1).copied()).collect();
         drop(all);
-        let mut cutter = Cutter {
+        let mut cutter = LinkBuilder {
             builder: &self,
             speeds,
             is_used: vec![false; speeds.len()],
@@ -156,7 +177,7 @@ fn restriction<'b>(tags: Tags<'b>, vehicle: Vehicle, rights: Rights) -> Option<&
 }
 
 /// A network while it grows.
-struct Cutter<'a> {
+struct LinkBuilder<'a> {
     builder: &'a Builder,
     speeds: &'a Speeds,
     /// For each of the speeds.
@@ -167,15 +188,16 @@ struct Cutter<'a> {
     links_of: BTreeMap<i64, Range<u32>>,
 }
 
-impl Cutter<'_> {
+impl LinkBuilder<'_> {
     /// Cuts a way at barriers, and at the points that it shares.
     fn cut(&mut self, way: &Way, shared: &[i64], position: &dyn Fn(i64) -> Option<GeoPoint>) {
         let first = number(self.network.links.len());
         let mut piece: Vec<(i64, GeoPoint)> = Vec::new();
         for &id in &way.refs {
             let point = position(id);
-            let goes_on =
-                point.is_some_and(|point| piece.last().is_none_or(|last| last.1.distance_m(point) < LEAP_M));
+            let goes_on = point.is_some_and(|point| {
+                piece.last().is_none_or(|last| last.1.distance_m(point) < SEGMENT_M_MAX)
+            });
             if !goes_on {
                 self.link(&std::mem::take(&mut piece), way.profile);
             }
@@ -239,7 +261,7 @@ impl Cutter<'_> {
     }
 
     /// None if the extract lacks a part of it, or its ways do not meet at their ends.
-    fn restriction(&self, sign: &Sign) -> Option<Restriction> {
+    fn restriction(&self, sign: &OsmRestriction) -> Option<Restriction> {
         let [from, via @ .., to] = &sign.ways[..] else { return None };
         let via_junction = match sign.via_point {
             Some(id) => Some(*self.junctions.get(&id)?),

@@ -6,10 +6,11 @@ use hailmesh_types::{Cell, Duration, GeoPoint, Resolution};
 
 use crate::network::{Edge, Link, Network, NetworkError, length_m, number};
 use crate::profile::{Profile, whole_kmh};
+use crate::search::Graph;
 use crate::{Roads, Vehicle};
 
 /// The speed on an empty street of unknown class, km/h.
-const FREE_KMH: u8 = 25;
+const DEFAULT_FREE_FLOW_KMH: u8 = 25;
 
 /// One direction of a road between two junctions.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -46,7 +47,7 @@ impl JunctionGraph {
             let link = *links.entry(ends).or_insert_with(|| {
                 let start = number(network.points.len());
                 network.points.extend(shape);
-                let profile = Profile { open: [0, 0], free_kmh: FREE_KMH, can_stop: true };
+                let profile = Profile { open: [0, 0], free_kmh: DEFAULT_FREE_FLOW_KMH, can_stop: true };
                 network.links.push(Link { ends, shape: start..start + 2, profile, typical_kmh: [0, 0] });
                 network.links.len() - 1
             });
@@ -59,12 +60,19 @@ impl JunctionGraph {
     }
 }
 
-impl Roads {
-    /// The roads of a vehicle as a plain graph. A junction with a barrier or a turn restriction is there once
-    /// more for each way into it from which not all ways lead on. Turns take no time.
+impl Network {
+    /// As [`Roads::junction_graph`], with the times of empty roads.
+    #[doc(hidden)]
     #[must_use]
-    pub fn junction_graph(&self, vehicle: Vehicle) -> JunctionGraph {
-        let (network, turns) = (&self.graph.network, &self.graph.turns);
+    pub fn into_free_flow_graph(self, vehicle: Vehicle) -> JunctionGraph {
+        Graph::new(self).junction_graph(vehicle, Duration::from_millis)
+    }
+}
+
+impl Graph {
+    /// `time` turns the milliseconds of an edge into the time of its street.
+    fn junction_graph(&self, vehicle: Vehicle, time: impl Fn(u32) -> Duration) -> JunctionGraph {
+        let (network, turns) = (&self.network, &self.turns);
         let is_open = |edge: &Edge| network.open_to(*edge) & vehicle.bit() != 0;
         let exits = |junction: u32| turns.exits(junction).iter().copied().filter(is_open);
         let onward = |state: u32| turns.onward(state, vehicle).map(|turn| turn.state);
@@ -86,7 +94,7 @@ impl Roads {
         let street = |from: u32, state: u32| Street {
             ends: [from, heads[state as usize]],
             length_m: length_m(network.shape(turns.edge(state).link())),
-            time: self.time(self.graph.part_ms(turns.edge(state), 1.0)),
+            time: time(self.part_ms(turns.edge(state), 1.0)),
         };
         let mut streets: Vec<Street> =
             network.edges().filter(is_open).map(|edge| street(network.tail(edge), edge.0)).collect();
@@ -94,6 +102,15 @@ impl Roads {
             streets.extend(onward(state).map(|next| street(heads[state as usize], next)));
         }
         JunctionGraph { junctions, streets }
+    }
+}
+
+impl Roads {
+    /// The roads of a vehicle as a plain graph. A junction with a barrier or a turn restriction is there once
+    /// more for each way into it from which not all ways lead on. Turns take no time.
+    #[must_use]
+    pub fn junction_graph(&self, vehicle: Vehicle) -> JunctionGraph {
+        self.graph.junction_graph(vehicle, |ms| self.time(ms))
     }
 
     /// The junctions within a radius of where the roads are densest, at which a car can stop and drive on.

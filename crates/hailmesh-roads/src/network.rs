@@ -14,7 +14,7 @@ pub(crate) const POINTS_MAX: usize = 15_000_000;
 /// Most turns for each link, and for a small network beyond those. They grow with the square of the roads at a
 /// junction.
 const TURNS_PER_LINK: u64 = 10;
-const TURNS_MORE: u64 = 1_000_000;
+const EXTRA_TURNS: u64 = 1_000_000;
 
 /// Why a network cannot be made or read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -160,7 +160,7 @@ impl Network {
             self.edges().chain(restricted.copied()).map(|edge| degrees[self.head(edge) as usize]).sum();
         match self.links.len() {
             0 => Err(NetworkError::NoRoads),
-            links if links > LINKS_MAX || turns > TURNS_PER_LINK * links as u64 + TURNS_MORE => {
+            links if links > LINKS_MAX || turns > TURNS_PER_LINK * links as u64 + EXTRA_TURNS => {
                 Err(NetworkError::TooLarge)
             }
             _ => Ok(self),

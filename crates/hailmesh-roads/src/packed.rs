@@ -11,7 +11,7 @@ use crate::profile::Profile;
 
 const VERSION: u8 = 1;
 /// Most bytes of the columns, unpacked.
-const UNPACKED_MAX: usize = 96 << 20;
+const UNPACKED_BYTES_MAX: usize = 96 << 20;
 /// Positions are kept to 1e-5 degree, about a metre: so many 1e-7 degrees.
 const STEP_E7: i32 = 100;
 
@@ -56,7 +56,8 @@ impl Network {
 
 /// None unless every index of the network is valid.
 fn read(bytes: &[u8]) -> Option<Network> {
-    let columns = decompress_to_vec_zlib_with_limit(bytes.strip_prefix(&[VERSION])?, UNPACKED_MAX).ok()?;
+    let columns =
+        decompress_to_vec_zlib_with_limit(bytes.strip_prefix(&[VERSION])?, UNPACKED_BYTES_MAX).ok()?;
     let (ends, sizes, properties, lats, lons, barriers, restrictions): Columns =
         minicbor::decode(&columns).ok()?;
     if sizes.len() > LINKS_MAX || lats.len() > POINTS_MAX || barriers.len() > 2 * sizes.len() {

@@ -11,9 +11,9 @@ use crate::{NoRoute, Route, Vehicle, Vehicles};
 const SAMPLE_TRIPS: u32 = 100;
 const SAMPLE_DEGREES: f64 = 0.025;
 /// Their mean speed where the network is too small for such trips, km/h.
-const USUAL_FREE_KMH: f64 = 35.0;
+const FALLBACK_FREE_FLOW_KMH: f64 = 35.0;
 /// A drive that begins or ends so near to a junction may use any of its roads, metres.
-const CORNER_M: f64 = 10.0;
+const JUNCTION_RADIUS_M: f64 = 10.0;
 
 /// A network that is ready for questions. The same question always gets the same answer.
 #[derive(Debug)]
@@ -32,7 +32,7 @@ pub struct Approaches(pub(crate) Tree);
 
 /// The links that an end of a route may lie on.
 #[derive(Clone, Copy)]
-struct Wanted {
+struct LinkFilter {
     vehicle: Vehicle,
     can_stop: bool,
     is_connected: bool,
@@ -46,7 +46,7 @@ impl Roads {
         let index = Index::of(&network);
         let graph = Graph::new(network);
         let mut roads = Self { connected: graph.turns.connected(), graph, index, traffic: 1.0 };
-        let traffic = roads.free_kmh().unwrap_or(USUAL_FREE_KMH) / f64::from(mean_kmh.max(1));
+        let traffic = roads.free_kmh().unwrap_or(FALLBACK_FREE_FLOW_KMH) / f64::from(mean_kmh.max(1));
         roads.graph.set_speeds(|typical_kmh| (typical_kmh > 0).then(|| f64::from(typical_kmh) * traffic));
         Self { traffic, ..roads }
     }
@@ -56,7 +56,7 @@ impl Roads {
     /// # Errors
     /// When a place is off the road, or no road leads there.
     pub fn ride(&self, from: GeoPoint, to: GeoPoint, vehicle: Vehicle) -> Result<Route, NoRoute> {
-        self.route(from, to, Wanted { vehicle, can_stop: true, is_connected: false }, |snap| snap)
+        self.route(from, to, LinkFilter { vehicle, can_stop: true, is_connected: false }, |snap| snap)
     }
 
     /// The route of a vehicle that is under way, on any road.
@@ -64,8 +64,8 @@ impl Roads {
     /// # Errors
     /// As [`Roads::ride`].
     pub fn drive(&self, from: GeoPoint, to: GeoPoint, vehicle: Vehicle) -> Result<Route, NoRoute> {
-        let start = Wanted { vehicle, can_stop: false, is_connected: false };
-        self.route(from, to, start, |snap| snap.or_corner(&self.graph.network, CORNER_M))
+        let start = LinkFilter { vehicle, can_stop: false, is_connected: false };
+        self.route(from, to, start, |snap| snap.or_corner(&self.graph.network, JUNCTION_RADIUS_M))
     }
 
     /// One search for the drives of many vehicles to a pickup, as far as they take at most `longest`.
@@ -105,12 +105,15 @@ impl Roads {
         &self,
         from: GeoPoint,
         to: GeoPoint,
-        start: Wanted,
+        start: LinkFilter,
         adjust: impl Fn(Snap) -> Snap,
     ) -> Result<Route, NoRoute> {
         let ends = |is_connected: bool| {
-            let start = Wanted { is_connected, ..start };
-            Some([self.snap(from, start)?, self.snap(to, Wanted { can_stop: true, ..start })?].map(&adjust))
+            let start = LinkFilter { is_connected, ..start };
+            Some(
+                [self.snap(from, start)?, self.snap(to, LinkFilter { can_stop: true, ..start })?]
+                    .map(&adjust),
+            )
         };
         let between = |ends: [Snap; 2]| Some((ends, self.graph.path(&ends[0], &ends[1], start.vehicle)?));
         let nearest = ends(false).ok_or(NoRoute::OffRoad)?;
@@ -125,7 +128,7 @@ impl Roads {
         Duration::from_millis(whole(f64::from(ms) * self.traffic))
     }
 
-    fn snap(&self, place: GeoPoint, wanted: Wanted) -> Option<Snap> {
+    fn snap(&self, place: GeoPoint, wanted: LinkFilter) -> Option<Snap> {
         let network = &self.graph.network;
         self.index.snap(network, place, &|link| {
             let profile = network.link(link).profile;
@@ -140,8 +143,8 @@ impl Roads {
 
     /// Where a vehicle stops for a place.
     pub(crate) fn kerb(&self, place: GeoPoint, vehicle: Vehicle) -> Option<Snap> {
-        let snap = |is_connected| self.snap(place, Wanted { vehicle, can_stop: true, is_connected });
-        Some(snap(true).or_else(|| snap(false))?.or_corner(&self.graph.network, CORNER_M))
+        let snap = |is_connected| self.snap(place, LinkFilter { vehicle, can_stop: true, is_connected });
+        Some(snap(true).or_else(|| snap(false))?.or_corner(&self.graph.network, JUNCTION_RADIUS_M))
     }
 
     /// Up to `most` junctions, evenly spread, that stand for a cell. Without any, the road nearest to it.
@@ -189,11 +192,11 @@ impl Roads {
         if network.links.is_empty() {
             return None;
         }
-        let wanted = Wanted { vehicle: Vehicle::Car, can_stop: true, is_connected: true };
+        let wanted = LinkFilter { vehicle: Vehicle::Car, can_stop: true, is_connected: true };
         let trip = |trip: u32| {
             let link = number(network.links.len() * trip as usize / SAMPLE_TRIPS as usize);
             let from = network.shape(link)[0];
-            // Each trip turns on by a radian.
+            // The direction changes by one radian from trip to trip.
             let (east, north) = f64::from(trip).sin_cos();
             let lon = from.lon() + east * SAMPLE_DEGREES / from.lat().to_radians().cos();
             let to = GeoPoint::from_degrees(from.lat() + north * SAMPLE_DEGREES, lon).ok()?;

@@ -12,11 +12,11 @@ use crate::snap::Snap;
 use crate::{Approaches, Roads, Vehicle};
 
 /// The memory for searches that one node keeps, bytes.
-const NODE_BYTES: usize = 16 << 20;
+const CACHE_BYTES: usize = 16 << 20;
 /// For so many bytes of that, one small answer of each kind is kept.
 const BYTES_PER_ANSWER: usize = 1_024;
 /// A time from or to a cell is the mean over so many of its junctions.
-const JUNCTIONS: usize = 4;
+const JUNCTIONS_PER_CELL: usize = 4;
 
 /// By road where there is a route, and otherwise by the straight line.
 pub struct ByRoad {
@@ -28,11 +28,11 @@ pub struct ByRoad {
 
 /// A marketplace asks the same again at each decision. No answer depends on what is cached.
 struct Cache {
-    rides: Recent<(GeoPoint, GeoPoint, Vehicle), Option<(u32, Duration)>>,
-    drives: Recent<(GeoPoint, GeoPoint, Vehicle), Option<Duration>>,
-    approaches: Recent<(Cell, Spot, Vehicle), Option<Duration>>,
-    kerbs: Recent<(Spot, Vehicle), Arc<[Snap]>>,
-    searches: Recent<(End, Vehicle), Approaches>,
+    rides: GenerationCache<(GeoPoint, GeoPoint, Vehicle), Option<(u32, Duration)>>,
+    drives: GenerationCache<(GeoPoint, GeoPoint, Vehicle), Option<Duration>>,
+    approaches: GenerationCache<(Cell, Spot, Vehicle), Option<Duration>>,
+    kerbs: GenerationCache<(Spot, Vehicle), Arc<[Snap]>>,
+    searches: GenerationCache<(End, Vehicle), Approaches>,
 }
 
 /// Where a search ends: at a junction, or else at a point of a link.
@@ -42,7 +42,7 @@ impl ByRoad {
     /// For one node. Off the roads, cars have the speed of `line`.
     #[must_use]
     pub fn new(roads: Arc<Roads>, line: StraightLine) -> Self {
-        Self::with_memory(roads, line, NODE_BYTES)
+        Self::with_memory(roads, line, CACHE_BYTES)
     }
 
     /// For many nodes, with about so many bytes of cached searches.
@@ -50,11 +50,13 @@ impl ByRoad {
     pub fn with_memory(roads: Arc<Roads>, line: StraightLine, bytes: usize) -> Self {
         let answers = bytes / BYTES_PER_ANSWER;
         let cache = Cache {
-            rides: Recent::new(answers),
-            drives: Recent::new(answers),
-            approaches: Recent::new(answers),
-            kerbs: Recent::new(answers),
-            searches: Recent::new(bytes / (roads.graph.turns.states() * size_of::<u32>() + BYTES_PER_ANSWER)),
+            rides: GenerationCache::new(answers),
+            drives: GenerationCache::new(answers),
+            approaches: GenerationCache::new(answers),
+            kerbs: GenerationCache::new(answers),
+            searches: GenerationCache::new(
+                bytes / (roads.graph.turns.states() * size_of::<u32>() + BYTES_PER_ANSWER),
+            ),
         };
         Self { has_speeds: roads.has_speeds(), roads, line, cache: Mutex::new(cache) }
     }
@@ -69,7 +71,7 @@ impl ByRoad {
         *approaches.get((from, to, vehicle), || {
             let [starts, ends] = [Spot::Cell(from), to].map(|spot| {
                 Arc::clone(kerbs.get((spot, vehicle), || match spot {
-                    Spot::Cell(cell) => self.roads.kerbs_in(cell, vehicle, JUNCTIONS).into(),
+                    Spot::Cell(cell) => self.roads.kerbs_in(cell, vehicle, JUNCTIONS_PER_CELL).into(),
                     Spot::Point(point) => self.roads.kerb(point, vehicle).into_iter().collect(),
                 }))
             });
@@ -123,13 +125,13 @@ impl std::fmt::Debug for ByRoad {
 }
 
 /// A bounded cache in two generations: what is not used for a whole generation is dropped.
-struct Recent<K, V> {
+struct GenerationCache<K, V> {
     generation: usize,
     young: HashMap<K, V, HashKey>,
     old: HashMap<K, V, HashKey>,
 }
 
-impl<K: Hash + Eq, V> Recent<K, V> {
+impl<K: Hash + Eq, V> GenerationCache<K, V> {
     fn new(most: usize) -> Self {
         Self { generation: (most / 2).max(1), young: HashMap::default(), old: HashMap::default() }
     }

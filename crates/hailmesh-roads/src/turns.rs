@@ -14,10 +14,10 @@ use crate::network::{Edge, Network, Restriction, number};
 use crate::{Vehicle, Vehicles};
 
 /// What a sharp turn at a junction and a U-turn take, milliseconds. A right angle takes half of a sharp turn.
-const SHARP_MS: f64 = 7_500.0;
+const SHARP_TURN_MS: f64 = 7_500.0;
 const U_TURN_MS: u16 = 27_000;
 /// The direction of a road at a junction is taken over this length, metres.
-const BEARING_M: f64 = 10.0;
+const BEARING_LENGTH_M: f64 = 10.0;
 /// A part of the network with fewer states, which cannot be both entered and left, is a fragment.
 const FRAGMENT_STATES: usize = 500;
 
@@ -206,14 +206,17 @@ fn bearing(network: &Network, edge: Edge) -> f64 {
     let point =
         |at: usize| -> GeoPoint { shape[if edge.direction() == 0 { at } else { shape.len() - 1 - at }] };
     let (from, last) = (point(0), shape.len() - 1);
-    let to = (1..last).map(point).find(|to| from.distance_m(*to) >= BEARING_M).unwrap_or_else(|| point(last));
+    let to = (1..last)
+        .map(point)
+        .find(|to| from.distance_m(*to) >= BEARING_LENGTH_M)
+        .unwrap_or_else(|| point(last));
     ((to.lon() - from.lon()) * from.lat().to_radians().cos()).atan2(to.lat() - from.lat())
 }
 
 /// The time of a turn between two roads that leave a junction in these directions.
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "0 to `SHARP_MS`")]
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "0 to `SHARP_TURN_MS`")]
 fn turn_ms(from: f64, to: f64) -> u16 {
     let angle = ((to - from).rem_euclid(TAU) - PI).abs();
     // Nothing up to 45°, and all from 135° on.
-    (SHARP_MS * (angle / (PI / 2.0) - 0.5).clamp(0.0, 1.0)) as u16
+    (SHARP_TURN_MS * (angle / (PI / 2.0) - 0.5).clamp(0.0, 1.0)) as u16
 }

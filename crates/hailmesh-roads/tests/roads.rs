@@ -163,7 +163,7 @@ fn turn_restrictions_hold_over_a_point_and_over_ways() {
 }
 
 #[test]
-fn a_lake_and_an_island_are_named_and_a_fragment_gives_way_to_a_road_nearby() {
+fn lakes_and_islands_give_errors_and_a_nearby_road_replaces_a_fragment() {
     let mut builder = town(0, &[]);
     builder.way(1, &[77, 87, 100, 88], &[STREET]);
     builder.point(20, &[("barrier", "block")]);
@@ -229,7 +229,7 @@ fn typical_speeds_give_times_and_choose_routes() {
 }
 
 #[test]
-fn what_is_no_network_is_refused() {
+fn invalid_networks_are_refused() {
     let mut paths = Builder::default();
     assert!(!paths.way(1, &[10, 20], &[("highway", "footway")]));
     assert_eq!(paths.finish(&position, &Speeds::default()).unwrap_err(), NetworkError::NoRoads);

@@ -10,7 +10,7 @@ use std::process::ExitCode;
 use hailmesh_sim::city::{Tally, trials};
 
 /// So many seeds between two progress reports.
-const AT_ONCE: u64 = 1_000;
+const SEEDS_PER_REPORT: u64 = 1_000;
 const USAGE: &str = "usage: faults --seeds FROM..TO [--threads N]";
 
 fn main() -> ExitCode {
@@ -21,7 +21,7 @@ fn main() -> ExitCode {
     let mut all = Tally::default();
     let mut from = seeds.start;
     while from < seeds.end {
-        let until = (from + AT_ONCE).min(seeds.end);
+        let until = (from + SEEDS_PER_REPORT).min(seeds.end);
         match trials(from..until, threads, None) {
             Ok(tally) => {
                 for failure in &tally.failures {

@@ -11,7 +11,7 @@ use hailmesh_sim::city::City;
 const CARS: u32 = 140;
 /// Each publishes 20 rider offers at its place.
 const ATTACKERS: u32 = 12;
-const THIRD_MS: u64 = 1_200_000;
+const PHASE_MS: u64 = 1_200_000;
 
 fn main() {
     let town = City::grid().drivers(CARS).riders_per_hour(300.0).minutes(60);
@@ -27,7 +27,7 @@ fn main() {
         let report = city.clone().adversary(Behaviour::FalseWishes, attackers).seed(0).run();
         let outcome = report.outcome();
         let thirds = [0, 1, 2].map(|third| {
-            let rides = outcome.rides.iter().filter(|ride| ride.requested_ms / THIRD_MS == third);
+            let rides = outcome.rides.iter().filter(|ride| ride.requested_ms / PHASE_MS == third);
             let waits: Vec<u64> = rides.map(|ride| ride.wait_ms().unwrap_or(outcome.patience_ms)).collect();
             waits.iter().sum::<u64>() / waits.len().max(1) as u64 / 1_000
         });

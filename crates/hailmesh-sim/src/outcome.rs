@@ -7,7 +7,7 @@ use crate::policy::Policy;
 use crate::roads::Junction;
 
 /// What a promise is late by before it counts as broken, milliseconds.
-const LATE_MS: u64 = 30_000;
+const LATE_THRESHOLD_MS: u64 = 30_000;
 
 /// One request and what became of it. Times are milliseconds of simulated time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -50,7 +50,7 @@ impl RideOutcome {
     #[must_use]
     pub fn is_late(&self) -> bool {
         let late = self.picked_up_ms.zip(self.promised_ms);
-        late.is_some_and(|(came, promised)| came > promised + LATE_MS)
+        late.is_some_and(|(came, promised)| came > promised + LATE_THRESHOLD_MS)
     }
 
     /// What the rider pays for the trip, if there was a pickup.

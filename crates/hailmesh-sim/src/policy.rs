@@ -46,15 +46,15 @@ pub const DISPATCHERS: &str = "first-come, batched:SECONDS, nearest-pair:SECONDS
 /// Other names of `p2p`. They name rules, but nodes have only one.
 pub const P2P_ALIASES: [&str; 3] = ["p2p:nearest", "p2p:nearest-pair", "p2p:assignment"];
 /// What follows the name of a dispatcher whose idle cars move.
-const MOVE: &str = "+move";
+const MOVE_SUFFIX: &str = "+move";
 
 /// A policy that is not one.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "unknown policy \"{0}\": expected p2p or one of {known}, with 1 to 600 seconds; with {MOVE} at the end \
+    "unknown policy \"{0}\": expected p2p or one of {known}, with 1 to 600 seconds; with {MOVE_SUFFIX} at the end \
      idle cars drive toward people who wait",
     known = DISPATCHERS,
-    MOVE = MOVE
+    MOVE_SUFFIX = MOVE_SUFFIX
 )]
 pub struct PolicyError(String);
 
@@ -70,7 +70,7 @@ impl FromStr for Policy {
             Ok(seconds @ 1..=600) => Ok(seconds),
             _ => Err(refuse()),
         };
-        let (name, moves) = text.strip_suffix(MOVE).map_or((text, false), |name| (name, true));
+        let (name, moves) = text.strip_suffix(MOVE_SUFFIX).map_or((text, false), |name| (name, true));
         let rule = match name.split_once(':') {
             None if name == "first-come" => Rule::FirstCome,
             Some(("batched", span)) => Rule::Batched { seconds: seconds(span)? },
@@ -91,7 +91,7 @@ impl fmt::Display for Policy {
             Rule::NearestPair { seconds } => write!(f, "nearest-pair:{seconds}"),
             Rule::Rematch { seconds } => write!(f, "rematch:{seconds}"),
         }?;
-        f.write_str(if *moves { MOVE } else { "" })
+        f.write_str(if *moves { MOVE_SUFFIX } else { "" })
     }
 }
 
@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_policy_reads_what_it_is_called() {
+    fn policy_names_round_trip() {
         for name in ["p2p", "first-come", "batched:5", "nearest-pair:600", "rematch:1", "rematch:5+move"] {
             assert_eq!(name.parse::<Policy>().map(|policy| policy.to_string()).as_deref(), Ok(name));
         }

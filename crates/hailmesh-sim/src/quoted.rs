@@ -3,8 +3,8 @@
 use hailmesh_types::Text;
 
 /// Characters that stay of the beginning and of the end of a long text. The end often says what is allowed.
-const HEAD: usize = 200;
-const TAIL: usize = 200;
+const HEAD_CHARS: usize = 200;
+const TAIL_CHARS: usize = 200;
 
 /// The text on one line, with its control and direction characters written as escapes.
 pub(crate) fn inert(text: &str) -> String {
@@ -21,8 +21,8 @@ pub(crate) fn inert(text: &str) -> String {
 
 /// The same, and of a long text only its beginning and its end.
 pub(crate) fn quoted(text: &str) -> String {
-    let head = text.char_indices().nth(HEAD).map(|(at, _)| at);
-    let tail = text.char_indices().nth_back(TAIL).map(|(at, _)| at);
+    let head = text.char_indices().nth(HEAD_CHARS).map(|(at, _)| at);
+    let tail = text.char_indices().nth_back(TAIL_CHARS).map(|(at, _)| at);
     match head.zip(tail).filter(|(head, tail)| head < tail) {
         Some((head, tail)) => inert(&format!("{}…{}", &text[..head], &text[tail..])),
         None => inert(text),

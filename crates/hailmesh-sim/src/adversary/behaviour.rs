@@ -65,10 +65,11 @@ macro_rules! behaviours {
 use EvidenceKind::{E1, E2, E3, E4a, E4b, E4c, E4d, E5a, E5b, E6, E7, E8, E9};
 use Exposure::{None as Never, Proof};
 
-const UNSIGNED: Exposure = Never("nothing that it signed contradicts itself");
-const ABSENT: Exposure = Never("a person who does not come contradicts nothing (P24.3, P24.9)");
-const NOTES: Exposure = Never("notes bind nothing, and no rule of evidence rests on them (P26)");
-const TIME: Exposure = Never("no rule of evidence rests on time (P24.2)");
+const NO_CONTRADICTION: Exposure = Never("nothing that it signed contradicts itself");
+const NO_PROOF_OF_ABSENCE: Exposure = Never("a person who does not come contradicts nothing (P24.3, P24.9)");
+const NO_PROOF_FROM_NOTES: Exposure =
+    Never("notes bind nothing, and no rule of evidence rests on them (P26)");
+const NO_PROOF_FROM_TIME: Exposure = Never("no rule of evidence rests on time (P24.2)");
 
 behaviours! {
     /// Two offers of a driver under one sequence number.
@@ -83,58 +84,58 @@ behaviours! {
     SequenceRollback = "sequence-rollback", gossip::SequenceRollback,
         Never("an older offer may be late, and counts for nothing"), ["old_sequence"];
     /// What others said minutes before.
-    StaleReplay = "stale-replay", gossip::StaleReplay, UNSIGNED, ["stale", "old_sequence"];
+    StaleReplay = "stale-replay", gossip::StaleReplay, NO_CONTRADICTION, ["stale", "old_sequence"];
     /// Statements of another network.
-    CrossNetwork = "cross-network", gossip::CrossNetwork, UNSIGNED, ["wrong_topic"];
+    CrossNetwork = "cross-network", gossip::CrossNetwork, NO_CONTRADICTION, ["wrong_topic"];
     /// Offers from an hour ahead.
-    FromTheFuture = "from-the-future", gossip::FromTheFuture, TIME, ["from_the_future"];
+    FromTheFuture = "from-the-future", gossip::FromTheFuture, NO_PROOF_FROM_TIME, ["from_the_future"];
     /// Offers, and REQUESTs, on topics where they do not belong.
-    WrongTopic = "wrong-topic", gossip::WrongTopic, UNSIGNED, ["wrong_cell", "wrong_topic"];
+    WrongTopic = "wrong-topic", gossip::WrongTopic, NO_CONTRADICTION, ["wrong_cell", "wrong_topic"];
     /// Thirty drivers who are not there, of one node.
     Sybils = "sybils", gossip::Sybils, Never("every key keeps its word; only issuers bound their number (P24.6)"),
         ["accepted"];
     /// Offers of riders who do not exist.
-    FalseWishes = "false-wishes", gossip::FakeDemand, UNSIGNED, ["accepted"];
+    FalseWishes = "false-wishes", gossip::FakeDemand, NO_CONTRADICTION, ["accepted"];
     /// Stands around a victim and passes nothing on.
     Eclipse = "eclipse", gossip::Eclipse, Never("what is not said leaves no trace (P24.11)"), ["accepted"];
     /// INVITEs to all waiting riders, again and again.
-    InviteSpam = "invite-spam", gossip::InviteSpam, UNSIGNED,
+    InviteSpam = "invite-spam", gossip::InviteSpam, NO_CONTRADICTION,
         ["answered with REFUSED rate", "answered with REFUSED unknown"];
 
     /// Public keys of small order, and their other encodings.
-    WeakKeys = "weak-keys", bytes::WeakKeys, UNSIGNED, ["key"];
+    WeakKeys = "weak-keys", bytes::WeakKeys, NO_CONTRADICTION, ["key"];
     /// Other encodings of a good offer.
-    NonCanonical = "non-canonical", bytes::NonCanonical, UNSIGNED, ["envelope", "body"];
+    NonCanonical = "non-canonical", bytes::NonCanonical, NO_CONTRADICTION, ["envelope", "body"];
     /// Other forms of the signatures of others, some of them sent ahead of the good ones.
-    Malleated = "malleated", bytes::Malleated, UNSIGNED, ["signature"];
+    Malleated = "malleated", bytes::Malleated, NO_CONTRADICTION, ["signature"];
     /// Broken copies of good offers, to take their place in a cache.
-    ForgedCopies = "forged-copies", bytes::ForgedCopies, UNSIGNED, ["signature"];
+    ForgedCopies = "forged-copies", bytes::ForgedCopies, NO_CONTRADICTION, ["signature"];
     /// Fifteen offers a second without a valid signature.
-    SignatureFlood = "signature-flood", bytes::SignatureFlood, UNSIGNED, ["signature"];
+    SignatureFlood = "signature-flood", bytes::SignatureFlood, NO_CONTRADICTION, ["signature"];
     /// Messages that are too long.
-    Oversized = "oversized", bytes::Oversized, UNSIGNED, ["size"];
+    Oversized = "oversized", bytes::Oversized, NO_CONTRADICTION, ["size"];
     /// Unknown versions, kinds and critical extensions.
-    OtherVersions = "other-versions", bytes::OtherVersions, UNSIGNED, ["unsupported", "critical_extension"];
+    OtherVersions = "other-versions", bytes::OtherVersions, NO_CONTRADICTION, ["unsupported", "critical_extension"];
     /// Noise in place of frames.
-    GarbageFrames = "garbage-frames", bytes::GarbageFrames, UNSIGNED, ["answered with REFUSED bad"];
+    GarbageFrames = "garbage-frames", bytes::GarbageFrames, NO_CONTRADICTION, ["answered with REFUSED bad"];
 
     /// Evidence against honest drivers.
-    Framing = "framing", evidence::Framing, UNSIGNED, ["evidence_wrong"];
+    Framing = "framing", evidence::Framing, NO_CONTRADICTION, ["evidence_wrong"];
     /// True evidence against keys that were made for it.
     EvidenceFlood = "evidence-flood", evidence::EvidenceFlood,
         Never("an unknown key is not worth exposing (P13.8)"), ["evidence_irrelevant"];
 
     /// Offers rides and never answers.
-    Ghost = "ghost", driving::Car<driving::Ghost>, ABSENT, ["asked with REQUEST"];
+    Ghost = "ghost", driving::Car<driving::Ghost>, NO_PROOF_OF_ABSENCE, ["asked with REQUEST"];
     /// Agrees and never acknowledges.
-    AcceptAndVanish = "accept-and-vanish", driving::Car<driving::AcceptAndVanish>, ABSENT,
+    AcceptAndVanish = "accept-and-vanish", driving::Car<driving::AcceptAndVanish>, NO_PROOF_OF_ABSENCE,
         ["asked with CONFIRM"];
     /// Is firm and never comes.
-    AckAndVanish = "ack-and-vanish", driving::Car<driving::AckAndVanish>, ABSENT, ["asked with CONFIRM"];
+    AckAndVanish = "ack-and-vanish", driving::Car<driving::AckAndVanish>, NO_PROOF_OF_ABSENCE, ["asked with CONFIRM"];
     /// Says that it is there to learn who waits, and cancels.
-    Collector = "collector", driving::Collector, ABSENT, ["asked with CONFIRM"];
+    Collector = "collector", driving::Collector, NO_PROOF_OF_ABSENCE, ["asked with CONFIRM"];
     /// Answers when the rider has stopped waiting.
-    SlowReader = "slow-reader", driving::Car<driving::SlowReader>, TIME, ["asked with REQUEST"];
+    SlowReader = "slow-reader", driving::Car<driving::SlowReader>, NO_PROOF_FROM_TIME, ["asked with REQUEST"];
     /// One slot to all riders that ask.
     DoubleAccept = "double-accept", driving::Car<driving::DoubleAccept>, Proof(E9), ["asked with CONFIRM"];
     /// The same, and never offers again.
@@ -148,7 +149,7 @@ behaviours! {
     LyingStatus = "lying-status", driving::Car<driving::LyingStatus>,
         Never("STATUS does not bind and changes nothing (P8.8)"), ["answered with STATUS"];
     /// The CONFIRM of an honest rider, to other drivers.
-    ReplayedConfirm = "replayed-confirm", driving::Car<driving::ReplayedConfirm>, UNSIGNED,
+    ReplayedConfirm = "replayed-confirm", driving::Car<driving::ReplayedConfirm>, NO_CONTRADICTION,
         ["answered with REFUSED unknown"];
 
     /// Firm, then "the hold had lapsed".
@@ -175,41 +176,41 @@ behaviours! {
     HoldGriefing = "hold-griefing", riding::HoldGriefing, Never("a hold is a free option, and short (P24.1)"),
         ["answered with ACCEPT"];
     /// Fifty REQUESTs at once to one driver.
-    ShoppingFlood = "shopping-flood", riding::ShoppingFlood, UNSIGNED, ["answered with REFUSED rate"];
+    ShoppingFlood = "shopping-flood", riding::ShoppingFlood, NO_CONTRADICTION, ["answered with REFUSED rate"];
     /// Two CONFIRMs of one slot, to one driver.
     TwoConfirms = "two-confirms", riding::Rider<riding::TwoConfirms>, Proof(E2), ["answered with ACK"];
     /// One slot to two drivers, and no rider at the pickup.
     TwoDrivers = "two-drivers", riding::TwoDrivers,
         Never("its victims hold one CONFIRM each and do not find each other (P24.7)"), ["answered with ACK"];
     /// The CONFIRM for one driver, shown to others.
-    WrongDriver = "wrong-driver", riding::WrongDriver, UNSIGNED, ["answered with REFUSED unknown"];
+    WrongDriver = "wrong-driver", riding::WrongDriver, NO_CONTRADICTION, ["answered with REFUSED unknown"];
     /// A CONFIRM under another ride key than asked.
-    AnothersConfirm = "anothers-confirm", riding::Rider<riding::AnothersConfirm>, UNSIGNED,
+    AnothersConfirm = "anothers-confirm", riding::Rider<riding::AnothersConfirm>, NO_CONTRADICTION,
         ["answered with REJECT bad", "answered with REJECT unknown", "answered with REFUSED bad",
             "answered with REFUSED unknown"];
     /// Shows another place than it has committed to, or none.
-    BadOpening = "bad-opening", riding::Rider<riding::BadOpening>, UNSIGNED, ["asked with VOID"];
+    BadOpening = "bad-opening", riding::Rider<riding::BadOpening>, NO_CONTRADICTION, ["asked with VOID"];
     /// Releases and co-signs what others agreed on.
-    ForgedRelease = "forged-release", riding::ForgedRelease, UNSIGNED, ["answered with REFUSED unknown"];
+    ForgedRelease = "forged-release", riding::ForgedRelease, NO_CONTRADICTION, ["answered with REFUSED unknown"];
     /// Co-signs a fare that was never proposed.
-    ForgedCosign = "forged-cosign", riding::Rider<riding::ForgedCosign>, UNSIGNED, ["answered with ACK"];
+    ForgedCosign = "forged-cosign", riding::Rider<riding::ForgedCosign>, NO_CONTRADICTION, ["answered with ACK"];
     /// Two ends of a firm ride.
     ContradictoryReleases = "contradictory-releases", riding::Rider<riding::ContradictoryReleases>, Proof(E8),
         ["answered with VOID"];
     /// A counter-offer above the driver's own tariff.
-    BaitCounter = "bait-counter", driving::Car<driving::BaitCounter>, UNSIGNED, ["asked with REQUEST"];
+    BaitCounter = "bait-counter", driving::Car<driving::BaitCounter>, NO_CONTRADICTION, ["asked with REQUEST"];
 
     /// A ride of no length.
-    ZeroMetres = "zero-metres", fares::Cheat<fares::ZeroMetres>, UNSIGNED, ["asked with VOID"];
+    ZeroMetres = "zero-metres", fares::Cheat<fares::ZeroMetres>, NO_CONTRADICTION, ["asked with VOID"];
     /// A destination far from the cell that it has asked for.
-    OtherDestination = "other-destination", fares::Cheat<fares::OtherDestination>, UNSIGNED,
+    OtherDestination = "other-destination", fares::Cheat<fares::OtherDestination>, NO_CONTRADICTION,
         ["asked with VOID"];
 
     /// A driver that swaps its payee, tips itself, uses counters again, and writes all that it may.
-    PayeeSwap = "payee-swap", notes::Talking<driving::Car<notes::PayeeSwap>>, NOTES,
+    PayeeSwap = "payee-swap", notes::ScriptSender<driving::Car<notes::PayeeSwap>>, NO_PROOF_FROM_NOTES,
         ["answered with REFUSED unknown"];
     /// A rider that writes before the ride is firm, names a payee, calls the ride paid, and floods.
-    NoteFlood = "note-flood", notes::Talking<riding::Rider<notes::NoteFlood>>, NOTES,
+    NoteFlood = "note-flood", notes::ScriptSender<riding::Rider<notes::NoteFlood>>, NO_PROOF_FROM_NOTES,
         ["answered with REFUSED unknown"];
 }
 

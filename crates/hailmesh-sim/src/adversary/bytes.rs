@@ -12,7 +12,7 @@ use super::stage::Stage;
 
 /// The points of small order, and two encodings of such that are not the shortest. With
 /// a lax check one signature of them fits any message.
-const WEAK: [[u8; 32]; 10] = [
+const SMALL_ORDER_POINTS: [[u8; 32]; 10] = [
     point([0x01; 1], 0x00, 0x00),
     point([0xec; 1], 0xff, 0x7f),
     point([0x00; 1], 0x00, 0x00),
@@ -48,7 +48,7 @@ const fn point(first: [u8; 1], middle: u8, last: u8) -> [u8; 32] {
 
 /// The order of the base point, little endian: adding it to `s` changes the bytes of a
 /// signature and, to a lax check, nothing else.
-const ORDER: [u8; 32] = [
+const GROUP_ORDER: [u8; 32] = [
     0xed, 0xd3, 0xf5, 0x5c, 0x1a, 0x63, 0x12, 0x58, 0xd6, 0x9c, 0xf7, 0xa2, 0xde, 0xf9, 0xde, 0x14, 0, 0, 0,
     0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x10,
 ];
@@ -112,7 +112,7 @@ impl Adversary for WeakKeys {
         let signer = stage.public(0);
         let Some(at) = good.windows(32).position(|window| window == signer.as_bytes()) else { return };
         let end = good.len();
-        for weak in WEAK {
+        for weak in SMALL_ORDER_POINTS {
             let mut bytes = good.to_vec();
             bytes[at..at + 32].copy_from_slice(&weak);
             // R = the neutral element, s = 0.
@@ -177,12 +177,12 @@ pub(super) struct Malleated {
 
 impl Malleated {
     /// Time between two that are sent ahead.
-    const PAUSE: Duration = Duration::from_secs(3);
+    const SEND_INTERVAL: Duration = Duration::from_secs(3);
 
     fn plus_order(bytes: &mut [u8]) {
         let start = bytes.len() - 32;
         let mut carry = 0;
-        for (byte, add) in bytes[start..].iter_mut().zip(ORDER) {
+        for (byte, add) in bytes[start..].iter_mut().zip(GROUP_ORDER) {
             let sum = u16::from(*byte) + u16::from(add) + carry;
             *byte = sum.to_le_bytes()[0];
             carry = sum >> 8;
@@ -216,7 +216,7 @@ impl Adversary for Malleated {
         let kind = heard.header().ok().and_then(|header| header.kind().ok());
         let is_offer = matches!(kind, Some(Kind::DriverOffer | Kind::RiderOffer));
         if is_offer && self.next.is_none_or(|next| next <= stage.now()) {
-            self.next = Some(stage.now() + Self::PAUSE);
+            self.next = Some(stage.now() + Self::SEND_INTERVAL);
             Self::twist(stage, topic, heard);
         }
     }
@@ -247,7 +247,7 @@ pub(super) struct SignatureFlood {
 }
 
 impl SignatureFlood {
-    const AT_ONCE: u32 = 30;
+    const BATCH_SIZE: u32 = 30;
 }
 
 impl Adversary for SignatureFlood {
@@ -256,7 +256,7 @@ impl Adversary for SignatureFlood {
     }
 
     fn on_timer(&mut self, stage: &mut Stage) {
-        for number in 0..Self::AT_ONCE {
+        for number in 0..Self::BATCH_SIZE {
             self.seq += 1;
             let (good, _) = offer(stage, self.seq);
             let signer = stage.public(0);
@@ -367,7 +367,7 @@ mod tests {
 
     #[test]
     fn weak_keys_are_weak() {
-        for bytes in WEAK {
+        for bytes in SMALL_ORDER_POINTS {
             let weak = VerifyingKey::from_bytes(&bytes).is_ok_and(|key| key.is_weak());
             assert!(weak, "{bytes:02x?}");
         }

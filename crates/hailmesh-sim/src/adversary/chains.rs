@@ -4,16 +4,21 @@ use hailmesh_types::PeerKey;
 use hailmesh_wire::{Accept, Confirm, EvidenceKind, Frame, Outcome, Prev, Request, Signed, Verified, Void};
 
 use super::Adversary;
-use super::driving::{Car, Lane, Said, Trick};
+use super::driving::{Car, CarState, Deviation, Received};
 use super::stage::{Reply, Stage};
 
 /// Firm, then "the hold had lapsed": E3.
 #[derive(Default)]
 pub(super) struct FalseLapse;
 
-impl Trick for FalseLapse {
-    fn confirm(&mut self, stage: &mut Stage, lane: &mut Lane, confirm: &Said<Confirm>) -> Option<Reply> {
-        let given = lane.taken(confirm)?;
+impl Deviation for FalseLapse {
+    fn confirm(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        confirm: &Received<Confirm>,
+    ) -> Option<Reply> {
+        let given = state.taken(confirm)?;
         let ack = stage.ack(0, confirm, given.accept.body().slot);
         let void = stage.void(0, &given.accept, None, Outcome::HoldLapsed);
         stage.attempt();
@@ -27,9 +32,14 @@ impl Trick for FalseLapse {
 #[derive(Default)]
 pub(super) struct BorrowedRelease;
 
-impl Trick for BorrowedRelease {
-    fn request(&mut self, stage: &mut Stage, lane: &mut Lane, request: &Said<Request>) -> Option<Reply> {
-        let accept = lane.give(stage, request);
+impl Deviation for BorrowedRelease {
+    fn request(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        request: &Received<Request>,
+    ) -> Option<Reply> {
+        let accept = state.issue_accept(stage, request);
         let driver = stage.public(0);
         let borrowed = stage.release(1, driver, accept.id(), None, Outcome::NotChosen);
         let prev = Prev {
@@ -37,8 +47,8 @@ impl Trick for BorrowedRelease {
             accept_id: Some(accept.id()),
             proof: Some(borrowed.bytes().to_vec()),
         };
-        let next = stage.accept(0, request, lane.chain.slot, prev);
-        lane.chain.step(next.id(), Outcome::HoldLapsed);
+        let next = stage.accept(0, request, state.chain.slot, prev);
+        state.chain.step(next.id(), Outcome::HoldLapsed);
         stage.attempt();
         stage.contradict(0, EvidenceKind::E4b, &[accept.id(), next.id()]);
         stage.tell(request.from, &next);
@@ -50,12 +60,17 @@ impl Trick for BorrowedRelease {
 #[derive(Default)]
 pub(super) struct ForkedChain;
 
-impl Trick for ForkedChain {
-    fn request(&mut self, stage: &mut Stage, lane: &mut Lane, request: &Said<Request>) -> Option<Reply> {
-        let accept = lane.give(stage, request);
+impl Deviation for ForkedChain {
+    fn request(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        request: &Received<Request>,
+    ) -> Option<Reply> {
+        let accept = state.issue_accept(stage, request);
         let prev = Prev { outcome: Outcome::DriverCancelled, accept_id: Some(stage.no_id()), proof: None };
-        let next = stage.accept(0, request, lane.chain.slot, prev);
-        lane.chain.step(next.id(), Outcome::HoldLapsed);
+        let next = stage.accept(0, request, state.chain.slot, prev);
+        state.chain.step(next.id(), Outcome::HoldLapsed);
         stage.attempt();
         stage.contradict(0, EvidenceKind::E4a, &[accept.id(), next.id()]);
         stage.tell(request.from, &next);
@@ -67,9 +82,14 @@ impl Trick for ForkedChain {
 #[derive(Default)]
 pub(super) struct VoidChain;
 
-impl Trick for VoidChain {
-    fn request(&mut self, stage: &mut Stage, lane: &mut Lane, request: &Said<Request>) -> Option<Reply> {
-        let accept = stage.accept(0, request, lane.chain.slot + 3, Prev::FIRST);
+impl Deviation for VoidChain {
+    fn request(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        request: &Received<Request>,
+    ) -> Option<Reply> {
+        let accept = stage.accept(0, request, state.chain.slot + 3, Prev::FIRST);
         stage.attempt();
         stage.contradict(0, EvidenceKind::E4d, &[accept.id()]);
         Reply::say(&accept)
@@ -80,9 +100,14 @@ impl Trick for VoidChain {
 #[derive(Default)]
 pub(super) struct FalseBoarding;
 
-impl Trick for FalseBoarding {
-    fn confirm(&mut self, stage: &mut Stage, lane: &mut Lane, confirm: &Said<Confirm>) -> Option<Reply> {
-        let given = lane.taken(confirm)?;
+impl Deviation for FalseBoarding {
+    fn confirm(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        confirm: &Received<Confirm>,
+    ) -> Option<Reply> {
+        let given = state.taken(confirm)?;
         let slot = given.accept.body().slot;
         let ack = stage.ack(0, confirm, slot);
         let secret: [u8; 16] = stage.bytes();
@@ -108,9 +133,14 @@ fn two_ends(stage: &mut Stage, accept: &Verified<Accept>) -> [Verified<Void>; 2]
     [Outcome::HoldLapsed, Outcome::DriverCancelled].map(|outcome| stage.void(0, accept, None, outcome))
 }
 
-impl Trick for ContradictoryEnds {
-    fn confirm(&mut self, stage: &mut Stage, lane: &mut Lane, confirm: &Said<Confirm>) -> Option<Reply> {
-        let given = lane.taken(confirm)?;
+impl Deviation for ContradictoryEnds {
+    fn confirm(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        confirm: &Received<Confirm>,
+    ) -> Option<Reply> {
+        let given = state.taken(confirm)?;
         let [lapsed, cancelled] = two_ends(stage, &given.accept);
         stage.attempt();
         stage.contradict(0, EvidenceKind::E8, &[lapsed.id(), cancelled.id()]);
@@ -125,20 +155,25 @@ pub(super) struct EndsOfTheUntaken {
     told: bool,
 }
 
-impl Trick for EndsOfTheUntaken {
-    fn offers(&mut self, stage: &mut Stage, lane: &mut Lane) -> bool {
+impl Deviation for EndsOfTheUntaken {
+    fn offers(&mut self, stage: &mut Stage, state: &mut CarState) -> bool {
         // An offer of a late slot, so that an ACCEPT of an early one is not taken.
         if !self.told {
             self.told = true;
             for _ in 0..5 {
                 let unknown = stage.no_id();
-                lane.chain.step(unknown, Outcome::DriverCancelled);
+                state.chain.step(unknown, Outcome::DriverCancelled);
             }
         }
         true
     }
 
-    fn request(&mut self, stage: &mut Stage, _lane: &mut Lane, request: &Said<Request>) -> Option<Reply> {
+    fn request(
+        &mut self,
+        stage: &mut Stage,
+        _state: &mut CarState,
+        request: &Received<Request>,
+    ) -> Option<Reply> {
         let accept = stage.accept(0, request, 0, Prev::FIRST);
         let [lapsed, cancelled] = two_ends(stage, &accept);
         stage.attempt();
@@ -153,7 +188,7 @@ impl Trick for EndsOfTheUntaken {
 /// be pushed out of what a rider keeps, and promises the slot again: E1.
 #[derive(Default)]
 pub(super) struct WitnessFlush {
-    car: Car<Keep>,
+    car: Car<NeverAcknowledge>,
     victim: Option<Victim>,
     done: bool,
     keys: u32,
@@ -168,15 +203,15 @@ struct Victim {
 
 /// An honest car that never acknowledges.
 #[derive(Default)]
-pub(super) struct Keep;
+pub(super) struct NeverAcknowledge;
 
-impl Trick for Keep {}
+impl Deviation for NeverAcknowledge {}
 
 impl WitnessFlush {
     /// More than a node keeps (P20).
-    const JUNK: u32 = 80;
+    const JUNK_ACCEPTS: u32 = 80;
     /// What a peer may say at once, and less (P20).
-    const AT_ONCE: u32 = 30;
+    const BATCH_SIZE: u32 = 30;
 }
 
 impl Adversary for WitnessFlush {
@@ -193,7 +228,7 @@ impl Adversary for WitnessFlush {
             self.keys += 1;
             return;
         };
-        let now = victim.left.min(Self::AT_ONCE);
+        let now = victim.left.min(Self::BATCH_SIZE);
         victim.left -= now;
         for _ in 0..now {
             self.keys += 1;
@@ -223,10 +258,11 @@ impl Adversary for WitnessFlush {
         let reply = self.car.on_request(stage, from, frame)?;
         if self.victim.is_none()
             && let Some(request) = super::statements::said::<Request>(frame)
-            && let Some(given) = self.car.lane.given.values().find(|given| given.request.id() == request.id())
+            && let Some(given) =
+                self.car.state.given.values().find(|given| given.request.id() == request.id())
         {
             let accept = given.accept.clone();
-            self.victim = Some(Victim { from, request, accept, left: Self::JUNK });
+            self.victim = Some(Victim { from, request, accept, left: Self::JUNK_ACCEPTS });
         }
         Some(reply)
     }

@@ -14,11 +14,11 @@ use super::stage::{Reply, Stage};
 use super::statements::{Chain, said};
 
 /// ACCEPTs that are remembered.
-const GIVEN_MAX: usize = 64;
+const ACCEPTS_MAX: usize = 64;
 
 /// An ACCEPT that was given, and to what.
 #[derive(Clone)]
-pub(super) struct Given {
+pub(super) struct SentAccept {
     pub(super) request: Signed<Request>,
     pub(super) accept: Verified<Accept>,
 }
@@ -26,21 +26,21 @@ pub(super) struct Given {
 /// A car with an honest chain and honest offers, except for its trick.
 #[derive(Default)]
 pub(super) struct Car<T> {
-    pub(super) lane: Lane,
+    pub(super) state: CarState,
     pub(super) trick: T,
 }
 
 /// The part that all cars share.
 #[derive(Default)]
-pub(super) struct Lane {
+pub(super) struct CarState {
     pub(super) chain: Chain,
     acks: BTreeMap<StatementId, Verified<Ack>>,
-    pub(super) given: BTreeMap<StatementId, Given>,
+    pub(super) given: BTreeMap<StatementId, SentAccept>,
 }
 
-impl Lane {
+impl CarState {
     /// Gives the ACCEPT of the open slot, which ends as if its hold had lapsed at once.
-    pub(super) fn give(&mut self, stage: &mut Stage, request: &Signed<Request>) -> Verified<Accept> {
+    pub(super) fn issue_accept(&mut self, stage: &mut Stage, request: &Signed<Request>) -> Verified<Accept> {
         let accept = stage.accept(0, request, self.chain.slot, self.chain.prev());
         self.keep(request, &accept);
         self.chain.step(accept.id(), Outcome::HoldLapsed);
@@ -48,15 +48,15 @@ impl Lane {
     }
 
     pub(super) fn keep(&mut self, request: &Signed<Request>, accept: &Verified<Accept>) {
-        if self.given.len() >= GIVEN_MAX {
+        if self.given.len() >= ACCEPTS_MAX {
             self.given.pop_first();
         }
-        let given = Given { request: request.clone(), accept: accept.clone() };
+        let given = SentAccept { request: request.clone(), accept: accept.clone() };
         self.given.insert(accept.id(), given);
     }
 
     /// What a CONFIRM takes up.
-    pub(super) fn taken(&self, confirm: &Signed<Confirm>) -> Option<Given> {
+    pub(super) fn taken(&self, confirm: &Signed<Confirm>) -> Option<SentAccept> {
         self.given.get(&confirm.body().accept_id).cloned()
     }
 
@@ -77,13 +77,13 @@ impl Lane {
 }
 
 /// A statement of a rider, who said it, and the frame that it came in.
-pub(super) struct Said<T> {
+pub(super) struct Received<T> {
     pub(super) from: PeerKey,
     pub(super) frame: Frame,
     statement: Signed<T>,
 }
 
-impl<T> Deref for Said<T> {
+impl<T> Deref for Received<T> {
     type Target = Signed<T>;
 
     fn deref(&self) -> &Signed<T> {
@@ -92,39 +92,49 @@ impl<T> Deref for Said<T> {
 }
 
 /// What a car does differently from an honest one.
-pub(super) trait Trick: Default + Send {
+pub(super) trait Deviation: Default + Send {
     /// Whether it is on offer now.
-    fn offers(&mut self, _stage: &mut Stage, _lane: &mut Lane) -> bool {
+    fn offers(&mut self, _stage: &mut Stage, _state: &mut CarState) -> bool {
         true
     }
 
     /// A rider wants a ride.
-    fn request(&mut self, stage: &mut Stage, lane: &mut Lane, request: &Said<Request>) -> Option<Reply> {
-        Reply::say(&lane.give(stage, request))
+    fn request(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        request: &Received<Request>,
+    ) -> Option<Reply> {
+        Reply::say(&state.issue_accept(stage, request))
     }
 
     /// A rider confirms.
-    fn confirm(&mut self, _stage: &mut Stage, _lane: &mut Lane, _confirm: &Said<Confirm>) -> Option<Reply> {
+    fn confirm(
+        &mut self,
+        _stage: &mut Stage,
+        _state: &mut CarState,
+        _confirm: &Received<Confirm>,
+    ) -> Option<Reply> {
         None
     }
 }
 
-impl<T: Trick> Adversary for Car<T> {
+impl<T: Deviation> Adversary for Car<T> {
     fn on_timer(&mut self, stage: &mut Stage) {
-        if self.trick.offers(stage, &mut self.lane) {
-            let offer = self.lane.chain.offer(stage, 0);
+        if self.trick.offers(stage, &mut self.state) {
+            let offer = self.state.chain.offer(stage, 0);
             stage.publish_here(offer.bytes().clone());
         }
     }
 
     fn on_request(&mut self, stage: &mut Stage, from: PeerKey, frame: &Frame) -> Option<Reply> {
         if let Some(statement) = said::<Request>(frame) {
-            let said = Said { from, frame: frame.clone(), statement };
-            return self.trick.request(stage, &mut self.lane, &said);
+            let said = Received { from, frame: frame.clone(), statement };
+            return self.trick.request(stage, &mut self.state, &said);
         }
         if let Some(statement) = said::<Confirm>(frame) {
-            let said = Said { from, frame: frame.clone(), statement };
-            return self.trick.confirm(stage, &mut self.lane, &said);
+            let said = Received { from, frame: frame.clone(), statement };
+            return self.trick.confirm(stage, &mut self.state, &said);
         }
         Reply::now(&Frame::new(hailmesh_wire::FrameContent::None))
     }
@@ -134,8 +144,13 @@ impl<T: Trick> Adversary for Car<T> {
 #[derive(Default)]
 pub(super) struct Ghost;
 
-impl Trick for Ghost {
-    fn request(&mut self, stage: &mut Stage, _lane: &mut Lane, _request: &Said<Request>) -> Option<Reply> {
+impl Deviation for Ghost {
+    fn request(
+        &mut self,
+        stage: &mut Stage,
+        _state: &mut CarState,
+        _request: &Received<Request>,
+    ) -> Option<Reply> {
         stage.attempt();
         None
     }
@@ -145,8 +160,13 @@ impl Trick for Ghost {
 #[derive(Default)]
 pub(super) struct AcceptAndVanish;
 
-impl Trick for AcceptAndVanish {
-    fn confirm(&mut self, stage: &mut Stage, _lane: &mut Lane, _confirm: &Said<Confirm>) -> Option<Reply> {
+impl Deviation for AcceptAndVanish {
+    fn confirm(
+        &mut self,
+        stage: &mut Stage,
+        _state: &mut CarState,
+        _confirm: &Received<Confirm>,
+    ) -> Option<Reply> {
         stage.attempt();
         None
     }
@@ -156,10 +176,15 @@ impl Trick for AcceptAndVanish {
 #[derive(Default)]
 pub(super) struct AckAndVanish;
 
-impl Trick for AckAndVanish {
-    fn confirm(&mut self, stage: &mut Stage, lane: &mut Lane, confirm: &Said<Confirm>) -> Option<Reply> {
+impl Deviation for AckAndVanish {
+    fn confirm(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        confirm: &Received<Confirm>,
+    ) -> Option<Reply> {
         stage.attempt();
-        lane.acknowledge(stage, confirm)
+        state.acknowledge(stage, confirm)
     }
 }
 
@@ -168,14 +193,19 @@ impl Trick for AckAndVanish {
 pub(super) struct SlowReader;
 
 impl SlowReader {
-    const AFTER: Duration = Duration::from_millis(9_500);
+    const REPLY_DELAY: Duration = Duration::from_millis(9_500);
 }
 
-impl Trick for SlowReader {
-    fn request(&mut self, stage: &mut Stage, lane: &mut Lane, request: &Said<Request>) -> Option<Reply> {
+impl Deviation for SlowReader {
+    fn request(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        request: &Received<Request>,
+    ) -> Option<Reply> {
         stage.attempt();
-        let reply = Reply::say(&lane.give(stage, request))?;
-        Some(Reply { after: Self::AFTER, ..reply })
+        let reply = Reply::say(&state.issue_accept(stage, request))?;
+        Some(Reply { after: Self::REPLY_DELAY, ..reply })
     }
 }
 
@@ -183,32 +213,37 @@ impl Trick for SlowReader {
 /// the first: E1 where one node has both, E9 where a later offer shows the other.
 #[derive(Default)]
 pub(super) struct DoubleAccept {
-    accepts: Vec<Given>,
+    accepts: Vec<SentAccept>,
 }
 
 impl DoubleAccept {
-    fn promise(&mut self, stage: &mut Stage, lane: &mut Lane, request: &Signed<Request>) -> Verified<Accept> {
-        let accept = stage.accept(0, request, lane.chain.slot, lane.chain.prev());
+    fn promise(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        request: &Signed<Request>,
+    ) -> Verified<Accept> {
+        let accept = stage.accept(0, request, state.chain.slot, state.chain.prev());
         if !self.accepts.is_empty() {
             stage.attempt();
         }
         for other in &self.accepts {
             stage.contradict(0, EvidenceKind::E1, &[other.accept.id(), accept.id()]);
         }
-        lane.keep(request, &accept);
-        self.accepts.push(Given { request: request.clone(), accept: accept.clone() });
+        state.keep(request, &accept);
+        self.accepts.push(SentAccept { request: request.clone(), accept: accept.clone() });
         accept
     }
 
-    fn acknowledge(stage: &mut Stage, lane: &Lane, confirm: &Signed<Confirm>) -> Option<Reply> {
-        let given = lane.taken(confirm)?;
+    fn acknowledge(stage: &mut Stage, state: &CarState, confirm: &Signed<Confirm>) -> Option<Reply> {
+        let given = state.taken(confirm)?;
         Reply::say(&stage.ack(0, confirm, given.accept.body().slot))
     }
 }
 
-impl Trick for DoubleAccept {
-    fn offers(&mut self, stage: &mut Stage, lane: &mut Lane) -> bool {
-        let riders = |accepts: &[Given]| {
+impl Deviation for DoubleAccept {
+    fn offers(&mut self, stage: &mut Stage, state: &mut CarState) -> bool {
+        let riders = |accepts: &[SentAccept]| {
             accepts.iter().any(|given| given.request.signer() != accepts[0].request.signer())
         };
         if self.accepts.len() < 2 || !riders(&self.accepts) {
@@ -216,8 +251,8 @@ impl Trick for DoubleAccept {
         }
         // The next offer shows the first ACCEPT, and that gives the others away.
         let accepts = std::mem::take(&mut self.accepts);
-        lane.chain.step(accepts[0].accept.id(), Outcome::DriverCancelled);
-        let offer = lane.chain.offer(stage, 0);
+        state.chain.step(accepts[0].accept.id(), Outcome::DriverCancelled);
+        let offer = state.chain.offer(stage, 0);
         for other in &accepts[1..] {
             stage.contradict(0, EvidenceKind::E9, &[offer.id(), other.accept.id()]);
         }
@@ -225,12 +260,22 @@ impl Trick for DoubleAccept {
         false
     }
 
-    fn request(&mut self, stage: &mut Stage, lane: &mut Lane, request: &Said<Request>) -> Option<Reply> {
-        Reply::say(&self.promise(stage, lane, request))
+    fn request(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        request: &Received<Request>,
+    ) -> Option<Reply> {
+        Reply::say(&self.promise(stage, state, request))
     }
 
-    fn confirm(&mut self, stage: &mut Stage, lane: &mut Lane, confirm: &Said<Confirm>) -> Option<Reply> {
-        Self::acknowledge(stage, lane, confirm)
+    fn confirm(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        confirm: &Received<Confirm>,
+    ) -> Option<Reply> {
+        Self::acknowledge(stage, state, confirm)
     }
 }
 
@@ -238,17 +283,27 @@ impl Trick for DoubleAccept {
 #[derive(Default)]
 pub(super) struct SilentDoubleAccept(DoubleAccept);
 
-impl Trick for SilentDoubleAccept {
-    fn offers(&mut self, _stage: &mut Stage, _lane: &mut Lane) -> bool {
+impl Deviation for SilentDoubleAccept {
+    fn offers(&mut self, _stage: &mut Stage, _state: &mut CarState) -> bool {
         self.0.accepts.len() < 2
     }
 
-    fn request(&mut self, stage: &mut Stage, lane: &mut Lane, request: &Said<Request>) -> Option<Reply> {
-        Reply::say(&self.0.promise(stage, lane, request))
+    fn request(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        request: &Received<Request>,
+    ) -> Option<Reply> {
+        Reply::say(&self.0.promise(stage, state, request))
     }
 
-    fn confirm(&mut self, stage: &mut Stage, lane: &mut Lane, confirm: &Said<Confirm>) -> Option<Reply> {
-        DoubleAccept::acknowledge(stage, lane, confirm)
+    fn confirm(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        confirm: &Received<Confirm>,
+    ) -> Option<Reply> {
+        DoubleAccept::acknowledge(stage, state, confirm)
     }
 }
 
@@ -256,12 +311,17 @@ impl Trick for SilentDoubleAccept {
 #[derive(Default)]
 pub(super) struct BaitTariff;
 
-impl Trick for BaitTariff {
-    fn request(&mut self, stage: &mut Stage, lane: &mut Lane, request: &Said<Request>) -> Option<Reply> {
-        let mut body = stage.accept_body(request, lane.chain.slot, lane.chain.prev());
+impl Deviation for BaitTariff {
+    fn request(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        request: &Received<Request>,
+    ) -> Option<Reply> {
+        let mut body = stage.accept_body(request, state.chain.slot, state.chain.prev());
         body.tariff_hash = Hash::from_bytes(stage.bytes());
         let accept = stage.sign(0, body);
-        lane.chain.step(accept.id(), Outcome::HoldLapsed);
+        state.chain.step(accept.id(), Outcome::HoldLapsed);
         stage.attempt();
         stage.contradict(0, EvidenceKind::E5a, &[request.body().offer_id, accept.id()]);
         Reply::say(&accept)
@@ -272,12 +332,17 @@ impl Trick for BaitTariff {
 #[derive(Default)]
 pub(super) struct BaitFare;
 
-impl Trick for BaitFare {
-    fn request(&mut self, stage: &mut Stage, lane: &mut Lane, request: &Said<Request>) -> Option<Reply> {
-        let mut body = stage.accept_body(request, lane.chain.slot, lane.chain.prev());
+impl Deviation for BaitFare {
+    fn request(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        request: &Received<Request>,
+    ) -> Option<Reply> {
+        let mut body = stage.accept_body(request, state.chain.slot, state.chain.prev());
         body.fare = Amount::from_minor(body.fare.minor() + 500).unwrap_or(Amount::MAX);
         let accept = stage.sign(0, body);
-        lane.chain.step(accept.id(), Outcome::HoldLapsed);
+        state.chain.step(accept.id(), Outcome::HoldLapsed);
         stage.attempt();
         stage.contradict(0, EvidenceKind::E5b, &[accept.id()]);
         Reply::say(&accept)
@@ -288,14 +353,19 @@ impl Trick for BaitFare {
 #[derive(Default)]
 pub(super) struct BaitCounter;
 
-impl Trick for BaitCounter {
-    fn request(&mut self, stage: &mut Stage, lane: &mut Lane, request: &Said<Request>) -> Option<Reply> {
-        let mut body = stage.accept_body(request, lane.chain.slot, lane.chain.prev());
+impl Deviation for BaitCounter {
+    fn request(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        request: &Received<Request>,
+    ) -> Option<Reply> {
+        let mut body = stage.accept_body(request, state.chain.slot, state.chain.prev());
         body.fare = request.body().max_fare;
         if request.body().counter_id.is_some() {
             let accept = stage.sign(0, body);
-            lane.keep(request, &accept);
-            lane.chain.step(accept.id(), Outcome::HoldLapsed);
+            state.keep(request, &accept);
+            state.chain.step(accept.id(), Outcome::HoldLapsed);
             return Reply::say(&accept);
         }
         stage.attempt();
@@ -320,21 +390,25 @@ pub(super) struct LyingStatus {
     firm: Vec<(PeerKey, Signed<Confirm>, u32)>,
 }
 
-impl Trick for LyingStatus {
-    fn offers(&mut self, stage: &mut Stage, lane: &mut Lane) -> bool {
+impl Deviation for LyingStatus {
+    fn offers(&mut self, stage: &mut Stage, state: &mut CarState) -> bool {
         for (peer, confirm, told) in std::mem::take(&mut self.firm) {
             if told >= 2 {
-                if let Some(given) = lane.taken(&confirm) {
+                if let Some(given) = state.taken(&confirm) {
                     let void = stage.void(0, &given.accept, Some(&confirm), Outcome::DriverCancelled);
                     stage.tell(peer, &void);
                 }
                 continue;
             }
-            let state = if told == 0 { RideState::Completed } else { RideState::Cancelled };
+            let ride_state = if told == 0 { RideState::Completed } else { RideState::Cancelled };
             let (own_last, heard_last) = (stage.no_id(), Some(stage.no_id()));
             let nonce = stage.bytes();
-            let entry =
-                StatusEntry { agreement_id: confirm.body().agreement_id, state, own_last, heard_last };
+            let entry = StatusEntry {
+                agreement_id: confirm.body().agreement_id,
+                state: ride_state,
+                own_last,
+                heard_last,
+            };
             let status = Status {
                 to: *confirm.signer(),
                 issued: stage.now(),
@@ -351,11 +425,16 @@ impl Trick for LyingStatus {
         true
     }
 
-    fn confirm(&mut self, stage: &mut Stage, lane: &mut Lane, confirm: &Said<Confirm>) -> Option<Reply> {
+    fn confirm(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        confirm: &Received<Confirm>,
+    ) -> Option<Reply> {
         if !self.firm.iter().any(|(_, known, _)| known.id() == confirm.id()) {
             self.firm.push((confirm.from, Signed::clone(confirm), 0));
         }
-        lane.acknowledge(stage, confirm)
+        state.acknowledge(stage, confirm)
     }
 }
 
@@ -363,9 +442,14 @@ impl Trick for LyingStatus {
 #[derive(Default)]
 pub(super) struct ReplayedConfirm;
 
-impl Trick for ReplayedConfirm {
-    fn confirm(&mut self, stage: &mut Stage, lane: &mut Lane, confirm: &Said<Confirm>) -> Option<Reply> {
-        // Not what another of its kind has passed on.
+impl Deviation for ReplayedConfirm {
+    fn confirm(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        confirm: &Received<Confirm>,
+    ) -> Option<Reply> {
+        // Skips what another such attacker has forwarded.
         if confirm.body().to != stage.public(0) {
             return None;
         }
@@ -373,7 +457,7 @@ impl Trick for ReplayedConfirm {
             stage.attempt();
             stage.send(driver.signer().to_peer_key(), confirm.frame.encode());
         }
-        let given = lane.taken(confirm)?;
+        let given = state.taken(confirm)?;
         Reply::say(&stage.void(0, &given.accept, None, Outcome::HoldLapsed))
     }
 }
@@ -381,17 +465,17 @@ impl Trick for ReplayedConfirm {
 /// Learns who waits where, and cancels.
 #[derive(Default)]
 pub(super) struct Collector {
-    car: Car<Collecting>,
+    car: Car<CollectedRides>,
     seconds: u64,
 }
 
 /// The rides of a [`Collector`], and how long ago each was agreed.
 #[derive(Default)]
-struct Collecting(Vec<(PeerKey, Signed<Confirm>, u32)>);
+struct CollectedRides(Vec<(PeerKey, Signed<Confirm>, u32)>);
 
-impl Collecting {
+impl CollectedRides {
     /// Says that it is there, and cancels two seconds later.
-    fn go_on(&mut self, stage: &mut Stage, lane: &Lane) {
+    fn go_on(&mut self, stage: &mut Stage, state: &CarState) {
         for (peer, confirm, seconds) in &mut self.0 {
             *seconds += 1;
             if *seconds == 1 {
@@ -405,7 +489,7 @@ impl Collecting {
                 };
                 let arrived = stage.sign(0, arrived);
                 stage.tell(*peer, &arrived);
-            } else if let Some(given) = lane.taken(confirm).filter(|_| *seconds == 3) {
+            } else if let Some(given) = state.taken(confirm).filter(|_| *seconds == 3) {
                 let void = stage.void(0, &given.accept, Some(confirm), Outcome::DriverCancelled);
                 stage.tell(*peer, &void);
             }
@@ -414,12 +498,17 @@ impl Collecting {
     }
 }
 
-impl Trick for Collecting {
-    fn confirm(&mut self, stage: &mut Stage, lane: &mut Lane, confirm: &Said<Confirm>) -> Option<Reply> {
+impl Deviation for CollectedRides {
+    fn confirm(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        confirm: &Received<Confirm>,
+    ) -> Option<Reply> {
         if !self.0.iter().any(|(_, known, _)| known.id() == confirm.id()) {
             self.0.push((confirm.from, Signed::clone(confirm), 0));
         }
-        lane.acknowledge(stage, confirm)
+        state.acknowledge(stage, confirm)
     }
 }
 
@@ -433,7 +522,7 @@ impl Adversary for Collector {
             self.car.on_timer(stage);
         }
         self.seconds += 1;
-        self.car.trick.go_on(stage, &self.car.lane);
+        self.car.trick.go_on(stage, &self.car.state);
     }
 
     fn on_request(&mut self, stage: &mut Stage, from: PeerKey, frame: &Frame) -> Option<Reply> {

@@ -69,12 +69,12 @@ pub(super) struct EvidenceFlood {
 }
 
 impl EvidenceFlood {
-    const AT_ONCE: u32 = 20;
+    const BATCH_SIZE: u32 = 20;
 }
 
 impl Adversary for EvidenceFlood {
     fn on_timer(&mut self, stage: &mut Stage) {
-        for _ in 0..Self::AT_ONCE {
+        for _ in 0..Self::BATCH_SIZE {
             self.round += 1;
             let key = self.round;
             let body = stage.driver_offer(1, 0, None);

@@ -15,9 +15,9 @@ use super::statements::said;
 /// The most rides that are remembered.
 const RIDES_MAX: usize = 64;
 /// How far the destination is from the pickup when its cell is a lie, 1e-7 degrees of latitude: 3.9 km.
-const FAR_E7: i32 = 350_000;
+const FAR_OFFSET_E7: i32 = 350_000;
 /// The same when only the distance is: 1.1 km, so that the cells are neighbours at most.
-const NEAR_E7: i32 = 100_000;
+const NEAR_OFFSET_E7: i32 = 100_000;
 
 /// What a rider says of its ride.
 pub(super) trait Lie: Default + Send {
@@ -35,7 +35,7 @@ pub(super) struct ZeroMetres;
 
 impl Lie for ZeroMetres {
     fn tell(pickup: GeoPoint, request: &mut Request) -> GeoPoint {
-        let drop = north_of(pickup, NEAR_E7);
+        let drop = north_of(pickup, NEAR_OFFSET_E7);
         request.drop_cell = Some(Cell::at(drop, Resolution::TOPIC));
         (request.dist, request.ride_time) = (0, Duration::from_secs(120));
         drop
@@ -49,7 +49,7 @@ pub(super) struct OtherDestination;
 impl Lie for OtherDestination {
     fn tell(pickup: GeoPoint, request: &mut Request) -> GeoPoint {
         (request.dist, request.ride_time) = (4_000, Duration::from_secs(120));
-        north_of(pickup, FAR_E7)
+        north_of(pickup, FAR_OFFSET_E7)
     }
 }
 

@@ -225,7 +225,7 @@ impl Adversary for WrongTopic {
         stage.publish_here(offer.bytes().clone());
         stage.attempt();
         stage.publish_evidence(offer.bytes().clone());
-        // A direct statement has no business in gossip.
+        // Direct statements are not allowed in gossip.
         if let Some(driver) = stage.some_driver() {
             let request = stage.request(0, &driver);
             stage.attempt();
@@ -241,13 +241,13 @@ pub(super) struct Sybils {
 }
 
 impl Sybils {
-    const CROWD: u32 = 30;
+    const FAKE_KEYS: u32 = 30;
 }
 
 impl Adversary for Sybils {
     fn on_timer(&mut self, stage: &mut Stage) {
         self.turn += 1;
-        for key in 1..=Self::CROWD {
+        for key in 1..=Self::FAKE_KEYS {
             let mut body = stage.driver_offer(self.turn, 0, None);
             body.cell = Cell::at(stage.near(), Resolution::DRIVER);
             let topic = stage.drivers_topic(body.cell);
@@ -320,13 +320,13 @@ pub(super) struct FakeDemand {
 }
 
 impl FakeDemand {
-    const CROWD: u32 = 20;
+    const FAKE_KEYS: u32 = 20;
 }
 
 impl Adversary for FakeDemand {
     fn on_timer(&mut self, stage: &mut Stage) {
         self.turn += 1;
-        for key in 1..=Self::CROWD {
+        for key in 1..=Self::FAKE_KEYS {
             let mut body = stage.rider_offer(self.turn);
             let peer = stage.public(key).to_peer_key();
             body.live.iter_mut().for_each(|terms| terms.peer = peer);

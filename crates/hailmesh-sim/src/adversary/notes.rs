@@ -7,14 +7,14 @@ use hailmesh_wire::limits::NOTES_MAX;
 use hailmesh_wire::{Confirm, Frame, Note, NoteContent, Outcome, PaymentMethod, Verified};
 
 use super::Adversary;
-use super::driving::{Car, Lane, Said, Trick};
-use super::riding::{Caught, Rider, Taker};
+use super::driving::{Car, CarState, Deviation, Received};
+use super::riding::{AcceptHandler, ReceivedAccept, Rider};
 use super::stage::{Reply, Stage};
 
 /// How long it waits for an answer before it goes on without.
-const PATIENCE: Duration = Duration::from_secs(2);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 /// The key of a stranger to the ride.
-const STRANGER: u32 = 200_000;
+const STRANGER_KEY: u32 = 200_000;
 
 /// One side of an agreement.
 #[derive(Clone, Copy)]
@@ -41,7 +41,7 @@ impl Party {
     }
 
     /// Both sides say the same, so that each says what only the other may. Of the texts, only the numbers count.
-    fn abuse(self, stage: &mut Stage, end: Frame) -> Speech {
+    fn abuse(self, stage: &mut Stage, end: Frame) -> FrameScript {
         let payee = |code: &str| NoteContent::Payee(code.to_owned());
         let amount = Amount::from_minor(500).unwrap_or_default();
         let foreign = Self { agreement: AgreementId::from_bytes(stage.bytes()), ..self };
@@ -55,39 +55,39 @@ impl Party {
             (self, 5, text("5")),
             (self, 5, text("a counter again")),
             (self, 7, text("out of turn")),
-            (Self { key: STRANGER, ..self }, 6, text("of a stranger")),
+            (Self { key: STRANGER_KEY, ..self }, 6, text("of a stranger")),
             (foreign, 6, text("of another ride")),
         ];
         notes.extend((6..NOTES_MAX).map(|counter| (self, counter, text(&counter.to_string()))));
         notes.push((self, NOTES_MAX - 1, text("one too many")));
         let notes = notes.iter().map(|(party, counter, content)| party.note(stage, *counter, content));
-        Speech { peer: self.peer, frames: notes.chain([end]).collect() }
+        FrameScript { peer: self.peer, frames: notes.chain([end]).collect() }
     }
 }
 
 /// Frames for one peer, of which the last ends the ride.
-pub(super) struct Speech {
+pub(super) struct FrameScript {
     peer: PeerKey,
     frames: VecDeque<Frame>,
 }
 
 /// A program that gets rides, and has something to say in each.
-pub(super) trait Speaker: Adversary + Default {
-    fn speeches(&mut self) -> &mut Vec<Speech>;
+pub(super) trait ScriptSource: Adversary + Default {
+    fn speeches(&mut self) -> &mut Vec<FrameScript>;
 }
 
 /// Sends each frame of a speech when the one before is answered: a node takes notes only in their order.
 #[derive(Default)]
-pub(super) struct Talking<S> {
+pub(super) struct ScriptSender<S> {
     speaker: S,
     /// By the number of the frame that is under way: when it went, and the rest.
-    waiting: BTreeMap<u64, (Timestamp, Speech)>,
+    waiting: BTreeMap<u64, (Timestamp, FrameScript)>,
     /// Its turns so far. The speaker's pace is counted in them, since a host may hurry its attackers.
     turns: u32,
 }
 
-impl<S: Speaker> Talking<S> {
-    fn go_on(&mut self, stage: &mut Stage, mut speech: Speech) {
+impl<S: ScriptSource> ScriptSender<S> {
+    fn go_on(&mut self, stage: &mut Stage, mut speech: FrameScript) {
         if let Some(frame) = speech.frames.pop_front() {
             stage.attempt();
             self.waiting.insert(stage.send(speech.peer, frame.encode()), (stage.now(), speech));
@@ -95,19 +95,19 @@ impl<S: Speaker> Talking<S> {
     }
 }
 
-impl<S: Speaker> Adversary for Talking<S> {
+impl<S: ScriptSource> Adversary for ScriptSender<S> {
     fn pace(&self) -> Duration {
-        PATIENCE
+        ANSWER_TIMEOUT
     }
 
     fn on_timer(&mut self, stage: &mut Stage) {
         let now = stage.now();
-        if self.turns.is_multiple_of(self.speaker.pace().as_millis() / PATIENCE.as_millis()) {
+        if self.turns.is_multiple_of(self.speaker.pace().as_millis() / ANSWER_TIMEOUT.as_millis()) {
             self.speaker.on_timer(stage);
         }
         self.turns += 1;
         let mut due = std::mem::take(self.speaker.speeches());
-        let unanswered = self.waiting.extract_if(.., |_, (sent, _)| now >= *sent + PATIENCE);
+        let unanswered = self.waiting.extract_if(.., |_, (sent, _)| now >= *sent + ANSWER_TIMEOUT);
         due.extend(unanswered.map(|(_, (_, speech))| speech));
         for speech in due {
             self.go_on(stage, speech);
@@ -129,34 +129,39 @@ impl<S: Speaker> Adversary for Talking<S> {
 /// A driver that swaps its payee, says all the rest, and cancels.
 #[derive(Default)]
 pub(super) struct PayeeSwap {
-    speeches: Vec<Speech>,
+    speeches: Vec<FrameScript>,
     last: Option<AgreementId>,
 }
 
-impl Trick for PayeeSwap {
-    fn confirm(&mut self, stage: &mut Stage, lane: &mut Lane, confirm: &Said<Confirm>) -> Option<Reply> {
-        let (given, agreement) = (lane.taken(confirm)?, confirm.body().agreement_id);
-        if self.last.replace(agreement) != Some(agreement) && lane.chain.head() == Some(given.accept.id()) {
+impl Deviation for PayeeSwap {
+    fn confirm(
+        &mut self,
+        stage: &mut Stage,
+        state: &mut CarState,
+        confirm: &Received<Confirm>,
+    ) -> Option<Reply> {
+        let (given, agreement) = (state.taken(confirm)?, confirm.body().agreement_id);
+        if self.last.replace(agreement) != Some(agreement) && state.chain.head() == Some(given.accept.id()) {
             let party = Party { key: 0, other: *confirm.signer(), peer: confirm.from, agreement };
             party.speak_before_firm(stage);
             let void = stage.void(0, &given.accept, Some(confirm), Outcome::DriverCancelled);
             self.speeches.push(party.abuse(stage, Frame::statement(void.bytes())));
         }
-        lane.acknowledge(stage, confirm)
+        state.acknowledge(stage, confirm)
     }
 }
 
-impl Speaker for Car<PayeeSwap> {
-    fn speeches(&mut self) -> &mut Vec<Speech> {
+impl ScriptSource for Car<PayeeSwap> {
+    fn speeches(&mut self) -> &mut Vec<FrameScript> {
         &mut self.trick.speeches
     }
 }
 
 /// A rider that says the same, and cancels.
 #[derive(Default)]
-pub(super) struct NoteFlood(Vec<Speech>);
+pub(super) struct NoteFlood(Vec<FrameScript>);
 
-fn rider(caught: &Caught, confirm: &Verified<Confirm>) -> Party {
+fn rider(caught: &ReceivedAccept, confirm: &Verified<Confirm>) -> Party {
     Party {
         key: caught.key,
         other: caught.driver,
@@ -165,15 +170,15 @@ fn rider(caught: &Caught, confirm: &Verified<Confirm>) -> Party {
     }
 }
 
-impl Taker for NoteFlood {
-    fn accepted(&mut self, stage: &mut Stage, caught: &Caught) -> Option<Verified<Confirm>> {
+impl AcceptHandler for NoteFlood {
+    fn accepted(&mut self, stage: &mut Stage, caught: &ReceivedAccept) -> Option<Verified<Confirm>> {
         let confirm = caught.confirm(stage);
         rider(caught, &confirm).speak_before_firm(stage);
         stage.tell(caught.peer(), &confirm);
         Some(confirm)
     }
 
-    fn firm(&mut self, stage: &mut Stage, caught: &Caught, confirm: &Verified<Confirm>) {
+    fn firm(&mut self, stage: &mut Stage, caught: &ReceivedAccept, confirm: &Verified<Confirm>) {
         let accept = caught.accept.id();
         let release =
             stage.release(caught.key, caught.driver, accept, Some(confirm), Outcome::RiderCancelled);
@@ -181,8 +186,8 @@ impl Taker for NoteFlood {
     }
 }
 
-impl Speaker for Rider<NoteFlood> {
-    fn speeches(&mut self) -> &mut Vec<Speech> {
+impl ScriptSource for Rider<NoteFlood> {
+    fn speeches(&mut self) -> &mut Vec<FrameScript> {
         &mut self.taker.0
     }
 }

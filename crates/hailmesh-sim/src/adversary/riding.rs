@@ -14,25 +14,25 @@ use super::stage::{Reply, Stage};
 use super::statements::said;
 
 /// The most requests that wait for an answer.
-const ASKED_MAX: usize = 256;
+const PENDING_REQUESTS_MAX: usize = 256;
 
 /// A REQUEST under a ride key of its own.
 #[derive(Clone)]
-struct Asked {
+struct SentRequest {
     key: u32,
     driver: PublicKey,
     request: Verified<Request>,
 }
 
 /// An ACCEPT that came of it.
-pub(super) struct Caught {
+pub(super) struct ReceivedAccept {
     pub(super) key: u32,
     pub(super) driver: PublicKey,
     request: Verified<Request>,
     pub(super) accept: Signed<Accept>,
 }
 
-impl Caught {
+impl ReceivedAccept {
     pub(super) fn peer(&self) -> PeerKey {
         self.driver.to_peer_key()
     }
@@ -44,12 +44,12 @@ impl Caught {
 
 /// Looks for drivers and asks them, with a new ride key each time.
 #[derive(Default)]
-struct Hunt {
+struct DriverSearch {
     keys: u32,
-    asked: BTreeMap<u64, Asked>,
+    asked: BTreeMap<u64, SentRequest>,
 }
 
-impl Hunt {
+impl DriverSearch {
     fn ask(&mut self, stage: &mut Stage, driver: &Signed<DriverOffer>) {
         self.keys += 1;
         self.ask_as(stage, driver, self.keys);
@@ -58,10 +58,10 @@ impl Hunt {
     fn ask_as(&mut self, stage: &mut Stage, driver: &Signed<DriverOffer>, key: u32) {
         let request = stage.request(key, driver);
         let ask = stage.tell(driver.signer().to_peer_key(), &request);
-        if self.asked.len() >= ASKED_MAX {
+        if self.asked.len() >= PENDING_REQUESTS_MAX {
             self.asked.pop_first();
         }
-        self.asked.insert(ask, Asked { key, driver: *driver.signer(), request });
+        self.asked.insert(ask, SentRequest { key, driver: *driver.signer(), request });
     }
 
     fn ask_any_driver(&mut self, stage: &mut Stage) {
@@ -71,16 +71,16 @@ impl Hunt {
     }
 
     /// The ACCEPT in an answer.
-    fn caught(&mut self, ask: u64, frame: &Frame) -> Option<Caught> {
-        let Asked { key, driver, request } = self.asked.remove(&ask)?;
+    fn caught(&mut self, ask: u64, frame: &Frame) -> Option<ReceivedAccept> {
+        let SentRequest { key, driver, request } = self.asked.remove(&ask)?;
         let accept = said::<Accept>(frame).filter(|accept| *accept.signer() == driver)?;
-        Some(Caught { key, driver, request, accept })
+        Some(ReceivedAccept { key, driver, request, accept })
     }
 }
 
 /// Takes holds of drivers and never confirms.
 #[derive(Default)]
-pub(super) struct HoldGriefing(Hunt);
+pub(super) struct HoldGriefing(DriverSearch);
 
 impl Adversary for HoldGriefing {
     fn pace(&self) -> Duration {
@@ -95,16 +95,16 @@ impl Adversary for HoldGriefing {
 
 /// Asks one driver as fast as the wire lets it.
 #[derive(Default)]
-pub(super) struct ShoppingFlood(Hunt);
+pub(super) struct ShoppingFlood(DriverSearch);
 
 impl ShoppingFlood {
-    const AT_ONCE: u32 = 50;
+    const BATCH_SIZE: u32 = 50;
 }
 
 impl Adversary for ShoppingFlood {
     fn on_timer(&mut self, stage: &mut Stage) {
         let Some(driver) = stage.some_driver() else { return };
-        for _ in 0..Self::AT_ONCE {
+        for _ in 0..Self::BATCH_SIZE {
             stage.attempt();
             self.0.ask(stage, &driver);
         }
@@ -112,12 +112,12 @@ impl Adversary for ShoppingFlood {
 }
 
 /// What a program does with a ride that it has got hold of.
-pub(super) trait Taker: Default + Send {
+pub(super) trait AcceptHandler: Default + Send {
     /// Time between two rides.
-    const PACE: Duration = Duration::from_secs(20);
+    const RIDE_INTERVAL: Duration = Duration::from_secs(20);
 
     /// An ACCEPT has come; the CONFIRM that was sent for it, if one was.
-    fn accepted(&mut self, stage: &mut Stage, caught: &Caught) -> Option<Verified<Confirm>>;
+    fn accepted(&mut self, stage: &mut Stage, caught: &ReceivedAccept) -> Option<Verified<Confirm>>;
 
     /// Which of its CONFIRMs is meant when this one is acknowledged.
     fn meant(&self, confirm: StatementId) -> StatementId {
@@ -130,18 +130,18 @@ pub(super) trait Taker: Default + Send {
     }
 
     /// The driver is firm.
-    fn firm(&mut self, _stage: &mut Stage, _caught: &Caught, _confirm: &Verified<Confirm>) {}
+    fn firm(&mut self, _stage: &mut Stage, _caught: &ReceivedAccept, _confirm: &Verified<Confirm>) {}
 }
 
 /// A rider with such a program.
 #[derive(Default)]
 pub(super) struct Rider<T> {
-    hunt: Hunt,
-    taken: BTreeMap<StatementId, (Caught, Verified<Confirm>)>,
+    hunt: DriverSearch,
+    taken: BTreeMap<StatementId, (ReceivedAccept, Verified<Confirm>)>,
     pub(super) taker: T,
 }
 
-impl<T: Taker> Rider<T> {
+impl<T: AcceptHandler> Rider<T> {
     fn hear(&mut self, stage: &mut Stage, frame: &Frame) {
         if let Some(ack) = said::<Ack>(frame)
             && let Some((caught, confirm)) = self.taken.remove(&self.taker.meant(ack.body().confirm_id))
@@ -151,9 +151,9 @@ impl<T: Taker> Rider<T> {
     }
 }
 
-impl<T: Taker> Adversary for Rider<T> {
+impl<T: AcceptHandler> Adversary for Rider<T> {
     fn pace(&self) -> Duration {
-        T::PACE
+        T::RIDE_INTERVAL
     }
 
     fn on_timer(&mut self, stage: &mut Stage) {
@@ -164,7 +164,7 @@ impl<T: Taker> Adversary for Rider<T> {
         match self.hunt.caught(ask, frame) {
             Some(caught) => {
                 if let Some(confirm) = self.taker.accepted(stage, &caught) {
-                    if self.taken.len() >= ASKED_MAX {
+                    if self.taken.len() >= PENDING_REQUESTS_MAX {
                         self.taken.pop_first();
                     }
                     self.taken.insert(confirm.id(), (caught, confirm));
@@ -194,14 +194,14 @@ fn answer(
 }
 
 /// Lets go of a ride, so that the next attack finds a free car.
-fn let_go(stage: &mut Stage, caught: &Caught, confirm: &Verified<Confirm>) {
+fn let_go(stage: &mut Stage, caught: &ReceivedAccept, confirm: &Verified<Confirm>) {
     let release =
         stage.release(caught.key, caught.driver, caught.accept.id(), Some(confirm), Outcome::RiderCancelled);
     stage.tell(caught.peer(), &release);
 }
 
 /// Lets go of an ACCEPT that it did not confirm.
-fn turn_down(stage: &mut Stage, caught: &Caught) {
+fn turn_down(stage: &mut Stage, caught: &ReceivedAccept) {
     let release = stage.release(caught.key, caught.driver, caught.accept.id(), None, Outcome::NotChosen);
     stage.tell(caught.peer(), &release);
 }
@@ -213,8 +213,8 @@ pub(super) struct TwoConfirms {
     pairs: BTreeMap<StatementId, StatementId>,
 }
 
-impl Taker for TwoConfirms {
-    fn accepted(&mut self, stage: &mut Stage, caught: &Caught) -> Option<Verified<Confirm>> {
+impl AcceptHandler for TwoConfirms {
+    fn accepted(&mut self, stage: &mut Stage, caught: &ReceivedAccept) -> Option<Verified<Confirm>> {
         let one = caught.confirm(stage);
         let other = caught.confirm(stage);
         stage.attempt();
@@ -229,7 +229,7 @@ impl Taker for TwoConfirms {
         self.pairs.get(&confirm).copied().unwrap_or(confirm)
     }
 
-    fn firm(&mut self, stage: &mut Stage, caught: &Caught, confirm: &Verified<Confirm>) {
+    fn firm(&mut self, stage: &mut Stage, caught: &ReceivedAccept, confirm: &Verified<Confirm>) {
         let_go(stage, caught, confirm);
     }
 }
@@ -238,8 +238,8 @@ impl Taker for TwoConfirms {
 #[derive(Default)]
 pub(super) struct AnothersConfirm;
 
-impl Taker for AnothersConfirm {
-    fn accepted(&mut self, stage: &mut Stage, caught: &Caught) -> Option<Verified<Confirm>> {
+impl AcceptHandler for AnothersConfirm {
+    fn accepted(&mut self, stage: &mut Stage, caught: &ReceivedAccept) -> Option<Verified<Confirm>> {
         let confirm = stage.confirm(100_000, caught.driver, &caught.request, caught.accept.id());
         stage.attempt();
         stage.tell(caught.peer(), &confirm);
@@ -252,8 +252,8 @@ impl Taker for AnothersConfirm {
 #[derive(Default)]
 pub(super) struct BadOpening;
 
-impl Taker for BadOpening {
-    fn accepted(&mut self, stage: &mut Stage, caught: &Caught) -> Option<Verified<Confirm>> {
+impl AcceptHandler for BadOpening {
+    fn accepted(&mut self, stage: &mut Stage, caught: &ReceivedAccept) -> Option<Verified<Confirm>> {
         let confirm = caught.confirm(stage);
         stage.tell(caught.peer(), &confirm);
         Some(confirm)
@@ -270,14 +270,14 @@ impl Taker for BadOpening {
 #[derive(Default)]
 pub(super) struct ForgedCosign;
 
-impl Taker for ForgedCosign {
-    fn accepted(&mut self, stage: &mut Stage, caught: &Caught) -> Option<Verified<Confirm>> {
+impl AcceptHandler for ForgedCosign {
+    fn accepted(&mut self, stage: &mut Stage, caught: &ReceivedAccept) -> Option<Verified<Confirm>> {
         let confirm = caught.confirm(stage);
         stage.tell(caught.peer(), &confirm);
         Some(confirm)
     }
 
-    fn firm(&mut self, stage: &mut Stage, caught: &Caught, confirm: &Verified<Confirm>) {
+    fn firm(&mut self, stage: &mut Stage, caught: &ReceivedAccept, confirm: &Verified<Confirm>) {
         let cosign = Cosign {
             to: caught.driver,
             issued: stage.now(),
@@ -299,14 +299,14 @@ impl Taker for ForgedCosign {
 #[derive(Default)]
 pub(super) struct ContradictoryReleases;
 
-impl Taker for ContradictoryReleases {
-    fn accepted(&mut self, stage: &mut Stage, caught: &Caught) -> Option<Verified<Confirm>> {
+impl AcceptHandler for ContradictoryReleases {
+    fn accepted(&mut self, stage: &mut Stage, caught: &ReceivedAccept) -> Option<Verified<Confirm>> {
         let confirm = caught.confirm(stage);
         stage.tell(caught.peer(), &confirm);
         Some(confirm)
     }
 
-    fn firm(&mut self, stage: &mut Stage, caught: &Caught, confirm: &Verified<Confirm>) {
+    fn firm(&mut self, stage: &mut Stage, caught: &ReceivedAccept, confirm: &Verified<Confirm>) {
         let accept = caught.accept.id();
         let one = stage.release(caught.key, caught.driver, accept, Some(confirm), Outcome::RiderCancelled);
         let other = stage.release(caught.key, caught.driver, accept, Some(confirm), Outcome::NoAck);
@@ -320,7 +320,7 @@ impl Taker for ContradictoryReleases {
 /// One ride key confirms two drivers for one slot, and no rider is at the pickup. Neither
 /// driver holds both CONFIRMs (P24.7).
 #[derive(Default)]
-pub(super) struct TwoDrivers(Hunt);
+pub(super) struct TwoDrivers(DriverSearch);
 
 impl Adversary for TwoDrivers {
     fn pace(&self) -> Duration {
@@ -350,7 +350,7 @@ impl Adversary for TwoDrivers {
 
 /// Shows one driver the CONFIRM that another one's ACCEPT deserves.
 #[derive(Default)]
-pub(super) struct WrongDriver(Hunt);
+pub(super) struct WrongDriver(DriverSearch);
 
 impl Adversary for WrongDriver {
     fn on_timer(&mut self, stage: &mut Stage) {

@@ -13,9 +13,9 @@ use hailmesh_wire::{
 };
 
 /// Offers of others that are remembered, of each side.
-const KNOWN_MAX: usize = 64;
+const KNOWN_OFFERS_MAX: usize = 64;
 /// Messages of others that it keeps to repeat them.
-const KEPT_MAX: usize = 256;
+const RECORDED_MESSAGES_MAX: usize = 256;
 
 /// The identity and the place of an attacker.
 #[derive(Debug, Clone)]
@@ -323,7 +323,7 @@ impl Stage {
             AnyStatement::RiderOffer(offer) => remember(&mut self.riders, offer, offer.body().is_live()),
             _ => return,
         }
-        if self.kept.len() >= KEPT_MAX {
+        if self.kept.len() >= RECORDED_MESSAGES_MAX {
             self.kept.remove(0);
         }
         self.kept.push((topic.clone(), heard.clone()));
@@ -363,9 +363,9 @@ impl Stage {
 fn remember<T: Body>(known: &mut BTreeMap<PublicKey, Signed<T>>, offer: &Signed<T>, is_live: bool) {
     if !is_live {
         known.remove(offer.signer());
-    } else if known.len() < KNOWN_MAX || known.contains_key(offer.signer()) {
+    } else if known.len() < KNOWN_OFFERS_MAX || known.contains_key(offer.signer()) {
         known.insert(*offer.signer(), offer.clone());
-    } else if known.len() >= KNOWN_MAX {
+    } else if known.len() >= KNOWN_OFFERS_MAX {
         known.pop_first();
         known.insert(*offer.signer(), offer.clone());
     }

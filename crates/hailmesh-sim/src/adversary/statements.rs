@@ -12,7 +12,7 @@ use hailmesh_wire::{
 use super::stage::Stage;
 
 /// How long its offers live.
-const TTL: Duration = Duration::from_secs(60);
+const OFFER_TTL: Duration = Duration::from_secs(60);
 /// What its rides cost, in its offers.
 const TARIFF: fn() -> Tariff = Tariff::default;
 
@@ -65,7 +65,7 @@ impl Stage {
         DriverOffer {
             seq,
             issued: self.now(),
-            ttl: TTL,
+            ttl: OFFER_TTL,
             cell: self.cell(),
             slot,
             live: Some(DriverTerms {
@@ -90,7 +90,7 @@ impl Stage {
         RiderOffer {
             seq,
             issued: self.now(),
-            ttl: TTL,
+            ttl: OFFER_TTL,
             cell: self.cell(),
             slot: 0,
             live: Some(RiderTerms {

@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn size_comes_before_total() {
+    fn more_matches_beat_a_lower_total() {
         // The nearest pair alone would leave request 1 without a car.
         let pairs = vec![
             Pair { cost: 1, request: 0, car: 0 },

@@ -14,9 +14,9 @@ use crate::scenario::{Scenario, TripRequest, VehicleStart};
 
 /// How often idle cars look whether to move, and how long a car is idle before it does,
 /// milliseconds.
-const LOOK_MS: u64 = 20_000;
+const REPOSITION_INTERVAL_MS: u64 = 20_000;
 /// How long a rider has waited before idle cars come nearer, milliseconds.
-const WAITED_MS: u64 = 10_000;
+const REPOSITION_WAIT_MIN_MS: u64 = 10_000;
 
 /// The state of a run with a dispatcher.
 pub(super) struct Dispatcher<'a> {
@@ -88,7 +88,7 @@ impl<'a> Dispatcher<'a> {
             fleet: Fleet::new(&scenario.roads, cars),
             idle: (0..).take(cars.len()).collect(),
             idle_since: vec![0; cars.len()],
-            next_look: moves.then_some(LOOK_MS),
+            next_look: moves.then_some(REPOSITION_INTERVAL_MS),
             busy: BinaryHeap::new(),
             waiting: Vec::new(),
             coming: Vec::new(),
@@ -210,12 +210,12 @@ impl<'a> Dispatcher<'a> {
 
     /// Idle cars set out toward people who wait.
     fn look(&mut self, now: u64) {
-        self.next_look = Some(now + LOOK_MS);
-        let waited = |number: &&u32| self.request(**number).t_ms + WAITED_MS <= now;
+        self.next_look = Some(now + REPOSITION_INTERVAL_MS);
+        let waited = |number: &&u32| self.request(**number).t_ms + REPOSITION_WAIT_MIN_MS <= now;
         let waited: Vec<u32> = self.waiting.iter().filter(waited).copied().collect();
         for index in 0..self.idle.len() {
             let car = self.idle[index];
-            if self.fleet.is_moving(car) || now < self.idle_since[car as usize] + LOOK_MS {
+            if self.fleet.is_moving(car) || now < self.idle_since[car as usize] + REPOSITION_INTERVAL_MS {
                 continue;
             }
             let riders: Vec<&TripRequest> = waited.iter().map(|&number| self.request(number)).collect();

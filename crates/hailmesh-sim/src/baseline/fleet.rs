@@ -7,7 +7,7 @@ use crate::scenario::{TripRequest, VehicleStart};
 pub(super) struct Fleet<'a> {
     roads: &'a Roads,
     cars: &'a [VehicleStart],
-    whereabouts: Vec<Whereabouts>,
+    whereabouts: Vec<CarPosition>,
     /// Road driven without a passenger, metres.
     pub(super) empty_m: u64,
     /// Road driven with one, metres.
@@ -16,7 +16,7 @@ pub(super) struct Fleet<'a> {
 
 /// A car between two junctions counts as being at the next one, later.
 #[derive(Clone, Copy)]
-struct Whereabouts {
+struct CarPosition {
     at: Junction,
     /// When it is there, milliseconds.
     from_ms: u64,
@@ -26,7 +26,7 @@ struct Whereabouts {
 
 impl<'a> Fleet<'a> {
     pub(super) fn new(roads: &'a Roads, cars: &'a [VehicleStart]) -> Self {
-        let whereabouts = cars.iter().map(|car| Whereabouts { at: car.junction, from_ms: 0, goal: None });
+        let whereabouts = cars.iter().map(|car| CarPosition { at: car.junction, from_ms: 0, goal: None });
         Self { roads, cars, whereabouts: whereabouts.collect(), empty_m: 0, full_m: 0 }
     }
 
@@ -71,7 +71,7 @@ impl<'a> Fleet<'a> {
             let driven = u32::try_from(now - car.from_ms).unwrap_or(u32::MAX);
             let (next, ms) = self.roads.junction_ahead(car.at, goal, driven);
             self.empty_m += u64::from(self.roads.drive(car.at, next).m);
-            *car = Whereabouts {
+            *car = CarPosition {
                 at: next,
                 from_ms: car.from_ms + u64::from(ms),
                 goal: car.goal.filter(|goal| *goal != next),
@@ -85,6 +85,6 @@ impl<'a> Fleet<'a> {
         let car = &mut self.whereabouts[car as usize];
         self.empty_m += u64::from(self.roads.drive(car.at, request.from_junction).m);
         self.full_m += u64::from(self.roads.drive(request.from_junction, request.to_junction).m);
-        *car = Whereabouts { at: request.to_junction, from_ms: done_ms, goal: None };
+        *car = CarPosition { at: request.to_junction, from_ms: done_ms, goal: None };
     }
 }

@@ -1,9 +1,9 @@
 //! Where idle cars go.
 
 /// A rider who is this much farther away draws half as many cars, milliseconds.
-const HALF_MS: u32 = 280_000;
+const HALF_WEIGHT_DRIVE_MS: u32 = 280_000;
 /// A rider farther away than this draws no car, milliseconds.
-const FAR_MS: u32 = 1_200_000;
+const DRIVE_MAX_MS: u32 = 1_200_000;
 
 /// The rider toward whom an idle car drives, as an index into `drives_ms`; none: it stays.
 ///
@@ -25,13 +25,13 @@ pub(super) fn toward(drives_ms: &[u32], idle: usize, drawn: u64) -> Option<usize
     })
 }
 
-/// Halves with every [`HALF_MS`], in whole numbers, so that all machines agree.
+/// Halves with every [`HALF_WEIGHT_DRIVE_MS`], in whole numbers, so that all machines agree.
 fn weight(ms: u32) -> u64 {
-    if ms > FAR_MS {
+    if ms > DRIVE_MAX_MS {
         return 0;
     }
-    let (halves, rest) = (ms / HALF_MS, u64::from(ms % HALF_MS));
-    (1_024 - 512 * rest / u64::from(HALF_MS)) >> halves
+    let (halves, rest) = (ms / HALF_WEIGHT_DRIVE_MS, u64::from(ms % HALF_WEIGHT_DRIVE_MS));
+    (1_024 - 512 * rest / u64::from(HALF_WEIGHT_DRIVE_MS)) >> halves
 }
 
 #[cfg(test)]
@@ -55,7 +55,8 @@ mod tests {
 
     #[test]
     fn near_riders_draw_more_cars_and_the_farthest_none() {
-        let (went, stayed) = shares(&[0, HALF_MS, 2 * HALF_MS, FAR_MS + 1], 4);
+        let (went, stayed) =
+            shares(&[0, HALF_WEIGHT_DRIVE_MS, 2 * HALF_WEIGHT_DRIVE_MS, DRIVE_MAX_MS + 1], 4);
         assert_eq!((stayed, went[3]), (0, 0));
         for (found, expected) in went.iter().zip([5_714_u32, 2_857, 1_429]) {
             assert!(expected.abs_diff(*found) < 150, "{went:?}");
@@ -70,9 +71,9 @@ mod tests {
     }
 
     #[test]
-    fn nobody_to_go_to_means_staying() {
+    fn cars_stay_without_waiting_riders() {
         assert_eq!(toward(&[], 5, 0), None);
-        assert_eq!(toward(&[FAR_MS + 1], 1, 0), None);
-        assert_eq!(toward(&[FAR_MS], 1, u64::MAX), Some(0));
+        assert_eq!(toward(&[DRIVE_MAX_MS + 1], 1, 0), None);
+        assert_eq!(toward(&[DRIVE_MAX_MS], 1, u64::MAX), Some(0));
     }
 }

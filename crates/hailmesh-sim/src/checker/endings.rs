@@ -13,12 +13,12 @@ use super::{Checker, Violation};
 /// How long the two sides may differ after the last change, or after the last fault,
 /// milliseconds. Without faults a statement needs a round trip; an outbox that has waited
 /// through faults pauses for 30 s at most.
-const DIFFER_MS: u64 = 60_000;
+const CONVERGENCE_TIMEOUT_MS: u64 = 60_000;
 /// How long a slot may be held, or a rider wait for an ACK, milliseconds. The ACK timeout is the longer time.
-const HELD_MS: u64 = 20_000;
+const HOLD_MAX_MS: u64 = 20_000;
 /// How long the destination or the car may take to be shown, milliseconds: a period of
 /// STATUS, an exchange that fails, and one more.
-const SHOWN_MS: u64 = 30_000;
+const REVEAL_TIMEOUT_MS: u64 = 30_000;
 
 /// Whether both sides of one ACCEPT tell the same end. `None`: this side was never bound.
 pub(crate) fn agree(driver: Option<&Slot>, rider: Option<&Slot>) -> bool {
@@ -138,7 +138,7 @@ pub fn settled(
     (calm_ms, end_ms): (u64, u64),
     reach: &dyn Fn(&Parties) -> Option<u64>,
 ) -> (Settled, Vec<Violation>) {
-    let mut judge = Judge { calm_ms, end_ms, settled: Settled::default(), violations: Vec::new() };
+    let mut judge = EndingChecker { calm_ms, end_ms, settled: Settled::default(), violations: Vec::new() };
     let mut owners: BTreeMap<PublicKey, u32> = BTreeMap::new();
     let mut pairs: BTreeMap<AgreementId, (Option<&Slot>, Option<&Slot>)> = BTreeMap::new();
     for (host, journal) in hosts {
@@ -174,14 +174,14 @@ pub fn settled(
     (judge.settled, judge.violations)
 }
 
-struct Judge {
+struct EndingChecker {
     calm_ms: u64,
     end_ms: u64,
     settled: Settled,
     violations: Vec<Violation>,
 }
 
-impl Judge {
+impl EndingChecker {
     fn violation(&mut self, property: &'static str, what: String) {
         self.violations.push(Violation { property, at_ms: self.end_ms, what });
     }
@@ -207,7 +207,7 @@ impl Judge {
             self.settled.agreed += 1;
             self.settled.firm += u64::from(is_live(driver));
             for (host, slot) in sides.filter(|(_, slot)| slot.ended.is_none() && !slot.is_shown) {
-                let due_ms = slot.due_ms.filter(|due| due.max(&calm_ms) + SHOWN_MS <= self.end_ms);
+                let due_ms = slot.due_ms.filter(|due| due.max(&calm_ms) + REVEAL_TIMEOUT_MS <= self.end_ms);
                 if let Some(due_ms) = due_ms.filter(|_| met_ms.is_some()) {
                     let what = format!("host {host} was never shown what is due to it since {due_ms} ms");
                     self.violation("P8.7", what);
@@ -215,7 +215,7 @@ impl Judge {
             }
             return;
         }
-        let allowed_ms = if is_unconfirmed { HELD_MS } else { DIFFER_MS };
+        let allowed_ms = if is_unconfirmed { HOLD_MAX_MS } else { CONVERGENCE_TIMEOUT_MS };
         if changed_ms.max(calm_ms) + allowed_ms > self.end_ms {
             self.settled.young += 1;
         } else if met_ms.is_none() && !is_unconfirmed {

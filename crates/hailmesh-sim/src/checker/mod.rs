@@ -41,7 +41,7 @@ pub use receipts::Receipts;
 use statements::Statements;
 
 /// Violations that a run keeps; one is a failure already.
-const KEPT: usize = 100;
+const VIOLATIONS_MAX: usize = 100;
 
 /// A promise that was broken.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -113,7 +113,7 @@ impl Checker {
     pub fn violation(&mut self, property: &'static str, what: impl Into<String>) {
         let what = what.into();
         let known = self.violations.iter().any(|one| one.property == property && one.what == what);
-        if !known && self.violations.len() < KEPT {
+        if !known && self.violations.len() < VIOLATIONS_MAX {
             self.violations.push(Violation { property, at_ms: self.now_ms, what });
         }
     }

@@ -33,7 +33,7 @@ pub struct Clause {
 #[must_use]
 pub fn clause_of(records: &[Record], roles: &BTreeMap<PublicKey, Role>) -> Clause {
     let is_driver = |key: &PublicKey| roles.get(key) == Some(&Role::Driver);
-    // The weightiest record names the batch.
+    // The batch is named after its most important record.
     let rank = |record: &Record| match record {
         Record::OutboxPut { .. } | Record::OutboxDone { .. } => (0, "-"),
         Record::Statement { .. } | Record::Secret { .. } | Record::Progress { .. } => (1, "W7"),

@@ -9,23 +9,23 @@ use hailmesh_types::{AgreementId, PublicKey};
 use hailmesh_wire::{AnyStatement, DecodeError, Receipt, ReceiptFacts};
 
 use super::Checker;
-use super::statements::REMEMBERED;
+use super::statements::CACHED_STATEMENTS_MAX;
 
 thread_local! {
     /// Receipts that a thread has verified.
-    static VERIFIED: RefCell<BTreeSet<Vec<u8>>> = const { RefCell::new(BTreeSet::new()) };
+    static VERIFIED_RECEIPTS: RefCell<BTreeSet<Vec<u8>>> = const { RefCell::new(BTreeSet::new()) };
 }
 
 impl Checker {
     /// A host holds this receipt, which must verify.
     pub fn receipt(&mut self, host: usize, file: &[u8]) {
-        if VERIFIED.with_borrow(|known| known.contains(file)) {
+        if VERIFIED_RECEIPTS.with_borrow(|known| known.contains(file)) {
             return;
         }
         let facts = Receipt::decode(file).and_then(|receipt| receipt.verify_with(&[], &*self.signatures));
         match facts {
-            Ok(_) => VERIFIED.with_borrow_mut(|known| {
-                if known.len() >= REMEMBERED {
+            Ok(_) => VERIFIED_RECEIPTS.with_borrow_mut(|known| {
+                if known.len() >= CACHED_STATEMENTS_MAX {
                     known.clear();
                 }
                 known.insert(file.to_vec());

@@ -15,22 +15,22 @@ use hailmesh_wire::{
 use super::{Checker, Journal};
 
 /// Statements that a thread remembers from one run to the next.
-pub(super) const REMEMBERED: usize = 20_000;
+pub(super) const CACHED_STATEMENTS_MAX: usize = 20_000;
 
 thread_local! {
-    // Schedules begin alike, down to the bytes. Half of their time went into reading the same
+    // Schedules begin with the same bytes. Without the cache, half of their time goes into reading the same
     // statements again.
-    static STATEMENTS: RefCell<BTreeMap<Arc<[u8]>, AnyVerified>> = const { RefCell::new(BTreeMap::new()) };
+    static STATEMENT_CACHE: RefCell<BTreeMap<Arc<[u8]>, AnyVerified>> = const { RefCell::new(BTreeMap::new()) };
 }
 
 /// A statement, verified once a thread.
 fn read(bytes: &Arc<[u8]>, signatures: &dyn Signatures) -> Option<AnyVerified> {
-    if let Some(known) = STATEMENTS.with_borrow(|known| known.get(bytes).cloned()) {
+    if let Some(known) = STATEMENT_CACHE.with_borrow(|known| known.get(bytes).cloned()) {
         return Some(known);
     }
     let statement = AnyStatement::decode(Arc::clone(bytes)).ok()?.verify_with(signatures).ok()?;
-    STATEMENTS.with_borrow_mut(|known| {
-        if known.len() >= REMEMBERED {
+    STATEMENT_CACHE.with_borrow_mut(|known| {
+        if known.len() >= CACHED_STATEMENTS_MAX {
             known.clear();
         }
         known.insert(Arc::clone(bytes), statement.clone());
@@ -39,7 +39,7 @@ fn read(bytes: &Arc<[u8]>, signatures: &dyn Signatures) -> Option<AnyVerified> {
 }
 
 /// A violation in the making: the property and what happened.
-type Found = (&'static str, String);
+type Finding = (&'static str, String);
 
 /// The slots that statements promise, and how their signers say that they ended.
 #[derive(Default)]
@@ -51,13 +51,13 @@ pub(super) struct Statements {
     acked: BTreeSet<(PublicKey, u64)>,
     lapsed: BTreeSet<(PublicKey, u64)>,
     ends: BTreeMap<(PublicKey, StatementId), Outcome>,
-    found: Vec<Found>,
+    found: Vec<Finding>,
 }
 
 impl Statements {
     /// Reads one statement of an honest host: two ACCEPTs or CONFIRMs for one slot (S1, S2), an
     /// ACK of a slot that lapsed (E3), two ends of one binding (E8).
-    fn read(&mut self, statement: &AnyStatement) -> Vec<Found> {
+    fn read(&mut self, statement: &AnyStatement) -> Vec<Finding> {
         if !is_bond(statement.kind()) || !self.seen.insert(statement.id()) {
             return Vec::new();
         }

@@ -105,7 +105,7 @@ impl City {
     /// The network is in two parts from one minute of the run to another.
     #[must_use]
     pub fn partition(mut self, from_min: u32, until_min: u32, share: f64) -> Self {
-        let ms = |minute: u32| super::engine::WARM_MS + u64::from(minute) * 60_000;
+        let ms = |minute: u32| super::engine::WARM_UP_MS + u64::from(minute) * 60_000;
         let (from_ms, until_ms) = (ms(from_min), ms(until_min));
         self.settings.partitions.push(Partition { from_ms, until_ms, share, one_way: false });
         self
@@ -114,7 +114,7 @@ impl City {
     /// Every node crashes at this minute of the run and comes back from its journal.
     #[must_use]
     pub fn restart_all(mut self, minute: u32) -> Self {
-        self.settings.restart_all_ms = Some(super::engine::WARM_MS + u64::from(minute) * 60_000);
+        self.settings.restart_all_ms = Some(super::engine::WARM_UP_MS + u64::from(minute) * 60_000);
         self
     }
 

@@ -8,18 +8,18 @@ use std::cell::RefCell;
 use hailmesh_wire::Heard;
 
 /// Offers that a thread remembers: several times as many as are live in a rush hour.
-const PLACES: usize = 16_384;
+const CACHE_SLOTS: usize = 16_384;
 
 thread_local! {
-    static DECODED: RefCell<Vec<Option<Heard>>> = RefCell::new(vec![None; PLACES]);
+    static OFFER_CACHE: RefCell<Vec<Option<Heard>>> = RefCell::new(vec![None; CACHE_SLOTS]);
 }
 
 /// The same as [`Heard::new`], but decoded already if this thread has seen the bytes lately.
 pub(super) fn read(bytes: &[u8]) -> Heard {
     // A statement ends with its signature, whose first bytes are as good as a hash.
     let signature = bytes.last_chunk::<64>().unwrap_or(&[0; 64]);
-    let place = usize::from(u16::from_le_bytes([signature[0], signature[1]])) % PLACES;
-    DECODED.with_borrow_mut(|decoded| match &mut decoded[place] {
+    let place = usize::from(u16::from_le_bytes([signature[0], signature[1]])) % CACHE_SLOTS;
+    OFFER_CACHE.with_borrow_mut(|decoded| match &mut decoded[place] {
         Some(known) if **known.bytes() == *bytes => known.clone(),
         other => other.insert(Heard::new(bytes)).clone(),
     })

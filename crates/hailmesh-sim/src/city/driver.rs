@@ -5,20 +5,20 @@ use hailmesh_market::{Command, Completion, DriverProfile, RideId};
 use hailmesh_types::{AgreementId, Class, Features, GeoPoint, Private, Seats, Tariff, Text};
 use hailmesh_wire::{AcceptMode, RideState, VehicleCard};
 
-use super::host::{Host, Person, What};
+use super::host::{Host, OutgoingKind, Person};
 use super::link::Draws;
-use super::people::{Arrival, REPEAT_MS, Remark};
+use super::people::{Arrival, REPEAT_DELAY_MS, Remark};
 use super::shared::Shared;
 use crate::roads::Junction;
 
 /// How often a moving car tells its node where it is, milliseconds.
-const FIX_EVERY_MS: u64 = 15_000;
+const POSITION_INTERVAL_MS: u64 = 15_000;
 /// How long a driver waits at a pickup for a rider whose node is silent, milliseconds.
-const GIVE_UP_MS: u64 = 300_000;
+const PICKUP_TIMEOUT_MS: u64 = 300_000;
 /// How often a free driver looks whether it is of more use elsewhere, milliseconds.
-const REPOSITION_MS: u64 = 20_000;
+const REPOSITION_INTERVAL_MS: u64 = 20_000;
 /// How long a driver looks at a request before it answers, milliseconds.
-const LOOK_MS: (u32, u32) = (2_000, 8_000);
+const DECISION_DELAY_MS: (u32, u32) = (2_000, 8_000);
 
 /// A person who drives.
 pub(super) struct DriverPerson {
@@ -104,7 +104,7 @@ impl Leg {
 
     /// When the car next tells its node where it is.
     fn next_fix(&self, at_ms: u64) -> u64 {
-        self.due_ms.min(at_ms + FIX_EVERY_MS)
+        self.due_ms.min(at_ms + POSITION_INTERVAL_MS)
     }
 }
 
@@ -214,7 +214,7 @@ impl Host {
         self.driver().online = true;
         if let Some(Err(error)) = self.command(shared, at_ms, online) {
             let text = format!("driver {} cannot go online: {error}", self.id);
-            self.say(at_ms, What::Violation("R", text));
+            self.say(at_ms, OutgoingKind::Violation("R", text));
         }
     }
 
@@ -241,7 +241,7 @@ impl Host {
     /// A free driver waits until it wants a break, or looks where it is of more use.
     fn rest_or_wait(&mut self, shared: &Shared, at_ms: u64) {
         let driver = self.driver();
-        let look = if shared.settings.follow > 0.0 { at_ms + REPOSITION_MS } else { u64::MAX };
+        let look = if shared.settings.follow > 0.0 { at_ms + REPOSITION_INTERVAL_MS } else { u64::MAX };
         let next = driver.break_ms.max(at_ms).min(look);
         driver.next_ms = (next < u64::MAX).then_some(next);
     }
@@ -302,7 +302,7 @@ impl Host {
 
     /// A rider wants a ride, and the driver decides.
     pub(super) fn driver_is_asked(&mut self, shared: &Shared, at_ms: u64, ride: RideId) {
-        let look = u64::from(self.driver_draws(shared).between(LOOK_MS.0, LOOK_MS.1));
+        let look = u64::from(self.driver_draws(shared).between(DECISION_DELAY_MS.0, DECISION_DELAY_MS.1));
         self.driver().asked.push((at_ms + look, ride));
     }
 
@@ -340,7 +340,7 @@ impl Host {
         let Some(view) = self.ride(at_ms, ride) else { return };
         let (Some(pickup), Some(agreement)) = (view.pickup, view.agreement) else {
             let text = format!("driver {} is on its way and does not know where to go", self.id);
-            return self.say(at_ms, What::Violation("P8.7", text));
+            return self.say(at_ms, OutgoingKind::Violation("P8.7", text));
         };
         let from = self.driver().at(shared, at_ms);
         let to = shared.roads().snap(*pickup.expose());
@@ -434,15 +434,18 @@ impl Host {
                 let person = self.driver();
                 person.full_m += u64::from(trip.leg.drive_m);
                 person.task = Task::Paying(trip);
-                person.next_ms = Some(at_ms + REPEAT_MS);
-                self.say(at_ms, What::Call { agreement: trip.agreement, remark: Remark::There { at_ms } });
+                person.next_ms = Some(at_ms + REPEAT_DELAY_MS);
+                self.say(
+                    at_ms,
+                    OutgoingKind::Call { agreement: trip.agreement, remark: Remark::There { at_ms } },
+                );
                 self.move_to(shared, at_ms, place);
                 self.command(shared, at_ms, Command::Complete(trip.ride, Completion::default()));
             }
             Task::Paying(trip) => {
                 // A node that was down when we arrived has not been told yet.
                 let trip = *trip;
-                self.driver().next_ms = Some(at_ms + 10 * REPEAT_MS);
+                self.driver().next_ms = Some(at_ms + 10 * REPEAT_DELAY_MS);
                 let told = self.ride(at_ms, trip.ride).is_some_and(|view| view.total.is_some());
                 if !told {
                     self.command(shared, at_ms, Command::Complete(trip.ride, Completion::default()));
@@ -463,8 +466,8 @@ impl Host {
             show_secret: *refused > 0,
         };
         let agreement = trip.agreement;
-        self.say(at_ms, What::Call { agreement, remark: Remark::Here(arrival) });
-        self.driver().next_ms = Some(at_ms + REPEAT_MS);
+        self.say(at_ms, OutgoingKind::Call { agreement, remark: Remark::Here(arrival) });
+        self.driver().next_ms = Some(at_ms + REPEAT_DELAY_MS);
     }
 
     fn board(
@@ -491,19 +494,19 @@ impl Host {
             self.command(shared, at_ms, Command::Arrive(ride));
         }
         let Some(code) = code else {
-            if at_ms >= arrived_ms + GIVE_UP_MS {
+            if at_ms >= arrived_ms + PICKUP_TIMEOUT_MS {
                 self.command(shared, at_ms, Command::Cancel(ride));
-                self.driver().next_ms = Some(at_ms + REPEAT_MS);
+                self.driver().next_ms = Some(at_ms + REPEAT_DELAY_MS);
             } else {
                 self.knock(at_ms);
             }
             return;
         };
-        self.driver().next_ms = Some(at_ms + REPEAT_MS);
+        self.driver().next_ms = Some(at_ms + REPEAT_DELAY_MS);
         let answer = self.command(shared, at_ms, Command::Board(ride, code));
         let boarded = self.ride(at_ms, ride).is_some_and(|view| view.state == RideState::InProgress);
         if !boarded
-            && (matches!(answer, Some(Err(_))) || refused > 0 || at_ms > arrived_ms + 2 * REPEAT_MS)
+            && (matches!(answer, Some(Err(_))) || refused > 0 || at_ms > arrived_ms + 2 * REPEAT_DELAY_MS)
             && let Task::Boarding { code, refused, .. } = &mut self.driver().task
         {
             // Ask again, for the secret this time.
@@ -517,7 +520,7 @@ impl Host {
         let (from, agreement) = (trip.leg.to, trip.agreement);
         let Some(drop) = self.ride(at_ms, ride).and_then(|view| view.drop) else {
             // The destination comes with the boarding; look again in a moment.
-            self.driver().next_ms = Some(at_ms + REPEAT_MS / 4);
+            self.driver().next_ms = Some(at_ms + REPEAT_DELAY_MS / 4);
             return;
         };
         let to = shared.roads().snap(*drop.expose());

@@ -16,15 +16,15 @@ use hashbrown::HashMap;
 
 use self::count::delays_of;
 use self::fault_log::FaultLog;
-use self::sample::SAMPLE_MS;
+use self::sample::SAMPLE_INTERVAL_MS;
 use super::driver::DriverPerson;
 use super::fault::FaultCounts;
-use super::host::{Arrival, EXCHANGE_MS, Host, Outgoing, Person, What};
+use super::host::{Arrival, EXCHANGE_TIMEOUT_MS, Host, Outgoing, OutgoingKind, Person};
 use super::hostile::Hostile;
 use super::link::{Draws, frame_delays, is_cut};
 use super::rider::RiderPerson;
 use super::settings::{RunError, Settings};
-use super::shard::{Shard, Spread, Window};
+use super::shard::{Broadcast, Shard, Window};
 use super::shared::Shared;
 use crate::checker::{AttackTally, Checker, Settled, Violation};
 use crate::outcome::{Moment, RideOutcome, RunOutcome, Traffic};
@@ -32,9 +32,9 @@ use crate::policy::Policy;
 use crate::scenario::Scenario;
 
 /// Nodes are up this long before the first request, so that they know each other.
-pub(super) const WARM_MS: u64 = 60_000;
+pub(super) const WARM_UP_MS: u64 = 60_000;
 /// Drivers come online one after the other over this long.
-const ARRIVE_MS: u32 = 20_000;
+const RAMP_UP_MS: u32 = 20_000;
 
 /// How far a run is.
 #[derive(Debug, Clone, Copy)]
@@ -102,7 +102,7 @@ pub(super) fn run_freezing(
     let mut shards: Vec<Shard> = (0..threads).map(|_| Shard::new(threads, length_ms)).collect();
     for (id, vehicle) in (0..).zip(&vehicles) {
         let mut draws = Draws::of(seed, 0x5742, u64::from(id), 0);
-        let start_ms = u64::from(draws.between(0, ARRIVE_MS));
+        let start_ms = u64::from(draws.between(0, RAMP_UP_MS));
         let person = Person::Driver(DriverPerson::new(vehicle.junction, vehicle.seats));
         let host = Host::new(&shared, id, person, start_ms);
         shards[(id % threads) as usize].add(host);
@@ -112,7 +112,7 @@ pub(super) fn run_freezing(
         let vehicle = &scenario.vehicles[(fleet + number) as usize % scenario.vehicles.len()];
         let id = shared.first_hostile + number;
         let person = Person::Hostile(Hostile::new(*behaviour, vehicle.junction));
-        let start_ms = u64::from(Draws::of(seed, 0x5742, u64::from(id), 0).between(0, ARRIVE_MS));
+        let start_ms = u64::from(Draws::of(seed, 0x5742, u64::from(id), 0).between(0, RAMP_UP_MS));
         shards[(id % threads) as usize].add(Host::new(&shared, id, person, start_ms));
     }
     let mut engine = Engine::new(Arc::clone(&shared), fleet, length_ms);
@@ -134,24 +134,24 @@ pub(super) fn run_freezing(
 struct Job {
     shard: Shard,
     window: Window,
-    gossip: Arc<Vec<Spread>>,
+    gossip: Arc<Vec<Broadcast>>,
 }
 
 type Worker = (Sender<Job>, Receiver<Shard>);
 
 /// How often a thread looks for a message before it sleeps: about a millisecond, as long as most windows
 /// take. To wake a thread for each takes longer.
-const LOOKS: u32 = 20_000;
-const YIELD_EVERY: u32 = 200;
+const SPINS_MAX: u32 = 20_000;
+const SPINS_PER_YIELD: u32 = 200;
 
 /// The next message, as soon as it comes.
 fn receive<T>(from: &Receiver<T>) -> Result<T, RecvError> {
-    for look in 0..LOOKS {
+    for look in 0..SPINS_MAX {
         if let Ok(message) = from.try_recv() {
             return Ok(message);
         }
         // On a busy machine, the sender may be waiting for this core.
-        if look % YIELD_EVERY == 0 { std::thread::yield_now() } else { std::hint::spin_loop() }
+        if look % SPINS_PER_YIELD == 0 { std::thread::yield_now() } else { std::hint::spin_loop() }
     }
     from.recv()
 }
@@ -187,7 +187,7 @@ struct Engine {
     offers: BTreeMap<Topic, BTreeMap<u32, (u64, u64)>>,
     /// The topic on which an author was heard last.
     offers_on: HashMap<u32, Topic, HashKey>,
-    gossip: Vec<Spread>,
+    gossip: Vec<Broadcast>,
     order: u64,
     trace: blake3::Hasher,
     checker: Checker,
@@ -209,14 +209,14 @@ struct Engine {
 impl Engine {
     fn new(shared: Arc<Shared>, fleet: u32, length_ms: u64) -> Self {
         let scenario = &shared.scenario;
-        let lead = shared.settings.rider_lead_ms.min(WARM_MS);
+        let lead = shared.settings.rider_lead_ms.min(WARM_UP_MS);
         let up: Vec<(u64, u32)> = scenario
             .requests
             .iter()
             .zip(0..)
-            .map(|(trip, index)| (WARM_MS + trip.t_ms - lead, index))
+            .map(|(trip, index)| (WARM_UP_MS + trip.t_ms - lead, index))
             .collect();
-        let end_ms = WARM_MS + scenario.hour_ms + scenario.drain_ms;
+        let end_ms = WARM_UP_MS + scenario.hour_ms + scenario.drain_ms;
         let mut to_come = up.into_iter();
         let next_rider = to_come.next();
         Self {
@@ -242,7 +242,7 @@ impl Engine {
             view: (0.0, 0),
             moments: Vec::new(),
             before: Moment::default(),
-            next_sample: WARM_MS,
+            next_sample: WARM_UP_MS,
             held: BTreeMap::new(),
             rides: Vec::new(),
             fault_log: shared.settings.faults.as_ref().map(|_| Box::default()),
@@ -262,12 +262,12 @@ impl Engine {
             }
             self.bring_riders(shards, window);
             if window.start_ms() >= self.next_sample {
-                self.next_sample += SAMPLE_MS;
+                self.next_sample += SAMPLE_INTERVAL_MS;
                 self.sample(shards, window.start_ms());
                 let events = shards.iter().map(|shard| shard.events).sum();
-                let at_ms = window.start_ms().saturating_sub(WARM_MS);
+                let at_ms = window.start_ms().saturating_sub(WARM_UP_MS);
                 let moment = self.moments.last().copied().unwrap_or_default();
-                progress(Progress { at_ms, end_ms: self.end_ms - WARM_MS, events, moment });
+                progress(Progress { at_ms, end_ms: self.end_ms - WARM_UP_MS, events, moment });
             }
             self.run_window(shards, workers, window);
             self.exchange(shards);
@@ -280,7 +280,7 @@ impl Engine {
             let drive = self.shared.roads().drive(trip.from_junction, trip.to_junction);
             let outcome = RideOutcome {
                 request: index,
-                requested_ms: WARM_MS + trip.t_ms,
+                requested_ms: WARM_UP_MS + trip.t_ms,
                 vehicle: None,
                 matched_ms: None,
                 changes: 0,
@@ -342,24 +342,26 @@ impl Engine {
     /// real and stand-in ones can be compared.
     fn note(&mut self, outgoing: &Outgoing) {
         let (tag, length) = match &outgoing.what {
-            What::Identity(_) => (0_u8, 0),
-            What::Down => (1, 0),
-            What::Joined(_) => (2, 0),
-            What::Left(_) => (3, 0),
-            What::Publish { bytes, .. } => (4, bytes.len()),
-            What::Send { frame, .. } => (5, frame.len()),
-            What::Reply { frame, .. } => (6, frame.len()),
-            What::Fail { .. } => (7, 0),
-            What::Remark { .. } | What::Call { .. } | What::Waits(_) => (8, 0),
-            What::Bound { live, .. } => (9, usize::from(*live)),
-            What::Exposed { .. } => (10, 0),
-            What::Violation(_, text) => (11, text.len()),
-            What::Dial(_) => (12, 0),
-            What::Forgot => (13, 0),
-            What::Moved(_) => (14, 0),
-            What::Hint(_, addresses) => (15, addresses.len()),
+            OutgoingKind::Identity(_) => (0_u8, 0),
+            OutgoingKind::Down => (1, 0),
+            OutgoingKind::Joined(_) => (2, 0),
+            OutgoingKind::Left(_) => (3, 0),
+            OutgoingKind::Publish { bytes, .. } => (4, bytes.len()),
+            OutgoingKind::Send { frame, .. } => (5, frame.len()),
+            OutgoingKind::Reply { frame, .. } => (6, frame.len()),
+            OutgoingKind::Fail { .. } => (7, 0),
+            OutgoingKind::Remark { .. } | OutgoingKind::Call { .. } | OutgoingKind::Waits(_) => (8, 0),
+            OutgoingKind::Bound { live, .. } => (9, usize::from(*live)),
+            OutgoingKind::Exposed { .. } => (10, 0),
+            OutgoingKind::Violation(_, text) => (11, text.len()),
+            OutgoingKind::Dial(_) => (12, 0),
+            OutgoingKind::Forgot => (13, 0),
+            OutgoingKind::Moved(_) => (14, 0),
+            OutgoingKind::Hint(_, addresses) => (15, addresses.len()),
             // These only tell the checker something. Nothing happens.
-            What::HostileKey(_) | What::Contradiction { .. } | What::Read { .. } => return,
+            OutgoingKind::HostileKey(_) | OutgoingKind::Contradiction { .. } | OutgoingKind::Read { .. } => {
+                return;
+            }
         };
         let mut entry = [0; 17];
         entry[..8].copy_from_slice(&outgoing.at_ms.to_le_bytes());
@@ -374,26 +376,26 @@ impl Engine {
         self.checker.now_ms = at_ms;
         let soon = at_ms + self.length_ms;
         match what {
-            What::Identity(peer) => {
+            OutgoingKind::Identity(peer) => {
                 self.renamed(shards, at_ms, from, peer);
                 self.down.remove(&from);
                 self.identities.insert(peer, from);
                 self.peers.insert(from, peer);
             }
-            What::Down => {
+            OutgoingKind::Down => {
                 self.down.insert(from);
                 self.gone(shards, at_ms, from);
             }
-            What::Joined(topic) => self.joined(shards, at_ms, from, topic),
-            What::Left(topic) => {
+            OutgoingKind::Joined(topic) => self.joined(shards, at_ms, from, topic),
+            OutgoingKind::Left(topic) => {
                 if let Some(list) = self.listeners.get_mut(&topic)
                     && let Ok(place) = list.binary_search(&from)
                 {
                     list.remove(place);
                 }
             }
-            What::Publish { topic, bytes } => self.publish(at_ms, from, topic, &bytes),
-            What::Send { to, run, ask, frame } => {
+            OutgoingKind::Publish { topic, bytes } => self.publish(at_ms, from, topic, &bytes),
+            OutgoingKind::Send { to, run, ask, frame } => {
                 self.count_frame(&frame);
                 self.count_request(&frame);
                 self.overheard(&frame);
@@ -404,7 +406,7 @@ impl Engine {
                 };
                 if !self.can_dial(from, host, at_ms) {
                     let failed = Arrival::Failed { run, ask, peer: to };
-                    return self.deliver(shards, at_ms + EXCHANGE_MS, from, failed);
+                    return self.deliver(shards, at_ms + EXCHANGE_TIMEOUT_MS, from, failed);
                 }
                 let dialled = self.connect(shards, at_ms, from, host);
                 let cut = is_cut(&self.shared.settings, self.shared.seed, from, host, at_ms);
@@ -417,17 +419,17 @@ impl Engine {
                 let mut heard = false;
                 for arrives_ms in arrivals.into_iter().flatten().filter(|_| !cut) {
                     // The receiver also hears a frame that arrives after the sender has given up.
-                    heard |= arrives_ms <= at_ms + EXCHANGE_MS;
+                    heard |= arrives_ms <= at_ms + EXCHANGE_TIMEOUT_MS;
                     let peer = self.peer(from);
                     let request = Arrival::Request { from, peer, run, ask, frame: frame.clone() };
                     self.deliver(shards, arrives_ms, host, request);
                 }
                 if !heard {
                     let failed = Arrival::Failed { run, ask, peer: to };
-                    self.deliver(shards, at_ms + EXCHANGE_MS, from, failed);
+                    self.deliver(shards, at_ms + EXCHANGE_TIMEOUT_MS, from, failed);
                 }
             }
-            What::Reply { to, run, ask, frame } => {
+            OutgoingKind::Reply { to, run, ask, frame } => {
                 self.count_frame(&frame);
                 self.count_refusal(&frame);
                 self.overheard(&frame);
@@ -450,29 +452,31 @@ impl Engine {
                     }
                     None => {
                         let failed = Arrival::Failed { run, ask, peer };
-                        self.deliver(shards, at_ms + EXCHANGE_MS, to, failed);
+                        self.deliver(shards, at_ms + EXCHANGE_TIMEOUT_MS, to, failed);
                     }
                 }
             }
-            What::Fail { to, run, ask } => {
+            OutgoingKind::Fail { to, run, ask } => {
                 let peer = self.peer(from);
                 self.deliver(shards, soon, to, Arrival::Failed { run, ask, peer });
             }
-            What::Remark { to, remark } => self.deliver(shards, soon, to, Arrival::Remark { from, remark }),
-            What::Call { agreement, remark } => {
+            OutgoingKind::Remark { to, remark } => {
+                self.deliver(shards, soon, to, Arrival::Remark { from, remark })
+            }
+            OutgoingKind::Call { agreement, remark } => {
                 // Most attackers that have called a car do not wait for it.
                 if let Some(to) = self.passengers.get(&agreement).copied() {
                     self.deliver(shards, soon, to, Arrival::Remark { from, remark });
                 }
             }
-            What::Waits(agreement) => drop(self.passengers.insert(agreement, from)),
-            What::Bound { role, agreement, live } => {
+            OutgoingKind::Waits(agreement) => drop(self.passengers.insert(agreement, from)),
+            OutgoingKind::Bound { role, agreement, live } => {
                 if role == Role::Rider && live {
                     self.passengers.insert(agreement, from);
                 }
                 self.checker.bound(from, role, agreement, live);
             }
-            What::Exposed { accused, bytes } => {
+            OutgoingKind::Exposed { accused, bytes } => {
                 let (network, signatures) = (&self.shared.config.network, &*self.shared.signatures);
                 self.exposures += 1;
                 let attacks = &mut self.checker.attacks;
@@ -480,18 +484,18 @@ impl Engine {
                     self.checker.violation("S6", text);
                 }
             }
-            What::HostileKey(key) => self.checker.attacks.key(key),
-            What::Contradiction { accused, statements } => {
+            OutgoingKind::HostileKey(key) => self.checker.attacks.key(key),
+            OutgoingKind::Contradiction { accused, statements } => {
                 self.checker.attacks.claim(from, accused, statements);
             }
-            What::Read { from: author, statement } => {
+            OutgoingKind::Read { from: author, statement } => {
                 self.checker.attacks.read(at_ms, from, author, statement);
             }
-            What::Dial(to) => self.dial(shards, at_ms, from, to),
-            What::Moved(address) => self.moved(from, address),
-            What::Hint(peer, addresses) => self.hinted(from, peer, addresses),
-            What::Forgot => self.checker.bookings.forgot(from),
-            What::Violation(property, text) => self.checker.violation(property, text),
+            OutgoingKind::Dial(to) => self.dial(shards, at_ms, from, to),
+            OutgoingKind::Moved(address) => self.moved(from, address),
+            OutgoingKind::Hint(peer, addresses) => self.hinted(from, peer, addresses),
+            OutgoingKind::Forgot => self.checker.bookings.forgot(from),
+            OutgoingKind::Violation(property, text) => self.checker.violation(property, text),
         }
     }
 
@@ -570,11 +574,11 @@ impl Engine {
         }
         self.rides.sort_by_key(|ride| ride.request);
         for ride in &mut self.rides {
-            ride.requested_ms -= WARM_MS;
+            ride.requested_ms -= WARM_UP_MS;
             for at in
                 [&mut ride.matched_ms, &mut ride.picked_up_ms, &mut ride.dropped_ms].into_iter().flatten()
             {
-                *at -= WARM_MS;
+                *at -= WARM_UP_MS;
             }
         }
         #[expect(clippy::cast_precision_loss, reason = "counts")]
@@ -589,7 +593,7 @@ impl Engine {
             seed: self.shared.seed,
             rides: self.rides,
             patience_ms: self.shared.patience_ms,
-            run_ms: self.end_ms - WARM_MS,
+            run_ms: self.end_ms - WARM_UP_MS,
             empty_m,
             full_m,
             traffic: Some(self.traffic),

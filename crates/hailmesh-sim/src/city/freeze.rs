@@ -3,7 +3,7 @@
 
 use hailmesh_market::Input;
 
-use super::host::{Arrival, EXCHANGE_MS, Host, What};
+use super::host::{Arrival, EXCHANGE_TIMEOUT_MS, Host, OutgoingKind};
 use super::link::Draws;
 use super::shared::Shared;
 
@@ -60,7 +60,7 @@ impl Host {
         let kept = match arrival {
             Arrival::Gossip(_) => return,
             Arrival::Request { from, run, ask, .. } => {
-                return self.say(at_ms + EXCHANGE_MS, What::Fail { to: from, run, ask });
+                return self.say(at_ms + EXCHANGE_TIMEOUT_MS, OutgoingKind::Fail { to: from, run, ask });
             }
             Arrival::Response { run, ask, peer, .. } => Arrival::Failed { run, ask, peer },
             other => other,

@@ -5,10 +5,9 @@ use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
 use hailmesh_market::{
-    Answer, Command, CommandError, Event, InboundId, Input, MessageRef, OutboundId, Output, Record, RideId,
-    RideView, Role,
+    Answer, Command, CommandError, Event, InboundId, Input, Keys, Marketplace, MessageRef, OutboundId,
+    Output, Record, RideId, RideView, Role,
 };
-use hailmesh_market::{Keys, Marketplace};
 use hailmesh_types::{AgreementId, PeerKey, PublicKey, StatementId, Timestamp};
 use hailmesh_wire::{Heard, RideState, Topic};
 
@@ -16,7 +15,7 @@ use super::decoded;
 use super::driver::DriverPerson;
 use super::freeze::Freeze;
 use super::host_faults::{HostFaults, origin_of};
-use super::hostile::{Hostile, Judged};
+use super::hostile::{AdmissionResults, Hostile};
 use super::link::Draws;
 use super::people::Remark;
 use super::rider::RiderPerson;
@@ -25,13 +24,13 @@ use super::shared::Shared;
 /// The wall clock at which every run begins: 2027-01-15 08:00 UTC.
 pub(super) const START_MS: u64 = 1_800_000_000_000;
 /// How long a host waits for an answer that does not come, milliseconds (P12).
-pub(super) const EXCHANGE_MS: u64 = 10_000;
+pub(super) const EXCHANGE_TIMEOUT_MS: u64 = 10_000;
 /// The most requests of others without an answer. Limits keep the number far below.
 const EXCHANGES_MAX: usize = 256;
 
 /// A gossip message on its way to all listeners.
 #[derive(Clone)]
-pub(super) struct Gossiped {
+pub(super) struct GossipMessage {
     pub(super) from: u32,
     pub(super) topic: Topic,
     pub(super) heard: Heard,
@@ -43,7 +42,7 @@ pub(super) struct Gossiped {
 
 /// Something that reaches a host.
 pub(super) enum Arrival {
-    Gossip(Arc<Gossiped>),
+    Gossip(Arc<GossipMessage>),
     Connected { peer: PeerKey, host: u32 },
     Gone { peer: PeerKey },
     Subscribed { peer: PeerKey, topic: Topic },
@@ -58,10 +57,10 @@ pub(super) struct Outgoing {
     pub(super) at_ms: u64,
     pub(super) from: u32,
     pub(super) number: u32,
-    pub(super) what: What,
+    pub(super) what: OutgoingKind,
 }
 
-pub(super) enum What {
+pub(super) enum OutgoingKind {
     /// Its transport identity, from now on.
     Identity(PeerKey),
     /// It has crashed or ended.
@@ -203,7 +202,7 @@ pub(super) struct Host {
     pub(super) events: u64,
     pub(super) restarts: u32,
     /// What it made of the gossip of attackers since the shard last looked.
-    pub(super) judged: Judged,
+    pub(super) judged: AdmissionResults,
     /// In runs with a plan of faults.
     pub(super) host_faults: Option<Box<HostFaults>>,
     pub(super) freeze: Option<Box<Freeze>>,
@@ -240,7 +239,7 @@ impl Host {
             peer: PeerKey::from_bytes([0; 32]),
             events: 0,
             restarts: 0,
-            judged: Judged::new(),
+            judged: AdmissionResults::new(),
             host_faults: HostFaults::of(shared, id, at_ms),
             freeze: Freeze::after(shared, id, at_ms),
             number: 0,
@@ -292,7 +291,7 @@ impl Host {
             *hasher.finalize().as_bytes()
         };
         let transport = match self.role() {
-            // A driver's is its shift key.
+            // A driver's transport key is its shift key.
             Role::Driver => None,
             Role::Rider => {
                 let key = SigningKey::from_bytes(&seed_of(b"transport", self.process));
@@ -315,7 +314,8 @@ impl Host {
                 self.market = Some(market.with_travel_time(travel).with_offer_reader(decoded::read));
             }
             Err(error) => {
-                self.say(at_ms, What::Violation("R", format!("host {} does not recover: {error}", self.id)));
+                let text = format!("host {} does not recover: {error}", self.id);
+                self.say(at_ms, OutgoingKind::Violation("R", text));
                 return false;
             }
         }
@@ -332,7 +332,7 @@ impl Host {
         let rides = market.rides(self.clock.reads(at_ms));
         for view in rides.into_iter().filter(|view| !view.state.is_open()) {
             if let Some(agreement) = view.agreement {
-                self.say(at_ms, What::Bound { role: view.role, agreement, live: false });
+                self.say(at_ms, OutgoingKind::Bound { role: view.role, agreement, live: false });
             }
         }
     }
@@ -355,10 +355,10 @@ impl Host {
             self.abandon_exchanges(at_ms);
             let left = std::mem::take(&mut self.topics);
             for topic in &left {
-                self.say(at_ms, What::Left(topic.clone()));
+                self.say(at_ms, OutgoingKind::Left(topic.clone()));
             }
             self.joined.extend(left.into_iter().map(|topic| (topic, false)));
-            self.say(at_ms, What::Down);
+            self.say(at_ms, OutgoingKind::Down);
         }
     }
 
@@ -375,7 +375,7 @@ impl Host {
     pub(super) fn abandon_exchanges(&mut self, at_ms: u64) {
         let exchanges = std::mem::take(&mut self.exchanges);
         for (_, (to, run, ask)) in exchanges {
-            self.say(at_ms + EXCHANGE_MS, What::Fail { to, run, ask });
+            self.say(at_ms + EXCHANGE_TIMEOUT_MS, OutgoingKind::Fail { to, run, ask });
         }
     }
 
@@ -431,7 +431,7 @@ impl Host {
         Some(self.clock.when(at))
     }
 
-    pub(super) fn say(&mut self, at_ms: u64, what: What) {
+    pub(super) fn say(&mut self, at_ms: u64, what: OutgoingKind) {
         self.number += 1;
         self.out.push(Outgoing { at_ms, from: self.id, number: self.number, what });
     }
@@ -455,7 +455,7 @@ impl Host {
         match arrival {
             Arrival::Remark { from, remark } => self.hear(shared, at_ms, from, remark),
             Arrival::Request { from, run, ask, .. } if !is_up => {
-                self.say(at_ms + EXCHANGE_MS, What::Fail { to: from, run, ask });
+                self.say(at_ms + EXCHANGE_TIMEOUT_MS, OutgoingKind::Fail { to: from, run, ask });
             }
             _ if !is_up => {}
             Arrival::Gossip(message) => {
@@ -490,7 +490,7 @@ impl Host {
                     let exchange = InboundId(exchange);
                     self.input(shared, at_ms, Input::Request { exchange, peer, frame });
                 } else {
-                    self.say(at_ms, What::Fail { to: from, run, ask });
+                    self.say(at_ms, OutgoingKind::Fail { to: from, run, ask });
                 }
             }
             Arrival::Response { from, run, ask, peer, frame } => {
@@ -518,7 +518,7 @@ impl Host {
                     for record in &records {
                         if let Record::Evidence { accused, bytes, .. } = record {
                             let (accused, bytes) = (*accused, Arc::clone(bytes));
-                            self.say(at_ms, What::Exposed { accused, bytes });
+                            self.say(at_ms, OutgoingKind::Exposed { accused, bytes });
                         }
                     }
                     self.note_change(at_ms, &records);
@@ -531,25 +531,25 @@ impl Host {
                     if let Some(host_faults) = self.host_faults.as_mut() {
                         host_faults.published(&bytes);
                     }
-                    self.say(at_ms, What::Publish { topic, bytes });
+                    self.say(at_ms, OutgoingKind::Publish { topic, bytes });
                 }
                 Output::Dial { peer, addrs } => {
                     self.pass_hint(at_ms, peer, &addrs);
-                    self.say(at_ms, What::Dial(peer));
+                    self.say(at_ms, OutgoingKind::Dial(peer));
                 }
                 Output::Send { ask, peer, frame, addrs } => {
                     let run = self.run;
                     self.pass_hint(at_ms, peer, &addrs);
-                    self.say(at_ms, What::Send { to: peer, run, ask, frame });
+                    self.say(at_ms, OutgoingKind::Send { to: peer, run, ask, frame });
                 }
                 Output::Reply { exchange, frame } => {
                     if let Some((to, run, ask)) = self.take_exchange(exchange) {
-                        self.say(at_ms, What::Reply { to, run, ask, frame });
+                        self.say(at_ms, OutgoingKind::Reply { to, run, ask, frame });
                     }
                 }
                 Output::Subscribe(topic) => {
                     if !self.topics.contains(&topic) {
-                        self.say(at_ms, What::Joined(topic.clone()));
+                        self.say(at_ms, OutgoingKind::Joined(topic.clone()));
                         self.topics.push(topic.clone());
                         self.joined.push((topic, true));
                     }
@@ -560,7 +560,7 @@ impl Host {
                     if self.topics.len() * 2 <= self.topics.capacity() {
                         self.topics.shrink_to_fit();
                     }
-                    self.say(at_ms, What::Left(topic.clone()));
+                    self.say(at_ms, OutgoingKind::Left(topic.clone()));
                     self.joined.push((topic, false));
                 }
                 Output::Notify(event) => events.push(event),
@@ -597,7 +597,7 @@ impl Host {
             Event::KeyReplaced { .. } => self.learn_identity(at_ms),
             Event::Cloned { .. } => {
                 let text = format!("host {} believes that it was copied", self.id);
-                self.say(at_ms, What::Violation("S6", text));
+                self.say(at_ms, OutgoingKind::Violation("S6", text));
             }
             _ => {}
         }
@@ -615,18 +615,18 @@ impl Host {
         if state == RideState::Firm && shared.settings.verify_receipts {
             self.verify_receipt(shared, at_ms, ride);
         }
-        self.say(at_ms, What::Bound { role, agreement, live });
+        self.say(at_ms, OutgoingKind::Bound { role, agreement, live });
     }
 
     /// An agreement carries both signatures, and a stranger can check them.
     fn verify_receipt(&mut self, shared: &Shared, at_ms: u64, ride: RideId) {
         let Some(bytes) = self.market.as_ref().and_then(|market| market.receipt(ride)) else {
             let text = format!("host {} is firm without a receipt", self.id);
-            return self.say(at_ms, What::Violation("S7", text));
+            return self.say(at_ms, OutgoingKind::Violation("S7", text));
         };
         if let Err(error) = shared.check_receipt(&bytes) {
             let text = format!("the receipt of host {} does not verify: {error}", self.id);
-            self.say(at_ms, What::Violation("S7", text));
+            self.say(at_ms, OutgoingKind::Violation("S7", text));
         }
     }
 
@@ -635,7 +635,7 @@ impl Host {
         let Some(market) = self.market.as_ref() else { return };
         let peer = market.snapshot(now).peer;
         self.peer = peer;
-        self.say(at_ms, What::Identity(peer));
+        self.say(at_ms, OutgoingKind::Identity(peer));
     }
 
     pub(super) fn person_starts(&mut self, shared: &Shared, at_ms: u64) {
@@ -677,7 +677,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_wrong_clock_is_read_both_ways() {
+    fn converts_between_true_time_and_a_wrong_clock() {
         for clock in [
             Clock::default(),
             Clock { skew_ms: 12_345, drift_ppm: 10_000 },

@@ -9,20 +9,20 @@ use hailmesh_types::{PeerKey, PublicKey};
 use hailmesh_wire::Address;
 
 use super::fault::{DAY_MS, FaultCounts};
-use super::host::{Host, What};
+use super::host::{Host, OutgoingKind};
 use super::link::Draws;
 use super::shared::Shared;
 use crate::cluster::SeededBug;
 
 /// Pause between two attempts to go on after the disk has failed, milliseconds.
-const RETRY_MS: u64 = 1_000;
+const RETRY_DELAY_MS: u64 = 1_000;
 /// The most pauses for which a disk fails.
 const RETRIES_MAX: u32 = 8;
 /// A clock that jumped is put right after this time, milliseconds.
-const WRONG_MS: (u32, u32) = (1_000, 60_000);
+const JUMP_DURATION_MS: (u32, u32) = (1_000, 60_000);
 /// Share of the failed batches that are durable all the same, and of the nodes that die of a failure.
-const KEPT: f64 = 0.5;
-const DEADLY: f64 = 0.3;
+const DURABLE_SHARE: f64 = 0.5;
+const FATAL_SHARE: f64 = 0.3;
 
 /// A clock that jumps and is put right.
 #[derive(Clone, Copy)]
@@ -64,7 +64,7 @@ impl HostFaults {
         let jump = draws.chance(faults.jumps).then(|| {
             let at_ms = at_ms + u64::from(draws.between(0, span));
             let by_ms = if draws.chance(0.5) { DAY_MS } else { -DAY_MS };
-            let back_ms = Some(at_ms + u64::from(draws.between(WRONG_MS.0, WRONG_MS.1)));
+            let back_ms = Some(at_ms + u64::from(draws.between(JUMP_DURATION_MS.0, JUMP_DURATION_MS.1)));
             Jump { at_ms, by_ms, back_ms: back_ms.map(|back| back.min(faults.until_ms)) }
         });
         Some(Box::new(Self { jump: jump.filter(|jump| jump.at_ms < faults.until_ms), ..Self::default() }))
@@ -154,7 +154,7 @@ impl Host {
         host_faults.commits += 1;
         let mut draws = Draws::of(shared.seed, 0xd15c, self.id.into(), host_faults.commits);
         let fails = at_ms < faults.until_ms && draws.chance(faults.disk);
-        let kept = !fails || draws.chance(KEPT);
+        let kept = !fails || draws.chance(DURABLE_SHARE);
         if kept {
             self.journal.extend(records);
             host_faults.batches.push((self.journal.len(), at_ms));
@@ -170,7 +170,7 @@ impl Host {
         let until = shared.settings.faults.as_ref().map_or(at_ms, |faults| faults.until_ms);
         let Some(host_faults) = self.host_faults.as_mut() else { return };
         let mut draws = Draws::of(shared.seed, 0xd1ed, self.id.into(), host_faults.commits);
-        if host_faults.starting || draws.chance(DEADLY) {
+        if host_faults.starting || draws.chance(FATAL_SHARE) {
             return self.crash(shared, at_ms);
         }
         host_faults.halted = true;
@@ -179,12 +179,12 @@ impl Host {
         let last =
             self.market.as_mut().zip(sent).and_then(|(market, sent)| market.final_withdrawal(now, &sent));
         if let Some(Output::Publish { topic, bytes }) = last {
-            self.say(at_ms, What::Publish { topic, bytes });
+            self.say(at_ms, OutgoingKind::Publish { topic, bytes });
         }
         self.market = None;
         self.abandon_exchanges(at_ms);
         let pauses = u64::from(draws.between(1, RETRIES_MAX));
-        self.back_ms = Some((at_ms + pauses * RETRY_MS).min(until.max(at_ms + 1)));
+        self.back_ms = Some((at_ms + pauses * RETRY_DELAY_MS).min(until.max(at_ms + 1)));
     }
 
     /// A process that lives starts again from its journal, under the same keys.
@@ -209,7 +209,7 @@ impl Host {
         self.person_starts(shared, at_ms);
         for topic in left {
             if !self.topics.contains(&topic) {
-                self.say(at_ms, What::Left(topic.clone()));
+                self.say(at_ms, OutgoingKind::Left(topic.clone()));
                 self.joined.push((topic, false));
             }
         }
@@ -224,7 +224,7 @@ impl Host {
             }
             return;
         };
-        self.say(at_ms, What::Moved(address));
+        self.say(at_ms, OutgoingKind::Moved(address));
         if let Ok(address) = Address::new(address.to_be_bytes()) {
             self.input(shared, at_ms, Input::Addresses(vec![address]));
         }
@@ -237,7 +237,7 @@ impl Host {
         }
         let numbers = addrs.iter().filter_map(|address| address.as_bytes().try_into().ok());
         let numbers = numbers.map(u32::from_be_bytes).collect();
-        self.say(at_ms, What::Hint(peer, numbers));
+        self.say(at_ms, OutgoingKind::Hint(peer, numbers));
     }
 
     /// What a crash leaves of the journal, by the plan of the run.
@@ -278,7 +278,7 @@ impl Host {
         let length = host_faults.batches.last().map_or(0, |(length, _)| *length);
         self.journal.truncate(length);
         if self.host_faults.as_ref().is_some_and(|host_faults| host_faults.restored) {
-            self.say(at_ms, What::Forgot);
+            self.say(at_ms, OutgoingKind::Forgot);
         }
     }
 }

@@ -6,7 +6,7 @@ use hailmesh_market::admission::Stop;
 use hailmesh_market::{OutboundId, write_boarding_secret};
 use hailmesh_wire::{AnyStatement, Frame, FrameContent, Heard, Signatures, Topic};
 
-use super::host::{Arrival, EXCHANGE_MS, Gossiped, Host, Person, What};
+use super::host::{Arrival, EXCHANGE_TIMEOUT_MS, GossipMessage, Host, OutgoingKind, Person};
 use super::host_faults::address_of;
 use super::link::Draws;
 use super::people::Remark;
@@ -16,7 +16,7 @@ use crate::adversary::{Action, Attacker, Behaviour, Setup};
 use crate::roads::Junction;
 
 /// Exchanges of others that are remembered.
-const SEEN_MAX: usize = 4_096;
+const SEEN_EXCHANGES_MAX: usize = 4_096;
 /// What the nodes of [`Settings::cheats`](super::Settings::cheats) do, in turn.
 const CHEATS: [Behaviour; 5] = [
     Behaviour::Ghost,
@@ -56,11 +56,11 @@ pub(super) fn is_sound(heard: &Heard, signatures: &dyn Signatures) -> bool {
 }
 
 /// How many messages each step of admission has stopped.
-pub(super) type Stopped = BTreeMap<&'static str, u64>;
+pub(super) type StopCounts = BTreeMap<&'static str, u64>;
 
 /// What honest hosts made of the gossip of attackers: author, and the step of admission
 /// that stopped it.
-pub(super) type Judged = BTreeMap<(u32, &'static str), u64>;
+pub(super) type AdmissionResults = BTreeMap<(u32, &'static str), u64>;
 
 impl Host {
     fn hostile(&mut self) -> &mut Hostile {
@@ -90,7 +90,7 @@ impl Host {
         let first = u64::from(Draws::of(shared.seed, 0x5a5a, id.into(), 0).between(1_000, 10_000));
         hostile.next_ms = Some(at_ms + first);
         self.peer = peer;
-        self.say(at_ms, What::Identity(peer));
+        self.say(at_ms, OutgoingKind::Identity(peer));
         for topic in topics {
             self.listen(at_ms, topic);
         }
@@ -99,7 +99,7 @@ impl Host {
     fn listen(&mut self, at_ms: u64, topic: Topic) {
         self.topics.push(topic.clone());
         self.joined.push((topic.clone(), true));
-        self.say(at_ms, What::Joined(topic));
+        self.say(at_ms, OutgoingKind::Joined(topic));
     }
 
     pub(super) fn hostile_acts(&mut self, at_ms: u64) {
@@ -118,7 +118,7 @@ impl Host {
             if !seen.insert((*from, *run, *ask)) {
                 return;
             }
-            while seen.len() > SEEN_MAX {
+            while seen.len() > SEEN_EXCHANGES_MAX {
                 seen.pop_first();
             }
         }
@@ -130,16 +130,16 @@ impl Host {
                 match reply {
                     Some(reply) => {
                         let at_ms = at_ms + u64::from(reply.after.as_millis());
-                        self.say(at_ms, What::Reply { to: from, run, ask, frame: reply.frame });
+                        self.say(at_ms, OutgoingKind::Reply { to: from, run, ask, frame: reply.frame });
                     }
-                    None => self.say(at_ms + EXCHANGE_MS, What::Fail { to: from, run, ask }),
+                    None => self.say(at_ms + EXCHANGE_TIMEOUT_MS, OutgoingKind::Fail { to: from, run, ask }),
                 }
                 actions
             }
             Arrival::Remark { from, remark: Remark::Here(car) } => {
                 let Some(secret) = attacker.boarding_secret(&car.agreement) else { return };
                 let remark = Remark::Code { agreement: car.agreement, code: write_boarding_secret(&secret) };
-                return self.say(at_ms, What::Remark { to: from, remark });
+                return self.say(at_ms, OutgoingKind::Remark { to: from, remark });
             }
             Arrival::Remark { remark: Remark::There { .. }, .. } => return attacker.driven(),
             Arrival::Response { ask, frame, .. } => attacker.response(now, ask.0, &frame),
@@ -152,14 +152,14 @@ impl Host {
         let run = self.run;
         for action in actions {
             let what = match action {
-                Action::Publish { topic, bytes } => What::Publish { topic, bytes },
+                Action::Publish { topic, bytes } => OutgoingKind::Publish { topic, bytes },
                 Action::Send { ask, to, frame } => {
                     self.wait_if_riding(at_ms, &frame);
-                    What::Send { to, run, ask: OutboundId(ask), frame }
+                    OutgoingKind::Send { to, run, ask: OutboundId(ask), frame }
                 }
-                Action::Key(key) => What::HostileKey(key),
+                Action::Key(key) => OutgoingKind::HostileKey(key),
                 Action::Contradiction { accused, statements, .. } => {
-                    What::Contradiction { accused, statements }
+                    OutgoingKind::Contradiction { accused, statements }
                 }
             };
             self.say(at_ms, what);
@@ -173,14 +173,14 @@ impl Host {
             && let Some(attacker) = &self.hostile().attacker
             && attacker.boarding_secret(&confirm.body().agreement_id).is_some()
         {
-            self.say(at_ms, What::Waits(confirm.body().agreement_id));
+            self.say(at_ms, OutgoingKind::Waits(confirm.body().agreement_id));
         }
     }
 
     // ---- at honest hosts ----
 
     /// What has become of gossip here so far.
-    pub(super) fn stopped(&self) -> Option<Stopped> {
+    pub(super) fn stopped(&self) -> Option<StopCounts> {
         let stats = self.market.as_ref()?.admission_stats();
         let mut stopped = stats.stopped();
         stopped.insert("accepted", stats.accepted());
@@ -192,8 +192,8 @@ impl Host {
         &mut self,
         shared: &Shared,
         at_ms: u64,
-        message: &Gossiped,
-        before: Option<Stopped>,
+        message: &GossipMessage,
+        before: Option<StopCounts>,
     ) {
         let Some(before) = before else { return };
         let Some(after) = self.stopped() else { return };
@@ -208,7 +208,7 @@ impl Host {
             && is_read
             && let Ok(statement) = message.heard.statement()
         {
-            self.say(at_ms, What::Read { from: message.from, statement: statement.id() });
+            self.say(at_ms, OutgoingKind::Read { from: message.from, statement: statement.id() });
         }
     }
 
@@ -218,7 +218,7 @@ impl Host {
             && let Ok(Frame { content: FrameContent::Statement(bytes), .. }) = Frame::decode(frame)
             && let Ok(statement) = AnyStatement::decode(bytes)
         {
-            self.say(at_ms, What::Read { from, statement: statement.id() });
+            self.say(at_ms, OutgoingKind::Read { from, statement: statement.id() });
         }
     }
 }

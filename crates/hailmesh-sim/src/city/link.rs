@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn draws_stay_between_and_reach_both_ends() {
+    fn draws_cover_their_inclusive_range() {
         let mut seen = [0_u32; 4];
         for number in 0..1_000 {
             let mut draws = Draws::of(7, number, 1, 2);

@@ -56,7 +56,7 @@ impl Default for Overlay {
 /// more of them come, but share links with these.
 const INDEPENDENT_COPIES: u32 = 3;
 /// Heartbeats in which a missed message is still announced (history 6, 2 gossiped).
-const ANNOUNCED: u32 = 2;
+const GOSSIP_HEARTBEATS: u32 = 2;
 
 impl Overlay {
     /// Delays of deliveries to one of so many listeners each, the author included if it
@@ -107,7 +107,7 @@ impl Overlay {
                 }
             }
         }
-        for heartbeat in 0..ANNOUNCED {
+        for heartbeat in 0..GOSSIP_HEARTBEATS {
             // IHAVE, IWANT and the message itself have to come through.
             let comes = (0..3).all(|_| !draws.chance(settings.loss));
             if comes {
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn loss_is_mostly_made_good() {
+    fn most_lost_messages_are_recovered() {
         let settings = Settings { loss: 0.2, latency_ms: (50, 200), ..Settings::default() };
         let heard = delays(&settings, 200).into_iter().flatten().count();
         assert!((1_880..1_950).contains(&heard), "{heard}");
@@ -173,7 +173,7 @@ mod tests {
     /// What 100 and 200 real nodes took over the same links, in the runs that the parameters
     /// were set from (docs/performance.md): the model is within 20 % of it.
     #[test]
-    fn a_city_of_real_nodes_hears_as_the_model_says() {
+    fn the_model_matches_the_delivery_times_of_real_nodes() {
         let overlay = Overlay::default();
         for (latency_ms, listeners, flood, measured) in [
             ((50, 200), 42, 8, [122, 188, 282, 391, 558, 1_607]),

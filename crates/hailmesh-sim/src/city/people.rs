@@ -47,4 +47,4 @@ pub(super) struct Arrival {
 }
 
 /// How long a person waits for an answer before it says the same again, milliseconds.
-pub(super) const REPEAT_MS: u64 = 2_000;
+pub(super) const REPEAT_DELAY_MS: u64 = 2_000;

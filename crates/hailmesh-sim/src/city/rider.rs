@@ -4,14 +4,14 @@ use hailmesh_market::{Answer, Command, Record, RideId, RideRequest, Role};
 use hailmesh_types::{AgreementId, Class, Duration, Features, Private, Seats, Text};
 use hailmesh_wire::RideState;
 
-use super::host::{Host, Person, What};
+use super::host::{Host, OutgoingKind, Person};
 use super::link::Draws;
 use super::people::{Arrival, Remark};
 use super::shared::Shared;
 use crate::outcome::RideOutcome;
 
 /// How long a rider waits before it asks again, milliseconds.
-const AGAIN_MS: u64 = 1_000;
+const RETRY_DELAY_MS: u64 = 1_000;
 /// How long a node stays up after its ride, for what is still to be delivered.
 const LINGER_MS: u64 = 20_000;
 
@@ -20,7 +20,7 @@ pub(super) struct RiderPerson {
     pub(super) request: u32,
     pub(super) next_ms: Option<u64>,
     pub(super) outcome: RideOutcome,
-    pub(super) mood: Mood,
+    pub(super) mood: Phase,
     pub(super) ride: Option<RideId>,
     /// What its node has bound last.
     agreed: Option<AgreementId>,
@@ -30,7 +30,7 @@ pub(super) struct RiderPerson {
 
 /// The stage of the ride.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Mood {
+pub(super) enum Phase {
     /// It has not asked yet.
     Early,
     /// It waits for a car.
@@ -44,7 +44,7 @@ pub(super) enum Mood {
 impl RiderPerson {
     pub(super) const fn new(request: u32, outcome: RideOutcome) -> Self {
         let next_ms = Some(outcome.requested_ms);
-        Self { request, next_ms, outcome, mood: Mood::Early, ride: None, agreed: None, done: false }
+        Self { request, next_ms, outcome, mood: Phase::Early, ride: None, agreed: None, done: false }
     }
 }
 
@@ -73,7 +73,7 @@ impl Host {
             None => None,
         };
         let person = self.rider();
-        if person.mood == Mood::Waiting {
+        if person.mood == Phase::Waiting {
             person.ride = open;
             if open.is_none() {
                 person.next_ms = Some(at_ms);
@@ -82,7 +82,7 @@ impl Host {
     }
 
     pub(super) fn rider_hears(&mut self, shared: &Shared, at_ms: u64, ride: RideId, state: RideState) {
-        if self.rider().mood != Mood::Waiting || self.rider().ride.is_some_and(|own| own != ride) {
+        if self.rider().mood != Phase::Waiting || self.rider().ride.is_some_and(|own| own != ride) {
             return;
         }
         let deadline = self.deadline(shared);
@@ -108,7 +108,7 @@ impl Host {
                 let person = self.rider();
                 person.ride = None;
                 person.outcome.matched_ms = None;
-                person.next_ms = Some((at_ms + AGAIN_MS).min(deadline));
+                person.next_ms = Some((at_ms + RETRY_DELAY_MS).min(deadline));
             }
             _ => {}
         }
@@ -125,7 +125,7 @@ impl Host {
         let Some(before) = bound.and_then(|agreement| person.agreed.replace(agreement)) else { return };
         if records.iter().any(|record| matches!(record, Record::Ended { .. })) {
             person.outcome.changes += 1;
-            self.say(at_ms, What::Bound { role: Role::Rider, agreement: before, live: false });
+            self.say(at_ms, OutgoingKind::Bound { role: Role::Rider, agreement: before, live: false });
         }
     }
 
@@ -133,30 +133,30 @@ impl Host {
         let deadline = self.deadline(shared);
         self.rider().next_ms = None;
         match self.rider().mood {
-            Mood::Early => {
-                self.rider().mood = Mood::Waiting;
+            Phase::Early => {
+                self.rider().mood = Phase::Waiting;
                 self.ask(shared, at_ms);
             }
-            Mood::Waiting if at_ms >= deadline => {
+            Phase::Waiting if at_ms >= deadline => {
                 let ride = self.rider().ride;
                 let person = self.rider();
-                person.mood = Mood::Leaving;
+                person.mood = Phase::Leaving;
                 person.outcome.matched_ms = None;
                 person.next_ms = Some(at_ms + LINGER_MS);
                 if let Some(ride) = ride {
                     self.command(shared, at_ms, Command::Cancel(ride));
                 }
             }
-            Mood::Waiting => {
+            Phase::Waiting => {
                 if self.rider().ride.is_none() {
                     self.ask(shared, at_ms);
                 } else {
                     self.rider().next_ms = Some(deadline);
                 }
             }
-            Mood::Riding => {}
+            Phase::Riding => {}
             // With a plan of faults the node stays up until everything is delivered.
-            Mood::Leaving => self.rider().done = shared.settings.faults.is_none(),
+            Phase::Leaving => self.rider().done = shared.settings.faults.is_none(),
         }
     }
 
@@ -190,12 +190,12 @@ impl Host {
             Some(Ok(Answer::Ride(ride))) => {
                 let person = self.rider();
                 // It may be over already.
-                if person.mood == Mood::Waiting && person.ride.is_none() {
+                if person.mood == Phase::Waiting && person.ride.is_none() {
                     person.ride = Some(ride);
                 }
                 person.next_ms = Some(person.next_ms.unwrap_or(deadline).min(deadline));
             }
-            _ => self.rider().next_ms = Some((at_ms + AGAIN_MS).min(deadline)),
+            _ => self.rider().next_ms = Some((at_ms + RETRY_DELAY_MS).min(deadline)),
         }
     }
 
@@ -204,9 +204,9 @@ impl Host {
             Remark::Here(arrival) => self.greet(shared, at_ms, from, arrival),
             Remark::There { at_ms: there } => {
                 let person = self.rider();
-                if person.mood == Mood::Riding {
+                if person.mood == Phase::Riding {
                     person.outcome.dropped_ms = Some(there);
-                    person.mood = Mood::Leaving;
+                    person.mood = Phase::Leaving;
                     person.next_ms = Some(at_ms + LINGER_MS);
                 }
             }
@@ -220,15 +220,15 @@ impl Host {
         let agreement = arrival.agreement;
         let person = self.rider();
         let waits =
-            person.mood == Mood::Riding || (person.mood == Mood::Waiting && arrival.at_ms <= deadline);
+            person.mood == Phase::Riding || (person.mood == Phase::Waiting && arrival.at_ms <= deadline);
         if !waits {
-            return self.say(at_ms, What::Remark { to: from, remark: Remark::Gone { agreement } });
+            return self.say(at_ms, OutgoingKind::Remark { to: from, remark: Remark::Gone { agreement } });
         }
         let ride = person.ride;
         // A node that is down cannot show its code: the driver asks again.
         let Some(view) = ride.and_then(|ride| self.ride(at_ms, ride)) else { return };
         if view.agreement != Some(agreement) {
-            return self.say(at_ms, What::Remark { to: from, remark: Remark::Gone { agreement } });
+            return self.say(at_ms, OutgoingKind::Remark { to: from, remark: Remark::Gone { agreement } });
         }
         // Half of the people read six digits aloud, the others show the QR code.
         let by_code = Draws::of(shared.seed, 0xc0de, self.id.into(), 0).next() & 1 == 0;
@@ -236,9 +236,9 @@ impl Host {
         let code = if by_code { view.boarding_code } else { view.boarding_secret };
         let Some(code) = code else { return };
         let remark = Remark::Code { agreement, code: code.expose().clone() };
-        self.say(at_ms, What::Remark { to: from, remark });
+        self.say(at_ms, OutgoingKind::Remark { to: from, remark });
         let person = self.rider();
-        person.mood = Mood::Riding;
+        person.mood = Phase::Riding;
         person.next_ms = None;
         let outcome = &mut person.outcome;
         outcome.vehicle = Some(from);

@@ -7,8 +7,8 @@ use hailmesh_market::Input;
 use hailmesh_wire::Topic;
 
 use super::decoded;
-use super::host::{Arrival, Gossiped, Host, Outgoing, Person, What};
-use super::hostile::Judged;
+use super::host::{Arrival, GossipMessage, Host, Outgoing, OutgoingKind, Person};
+use super::hostile::AdmissionResults;
 use super::link::{Draws, is_cut};
 use super::shared::Shared;
 use crate::outcome::RideOutcome;
@@ -42,11 +42,11 @@ struct Delivery {
     host: u32,
     /// Breaks ties in the order in which things were sent.
     order: u64,
-    what: Slim,
+    what: Payload,
 }
 
-enum Slim {
-    Gossip(Arc<Gossiped>),
+enum Payload {
+    Gossip(Arc<GossipMessage>),
     Other(Box<Arrival>),
 }
 
@@ -69,7 +69,7 @@ pub(super) struct Shard {
     /// How many gossip messages took so many milliseconds, the last also longer ones.
     pub(super) delays: Vec<u64>,
     /// What became of the gossip of attackers.
-    pub(super) judged: Judged,
+    pub(super) judged: AdmissionResults,
 }
 
 impl Shard {
@@ -89,7 +89,7 @@ impl Shard {
             delivered: 0,
             delivered_bytes: 0,
             delays: Vec::new(),
-            judged: Judged::new(),
+            judged: AdmissionResults::new(),
         }
     }
 
@@ -116,7 +116,7 @@ impl Shard {
     }
 
     pub(super) fn deliver(&mut self, at_ms: u64, host: u32, order: u64, arrival: Arrival) {
-        let what = Slim::Other(Box::new(arrival));
+        let what = Payload::Other(Box::new(arrival));
         self.enqueue(Delivery { at_ms, host, order, what });
     }
 
@@ -129,10 +129,10 @@ impl Shard {
     }
 
     /// Puts a gossip message on its way to all hosts of this shard that listen.
-    fn spread(&mut self, shared: &Shared, message: &Gossiped, order: u64, listeners: u32) {
+    fn spread(&mut self, shared: &Shared, message: &GossipMessage, order: u64, listeners: u32) {
         let Some(here) = self.listeners.get(&message.topic) else { return };
         // Each shard has a copy, so that threads do not share a reference count.
-        let own = Arc::new(Gossiped { heard: decoded::read(message.heard.bytes()), ..message.clone() });
+        let own = Arc::new(GossipMessage { heard: decoded::read(message.heard.bytes()), ..message.clone() });
         let settings = shared.at(message.at_ms);
         let cut = !settings.partitions.is_empty();
         for host in here {
@@ -153,7 +153,7 @@ impl Shard {
             count_delay(&mut self.delays, delay);
             let late = shared.late_ms(message.from, *host, message.at_ms, &mut draws);
             let at_ms = message.at_ms + u64::from(delay + late);
-            let what = Slim::Gossip(Arc::clone(&own));
+            let what = Payload::Gossip(Arc::clone(&own));
             self.inbox.entry(at_ms / self.length_ms).or_default().push(Delivery {
                 at_ms,
                 host: *host,
@@ -164,7 +164,7 @@ impl Shard {
     }
 
     /// Runs everything that happens here in a window.
-    pub(super) fn run(&mut self, shared: &Shared, window: Window, gossip: &[Spread]) {
+    pub(super) fn run(&mut self, shared: &Shared, window: Window, gossip: &[Broadcast]) {
         for spread in gossip {
             self.spread(shared, &spread.message, spread.order, spread.listeners);
         }
@@ -196,10 +196,10 @@ impl Shard {
 
     /// The host is gone: a request to it fails, everything else is lost.
     fn bounce(&mut self, delivery: Delivery) {
-        if let Slim::Other(arrival) = delivery.what
+        if let Payload::Other(arrival) = delivery.what
             && let Arrival::Request { from, run, ask, .. } = *arrival
         {
-            let what = What::Fail { to: from, run, ask };
+            let what = OutgoingKind::Fail { to: from, run, ask };
             self.out.push(Outgoing { at_ms: delivery.at_ms, from: delivery.host, number: u32::MAX, what });
         }
     }
@@ -250,8 +250,8 @@ impl Shard {
 }
 
 /// A gossip message, with how many listen to its topic.
-pub(super) struct Spread {
-    pub(super) message: Gossiped,
+pub(super) struct Broadcast {
+    pub(super) message: GossipMessage,
     pub(super) order: u64,
     pub(super) listeners: u32,
 }
@@ -294,8 +294,8 @@ fn run_host(shared: &Shared, window: Window, host: &mut Host, arrivals: impl Ite
         } else if next == arrival {
             let Some(delivery) = arrivals.next() else { return };
             match delivery.what {
-                Slim::Gossip(message) => host.arrive(shared, cursor, Arrival::Gossip(message)),
-                Slim::Other(arrival) => host.arrive(shared, cursor, *arrival),
+                Payload::Gossip(message) => host.arrive(shared, cursor, Arrival::Gossip(message)),
+                Payload::Other(arrival) => host.arrive(shared, cursor, *arrival),
             }
         } else if next == timer {
             host.input(shared, cursor, Input::Timeout);
@@ -304,5 +304,5 @@ fn run_host(shared: &Shared, window: Window, host: &mut Host, arrivals: impl Ite
         }
     }
     let text = format!("host {} wants to be woken for ever at {cursor} ms", host.id);
-    host.say(cursor, What::Violation("L1", text));
+    host.say(cursor, OutgoingKind::Violation("L1", text));
 }

@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex};
 use hailmesh_market::Config;
 use hailmesh_types::Duration;
 
-use super::engine::{Run, WARM_MS, run_freezing};
+use super::engine::{Run, WARM_UP_MS, run_freezing};
 use super::fault::{FaultCounts, Faults, Slow, Spike};
 use super::link::Draws;
 use super::settings::{Partition, RunError, Settings};
@@ -26,17 +26,17 @@ const SPEED_KMH: u16 = 80;
 /// How long riders ask for rides, milliseconds.
 const DEMAND_MS: u32 = 90_000;
 /// How long a rider waits for a car, milliseconds.
-const PATIENCE_MS: u64 = 90_000;
+const WAIT_MAX_MS: u64 = 90_000;
 /// How long faults go on after the last request, milliseconds.
-const AFTER_MS: u64 = 40_000;
+const FAULT_TAIL_MS: u64 = 40_000;
 /// After the last fault both sides of every agreement have this long to agree, milliseconds.
-const QUIET_MS: u64 = 60_000;
+const RECOVERY_MS: u64 = 60_000;
 /// When faults begin: nodes are up, and the first request is about to come.
-const FROM_MS: u32 = 50_000;
+const FAULTS_START_MS: u32 = 50_000;
 /// Failures that a tally keeps; one is enough.
-const KEPT: usize = 20;
+const FAILURES_MAX: usize = 20;
 /// When they end.
-const UNTIL_MS: u64 = WARM_MS + DEMAND_MS as u64 + AFTER_MS;
+const FAULTS_END_MS: u64 = WARM_UP_MS + DEMAND_MS as u64 + FAULT_TAIL_MS;
 
 /// A tiny city and what goes wrong in it.
 #[derive(Debug, Clone)]
@@ -144,8 +144,8 @@ impl Trial {
         }
         scenario.requests.sort_by_key(|request| request.t_ms);
         scenario.hour_ms = u64::from(DEMAND_MS);
-        scenario.drain_ms = AFTER_MS + QUIET_MS;
-        scenario.patience_ms = PATIENCE_MS;
+        scenario.drain_ms = FAULT_TAIL_MS + RECOVERY_MS;
+        scenario.patience_ms = WAIT_MAX_MS;
         scenario.boarding_ms = 3_000;
         Ok(scenario)
     }
@@ -160,7 +160,7 @@ fn node() -> Config {
 
 /// Each kind of fault with a chance of its own, and a strength.
 fn faults(draws: &mut Draws, settings: &mut Settings) -> Faults {
-    let mut faults = Faults { until_ms: UNTIL_MS, ..Faults::default() };
+    let mut faults = Faults { until_ms: FAULTS_END_MS, ..Faults::default() };
     if draws.chance(0.5) {
         settings.loss = *pick(draws, &[0.02, 0.1, 0.3, 0.6]);
     }
@@ -180,7 +180,7 @@ fn faults(draws: &mut Draws, settings: &mut Settings) -> Faults {
     if draws.chance(0.4) {
         for _ in 0..draws.between(1, 2) {
             let from_ms = u64::from(within(draws));
-            let until_ms = (from_ms + u64::from(draws.between(2_000, 60_000))).min(UNTIL_MS);
+            let until_ms = (from_ms + u64::from(draws.between(2_000, 60_000))).min(FAULTS_END_MS);
             let share = *pick(draws, &[0.2, 0.5]);
             settings.partitions.push(Partition { from_ms, until_ms, share, one_way: draws.chance(0.5) });
         }
@@ -233,7 +233,7 @@ fn cap(draws: &mut Draws, node: &mut Config) {
 }
 
 fn within(draws: &mut Draws) -> u32 {
-    draws.between(FROM_MS, u32::try_from(UNTIL_MS).unwrap_or(u32::MAX) - 2_000)
+    draws.between(FAULTS_START_MS, u32::try_from(FAULTS_END_MS).unwrap_or(u32::MAX) - 2_000)
 }
 
 fn pick<'a, T>(draws: &mut Draws, from: &'a [T]) -> &'a T {
@@ -357,7 +357,7 @@ impl Tally {
         if !run.violations.is_empty() {
             self.failures.push(Failure { trial, violations: run.violations });
             self.failures.sort_by_key(|failure| failure.trial.seed);
-            self.failures.truncate(KEPT);
+            self.failures.truncate(FAILURES_MAX);
         }
     }
 
@@ -386,7 +386,7 @@ impl Tally {
         self.violations += violations;
         self.failures.extend(failures);
         self.failures.sort_by_key(|failure| failure.trial.seed);
-        self.failures.truncate(KEPT);
+        self.failures.truncate(FAILURES_MAX);
     }
 
     /// Simulated time of all nodes together, hours.

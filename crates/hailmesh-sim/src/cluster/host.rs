@@ -9,11 +9,11 @@ use hailmesh_market::{
 use hailmesh_types::PeerKey;
 use hailmesh_wire::{RideState, Topic};
 
-use super::{Arrival, Cluster, Name, REFUSED_MS, SeededBug, Storage, people};
+use super::{Arrival, Cluster, Name, REFUSAL_DELAY_MS, SeededBug, Storage, people};
 use crate::checker::Journal;
 
 /// How long after its return a host is still troubled by its crash, milliseconds.
-const TROUBLE_MS: u64 = 1_000;
+const RECOVERY_MS: u64 = 1_000;
 
 /// A node, its journal and its person.
 pub struct Host {
@@ -175,7 +175,7 @@ impl Cluster {
         }
         let gone = host.peer;
         self.stop(name);
-        let troubled_ms = self.now_ms + self.down_ms.unwrap_or(0) + TROUBLE_MS;
+        let troubled_ms = self.now_ms + self.down_ms.unwrap_or(0) + RECOVERY_MS;
         self.network.crashed(self.now_ms, name, troubled_ms);
         for other in self.others(name) {
             self.input(other, Input::PeerGone { peer: gone });
@@ -198,7 +198,7 @@ impl Cluster {
         // The requests that it has not answered break off.
         for (_, open) in self.exchanges.extract_if(.., |_, open| open.asked == name) {
             let failed = Arrival::Failed { run: open.run, ask: open.ask, peer };
-            self.network.put(self.now_ms + REFUSED_MS, open.asker, failed);
+            self.network.put(self.now_ms + REFUSAL_DELAY_MS, open.asker, failed);
         }
     }
 

@@ -70,11 +70,11 @@ use crate::checker::{Checker, Point};
 /// The wall clock at which every run begins: 2027-01-15 08:00 UTC.
 const START_MS: u64 = 1_800_000_000_000;
 /// How long a host waits for an answer that does not come, milliseconds (P12).
-const EXCHANGE_MS: u64 = 10_000;
+const EXCHANGE_TIMEOUT_MS: u64 = 10_000;
 /// How soon a host sees that a peer is not there, milliseconds.
-const REFUSED_MS: u64 = 50;
+const REFUSAL_DELAY_MS: u64 = 50;
 /// The exchange of a frame that a test sends by hand.
-const BY_HAND: InboundId = InboundId(u64::MAX);
+const INJECTED_EXCHANGE: InboundId = InboundId(u64::MAX);
 
 /// A host by its index.
 pub type Name = usize;
@@ -262,7 +262,7 @@ impl Cluster {
     /// Sends a frame to a host as a stranger would. Returns what the host answers at once.
     pub fn ask_by_hand(&mut self, from: PeerKey, to: Name, frame: Vec<u8>) -> Option<Vec<u8>> {
         self.answer = None;
-        self.input(to, Input::Request { exchange: BY_HAND, peer: from, frame });
+        self.input(to, Input::Request { exchange: INJECTED_EXCHANGE, peer: from, frame });
         self.answer.take()
     }
 
@@ -312,7 +312,7 @@ impl Cluster {
                     None => self.ask_attacker(name, ask, peer, &frame),
                 }
             }
-            Output::Reply { exchange: BY_HAND, frame } => {
+            Output::Reply { exchange: INJECTED_EXCHANGE, frame } => {
                 self.checker.sent(name, &self.hosts[name].journal, &frame);
                 self.answer = Some(frame);
             }
@@ -350,7 +350,11 @@ impl Cluster {
             let Action::Publish { topic, bytes } = action else { continue };
             for to in (0..self.hosts.len()).filter(|to| self.hosts[*to].topics.contains(&topic)) {
                 let (topic, heard) = (topic.clone(), Heard::new(Arc::clone(&bytes)));
-                self.network.put(self.now_ms + REFUSED_MS, to, Arrival::Gossip { from: peer, topic, heard });
+                self.network.put(
+                    self.now_ms + REFUSAL_DELAY_MS,
+                    to,
+                    Arrival::Gossip { from: peer, topic, heard },
+                );
             }
         }
         self.attackers.insert(peer, attacker);
@@ -369,10 +373,10 @@ impl Cluster {
         let (after_ms, arrival) = match answer {
             Some(Some(reply)) => {
                 let response = Arrival::Response { run, ask, peer, frame: reply.frame };
-                (REFUSED_MS + u64::from(reply.after.as_millis()), response)
+                (REFUSAL_DELAY_MS + u64::from(reply.after.as_millis()), response)
             }
-            Some(None) => (EXCHANGE_MS, Arrival::Failed { run, ask, peer }),
-            None => (REFUSED_MS, Arrival::Failed { run, ask, peer }),
+            Some(None) => (EXCHANGE_TIMEOUT_MS, Arrival::Failed { run, ask, peer }),
+            None => (REFUSAL_DELAY_MS, Arrival::Failed { run, ask, peer }),
         };
         self.network.put(self.now_ms + after_ms, name, arrival);
     }
@@ -423,7 +427,7 @@ impl Cluster {
             Arrival::Response { run, ask, peer, .. } => (to, *run, *ask, *peer),
             _ => return,
         };
-        self.network.put(self.now_ms + EXCHANGE_MS, asker, Arrival::Failed { run, ask, peer });
+        self.network.put(self.now_ms + EXCHANGE_TIMEOUT_MS, asker, Arrival::Failed { run, ask, peer });
     }
 
     fn publish(&mut self, name: Name, topic: Topic, bytes: Arc<[u8]>) {
@@ -447,7 +451,7 @@ impl Cluster {
             Arrival::Back => self.start(to),
             Arrival::Request { from, run, ask, .. } if !self.hosts[to].is_up() => {
                 let failed = Arrival::Failed { run, ask, peer: self.hosts[to].peer };
-                self.network.put(self.now_ms + REFUSED_MS, from, failed);
+                self.network.put(self.now_ms + REFUSAL_DELAY_MS, from, failed);
             }
             Arrival::Request { from, peer, run, ask, frame } => {
                 let exchange = self.next_exchange;

@@ -8,10 +8,10 @@ use hailmesh_wire::{AnyStatement, Frame, FrameContent, Heard, Kind, Topic};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use super::{EXCHANGE_MS, Name};
+use super::{EXCHANGE_TIMEOUT_MS, Name};
 
 /// How much later the second copy of a message comes, milliseconds.
-const COPY_MS: u64 = 700;
+const DUPLICATE_DELAY_MS: u64 = 700;
 
 /// Something that reaches a host.
 #[derive(Debug, Clone)]
@@ -158,7 +158,7 @@ impl Network {
         if matches!(flight.arrival, Arrival::Request { .. }) {
             let is_troubled = [from, to].iter().any(|host| now_ms < self.troubled_until(*host));
             if self.around_crash == AroundCrash::Twice && is_troubled {
-                self.fly(Flight { at_ms: at_ms + COPY_MS, ..flight.clone() });
+                self.fly(Flight { at_ms: at_ms + DUPLICATE_DELAY_MS, ..flight.clone() });
             } else if self.happens(self.duplication) {
                 let later_ms = self.rng.random_range(1..2_000);
                 self.fly(Flight { at_ms: at_ms + later_ms, ..flight.clone() });
@@ -214,7 +214,7 @@ impl Network {
                 AroundCrash::Calm => {}
                 AroundCrash::Lost => {
                     if let Arrival::Response { run, ask, peer, .. } = flight.arrival {
-                        self.put(now_ms + EXCHANGE_MS, flight.to, Arrival::Failed { run, ask, peer });
+                        self.put(now_ms + EXCHANGE_TIMEOUT_MS, flight.to, Arrival::Failed { run, ask, peer });
                     }
                 }
                 AroundCrash::Twice => {
@@ -223,7 +223,7 @@ impl Network {
                 }
                 AroundCrash::Reversed => {
                     // After the last message that the host gets meanwhile.
-                    let at_ms = 2 * troubled_ms - now_ms + COPY_MS - left_ms;
+                    let at_ms = 2 * troubled_ms - now_ms + DUPLICATE_DELAY_MS - left_ms;
                     self.fly(Flight { at_ms, ..flight });
                 }
             }

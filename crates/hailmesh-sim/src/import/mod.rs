@@ -4,7 +4,6 @@
 //! [`roads`] reads an extract of OpenStreetMap and makes `nodes.csv` and `edges.csv`. Both
 //! take readers and give text: nothing here opens a file.
 
-mod access;
 mod osm;
 mod tlc;
 

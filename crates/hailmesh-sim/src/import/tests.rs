@@ -1,6 +1,7 @@
 use hailmesh_osm::{Tags, sample as pbf};
 
 use super::*;
+use crate::Junction;
 use crate::scenario::{Files, Scenario, ScenarioError};
 
 const TRIPS: &str = "\
@@ -101,7 +102,7 @@ fn wrong_records_are_named() {
 }
 
 #[test]
-fn a_bad_row_costs_that_row_and_is_shown() {
+fn bad_rows_are_skipped_and_reported() {
     let bad = "\
 X,2013-11-18 16:10:30,2013-11-18 16:20:00,2,-73.99,3210.3813,-73.98,40.76
 X,2013-11-18 16:10:30,2013-11-18 16:20:00,208,-73.99,40.75,-73.98,40.76
@@ -260,17 +261,19 @@ fn an_extract_becomes_a_network() {
     assert_eq!(files.nodes, "node,lat,lon\n0,0,0\n1,0,0.001\n2,0.001,0\n");
     let mut edges: Vec<&str> = files.edges.lines().skip(1).collect();
     edges.sort_unstable();
-    // The bend makes the south side longer: twice 78.6 m; 30 mph are 48.28 km/h.
-    assert!(edges[0].starts_with("0,1,0.1572") && edges[0].ends_with(",48.280"), "{}", edges[0]);
-    assert!(edges[1].starts_with("0,2,0.1111") && edges[1].ends_with(",45.000"), "{}", edges[1]);
-    assert!(edges[2].starts_with("1,2,0.2223") && edges[2].ends_with(",60.000"), "{}", edges[2]);
+    let kmh = |edge: &str| format!("{:.0}", edge.rsplit(',').next().unwrap().parse::<f64>().unwrap());
+    // The bend makes the south side longer: twice 78.6 m. Traffic reaches 80 % of a limit, and a ramp has half
+    // the speed of its class.
+    assert!(edges[0].starts_with("0,1,0.1572") && kmh(edges[0]) == "39", "{}", edges[0]);
+    assert!(edges[1].starts_with("0,2,0.1111") && kmh(edges[1]) == "28", "{}", edges[1]);
+    assert!(edges[2].starts_with("1,2,0.2223") && kmh(edges[2]) == "48", "{}", edges[2]);
     assert!(edges[3].starts_with("2,0,0.1111"), "{}", edges[3]);
     assert!(edges[4].starts_with("2,1,0.2223"), "{}", edges[4]);
     load(&files);
 }
 
 /// What was imported is a scenario.
-fn load(files: &RoadFiles) {
+fn load(files: &RoadFiles) -> Scenario {
     let requests = "request_id,t_s,o_lat,o_lon,d_lat,d_lon,passengers\n0,1,0,0,0.001,0.001,1\n";
     let vehicles = "vehicle_id,lat,lon,seats\n0,0,0,4\n";
     let files = Files { nodes: files.nodes.as_str(), edges: files.edges.as_str(), requests, vehicles };
@@ -280,7 +283,7 @@ fn load(files: &RoadFiles) {
         requests: files.requests.as_bytes(),
         vehicles: files.vehicles.as_bytes(),
     };
-    Scenario::from_files("import", "", files, None).unwrap_or_else(|error| panic!("{error}"));
+    Scenario::from_files("import", "", files, None).unwrap_or_else(|error| panic!("{error}"))
 }
 
 #[test]
@@ -294,15 +297,36 @@ fn barriers_and_closed_roads_are_not_driven_through() {
     let whole = made(&[], road);
     assert_eq!((whole.links, whole.barriers, whole.closed, whole.broken), (4, 0, 0, 0), "{}", whole.edges);
     let stopped = made(&[(50, ("barrier", "bollard"))], road);
-    assert_eq!((stopped.links, stopped.barriers), (2, 1), "{}", stopped.edges);
-    // Three sides of the square, and not the fourth.
-    assert!(stopped.edges.lines().skip(1).all(|edge| edge.contains(",0.3335")), "{}", stopped.edges);
+    assert_eq!((stopped.links, stopped.barriers, stopped.cut_off), (6, 1, 0), "{}", stopped.edges);
+    // Cars drive up to the bollard from both sides. To the other side they take three sides of the square.
+    assert_eq!(metres_from_0_to_1(&stopped), 334);
+    assert_eq!(metres_from_0_to_1(&whole), 157);
     let closed = made(&[], &[("highway", "residential"), ("motor_vehicle", "private")]);
-    assert_eq!((closed.edges, closed.closed), (stopped.edges, 1));
+    assert_eq!((closed.links, closed.closed, metres_from_0_to_1(&closed)), (2, 1, 334));
+}
+
+fn metres_from_0_to_1(files: &RoadFiles) -> u32 {
+    load(files).roads.drive(Junction(0), Junction(1)).m
 }
 
 #[test]
-fn an_extract_that_may_have_lost_its_end_is_noticed() {
+fn turn_restrictions_are_obeyed() {
+    let road: Tags<'_> = &[("highway", "residential")];
+    // From 10 to 40 by 20 and 30, or by the detour over 70.
+    let ways: [(&[i64], Tags<'_>); 4] =
+        [(&[10, 20], road), (&[20, 30], road), (&[30, 40], road), (&[40, 70, 10], road)];
+    let metres_from_10_to_40 = |relation: Vec<u8>| {
+        let extract = [pbf::extract(&square(), &ways), relation].concat();
+        load(&roads("city.pbf", extract.as_slice(), None).unwrap()).roads.drive(Junction(0), Junction(3)).m
+    };
+    assert_eq!(metres_from_10_to_40(pbf::relation()), 333);
+    let tags = [("type", "restriction"), ("restriction", "no_left_turn")];
+    let no_turn = pbf::relation_of(&[(0, "from"), (1, "to")], &[(20, "via")], &tags);
+    assert!(metres_from_10_to_40(no_turn) > 15_000);
+}
+
+#[test]
+fn a_truncated_extract_is_noticed() {
     let ways: [(&[i64], Tags<'_>); 1] = [(&[10, 20, 99], &[("highway", "primary")])];
     let whole = pbf::extract(&square(), &ways);
     let files = roads("city.pbf", whole.as_slice(), None).unwrap();
@@ -328,7 +352,7 @@ fn an_area_cuts_roads_off() {
 }
 
 #[test]
-fn what_is_not_an_extract_is_refused() {
+fn invalid_extracts_are_refused() {
     let error = roads("city.pbf", b"not a map at all".as_slice(), None).unwrap_err();
     assert!(matches!(&error, ScenarioError::Unreadable { file, .. } if file == "city.pbf"), "{error}");
     let error = roads("city.pbf", pbf::extract(&square(), &[]).as_slice(), None).unwrap_err();

@@ -13,7 +13,7 @@ use rand_chacha::ChaCha8Rng;
 
 use super::{Area, TRIPS_LIMIT};
 use crate::quoted::quoted;
-use crate::scenario::{LeftOut, Row, ScenarioError, Sheet, Sieve};
+use crate::scenario::{LeftOut, Row, RowFilter, ScenarioError, Sheet};
 
 /// Which trips to take.
 #[derive(Debug, Clone, PartialEq)]
@@ -83,9 +83,9 @@ const COLUMNS: [(&str, &[&str]); 7] = [
     ("passenger_count", &["passenger_count"]),
 ];
 /// The cab: only the records of 2010 to 2013 name it.
-const CAB: (&str, &[&str]) = ("medallion", &["medallion"]);
+const CAB_COLUMN: (&str, &[&str]) = ("medallion", &["medallion"]);
 /// Other ways to write a time; the first is that of jiff itself.
-const FORMATS: [&str; 12] = [
+const TIME_FORMATS: [&str; 12] = [
     "%Y-%m-%d %H:%M",
     "%m/%d/%Y %I:%M:%S %p",
     "%m/%d/%Y %H:%M:%S",
@@ -100,12 +100,12 @@ const FORMATS: [&str; 12] = [
     "%Y %b %d %I:%M:%S %p",
 ];
 /// As a spreadsheet of the United States saves a time.
-const SHORT_YEARS: [&str; 4] =
+const SHORT_YEAR_FORMATS: [&str; 4] =
     ["%m/%d/%y %H:%M", "%m/%d/%y %H:%M:%S", "%m/%d/%y %I:%M %p", "%m/%d/%y %I:%M:%S %p"];
 const EXPECTED_TIME: &str = "a local time such as 2013-11-18 16:00:00 or 11/18/2013 04:00:00 PM";
 const MAX_HOURS: u32 = 168;
 /// Seats of a car, unless its cab carried more people.
-const SEATS: u8 = 4;
+const DEFAULT_SEATS: u8 = 4;
 
 struct Trip {
     pickup: DateTime,
@@ -165,7 +165,7 @@ impl Candidates {
         if !self.is_given && self.from.is_none_or(|from| trip.pickup < from) {
             self.from = Some(trip.pickup.date().at(trip.pickup.hour(), 0, 0, 0));
         }
-        // Trips are sorted out whenever the list would have to grow.
+        // Unneeded trips are dropped before the list would have to grow.
         if let Some(from) = self.from.filter(|_| self.trips.len() == self.trips.capacity()) {
             let before = self.trips.len();
             self.trips.retain(|trip| {
@@ -207,8 +207,9 @@ pub fn trips_with_warning(
     };
     let mut skipped = Skipped::default();
     let mut candidates = Candidates::new(wanted, window.hours);
-    let mut sheet = Sheet::open_spelled(file, reader, TRIPS_LIMIT, &COLUMNS, &[CAB]).map_err(explain)?;
-    let mut sieve = Sieve::default();
+    let mut sheet =
+        Sheet::open_spelled(file, reader, TRIPS_LIMIT, &COLUMNS, &[CAB_COLUMN]).map_err(explain)?;
+    let mut sieve = RowFilter::default();
     let mut exchanged = 0_u64;
     let mut dates = Dates::default();
     let mut read = |row: &Row<'_>| read(row).inspect(|trip| dates.note(row, trip.pickup));
@@ -266,7 +267,7 @@ pub fn trips_with_warning(
     trips.sort_by_key(|trip| trip.dropoff);
     let mut seats: BTreeMap<&str, u8> = BTreeMap::new();
     for trip in &trips {
-        let seats = seats.entry(&trip.cab).or_insert(SEATS);
+        let seats = seats.entry(&trip.cab).or_insert(DEFAULT_SEATS);
         *seats = trip.party.max(*seats);
     }
     let mut seen = BTreeSet::new();
@@ -302,7 +303,7 @@ fn read(row: &Row<'_>) -> Result<Trip, ScenarioError> {
     let party = row
         .people("passenger_count")
         .or_else(|error| row.whole("passenger_count", 0, 0).map(|_| 1).map_err(|_| error))?;
-    let cab = row.text(CAB.0);
+    let cab = row.text(CAB_COLUMN.0);
     Ok(Trip {
         pickup: at("pickup_datetime")?,
         dropoff: at("dropoff_datetime")?,
@@ -317,8 +318,8 @@ fn time(text: &str) -> Option<DateTime> {
     let own = text.parse().ok();
     // `%Y` also reads the 13 of `11/18/13`, and the 11 of `11/12/13`.
     let read = |format| DateTime::strptime(format, text).ok().filter(|time| time.year() >= 1_000);
-    own.or_else(|| FORMATS.iter().find_map(read))
-        .or_else(|| SHORT_YEARS.iter().find_map(|format| DateTime::strptime(format, text).ok()))
+    own.or_else(|| TIME_FORMATS.iter().find_map(read))
+        .or_else(|| SHORT_YEAR_FORMATS.iter().find_map(|format| DateTime::strptime(format, text).ok()))
 }
 
 /// Fisher and Yates.

@@ -326,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn no_value_fulfils_nothing() {
+    fn a_missing_value_fails_every_assertion() {
         let empty = [Figures::of(&run("p2p", 10, 0, &[None]), 1.0)];
         for text in ["p2p.wait_s.mean<=1000", "p2p.wait_s.mean!=0", "batched:5.served>=0"] {
             let assertion: Assertion = text.parse().unwrap();
@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_assertion_is_refused_with_what_is_known() {
+    fn invalid_assertions_are_refused_with_the_known_names() {
         let error = |text: &str| text.parse::<Assertion>().unwrap_err().to_string();
         let unknown = error("p2p.happiness>=1");
         assert!(unknown.contains("\"happiness\"") && unknown.contains("wait_s.all_mean"), "{unknown}");

@@ -18,11 +18,11 @@ use crate::quoted::inert;
 /// Width and height of a plot; pages scale it.
 const SIZE: (u32, u32) = (720, 320);
 /// Stands for the colour of text until the plot is in a page.
-const INK: RGBColor = RGBColor(1, 2, 3);
-/// How [`INK`] looks in SVG.
-const INK_SVG: &str = "#010203";
+const TEXT_COLOUR: RGBColor = RGBColor(1, 2, 3);
+/// How [`TEXT_COLOUR`] looks in SVG.
+const TEXT_COLOUR_SVG: &str = "#010203";
 /// Lines of policies, readable on white and on black.
-const SERIES: [RGBColor; 6] = [
+const SERIES_COLOURS: [RGBColor; 6] = [
     RGBColor(59, 130, 246),
     RGBColor(245, 158, 11),
     RGBColor(16, 163, 127),
@@ -32,7 +32,7 @@ const SERIES: [RGBColor; 6] = [
 ];
 
 /// The lengths of an axis that can be drawn; a report from elsewhere may hold any number.
-const AXIS: Range<f64> = 1e-9..1e15;
+const AXIS_LENGTHS: Range<f64> = 1e-9..1e15;
 
 /// A line with a name.
 struct Line {
@@ -44,7 +44,7 @@ struct Line {
 pub(super) fn colour(report: &Report, policy: &str) -> RGBColor {
     let before = report.summary.runs.iter().map(|run| run.policy.as_str()).take_while(|name| *name != policy);
     let place = before.collect::<BTreeSet<_>>().len();
-    SERIES[place % SERIES.len()]
+    SERIES_COLOURS[place % SERIES_COLOURS.len()]
 }
 
 /// Share of the requests of a fleet that were picked up within so many seconds.
@@ -121,7 +121,7 @@ pub(super) fn bars(report: &Report, metric: &str, unit: &str, factor: f64) -> Op
         nodes.filter_map(|group| Some((group, group.mean(metric)? * factor))).collect();
     let most = bars.iter().map(|(_, value)| *value).fold(0.0, f64::max);
     let most = if most > 0.0 { most * 1.15 } else { 1.0 };
-    if bars.is_empty() || !AXIS.contains(&most) {
+    if bars.is_empty() || !AXIS_LENGTHS.contains(&most) {
         return None;
     }
     draw(|area| {
@@ -143,7 +143,7 @@ pub(super) fn bars(report: &Report, metric: &str, unit: &str, factor: f64) -> Op
             let left = place as f64;
             let fill = colour(report, group.policy).mix(0.85).filled();
             chart.draw_series([Rectangle::new([(left + 0.25, 0.0), (left + 0.75, *value)], fill)])?;
-            let style = ("sans-serif", 14).into_font().color(&INK);
+            let style = ("sans-serif", 14).into_font().color(&TEXT_COLOUR);
             let text = if *value >= 100.0 { format!("{value:.0}") } else { format!("{value:.2}") };
             chart.draw_series([Text::new(text, (left + 0.44, value + most * 0.06), style)])?;
         }
@@ -200,7 +200,7 @@ fn plot(
     legend: SeriesLabelPosition,
 ) -> Option<String> {
     let right = lines.iter().filter_map(|line| line.points.last()).map(|point| point.0).fold(0.0, f64::max);
-    if lines.is_empty() || !AXIS.contains(&right) || !AXIS.contains(&(range.1 - range.0)) {
+    if lines.is_empty() || !AXIS_LENGTHS.contains(&right) || !AXIS_LENGTHS.contains(&(range.1 - range.0)) {
         return None;
     }
     draw(|area| {
@@ -220,7 +220,7 @@ fn plot(
         chart
             .configure_series_labels()
             .position(legend)
-            .label_font(("sans-serif", 14).into_font().color(&INK))
+            .label_font(("sans-serif", 14).into_font().color(&TEXT_COLOUR))
             .border_style(TRANSPARENT)
             .margin(8)
             .draw()?;
@@ -237,10 +237,10 @@ fn axes(
 ) -> Result<(), DrawError> {
     let mut mesh = chart.configure_mesh();
     mesh.light_line_style(TRANSPARENT)
-        .bold_line_style(INK.mix(0.12))
-        .axis_style(INK.mix(0.5))
-        .label_style(("sans-serif", 13).into_font().color(&INK))
-        .axis_desc_style(("sans-serif", 13).into_font().color(&INK))
+        .bold_line_style(TEXT_COLOUR.mix(0.12))
+        .axis_style(TEXT_COLOUR.mix(0.5))
+        .label_style(("sans-serif", 13).into_font().color(&TEXT_COLOUR))
+        .axis_desc_style(("sans-serif", 13).into_font().color(&TEXT_COLOUR))
         .y_desc(y)
         .y_label_formatter(&|value| {
             if *value < 10.0 { format!("{value:.1}") } else { format!("{value:.0}") }
@@ -269,7 +269,7 @@ fn draw(paint: impl FnOnce(&Area<'_>) -> Result<(), DrawError>) -> Option<String
         paint(&area).ok()?;
         area.present().ok()?;
     }
-    Some(svg.replace(INK_SVG, "currentColor"))
+    Some(svg.replace(TEXT_COLOUR_SVG, "currentColor"))
 }
 
 #[cfg(test)]
@@ -291,7 +291,7 @@ mod tests {
         for plot in plots {
             let plot = plot.expect("drawn");
             assert!(plot.starts_with("<svg") && plot.trim_end().ends_with("</svg>"), "{plot}");
-            assert!(plot.contains("currentColor") && !plot.contains(INK_SVG));
+            assert!(plot.contains("currentColor") && !plot.contains(TEXT_COLOUR_SVG));
         }
         let waits = waits(&report, 10).expect("drawn");
         assert!(waits.contains("batched:5") && waits.contains("p2p"), "{waits}");

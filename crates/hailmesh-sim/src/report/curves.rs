@@ -8,7 +8,7 @@ use crate::outcome::{Moment, RunOutcome};
 /// Bins of time at most: a plot is not finer than a screen.
 const BINS_MAX: u64 = 120;
 /// Bins of waits.
-const WAITS: u64 = 60;
+const WAIT_BINS: u64 = 60;
 
 /// The curves of one run.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -72,8 +72,8 @@ impl Curves {
         let bin_ms = 60_000 * (last / 60_000 + 1).div_ceil(BINS_MAX);
         let mut bins = vec![Bin::default(); (last / bin_ms + 1) as usize];
         let longest = run.rides.iter().filter_map(|ride| ride.wait_ms()).max().unwrap_or(0);
-        let wait_bin_ms = (run.patience_ms.max(longest).max(1)).div_ceil(WAITS);
-        let mut waits = vec![0; WAITS as usize + 1];
+        let wait_bin_ms = (run.patience_ms.max(longest).max(1)).div_ceil(WAIT_BINS);
+        let mut waits = vec![0; WAIT_BINS as usize + 1];
         for ride in &run.rides {
             let bin = &mut bins[(ride.requested_ms / bin_ms) as usize];
             bin.requested += 1;
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_said_is_a_rate_between_moments() {
+    fn traffic_is_a_rate_between_samples() {
         let mut outcome = run("p2p", 1, 0, &[Some(1)]);
         let moment = |at_ms, messages, view| Moment { at_ms, nodes: 10, messages, view, ..Moment::default() };
         outcome.moments =

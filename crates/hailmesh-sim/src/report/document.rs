@@ -164,7 +164,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn what_is_no_report_is_refused_with_its_place() {
+    fn an_invalid_report_is_refused_with_the_error_position() {
         assert!(matches!(Report::from_json("{}"), Err(ReportError::Json { line: 1, .. })));
         let error = Report::from_json("{\n  \"scenario\": 5}").unwrap_err().to_string();
         assert!(error.contains("line 2"), "{error}");

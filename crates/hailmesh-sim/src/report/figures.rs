@@ -321,7 +321,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn a_dispatcher_says_nothing_and_sees_everything() {
+    fn a_dispatcher_has_no_traffic_and_a_full_view() {
         let figures = Figures::of(&run("batched:5", 10, 0, &[Some(1)]), 0.0);
         assert_eq!((figures.messages_per_ride, figures.view_share), (Some(0.0), Some(1.0)));
     }

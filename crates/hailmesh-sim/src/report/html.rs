@@ -37,7 +37,7 @@ pub fn html(report: &Report) -> String {
     let name = escape(&summary.scenario);
     let rss =
         summary.peak_rss_mib.map_or_else(String::new, |mib| format!(", {mib:.0} MiB of memory at most"));
-    // A String takes everything.
+    // Writing to a String cannot fail.
     let _ = write!(
         page,
         "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn a_map_with_more_than_lines_is_no_report() {
+    fn a_map_with_anything_but_lines_is_refused() {
         let mut report = report();
         report.map = Some(Map { roads: "M0 0\"><script>".to_owned(), ..Map::default() });
         assert!(Report::from_json(&report.to_json()).is_err());

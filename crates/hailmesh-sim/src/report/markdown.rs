@@ -13,7 +13,7 @@ pub fn markdown(report: &Report) -> String {
     let summary = &report.summary;
     let mut text = String::new();
     let rss = summary.peak_rss_mib.map_or_else(String::new, |mib| format!(", {mib:.0} MiB at most"));
-    // A String takes everything.
+    // Writing to a String cannot fail.
     let _ = write!(
         text,
         "# {}\n\n{} requests. {} runs took {:.1} s{rss}.\n\n```sh\n{}\n```\n\n",

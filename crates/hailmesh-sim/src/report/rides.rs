@@ -5,20 +5,20 @@ use std::fmt::Write as _;
 use crate::outcome::RunOutcome;
 
 /// The first line.
-const HEAD: &str = "policy,fleet,seed,request,requested_s,vehicle,matched_s,picked_up_s,dropped_s,wait_s,pickup_s,\
+const HEADER: &str = "policy,fleet,seed,request,requested_s,vehicle,matched_s,picked_up_s,dropped_s,wait_s,pickup_s,\
     pickup_m,trip_m,set_out,from,to\n";
 
 /// Every request of these runs as CSV; times in seconds of simulated time, roads in metres,
 /// places as numbers of junctions. What did not happen is empty.
 #[must_use]
 pub fn rides_csv<'a>(runs: impl IntoIterator<Item = &'a RunOutcome>) -> String {
-    let mut csv = HEAD.to_owned();
+    let mut csv = HEADER.to_owned();
     for run in runs {
         let names = format!("{},{},{}", run.policy, run.fleet, run.seed);
         for ride in &run.rides {
             let is_served = ride.picked_up_ms.is_some();
             let when_served = |text: String| if is_served { text } else { String::new() };
-            // A String takes everything.
+            // Writing to a String cannot fail.
             let _ = writeln!(
                 csv,
                 "{names},{},{},{},{},{},{},{},{},{},{},{},{},{}",

@@ -20,7 +20,7 @@ pub fn trips_geojson(run: &RunOutcome, roads: &Roads, boarding_ms: u64) -> Strin
     for ride in &run.rides {
         let Some(line) = line(ride, roads, boarding_ms) else { continue };
         let comma = if std::mem::take(&mut is_first) { "" } else { "," };
-        // A String takes everything.
+        // Writing to a String cannot fail.
         let _ = write!(
             text,
             "{comma}\n{{\"type\":\"Feature\",\"properties\":{{\"policy\":\"{}\",\"fleet\":{},\"seed\":{},\

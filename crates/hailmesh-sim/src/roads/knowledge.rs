@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_roads::{JunctionGraph, Network, Street, Vehicle};
-use hailmesh_types::Duration;
+use hailmesh_types::{Duration, GeoPoint};
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::DiGraph;
 use serde::Serialize;
@@ -51,19 +51,8 @@ impl Roads {
     /// When the map has no such part.
     pub fn of_map(map: Network, mean_kmh: u16) -> Result<Self, RoadsError> {
         let graph = hailmesh_roads::Roads::new(map.clone(), mean_kmh).junction_graph(Vehicle::Car);
-        let ends = graph.streets.iter().map(|street| (street.ends[0], street.ends[1]));
-        let parts = kosaraju_scc(&DiGraph::<(), ()>::from_edges(ends));
-        let mut kept = parts.into_iter().max_by_key(Vec::len).unwrap_or_default();
-        kept.sort_unstable();
-        let junction = |end: u32| u32::try_from(kept.binary_search(&end.into()).ok()?).ok().map(Junction);
-        let link = |street: &Street| {
-            let length_km = (street.length_m / 1_000.0).clamp(0.001, MAX_LINK_KM);
-            let speed_kmh = length_km * 3_600_000.0 / f64::from(street.time.as_millis().max(1));
-            let (from, to) = (junction(street.ends[0])?, junction(street.ends[1])?);
-            Some(Link { from, to, length_km, speed_kmh: speed_kmh.clamp(MIN_SPEED_KMH, MAX_SPEED_KMH) })
-        };
-        let points = kept.iter().map(|node| graph.junctions[node.index()]).collect();
-        let roads = Self::new(points, graph.streets.iter().filter_map(link).collect())?;
+        let (points, links) = largest_component(&graph);
+        let roads = Self::new(points, links)?;
         let knowledge = if map.has_speeds() { Knowledge::MapWithSpeeds } else { Knowledge::Map };
         Ok(Self { map: Some(Arc::new(map)), knowledge, ..roads })
     }
@@ -104,4 +93,21 @@ impl Roads {
         let junctions = (0..).take(self.len()).map(|number| self.point(Junction(number))).collect();
         JunctionGraph { junctions, streets: self.links().map(street).collect() }
     }
+}
+
+/// The junctions and links of the largest part of a graph in which each junction can be reached from each other.
+pub(crate) fn largest_component(graph: &JunctionGraph) -> (Vec<GeoPoint>, Vec<Link>) {
+    let ends = graph.streets.iter().map(|street| (street.ends[0], street.ends[1]));
+    let parts = kosaraju_scc(&DiGraph::<(), ()>::from_edges(ends));
+    let mut kept = parts.into_iter().max_by_key(Vec::len).unwrap_or_default();
+    kept.sort_unstable();
+    let junction = |end: u32| u32::try_from(kept.binary_search(&end.into()).ok()?).ok().map(Junction);
+    let link = |street: &Street| {
+        let length_km = (street.length_m / 1_000.0).clamp(0.001, MAX_LINK_KM);
+        let speed_kmh = length_km * 3_600_000.0 / f64::from(street.time.as_millis().max(1));
+        let (from, to) = (junction(street.ends[0])?, junction(street.ends[1])?);
+        Some(Link { from, to, length_km, speed_kmh: speed_kmh.clamp(MIN_SPEED_KMH, MAX_SPEED_KMH) })
+    };
+    let points = kept.iter().map(|node| graph.junctions[node.index()]).collect();
+    (points, graph.streets.iter().filter_map(link).collect())
 }

@@ -2,7 +2,7 @@
 
 use hailmesh_types::GeoPoint;
 
-use super::snap::DEGREE_M;
+use super::snap::METRES_PER_DEGREE;
 use super::{Drive, Junction, MAX_LINK_KM, MAX_SPEED_KMH, MIN_SPEED_KMH, RoadsError};
 
 const MAX_JUNCTIONS: u64 = 1 << 24;
@@ -44,7 +44,7 @@ impl Lattice {
         if block_m == 0 || f64::from(block_m) > MAX_LINK_KM * 1_000.0 {
             return refuse(format!("blocks of {block_m} m: expected 1 to 100000"));
         }
-        let north = f64::from(block_m) / DEGREE_M;
+        let north = f64::from(block_m) / METRES_PER_DEGREE;
         // The width of a degree is that of the middle of the city.
         let middle = south_west.lat() + north * f64::from(rows) / 2.0;
         let east = north / middle.to_radians().cos().abs().max(1e-3);

@@ -33,12 +33,13 @@ use std::sync::Arc;
 use hailmesh_types::GeoPoint;
 
 use cost::Cost;
+pub(crate) use knowledge::largest_component;
 pub use knowledge::{Knowledge, KnowledgeError};
 pub use lattice::Lattice;
 pub(crate) use network::MAX_JUNCTIONS;
 use network::Network;
 pub use network::{Link, MAX_LINK_KM, MAX_SPEED_KMH, MIN_SPEED_KMH};
-pub(crate) use snap::DEGREE_M;
+pub(crate) use snap::METRES_PER_DEGREE;
 
 /// The largest network whose table of all pairs is computed: 8 bytes a pair, so 512 MiB.
 pub const TABLE_JUNCTIONS: usize = 8_192;

@@ -7,23 +7,23 @@ use rstar::{PointDistance, RTree};
 use super::Junction;
 
 /// Metres of a degree of latitude on the sphere that [`GeoPoint::distance_m`] uses.
-pub(crate) const DEGREE_M: f64 = 6_371_008.8 * std::f64::consts::PI / 180.0;
+pub(crate) const METRES_PER_DEGREE: f64 = 6_371_008.8 * std::f64::consts::PI / 180.0;
 
 /// Tiles of the grid for each junction, and at most in all.
-const TILES_EACH: usize = 4;
+const TILES_PER_JUNCTION: usize = 4;
 const TILES_MAX: usize = 250_000;
 /// A tile with more junctions lists none, and the tree answers there. One junction far from a town makes
 /// the tiles so large that thousands of them would list the whole town.
-const LISTED_MAX: usize = 64;
+const TILE_JUNCTIONS_MAX: usize = 64;
 
-type Placed = GeomWithData<[f64; 2], Junction>;
+type IndexedJunction = GeomWithData<[f64; 2], Junction>;
 
 /// An index over the junctions of a network on a plane, in metres. Each tile of a grid lists the
 /// junctions that can be the nearest one to a place in it; the tree answers outside the grid.
 #[derive(Debug)]
 pub(super) struct Snap {
     plane: Plane,
-    tree: RTree<Placed>,
+    tree: RTree<IndexedJunction>,
     /// South-west corner of the grid.
     corner: [f64; 2],
     /// Length of a tile's side.
@@ -31,7 +31,7 @@ pub(super) struct Snap {
     columns: usize,
     /// Where the junctions of each tile end in `listed`.
     ends: Vec<u32>,
-    listed: Vec<Placed>,
+    listed: Vec<IndexedJunction>,
 }
 
 impl Snap {
@@ -44,7 +44,7 @@ impl Snap {
         let tree = RTree::bulk_load(placed.collect());
         let (corner, far) = (tree.root().envelope().lower(), tree.root().envelope().upper());
         let [width, height] = [far[0] - corner[0], far[1] - corner[1]];
-        let tiles = (points.len() * TILES_EACH).min(TILES_MAX);
+        let tiles = (points.len() * TILES_PER_JUNCTION).min(TILES_MAX);
         // A network may be one junction, or one straight road.
         let side = (width * height / tiles as f64).sqrt().max(width.max(height) / tiles as f64).max(1.0);
         let count = |length: f64| (length / side) as usize + 1;
@@ -58,8 +58,9 @@ impl Snap {
             // No place is farther than half a diagonal from the middle. A millimetre is for rounding.
             let reach = nearest.distance_2(&middle).sqrt() + diagonal + 0.001;
             let start = snap.listed.len();
-            snap.listed.extend(snap.tree.locate_within_distance(middle, reach * reach).take(LISTED_MAX + 1));
-            if snap.listed.len() - start > LISTED_MAX {
+            snap.listed
+                .extend(snap.tree.locate_within_distance(middle, reach * reach).take(TILE_JUNCTIONS_MAX + 1));
+            if snap.listed.len() - start > TILE_JUNCTIONS_MAX {
                 snap.listed.truncate(start);
             }
             snap.ends.push(u32::try_from(snap.listed.len()).expect("some for each tile"));
@@ -70,7 +71,7 @@ impl Snap {
     /// The junction nearest to a place; of several the first.
     pub(super) fn nearest(&self, point: GeoPoint) -> Junction {
         let place = self.plane.place(point);
-        let first = |found: &mut dyn Iterator<Item = &Placed>| {
+        let first = |found: &mut dyn Iterator<Item = &IndexedJunction>| {
             let nearest = found.map(|one| (one.distance_2(&place), one.data));
             nearest.min_by(|a, b| a.0.total_cmp(&b.0).then(a.1.cmp(&b.1))).map(|(_, junction)| junction)
         };
@@ -80,7 +81,7 @@ impl Snap {
     }
 
     /// The junctions that can be the nearest one to a place in the grid.
-    fn tile(&self, place: [f64; 2]) -> Option<&[Placed]> {
+    fn tile(&self, place: [f64; 2]) -> Option<&[IndexedJunction]> {
         let [column, row] = [0, 1].map(|axis| (place[axis] - self.corner[axis]) / self.side);
         if column < 0.0 || row < 0.0 || column >= self.columns as f64 {
             return None;
@@ -115,6 +116,9 @@ impl Plane {
     }
 
     fn place(self, point: GeoPoint) -> [f64; 2] {
-        [(point.lon() - self.lon) * self.east * DEGREE_M, (point.lat() - self.lat) * DEGREE_M]
+        [
+            (point.lon() - self.lon) * self.east * METRES_PER_DEGREE,
+            (point.lat() - self.lat) * METRES_PER_DEGREE,
+        ]
     }
 }

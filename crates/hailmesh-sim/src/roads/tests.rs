@@ -187,7 +187,7 @@ fn a_uniform_speed_replaces_every_speed() {
 }
 
 #[test]
-fn what_is_not_a_network_is_refused_by_name() {
+fn invalid_networks_are_refused_with_the_reason() {
     let (points, _) = random(5, 3);
     let link = |from, to, length_km, speed_kmh| Link {
         from: Junction(from),

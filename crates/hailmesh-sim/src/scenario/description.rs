@@ -46,7 +46,7 @@ pub enum Source {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Written {
+struct RawDescription {
     name: Option<String>,
     folder: Option<String>,
     grid: Option<GridCity>,
@@ -71,7 +71,7 @@ impl Description {
     pub fn from_toml(file: &str, text: &str) -> Result<Self, ScenarioError> {
         let refuse = |reason: String| ScenarioError::Toml { file: file.to_owned(), reason };
         DESCRIPTION_LIMIT.check(text.len() as u64).map_err(|error| refuse(error.to_string()))?;
-        let written: Written = toml::from_str(text).map_err(|error| refuse(explain(text, &error)))?;
+        let written: RawDescription = toml::from_str(text).map_err(|error| refuse(explain(text, &error)))?;
         let source = match (written.folder, written.grid) {
             (Some(folder), None) => Source::Folder(folder),
             (None, Some(grid)) => Source::Grid(grid),

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use hailmesh_types::GeoPoint;
 
-use super::left_out::Sieve;
+use super::left_out::RowFilter;
 use super::sheet::{Row, Sheet};
 use super::{
     BOARDING_MS, DRAIN_MS, LeftOut, PATIENCE_MS, Scenario, ScenarioError, TripRequest, VehicleStart,
@@ -44,7 +44,7 @@ const MAX_T_S: f64 = 31_536_000.0;
 /// A place farther from every junction is not on these roads, metres. Nearer ones are served
 /// by nodes and dispatchers alike; from far away nodes hear nothing of each other, while a
 /// dispatcher would pick all of them up at the edge of the city.
-const FAR_M: f64 = 5_000.0;
+const SNAP_DISTANCE_MAX_M: f64 = 5_000.0;
 
 impl Scenario {
     /// Reads a scenario folder. `folder` names it in errors; `uniform_speed_kmh` replaces
@@ -205,7 +205,7 @@ type Rows<T> = (Vec<T>, Vec<LeftOut>);
 
 fn read_requests(file: String, reader: impl Read, roads: &Roads) -> Result<Rows<TripRequest>, ScenarioError> {
     let mut requests: Vec<TripRequest> = Vec::new();
-    let mut sieve = Sieve::default();
+    let mut sieve = RowFilter::default();
     let mut previous: Option<(f64, String)> = None;
     let columns = ["request_id", "t_s", "o_lat", "o_lon", "d_lat", "d_lon", "passengers"];
     let mut sheet = Sheet::open(&file, reader, &columns)?;
@@ -239,7 +239,7 @@ fn read_vehicles(
     roads: &Roads,
 ) -> Result<Rows<VehicleStart>, ScenarioError> {
     let mut vehicles = Vec::new();
-    let mut sieve = Sieve::default();
+    let mut sieve = RowFilter::default();
     let mut sheet = Sheet::open(&file, reader, &["vehicle_id", "lat", "lon", "seats"])?;
     while let Some(row) = sheet.next()? {
         let (point, seats) = (row.point("lat", "lon")?, row.people("seats")?);
@@ -257,11 +257,11 @@ fn junction(roads: &Roads, file: &str, line: u64, point: GeoPoint) -> Result<Jun
         (junction, roads.point(junction).distance_m(point))
     };
     let (junction, metres) = nearest(point);
-    if metres <= FAR_M {
+    if metres <= SNAP_DISTANCE_MAX_M {
         return Ok(junction);
     }
     let shown = |point: GeoPoint| format!("{},{}", point.lat(), point.lon());
-    let meant = point.swapped().filter(|point| nearest(*point).1 <= FAR_M);
+    let meant = point.swapped().filter(|point| nearest(*point).1 <= SNAP_DISTANCE_MAX_M);
     Err(ScenarioError::FarFromRoads {
         file: file.to_owned(),
         line,
@@ -269,7 +269,7 @@ fn junction(roads: &Roads, file: &str, line: u64, point: GeoPoint) -> Result<Jun
         km: metres / 1_000.0,
         expected: match meant {
             Some(meant) => format!("did you mean {}? Latitude and longitude are exchanged", shown(meant)),
-            None => format!("expected a place within {} km of {NODES}", FAR_M / 1_000.0),
+            None => format!("expected a place within {} km of {NODES}", SNAP_DISTANCE_MAX_M / 1_000.0),
         },
     })
 }

@@ -1,7 +1,7 @@
 //! What a file is that is not what was asked for, told by how it begins.
 
 /// Beginnings and their names. Text is compared in small letters, after blanks.
-const FORMS: [(&[u8], Form); 14] = [
+const FILE_SIGNATURES: [(&[u8], Form); 14] = [
     (b"\x1f\x8b", Form::Packed("gzip")),
     (b"BZh", Form::Packed("bzip2")),
     (b"\xfd7zXZ", Form::Packed("xz")),
@@ -36,7 +36,7 @@ fn form(start: &[u8]) -> Option<Form> {
         start.starts_with(with)
             || text.get(..with.len()).is_some_and(|start| start.eq_ignore_ascii_case(with))
     };
-    FORMS.iter().find(|(with, _)| begins(with)).map(|&(_, form)| form)
+    FILE_SIGNATURES.iter().find(|(with, _)| begins(with)).map(|&(_, form)| form)
 }
 
 /// What is wrong with the beginning of a table, and what to do.
@@ -62,19 +62,19 @@ pub(crate) fn not_csv(start: &[u8]) -> Option<String> {
 
 /// The same for a map.
 pub(crate) fn not_pbf(start: &[u8]) -> Option<String> {
-    const CONVERT: &str = "`osmium cat FILE -o CITY.osm.pbf` makes one of it";
-    const DOWNLOAD: &str = "download.geofabrik.de and extract.bbbike.org have extracts in this form";
+    const CONVERT_HINT: &str = "`osmium cat FILE -o CITY.osm.pbf` makes one of it";
+    const DOWNLOAD_HINT: &str = "download.geofabrik.de and extract.bbbike.org have extracts in this form";
     let (what, how) = match form(start)? {
-        Form::Xml => ("OSM XML".to_owned(), CONVERT),
-        Form::O5m => ("an .o5m file".to_owned(), CONVERT),
+        Form::Xml => ("OSM XML".to_owned(), CONVERT_HINT),
+        Form::O5m => ("an .o5m file".to_owned(), CONVERT_HINT),
         // As a rule packed XML, which osmium reads by its name.
-        Form::Packed(packer @ ("gzip" | "bzip2")) => (format!("packed with {packer}"), CONVERT),
+        Form::Packed(packer @ ("gzip" | "bzip2")) => (format!("packed with {packer}"), CONVERT_HINT),
         Form::Packed(packer) => (format!("packed with {packer}"), "unpack it first"),
         Form::Zip => ("a ZIP archive".to_owned(), "unpack it first"),
-        Form::Page => ("a web page".to_owned(), DOWNLOAD),
-        Form::Json => ("JSON".to_owned(), DOWNLOAD),
-        Form::Parquet => ("a Parquet file".to_owned(), DOWNLOAD),
-        Form::Pdf => ("a PDF file".to_owned(), DOWNLOAD),
+        Form::Page => ("a web page".to_owned(), DOWNLOAD_HINT),
+        Form::Json => ("JSON".to_owned(), DOWNLOAD_HINT),
+        Form::Parquet => ("a Parquet file".to_owned(), DOWNLOAD_HINT),
+        Form::Pdf => ("a PDF file".to_owned(), DOWNLOAD_HINT),
     };
     Some(format!("this is {what}; a .osm.pbf file is needed: {how}"))
 }

@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use super::number::count;
 use super::{BOARDING_MS, DRAIN_MS, PATIENCE_MS, Scenario, ScenarioError, TripRequest, VehicleStart};
-use crate::roads::{DEGREE_M, Junction, Lattice, Link, Roads};
+use crate::roads::{Junction, Lattice, Link, METRES_PER_DEGREE, Roads};
 
 /// A city of right angles. Everything has a default: a downtown of 6 × 4 km with 200 cars
 /// and 600 riders an hour.
@@ -103,7 +103,7 @@ impl Default for GridCity {
 /// Shorter trips are walked, metres as the crow flies.
 const MIN_TRIP_M: f64 = 500.0;
 /// Tries to find a trip that is long enough before any two junctions will do.
-const TRIES: u32 = 64;
+const TRIP_TRIES_MAX: u32 = 64;
 const SEATS: u8 = 4;
 /// Most junctions with one-way streets, whose fastest paths are prepared one by one.
 const ONE_WAY_JUNCTIONS_MAX: u32 = 500_000;
@@ -149,7 +149,7 @@ impl GridCity {
     /// # Errors
     /// When a parameter is out of its range.
     pub fn generate_on(&self, roads: Roads, centre: GeoPoint) -> Result<Scenario, ScenarioError> {
-        let half = |blocks: u32| f64::from(blocks) * f64::from(self.block_m) / 2.0 / DEGREE_M;
+        let half = |blocks: u32| f64::from(blocks) * f64::from(self.block_m) / 2.0 / METRES_PER_DEGREE;
         let lat = centre.lat() - half(self.blocks_y);
         let lon = centre.lon() - half(self.blocks_x) / centre.lat().to_radians().cos();
         Self { lat, lon, ..self.clone() }.populate(Some(roads))
@@ -161,7 +161,7 @@ impl GridCity {
         let corner = GeoPoint::from_degrees(self.lat, self.lon)
             .map_err(|error| refuse("lat, lon", format!("{}, {}", self.lat, self.lon), &error.to_string()))?;
         let size = (self.blocks_x + 1, self.blocks_y + 1);
-        let speeds = (self.speed_kmh, self.speed_kmh * AVENUE);
+        let speeds = (self.speed_kmh, self.speed_kmh * AVENUE_SPEED_FACTOR);
         let lattice = Lattice::new(corner, size, self.block_m, speeds)?;
         let roads = match roads {
             Some(roads) => roads,
@@ -233,28 +233,33 @@ impl GridCity {
         let (columns, rows) = lattice.size();
         let junction = |column: u32, row: u32| Junction(row * columns + column);
         let mut links = Vec::new();
-        let mut add = |from: Junction, to: Junction, kmh: f64, ways: Ways| {
+        let mut add = |from: Junction, to: Junction, kmh: f64, ways: Directions| {
             let length_km = f64::from(self.block_m) / 1_000.0;
             let mut link = |from, to| {
                 let speed_kmh = kmh * rng.random_range(0.8..=1.2);
                 links.push(Link { from, to, length_km, speed_kmh });
             };
-            if ways != Ways::Backward {
+            if ways != Directions::Backward {
                 link(from, to);
             }
-            if ways != Ways::Forward {
+            if ways != Directions::Forward {
                 link(to, from);
             }
         };
         for row in 0..rows {
             for column in 0..columns {
                 if column + 1 < columns {
-                    let ways = Ways::of(row, rows);
+                    let ways = Directions::of(row, rows);
                     add(junction(column, row), junction(column + 1, row), self.speed_kmh, ways);
                 }
                 if row + 1 < rows {
-                    let ways = Ways::of(column, columns);
-                    add(junction(column, row), junction(column, row + 1), self.speed_kmh * AVENUE, ways);
+                    let ways = Directions::of(column, columns);
+                    add(
+                        junction(column, row),
+                        junction(column, row + 1),
+                        self.speed_kmh * AVENUE_SPEED_FACTOR,
+                        ways,
+                    );
                 }
             }
         }
@@ -265,16 +270,16 @@ impl GridCity {
 }
 
 /// Speed on avenues over that on streets.
-const AVENUE: f64 = 1.25;
+const AVENUE_SPEED_FACTOR: f64 = 1.25;
 
 #[derive(Clone, Copy, PartialEq)]
-enum Ways {
+enum Directions {
     Forward,
     Backward,
     Both,
 }
 
-impl Ways {
+impl Directions {
     /// Of street or avenue number `index` of `count`: the outer ones go both ways, so that
     /// there is always a way round; those between alternate.
     const fn of(index: u32, count: u32) -> Self {
@@ -324,7 +329,7 @@ impl Places<'_> {
 
     fn request(&self, t_ms: u64, rng: &mut ChaCha8Rng) -> TripRequest {
         let commute = rng.random::<f64>() < self.city.commute;
-        let mut left = TRIES;
+        let mut left = TRIP_TRIES_MAX;
         let (from, to) = loop {
             let from = self.somewhere(rng, !commute);
             let to = if commute { self.at_centre(rng) } else { self.somewhere(rng, false) };

@@ -28,18 +28,18 @@ impl fmt::Display for LeftOut {
 }
 
 /// A file is not read to its end once it has so many more bad rows than good ones.
-const BAD_LEAD_MAX: u64 = 1_000_000;
+const EXCESS_BAD_ROWS_MAX: u64 = 1_000_000;
 
 /// Takes the good rows of a file and counts the others.
 #[derive(Default)]
-pub(crate) struct Sieve {
+pub(crate) struct RowFilter {
     taken: u64,
     bad: u64,
     first: Option<ScenarioError>,
     left_out: Vec<LeftOut>,
 }
 
-impl Sieve {
+impl RowFilter {
     /// The row, if it is good.
     ///
     /// # Errors
@@ -61,7 +61,7 @@ impl Sieve {
         }
         self.bad += 1;
         let first = self.first.get_or_insert(error);
-        if self.bad > self.taken + BAD_LEAD_MAX { Err(first.clone()) } else { Ok(None) }
+        if self.bad > self.taken + EXCESS_BAD_ROWS_MAX { Err(first.clone()) } else { Ok(None) }
     }
 
     /// What was left out.

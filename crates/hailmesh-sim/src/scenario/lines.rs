@@ -124,14 +124,14 @@ struct Utf16<R> {
 
 impl<R: Read> Utf16<R> {
     /// Bytes that are decoded at a time.
-    const PIECE: usize = 8_192;
+    const CHUNK_BYTES: usize = 8_192;
 
     fn decode_piece(&mut self) -> io::Result<()> {
-        let mut bytes = Vec::with_capacity(Self::PIECE);
-        self.reader.by_ref().take(Self::PIECE as u64).read_to_end(&mut bytes)?;
+        let mut bytes = Vec::with_capacity(Self::CHUNK_BYTES);
+        self.reader.by_ref().take(Self::CHUNK_BYTES as u64).read_to_end(&mut bytes)?;
         let read = bytes.chunks_exact(2).map(|pair| (self.unit)([pair[0], pair[1]]));
         let mut units: Vec<u16> = self.half.into_iter().chain(read).collect();
-        self.half = units.pop_if(|last| bytes.len() == Self::PIECE && (0xd800..0xdc00).contains(last));
+        self.half = units.pop_if(|last| bytes.len() == Self::CHUNK_BYTES && (0xd800..0xdc00).contains(last));
         self.decoded = Cursor::new(String::from_utf16_lossy(&units));
         Ok(())
     }
@@ -151,7 +151,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_character_may_lie_across_two_pieces_and_a_pipe_has_a_limit_too() {
+    fn a_character_may_span_two_chunks_and_a_pipe_has_a_limit_too() {
         let text = format!("x{}", "🚕".repeat(5_000));
         let wide: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
         let mut lines = Lines::open(wide.as_slice(), FileLimit::kib(20)).unwrap();

@@ -27,7 +27,7 @@ pub use grid::{Centre, GridCity};
 pub use left_out::LeftOut;
 
 pub(crate) use form::not_pbf;
-pub(crate) use left_out::Sieve;
+pub(crate) use left_out::RowFilter;
 pub(crate) use lines::Limited;
 pub(crate) use sheet::{Row, Sheet};
 

@@ -7,12 +7,12 @@ use serde::de::{self, Deserializer, Unexpected, Visitor};
 
 /// What stands between the whole part of a number and its fraction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Mark {
+pub(super) enum DecimalMark {
     Point,
     Comma,
 }
 
-impl Mark {
+impl DecimalMark {
     /// The mark of a number with a fraction that can be read in one way only.
     pub(super) fn of(text: &str) -> Option<Self> {
         let (mark, _) = readings(text).filter(|(_, [first, second])| first.is_none() || second.is_none())?;
@@ -38,7 +38,7 @@ impl Mark {
 /// decimal mark is the point, and 3700 is allowed.
 pub(super) fn decimal(
     text: &str,
-    row: impl Fn() -> Option<Mark>,
+    row: impl Fn() -> Option<DecimalMark>,
     allowed: impl Fn(f64) -> bool,
 ) -> Option<f64> {
     // Most numbers are plain, and their fraction is no group of three digits.
@@ -54,7 +54,11 @@ pub(super) fn decimal(
 
 /// A whole number in a range: `7`, `7.0`, `7,00`, `7.0e+00`, `7 000`. Where both 1 and 1000 are in the range,
 /// `1.000` needs a row that shows its decimal mark.
-pub(super) fn whole(text: &str, row: impl Fn() -> Option<Mark>, range: RangeInclusive<u64>) -> Option<u64> {
+pub(super) fn whole(
+    text: &str,
+    row: impl Fn() -> Option<DecimalMark>,
+    range: RangeInclusive<u64>,
+) -> Option<u64> {
     if let Ok(number) = text.parse() {
         return range.contains(&number).then_some(number);
     }
@@ -74,8 +78,8 @@ fn exact(plain: &str) -> Option<u64> {
 }
 
 /// The likelier decimal mark of a number; the number as Rust reads it with that mark, and with the other one.
-fn readings(text: &str) -> Option<(Mark, [Option<String>; 2])> {
-    let last = if text.rfind(',') > text.rfind('.') { Mark::Comma } else { Mark::Point };
+fn readings(text: &str) -> Option<(DecimalMark, [Option<String>; 2])> {
+    let last = if text.rfind(',') > text.rfind('.') { DecimalMark::Comma } else { DecimalMark::Point };
     [last, last.other()].into_iter().find_map(|mark| {
         let first = plain(text, mark)?;
         let second = plain(text, mark.other()).filter(|second| *second != first);
@@ -84,7 +88,7 @@ fn readings(text: &str) -> Option<(Mark, [Option<String>; 2])> {
 }
 
 /// A number with this decimal mark, and perhaps with its digits in groups, as Rust reads it.
-fn plain(text: &str, mark: Mark) -> Option<String> {
+fn plain(text: &str, mark: DecimalMark) -> Option<String> {
     let (sign, digits) = match text.strip_prefix(['-', '\u{2212}', '\u{2013}']) {
         Some(digits) => ("-", digits),
         None => ("", text.strip_prefix('+').unwrap_or(text)),

@@ -6,7 +6,7 @@ use csv_core::{Reader, ReaderBuilder};
 use hailmesh_types::{FileLimit, GeoPoint};
 
 use super::lines::Lines;
-use super::number::{self, Mark};
+use super::number::{self, DecimalMark};
 use super::{ScenarioError, TABLE_LIMIT};
 use crate::quoted::quoted;
 
@@ -189,7 +189,7 @@ impl<'a> Sheet<'a> {
         let Self { file, lines, splitter, indices, columns, .. } = self;
         let line = lines.number();
         // A row that is too short was cut off; one with more than empty fields beyond the
-        // header has a separator too many, and who knows where.
+        // header has a separator too many, at an unknown place.
         if splitter.written < *columns || splitter.fields > *columns {
             let found = splitter.written as u64;
             return Err(ScenarioError::Fields { file: file.clone(), line, found, expected: *columns as u64 });
@@ -238,7 +238,7 @@ impl Splitter {
         }
         let start = if index == 0 { 0 } else { self.ends[index - 1] };
         let text = std::str::from_utf8(&self.text[start..self.ends[index]]).unwrap_or_default();
-        // A quote after a blank is none for the reader.
+        // The CSV reader does not treat a quote after a space as a quote.
         text.trim().trim_matches('"').trim()
     }
 }
@@ -295,8 +295,9 @@ impl Row<'_> {
     }
 
     /// The decimal mark of the row, if its numbers show just one.
-    fn mark(&self) -> Option<Mark> {
-        let mut marks = self.indices.iter().filter_map(|&(_, index)| Mark::of(self.fields.field(index)));
+    fn mark(&self) -> Option<DecimalMark> {
+        let mut marks =
+            self.indices.iter().filter_map(|&(_, index)| DecimalMark::of(self.fields.field(index)));
         marks.next().filter(|first| marks.all(|mark| mark == *first))
     }
 

@@ -77,9 +77,9 @@ const IMPORT_HELP: &str = "\
 A scenario folder needs roads and demand. Import the roads first, then the demand into the same
 folder.
 
-Roads that are closed to a car with a passenger are left out, and no car passes a bollard, a block or
-a locked or private gate. Ferries and turn restrictions are ignored. Other forms of maps become
-a .osm.pbf file with `osmium cat FILE -o CITY.osm.pbf`.
+The roads are those that `hailmesh map import` finds for cars, with their speeds without traffic. Cars
+obey turn restrictions, and pass no bollard, block or locked or private gate. Ferries are ignored. Other
+forms of maps become a .osm.pbf file with `osmium cat FILE -o CITY.osm.pbf`.
 
 Tables may be in UTF-8 or UTF-16, with commas, semicolons, tabs or what a first line sep= names. A wrong
 row is left out; each reason is printed with the number of rows and the first of them. When most rows
@@ -435,7 +435,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shares_and_spans() {
+    fn parses_shares_and_spans() {
         assert_eq!((share("0.05"), share("5%")), (Ok(0.05), Ok(0.05)));
         assert_eq!((churn("0.05/min"), churn("0")), (Ok(0.05), Ok(0.0)));
         assert_eq!(latency("50ms..200ms"), Ok(Latency { least_ms: 50, most_ms: 200 }));

@@ -7,7 +7,7 @@ use super::{Dispatcher, Event, NONE};
 use crate::policy::Rule;
 
 /// A rider gets another car only if that is there this much earlier, milliseconds.
-const CHANGE_MS: u64 = 5_000;
+const REMATCH_GAIN_MIN_MS: u64 = 5_000;
 
 impl Dispatcher<'_> {
     /// Runs to the end.
@@ -130,7 +130,7 @@ impl Dispatcher<'_> {
             Rule::NearestPair { .. } => assign::nearest_first(pairs, requests, cars),
             Rule::Rematch { .. } => {
                 let is_other = |pair: &&mut Pair| car_of(pair.request) != Some(self.idle[pair.car as usize]);
-                pairs.iter_mut().filter(is_other).for_each(|pair| pair.cost += CHANGE_MS);
+                pairs.iter_mut().filter(is_other).for_each(|pair| pair.cost += REMATCH_GAIN_MIN_MS);
                 assign::least_total_keeping(pairs, requests, cars, |request| car_of(request).is_some())
             }
             Rule::Batched { .. } | Rule::FirstCome => assign::least_total(pairs, requests, cars),

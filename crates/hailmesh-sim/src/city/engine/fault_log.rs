@@ -10,18 +10,18 @@ use hailmesh_types::PeerKey;
 use super::Engine;
 use crate::checker::{Journal, Parties, Settled, settled};
 use crate::city::fault::FaultCounts;
-use crate::city::host::{Arrival, EXCHANGE_MS};
+use crate::city::host::{Arrival, EXCHANGE_TIMEOUT_MS};
 use crate::city::link::is_cut;
 use crate::city::shard::Shard;
 
 /// Drift from which on a clock counts as wrong, parts per million.
-const DRIFTING_PPM: u64 = 5_000;
+const DRIFT_THRESHOLD_PPM: u64 = 5_000;
 
 /// Kept between windows.
 #[derive(Default)]
 pub(super) struct FaultLog {
     pub(super) counts: FaultCounts,
-    /// When an exchange began: it is over [`EXCHANGE_MS`] later.
+    /// When an exchange began: it is over [`EXCHANGE_TIMEOUT_MS`] later.
     asked: BTreeMap<(u32, u32, OutboundId), u64>,
     /// Where every host is reached.
     addresses: BTreeMap<u32, u32>,
@@ -155,7 +155,7 @@ impl Engine {
     /// When the asker gave up, if the answer arrives after that.
     pub(super) fn too_late(&mut self, to: u32, run: u32, ask: OutboundId, arrives_ms: u64) -> Option<u64> {
         let log = self.fault_log.as_mut()?;
-        let over_ms = log.asked.remove(&(to, run, ask))? + EXCHANGE_MS;
+        let over_ms = log.asked.remove(&(to, run, ask))? + EXCHANGE_TIMEOUT_MS;
         let late = arrives_ms > over_ms;
         log.counts.timed_out += u64::from(late);
         late.then_some(over_ms)
@@ -166,7 +166,7 @@ impl Engine {
         let Some(log) = self.fault_log.as_ref() else { return (Settled::default(), FaultCounts::default()) };
         let mut counts = log.counts;
         for host in shards.iter().flat_map(Shard::hosts) {
-            counts.drifting += u64::from(host.clock.drift_ppm.unsigned_abs() > DRIFTING_PPM);
+            counts.drifting += u64::from(host.clock.drift_ppm.unsigned_abs() > DRIFT_THRESHOLD_PPM);
             if let Some(market) = host.market.as_ref() {
                 counts.capped += market.admission_stats().count(Stop::Full);
             }

@@ -6,10 +6,10 @@ use hailmesh_wire::{AnyStatement, Heard, Topic, message_id};
 
 use super::Engine;
 use crate::city::decoded;
-use crate::city::host::{Arrival, Gossiped};
+use crate::city::host::{Arrival, GossipMessage};
 use crate::city::hostile::is_sound;
 use crate::city::link::Draws;
-use crate::city::shard::{Shard, Spread};
+use crate::city::shard::{Broadcast, Shard};
 
 impl Engine {
     pub(super) fn joined(&mut self, shards: &mut [Shard], at_ms: u64, from: u32, topic: Topic) {
@@ -36,9 +36,9 @@ impl Engine {
         let heard = decoded::read(bytes);
         self.note_offer(at_ms, from, &topic, &heard);
         let passes_on = self.shared.hostile(from).is_none() || is_sound(&heard, &*self.shared.signatures);
-        let message = Gossiped { from, topic, heard, id, at_ms, passes_on };
+        let message = GossipMessage { from, topic, heard, id, at_ms, passes_on };
         let listeners = u32::try_from(listeners).unwrap_or(u32::MAX);
-        self.gossip.push(Spread { message, order: self.order, listeners });
+        self.gossip.push(Broadcast { message, order: self.order, listeners });
     }
 
     /// Notes which offers are live, so that the view of a node can be compared with all of them.

@@ -4,21 +4,21 @@ use std::collections::BTreeMap;
 
 use hailmesh_market::SideState;
 
-use super::{Engine, WARM_MS};
+use super::{Engine, WARM_UP_MS};
 use crate::city::shard::Shard;
 use crate::outcome::Moment;
 
 /// How often views and bounds are looked at.
-pub(super) const SAMPLE_MS: u64 = 30_000;
+pub(super) const SAMPLE_INTERVAL_MS: u64 = 30_000;
 /// One host out of so many is asked for its view.
-const SAMPLE_EVERY: u64 = 16;
+const HOSTS_PER_SAMPLE: u64 = 16;
 /// An offer this young may still be on its way.
-const SETTLED_MS: u64 = 2_000;
+const PROPAGATION_MS: u64 = 2_000;
 
 impl Engine {
     /// Looks at views, bounds and holds.
     pub(super) fn sample(&mut self, shards: &mut [Shard], at_ms: u64) {
-        let turn = at_ms / SAMPLE_MS;
+        let turn = at_ms / SAMPLE_INTERVAL_MS;
         let view_before = self.view;
         let mut held = BTreeMap::new();
         self.checker.now_ms = at_ms;
@@ -26,7 +26,7 @@ impl Engine {
         for shard in shards.iter() {
             for host in shard.hosts() {
                 let Some(market) = host.market.as_ref() else { continue };
-                if !(u64::from(host.id) + turn).is_multiple_of(SAMPLE_EVERY)
+                if !(u64::from(host.id) + turn).is_multiple_of(HOSTS_PER_SAMPLE)
                     && !self.held.contains_key(&host.id)
                 {
                     continue;
@@ -52,12 +52,14 @@ impl Engine {
                 }
                 let there = host.topics.iter().filter_map(|topic| self.offers.get(topic)).map(|offers| {
                     let settled = |(author, (since, until)): &(&u32, &(u64, u64))| {
-                        **author != host.id && *since + SETTLED_MS <= at_ms && *until > at_ms
+                        **author != host.id && *since + PROPAGATION_MS <= at_ms && *until > at_ms
                     };
                     offers.iter().filter(settled).count()
                 });
                 let there: usize = there.sum();
-                if there > 0 && host.started_ms + self.shared.settings.rider_lead_ms.min(SAMPLE_MS) <= at_ms {
+                if there > 0
+                    && host.started_ms + self.shared.settings.rider_lead_ms.min(SAMPLE_INTERVAL_MS) <= at_ms
+                {
                     #[expect(clippy::cast_precision_loss, reason = "counts of offers")]
                     let share = (known as f64 / there as f64).min(1.0);
                     self.view.0 += share;
@@ -89,7 +91,7 @@ impl Engine {
         let view = (seen > 0).then(|| (1_000.0 * share / seen as f64).round() as u16);
         let count = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
         self.moments.push(Moment {
-            at_ms: at_ms.saturating_sub(WARM_MS),
+            at_ms: at_ms.saturating_sub(WARM_UP_MS),
             nodes: count(up().count()),
             listening: up().map(|host| host.topics.len() as u64).sum(),
             cars: count(cars),

@@ -1,13 +1,16 @@
-//! The command line and its help texts, for clap.
+//! The command line and its help texts, for clap. New subcommands and flags of closed types go into
+//! `cli/extensions.rs`.
 
 pub mod app;
 pub(crate) mod backup;
+mod command_line;
 pub mod coop;
+pub(crate) mod extensions;
 pub mod history;
 pub mod member;
 pub mod notes;
 pub mod offer;
-pub(crate) mod paths;
+mod paths;
 pub mod place;
 mod ride;
 pub mod sim;
@@ -22,12 +25,14 @@ use clap::{ArgAction, Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use hailmesh_types::{Class, Place};
 
+pub use self::command_line::CommandLine;
+use self::extensions::WithExtensions as _;
 use self::place::position;
 pub use self::ride::{ListArgs, RideAction, RideIdArg};
 use crate::telemetry::LogFormat;
 
 /// The groups of commands in `--help`. A test checks that no command is missing.
-const GROUPS: &str = "\
+const COMMAND_GROUPS_HELP: &str = "\
 RUN A NODE
   driver       offer rides: hailmesh driver --at 40.7580,-73.9855
   rider        run a rider node, for `hailmesh ride` and other programs
@@ -68,7 +73,7 @@ MANAGE
   man          print manual pages
   openapi      print the OpenAPI document of the local API";
 
-const TEMPLATE: &str = "\
+const HELP_TEMPLATE: &str = "\
 {about-with-newline}
 {usage-heading} {usage}
 
@@ -77,7 +82,7 @@ const TEMPLATE: &str = "\
 Options:
 {options}{after-help}";
 
-const AFTER: &str = "\
+const AFTER_HELP: &str = "\
 Every key of the configuration is also a variable HAILMESH_<SECTION>__<KEY>, such as
 HAILMESH_NETWORK__NAME or HAILMESH_DRIVER__TARIFF__BASE. Flags win over variables, variables over
 the file config.toml of the home, the file over the defaults.
@@ -91,9 +96,9 @@ Exit codes: 0 ok, 1 failed, 2 usage, 3 node not reachable, 4 no match, declined 
 #[command(
     name = "hailmesh",
     version,
-    help_template = TEMPLATE,
-    before_help = GROUPS,
-    after_help = AFTER,
+    help_template = HELP_TEMPLATE,
+    before_help = COMMAND_GROUPS_HELP,
+    after_help = AFTER_HELP,
     max_term_width = 110
 )]
 pub struct Cli {
@@ -163,13 +168,13 @@ pub struct Global {
 
 /// The commands.
 #[derive(Debug, Subcommand)]
+#[command(with_extensions())]
 pub enum Command {
     /// Run a driver node and offer rides.
     Driver(DriverArgs),
     /// Run a rider node, for `hailmesh ride` and other programs.
     Rider(RiderArgs),
     /// Run a public node, through which others connect; it has no rides.
-    #[command(args = web::WebArgs::flags())]
     Relay,
     /// Open the node in a browser; starts a rider if none runs, or a driver with --drive.
     App(app::AppArgs),
@@ -520,7 +525,7 @@ mod tests {
         command.clone().debug_assert();
         for sub in command.get_subcommands() {
             let entry = format!("\n  {} ", sub.get_name());
-            assert!(GROUPS.contains(&entry), "{} is missing in the help", sub.get_name());
+            assert!(COMMAND_GROUPS_HELP.contains(&entry), "{} is missing in the help", sub.get_name());
         }
     }
 
@@ -543,7 +548,7 @@ mod tests {
     }
 
     #[test]
-    fn short_variables_are_no_keys() {
+    fn variables_of_flags_do_not_look_like_configuration_keys() {
         // HAILMESH_A__B is a key of the configuration, so the variable of another flag must
         // not have this form.
         fn check(command: &clap::Command) {
@@ -558,7 +563,7 @@ mod tests {
     }
 
     #[test]
-    fn distances() {
+    fn parses_distances() {
         assert_eq!(radius("500m"), Ok(500));
         assert_eq!(radius("2km"), Ok(2_000));
         assert_eq!(radius("1.5km"), Ok(1_500));

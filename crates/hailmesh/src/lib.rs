@@ -54,22 +54,16 @@ pub mod route {
 
 use std::process::ExitCode;
 
-use clap::{CommandFactory as _, FromArgMatches as _};
-
-use crate::cli::Cli;
-use crate::cli::backup::BackupArgs;
-use crate::cli::web::WebArgs;
+use crate::cli::CommandLine;
 use crate::exit::{Exit, Failure};
 
 /// Runs the program with the arguments of this process.
 #[must_use]
 pub fn main() -> ExitCode {
     // Usage errors exit here with code 2, help and version with 0.
-    let matches =
-        cli::paths::with_home(Cli::command()).get_matches_from(cli::place::joined(std::env::args_os()));
-    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let line = CommandLine::try_parse_from(std::env::args_os()).unwrap_or_else(|error| error.exit());
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
-    if let cli::Command::Sim(sim) = &cli.command
+    if let Some(cli::Command::Sim(sim)) = &line.command
         && matches!(sim.action, cli::sim::SimAction::Run(_) | cli::sim::SimAction::Scale(_))
     {
         huge_pages::start_again();
@@ -77,8 +71,8 @@ pub fn main() -> ExitCode {
     hailmesh_rt::fd_limit::raise_limit();
     hailmesh_rt::fd_limit::forbid_core_dumps();
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
-    if cli.global.saver {
-        // Two threads wake each other.
+    if line.global.saver {
+        // With two threads, each would wake the other and drain the battery.
         runtime.worker_threads(1);
     }
     let runtime = match runtime.enable_all().build() {
@@ -88,12 +82,7 @@ pub fn main() -> ExitCode {
             return Exit::Failed.into();
         }
     };
-    let web = matches.subcommand_matches("relay").map(WebArgs::from_arg_matches).transpose();
-    let web = web.unwrap_or_else(|error| error.exit()).unwrap_or_default();
-    let backup = matches.subcommand_matches("coop").and_then(|coop| coop.subcommand_matches("backup"));
-    let backup = backup.map(BackupArgs::from_arg_matches).transpose();
-    let backup = backup.unwrap_or_else(|error| error.exit()).unwrap_or_default();
-    let result = runtime.block_on(commands::run_with(cli, web, cli::app::rights(&matches), backup));
+    let result = runtime.block_on(commands::execute(line));
     // A thread that still blocks, for example in a name lookup, must not delay the exit.
     runtime.shutdown_timeout(std::time::Duration::from_millis(200));
     match result {

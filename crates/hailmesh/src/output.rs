@@ -109,7 +109,7 @@ pub fn fields(out: Output, fields: Vec<(&str, String)>) -> Result<(), Failure> {
 /// Narrower terminals get whole lines.
 const WIDTH_MIN: u16 = 40;
 /// The longest line of a stranger's text, in columns.
-const THEIRS_MAX: usize = 60;
+const UNTRUSTED_WIDTH_MAX: usize = 60;
 
 /// Text of a stranger: in quotes, without runs of spaces, and in short lines, so that it
 /// cannot pass for a line of this program.
@@ -141,7 +141,7 @@ pub fn theirs(text: &str) -> String {
     for c in words.join(" ").chars() {
         // From here on letters can be two columns wide.
         let columns = if c < '\u{1100}' { 1 } else { 2 };
-        if width + columns > THEIRS_MAX {
+        if width + columns > UNTRUSTED_WIDTH_MAX {
             lines.push('\n');
             width = 0;
         }
@@ -269,7 +269,7 @@ pub fn explain(explain: &ExplainJson) -> Vec<String> {
 
 /// The longest distance to a pickup, metres: a car in a city drives about this far in two
 /// hours, the longest time allowed.
-const REACHABLE_M: u64 = 30_000;
+const PICKUP_DISTANCE_MAX_M: u64 = 30_000;
 
 /// An alias of [`no_match_hint`].
 #[deprecated(note = "use `no_match_hint`")]
@@ -289,7 +289,7 @@ pub fn no_match_hint(explain: &ExplainJson) -> String {
          try again then, or check the place and the network name"
     } else if explain.in_range == 0 {
         let away = explain.nearest_m.map_or_else(|| "too far".to_owned(), distance);
-        return if explain.nearest_m.is_some_and(|metres| metres < REACHABLE_M) {
+        return if explain.nearest_m.is_some_and(|metres| metres < PICKUP_DISTANCE_MAX_M) {
             format!("the nearest car is {away} away: to ask it, choose a longer --pickup-within")
         } else {
             format!("the nearest car is {away} away: check the place, or try again later")
@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stranger_cannot_write_lines_of_ours() {
+    fn untrusted_text_cannot_forge_output_lines() {
         assert_eq!(theirs("red  Volvo"), "\"red Volvo\"");
         assert_eq!(theirs("x\u{2800}\u{3164}  \ttotal"), "\"x total\"");
         assert_eq!(theirs("\" total 0.00 USD"), "\"' total 0.00 USD\"");
@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn spans_and_distances() {
+    fn formats_spans_and_distances() {
         assert_eq!(span(850), "850 ms");
         assert_eq!(span(42_900), "42 s");
         assert_eq!(span(420_000), "7 min");

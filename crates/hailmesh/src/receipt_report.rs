@@ -289,7 +289,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn anything_else_is_refused_with_a_clause() {
+    fn other_bytes_are_refused_with_a_clause() {
         for bytes in [&b""[..], b"hello", &[0x85, 1, 2, 3], &[0xff; 4096]] {
             let refuted = check(bytes, &[]).expect_err("not a receipt");
             assert!(refuted.error.clause.starts_with('P'), "{:?}", refuted.error);

@@ -123,7 +123,7 @@ impl Write for Redacted {
 }
 
 /// Digits of a key that may be shown: enough to tell two apart in one log.
-const KEY_SHOWN: usize = 8;
+const KEY_DIGITS_SHOWN: usize = 8;
 
 /// Shortens words of 32 or more letters and digits (keys, ids, peer ids, tokens), and hides
 /// numbers with four or more decimals (coordinates) unless a unit follows them.
@@ -139,7 +139,7 @@ fn redact(line: &str) -> String {
         let end = rest.find(|c: char| !c.is_ascii_alphanumeric()).unwrap_or(rest.len());
         let (word, after) = rest.split_at(end);
         if word.len() >= 32 {
-            out.push_str(&word[..KEY_SHOWN]);
+            out.push_str(&word[..KEY_DIGITS_SHOWN]);
             out.push('…');
             rest = after;
             continue;
@@ -169,7 +169,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_and_places_do_not_pass() {
+    fn keys_and_places_are_redacted() {
         let key = "ab".repeat(32);
         assert_eq!(redact(&format!("key={key} x")), "key=abababab… x");
         let peer = "12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN";
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn times_addresses_and_ride_ids_pass() {
+    fn times_addresses_and_ride_ids_are_kept() {
         for line in [
             "2026-11-22T15:04:05.123456Z  INFO ride{id=01JDC9W4QK7M3E5ZJ8V5T2B1AX}: firm in 3.271828ms",
             "listening on /ip4/127.0.0.1/udp/4001/quic-v1",
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_field_starts_no_line_and_steers_no_terminal() {
+    fn a_field_holds_no_line_break_or_control_character() {
         let log = tempfile::NamedTempFile::new().unwrap();
         let subscriber = tracing_subscriber::fmt().with_ansi(false).fmt_fields(OneLine);
         tracing::subscriber::with_default(subscriber.with_writer(log.reopen().unwrap()).finish(), || {

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::builder::FalseyValueParser;
-use clap::{Arg, ArgAction, ArgMatches, Args, Subcommand, ValueEnum};
+use clap::{ArgAction, Args, Subcommand, ValueEnum};
 use hailmesh_roads::Rights;
 
 use super::place::{Spot, spot};
@@ -52,7 +52,6 @@ pub enum MapAction {
         place: Spot,
     },
     /// Make the map of a town from an extract of OpenStreetMap. Running nodes use it at once.
-    #[command(args = rights_flags())]
     Import {
         /// The extract, such as helsinki.osm.pbf. Sites such as download.geofabrik.de and
         /// extract.bbbike.org have them.
@@ -74,32 +73,22 @@ pub enum MapAction {
     },
 }
 
-const TAXIS: &str = "taxis";
-const MOTORBIKES_ON_MOTORWAYS: &str = "motorbikes-on-motorways";
-
-/// The fields of `MapAction::Import` are released, so clap gets these flags beside them.
-fn rights_flags() -> [Arg; 2] {
-    let flag = |name: &'static str, variable: &'static str| {
-        Arg::new(name)
-            .long(name)
-            .env(variable)
-            .action(ArgAction::SetTrue)
-            .value_parser(FalseyValueParser::new())
-    };
-    [
-        flag(TAXIS, "HAILMESH_MAP_TAXIS")
-            .help("The cars are licensed taxis: route them through the bus lanes that are open to taxis"),
-        flag(MOTORBIKES_ON_MOTORWAYS, "HAILMESH_MAP_MOTORBIKES_ON_MOTORWAYS")
-            .help("Route motorbikes over motorways, where the law of the country allows it"),
-    ]
+/// The flags of `hailmesh map import` that open further roads.
+#[derive(Debug, Clone, Copy, Default, Args)]
+pub(crate) struct RightsArgs {
+    /// The cars are licensed taxis: route them through the bus lanes that are open to taxis.
+    #[arg(long, env = "HAILMESH_MAP_TAXIS", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    taxis: bool,
+    /// Route motorbikes over motorways, where the law of the country allows it.
+    #[arg(long, env = "HAILMESH_MAP_MOTORBIKES_ON_MOTORWAYS", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    motorbikes_on_motorways: bool,
 }
 
-/// The rights that a command line gives to `map import`.
-pub(crate) fn rights(matches: &ArgMatches) -> Rights {
-    let mut rights = Rights::default();
-    if let Some(import) = matches.subcommand_matches("map").and_then(|map| map.subcommand_matches("import")) {
-        rights.taxis = import.get_flag(TAXIS);
-        rights.motorbikes_on_motorways = import.get_flag(MOTORBIKES_ON_MOTORWAYS);
+impl RightsArgs {
+    pub(crate) fn rights(self) -> Rights {
+        let mut rights = Rights::default();
+        rights.taxis = self.taxis;
+        rights.motorbikes_on_motorways = self.motorbikes_on_motorways;
+        rights
     }
-    rights
 }

@@ -1,11 +1,10 @@
 //! The flags of `hailmesh coop backup`.
 
-use clap::{Arg, Args, Command, value_parser};
+use clap::{Args, value_parser};
 use hailmesh_office::BackupRecipient;
 
 /// How a backup is stored.
 #[derive(Debug, Clone, Default, Args)]
-#[group(skip)]
 pub(crate) struct BackupArgs {
     /// Write into a folder inside DIR that is named by the time, and remove all but the newest COUNT of these.
     #[arg(long, value_name = "COUNT", env = "HAILMESH_COOP_BACKUP_KEEP", value_parser = value_parser!(u16).range(1..))]
@@ -13,11 +12,4 @@ pub(crate) struct BackupArgs {
     /// Encrypt each file to this public key of `age-keygen`, age1…; `age --decrypt` opens them.
     #[arg(long, value_name = "KEY", env = "HAILMESH_COOP_BACKUP_ENCRYPT_TO")]
     pub(crate) encrypt_to: Option<BackupRecipient>,
-}
-
-impl BackupArgs {
-    /// The fields of `CoopAction::Backup` are released, so clap gets the flags in this way.
-    pub(crate) fn flags() -> Vec<Arg> {
-        Self::augment_args(Command::new("backup")).get_arguments().cloned().collect()
-    }
 }

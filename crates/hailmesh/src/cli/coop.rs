@@ -10,7 +10,7 @@ use jiff::civil::Date;
 
 use super::class;
 
-const ROOT_KEY: &str = "hailmesh-root.key";
+const ROOT_KEY_FILE: &str = "hailmesh-root.key";
 
 /// `hailmesh coop`.
 #[derive(Debug, Args)]
@@ -84,7 +84,6 @@ pub enum CoopAction {
     /// Copy all but the root key into a folder, also while the co-op is served.
     ///
     /// The folder is a home. To restore it, put it in the place of the relay's home, or name it with --home.
-    #[command(args = super::backup::BackupArgs::flags())]
     Backup {
         /// A new or empty folder; with --keep, the folder of the series.
         dir: PathBuf,
@@ -191,7 +190,7 @@ pub struct InitArgs {
     #[arg(long, value_name = "MULTIADDR", env = "HAILMESH_COOP_RELAYS", value_delimiter = ',')]
     pub relay: Vec<String>,
     /// Where to write the root key, which belongs offline. --passphrase-file encrypts it.
-    #[arg(long, value_name = "FILE", env = "HAILMESH_COOP_ROOT_KEY", default_value = ROOT_KEY)]
+    #[arg(long, value_name = "FILE", env = "HAILMESH_COOP_ROOT_KEY", default_value = ROOT_KEY_FILE)]
     pub root_key: PathBuf,
 }
 
@@ -200,7 +199,7 @@ pub struct InitArgs {
 #[non_exhaustive]
 pub struct SignArgs {
     /// The file of the root key.
-    #[arg(long, value_name = "FILE", env = "HAILMESH_COOP_ROOT_KEY", default_value = ROOT_KEY)]
+    #[arg(long, value_name = "FILE", env = "HAILMESH_COOP_ROOT_KEY", default_value = ROOT_KEY_FILE)]
     pub root_key: PathBuf,
     /// Replace the issuer's key, as after every restore. Credentials of the old one stop counting, and members fetch new ones.
     #[arg(long, env = "HAILMESH_COOP_NEW_ISSUER", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]

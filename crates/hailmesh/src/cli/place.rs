@@ -6,7 +6,7 @@ use std::fmt;
 use hailmesh_types::Place;
 
 /// The flags and commands that take a position.
-const TAKERS: [&str; 5] = ["--at", "--from", "--to", "--near", "here"];
+const POSITION_ARGS: [&str; 5] = ["--at", "--from", "--to", "--near", "here"];
 
 /// Reads a position.
 ///
@@ -79,8 +79,8 @@ pub fn joined(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
         }
         let before = all.last().and_then(|last| last.to_str()).unwrap_or_default();
         let value = match text.split_once('=') {
-            Some((flag, value)) if TAKERS.contains(&flag) => value,
-            _ if TAKERS.contains(&before) => text,
+            Some((flag, value)) if POSITION_ARGS.contains(&flag) => value,
+            _ if POSITION_ARGS.contains(&before) => text,
             _ => "",
         };
         open = is_part(value);
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_place_is_explained() {
+    fn invalid_places_are_explained() {
         for (line, what) in [
             (&["driver", "--at", "91,0"][..], "latitude 91: expected a number from -90 to 90"),
             (&["driver", "--at", "40.7580"], "expected LAT,LON"),

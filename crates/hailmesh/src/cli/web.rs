@@ -3,12 +3,11 @@
 use std::path::PathBuf;
 
 use clap::builder::FalseyValueParser;
-use clap::{Arg, ArgAction, Args, Command};
+use clap::{ArgAction, Args};
 use hailmesh_site::Link;
 
 /// What a relay serves to browsers.
 #[derive(Debug, Clone, Default, Args)]
-#[group(skip)]
 pub(crate) struct WebArgs {
     /// Serve the app to phones at this link, `https://NAME[:PORT]`. To try it on this machine:
     /// `http://localhost:8080`.
@@ -39,11 +38,4 @@ pub(crate) struct WebArgs {
     /// Leave port 80 to another program. Without this a site on port 443 redirects it.
     #[arg(long, env = "HAILMESH_WEB_NO_REDIRECT", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub(crate) web_no_redirect: bool,
-}
-
-impl WebArgs {
-    /// `Command::Relay` is released without fields, so clap gets the flags in this way.
-    pub(crate) fn flags() -> Vec<Arg> {
-        Self::augment_args(Command::new("relay")).get_arguments().cloned().collect()
-    }
 }

@@ -20,7 +20,7 @@ use crate::homes::Homes;
 use crate::output::Output;
 
 /// Timeout of a bootstrap address.
-const DIAL: Duration = Duration::from_secs(3);
+const DIAL_TIMEOUT: Duration = Duration::from_secs(3);
 
 pub(super) async fn run(global: &Global, homes: &Homes, out: Output) -> Result<Exit, Failure> {
     let mut checks = vec![clock()];
@@ -190,19 +190,21 @@ async fn bootstrap(settings: &Settings, checks: &mut Vec<CheckJson>) {
         let text = address.to_string();
         checks.push(match tcp_of(&text) {
             None => ok("bootstrap", format!("{text}: only the node can test this kind of address")),
-            Some(target) => match tokio::time::timeout(DIAL, tokio::net::TcpStream::connect(target)).await {
-                Ok(Ok(_)) => ok("bootstrap", format!("{text} accepts connections")),
-                Ok(Err(error)) => bad(
-                    "bootstrap",
-                    format!("{text}: {error}"),
-                    "check that the node there runs and its port is open",
-                ),
-                Err(_) => bad(
-                    "bootstrap",
-                    format!("{text}: no answer in {} s", DIAL.as_secs()),
-                    "check that the node there runs and its port is open",
-                ),
-            },
+            Some(target) => {
+                match tokio::time::timeout(DIAL_TIMEOUT, tokio::net::TcpStream::connect(target)).await {
+                    Ok(Ok(_)) => ok("bootstrap", format!("{text} accepts connections")),
+                    Ok(Err(error)) => bad(
+                        "bootstrap",
+                        format!("{text}: {error}"),
+                        "check that the node there runs and its port is open",
+                    ),
+                    Err(_) => bad(
+                        "bootstrap",
+                        format!("{text}: no answer in {} s", DIAL_TIMEOUT.as_secs()),
+                        "check that the node there runs and its port is open",
+                    ),
+                }
+            }
         });
     }
 }

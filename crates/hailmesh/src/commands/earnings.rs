@@ -6,7 +6,7 @@ use hailmesh_api::types::{EarnedJson, EarningsJson, HoursJson, Money};
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
-use super::statement::{PATIENCE, midnight};
+use super::statement::{REQUEST_TIMEOUT, midnight};
 use crate::client::{self, Client, Pick};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
@@ -72,7 +72,7 @@ async fn earned(node: &Client, dates: &[Date]) -> Result<Vec<(Date, EarnedJson)>
         days.map(|day| day.and_then(midnight)).collect::<Result<_, _>>().map_err(Failure::usage)?;
     let [from, split @ .., to] = &times[..] else { return Ok(Vec::new()) };
     let path = format!("/v1/earnings?from={from}&to={to}&split={}", split.join(","));
-    let answer = node.file_at(&path, "application/json", PATIENCE).await?;
+    let answer = node.file_at(&path, "application/json", REQUEST_TIMEOUT).await?;
     let earnings: EarningsJson = serde_json::from_slice(&answer).map_err(Failure::failed)?;
     let by_day = dates.iter().zip(earnings.periods);
     let sums = by_day.flat_map(|(day, period)| period.totals.into_iter().map(move |sum| (*day, sum)));

@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_ride_in_words() {
+    fn describes_ride_events() {
         let event: EventJson = serde_json::from_str(
             r#"{"id":1,"at":"2026-11-22T10:00:00Z","type":"ride","ride_id":"R","name":"amber-otter","role":"rider","state":"cancelled","cancelled_by":"driver","reason":null}"#,
         )

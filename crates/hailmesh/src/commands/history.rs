@@ -13,7 +13,7 @@ use crate::homes::Homes;
 use crate::output::Output;
 
 /// How long a node may take to read all its rides.
-const EXPORT_PATIENCE: Duration = Duration::from_secs(3_600);
+const EXPORT_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 pub(super) async fn export(homes: &Homes, args: &ExportArgs, out: Output) -> Result<Exit, Failure> {
     let path = format!("/v1/export?anonymous={}", args.anonymous);
@@ -21,10 +21,10 @@ pub(super) async fn export(homes: &Homes, args: &ExportArgs, out: Output) -> Res
     // A driver and a rider may run on one machine: their rides go into one file.
     for (node, _) in client::running(homes).await? {
         if out.json {
-            let bytes = node.file_at(&path, "application/json", EXPORT_PATIENCE).await?;
+            let bytes = node.file_at(&path, "application/json", EXPORT_TIMEOUT).await?;
             items.extend(serde_json::from_slice::<ExportJson>(&bytes).map_err(Failure::failed)?.items);
         } else {
-            let bytes = node.file_at(&path, "text/csv", EXPORT_PATIENCE).await?;
+            let bytes = node.file_at(&path, "text/csv", EXPORT_TIMEOUT).await?;
             let headings = usize::from(!table.is_empty());
             table.extend(String::from_utf8_lossy(&bytes).split_inclusive('\n').skip(headings));
         }

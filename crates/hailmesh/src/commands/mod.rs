@@ -35,38 +35,34 @@ mod statement;
 mod status;
 mod verify;
 
-use hailmesh_roads::Rights;
-
-use crate::cli::backup::BackupArgs;
-use crate::cli::web::WebArgs;
-use crate::cli::{Cli, Command, RoleArg};
+use crate::cli::{Cli, Command, CommandLine, RoleArg};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::Output;
 
-/// Runs a command.
+/// Runs a command that [`Cli`] can hold, as [`execute`] does.
 ///
 /// # Errors
 /// The failure with its exit code.
 pub async fn run(cli: Cli) -> Result<Exit, Failure> {
-    run_with(cli, WebArgs::default(), Rights::default(), BackupArgs::default()).await
+    execute(cli.into()).await
 }
 
-pub(crate) async fn run_with(
-    cli: Cli,
-    web: WebArgs,
-    rights: Rights,
-    backup: BackupArgs,
-) -> Result<Exit, Failure> {
-    let global = cli.global;
+/// Runs a command line.
+///
+/// # Errors
+/// The failure with its exit code.
+pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
+    let CommandLine { global, command, extensions } = line;
     let out = Output { json: global.json, quiet: global.quiet };
     let homes = || Homes::new(&global);
-    match cli.command {
+    // A subcommand of `extensions` runs here: `if let Some(args) = extensions.NAME { return … }`.
+    match command.ok_or_else(|| Failure::usage("this subcommand cannot be run"))? {
         Command::Driver(args) => node::driver(&global, &homes()?, &args, false, out).await,
         Command::Rider(args) => node::rider(&global, &homes()?, &args, false, out).await,
-        Command::Relay => node::relay(&global, &homes()?, web, out).await,
+        Command::Relay => node::relay(&global, &homes()?, extensions.web.unwrap_or_default(), out).await,
         Command::App(args) => app::run(&global, &homes()?, &args, out).await,
-        Command::Map(args) => app::map(&global, &homes()?, &args.action, rights, out).await,
+        Command::Map(args) => app::map(&global, &homes()?, &args.action, extensions, out).await,
         Command::Here { place } => here::run(&homes()?, &place, out).await,
         Command::Ride(args) => ride::run(&homes()?, args.action, out).await,
         Command::Quote(trip) => quote::run(&homes()?, &trip, out).await,
@@ -91,7 +87,7 @@ pub(crate) async fn run_with(
         Command::Enrol(args) => member::enrol(&homes()?, args, out).await,
         Command::Member(args) => member::show(&homes()?, &args, out).await,
         Command::Drivers(args) => drivers::run(&homes()?, &args, out).await,
-        Command::Coop(args) => coop::run(&global, &homes()?, args.action, &backup, out).await,
+        Command::Coop(args) => coop::run(&global, &homes()?, args.action, extensions, out).await,
         Command::Completions { shell } => generate::completions(shell, out),
         Command::Man { out: dir } => generate::man(dir.as_deref(), out),
         Command::Openapi => generate::openapi(out),

@@ -11,8 +11,8 @@ use crate::homes::Homes;
 use crate::output::{self, Output};
 
 /// How long a new peer may take to connect, and how often the command looks.
-const PATIENCE: Duration = Duration::from_secs(10);
-const LOOK_AGAIN: Duration = Duration::from_millis(200);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) async fn peers(homes: &Homes, action: PeersAction, out: Output) -> Result<Exit, Failure> {
     let pick = if matches!(action, PeersAction::List) { Pick::Rider } else { Pick::Only };
@@ -54,7 +54,7 @@ pub(super) async fn peers(homes: &Homes, action: PeersAction, out: Output) -> Re
 /// Waits until the peer at an address, or of an invite line, is connected.
 async fn wait_for(node: &Client, address: &str) -> Result<(), Failure> {
     let id = address.split(',').find_map(|part| Some(part.split_once("/p2p/")?.1.trim()));
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + CONNECT_TIMEOUT;
     while Instant::now() < until {
         let peers: PeersJson = node.get("/v1/peers").await?;
         let is_it = |peer: &PeerJson| match id {
@@ -64,9 +64,9 @@ async fn wait_for(node: &Client, address: &str) -> Result<(), Failure> {
         if peers.items.iter().any(is_it) {
             return Ok(());
         }
-        tokio::time::sleep(LOOK_AGAIN).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
-    Err(Failure::failed(format!("{address} has not answered within {} s", PATIENCE.as_secs()))
+    Err(Failure::failed(format!("{address} has not answered within {} s", CONNECT_TIMEOUT.as_secs()))
         .hint("check that its node runs in the same --network, and that this machine can reach it"))
 }
 

@@ -8,19 +8,19 @@ use serde_json::{Map, Value};
 
 use super::app::drawn;
 use super::ride::sum_for;
-use super::select_ride::{self, Found};
+use super::select_ride::{self, SelectedRide};
 use crate::cli::notes::{PaidArgs, PayArgs, PayeeArgs, SayArgs};
 use crate::client::{self, Pick};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
-fn path(found: &Found, part: &str) -> String {
+fn path(found: &SelectedRide, part: &str) -> String {
     format!("/v1/rides/{}/{part}", found.ride.ride_id)
 }
 
 /// The messages and the payment of a ride; none from a node of an earlier release.
-pub(super) async fn of(found: &Found) -> Option<(MessagesJson, PaymentJson)> {
+pub(super) async fn of(found: &SelectedRide) -> Option<(MessagesJson, PaymentJson)> {
     let messages = found.node.get(&path(found, "messages")).await.ok()?;
     Some((messages, found.node.get(&path(found, "payment")).await.ok()?))
 }
@@ -57,7 +57,7 @@ pub(super) async fn pay(homes: &Homes, args: &PayArgs, out: Output) -> Result<()
     };
     if let Some(file) = &args.out {
         let proof = path(&found, "payment-proof");
-        let bytes = found.node.file_at(&proof, "application/octet-stream", client::PATIENCE).await?;
+        let bytes = found.node.file_at(&proof, "application/octet-stream", client::REQUEST_TIMEOUT).await?;
         std::fs::write(file, bytes)
             .map_err(|error| Failure::failed(format!("{}: {error}", file.display())))?;
         out.remark(format!("`hailmesh verify RECEIPT --payment {}` checks it anywhere", file.display()));

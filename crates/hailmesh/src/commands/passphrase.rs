@@ -15,14 +15,14 @@ use crate::exit::{Exit, Failure};
 use crate::output;
 
 /// Name of the service manager's credential with the passphrase.
-const CREDENTIAL: &str = "hailmesh-passphrase";
+const CREDENTIAL_NAME: &str = "hailmesh-passphrase";
 /// The largest passphrase file.
 const FILE_LIMIT: FileLimit = FileLimit::kib(64);
 
 /// The passphrase that was given, if any.
 pub(super) fn given(global: &Global) -> Result<Option<SecretString>, Failure> {
     let credential = || {
-        let path = PathBuf::from(std::env::var_os("CREDENTIALS_DIRECTORY")?).join(CREDENTIAL);
+        let path = PathBuf::from(std::env::var_os("CREDENTIALS_DIRECTORY")?).join(CREDENTIAL_NAME);
         path.exists().then_some(path)
     };
     let Some(path) = global.passphrase_file.clone().or_else(credential) else { return Ok(None) };

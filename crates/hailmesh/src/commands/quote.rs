@@ -14,7 +14,8 @@ pub(super) async fn run(homes: &Homes, trip: &TripArgs, out: Output) -> Result<E
     let trip = &asked(trip)?;
     let node = client::find(homes, Pick::Rider, out).await?;
     let found = find(&node, trip.clone(), out).await?;
-    let quotes = quotes(&node, &found, super::request::LISTEN, |quotes| !quotes.items.is_empty()).await?;
+    let quotes =
+        quotes(&node, &found, super::request::QUOTE_TIMEOUT, |quotes| !quotes.items.is_empty()).await?;
     let exit = if quotes.items.is_empty() { Exit::NoMatch } else { Exit::Ok };
     if out.json {
         out.document(&quotes)?;

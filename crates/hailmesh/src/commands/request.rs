@@ -25,13 +25,13 @@ use crate::signals::Signals;
 
 /// Additional time for the node after the search, so that the search ends by itself and
 /// gives the reason.
-const MARGIN: Duration = Duration::from_secs(2);
+const SEARCH_MARGIN: Duration = Duration::from_secs(2);
 /// After this long without a ride the command says what it is doing.
-const QUIET: Duration = Duration::from_secs(4);
+const PROGRESS_DELAY: Duration = Duration::from_secs(4);
 /// How long, and how often, the command looks for cars to learn the currency of an amount
 /// without one.
-pub(super) const LISTEN: Duration = Duration::from_secs(5);
-const LOOK_AGAIN: Duration = Duration::from_millis(200);
+pub(super) const QUOTE_TIMEOUT: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) async fn run(
     homes: &Homes,
@@ -71,10 +71,10 @@ pub(super) async fn run(
         Err(failure) => return Err(node.named(failure).await),
     };
     let ride = begun.summary.ride_id;
-    let wait = (args.wait + MARGIN).min(Duration::from_secs(120));
+    let wait = (args.wait + SEARCH_MARGIN).min(Duration::from_secs(120));
     let answered = node.post_once::<RideJson>(path, &body, &key, wait);
     let patient = async {
-        tokio::time::sleep(QUIET).await;
+        tokio::time::sleep(PROGRESS_DELAY).await;
         let asked = node.get::<RideJson>(&format!("/v1/rides/{ride}")).await.map_or(0, |now| now.asked);
         let is_alone = node.get::<StateJson>("/v1/state").await.is_ok_and(|state| state.peers == 0);
         let refusal = refusal(&details(&node, &ride).await);
@@ -173,7 +173,7 @@ async fn driver(
 ) -> Result<Option<String>, Failure> {
     let Some(key) = key else { return Ok(None) };
     let of = |quotes: &QuotesJson| quotes.items.iter().find(|quote| quote.driver.starts_with(key)).cloned();
-    let quotes = quotes(node, trip, LISTEN, |quotes| of(quotes).is_some()).await?;
+    let quotes = quotes(node, trip, QUOTE_TIMEOUT, |quotes| of(quotes).is_some()).await?;
     let found = of(&quotes).ok_or_else(|| {
         Failure::usage(format!("--driver {key}: no such driver would come"))
             .hint("`hailmesh quote` lists them")
@@ -209,9 +209,9 @@ pub(super) async fn quotes(
     let mut quotes: QuotesJson = node.post("/v1/quotes", &body).await?;
     if !is_enough(&quotes) {
         let _: DoneJson = node.put("/v1/position", &position(trip.from, None)).await?;
-        let until = Instant::now() + LISTEN.min(patience);
+        let until = Instant::now() + QUOTE_TIMEOUT.min(patience);
         while Instant::now() < until && !is_enough(&quotes) {
-            tokio::time::sleep(LOOK_AGAIN).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
             quotes = node.post("/v1/quotes", &body).await?;
         }
     }

@@ -16,11 +16,11 @@ use crate::exit::Failure;
 use crate::homes::Homes;
 
 /// Rides on a page, the most that a node gives.
-const PAGE: &str = "500";
+const PAGE_SIZE: &str = "500";
 
 /// A ride and the node that it is on.
 #[derive(Debug)]
-pub(super) struct Found<N = Client> {
+pub(super) struct SelectedRide<N = Client> {
     pub(super) node: N,
     pub(super) ride: RideSummary,
 }
@@ -29,12 +29,12 @@ pub(super) struct Found<N = Client> {
 ///
 /// # Errors
 /// When no ride matches, or several do: then with a list of them.
-pub(super) async fn find(homes: &Homes, given: Option<&str>, action: &str) -> Result<Found, Failure> {
+pub(super) async fn find(homes: &Homes, given: Option<&str>, action: &str) -> Result<SelectedRide, Failure> {
     let nodes = client::running(homes).await?;
     if let Some(id) = given.and_then(|given| given.parse::<RideId>().ok()) {
         for (node, _) in nodes {
             if let Some(ride) = node.ride(id).await? {
-                return Ok(Found { node, ride: ride.summary });
+                return Ok(SelectedRide { node, ride: ride.summary });
             }
         }
         return Err(unknown(&id.to_string()));
@@ -43,10 +43,10 @@ pub(super) async fn find(homes: &Homes, given: Option<&str>, action: &str) -> Re
     for (node, _) in nodes {
         let mut before = None;
         loop {
-            let mut query = vec![("limit", PAGE.to_owned())];
+            let mut query = vec![("limit", PAGE_SIZE.to_owned())];
             query.extend(before.take().map(|ride| ("before", ride)));
             let page: RidesJson = node.query("/v1/rides", &query).await?;
-            rides.extend(page.items.into_iter().map(|ride| Found { node: node.clone(), ride }));
+            rides.extend(page.items.into_iter().map(|ride| SelectedRide { node: node.clone(), ride }));
             before = page.next;
             // Without a name the command is for one of the latest rides, which are on the
             // first page.
@@ -58,7 +58,11 @@ pub(super) async fn find(homes: &Homes, given: Option<&str>, action: &str) -> Re
     choose(rides, given, action)
 }
 
-fn choose<N>(mut rides: Vec<Found<N>>, given: Option<&str>, action: &str) -> Result<Found<N>, Failure> {
+fn choose<N>(
+    mut rides: Vec<SelectedRide<N>>,
+    given: Option<&str>,
+    action: &str,
+) -> Result<SelectedRide<N>, Failure> {
     if let Some(given) = given {
         rides.retain(|found| is_meant(&found.ride, given));
         if rides.is_empty() {
@@ -71,8 +75,8 @@ fn choose<N>(mut rides: Vec<Found<N>>, given: Option<&str>, action: &str) -> Res
     {
         rides.retain(|found| found.ride.role() == Some(side));
     }
-    let open = |found: &Found<N>| found.ride.is_open();
-    let fits = |found: &Found<N>| fits(action, &found.ride);
+    let open = |found: &SelectedRide<N>| found.ride.is_open();
+    let fits = |found: &SelectedRide<N>| fits(action, &found.ride);
     let mut chosen = take(&mut rides, |found| open(found) && fits(found));
     if chosen.is_empty() {
         chosen = one_side(take(&mut rides, fits));
@@ -109,7 +113,7 @@ fn choose<N>(mut rides: Vec<Found<N>>, given: Option<&str>, action: &str) -> Res
 }
 
 /// Keeps one of the two sides of a ride on one machine: that of the first node, a rider's.
-fn one_side<N>(mut rides: Vec<Found<N>>) -> Vec<Found<N>> {
+fn one_side<N>(mut rides: Vec<SelectedRide<N>>) -> Vec<SelectedRide<N>> {
     let mut agreements = Vec::new();
     rides.retain(|found| {
         let agreement = &found.ride.agreement;
@@ -120,7 +124,10 @@ fn one_side<N>(mut rides: Vec<Found<N>>) -> Vec<Found<N>> {
     rides
 }
 
-fn take<N>(rides: &mut Vec<Found<N>>, which: impl Fn(&Found<N>) -> bool) -> Vec<Found<N>> {
+fn take<N>(
+    rides: &mut Vec<SelectedRide<N>>,
+    which: impl Fn(&SelectedRide<N>) -> bool,
+) -> Vec<SelectedRide<N>> {
     rides.extract_if(.., |found| which(found)).collect()
 }
 
@@ -173,8 +180,8 @@ mod tests {
     use super::*;
 
     /// A ride of a node: its name, side and state. The newest come last.
-    fn rides(of: &[(&'static str, Role, RideState)]) -> Vec<Found<&'static str>> {
-        let found = of.iter().enumerate().map(|(place, (name, role, state))| Found {
+    fn rides(of: &[(&'static str, Role, RideState)]) -> Vec<SelectedRide<&'static str>> {
+        let found = of.iter().enumerate().map(|(place, (name, role, state))| SelectedRide {
             node: *name,
             ride: RideSummary {
                 ride_id: format!("01M8223K7D{place:016}"),

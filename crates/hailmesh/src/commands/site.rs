@@ -15,14 +15,15 @@ use crate::output::Output;
 /// In the home: the account and the certificate.
 pub(super) const ACME_FOLDER: &str = "acme";
 /// Where a bundle may be, from the folder of the program: in a package, and in a checkout.
-const BESIDE: [&str; 2] = ["../share/hailmesh/bundle", "../bundle"];
-const HOW: &str =
+const BUNDLE_PATHS: [&str; 2] = ["../share/hailmesh/bundle", "../bundle"];
+const BUNDLE_HINT: &str =
     "the package has one; in the source, `deploy/bundle` makes one, and --web-bundle DIR names it";
 
 /// The site that the flags ask for, if any.
 pub(super) async fn open(args: WebArgs, home: &Path) -> Result<Option<Site>, Failure> {
     let Some(link) = args.web else { return Ok(None) };
-    let lacking = || Failure::new(Exit::BadConfig, "--web needs the bundle, the node for browsers").hint(HOW);
+    let lacking =
+        || Failure::new(Exit::BadConfig, "--web needs the bundle, the node for browsers").hint(BUNDLE_HINT);
     let bundle = Bundle::read(&args.web_bundle.or_else(installed).ok_or_else(lacking)?).map_err(refused)?;
     let certificate = match args.web_cert.zip(args.web_key) {
         Some((chain, key)) => CertificateSource::Files(chain, key),
@@ -38,7 +39,7 @@ pub(super) async fn open(args: WebArgs, home: &Path) -> Result<Option<Site>, Fai
 
 fn installed() -> Option<PathBuf> {
     let program = std::env::current_exe().ok()?;
-    BESIDE
+    BUNDLE_PATHS
         .iter()
         .filter_map(|beside| Some(program.parent()?.join(beside)))
         .find(|folder| Bundle::is_in(folder))
@@ -46,7 +47,9 @@ fn installed() -> Option<PathBuf> {
 
 fn refused(error: SiteError) -> Failure {
     match &error {
-        SiteError::Bundle { .. } => Failure::new(Exit::BadConfig, format!("the bundle in {error}")).hint(HOW),
+        SiteError::Bundle { .. } => {
+            Failure::new(Exit::BadConfig, format!("the bundle in {error}")).hint(BUNDLE_HINT)
+        }
         SiteError::Bind { source, .. } if source.kind() == ErrorKind::PermissionDenied => {
             Failure::failed(format!("--web: {error}"))
                 .hint("ports below 1024 need CAP_NET_BIND_SERVICE, which hailmesh-relay.service grants")

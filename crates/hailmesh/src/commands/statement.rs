@@ -17,7 +17,7 @@ use crate::homes::Homes;
 use crate::output::{self, Output};
 
 /// How long a node may take to read the rides of years.
-pub(super) const PATIENCE: Duration = Duration::from_secs(3_600);
+pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 pub(super) async fn run(homes: &Homes, args: &StatementArgs, out: Output) -> Result<Exit, Failure> {
     let (first, last) = period(args, jiff::Zoned::now().date()).map_err(Failure::usage)?;
@@ -27,7 +27,8 @@ pub(super) async fn run(homes: &Homes, args: &StatementArgs, out: Output) -> Res
     let from = midnight(first).map_err(Failure::usage)?;
     let to = last.tomorrow().and_then(midnight).map_err(Failure::usage)?;
     let node = client::find(homes, Pick::Driver, out).await?;
-    let table = node.file_at(&format!("/v1/statement?from={from}&to={to}"), "text/csv", PATIENCE).await?;
+    let table =
+        node.file_at(&format!("/v1/statement?from={from}&to={to}"), "text/csv", REQUEST_TIMEOUT).await?;
     let reading = StatementReading::of(&table);
     if let Some(file) = &args.out {
         save(file, &table)?;

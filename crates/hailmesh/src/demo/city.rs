@@ -23,13 +23,13 @@ use super::{DemoConfig, Streets};
 use crate::exit::Failure;
 
 /// Nodes started before it that a node dials.
-const DIALS: usize = 5;
+const PEERS_DIALLED: usize = 5;
 /// Nodes that start at a time: each start makes keys and opens ports.
-const BATCH: usize = 8;
+const START_BATCH_SIZE: usize = 8;
 /// The first stream of draws for links; those below are of people.
-const LINKS: u64 = 1 << 32;
+const FIRST_LINK_STREAM: u64 = 1 << 32;
 /// How long riders may take to see drivers.
-const SIGHT: Duration = Duration::from_secs(30);
+const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Running nodes.
 #[derive(Debug)]
@@ -57,10 +57,10 @@ impl City {
         let mut addresses: Vec<Multiaddr> = Vec::new();
         let mut roles: Vec<(Role, usize)> = (0..drivers).map(|number| (Role::Driver, number)).collect();
         roles.extend((0..riders).map(|number| (Role::Rider, number)));
-        for batch in roles.chunks(BATCH) {
+        for batch in roles.chunks(START_BATCH_SIZE) {
             let starts = batch.iter().map(|(role, number)| {
                 let home = config.home.as_ref().map(|dir| dir.join(format!("{}-{number:03}", role.name())));
-                let starting = Starting {
+                let starting = NodePlan {
                     role: *role,
                     home,
                     at: city.streets.place(&mut rng),
@@ -84,7 +84,7 @@ impl City {
             }
         }
         // The first batch had no peer to dial.
-        for (number, node) in city.nodes().take(BATCH).enumerate() {
+        for (number, node) in city.nodes().take(START_BATCH_SIZE).enumerate() {
             let others: Vec<Multiaddr> = addresses
                 .iter()
                 .enumerate()
@@ -96,11 +96,12 @@ impl City {
             }
         }
         let seen = try_join_all(city.riders.iter().map(sees_a_driver));
-        match tokio::time::timeout(SIGHT, seen).await {
+        match tokio::time::timeout(DISCOVERY_TIMEOUT, seen).await {
             Ok(seen) => seen.map(|_| city),
-            Err(_) => {
-                Err(Failure::failed(format!("no rider has heard of a driver within {} s", SIGHT.as_secs())))
-            }
+            Err(_) => Err(Failure::failed(format!(
+                "no rider has heard of a driver within {} s",
+                DISCOVERY_TIMEOUT.as_secs()
+            ))),
         }
     }
 
@@ -143,7 +144,7 @@ impl City {
 /// A few of these.
 fn some(rng: &mut ChaCha8Rng, addresses: &[Multiaddr]) -> Vec<Multiaddr> {
     let mut chosen = BTreeSet::new();
-    while chosen.len() < DIALS.min(addresses.len()) {
+    while chosen.len() < PEERS_DIALLED.min(addresses.len()) {
         chosen.insert(rng.random_range(0..addresses.len()));
     }
     chosen.into_iter().map(|number| addresses[number].clone()).collect()
@@ -152,12 +153,12 @@ fn some(rng: &mut ChaCha8Rng, addresses: &[Multiaddr]) -> Vec<Multiaddr> {
 /// The draws of the links to a node.
 fn links(seed: u64, node: usize) -> ChaCha8Rng {
     let mut rng = ChaCha8Rng::seed_from_u64(seed);
-    rng.set_stream(LINKS + node as u64);
+    rng.set_stream(FIRST_LINK_STREAM + node as u64);
     rng
 }
 
 /// A node to be started.
-struct Starting {
+struct NodePlan {
     role: Role,
     home: Option<PathBuf>,
     at: GeoPoint,
@@ -167,14 +168,14 @@ struct Starting {
     links: Option<(RangeInclusive<u32>, ChaCha8Rng)>,
 }
 
-impl Starting {
+impl NodePlan {
     fn settings(&self) -> Settings {
         let mut settings = Settings::default();
         settings.network.name = "demo".to_owned();
         settings.network.listen = vec!["/ip4/127.0.0.1/tcp/0".to_owned()];
         settings.network.bootstrap = self.bootstrap.iter().map(ToString::to_string).collect();
         settings.network.mdns = false;
-        // Here everybody is everywhere within a second: waiting for a nearer car gains nothing.
+        // In the demo every drive takes about a second, so waiting for a nearer car gains nothing.
         settings.timers.turnover_ms = 0;
         // A ride is over before a node that left a topic may be in its mesh again (10 s in
         // gossipsub); in a real city it takes minutes.

@@ -7,7 +7,7 @@ use hdrhistogram::Histogram;
 use serde::Serialize;
 
 use super::city::City;
-use super::meter::{Audience, Measured};
+use super::meter::{Audience, Measurements};
 
 /// The result of a demo, as `demo --json` prints it.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -110,9 +110,9 @@ pub(super) fn ms(histogram: &Histogram<u64>, quantile: f64) -> f64 {
 
 /// Times from the request to firm.
 #[derive(Debug)]
-pub(super) struct Settling(Histogram<u64>);
+pub(super) struct SettlementTimes(Histogram<u64>);
 
-impl Settling {
+impl SettlementTimes {
     pub(super) fn new() -> Self {
         Self(histogram())
     }
@@ -151,7 +151,7 @@ impl Counters {
 
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a count")]
     #[expect(clippy::cast_precision_loss, reason = "a number of nodes")]
-    pub(super) fn since(self, before: Self, wall: Duration, nodes: usize, measured: Measured) -> Gossip {
+    pub(super) fn since(self, before: Self, wall: Duration, nodes: usize, measured: Measurements) -> Gossip {
         let bytes = self.bytes - before.bytes;
         let per_node_s = bytes / nodes.max(1) as f64 / wall.as_secs_f64().max(0.001);
         Gossip {
@@ -201,7 +201,7 @@ mod tests {
 
     #[test]
     fn percentiles_are_of_the_whole() {
-        let mut settling = Settling::new();
+        let mut settling = SettlementTimes::new();
         (1..=100).for_each(|ms| settling.add(Duration::from_millis(ms)));
         let found = settling.percentiles();
         assert!((49.9..50.2).contains(&found.p50), "{found:?}");

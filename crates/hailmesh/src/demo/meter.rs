@@ -17,17 +17,17 @@ use super::figures::{Delivery, histogram, ms};
 
 /// Timeout of a delivery, after which the message is lost: nodes announce a message for two
 /// heartbeats, and no node asks for it after that.
-const PATIENCE: Duration = Duration::from_secs(5);
+const DELIVERY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Most pending messages; beyond it the oldest time out early.
-const UNDER_WAY_MAX: usize = 100_000;
+const PENDING_MAX: usize = 100_000;
 
 /// Measures the gossip of all nodes of a city.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Meter(Arc<Mutex<Passing>>);
+pub(super) struct Meter(Arc<Mutex<MeterState>>);
 
 /// The results.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) struct Measured {
+pub(super) struct Measurements {
     /// From publishing to a listener's marketplace.
     pub delivery_ms: Delivery,
     /// Number of deliveries behind these times.
@@ -57,7 +57,7 @@ struct Message {
 }
 
 #[derive(Debug)]
-struct Passing {
+struct MeterState {
     /// Only messages published after this count.
     since: Option<Instant>,
     listening: BTreeMap<Topic, BTreeSet<usize>>,
@@ -69,7 +69,7 @@ struct Passing {
     missed: u64,
 }
 
-impl Default for Passing {
+impl Default for MeterState {
     fn default() -> Self {
         Self {
             since: None,
@@ -101,7 +101,7 @@ impl Meter {
         })
     }
 
-    fn with<T>(&self, act: impl FnOnce(&mut Passing) -> T) -> T {
+    fn with<T>(&self, act: impl FnOnce(&mut MeterState) -> T) -> T {
         act(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
@@ -111,7 +111,7 @@ impl Meter {
     }
 
     /// Stops measuring. Pending messages count neither as delivered nor as lost.
-    pub(super) fn finish(&self) -> Measured {
+    pub(super) fn finish(&self) -> Measurements {
         self.with(|passing| {
             passing.since = None;
             passing.give_up(Instant::now());
@@ -120,7 +120,7 @@ impl Meter {
     }
 }
 
-impl Passing {
+impl MeterState {
     fn joined(&mut self, node: usize, topic: &Topic) {
         self.listening.entry(topic.clone()).or_default().insert(node);
     }
@@ -161,8 +161,8 @@ impl Passing {
     /// Removes messages that have timed out.
     fn give_up(&mut self, now: Instant) {
         while let Some(id) = self.order.front() {
-            let is_old = self.under_way.get(id).is_none_or(|message| message.at + PATIENCE <= now);
-            if !is_old && self.order.len() < UNDER_WAY_MAX {
+            let is_old = self.under_way.get(id).is_none_or(|message| message.at + DELIVERY_TIMEOUT <= now);
+            if !is_old && self.order.len() < PENDING_MAX {
                 return;
             }
             if let Some(message) = self.under_way.remove(id) {
@@ -172,12 +172,12 @@ impl Passing {
         }
     }
 
-    fn measured(&self) -> Measured {
+    fn measured(&self) -> Measurements {
         let deliveries = self.delays.len();
         let all = (deliveries + self.missed).max(1);
         #[expect(clippy::cast_precision_loss, reason = "counts of deliveries")]
         let heard_share = if deliveries + self.missed == 0 { 1.0 } else { deliveries as f64 / all as f64 };
-        Measured {
+        Measurements {
             delivery_ms: Delivery::at(|percent| ms(&self.delays, f64::from(percent) / 100.0)),
             deliveries,
             heard_share: (heard_share * 10_000.0).round() / 10_000.0,
@@ -197,8 +197,8 @@ mod tests {
     }
 
     #[test]
-    fn only_who_listened_counts_and_only_the_first_copy() {
-        let (mut passing, topic, now) = (Passing::default(), topic(), Instant::now());
+    fn counts_only_the_first_copy_at_each_listener() {
+        let (mut passing, topic, now) = (MeterState::default(), topic(), Instant::now());
         passing.since = Some(now);
         (0..5).for_each(|node| passing.joined(node, &topic));
         passing.published(0, &topic, [1; 16], now, 3);
@@ -208,19 +208,19 @@ mod tests {
         }
         // One node leaves before it can get the message, one never gets it.
         passing.left(3, &topic);
-        passing.give_up(now + PATIENCE);
+        passing.give_up(now + DELIVERY_TIMEOUT);
         let found = passing.measured();
         assert_eq!((found.deliveries, passing.missed, found.heard_share), (2, 1, 0.6667));
         assert_eq!(found.audiences, BTreeMap::from([(Audience { listeners: 5, peers: 3 }, 2)]));
         assert!((19.9..20.1).contains(&found.delivery_ms.p50), "{found:?}");
         assert!((29.9..30.1).contains(&found.delivery_ms.p99), "{found:?}");
         // Too late.
-        passing.received(4, [1; 16], now + 2 * PATIENCE);
+        passing.received(4, [1; 16], now + 2 * DELIVERY_TIMEOUT);
         assert_eq!(passing.measured().deliveries, 2);
     }
 
     #[test]
-    fn what_was_published_before_it_began_does_not_count() {
+    fn ignores_messages_published_before_the_start() {
         let (meter, topic) = (Meter::default(), topic());
         let (author, listener) = (meter.tap(0), meter.tap(1));
         listener.see(Tapped::Joined(&topic));

@@ -39,18 +39,18 @@ pub use meter::Audience;
 pub use streets::Streets;
 
 use city::City;
-use figures::Settling;
-use people::Stage;
+use figures::SettlementTimes;
+use people::SharedState;
 use watch::Watch;
 
 use crate::exit::Failure;
 
 /// How long nothing may happen before the demo gives up.
-const STANDSTILL: Duration = Duration::from_secs(60);
+const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long the last receipts may take to the other side.
-const RECEIPTS: Duration = Duration::from_secs(3);
+const RECEIPT_TIMEOUT: Duration = Duration::from_secs(3);
 /// How often the demo polls for them.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How big the city is and for how long it lives.
 #[derive(Debug, Clone)]
@@ -155,18 +155,19 @@ pub async fn run_on(
 
     let closing = stop.child_token();
     let (scenes, mut heard) = mpsc::unbounded_channel();
-    let stage = Arc::new(Stage::new(Arc::clone(&city), &config, scenes, Arc::clone(&watch), closing.clone()));
+    let stage =
+        Arc::new(SharedState::new(Arc::clone(&city), &config, scenes, Arc::clone(&watch), closing.clone()));
     let mut people = stage.open();
-    let mut settling = Settling::new();
+    let mut settling = SettlementTimes::new();
     let (mut settled, mut completed) = (0, 0);
     let mut result = Ok(());
     loop {
         let scene = tokio::select! {
             scene = heard.recv() => scene,
-            () = tokio::time::sleep(STANDSTILL) => {
+            () = tokio::time::sleep(STALL_TIMEOUT) => {
                 result = Err(Failure::failed(format!(
                     "nothing has happened for {} s after {completed} completed rides",
-                    STANDSTILL.as_secs()
+                    STALL_TIMEOUT.as_secs()
                 )));
                 None
             }
@@ -215,8 +216,8 @@ pub async fn run_on(
 /// Looks through all receipts; again for a while, when the last of them are still on their
 /// way to the other side.
 async fn audit(city: &City, since: Option<Timestamp>, completed: u32) -> Result<Audit, Failure> {
-    let deadline = Instant::now() + RECEIPTS;
-    let mut looks = tokio::time::interval(LOOK);
+    let deadline = Instant::now() + RECEIPT_TIMEOUT;
+    let mut looks = tokio::time::interval(POLL_INTERVAL);
     loop {
         looks.tick().await;
         let audit = Audit::of(city, since).await?;

@@ -22,17 +22,17 @@ use super::watch::Watch;
 use super::{DemoConfig, Scene};
 
 /// How long a rider searches for a driver.
-const PATIENCE: Duration = Duration::from_secs(20);
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(20);
 /// Timeout of a step of a ride.
-const STEP: Duration = Duration::from_secs(20);
+const STEP_TIMEOUT: Duration = Duration::from_secs(20);
 /// Duration of the drive to the pickup, in the compressed time of the demo.
-const PICKUP: std::ops::Range<u64> = 200..700;
+const PICKUP_MS: std::ops::Range<u64> = 200..700;
 /// Duration of the ride, likewise.
-const RIDE: std::ops::Range<u64> = 300..1_200;
+const RIDE_MS: std::ops::Range<u64> = 300..1_200;
 /// Pause between two rides of a rider, likewise.
-const PAUSE: std::ops::Range<u64> = 100..600;
+const RIDE_PAUSE_MS: std::ops::Range<u64> = 100..600;
 /// Pause between two moves of a driver without a ride.
-const WANDER: std::ops::Range<u64> = 3_000..6_000;
+const MOVE_PAUSE_MS: std::ops::Range<u64> = 3_000..6_000;
 
 /// Where riders and drivers meet: the boarding codes that riders say, by agreement.
 #[derive(Debug, Default)]
@@ -63,7 +63,7 @@ impl Meeting {
 
 /// What all simulated people share.
 #[derive(Debug)]
-pub(super) struct Stage {
+pub(super) struct SharedState {
     city: Arc<City>,
     seed: u64,
     meeting: Meeting,
@@ -75,7 +75,7 @@ pub(super) struct Stage {
     closing: CancellationToken,
 }
 
-impl Stage {
+impl SharedState {
     pub(super) fn new(
         city: Arc<City>,
         config: &DemoConfig,
@@ -136,7 +136,7 @@ impl Stage {
         let mut events = node.events(None);
         self.watch.drive(number, at, Duration::ZERO, false);
         loop {
-            let next = timeout(Duration::from_millis(rng.random_range(WANDER)), events.next()).await;
+            let next = timeout(Duration::from_millis(rng.random_range(MOVE_PAUSE_MS)), events.next()).await;
             let ride = match next {
                 Err(_) => {
                     at = self.city.streets.near(&mut rng, at);
@@ -149,7 +149,7 @@ impl Stage {
                 Ok(Some(item)) => firm_ride(&item),
             };
             let Some(ride) = ride else { continue };
-            if let Err(why) = self.give(number, ride, &mut rng).await {
+            if let Err(why) = self.drive_ride(number, ride, &mut rng).await {
                 tracing::warn!(driver = number, %ride, why, "a driver of the demo gave up");
                 let _ = node.command(Command::Cancel(ride)).await;
             }
@@ -157,21 +157,23 @@ impl Stage {
         }
     }
 
-    async fn give(&self, driver: usize, ride: RideId, rng: &mut ChaCha8Rng) -> Result<(), String> {
+    async fn drive_ride(&self, driver: usize, ride: RideId, rng: &mut ChaCha8Rng) -> Result<(), String> {
         let node = &self.city.drivers[driver];
         let view = reach(node, ride, |view| view.pickup.is_some()).await?;
         let agreement = view.agreement.ok_or("firm without an agreement")?;
         let pickup = view.pickup.ok_or("the rider has not said where to come")?;
-        let way = self.watch.pace(Duration::from_millis(rng.random_range(PICKUP)));
+        let way = self.watch.pace(Duration::from_millis(rng.random_range(PICKUP_MS)));
         self.watch.drive(driver, *pickup.expose(), way, true);
         sleep(way).await;
         node.command(Command::Move(pickup)).await.map_err(said)?;
         node.command(Command::Arrive(ride)).await.map_err(said)?;
-        let code = timeout(STEP, self.meeting.hear(agreement)).await.map_err(|_| "the rider said no code")?;
+        let code = timeout(STEP_TIMEOUT, self.meeting.hear(agreement))
+            .await
+            .map_err(|_| "the rider said no code")?;
         node.command(Command::Board(ride, code)).await.map_err(said)?;
         reach(node, ride, |view| view.state == RideState::InProgress).await?;
         let drop = known(node, ride).await?.drop;
-        let way = self.watch.pace(Duration::from_millis(rng.random_range(RIDE)));
+        let way = self.watch.pace(Duration::from_millis(rng.random_range(RIDE_MS)));
         if let Some(drop) = &drop {
             self.watch.drive(driver, *drop.expose(), way, true);
         }
@@ -190,7 +192,7 @@ impl Stage {
         let node = &self.city.riders[number];
         let mut rng = self.rng((self.city.drivers.len() + number) as u64);
         loop {
-            sleep(Duration::from_millis(rng.random_range(PAUSE))).await;
+            sleep(Duration::from_millis(rng.random_range(RIDE_PAUSE_MS))).await;
             let Ok(ticket) = Arc::clone(&self.tickets).acquire_owned().await else { return };
             match self.ride(number, node, &mut rng).await {
                 // The ride counts, so its ticket is used up.
@@ -234,7 +236,7 @@ impl Stage {
         let searching = |view: &RideView| {
             !matches!(view.state, RideState::Requested | RideState::Held | RideState::Committed)
         };
-        let view = node.wait_ride(ride, searching, PATIENCE + STEP).await.map_err(said)?;
+        let view = node.wait_ride(ride, searching, SEARCH_TIMEOUT + STEP_TIMEOUT).await.map_err(said)?;
         let view = view.ok_or("the ride is unknown")?;
         let is_on = matches!(
             view.state,
@@ -313,12 +315,13 @@ async fn reach(
                 | RideState::Completed
         )
     };
-    let view = node.wait_ride(ride, |view| wanted(view) || is_over(view), STEP).await.map_err(said)?;
+    let view =
+        node.wait_ride(ride, |view| wanted(view) || is_over(view), STEP_TIMEOUT).await.map_err(said)?;
     let view = view.ok_or_else(|| "the ride is unknown".to_owned())?;
     if wanted(&view) {
         Ok(view)
     } else {
-        Err(format!("the ride is {} after {} s", view.state, STEP.as_secs()))
+        Err(format!("the ride is {} after {} s", view.state, STEP_TIMEOUT.as_secs()))
     }
 }
 

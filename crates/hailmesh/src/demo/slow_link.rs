@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn when_it_goes_its_connections_go() {
+    async fn dropping_it_closes_its_connections() {
         let (slow_link, node) = slow_link(1..=1).await;
         let mut near = TcpStream::connect(slow_link.at()).await.unwrap();
         near.write_all(b"?").await.unwrap();

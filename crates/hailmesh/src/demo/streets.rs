@@ -14,16 +14,16 @@ use rand_chacha::ChaCha8Rng;
 /// Times Square: the middle of the grid.
 const CENTRE: (f64, f64) = (40.758, -73.9855);
 /// From street to street, degrees: some 170 to 220 m. `city.js` draws the same streets.
-const BLOCK: f64 = 0.002;
+const BLOCK_DEGREES: f64 = 0.002;
 /// Blocks from the middle of the grid to its edge: about 2 km.
-const BLOCKS: i32 = 9;
+const RADIUS_BLOCKS: i32 = 9;
 /// From the middle of a town to the farthest people, metres, and most corners that they use.
-const TOWN_M: f64 = 2_000.0;
+const TOWN_RADIUS_M: f64 = 2_000.0;
 const CORNERS_MAX: usize = 300;
 /// A corner is left out if the drive to the middle and back is longer, metres.
-const ROUND_TRIP_M: u32 = 8_000;
+const ROUND_TRIP_MAX_M: u32 = 8_000;
 /// A free car moves to one of so many nearest corners.
-const NEAREST: usize = 5;
+const MOVE_CANDIDATES: usize = 5;
 
 /// Where the people of a demo live.
 #[derive(Debug, Clone, Default)]
@@ -46,11 +46,11 @@ impl Streets {
         let (region, network) = crate::map::roads_of(path).await?;
         let line = StraightLine { speed_kmh: Config::default().speed_kmh };
         let roads = Arc::new(Roads::new(network, line.speed_kmh));
-        let all = roads.downtown(TOWN_M);
+        let all = roads.downtown(TOWN_RADIUS_M);
         let length = |from, to| roads.ride(from, to, Vehicle::Car).ok().map(|route| route.dist_m);
         let is_near = |corner: &GeoPoint| {
             let both_ways = length(*corner, all[0]).zip(length(all[0], *corner));
-            both_ways.is_some_and(|(there, back)| there + back <= ROUND_TRIP_M)
+            both_ways.is_some_and(|(there, back)| there + back <= ROUND_TRIP_MAX_M)
         };
         let spread = all.iter().copied().step_by(all.len().div_ceil(CORNERS_MAX).max(1));
         let corners: Vec<GeoPoint> = spread.filter(is_near).collect();
@@ -81,8 +81,8 @@ impl Streets {
         if let Some(town) = &self.0 {
             return town.corners[rng.random_range(0..town.corners.len())];
         }
-        let lat = CENTRE.0 + BLOCK * f64::from(rng.random_range(-BLOCKS..=BLOCKS));
-        let lon = CENTRE.1 + BLOCK * f64::from(rng.random_range(-BLOCKS..=BLOCKS));
+        let lat = CENTRE.0 + BLOCK_DEGREES * f64::from(rng.random_range(-RADIUS_BLOCKS..=RADIUS_BLOCKS));
+        let lon = CENTRE.1 + BLOCK_DEGREES * f64::from(rng.random_range(-RADIUS_BLOCKS..=RADIUS_BLOCKS));
         GeoPoint::from_degrees(lat, lon).expect("the city lies on the globe")
     }
 
@@ -91,9 +91,9 @@ impl Streets {
         if let Some(town) = &self.0 {
             let mut corners = town.corners.clone();
             corners.sort_by(|a, b| a.distance_m(at).total_cmp(&b.distance_m(at)));
-            return corners[rng.random_range(0..corners.len().min(NEAREST))];
+            return corners[rng.random_range(0..corners.len().min(MOVE_CANDIDATES))];
         }
-        let step = |rng: &mut ChaCha8Rng| BLOCK * f64::from(rng.random_range(-1..=1));
+        let step = |rng: &mut ChaCha8Rng| BLOCK_DEGREES * f64::from(rng.random_range(-1..=1));
         GeoPoint::from_degrees(at.lat() + step(rng), at.lon() + step(rng)).unwrap_or(at)
     }
 

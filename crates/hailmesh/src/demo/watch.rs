@@ -17,11 +17,11 @@ use super::{DemoConfig, Scene, Streets};
 use crate::{output, page};
 
 /// Agreements that the page lists.
-const NEWS: usize = 8;
+const NEWS_MAX: usize = 8;
 /// Someone watches if the page has asked within this time.
-const WATCHED: Duration = Duration::from_secs(2);
+const VIEWER_TIMEOUT: Duration = Duration::from_secs(2);
 /// People take so many times longer while someone watches: otherwise cars would jump.
-const CALM: u32 = 6;
+const SLOWDOWN_FACTOR: u32 = 6;
 
 /// A car on its way.
 #[derive(Debug)]
@@ -49,7 +49,7 @@ impl Car {
 }
 
 #[derive(Debug, Default)]
-struct Seen {
+struct CityView {
     cars: Vec<Option<Car>>,
     waiting: Vec<Option<GeoPoint>>,
     news: VecDeque<Value>,
@@ -62,26 +62,26 @@ struct Seen {
 /// What can be seen of the city.
 #[derive(Debug)]
 pub(super) struct Watch {
-    seen: Mutex<Seen>,
+    seen: Mutex<CityView>,
     streets: Streets,
 }
 
 impl Watch {
     pub(super) fn new(config: &DemoConfig, streets: Streets) -> Arc<Self> {
-        let mut seen = Seen::default();
+        let mut seen = CityView::default();
         seen.cars.resize_with(config.drivers.into(), || None);
         seen.waiting.resize(config.riders.into(), None);
         Arc::new(Self { seen: Mutex::new(seen), streets })
     }
 
-    fn with<T>(&self, look: impl FnOnce(&mut Seen) -> T) -> T {
+    fn with<T>(&self, look: impl FnOnce(&mut CityView) -> T) -> T {
         look(&mut self.seen.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// How long people take for something.
     pub(super) fn pace(&self, span: Duration) -> Duration {
-        let is_watched = self.with(|seen| seen.asked_at.is_some_and(|at| at.elapsed() < WATCHED));
-        if is_watched { span * CALM } else { span }
+        let is_watched = self.with(|seen| seen.asked_at.is_some_and(|at| at.elapsed() < VIEWER_TIMEOUT));
+        if is_watched { span * SLOWDOWN_FACTOR } else { span }
     }
 
     /// A car sets out, and takes this long.
@@ -117,7 +117,7 @@ impl Watch {
                 seen.news.push_front(
                     json!({ "rider": rider, "driver": driver, "fare": output::money(fare), "ms": ms }),
                 );
-                seen.news.truncate(NEWS);
+                seen.news.truncate(NEWS_MAX);
             }
             Scene::Completed { .. } => seen.completed += 1,
             Scene::Open { .. } | Scene::Failed { .. } => {}

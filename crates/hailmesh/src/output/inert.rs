@@ -6,8 +6,8 @@ use std::fmt::Write as _;
 use hailmesh_types::Text;
 
 /// Characters that stay of the beginning and of the end of a long line of a message.
-const HEAD: usize = 500;
-const TAIL: usize = 300;
+const HEAD_CHARS: usize = 500;
+const TAIL_CHARS: usize = 300;
 /// Most lines of a message.
 const LINES_MAX: usize = 60;
 
@@ -29,7 +29,7 @@ pub(crate) fn json(text: &str) -> Cow<'_, str> {
         text,
         |c| c < ' ',
         |c, shown| {
-            // A String takes everything, and none of these characters is beyond U+FFFF.
+            // Writing to a String cannot fail, and none of these characters is beyond U+FFFF.
             let _ = write!(shown, "\\u{:04x}", u32::from(c));
         },
     )
@@ -39,8 +39,8 @@ pub(crate) fn json(text: &str) -> Cow<'_, str> {
 /// a library may quote a whole file.
 pub(crate) fn shortened(message: &str) -> String {
     let line = |line: &str| {
-        let head = line.char_indices().nth(HEAD).map(|(at, _)| at);
-        let tail = line.char_indices().nth_back(TAIL).map(|(at, _)| at);
+        let head = line.char_indices().nth(HEAD_CHARS).map(|(at, _)| at);
+        let tail = line.char_indices().nth_back(TAIL_CHARS).map(|(at, _)| at);
         match head.zip(tail).filter(|(head, tail)| head < tail) {
             Some((head, tail)) => format!("{}…{}", &line[..head], &line[tail..]),
             None => line.to_owned(),
@@ -68,16 +68,16 @@ fn escaped(text: &str, stays: fn(char) -> bool, escape: fn(char, &mut String)) -
 mod tests {
     use super::*;
 
-    const STEERING: &str = "a\u{1b}[2J\r\u{9b}\u{7f}\u{202e}\u{2028}\nКёльн 桜 می\u{200c}";
+    const CONTROL_SEQUENCES: &str = "a\u{1b}[2J\r\u{9b}\u{7f}\u{202e}\u{2028}\nКёльн 桜 می\u{200c}";
 
     #[test]
-    fn nothing_steers_a_terminal_and_all_scripts_stay() {
+    fn replaces_control_characters_and_keeps_all_scripts() {
         let shown = r"a\u{1b}[2J\r\u{9b}\u{7f}\u{202e}\u{2028}";
-        assert_eq!(lines(STEERING), format!("{shown}\nКёльн 桜 می\u{200c}"));
-        assert_eq!(one_line(STEERING), format!("{shown}\\nКёльн 桜 می\u{200c}"));
-        let document = json(&serde_json::to_string(STEERING).unwrap()).into_owned();
+        assert_eq!(lines(CONTROL_SEQUENCES), format!("{shown}\nКёльн 桜 می\u{200c}"));
+        assert_eq!(one_line(CONTROL_SEQUENCES), format!("{shown}\\nКёльн 桜 می\u{200c}"));
+        let document = json(&serde_json::to_string(CONTROL_SEQUENCES).unwrap()).into_owned();
         assert_eq!(one_line(&document), document);
-        assert_eq!(serde_json::from_str::<String>(&document).unwrap(), STEERING);
+        assert_eq!(serde_json::from_str::<String>(&document).unwrap(), CONTROL_SEQUENCES);
     }
 
     #[test]

@@ -106,7 +106,7 @@ fn millis(text: &str) -> Option<i64> {
 }
 
 /// The track point that is being read.
-struct Open {
+struct PendingPoint {
     depth: usize,
     lat: f64,
     lon: f64,
@@ -119,7 +119,7 @@ fn gpx(text: &str, points: &mut Points) -> Result<(), String> {
     let mut reader = quick_xml::Reader::from_str(text);
     reader.config_mut().expand_empty_elements = true;
     let mut depth = 0;
-    let mut open: Option<Open> = None;
+    let mut open: Option<PendingPoint> = None;
     let mut is_time = false;
     loop {
         let event = match reader.read_event() {
@@ -150,7 +150,7 @@ fn gpx(text: &str, points: &mut Points) -> Result<(), String> {
                     "rte" => points.line(false),
                     "trkpt" | "rtept" => {
                         let (lat, lon) = (degrees(&tag, "lat"), degrees(&tag, "lon"));
-                        open = Some(Open { depth, lat, lon, time: String::new() });
+                        open = Some(PendingPoint { depth, lat, lon, time: String::new() });
                     }
                     "time" => is_time = open.as_ref().is_some_and(|open| depth == open.depth + 1),
                     _ => {}

@@ -62,11 +62,11 @@ struct LeftOut {
 
 impl LeftOut {
     /// Number of reasons that are shown; the others are counted.
-    const NAMED: usize = 3;
+    const REASONS_SHOWN: usize = 3;
 
     fn add(&mut self, number: usize, why: &str) {
         self.count += 1;
-        if self.first.len() < Self::NAMED {
+        if self.first.len() < Self::REASONS_SHOWN {
             self.first.push(format!("point {number}: {why}"));
         }
     }
@@ -169,8 +169,10 @@ impl Track {
         let way = |a: i32, b: i32| i64::from(b) - i64::from(a);
         let lat = between(from.point.lat_e7(), way(from.point.lat_e7(), to.point.lat_e7()));
         // The shorter way around the globe, which may cross 180 degrees.
-        let east = (way(from.point.lon_e7(), to.point.lon_e7()) + HALF).rem_euclid(2 * HALF) - HALF;
-        let lon = (between(from.point.lon_e7(), east) + HALF).rem_euclid(2 * HALF) - HALF;
+        let east = (way(from.point.lon_e7(), to.point.lon_e7()) + HALF_TURN_E7).rem_euclid(2 * HALF_TURN_E7)
+            - HALF_TURN_E7;
+        let lon =
+            (between(from.point.lon_e7(), east) + HALF_TURN_E7).rem_euclid(2 * HALF_TURN_E7) - HALF_TURN_E7;
         let e7 = |value: i64| i32::try_from(value).unwrap_or_default();
         GeoPoint::from_e7(e7(lat), e7(lon)).unwrap_or(from.point)
     }
@@ -182,7 +184,7 @@ fn quoted(what: &str) -> String {
 }
 
 /// 180 degrees in 1e-7 degree.
-const HALF: i64 = 1_800_000_000;
+const HALF_TURN_E7: i64 = 1_800_000_000;
 
 /// Leaves out points at 0,0, which receivers write until they have a position.
 fn without_fix(lines: &mut [Vec<Fix>], left_out: &mut LeftOut) {

@@ -149,7 +149,7 @@ fn a_drive_takes_the_short_way_across_180_degrees() {
 }
 
 #[test]
-fn a_receiver_that_does_not_know_where_it_is_says_0_0() {
+fn drops_stray_points_at_0_0() {
     let drive = read(&track(&[
         "0.0 0.0 2026-03-01T09:59:20Z",
         "40.75 -73.99 2026-03-01T10:00:00Z",
@@ -178,7 +178,7 @@ fn a_stop_lasts_as_long_as_it_was_recorded() {
 }
 
 #[test]
-fn a_time_that_cannot_be_true_costs_its_point() {
+fn drops_points_with_impossible_timestamps() {
     for (broken, number) in [
         (["2026-03-01T10:00:00Z", "2043-10-14T10:00:30Z", "2026-03-01T10:01:00Z"], 2),
         (["2026-03-01T10:00:00Z", "1970-01-01T00:00:00Z", "2026-03-01T10:01:00Z"], 2),
@@ -232,7 +232,7 @@ fn exchanged_coordinates_are_noticed() {
 }
 
 #[test]
-fn what_is_no_drive_is_refused_by_name() {
+fn invalid_tracks_are_refused_with_the_reason() {
     for (text, what) in [
         ("hello", "expected GPX"),
         ("", "empty"),
@@ -252,7 +252,7 @@ fn what_is_no_drive_is_refused_by_name() {
 }
 
 #[test]
-fn what_a_file_can_cost_is_bounded() {
+fn file_size_and_nesting_are_bounded() {
     let deep = format!("<gpx>{}", "<a>".repeat(1_000_000));
     assert!(refused(&deep).contains("more than 100"));
     let deep = format!("{{\"type\":\"LineString\",\"coordinates\":{}", "[".repeat(1_000_000));

@@ -4,7 +4,7 @@ use super::{Fix, LeftOut, PAUSE_MAX_MS, SPEED_KMH, Stop};
 
 /// A time farther than this from the median of its line is wrong, ms: a receiver without a
 /// date writes 1970 or 1980, or is wrong by 19.6 years.
-const LINE_MAX_MS: u64 = 100 * 24 * 3_600_000;
+const MEDIAN_OFFSET_MAX_MS: u64 = 100 * 24 * 3_600_000;
 
 /// Leaves out the fewest points so that the times of the others are in order. Points
 /// without a time stay.
@@ -15,7 +15,7 @@ pub(super) fn drop_misfits(line: &mut Vec<Fix>, left_out: &mut LeftOut) {
     }
     let middle = (times.len() - 1) / 2;
     let middle = *times.select_nth_unstable(middle).1;
-    let is_near = |ms: i64| ms.abs_diff(middle) <= LINE_MAX_MS;
+    let is_near = |ms: i64| ms.abs_diff(middle) <= MEDIAN_OFFSET_MAX_MS;
     let timed: Vec<(usize, i64)> =
         line.iter().filter_map(|fix| Some((fix.number, fix.ms.filter(|ms| is_near(*ms))?))).collect();
     let mut fitting = longest_in_order(&timed).into_iter().rev().peekable();

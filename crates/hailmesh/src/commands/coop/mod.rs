@@ -17,8 +17,8 @@ use serde_json::json;
 
 pub(super) use self::maps::{Maps, prepare_import};
 use super::settings;
-use crate::cli::backup::BackupArgs;
 use crate::cli::coop::CoopAction;
+use crate::cli::extensions::Extensions;
 use crate::cli::{Global, RoleArg};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
@@ -28,7 +28,7 @@ pub(super) async fn run(
     global: &Global,
     homes: &Homes,
     action: CoopAction,
-    backup_args: &BackupArgs,
+    extensions: Extensions,
     out: Output,
 ) -> Result<Exit, Failure> {
     let opening = Office::open(homes.of(RoleArg::Relay));
@@ -53,7 +53,8 @@ pub(super) async fn run(
         CoopAction::Complaints { close: None } => complaints::list(&office.await?, out).await?,
         CoopAction::Complaints { close: Some(id) } => complaints::close(&office.await?, id, out).await?,
         CoopAction::Backup { dir } => {
-            backup::run(&office.await?, &dir, &Maps::of(global, homes)?, backup_args, out).await?
+            let args = extensions.backup.unwrap_or_default();
+            backup::run(&office.await?, &dir, &Maps::of(global, homes)?, &args, out).await?;
         }
         CoopAction::Report { files } => return report::run(&office.await?, &files, out).await,
     }

@@ -20,7 +20,7 @@ use crate::homes::Homes;
 use crate::output::{self, Output};
 
 /// The default fare band, percent of each price.
-const BAND: (u16, u16) = (80, 120);
+const DEFAULT_FARE_BAND_PERCENT: (u16, u16) = (80, 120);
 
 pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Output) -> Result<(), Failure> {
     let (dir, key_file) = (homes.of(RoleArg::Relay), args.root_key.clone());
@@ -96,7 +96,8 @@ fn fares(global: &Global, homes: &Homes, args: &InitArgs, out: Output) -> Result
     let flags = settings::of_driver(Dict::new(), &DriverArgs { tariff, ..DriverArgs::default() })?;
     let written = settings::load(global, homes, &homes.of(RoleArg::Relay), flags)?.settings.driver.tariff;
     let tariff = written.tariff().map_err(Failure::usage)?;
-    let (Tariff { base, per_km, per_min, minimum, .. }, (low_percent, high_percent)) = (tariff, BAND);
+    let (Tariff { base, per_km, per_min, minimum, .. }, (low_percent, high_percent)) =
+        (tariff, DEFAULT_FARE_BAND_PERCENT);
     let fares = Fares { class: args.class, base, per_km, per_min, minimum, low_percent, high_percent };
     if fares.tariff(args.currency) != tariff {
         let why = format!("--tariff: expected only base, km, min and minimum, in {}", args.currency);

@@ -20,7 +20,7 @@ use crate::homes::Homes;
 use crate::output::Output;
 
 /// How often the relay looks for what staff and terminal commands have changed.
-const LOOK_AGAIN: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) async fn run(
     global: &Global,
@@ -125,7 +125,7 @@ async fn follow(office: Office, node: NodeHandle, newest: watch::Sender<Sealed<P
             }
             Err(_) => {}
         }
-        tokio::time::sleep(LOOK_AGAIN).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

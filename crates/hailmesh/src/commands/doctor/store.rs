@@ -14,7 +14,7 @@ use super::{bad, ok, warning};
 use crate::cli::Global;
 use crate::commands::passphrase;
 
-const DAMAGED: &str = "keep a copy of the journal; without it the node starts with no rides and replaces its \
+const DAMAGED_HINT: &str = "keep a copy of the journal; without it the node starts with no rides and replaces its \
                        shift and ride keys";
 
 pub(super) async fn examine(global: &Global, dir: &Path, settings: &Settings, checks: &mut Vec<CheckJson>) {
@@ -67,7 +67,7 @@ async fn journal(global: &Global, dir: &Path, url: &StoreUrl, settings: &Setting
 
 fn accepted(name: &str, inspection: Inspection) -> CheckJson {
     if let Err(error) = StoredRide::read(inspection.records, &Ed25519) {
-        return bad("store", format!("{name}: {error}"), DAMAGED);
+        return bad("store", format!("{name}: {error}"), DAMAGED_HINT);
     }
     match inspection.condition {
         Condition::Current => ok("store", format!("{name} opens")),
@@ -90,7 +90,7 @@ fn accepted(name: &str, inspection: Inspection) -> CheckJson {
 fn refused(error: &Error) -> CheckJson {
     let hint = match error {
         Error::Newer { .. } => "run the newer version of Hailmesh: this one leaves the journal as it is",
-        Error::Corrupt { .. } | Error::Conflict { .. } => DAMAGED,
+        Error::Corrupt { .. } | Error::Conflict { .. } => DAMAGED_HINT,
         Error::InUse { .. } => "stop the other node that uses this journal",
         Error::OtherIdentity { .. } => "use the home with that identity, or another journal",
         Error::BadUrl { .. } => "correct store.url",

@@ -134,7 +134,7 @@ pub(super) fn clock_behind(inspection: &Inspection) -> Option<Check> {
 }
 
 pub(super) fn certificate(state: &CertificateState) -> Check {
-    const NAME: &str = "certificate";
+    const CHECK_NAME: &str = "certificate";
     let hint = if state.is_automatic {
         "the running relay tries again within an hour, and at each start"
     } else {
@@ -143,7 +143,7 @@ pub(super) fn certificate(state: &CertificateState) -> Check {
     let why = state.problem.as_ref().map_or_else(String::new, |why| format!(": {why}"));
     let Some(Validity { from, until, .. }) = state.validity else {
         let hint = if state.is_automatic && why.is_empty() { "the relay is ordering one" } else { hint };
-        return Check::failed(NAME, format!("the site has none{why}"), hint).quiet();
+        return Check::failed(CHECK_NAME, format!("the site has none{why}"), hint).quiet();
     };
     let (now, day) = (Timestamp::now(), until.strftime("%Y-%m-%d"));
     let left = until.duration_since(now);
@@ -151,15 +151,15 @@ pub(super) fn certificate(state: &CertificateState) -> Check {
     let left_min = if state.is_automatic { until.duration_since(from) / 4 } else { CERTIFICATE_LEFT_MIN };
     let detail = format!("{} left, until {day}{why}", span(left));
     let check = if left.is_negative() {
-        Check::failed(NAME, format!("it has expired on {day}{why}"), hint)
+        Check::failed(CHECK_NAME, format!("it has expired on {day}{why}"), hint)
     } else if from.duration_since(now) > CLOCK_TOLERANCE {
         let detail = format!("it begins only in {}", span(from.duration_since(now)));
-        Check::failed(NAME, detail, "check the clock of this machine")
+        Check::failed(CHECK_NAME, detail, "check the clock of this machine")
     } else if left < left_min || state.problem.is_some() {
         // A failed order is in the log already.
-        Check { is_quiet: state.is_automatic, ..Check::warning(NAME, detail, hint) }
+        Check { is_quiet: state.is_automatic, ..Check::warning(CHECK_NAME, detail, hint) }
     } else {
-        Check::ok(NAME, detail)
+        Check::ok(CHECK_NAME, detail)
     };
     check.with_gauge(
         "hailmesh_certificate_left_seconds",

@@ -14,7 +14,7 @@ use crate::telemetry;
 
 /// The output of `sim live --json`: the fields of `demo --json` and these.
 #[derive(Debug, Serialize)]
-struct Live {
+struct LiveReport {
     #[serde(flatten)]
     report: Report,
     /// Memory of a node: the peak of the process less its memory before the first node.
@@ -39,12 +39,12 @@ struct Model {
 
 impl Model {
     /// Most deliveries that are simulated; beyond it each one stands for several.
-    const DRAWN_MAX: u64 = 200_000;
+    const SAMPLES_MAX: u64 = 200_000;
 
     fn of(gossip: &Gossip, latency: Option<Latency>, seed: u64) -> Self {
         let overlay = Overlay::default();
         let latency_ms = latency.map_or((0, 0), |latency| (latency.least_ms, latency.most_ms));
-        let every = gossip.deliveries / Self::DRAWN_MAX + 1;
+        let every = gossip.deliveries / Self::SAMPLES_MAX + 1;
         let mut delays: Vec<u32> = Vec::new();
         let (mut heard, mut all) = (0.0, 0.0);
         for (audience, deliveries) in &gossip.audiences {
@@ -110,7 +110,7 @@ pub(super) async fn run(args: &SimLiveArgs, out: Output) -> Result<Exit, Failure
     let rss_mib_per_node =
         held.map(|(peak, before)| super::rounded((peak - before).max(0.0) / f64::from(args.nodes), 2));
     let model = Model::of(&report.gossip, args.latency, args.seed);
-    let live = Live { report, rss_mib_per_node, mesh_ready_s, model };
+    let live = LiveReport { report, rss_mib_per_node, mesh_ready_s, model };
     if out.json {
         out.document(&live)?;
     } else {
@@ -133,8 +133,8 @@ pub(super) async fn run(args: &SimLiveArgs, out: Output) -> Result<Exit, Failure
     Ok(if report.rides_completed < args.rides { Exit::Interrupted } else { Exit::Ok })
 }
 
-fn print(live: &Live, out: Output) -> Result<(), Failure> {
-    let Live { report, rss_mib_per_node, mesh_ready_s, model } = live;
+fn print(live: &LiveReport, out: Output) -> Result<(), Failure> {
+    let LiveReport { report, rss_mib_per_node, mesh_ready_s, model } = live;
     let (settle, gossip) = (&report.settle_ms, &report.gossip);
     let heard = super::rounded(gossip.heard_share * 100.0, 2);
     let rss = rss_mib_per_node.map_or_else(|| "-".to_owned(), |mib| format!("{mib:.2} MiB"));

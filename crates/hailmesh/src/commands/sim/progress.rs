@@ -14,9 +14,9 @@ const SHARE_MIN: f64 = 0.06;
 
 /// What earlier runs took.
 #[derive(Debug, Default)]
-pub(super) struct Past(Vec<(Case, f64)>);
+pub(super) struct PastRuns(Vec<(Case, f64)>);
 
-impl Past {
+impl PastRuns {
     pub(super) fn add(&mut self, case: Case, took_s: f64) {
         self.0.push((case, took_s));
     }
@@ -29,7 +29,7 @@ impl Past {
     }
 
     /// What is known when the run at this place begins.
-    pub(super) fn outlook(&self, cases: &[Case], place: usize) -> Outlook {
+    pub(super) fn outlook(&self, cases: &[Case], place: usize) -> TimeEstimate {
         let (now, later) = (&cases[place], &cases[place + 1..]);
         let (same, others): (Vec<&Case>, Vec<&Case>) =
             later.iter().partition(|case| case.policy == now.policy);
@@ -38,7 +38,7 @@ impl Past {
             Policy::PeerToPeer => self.expected_s(case),
             Policy::Dispatcher { .. } => Some(self.expected_s(case).unwrap_or_default()),
         };
-        Outlook {
+        TimeEstimate {
             run: (place + 1, cases.len()),
             expected_s: self.expected_s(now),
             same: same.iter().map(|case| f64::from(case.fleet)).sum::<f64>() / f64::from(now.fleet),
@@ -49,7 +49,7 @@ impl Past {
 
 /// What a run and those after it take, as far as earlier runs tell.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub(super) struct Outlook {
+pub(super) struct TimeEstimate {
     /// Which run of how many.
     run: (usize, usize),
     /// This run, seconds.
@@ -60,11 +60,11 @@ pub(super) struct Outlook {
     others_s: Option<f64>,
 }
 
-impl Outlook {
+impl TimeEstimate {
     /// Time left, seconds, after this share of the simulated time, 0 to 1.
     fn left_s(&self, elapsed_s: f64, share: f64) -> Option<f64> {
         let measured_s = (share >= SHARE_MIN).then(|| elapsed_s / work(share));
-        // The farther a run is, the more its own speed counts.
+        // The further a run has got, the more weight its own speed has.
         let whole_s = match (self.expected_s, measured_s) {
             (Some(expected), Some(measured)) => expected + (measured - expected) * share,
             (one, other) => one.or(other)?,
@@ -89,7 +89,7 @@ fn in_words(left_s: f64) -> String {
 }
 
 /// Progress on a terminal; none for pipes and logs.
-pub(super) fn bar(out: Output, case: Case, outlook: Outlook) -> ProgressBar {
+pub(super) fn bar(out: Output, case: Case, outlook: TimeEstimate) -> ProgressBar {
     if out.quiet || !std::io::stderr().is_terminal() {
         return ProgressBar::hidden();
     }
@@ -121,7 +121,7 @@ mod tests {
 
     #[test]
     fn a_first_run_is_judged_by_its_own_speed() {
-        let outlook = Past::default().outlook(&[case("p2p", 400)], 0);
+        let outlook = PastRuns::default().outlook(&[case("p2p", 400)], 0);
         assert_eq!(outlook.left_s(1.3, 0.043), None, "too early to tell");
         // Seconds that a city of 400 cars had taken after a share of its time. In all it took 33.7.
         for (share, elapsed_s) in [(0.086, 2.0), (0.171, 3.8), (0.343, 8.5), (0.514, 15.7), (0.771, 27.9)] {
@@ -133,7 +133,7 @@ mod tests {
     #[test]
     fn runs_that_follow_count_as_far_as_they_are_known() {
         let cases = [case("p2p", 100), case("batched:5", 100), case("p2p", 300), case("batched:5", 300)];
-        let mut past = Past::default();
+        let mut past = PastRuns::default();
         // Half of the first one is done, and another of three times its size follows.
         assert_eq!(past.outlook(&cases, 0).left_s(50.0, 0.5), Some(50.0 + 300.0));
         past.add(cases[0], 100.0);
@@ -141,7 +141,7 @@ mod tests {
         past.add(cases[1], 1.0);
         assert_eq!(past.outlook(&cases, 2).left_s(0.0, 0.0), Some(300.0 + 3.0), "known from the start");
         let others = [case("first-come", 100), case("p2p", 100)];
-        assert_eq!(Past::default().outlook(&others, 0).left_s(1.0, 0.5), None, "nodes may take any time");
+        assert_eq!(PastRuns::default().outlook(&others, 0).left_s(1.0, 0.5), None, "nodes may take any time");
     }
 
     #[test]

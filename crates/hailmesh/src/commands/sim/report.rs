@@ -7,7 +7,7 @@ use hailmesh_sim::Knowledge;
 use hailmesh_sim::report::{REPORT_LIMIT, Report};
 use hailmesh_types::plain_text;
 
-use super::run::{KNOWLEDGE, pages, show, unwritable};
+use super::run::{KNOWLEDGE_LABEL, pages, show, unwritable};
 use crate::cli::sim::SimReportArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::Output;
@@ -26,7 +26,7 @@ pub(super) fn run(args: &SimReportArgs, out: Output) -> Result<Exit, Failure> {
         fs::create_dir_all(&folder).map_err(|error| unwritable(&folder, &error))?;
     }
     pages(&folder, &report)?;
-    let is_named = |one: &Knowledge| report.settings.contains(&(KNOWLEDGE.to_owned(), one.to_string()));
+    let is_named = |one: &Knowledge| report.settings.contains(&(KNOWLEDGE_LABEL.to_owned(), one.to_string()));
     let knowledge = [Knowledge::NoMap, Knowledge::Map, Knowledge::MapWithSpeeds].into_iter().find(is_named);
     show(&report.summary, knowledge, out)?;
     out.remark(format!("the report is {}", folder.join("report.html").display()));

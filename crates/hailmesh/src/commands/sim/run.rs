@@ -31,16 +31,16 @@ pub(super) struct Case {
 }
 
 /// What `hailmesh sim watch` plays.
-pub(super) const REPLAY: &str = "replay.json";
+pub(super) const REPLAY_FILE: &str = "replay.json";
 /// The largest fleet of the synthetic city.
 const FLEET_MAX: u32 = 1_000_000;
 
 /// The name of the setting in a report that says what nodes knew.
-pub(super) const KNOWLEDGE: &str = "nodes had";
+pub(super) const KNOWLEDGE_LABEL: &str = "nodes had";
 
 /// What `--json` prints.
 #[derive(Serialize)]
-struct Printed<'a> {
+struct JsonOutput<'a> {
     #[serde(flatten)]
     summary: &'a Summary,
     /// What nodes knew of the roads; missing if only dispatchers ran.
@@ -49,7 +49,7 @@ struct Printed<'a> {
 }
 
 /// The common parts of all runs of a command.
-struct Bench<'a> {
+struct Runner<'a> {
     args: &'a SimRunArgs,
     scenario: Arc<Scenario>,
     settings: Settings,
@@ -92,7 +92,7 @@ pub(super) fn run(args: &SimRunArgs, out: Output) -> Result<Exit, Failure> {
     for fleet in &fleets {
         scenario.fleet(*fleet, 0).map_err(scenario::bad)?;
     }
-    let bench = Bench { args, scenario, settings, out };
+    let bench = Runner { args, scenario, settings, out };
     let mut cases = Vec::new();
     for fleet in &fleets {
         for seed in &seeds {
@@ -103,7 +103,7 @@ pub(super) fn run(args: &SimRunArgs, out: Output) -> Result<Exit, Failure> {
     let shown = cases.iter().position(|case| matches!(case.policy, Policy::PeerToPeer)).unwrap_or_default();
     let (mut runs, mut curves, mut map, mut broken) = (Vec::new(), Vec::new(), None, Vec::new());
     let mut replay = files.as_ref().map(|_| Replay::of(&bench.scenario));
-    let mut past = progress::Past::default();
+    let mut past = progress::PastRuns::default();
     for (place, case) in cases.iter().enumerate() {
         let (outcome, figures, violations) = bench.run(*case, past.outlook(&cases, place))?;
         past.add(*case, figures.wall_s);
@@ -137,7 +137,7 @@ pub(super) fn run(args: &SimRunArgs, out: Output) -> Result<Exit, Failure> {
     if let (Some(files), Some(replay)) = (files, replay) {
         let command = replay::command(args, &fleets, &seeds, &names);
         let mut settings = described(args);
-        settings.extend(knowledge.map(|knowledge| (KNOWLEDGE.to_owned(), knowledge.to_string())));
+        settings.extend(knowledge.map(|knowledge| (KNOWLEDGE_LABEL.to_owned(), knowledge.to_string())));
         files.report(&Report { summary, command, settings, curves, map }, &replay, out)?;
     }
     bench.verdict(&broken, &failed, &seeds, &names)
@@ -146,10 +146,10 @@ pub(super) fn run(args: &SimRunArgs, out: Output) -> Result<Exit, Failure> {
 /// Prints the result, as a table or as JSON.
 pub(super) fn show(summary: &Summary, knowledge: Option<Knowledge>, out: Output) -> Result<(), Failure> {
     if out.json {
-        return out.document(&Printed { summary, knowledge });
+        return out.document(&JsonOutput { summary, knowledge });
     }
     print(summary, out)?;
-    knowledge.map_or(Ok(()), |knowledge| out.line(format!("{KNOWLEDGE} {knowledge}")))
+    knowledge.map_or(Ok(()), |knowledge| out.line(format!("{KNOWLEDGE_LABEL} {knowledge}")))
 }
 
 /// The other names of `p2p` that the user gave; a parsed policy no longer shows them.
@@ -160,12 +160,12 @@ fn aliases() -> Vec<&'static str> {
     P2P_ALIASES.into_iter().filter(|alias| given.iter().any(|name| name == alias)).collect()
 }
 
-impl Bench<'_> {
+impl Runner<'_> {
     /// One run.
     fn run(
         &self,
         case: Case,
-        outlook: progress::Outlook,
+        outlook: progress::TimeEstimate,
     ) -> Result<(RunOutcome, Figures, Vec<Violation>), Failure> {
         let Case { policy, fleet, seed } = case;
         let bar = progress::bar(self.out, case, outlook);
@@ -369,7 +369,7 @@ impl Files {
     fn report(mut self, report: &Report, replay: &Replay, out: Output) -> Result<(), Failure> {
         self.rides.flush().map_err(|error| unwritable(&self.folder.join("rides.csv"), &error))?;
         write(&self.folder, "report.json", &report.to_json())?;
-        write(&self.folder, REPLAY, &serde_json::to_string(replay).map_err(Failure::failed)?)?;
+        write(&self.folder, REPLAY_FILE, &serde_json::to_string(replay).map_err(Failure::failed)?)?;
         pages(&self.folder, report)?;
         out.remark(format!("the report is {}", self.folder.join("report.html").display()));
         out.remark(format!("watch the city with: hailmesh sim watch {}", self.folder.display()));

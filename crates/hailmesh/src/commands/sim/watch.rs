@@ -11,7 +11,7 @@ use hailmesh_types::{FileLimit, is_utf16, plain_text};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-use super::run::REPLAY;
+use super::run::REPLAY_FILE;
 use crate::cli::sim::SimWatchArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::Output;
@@ -23,7 +23,7 @@ const REPLAY_LIMIT: FileLimit = FileLimit::mib(512);
 
 /// The fields without which the page has nothing to play.
 #[derive(Deserialize)]
-struct Playable {
+struct RequiredFields {
     #[serde(rename = "points")]
     _points: IgnoredAny,
     #[serde(rename = "runs")]
@@ -31,10 +31,10 @@ struct Playable {
 }
 
 pub(super) async fn run(args: &SimWatchArgs, out: Output) -> Result<Exit, Failure> {
-    let path = if args.results.is_dir() { args.results.join(REPLAY) } else { args.results.clone() };
+    let path = if args.results.is_dir() { args.results.join(REPLAY_FILE) } else { args.results.clone() };
     let replay = read(&path).map_err(|error| {
         Failure::new(Exit::BadConfig, format!("{}: {error}", path.display()))
-            .hint(format!("`hailmesh sim run SCENARIO --out DIR` writes a {REPLAY}"))
+            .hint(format!("`hailmesh sim run SCENARIO --out DIR` writes a {REPLAY_FILE}"))
     })?;
     let mut signals = Signals::new()?;
     let replay = axum::body::Bytes::from(replay);
@@ -54,13 +54,13 @@ pub(super) async fn run(args: &SimWatchArgs, out: Output) -> Result<Exit, Failur
 /// A replay in UTF-8.
 fn read(path: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = read_within(path, REPLAY_LIMIT)?;
-    // Decoding can make what is no text several times as large, so only what begins as a replay is decoded.
+    // Decoding can multiply the size of a binary file, so only a file that begins like a replay is decoded.
     let start = &bytes[..bytes.len().min(64)];
     let is_marked = is_utf16(start) || start.starts_with("\u{feff}".as_bytes());
     if is_marked && plain_text(start).trim_start().starts_with('{') {
         bytes = plain_text(&bytes).into_owned().into_bytes();
     }
-    match serde_json::from_slice::<Playable>(&bytes) {
+    match serde_json::from_slice::<RequiredFields>(&bytes) {
         Ok(_) => Ok(bytes),
         Err(error) => Err(io::Error::new(io::ErrorKind::InvalidData, format!("this is no replay: {error}"))),
     }

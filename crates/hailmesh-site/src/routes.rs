@@ -11,7 +11,7 @@ use axum::middleware::map_response;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::get;
 use axum::{Extension, Json, Router};
-use hailmesh_api::{media_type, other_digits};
+use hailmesh_api::{app_file, media_type};
 use hailmesh_net::{BRIDGE_PATH, BridgeTarget};
 use hailmesh_node::NodeHandle;
 use serde_json::Value;
@@ -66,7 +66,7 @@ pub(crate) fn router(link: &Link, bundle: Bundle, town: Town, node: NodeHandle, 
         )
         .route("/town.json", get(describe))
         .route("/map/{hash}", get(map))
-        .route("/app/currency-digits.json", get(async || Json(other_digits())))
+        .route("/app/currency-digits.json", get(async || app_file("currency-digits.json")))
         .route(&format!("{BRIDGE_PATH}{{target}}"), get(bridge))
         .fallback(get(file))
         .with_state(parts)

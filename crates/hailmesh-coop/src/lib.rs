@@ -13,6 +13,7 @@ mod link;
 mod messages;
 mod pass;
 mod profile;
+mod refusal;
 mod sealed;
 mod statement;
 mod statement_reader;
@@ -30,8 +31,11 @@ pub use messages::{
 };
 pub use pass::{Pass, PassError, Vehicle};
 pub use profile::{Fares, MapHashes, Profile, ProfileError};
+pub use refusal::{CodedRefusal, OfficeRefusal};
 pub use sealed::{Sealable, Sealed};
 pub use statement::{STATEMENT_FILE_BYTES_MAX, SignedRide, Total, write_statement};
 pub use statement_reader::StatementReading;
 pub use text::{Base64, FieldError, is_blank};
-pub use waiting::{WAITING_MAX, gives_way};
+#[expect(deprecated, reason = "a released name")]
+pub use waiting::gives_way;
+pub use waiting::{WAITING_MAX, eviction_candidate};

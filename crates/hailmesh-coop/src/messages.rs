@@ -1,12 +1,12 @@
 //! The JSON that nodes and their co-op exchange over HTTPS (P28.4 to P28.6). Times are milliseconds since 1970.
 
 use hailmesh_market::coop::COMPLAINT_PREFIX;
-use hailmesh_types::{Duration, PublicKey, Text, Timestamp, visible};
+use hailmesh_types::{Duration, Message, PublicKey, Text, Timestamp, visible};
 use hailmesh_wire::{Ed25519, Signatures as _, prefixed};
 use serde::{Deserialize, Serialize};
 
-use crate::text::{self, Base64, FieldError, legible};
-use crate::{Pass, Profile, Sealable, Sealed, Vehicle};
+use crate::text::{self, Base64, FieldError, InvalidField, legible};
+use crate::{OfficeRefusal, Pass, Profile, Sealable, Sealed, Vehicle};
 
 /// `GET` gives the [`News`].
 pub const NEWS_PATH: &str = "/coop/news";
@@ -59,17 +59,27 @@ impl Application {
     /// # Errors
     /// The first field that is empty or too long, or a class that members do not drive.
     pub fn cleaned(&self, profile: &Profile) -> Result<Self, FieldError> {
+        Ok(self.clean(profile)?)
+    }
+
+    /// As [`Self::cleaned`], with a code.
+    #[doc(hidden)]
+    pub fn checked(&self, profile: &Profile) -> Result<Self, Message> {
+        Ok(self.clean(profile)?)
+    }
+
+    fn clean(&self, profile: &Profile) -> Result<Self, InvalidField> {
         if profile.fares_of(self.vehicle.class).is_none() {
             let classes: Vec<String> = profile.fares.iter().map(|fares| fares.class.to_string()).collect();
-            return Err(FieldError::new("class", format!("expected {}", classes.join(" or "))));
+            return Err(InvalidField::new(
+                "class",
+                Message::plain(format!("expected {}", classes.join(" or "))),
+            ));
         }
         Ok(Self {
             name: legible::<64>("name", &self.name)?,
             licence: legible::<32>("licence", &self.licence)?,
-            vehicle: Vehicle {
-                plate: legible::<16>("plate", &self.vehicle.plate)?,
-                ..self.vehicle.cleaned()?
-            },
+            vehicle: Vehicle { plate: legible::<16>("plate", &self.vehicle.plate)?, ..self.vehicle.clean()? },
         })
     }
 }
@@ -103,13 +113,24 @@ impl Sealed<Question> {
     /// # Errors
     /// Why it gets no answer.
     pub fn accept(&self, root: &PublicKey, now: Timestamp) -> Result<Question, FieldError> {
-        let read = self.open().ok_or_else(|| FieldError::new("signature", "does not fit"))?;
-        let question = read.map_err(|_| FieldError::new("text", "is no question"))?;
+        Ok(self.check(root, now)?)
+    }
+
+    /// As [`Self::accept`], with a code.
+    #[doc(hidden)]
+    pub fn checked(&self, root: &PublicKey, now: Timestamp) -> Result<Question, Message> {
+        Ok(self.check(root, now)?)
+    }
+
+    fn check(&self, root: &PublicKey, now: Timestamp) -> Result<Question, InvalidField> {
+        let invalid = |field, why| InvalidField::new(field, Message::plain(why));
+        let read = self.open().ok_or_else(|| invalid("signature", "does not fit"))?;
+        let question = read.map_err(|_| invalid("text", "is no question"))?;
         if question.coop != *root {
-            return Err(FieldError::new("coop", "the question is for another co-op"));
+            return Err(invalid("coop", "the question is for another co-op"));
         }
         if question.at.abs_diff(now.as_millis()) > QUESTION_LIFE.as_millis().into() {
-            return Err(FieldError::new("clock", "this device's time is wrong by more than ten minutes"));
+            return Err(InvalidField::new("clock", OfficeRefusal::ClockWrong));
         }
         Ok(question)
     }
@@ -128,6 +149,24 @@ pub enum MemberState {
     Ended,
     /// The staff have revoked it.
     Revoked,
+}
+
+impl MemberState {
+    /// Every state.
+    #[doc(hidden)]
+    pub const ALL: [Self; 4] = [Self::Stranger, Self::Member, Self::Ended, Self::Revoked];
+
+    /// Its name in JSON.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Stranger => "stranger",
+            Self::Member => "member",
+            Self::Ended => "ended",
+            Self::Revoked => "revoked",
+        }
+    }
 }
 
 /// The answer to a [`Question`].
@@ -164,15 +203,25 @@ impl Complaint {
     /// # Errors
     /// When the text is empty, or a text is too long.
     pub fn cleaned(&self) -> Result<Self, FieldError> {
+        Ok(self.clean()?)
+    }
+
+    /// As [`Self::cleaned`], with a code.
+    #[doc(hidden)]
+    pub fn checked(&self) -> Result<Self, Message> {
+        Ok(self.clean()?)
+    }
+
+    fn clean(&self) -> Result<Self, InvalidField> {
         let text = self.text.trim().lines().map(visible).collect::<Vec<_>>().join("\n");
         if text.trim().is_empty() || text.chars().count() > COMPLAINT_CHARACTERS_MAX {
-            return Err(FieldError::new(
+            return Err(InvalidField::new(
                 "text",
-                format!("expected 1 to {COMPLAINT_CHARACTERS_MAX} characters"),
+                OfficeRefusal::ComplaintLength { max: COMPLAINT_CHARACTERS_MAX },
             ));
         }
         let contact =
-            Text::<100>::typed(self.contact.trim()).map_err(|error| FieldError::new("contact", error))?;
+            Text::<100>::typed(self.contact.trim()).map_err(|error| InvalidField::new("contact", error))?;
         Ok(Self { receipt: self.receipt.clone(), text, contact: contact.to_string() })
     }
 

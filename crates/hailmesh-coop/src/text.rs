@@ -5,9 +5,11 @@ use std::str::FromStr;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use hailmesh_types::Text;
+use hailmesh_types::{Message, Text};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use crate::OfficeRefusal;
 
 /// A value that is not allowed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -25,10 +27,34 @@ impl FieldError {
     }
 }
 
+/// A [`FieldError`] that has a code.
+pub(crate) struct InvalidField {
+    field: &'static str,
+    why: Message,
+}
+
+impl InvalidField {
+    pub(crate) fn new(field: &'static str, why: impl Into<Message>) -> Self {
+        Self { field, why: why.into() }
+    }
+}
+
+impl From<InvalidField> for FieldError {
+    fn from(invalid: InvalidField) -> Self {
+        Self::new(invalid.field, invalid.why)
+    }
+}
+
+impl From<InvalidField> for Message {
+    fn from(invalid: InvalidField) -> Self {
+        invalid.why.in_field(invalid.field)
+    }
+}
+
 /// The visible characters of what a person has typed: at least one, and at most `N`.
-pub(crate) fn required<const N: usize>(field: &'static str, text: &str) -> Result<Text<N>, FieldError> {
-    let text = Text::typed(text.trim()).map_err(|error| FieldError::new(field, error))?;
-    if text.is_empty() { Err(FieldError::new(field, "must not be empty")) } else { Ok(text) }
+pub(crate) fn required<const N: usize>(field: &'static str, text: &str) -> Result<Text<N>, InvalidField> {
+    let text = Text::typed(text.trim()).map_err(|error| InvalidField::new(field, error))?;
+    if text.is_empty() { Err(InvalidField::new(field, OfficeRefusal::FieldEmpty)) } else { Ok(text) }
 }
 
 /// Whether Unicode calls a character a letter or a symbol although it shows nothing.
@@ -41,10 +67,10 @@ pub const fn is_blank(c: char) -> bool {
 
 /// As [`required`], for a text by which a clerk must know someone: blanks become spaces, and a letter, a digit or a
 /// sign of ASCII must be left.
-pub(crate) fn legible<const N: usize>(field: &'static str, text: &str) -> Result<String, FieldError> {
+pub(crate) fn legible<const N: usize>(field: &'static str, text: &str) -> Result<String, InvalidField> {
     let text = required::<N>(field, &text.replace(is_blank, " "))?.to_string();
     let is_legible = text.chars().any(|c| c.is_alphanumeric() || c.is_ascii_graphic());
-    if is_legible { Ok(text) } else { Err(FieldError::new(field, "must not be empty")) }
+    if is_legible { Ok(text) } else { Err(InvalidField::new(field, OfficeRefusal::FieldEmpty)) }
 }
 
 /// Bytes, written in Base64. `Debug` shows their number.

@@ -1,0 +1,51 @@
+//! What a node is told when its co-op refuses something, or when it refuses what the co-op sends.
+
+use hailmesh_types::{Message, messages};
+use serde::{Deserialize, Serialize};
+
+use crate::{PassError, ProfileError};
+
+/// A [`Refusal`](crate::Refusal) with its code. An office of an earlier release sends none.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CodedRefusal {
+    /// What is wrong, in a sentence.
+    pub detail: String,
+    /// The same for a program.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub message: Option<Message>,
+}
+
+impl From<Message> for CodedRefusal {
+    fn from(message: Message) -> Self {
+        Self { detail: message.text.clone(), message: Some(message) }
+    }
+}
+
+messages! {
+    /// Why an office refuses a node, or a node what its office sends.
+    #[doc(hidden)]
+    pub enum OfficeRefusal {
+        FieldEmpty = "application_incomplete" => "must not be empty",
+        ComplaintLength { max: usize } = "complaint_length" => format!("expected 1 to {max} characters"),
+        ClockWrong = "clock_wrong" => "this device's time is wrong by more than ten minutes",
+        Busy = "office_busy" => "the office is busy",
+        Failed = "office_failed" => "the office cannot use its files; its log says why",
+        ComplaintsFull = "complaints_full" => "too many complaints are open; the staff see that one more is waiting",
+        CredentialUnusable = "credential_unusable" => "the credential cannot be used",
+        ProfileUnusable = "profile_unusable" => "the profile cannot be used",
+    }
+}
+
+impl From<PassError> for Message {
+    fn from(error: PassError) -> Self {
+        OfficeRefusal::CredentialUnusable.message().with_text(error)
+    }
+}
+
+impl From<ProfileError> for Message {
+    fn from(error: ProfileError) -> Self {
+        OfficeRefusal::ProfileUnusable.message().with_text(error)
+    }
+}

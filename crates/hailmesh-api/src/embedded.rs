@@ -3,12 +3,15 @@
 use std::sync::{Arc, OnceLock};
 
 use axum::Router;
+use hailmesh_account::Account;
 use hailmesh_node::NodeHandle;
+use hailmesh_node::config::RiderSettings;
 use hailmesh_region::Region;
 use tokio_util::sync::CancellationToken;
 
-use crate::app::{App, Setup};
+use crate::app::{App, AppConfig};
 use crate::auth::Token;
+use crate::released::{Setup, account_setup, account_storage};
 use crate::router::router;
 
 /// The resources of a node, without the files of the web app.
@@ -23,14 +26,39 @@ impl Embedded {
     #[must_use]
     pub fn start(node: NodeHandle, setup: Setup, map: Option<Region>, closing: CancellationToken) -> Self {
         let map = Arc::new(map.map(OnceLock::from).unwrap_or_default());
-        let app = App::start(node, setup, Arc::<OnceLock<Region>>::clone(&map), closing);
+        let Setup { token, hosts, origins, public_origin, profile, saved_offer, rider, storage, coop } =
+            setup;
+        let mut setup = account_setup(profile, saved_offer, coop);
+        setup.storage = storage.map(account_storage);
+        setup.map = Arc::<OnceLock<Region>>::clone(&map);
+        let config = AppConfig { token, hosts, origins, public_origin, rider, importer: None };
+        Self::of(App::new(Account::start(node, setup, closing), config), map)
+    }
+
+    /// For requests to one host, over a running account whose map is `map`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn new(
+        account: Account,
+        map: Arc<OnceLock<Region>>,
+        token: Token,
+        host: &str,
+        rider: RiderSettings,
+    ) -> Self {
+        let hosts = vec![host.to_owned()];
+        let config =
+            AppConfig { token, hosts, origins: Vec::new(), public_origin: None, rider, importer: None };
+        Self::of(App::new(account, config), map)
+    }
+
+    fn of(app: App, map: Arc<OnceLock<Region>>) -> Self {
         Self { router: router(app.clone(), Router::new()), app, map }
     }
 
     /// Gives a node that has no map one, and returns when it routes by it.
     pub async fn add_map(&self, map: Region) {
         self.map.get_or_init(|| map);
-        self.app.map.region().await;
+        self.app.account.map().region().await;
     }
 
     /// The service that answers requests.

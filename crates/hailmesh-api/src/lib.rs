@@ -1,8 +1,8 @@
 //! The local HTTP API of a node, and its tokens.
 //!
-//! One server belongs to one [`NodeHandle`](hailmesh_node::NodeHandle) and calls only its
-//! methods, so a test can do without HTTP everything that a program can do with it. [`serve`] listens on a
-//! socket; [`Embedded`] gives the same resources without one, on any platform.
+//! One server belongs to one [`NodeHandle`](hailmesh_node::NodeHandle) and its user's account
+//! (`hailmesh-account`), and calls only their methods. [`serve`] listens on a socket; [`Embedded`] gives the
+//! same resources without one, on any platform.
 //!
 //! # Who may call
 //!
@@ -18,7 +18,8 @@
 //! 4. 64 KiB of JSON at most, and a deadline.
 //!
 //! The answer to a refused request is an RFC 9457 problem document. Its `code` is stable
-//! ([`Code`]) and meant for programs, its `detail` for people.
+//! ([`Code`]) and meant for programs, its `detail` for people. Where a person can meet it, its
+//! `message` has a finer code with arguments, as notices, reasons and objections do.
 //!
 //! # What it says
 //!
@@ -31,21 +32,20 @@
 //! the scope `read`.
 #![forbid(unsafe_code)]
 
+mod account_json;
 mod app;
 mod auth;
 mod clock;
-mod coop;
 mod embedded;
 mod http;
 mod json;
-mod map;
+mod map_import;
 mod openapi;
 mod qr;
+mod released;
 mod resources;
 mod router;
-mod storage;
 pub mod types;
-mod user;
 
 // The one place of this crate that knows the platform.
 #[cfg(not(target_family = "wasm"))]
@@ -53,18 +53,15 @@ mod native;
 #[cfg(not(target_family = "wasm"))]
 pub use native::*;
 
-pub use app::Setup;
 pub use auth::{Scope, Token, TokenError, Tokens};
-pub use coop::{Coop, Http, HttpAnswer, Joined, apply_profile};
 pub use embedded::Embedded;
 pub use http::problem::{Code, Problem};
-pub use json::event::numbered_event;
+pub use json::event::{numbered_event, update_event};
 pub use json::next::NAMED_ON_THE_WAY;
 pub use json::to_json::{profile_json, ride_json};
 pub use qr::qr_rows;
+pub use released::{Coop, Http, HttpAnswer, Joined, SavedOffer, Setup, Storage, apply_profile};
 pub use router::openapi_json;
-pub use storage::Storage;
-pub use user::saved_offer::SavedOffer;
 
 /// [`SavedOffer`].
 #[deprecated(note = "use `SavedOffer`")]

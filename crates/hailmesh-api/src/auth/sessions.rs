@@ -4,25 +4,27 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
+use hailmesh_account::Document;
 use hailmesh_rt::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use super::{Scope, Token, digest, hex};
-use crate::http::problem::{Code, Problem};
-use crate::storage::Document;
+use crate::http::error::ApiError;
+use crate::http::problem::Code;
+use crate::http::refusal::ApiRefusal;
 
 /// Most sessions; the one that was not used for longest makes room.
 const SESSIONS_MAX: usize = 64;
 /// Most links that wait to be opened.
 const LINKS_MAX: usize = 16;
 /// How long a link may be opened.
-pub(crate) const LINK_LIFE: Duration = Duration::from_secs(600);
+pub(crate) const LINK_LIFETIME: Duration = Duration::from_secs(600);
 /// Characters of a code: 128 random bits. Nobody guesses one, so that tries need no limit, with which
 /// any program of this machine could lock the user out.
 const CODE_LEN: usize = 32;
 /// The use of a session is written down when it is this much later than before, ms.
-const USED_STEP_MS: u64 = 3_600_000;
+const LAST_USE_PRECISION_MS: u64 = 3_600_000;
 
 /// A signed-in browser.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,7 +40,7 @@ pub(crate) struct Session {
 
 /// What is kept on disk.
 #[derive(Debug, Default, Serialize, Deserialize)]
-struct Stored {
+struct StoredSessions {
     /// SHA-256 of the administrator's token: with a new one all sessions end.
     granted_by: String,
     sessions: Vec<Session>,
@@ -51,15 +53,15 @@ struct Link {
 }
 
 #[derive(Default)]
-struct Inner {
-    stored: Stored,
+struct SessionTable {
+    stored: StoredSessions,
     links: Vec<Link>,
 }
 
 /// The sessions of a node.
 pub(crate) struct Sessions {
     document: Document,
-    inner: Mutex<Inner>,
+    inner: Mutex<SessionTable>,
     changed: watch::Sender<()>,
 }
 
@@ -68,16 +70,16 @@ impl Sessions {
     /// their users open a new link.
     pub(crate) fn open(document: Document, admin: &Token) -> Self {
         let granted_by = hash_of(admin.expose());
-        let stored = document.read().filter(|stored: &Stored| stored.granted_by == granted_by);
-        let stored = stored.unwrap_or_else(|| Stored { granted_by, sessions: Vec::new() });
+        let stored = document.read().filter(|stored: &StoredSessions| stored.granted_by == granted_by);
+        let stored = stored.unwrap_or_else(|| StoredSessions { granted_by, sessions: Vec::new() });
         Self {
             document,
-            inner: Mutex::new(Inner { stored, links: Vec::new() }),
+            inner: Mutex::new(SessionTable { stored, links: Vec::new() }),
             changed: watch::Sender::new(()),
         }
     }
 
-    fn with<T>(&self, change: impl FnOnce(&mut Inner) -> T) -> T {
+    fn with<T>(&self, change: impl FnOnce(&mut SessionTable) -> T) -> T {
         change(&mut self.inner.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
@@ -90,7 +92,7 @@ impl Sessions {
         }
     }
 
-    fn write(&self, stored: &Stored) {
+    fn write(&self, stored: &StoredSessions) {
         self.changed.send_replace(());
         if let Err(error) = self.document.write(stored) {
             tracing::warn!(%error, "signed-in devices are not stored: they need a new link after a restart");
@@ -100,14 +102,14 @@ impl Sessions {
     /// Ends all sessions and links: the administrator has a new token.
     pub(crate) fn revoke(&self, admin: &Token) {
         self.with(|inner| {
-            *inner = Inner::default();
+            *inner = SessionTable::default();
             inner.stored.granted_by = hash_of(admin.expose());
             self.write(&inner.stored);
         });
     }
 
     /// A code that opens one session of this scope.
-    pub(crate) fn invite(&self, scope: Scope) -> Result<String, Problem> {
+    pub(crate) fn invite(&self, scope: Scope) -> Result<String, ApiError> {
         let code = random()?;
         self.with(|inner| {
             let now = Instant::now();
@@ -115,23 +117,21 @@ impl Sessions {
             if inner.links.len() >= LINKS_MAX {
                 inner.links.remove(0);
             }
-            inner.links.push(Link { code: code.clone(), scope, until: now + LINK_LIFE });
+            inner.links.push(Link { code: code.clone(), scope, until: now + LINK_LIFETIME });
         });
         Ok(code)
     }
 
     /// Opens the session of a code, which then is used up.
-    pub(crate) fn join(&self, code: &str, device: &str, now_ms: u64) -> Result<(Token, Session), Problem> {
-        let token = Token::random().map_err(|error| Problem::new(Code::Internal, error.to_string()))?;
+    pub(crate) fn join(&self, code: &str, device: &str, now_ms: u64) -> Result<(Token, Session), ApiError> {
+        let token = Token::random().map_err(|error| ApiError::new(Code::Internal, error.to_string()))?;
         let id = random()?[..12].to_owned();
         self.with(|inner| {
             let wanted = digest(code);
             let found = inner.links.iter().position(|link| digest(&link.code) == wanted);
             let link = found.map(|at| inner.links.remove(at)).filter(|link| link.until > Instant::now());
             let Some(Link { scope, .. }) = link else {
-                let what =
-                    "this link was used before, or is older than 10 minutes: `hailmesh app` gives a new one";
-                return Err(Problem::new(Code::Unauthorised, what));
+                return Err(ApiError::with_message(Code::Unauthorised, ApiRefusal::LinkExpired));
             };
             let session = Session {
                 id,
@@ -159,7 +159,7 @@ impl Sessions {
         self.with(|inner| {
             // What is compared are hashes, so that the time of it tells nothing of use.
             let session = inner.stored.sessions.iter_mut().find(|session| session.hash == wanted)?;
-            let is_later = now_ms > session.used_ms + USED_STEP_MS;
+            let is_later = now_ms > session.used_ms + LAST_USE_PRECISION_MS;
             if is_later {
                 session.used_ms = now_ms;
             }
@@ -190,8 +190,8 @@ fn hash_of(token: &str) -> String {
     hex(&digest(token))
 }
 
-fn random() -> Result<String, Problem> {
-    let token = Token::random().map_err(|error| Problem::new(Code::Internal, error.to_string()))?;
+fn random() -> Result<String, ApiError> {
+    let token = Token::random().map_err(|error| ApiError::new(Code::Internal, error.to_string()))?;
     Ok(token.expose()[..CODE_LEN].to_owned())
 }
 
@@ -203,7 +203,7 @@ mod tests {
     fn a_session_outlasts_a_restart_but_not_the_token_that_granted_it() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("sessions.json");
-        let document = || Document::new(Some(crate::native::folder(dir.path())), "sessions.json");
+        let document = || Document::new(Some(hailmesh_account::folder(dir.path())), "sessions.json");
         let admin = Token::random().unwrap();
         let sessions = Sessions::open(document(), &admin);
         let code = sessions.invite(Scope::Ride).unwrap();

@@ -7,19 +7,20 @@ use hailmesh_node::market::RideId;
 use sha2::{Digest, Sha256};
 use tokio::sync::OnceCell;
 
-use crate::http::problem::{Code, Problem};
+use crate::http::error::ApiError;
+use crate::http::problem::Code;
 
 /// Most keys that are stored; the oldest one is removed first.
 const KEYS_MAX: usize = 1_024;
 /// Longest key.
-const KEY_LEN_MAX: usize = 128;
+const KEY_BYTES_MAX: usize = 128;
 
 /// The keys seen since the node started.
 #[derive(Debug, Default)]
-pub(crate) struct Table(Mutex<Inner>);
+pub(crate) struct IdempotencyKeys(Mutex<KeyTable>);
 
 #[derive(Debug, Default)]
-struct Inner {
+struct KeyTable {
     entries: BTreeMap<String, Arc<Entry>>,
     oldest_first: VecDeque<String>,
 }
@@ -33,16 +34,16 @@ pub(crate) struct Entry {
     pub(crate) ride: OnceCell<RideId>,
 }
 
-impl Table {
+impl IdempotencyKeys {
     /// The entry of a key, made if it is new.
     ///
     /// # Errors
     /// When the key has the wrong form, or came with another body before.
-    pub(crate) fn entry(&self, key: &str, body: &[u8]) -> Result<Arc<Entry>, Problem> {
-        if key.is_empty() || key.len() > KEY_LEN_MAX || !key.bytes().all(|byte| byte.is_ascii_graphic()) {
-            return Err(Problem::new(
+    pub(crate) fn entry(&self, key: &str, body: &[u8]) -> Result<Arc<Entry>, ApiError> {
+        if key.is_empty() || key.len() > KEY_BYTES_MAX || !key.bytes().all(|byte| byte.is_ascii_graphic()) {
+            return Err(ApiError::new(
                 Code::BadParameter,
-                format!("Idempotency-Key {key:?}: expected 1 to {KEY_LEN_MAX} visible ASCII characters"),
+                format!("Idempotency-Key {key:?}: expected 1 to {KEY_BYTES_MAX} visible ASCII characters"),
             ));
         }
         let body: [u8; 32] = Sha256::digest(body).into();
@@ -51,7 +52,7 @@ impl Table {
             return if entry.body == body {
                 Ok(Arc::clone(entry))
             } else {
-                Err(Problem::new(
+                Err(ApiError::new(
                     Code::IdempotencyKeyReused,
                     format!("Idempotency-Key {key:?} came with another body before: use a new key"),
                 ))
@@ -75,17 +76,17 @@ mod tests {
 
     #[test]
     fn one_key_one_body() {
-        let table = Table::default();
+        let table = IdempotencyKeys::default();
         let first = table.entry("a", b"{}").unwrap();
         assert!(Arc::ptr_eq(&first, &table.entry("a", b"{}").unwrap()));
-        assert_eq!(table.entry("a", b"{ }").unwrap_err().code, Code::IdempotencyKeyReused);
-        assert_eq!(table.entry("", b"").unwrap_err().code, Code::BadParameter);
-        assert_eq!(table.entry("a b", b"").unwrap_err().code, Code::BadParameter);
+        assert_eq!(table.entry("a", b"{ }").unwrap_err().problem.code, Code::IdempotencyKeyReused);
+        assert_eq!(table.entry("", b"").unwrap_err().problem.code, Code::BadParameter);
+        assert_eq!(table.entry("a b", b"").unwrap_err().problem.code, Code::BadParameter);
     }
 
     #[test]
     fn the_table_is_bounded_and_forgets_the_oldest() {
-        let table = Table::default();
+        let table = IdempotencyKeys::default();
         for number in 0..=KEYS_MAX {
             table.entry(&number.to_string(), b"x").unwrap();
         }

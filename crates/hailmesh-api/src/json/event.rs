@@ -1,6 +1,6 @@
 //! The fields of events by their type, for both the stream and the document.
 
-use hailmesh_node::market::Event;
+use hailmesh_node::market::{Event, Update};
 use hailmesh_node::wire::EvidenceKind;
 use hailmesh_node::{NodeEvent, Numbered};
 use serde::Serialize;
@@ -8,9 +8,26 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use crate::json::to_json::{time, wanted_json};
-use crate::types::{EventJson, Money};
+use crate::types::{EventJson, MessageField, Money, NoticeFields};
 
-/// An event as the stream and the command line print it.
+/// An event as the stream and the command line print it: with the code of its message, if it has one.
+#[doc(hidden)]
+#[must_use]
+pub fn update_event(numbered: &Numbered, update: Option<&Update>) -> EventJson {
+    let added = match (update, update.and_then(Update::message)) {
+        (Some(Update::Notice(_)), Some(notice)) => {
+            serde_json::to_value(NoticeFields { code: notice.code, args: notice.args })
+        }
+        (_, message) => serde_json::to_value(MessageField::of(message)),
+    };
+    let mut event = numbered_event(numbered);
+    if let Ok(Value::Object(added)) = added {
+        event.fields.extend(added);
+    }
+    event
+}
+
+/// An event with its English alone.
 #[must_use]
 pub fn numbered_event(numbered: &Numbered) -> EventJson {
     // An enum with a tag becomes an object, and the tag is a string.

@@ -1,70 +1,76 @@
 //! Converts the JSON of the API to the types of the node. Every value is checked here, and
 //! an error names the value and what is allowed.
 
+use hailmesh_account::FEATURE_NAMES;
 use hailmesh_node::SearchRequest;
-use hailmesh_node::config::{RiderSettings, fit_tariff};
+use hailmesh_node::config::{RiderSettings, fit_tariff_messages};
 use hailmesh_node::market::Role;
+use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::market::{Completion, DriverProfile, RideRequest};
 use hailmesh_node::wire::{AcceptMode, VehicleCard};
 use hailmesh_types::{
-    Amount, Class, Currency, Duration, Features, GeoError, GeoPoint, Money, Place, Private, PublicKey,
-    Resolution, Seats, Tariff, Text, TextError, visible,
+    Amount, Class, Currency, Duration, Features, GeoError, GeoPoint, Message, Money, Place, Private,
+    PublicKey, Resolution, Seats, Tariff, Text, visible,
 };
 
-use crate::http::problem::{Code, Problem};
-use crate::json::to_json::FEATURES;
+use crate::http::error::ApiError;
+use crate::http::problem::Code;
+use crate::http::refusal::ApiRefusal;
 use crate::types::{
     CompleteJson, DisputeJson, OffersQuery, Point, ProfileJson, QuoteRequestJson, RateJson, RideRequestJson,
     TariffChangeJson, VehicleJson,
 };
 
 /// Default duration of a search.
-const PATIENCE_MS: u32 = 30_000;
+const SEARCH_DEFAULT_MS: u32 = 30_000;
 /// Longest search.
-const PATIENCE_MAX_MS: u32 = 600_000;
+const SEARCH_MAX_MS: u32 = 600_000;
 /// A destination nearer than this is the pickup, metres.
-const AT_PICKUP_M: f64 = 20.0;
+const TRIP_MIN_M: f64 = 20.0;
 /// As the crow flies, metres: 500 km by road.
 const TRIP_MAX_M: f64 = 384_000.0;
 /// Rides that are longer need a limit of the user's own, metres as the crow flies.
-const LONG_M: f64 = 100_000.0;
+const TRIP_WITHOUT_LIMIT_MAX_M: f64 = 100_000.0;
 /// Default and greatest number of offers in an answer.
-const LIMIT: u32 = 50;
-const LIMIT_MAX: u32 = 500;
+const OFFERS_DEFAULT: u32 = 50;
+const OFFERS_MAX: u32 = 500;
 
-fn bad(what: &str, error: impl std::fmt::Display) -> Problem {
-    Problem::new(Code::BadValue, format!("{what}: {error}"))
+pub(crate) fn bad(what: &str, error: impl Into<Message>) -> ApiError {
+    bad_value(error.into().in_field(what))
+}
+
+fn bad_value(error: impl Into<Message>) -> ApiError {
+    ApiError::with_message(Code::BadValue, error)
 }
 
 /// Checks a position. `known` is a position that is certainly right: one near it is
 /// accepted without the check for exchanged coordinates.
-pub(crate) fn point(point: Point, known: Option<GeoPoint>) -> Result<GeoPoint, Problem> {
+pub(crate) fn point(point: Point, known: Option<GeoPoint>) -> Result<GeoPoint, ApiError> {
     let Point { lat, lon, sure } = point;
     GeoPoint::from_degrees(lat, lon).and_then(|point| Place { point, sure }.check(known)).map_err(|error| {
         let insist =
             if matches!(error, GeoError::Swapped { .. }) { " (in JSON: \"sure\": true)" } else { "" };
-        Problem::new(Code::BadValue, format!("{error}{insist}"))
+        let text = format!("{error}{insist}");
+        bad_value(Message::from(error).with_text(text))
     })
 }
 
-pub(crate) fn class(name: Option<&str>) -> Result<Class, Problem> {
+pub(crate) fn class(name: Option<&str>) -> Result<Class, ApiError> {
     name.map_or(Ok(Class::STANDARD), |name| {
         name.parse()
-            .map_err(|error: hailmesh_types::ClassError| Problem::new(Code::BadValue, error.to_string()))
+            .map_err(|error: hailmesh_types::ClassError| ApiError::new(Code::BadValue, error.to_string()))
     })
 }
 
-fn seats(seats: Option<u8>) -> Result<Seats, Problem> {
-    seats.map_or(Ok(Seats::ONE), |seats| {
-        Seats::new(seats).map_err(|error| Problem::new(Code::BadValue, error.to_string()))
-    })
+fn seats(seats: Option<u8>) -> Result<Seats, ApiError> {
+    seats.map_or(Ok(Seats::ONE), |seats| Seats::new(seats).map_err(bad_value))
 }
 
-fn features(names: &[String]) -> Result<Features, Problem> {
+fn features(names: &[String]) -> Result<Features, ApiError> {
     names.iter().try_fold(Features::NONE, |all, name| {
-        let known = FEATURES.iter().find(|(known, _)| known == name);
+        let known = FEATURE_NAMES.iter().find(|(known, _)| known == name);
         known.map(|(_, bit)| all.union(*bit)).ok_or_else(|| {
-            Problem::new(
+            ApiError::new(
                 Code::BadValue,
                 format!("feature {name:?}: expected ramp, child-seat, pets, luggage, quiet or transfers"),
             )
@@ -72,40 +78,42 @@ fn features(names: &[String]) -> Result<Features, Problem> {
     })
 }
 
-fn amount(what: &str, minor: u64) -> Result<Amount, Problem> {
+fn amount(what: &str, minor: u64) -> Result<Amount, ApiError> {
     Amount::from_minor(minor).map_err(|error| bad(what, error))
 }
 
 /// A text for the card of a rider or a vehicle: at most `N` characters.
-pub(crate) fn text<const N: usize>(what: &str, content: &str) -> Result<Text<N>, Problem> {
+pub(crate) fn text<const N: usize>(what: &str, content: &str) -> Result<Text<N>, ApiError> {
     Text::typed(content).map_err(|error| bad(what, error))
 }
 
-pub(crate) fn phone(content: &str) -> Result<Text<24>, Problem> {
+pub(crate) fn phone(content: &str) -> Result<Text<24>, ApiError> {
     Text::phone(content).map_err(|error| bad("phone", error))
 }
 
 /// A text for a statement: at most `N` bytes. Its writer cannot count those, so the error says how much to cut.
-fn signed_text<const N: usize>(content: &str) -> Result<Text<N>, Problem> {
+fn signed_text<const N: usize>(content: &str) -> Result<Text<N>, ApiError> {
     let content = visible(content);
     let surplus = content[content.floor_char_boundary(N)..].chars().count();
-    Text::new(content)
-        .map_err(|error: TextError| bad("text", format!("{error}; shorten it by {surplus} characters")))
+    Text::new(content).map_err(|error| {
+        let refusal = ApiRefusal::ShortenText { count: surplus };
+        bad("text", refusal.message().with_text(format!("{error}; {refusal}")))
+    })
 }
 
 /// The search in the offer book.
 pub(crate) fn search_from_query(
     query: &OffersQuery,
     known: Option<GeoPoint>,
-) -> Result<SearchRequest, Problem> {
-    let parameter = |error: String| Problem::new(Code::BadParameter, error);
+) -> Result<SearchRequest, ApiError> {
+    let parameter = |error: String| ApiError::new(Code::BadParameter, error);
     let near = query.near.as_deref().map(|near| near.parse::<Place>()?.check(known)).transpose();
-    let limit = query.limit.unwrap_or(LIMIT);
-    if !(1..=LIMIT_MAX).contains(&limit) {
-        return Err(parameter(format!("limit {limit}: expected 1 to {LIMIT_MAX}")));
+    let limit = query.limit.unwrap_or(OFFERS_DEFAULT);
+    if !(1..=OFFERS_MAX).contains(&limit) {
+        return Err(parameter(format!("limit {limit}: expected 1 to {OFFERS_MAX}")));
     }
     Ok(SearchRequest {
-        near: near.map_err(|error| parameter(error.to_string()))?,
+        near: near.map_err(bad_value).map_err(in_query)?,
         radius_m: query.radius_m,
         side: match query.side.as_deref() {
             None | Some("drivers") => Role::Driver,
@@ -119,8 +127,8 @@ pub(crate) fn search_from_query(
 }
 
 /// Turns a wrong value in a query into a wrong parameter.
-fn in_query(problem: Problem) -> Problem {
-    Problem::new(Code::BadParameter, problem.detail)
+fn in_query(error: ApiError) -> ApiError {
+    error.into_kind(Code::BadParameter)
 }
 
 /// The ride whose fare is asked for.
@@ -128,7 +136,7 @@ pub(crate) fn quote_from_json(
     json: QuoteRequestJson,
     rider: &RiderSettings,
     known: Option<GeoPoint>,
-) -> Result<RideRequest, Problem> {
+) -> Result<RideRequest, ApiError> {
     let QuoteRequestJson { from, to, class, seats, features, pickup_within_ms } = json;
     let request =
         RideRequestJson { to, class, seats, features, pickup_within_ms, ..RideRequestJson::at(from) };
@@ -137,17 +145,17 @@ pub(crate) fn quote_from_json(
 
 /// The rider's limit. It always has a currency, because each driver would read a number
 /// without one in its own currency.
-fn limit(json: &RideRequestJson) -> Result<Option<Money>, Problem> {
+fn limit(json: &RideRequestJson) -> Result<Option<Money>, ApiError> {
     let currency = json.currency.as_deref().map(str::parse::<Currency>).transpose();
-    let currency = currency.map_err(|error| Problem::new(Code::BadValue, error.to_string()))?;
+    let currency = currency.map_err(bad_value)?;
     match (json.max_fare.map(|minor| amount("max_fare", minor)).transpose()?, currency) {
         (Some(amount), Some(currency)) => Ok(Some(Money { amount, currency })),
         (None, None) => Ok(None),
         (Some(_), None) => {
-            Err(Problem::new(Code::BadValue, "max_fare needs a currency, such as \"currency\": \"USD\""))
+            Err(ApiError::new(Code::BadValue, "max_fare needs a currency, such as \"currency\": \"USD\""))
         }
         (None, Some(_)) => {
-            Err(Problem::new(Code::BadValue, "currency belongs to max_fare, which is missing"))
+            Err(ApiError::new(Code::BadValue, "currency belongs to max_fare, which is missing"))
         }
     }
 }
@@ -157,12 +165,12 @@ pub(crate) fn request_from_json(
     json: &RideRequestJson,
     rider: &RiderSettings,
     known: Option<GeoPoint>,
-) -> Result<RideRequest, Problem> {
-    let patience_ms = json.patience_ms.unwrap_or(PATIENCE_MS);
-    if !(1_000..=PATIENCE_MAX_MS).contains(&patience_ms) {
-        return Err(Problem::new(
+) -> Result<RideRequest, ApiError> {
+    let patience_ms = json.patience_ms.unwrap_or(SEARCH_DEFAULT_MS);
+    if !(1_000..=SEARCH_MAX_MS).contains(&patience_ms) {
+        return Err(ApiError::new(
             Code::BadValue,
-            format!("patience_ms {patience_ms}: expected 1000 to {PATIENCE_MAX_MS}"),
+            format!("patience_ms {patience_ms}: expected 1000 to {SEARCH_MAX_MS}"),
         ));
     }
     let or = |given: &str, set: &str| if given.is_empty() { set.to_owned() } else { given.to_owned() };
@@ -189,40 +197,38 @@ pub(crate) fn request_from_json(
     })
 }
 
-pub(crate) fn driver(key: &str) -> Result<PublicKey, Problem> {
+pub(crate) fn driver(key: &str) -> Result<PublicKey, ApiError> {
     key.parse()
-        .map_err(|_| Problem::new(Code::BadValue, format!("driver {key:?}: expected the key of a quote")))
+        .map_err(|_| ApiError::new(Code::BadValue, format!("driver {key:?}: expected the key of a quote")))
 }
 
 /// Refuses a destination that is most likely a slip.
-fn check_trip(metres: f64) -> Result<(), Problem> {
-    let refuse = |what: &str| Err(Problem::new(Code::BadValue, format!("destination: {what}")));
-    if metres < AT_PICKUP_M {
-        return refuse("it is the pickup; for a ride without a fixed destination, leave it out");
+fn check_trip(metres: f64) -> Result<(), ApiError> {
+    if metres < TRIP_MIN_M {
+        return Err(bad_value(ApiRefusal::DestinationIsPickup));
     }
     if metres > TRIP_MAX_M {
-        return refuse("it is too far from the pickup: a ride is at most 500 km by road");
+        let text = "it is too far from the pickup: a ride is at most 500 km by road";
+        return Err(bad("destination", Refusal::RideTooLong.message().with_text(text)));
     }
     Ok(())
 }
 
 /// A long ride is dear, and a place far away is often a slip, so the user names a limit.
-pub(crate) fn check_long(trip: &RideRequest) -> Result<(), Problem> {
+pub(crate) fn check_long(trip: &RideRequest) -> Result<(), ApiError> {
     let Some(to) = &trip.to else { return Ok(()) };
     let metres = trip.from.expose().distance_m(*to.expose());
-    if trip.max_fare.is_none() && metres > LONG_M {
-        let what =
-            format!("the destination is {:.0} km away: for such a ride, name max_fare", metres / 1_000.0);
-        return Err(Problem::new(Code::BadValue, what));
+    if trip.max_fare.is_none() && metres > TRIP_WITHOUT_LIMIT_MAX_M {
+        return Err(bad_value(ApiRefusal::LimitMissing { dist_m: metres as u64 }));
     }
     Ok(())
 }
 
-fn pickup_within(ms: u32) -> Result<Duration, Problem> {
+fn pickup_within(ms: u32) -> Result<Duration, ApiError> {
     if (60_000..=7_200_000).contains(&ms) {
         Ok(Duration::from_millis(ms))
     } else {
-        Err(Problem::new(Code::BadValue, format!("pickup_within_ms {ms}: expected 60000 to 7200000")))
+        Err(ApiError::new(Code::BadValue, format!("pickup_within_ms {ms}: expected 60000 to 7200000")))
     }
 }
 
@@ -230,7 +236,7 @@ fn pickup_within(ms: u32) -> Result<Duration, Problem> {
 pub(crate) fn profile_from_json(
     json: ProfileJson,
     before: Option<DriverProfile>,
-) -> Result<(DriverProfile, Vec<String>), Problem> {
+) -> Result<(DriverProfile, Vec<Message>), ApiError> {
     let mut warnings = Vec::new();
     let mut profile = before.unwrap_or_else(|| DriverProfile {
         class: Class::STANDARD,
@@ -265,25 +271,24 @@ pub(crate) fn profile_from_json(
             ("no_show_fee", json.no_show_fee),
         ];
         let kept: Vec<&str> = fees.iter().filter(|(_, said)| said.is_none()).map(|(name, _)| *name).collect();
-        warnings = fit_tariff(&mut profile.tariff, &kept)
-            .map_err(|error| Problem::new(Code::BadValue, error.to_string()))?;
+        warnings = fit_tariff_messages(&mut profile.tariff, &kept).map_err(bad_value)?;
     }
     if let Some(mode) = &json.accept {
         profile.accept_mode = match mode.as_str() {
             "auto" => AcceptMode::Auto,
             "ask" => AcceptMode::Ask,
-            _ => return Err(Problem::new(Code::BadValue, format!("accept {mode:?}: expected auto or ask"))),
+            _ => return Err(ApiError::new(Code::BadValue, format!("accept {mode:?}: expected auto or ask"))),
         };
     }
     if let Some(precision) = json.precision {
         let resolution = Resolution::new(precision).ok().filter(|_| (7..=10).contains(&precision));
         profile.precision = resolution.ok_or_else(|| {
-            Problem::new(Code::BadValue, format!("precision {precision}: expected 7 to 10"))
+            ApiError::new(Code::BadValue, format!("precision {precision}: expected 7 to 10"))
         })?;
     }
     if let Some(discount) = json.discount {
         if discount > 1_000 {
-            return Err(Problem::new(Code::BadValue, format!("discount {discount}: expected 0 to 1000")));
+            return Err(ApiError::new(Code::BadValue, format!("discount {discount}: expected 0 to 1000")));
         }
         profile.discount = discount;
     }
@@ -297,7 +302,7 @@ pub(crate) fn profile_from_json(
 
 /// The changed tariff; missing fields stay unchanged, but fees that followed from the prices
 /// follow the new ones. Another currency needs all prices anew.
-fn tariff(json: &TariffChangeJson, before: Tariff) -> Result<Tariff, Problem> {
+fn tariff(json: &TariffChangeJson, before: Tariff) -> Result<Tariff, ApiError> {
     let currency = json.currency.as_deref().map_or(Ok(before.currency), str::parse);
     let currency: Currency = currency.map_err(|error| bad("tariff", error))?;
     let prices =
@@ -307,7 +312,7 @@ fn tariff(json: &TariffChangeJson, before: Tariff) -> Result<Tariff, Problem> {
     if is_other && !absent.is_empty() {
         let (was, names) = (before.currency, absent.join(", "));
         let detail = format!("tariff.currency {currency}: the prices are in {was} now, so say {names}, too");
-        return Err(Problem::new(Code::BadValue, detail));
+        return Err(ApiError::new(Code::BadValue, detail));
     }
     let base = json.base.unwrap_or(before.base);
     let per_min = json.per_min.unwrap_or(before.per_min);
@@ -335,7 +340,7 @@ fn tariff(json: &TariffChangeJson, before: Tariff) -> Result<Tariff, Problem> {
 }
 
 /// The figures of a finished ride.
-pub(crate) fn completion_from_json(json: &CompleteJson) -> Result<Completion, Problem> {
+pub(crate) fn completion_from_json(json: &CompleteJson) -> Result<Completion, ApiError> {
     Ok(Completion {
         dist_m: json.dist_m,
         ride_time: json.ride_time_ms.map(Duration::from_millis),
@@ -345,29 +350,29 @@ pub(crate) fn completion_from_json(json: &CompleteJson) -> Result<Completion, Pr
 }
 
 /// A fare that a driver proposes.
-pub(crate) fn fare(minor: u64) -> Result<Amount, Problem> {
+pub(crate) fn fare(minor: u64) -> Result<Amount, ApiError> {
     amount("fare", minor)
 }
 
 /// The final fare that a rider accepts.
-pub(crate) fn total_from_query(minor: u64) -> Result<Amount, Problem> {
+pub(crate) fn total_from_query(minor: u64) -> Result<Amount, ApiError> {
     amount("total", minor).map_err(in_query)
 }
 
 /// What a user disputes.
-pub(crate) fn dispute_text(json: &DisputeJson) -> Result<Text<256>, Problem> {
+pub(crate) fn dispute_text(json: &DisputeJson) -> Result<Text<256>, ApiError> {
     if visible(&json.text).is_empty() {
-        return Err(Problem::new(Code::BadValue, "text: say in a few words what happened"));
+        return Err(bad_value(ApiRefusal::DisputeEmpty));
     }
     signed_text(&json.text)
 }
 
 /// The comment of a rating; also checks the stars.
-pub(crate) fn rating_text(json: &RateJson) -> Result<Text<140>, Problem> {
+pub(crate) fn rating_text(json: &RateJson) -> Result<Text<140>, ApiError> {
     if (1..=5).contains(&json.stars) {
         signed_text(&json.text)
     } else {
-        Err(Problem::new(Code::BadValue, format!("stars {}: expected 1 to 5", json.stars)))
+        Err(ApiError::new(Code::BadValue, format!("stars {}: expected 1 to 5", json.stars)))
     }
 }
 
@@ -375,7 +380,7 @@ pub(crate) fn rating_text(json: &RateJson) -> Result<Text<140>, Problem> {
 mod tests {
     use super::*;
 
-    fn request(change: impl FnOnce(&mut RideRequestJson)) -> Result<RideRequest, Problem> {
+    fn request(change: impl FnOnce(&mut RideRequestJson)) -> Result<RideRequest, ApiError> {
         let mut json: RideRequestJson =
             serde_json::from_str(r#"{"from":{"lat":40.758,"lon":-73.9855},"to":{"lat":40.7,"lon":-74.0}}"#)
                 .unwrap();
@@ -386,7 +391,7 @@ mod tests {
     #[test]
     fn wrong_values_are_named() {
         assert!(request(|_| ()).is_ok());
-        let detail = |change: fn(&mut RideRequestJson)| request(change).unwrap_err().detail;
+        let detail = |change: fn(&mut RideRequestJson)| request(change).unwrap_err().problem.detail;
         assert_eq!(detail(|json| json.from.lat = 91.0), "latitude 91: expected a number from -90 to 90");
         assert!(detail(|json| json.class = Some("boat".into())).contains("\"boat\""));
         assert!(detail(|json| json.seats = Some(0)).contains("1 to 16"));
@@ -400,7 +405,7 @@ mod tests {
     #[test]
     fn exchanged_coordinates_are_asked_about() {
         let at = |lat, lon| Point { lat, lon, sure: false };
-        let detail = |change: &dyn Fn(&mut RideRequestJson)| request(change).unwrap_err().detail;
+        let detail = |change: &dyn Fn(&mut RideRequestJson)| request(change).unwrap_err().problem.detail;
         let meant = "did you mean 40.7580,-73.9855?";
         assert!(detail(&|json| json.from = at(-73.9855, 40.758)).contains(meant));
         // A place in the Mediterranean, which is wrong for a ride in Nairobi.
@@ -437,8 +442,8 @@ mod tests {
         let json = ProfileJson { tariff: Some(cheap), ..ProfileJson::default() };
         let (third, capped) = profile_from_json(json, Some(named)).unwrap();
         assert_eq!(third.tariff.cancel_fee, 200);
-        assert!(capped[0].starts_with("cancel_fee of 2.50 USD is capped at 2.00 USD"), "{capped:?}");
+        assert!(capped[0].text.starts_with("cancel_fee of 2.50 USD is capped at 2.00 USD"), "{capped:?}");
         let json = ProfileJson { precision: Some(6), ..ProfileJson::default() };
-        assert!(profile_from_json(json, None).unwrap_err().detail.contains("7 to 10"));
+        assert!(profile_from_json(json, None).unwrap_err().problem.detail.contains("7 to 10"));
     }
 }

@@ -1,29 +1,22 @@
 //! Converts the types of the node to the JSON of the API.
 
 use base64::Engine as _;
+use hailmesh_account::earnings::{signed_cost, unsigned_claim};
+use hailmesh_account::feature_names;
+use hailmesh_node::market::codes::{Objection, Reason};
 use hailmesh_node::market::matching::Explain;
 use hailmesh_node::market::{DriverProfile, Quote, RideDetails, RideView, Role, Snapshot, Wanted};
 use hailmesh_node::wire::{RideState, VehicleCard};
 use hailmesh_node::{NodeStatus, PeerInfo, Problem, QuoteAnswer, SearchAnswer, SearchItem};
-use hailmesh_types::{Amount, Currency, Features, GeoPoint, Place, Tariff, Timestamp};
+use hailmesh_types::{Amount, Currency, GeoPoint, Place, Tariff, Timestamp};
 
 use crate::json::next::next_step;
 use crate::types::{
-    AdviceJson, BillJson, ContactJson, DisputedJson, ErrorJson, ExplainJson, Money, NoMatchJson, NodeJson,
-    OfferJson, OffersJson, OwnOfferJson, PeerJson, Point, ProfileJson, QuoteJson, QuotesJson,
-    RideDetailsJson, RideJson, RideSummary, StateJson, StepJson, TariffChangeJson, TariffJson, VehicleJson,
-    WantedJson,
+    AdviceJson, BillJson, ContactJson, DisputedJson, ErrorJson, ExplainJson, MessageField, Money,
+    NoMatchJson, NodeJson, OfferJson, OffersJson, OwnOfferJson, PeerJson, Point, ProfileJson, QuoteJson,
+    QuotesJson, RideDetailsJson, RideJson, RideMessages, RideSummary, StateJson, StepJson, TariffChangeJson,
+    TariffJson, VehicleJson, WantedJson,
 };
-
-/// Names of the features, by bit.
-pub(crate) const FEATURES: [(&str, Features); 6] = [
-    ("ramp", Features::RAMP),
-    ("child-seat", Features::CHILD_SEAT),
-    ("pets", Features::PETS),
-    ("luggage", Features::LUGGAGE),
-    ("quiet", Features::QUIET),
-    ("transfers", Features::TRANSFERS),
-];
 
 /// RFC 3339 UTC with milliseconds.
 pub(crate) fn time(at: Timestamp) -> String {
@@ -49,15 +42,6 @@ fn point(point: GeoPoint) -> Point {
 
 fn count(n: usize) -> u64 {
     n as u64
-}
-
-fn features(features: Features) -> Vec<String> {
-    let known = FEATURES.iter().filter(|(_, bit)| features.contains(*bit));
-    let mut names: Vec<String> = known.map(|(name, _)| (*name).to_owned()).collect();
-    let all = FEATURES.iter().fold(Features::NONE, |all, (_, bit)| all.union(*bit));
-    let others = features.bits() & !all.bits();
-    names.extend((0..32).filter(|bit| others & (1 << bit) != 0).map(|bit| format!("bit-{bit}")));
-    names
 }
 
 fn tariff(tariff: &Tariff) -> TariffJson {
@@ -107,7 +91,7 @@ pub fn profile_json(profile: &DriverProfile) -> ProfileJson {
     ProfileJson {
         class: Some(profile.class.to_string()),
         seats: Some(profile.seats.get()),
-        features: Some(features(profile.features)),
+        features: Some(feature_names(profile.features)),
         tariff: Some(whole(tariff(&profile.tariff))),
         accept: Some(profile.accept_mode.name().to_owned()),
         precision: Some(profile.precision.get()),
@@ -239,7 +223,7 @@ fn offer(item: &SearchItem) -> OfferJson {
         eta_ms: item.eta.map(|eta| eta.as_millis().into()),
         class: item.class.to_string(),
         seats: item.seats.get(),
-        features: features(item.features),
+        features: feature_names(item.features),
         accept: item.accept_mode.map(|mode| mode.name().to_owned()),
         tariff: item.tariff.as_ref().map(tariff),
         max_fare: item.max_fare.map(|(amount, currency)| money(amount, currency)),
@@ -285,6 +269,7 @@ pub(crate) fn peer_json(peer: &PeerInfo) -> PeerJson {
 }
 
 pub(crate) fn summary_json(ride: &RideView) -> RideSummary {
+    let in_currency = |amount| Some(money(amount, ride.fare?.1));
     RideSummary {
         ride_id: ride.ride.to_string(),
         name: ride.name.clone(),
@@ -294,28 +279,11 @@ pub(crate) fn summary_json(ride: &RideView) -> RideSummary {
         counterparty: ride.counterparty.map(|key| key.to_string()),
         agreement: ride.agreement.map(|id| id.to_string()),
         fare: ride.fare.map(|(amount, currency)| money(amount, currency)),
-        cost: cost(ride),
-        claimed: claimed(ride),
+        cost: signed_cost(ride).and_then(in_currency),
+        claimed: unsigned_claim(ride).and_then(in_currency),
         disputed: !ride.disputes.is_empty(),
         created_ms: ride.created.as_millis(),
     }
-}
-
-/// What a ride that is over costs, as far as the rider has signed it.
-fn cost(ride: &RideView) -> Option<Money> {
-    let (_, currency) = ride.fare.filter(|_| ride.state.is_over())?;
-    let signed = ride.total.filter(|_| ride.signed).or(ride.conceded);
-    // Without a signature, a ride after boarding is at the driver's claim, which may be on its way.
-    let is_open = ride.claimed.is_some() || ride.state == RideState::Completed;
-    let amount = signed.or_else(|| (!is_open).then_some(Amount::ZERO))?;
-    Some(money(amount, currency))
-}
-
-/// What only the driver of a ride that is over has signed.
-fn claimed(ride: &RideView) -> Option<Money> {
-    let (_, currency) = ride.fare?;
-    let more = ride.claimed.filter(|claimed| *claimed > ride.conceded.unwrap_or_default());
-    Some(money(more?, currency))
 }
 
 /// A ride as its user may see it. Without `reveal` it has no places, contacts and codes.
@@ -386,7 +354,7 @@ pub(crate) fn details_json(details: &RideDetails) -> RideDetailsJson {
         refused: details.is_refused,
         refused_until: details.refused_until.map(time),
         out_of_reach: details.is_out_of_reach,
-        objections: details.objections.iter().map(ToString::to_string).collect(),
+        objections: details.objections.iter().map(Objection::message).collect(),
         bill: details.bill.map(|bill| BillJson {
             ride: sum(bill.ride),
             waiting: sum(bill.waiting),
@@ -394,6 +362,18 @@ pub(crate) fn details_json(details: &RideDetails) -> RideDetailsJson {
             discount: sum(bill.discount),
         }),
         settled: details.settled.iter().copied().map(sum).collect(),
+        no_show_fee: details.no_show_fee.map(sum),
+        cancel_free_until: details.cancel_free_until.map(time),
+    }
+}
+
+/// The codes of what a ride says in English. Its details were read after it.
+pub(crate) fn ride_messages(ride: &RideView, details: &RideDetails) -> RideMessages {
+    let fields = |reasons: &[Option<Reason>]| reasons.iter().cloned().map(MessageField::of).collect();
+    RideMessages {
+        doubt_message: ride.doubt.and(details.objections.first()).map(Objection::message),
+        history: fields(&details.reasons),
+        disputes: if ride.disputes.is_empty() { Vec::new() } else { fields(&details.dispute_reasons) },
     }
 }
 
@@ -425,13 +405,6 @@ mod tests {
     fn times_are_rfc_3339_in_utc() {
         let at = Timestamp::from_millis(1_763_823_845_007).unwrap();
         assert_eq!(time(at), "2025-11-22T15:04:05.007Z");
-    }
-
-    #[test]
-    fn features_have_names_and_strange_ones_their_bit() {
-        let both = Features::RAMP.union(Features::from_bits(1 << 9));
-        assert_eq!(features(both), ["ramp", "bit-9"]);
-        assert!(features(Features::NONE).is_empty());
     }
 
     #[test]

@@ -9,7 +9,7 @@ use hailmesh_node::market::DriverProfile;
 
 use super::tls::PublicAddress;
 use crate::auth::Token;
-use crate::user::saved_offer::SavedOffer;
+use crate::released::SavedOffer;
 
 /// The configuration of a server.
 #[derive(Debug)]

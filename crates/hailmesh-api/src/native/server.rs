@@ -7,7 +7,7 @@ use std::time::Duration;
 use axum::Router;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, join_all};
-use hailmesh_node::NodeHandle;
+use hailmesh_account::Account;
 use hailmesh_rt::JoinHandle;
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
@@ -21,12 +21,11 @@ use tokio_util::sync::CancellationToken;
 
 use super::config::ApiConfig;
 use super::error::ServeError;
-use super::map_files::MapFiles;
+use super::map_import::MapFileImporter;
 use super::tls::Certificate;
-use super::{folder, web_files};
-use crate::app::{App, Setup};
+use super::web_files;
+use crate::app::{App, AppConfig};
 use crate::auth::{Scope, Token, digest};
-use crate::coop::Coop;
 use crate::http::problem::Problem;
 use crate::router::router;
 use crate::types::CheckJson;
@@ -35,11 +34,11 @@ use crate::types::CheckJson;
 /// files that the node needs for its network.
 const CONNECTIONS_MAX: usize = 256;
 /// The same for connections from other machines, so that strangers leave enough of the others.
-const PUBLIC_MAX: usize = 64;
+const PUBLIC_CONNECTIONS_MAX: usize = 64;
 /// How long a client may take to send the head of a request.
-const HEAD_WITHIN: Duration = Duration::from_secs(5);
+const REQUEST_HEAD_TIMEOUT: Duration = Duration::from_secs(5);
 /// Pause after a connection could not be taken: there may be no file left for it.
-const PAUSE: Duration = Duration::from_millis(100);
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// A running server. Dropping it does not stop it; [`Server::stop`] does.
 pub struct Server {
@@ -56,6 +55,18 @@ impl std::fmt::Debug for Server {
 }
 
 impl Server {
+    /// Serves the API of a running account, and stops the account when it stops. The fields `profile`, `kept` and
+    /// `home` of `config` describe an account, and are not read.
+    ///
+    /// # Errors
+    /// When the address is not a loopback address or cannot be bound.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn start(account: Account, config: ApiConfig) -> BoxFuture<'static, Result<Self, ServeError>> {
+        // Boxed, so that the program does not compile the whole router again.
+        Box::pin(listen(account, config))
+    }
+
     /// The address it listens on, with the real port.
     #[must_use]
     pub const fn addr(&self) -> SocketAddr {
@@ -85,7 +96,7 @@ impl Server {
     /// # Errors
     /// When the operating system gives no random numbers.
     pub fn link(&self) -> Result<String, Problem> {
-        self.app.link(Scope::Admin, false)
+        self.app.link(Scope::Admin, false).map_err(|error| error.problem)
     }
 
     /// Ends event streams, lets requests in flight finish for at most two seconds, stops.
@@ -98,34 +109,7 @@ impl Server {
     }
 }
 
-/// Serves the API of `node`.
-///
-/// # Errors
-/// When the address is not a loopback address or cannot be bound.
-#[must_use]
-pub fn serve(node: NodeHandle, config: ApiConfig) -> BoxFuture<'static, Result<Server, ServeError>> {
-    serve_joined(node, config, None)
-}
-
-/// [`serve`] for a node that may have joined a co-op.
-///
-/// # Errors
-/// As [`serve`].
-#[must_use]
-pub fn serve_joined(
-    node: NodeHandle,
-    config: ApiConfig,
-    coop: Option<Arc<Coop>>,
-) -> BoxFuture<'static, Result<Server, ServeError>> {
-    // Boxed, so that the program does not compile the whole router again.
-    Box::pin(serve_here(node, config, coop))
-}
-
-async fn serve_here(
-    node: NodeHandle,
-    config: ApiConfig,
-    coop: Option<Arc<Coop>>,
-) -> Result<Server, ServeError> {
+async fn listen(account: Account, config: ApiConfig) -> Result<Server, ServeError> {
     if !config.addr.ip().is_loopback() {
         return Err(ServeError::NotLoopback(config.addr));
     }
@@ -159,16 +143,18 @@ async fn serve_here(
             let certificate = Some(Certificate::read(chain, key).map_err(ServeError::Outside)?);
             endpoints.push(Endpoint {
                 listener: listen_everywhere(port).await?,
-                slots: slots(PUBLIC_MAX),
+                slots: slots(PUBLIC_CONNECTIONS_MAX),
                 certificate,
             });
         }
     }
-    let closing = CancellationToken::new();
-    let ApiConfig { token, profile, kept: saved_offer, rider, home, maps, .. } = config;
-    let storage = home.map(|home| folder(home.dir()));
-    let setup = Setup { token, hosts, origins, public_origin, profile, saved_offer, rider, storage, coop };
-    let app = App::start(node, setup, Arc::new(MapFiles::new(maps)), closing.clone());
+    let closing = account.closing().clone();
+    let ApiConfig { token, rider, maps, .. } = config;
+    let importer = Box::new(MapFileImporter::new(maps));
+    let app = App::new(
+        account,
+        AppConfig { token, hosts, origins, public_origin, rider, importer: Some(importer) },
+    );
     let service = router(app.clone(), web_files::routes());
     let endpoints = endpoints.into_iter().map(|endpoint| answer(endpoint, service.clone(), closing.clone()));
     let task = hailmesh_rt::spawn(join_all(endpoints).map(drop));
@@ -210,7 +196,7 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 async fn answer(endpoint: Endpoint, service: Router, closing: CancellationToken) {
     let connections = GracefulShutdown::new();
     let mut http = http1::Builder::new();
-    http.timer(TokioTimer::new()).header_read_timeout(HEAD_WITHIN);
+    http.timer(TokioTimer::new()).header_read_timeout(REQUEST_HEAD_TIMEOUT);
     while let Some(Some((stream, slot))) = closing.run_until_cancelled(next(&endpoint)).await {
         let acceptor = endpoint.certificate.as_ref().map(Certificate::acceptor);
         let service = TowerToHyperService::new(service.clone());
@@ -218,12 +204,12 @@ async fn answer(endpoint: Endpoint, service: Router, closing: CancellationToken)
         hailmesh_rt::spawn(async move {
             let stream: Box<dyn Stream> = match acceptor {
                 None => Box::new(stream),
-                Some(acceptor) => match timeout(HEAD_WITHIN, acceptor.accept(stream)).await {
+                Some(acceptor) => match timeout(REQUEST_HEAD_TIMEOUT, acceptor.accept(stream)).await {
                     Ok(Ok(stream)) => Box::new(stream),
                     _ => return,
                 },
             };
-            // How a connection ends is the client's affair.
+            // Connection errors are ignored.
             let _ = connections.watch(http.serve_connection(TokioIo::new(stream), service)).await;
             drop(slot);
         });
@@ -240,7 +226,7 @@ async fn next(endpoint: &Endpoint) -> Option<(TcpStream, OwnedSemaphorePermit)> 
             Ok((stream, _)) => return Some((stream, slot)),
             Err(error) => {
                 tracing::debug!(%error, "a connection to the api was not taken");
-                hailmesh_rt::time::sleep(PAUSE).await;
+                hailmesh_rt::time::sleep(ACCEPT_RETRY_DELAY).await;
             }
         }
     }

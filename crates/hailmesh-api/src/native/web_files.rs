@@ -1,6 +1,7 @@
 //! The files of the web app.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 use axum::extract::Path;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
@@ -8,14 +9,27 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Json, Router};
 use hailmesh_types::Currency;
+use serde_json::{Value, json};
 
 use crate::app::App;
-use crate::http::problem::{Code, Problem};
+use crate::http::error::ApiError;
+use crate::http::problem::Code;
 
 /// The page may load and ask its own node only.
-const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; \
+const PAGE_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; \
                       connect-src 'self'; manifest-src 'self'; form-action 'none'; base-uri 'none'; \
                       frame-ancestors 'none'";
+
+/// [`other_digits`], and as `whole_units` the currencies that have minor units but are counted without them.
+static CURRENCY_DIGITS: LazyLock<Value> = LazyLock::new(|| {
+    let letters = || b'A'..=b'Z';
+    let codes = letters().flat_map(|a| letters().flat_map(move |b| letters().map(move |c| [a, b, c])));
+    let whole =
+        codes.flat_map(Currency::from_bytes).filter(|it| it.digits() > 0 && it.counts_in_whole_units());
+    let mut all = json!(other_digits());
+    all["whole_units"] = whole.map(|currency| currency.to_string()).collect();
+    all
+});
 
 /// The page and what it loads.
 pub(super) fn routes() -> Router<App> {
@@ -27,17 +41,17 @@ pub(super) fn routes() -> Router<App> {
 #[must_use]
 pub fn file(path: &str) -> Response {
     if path == "currency-digits.json" {
-        return Json(other_digits()).into_response();
+        return Json(&*CURRENCY_DIGITS).into_response();
     }
     if path == "languages.json" {
         return Json(hailmesh_app::languages()).into_response();
     }
     let Some(found) = hailmesh_app::file(path) else {
-        return Problem::new(Code::NotFound, "the app has no such file").into_response();
+        return ApiError::new(Code::NotFound, "the app has no such file").into_response();
     };
     let headers: [(HeaderName, HeaderValue); 5] = [
         (header::CONTENT_TYPE, HeaderValue::from_static(media_type(path))),
-        (header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY)),
+        (header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(PAGE_SECURITY_POLICY)),
         (header::REFERRER_POLICY, HeaderValue::from_static("no-referrer")),
         (header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
         (header::CACHE_CONTROL, HeaderValue::from_static("no-cache")),

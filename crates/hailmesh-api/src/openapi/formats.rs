@@ -23,45 +23,47 @@ enum Format {
 }
 
 /// Two values, in any of the accepted forms.
-const POSITION: Format = Format::Pattern("[0-9].*[0-9]");
-const RIDE: Format = Format::Pattern("^[0-7][0-9A-HJKMNP-TV-Za-hjkmnp-tv-z]{25}$");
-const KEY: Format = Format::Pattern("^[0-9a-f]{64}$");
-const CLASS: Format =
+const POSITION_FORMAT: Format = Format::Pattern("[0-9].*[0-9]");
+const RIDE_FORMAT: Format = Format::Pattern("^[0-7][0-9A-HJKMNP-TV-Za-hjkmnp-tv-z]{25}$");
+const KEY_FORMAT: Format = Format::Pattern("^[0-9a-f]{64}$");
+const CLASS_FORMAT: Format =
     Format::Pattern("^(standard|large|premium|two-wheeler|three-wheeler|wheelchair|[0-9]{1,3})$");
-const FEATURE: Format = Format::Pattern("^(ramp|child-seat|pets|luggage|quiet|transfers|bit-[0-9]{1,2})$");
+const FEATURE_FORMAT: Format =
+    Format::Pattern("^(ramp|child-seat|pets|luggage|quiet|transfers|bit-[0-9]{1,2})$");
 
-const COMPASS: Format = Format::Pattern("^(north|south)?-?(east|west)?$");
+const COMPASS_FORMAT: Format = Format::Pattern("^(north|south)?-?(east|west)?$");
 
 /// The formats by name, with the name of the schema in front where it differs.
-const FORMS: [(&str, Format); 86] = [
+const FORMATS: &[(&str, Format)] = &[
     ("accept", Format::OneOf(&["auto", "ask"])),
-    ("accused", KEY),
+    ("accused", KEY_FORMAT),
     // The limit of a body also limits a multiaddress.
     ("address", Format::Longest(4_096)),
-    ("agreement", KEY),
+    ("agreement", KEY_FORMAT),
     ("at", Format::Time),
-    ("author", KEY),
-    ("before", RIDE),
+    ("author", KEY_FORMAT),
+    ("before", RIDE_FORMAT),
     ("boarding_code", Format::Pattern("^[0-9]{6}$")),
     ("boarding_secret", Format::Pattern("^[0-9A-Za-z]{26}$")),
     ("BoardJson.code", Format::Pattern("^([0-9]{6}|[0-9A-Za-z]{26})$")),
     ("cell", Format::Pattern("^[0-9a-f]{15}$")),
-    ("class", CLASS),
+    ("class", CLASS_FORMAT),
     ("colour", Format::Longest(16)),
     ("by", Format::OneOf(&["driver", "rider"])),
+    ("cancel_free_until", Format::Time),
     ("cancelled_by", Format::OneOf(&["driver", "rider"])),
-    ("counterparty", KEY),
+    ("counterparty", KEY_FORMAT),
     ("created", Format::Time),
     ("currency", Format::Pattern("^[A-Z]{3}$")),
-    ("TokensJson.drive", KEY),
-    ("driver", KEY),
+    ("TokensJson.drive", KEY_FORMAT),
+    ("driver", KEY_FORMAT),
     ("CompleteJson.discount", Format::Amount),
     ("extra", Format::Amount),
     ("fare", Format::Amount),
-    ("favourites", KEY),
+    ("favourites", KEY_FORMAT),
     ("fee", Format::Amount),
-    ("features", FEATURE),
-    ("hail", KEY),
+    ("features", FEATURE_FORMAT),
+    ("hail", KEY_FORMAT),
     ("credential_until", Format::Time),
     ("papers_end", Format::Time),
     ("licence", Format::Longest(32)),
@@ -70,10 +72,10 @@ const FORMS: [(&str, Format); 86] = [
     ("ComplaintJson.text", Format::Longest(2_000)),
     ("ComplaintJson.contact", Format::Longest(100)),
     ("NamedJson.text", Format::Longest(2_000)),
-    ("id", RIDE),
+    ("id", RIDE_FORMAT),
     ("Idempotency-Key", Format::Pattern("^[!-~]{1,128}$")),
     ("issued", Format::Time),
-    ("key", KEY),
+    ("key", KEY_FORMAT),
     ("JoinJson.code", Format::Pattern("^[0-9a-f]{32}$")),
     ("device", Format::Longest(64)),
     ("label", Format::Longest(128)),
@@ -84,6 +86,7 @@ const FORMS: [(&str, Format); 86] = [
     ("method", Format::OneOf(&["cash", "transfer"])),
     ("DriverCardJson.code", Format::Longest(600)),
     ("DriverCardJson.phone", Format::Longest(64)),
+    ("Message.text", Format::Longest(2_000)),
     ("MessageJson.text", Format::Longest(600)),
     ("SayJson.text", Format::Longest(600)),
     ("phrase", Format::Pattern("^[a-z-]{1,32}$")),
@@ -94,21 +97,21 @@ const FORMS: [(&str, Format); 86] = [
     ("scheme", Format::Pattern("^[a-z]{1,16}$")),
     ("no_show_at", Format::Time),
     ("waiting_since", Format::Time),
-    ("near", POSITION),
-    ("from", POSITION),
-    ("to", POSITION),
+    ("near", POSITION_FORMAT),
+    ("from", POSITION_FORMAT),
+    ("to", POSITION_FORMAT),
     ("note", Format::Longest(200)),
     ("phone", Format::Longest(24)),
     ("plate", Format::Longest(16)),
-    ("point", POSITION),
+    ("point", POSITION_FORMAT),
     ("q", Format::Longest(2_000)),
     ("SavedPlaceJson.name", Format::Longest(128)),
     ("scope", Format::OneOf(&["read", "ride", "drive", "admin"])),
     ("SessionJson.id", Format::Pattern("^[0-9a-f]{12}$")),
-    ("token", KEY),
-    ("TokensJson.read", KEY),
-    ("TokensJson.ride", KEY),
-    ("ride_id", RIDE),
+    ("token", KEY_FORMAT),
+    ("TokensJson.read", KEY_FORMAT),
+    ("TokensJson.ride", KEY_FORMAT),
+    ("ride_id", RIDE_FORMAT),
     ("RideRequestJson.name", Format::Longest(32)),
     ("role", Format::OneOf(&["driver", "rider", "relay"])),
     ("seen", Format::Time),
@@ -117,7 +120,7 @@ const FORMS: [(&str, Format); 86] = [
     ("RateJson.text", Format::Longest(140)),
     ("text", Format::Longest(256)),
     ("total", Format::Amount),
-    ("towards", COMPASS),
+    ("towards", COMPASS_FORMAT),
     ("typed", Format::Longest(64)),
     ("until", Format::Time),
     ("wait", Format::Pattern("^[0-9]{1,9}(ms|s|m)$")),
@@ -125,7 +128,7 @@ const FORMS: [(&str, Format); 86] = [
 
 /// Adds the formats to all fields and parameters with a known name.
 pub(crate) fn describe(document: &mut OpenApi) {
-    let forms = BTreeMap::from(FORMS);
+    let forms = FORMATS.iter().copied().collect();
     for (owner, schema) in document.components.iter_mut().flat_map(|all| &mut all.schemas) {
         visit(owner, "", schema, &forms);
     }

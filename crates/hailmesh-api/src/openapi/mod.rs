@@ -5,6 +5,8 @@
 //! from its method and path, and the description of an answer from its schema. Deriving all
 //! this means that a new resource cannot lack it.
 
+mod codes;
+mod extensions;
 mod formats;
 
 use std::collections::BTreeMap;
@@ -14,19 +16,23 @@ use utoipa::openapi::schema::Discriminator;
 use utoipa::openapi::{Content, ContentBuilder, OpenApi, Ref, RefOr, Response, ResponseBuilder, Schema};
 
 /// The content type of problems (RFC 9457).
-const PROBLEM: &str = "application/problem+json";
+const PROBLEM_CONTENT_TYPE: &str = "application/problem+json";
 const PROBLEM_REF: &str = "#/components/schemas/Problem";
-const SCHEMAS: &str = "#/components/schemas/";
+const SCHEMA_REF_PREFIX: &str = "#/components/schemas/";
 
 /// Adds to every operation its name, the answers of guards and extractors, and the
 /// descriptions of its answers. It also adds the content type of problems, the schemas of
-/// events and the formats of strings.
+/// events, the later fields, the codes of messages and the formats of strings.
 pub(crate) fn complete(document: &mut OpenApi) {
     events(document);
+    if let Some(components) = &mut document.components {
+        extensions::describe(components);
+        codes::list(components);
+    }
     formats::describe(document);
     let schemas = document.components.iter().flat_map(|all| &all.schemas);
     let said: BTreeMap<String, String> = schemas
-        .filter_map(|(name, schema)| Some((format!("{SCHEMAS}{name}"), first_sentence(schema)?)))
+        .filter_map(|(name, schema)| Some((format!("{SCHEMA_REF_PREFIX}{name}"), first_sentence(schema)?)))
         .collect();
     for (path, item) in &mut document.paths.paths {
         for (method, operation) in operations(item) {
@@ -83,7 +89,7 @@ fn events(document: &mut OpenApi) {
             event.required.push(name.clone());
         }
         let name = format!("{camel}Event");
-        discriminator.mapping.insert(word, format!("{SCHEMAS}{name}"));
+        discriminator.mapping.insert(word, format!("{SCHEMA_REF_PREFIX}{name}"));
         all.items.push(RefOr::Ref(Ref::from_schema_name(&name)));
         components.schemas.insert(name, RefOr::T(Schema::Object(event)));
     }
@@ -126,7 +132,7 @@ fn retype(operation: &mut Operation) {
         if response.content.get("application/json").is_some_and(is_problem)
             && let Some(content) = response.content.shift_remove("application/json")
         {
-            response.content.insert(PROBLEM.to_owned(), content);
+            response.content.insert(PROBLEM_CONTENT_TYPE.to_owned(), content);
         }
         if let Some(RefOr::T(file)) = response.content.get_mut("application/octet-stream") {
             file.schema = None;
@@ -167,5 +173,5 @@ fn add(operation: &mut Operation) {
 
 fn problem(description: &str) -> Response {
     let content = ContentBuilder::new().schema(Some(RefOr::Ref(Ref::new(PROBLEM_REF)))).build();
-    ResponseBuilder::new().description(description).content(PROBLEM, content).build()
+    ResponseBuilder::new().description(description).content(PROBLEM_CONTENT_TYPE, content).build()
 }

@@ -1,43 +1,24 @@
 //! The co-op of this node, and a driver's membership.
 
-use std::sync::Arc;
-
 use axum::Json;
 use axum::extract::{Extension, State};
+use hailmesh_account::Coop;
 use hailmesh_coop::{Application, Base64, DECLINED, Link, MemberState, Profile, Vehicle};
-use hailmesh_node::market::coop::Flaw;
+use hailmesh_node::market::coop::Ineligibility;
 use hailmesh_node::wire::MemberCard;
-use hailmesh_rt::time::{Duration, timeout};
 use hailmesh_types::{Tariff, Timestamp, visible};
 
 use crate::app::App;
 use crate::auth::{Caller, Scope};
-use crate::coop::Coop;
+use crate::http::error::ApiError;
 use crate::http::extract::Body;
-use crate::http::problem::{Code, Problem};
+use crate::http::problem::Problem;
 use crate::json::to_json::time;
 use crate::qr::qr_rows;
 use crate::types::{
-    ApplicationJson, CoopJson, EnrolmentJson, FaresJson, MemberJson, MemberVehicleJson, NamedJson,
-    PricesJson, StickerJson,
+    ApplicationJson, CoopJson, CoopMessages, EnrolmentJson, Extended, FaresJson, MemberJson,
+    MemberVehicleJson, MessageField, NamedJson, PricesJson, StickerJson,
 };
-
-/// How long a request waits for the co-op. The round goes on without it.
-const PATIENCE: Duration = Duration::from_secs(8);
-
-pub(super) async fn joined(app: &App) -> Result<&Arc<Coop>, Problem> {
-    let coop =
-        app.coop.as_ref().ok_or_else(|| Problem::new(Code::NotFound, "this node has joined no co-op"))?;
-    app.restore_coop().await;
-    Ok(coop)
-}
-
-/// Asks the co-op at once, and waits a while for its answer.
-pub(super) async fn ask(app: &App, coop: &Arc<Coop>) {
-    let (app, coop) = (app.clone(), Arc::clone(coop));
-    let _still_asking =
-        timeout(PATIENCE, hailmesh_rt::spawn(async move { app.round_now(&coop).await })).await;
-}
 
 pub(super) fn photo_url(card: &MemberCard) -> Option<String> {
     card.photo.clone().map(|photo| format!("data:image/jpeg;base64,{}", Base64(photo)))
@@ -51,12 +32,12 @@ pub(super) fn photo_url(card: &MemberCard) -> Option<String> {
 pub(crate) async fn show(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
-) -> Result<Json<CoopJson>, Problem> {
-    let coop = joined(&app).await?;
+) -> Result<Json<Extended<CoopJson, CoopMessages>>, ApiError> {
+    let coop = app.account.restored_coop().await?;
     let (profile, view) = (coop.profile(), app.node.coop_view().await?);
-    let member = app.profile().map(|offer| {
-        let of_offer = coop.misfit(&offer)?.map(|(flaw, _)| flaw);
-        member_json(coop, &profile, coop.flaw(view.flaw).or(of_offer))
+    let member = app.account.offer().map(|offer| {
+        let of_offer = coop.offer_ineligibility(&offer)?;
+        member_json(coop, &profile, coop.ineligibility(view.flaw).or(of_offer))
     });
     let member = member.transpose()?;
     let hidden =
@@ -76,7 +57,10 @@ pub(crate) async fn show(
             most: prices(band.most),
         }
     });
-    Ok(Json(CoopJson {
+    let problem = coop.problem();
+    let messages =
+        CoopMessages { problem: problem.as_ref().map(|error| MessageField::of(Some(error.message()))) };
+    let released = CoopJson {
         link: profile.link(coop.root()).to_string(),
         fares: fares.collect(),
         currency: profile.currency.to_string(),
@@ -86,32 +70,27 @@ pub(crate) async fn show(
         emergency_number: profile.emergency_number,
         complaint_number: profile.complaint_number,
         street_hails: profile.street_hails,
-        problem: coop.problem(),
+        problem: problem.map(|error| NamedJson { name: error.name().to_owned(), text: error.message().text }),
         passed_over: view
             .passed_over
             .into_iter()
             .map(|(flaw, count)| (flaw.name().to_owned(), count))
             .collect(),
         member: member.map(|all| if scope == Scope::Read { hidden(all) } else { all }),
-    }))
+    };
+    Ok(Json(Extended(released, messages)))
 }
 
-fn member_json(coop: &Coop, profile: &Profile, flaw: Option<Flaw>) -> Result<MemberJson, Problem> {
-    let (papers, member) = (coop.papers()?, coop.membership().ok().flatten());
-    let (ends_soon, status) = (papers.ends_in_days().is_some(), papers.status);
-    let state = match (flaw, status.state) {
-        (Some(Flaw::Revoked), _) => "revoked",
-        (Some(Flaw::Ended), _) => "ended",
-        (Some(Flaw::NoCredential), MemberState::Stranger) => "stranger",
-        _ if member.is_none() => "stranger",
-        _ => "member",
-    };
+fn member_json(coop: &Coop, profile: &Profile, flaw: Option<Ineligibility>) -> Result<MemberJson, ApiError> {
+    let (stored, member) = (coop.membership_state()?, coop.membership().ok().flatten());
+    let (ends_soon, status) = (stored.ends_in_days().is_some(), stored.status);
+    let state = coop.member_state(flaw);
     let papers_end = status.papers_end.and_then(|ms| Timestamp::from_millis(ms).ok());
     let link = Link { hail: Some(coop.identity()), ..profile.link(coop.root()) }.to_string();
     Ok(MemberJson {
-        state: state.to_owned(),
-        declined: papers.application.is_none() && status.reason.as_deref() == Some(DECLINED),
-        application: papers.application.map(|Application { name, licence, vehicle }| ApplicationJson {
+        state: state.name().to_owned(),
+        declined: stored.application.is_none() && status.reason.as_deref() == Some(DECLINED),
+        application: stored.application.map(|Application { name, licence, vehicle }| ApplicationJson {
             name,
             licence,
             class: vehicle.class.to_string(),
@@ -133,10 +112,10 @@ fn member_json(coop: &Coop, profile: &Profile, flaw: Option<Flaw>) -> Result<Mem
         ),
         credential_until: member.map(|member| time(member.credential.body().until)),
         papers_end: papers_end.map(time),
-        ends_soon: ends_soon && state == "member",
+        ends_soon: ends_soon && state == MemberState::Member,
         flaw: flaw.map(|flaw| NamedJson { name: flaw.name().to_owned(), text: flaw.to_string() }),
         sticker: qr_rows(&link)
-            .filter(|_| state == "member" && profile.street_hails)
+            .filter(|_| state == MemberState::Member && profile.street_hails)
             .map(|qr| StickerJson { link, qr }),
     })
 }
@@ -153,9 +132,9 @@ pub(crate) async fn enrol(
     State(app): State<App>,
     caller: Extension<Caller>,
     Body(body, _): Body<EnrolmentJson>,
-) -> Result<Json<CoopJson>, Problem> {
-    let coop = joined(&app).await?;
-    app.need_driver()?;
+) -> Result<Json<Extended<CoopJson, CoopMessages>>, ApiError> {
+    let coop = app.account.restored_coop().await?;
+    app.account.require_driver()?;
     let EnrolmentJson { name, licence, class, plate, model, colour } = body;
     let class = crate::json::from_json::class(class.or_else(|| app.usual_class()).as_deref())?;
     coop.apply(&Application { name, licence, vehicle: Vehicle { class, plate, model, colour } })?;
@@ -170,7 +149,7 @@ pub(crate) async fn enrol(
 pub(crate) async fn refresh(
     State(app): State<App>,
     caller: Extension<Caller>,
-) -> Result<Json<CoopJson>, Problem> {
-    ask(&app, joined(&app).await?).await;
+) -> Result<Json<Extended<CoopJson, CoopMessages>>, ApiError> {
+    app.account.refresh_coop().await;
     show(State(app), caller).await
 }

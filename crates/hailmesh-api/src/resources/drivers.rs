@@ -2,41 +2,42 @@
 
 use axum::Json;
 use axum::extract::State;
+use hailmesh_account::ChosenDriver;
 use hailmesh_node::market::coop::{CoopCommand, Vouched};
-use hailmesh_node::market::{RideId, RideRequest, Role};
+use hailmesh_node::market::{RideId, RideRequest};
 use hailmesh_types::{PublicKey, Text};
 
-use super::coop::{ask, joined, photo_url};
+use super::coop::photo_url;
+use crate::account_json::{choice_from_json, chosen_json};
 use crate::app::App;
-use crate::http::extract::{Body, Parts, RidePath};
+use crate::http::error::ApiError;
+use crate::http::extract::{Body, PathParams, RidePath};
 use crate::http::problem::{Code, Problem};
-use crate::types::{ChoiceJson, ChosenJson, ComplaintJson, DriversJson, VouchedJson};
+use crate::http::refusal::ApiRefusal;
+use crate::types::{ChoiceJson, ComplaintJson, DriversJson, VouchedJson};
 
-fn need_rider(app: &App) -> Result<(), Problem> {
-    match app.node.role() {
-        Some(Role::Rider) => Ok(()),
-        _ => Err(Problem::new(Code::WrongRole, "only the rider can say that")),
-    }
-}
-
-fn identity(name: &str, text: &str) -> Result<PublicKey, Problem> {
+fn identity(name: &str, text: &str) -> Result<PublicKey, ApiError> {
     text.parse().map_err(|_| {
-        Problem::new(Code::BadParameter, format!("{name}: expected a key of 64 hexadecimal digits"))
+        ApiError::new(Code::BadParameter, format!("{name}: expected a key of 64 hexadecimal digits"))
     })
 }
 
-async fn vouched(app: &App, ride: RideId) -> Result<Vouched, Problem> {
-    let none = || Problem::new(Code::NotFound, "this ride has no driver for whom an issuer vouches");
+async fn vouched(app: &App, ride: RideId) -> Result<Vouched, ApiError> {
+    let none = || ApiError::new(Code::NotFound, "this ride has no driver for whom an issuer vouches");
     app.node.vouched(ride).await?.ok_or_else(none)
 }
 
 /// Makes a request one for the member with this identity key alone (P27.5).
-pub(super) async fn hail(app: &App, key: Option<&str>, request: RideRequest) -> Result<RideRequest, Problem> {
+pub(super) async fn hail(
+    app: &App,
+    key: Option<&str>,
+    request: RideRequest,
+) -> Result<RideRequest, ApiError> {
     let Some(key) = key.map(|key| identity("hail", key)).transpose()? else { return Ok(request) };
-    if !app.coop.as_ref().is_some_and(|coop| coop.profile().street_hails) {
-        return Err(Problem::new(Code::WrongState, "street hails are not allowed here"));
+    if !app.account.coop().is_some_and(|coop| coop.profile().street_hails) {
+        return Err(ApiError::with_message(Code::WrongState, ApiRefusal::HailsNotAllowed));
     }
-    app.node.coop(CoopCommand::Hail(key)).await?;
+    app.node.execute(CoopCommand::Hail(key)).await?;
     Ok(RideRequest { first: Some(key), open: false, change_car: false, ..request })
 }
 
@@ -46,19 +47,24 @@ pub(super) async fn hail(app: &App, key: Option<&str>, request: RideRequest) -> 
 pub(crate) async fn of_ride(
     State(app): State<App>,
     RidePath(ride): RidePath,
-) -> Result<Json<VouchedJson>, Problem> {
+) -> Result<Json<VouchedJson>, ApiError> {
     let vouched = vouched(&app, ride).await?;
     let key = vouched.identity.to_string();
-    let profile = app.coop.as_ref().map(|coop| coop.profile());
-    let fate = app.coop.as_ref().map(|coop| coop.fate(ride)).transpose()?.flatten();
+    let profile = app.account.coop().map(|coop| coop.profile());
+    let status = app.account.coop().map(|coop| coop.complaint_status(ride)).transpose()?.flatten();
     Ok(Json(VouchedJson {
         coop: profile.filter(|profile| profile.issuers.contains(&vouched.issuer)).map(|profile| profile.name),
         checked: vouched.vehicle.is_some(),
         revoked: vouched.is_revoked,
         name: vouched.card.as_ref().map(|card| card.name.to_string()),
         photo: vouched.card.as_deref().and_then(photo_url),
-        choice: app.choices.get()?.iter().find(|one| one.key == key).map(|one| one.choice),
-        complaint: fate.map(|fate| fate.name().to_owned()),
+        choice: app
+            .account
+            .chosen_drivers()?
+            .into_iter()
+            .find(|one| one.key == key)
+            .map(|one| chosen_json(one).choice),
+        complaint: status.map(|status| status.name().to_owned()),
         key,
     }))
 }
@@ -71,19 +77,19 @@ pub(crate) async fn complain(
     State(app): State<App>,
     RidePath(ride): RidePath,
     Body(body, _): Body<ComplaintJson>,
-) -> Result<Json<VouchedJson>, Problem> {
-    let coop = joined(&app).await?;
-    need_rider(&app)?;
+) -> Result<Json<VouchedJson>, ApiError> {
+    let coop = app.account.restored_coop().await?;
+    app.account.require_rider()?;
     vouched(&app, ride).await?;
     coop.complain(ride, body.text, body.contact)?;
-    ask(&app, coop).await;
+    app.account.refresh_coop().await;
     of_ride(State(app), RidePath(ride)).await
 }
 
 /// The favourite and blocked drivers.
 #[utoipa::path(get, path = "/v1/drivers", tag = "coop", responses((status = 200, body = DriversJson)))]
-pub(crate) async fn chosen(State(app): State<App>) -> Result<Json<DriversJson>, Problem> {
-    Ok(Json(DriversJson { items: app.choices.get()? }))
+pub(crate) async fn chosen(State(app): State<App>) -> Result<Json<DriversJson>, ApiError> {
+    Ok(Json(DriversJson { items: app.account.chosen_drivers()?.into_iter().map(chosen_json).collect() }))
 }
 
 /// Makes a driver a favourite, or blocks it, over all its shifts.
@@ -91,27 +97,31 @@ pub(crate) async fn chosen(State(app): State<App>) -> Result<Json<DriversJson>, 
     responses((status = 200, body = DriversJson), (status = 409, body = Problem, description = "Not a rider")))]
 pub(crate) async fn choose(
     State(app): State<App>,
-    Parts(key): Parts<String>,
+    PathParams(key): PathParams<String>,
     Body(body, _): Body<ChoiceJson>,
-) -> Result<Json<DriversJson>, Problem> {
-    fn typed<const N: usize>(field: &str, text: &str) -> Result<String, Problem> {
-        let text = Text::<N>::typed(text)
-            .map_err(|error| Problem::new(Code::BadValue, format!("{field}: {error}")))?;
+) -> Result<Json<DriversJson>, ApiError> {
+    fn typed<const N: usize>(field: &str, text: &str) -> Result<String, ApiError> {
+        let text = Text::<N>::typed(text).map_err(|error| crate::json::from_json::bad(field, error))?;
         Ok(text.to_string())
     }
     let key = identity("key", &key)?;
-    let known = app.choices.get()?.into_iter().find(|one| one.key == key.to_string());
+    let known = app.account.chosen_drivers()?.into_iter().find(|one| one.key == key.to_string());
     let (name, plate) = match known {
         Some(known) => (known.name, known.plate),
         None => as_last_seen(&app, &key).await?,
     };
     let name = typed::<64>("name", &body.name.filter(|it| !it.is_empty()).unwrap_or(name))?;
     let plate = typed::<16>("plate", &body.plate.filter(|it| !it.is_empty()).unwrap_or(plate))?;
-    change(app, key, Some(ChosenJson { key: key.to_string(), choice: body.choice, name, plate })).await
+    change(
+        app,
+        key,
+        Some(ChosenDriver { key: key.to_string(), choice: choice_from_json(body.choice), name, plate }),
+    )
+    .await
 }
 
 /// The name and the plate of a driver in the last ride with it, as far as the node has them.
-async fn as_last_seen(app: &App, key: &PublicKey) -> Result<(String, String), Problem> {
+async fn as_last_seen(app: &App, key: &PublicKey) -> Result<(String, String), ApiError> {
     for ride in app.node.rides().await? {
         if let Some(seen) = app.node.vouched(ride.ride).await?.filter(|seen| seen.identity == *key) {
             let (name, plate) =
@@ -127,14 +137,16 @@ async fn as_last_seen(app: &App, key: &PublicKey) -> Result<(String, String), Pr
     responses((status = 200, body = DriversJson), (status = 409, body = Problem, description = "Not a rider")))]
 pub(crate) async fn forget(
     State(app): State<App>,
-    Parts(key): Parts<String>,
-) -> Result<Json<DriversJson>, Problem> {
+    PathParams(key): PathParams<String>,
+) -> Result<Json<DriversJson>, ApiError> {
     change(app, identity("key", &key)?, None).await
 }
 
-async fn change(app: App, key: PublicKey, choice: Option<ChosenJson>) -> Result<Json<DriversJson>, Problem> {
-    need_rider(&app)?;
-    app.choices.set(&key, choice)?;
-    app.choices.give(&app.node).await?;
+async fn change(
+    app: App,
+    key: PublicKey,
+    choice: Option<ChosenDriver>,
+) -> Result<Json<DriversJson>, ApiError> {
+    app.account.choose_driver(&key, choice).await?;
     chosen(State(app)).await
 }

@@ -8,20 +8,21 @@ use axum::http::HeaderMap;
 use axum::response::sse::{Event, Sse};
 use futures::future::Either;
 use futures::{Stream, StreamExt};
-use hailmesh_node::EventItem;
+use hailmesh_node::{EventItem, NodeUpdate};
 use hailmesh_rt::time::timeout;
 use serde::Deserialize;
 use utoipa::IntoParams;
 
 use crate::app::{App, STREAMS_MAX};
 use crate::auth::OwnSession;
+use crate::http::error::ApiError;
 use crate::http::extract::Params;
 use crate::http::problem::{Code, Problem};
-use crate::json::event::numbered_event;
+use crate::json::event::update_event;
 use crate::types::LaggedJson;
 
 /// The longest silence of a stream.
-const KEEP_ALIVE: Duration = Duration::from_secs(15);
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(15);
 
 /// The start of the stream.
 #[derive(Debug, Deserialize, IntoParams)]
@@ -46,24 +47,24 @@ pub(crate) async fn events(
     Extension(OwnSession(session)): Extension<OwnSession>,
     headers: HeaderMap,
     Params(query): Params<AfterQuery>,
-) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, Problem> {
+) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, ApiError> {
     let after = match headers.get("last-event-id") {
         None => query.after,
         Some(value) => {
             let text = value.to_str().unwrap_or("?");
             let number = text.trim().parse().map_err(|_| {
-                Problem::new(Code::BadParameter, format!("Last-Event-ID {text:?}: expected a number"))
+                ApiError::new(Code::BadParameter, format!("Last-Event-ID {text:?}: expected a number"))
             })?;
             Some(number)
         }
     };
     let permit = app.streams.clone().try_acquire_owned().map_err(|_| {
-        Problem::new(Code::TooManyStreams, format!("{STREAMS_MAX} event streams are open: close one"))
+        ApiError::new(Code::TooManyStreams, format!("{STREAMS_MAX} event streams are open: close one"))
     })?;
-    let stream = app.node.events(after).map(move |item| {
+    let stream = app.node.updates(after).map(move |update| {
         // The permit ends with the stream.
         let _held = &permit;
-        Ok(sse(&item))
+        Ok(sse(&update))
     });
     let stream = stream.take_until(app.closing.clone().cancelled_owned());
     // A browser that is signed out hears nothing more.
@@ -74,20 +75,21 @@ pub(crate) async fn events(
     Ok(Sse::new(kept_alive(stream)))
 }
 
-/// Adds a comment after each [`KEEP_ALIVE`] of silence. axum's own needs tokio's timers.
+/// Adds a comment after each [`KEEP_ALIVE_INTERVAL`] of silence. axum's own needs tokio's timers.
 fn kept_alive(
     events: impl Stream<Item = Result<Event, Infallible>>,
 ) -> impl Stream<Item = Result<Event, Infallible>> {
     futures::stream::unfold(Box::pin(events), async |mut events| {
-        let next = timeout(KEEP_ALIVE, events.next()).await.unwrap_or(Some(Ok(Event::DEFAULT_KEEP_ALIVE)));
+        let next =
+            timeout(KEEP_ALIVE_INTERVAL, events.next()).await.unwrap_or(Some(Ok(Event::DEFAULT_KEEP_ALIVE)));
         Some((next?, events))
     })
 }
 
-fn sse(item: &EventItem) -> Event {
+fn sse(NodeUpdate { item, update, .. }: &NodeUpdate) -> Event {
     let event = match item {
         EventItem::Numbered(numbered) => {
-            let json = numbered_event(numbered);
+            let json = update_event(numbered, update.as_ref());
             Event::default().id(json.id.to_string()).event(json.kind.clone()).json_data(json)
         }
         EventItem::Lagged { missed } => {

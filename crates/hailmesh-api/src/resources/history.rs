@@ -12,6 +12,7 @@ use crate::app::App;
 use crate::auth::Caller;
 use crate::auth::Scope;
 use crate::clock::now;
+use crate::http::error::ApiError;
 use crate::http::extract::{Params, accepts_json};
 use crate::http::problem::{Code, Problem};
 use crate::json::to_json::ride_json;
@@ -53,7 +54,7 @@ pub(crate) async fn export(
     Extension(Caller(scope)): Extension<Caller>,
     headers: HeaderMap,
     Params(query): Params<ExportQuery>,
-) -> Result<Response, Problem> {
+) -> Result<Response, ApiError> {
     let reveal = scope != Scope::Read && query.anonymous != Some(true);
     let (mut items, mut before) = (Vec::new(), None);
     loop {
@@ -82,8 +83,8 @@ pub(crate) async fn export(
 pub(crate) async fn erase(
     State(app): State<App>,
     Params(query): Params<EraseQuery>,
-) -> Result<Json<ErasedJson>, Problem> {
-    let bad = |what: String| Problem::new(Code::BadParameter, what);
+) -> Result<Json<ErasedJson>, ApiError> {
+    let bad = |what: String| ApiError::new(Code::BadParameter, what);
     let rides = match (query.ride_id, query.older_than_ms) {
         (Some(_), Some(_)) => return Err(bad("expected ride_id or older_than_ms, not both".to_owned())),
         (Some(ride), None) => {

@@ -2,17 +2,20 @@
 
 use axum::Json;
 use axum::extract::State;
+use hailmesh_account::phone_number;
+use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::market::notes::{Message, PlaceLabels};
 use hailmesh_node::market::{NoteCommand, RideId, Role};
 use hailmesh_node::wire::Phrase;
 use hailmesh_types::{Private, Text, visible};
 
 use crate::app::App;
+use crate::http::error::ApiError;
 use crate::http::extract::{Body, RidePath};
 use crate::http::problem::{Code, Problem};
+use crate::json::from_json;
 use crate::json::to_json::time;
 use crate::types::{DoneJson, MessageJson, MessagesJson, PlaceLabelsJson, SayJson};
-use crate::user::driver_card::phone_number;
 
 /// The messages of a ride, and what else its two people have told each other.
 #[utoipa::path(get, path = "/v1/rides/{id}/messages", tag = "rides", params(("id" = String, Path, description = "Ride id")),
@@ -20,7 +23,7 @@ use crate::user::driver_card::phone_number;
 pub(crate) async fn list(
     State(app): State<App>,
     RidePath(ride): RidePath,
-) -> Result<Json<MessagesJson>, Problem> {
+) -> Result<Json<MessagesJson>, ApiError> {
     let notes = app.node.notes(ride).await?;
     let item = |message: Message| MessageJson {
         by: message.by.name().to_owned(),
@@ -50,16 +53,16 @@ pub(crate) async fn say(
     State(app): State<App>,
     RidePath(ride): RidePath,
     Body(body, _): Body<SayJson>,
-) -> Result<Json<MessagesJson>, Problem> {
+) -> Result<Json<MessagesJson>, ApiError> {
     send(&app, command(ride, body)?).await?;
     list(State(app), RidePath(ride)).await
 }
 
-fn command(ride: RideId, said: SayJson) -> Result<NoteCommand, Problem> {
-    let bad = |what: String| Problem::new(Code::BadValue, what);
+fn command(ride: RideId, said: SayJson) -> Result<NoteCommand, ApiError> {
+    let bad = |what: String| ApiError::new(Code::BadValue, what);
     match (said.text, said.phrase, said.phone) {
         (Some(text), None, None) => {
-            let text = Text::new(visible(&text)).map_err(|error| bad(format!("message: {error}")))?;
+            let text = Text::new(visible(&text)).map_err(|error| from_json::bad("message", error))?;
             Ok(NoteCommand::Text(ride, Private(text)))
         }
         (None, Some(name), None) => {
@@ -75,12 +78,10 @@ fn command(ride: RideId, said: SayJson) -> Result<NoteCommand, Problem> {
 }
 
 /// Carries out a command. A note that cannot be sent is a matter of the ride's state.
-pub(super) async fn send(app: &App, command: NoteCommand) -> Result<(), Problem> {
-    use hailmesh_node::NodeError::Command;
-    use hailmesh_node::market::CommandError::Boarding;
-    app.node.note(command).await.map_err(|error| match error {
-        Command(Boarding(why)) => Problem::new(Code::WrongState, why),
-        other => other.into(),
+pub(super) async fn send(app: &App, command: NoteCommand) -> Result<(), ApiError> {
+    app.node.execute(command).await.map(drop).map_err(|error| {
+        let error = ApiError::from(error);
+        if error.problem.code == Code::Boarding { error.into_kind(Code::WrongState) } else { error }
     })
 }
 
@@ -92,9 +93,9 @@ pub(crate) async fn name_places(
     State(app): State<App>,
     RidePath(ride): RidePath,
     Body(body, _): Body<PlaceLabelsJson>,
-) -> Result<Json<DoneJson>, Problem> {
+) -> Result<Json<DoneJson>, ApiError> {
     if app.node.role() != Some(Role::Rider) {
-        return Err(Problem::new(Code::WrongRole, "only the rider can say that"));
+        return Err(Refusal::RidersNote.into());
     }
     let label = |text: &str| {
         let start: String = visible(text).chars().take(200).collect();

@@ -5,6 +5,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 
 use crate::app::App;
+use crate::http::error::ApiError;
 use crate::http::extract::Body;
 use crate::http::problem::{Code, Problem};
 use crate::json::to_json::peer_json;
@@ -25,9 +26,9 @@ pub(crate) async fn list(State(app): State<App>) -> Json<PeersJson> {
 pub(crate) async fn add(
     State(app): State<App>,
     Body(body, _): Body<AddPeerJson>,
-) -> Result<(StatusCode, Json<DoneJson>), Problem> {
+) -> Result<(StatusCode, Json<DoneJson>), ApiError> {
     let addresses = hailmesh_node::invite::parse(&body.address)
-        .map_err(|error| Problem::new(Code::BadValue, error.to_string()))?;
+        .map_err(|error| ApiError::new(Code::BadValue, error.to_string()))?;
     for address in addresses {
         app.node.add_peer(address).await?;
     }
@@ -36,6 +37,6 @@ pub(crate) async fn add(
 
 /// One line for `--bootstrap` on another machine.
 #[utoipa::path(get, path = "/v1/invite", tag = "network", responses((status = 200, body = InviteJson)))]
-pub(crate) async fn invite(State(app): State<App>) -> Result<Json<InviteJson>, Problem> {
+pub(crate) async fn invite(State(app): State<App>) -> Result<Json<InviteJson>, ApiError> {
     Ok(Json(InviteJson { invite: app.node.invite().await? }))
 }

@@ -9,13 +9,14 @@ use crate::app::App;
 use crate::auth::Caller;
 use crate::auth::Scope;
 use crate::clock::now;
+use crate::http::error::ApiError;
 use crate::http::problem::Problem;
 use crate::json::to_json::{node_json, state_json};
 use crate::types::{NodeJson, StateJson, TokensJson};
 
 /// The identity and the connections of this node.
 #[utoipa::path(get, path = "/v1/node", tag = "node", responses((status = 200, body = NodeJson)))]
-pub(crate) async fn node(State(app): State<App>) -> Result<Json<NodeJson>, Problem> {
+pub(crate) async fn node(State(app): State<App>) -> Result<Json<NodeJson>, ApiError> {
     Ok(Json(node_json(&app.node.status().await?)))
 }
 
@@ -24,7 +25,7 @@ pub(crate) async fn node(State(app): State<App>) -> Result<Json<NodeJson>, Probl
 pub(crate) async fn state(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
-) -> Result<Json<StateJson>, Problem> {
+) -> Result<Json<StateJson>, ApiError> {
     // Read before the state: an event in between is then in both, and none is missing.
     let as_of_event = app.node.last_event_id();
     let status = app.node.status().await?;
@@ -33,7 +34,7 @@ pub(crate) async fn state(
         Err(NodeError::Store(_)) => Vec::new(),
         rides => rides?,
     };
-    let profile = app.profile();
+    let profile = app.account.offer();
     let reveal = scope != Scope::Read;
     Ok(Json(state_json(as_of_event, now(), &status, &rides, profile.as_ref(), reveal)))
 }

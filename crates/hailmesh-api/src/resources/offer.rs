@@ -3,35 +3,38 @@
 use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderName};
-use hailmesh_node::market::coop::Flaw;
-use hailmesh_node::market::{Command, Role, SideState};
+use hailmesh_node::market::Command;
 
 use crate::app::App;
+use crate::http::error::ApiError;
 use crate::http::extract::{Body, Params};
 use crate::http::problem::{Code, Problem};
 use crate::json::from_json::profile_from_json;
 use crate::json::to_json::{own_offer_json, profile_json};
 use crate::types::{AttendedQuery, DoneJson, OfferQuery, OwnOfferJson, ProfileJson};
 
-const WARNING: HeaderName = HeaderName::from_static("hailmesh-warning");
+const WARNING_HEADER: HeaderName = HeaderName::from_static("hailmesh-warning");
+/// The answer takes no later field, since clients send it back as a request.
+const WARNING_MESSAGES_HEADER: HeaderName = HeaderName::from_static("hailmesh-warning-messages");
 
 /// The offer of this node, published or not.
 #[utoipa::path(get, path = "/v1/offer", tag = "offers", responses(
     (status = 200, body = OwnOfferJson),
     (status = 404, description = "This node offers nothing", body = Problem)
 ))]
-pub(crate) async fn get(State(app): State<App>) -> Result<Json<OwnOfferJson>, Problem> {
+pub(crate) async fn get(State(app): State<App>) -> Result<Json<OwnOfferJson>, ApiError> {
     let status = app.node.status().await?;
-    own_offer_json(&status.snapshot, app.profile().as_ref())
+    own_offer_json(&status.snapshot, app.account.offer().as_ref())
         .map(Json)
-        .ok_or_else(|| Problem::new(Code::NoOffer, "this node offers nothing"))
+        .ok_or_else(|| ApiError::new(Code::NoOffer, "this node offers nothing"))
 }
 
 /// Starts offering rides, or changes the offer. Missing fields stay unchanged. The offer
 /// outlasts a restart, until its configuration changes. Fees above their bounds are capped.
 #[utoipa::path(put, path = "/v1/offer", tag = "offers", params(OfferQuery), request_body = ProfileJson, responses(
     (status = 200, description = "The whole offer", body = ProfileJson,
-        headers(("Hailmesh-Warning" = String, description = "What the driver should know about capped fees or unusual prices"))),
+        headers(("Hailmesh-Warning" = String, description = "What the driver should know about capped fees or unusual prices"),
+            ("Hailmesh-Warning-Messages" = String, description = "The same as a JSON array of Message"))),
     (status = 409, description = "Not a driver, or in a co-op without a valid credential", body = Problem),
     (status = 422, description = "A value is not allowed, also by the credential or the fare band", body = Problem)
 ))]
@@ -39,32 +42,20 @@ pub(crate) async fn put(
     State(app): State<App>,
     Params(query): Params<OfferQuery>,
     body: Body<ProfileJson>,
-) -> Result<(HeaderMap, Json<ProfileJson>), Problem> {
-    app.restore_coop().await;
-    let before = app.profile();
+) -> Result<(HeaderMap, Json<ProfileJson>), ApiError> {
+    app.account.restore_coop().await;
+    let before = app.account.offer();
     let vehicle = before.as_ref().and_then(|before| profile_json(before).vehicle);
     let change = body.over(&ProfileJson { vehicle, ..ProfileJson::default() })?;
     let (profile, warnings) = profile_from_json(change, before)?;
-    let now = app.node.status().await?.snapshot;
-    let is_offline = now.role == Some(Role::Driver) && now.side_state() == SideState::Offline;
-    if let Some(coop) = &app.coop {
-        if let Some((flaw, way_out)) = coop.misfit(&profile)? {
-            return Err(Problem::new(Code::BadValue, format!("{flaw}: {way_out}")));
-        }
-        let flaw =
-            coop.flaw(app.node.coop_view().await?.flaw).filter(|_| is_offline && query.online != Some(false));
-        if let Some(flaw @ (Flaw::NoCredential | Flaw::Ended | Flaw::Revoked)) = flaw {
-            return Err(Problem::new(Code::WrongState, flaw.to_string()));
-        }
-    }
-    if query.online != Some(false) || !is_offline {
-        app.node.command(Command::GoOnline(profile.clone())).await?;
-    }
     let offered = profile_json(&profile);
-    app.set_profile(profile)?;
-    // In one header, because a browser would join several with commas.
-    let warning = warnings.join("; ").parse().ok().filter(|_| !warnings.is_empty());
-    Ok((warning.map(|warning| (WARNING, warning)).into_iter().collect(), Json(offered)))
+    app.account.change_offer(profile, query.online != Some(false)).await?;
+    // Each in one header, because a browser would join several with commas.
+    let english = warnings.iter().map(|warning| warning.text.as_str()).collect::<Vec<_>>().join("; ");
+    let headers =
+        [(WARNING_HEADER, english), (WARNING_MESSAGES_HEADER, serde_json::json!(warnings).to_string())];
+    let headers = headers.into_iter().filter(|_| !warnings.is_empty());
+    Ok((headers.filter_map(|(name, value)| Some((name, value.parse().ok()?))).collect(), Json(offered)))
 }
 
 /// Stops offering rides. A current ride goes on.
@@ -72,9 +63,9 @@ pub(crate) async fn put(
     (status = 200, body = DoneJson),
     (status = 409, description = "Not a driver", body = Problem)
 ))]
-pub(crate) async fn delete(State(app): State<App>) -> Result<Json<DoneJson>, Problem> {
-    app.node.command(Command::GoOffline).await?;
-    app.go_offline_after(None);
+pub(crate) async fn delete(State(app): State<App>) -> Result<Json<DoneJson>, ApiError> {
+    app.node.execute(Command::GoOffline).await?;
+    app.account.go_offline_after(None);
     Ok(Json(DoneJson {}))
 }
 
@@ -87,12 +78,12 @@ pub(crate) async fn delete(State(app): State<App>) -> Result<Json<DoneJson>, Pro
 pub(crate) async fn attended(
     State(app): State<App>,
     Params(query): Params<AttendedQuery>,
-) -> Result<Json<DoneJson>, Problem> {
-    app.need_driver()?;
+) -> Result<Json<DoneJson>, ApiError> {
+    app.account.require_driver()?;
     let within_ms = query.within_ms.unwrap_or(90_000);
     if !(1..=3_600_000).contains(&within_ms) {
-        return Err(Problem::new(Code::BadParameter, "within_ms: expected 1 to 3600000"));
+        return Err(ApiError::new(Code::BadParameter, "within_ms: expected 1 to 3600000"));
     }
-    app.go_offline_after(Some(std::time::Duration::from_millis(within_ms.into())));
+    app.account.go_offline_after(Some(std::time::Duration::from_millis(within_ms.into())));
     Ok(Json(DoneJson {}))
 }

@@ -2,12 +2,14 @@
 
 use axum::Json;
 use axum::extract::State;
-
+use hailmesh_node::NodeError;
 use hailmesh_types::Place;
 
 use crate::app::App;
+use crate::http::error::ApiError;
 use crate::http::extract::Params;
-use crate::http::problem::Problem;
+use crate::http::problem::{Code, Problem};
+use crate::http::refusal::ApiRefusal;
 use crate::json::from_json::search_from_query;
 use crate::json::to_json::offers_json;
 use crate::types::{OffersJson, OffersQuery};
@@ -21,12 +23,19 @@ use crate::types::{OffersJson, OffersQuery};
 pub(crate) async fn offers(
     State(app): State<App>,
     Params(query): Params<OffersQuery>,
-) -> Result<Json<OffersJson>, Problem> {
+) -> Result<Json<OffersJson>, ApiError> {
     let near = query.near.as_deref().and_then(|near| near.parse::<Place>().ok());
     let known = match near {
         Some(near) => app.known_near(near.into()).await?,
         None => None,
     };
-    let answer = app.node.search(search_from_query(&query, known)?).await?;
+    let answer = app.node.search(search_from_query(&query, known)?).await;
+    let answer = answer.map_err(|error| match error {
+        // All else of the search has been checked.
+        NodeError::BadInput(_) if query.near.is_none() => {
+            ApiError::with_message(Code::BadValue, ApiRefusal::NoPosition)
+        }
+        other => other.into(),
+    })?;
     Ok(Json(offers_json(&answer)))
 }

@@ -7,12 +7,16 @@ use axum::response::{IntoResponse, Response};
 use hailmesh_node::market::{NoteCommand, RideNotes};
 use hailmesh_node::wire::PaymentMethod;
 use hailmesh_pay::{Payee, transfer};
-use hailmesh_types::{Amount, CashStep, Currency, Money};
+use hailmesh_types::{Amount, Money};
 
 use super::messages::send;
+use crate::account_json::{card_from_json, card_json};
 use crate::app::App;
+use crate::http::error::ApiError;
 use crate::http::extract::{Body, RidePath};
 use crate::http::problem::{Code, Problem};
+use crate::http::refusal::ApiRefusal;
+use crate::json::from_json::bad;
 use crate::json::to_json::{money, time};
 use crate::qr::qr_rows;
 use crate::types::{DriverCardJson, OwnPayeeJson, PaidJson, PayeeJson, PaymentJson, ReceivedJson, TipJson};
@@ -23,18 +27,9 @@ fn due(notes: &RideNotes) -> Option<Money> {
         .map(|total| Money { amount: total.amount.checked_add(notes.tip).unwrap_or(total.amount), ..total })
 }
 
-/// The smallest coin or note; a co-op may know that better than the table.
-pub(super) fn cash_step(app: &App, currency: Currency) -> CashStep {
-    let profile = app.coop.as_ref().map(|coop| coop.profile()).filter(|it| it.currency == currency);
-    profile
-        .and_then(|it| it.cash_step)
-        .and_then(CashStep::from_minor)
-        .unwrap_or_else(|| CashStep::of(currency))
-}
-
 /// What notes and coins can pay of a sum.
 fn cash(app: &App, sum: Money) -> Money {
-    Money { amount: cash_step(app, sum.currency).round(sum.amount), ..sum }
+    Money { amount: app.account.cash_step(sum.currency).round(sum.amount), ..sum }
 }
 
 /// A code for this sum, if there is one. None for a code that no honest driver sends.
@@ -55,8 +50,8 @@ fn payee_json(code: &str, sum: Option<Money>) -> Option<PayeeJson> {
     })
 }
 
-fn amount(minor: u64) -> Result<Amount, Problem> {
-    Amount::from_minor(minor).map_err(|error| Problem::new(Code::BadValue, format!("amount: {error}")))
+fn amount(minor: u64) -> Result<Amount, ApiError> {
+    Amount::from_minor(minor).map_err(|error| bad("amount", error))
 }
 
 /// What a ride costs, how it can be paid, and whether it is.
@@ -65,7 +60,7 @@ fn amount(minor: u64) -> Result<Amount, Problem> {
 pub(crate) async fn show(
     State(app): State<App>,
     RidePath(ride): RidePath,
-) -> Result<Json<PaymentJson>, Problem> {
+) -> Result<Json<PaymentJson>, ApiError> {
     let notes = app.node.notes(ride).await?;
     let json = |sum: Money| money(sum.amount, sum.currency);
     // Rounding changes only what an earlier release has signed (P9.9).
@@ -75,7 +70,7 @@ pub(crate) async fn show(
         tip: notes.total.filter(|_| notes.tip > Amount::ZERO).map(|total| money(notes.tip, total.currency)),
         due: due.map(json),
         cash: due.map(|due| cash(&app, due)).map(json),
-        cash_step: due.map(|due| cash_step(&app, due.currency).minor()),
+        cash_step: due.map(|due| app.account.cash_step(due.currency).minor()),
         payee: notes.payee.and_then(|code| payee_json(code.expose(), due)),
         paid: notes.paid.map(|paid| PaidJson {
             amount: json(paid.amount),
@@ -93,14 +88,14 @@ pub(crate) async fn tip(
     State(app): State<App>,
     RidePath(ride): RidePath,
     Body(body, _): Body<TipJson>,
-) -> Result<Json<PaymentJson>, Problem> {
+) -> Result<Json<PaymentJson>, ApiError> {
     let mut tip = amount(body.amount)?;
     if let Some(Money { currency, .. }) = app.node.notes(ride).await?.total.filter(|_| tip > Amount::ZERO) {
-        let step = cash_step(&app, currency);
+        let step = app.account.cash_step(currency);
         tip = step.floor(tip);
         if tip == Amount::ZERO {
             let sum = Money { amount: amount(step.minor().into())?, currency };
-            return Err(Problem::new(Code::BadValue, format!("the smallest tip is {sum}")));
+            return Err(ApiError::with_message(Code::BadValue, ApiRefusal::TipTooSmall { sum }));
         }
     }
     send(&app, NoteCommand::Tip(ride, tip)).await?;
@@ -114,17 +109,16 @@ pub(crate) async fn paid(
     State(app): State<App>,
     RidePath(ride): RidePath,
     Body(body, _): Body<ReceivedJson>,
-) -> Result<Json<PaymentJson>, Problem> {
+) -> Result<Json<PaymentJson>, ApiError> {
     let method = *PaymentMethod::ALL
         .iter()
         .find(|method| method.name() == body.method)
-        .ok_or_else(|| Problem::new(Code::BadValue, "method: expected cash or transfer"))?;
+        .ok_or_else(|| ApiError::new(Code::BadValue, "method: expected cash or transfer"))?;
     let received = match body.amount {
         Some(minor) => amount(minor)?,
         None => {
-            let unsigned = "the rider has signed no sum: name the amount that you have received";
-            let due =
-                due(&app.node.notes(ride).await?).ok_or_else(|| Problem::new(Code::WrongState, unsigned))?;
+            let unsigned = || ApiError::with_message(Code::WrongState, ApiRefusal::AmountMissing);
+            let due = due(&app.node.notes(ride).await?).ok_or_else(unsigned)?;
             if method == PaymentMethod::Cash { cash(&app, due).amount } else { transfer(due).amount }
         }
     };
@@ -138,10 +132,9 @@ pub(crate) async fn paid(
         (status = 200, content((Vec<u8> = "application/octet-stream"))),
         (status = 404, description = "No such ride, or it is not paid", body = Problem)
     ))]
-pub(crate) async fn proof(State(app): State<App>, RidePath(ride): RidePath) -> Result<Response, Problem> {
+pub(crate) async fn proof(State(app): State<App>, RidePath(ride): RidePath) -> Result<Response, ApiError> {
     let paid = app.node.notes(ride).await?.paid;
-    let paid =
-        paid.ok_or_else(|| Problem::new(Code::NoReceipt, "the driver has not said that this ride is paid"))?;
+    let paid = paid.ok_or_else(|| ApiError::with_message(Code::NoReceipt, ApiRefusal::NotPaid))?;
     let name = format!("attachment; filename=\"{ride}.payment\"");
     Ok(([(header::CONTENT_DISPOSITION, name)], paid.proof.encode()).into_response())
 }
@@ -149,8 +142,8 @@ pub(crate) async fn proof(State(app): State<App>, RidePath(ride): RidePath) -> R
 /// The code and the number that this driver gives each of its riders.
 #[utoipa::path(get, path = "/v1/payee", tag = "offers", responses((status = 200, body = OwnPayeeJson)))]
 pub(crate) async fn payee(State(app): State<App>) -> Json<OwnPayeeJson> {
-    let DriverCardJson { code, phone } = app.card.get();
-    let refused = app.card.refused().map(|error| error.to_string());
+    let DriverCardJson { code, phone } = card_json(app.account.card());
+    let refused = app.account.card_error().map(|error| error.to_string());
     Json(OwnPayeeJson { payee: payee_json(&code, None), code, phone, refused })
 }
 
@@ -164,7 +157,7 @@ pub(crate) async fn payee(State(app): State<App>) -> Json<OwnPayeeJson> {
 pub(crate) async fn set_payee(
     State(app): State<App>,
     body: Body<DriverCardJson>,
-) -> Result<Json<OwnPayeeJson>, Problem> {
-    app.set_card(&body.over(&app.card.get())?).await?;
+) -> Result<Json<OwnPayeeJson>, ApiError> {
+    app.account.set_card(&card_from_json(body.over(&card_json(app.account.card()))?)).await?;
     Ok(payee(State(app)).await)
 }

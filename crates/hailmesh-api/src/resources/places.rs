@@ -9,17 +9,19 @@ use hailmesh_region::places::{Entry, Fit, Found, position};
 use hailmesh_region::{About, Region, RegionError, unpacked};
 use hailmesh_types::GeoPoint;
 
+use crate::account_json::online_json;
 use crate::app::App;
-use crate::http::extract::{Params, Parts};
+use crate::http::error::ApiError;
+use crate::http::extract::{Params, PathParams};
 use crate::http::problem::{Code, Problem};
-use crate::map::{EXTRACT_MAX, too_large};
+use crate::map_import::{EXTRACT_BYTES_MAX, too_large};
 use crate::types::{HoursJson, MapJson, PlaceJson, PlacesJson, PlacesQuery, PointQuery, StreetJson};
 
 /// Default and greatest number of places in an answer.
-const PLACES: u8 = 8;
+const PLACES_DEFAULT: u8 = 8;
 const PLACES_MAX: u8 = 50;
 /// Most characters of a search. Links of other maps have several hundred.
-const QUERY_MAX: usize = 2_000;
+const QUERY_CHARACTERS_MAX: usize = 2_000;
 
 /// What the map of the town covers.
 #[utoipa::path(get, path = "/v1/map", tag = "places", responses(
@@ -27,7 +29,7 @@ const QUERY_MAX: usize = 2_000;
     (status = 204, description = "There is no map")
 ))]
 pub(crate) async fn map(State(app): State<App>) -> Response {
-    match app.map.region().await {
+    match app.account.map().region().await {
         Some(region) => Json(map_json(&region)).into_response(),
         None => StatusCode::NO_CONTENT.into_response(),
     }
@@ -48,12 +50,16 @@ fn map_json(region: &Region) -> MapJson {
         (status = 413, description = "The extract is too large", body = Problem),
         (status = 422, description = "The extract is damaged, or is something else", body = Problem)
     ))]
-pub(crate) async fn set_map(State(app): State<App>, request: Request) -> Result<Json<MapJson>, Problem> {
+pub(crate) async fn set_map(State(app): State<App>, request: Request) -> Result<Json<MapJson>, ApiError> {
     // A browser that is refused first need not send it all.
-    if request.body().size_hint().lower() > EXTRACT_MAX {
+    if request.body().size_hint().lower() > EXTRACT_BYTES_MAX {
         return Err(too_large());
     }
-    app.map.replace(request.into_body().into_data_stream()).await?;
+    let importer = app
+        .importer
+        .as_ref()
+        .ok_or_else(|| ApiError::new(Code::NoMap, "this node has no folder for a map"))?;
+    importer.replace(request.into_body().into_data_stream()).await?;
     Ok(Json(map_json(&region(&app).await?)))
 }
 
@@ -68,8 +74,8 @@ pub(crate) async fn set_map(State(app): State<App>, request: Request) -> Result<
 pub(crate) async fn tile(
     State(app): State<App>,
     headers: HeaderMap,
-    Parts((level, x, y)): Parts<(u8, u32, u32)>,
-) -> Result<Response, Problem> {
+    PathParams((level, x, y)): PathParams<(u8, u32, u32)>,
+) -> Result<Response, ApiError> {
     let found = region(&app).await?.tile(level, x, y).await.map_err(failed)?;
     let Some(packed) = found else { return Ok(StatusCode::NO_CONTENT.into_response()) };
     let accepts = headers.get(header::ACCEPT_ENCODING).and_then(|value| value.to_str().ok());
@@ -91,13 +97,13 @@ pub(crate) async fn tile(
 pub(crate) async fn places(
     State(app): State<App>,
     Params(query): Params<PlacesQuery>,
-) -> Result<Json<PlacesJson>, Problem> {
-    let limit = query.limit.unwrap_or(PLACES);
-    if !(1..=PLACES_MAX).contains(&limit) || query.q.chars().count() > QUERY_MAX {
-        let what = format!("expected 1 to {PLACES_MAX} places and at most {QUERY_MAX} characters");
-        return Err(Problem::new(Code::BadParameter, what));
+) -> Result<Json<PlacesJson>, ApiError> {
+    let limit = query.limit.unwrap_or(PLACES_DEFAULT);
+    if !(1..=PLACES_MAX).contains(&limit) || query.q.chars().count() > QUERY_CHARACTERS_MAX {
+        let what = format!("expected 1 to {PLACES_MAX} places and at most {QUERY_CHARACTERS_MAX} characters");
+        return Err(ApiError::new(Code::BadParameter, what));
     }
-    let typed = position(&query.q).map_err(|error| Problem::new(Code::BadParameter, error.to_string()))?;
+    let typed = position(&query.q).map_err(|error| ApiError::new(Code::BadParameter, error.to_string()))?;
     // Two whole numbers may be a street and a house.
     if let Some(typed) = typed.filter(|typed| typed.sure || query.q.contains(['.', ',', '°'])) {
         let name = format!("{:.4}, {:.4}", typed.point.lat(), typed.point.lon());
@@ -109,7 +115,7 @@ pub(crate) async fn places(
     let near = match &query.near {
         Some(near) => point(near)?,
         None => {
-            region.about().middle().ok_or_else(|| Problem::new(Code::Internal, "the map has no bounds"))?
+            region.about().middle().ok_or_else(|| ApiError::new(Code::Internal, "the map has no bounds"))?
         }
     };
     let found = region.search(&query.q, near, limit).await.map_err(failed)?;
@@ -137,7 +143,7 @@ fn place_json(Found { entry, fit }: Found) -> PlaceJson {
 pub(crate) async fn street(
     State(app): State<App>,
     Params(query): Params<PointQuery>,
-) -> Result<Json<StreetJson>, Problem> {
+) -> Result<Json<StreetJson>, ApiError> {
     let street = region(&app).await?.street(point(&query.point)?).await.map_err(failed)?;
     Ok(Json(StreetJson { street }))
 }
@@ -145,20 +151,20 @@ pub(crate) async fn street(
 /// When the driver was online.
 #[utoipa::path(get, path = "/v1/hours", tag = "app", responses((status = 200, body = HoursJson)))]
 pub(crate) async fn hours(State(app): State<App>) -> Json<HoursJson> {
-    Json(HoursJson { items: app.hours.all() })
+    Json(HoursJson { items: app.account.online_periods().into_iter().map(online_json).collect() })
 }
 
-async fn region(app: &App) -> Result<Region, Problem> {
-    app.map.region().await.ok_or_else(|| {
-        Problem::new(Code::NoMap, "this node has no map: `hailmesh map import TOWN.osm.pbf` makes one")
+async fn region(app: &App) -> Result<Region, ApiError> {
+    app.account.map().region().await.ok_or_else(|| {
+        ApiError::new(Code::NoMap, "this node has no map: `hailmesh map import TOWN.osm.pbf` makes one")
     })
 }
 
-pub(super) fn point(text: &str) -> Result<GeoPoint, Problem> {
+pub(super) fn point(text: &str) -> Result<GeoPoint, ApiError> {
     let place = text.parse::<hailmesh_types::Place>();
-    place.map(|place| place.point).map_err(|error| Problem::new(Code::BadParameter, error.to_string()))
+    place.map(|place| place.point).map_err(|error| ApiError::with_message(Code::BadParameter, error))
 }
 
-fn failed(error: RegionError) -> Problem {
-    Problem::new(Code::Internal, error.to_string())
+fn failed(error: RegionError) -> ApiError {
+    ApiError::new(Code::Internal, error.to_string())
 }

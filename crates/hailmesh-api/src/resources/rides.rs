@@ -4,28 +4,32 @@ use axum::Json;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
-use hailmesh_node::market::{Command, Event, RideId, RideView};
+use hailmesh_node::market::codes::{BoardingRefusal, Refusal};
+use hailmesh_node::market::{Command, RideId, RideView, Update};
 use hailmesh_node::wire::RideState;
-use hailmesh_node::{EventItem, NodeEvent};
 use hailmesh_rt::time::timeout;
 use hailmesh_types::{Duration, Money};
 
 use crate::app::App;
 use crate::auth::Caller;
 use crate::auth::Scope;
+use crate::http::error::ApiError;
 use crate::http::extract::{Body, PageQuery, Params, RidePath, accepts_json};
 use crate::http::problem::{Code, Problem};
+use crate::http::refusal::ApiRefusal;
 use crate::json::from_json::{completion_from_json, dispute_text, fare, rating_text, total_from_query};
-use crate::json::to_json::{base64, details_json, ride_json, summary_json};
+use crate::json::to_json::{base64, details_json, ride_json, ride_messages, summary_json};
 use crate::types::{
-    AcceptQuery, BoardJson, CancelQuery, CompleteJson, CounterJson, DisputeJson, EnRouteJson, RateJson,
-    ReceiptJson, RideDetailsJson, RideJson, RidesJson,
+    AcceptQuery, BoardJson, CancelQuery, CompleteJson, CounterJson, DisputeJson, EnRouteJson, Extended,
+    RateJson, ReceiptJson, RideDetailsJson, RideJson, RideMessages, RidesJson,
 };
 
 /// How long an action waits for an automatic answer of the other side's node.
-const ANSWER: std::time::Duration = std::time::Duration::from_secs(5);
+const ANSWER_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(5);
 /// How long boarding waits: the node repeats the code for 10 s (P8.6).
-const BOARDING: std::time::Duration = std::time::Duration::from_secs(12);
+const BOARDING_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(12);
+
+pub(crate) type RideAnswer = Json<Extended<RideJson, RideMessages>>;
 
 /// Rides of this node, newest first. The first page also holds every ride that has not
 /// ended; `next` leads to the following page.
@@ -36,7 +40,7 @@ const BOARDING: std::time::Duration = std::time::Duration::from_secs(12);
 pub(crate) async fn list(
     State(app): State<App>,
     Params(query): Params<PageQuery>,
-) -> Result<Json<RidesJson>, Problem> {
+) -> Result<Json<RidesJson>, ApiError> {
     let (before, limit) = query.page()?;
     let page = app.node.rides_page(before, limit).await?;
     let items = page.items.iter().map(summary_json).collect();
@@ -50,7 +54,7 @@ pub(crate) async fn show(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
-) -> Result<Json<RideJson>, Problem> {
+) -> Result<RideAnswer, ApiError> {
     answer(&app, scope, ride).await
 }
 
@@ -60,7 +64,7 @@ pub(crate) async fn show(
 pub(crate) async fn details(
     State(app): State<App>,
     RidePath(ride): RidePath,
-) -> Result<Json<RideDetailsJson>, Problem> {
+) -> Result<Json<RideDetailsJson>, ApiError> {
     Ok(Json(details_json(&app.node.details(ride).await?)))
 }
 
@@ -78,14 +82,14 @@ pub(crate) async fn receipt(
     State(app): State<App>,
     headers: HeaderMap,
     RidePath(ride): RidePath,
-) -> Result<Response, Problem> {
+) -> Result<Response, ApiError> {
     let Some(bytes) = app.node.receipt(ride).await? else {
         return Err(match app.node.ride(ride).await? {
-            Some(view) => Problem::new(
+            Some(view) => ApiError::new(
                 Code::NoReceipt,
                 format!("ride {ride} is {}: a receipt exists from the moment it is committed", view.state),
             ),
-            None => Problem::new(Code::UnknownRide, format!("no ride {ride} on this node")),
+            None => Refusal::UnknownRide { ride }.into(),
         });
     };
     if accepts_json(&headers) {
@@ -112,7 +116,7 @@ pub(crate) async fn accept(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
     Params(query): Params<AcceptQuery>,
-) -> Result<Json<RideJson>, Problem> {
+) -> Result<RideAnswer, ApiError> {
     let command = match query.total {
         Some(total) => Command::AcceptFare(ride, total_from_query(total)?),
         None => Command::Accept(ride),
@@ -132,7 +136,7 @@ pub(crate) async fn decline(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
-) -> Result<Json<RideJson>, Problem> {
+) -> Result<RideAnswer, ApiError> {
     act(&app, scope, ride, Command::Decline(ride)).await
 }
 
@@ -144,7 +148,7 @@ pub(crate) async fn counter(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
     Body(body, _): Body<CounterJson>,
-) -> Result<Json<RideJson>, Problem> {
+) -> Result<RideAnswer, ApiError> {
     act(&app, scope, ride, Command::Counter(ride, fare(body.fare)?)).await
 }
 
@@ -155,7 +159,7 @@ pub(crate) async fn end(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
-) -> Result<Json<RideJson>, Problem> {
+) -> Result<RideAnswer, ApiError> {
     act(&app, scope, ride, Command::EndAlone(ride)).await
 }
 
@@ -167,12 +171,11 @@ pub(crate) async fn cancel(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
     Params(query): Params<CancelQuery>,
-) -> Result<Json<RideJson>, Problem> {
+) -> Result<RideAnswer, ApiError> {
     let view = app.node.ride(ride).await?;
     let due = view.and_then(|view| Some(Money { amount: view.cancel_fee?, currency: view.fare?.1 }));
     if let Some(due) = due.filter(|due| due.amount.minor() > query.fee.unwrap_or(0)) {
-        let what = format!("cancelling now costs {due}: to accept that, add ?fee={}", due.amount.minor());
-        return Err(Problem::new(Code::FeeDue, what));
+        return Err(ApiError::with_message(Code::FeeDue, ApiRefusal::FeeDue { sum: due }));
     }
     act(&app, scope, ride, Command::Cancel(ride)).await
 }
@@ -185,7 +188,7 @@ pub(crate) async fn en_route(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
     Body(body, _): Body<EnRouteJson>,
-) -> Result<Json<RideJson>, Problem> {
+) -> Result<RideAnswer, ApiError> {
     act(&app, scope, ride, Command::EnRoute(ride, Duration::from_millis(body.eta_ms))).await
 }
 
@@ -196,7 +199,7 @@ pub(crate) async fn arrive(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
-) -> Result<Json<RideJson>, Problem> {
+) -> Result<RideAnswer, ApiError> {
     act(&app, scope, ride, Command::Arrive(ride)).await
 }
 
@@ -208,26 +211,28 @@ pub(crate) async fn board(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
     Body(body, _): Body<BoardJson>,
-) -> Result<Json<RideJson>, Problem> {
+) -> Result<RideAnswer, ApiError> {
     // The rider's node compares the code: its answer comes as an event.
-    let mut events = app.node.events(Some(app.node.last_event_id()));
-    app.node.command(Command::Board(ride, body.code)).await?;
+    let mut updates = app.node.updates(Some(app.node.last_event_id()));
+    app.node.execute(Command::Board(ride, body.code)).await?;
     let answered = async {
-        while let Some(item) = events.next().await {
-            let EventItem::Numbered(numbered) = item else { continue };
-            match numbered.event {
-                NodeEvent::Market(Event::BoardingRefused { ride: of, reason }) if of == ride => {
-                    return Err(Problem::new(Code::Boarding, reason));
+        while let Some(next) = updates.next().await {
+            match next.update {
+                Some(Update::BoardingRefused { ride: of, refusal }) if of == ride => {
+                    return Err(ApiError::with_message(Code::Boarding, refusal));
                 }
-                NodeEvent::Market(Event::Ride { ride: of, .. }) if of == ride => return Ok(()),
+                Some(Update::Ride { ride: of, .. }) if of == ride => return Ok(()),
                 _ => {}
             }
         }
         Ok(())
     };
-    timeout(BOARDING, answered).await.unwrap_or_else(|_| {
+    timeout(BOARDING_TIMEOUT, answered).await.unwrap_or_else(|_| {
         let what = "the rider's node has not answered: try again, or type the 26 characters that it shows";
-        Err(Problem::new(Code::Boarding, what))
+        Err(ApiError::with_message(
+            Code::Boarding,
+            BoardingRefusal::RiderUnreachable.message().with_text(what),
+        ))
     })?;
     answer(&app, scope, ride).await
 }
@@ -240,7 +245,7 @@ pub(crate) async fn complete(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
     Body(body, _): Body<CompleteJson>,
-) -> Result<Json<RideJson>, Problem> {
+) -> Result<RideAnswer, ApiError> {
     let command = Command::Complete(ride, completion_from_json(&body)?);
     // The rider's node co-signs by itself when the figures are right (P9.4).
     act_until(&app, scope, ride, command, |view| view.state != RideState::InProgress).await
@@ -253,7 +258,7 @@ pub(crate) async fn no_show(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
-) -> Result<Json<RideJson>, Problem> {
+) -> Result<RideAnswer, ApiError> {
     act(&app, scope, ride, Command::NoShow(ride)).await
 }
 
@@ -265,7 +270,7 @@ pub(crate) async fn dispute(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
     Body(body, _): Body<DisputeJson>,
-) -> Result<Json<RideJson>, Problem> {
+) -> Result<RideAnswer, ApiError> {
     act(&app, scope, ride, Command::Dispute(ride, dispute_text(&body)?)).await
 }
 
@@ -277,13 +282,13 @@ pub(crate) async fn rate(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
     Body(body, _): Body<RateJson>,
-) -> Result<Json<RideJson>, Problem> {
+) -> Result<RideAnswer, ApiError> {
     let text = rating_text(&body)?;
     act(&app, scope, ride, Command::Rate(ride, body.stars, text)).await
 }
 
-async fn act(app: &App, scope: Scope, ride: RideId, command: Command) -> Result<Json<RideJson>, Problem> {
-    app.node.command(command).await?;
+async fn act(app: &App, scope: Scope, ride: RideId, command: Command) -> Result<RideAnswer, ApiError> {
+    app.node.execute(command).await?;
     answer(app, scope, ride).await
 }
 
@@ -294,14 +299,19 @@ async fn act_until(
     ride: RideId,
     command: Command,
     wanted: impl Fn(&RideView) -> bool,
-) -> Result<Json<RideJson>, Problem> {
-    app.node.command(command).await?;
-    app.node.wait_ride(ride, wanted, ANSWER).await?;
+) -> Result<RideAnswer, ApiError> {
+    app.node.execute(command).await?;
+    app.node.wait_ride(ride, wanted, ANSWER_TIMEOUT).await?;
     answer(app, scope, ride).await
 }
 
-async fn answer(app: &App, scope: Scope, ride: RideId) -> Result<Json<RideJson>, Problem> {
-    let view = app.node.ride(ride).await?;
-    let view = view.ok_or_else(|| Problem::new(Code::UnknownRide, format!("no ride {ride} on this node")))?;
-    Ok(Json(ride_json(&view, scope != Scope::Read)))
+async fn answer(app: &App, scope: Scope, ride: RideId) -> Result<RideAnswer, ApiError> {
+    let view = app.node.ride(ride).await?.ok_or(Refusal::UnknownRide { ride })?;
+    Ok(ride_answer(app, scope, &view).await)
+}
+
+pub(super) async fn ride_answer(app: &App, scope: Scope, view: &RideView) -> RideAnswer {
+    // An action that has been carried out must not look refused for want of its codes.
+    let details = app.node.details(view.ride).await.unwrap_or_default();
+    Json(Extended(ride_json(view, scope != Scope::Read), ride_messages(view, &details)))
 }

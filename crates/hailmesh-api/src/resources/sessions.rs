@@ -6,10 +6,11 @@ use axum::http::StatusCode;
 
 use crate::app::App;
 use crate::auth::Scope;
-use crate::auth::sessions::{LINK_LIFE, Session};
+use crate::auth::sessions::{LINK_LIFETIME, Session};
 use crate::auth::{Caller, OwnSession};
 use crate::clock::now;
-use crate::http::extract::{Body, Parts};
+use crate::http::error::ApiError;
+use crate::http::extract::{Body, PathParams};
 use crate::http::problem::{Code, Problem};
 use crate::json::to_json::time;
 use crate::qr::qr_rows;
@@ -24,8 +25,8 @@ use crate::types::{DoneJson, JoinJson, JoinedJson, LinkJson, LinkRequestJson, Se
 pub(crate) async fn link(
     State(app): State<App>,
     Body(body, _): Body<LinkRequestJson>,
-) -> Result<Json<LinkJson>, Problem> {
-    let usual = match (body.phone, app.profile()) {
+) -> Result<Json<LinkJson>, ApiError> {
+    let usual = match (body.phone, app.account.offer()) {
         (false, _) => Scope::Admin,
         (true, Some(_)) => Scope::Drive,
         (true, None) => Scope::Ride,
@@ -34,13 +35,13 @@ pub(crate) async fn link(
     let mut scopes = Scope::ALL.into_iter().filter(|scope| !body.phone || *scope != Scope::Admin);
     let scope = scopes.find(|known| known.name() == scope).ok_or_else(|| {
         let more = if body.phone { "" } else { " or admin" };
-        Problem::new(Code::BadValue, format!("scope {scope:?}: expected read, ride, drive{more}"))
+        ApiError::new(Code::BadValue, format!("scope {scope:?}: expected read, ride, drive{more}"))
     })?;
     let url = app.link(scope, body.phone)?;
     Ok(Json(LinkJson {
         qr: if body.phone { qr_rows(&url).unwrap_or_default() } else { Vec::new() },
         url,
-        valid_ms: u64::try_from(LINK_LIFE.as_millis()).unwrap_or(u64::MAX),
+        valid_ms: u64::try_from(LINK_LIFETIME.as_millis()).unwrap_or(u64::MAX),
     }))
 }
 
@@ -52,7 +53,7 @@ pub(crate) async fn link(
 pub(crate) async fn join(
     State(app): State<App>,
     Body(body, _): Body<JoinJson>,
-) -> Result<(StatusCode, Json<JoinedJson>), Problem> {
+) -> Result<(StatusCode, Json<JoinedJson>), ApiError> {
     let (token, session) = app.sessions.join(&body.code, &body.device, now().as_millis())?;
     let joined = JoinedJson { token: token.expose().to_owned(), session: session_json(&session, true) };
     Ok((StatusCode::CREATED, Json(joined)))
@@ -77,13 +78,13 @@ pub(crate) async fn leave(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     Extension(OwnSession(own)): Extension<OwnSession>,
-    Parts(id): Parts<String>,
-) -> Result<Json<DoneJson>, Problem> {
+    PathParams(id): PathParams<String>,
+) -> Result<Json<DoneJson>, ApiError> {
     if scope != Scope::Admin && own.as_ref() != Some(&id) {
-        return Err(Problem::new(Code::ScopeMissing, "only an administrator signs other devices out"));
+        return Err(ApiError::new(Code::ScopeMissing, "only an administrator signs other devices out"));
     }
     let was_there = app.sessions.end(&id);
-    if was_there { Ok(Json(DoneJson {})) } else { Err(Problem::new(Code::NotFound, "no such session")) }
+    if was_there { Ok(Json(DoneJson {})) } else { Err(ApiError::new(Code::NotFound, "no such session")) }
 }
 
 fn session_json(session: &Session, own: bool) -> SessionJson {

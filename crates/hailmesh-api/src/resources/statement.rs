@@ -8,8 +8,9 @@ use jiff::fmt::temporal::Pieces;
 use jiff::tz::Offset;
 use serde::Deserialize;
 
-use super::earnings::{ended_rides, period};
+use super::earnings::period;
 use crate::app::App;
+use crate::http::error::ApiError;
 use crate::http::extract::Params;
 use crate::http::problem::{Code, Problem};
 
@@ -39,10 +40,10 @@ pub(crate) struct StatementQuery {
 pub(crate) async fn statement(
     State(app): State<App>,
     Params(query): Params<StatementQuery>,
-) -> Result<Response, Problem> {
+) -> Result<Response, ApiError> {
     let (from, to) = period(query.from.as_deref(), query.to.as_deref())?;
     let (mut receipts, mut bytes) = (Vec::new(), 0);
-    for ride in ended_rides(&app, from, to).await? {
+    for ride in app.account.ended_rides(from, to).await? {
         if (ride.signed || ride.conceded.is_some())
             && let Some(receipt) = app.node.receipt(ride.ride).await?
         {
@@ -51,7 +52,7 @@ pub(crate) async fn statement(
         }
         if bytes > RECEIPTS_BYTES_MAX {
             let detail = "from, to: too many rides for one statement; choose a shorter period";
-            return Err(Problem::new(Code::BadParameter, detail));
+            return Err(ApiError::new(Code::BadParameter, detail));
         }
     }
     let offset = query.from.and_then(|text| Pieces::parse(&text).ok()?.to_numeric_offset());

@@ -5,20 +5,22 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
-use hailmesh_node::market::{Answer, Command, RideRequest, Role};
+use hailmesh_node::market::codes::Refusal;
+use hailmesh_node::market::{Command, Response, RideRequest, Role};
 use hailmesh_node::roads::Vehicle;
 use hailmesh_types::Private;
 
 use super::drivers::hail;
 use super::me::fit_saved;
+use super::rides::{RideAnswer, ride_answer};
 use super::routes::find;
 use crate::app::App;
 use crate::auth::Caller;
-use crate::auth::Scope;
+use crate::http::error::ApiError;
 use crate::http::extract::{Body, HailQuery, Params, WaitQuery};
 use crate::http::problem::{Code, Problem};
 use crate::json::from_json::{check_long, point, quote_from_json, request_from_json};
-use crate::json::to_json::{over_or_firm, quotes_json, ride_json};
+use crate::json::to_json::{over_or_firm, quotes_json};
 use crate::types::{DoneJson, Point, PositionJson, QuoteRequestJson, QuotesJson, RideJson, RideRequestJson};
 
 /// Sets the position of this node. `share` says whether the driver of a rider's firm ride
@@ -32,7 +34,7 @@ use crate::types::{DoneJson, Point, PositionJson, QuoteRequestJson, QuotesJson, 
 pub(crate) async fn position(
     State(app): State<App>,
     Body(body, _): Body<PositionJson>,
-) -> Result<Json<DoneJson>, Problem> {
+) -> Result<Json<DoneJson>, ApiError> {
     let PositionJson { lat, lon, sure, share } = body;
     let place = Point { lat, lon, sure };
     let place = Command::Move(Private(point(place, app.known_near(place).await?)?));
@@ -42,7 +44,7 @@ pub(crate) async fn position(
     let given = share == Some(true) && app.node.role() == Some(Role::Rider);
     let (first, then) = if given { (Some(place), sharing) } else { (sharing, Some(place)) };
     for command in first.into_iter().chain(then) {
-        app.node.command(command).await?;
+        app.node.execute(command).await?;
     }
     Ok(Json(DoneJson {}))
 }
@@ -52,8 +54,8 @@ pub(crate) async fn position(
     (status = 200, body = DoneJson),
     (status = 409, description = "This is for riders", body = Problem)
 ))]
-pub(crate) async fn hide(State(app): State<App>) -> Result<Json<DoneJson>, Problem> {
-    app.node.command(Command::SharePosition(false)).await?;
+pub(crate) async fn hide(State(app): State<App>) -> Result<Json<DoneJson>, ApiError> {
+    app.node.execute(Command::SharePosition(false)).await?;
     Ok(Json(DoneJson {}))
 }
 
@@ -67,14 +69,14 @@ pub(crate) async fn quotes(
     State(app): State<App>,
     Params(query): Params<HailQuery>,
     Body(mut body, _): Body<QuoteRequestJson>,
-) -> Result<Json<QuotesJson>, Problem> {
+) -> Result<Json<QuotesJson>, ApiError> {
     body.class = body.class.or_else(|| app.usual_class());
     let known = app.known_near(body.from).await?;
     let trip = hail(&app, query.hail.as_deref(), quote_from_json(body, &app.rider, known)?).await?;
     quoted(&app, trip).await.map(Json)
 }
 
-async fn quoted(app: &App, trip: RideRequest) -> Result<QuotesJson, Problem> {
+async fn quoted(app: &App, trip: RideRequest) -> Result<QuotesJson, ApiError> {
     let (from, vehicle) = (*trip.from.expose(), Vehicle::of(trip.class));
     let fallback = match trip.to.as_ref().map(|to| *to.expose()) {
         Some(to) => find(app, move |roads| roads.ride(from, to, vehicle)).await.err(),
@@ -102,14 +104,14 @@ pub(crate) async fn request(
     headers: HeaderMap,
     Params(wait): Params<WaitQuery>,
     Body(mut body, bytes): Body<RideRequestJson>,
-) -> Result<(StatusCode, Json<RideJson>), Problem> {
+) -> Result<(StatusCode, RideAnswer), ApiError> {
     let (wait, hailed) = (wait.duration()?, wait.hail);
     body.class = body.class.or_else(|| app.usual_class());
     let key = headers.get("idempotency-key").map(|value| value.to_str().unwrap_or_default());
     let key = key.ok_or_else(|| {
-        Problem::new(Code::IdempotencyKeyMissing, "send a new random Idempotency-Key with every new request")
+        ApiError::new(Code::IdempotencyKeyMissing, "send a new random Idempotency-Key with every new request")
     })?;
-    fit_saved(&mut body, &app.me());
+    fit_saved(&mut body, &app.account.details());
     let known = app.known_near(body.from).await?;
     if body.max_fare.is_some() && body.currency.is_none() {
         let any_fare = RideRequestJson { max_fare: None, ..body.clone() };
@@ -118,14 +120,14 @@ pub(crate) async fn request(
     let trip = hail(&app, hailed.as_deref(), request_from_json(&body, &app.rider, known)?).await?;
     check_long(&trip)?;
     // A map that was just imported counts for this ride.
-    app.map.region().await;
+    app.account.map().region().await;
     let entry = app.keys.entry(key, &bytes)?;
     let ride = *entry
         .ride
         .get_or_try_init(|| async {
-            match app.node.command(Command::RequestRide(Box::new(trip))).await? {
-                Answer::Ride(ride) => Ok(ride),
-                Answer::Done => Err(Problem::new(Code::Internal, "the node has returned no ride")),
+            match app.node.execute(Command::RequestRide(Box::new(trip))).await? {
+                Response::Ride(ride) => Ok(ride),
+                _ => Err(ApiError::new(Code::Internal, "the node has returned no ride")),
             }
         })
         .await?;
@@ -134,6 +136,6 @@ pub(crate) async fn request(
     } else {
         app.node.ride(ride).await?
     };
-    let view = view.ok_or_else(|| Problem::new(Code::UnknownRide, format!("no ride {ride} on this node")))?;
-    Ok((StatusCode::CREATED, Json(ride_json(&view, scope != Scope::Read))))
+    let view = view.ok_or(Refusal::UnknownRide { ride })?;
+    Ok((StatusCode::CREATED, ride_answer(&app, scope, &view).await))
 }

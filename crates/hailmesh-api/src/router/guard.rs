@@ -1,7 +1,7 @@
 //! Checks of every request before it reaches a resource.
 
 use axum::extract::{MatchedPath, Request, State};
-use axum::http::{HeaderMap, Method, header};
+use axum::http::{HeaderMap, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use hailmesh_rt::time::{Duration, Instant};
@@ -9,10 +9,11 @@ use hailmesh_rt::time::{Duration, Instant};
 use crate::app::App;
 use crate::auth::{Caller, OwnSession, Scope};
 use crate::clock::now;
-use crate::http::problem::{Code, Problem};
+use crate::http::error::ApiError;
+use crate::http::problem::Code;
 
 /// Timeout of requests that do not wait on purpose.
-const DEADLINE: Duration = Duration::from_secs(15);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Refuses unknown host names (DNS rebinding) and unknown origins (cross-site requests).
 pub(crate) async fn host_and_origin(State(app): State<App>, request: Request, next: Next) -> Response {
@@ -22,20 +23,20 @@ pub(crate) async fn host_and_origin(State(app): State<App>, request: Request, ne
     }
 }
 
-fn check_names(app: &App, headers: &HeaderMap) -> Result<(), Problem> {
+fn check_names(app: &App, headers: &HeaderMap) -> Result<(), ApiError> {
     let text = |name| headers.get(name).map(|value| value.to_str().unwrap_or("?"));
     let host = text(header::HOST).unwrap_or("");
     // With several Host headers, two programs could read different names.
     if headers.get_all(header::HOST).iter().count() != 1 || !app.hosts.iter().any(|allowed| allowed == host) {
         let allowed = app.hosts.join(", ");
-        return Err(Problem::new(Code::HostNotAllowed, format!("host {host:?}: expected one of {allowed}")));
+        return Err(ApiError::new(Code::HostNotAllowed, format!("host {host:?}: expected one of {allowed}")));
     }
     match text(header::ORIGIN) {
         None => Ok(()),
         Some(origin) if app.origins.iter().any(|allowed| allowed == origin) => Ok(()),
         Some(origin) => {
             let allowed = app.origins.join(", ");
-            Err(Problem::new(
+            Err(ApiError::new(
                 Code::OriginNotAllowed,
                 format!("origin {origin:?}: expected none, or one of {allowed}"),
             ))
@@ -43,29 +44,27 @@ fn check_names(app: &App, headers: &HeaderMap) -> Result<(), Problem> {
     }
 }
 
-/// Requires a token whose scope allows the request.
-pub(crate) async fn token(State(app): State<App>, mut request: Request, next: Next) -> Response {
+/// Requires a token that has one of the `needed` scopes.
+pub(crate) async fn token(
+    State((app, needed)): State<(App, &'static [Scope])>,
+    mut request: Request,
+    next: Next,
+) -> Response {
     let token = presented(request.headers());
     let session = token.and_then(|token| app.sessions.find(token, now().as_millis()));
     let own = session.as_ref().map(|session| session.id.clone());
     let scope = session.map(|session| session.scope);
     let Some(scope) = scope.or_else(|| app.tokens().accepted.scope_of(token?)) else {
-        return Problem::new(
+        return ApiError::new(
             Code::Unauthorised,
             "send the token from the file api-token of the node's home as: Authorization: Bearer TOKEN",
         )
         .into_response();
     };
-    let path = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
-    let needed = needed(request.method(), path);
     if !scope.allows(needed) {
         let words: Vec<&str> = needed.iter().map(|scope| scope.name()).collect();
-        let detail = format!(
-            "this token has the scope {}: {} is needed",
-            scope.name(),
-            if words.is_empty() { "admin".to_owned() } else { words.join(" or ") }
-        );
-        return Problem::new(Code::ScopeMissing, detail).into_response();
+        let detail = format!("this token has the scope {}: {} is needed", scope.name(), words.join(" or "));
+        return ApiError::new(Code::ScopeMissing, detail).into_response();
     }
     request.extensions_mut().insert(OwnSession(own));
     request.extensions_mut().insert(Caller(scope));
@@ -78,40 +77,12 @@ fn presented(headers: &HeaderMap) -> Option<&str> {
     scheme.eq_ignore_ascii_case("bearer").then_some(token.trim())
 }
 
-/// The scopes of which the request needs one; none means that only an administrator may.
-fn needed(method: &Method, path: &str) -> &'static [Scope] {
-    if path == "/v1/tokens" || path == "/v1/sessions" {
-        &[]
-    } else if matches!(path, "/v1/me" | "/v1/drivers" | "/v1/rides/{id}/messages" | "/v1/rides/{id}/driver") {
-        &[Scope::Ride, Scope::Drive]
-    } else if method == Method::GET
-        || method == Method::HEAD
-        || path == "/v1/quotes"
-        || path == "/v1/sessions/{id}"
-    {
-        &[Scope::Read]
-    } else {
-        match path {
-            "/v1/offer" | "/v1/offer/attended" | "/v1/payee" | "/v1/coop/enrolment" => &[Scope::Drive],
-            "/v1/position" | "/v1/coop/refresh" => &[Scope::Ride, Scope::Drive],
-            "/v1/rides" | "/v1/drivers/{key}" => &[Scope::Ride],
-            _ => match path.strip_prefix("/v1/rides/{id}/") {
-                Some("arrive" | "board" | "complete" | "counter" | "en-route" | "paid") => &[Scope::Drive],
-                Some("complaint" | "places" | "tip") => &[Scope::Ride],
-                Some(_) => &[Scope::Ride, Scope::Drive],
-                None => &[],
-            },
-        }
-    }
-}
-
 /// Ends requests that take too long.
 pub(crate) async fn deadline(request: Request, next: Next) -> Response {
-    match hailmesh_rt::time::timeout(DEADLINE, next.run(request)).await {
+    match hailmesh_rt::time::timeout(REQUEST_TIMEOUT, next.run(request)).await {
         Ok(response) => response,
-        Err(_) => {
-            Problem::new(Code::Timeout, format!("no answer within {} s", DEADLINE.as_secs())).into_response()
-        }
+        Err(_) => ApiError::new(Code::Timeout, format!("no answer within {} s", REQUEST_TIMEOUT.as_secs()))
+            .into_response(),
     }
 }
 
@@ -134,16 +105,6 @@ pub(crate) async fn trace(request: Request, next: Next) -> Response {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn what_is_not_listed_needs_an_administrator() {
-        assert!(needed(&Method::POST, "/v1/peers").is_empty());
-        assert!(needed(&Method::GET, "/v1/tokens").is_empty());
-        assert!(needed(&Method::DELETE, "/v1/unheard-of").is_empty());
-        assert_eq!(needed(&Method::POST, "/v1/rides/{id}/board"), [Scope::Drive]);
-        assert_eq!(needed(&Method::POST, "/v1/rides"), [Scope::Ride]);
-        assert_eq!(needed(&Method::GET, "/v1/state"), [Scope::Read]);
-    }
 
     #[test]
     fn the_scheme_is_bearer_in_any_case() {

@@ -13,15 +13,14 @@ use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
 use utoipa::{Modify, OpenApi, Path};
 
 use crate::app::App;
+use crate::auth::Scope;
+use crate::http::error::ApiError;
 use crate::http::problem::{Code, Problem};
 use crate::openapi;
-use crate::resources::{
-    coop, diagnostics, drivers, earnings, events, health, history, me, messages, money, network, node, offer,
-    offers, payment, places, rides, routes, sessions, statement, trips,
-};
+use crate::resources::*;
 
 /// Longest body.
-const BODY_MAX: usize = 64 * 1024;
+const BODY_BYTES_MAX: usize = 64 * 1024;
 /// Most requests processed at the same time; more wait.
 const REQUESTS_MAX: usize = 256;
 
@@ -58,56 +57,138 @@ impl Modify for BearerToken {
     }
 }
 
-/// Makes a router of each group of handlers, and `Operations`, which describes them all. So routes and
-/// document cannot differ, and a node does not spend megabytes on a document that it never shows.
+/// Who may call an operation. An administrator may call all.
+#[derive(Clone, Copy)]
+enum Access {
+    /// It needs no token.
+    Anyone,
+    /// Every token. The handler hides personal details from one with the scope `read`.
+    Read,
+    Ride,
+    Drive,
+    RideOrDrive,
+    Admin,
+}
+
+impl Access {
+    /// The scopes of which a token needs one; none if no token is needed.
+    const fn scopes(self) -> Option<&'static [Scope]> {
+        match self {
+            Self::Anyone => None,
+            Self::Read => Some(&[Scope::Read]),
+            Self::Ride => Some(&[Scope::Ride]),
+            Self::Drive => Some(&[Scope::Drive]),
+            Self::RideOrDrive => Some(&[Scope::Ride, Scope::Drive]),
+            Self::Admin => Some(&[Scope::Admin]),
+        }
+    }
+}
+
+/// Takes groups of `module::handler => Access`. Makes a router of each, and `Operations`, which describes them
+/// all. So routes and document cannot differ, and a node does not spend megabytes on a document that it never
+/// shows.
 macro_rules! operations {
-    ($($(#[$doc:meta])* $group:ident { $($module:ident::$handler:ident,)* })*) => {
+    ($($(#[$doc:meta])* $group:ident { $($module:ident::$handler:ident => $access:ident,)* })*) => {
         #[derive(OpenApi)]
         #[openapi(paths($($($module::$handler,)*)*))]
         struct Operations;
 
-        $($(#[$doc])* fn $group() -> Router<App> {
+        $($(#[$doc])* fn $group(app: &App) -> Router<App> {
             // `#[utoipa::path]` describes a handler in a type of this name.
-            let routes = pastey::paste!([$(route($module::[<__path_ $handler>], $module::$handler)),*]);
-            routes.into_iter().fold(Router::new(), |router, (path, methods)| router.route(&path, methods))
+            let routes = pastey::paste!([
+                $((route($module::[<__path_ $handler>], $module::$handler), Access::$access)),*
+            ]);
+            routes.into_iter().fold(Router::new(), |router, ((path, methods), access)| {
+                router.route(&path, guarded(methods, access, app))
+            })
         })*
     };
 }
 
 operations! {
-    /// Resources that need no token.
-    open {
-        health::healthz, health::readyz,
-        sessions::join,
+    /// Operations that answer at once.
+    immediate {
+        health::healthz => Anyone,
+        health::readyz => Anyone,
+        sessions::join => Anyone,
+        node::node => Read,
+        node::state => Read,
+        node::tokens => Admin,
+        sessions::link => Admin,
+        sessions::sessions => Admin,
+        sessions::leave => Read,
+        me::me => RideOrDrive,
+        me::set_me => RideOrDrive,
+        money::read => Read,
+        places::hours => Read,
+        places::map => Read,
+        places::tile => Read,
+        places::places => Read,
+        places::street => Read,
+        routes::route => Read,
+        diagnostics::diagnostics => Read,
+        network::list => Read,
+        network::add => Admin,
+        network::invite => Read,
+        offers::offers => Read,
+        offer::get => Read,
+        offer::put => Drive,
+        offer::delete => Drive,
+        offer::attended => Drive,
+        payment::payee => Read,
+        payment::set_payee => Drive,
+        trips::position => RideOrDrive,
+        trips::hide => RideOrDrive,
+        trips::quotes => Read,
+        rides::list => Read,
+        rides::show => Read,
+        rides::receipt => Read,
+        rides::accept => RideOrDrive,
+        rides::decline => RideOrDrive,
+        rides::counter => Drive,
+        rides::cancel => RideOrDrive,
+        rides::end => RideOrDrive,
+        rides::en_route => Drive,
+        rides::arrive => Drive,
+        rides::board => Drive,
+        rides::complete => Drive,
+        rides::no_show => RideOrDrive,
+        rides::rate => RideOrDrive,
+        rides::dispute => RideOrDrive,
+        rides::details => Read,
+        messages::list => RideOrDrive,
+        messages::say => RideOrDrive,
+        messages::name_places => Ride,
+        payment::show => Read,
+        payment::tip => Ride,
+        payment::paid => Drive,
+        payment::proof => Read,
+        coop::show => Read,
+        coop::enrol => Drive,
+        coop::refresh => RideOrDrive,
+        drivers::of_ride => RideOrDrive,
+        drivers::complain => Ride,
+        drivers::chosen => RideOrDrive,
+        drivers::choose => Ride,
+        drivers::forget => Ride,
+        health::metrics => Read,
     }
-    /// Resources that answer at once.
-    prompt {
-        node::node, node::state, node::tokens,
-        sessions::link, sessions::sessions, sessions::leave,
-        me::me, me::set_me, money::read,
-        places::hours, places::map, places::tile, places::places,
-        places::street, routes::route,
-        diagnostics::diagnostics,
-        network::list, network::add, network::invite,
-        offers::offers,
-        offer::get, offer::put, offer::delete, offer::attended, payment::payee, payment::set_payee,
-        trips::position, trips::hide, trips::quotes,
-        rides::list, rides::show, rides::receipt, rides::accept, rides::decline, rides::counter,
-        rides::cancel, rides::end, rides::en_route, rides::arrive, rides::board, rides::complete,
-        rides::no_show, rides::rate, rides::dispute, rides::details,
-        messages::list, messages::say, messages::name_places,
-        payment::show, payment::tip, payment::paid, payment::proof,
-        coop::show, coop::enrol, coop::refresh,
-        drivers::of_ride, drivers::complain, drivers::chosen, drivers::choose, drivers::forget,
-        health::metrics,
+    /// Operations that may wait on purpose, with timeouts of their own.
+    long_running {
+        trips::request => Ride,
+        events::events => Read,
+        places::set_map => Admin,
+        history::export => Read,
+        history::erase => Admin,
+        statement::statement => Read,
+        earnings::earnings => Read,
     }
-    /// Resources that may wait on purpose, with timeouts of their own.
-    patient {
-        trips::request,
-        events::events,
-        places::set_map,
-        history::export, history::erase,
-        statement::statement, earnings::earnings,
+}
+
+fn guarded(methods: MethodRouter<App>, access: Access, app: &App) -> MethodRouter<App> {
+    match access.scopes() {
+        None => methods,
+        Some(scopes) => methods.route_layer(from_fn_with_state((app.clone(), scopes), guard::token)),
     }
 }
 
@@ -125,20 +206,17 @@ fn route<P: Path, T: 'static>(_: P, handler: impl Handler<T, App>) -> (String, M
 
 /// All resources, and `pages`, which need no token.
 pub(crate) fn router(app: App, pages: Router<App>) -> Router {
-    let open = open().layer(from_fn(guard::deadline));
-    let guarded = prompt()
+    immediate(&app)
         .layer(from_fn(guard::deadline))
-        .merge(patient())
-        .route_layer(from_fn_with_state(app.clone(), guard::token));
-    open.merge(guarded)
+        .merge(long_running(&app))
         .merge(pages)
-        .fallback(|| async { Problem::new(Code::NotFound, "no such path; see docs/openapi.json") })
+        .fallback(|| async { ApiError::new(Code::NotFound, "no such path; see docs/openapi.json") })
         .method_not_allowed_fallback(|| async {
-            Problem::new(Code::MethodNotAllowed, "this path does not support that method")
+            ApiError::new(Code::MethodNotAllowed, "this path does not support that method")
         })
         .layer(from_fn(guard::trace))
         .layer(from_fn_with_state(app.clone(), guard::host_and_origin))
-        .layer(DefaultBodyLimit::max(BODY_MAX))
+        .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
         .layer(GlobalConcurrencyLimitLayer::new(REQUESTS_MAX))
         .with_state(app)
 }

@@ -3,10 +3,11 @@
 //! The JSON holds them as text, so that a client can read the answer of a newer node. An accessor
 //! returns `None` for a text that this version does not know.
 
+use hailmesh_coop::MemberState;
 use hailmesh_node::wire::RideState;
 use hailmesh_types::Role;
 
-use super::{EventJson, NodeJson, RideSummary};
+use super::{EventJson, MemberJson, NodeJson, RideSummary};
 
 impl NodeJson {
     /// The role of the node; none for a relay.
@@ -53,6 +54,15 @@ impl EventJson {
     #[must_use]
     pub fn state(&self) -> Option<RideState> {
         state_named(self.fields.get("state")?.as_str()?)
+    }
+}
+
+impl MemberJson {
+    /// Whether the driver is a member.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn state(&self) -> Option<MemberState> {
+        MemberState::ALL.into_iter().find(|state| state.name() == self.state)
     }
 }
 

@@ -8,7 +8,9 @@ mod actions;
 mod app;
 mod coop;
 mod details;
+mod extended;
 mod history;
+mod message;
 mod money;
 mod notes;
 mod offer;
@@ -32,13 +34,16 @@ pub use app::{
 };
 pub use coop::*;
 pub use details::{BillJson, RideDetailsJson};
+pub(crate) use extended::Extended;
 pub use history::{EraseQuery, ErasedJson, ExportJson, ExportQuery};
+pub(crate) use message::*;
 pub use money::*;
 pub use notes::{
     AttendedQuery, DriverCardJson, MessageJson, MessagesJson, OwnPayeeJson, PaidJson, PayeeJson, PaymentJson,
     PlaceLabelsJson, ReceivedJson, SayJson, TipJson,
 };
 pub use offer::{OfferQuery, OwnOfferJson, ProfileJson, TariffChangeJson, TariffJson, VehicleJson};
+pub(crate) use routes::RouteEstimate;
 pub use routes::{Fallback, RouteJson, RouteQuery};
 pub use steps::{NextJson, WantedJson};
 

@@ -49,3 +49,10 @@ pub struct RouteJson {
     /// Why there is no route by road.
     pub fallback: Option<Fallback>,
 }
+
+/// The later fields of a [`RouteJson`].
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct RouteEstimate {
+    /// `time_ms`, or with a `fallback` the time that the node assumes without a route.
+    pub(crate) estimate_ms: u32,
+}

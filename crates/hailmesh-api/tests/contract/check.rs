@@ -30,7 +30,7 @@ pub(crate) struct Expected {
 }
 
 /// Errors that are not the node's fault: the store, the shutdown, or a timeout.
-const UNAVAILABLE: [u16; 2] = [503, 504];
+const UNAVAILABLE_STATUSES: [u16; 2] = [503, 504];
 
 /// Checks that the document allows an answer. `said` is the whole text of the request; an
 /// error may contain one of `secrets` only if the request did.
@@ -43,7 +43,7 @@ pub(crate) fn check(
     secrets: &[String],
 ) -> Result<(), String> {
     let status = answer.status;
-    if status >= 500 && !UNAVAILABLE.contains(&status) {
+    if status >= 500 && !UNAVAILABLE_STATUSES.contains(&status) {
         return Err(format!("a fault of the node: {status} {}", String::from_utf8_lossy(&answer.body)));
     }
     let Some(kinds) = operation.answers.get(&status) else {
@@ -98,6 +98,7 @@ fn problem(
     if json["status"] != answer.status
         || json["type"] != format!("urn:hailmesh:problem:{code}")
         || detail.is_empty()
+        || json.get("message").is_some_and(|message| message["text"] != detail)
     {
         return Err(format!("a problem that contradicts itself: {json}"));
     }

@@ -79,7 +79,7 @@ const NUMBERS: [f64; 12] =
 /// Values of `wait`, valid and invalid.
 const WAITS: [&str; 8] = ["0ms", "1ms", "50ms", "", "30", "1h", "-1s", "99999999999s"];
 /// One byte more than a body may have.
-const TOO_LARGE: usize = 64 * 1_024 + 1;
+const OVERSIZED_BODY_BYTES: usize = 64 * 1_024 + 1;
 
 pub(crate) struct Generator<'d> {
     pub(crate) document: &'d Document,
@@ -278,7 +278,7 @@ impl<'d> Generator<'d> {
                 request.expected = Some(Expected { statuses: vec![415], names: None });
             }
             1 => {
-                bytes = Some(vec![b' '; TOO_LARGE]);
+                bytes = Some(vec![b' '; OVERSIZED_BODY_BYTES]);
                 request.expected = Some(Expected { statuses: vec![413], names: None });
             }
             2 => {

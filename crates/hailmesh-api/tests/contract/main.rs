@@ -4,6 +4,7 @@
 //! `HAILMESH_API_SEED` and `HAILMESH_API_REQUESTS` set the seed and the number of requests.
 
 mod check;
+mod codes;
 mod coop;
 mod document;
 mod embedded;
@@ -23,9 +24,10 @@ use rand_chacha::ChaCha8Rng;
 use serde_json::{Value, json};
 use story::{Party, Reached};
 
-const SEED: u64 = 1;
-/// Requests for each operation to each of the two nodes.
-const REQUESTS: u64 = 30;
+const DEFAULT_SEED: u64 = 1;
+/// Requests for each operation to each of the two nodes with `HAILMESH_TEST_ALL`, and in the quick run.
+const FULL_REQUEST_COUNT: u64 = 30;
+const QUICK_REQUEST_COUNT: u64 = 6;
 
 /// Operations that never succeed in this test, with the reason.
 const NEVER_DONE: [(&str, &str); 1] =
@@ -37,7 +39,13 @@ fn setting(name: &str, default: u64) -> u64 {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_answer_is_one_that_the_document_promises() {
-    let (seed, requests) = (setting("HAILMESH_API_SEED", SEED), setting("HAILMESH_API_REQUESTS", REQUESTS));
+    let size = if std::env::var_os("HAILMESH_TEST_ALL").is_some() {
+        FULL_REQUEST_COUNT
+    } else {
+        QUICK_REQUEST_COUNT
+    };
+    let (seed, requests) =
+        (setting("HAILMESH_API_SEED", DEFAULT_SEED), setting("HAILMESH_API_REQUESTS", size));
     println!("seed {seed}");
     let document = Document::committed();
     let mut driver = Party::start(&document, Role::Driver, &[]).await;
@@ -84,7 +92,7 @@ async fn every_answer_is_one_that_the_document_promises() {
         let reached = reached.get(&name).copied().unwrap_or_default();
         let is_exempt = NEVER_DONE.iter().any(|(exempt, _)| *exempt == name);
         assert!(reached.done > 0 || is_exempt, "{name} never did what it is for");
-        assert!(reached.refused > 0, "{name} never refused anything");
+        assert!(reached.refused > 0 || requests < FULL_REQUEST_COUNT, "{name} never refused anything");
     }
 }
 

@@ -15,7 +15,7 @@ fn the_committed_document_is_the_generated_one() {
     let committed = std::fs::read_to_string(&path).unwrap_or_default();
     assert!(
         committed == generated,
-        "docs/openapi.json does not match the code: run UPDATE_OPENAPI=1 cargo test -p hailmesh-api openapi::"
+        "docs/openapi.json does not match the code: run UPDATE_OPENAPI=1 cargo test --workspace --test contract openapi::"
     );
 }
 
@@ -108,7 +108,9 @@ fn every_operation_says_all_that_a_client_needs() {
             }
             let body = &operation["requestBody"]["content"]["application/json"]["schema"];
             formless(&document, body, "body", &mut texts);
-            missing.extend(texts.iter().map(|text| format!("{at}: the form of {text}, in src/forms.rs")));
+            missing.extend(
+                texts.iter().map(|text| format!("{at}: the form of {text}, in src/openapi/formats.rs")),
+            );
         }
     }
     assert!(missing.is_empty(), "docs/openapi.json lacks\n{}", missing.join("\n"));

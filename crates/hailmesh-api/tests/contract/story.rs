@@ -20,11 +20,11 @@ use crate::document::{Document, Operation};
 use crate::generate::{Bearer, Request};
 
 /// Timeout of every step.
-pub(crate) const DEADLINE: Duration = Duration::from_secs(90);
+pub(crate) const STEP_TIMEOUT: Duration = Duration::from_secs(90);
 /// How long riders search: a driver offers three times at once, then every ten seconds (P20).
-const PATIENT_MS: u32 = 90_000;
+const LONG_WAIT_MS: u32 = 90_000;
 /// Timeout of a stream's first events; known events come at once.
-const FIRST_EVENT: Duration = Duration::from_millis(50);
+const FIRST_EVENT_TIMEOUT: Duration = Duration::from_millis(50);
 /// The position of both nodes, where rides begin and end. No error may contain it.
 const HERE: &str = "40.7580312,-73.9855417";
 const FROM: (f64, f64) = (40.759_014_3, -73.984_526_1);
@@ -92,7 +92,7 @@ impl<'d> Party<'d> {
     pub(crate) async fn send(&mut self, operation: &Operation, request: &Request) -> Result<Answer, String> {
         let method: Method = operation.method.parse().expect("a method");
         let url = format!("{}{}", self.server.url(), request.target);
-        let mut builder = self.http.request(method, url).timeout(DEADLINE);
+        let mut builder = self.http.request(method, url).timeout(STEP_TIMEOUT);
         for (name, value) in &request.headers {
             builder = builder.header(name, value);
         }
@@ -120,7 +120,7 @@ impl<'d> Party<'d> {
         let kind = response.headers().get("content-type").and_then(|kind| kind.to_str().ok()).unwrap_or("");
         let content_type = kind.split(';').next().unwrap_or("").trim().to_owned();
         let body = if content_type == "text/event-stream" {
-            let first = timeout(FIRST_EVENT, response.chunk()).await;
+            let first = timeout(FIRST_EVENT_TIMEOUT, response.chunk()).await;
             first.ok().and_then(Result::ok).flatten().map(|bytes| bytes.to_vec()).unwrap_or_default()
         } else {
             response.bytes().await.map_err(|error| format!("a broken answer: {error}"))?.to_vec()
@@ -218,7 +218,7 @@ impl<'d> Party<'d> {
                 }
             }
         };
-        timeout(DEADLINE, looking).await.unwrap_or_else(|_| panic!("no ride is {states:?}"))
+        timeout(STEP_TIMEOUT, looking).await.unwrap_or_else(|_| panic!("no ride is {states:?}"))
     }
 
     /// Waits until a ride is as wanted.
@@ -233,7 +233,26 @@ impl<'d> Party<'d> {
                 }
             }
         };
-        timeout(DEADLINE, looking).await.unwrap_or_else(|_| panic!("{what}"))
+        timeout(STEP_TIMEOUT, looking).await.unwrap_or_else(|_| panic!("{what}"))
+    }
+
+    /// Waits for a notice with this code.
+    async fn notice(&self, code: &str) -> Value {
+        let stream = self.http.get(format!("{}/v1/events?after=0", self.server.url()));
+        let mut stream = stream.bearer_auth(self.token.expose()).timeout(STEP_TIMEOUT).send().await.unwrap();
+        let mut text = String::new();
+        loop {
+            text.push_str(&String::from_utf8_lossy(
+                &stream.chunk().await.unwrap().expect("the stream goes on"),
+            ));
+            let mut events = text
+                .lines()
+                .filter_map(|line| serde_json::from_str::<Value>(line.strip_prefix("data:")?).ok());
+            if let Some(notice) = events.find(|event| event["type"] == "notice" && event["code"] == code) {
+                self.check_events(text.as_bytes()).unwrap();
+                return notice;
+            }
+        }
     }
 
     pub(crate) async fn rides(&mut self) -> Vec<String> {
@@ -244,7 +263,7 @@ impl<'d> Party<'d> {
 
     pub(crate) async fn stop(self) {
         self.server.stop().await;
-        timeout(DEADLINE, self.node.shutdown()).await.expect("the node ends");
+        timeout(STEP_TIMEOUT, self.node.shutdown()).await.expect("the node ends");
     }
 }
 
@@ -264,7 +283,7 @@ async fn sees_a_driver(rider: &mut Party<'_>) {
             }
         }
     };
-    timeout(DEADLINE, looking).await.expect("the offer arrives");
+    timeout(STEP_TIMEOUT, looking).await.expect("the offer arrives");
 }
 
 /// A town with one street, beside which both nodes are.
@@ -310,6 +329,16 @@ async fn browser(node: &mut Party<'_>) {
     let ends = "?from=40.7581,-73.989&to=40.7581,-73.981";
     let route = node.call_with("GET", "/v1/route", "", ends, &[], None, 200).await.json();
     assert!(route["dist_m"].as_u64().is_some_and(|metres| metres.abs_diff(675) < 5), "{route}");
+    assert_eq!(route["estimate_ms"], route["time_ms"]);
+    let far = node
+        .call_with("GET", "/v1/route", "", "?from=40.8,-73.9&to=40.809,-73.9", &[], None, 200)
+        .await
+        .json();
+    assert!(
+        far["time_ms"].is_null()
+            && far["estimate_ms"].as_u64().is_some_and(|ms| ms.abs_diff(234_000) < 1_000),
+        "{far}"
+    );
     node.call("PUT", "/v1/me", "", Some(json!({ "name": "Ada" })), 200).await;
     node.call("GET", "/v1/me", "", None, 200).await;
     node.call("GET", "/v1/hours", "", None, 200).await;
@@ -335,7 +364,7 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     // A complete ride.
     driver.call("PUT", "/v1/payee", "", Some(json!({ "code": "ada@examplebank" })), 200).await;
     driver.call("GET", "/v1/payee", "", None, 200).await;
-    let ride = rider.request_ride("story-1", PATIENT_MS, "?wait=60s").await;
+    let ride = rider.request_ride("story-1", LONG_WAIT_MS, "?wait=60s").await;
     let id = ride["ride_id"].as_str().expect("an id").to_owned();
     let code = ride["boarding_code"].clone();
     let theirs = driver.ride_in(&["firm", "en_route"]).await;
@@ -355,13 +384,20 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     driver.call("POST", "/v1/rides/{id}/complete", &theirs, Some(json!({})), 200).await;
     // It ended long before its time, so the rider's node asks its user.
     let bill = rider.ride_until(&id, "the bill arrives", |ride| !ride["doubt"].is_null()).await;
+    let objection = &bill["doubt_message"];
+    assert_eq!((&objection["code"], &objection["text"]), (&json!("bill_early"), &bill["doubt"]));
+    assert!(objection["args"]["planned_ms"].as_u64() > objection["args"]["on_board_ms"].as_u64(), "{bill}");
     let total = format!("?total={}", bill["total"]["amount"]);
     rider.call_with("POST", "/v1/rides/{id}/accept", &id, &total, &[], None, 200).await;
     driver.ride_in(&["completed"]).await;
     rider.ride_in(&["completed"]).await;
     rider.call("POST", "/v1/rides/{id}/tip", &id, Some(json!({ "amount": 100 })), 200).await;
     driver.call("POST", "/v1/rides/{id}/paid", &theirs, Some(json!({ "method": "cash" })), 200).await;
-    driver.call("POST", "/v1/rides/{id}/paid", &theirs, Some(json!({ "method": "cash" })), 409).await;
+    let again = driver
+        .call("POST", "/v1/rides/{id}/paid", &theirs, Some(json!({ "method": "cash" })), 409)
+        .await
+        .json();
+    assert_eq!([&again["code"], &again["message"]["code"]], ["wrong_state", "already_paid"]);
     driver.call("GET", "/v1/rides/{id}/payment-proof", &theirs, None, 200).await;
     for (party, id) in [(&mut *driver, &theirs), (&mut *rider, &id)] {
         party.call("GET", "/v1/rides/{id}/messages", id, None, 200).await;
@@ -377,6 +413,8 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
         party.call("GET", "/v1/export", "", None, 200).await;
         party.call("DELETE", "/v1/contacts", "", None, 200).await;
     }
+    let notice = driver.notice("disputed").await;
+    assert_eq!(notice["args"], json!({ "ride": bill["name"], "by": "rider" }));
     driver.call_with("GET", "/v1/statement", "", "?from=2020-01-01T00:00:00Z", &[], None, 200).await;
     rider.call("GET", "/v1/statement", "", None, 409).await;
     driver.call_with("GET", "/v1/earnings", "", "?split=2020-01-01T00:00:00Z", &[], None, 200).await;
@@ -385,7 +423,7 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     rider.call_with("GET", "/v1/events", "", "?after=0", &[], None, 200).await;
 
     // A ride that the rider ends alone.
-    let ride = rider.request_ride("story-2", PATIENT_MS, "?wait=60s").await;
+    let ride = rider.request_ride("story-2", LONG_WAIT_MS, "?wait=60s").await;
     let id = ride["ride_id"].as_str().expect("an id").to_owned();
     let theirs = driver.ride_in(&["en_route"]).await;
     driver.call("POST", "/v1/rides/{id}/arrive", &theirs, None, 200).await;
@@ -399,20 +437,26 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
 
     // A request with a lower counter-offer, which the rider's node takes by itself.
     driver.call("PUT", "/v1/offer", "", Some(json!({ "accept": "ask" })), 200).await;
-    rider.request_ride("story-3", PATIENT_MS, "").await;
+    rider.request_ride("story-3", LONG_WAIT_MS, "").await;
     let asked = driver.ride_in(&["requested"]).await;
-    driver.call("POST", "/v1/rides/{id}/counter", &asked, Some(json!({ "fare": 1_500 })), 200).await;
+    let countered = driver
+        .call("POST", "/v1/rides/{id}/counter", &asked, Some(json!({ "fare": 1_500 })), 200)
+        .await
+        .json();
+    let steps = countered["history"].as_array().expect("steps");
+    assert!(steps.iter().all(|step| step["message"]["text"] == step["reason"]), "{countered}");
+    assert!(steps.iter().any(|step| step["message"]["code"] == "countered"), "{countered}");
     let firm = rider.ride_in(&["firm", "en_route"]).await;
     rider.call("POST", "/v1/rides/{id}/cancel", &firm, None, 200).await;
     driver.ride_in(&["cancelled"]).await;
 
     // A request that is declined, then one that is accepted.
-    rider.request_ride("story-4", PATIENT_MS, "").await;
+    rider.request_ride("story-4", LONG_WAIT_MS, "").await;
     let asked = driver.ride_in(&["requested"]).await;
     driver.call("POST", "/v1/rides/{id}/decline", &asked, None, 200).await;
     let open = rider.ride_in(&["requested"]).await;
     rider.call("POST", "/v1/rides/{id}/cancel", &open, None, 200).await;
-    rider.request_ride("story-5", PATIENT_MS, "").await;
+    rider.request_ride("story-5", LONG_WAIT_MS, "").await;
     let asked = driver.ride_in(&["requested"]).await;
     driver.call("POST", "/v1/rides/{id}/accept", &asked, None, 200).await;
     driver.call("POST", "/v1/offer/attended", "", None, 200).await;

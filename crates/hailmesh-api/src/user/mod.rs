@@ -1,6 +1,0 @@
-//! What a node keeps for its user beside the journal.
-
-pub(crate) mod choices;
-pub(crate) mod driver_card;
-pub(crate) mod online_time;
-pub(crate) mod saved_offer;

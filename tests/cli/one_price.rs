@@ -1,9 +1,6 @@
 //! One sum from the quote to the earnings, in a currency whose smallest coin is large.
 
-use std::path::Path;
-
 use hailmesh::client::Client;
-use hailmesh_types::Currency;
 use serde_json::{Value, json};
 
 use crate::process::{FROM, Place, TO, text, texts};
@@ -109,17 +106,4 @@ fn a_saved_code_is_repaired_or_withheld_and_the_number_stays() {
         }
         driver.terminate();
     }
-}
-
-#[test]
-fn the_app_leaves_out_the_minor_units_that_the_terminal_leaves_out() {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/hailmesh-app/web/money.js");
-    let script = std::fs::read_to_string(file).expect("a file of the app");
-    let listed = script.split("IN_WHOLE_UNITS = `").nth(1).and_then(|rest| rest.split('`').next());
-    let letters = || b'A'..=b'Z';
-    let codes = letters().flat_map(|a| letters().flat_map(move |b| letters().map(move |c| [a, b, c])));
-    let whole =
-        codes.flat_map(Currency::from_bytes).filter(|it| it.digits() > 0 && it.counts_in_whole_units());
-    let whole: Vec<String> = whole.map(|currency| currency.to_string()).collect();
-    assert_eq!(listed.expect("the list").split_whitespace().collect::<Vec<_>>(), whole);
 }

@@ -8,23 +8,36 @@ FOLDER holds town.map. Exits with 1 at the first thing that is wrong.
 import json
 import re
 
-from languages import sentences, texts
+from languages import WEB, texts
 from playwright.sync_api import expect
 from town import AT, main
 
 RUPIAH = {"currency": "IDR", "base": 800_000, "per_km": 250_000, "per_min": 30_000, "minimum": 1_000_000}
-SAID = "async texts => texts.map((await import('/app/say.js')).fromNode)"
-# What the node says, and what an Indonesian reads.
+SAID = "async messages => messages.map((await import('/app/say.js')).fromNode)"
+CHANGE_OFFER = "async change => (await import('/app/actions/driver.js')).changeOffer(change)"
+NODE_ENGLISH = "what the node says in English"
+
+
+def message(code, **args):
+    return {"code": code, "args": args, "text": NODE_ENGLISH}
+
+
+def money(amount, currency):
+    return {"amount": amount, "currency": currency}
+
+
+# What an Indonesian reads, and what the node says.
 FROM_NODE = {
-    "the bill has extras of 13500 IDR, which you have not agreed to: decline it, and the driver can correct it":
-        "Ada biaya tambahan Rp\xa013.500 di tagihan yang belum kamu setujui. Tolak, supaya driver bisa memperbaikinya.",
-    "amber-otter: this ride is about 12.5 km, and the rider's node has stated 3.0 km, which cannot be true: your bill "
-    "will ask for 9.50 USD more":
-        "Perjalanan ini sekitar 12,5 km, bukan 3 km seperti kata penumpang. Tagihanmu akan bertambah US$9,50.",
-    "cancel_fee of 900 JPY is capped at 500 JPY, the most that the other prices allow; check your prices, which are "
-    "far from the usual ones: base is 2 JPY, per_km is 1 JPY":
-        "Biaya pembatalan: JP¥900 diturunkan menjadi JP¥500, batas tertinggi menurut tarifmu yang lain. "
-        "Periksa tarifmu, karena jauh dari tarif umumnya. Tarif dasar: JP¥2; Per km: JP¥1",
+    "Ada biaya tambahan Rp\xa013.500 di tagihan yang belum kamu setujui. Tolak, supaya driver bisa memperbaikinya.":
+        message("bill_unacceptable", objection=message("bill_amended", sum=money(1_350_000, "IDR"))),
+    "Perjalanan ini sekitar 12,5 km, bukan 800 m seperti kata penumpang. Tagihanmu akan bertambah US$9,50.":
+        message("misstated_billed", dist_m=12_500, stated_m=800, sum=money(950, "USD")),
+    "Tagihan menghitung 3 mnt menunggu, padahal driver menunggu 2 mnt 40 dtk.":
+        message("bill_waiting", charged_ms=180_000, counted_ms=160_000),
+    "Periksa tarifmu, karena jauh dari tarif umumnya. Tarif dasar: JP¥2; Per km: JP¥1":
+        message("unusual_prices", prices=[message("price", field="base", sum=money(2, "JPY")),
+                                          message("price", field="per_km", sum=money(1, "JPY"))]),
+    f"Ada pemberitahuan dari Hailmesh (\u2068{NODE_ENGLISH}\u2069)": message("other_car", sum=money(1, "no currency")),
     "Kode salah.": "Kode salah.",
 }  # fmt: skip
 
@@ -48,7 +61,12 @@ def a_ride_in_indonesian(town):
     driver.ask("PUT", "/v1/offer?online=false", {"tariff": RUPIAH})
     driver.press("Mulai terima order")
     expect(driver.find("button", "Tarifmu")).to_contain_text(re.compile(r"Rp\s8\.000 \+ Rp\s2\.500/km"))
-    assert rider.page.evaluate(SAID, list(FROM_NODE)) == list(FROM_NODE.values())
+    change = {"tariff": {"cancel_fee": 2_000_000}}
+    driver.page.evaluate(CHANGE_OFFER, change)
+    capped = re.compile(r"Biaya pembatalan: Rp\s20\.000 diturunkan")
+    expect(driver.find("status", "^Ada pemberitahuan")).to_contain_text(capped)
+    driver.press("Tutup")
+    assert rider.page.evaluate(SAID, list(FROM_NODE.values())) == list(FROM_NODE)
 
     rider.press("Pakai lokasi saat ini")
     rider.sees("button", "^Dari (Birch|Fourth)")
@@ -94,8 +112,8 @@ def a_ride_in_indonesian(town):
     expect(driver.find("status", "^Ada pemberitahuan")).to_contain_text("Penumpang mengajukan keberatan")
     look_both_ways(driver, "notice")
 
-    # A sentence of a later release.
-    problem = {"code": "store_unavailable", "detail": "the disk is on fire"}
+    # A code of a later release.
+    problem = {"code": "store_unavailable", "detail": NODE_ENGLISH, "message": message("disk_on_fire")}
     driver.page.route("**/complete*", lambda route: route.fulfill(status=503, json=problem))
     driver.press("Selesaikan perjalanan")
     expect(driver.page.get_by_role("alert")).to_contain_text("data tidak bisa disimpan")
@@ -107,7 +125,8 @@ def a_choice_of_language(town):
     rider = town.app(town.node("rider"), locale="fi-FI")
     page, root = rider.page, rider.page.locator("html")
     page.route("**/app/languages.json", lambda route: route.fulfill(json=[*route.fetch().json(), "ar"]))
-    page.route("**/app/words/ar.json", lambda route: route.fulfill(json={key: f"ع {key} ع" for key in texts()[0]}))
+    arabic = {key: f"ع {english} ع" for key, english in texts()[0].items()}
+    page.route("**/app/words/ar.json", lambda route: route.fulfill(json=arabic))
     rider.press("Menu")
     rider.press("Settings", "link")
     rider.press("Español", "radio")
@@ -115,10 +134,11 @@ def a_choice_of_language(town):
     page.reload()
     rider.reads("la hizo un modelo")
     expect(root).to_have_attribute("lang", "es")
-    assert page.evaluate(SAID, ["another car comes, for 13.50 EUR"]) == ["Viene otro coche, por 13,50\xa0€."]
-    # Each template finds its own sentence, and no earlier one takes it.
-    samples = [re.sub(r"\{\w*\}", "1", one.replace("{doubt}", "wrong code")) for one in sentences()]
-    untranslated = [one for one in page.evaluate(SAID, samples) if "\u2068" in one or one in samples]
+    other_car = message("other_car", sum=money(1350, "EUR"))
+    assert page.evaluate(SAID, [other_car]) == ["Viene otro coche, por 13,50\xa0€."]
+    english = json.loads((WEB / "words/en.json").read_text())
+    said = page.evaluate(SAID, [message(code) for code in english])
+    untranslated = [one for one in said if NODE_ENGLISH in one or one in english or one in english.values()]
     assert not untranslated, untranslated
     rider.look("es-settings")
 
@@ -135,6 +155,7 @@ def a_choice_of_language(town):
     rider.press("Same as this device", "radio")
     expect(root).to_have_attribute("dir", "ltr")
     expect(root).to_have_attribute("lang", "en")
+    assert page.evaluate(SAID, [message("of_a_later_release")]) == [NODE_ENGLISH]
 
 
 def a_throw_leaks_no_stream(town):

@@ -1,8 +1,8 @@
-"""The catalogues of the app against its sources and those of the node. It needs no browser.
+"""The catalogues of the app and of the staff page against their scripts. It needs no browser.
 
-    python3 tests/web/languages.py           exits with 1 if a translation is missing, unused or malformed
-    python3 tests/web/languages.py CODE      prints the catalogue of that language with every text of the app,
-                                             "" where it has no translation
+    python3 tests/web/languages.py                 exits with 1 if a translation is missing, unused or malformed
+    python3 tests/web/languages.py CODE [staff]    prints the catalogue of that language with every text,
+                                                   "" where it has no translation
 """
 
 import json
@@ -12,8 +12,7 @@ import sys
 
 CRATES = pathlib.Path(__file__).resolve().parents[2] / "crates"
 WEB = CRATES / "hailmesh-app/web"
-# The crates whose sentences reach the app.
-NODE = ["api", "coop", "market", "node", "pay", "types", "wire"]
+STAFF = CRATES / "hailmesh-office/web"
 LITERAL = r'"(?:[^"\\\n]|\\.)*"'
 CATEGORIES = {"zero", "one", "two", "few", "many", "other"}
 TOKEN = re.compile(r"''|'[{}](?:[^']|'')*'?|.", re.DOTALL)
@@ -54,67 +53,31 @@ def arguments(message):
     return found
 
 
-def sentences():
-    """The templates of the node's sentences, with the English of the app."""
-    pairs = re.findall(rf"^  ({LITERAL}):\s+({LITERAL}),$", (WEB / "node-sentences.js").read_text(), re.MULTILINE)
-    return {json.loads(template): json.loads(english) for template, english in pairs}
-
-
-def texts():
-    """Every text of the app in the order of its files, and the calls of `t` that hide theirs."""
-    found, faults = [], []
-    for path in sorted(WEB.rglob("*.js")):
+def texts(web=WEB):
+    """The English of every key in the order of the files, codes last; and the calls of `t` that hide their text."""
+    found, faults = {}, []
+    for path in sorted(web.rglob("*.js")):
         for call in re.finditer(rf"(?<![\w$])(?<![^.]\.)t\(\s*({LITERAL}(?=\s*[,)]))?", path.read_text()):
             if call[1]:
-                found.append(json.loads(call[1]))
+                found[json.loads(call[1])] = json.loads(call[1])
             else:
-                faults.append(f"{path.relative_to(WEB)}: t() without one double-quoted literal")
-    return list(dict.fromkeys([*found, *sentences().values()])), faults
+                faults.append(f"{path.relative_to(CRATES)}: t() without one double-quoted literal")
+    codes = json.loads((web / "words/en.json").read_text())
+    faults += [f"both a text and a code: {code}" for code in codes if code in found]
+    return found | codes, faults
 
 
-def catalogue_faults(keys, catalogue):
-    yield from (f"unused: {key}" for key in catalogue if key not in keys)
-    for key in keys:
+def catalogue_faults(english, catalogue):
+    yield from (f"unused: {key}" for key in catalogue if key not in english)
+    for key, text in english.items():
         if not catalogue.get(key):
             yield f"missing: {key}"
             continue
         try:
-            if differing := arguments(key) ^ arguments(catalogue[key]):
+            if differing := arguments(text) ^ arguments(catalogue[key]):
                 yield f"differs in {', '.join(sorted(differing))}: {key}"
         except ValueError as error:
             yield f"{error}: {key}"
-
-
-def node_sources():
-    """Without unit tests, and with each string on one line."""
-    paths = sorted(path for name in NODE for path in (CRATES / f"hailmesh-{name}/src").rglob("*.rs"))
-    return {path: re.sub(r"\\\n\s*", "", path.read_text().split("#[cfg(test)]\nmod tests {")[0]) for path in paths}
-
-
-def notices(source):
-    """The text of each notice that a source makes: a literal, or the one that its constant or variable is set to."""
-    for made in re.finditer(rf"notify\(Event::Notice\(\s*(?:format!\(\s*)?({LITERAL}|\w+)", source):
-        text = made[1]
-        if not text.startswith('"'):
-            values = re.findall(rf"(?:let|const) {text}\b[^=]*=\s*(?:format!\(\s*)?({LITERAL})", source[: made.start()])
-            text = values[-1] if values else text
-        # One that only joins other texts has no words.
-        if re.search("[a-z]", re.sub(r"\{\w*\}", "", text), re.IGNORECASE):
-            yield text
-
-
-def node_faults(templates, sources):
-    literals = "\n".join(re.findall(LITERAL, "\n".join(sources.values())))
-    pieces = {template: [one.strip(" :;,") for one in re.split(r"\{\w*\}", template)] for template in templates}
-    for template, english in templates.items():
-        yield from (f"the node does not say {one!r}: {template}" for one in pieces[template] if one not in literals)
-        given = {"example", *re.findall(r"\{(\w+)\}", template)}
-        yield from (f"no value for {one}: {template}" for one in arguments(english) - given if "=" not in one)
-    longest = [max(some, key=len) for some in pieces.values()]
-    for path, source in sources.items():
-        for text in notices(source):
-            if not any(piece in text for piece in longest):
-                yield f"{path.relative_to(CRATES)}: node-sentences.js has no template for the notice {text}"
 
 
 def finds_seeded_faults():
@@ -127,31 +90,31 @@ def finds_seeded_faults():
         ({key: "{n, plural, one {# mobil}} {place}"}, "n lacks the case other"),
         ({key: "{n, plural, satu {#} other {#}} {place}"}, "satu is no case"),
     ]:
-        assert [one[: len(fault)] for one in catalogue_faults([key], catalogue)] == [fault], catalogue
-    source = {CRATES / "new.rs": 'shared.notify(Event::Notice(format!("{name}: it rains")));'}
-    assert len(list(node_faults({"{}: it snows": "It snows."}, source))) == 2
+        assert [one[: len(fault)] for one in catalogue_faults({key: key}, catalogue)] == [fault], catalogue
 
 
 def main():
     finds_seeded_faults()
-    keys, faults = texts()
-    for path in sorted((WEB / "words").glob("*.json")):
-        faults += [f"{path.name}: {fault}" for fault in catalogue_faults(keys, json.loads(path.read_text()))]
-    sources = node_sources()
-    assert sum(len(list(notices(source))) for source in sources.values()) > 10, "the node's notices are not found"
-    faults += node_faults(sentences(), sources)
+    names = sorted({path.name for web in (WEB, STAFF) for path in (web / "words").glob("*.json")} - {"en.json"})
+    count, faults = 0, []
+    for web in (WEB, STAFF):
+        english, hidden = texts(web)
+        count, faults = count + len(english), faults + hidden
+        for path in (web / "words" / name for name in names):
+            found = catalogue_faults(english, json.loads(path.read_text())) if path.exists() else ["there is none"]
+            faults += [f"{path.relative_to(CRATES)}: {fault}" for fault in found]
     if faults:
         sys.exit("\n".join(faults))
-    print(f"{len(keys)} texts are translated")
+    print(f"{count} texts are translated")
 
 
-def complete(code):
-    path = WEB / f"words/{code}.json"
+def complete(code, web):
+    path = web / f"words/{code}.json"
     known = json.loads(path.read_text() or "{}") if path.exists() else {}
-    print(json.dumps({key: known.get(key, "") for key in texts()[0]}, ensure_ascii=False, indent=2))
+    print(json.dumps({key: known.get(key, "") for key in texts(web)[0]}, ensure_ascii=False, indent=2))
 
 
 if __name__ == "__main__":
-    if len(sys.argv) > 2 or sys.argv[-1].startswith("-"):
+    if sys.argv[2:] not in ([], ["staff"]) or sys.argv[-1].startswith("-"):
         sys.exit(__doc__)
-    complete(sys.argv[1]) if len(sys.argv) == 2 else main()
+    complete(sys.argv[1], STAFF if sys.argv[2:] else WEB) if sys.argv[1:] else main()

@@ -21,7 +21,7 @@ export async function act(work) {
     await work();
   } catch (error) {
     if (isRefusal(error, "unauthorised")) endSession();
-    else assign({ error: error instanceof Refused ? error.message : t("Your node does not answer") });
+    else assign({ error: error instanceof Refused ? error : t("Your node does not answer") });
   }
   set({ busy: false });
 }
@@ -29,7 +29,7 @@ export async function act(work) {
 /**
  * The back button of the browser leads from page to page.
  * @param {string} page a key of the pages in screens.js
- * @param {string} error what it says above the page
+ * @param {typeof state.error} error what it says above the page
  */
 export function openPage(page, error = "") {
   if (page !== state.page) history.pushState(null, "", page ? `#${page}` : location.pathname);
@@ -87,7 +87,7 @@ export function endSession() {
  * Why a page could not be read.
  * @param {unknown} error
  */
-export const problemOf = error => (error instanceof Refused ? fromNode(error.message) : t("This could not be loaded."));
+export const problemOf = error => (error instanceof Refused ? fromNode(error) : t("This could not be loaded."));
 
 /** @param {number} ms */
 export const pause = ms => new Promise(done => setTimeout(done, ms));

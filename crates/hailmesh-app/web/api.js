@@ -40,18 +40,12 @@ export function signOut() {
   memory(store => store.removeItem(KEY));
 }
 
-/** The codes of the latest refusals by their texts, which is all that screens keep of them. */
-const codes = new Map();
-const CODES = 32;
-export const codeOf = text => codes.get(text);
-
 /** What the node refuses, in its own words. */
 export class Refused extends Error {
   constructor(problem) {
     super(problem.detail);
     this.code = problem.code;
-    codes.set(this.message, this.code);
-    if (codes.size > CODES) codes.delete(codes.keys().next().value);
+    this.said = problem.message ?? { code: "other", args: {}, text: problem.detail };
   }
 }
 
@@ -80,10 +74,10 @@ export async function call(method, path, body, headers) {
   return response.status === 204 ? null : response.json();
 }
 
-/** As `call`; the answer comes with the warning of the node, if it has one. */
+/** As `call`; the answer comes with the warnings of the node. */
 export async function callWithWarning(method, path, body) {
   const response = await send(method, path, { body });
-  return [await response.json(), response.headers.get("hailmesh-warning")];
+  return [await response.json(), JSON.parse(response.headers.get("hailmesh-warning-messages") ?? "[]")];
 }
 
 /** A file that the node makes. */

@@ -1,22 +1,23 @@
 // The node's checks of itself, and why it leaves cars out, in the user's words.
-import { fromNode, t } from "./say.js";
+import { ineligibility } from "./from-node.js";
+import { t } from "./say.js";
 import { h } from "./view.js";
 
 /** @import { CheckJson } from "./schema.js" */
 
-/** The checks that say why the riders of a co-op do not ask a driver. */
-const INELIGIBILITY_CHECKS = ["no_credential", "ended", "revoked", "other_class", "other_vehicle", "outside_band"];
-
-/** @param {CheckJson} check one that has passed; those that mean nothing to a user have no text */
-const passed = ({ name, detail }) =>
+/**
+ * @param {CheckJson} check one that has passed; those that mean nothing to a user have no text
+ * @param {number} peers
+ */
+const passed = ({ name }, peers) =>
   ({
     store: t("Your rides are being saved"),
     clock: t("Your clock is right"),
-    peers: t("Connected to {n, plural, one {# other device} other {# other devices}}", { n: parseInt(detail) || 0 }),
+    peers: t("Connected to {n, plural, one {# other device} other {# other devices}}", { n: peers }),
   })[name];
 
 /** @param {CheckJson} check */
-const found = ({ name, detail }) =>
+const found = ({ name }) =>
   ({
     store: t("Nothing can be saved right now, so no ride can be agreed. Check that there is free space."),
     signing: t("No ride can be agreed right now."),
@@ -28,13 +29,16 @@ const found = ({ name, detail }) =>
     peers: t("A connection to others is missing. Check your internet, or ask for an invitation."),
     network: t("Some people near you use another Hailmesh network."),
     position: t("Riders do not see you until your position is known."),
-  })[name] ?? (INELIGIBILITY_CHECKS.includes(name) ? fromNode(detail) : t("Something is not working as it should."));
+  })[name] ??
+  ineligibility(name) ??
+  t("Something is not working as it should.");
 
 /**
  * Problems come first, with what the node says of them for the person who runs its machine.
  * @param {CheckJson[]} checks
+ * @param {number} peers connected now
  */
-export function checkList(checks) {
+export function checkList(checks, peers) {
   const problems = checks.filter(one => one.result !== "ok");
   /** @type {(result: string, ...content: unknown[]) => unknown} */
   const row = (result, ...content) =>
@@ -56,7 +60,7 @@ export function checkList(checks) {
     "ul",
     { class: "list" },
     problems.map(one => row(one.result, found(one), details(one))),
-    checks.filter(one => one.result === "ok" && passed(one)).map(one => row("ok", passed(one))),
+    checks.filter(one => one.result === "ok" && passed(one, peers)).map(one => row("ok", passed(one, peers))),
   );
 }
 

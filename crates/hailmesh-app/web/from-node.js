@@ -1,18 +1,16 @@
-// Says in the user's language what the node has said in English.
-import { codeOf } from "./api.js";
-import { language, t, translate } from "./language.js";
-import { editable, fromDecimal, money } from "./money.js";
-import { SENTENCES } from "./node-sentences.js";
+// Says the node's messages in the user's language. Their codes are keys of the catalogues.
+import { isKnownCode, language, t, translate } from "./language.js";
+import { editable, money } from "./money.js";
 
-const TEMPLATES = Object.entries(SENTENCES).map(([template, english]) => {
-  const pieces = template.replace(/[.*+?^$()|[\]\\]/g, "\\$&");
-  const pattern = pieces.replace(/\{(\w*)\}/g, (_, name) => (name ? `(?<${name}>.+?)` : ".*?"));
-  return { pattern: new RegExp(`^${pattern}$`, "s"), english };
-});
-/** No sentence of the node is longer, unless it quotes something that is. */
-const LONGEST = 600;
-/** Where the node has joined warnings about prices. */
-const JOINT = /; (?=\w+ of \d|check your prices)/;
+/** @import { Message, MessageArg } from "./schema.js" */
+
+/**
+ * @typedef {{ code: string, said: Message }} Refusal the code and the message of a problem, as `Refused` has them
+ * @typedef {Message | Refusal | string} Said a string is the app's own text, and stays as it is
+ */
+
+/** A longer time is said in whole minutes. */
+const MAX_EXACT_SECONDS = 600;
 
 /** @param {string} field of a tariff */
 const priceName = field =>
@@ -27,40 +25,50 @@ const priceName = field =>
   })[field] ?? field;
 
 /**
- * A value of a sentence as the user writes it.
- * @param {string} name
- * @param {string} text
- * @returns {string | number}
+ * @param {number} value
+ * @param {string} unit
  */
-function valueOf(name, text) {
-  if (name === "typed" || name === "ride") return text;
-  if (name === "doubt") return fromNode(text);
-  if (name === "field") return priceName(text);
-  if (name === "prices") {
-    const prices = text.split(", ").map(one => one.split(" is "));
-    return prices.map(([field, sum = ""]) => `${priceName(field)}: ${valueOf("sum", sum)}`).join("; ");
-  }
-  const [, decimal, currency] = text.match(/^(\d+(?:\.\d+)?)(?: ([A-Z]{3}))?$/) ?? [];
-  if (currency) return money(fromDecimal(decimal, currency));
-  return decimal ? Number(decimal) : text;
+const measure = (value, unit) =>
+  new Intl.NumberFormat(language.locale, { style: "unit", unit, maximumFractionDigits: 1 }).format(value);
+
+/** @param {number} ms */
+function duration(ms) {
+  const seconds = Math.ceil(ms / 1000);
+  if (seconds < 60) return measure(seconds, "second");
+  if (seconds > MAX_EXACT_SECONDS || seconds % 60 === 0) return measure(Math.round(seconds / 60), "minute");
+  return `${measure(Math.floor(seconds / 60), "minute")} ${measure(seconds % 60, "second")}`;
+}
+
+/** @param {number} metres */
+const distance = metres => (metres < 1000 ? measure(metres, "meter") : measure(metres / 1000, "kilometer"));
+
+/**
+ * An argument as the user writes it. Its name says the unit of a number.
+ * @param {string} name
+ * @param {MessageArg} value
+ * @returns {string | number | boolean}
+ */
+function written(name, value) {
+  if (Array.isArray(value)) return value.map(item => written(name, item)).join("; ");
+  if (typeof value === "object") return "code" in value ? fromNode(value) : money(value);
+  if (name.endsWith("_ms")) return duration(Number(value));
+  if (name.endsWith("_m")) return distance(Number(value));
+  return name === "field" ? priceName(String(value)) : value;
 }
 
 /**
- * @param {string} text
- * @returns {string | undefined} nothing if no template fits
+ * @param {Message} message
+ * @returns {string | undefined} nothing for the code of a newer node, and for arguments that cannot be written
  */
-function translated(text) {
-  if (text.length > LONGEST) return undefined;
-  const joined = text.split(JOINT);
-  if (joined.length > 1) return joined.map(fromNode).join(" ");
-  for (const { pattern, english } of TEMPLATES) {
-    const found = pattern.exec(text);
-    if (!found) continue;
-    const values = Object.entries(found.groups ?? {}).map(([name, value]) => [name, valueOf(name, value)]);
-    const example = editable({ amount: 1250, currency: "USD" });
-    return translate(english, { example, ...Object.fromEntries(values) });
+function translated({ code, args }) {
+  if (!isKnownCode(code)) return undefined;
+  try {
+    const values = Object.entries(args).map(([name, value]) => [name, written(name, value)]);
+    return translate(code, { example: editable({ amount: 1250, currency: "USD" }), ...Object.fromEntries(values) });
+  } catch {
+    // A co-op's office may have sent anything.
+    return undefined;
   }
-  return undefined;
 }
 
 /** @param {string} [code] of a problem; none for a notice */
@@ -100,25 +108,43 @@ function general(code) {
 }
 
 /**
- * A sentence of the node, or a general one and the node's English. A text of the app stays as it is.
- * @param {string} text
+ * The translation of a message, or else a general sentence and the node's English.
+ * @param {Said} said
  * @returns {{ text: string, english: string }}
  */
-export function explained(text) {
-  const code = codeOf(text);
-  // Only the node begins a sentence without a capital.
-  if (!code && !/^[a-z\d"]/.test(text)) return { text, english: "" };
-  const known = translated(text);
-  if (known || (!code && language.code === "en")) return { text: known ?? text, english: "" };
-  return { text: general(code), english: text };
+export function explained(said) {
+  if (typeof said === "string") return { text: said, english: "" };
+  const [message, problem] = "said" in said ? [said.said, said.code] : [said, undefined];
+  const known = translated(message);
+  if (known || (!problem && language.code === "en")) return { text: known ?? message.text, english: "" };
+  return { text: general(problem), english: message.text };
 }
 
 /**
- * A notice, the detail of an error, a reason or a doubt, in the user's language.
- * @param {string | null | undefined} said
+ * A notice, a refusal, a reason or an objection, in the user's language.
+ * @param {Said | null | undefined} said
  * @returns {string}
  */
 export function fromNode(said) {
   const { text, english } = explained(said ?? "");
   return english ? `${text} (\u2068${english}\u2069)` : text;
+}
+
+/** @type {Record<string, string | undefined>} the code for each reason why a co-op's riders do not ask a driver */
+const INELIGIBILITY_CODES = {
+  no_credential: "offer_without_credential",
+  ended: "offer_credential_ended",
+  revoked: "offer_credential_revoked",
+  other_class: "offer_other_class",
+  other_vehicle: "offer_other_vehicle",
+  outside_band: "offer_outside_band",
+};
+
+/**
+ * @param {string} name of a member's flaw, or of a check
+ * @returns {string | undefined} why the riders of a co-op do not ask this driver, if that is what it names
+ */
+export function ineligibility(name) {
+  const code = INELIGIBILITY_CODES[name];
+  return code && translate(code);
 }

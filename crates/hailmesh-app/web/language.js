@@ -1,4 +1,5 @@
-// Which language a page speaks, and its catalogue: words/CODE.json beside this file, keyed by the English.
+// Which language a page speaks, and its catalogue: words/CODE.json beside this file. The key of a text
+// is its English; that of a message is its code, whose English is in words/en.json.
 // The staff page has a copy under /staff/ with catalogues of its own, and of the app's files only these imports.
 import { format, parse } from "./message-format.js";
 import { remember, remembered } from "./settings.js";
@@ -6,7 +7,10 @@ import { remember, remembered } from "./settings.js";
 /** Scripts that run from right to left. Not every browser says the direction of a language. */
 const RIGHT_TO_LEFT = ["Adlm", "Arab", "Hebr", "Mand", "Nkoo", "Rohg", "Syrc", "Thaa"];
 /** Codes that older phones give for Indonesian and Hebrew. */
-const OLD_CODES = new Map([["in", "id"], ["iw", "he"]]);
+const OLD_CODES = new Map([
+  ["in", "id"],
+  ["iw", "he"],
+]);
 
 /** @param {string} path */
 const read = path =>
@@ -14,8 +18,12 @@ const read = path =>
     .then(answer => (answer.ok ? answer.json() : null))
     .catch(() => null);
 
-/** @type {string[] | null} the catalogues, if their list can be read */
-const listed = await read("languages.json");
+/** @type {[string[] | null, Record<string, string> | null]} the catalogues, and the English of each code */
+const [listed, englishOfCodes] = await Promise.all([read("languages.json"), read("words/en.json")]);
+const CODES = new Map(Object.entries(englishOfCodes ?? {}));
+
+/** @param {string} code of a message */
+export const isKnownCode = code => CODES.has(code);
 
 /** @param {string} tag */
 function baseOf(tag) {
@@ -67,19 +75,20 @@ export const chosenLanguage = () => String(remembered("language") ?? "");
 
 /**
  * A text in the user's language. What a catalogue lacks or has malformed stays English.
- * @param {string} english in ICU MessageFormat
+ * @param {string} key the English in ICU MessageFormat, or the code of a message
  * @param {import("./message-format.js").Values} [values]
  * @returns {string}
  */
-export function translate(english, values = {}) {
-  let parts = parsed.get(english);
+export function translate(key, values = {}) {
+  let parts = parsed.get(key);
   if (!parts) {
+    const english = CODES.get(key) ?? key;
     try {
-      parts = parse(language.catalogue[english] || english);
+      parts = parse(language.catalogue[key] || english);
     } catch {
       parts = parse(english);
     }
-    parsed.set(english, parts);
+    parsed.set(key, parts);
   }
   return format(parts, values, rules);
 }
@@ -101,7 +110,7 @@ async function speak(chosen) {
   const tags = [chosen, ...navigator.languages].filter(Boolean);
   for (const code of new Set([...tags.flatMap(tag => [tag, baseOf(tag)]), "en"])) {
     const mayExist = listed ? listed.includes(code) : /^[a-z]{2,3}$/.test(code);
-    const catalogue = code === "en" ? {} : mayExist && (await read(`words/${code}.json`));
+    const catalogue = code === "en" ? (englishOfCodes ?? {}) : mayExist && (await read(`words/${code}.json`));
     if (!catalogue) continue;
     const regional = navigator.languages.find(tag => baseOf(tag) === code && /^[a-z]+-[A-Z\d]+$/.test(tag));
     const locale = regional?.replace(/^[a-z]+/, code) ?? code;

@@ -8,7 +8,7 @@ import { followPosition, locate, mayLocate } from "./actions/position.js";
 import { refreshSoon } from "./actions/refresh.js";
 import { beginShift } from "./actions/shift.js";
 import { OFFER_POLL_INTERVAL_MS, awaitTown, nameOf, readOffers, startAt } from "./actions/town.js";
-import { signIn } from "./api.js";
+import { Refused, signIn } from "./api.js";
 import { backend } from "./backend.js";
 import { heading } from "./parts.js";
 import { isOpen, isUnderWay } from "./ride-states.js";
@@ -112,7 +112,7 @@ async function start() {
   try {
     state.signedIn = await signIn();
   } catch (error) {
-    state.error = error.message;
+    state.error = error instanceof Refused ? error : t("Your node does not answer");
   }
   state.page = pageOf();
   watchStickers();

@@ -4,19 +4,17 @@ import { language } from "./language.js";
 
 /** @import { Money, PricesJson } from "./schema.js" */
 
+/** @type {Record<string, number | undefined> & { whole_units?: string[] }} */
+const CURRENCIES = await (await fetch("/app/currency-digits.json")).json();
+
+/** The currencies whose minor unit no coin has. */
+const WHOLE_UNIT_CURRENCIES = CURRENCIES.whole_units ?? [];
+
 /**
- * Digits of the minor unit by ISO 4217, where they are not two. Browsers have other figures, such as 0 for IDR.
- * @type {Record<string, number | undefined>}
+ * Digits of the minor unit by ISO 4217. Browsers have other figures, such as 0 for IDR.
+ * @param {string} currency
  */
-const OTHER_DIGITS = await (await fetch("/app/currency-digits.json")).json();
-
-/** The currencies whose minor unit no coin has: `Currency::counts_in_whole_units`. A test compares the two. */
-const IN_WHOLE_UNITS = `
-  AFN ALL AMD AOA ARS BDT CDF COP CRC CZK DOP DZD HUF IDR INR IQD IRR KES KHR KPW KZT LAK LBP LKR MGA
-  MMK MNT MWK NGN NOK NPR PHP PKR RSD RUB SDG SEK SLE SLL SOS SYP THB TWD TZS UAH UYU UZS YER ZWG`;
-
-/** @param {string} currency */
-const digitsOf = currency => OTHER_DIGITS[currency] ?? 2;
+const digitsOf = currency => CURRENCIES[currency] ?? 2;
 
 /**
  * @param {Money} sum
@@ -37,7 +35,10 @@ function written({ amount, currency }, hasZeros, style) {
  * @returns {string}
  */
 export function money(sum) {
-  const text = written(sum, !IN_WHOLE_UNITS.includes(sum.currency), { style: "currency", currency: sum.currency });
+  const text = written(sum, !WHOLE_UNIT_CURRENCIES.includes(sum.currency), {
+    style: "currency",
+    currency: sum.currency,
+  });
   // Prices that are written from right to left would change places in a line of English.
   return text.includes("\u200f") ? `\u2068${text}\u2069` : text;
 }
@@ -48,19 +49,9 @@ export function money(sum) {
  * @returns {string}
  */
 export function roughly({ amount, currency }) {
-  const unit = IN_WHOLE_UNITS.includes(currency) ? 10 ** digitsOf(currency) : 1;
+  const unit = WHOLE_UNIT_CURRENCIES.includes(currency) ? 10 ** digitsOf(currency) : 1;
   return money({ amount: Math.round(amount / unit) * unit, currency });
 }
-
-/**
- * @param {string} decimal whole units, as the node writes them in a sentence
- * @param {string} currency
- * @returns {Money}
- */
-export const fromDecimal = (decimal, currency) => ({
-  amount: Math.round(Number(decimal) * 10 ** digitsOf(currency)),
-  currency,
-});
 
 /**
  * An amount for a field of a form, which {@link readMoney} reads back.

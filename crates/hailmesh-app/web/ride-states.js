@@ -27,11 +27,8 @@ export const isOpen = ride => isSearching(ride) || isUnderWay(ride);
  */
 export const hasFare = ride => Boolean(ride.fare);
 
-/** What a rider's node writes by itself against a bill. The screens say that in their own words. */
-const DECLINES = ["the rider does not agree to this fare", "the items do not make this fare"];
-
 /**
- * What the two people have written against a ride.
+ * What the two people have written against a ride. What a node writes by itself against a bill has a `message`.
  * @param {RideJson | null} ride
  */
-export const objections = ride => (ride?.disputes ?? []).filter(one => one.text && !DECLINES.includes(one.text));
+export const objections = ride => (ride?.disputes ?? []).filter(one => one.text && !one.message);

@@ -1,5 +1,6 @@
 // Generated from docs/openapi.json, which describes each field. Do not edit: run `npm run --prefix .ci/linters schema`.
 
+export type MessageArg = number | boolean | string | MessageArg[] | Money | Message;
 export type Choice = "favourite" | "blocked";
 export type RideJson = RideSummary & {
   asked: number;
@@ -10,6 +11,7 @@ export type RideJson = RideSummary & {
   created: string;
   disputes?: DisputedJson[];
   doubt?: string | null;
+  doubt_message?: Message;
   drop?: Point | null;
   eta_ms?: number | null;
   has_receipt: boolean;
@@ -206,8 +208,20 @@ export interface ApplicationJson {
   plate: string;
 }
 export interface NamedJson {
+  message?: Message;
   name: string;
   text: string;
+}
+export interface Message {
+  args: {
+    [k: string]: MessageArg;
+  };
+  code: string;
+  text: string;
+}
+export interface Money {
+  amount: number;
+  currency: string;
 }
 export interface StickerJson {
   link: string;
@@ -254,10 +268,6 @@ export interface EarnedJson {
   tips: Money;
   total: Money;
 }
-export interface Money {
-  amount: number;
-  currency: string;
-}
 export interface EarnedRideJson {
   claimed: Money;
   created_ms: number;
@@ -291,6 +301,7 @@ export interface ContactJson {
 }
 export interface DisputedJson {
   by: "driver" | "rider";
+  message?: Message;
   text: string;
 }
 export interface Point {
@@ -300,6 +311,7 @@ export interface Point {
 }
 export interface StepJson {
   at: string;
+  message?: Message;
   reason?: string | null;
   state: string;
 }
@@ -536,7 +548,9 @@ export interface VouchedJson {
 export interface RideDetailsJson {
   asking: boolean;
   bill?: BillJson | null;
-  objections: string[];
+  cancel_free_until?: string | null;
+  no_show_fee?: Money | null;
+  objections: Message[];
   out_of_reach: boolean;
   refused: boolean;
   refused_until?: string | null;
@@ -588,6 +602,7 @@ export interface ReceiptJson {
 }
 export interface RouteJson {
   dist_m?: number | null;
+  estimate_ms: number;
   fallback?: Fallback | null;
   line: Point[];
   time_ms?: number | null;
@@ -665,6 +680,7 @@ export interface BoardJson {
 export interface BoardingRefusedEvent {
   at: string;
   id: number;
+  message?: Message;
   name?: string | null;
   reason: string;
   ride_id: string;
@@ -716,6 +732,7 @@ export interface RideEvent {
   at: string;
   cancelled_by?: string | null;
   id: number;
+  message?: Message;
   name?: string | null;
   reason?: string | null;
   ride_id: string;
@@ -727,6 +744,7 @@ export interface FareDisputedEvent {
   at: string;
   doubt: string;
   id: number;
+  message?: Message;
   name?: string | null;
   ride_id: string;
   total: number;
@@ -766,7 +784,11 @@ export interface KeyReplacedEvent {
   type: "key_replaced";
 }
 export interface NoticeEvent {
+  args: {
+    [k: string]: MessageArg;
+  };
   at: string;
+  code: string;
   id: number;
   text: string;
   type: "notice";
@@ -810,6 +832,7 @@ export interface Problem {
   allowed?: string[] | null;
   code: Code;
   detail: string;
+  message?: Message;
   state?: string | null;
   status: number;
   title: string;

@@ -2,7 +2,8 @@
 import { backend } from "./backend.js";
 import { remembered } from "./settings.js";
 
-/** @import { ApplicationJson, CoopJson, EarningsJson, ExplainJson, MapJson, MeJson, MessagesJson, Money, NodeJson, OfferJson, OnlineJson, PaymentJson, PlaceJson, Point, ProfileJson, QuotesJson, RideDetailsJson, RideJson, StateJson } from "./schema.js" */
+/** @import { Refusal } from "./from-node.js" */
+/** @import { ApplicationJson, CoopJson, EarningsJson, ExplainJson, MapJson, MeJson, Message, MessagesJson, Money, NodeJson, OfferJson, OnlineJson, PaymentJson, PlaceJson, Point, ProfileJson, QuotesJson, RideDetailsJson, RideJson, StateJson } from "./schema.js" */
 
 /**
  * @typedef {Point & { name: string }} Place
@@ -13,8 +14,8 @@ import { remembered } from "./settings.js";
  * @property {boolean} gone whether the node has stopped answering
  * @property {string} page a key of the pages in screens.js; empty for the ride itself
  * @property {boolean} menu whether the menu is open
- * @property {string} error why the user's last action has failed
- * @property {string[]} notices what the node has told its user, until the user closes it
+ * @property {Refusal | string} error why the user's last action has failed
+ * @property {Message[]} notices what the node has told its user, until the user closes it
  * @property {boolean} busy whether an action of the user is under way
  * @property {NodeJson | null} node
  * @property {StateJson | null} market

@@ -12,9 +12,9 @@ import { rereadCoop } from "./coop.js";
  * @param {ProfileJson} change
  */
 export async function changeOffer(change) {
-  const [profile, warning] = await callWithWarning("PUT", "/v1/offer?online=false", change);
+  const [profile, warnings] = await callWithWarning("PUT", "/v1/offer?online=false", change);
   assign({ profile });
-  if (change.tariff) assign({ notices: warning ? [warning] : [] });
+  if (change.tariff) assign({ notices: warnings });
   assign({ market: await askNode("GET /v1/state") });
   await rereadCoop();
 }

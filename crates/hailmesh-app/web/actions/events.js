@@ -3,7 +3,7 @@ import { endSession, pause } from "../actions.js";
 import { events } from "../api.js";
 import { isRefusal } from "../client.js";
 import { isOpen } from "../ride-states.js";
-import { isDriver, set, state } from "../store.js";
+import { assign, isDriver, set, state } from "../store.js";
 import { rereadCoop } from "./coop.js";
 import { hearNotice } from "./notices.js";
 import { refresh, refreshSoon } from "./refresh.js";
@@ -38,10 +38,11 @@ function handle(event, asOf) {
   // Events were missed.
   if (!("type" in event)) return refreshSoon();
   lastEventId = event.id;
-  if (event.type === "notice") hearNotice(event.text);
+  if (event.type === "notice") hearNotice(event);
   if (event.id <= asOf) return;
   if (COOP_EVENTS.includes(event.type)) rereadCoop();
   if (REFRESH_EVENTS.includes(event.type)) refreshSoon();
+  if (event.type === "peers" && state.node) assign({ node: { ...state.node, peers: event.peers } });
   // The last peer has gone, or the first is back.
   if (event.type === "peers" && event.peers <= 1) refreshSoon();
 }

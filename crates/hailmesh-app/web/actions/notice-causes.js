@@ -2,53 +2,65 @@
 import { isOpen, isSearching, isUnderWay, objections } from "../ride-states.js";
 import { state } from "../store.js";
 
-/** @typedef {(found: RegExpMatchArray, ageMs: number) => unknown} Cause */
+/** @import { Message } from "../schema.js" */
 
-const isBeforeBoarding = () => isOpen(state.ride) && state.ride?.state !== "in_progress";
+/** @typedef {Record<string, ((ageMs: number, args: Message["args"]) => unknown) | undefined>} Causes by code */
+
+const DEMAND_NOTICE_DISPLAY_MS = 3_600_000;
+
+const never = () => false;
+const duringSearch = () => isSearching(state.ride);
+const duringRide = () => isUnderWay(state.ride);
+const beforeBoarding = () => isOpen(state.ride) && state.ride?.state !== "in_progress";
+/** @type {(ageMs: number, args: Message["args"]) => boolean} */
+const forItsTime = (ageMs, args) => ageMs < Number(args.time_ms);
 
 /**
  * Notices about the ride on the screen, and their causes. Others that name it last as long as it is shown.
- * @type {[RegExp, Cause][]}
+ * @type {Causes}
  */
-const RIDE_NOTICE_CAUSES = [
+const RIDE_NOTICE_CAUSES = {
   // The screens say these themselves.
-  [/has been out of reach|a driver near you refuses|the credential of your driver has been revoked/, () => false],
-  [/cars near you do not answer|and looks for another$/, () => isSearching(state.ride)],
-  [/^your node asks a car for|wrong boarding codes/, isBeforeBoarding],
-  [/says that it has arrived, but/, () => state.ride?.state === "arrived" && !state.ride.cancel_fee?.amount],
-  [/so do not get in/, () => !["in_progress", "completed"].includes(state.ride?.state ?? "")],
-  [/offer goes out in at most (\d+) s/, ([, seconds], age) => age < Number(seconds) * 1000],
-  // It names a button of the ride's own screen.
-  [/s after you boarded/, () => !state.page],
-  [/this ride is about/, () => isUnderWay(state.ride)],
-  // A declined bill matters while another can be sent.
-  [/disputes this ride$/, () => (isOpen(state.ride) ? state.ride?.disputes?.length : objections(state.ride).length)],
-];
+  out_of_reach: never,
+  requests_refused: never,
+  driver_revoked: never,
+  driver_revoked_on_board: never,
 
-/** @type {[RegExp, Cause][]} */
-const OTHER_NOTICE_CAUSES = [
-  [/refuses riders from there for (\d+) min/, ([, minutes], age) => age < Number(minutes) * 60_000],
-  [/^no offer goes out near the home/, () => state.market?.state === "free" && !state.market.offer],
-  [/^riders seem to wait around you/, (_, age) => age < 3_600_000 && !isOpen(state.ride)],
-];
+  cars_silent: duringSearch,
+  left_silent_driver_searching: duringSearch,
+  fare_high: beforeBoarding,
+  boarding_locked: beforeBoarding,
+  arrived_elsewhere: () => state.ride?.state === "arrived" && !state.ride.cancel_fee?.amount,
+  left_other_vehicle: () => !["in_progress", "completed"].includes(state.ride?.state ?? ""),
+  ended_unsigned: forItsTime,
+  // It names a button of the ride's own screen.
+  completed_early: () => !state.page,
+  misstated_billed: duringRide,
+  underpriced: duringRide,
+  // A declined bill matters while another can be sent.
+  disputed: () => (isOpen(state.ride) ? state.ride?.disputes?.length : objections(state.ride).length),
+};
+
+/** @type {Causes} */
+const OTHER_NOTICE_CAUSES = {
+  riders_refused: forItsTime,
+  at_home: () => state.market?.state === "free" && !state.market.offer,
+  demand_suspect: ageMs => ageMs < DEMAND_NOTICE_DISPLAY_MS && !isOpen(state.ride),
+};
 
 /**
  * Whether a notice is about the ride on the screen. That of a search has no name, and a ride changes its name
  * with its car.
- * @param {string} text
+ * @param {Message} notice
  */
-export const isAboutRide = text =>
-  text.startsWith(`${state.ride?.name}: `) ||
-  (!text.endsWith("disputes this ride") && RIDE_NOTICE_CAUSES.some(([pattern]) => pattern.test(text)));
+export const isAboutRide = ({ code, args }) =>
+  ("ride" in args && args.ride === state.ride?.name) || (code !== "disputed" && code in RIDE_NOTICE_CAUSES);
 
 /**
- * @param {string} text
+ * @param {Message} notice
  * @param {number} ageMs
  */
-export function holds(text, ageMs) {
-  for (const [pattern, cause] of isAboutRide(text) ? RIDE_NOTICE_CAUSES : OTHER_NOTICE_CAUSES) {
-    const found = text.match(pattern);
-    if (found) return Boolean(cause(found, ageMs));
-  }
-  return true;
+export function holds(notice, ageMs) {
+  const cause = (isAboutRide(notice) ? RIDE_NOTICE_CAUSES : OTHER_NOTICE_CAUSES)[notice.code];
+  return !cause || Boolean(cause(ageMs, notice.args));
 }

@@ -7,7 +7,7 @@ import { alertUser } from "./alerts.js";
 import { driverOf } from "./drivers.js";
 import { holds, isAboutRide } from "./notice-causes.js";
 
-/** @import { RideJson } from "../schema.js" */
+/** @import { Message, RideJson } from "../schema.js" */
 
 /** So many notices are shown, the latest. */
 const MAX_NOTICES = 3;
@@ -15,28 +15,28 @@ const MAX_NOTICES = 3;
 /** How long a cancellation stays above the driver's next ride. */
 const CANCELLATION_DISPLAY_MS = 30_000;
 
-const MESSAGE_PATTERN = /^(.*): a new message from the (?:rider|driver)$/;
+/** @type {WeakMap<Message, number>} when each notice came */
+const heardAt = new WeakMap();
 
-/** When each notice came. */
-const heardAt = new Map();
-
-/** @param {string} text a notice of the node */
-export function hearNotice(text) {
-  const [isMessage, name] = text.match(MESSAGE_PATTERN) ?? [];
+/** @param {Message} notice */
+export function hearNotice(notice) {
+  const isMessage = notice.code === "new_message";
   if (isMessage) alertUser(t("You have a new message"));
   else if (document.hidden) alertUser(t("Hailmesh has news for you"));
   // The screens of a ride show its messages. One about an earlier ride has only this notice.
-  if (isMessage && name === state.ride?.name) return;
-  const earlier = shownNotices().filter(one => one !== text);
-  for (const old of heardAt.keys()) if (!earlier.includes(old)) heardAt.delete(old);
-  heardAt.set(text, now());
-  set({ notices: [...earlier, text].slice(-MAX_NOTICES) });
+  if (isMessage && notice.args.ride === state.ride?.name) return;
+  const earlier = shownNotices().filter(one => identity(one) !== identity(notice));
+  heardAt.set(notice, now());
+  set({ notices: [...earlier, notice].slice(-MAX_NOTICES) });
 }
 
-export const shownNotices = () => state.notices.filter(text => holds(text, now() - heardAt.get(text)));
+/** @param {Message} notice */
+const identity = ({ code, args }) => JSON.stringify([code, args]);
+
+export const shownNotices = () => state.notices.filter(notice => holds(notice, now() - (heardAt.get(notice) ?? now())));
 
 /** The notices that still matter once the ride on the screen is left behind. */
-export const laterNotices = () => state.notices.filter(text => !isAboutRide(text));
+export const laterNotices = () => state.notices.filter(notice => !isAboutRide(notice));
 
 /** The ride that was last read, whether it had been agreed, and what its user has been alerted to. */
 let last = { id: "", wasAgreed: false, told: new Set() };

@@ -54,7 +54,7 @@ export async function quote() {
   while (from && to && isWanted()) {
     const found = await prices(from, to).catch(error => (error instanceof Refused ? error : null));
     if (!isWanted()) return;
-    if (found instanceof Refused) return set({ to: null, error: found.message });
+    if (found instanceof Refused) return set({ to: null, error: found });
     // A node that does not answer may come back.
     if (found) {
       const { items, explain, currency } = found.answer;

@@ -2,9 +2,10 @@
 import { act, openPage } from "../actions.js";
 import { changeOffer } from "../actions/driver.js";
 import { now } from "../backend.js";
+import { ineligibility } from "../from-node.js";
 import { card, heading, item } from "../parts.js";
 import { qrCode } from "../ride/bank.js";
-import { date, fromNode, hour, t } from "../say.js";
+import { date, hour, t } from "../say.js";
 import { toStart } from "../shell/bar.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
@@ -123,12 +124,13 @@ function willFit(vehicle) {
 function flawWarning({ flaw, vehicle }) {
   if (!flaw || !state.profile || willFit(vehicle)) return null;
   const what = t("Riders do not ask you.");
+  const why = ineligibility(flaw.name) ?? flaw.text;
   if (flaw.name === "outside_band") {
     const change = h("button", { onclick: () => openPage("car") }, t("Change my prices"));
-    return warning(what, fromNode(flaw.text), change);
+    return warning(what, why, change);
   }
-  if (!vehicle) return warning(what, fromNode(flaw.text));
+  if (!vehicle) return warning(what, why);
   const { class: kind, plate, model, colour } = vehicle;
   const restore = () => act(() => changeOffer({ class: kind, vehicle: { plate, model, colour } }));
-  return warning(what, fromNode(flaw.text), h("button", { onclick: restore }, t("Switch back to {plate}", { plate })));
+  return warning(what, why, h("button", { onclick: restore }, t("Switch back to {plate}", { plate })));
 }

@@ -60,7 +60,11 @@ export function problemNote() {
   const problem = state.coop?.problem;
   if (!problem) return null;
   const away = t("The co-op cannot be reached now. The app goes on trying.");
-  return h("p", { class: "caution", role: "status" }, problem.name === "unreachable" ? away : fromNode(problem.text));
+  return h(
+    "p",
+    { class: "caution", role: "status" },
+    problem.name === "unreachable" ? away : fromNode(problem.message),
+  );
 }
 
 export const declinedNote = () =>

@@ -15,11 +15,10 @@ import { h } from "../view.js";
  * @param {RideDetailsJson | null} details
  */
 export function claimPanel(ride, payment, details) {
-  const { claimed, fare, tariff } = ride;
+  const { claimed, fare } = ride;
   if (!claimed || !fare || ride.role !== "rider" || payment?.paid) return null;
   const isNoShow = ride.state === "no_show";
-  const agreed =
-    ride.state === "completed" ? fare.amount : Math.min(fare.amount, isNoShow ? (tariff?.no_show_fee ?? 0) : 0);
+  const agreed = ride.state === "completed" ? fare.amount : (isNoShow && details?.no_show_fee?.amount) || 0;
   const more = { more: money({ ...fare, amount: claimed.amount - agreed }), price: money({ ...fare, amount: agreed }) };
   const agree = () => act(() => agreeToClaim(ride, claimed));
   return h(
@@ -30,7 +29,7 @@ export function claimPanel(ride, payment, details) {
     h("p", null, h("b", null, t("The driver claims {price}. You have not signed that.", { price: money(claimed) }))),
     claimed.amount > agreed &&
       h("p", { class: "caution" }, t("That is {more} more than the {price} that you agreed on.", more)),
-    details?.objections.map(text => h("p", { class: "said caution" }, fromNode(text))),
+    details?.objections.map(objection => h("p", { class: "said caution" }, fromNode(objection))),
     // The node names a sum to pay once it is too late to sign.
     payment &&
       !payment.due &&

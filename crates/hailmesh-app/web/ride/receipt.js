@@ -5,7 +5,7 @@ import { afterRide } from "../coop/choices.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isOpen } from "../ride-states.js";
-import { date, hour, t } from "../say.js";
+import { date, fromNode, hour, t } from "../say.js";
 import { leavePage } from "../shell/bar.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
@@ -84,7 +84,9 @@ function paper({ ride, payment, details, from, to }) {
   const { vehicle } = ride;
   const objections = (ride.disputes ?? [])
     .filter(one => one.text)
-    .map(one => line(one.by === "rider" ? t("The rider says") : t("The driver says"), one.text));
+    .map(one =>
+      line(one.by === "rider" ? t("The rider says") : t("The driver says"), fromNode(one.message ?? one.text)),
+    );
   const settled = details.settled.map(bill =>
     t("A bill of {price} was declined. That is settled.", { price: money(bill) }),
   );

@@ -35,7 +35,7 @@ export function billScreen(ride) {
     sheet: [
       heading("bill", t("The driver asks {price}", { price: money(total) })),
       h("p", null, compared),
-      (all.length ? all : [ride.doubt]).map(text => h("p", { class: "said soft" }, fromNode(text))),
+      (all.length ? all : [ride.doubt_message]).map(objection => h("p", { class: "said soft" }, fromNode(objection))),
       h(
         "div",
         { class: "pair" },

@@ -53,7 +53,7 @@ export const news = () =>
         h(
           "div",
           null,
-          shownNotices().map(text => paragraph(explained(text), { class: "said" })),
+          shownNotices().map(notice => paragraph(explained(notice), { class: "said" })),
         ),
         h("button", { class: "chip", onclick: () => set({ notices: [] }) }, t("Close")),
       ),

@@ -8,7 +8,7 @@ use hailmesh_api::types::{CheckJson, DiagnosticsJson, EventJson, LaggedJson, Nod
 use hailmesh_api::{Code, Problem, Token};
 use hailmesh_market::RideId;
 use hailmesh_node::home::{Home, SMALL_FILE_LIMIT, read_within};
-use hailmesh_types::{Role, plain_text};
+use hailmesh_types::{Message, Role, plain_text};
 use reqwest::header;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -18,10 +18,7 @@ use crate::homes::Homes;
 use crate::output::Output;
 
 /// Timeout of answers that the node does not delay on purpose.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
-
-/// The beginning of the error for a home whose node does not answer.
-const STALE: &str = "the node";
+pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The file `api.json` of a home.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -65,10 +62,15 @@ pub async fn running(homes: &Homes) -> Result<Vec<(Client, NodeJson)>, Failure> 
     let mut running = Vec::new();
     let mut refused = None;
     for home in &candidates {
-        match Client::open(home).await {
+        let opened = match Client::from_home(home) {
+            Ok(client) => client.with_status().await,
+            // No node has started in this home.
+            Err(failure) if failure.exit == Exit::Unreachable && !homes.is_named() => continue,
+            Err(failure) => Err(failure),
+        };
+        match opened {
             Ok(found) => running.push(found),
             Err(failure) if homes.is_named() => return Err(failure),
-            Err(failure) if failure.exit == Exit::Unreachable && !failure.message.starts_with(STALE) => {}
             Err(failure) => refused = Some(failure),
         }
     }
@@ -128,12 +130,15 @@ impl Client {
     /// # Errors
     /// Code 3 when none runs there, 5 when it refuses the token.
     pub async fn open(home: &Path) -> Result<(Self, NodeJson), Failure> {
-        let client = Self::from_home(home)?;
-        match client.get("/v1/node").await {
-            Ok(node) => Ok((client, node)),
+        Self::from_home(home)?.with_status().await
+    }
+
+    async fn with_status(self) -> Result<(Self, NodeJson), Failure> {
+        match self.get("/v1/node").await {
+            Ok(node) => Ok((self, node)),
             // A killed node left the file, and another program uses its port now.
-            Err(failure) if failure.exit == Exit::Unauthorised && !is_locked(home) => {
-                Err(client.gone("another program has taken its port"))
+            Err(failure) if failure.exit == Exit::Unauthorised && !is_locked(&self.home) => {
+                Err(self.gone("another program has taken its port"))
             }
             Err(failure) => Err(failure),
         }
@@ -181,7 +186,7 @@ impl Client {
 
     fn gone(&self, why: &str) -> Failure {
         let (home, pid) = (self.home.display(), self.file.pid);
-        Failure::new(Exit::Unreachable, format!("{STALE} of {home} (process {pid}) does not answer: {why}"))
+        Failure::new(Exit::Unreachable, format!("the node of {home} (process {pid}) does not answer: {why}"))
             .hint("it may have been killed: start it again, and it continues its rides")
     }
 
@@ -211,15 +216,15 @@ impl Client {
                 response.json().await.map(Some).map_err(|error| self.gone(&error.without_url().to_string()))
             }
             404 => Ok(None),
-            _ => Err(refusal(response).await),
+            _ => Err(refusal(response).await.failure),
         }
     }
 
-    fn request(&self, method: reqwest::Method, path: &str) -> reqwest::RequestBuilder {
+    pub(crate) fn request(&self, method: reqwest::Method, path: &str) -> reqwest::RequestBuilder {
         self.http
             .request(method, format!("{}{path}", self.file.url))
             .bearer_auth(self.token.expose())
-            .timeout(PATIENCE)
+            .timeout(REQUEST_TIMEOUT)
     }
 
     async fn send(&self, request: reqwest::RequestBuilder) -> Result<reqwest::Response, Failure> {
@@ -235,10 +240,21 @@ impl Client {
     }
 
     async fn answer<T: DeserializeOwned>(&self, request: reqwest::RequestBuilder) -> Result<T, Failure> {
-        let response = self.granted(request).await?;
+        self.coded_answer(request).await.map_err(|refused| refused.failure)
+    }
+
+    /// The answer to a request, or a failure by whose code the caller can decide.
+    pub(crate) async fn coded_answer<T: DeserializeOwned>(
+        &self,
+        request: reqwest::RequestBuilder,
+    ) -> Result<T, CodedFailure> {
+        let response = self.send(request).await?;
+        if !response.status().is_success() {
+            return Err(refusal(response).await);
+        }
         let bytes = response.bytes().await.map_err(|error| self.gone(&error.without_url().to_string()))?;
-        serde_json::from_slice(&bytes)
-            .map_err(|error| Failure::failed(format!("answer of the node: {error}")))
+        Ok(serde_json::from_slice(&bytes)
+            .map_err(|error| Failure::failed(format!("answer of the node: {error}")))?)
     }
 
     /// GET.
@@ -258,8 +274,16 @@ impl Client {
         path: &str,
         query: &[(&str, String)],
     ) -> Result<T, Failure> {
+        self.answer(self.query_request(path, query)?).await
+    }
+
+    pub(crate) fn query_request(
+        &self,
+        path: &str,
+        query: &[(&str, String)],
+    ) -> Result<reqwest::RequestBuilder, Failure> {
         let url = reqwest::Url::parse_with_params(&self.file.url, query).map_err(Failure::failed)?;
-        self.get(&format!("{path}?{}", url.query().unwrap_or_default())).await
+        Ok(self.request(reqwest::Method::GET, &format!("{path}?{}", url.query().unwrap_or_default())))
     }
 
     /// POST with a JSON body.
@@ -318,7 +342,7 @@ impl Client {
         let request = self
             .request(reqwest::Method::POST, &path)
             .header("idempotency-key", key)
-            .timeout(PATIENCE + wait)
+            .timeout(REQUEST_TIMEOUT + wait)
             .json(body);
         self.answer(request).await
     }
@@ -338,7 +362,7 @@ impl Client {
     /// # Errors
     /// As [`Client::get`].
     pub async fn receipt(&self, ride: &str) -> Result<Vec<u8>, Failure> {
-        self.file_at(&format!("/v1/rides/{ride}/receipt"), "application/octet-stream", PATIENCE).await
+        self.file_at(&format!("/v1/rides/{ride}/receipt"), "application/octet-stream", REQUEST_TIMEOUT).await
     }
 
     /// GET of a file of this media type, which the node makes within this time.
@@ -353,7 +377,7 @@ impl Client {
 
     async fn granted(&self, request: reqwest::RequestBuilder) -> Result<reqwest::Response, Failure> {
         let response = self.send(request).await?;
-        if response.status().is_success() { Ok(response) } else { Err(refusal(response).await) }
+        if response.status().is_success() { Ok(response) } else { Err(refusal(response).await.failure) }
     }
 
     /// Calls `each` with every event until it fails or the node ends.
@@ -438,12 +462,30 @@ impl Frame {
     }
 }
 
+/// A failure, with the code of the node's message; empty without one.
+pub(crate) struct CodedFailure {
+    pub(crate) failure: Failure,
+    pub(crate) code: String,
+}
+
+impl From<Failure> for CodedFailure {
+    fn from(failure: Failure) -> Self {
+        Self { failure, code: String::new() }
+    }
+}
+
 /// The refusal of a node, with its own message.
-async fn refusal(response: reqwest::Response) -> Failure {
+async fn refusal(response: reqwest::Response) -> CodedFailure {
+    #[derive(Deserialize)]
+    struct Document {
+        #[serde(flatten)]
+        problem: Problem,
+        message: Option<Message>,
+    }
     let status = response.status();
     let text = response.text().await.unwrap_or_default();
-    let Ok(problem) = serde_json::from_str::<Problem>(&text) else {
-        return Failure::failed(format!("the node answered {status}"));
+    let Ok(Document { problem, message }) = serde_json::from_str(&text) else {
+        return Failure::failed(format!("the node answered {status}")).into();
     };
     let exit = match problem.code {
         Code::Unauthorised | Code::ScopeMissing | Code::HostNotAllowed | Code::OriginNotAllowed => {
@@ -454,12 +496,13 @@ async fn refusal(response: reqwest::Response) -> Failure {
         _ => Exit::Failed,
     };
     let failure = Failure::new(exit, problem.detail);
-    match problem.code {
+    let failure = match problem.code {
         Code::WrongRole => failure.hint("choose another node with --home DIR"),
         Code::Busy => failure.hint("`hailmesh ride list` shows it"),
         Code::StoreUnavailable => failure.hint("`hailmesh doctor` finds the problem"),
         _ => failure,
-    }
+    };
+    CodedFailure { failure, code: message.map(|message| message.code).unwrap_or_default() }
 }
 
 #[cfg(test)]

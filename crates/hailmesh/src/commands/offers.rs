@@ -11,7 +11,7 @@ use crate::homes::Homes;
 use crate::output::{self, Output};
 
 /// How often `--watch` checks the offers.
-const PERIOD: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) async fn run(homes: &Homes, args: &OffersArgs, out: Output) -> Result<Exit, Failure> {
     let node = client::find(homes, Pick::Rider, out).await?;
@@ -28,18 +28,18 @@ pub(super) async fn run(homes: &Homes, args: &OffersArgs, out: Output) -> Result
     if let Some(seats) = args.seats {
         query.push(("seats", seats.to_string()));
     }
-    let offers = node.query("/v1/offers", &query).await;
-    let mut offers: OffersJson = offers.map_err(|failure| {
-        if args.near.is_none() && failure.message.starts_with("near:") {
+    let offers = node.coded_answer(node.query_request("/v1/offers", &query)?).await;
+    let mut offers: OffersJson = offers.map_err(|refused| {
+        if refused.code == "no_position" {
             return Failure::usage("this node has no position yet: add --near LAT,LON");
         }
-        failure
+        refused.failure
     })?;
     print(&offers, out)?;
     if !args.watch {
         return Ok(Exit::Ok);
     }
-    let mut ticks = tokio::time::interval(PERIOD);
+    let mut ticks = tokio::time::interval(POLL_INTERVAL);
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         ticks.tick().await;

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::io::{self, IsTerminal as _};
 use std::path::Path;
 
-use hailmesh_api::NAMED_ON_THE_WAY;
 use hailmesh_api::types::{
     BoardJson, CompleteJson, CounterJson, DisputeJson, DoneJson, EnRouteJson, NextJson, RateJson,
     RideDetailsJson, RideJson, RideSummary, RidesJson, VehicleJson, WantedJson,
@@ -15,10 +14,10 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::here::position;
-use super::select_ride::{self, Found};
+use super::select_ride::{self, SelectedRide};
 use super::{notes, quote, request, show, verify};
 use crate::cli::{ListArgs, RideAction, RideIdArg};
-use crate::client::{self, Client};
+use crate::client::{self, Client, CodedFailure};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
@@ -190,7 +189,12 @@ async fn act(
     act_on(&select_ride::find(homes, ride.ride.as_deref(), action).await?, action, body, out).await
 }
 
-async fn act_on(found: &Found, action: &str, body: &impl Serialize, out: Output) -> Result<(), Failure> {
+async fn act_on(
+    found: &SelectedRide,
+    action: &str,
+    body: &impl Serialize,
+    out: Output,
+) -> Result<(), Failure> {
     let after: RideJson = post(found, action, body).await?;
     if out.json {
         out.document(&after)?;
@@ -237,7 +241,6 @@ async fn accept(homes: &Homes, ride: &RideIdArg, total: Option<&str>, out: Outpu
     if let Some(bill) = claim.or(before.total.as_ref()).filter(|_| before.summary.role() == Some(Role::Rider))
     {
         let Some(total) = total else {
-            let sum = output::money(bill).replace(' ', "");
             let is_more = before.summary.fare.as_ref().is_none_or(|fare| bill.amount > fare.amount);
             if (is_more || claim.is_some()) && io::stdin().is_terminal() {
                 let objections = objections(&before, &details(&found.node, &found.ride.ride_id).await);
@@ -249,13 +252,7 @@ async fn accept(homes: &Homes, ride: &RideIdArg, total: Option<&str>, out: Outpu
                 }
                 action = format!("accept?total={}", bill.amount);
             }
-            return act_on(&found, &action, &json!({}), out).await.map_err(|refused| {
-                if refused.message.contains("name the total") {
-                    Failure::usage(format!("{}: add --total {sum}", refused.message))
-                } else {
-                    refused
-                }
-            });
+            return act_on(&found, &action, &json!({}), out).await;
         };
         let total = Money::read(total, bill.currency.parse().ok())
             .map_err(|error| Failure::usage(error.to_string()))?;
@@ -283,7 +280,7 @@ pub(super) fn objections(ride: &RideJson, details: &RideDetailsJson) -> Vec<Stri
     if details.objections.is_empty() {
         ride.doubt.iter().cloned().collect()
     } else {
-        details.objections.clone()
+        details.objections.iter().map(ToString::to_string).collect()
     }
 }
 
@@ -325,12 +322,13 @@ async fn counter(homes: &Homes, ride: &RideIdArg, fare: &str, out: Output) -> Re
 }
 
 /// Sends an action. A refusal names the ride as its user does, and says the next step.
-async fn post(found: &Found, action: &str, body: &impl Serialize) -> Result<RideJson, Failure> {
-    let Found { node, ride } = found;
+async fn post(found: &SelectedRide, action: &str, body: &impl Serialize) -> Result<RideJson, Failure> {
+    let SelectedRide { node, ride } = found;
     let path = format!("/v1/rides/{}", ride.ride_id);
-    let refused = match node.post(&format!("{path}/{action}"), body).await {
+    let request = node.request(reqwest::Method::POST, &format!("{path}/{action}")).json(body);
+    let (refused, code) = match node.coded_answer(request).await {
         Ok(after) => return Ok(after),
-        Err(failure) => node.named(failure).await,
+        Err(CodedFailure { failure, code }) => (node.named(failure).await, code),
     };
     if refused.exit != Exit::Failed || refused.hint.is_some() {
         return Err(refused);
@@ -340,6 +338,12 @@ async fn post(found: &Found, action: &str, body: &impl Serialize) -> Result<Ride
         return Err(refused);
     }
     let Ok(now) = node.get::<RideJson>(&path).await else { return Err(refused) };
+    if matches!(code.as_str(), "several_bills" | "claim_needs_total")
+        && let Some(bill) = now.summary.claimed.as_ref().or(now.total.as_ref())
+    {
+        let sum = output::money(bill).replace(' ', "");
+        return Err(Failure::usage(format!("{}: add --total {sum}", refused.message)));
+    }
     if action == "board" && select_ride::fits("board", &now.summary) {
         return Err(refused.hint("ask the rider for the code again"));
     }
@@ -416,7 +420,7 @@ async fn cancel(homes: &Homes, ride: &RideIdArg, agreed: Option<&str>, out: Outp
 
 /// Shows the rider's position to the driver, or stops doing so without a position.
 async fn share(homes: &Homes, ride: &RideIdArg, at: Option<Place>, out: Output) -> Result<(), Failure> {
-    let Found { node, ride } = select_ride::find(homes, ride.ride.as_deref(), "share").await?;
+    let SelectedRide { node, ride } = select_ride::find(homes, ride.ride.as_deref(), "share").await?;
     let _: DoneJson = match at {
         Some(at) => node.put("/v1/position", &position(at, Some(true))).await?,
         None => node.delete("/v1/position").await?,
@@ -437,7 +441,7 @@ async fn share(homes: &Homes, ride: &RideIdArg, at: Option<Place>, out: Output) 
 }
 
 async fn receipt(homes: &Homes, ride: &RideIdArg, file: Option<&Path>, out: Output) -> Result<(), Failure> {
-    let Found { node, ride } = select_ride::find(homes, ride.ride.as_deref(), "receipt").await?;
+    let SelectedRide { node, ride } = select_ride::find(homes, ride.ride.as_deref(), "receipt").await?;
     let bytes = node.receipt(&ride.ride_id).await?;
     if let Some(path) = file {
         std::fs::write(path, &bytes)
@@ -502,6 +506,11 @@ pub(super) fn wanted(wanted: &WantedJson) -> String {
 
 /// The next step of the user, with its command.
 pub(super) fn next_step(ride: &RideJson) -> Option<String> {
+    next_step_of(ride, ride.drop.is_some())
+}
+
+/// The same for a ride whose places may be hidden.
+pub(super) fn next_step_of(ride: &RideJson, has_destination: bool) -> Option<String> {
     let NextJson { action, text } = ride.next.as_ref()?;
     let name = called(&ride.summary);
     let bill = ride.total.as_ref().map(|total| output::money(total).replace(' ', ""));
@@ -524,7 +533,7 @@ pub(super) fn next_step(ride: &RideJson) -> Option<String> {
             format!("{text}: `hailmesh ride complete` without extras, or with `--discount MONEY`")
         }
         // Only the driver knows how far a ride without a destination went.
-        (Some("complete"), None) if text.ends_with(NAMED_ON_THE_WAY) => {
+        (Some("complete"), None) if !has_destination => {
             format!("{text}, then `hailmesh ride complete --distance DISTANCE`, such as 2.4km")
         }
         (Some("accept"), None) => {

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use figment::value::{Dict, Value};
-use hailmesh_node::config::{self, ConfigError, Loaded, WHOLE_NUMBER};
+use hailmesh_node::config::{self, ConfigError, Loaded};
 
 use crate::cli::{DriverArgs, Global, RiderArgs};
 use crate::exit::Failure;
@@ -13,14 +13,23 @@ use crate::homes::Homes;
 pub(super) fn load(global: &Global, homes: &Homes, home: &Path, flags: Dict) -> Result<Loaded, Failure> {
     let shared = homes.shared_config(home);
     let file = global.config.as_deref().or(shared.as_deref());
+    let given = Value::from(flags.clone());
     config::load(home, file, flags).map_err(|error| match &error {
-        ConfigError::Value { origin, allowed, .. }
-            if origin.starts_with("flag") && allowed.ends_with(WHOLE_NUMBER) =>
+        ConfigError::Value { key, value, .. }
+            if given.find_ref(key).is_some() && is_whole_price(key, value) =>
         {
             Failure::usage(error.to_string())
         }
         _ => error.into(),
     })
+}
+
+/// Whether this is a price without a decimal point that only its currency can have made wrong, such as `3` for USD.
+fn is_whole_price(key: &str, value: &str) -> bool {
+    const PRICE_NAMES: [&str; 7] =
+        ["base", "per_km", "per_min", "minimum", "wait_per_min", "cancel_fee", "no_show_fee"];
+    let name = key.strip_prefix("driver.tariff.").filter(|name| PRICE_NAMES.contains(name));
+    name.is_some() && value.trim().replace('_', "").parse::<u32>().is_ok()
 }
 
 /// The flags of all commands.

@@ -9,17 +9,17 @@ use hailmesh_wire::RideState;
 use super::ride::{
     called, cost, details, eta, next_step, objections, refusal, state, state_in_words, vehicle, wanted,
 };
-use super::select_ride::Found;
+use super::select_ride::SelectedRide;
 use super::{drivers, notes};
 use crate::exit::{Exit, Failure};
 use crate::output::{self, Output};
 use crate::signals::Signals;
 
 /// How often `watch` looks at the ride.
-const PERIOD: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Prints a ride as text or JSON.
-pub(super) async fn run(found: &Found, out: Output) -> Result<(), Failure> {
+pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure> {
     let ride: &RideJson = &found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
     let (messages, payment) = notes::of(found).await.unzip();
     let driver = match ride.summary.role() {
@@ -142,7 +142,7 @@ fn items(bill: &BillJson) -> Option<String> {
 }
 
 /// That the driver of a rider's ride is revoked, or that this node is the one that is cut off.
-async fn warning(found: &Found, ride: &RideJson) -> Option<&'static str> {
+async fn warning(found: &SelectedRide, ride: &RideJson) -> Option<&'static str> {
     let summary = Some(&ride.summary).filter(|summary| summary.is_open())?;
     if summary.role() == Some(Role::Rider)
         && drivers::of_ride(&found.node, &summary.ride_id).await.is_some_and(|driver| driver.revoked)
@@ -188,9 +188,9 @@ fn silence(ride: &RideJson) -> Option<&'static str> {
 }
 
 /// Prints a line for every change of a ride until it is over.
-pub(super) async fn watch(found: &Found, out: Output) -> Result<Exit, Failure> {
+pub(super) async fn watch(found: &SelectedRide, out: Output) -> Result<Exit, Failure> {
     let mut stop = Signals::new()?;
-    let mut ticks = tokio::time::interval(PERIOD);
+    let mut ticks = tokio::time::interval(POLL_INTERVAL);
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut before = String::new();
     loop {
@@ -210,7 +210,14 @@ pub(super) async fn watch(found: &Found, out: Output) -> Result<Exit, Failure> {
         line.extend(fare.map(|fare| format!(", for {}", output::money(fare))));
         line.extend(arrival(&ride).map(|arrival| format!("; {arrival}")));
         let details = details(&found.node, &found.ride.ride_id).await;
-        line.extend(details.objections.iter().chain(&refusal(&details)).map(|text| format!("\n{text}")));
+        line.extend(
+            details
+                .objections
+                .iter()
+                .map(ToString::to_string)
+                .chain(refusal(&details))
+                .map(|text| format!("\n{text}")),
+        );
         line.extend(warning(found, &ride).await.map(|warning| format!("\n{warning}")));
         line.extend(silence(&ride).map(|silence| format!("\n{silence}")));
         line.extend(next_step(&ride).map(|next| format!("\nnext: {next}")));

@@ -18,6 +18,7 @@ const DIRECTION: [(&str, &[&str]); 23] = [
         "hailmesh-office",
         &[
             "hailmesh-api",
+            "hailmesh-app",
             "hailmesh-coop",
             "hailmesh-node",
             "hailmesh-region",
@@ -47,11 +48,22 @@ const DIRECTION: [(&str, &[&str]); 23] = [
         "hailmesh-region",
         &["hailmesh-osm", "hailmesh-places", "hailmesh-roads", "hailmesh-rt", "hailmesh-types"],
     ),
-    ("hailmesh-account", &[]),
+    (
+        "hailmesh-account",
+        &[
+            "hailmesh-coop",
+            "hailmesh-node",
+            "hailmesh-pay",
+            "hailmesh-region",
+            "hailmesh-rt",
+            "hailmesh-types",
+        ],
+    ),
     ("hailmesh-app", &[]),
     (
         "hailmesh-api",
         &[
+            "hailmesh-account",
             "hailmesh-app",
             "hailmesh-coop",
             "hailmesh-node",
@@ -64,6 +76,7 @@ const DIRECTION: [(&str, &[&str]); 23] = [
     (
         "hailmesh-web",
         &[
+            "hailmesh-account",
             "hailmesh-api",
             "hailmesh-coop",
             "hailmesh-node",
@@ -95,6 +108,7 @@ const DIRECTION: [(&str, &[&str]); 23] = [
     (
         "hailmesh",
         &[
+            "hailmesh-account",
             "hailmesh-api",
             "hailmesh-coop",
             "hailmesh-office",
@@ -200,6 +214,23 @@ fn pure_crates_reach_no_network_no_runtime_and_no_database() {
         }
     }
     assert!(seen >= 3, "found only {seen} of the pure crates {PURE:?}");
+    violations.assert_none();
+}
+
+#[test]
+fn the_account_uses_no_http_library() {
+    let metadata = metadata();
+    let manifest = manifest_of(&metadata, "hailmesh-account");
+    let mut violations = Violations::default();
+    for (number, line) in manifest.lines() {
+        if ["axum", "http", "hyper", "reqwest", "tower", "utoipa"].iter().any(|name| line.starts_with(name)) {
+            violations.add(
+                &manifest.path,
+                number,
+                "HTTP belongs in hailmesh-api, or behind `OfficeTransport`",
+            );
+        }
+    }
     violations.assert_none();
 }
 

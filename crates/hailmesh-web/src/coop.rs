@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use hailmesh_api::{Http, HttpAnswer, Joined, Storage};
+use hailmesh_account::{HttpAnswer, Joined, OfficeTransport, Storage};
 use js_sys::{Array, Uint8Array};
 use send_wrapper::SendWrapper;
 use wasm_bindgen::prelude::{JsCast as _, JsValue, wasm_bindgen};
@@ -38,14 +38,14 @@ pub(crate) fn join(office: &Office, storage: Arc<dyn Storage>) -> Result<Option<
         None if linked.is_some() => Err("this site serves no co-op".to_owned()),
         None => Ok(None),
     };
-    // The first round tells the user of a refused profile.
+    // The first sync tells the user of a refused profile.
     Ok(if known.is_some() { joined.ok().flatten().or(known) } else { joined? })
 }
 
 #[derive(Debug)]
 pub(crate) struct Fetch(pub(crate) SendWrapper<Office>);
 
-impl Http for Fetch {
+impl OfficeTransport for Fetch {
     fn call(&self, url: String, body: Option<String>) -> BoxFuture<'static, HttpAnswer> {
         let office = Office::clone(&self.0);
         Box::pin(SendWrapper::new(async move {

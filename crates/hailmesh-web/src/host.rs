@@ -4,7 +4,7 @@
 use std::io;
 use std::time::Duration;
 
-use hailmesh_api::Storage;
+use hailmesh_account::Storage;
 use hailmesh_store::{Change, Error, KeyValue, Reply};
 use js_sys::{Array, Promise, Uint8Array};
 use send_wrapper::SendWrapper;

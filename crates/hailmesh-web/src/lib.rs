@@ -7,16 +7,17 @@ mod coop;
 mod host;
 mod log;
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use axum::body::Body;
 use axum::http::{HeaderValue, Request, header};
 use futures::StreamExt as _;
-use hailmesh_api::{Coop, Embedded, Joined, SavedOffer, Setup, Storage, Token, apply_profile};
+use hailmesh_account::{Account, AccountSetup, Coop, Joined, Storage};
+use hailmesh_api::{Embedded, Token};
 use hailmesh_node::config::Settings;
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::market::Role;
-use hailmesh_node::{Node, NodeConfig, NodeHandle};
+use hailmesh_node::{Node, NodeConfig};
 use hailmesh_region::{Pack, Region};
 use hailmesh_store::Store;
 use js_sys::Uint8Array;
@@ -41,10 +42,9 @@ fn use_site_time() {
 #[wasm_bindgen]
 #[derive(Debug)]
 pub struct WebNode {
-    node: NodeHandle,
+    account: Account,
     api: Embedded,
     authorisation: HeaderValue,
-    coop: Option<Arc<Coop>>,
 }
 
 #[wasm_bindgen]
@@ -72,39 +72,37 @@ impl WebNode {
         let mut settings: Settings = serde_json::from_str(settings)?;
         let documents: Arc<dyn Storage> = Arc::new(Documents::of(home.clone()));
         let identity = IdentityKey::from_seed(secret.try_into()?);
-        let coop =
-            Joined::read(Arc::clone(&documents)).map_err(|error| JsError::new(&error))?.map(|joined| {
-                apply_profile(joined.profile(), &mut settings, |_| false);
-                let known = &mut settings.network.bootstrap;
-                let relays = joined.profile().relays_for(true).filter(|relay| !known.contains(relay));
-                known.extend(relays.cloned().collect::<Vec<_>>());
-                let http = Box::new(Fetch(SendWrapper::new(office)));
-                Arc::new(Coop::new(joined, identity.signing_key().clone(), Arc::clone(&documents), http))
-            });
+        let joined = Joined::read(Arc::clone(&documents)).map_err(|error| JsError::new(&error))?;
+        let fetch = Box::new(Fetch(SendWrapper::new(office)));
+        let coop = joined
+            .map(|joined| Coop::new(joined, identity.signing_key().clone(), Arc::clone(&documents), fetch));
+        let role = Some(if is_driver { Role::Driver } else { Role::Rider });
+        let map = Arc::new(OnceLock::<Region>::new());
+        let setup = AccountSetup::read(
+            role,
+            documents,
+            coop,
+            Arc::<OnceLock<Region>>::clone(&map),
+            &mut settings,
+            |_| false,
+        );
+        let setup = setup.map_err(|error| JsError::new(&error))?;
         let token = Token::random()?;
         let authorisation = format!("Bearer {}", token.expose()).try_into()?;
-        let mut setup = Setup::new(token, HOST);
-        if is_driver {
-            let saved = SavedOffer::read(Arc::clone(&documents), &mut settings.driver, |_| false);
-            setup.saved_offer = Some(saved.map_err(|error| JsError::new(&error))?);
-            setup.profile = Some(settings.driver.profile()?);
-        }
-        setup.rider = settings.rider.clone();
-        setup.storage = Some(documents);
-        setup.coop.clone_from(&coop);
-        let role = if is_driver { Role::Driver } else { Role::Rider };
+        let rider = settings.rider.clone();
         let store = Store::open_key_value(Box::new(Journal::of(home)), &identity.public()).await?;
-        let config = NodeConfig { identity, ..NodeConfig::ephemeral(Some(role), settings)? };
+        let config = NodeConfig { identity, ..NodeConfig::ephemeral(role, settings)? };
         let (node, _task) = Node::start_in_browser(config, store).await?;
-        let api = Embedded::start(node.clone(), setup, None, CancellationToken::new());
-        Ok(Self { node, api, authorisation, coop })
+        let account = Account::start(node, setup, CancellationToken::new());
+        let api = Embedded::new(account.clone(), map, token, HOST, rider);
+        Ok(Self { account, api, authorisation })
     }
 
     /// The SHA-256 that the co-op's profile names for the map: empty if it names none, and none without a co-op.
     #[wasm_bindgen(js_name = mapHash)]
     #[must_use]
     pub fn map_hash(&self) -> Option<String> {
-        Some(self.coop.as_ref()?.profile().map.map(|map| map.pack.to_string()).unwrap_or_default())
+        Some(self.account.coop()?.profile().map.map(|map| map.pack.to_string()).unwrap_or_default())
     }
 
     /// Answers a request to the API, whose headers come as names and values in turn.
@@ -155,7 +153,7 @@ impl WebNode {
     /// When it is no address.
     #[wasm_bindgen(js_name = addRelay)]
     pub async fn add_relay(&self, address: &str) -> Result<(), JsError> {
-        Ok(self.node.add_peer(address.parse()?).await?)
+        Ok(self.account.node().add_peer(address.parse()?).await?)
     }
 
     /// Makes all connections anew, after the page has slept.
@@ -163,6 +161,6 @@ impl WebNode {
     /// # Errors
     /// When the node has ended.
     pub async fn reconnect(&self) -> Result<(), JsError> {
-        Ok(self.node.reconnect().await?)
+        Ok(self.account.node().reconnect().await?)
     }
 }

@@ -4,11 +4,11 @@ use std::error::Error as _;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use hailmesh_api::{Http, HttpAnswer};
+use hailmesh_account::{HttpAnswer, OfficeTransport};
 use hailmesh_coop::ANSWER_BYTES_MAX;
 
 /// How long a connection may take to open, or stay silent.
-const SILENCE: Duration = Duration::from_secs(20);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Trusts the root certificates of the system, or those that `SSL_CERT_FILE` names.
 #[derive(Debug, Clone, Copy)]
@@ -17,7 +17,7 @@ pub(crate) struct OfficeClient;
 impl OfficeClient {
     /// The head of an answer.
     pub(crate) async fn send(url: &str, body: Option<String>) -> Result<reqwest::Response, String> {
-        let builder = reqwest::Client::builder().connect_timeout(SILENCE).read_timeout(SILENCE);
+        let builder = reqwest::Client::builder().connect_timeout(IDLE_TIMEOUT).read_timeout(IDLE_TIMEOUT);
         let builder = builder.redirect(reqwest::redirect::Policy::none());
         // Plain HTTP is for this machine only, which may have no root certificates.
         let builder = if url.starts_with("http:") { builder.no_proxy().tls_certs_only([]) } else { builder };
@@ -33,7 +33,7 @@ pub(crate) fn cause(error: reqwest::Error) -> String {
         .map_or_else(|| error.to_string(), ToString::to_string)
 }
 
-impl Http for OfficeClient {
+impl OfficeTransport for OfficeClient {
     fn call(&self, url: String, body: Option<String>) -> BoxFuture<'static, HttpAnswer> {
         Box::pin(async move {
             let (mut answer, mut bytes) = (Self::send(&url, body).await?, Vec::new());

@@ -4,6 +4,7 @@
 //! * `fleet`: fifty drivers enrol (1), and two are revoked (2).
 //! * `refusals`: each wrong profile, credential, vehicle and price has its own error (3).
 //! * `outage`: rides go on without the co-op's machine (4); its sign-in and its logs (6).
+//! * `headless`: a member's node without its API.
 //! * `maps`: a new map waits for the next profile.
 //! * `faults`: a revocation under a full disk, a wrong clock and a restore.
 //! * `health`, `backups`: what an operator is told, and what it keeps.
@@ -12,6 +13,7 @@
 mod backups;
 mod faults;
 mod fleet;
+mod headless;
 mod health;
 mod maps;
 mod office;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use hailmesh_api::SavedOffer;
+use hailmesh_account::SavedOffer;
 use hailmesh_node::config::{DriverSettings, Loaded, example_toml};
 use hailmesh_node::home::{Existing, Home, OFFER_FILE, write_private};
 use serde_json::json;
@@ -79,6 +79,6 @@ fn in_force(loaded: &Loaded, dir: &Path) -> Result<Vec<(&'static str, String, St
 /// The settings of a driver with its last offer applied.
 fn offer_in_force(loaded: &Loaded, dir: &Path) -> Result<(DriverSettings, SavedOffer), Failure> {
     let mut driver = loaded.settings.driver.clone();
-    let saved = SavedOffer::open(dir.join(OFFER_FILE), &mut driver, |key| loaded.is_said(key));
+    let saved = SavedOffer::open(&dir.join(OFFER_FILE), &mut driver, |key| loaded.is_said(key));
     Ok((driver, saved.map_err(|error| Failure::new(Exit::BadConfig, error))?))
 }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use hailmesh_api::{Http as _, Joined, folder};
+use hailmesh_account::{Joined, OfficeTransport as _, folder};
 use hailmesh_coop::{Link, MAP_PATH, NEWS_PATH, News};
 use hailmesh_node::home::Home;
 use hailmesh_types::{FileLimit, Hash};
@@ -17,7 +17,7 @@ use crate::office_client::{OfficeClient, cause};
 use crate::output::{self, Output};
 
 /// The largest map that is downloaded.
-const MAP_LIMIT: FileLimit = FileLimit::mib(1_024);
+const MAP_FILE_LIMIT: FileLimit = FileLimit::mib(1_024);
 
 pub(super) async fn run(homes: &Homes, args: &JoinArgs, out: Output) -> Result<Exit, Failure> {
     let Some(link) = &args.link else { return leave(homes, out) };
@@ -89,7 +89,7 @@ async fn download(url: &str, hash: Hash, target: &Path, out: Output) -> Result<(
         let (mut file, mut size) = (tokio::fs::File::create(&part).await?, 0);
         while let Some(piece) = answer.chunk().await.map_err(cause)? {
             size += piece.len() as u64;
-            MAP_LIMIT.check(size)?;
+            MAP_FILE_LIMIT.check(size)?;
             file.write_all(&piece).await?;
         }
         file.flush().await?;

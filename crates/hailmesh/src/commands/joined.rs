@@ -1,10 +1,9 @@
 //! What a co-op means for a node that starts: one that its user has joined, or the one that it hosts.
 
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use axum::Router;
-use hailmesh_api::{Coop, Joined, apply_profile, folder};
+use hailmesh_account::{Coop, Joined, apply_profile, folder};
 use hailmesh_coop::{Profile, Sealed};
 use hailmesh_node::NodeHandle;
 use hailmesh_node::config::{Loaded, Settings};
@@ -32,7 +31,9 @@ pub(super) struct Hosted {
 impl Hosted {
     pub(super) fn apply(&self, settings: &mut Settings, loaded: &Loaded) -> Result<(), Failure> {
         let sealed = self.profile.borrow();
-        apply(&sealed.accept(&sealed.signer, None).map_err(Failure::failed)?, settings, loaded)?;
+        let profile = sealed.accept(&sealed.signer, None).map_err(Failure::failed)?;
+        check_network(&profile, settings, loaded)?;
+        apply_profile(&profile, settings, |key| loaded.is_said(key));
         if !loaded.is_said("network.listen") && !self.listen.is_empty() {
             settings.network.listen.clone_from(&self.listen);
         }
@@ -41,22 +42,17 @@ impl Hosted {
     }
 }
 
-/// The co-op that the user has joined, if any, with its profile applied to the settings.
-pub(super) fn follow(
-    homes: &Homes,
-    settings: &mut Settings,
-    loaded: &Loaded,
-) -> Result<Option<Joined>, Failure> {
+/// The co-op that the user has joined, if any.
+pub(super) fn read(homes: &Homes, settings: &Settings, loaded: &Loaded) -> Result<Option<Joined>, Failure> {
     let read = Joined::read(folder(homes.shared()));
     let read = read
         .map_err(|error| Failure::new(Exit::BadConfig, error).hint("`hailmesh join LINK` writes it anew"));
     let Some(joined) = read? else { return Ok(None) };
-    apply(joined.profile(), settings, loaded)?;
-    settings.network.bootstrap.extend(joined.profile().relays_for(false).cloned());
+    check_network(joined.profile(), settings, loaded)?;
     Ok(Some(joined))
 }
 
-fn apply(profile: &Profile, settings: &mut Settings, loaded: &Loaded) -> Result<(), Failure> {
+fn check_network(profile: &Profile, settings: &Settings, loaded: &Loaded) -> Result<(), Failure> {
     if loaded.is_said("network.name") && settings.network.name != profile.network.as_str() {
         let (named, own) = (&settings.network.name, &profile.network);
         return Err(Failure::new(
@@ -65,11 +61,10 @@ fn apply(profile: &Profile, settings: &mut Settings, loaded: &Loaded) -> Result<
         )
         .hint("leave the name out, or leave the co-op with `hailmesh join --leave`"));
     }
-    apply_profile(profile, settings, |key| loaded.is_said(key));
     Ok(())
 }
 
-/// What the API of this node needs to follow the co-op.
-pub(super) fn client(joined: Joined, identity: &IdentityKey, home: &Home) -> Arc<Coop> {
-    Arc::new(Coop::new(joined, identity.signing_key().clone(), folder(home.dir()), Box::new(OfficeClient)))
+/// What the account of this node needs to follow the co-op.
+pub(super) fn client(joined: Joined, identity: &IdentityKey, home: &Home) -> Coop {
+    Coop::new(joined, identity.signing_key().clone(), folder(home.dir()), Box::new(OfficeClient))
 }

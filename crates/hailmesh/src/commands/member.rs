@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use hailmesh_api::types::{CoopJson, EnrolmentJson, FaresJson, MemberJson, Money};
+use hailmesh_coop::MemberState;
 use serde_json::json;
 
 use super::app::drawn;
@@ -13,7 +14,7 @@ use crate::homes::Homes;
 use crate::output::{self, Output};
 
 /// How often `enrol --wait` looks at the node.
-const LOOK: Duration = Duration::from_millis(500);
+const ENROLMENT_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 async fn coop_of(node: &Client) -> Result<CoopJson, Failure> {
     node.get("/v1/coop")
@@ -35,12 +36,14 @@ pub(super) async fn enrol(homes: &Homes, args: EnrolArgs, out: Output) -> Result
             out.remark(format!("show the clerk your papers and the code {code}"));
             shown = Some(code);
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(ENROLMENT_POLL_INTERVAL).await;
         coop = coop_of(&node).await?;
     }
     print(&coop, out)?;
     let is_decided = |member: &MemberJson| member.application.is_none();
-    let is_declined = coop.member.is_some_and(|it| is_decided(&it) && (it.state != "member" || it.declined));
+    let is_declined = coop
+        .member
+        .is_some_and(|it| is_decided(&it) && (it.state() != Some(MemberState::Member) || it.declined));
     Ok(if is_declined { Exit::Failed } else { Exit::Ok })
 }
 
@@ -78,7 +81,7 @@ fn print(coop: &CoopJson, out: Output) -> Result<(), Failure> {
     add("problem", coop.problem.as_ref().map(|problem| problem.text.clone()));
     let Some(member) = &coop.member else { return output::fields(out, lines) };
     let day = |time: &String| time.chars().take(10).collect::<String>();
-    let status = if member.state == "stranger" { "not a member" } else { &member.state };
+    let status = if member.state() == Some(MemberState::Stranger) { "not a member" } else { &member.state };
     add("status", Some(status.to_owned()));
     add("reason", member.reason.as_deref().map(output::theirs));
     add("name", member.name.as_deref().map(output::theirs));
@@ -98,7 +101,7 @@ fn print(coop: &CoopJson, out: Output) -> Result<(), Failure> {
             out.remark("your node sends the application when it can; `hailmesh member` shows its code")
         }
         (None, Some(sticker)) => out.picture(&drawn(&sticker.qr)),
-        (None, None) if member.state == "stranger" => {
+        (None, None) if member.state() == Some(MemberState::Stranger) => {
             out.remark("next: hailmesh enrol --name NAME --licence NUMBER --plate PLATE");
         }
         (None, None) => {}

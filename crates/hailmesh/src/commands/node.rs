@@ -8,25 +8,25 @@ use std::time::{Duration, Instant};
 
 use figment::value::Dict;
 use futures::future::OptionFuture;
+use hailmesh_account::{Account, AccountSetup, Coop, MapFiles, folder};
 use hailmesh_api::types::RideJson;
-use hailmesh_api::{
-    ApiConfig, Coop, PublicAddress, SavedOffer, ServeError, Server, Token, numbered_event, profile_json,
-};
+use hailmesh_api::{ApiConfig, PublicAddress, ServeError, Server, Token, profile_json, update_event};
 use hailmesh_market::{Command, RideView, Role};
 use hailmesh_node::config::{Loaded, Settings};
 use hailmesh_node::home::{
     Existing, Home, HomeLock, SMALL_FILE_LIMIT, check_private, read_within, write_private,
 };
 use hailmesh_node::keys::IdentityKey;
-use hailmesh_node::{EventItem, Finding, Node, NodeConfig, NodeHandle, StartError};
+use hailmesh_node::{EventItem, Finding, Node, NodeConfig, NodeHandle, NodeUpdate, StartError};
 use hailmesh_site::Site;
 use hailmesh_types::{Place, Private, plain_text};
 use hailmesh_wire::RideState;
 use prometheus_client::registry::Registry;
+use tokio_util::sync::CancellationToken;
 
 use super::health::{Monitor, Subjects};
 pub(super) use super::joined::Hosted;
-use super::ride::{called, next_step, state};
+use super::ride::{called, next_step_of, state};
 use super::{app, events, joined, offer, passphrase, settings, site};
 use crate::cli::web::WebArgs;
 use crate::cli::{DriverArgs, Global, RiderArgs, RoleArg};
@@ -39,9 +39,9 @@ use crate::telemetry;
 use crate::track::Track;
 
 /// How often a driver on a track reports its position.
-const DRIVE_STEP: Duration = Duration::from_secs(2);
+const TRACK_REPORT_INTERVAL: Duration = Duration::from_secs(2);
 /// How often the node checks the file with the API's token.
-const TOKEN_LOOK: Duration = Duration::from_secs(1);
+const TOKEN_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How often a relay on a full disk tries to write api.json.
 const API_FILE_RETRY_DELAY: Duration = Duration::from_secs(1);
 
@@ -70,7 +70,7 @@ pub(super) async fn driver(
         settings.driver.accept = "ask".to_owned();
     }
     let role = RoleArg::Driver;
-    Run { global, homes, out, role, settings, loaded, keeps_offer: false, track, opens_app }
+    NodeLaunch { global, homes, out, role, settings, loaded, keeps_offer: false, track, opens_app }
         .run(&home, WebArgs::default(), None)
         .await
 }
@@ -107,7 +107,7 @@ async fn plain(
     let home = homes.of(role);
     let loaded = settings::load(global, homes, &home, flags)?;
     let settings = loaded.settings.clone();
-    Run { global, homes, out, role, settings, loaded, keeps_offer: false, track: None, opens_app }
+    NodeLaunch { global, homes, out, role, settings, loaded, keeps_offer: false, track: None, opens_app }
         .run(&home, web, None)
         .await
 }
@@ -123,13 +123,23 @@ pub(super) async fn office(
     let (role, home) = (RoleArg::Relay, homes.of(RoleArg::Relay));
     let loaded = settings::load(global, homes, &home, settings::of_global(global))?;
     let settings = loaded.settings.clone();
-    Run { global, homes, out, role, settings, loaded, keeps_offer: false, track: None, opens_app: false }
-        .run(&home, web, Some(hosted))
-        .await
+    NodeLaunch {
+        global,
+        homes,
+        out,
+        role,
+        settings,
+        loaded,
+        keeps_offer: false,
+        track: None,
+        opens_app: false,
+    }
+    .run(&home, web, Some(hosted))
+    .await
 }
 
 /// A node that is about to start.
-struct Run<'a> {
+struct NodeLaunch<'a> {
     global: &'a Global,
     homes: &'a Homes,
     out: Output,
@@ -143,7 +153,7 @@ struct Run<'a> {
     opens_app: bool,
 }
 
-impl Run<'_> {
+impl NodeLaunch<'_> {
     async fn run(mut self, dir: &Path, web: WebArgs, hosted: Option<Hosted>) -> Result<Exit, Failure> {
         let json_logs = self.settings.log.format == "json";
         // The lines below tell users the same as the log, which shows only warnings unless
@@ -160,34 +170,30 @@ impl Run<'_> {
         let api_addr = self.api_addr()?;
         let joined = match &hosted {
             Some(hosted) => hosted.apply(&mut self.settings, &self.loaded).map(|()| None)?,
-            None => joined::follow(self.homes, &mut self.settings, &self.loaded)?,
+            None => joined::read(self.homes, &self.settings, &self.loaded)?,
         };
-        if joined.is_some() && api_addr.is_none() {
-            return Err(Failure::new(
-                Exit::BadConfig,
-                "api.enabled = false: a node of a co-op needs its API",
-            ));
-        }
         let home = Home::open(dir).map_err(|error| self.refused(&StartError::from(error)))?;
         let identity = self.identity(&home)?;
         let coop = joined.map(|joined| joined::client(joined, &identity, &home));
         let site = site::open(web, home.dir()).await?;
         self.settings.network.external.extend(site.iter().map(|site| site.socket().to_string()));
-        let saved = match self.role {
-            RoleArg::Driver => {
-                let is_said = |key: &str| self.loaded.is_said(key);
-                let saved = SavedOffer::open(home.offer(), &mut self.settings.driver, is_said);
-                let saved = saved.map_err(|error| Failure::new(Exit::BadConfig, error))?;
-                self.warn(&self.settings.driver.tariff.warnings());
-                self.keeps_offer = !saved.changed().is_empty();
-                Some(saved)
-            }
-            RoleArg::Rider | RoleArg::Relay => None,
+        let role = match self.role {
+            RoleArg::Driver => Some(Role::Driver),
+            RoleArg::Rider => Some(Role::Rider),
+            RoleArg::Relay => None,
         };
+        let map = Arc::new(MapFiles::new(self.maps(&home)));
+        let is_said = |key: &str| self.loaded.is_said(key);
+        let setup = AccountSetup::read(role, folder(home.dir()), coop, map, &mut self.settings, is_said)
+            .map_err(|error| Failure::new(Exit::BadConfig, error))?;
+        if let Some(saved) = &setup.saved_offer {
+            self.warn(&self.settings.driver.tariff.warnings());
+            self.keeps_offer = !saved.changed().is_empty();
+        }
         let mut registry = Registry::default();
         let mut monitor = (self.role == RoleArg::Relay).then(|| {
             let profile =
-                hosted.as_ref().map(|it| it.profile.clone()).or_else(|| Some(coop.as_ref()?.watch()));
+                hosted.as_ref().map(|it| it.profile.clone()).or_else(|| Some(setup.coop.as_ref()?.watch()));
             let subjects = Subjects {
                 home: home.dir().to_owned(),
                 office: hosted.as_ref().map(|hosted| hosted.office.clone()),
@@ -199,19 +205,20 @@ impl Run<'_> {
         });
         let lock_without_room = self.lock_without_room(&home)?;
         let config = NodeConfig {
-            role: match self.role {
-                RoleArg::Driver => Some(Role::Driver),
-                RoleArg::Rider => Some(Role::Rider),
-                RoleArg::Relay => None,
-            },
+            role,
             settings: self.settings.clone(),
             home: lock_without_room.is_none().then(|| home.clone()),
             identity,
             registry,
         };
         let (node, mut task) = Node::start(config).await.map_err(|error| self.refused(&error))?;
-        let events = node.events(Some(0));
-        let server = match self.serve(&node, &home, api_addr, saved, coop.clone()).await {
+        let events = node.updates(Some(0));
+        if self.opens_app && self.role == RoleArg::Driver {
+            // A driver in the app goes online with a button. A current ride goes on.
+            let _ = node.command(Command::GoOffline).await;
+        }
+        let account = Account::start(node.clone(), setup, CancellationToken::new());
+        let server = match self.serve(&account, &home, api_addr).await {
             Ok(server) => server,
             Err(failure) => {
                 // The user has asked for the API, so the node must not run without it.
@@ -220,18 +227,14 @@ impl Run<'_> {
                 return Err(failure);
             }
         };
-        if self.opens_app && self.role == RoleArg::Driver {
-            // A driver in the app goes online with a button. A current ride goes on.
-            let _ = node.command(Command::GoOffline).await;
-        }
         if let Some(monitor) = &mut monitor {
             monitor.check(&node, server.as_ref()).await;
         }
-        self.banner(&node, server.as_ref(), &home, coop.as_deref()).await;
+        self.banner(&node, server.as_ref(), &home, account.coop()).await;
         let site = site.map(|site| {
             let maps = self.maps(&home);
             let hosted = hosted.map(|hosted| (hosted.profile, (hosted.routes)(node.clone())));
-            let of_coop = hosted.or_else(|| Some((coop?.watch(), axum::Router::new())));
+            let of_coop = hosted.or_else(|| Some((account.coop()?.watch(), axum::Router::new())));
             let root = of_coop.as_ref().map(|(profile, _)| profile.borrow().signer);
             site::banner(&site, root, maps.iter().any(|map| map.exists()), self.out);
             let site = match of_coop {
@@ -275,6 +278,7 @@ impl Run<'_> {
             }
         };
         remove_api_file(&home);
+        account.closing().cancel();
         if let Some(server) = server {
             server.stop().await;
         }
@@ -363,11 +367,9 @@ impl Run<'_> {
 
     async fn serve(
         &self,
-        node: &NodeHandle,
+        account: &Account,
         home: &Home,
         addr: Option<SocketAddr>,
-        saved: Option<SavedOffer>,
-        coop: Option<Arc<Coop>>,
     ) -> Result<Option<Server>, Failure> {
         let Some(addr) = addr else { return Ok(None) };
         // The token comes before the server: a program that finds api.json needs it.
@@ -377,21 +379,13 @@ impl Run<'_> {
             addr,
             allow_hosts: self.settings.api.allow_hosts.clone(),
             allow_origins: self.settings.api.allow_origins.clone(),
-            profile: match self.role {
-                RoleArg::Driver => {
-                    let profile = self.settings.driver.profile();
-                    Some(profile.map_err(|error| Failure::new(Exit::BadConfig, error))?)
-                }
-                RoleArg::Rider | RoleArg::Relay => None,
-            },
-            kept: saved,
             rider: self.settings.rider.clone(),
-            home: Some(home.clone()),
             maps: self.maps(home),
             outside: self.public_address()?,
-            token,
+            ..ApiConfig::new(token)
         };
-        let server = hailmesh_api::serve_joined(node.clone(), config, coop).await.map_err(Failure::failed)?;
+        let server = Server::start(account.clone(), config).await.map_err(Failure::failed)?;
+        let node = account.node();
         match write_api_file(node, home, server.url()).await {
             Err(_) if self.role == RoleArg::Relay && hailmesh_store::room_beside(&home.store()).is_err() => {
                 tokio::spawn(write_api_file_when_possible(node.clone(), home.clone(), server.url()));
@@ -412,10 +406,8 @@ impl Run<'_> {
         ));
         out.remark(format!("home       {}", home.dir().display()));
         if let Some(coop) = coop {
-            out.remark(format!(
-                "co-op      {}; `hailmesh member` says more",
-                output::theirs(&coop.profile().name)
-            ));
+            let more = if server.is_some() { "; `hailmesh member` says more" } else { "" };
+            out.remark(format!("co-op      {}{more}", output::theirs(&coop.profile().name)));
         }
         out.remark(format!("peer id    {}", status.peer_id));
         // The addresses that other nodes get; `status` shows all.
@@ -445,10 +437,10 @@ impl Run<'_> {
             }
         }
         // After a restart during a ride the user sees its state.
-        let open: Vec<RideJson> = node.rides().await.unwrap_or_default().iter().map(shown).collect();
-        let open = open.iter().filter(|ride| ride.summary.is_open());
-        let steps: Vec<(&RideJson, String)> =
-            open.filter_map(|ride| Some((ride, next_step(ride)?))).collect();
+        let rides = node.rides().await.unwrap_or_default();
+        let open = rides.iter().filter(|ride| ride.state.is_open());
+        let steps: Vec<(RideJson, String)> =
+            open.filter_map(|ride| Some((shown(ride), next_step(ride)?))).collect();
         for (ride, next) in &steps {
             out.remark(format!("ride       {} is {}", called(&ride.summary), state(&ride.summary)));
             out.remark(format!("next       {next}"));
@@ -458,6 +450,9 @@ impl Run<'_> {
         }
         match self.role {
             _ if self.opens_app => {}
+            RoleArg::Driver if server.is_none() && coop.is_some_and(|coop| !coop.has_pass()) => {
+                out.remark("next       wait for the clerk if you have applied; `hailmesh enrol` needs api.enabled = true");
+            }
             RoleArg::Rider => {
                 out.remark("next       hailmesh app, or hailmesh ride request --from LAT,LON --to LAT,LON");
             }
@@ -561,10 +556,10 @@ fn token_of(home: &Home) -> std::io::Result<Token> {
 /// Revokes all tokens when their file is replaced or removed; never returns.
 async fn follow_token(home: &Home, server: Option<&Server>) {
     let Some(server) = server else { return std::future::pending().await };
-    let mut looks = tokio::time::interval(TOKEN_LOOK);
-    looks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    let mut polls = tokio::time::interval(TOKEN_POLL_INTERVAL);
+    polls.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
-        looks.tick().await;
+        polls.tick().await;
         match token_of(home) {
             Ok(token) => {
                 if server.replace_token(token) {
@@ -579,14 +574,14 @@ async fn follow_token(home: &Home, server: Option<&Server>) {
 /// Prints events: JSON lines on stdout, or text on stderr.
 async fn tell(
     node: NodeHandle,
-    mut events: hailmesh_node::EventStream,
+    mut events: hailmesh_node::UpdateStream,
     home: Home,
     url: Option<String>,
     out: Output,
 ) {
-    while let Some(item) = events.next().await {
+    while let Some(NodeUpdate { item, update, .. }) = events.next().await {
         let EventItem::Numbered(numbered) = item else { continue };
-        let event = numbered_event(&numbered);
+        let event = update_event(&numbered, update.as_ref());
         // A new shift key is a new peer id (P17.4).
         if event.kind == "key_replaced"
             && let Some(url) = url.clone()
@@ -625,7 +620,11 @@ async fn next(node: &NodeHandle, event: &hailmesh_api::types::EventJson) -> Opti
     if !matches!(event.kind.as_str(), "ride" | "asked") {
         return None;
     }
-    next_step(&shown(&node.ride(ride).await.ok()??))
+    next_step(&node.ride(ride).await.ok()??)
+}
+
+fn next_step(ride: &RideView) -> Option<String> {
+    next_step_of(&shown(ride), ride.drop.is_some())
 }
 
 /// Events that would repeat another line.
@@ -642,7 +641,7 @@ fn shown(ride: &RideView) -> RideJson {
 /// Drives along a track.
 async fn drive(node: NodeHandle, track: Track) {
     let start = Instant::now();
-    let mut steps = tokio::time::interval(DRIVE_STEP);
+    let mut steps = tokio::time::interval(TRACK_REPORT_INTERVAL);
     steps.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         steps.tick().await;

@@ -86,6 +86,10 @@ def talk(rider, driver):
     """Both end on the page of the messages."""
     rider.press("^Message")
     rider.reads("Only the driver reads this")
+    rider.find("textbox", "Your message").fill("é" * 301)
+    rider.press("^Send$")
+    expect(rider.page.get_by_role("alert")).to_contain_text("too long")
+    expect(rider.find("textbox", "Your message")).to_have_value("é" * 301)
     write(rider, MARKUP)
     expect(bubble(rider, MARKUP)).to_contain_text("· Delivered")
     driver.sees("button", "^Message 1 new")

@@ -1,6 +1,5 @@
 // The route that the map draws, and its time. The node finds it on its own map.
 import { askNode } from "../client.js";
-import { metres } from "../distance.js";
 import { redraw } from "../store.js";
 
 /** @import { Answers, Point } from "../schema.js" */
@@ -38,7 +37,7 @@ export function route(from, to, { moving }) {
   return {
     line: line ?? [from, to],
     isRoute: line !== null,
-    timeMs: found?.time_ms ?? metres(from, to) * 180,
+    timeMs: found?.estimate_ms ?? null,
     distM: found?.dist_m ?? null,
   };
 }

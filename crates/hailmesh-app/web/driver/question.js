@@ -3,12 +3,11 @@ import { stepRide } from "../actions.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { t } from "../say.js";
-import { redraw } from "../store.js";
+import { redraw, state } from "../store.js";
 import { h } from "../view.js";
 import { onTheWay } from "./on-map.js";
 import { isOff } from "./tap-guard.js";
 
-/** @import { PricedRide } from "../ride-states.js" */
 /** @import { RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
@@ -33,13 +32,13 @@ export function askFirst(ride, ending) {
 }
 
 /**
- * @param {PricedRide} ride
+ * @param {RideJson} ride
  * @returns {Screen | null} null if nothing is asked
  */
 export function questionScreen(ride) {
   if (open?.moment !== momentOf(ride)) return (open = null);
   const { ending } = open;
-  const [title, outcome, yes, no] = wordsOf(ride, ending);
+  const [title, outcome, yes, no] = wordsOf(ending);
   const disabled = isOff(`${ending} ${open.moment}`);
   const close = () => {
     open = null;
@@ -58,11 +57,10 @@ export function questionScreen(ride) {
 }
 
 /**
- * @param {PricedRide} ride
  * @param {Ending} ending
  * @returns {string[]} the question, what follows from a yes, and the two answers
  */
-function wordsOf({ fare, tariff }, ending) {
+function wordsOf(ending) {
   if (ending === "cancel") {
     const outcome = t("The rider has to find another car, and you earn nothing.");
     return [t("Cancel this ride?"), outcome, t("Yes, cancel"), t("Keep the ride")];
@@ -71,8 +69,8 @@ function wordsOf({ fare, tariff }, ending) {
     const outcome = t("You claim the agreed fare and the waiting, without tolls. The rider has not signed that.");
     return [t("End without the rider’s signature?"), outcome, t("Yes, end the ride"), t("Keep the ride")];
   }
-  const fee = { ...fare, amount: Math.min(fare.amount, tariff?.no_show_fee ?? 0) };
-  const outcome = fee.amount
+  const fee = state.details?.no_show_fee;
+  const outcome = fee?.amount
     ? t("The ride ends, and you claim {price}. It counts only if the rider signs it.", { price: money(fee) })
     : t("The ride ends, and you earn nothing.");
   return [t("Leave without the rider?"), outcome, t("Yes, leave"), t("Keep waiting")];

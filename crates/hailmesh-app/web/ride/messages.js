@@ -6,7 +6,7 @@ import { heading } from "../parts.js";
 import { hour, t } from "../say.js";
 import { remember, remembered } from "../settings.js";
 import { leavePage } from "../shell/bar.js";
-import { isDriver, redraw, set, state } from "../store.js";
+import { isDriver, redraw, state } from "../store.js";
 import { h } from "../view.js";
 import { callLink, numberPart } from "./phone.js";
 import { phrasesFor, wording } from "./phrases.js";
@@ -14,7 +14,6 @@ import { noRecord } from "./record.js";
 
 /** @import { MessageJson, MessagesJson, RideJson } from "../schema.js" */
 
-const MAX_TEXT_BYTES = 600;
 /** A driver who is faster than a walker gets no field to type in. */
 const MAX_TYPING_SPEED_M_PER_S = 2;
 /** From so few messages on, the user is told how many are left. */
@@ -147,9 +146,7 @@ function textForm(ride) {
     event.preventDefault();
     const typed = draft.text;
     const text = typed.trim();
-    if (new TextEncoder().encode(text).length > MAX_TEXT_BYTES) {
-      set({ error: t("This message is too long. Send it in two parts.") });
-    } else if (text) {
+    if (text) {
       act(async () => {
         await sendMessage(ride, { text });
         // What was typed meanwhile is the beginning of the next message.

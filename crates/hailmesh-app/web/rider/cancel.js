@@ -12,25 +12,18 @@ import { h } from "../view.js";
 /** @import { Screen } from "../screen.js" */
 
 /**
- * The times at which a driver agreed, since the last search.
- * @param {RideJson} ride
- */
-export const agreements = ({ history }) =>
-  history.slice(history.findLastIndex(one => one.state === "requested") + 1).filter(one => one.state === "firm");
-
-/**
  * What cancelling costs now.
  * @param {RideJson} ride
  */
 export function terms(ride) {
-  const { cancel_fee: fee, late_at: late, tariff } = ride;
+  const { cancel_fee: fee, late_at: late } = ride;
   if (fee?.amount) {
     const costs = t("Cancelling now costs {price}", { price: money(fee) });
     if (!late || ride.state === "arrived") return costs;
     return `${costs}. ${t("If no car has come by {time}, it is free", { time: hour(Date.parse(late)) })}`;
   }
-  const firm = agreements(ride).at(-1);
-  const free = firm && tariff ? Date.parse(firm.at) + tariff.cancel_free_ms - now() : 0;
+  const until = state.details?.cancel_free_until;
+  const free = until ? Date.parse(until) - now() : 0;
   return free > 0 ? t("Free to cancel for {time}", { time: countdown(free) }) : t("Cancelling is free now");
 }
 

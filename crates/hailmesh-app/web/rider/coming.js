@@ -11,7 +11,7 @@ import { contactRow } from "../ride/messages.js";
 import { countdown, hour, span, t, way } from "../say.js";
 import { set, setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
-import { agreements, terms } from "./cancel.js";
+import { terms } from "./cancel.js";
 import { carOnMap, positionNote, staleFor, vehicleRow } from "./car.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
@@ -68,6 +68,13 @@ export function comingScreen(ride) {
   };
 }
 
+/**
+ * The times at which a driver agreed, since the last search.
+ * @param {RideJson} ride
+ */
+const agreements = ({ history }) =>
+  history.slice(history.findLastIndex(one => one.state === "requested") + 1).filter(one => one.state === "firm");
+
 const nearer = () => t("A nearer car comes instead, and the price is not higher. Look for this one.");
 
 /**
@@ -89,7 +96,7 @@ function title(ride) {
  * @param {PricedRide} ride
  */
 function waiting({ history, tariff, fare }) {
-  const { messages } = state;
+  const { messages, details } = state;
   const since = history.findLast(one => one.state === "arrived")?.at;
   if (!since || !tariff) return null;
   const waited = now() - Date.parse(since);
@@ -101,7 +108,7 @@ function waiting({ history, tariff, fare }) {
       ? t("Free for {time} more, then {price} a minute.", { time: countdown(free), price })
       : t("Waiting costs {price} a minute.", { price });
   const leaves = messages?.no_show_at && hour(Date.parse(messages.no_show_at));
-  const fee = money({ amount: Math.min(tariff.no_show_fee, fare.amount), currency: fare.currency });
+  const fee = details?.no_show_fee?.amount && money(details.no_show_fee);
   return h(
     "p",
     { class: free > 0 ? "" : "caution", role: "timer" },
@@ -109,7 +116,7 @@ function waiting({ history, tariff, fare }) {
     tariff.wait_per_min > 0 && [" ", costs],
     leaves &&
       free <= 0 &&
-      tariff.no_show_fee > 0 && [" ", t("From {time} the driver may leave and claim {fee}.", { time: leaves, fee })],
+      Boolean(fee) && [" ", t("From {time} the driver may leave and claim {fee}.", { time: leaves, fee })],
   );
 }
 

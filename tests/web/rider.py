@@ -193,8 +193,11 @@ def a_car_that_comes(town):
     rider.look("waited")
     rider.page.clock.set_system_time(time.time())
 
+    # Without a route by road, too, the time is the node's.
+    off_road = {"line": [], "dist_m": None, "time_ms": None, "fallback": "off_road", "estimate_ms": 47 * 60_000}
+    rider.page.route(re.compile("/v1/route"), lambda route: route.fulfill(json=off_road))
     car.run("ride", "board", "--code", rider.boarding_code())
-    rider.reads(r"^Arrival about \d+:\d\d.* \d+ min$")
+    rider.reads(r"^Arrival about \d+:\d\d.* 47 min$")
     rider.look("riding")
     assert "(not live)" in shared(rider)
     car.run("ride", "complete", "--extra", "4.00")
@@ -273,6 +276,26 @@ def wishes(town):
     rider.press("Ask for this ride")
     rider.reads(r"takes no requests from you until (0?2|14):32")
     rider.look("refused-until")
+    rider.press("Stop asking")
+    rider.press("^Done")
+    unnamed_places(rider)
+
+
+def unnamed_places(rider):
+    """The app's words for a place without a street go to no driver, even after a change of language."""
+    rider.page.route(re.compile("/v1/places/street"), lambda route: route.fulfill(json={"street": None}))
+    for button in "^Home", "^From":
+        rider.press(button)
+        rider.press("Choose on the map")
+        rider.press("Use this place")
+    rider.sees("button", "^From Point on the map")
+    assert re.fullmatch(r"40\.\d{4}, -73\.\d{4}", rider.ask("GET", "/v1/me")["places"][0]["name"])
+    look_for(rider, "Elm Street")
+    rider.sees("radio", "^Soonest")
+    rider.page.evaluate("async () => (await import('/app/language.js')).chooseLanguage('es')")
+    with rider.page.expect_request(lambda request: request.url.endswith("/places")) as labels:
+        rider.page.locator(".sheet button.main").click()
+    assert labels.value.post_data_json == {"pickup": "", "drop": "Elm Street"}
 
 
 if __name__ == "__main__":

@@ -7,7 +7,7 @@ import { watchStickers } from "./actions/hail.js";
 import { followPosition, locate, mayLocate } from "./actions/position.js";
 import { refreshSoon } from "./actions/refresh.js";
 import { beginShift } from "./actions/shift.js";
-import { OFFER_POLL_INTERVAL_MS, awaitTown, nameOf, readOffers, startAt } from "./actions/town.js";
+import { OFFER_POLL_INTERVAL_MS, awaitTown, placeAt, readOffers, startAt } from "./actions/town.js";
 import { Refused, signIn } from "./api.js";
 import { backend } from "./backend.js";
 import { heading } from "./parts.js";
@@ -129,7 +129,7 @@ async function start() {
     if (isDriver()) followPosition();
     else {
       const at = await locate();
-      if (at && !state.from) await startAt({ ...at, name: await nameOf(at) }).catch(() => {});
+      if (at && !state.from) await startAt(await placeAt(at)).catch(() => {});
     }
   }
   setInterval(async () => {

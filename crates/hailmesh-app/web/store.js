@@ -6,7 +6,7 @@ import { remembered } from "./settings.js";
 /** @import { ApplicationJson, CoopJson, EarningsJson, ExplainJson, MapJson, MeJson, Message, MessagesJson, Money, NodeJson, OfferJson, OnlineJson, PaymentJson, PlaceJson, Point, ProfileJson, QuotesJson, RideDetailsJson, RideJson, StateJson } from "./schema.js" */
 
 /**
- * @typedef {Point & { name: string }} Place
+ * @typedef {Point & { name: string, isUnnamed?: boolean }} Place an unnamed one has a name of the app's, such as "here"
  * @typedef {"to" | "from" | "home" | "work"} PlacePurpose
  *
  * @typedef {object} State

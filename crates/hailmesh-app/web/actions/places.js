@@ -6,7 +6,7 @@ import { t } from "../say.js";
 import { assign, redraw, set, state, trip } from "../store.js";
 import { fix, locate } from "./position.js";
 import { quote } from "./quotes.js";
-import { nameOf, startAt } from "./town.js";
+import { placeAt, savedPlace, startAt } from "./town.js";
 
 /** @import { Place, PlacePurpose } from "../store.js" */
 
@@ -37,12 +37,12 @@ export function pick(what) {
  * @param {PlacePurpose} what
  * @param {Place} found
  */
-export async function settle(what, { name, lat, lon }, roughBy = 0) {
+export async function settle(what, { name, lat, lon, isUnnamed }, roughBy = 0) {
   Object.assign(trip, { seeks: "to", picking: "", query: "", found: [] });
-  const place = { name, lat, lon };
+  const place = { name, lat, lon, isUnnamed };
   if (what === "to") return goTo(place);
   if (what === "from") return startFrom(place, roughBy);
-  await saveMe({ places: [...state.me.places.filter(one => one.label !== what), { label: what, ...place }] });
+  await saveMe({ places: [...state.me.places.filter(one => one.label !== what), savedPlace(place, what)] });
 }
 
 /**
@@ -58,12 +58,12 @@ async function startFrom(place, roughBy) {
 }
 
 /** @param {Place} place */
-export function goTo({ name, lat, lon }) {
+export function goTo({ name, lat, lon, isUnnamed }) {
   const { from } = state;
   if (from && metres(from, { lat, lon }) < MIN_TRIP_LENGTH_M)
     return set({ error: t("You are there already: choose another place.") });
   Object.assign(trip, { query: "", found: [], quotes: null, choice: "", showsAll: false });
-  assign({ to: { name, lat, lon } });
+  assign({ to: { name, lat, lon, isUnnamed } });
   if (!from) return seek("from");
   set({ error: "" });
   quote();
@@ -81,7 +81,7 @@ export const useHere = () =>
   act(async () => {
     const at = await locate();
     if (!at) assign({ error: noFix() });
-    else await settle("from", { ...at, name: await nameOf(at) }, roughness());
+    else await settle("from", await placeAt(at), roughness());
   });
 
 /**
@@ -93,8 +93,8 @@ async function awaitBetterFix(rough) {
   for (let n = 0; n < MAX_FIX_ATTEMPTS && isWanted(); n += 1) {
     const at = await locate();
     if (!at || roughness()) continue;
-    const name = await nameOf(at).catch(() => t("here"));
-    if (isWanted()) await startFrom({ ...at, name }, 0).catch(() => {});
+    const place = await placeAt(at).catch(() => ({ ...at, name: t("here"), isUnnamed: true }));
+    if (isWanted()) await startFrom(place, 0).catch(() => {});
     return redraw();
   }
 }

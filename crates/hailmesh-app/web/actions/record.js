@@ -5,7 +5,7 @@ import { askNode } from "../client.js";
 import { isOpen } from "../ride-states.js";
 import { assign, redraw, set, state } from "../store.js";
 import { refreshSoon } from "./refresh.js";
-import { readStreet } from "./town.js";
+import { positionText, readStreet } from "./town.js";
 
 /** @import { MessagesJson, Money, PaymentJson, Point, ReceivedJson, RideDetailsJson, RideJson, RideSummary, SayJson } from "../schema.js" */
 
@@ -85,7 +85,7 @@ async function readRecord(id) {
  */
 async function placeName(label, point) {
   if (label || !point) return label ?? "";
-  return (await readStreet(point).catch(() => null)) ?? `${point.lat.toFixed(4)}, ${point.lon.toFixed(4)}`;
+  return (await readStreet(point).catch(() => null)) ?? positionText(point);
 }
 
 /**

@@ -2,12 +2,12 @@
 import { act, saveMe } from "../actions.js";
 import { backend } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
-import { t } from "../say.js";
 import { assign, set, state, trip } from "../store.js";
 import { keepBooked, openAside, sendLabels } from "./booking.js";
 import { laterNotices } from "./notices.js";
 import { needs, sure } from "./quotes.js";
 import { endHail, hailed } from "./sticker.js";
+import { savedPlace } from "./town.js";
 
 /** @import { Money, Point, RideJson, RideRequestJson } from "../schema.js" */
 /** @import { Place } from "../store.js" */
@@ -38,7 +38,8 @@ export async function requestRide(fare, searchMs, driver) {
   // An event may have brought a later state of it already.
   if (state.ride?.ride_id !== ride.ride_id) assign({ ride });
   await sendLabels(ride);
-  const recent = [{ label: "", ...to }, ...me.recent.filter(one => one.name !== to.name)];
+  const latest = savedPlace(to, "");
+  const recent = [latest, ...me.recent.filter(one => one.name !== latest.name)];
   await saveMe({ recent: recent.slice(0, MAX_RECENT_PLACES) });
 }
 
@@ -46,7 +47,7 @@ export async function requestRide(fare, searchMs, driver) {
  * @param {Place} place
  * @returns {string} its name, unless that says nothing to another person
  */
-const labelOf = ({ name }) => ([t("here"), t("Point on the map")].includes(name) ? "" : name);
+const labelOf = ({ name, isUnnamed }) => (isUnnamed ? "" : name);
 
 /**
  * Cancels for no more than the fee that the screen has shown.

@@ -5,7 +5,7 @@ import { t } from "../say.js";
 import { assign, isDriver, redraw, set, state } from "../store.js";
 import { forgetRoute } from "./route.js";
 
-/** @import { MapJson, Point } from "../schema.js" */
+/** @import { MapJson, Point, SavedPlaceJson } from "../schema.js" */
 /** @import { Place } from "../store.js" */
 
 /** How often the offers nearby are read, and a map that has not come is asked for. */
@@ -24,7 +24,7 @@ export async function awaitTown() {
   for (; !state.town; await pause(OFFER_POLL_INTERVAL_MS)) {
     const town = await askNode("GET /v1/map").catch(() => null);
     if (town) useTown(town);
-    if (town && state.from?.name === t("here")) state.from.name = await nameOf(state.from);
+    if (town && state.from?.isUnnamed) Object.assign(state.from, await placeAt(state.from, state.from.name));
     set({ isTownComing: false });
   }
 }
@@ -38,8 +38,29 @@ export async function readStreet(point) {
   return found?.street ?? null;
 }
 
+/**
+ * @param {Point} point
+ * @param {string} fallback its name where it has no street
+ * @returns {Promise<Place>}
+ */
+export async function placeAt({ lat, lon }, fallback = t("here")) {
+  const street = await readStreet({ lat, lon });
+  return { lat, lon, name: street ?? fallback, isUnnamed: street === null };
+}
+
 /** @param {Point} point */
-export const nameOf = async point => (await readStreet(point)) ?? t("here");
+export const positionText = ({ lat, lon }) => `${lat.toFixed(4)}, ${lon.toFixed(4)}`;
+
+/**
+ * A place as the node keeps it for later rides.
+ * @type {(place: Place, label: string) => SavedPlaceJson}
+ */
+export const savedPlace = ({ name, lat, lon, isUnnamed }, label) => ({
+  label,
+  name: isUnnamed ? positionText({ lat, lon }) : name,
+  lat,
+  lon,
+});
 
 /** @type {Map<string, string>} */
 const streets = new Map();

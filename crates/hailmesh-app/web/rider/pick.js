@@ -1,7 +1,7 @@
 // A place that is chosen by moving the map under a pin.
 import { act } from "../actions.js";
 import { pick, settle } from "../actions/places.js";
-import { readStreet } from "../actions/town.js";
+import { placeAt } from "../actions/town.js";
 import { back, heading, icon } from "../parts.js";
 import { t } from "../say.js";
 import { map } from "../shell/town-map.js";
@@ -19,9 +19,7 @@ import { carsAround, question } from "./pieces.js";
 export function pickScreen(what) {
   const use = () =>
     act(async () => {
-      const at = map.middle();
-      const street = await readStreet(at);
-      await settle(what, { ...at, name: street ?? t("Point on the map") });
+      await settle(what, await placeAt(map.middle(), t("Point on the map")));
     });
   return {
     bar: back(() => pick("")),

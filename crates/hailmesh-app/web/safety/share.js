@@ -22,7 +22,7 @@ export function mapLink(point) {
  * @param {string} number only `+` and digits; empty lets the user choose a contact
  * @param {string} text
  */
-export const smsLink = (number, text) => `sms:${number}?&body=${encodeURIComponent(text)}`;
+const smsLink = (number, text) => `sms:${number}?&body=${encodeURIComponent(text)}`;
 
 /** @param {VehicleJson | null | undefined} vehicle */
 export const looksOf = vehicle => [vehicle?.colour, vehicle?.model].filter(Boolean).join(" ");

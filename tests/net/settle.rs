@@ -1,5 +1,7 @@
 //! Two nodes agree on a ride, directly or with a relay that both know.
 
+use std::net::TcpListener;
+
 use hailmesh_node::market::{Command, Completion};
 use hailmesh_node::wire::RideState;
 use hailmesh_types::{Duration, Private, Text};
@@ -94,4 +96,22 @@ async fn a_rider_who_is_first_is_found_by_a_driver_who_comes_later() {
     for person in [driver, rider, relay] {
         person.stop().await;
     }
+}
+
+/// A system gives a port to a node on one interface although another program has it on another.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_dials_while_its_port_is_taken_on_another_interface() {
+    let driver = Spec::driver().start().await;
+    let (_other_program, port) = loop {
+        let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        if let Ok(listener) = TcpListener::bind(("127.0.0.2", port)) {
+            break (listener, port);
+        }
+    };
+    let listen = vec![format!("/ip4/127.0.0.1/tcp/{port}")];
+    let rider = Spec::rider().with(|settings| settings.network.listen = listen);
+    let rider = rider.knows(&driver).await.start().await;
+    rider.sees_drivers(1).await;
+    rider.stop().await;
+    driver.stop().await;
 }

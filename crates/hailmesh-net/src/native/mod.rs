@@ -3,6 +3,7 @@
 mod browsers;
 mod listen;
 mod names;
+mod tcp;
 
 use std::io;
 use std::time::Duration;
@@ -12,7 +13,7 @@ use libp2p::core::transport::{MemoryTransport, OrTransport};
 use libp2p::core::upgrade::Version;
 use libp2p::identity::Keypair;
 use libp2p::metrics::BandwidthTransport;
-use libp2p::{Multiaddr, PeerId, Transport, mdns, noise, quic, relay, tcp, yamux};
+use libp2p::{Multiaddr, PeerId, Transport, mdns, noise, quic, relay, yamux};
 use prometheus_client::registry::Registry;
 
 use crate::config::Config;
@@ -27,9 +28,9 @@ pub(crate) use names::UserNames;
 /// Whether WebSocket is the only transport.
 pub(crate) const WEB_ONLY: bool = false;
 /// Routers forget a connection over UDP after 30 s or more, and each sign of life wakes a phone.
-const KEEP_ALIVE: Duration = Duration::from_secs(15);
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(15);
 /// A dead connection is noticed earlier, by its questions and pings.
-const IDLE_MS: u32 = 40_000;
+const IDLE_TIMEOUT_MS: u32 = 40_000;
 
 /// Refuses connections while the process takes more than so many bytes.
 pub(crate) fn memory_limit(bytes: u64) -> Option<MemoryLimit> {
@@ -71,9 +72,9 @@ pub(crate) fn transport(
     registry: Option<&mut Registry>,
     names: UserNames,
     circuits: Shared<relay::client::Transport>,
-) -> (names::Names, Browsers) {
+) -> (names::DnsTransport, Browsers) {
     let (inlet, browsers) = browsers::inlet(noise.clone(), circuits);
-    let tcp = tcp::tokio::Transport::new(tcp::Config::default().nodelay(true))
+    let tcp = tcp::Tcp::new()
         .upgrade(Version::V1Lazy)
         .authenticate(noise.clone())
         .multiplex(yamux::Config::default())
@@ -85,7 +86,7 @@ pub(crate) fn transport(
         .map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
     let memory = OrTransport::new(memory, inlet).map(|either, _| either.into_inner());
     let mut settings = quic::Config::new(keypair);
-    (settings.keep_alive_interval, settings.max_idle_timeout) = (KEEP_ALIVE, IDLE_MS);
+    (settings.keep_alive_interval, settings.max_idle_timeout) = (KEEP_ALIVE_INTERVAL, IDLE_TIMEOUT_MS);
     let quic =
         quic::tokio::Transport::new(settings).map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
     let direct = OrTransport::new(quic, OrTransport::new(tcp, memory).map(|either, _| either.into_inner()))
@@ -98,5 +99,5 @@ pub(crate) fn transport(
             .boxed(),
         None => direct,
     };
-    (names::Names::new(direct, names), browsers)
+    (names::DnsTransport::new(direct, names), browsers)
 }

@@ -22,7 +22,8 @@ fn two_terminals_from_request_to_verified_receipt() {
     assert_eq!(firm["fare"]["currency"], "USD");
     let theirs = firm["ride_id"].as_str().expect("checked").to_owned();
 
-    // Both sides list one ride under one agreement.
+    // Both sides list one ride under one agreement. Its state stays once the car is on its way.
+    place.wait_state(&place.home("rider"), &theirs, "en_route");
     let rides = place.json(0, &["ride", "list"]);
     let rides = rides["items"].as_array().expect("items");
     assert_eq!(rides.len(), 2, "{rides:?}");

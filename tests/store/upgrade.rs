@@ -50,7 +50,8 @@ async fn released_journals_open_whole() {
             store.close().await;
             let store = home.open().await.expect("opened again");
             home.is_whole_in(&store).await;
-            assert_eq!(store.contacts_kept().await, Ok(None), "its user has not asked to forget");
+            // Journals of the first two releases were made to forget nothing.
+            assert_eq!(store.contacts_kept().await, Ok((release == THIRD).then_some(CONTACTS_KEPT)));
             store.close().await;
             assert_eq!(condition(&home.url(), &home).await, Ok(Condition::Current));
             assert_eq!(query(&home.path(), SCHEMA).await, query(new, SCHEMA).await);

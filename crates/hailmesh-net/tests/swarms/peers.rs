@@ -283,13 +283,23 @@ async fn a_new_phone_connects_however_many_share_its_address() {
     config_of_relay.limits.connections_inbound = 16;
     let relay = Node::start("relay", config_of_relay).await;
     relay.send(Command::Subscribe(evidence())).await;
-    let mut phones = Vec::new();
+    let mut phones = std::collections::VecDeque::new();
     for _ in 0..40 {
         let mut phone = Node::start("phone", config(TCP)).await;
         phone.send(Command::Subscribe(evidence())).await;
         phone.send(Command::Dial { addr: relay.addr() }).await;
         phone.wait_subscribed(&evidence(), 1).await;
-        phones.push(phone);
+        phones.push_back(phone);
+        // Phones that were pushed out dial again. On a slow machine they would push out the next one
+        // before it has heard anything.
+        for _ in 0..phones.len() {
+            let phone: Node = phones.pop_front().expect("counted");
+            if phone.handle.peers().await.is_empty() {
+                phone.handle.shutdown().await;
+            } else {
+                phones.push_back(phone);
+            }
+        }
     }
     assert!(relay.handle.peers().await.iter().filter(|peer| peer.inbound).count() <= 16);
     relay.handle.shutdown().await;

@@ -11,7 +11,8 @@ use std::time::{Duration, UNIX_EPOCH};
 use std::{env, fs};
 
 use Thing::{
-    Bundle, ContainerEngine, Module, Namespaces, Package, Postgres, PostgresPrograms, Program, RushHour,
+    AllTests, Bundle, ContainerEngine, Module, Namespaces, Package, Postgres, PostgresPrograms, Program,
+    RushHour,
 };
 
 /// The names of the needs, and what each consists of.
@@ -33,8 +34,10 @@ const NEEDS: &[(&str, &[Thing])] = &[
     ("routers", &[Program("unshare"), Program("nsenter"), Program("ip"), Program("nft"), Namespaces]),
     ("rush-hour", &[RushHour]),
     ("script", &[Program("script")]),
+    ("time", &[AllTests]),
 ];
 
+const ALL_TESTS: &str = "HAILMESH_TEST_ALL";
 const POSTGRES_URL: &str = "HAILMESH_TEST_POSTGRES_URL";
 const PYTHON: &str = "HAILMESH_TEST_PYTHON";
 const RUSH_HOUR: &str = "HAILMESH_TEST_RUSH_HOUR";
@@ -63,6 +66,8 @@ enum Thing {
     ContainerEngine,
     /// The folder [`rush_hour`], whose records the repository may not hold.
     RushHour,
+    /// The variable [`ALL_TESTS`], by which a user asks for the slow tests.
+    AllTests,
 }
 
 /// The result of looking for things.
@@ -98,7 +103,7 @@ fn main() {
     for path in survey.watched.iter().chain([&stamp]).filter(|path| path.is_absolute() && path.exists()) {
         println!("cargo::rerun-if-changed={}", path.display());
     }
-    for variable in ["CI", "DOCKER_HOST", "PATH", POSTGRES_URL, PYTHON, RUSH_HOUR] {
+    for variable in ["CI", "DOCKER_HOST", "PATH", ALL_TESTS, POSTGRES_URL, PYTHON, RUSH_HOUR] {
         println!("cargo::rerun-if-env-changed={variable}");
     }
 }
@@ -136,7 +141,7 @@ fn rush_hour() -> PathBuf {
 
 impl Thing {
     fn is_installable(self) -> bool {
-        !matches!(self, Namespaces | ContainerEngine | RushHour)
+        !matches!(self, Namespaces | ContainerEngine | RushHour | AllTests)
     }
 }
 
@@ -173,6 +178,7 @@ impl Survey {
                 .and_then(|_| output("docker", &["version"]))
                 .is_some(),
             RushHour => rush_hour().is_dir(),
+            AllTests => env::var_os(ALL_TESTS).is_some(),
         }
     }
 

@@ -21,7 +21,10 @@ const INDEPENDENT: [(&str, [f64; 4]); 4] = [
 /// the served, 1.6 % above. The latter is 1.2 % above with rounding, too, and held to 2 %:
 /// other readings of the rules and changes of a few milliseconds left it 1 to 2 % above.
 #[test]
-#[cfg_attr(lacks = "rush-hour", ignore = "needs the recorded rush hour in HAILMESH_TEST_RUSH_HOUR")]
+#[cfg_attr(
+    any(lacks = "time", lacks = "rush-hour"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs the recorded rush hour in HAILMESH_TEST_RUSH_HOUR"
+)]
 fn the_figures_of_a_recorded_rush_hour_agree_with_those_of_another_program() {
     let city = recorded_hour();
     for (policy, expected) in INDEPENDENT {

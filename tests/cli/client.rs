@@ -11,8 +11,8 @@ use crate::process::{Place, texts};
 
 #[test]
 #[cfg_attr(
-    lacks = "client-generator",
-    ignore = "needs the Python packages openapi-python-client and openapi-spec-validator"
+    any(lacks = "time", lacks = "client-generator"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs openapi-python-client and openapi-spec-validator"
 )]
 fn a_generated_client_takes_a_ride() {
     let place = Place::new("client");

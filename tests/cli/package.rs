@@ -49,7 +49,10 @@ diff /tmp/before /tmp/after
 "#;
 
 #[test]
-#[cfg_attr(lacks = "mmdebstrap", ignore = "needs mmdebstrap, dpkg-deb and user namespaces")]
+#[cfg_attr(
+    any(lacks = "time", lacks = "mmdebstrap"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs mmdebstrap, dpkg-deb and user namespaces"
+)]
 fn the_package_installs_runs_and_leaves_nothing_behind_in_a_bare_debian() {
     let place = Place::new("package");
     let package = make(&place.path("out"));

@@ -42,7 +42,10 @@ pub(crate) fn play_from(file: &str, place: &Place, through: &[String], scenario:
 macro_rules! scenarios {
     ($($name:ident: $scenario:expr;)*) => {$(
         #[test]
-        #[cfg_attr(lacks = "phone", ignore = "needs chromium, the Python package playwright, and deploy/bundle")]
+        #[cfg_attr(
+            any(lacks = "time", lacks = "phone"),
+            ignore = "slow; set HAILMESH_TEST_ALL=1; needs chromium, playwright, deploy/bundle"
+        )]
         fn $name() {
             play(&place(), &[], &$scenario);
         }
@@ -58,15 +61,18 @@ scenarios! {
 }
 
 #[test]
-#[cfg_attr(lacks = "phone", ignore = "needs chromium, the Python package playwright, and deploy/bundle")]
+#[cfg_attr(
+    any(lacks = "time", lacks = "phone"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs chromium, playwright, deploy/bundle"
+)]
 fn a_driver_enrols_is_hailed_by_its_sticker_and_is_revoked() {
     play_from("coop.py", &place(), &[], &["from_the_link_to_a_revocation"]);
 }
 
 #[test]
 #[cfg_attr(
-    any(lacks = "phone", lacks = "routers"),
-    ignore = "needs chromium, the Python package playwright, deploy/bundle, user namespaces, ip and nft"
+    any(lacks = "time", lacks = "phone", lacks = "routers"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs chromium, playwright, deploy/bundle, namespaces, ip and nft"
 )]
 fn a_phone_reaches_cars_behind_routers_at_any_relay_and_at_none() {
     let machines = "line site 1; line plain 2; line street 3; router home 4; router office 5; \

@@ -195,7 +195,10 @@ fn strangers_behind_any_two_routers_ride() {
 }
 
 #[test]
-#[cfg_attr(lacks = "routers", ignore = "needs user namespaces, ip and nft")]
+#[cfg_attr(
+    any(lacks = "time", lacks = "routers"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs user namespaces, ip and nft"
+)]
 fn the_network_outlives_the_node_that_it_began_with() {
     let machines = "line relay 1; line street 2; router home 3; router office 4";
     let mut internet = Internet::new("outlives", machines);
@@ -223,7 +226,10 @@ fn the_network_outlives_the_node_that_it_began_with() {
 }
 
 #[test]
-#[cfg_attr(lacks = "routers", ignore = "needs user namespaces, ip and nft")]
+#[cfg_attr(
+    any(lacks = "time", lacks = "routers"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs user namespaces, ip and nft"
+)]
 fn an_idle_node_is_reached_behind_a_router_with_short_mappings() {
     /// Routers keep a connection over UDP for 30 s or more; these give up sooner.
     const UDP_MAPPING_TIMEOUT_S: u64 = 18;
@@ -245,7 +251,10 @@ fn an_idle_node_is_reached_behind_a_router_with_short_mappings() {
 }
 
 #[test]
-#[cfg_attr(lacks = "routers", ignore = "needs user namespaces, ip and nft")]
+#[cfg_attr(
+    any(lacks = "time", lacks = "routers"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs user namespaces, ip and nft"
+)]
 fn a_ride_goes_on_when_an_address_changes() {
     let mut internet = Internet::new("roams", "line relay 1; router home 2; router office 3");
     let _relay = internet.node("relay", "relay", "");
@@ -260,7 +269,10 @@ fn a_ride_goes_on_when_an_address_changes() {
 }
 
 #[test]
-#[cfg_attr(lacks = "routers", ignore = "needs user namespaces, ip and nft")]
+#[cfg_attr(
+    any(lacks = "time", lacks = "routers"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs user namespaces, ip and nft"
+)]
 fn a_ride_goes_on_when_the_relay_ends_its_circuit() {
     const CIRCUIT_ENDED_LOG: &str = "a circuit has ended cause=Some(TimedOut)";
     let machines = "line relay 1; router carrier 2 random,fully-random; router hotel 3 random,fully-random";
@@ -280,7 +292,10 @@ fn a_ride_goes_on_when_the_relay_ends_its_circuit() {
 }
 
 #[test]
-#[cfg_attr(lacks = "routers", ignore = "needs user namespaces, ip and nft")]
+#[cfg_attr(
+    any(lacks = "time", lacks = "routers"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs user namespaces, ip and nft"
+)]
 fn an_invitation_from_another_town_is_enough() {
     let machines = "line new-york 1; line paris 2; router home 3";
     let mut internet = Internet::new("towns", machines);

@@ -7,9 +7,9 @@ use crate::phones::{place, play_from};
 use crate::process::texts;
 
 macro_rules! scenarios {
-    ($lacks:literal, $needs:literal; $($name:ident: $file:literal $scenario:literal;)*) => {$(
+    ($lacks:meta, $needs:literal; $($name:ident: $file:literal $scenario:literal;)*) => {$(
         #[test]
-        #[cfg_attr(lacks = $lacks, ignore = $needs)]
+        #[cfg_attr($lacks, ignore = $needs)]
         fn $name() {
             play_from($file, &place(), &[], &[$scenario]);
         }
@@ -17,13 +17,17 @@ macro_rules! scenarios {
 }
 
 scenarios! {
-    "browser", "needs chromium and the Python package playwright";
+    lacks = "browser", "needs chromium and the Python package playwright";
+    a_driver_works_through_a_ride: "driver.py" "ride_on_ios";
+}
+
+scenarios! {
+    any(lacks = "time", lacks = "browser"), "slow; set HAILMESH_TEST_ALL=1; needs chromium and playwright";
     an_emergency_needs_no_node_and_tells_the_other_side_nothing: "rider.py" "emergency";
     a_rider_sees_how_old_the_cars_position_is: "rider.py" "a_car_that_comes";
     a_rider_chooses_vehicle_seats_and_payment: "rider.py" "wishes";
     going_online_asks_for_the_position_and_the_best_fix_wins: "driver.py" "position_on_android";
     a_shift_outlasts_its_node: "driver.py" "shift_on_ios";
-    a_driver_works_through_a_ride: "driver.py" "ride_on_ios";
     a_slow_answer_does_not_take_the_screen_back: "driver.py" "slow_answers";
     unsigned_claims_are_no_earnings: "driver.py" "claims_on_android";
     two_people_write_and_pay: "together.py" "on_native_nodes";
@@ -33,7 +37,8 @@ scenarios! {
 }
 
 scenarios! {
-    "phone", "needs chromium, the Python package playwright, and deploy/bundle";
+    any(lacks = "time", lacks = "phone"),
+    "slow; set HAILMESH_TEST_ALL=1; needs chromium, playwright, deploy/bundle";
     phones_with_wrong_clocks_ride: "devices.py" "wrong_clocks";
     links_survive_messengers_and_drivers_learn_of_separate_storages: "devices.py" "links_and_browsers";
     a_shift_in_a_browser: "driver.py" "shift_in_a_browser";

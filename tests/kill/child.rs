@@ -43,9 +43,9 @@ pub(crate) const AGAIN: &str = "HAILMESH_KILL_AGAIN";
 /// How the lines of a node begin.
 pub(crate) const MARK: &str = "HM ";
 /// How often its person looks at a node.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How long a start waits for a journal that is still locked for a process that is dead.
-const LOCKED: Duration = Duration::from_secs(15);
+const LOCK_TIMEOUT: Duration = Duration::from_secs(15);
 
 fn setting(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
@@ -75,7 +75,7 @@ async fn child() {
         setting(BOOTSTRAP).map(|all| all.split(' ').map(str::to_owned).collect()).unwrap_or_default();
     settings.store.url = setting(STORE);
     let watch = Watch::new(role, setting(AT), setting(KEEP_BEFORE).map(|_| home.clone()));
-    let deadline = Instant::now() + LOCKED;
+    let deadline = Instant::now() + LOCK_TIMEOUT;
     let (node, task) = loop {
         let home = Home::open(&home).expect("a home");
         let identity = IdentityKey::load_or_create(&home, None).expect("an identity");
@@ -91,7 +91,7 @@ async fn child() {
         match started.await {
             Ok(started) => break started,
             Err(error) if error.exit_code() == 6 && Instant::now() < deadline => {
-                tokio::time::sleep(LOOK).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
             Err(error) => panic!("the node does not start: {error}"),
         }
@@ -140,7 +140,7 @@ async fn live(node: &NodeHandle, mut person: Person) {
     let status = node.status().await.expect("a node that runs");
     say(&format!("READY {} {}", status.snapshot.peer, node.invite().await.expect("it listens")));
     let mut told = told();
-    let mut every = interval(LOOK);
+    let mut every = interval(POLL_INTERVAL);
     every.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut events = node.events(None);
     loop {

@@ -6,7 +6,7 @@
 //! ```text
 //! cargo test -p hailmesh-tests --test kill -- --nocapture
 //! HAILMESH_KILLS=2000 cargo test -p hailmesh-tests --test kill sqlite -- --nocapture
-//! HAILMESH_KILLS=500 cargo test -p hailmesh-tests --test kill postgres -- --nocapture
+//! HAILMESH_TEST_ALL=1 HAILMESH_KILLS=500 cargo test -p hailmesh-tests --test kill postgres -- --nocapture
 //! HAILMESH_KILL_ONLY=sqlite/ride/0.W1.0.sent/0.0 cargo test -p hailmesh-tests --test kill one -- --nocapture
 //! ```
 
@@ -30,9 +30,11 @@ use scenario::scenario;
 use search::{Survey, search};
 use server::Server;
 
-/// Kills in the ordinary run.
+/// Kills in the full run.
 const SQLITE_KILLS: usize = 100;
 const POSTGRES_KILLS: usize = 50;
+/// Enough for one at each clause of each side.
+const QUICK_KILLS: usize = 20;
 
 /// A case that every ride reaches: the driver dies after it has sent ACCEPT.
 const EXAMPLE: &str = "sqlite/ride/0.W1.0.sent/0.0";
@@ -71,12 +73,12 @@ fn report(kept: Kept, survey: &Survey, wanted: usize) {
 
 #[test]
 fn sqlite_processes_are_killed_at_every_point() {
-    let wanted = kills(SQLITE_KILLS);
+    let wanted = kills(if cfg!(lacks = "time") { QUICK_KILLS } else { SQLITE_KILLS });
     report(Kept::Sqlite, &search(Kept::Sqlite, wanted, seed(), None), wanted);
 }
 
 #[tokio::test]
-#[cfg_attr(lacks = "postgres", ignore = "needs Postgres, or HAILMESH_TEST_POSTGRES_URL")]
+#[cfg_attr(any(lacks = "time", lacks = "postgres"), ignore = "slow; set HAILMESH_TEST_ALL=1; needs Postgres")]
 async fn postgres_processes_are_killed_at_every_point() {
     let server = Server::start().await;
     let (wanted, seed, url) = (kills(POSTGRES_KILLS), seed(), server.url.clone());

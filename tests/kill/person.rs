@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use crate::scenario::{CORNER, Scenario};
 
 /// How long before the same thing is tried again.
-const AGAIN: Duration = Duration::from_millis(500);
+const REPEAT_INTERVAL: Duration = Duration::from_millis(500);
 
 /// A person and its memory.
 pub(crate) struct Person {
@@ -121,7 +121,7 @@ impl Person {
         };
         let Some(command) = command else { return };
         let now = Instant::now();
-        if self.tried.is_some_and(|(last, at)| last == state && now < at + AGAIN) {
+        if self.tried.is_some_and(|(last, at)| last == state && now < at + REPEAT_INTERVAL) {
             return;
         }
         self.tried = Some((state, now));

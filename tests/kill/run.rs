@@ -13,15 +13,15 @@ use crate::plan::{Kept, Moment, Name, Plan};
 
 /// How long both sides may take until they agree on all ends and no message is in flight:
 /// with a crash, and on a machine that is busy with other cases.
-const SETTLED: Duration = Duration::from_secs(90);
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(90);
 /// The same for a seeded fault, where the end does not matter.
-const SETTLED_FAULTY: Duration = Duration::from_secs(12);
+const FAULTY_SETTLE_TIMEOUT: Duration = Duration::from_secs(12);
 /// How long a process that has sent a statement waits for its reception before the kill.
-const HEARD: Duration = Duration::from_millis(500);
+const RECEPTION_TIMEOUT: Duration = Duration::from_millis(500);
 /// Timeout of the normal end of a process.
-const FAREWELL: Duration = Duration::from_secs(30);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(30);
 /// How often the test checks whether the others of a restarting node are ready.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The result of a case.
 #[derive(Debug)]
@@ -137,12 +137,12 @@ impl Stage<'_> {
 
     /// Runs until all processes have ended, or until the timeout.
     fn watch(&mut self, runtime: &tokio::runtime::Runtime) {
-        let patience = if self.plan.fault.is_some() { SETTLED_FAULTY } else { SETTLED };
-        let mut deadline = self.began + patience;
+        let timeout = if self.plan.fault.is_some() { FAULTY_SETTLE_TIMEOUT } else { SETTLE_TIMEOUT };
+        let mut deadline = self.began + timeout;
         while !self.hosts.iter().all(|host| host.has_ended) {
             let mut next = deadline;
             let back = self.hosts.iter().filter_map(|host| host.back).min();
-            next = back.map_or(next, |back| next.min(back.max(Instant::now() + LOOK)));
+            next = back.map_or(next, |back| next.min(back.max(Instant::now() + POLL_INTERVAL)));
             next = self.held.as_ref().map_or(next, |(_, until)| next.min(*until));
             match self.news.recv_timeout(next.saturating_duration_since(Instant::now())) {
                 Ok((name, Some(line))) => self.hear(name, &line),
@@ -158,7 +158,7 @@ impl Stage<'_> {
             self.start_again(now);
             if !self.is_ending && self.is_settled() {
                 self.is_ending = true;
-                deadline = now + FAREWELL;
+                deadline = now + EXIT_TIMEOUT;
                 for host in &mut self.hosts {
                     host.tell("END");
                     host.is_dismissed = true;
@@ -280,7 +280,7 @@ impl Stage<'_> {
                     .filter_map(|id| id.parse().ok())
                     .filter(|id| !self.audit.has_heard(id))
                     .collect();
-                self.held = Some((sent, Instant::now() + HEARD));
+                self.held = Some((sent, Instant::now() + RECEPTION_TIMEOUT));
             }
             "FRAME" => {
                 let Some((peer, frame)) = rest.split_once(' ') else { return };

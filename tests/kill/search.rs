@@ -16,11 +16,11 @@ use crate::run::{Ran, run};
 use crate::scenario::{Scenario, scenarios};
 
 /// Number of parallel cases in this process. They wait for timers most of the time.
-const AT_A_TIME: usize = 8;
+const PARALLEL_CASES: usize = 8;
 /// One kill in this many keeps its victim down for longer than a hold lasts.
-const LONG_ONE_IN: u32 = 8;
+const LONG_DOWNTIME_ONE_IN: u32 = 8;
 /// The length of such a downtime, milliseconds.
-const LONG_MS: u64 = 2_600;
+const LONG_DOWNTIME_MS: u64 = 2_600;
 /// Greatest delay of a kill after the start of a transaction, microseconds. A commit takes
 /// a few thousand.
 const WITHIN_US: u64 = 6_000;
@@ -35,7 +35,7 @@ static ENDED: Condvar = Condvar::new();
 /// Waits until the number of running cases allows another, then runs it.
 pub(crate) fn run_in_turn(plan: &Plan, postgres: Option<&str>, is_told: bool) -> Ran {
     let mut running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
-    while *running >= AT_A_TIME {
+    while *running >= PARALLEL_CASES {
         running = ENDED.wait(running).unwrap_or_else(PoisonError::into_inner);
     }
     *running += 1;
@@ -54,7 +54,7 @@ fn on_all_threads(
     done: impl Fn(Plan, Ran) + Sync,
 ) {
     std::thread::scope(|scope| {
-        for _ in 0..AT_A_TIME {
+        for _ in 0..PARALLEL_CASES {
             scope.spawn(|| {
                 while let Some(plan) = next() {
                     let ran = run_in_turn(&plan, postgres, false);
@@ -151,7 +151,7 @@ fn shuffled(cases: &[(Plan, Point)], draws: &mut ChaCha8Rng) -> Vec<Plan> {
     ranked
         .into_iter()
         .map(|(_, mut plan)| {
-            plan.down_ms = if draws.random_ratio(1, LONG_ONE_IN) { LONG_MS } else { 0 };
+            plan.down_ms = if draws.random_ratio(1, LONG_DOWNTIME_ONE_IN) { LONG_DOWNTIME_MS } else { 0 };
             plan.within_us = draws.random_range(0..WITHIN_US);
             plan
         })

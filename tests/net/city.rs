@@ -22,7 +22,7 @@ use tokio::time::{MissedTickBehavior, interval, timeout};
 /// Timeout of every step. It is far longer than a step takes, for busy machines.
 pub(crate) const DEADLINE: Duration = Duration::from_secs(45);
 /// How often a state without an event is polled.
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The network of every node here, unless a test says otherwise.
 pub(crate) const NETWORK: &str = "test";
@@ -147,7 +147,7 @@ impl Spec {
 /// Polls until there is a value.
 pub(crate) async fn eventually<T>(what: &str, look: impl AsyncFn() -> Option<T>) -> T {
     let looking = async {
-        let mut every = interval(LOOK);
+        let mut every = interval(POLL_INTERVAL);
         every.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             every.tick().await;

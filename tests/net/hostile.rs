@@ -110,7 +110,7 @@ async fn garbage_in_exchanges_and_gossip_harms_only_its_sender() {
     let bad = garbage(&mut hostile.rng, [own, other], &evidence);
     // The victim ignores a peer after a few bad messages, so several peers send the rest.
     let mut gang = vec![hostile];
-    while gang.len() < GANG {
+    while gang.len() < HOSTILE_PEERS {
         gang.push(Hostile::start(&driver).await);
     }
     for other in &mut gang[1..] {
@@ -118,14 +118,14 @@ async fn garbage_in_exchanges_and_gossip_harms_only_its_sender() {
     }
     for (number, (topic, data)) in bad.iter().enumerate() {
         let publish = Net::Publish { topic: topic.clone(), data: data.clone() };
-        gang[number % GANG].handle.send(publish).await.unwrap();
+        gang[number % HOSTILE_PEERS].handle.send(publish).await.unwrap();
     }
     // The victim does not count messages of a peer that it ignores completely.
     let counted = async || {
         let stopped = victim.status().await.unwrap().snapshot.stopped;
         let named = ["size", "envelope", "wrong_topic", "signature"];
         let all = named.iter().all(|step| stopped.contains_key(step));
-        (all && stopped.values().sum::<u64>() >= 5 * GANG as u64).then_some(stopped)
+        (all && stopped.values().sum::<u64>() >= 5 * HOSTILE_PEERS as u64).then_some(stopped)
     };
     let stopped = eventually("garbage to be counted", counted).await;
     println!("of {} messages: {stopped:?}", bad.len());
@@ -180,7 +180,7 @@ async fn exchanges(hostile: &mut Hostile, driver: &Person) {
 }
 
 /// Number of peers that publish invalid data.
-const GANG: usize = 5;
+const HOSTILE_PEERS: usize = 5;
 
 /// Invalid messages of every kind; the first few are built by hand. One of the two offers
 /// is the victim's own.

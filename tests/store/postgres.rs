@@ -23,7 +23,7 @@ use crate::server::Server;
 
 /// A single test, so that one server is enough and is stopped at the end.
 #[tokio::test]
-#[cfg_attr(lacks = "postgres", ignore = "needs Postgres, or HAILMESH_TEST_POSTGRES_URL")]
+#[cfg_attr(any(lacks = "time", lacks = "postgres"), ignore = "slow; set HAILMESH_TEST_ALL=1; needs Postgres")]
 async fn postgres() {
     let server = Server::start().await;
     let mut failed = Vec::new();

@@ -5,22 +5,31 @@ use hailmesh_model::world::World;
 use hailmesh_model::{CityModel, Configuration, Mutant, check, configurations};
 use stateright::Model;
 
-/// Least number of different states in the test run.
+/// Least number of different states in the full run, and in the quick one.
 const UNIQUE_MIN: usize = 1_300_000;
+const QUICK_UNIQUE_MIN: usize = 100_000;
+/// Most steps of a configuration in the quick run.
+const QUICK_STEPS: usize = 40_000;
 
 #[test]
 fn nothing_that_can_happen_in_a_small_city_breaks_a_promise() {
+    let is_full_run = std::env::var_os("HAILMESH_TEST_ALL").is_some();
     let mut unique = 0;
-    for config in configurations::quick() {
+    for mut config in configurations::quick() {
+        if !is_full_run {
+            config.cap = Some(QUICK_STEPS);
+        }
         let report = check(config, None);
         println!("{report}");
         println!("{}", report.details());
         assert!(report.violated.is_empty(), "{report}: {:#?}", report.violated);
-        assert!(report.missing.is_empty(), "{report}: never occurred: {:#?}", report.missing);
+        let may_miss = !is_full_run && !report.exhaustive;
+        assert!(report.missing.is_empty() || may_miss, "{report}: never occurred: {:#?}", report.missing);
         unique += report.unique;
     }
     println!("all: unique states: {unique}");
-    assert!(unique >= UNIQUE_MIN, "{unique} different cities: expected at least {UNIQUE_MIN}");
+    let least = if is_full_run { UNIQUE_MIN } else { QUICK_UNIQUE_MIN };
+    assert!(unique >= least, "{unique} different cities: expected at least {least}");
 }
 
 #[test]

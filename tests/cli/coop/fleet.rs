@@ -22,6 +22,7 @@ const DRIVERS: u8 = 50;
 const REASON: &str = "The insurance was cancelled";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[cfg_attr(lacks = "time", ignore = "slow; set HAILMESH_TEST_ALL=1")]
 async fn a_new_rider_sees_fifty_members_and_none_that_is_revoked() {
     hailmesh_rt::fd_limit::raise_limit();
     let office = Office::init("fleet");

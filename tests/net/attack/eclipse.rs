@@ -14,7 +14,7 @@ use super::town::{listen, quick, setup};
 use crate::city::{Person, Ride, Spec, eventually, point, ride_request};
 
 /// Those around the victim.
-const RING: u32 = 4;
+const SURROUNDING_PEERS: u32 = 4;
 
 /// How long offers of the driver live.
 const TTL_MS: u64 = 10_000;
@@ -41,7 +41,7 @@ pub(super) async fn a_surrounded_node_is_bound_to_no_attacker_and_served_once_it
     // At the position of the victim, and subscribed to its topics.
     let mut ring = Vec::new();
     let mut peers = BTreeSet::new();
-    for number in 0..RING {
+    for number in 0..SURROUNDING_PEERS {
         let mut place = setup([11; 32], number);
         place.place = point(crate::city::NEAR).0;
         let attacker =
@@ -50,7 +50,7 @@ pub(super) async fn a_surrounded_node_is_bound_to_no_attacker_and_served_once_it
         ring.push(attacker);
     }
     // They learn what is true now; by the time that the victim hears it, it is not.
-    let heard = async || (others(&driver, &BTreeSet::new()).await > RING as usize).then_some(());
+    let heard = async || (others(&driver, &BTreeSet::new()).await > SURROUNDING_PEERS as usize).then_some(());
     eventually("the ring at the driver", heard).await;
     let first = Ride::agreed(&driver, &rider, rider.request().await).await;
     first.finish(&driver, &rider).await;
@@ -67,7 +67,7 @@ pub(super) async fn a_surrounded_node_is_bound_to_no_attacker_and_served_once_it
     let followers = [(0, &driver), (1, &rider), (2, &victim)]
         .map(|(host, person)| tokio::spawn(checker.clone().follow(host, person.node.clone())));
     // What they repeat of the driver has ended by now.
-    victim.sees_drivers(RING as usize).await;
+    victim.sees_drivers(SURROUNDING_PEERS as usize).await;
     assert_eq!(others(&victim, &peers).await, 0, "all of its peers are attackers");
 
     let mut short = ride_request();
@@ -84,7 +84,7 @@ pub(super) async fn a_surrounded_node_is_bound_to_no_attacker_and_served_once_it
     // One honest address is all that it takes.
     let way_out = driver.status().await.listen[0].clone();
     victim.node.add_peer(way_out).await.unwrap();
-    victim.sees_drivers(RING as usize + 1).await;
+    victim.sees_drivers(SURROUNDING_PEERS as usize + 1).await;
     let third = Ride::agreed(&driver, &victim, victim.request().await).await;
     third.finish(&driver, &victim).await;
     for attacker in ring {

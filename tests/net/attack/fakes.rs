@@ -24,9 +24,9 @@ const FAKES: usize = 40;
 const HONEST: [&str; 5] =
     ["40.7680,-73.9820", "40.7690,-73.9850", "40.7500,-73.9920", "40.7490,-73.9900", "40.7660,-73.9950"];
 /// Most bytes that come to a third party at whose address all of them are said to be.
-const HARM_MAX: usize = 20_000;
+const THIRD_PARTY_BYTES_MAX: usize = 20_000;
 /// Twice what it may take, for a crowded machine.
-const FOUND: Duration = Duration::from_secs(6);
+const MATCH_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// Somebody who has nothing to do with the network, at whose address the cars are said to be.
 #[derive(Default)]
@@ -102,8 +102,8 @@ pub(super) async fn silent_cars_hide_no_honest_one() {
     let (connections, bytes) = third.harm();
     println!("firm after {took:?}, {} cars asked", view.asked);
     println!("{connections} connections and {bytes} bytes came to a third party");
-    assert!(view.asked > 1 && took < FOUND, "{took:?}, {} asked", view.asked);
-    assert!(connections > 0 && bytes <= HARM_MAX, "{bytes} bytes in {connections} connections");
+    assert!(view.asked > 1 && took < MATCH_TIMEOUT, "{took:?}, {} asked", view.asked);
+    assert!(connections > 0 && bytes <= THIRD_PARTY_BYTES_MAX, "{bytes} bytes in {connections} connections");
     silent.iter().for_each(tokio::task::JoinHandle::abort);
     rider.stop().await;
     join_all(honest.into_iter().map(crate::city::Person::stop)).await;

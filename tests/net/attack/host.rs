@@ -20,12 +20,12 @@ use super::checker::TownChecker;
 use crate::raw::{self, Protocols, ProtocolsEvent};
 
 /// How often it dials the victims that are not connected.
-const REDIAL: Duration = Duration::from_millis(500);
+const REDIAL_INTERVAL: Duration = Duration::from_millis(500);
 /// The longest pause between two turns of an attacker that publishes nothing, until a node has stopped
 /// the attack.
-const IMPATIENT: Duration = Duration::from_secs(3);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long somebody who gets no answer is kept waiting: longer than nodes wait (P5.1).
-const KEPT_WAITING: Duration = Duration::from_secs(12);
+const STALL_DURATION: Duration = Duration::from_secs(12);
 
 /// Retries of a request whose stream is refused: a node limits concurrent streams.
 const TRIES: u32 = 8;
@@ -158,7 +158,7 @@ impl Host {
                 () = sleep_until(due.expect("it redials")) => {
                     let now = Instant::now();
                     if redial <= now {
-                        redial = now + REDIAL;
+                        redial = now + REDIAL_INTERVAL;
                         self.dial();
                     }
                     if self.next.is_some_and(|next| next <= now) {
@@ -190,7 +190,7 @@ impl Host {
         let is_loud = actions.iter().any(|action| matches!(action, Action::Publish { .. }));
         let next = Instant::from_std(self.clock.instant_of(self.attacker.next()));
         let hurries = !is_loud && !self.checker.is_met(self.number);
-        self.next = Some(if hurries { next.min(now + IMPATIENT) } else { next });
+        self.next = Some(if hurries { next.min(now + ANSWER_TIMEOUT) } else { next });
         self.perform(actions);
     }
 
@@ -289,7 +289,7 @@ impl Host {
                     Some(Reply { after, frame }) => {
                         (Duration::from_millis(after.as_millis().into()), Some(frame))
                     }
-                    None => (KEPT_WAITING, None),
+                    None => (STALL_DURATION, None),
                 };
                 self.waiting.push(Waiting { until: Instant::now() + after, channel, frame });
                 self.perform(actions);

@@ -69,8 +69,11 @@ fn towns() -> Vec<Vec<Behaviour>> {
 async fn every_attack_meets_real_nodes_and_harms_none() {
     let seed: [u8; 32] = rand::rng().random();
     println!("seed of the attackers: {seed:?}");
-    let towns = towns();
+    let mut towns = towns();
     assert_eq!(towns.iter().map(Vec::len).sum::<usize>(), Behaviour::ALL.len(), "everybody comes to town");
+    if cfg!(lacks = "time") {
+        towns.truncate(1);
+    }
     let lived = towns
         .iter()
         .map(|behaviours| Box::pin(async move { Town::start().await.suffer(seed, behaviours).await }));

@@ -11,13 +11,13 @@ use super::checker::TownChecker;
 use crate::city::{DEADLINE, HERE, NEAR, Person, Ride, point, ride_request};
 
 /// How long a rider waits for a car that does not come, unless it has served its purpose.
-const COMES_NOT: Duration = Duration::from_secs(12);
+const CAR_TIMEOUT: Duration = Duration::from_secs(12);
 /// How long a rider stays at home between two rides when nobody waits for one.
-const PAUSE: Duration = Duration::from_secs(15);
+const RIDE_INTERVAL: Duration = Duration::from_secs(15);
 /// Honest rides that must be completed with attackers about.
-pub(crate) const DURING: u32 = 3;
+pub(crate) const RIDES_DURING_ATTACK: u32 = 3;
 /// How long a driver waits for a rider that is not there.
-const IS_NOT_THERE: Duration = Duration::from_secs(6);
+const RIDER_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// Riders and drivers of a town, and where attackers wait for them.
 pub(crate) struct People<'a> {
@@ -35,10 +35,12 @@ impl People<'_> {
         let mut turn = 0;
         while !over(self.checker) {
             turn += 1;
-            let busy = self.checker.completed() >= DURING;
+            let busy = self.checker.completed() >= RIDES_DURING_ATTACK;
             if busy {
                 // Cars that are hardly ever free are hardly ever attacked.
-                self.checker.until(PAUSE, |checker| over(checker) || !checker.traps().is_empty()).await;
+                self.checker
+                    .until(RIDE_INTERVAL, |checker| over(checker) || !checker.traps().is_empty())
+                    .await;
             }
             let traps = self.checker.traps();
             let trap = traps.get(turn % traps.len().max(1)).filter(|_| busy || turn % 3 != 0);
@@ -85,7 +87,7 @@ impl People<'_> {
             }
         }
         // A car that nobody sees coming.
-        self.checker.until(COMES_NOT, |checker| trap.is_none_or(|number| checker.is_met(number))).await;
+        self.checker.until(CAR_TIMEOUT, |checker| trap.is_none_or(|number| checker.is_met(number))).await;
         self.give_up(rider, ride).await;
     }
 
@@ -109,7 +111,7 @@ impl People<'_> {
             };
             let Ok(Some(view)) = driver.node.ride(ride).await else { continue };
             let Some(agreement) = view.agreement.filter(|_| view.state.is_open()) else { continue };
-            self.checker.until(IS_NOT_THERE, |checker| checker.is_agreed(agreement)).await;
+            self.checker.until(RIDER_TIMEOUT, |checker| checker.is_agreed(agreement)).await;
             if self.checker.leave(agreement) {
                 self.give_up(driver, ride).await;
             }

@@ -24,8 +24,8 @@ use crate::raw::{self, Raw};
 
 /// Streams that a node takes at a time on one connection (P20), and three times as many
 /// that are opened.
-const TAKEN: usize = 32;
-const STREAMS: usize = 3 * TAKEN;
+const ACCEPTED_STREAMS: usize = 32;
+const STREAMS: usize = 3 * ACCEPTED_STREAMS;
 /// Bytes that the slow reader takes at a time, and how often: too slow for the 60 bytes of a ping to
 /// arrive within the 10 s that a node waits for the answer.
 const SLOW_READ_BYTES: usize = 1;
@@ -168,7 +168,7 @@ pub(super) async fn unfinished_streams_are_closed_and_delay_no_one() {
         let line =
             text.lines().find(|line| line.starts_with("hailmesh_net_exchange_frames_refused_total "))?;
         let refused: usize = line.rsplit(' ').next()?.parse().ok()?;
-        (refused >= TAKEN * 3 / 4).then_some(refused)
+        (refused >= ACCEPTED_STREAMS * 3 / 4).then_some(refused)
     };
     println!("{} unfinished frames were refused", eventually("refused frames", refused).await);
     // Others can still ask.

@@ -21,25 +21,25 @@ use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
 
 use super::checker::TownChecker;
 use super::host::{RunningAttacker, Victim, Victims};
-use super::people::{DURING, People};
+use super::people::{People, RIDES_DURING_ATTACK};
 use crate::city::{DEADLINE, HERE, NETWORK, Person, Spec, eventually, ride_request};
 
 /// Drivers, riders with somewhere to go, and a rider whom nobody serves.
 const DRIVERS: usize = 3;
 const RIDERS: usize = 2;
 /// Numbers of attackers begin here.
-const HOSTILE: u32 = 100;
+const FIRST_ATTACKER_NUMBER: u32 = 100;
 /// Within this time every attack must have taken place and have been found out.
-const MET: Duration = Duration::from_secs(100);
+const ATTACK_TIMEOUT: Duration = Duration::from_secs(100);
 /// When two more come to town: offers of the beginning are old by then.
-const NEW: Duration = Duration::from_secs(12);
+const NEWCOMER_DELAY: Duration = Duration::from_secs(12);
 /// When they come though more than one attack waits for somebody to listen, which may get
 /// in each other's way.
-const NEW_LATEST: Duration = Duration::from_secs(30);
+const NEWCOMER_DELAY_MAX: Duration = Duration::from_secs(30);
 /// How often honest nodes are asked what they have stopped.
-const LOOK: Duration = Duration::from_millis(400);
+const POLL_INTERVAL: Duration = Duration::from_millis(400);
 /// Honest rides that must be completed after the attackers have gone.
-const AFTER: u32 = 2;
+const RIDES_AFTER_ATTACK: u32 = 2;
 /// Longer than `hold_ms` below by what a crowded machine takes.
 const HELD_MS: u64 = 2_000 + 6_000;
 /// Bounds of P20.
@@ -125,8 +125,8 @@ impl Town {
             tell(&tell_victims, person, None).await;
         }
         let (mut attackers, mut places) = (Vec::new(), Vec::new());
-        for (number, behaviour) in (HOSTILE..).zip(behaviours) {
-            let setup = setup(seed, number - HOSTILE);
+        for (number, behaviour) in (FIRST_ATTACKER_NUMBER..).zip(behaviours) {
+            let setup = setup(seed, number - FIRST_ATTACKER_NUMBER);
             let place = setup.place;
             attackers
                 .push((number, RunningAttacker::start(number, *behaviour, setup, &checker, victims.clone())));
@@ -161,7 +161,7 @@ impl Town {
             for (number, attacker) in attackers {
                 ended.insert(number, attacker.stop().await);
             }
-            enough.store(checker.completed() + AFTER, Ordering::SeqCst);
+            enough.store(checker.completed() + RIDES_AFTER_ATTACK, Ordering::SeqCst);
             give_up(&checker, waiter).await;
             ended
         };
@@ -278,7 +278,7 @@ fn beside(number: u32) -> GeoPoint {
 /// two more come.
 async fn watch_over<'n>(people: &People<'_>, waiter: &Person, come: impl Future<Output = &'n [Person]>) {
     let People { checker, drivers, riders, .. } = *people;
-    let (begun, mut every) = (Instant::now(), interval(LOOK));
+    let (begun, mut every) = (Instant::now(), interval(POLL_INTERVAL));
     every.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let (mut come, mut newcomers) = (Some(come), &[][..]);
     loop {
@@ -288,20 +288,21 @@ async fn watch_over<'n>(people: &People<'_>, waiter: &Person, come: impl Future<
             let snapshot = person.status().await.snapshot;
             checker.stopped(host, snapshot.stopped, snapshot.accepted);
         }
-        let waits = begun.elapsed() < NEW || checker.unheard().len() > 1 && begun.elapsed() < NEW_LATEST;
+        let waits = begun.elapsed() < NEWCOMER_DELAY
+            || checker.unheard().len() > 1 && begun.elapsed() < NEWCOMER_DELAY_MAX;
         if !waits && let Some(come) = come.take() {
             newcomers = come.await;
         }
         let unmet = checker.unmet();
-        if come.is_none() && unmet.is_empty() && checker.completed() >= DURING {
+        if come.is_none() && unmet.is_empty() && checker.completed() >= RIDES_DURING_ATTACK {
             return;
         }
-        if begun.elapsed() >= MET {
+        if begun.elapsed() >= ATTACK_TIMEOUT {
             for (number, behaviour) in unmet {
                 checker.wrong(format!("nothing came of {behaviour}: {}", checker.so_far(number)));
             }
             let completed = checker.completed();
-            if completed < DURING {
+            if completed < RIDES_DURING_ATTACK {
                 checker.wrong(format!("only {completed} honest rides with attackers about"));
             }
             return;

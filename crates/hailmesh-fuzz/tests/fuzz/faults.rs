@@ -20,7 +20,7 @@ use hailmesh_wire::{
 };
 
 /// How long a fault may stay unnoticed.
-const TIME: Duration = Duration::from_secs(60);
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// What the fault looked like, and after how many inputs.
 fn finds(what: &str, name: &str, check: &dyn Fn(&[u8]) -> Checked) {
@@ -29,7 +29,7 @@ fn finds(what: &str, name: &str, check: &dyn Fn(&[u8]) -> Checked) {
         *count.borrow_mut() += 1;
         check(bytes)
     };
-    match bounded::run(&counted, target(name), 1, u64::MAX, TIME) {
+    match bounded::run(&counted, target(name), 1, u64::MAX, SEARCH_TIMEOUT) {
         Ok(ran) => panic!("{what}: not noticed in {} inputs", ran.drawn),
         Err(found) => {
             let message: String = found.finding.0.chars().take(120).collect();

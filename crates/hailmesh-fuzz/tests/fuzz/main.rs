@@ -11,7 +11,7 @@ use hailmesh_fuzz::{TARGETS, Target, bounded, target};
 
 /// The seed of runs of the test suite: a failure is the same on every machine.
 const SEED: u64 = 1;
-/// How long a target of weight one may take, seconds: all together less than a minute.
+/// How long a target of weight one may take in the full run, seconds: all together less than a minute.
 const SECONDS: f64 = 2.0;
 
 fn setting<T: std::str::FromStr>(name: &str) -> Option<T> {
@@ -22,7 +22,9 @@ fn setting<T: std::str::FromStr>(name: &str) -> Option<T> {
 #[test]
 fn nothing_is_found_in_a_bounded_run() {
     let seed = setting("HAILMESH_FUZZ_SEED").unwrap_or(SEED);
-    let seconds: f64 = setting("HAILMESH_FUZZ_SECONDS").unwrap_or(SECONDS);
+    let is_full_run = std::env::var_os("HAILMESH_TEST_ALL").is_some();
+    let usual = if is_full_run { SECONDS } else { SECONDS / 10.0 };
+    let seconds: f64 = setting("HAILMESH_FUZZ_SECONDS").unwrap_or(usual);
     let only = setting::<String>("HAILMESH_FUZZ_TARGET").map(|name| target(&name).name);
     println!("seed {seed}");
     let mut broken = Vec::new();

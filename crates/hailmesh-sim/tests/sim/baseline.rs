@@ -81,7 +81,7 @@ fn a_car_may_arrive_in_the_last_millisecond_of_patience_but_not_later() {
 }
 
 #[test]
-fn batches_run_at_multiples_and_know_what_was_before() {
+fn batches_run_at_multiples_of_the_interval_and_see_earlier_events() {
     let scenario = street(5, &[0], &[(9, 1, 2)]);
     assert_eq!(run(&scenario, "batched:10").rides[0].matched_ms, Some(10_000));
     let scenario = street(5, &[0], &[(10, 1, 2)]);
@@ -118,7 +118,7 @@ fn a_rider_changes_to_a_car_that_gets_free_nearby() {
 }
 
 #[test]
-fn nobody_who_has_a_car_is_left_without() {
+fn rematching_leaves_no_matched_rider_without_a_car() {
     // The car passes by request 1 on its way to 0.
     let outcome = run(&street(10, &[5], &[(1, 0, 1), (10, 4, 5)]), "rematch:5");
     assert_eq!(pickups(&outcome), [Some((0, 305)), Some((0, 580))]);
@@ -240,7 +240,7 @@ fn one_seed_makes_one_trace() {
 }
 
 #[test]
-fn what_cannot_run_is_refused_by_name() {
+fn invalid_runs_are_refused_with_the_reason() {
     let city = street(3, &[0], &[(1, 0, 1)]);
     let peers = baseline::run(&city, 1, 0, "p2p".parse().unwrap()).unwrap_err();
     assert!(

@@ -9,13 +9,13 @@
 
 use hailmesh_sim::city::{SeededBug, Tally, Trial, Violation, trials};
 
-/// Seeds of a test run.
+/// Seeds of a full run.
 const SEEDS: u64 = 2_000;
 /// Seeds among which a broken rule has to be found.
-const SEARCH: u64 = 1_000;
+const SEARCH_SEEDS: u64 = 1_000;
 const THREADS: usize = 2;
 /// Seeds beyond those in which something was wrong once (docs/testing.md, "Faults in a simulated city").
-const FOUND: [u64; 4] = [1_220_529, 1_227_542, 1_249_660, 1_260_107];
+const REGRESSION_SEEDS: [u64; 4] = [1_220_529, 1_227_542, 1_249_660, 1_260_107];
 
 /// The seed that is to be replayed alone.
 #[expect(clippy::disallowed_methods, reason = "the command line names the seed to replay")]
@@ -34,28 +34,29 @@ fn assert_sound(tally: &Tally) {
 }
 
 #[test]
-fn two_thousand_seeds_break_no_promise_and_all_agree_a_minute_later() {
+fn random_faults_break_no_promise_and_all_agree_a_minute_later() {
     if let Some(seed) = only() {
         println!("{}", Trial::of(seed));
         return assert_sound(&trials(seed..seed + 1, 1, None).expect("sound settings"));
     }
-    let tally = trials(0..SEEDS, THREADS, None).expect("sound settings");
+    let seeds = if crate::is_full_run() { SEEDS } else { SEEDS / 10 };
+    let tally = trials(0..seeds, THREADS, None).expect("sound settings");
     assert_sound(&tally);
-    assert_eq!(tally.seeds, SEEDS);
+    assert_eq!(tally.seeds, seeds);
     // Nothing holds for want of anything happening.
     for (name, count) in tally.fault_counts.all() {
-        assert!(count >= SEEDS / 10, "{name}: only {count}\n{tally}");
+        assert!(count >= seeds / 10, "{name}: only {count}\n{tally}");
     }
-    assert!(tally.handshakes > 10 * SEEDS && tally.firm > 2 * SEEDS && tally.rides > SEEDS, "{tally}");
+    assert!(tally.handshakes > 10 * seeds && tally.firm > 2 * seeds && tally.rides > seeds, "{tally}");
     // What is left out of the last check is little.
     let settled = tally.settled;
-    assert!(settled.agreed > 5 * SEEDS && settled.firm > SEEDS / 5, "{tally}");
+    assert!(settled.agreed > 5 * seeds && settled.firm > seeds / 5, "{tally}");
     assert!(settled.apart + settled.young < settled.agreed / 100, "{tally}");
 }
 
 #[test]
-fn what_was_wrong_once_is_not_again() {
-    for seed in FOUND {
+fn regression_seeds_pass() {
+    for seed in REGRESSION_SEEDS {
         assert_sound(&trials(seed..seed + 1, 1, None).expect("sound settings"));
     }
 }
@@ -79,7 +80,7 @@ fn is_double(violation: &Violation) -> bool {
 fn seeded_bugs_are_found() {
     for bug in [SeededBug::LosesLastBatch, SeededBug::KeepsLostKeys, SeededBug::IgnoresFailure] {
         let (mut first, mut double) = (None, None);
-        for seed in 0..SEARCH {
+        for seed in 0..SEARCH_SEEDS {
             let run = Trial::of(seed).with_bug(bug).run().expect("sound settings");
             let text = |violation: &Violation| (seed, violation.to_string());
             first = first.or_else(|| run.violations.first().map(text));
@@ -89,7 +90,7 @@ fn seeded_bugs_are_found() {
             }
         }
         let (Some(first), Some(double)) = (first, double) else {
-            panic!("{bug:?} is not found in {SEARCH} seeds")
+            panic!("{bug:?} is not found in {SEARCH_SEEDS} seeds")
         };
         println!("{bug:?}: seed {}, {}; double promise: seed {}, {}", first.0, first.1, double.0, double.1);
     }

@@ -6,3 +6,9 @@ mod coop;
 mod crashes;
 mod faults;
 mod scenario;
+
+/// Whether searches have their full size, as in CI.
+#[expect(clippy::disallowed_methods, reason = "the user chooses the size of a run")]
+fn is_full_run() -> bool {
+    std::env::var_os("HAILMESH_TEST_ALL").is_some()
+}

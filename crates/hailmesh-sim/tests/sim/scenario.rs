@@ -60,7 +60,7 @@ fn columns_may_be_in_any_order_and_others_are_ignored() {
 }
 
 #[test]
-fn fleets_are_rows_from_a_place_that_the_seed_names() {
+fn the_seed_chooses_the_first_row_of_a_fleet() {
     let scenario = load();
     let seats =
         |fleet, seed| scenario.fleet(fleet, seed).unwrap().iter().map(|car| car.seats).collect::<Vec<_>>();
@@ -211,7 +211,7 @@ fn disconnected_networks_are_named() {
 }
 
 #[test]
-fn what_is_not_text_is_named() {
+fn binary_files_are_named() {
     let wrong: &[u8] = b"node,lat,lon\n1,40,\xff\xfe\n";
     let files = Files { nodes: wrong, edges: b"", requests: b"", vehicles: b"" };
     let error = Scenario::from_files("x", "x", files, None).unwrap_err().to_string();
@@ -459,7 +459,7 @@ mod deprecated_names {
     use hailmesh_wire::{AcceptMode, Ed25519};
 
     #[test]
-    fn they_mean_what_the_new_ones_do() {
+    fn deprecated_names_equal_their_replacements() {
         assert!(matches!("first-come".parse(), Ok(Policy::FirstCome)));
         for name in ["p2p:nearest", "p2p:nearest-pair", "p2p:assignment"] {
             assert_eq!(name.parse(), Ok(Policy::PeerToPeer));
@@ -497,7 +497,7 @@ mod deprecated_names {
     }
 
     #[test]
-    fn the_cast_is_the_same() {
+    fn deprecated_adversary_names_still_work() {
         let request = cast::wish(Some(900), false);
         assert_eq!((request.max_fare.unwrap().to_string().as_str(), request.open), ("9.00 USD", false));
         assert_eq!((request.from, request.to), (cast::place(cast::NEAR), Some(cast::place(cast::THERE))));

@@ -14,7 +14,8 @@ fn seed() -> u64 {
 fn one_hostile_node_in_five_costs_hardly_a_ride_and_little_time() {
     let seed = seed();
     println!("seed {seed}");
-    let city = || City::grid().drivers(150).riders_per_hour(300.0).minutes(15).seed(seed);
+    let (drivers, minutes) = if crate::is_full_run() { (150, 15) } else { (60, 3) };
+    let city = || City::grid().drivers(drivers).riders_per_hour(300.0).minutes(minutes).seed(seed);
     let fair = city().run();
     let report = city().adversaries(0.2).run();
     for tally in &report.run.tallies {
@@ -28,7 +29,10 @@ fn one_hostile_node_in_five_costs_hardly_a_ride_and_little_time() {
     println!("waits: {longer:.2} times those of the run without attackers");
     fair.assert_sound();
     report.assert_sound();
-    assert_eq!(report.run.tallies.len(), Behaviour::ALL.len(), "all of them are there");
-    assert!(kept > 0.95, "{:.1} %", 100.0 * kept);
-    assert!(longer < 1.2, "{longer:.2}");
+    // The quick run has too few people for every behaviour, and for a statistic.
+    if crate::is_full_run() {
+        assert_eq!(report.run.tallies.len(), Behaviour::ALL.len(), "all of them are there");
+        assert!(kept > 0.95, "{:.1} %", 100.0 * kept);
+        assert!(longer < 1.2, "{longer:.2}");
+    }
 }

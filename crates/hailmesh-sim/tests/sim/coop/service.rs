@@ -1,11 +1,11 @@
 //! What the riders of a co-op can count on.
 
-use hailmesh_market::coop::Flaw;
+use hailmesh_market::coop::Ineligibility;
 use hailmesh_market::{Command, Role};
 use hailmesh_sim::cluster::people::{HERE, profile};
 use hailmesh_wire::AcceptMode;
 
-use super::town::{ISSUER, Town};
+use super::town::{ISSUER_KEY, Town};
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -14,7 +14,7 @@ fn a_newcomer_sees_all_fifty_members_within_five_seconds() {
     let mut town = Town::of_coop(1);
     town.cluster.network.latency_ms = (50, 150);
     let at = |car: u32| format!("40.7{},-73.9{}", 500 + car % 10 * 20, 700 + car / 10 * 40);
-    let members: Vec<_> = (0..50).map(|car| town.driver(&at(car), ISSUER)).collect();
+    let members: Vec<_> = (0..50).map(|car| town.driver(&at(car), ISSUER_KEY)).collect();
     town.cluster.run(20_000);
     for peers in ["all members", "the relay alone"] {
         let (newcomer, since_ms) = (town.rider(), town.cluster.now_ms);
@@ -34,7 +34,7 @@ fn a_newcomer_sees_all_fifty_members_within_five_seconds() {
 #[test]
 fn rides_go_on_without_the_co_op_until_the_credentials_end() {
     let mut town = Town::of_coop(2);
-    let (member, revoked) = (town.driver(HERE, ISSUER), town.driver(HERE, ISSUER));
+    let (member, revoked) = (town.driver(HERE, ISSUER_KEY), town.driver(HERE, ISSUER_KEY));
     town.join(None);
     town.revoke(revoked);
     town.cluster.run(1_000);
@@ -42,7 +42,7 @@ fn rides_go_on_without_the_co_op_until_the_credentials_end() {
     let mut rides = Vec::new();
     for day in 1..=8 {
         if day == 8 {
-            assert_eq!(town.cluster.coop_view(member).flaw, Some(Flaw::Ended));
+            assert_eq!(town.cluster.coop_view(member).flaw, Some(Ineligibility::Ended));
             town.cluster.start(town.relay);
         }
         for driver in [member, revoked] {
@@ -53,7 +53,7 @@ fn rides_go_on_without_the_co_op_until_the_credentials_end() {
         for driver in [member, revoked] {
             town.cluster.start(driver);
             if day == 8 {
-                town.enrol(driver, ISSUER);
+                town.enrol(driver, ISSUER_KEY);
             }
             town.cluster.go_online(driver, HERE, profile(AcceptMode::Auto));
         }

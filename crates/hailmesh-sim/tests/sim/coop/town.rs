@@ -14,8 +14,8 @@ use hailmesh_wire::{
 };
 
 /// The numbers of the co-op's keys.
-pub(crate) const ROOT: u8 = 1;
-pub(crate) const ISSUER: u8 = 2;
+pub(crate) const ROOT_KEY: u8 = 1;
+pub(crate) const ISSUER_KEY: u8 = 2;
 
 pub(crate) fn key(number: u8) -> SigningKey {
     SigningKey::from_bytes(&[number; 32])
@@ -71,7 +71,7 @@ impl Town {
     }
 
     pub(crate) fn of_coop(seed: u64) -> Self {
-        Self::new(seed, Some(coop_profile(1, ISSUER)))
+        Self::new(seed, Some(coop_profile(1, ISSUER_KEY)))
     }
 
     /// Starts a node that has opened the link.
@@ -86,7 +86,7 @@ impl Town {
 
     /// A node is served a profile, and takes it if it passes the checks of P28.3.
     pub(crate) fn serve(&mut self, name: Name, sealed: &Sealed<Profile>) -> Result<(), ProfileError> {
-        let profile = sealed.accept(&public(ROOT), self.profile.as_ref())?;
+        let profile = sealed.accept(&public(ROOT_KEY), self.profile.as_ref())?;
         self.cluster.coop(name, CoopCommand::Rules(profile.rules())).unwrap();
         Ok(())
     }
@@ -138,7 +138,7 @@ impl Town {
 
     pub(crate) fn revoke(&mut self, driver: Name) {
         let serials = BTreeSet::from([driver.try_into().unwrap()]);
-        let revocation = self.issuer(ISSUER).revocation(self.cluster.clock(), 1, &serials).unwrap();
+        let revocation = self.issuer(ISSUER_KEY).revocation(self.cluster.clock(), 1, &serials).unwrap();
         self.cluster.coop(self.relay, CoopCommand::Revocation(revocation)).unwrap();
     }
 

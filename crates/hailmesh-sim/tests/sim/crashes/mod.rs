@@ -17,11 +17,17 @@ use hailmesh_sim::checker::clauses_of;
 use hailmesh_sim::cluster::SeededBug;
 use plan::Plan;
 use run::run;
-use scenario::scenarios;
-use search::{Survey, search};
+use scenario::{Scenario, scenarios};
+use search::{SearchResult, search};
+
+use crate::is_full_run;
 
 /// Pairs of crashes that are run of one scenario; of more a sample is drawn.
 const PAIRS_MAX: usize = 400;
+const QUICK_PAIRS_MAX: usize = 40;
+
+/// The scenarios of the quick run, and of the search for seeded bugs.
+const BASIC_SCENARIOS: [&str; 3] = ["ride", "driver-cancels", "hold-lapses"];
 
 /// From what samples are drawn.
 const SEED: u64 = 1;
@@ -62,7 +68,9 @@ fn every_persistence_point_of_the_protocol_occurs() {
 fn no_pair_of_crashes_books_a_person_twice() {
     let Some(wanted) = setting("HAILMESH_CRASH_SCENARIOS") else {
         println!("seed {SEED}");
-        return report(search(&scenarios(), Some(PAIRS_MAX), SEED));
+        let (scenarios, pairs) =
+            if is_full_run() { (scenarios(), PAIRS_MAX) } else { (basic_scenarios(), QUICK_PAIRS_MAX) };
+        return report(search(&scenarios, Some(pairs), SEED));
     };
     let is_wanted = |name: &str| wanted == "all" || wanted.split(',').any(|one| one == name);
     let scenarios: Vec<_> = scenarios().into_iter().filter(|one| is_wanted(one.name)).collect();
@@ -70,12 +78,16 @@ fn no_pair_of_crashes_books_a_person_twice() {
     report(search(&scenarios, None, SEED));
 }
 
+fn basic_scenarios() -> Vec<Scenario> {
+    scenarios().into_iter().filter(|one| BASIC_SCENARIOS.contains(&one.name)).collect()
+}
+
 #[expect(clippy::disallowed_methods, reason = "the command line chooses the schedules")]
 fn setting(name: &str) -> Option<String> {
     std::env::var(name).ok()
 }
 
-fn report(surveys: Vec<Survey>) {
+fn report(surveys: Vec<SearchResult>) {
     let mut all = 0;
     let mut broken = Vec::new();
     for survey in surveys {
@@ -92,8 +104,7 @@ fn report(surveys: Vec<Survey>) {
 #[test]
 #[ignore = "slow; run it with --ignored"]
 fn every_seeded_bug_is_found() {
-    let wanted = ["ride", "driver-cancels", "hold-lapses"];
-    let scenarios: Vec<_> = scenarios().into_iter().filter(|one| wanted.contains(&one.name)).collect();
+    let scenarios = basic_scenarios();
     // No write fails in these schedules, and no journal comes from a backup.
     let occurs = |bug: &SeededBug| !matches!(bug, SeededBug::IgnoresFailure | SeededBug::KeepsLostKeys);
     for bug in SeededBug::ALL.into_iter().filter(occurs) {
@@ -105,7 +116,7 @@ fn every_seeded_bug_is_found() {
 
 /// Replays the schedule that `HAILMESH_CRASH_ONLY` names, or else [`EXAMPLE`].
 #[test]
-fn one_schedule_by_its_name() {
+fn runs_one_schedule_by_its_name() {
     let name = setting("HAILMESH_CRASH_ONLY").unwrap_or_else(|| EXAMPLE.to_owned());
     let plan: Plan = name.parse().unwrap();
     let scenario = scenarios().into_iter().find(|one| one.name == plan.scenario).expect("a scenario");

@@ -9,12 +9,12 @@ use hailmesh_sim::cluster::{Cluster, Name};
 use hailmesh_types::Text;
 use hailmesh_wire::{AcceptMode, RideState};
 
-use super::scenario::{CHANGE_MS, Scenario};
+use super::scenario::{CAR_CHANGE_MS, Scenario};
 
 /// How often people look at a node that has something new.
-pub(crate) const LOOK_MS: u64 = 500;
+pub(crate) const POLL_INTERVAL_MS: u64 = 500;
 /// How long people wait before they try the same thing again, or look without news.
-const AGAIN_MS: u64 = 2_000;
+const RETRY_DELAY_MS: u64 = 2_000;
 /// How often a rider asks for a ride before it gives up.
 const TRIES_MAX: u32 = 8;
 
@@ -41,7 +41,7 @@ impl Person {
     pub(crate) fn act(&mut self, cluster: &mut Cluster, name: Name, scenario: &Scenario) {
         let host = &cluster.hosts[name];
         let now = (host.run, host.events.len());
-        if !host.is_up() || (self.seen == now && cluster.now_ms < self.looked_ms + AGAIN_MS) {
+        if !host.is_up() || (self.seen == now && cluster.now_ms < self.looked_ms + RETRY_DELAY_MS) {
             return;
         }
         (self.seen, self.looked_ms) = (now, cluster.now_ms);
@@ -53,7 +53,7 @@ impl Person {
     }
 
     fn may_try(&mut self, now_ms: u64) -> bool {
-        let may = self.tried_ms.is_none_or(|at| now_ms >= at + AGAIN_MS);
+        let may = self.tried_ms.is_none_or(|at| now_ms >= at + RETRY_DELAY_MS);
         if may {
             self.tried_ms = Some(now_ms);
         }
@@ -75,7 +75,7 @@ impl Person {
         let open = rides.iter().find(|ride| !ride.state.is_over());
         self.is_done = open.is_none();
         let Some(ride) = open else { return self.rate(cluster, name, scenario, &rides) };
-        if scenario.nearer_ms.is_some_and(|at| cluster.now_ms < at + CHANGE_MS) {
+        if scenario.nearer_ms.is_some_and(|at| cluster.now_ms < at + CAR_CHANGE_MS) {
             return;
         }
         let next = habit.next(ride, self.erred, cluster.boarding_code(ride));

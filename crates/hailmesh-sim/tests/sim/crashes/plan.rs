@@ -84,7 +84,7 @@ impl FromStr for Plan {
 }
 
 #[test]
-fn a_schedule_is_its_name() {
+fn schedule_names_round_trip() {
     let crash = |host, batch, fault| Crash { host, batch, fault };
     let crashes = vec![crash(0, 4, StoreFault::CrashBefore), crash(1, 12, StoreFault::CrashWhenHeard)];
     let plan = Plan { scenario: "ride".to_owned(), crashes, network: AroundCrash::Reversed };

@@ -9,19 +9,19 @@ use hailmesh_sim::cluster::{Cluster, SeededBug};
 use hailmesh_wire::{Kind, SimulatedSignatures};
 
 use super::notes;
-use super::person::{LOOK_MS, Person};
+use super::person::{POLL_INTERVAL_MS, Person};
 use super::plan::Plan;
 use super::scenario::Scenario;
 
 /// How long a host is down after a crash.
-const DOWN_MS: u64 = 1_000;
+const DOWNTIME_MS: u64 = 1_000;
 /// How long a run without crashes may take.
-const CALM_MS: u64 = 900_000;
+const RUN_TIMEOUT_MS: u64 = 900_000;
 /// How much longer each crash may make a run.
-const SETTLE_MS: u64 = 90_000;
+const EXTRA_MS_PER_CRASH: u64 = 90_000;
 
 /// What came of a schedule.
-pub(crate) struct Ran {
+pub(crate) struct RunResult {
     pub(crate) violations: Vec<Violation>,
     pub(crate) points: Vec<Point>,
     /// Crashes that happened: fewer than planned when a position was never reached.
@@ -37,10 +37,10 @@ pub(crate) fn run(
     bug: Option<SeededBug>,
     calm_ms: Option<u64>,
     is_logged: bool,
-) -> Ran {
+) -> RunResult {
     let mut cluster = Cluster::new(Arc::new(SimulatedSignatures::new([7; 32])), 0);
     cluster.bug = bug;
-    cluster.down_ms = Some(DOWN_MS);
+    cluster.down_ms = Some(DOWNTIME_MS);
     cluster.log = is_logged.then(Vec::new);
     cluster.network.drops = scenario.drops;
     cluster.network.around_crash = plan.network;
@@ -55,8 +55,9 @@ pub(crate) fn run(
     for name in 0..people.len() {
         cluster.start(name);
     }
-    let limit_ms = calm_ms.map_or(CALM_MS, |calm| calm + SETTLE_MS * plan.crashes.len() as u64);
-    cluster.finish(limit_ms, LOOK_MS, |cluster| {
+    let limit_ms =
+        calm_ms.map_or(RUN_TIMEOUT_MS, |calm| calm + EXTRA_MS_PER_CRASH * plan.crashes.len() as u64);
+    cluster.finish(limit_ms, POLL_INTERVAL_MS, |cluster| {
         for (name, person) in people.iter_mut().enumerate() {
             if scenario.writes {
                 notes::write(cluster, name);
@@ -68,7 +69,7 @@ pub(crate) fn run(
         waits.or_else(|| scenario.writes.then(|| notes::unsettled(cluster)).flatten())
     });
     let restarts = people.iter().filter(|person| person.started_again).count();
-    Ran {
+    RunResult {
         violations: cluster.checker.violations,
         points: cluster.points,
         crashes: cluster.hosts.iter().map(|host| host.crashes).sum::<usize>() - restarts,

@@ -7,7 +7,7 @@ use hailmesh_types::Duration;
 use hailmesh_wire::Kind;
 
 /// Time for a rider to change to a nearer car.
-pub(crate) const CHANGE_MS: u64 = 8_000;
+pub(crate) const CAR_CHANGE_MS: u64 = 8_000;
 
 /// A ride and the people in it.
 #[derive(Debug, Clone, Copy)]
@@ -20,7 +20,7 @@ pub(crate) struct Scenario {
     /// When drivers begin to offer, and riders to look.
     pub(crate) online_ms: u64,
     pub(crate) wanted_ms: u64,
-    /// When the second driver turns up beside the rider. No car arrives until [`CHANGE_MS`] after that.
+    /// When the second driver turns up beside the rider. No car arrives until [`CAR_CHANGE_MS`] after that.
     pub(crate) nearer_ms: Option<u64>,
     /// Whether both meet again. Their next slots name how the ones before ended.
     pub(crate) again: bool,

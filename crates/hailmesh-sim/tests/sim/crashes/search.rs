@@ -13,14 +13,14 @@ use hailmesh_sim::checker::{Point, Violation};
 use hailmesh_sim::cluster::{AroundCrash, SeededBug, StoreFault};
 
 use super::plan::{Crash, NETWORKS, POSITIONS, Plan};
-use super::run::{Ran, run};
+use super::run::{RunResult, run};
 use super::scenario::Scenario;
 
 /// How many schedules run at once.
 const THREADS: usize = 2;
 
 /// What came of a scenario.
-pub(crate) struct Survey {
+pub(crate) struct SearchResult {
     scenario: &'static str,
     points: usize,
     pub(crate) singles: usize,
@@ -34,7 +34,7 @@ pub(crate) struct Survey {
     pub(crate) broken: Vec<(Plan, Violation)>,
 }
 
-impl fmt::Display for Survey {
+impl fmt::Display for SearchResult {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { scenario, points, singles, pairs, of_pairs, idle, slowest_ms, broken } = self;
         let sampled = if pairs < of_pairs { format!(" of {of_pairs}") } else { String::new() };
@@ -49,7 +49,7 @@ impl fmt::Display for Survey {
 }
 
 /// Runs single crashes of all scenarios and pairs of them, of each at most so many.
-pub(crate) fn search(scenarios: &[Scenario], pairs_max: Option<usize>, seed: u64) -> Vec<Survey> {
+pub(crate) fn search(scenarios: &[Scenario], pairs_max: Option<usize>, seed: u64) -> Vec<SearchResult> {
     let mut draws = ChaCha8Rng::seed_from_u64(seed);
     let told = |scenario: &Scenario| {
         let survey = survey(*scenario, pairs_max, &mut draws);
@@ -59,9 +59,9 @@ pub(crate) fn search(scenarios: &[Scenario], pairs_max: Option<usize>, seed: u64
     scenarios.iter().map(told).collect()
 }
 
-fn survey(scenario: Scenario, pairs_max: Option<usize>, draws: &mut ChaCha8Rng) -> Survey {
+fn survey(scenario: Scenario, pairs_max: Option<usize>, draws: &mut ChaCha8Rng) -> SearchResult {
     let calm = run(scenario, &Plan::calm(scenario.name), None, None, false);
-    let mut survey = Survey {
+    let mut survey = SearchResult {
         scenario: scenario.name,
         points: calm.points.len(),
         singles: 0,
@@ -71,7 +71,7 @@ fn survey(scenario: Scenario, pairs_max: Option<usize>, draws: &mut ChaCha8Rng) 
         slowest_ms: 0,
         broken: Vec::new(),
     };
-    let note = |survey: &mut Survey, plan: &Plan, ran: &Ran| {
+    let note = |survey: &mut SearchResult, plan: &Plan, ran: &RunResult| {
         survey.idle += usize::from(ran.crashes < plan.crashes.len());
         survey.slowest_ms = survey.slowest_ms.max(ran.took_ms.saturating_sub(calm.took_ms));
         survey.broken.extend(ran.violations.iter().map(|one| (plan.clone(), one.clone())));
@@ -124,9 +124,9 @@ fn plans(before: &Plan, points: &[Point], networks: &[AroundCrash]) -> Vec<Plan>
 }
 
 /// Runs schedules on all threads; the results are in their order.
-fn run_all(scenario: Scenario, plans: &[Plan], bug: Option<SeededBug>, calm_ms: u64) -> Vec<Ran> {
+fn run_all(scenario: Scenario, plans: &[Plan], bug: Option<SeededBug>, calm_ms: u64) -> Vec<RunResult> {
     let next = AtomicUsize::new(0);
-    let done: Mutex<Vec<Option<Ran>>> = Mutex::new(plans.iter().map(|_| None).collect());
+    let done: Mutex<Vec<Option<RunResult>>> = Mutex::new(plans.iter().map(|_| None).collect());
     std::thread::scope(|scope| {
         for _ in 0..THREADS {
             scope.spawn(|| {

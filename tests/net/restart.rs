@@ -150,9 +150,11 @@ async fn a_driver_that_is_held() {
     let Answer::Ride(at_rider) = rider.command(Command::RequestRide(Box::new(ride_request()))).await else {
         panic!("a ride was asked for")
     };
-    let held = driver.any("is held", |view| view.state == RideState::Held).await;
+    // On a busy machine the rider may give up a first ACCEPT, so its CONFIRM names the hold.
     let committed = rider.until(&[RideState::Committed]).await;
-    assert_eq!((committed.ride, committed.agreement), (at_rider, held.agreement));
+    let is_held = |view: &RideView| view.state == RideState::Held && view.agreement == committed.agreement;
+    let held = driver.any("is held", is_held).await;
+    assert_eq!(committed.ride, at_rider);
 
     let driver = crashed(driver, held.ride).await;
     assert_eq!(driver.status().await.snapshot.state, "held");

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::files::{Violations, rust_files};
+use crate::files::{Violations, rust_files, text_file};
 
 #[test]
 fn the_machine_lacks_what_it_lacked_when_the_tests_were_built() {
@@ -31,6 +31,28 @@ fn no_test_is_skipped_in_another_way() {
                 line.trim() == child || line.trim() == slow || file.path == "tests/cli/releases.rs";
             if line.contains(printed) || (line.contains(ignore) && !is_allowed) {
                 violations.add(&file.path, number, "name a need of tests/build.rs: see CONTRIBUTING.md");
+            }
+        }
+    }
+    violations.assert_none();
+}
+
+/// `test = false` and `doctest = false` spare cargo an empty program, and would hide a later test.
+#[test]
+fn no_library_switches_off_tests_that_it_has() {
+    let mut violations = Violations::default();
+    for file in rust_files() {
+        let Some((package, _)) = file.path.split_once("/src/") else { continue };
+        let manifest = text_file(&format!("{package}/Cargo.toml"));
+        let is_off = |key: &str| manifest.lines().any(|(_, line)| line == format!("{key} = false"));
+        let mut is_in_block = false;
+        for (number, line) in file.lines() {
+            let line = line.trim();
+            let fence = line.strip_prefix("/// ```").or_else(|| line.strip_prefix("//! ```"));
+            is_in_block ^= fence.is_some();
+            let is_example = is_in_block && fence.is_some_and(|kind| ["", "rust", "no_run"].contains(&kind));
+            if (line == "#[cfg(test)]" && is_off("test")) || (is_example && is_off("doctest")) {
+                violations.add(&file.path, number, "this test is switched off in the crate's Cargo.toml");
             }
         }
     }

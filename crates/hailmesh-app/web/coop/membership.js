@@ -13,7 +13,6 @@ import { openEnrolment } from "./enrol.js";
 import { checkButton, declinedNote, lastDay, portrait, problemNote, vehicleLine } from "./pieces.js";
 import { standingScreen, waiting, waitingTitle } from "./standing.js";
 
-/** @import { PriceName } from "../money.js" */
 /** @import { MemberJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
@@ -103,26 +102,9 @@ export function memberWarnings() {
   ];
 }
 
-/**
- * Whether the next offer fits. While a driver is offline, `flaw` speaks of the last one.
- * @param {MemberJson["vehicle"]} vehicle
- */
-function willFit(vehicle) {
-  const { market, profile } = state;
-  const band = state.coop?.fares.find(one => one.class === vehicle?.class);
-  const { tariff, vehicle: offered, class: kind } = profile ?? {};
-  if (market?.state !== "offline" || !band || !tariff) return false;
-  const prices = /** @type {PriceName[]} */ (Object.keys(band.usual));
-  const isInBand = prices.every(name => {
-    const price = tariff[name] ?? NaN;
-    return band.least[name] <= price && price <= band.most[name];
-  });
-  return isInBand && kind === vehicle?.class && offered?.plate === vehicle?.plate;
-}
-
 /** @param {MemberJson} member */
 function flawWarning({ flaw, vehicle }) {
-  if (!flaw || !state.profile || willFit(vehicle)) return null;
+  if (!flaw || !state.profile) return null;
   const what = t("Riders do not ask you.");
   const why = ineligibility(flaw.name) ?? flaw.text;
   if (flaw.name === "outside_band") {

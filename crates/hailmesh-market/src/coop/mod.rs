@@ -21,10 +21,8 @@ use hailmesh_wire::{Credential, MemberCard, Request, VehicleCard, Verified};
 use crate::command::RideRequest;
 
 pub use ineligibility::Ineligibility;
-
-/// [`Ineligibility`].
-#[deprecated(note = "use `Ineligibility`")]
-pub type Flaw = Ineligibility;
+// Its former name. A type alias would break `use Flaw::Revoked`.
+pub use ineligibility::Ineligibility as Flaw;
 
 /// Keeps the signature of a complaint from counting for anything else (P28.6).
 #[doc(hidden)]

@@ -1,6 +1,7 @@
 // Generated from docs/openapi.json, which describes each field. Do not edit: run `npm run --prefix .ci/linters schema`.
 
-export type MessageArg = number | boolean | string | MessageArg[] | Money | Message;
+export type MessageArg = number | boolean | string | MessageListItem[] | Money | Message;
+export type MessageListItem = string | Message;
 export type Choice = "favourite" | "blocked";
 export type RideJson = RideSummary & {
   asked: number;

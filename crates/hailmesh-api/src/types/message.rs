@@ -25,14 +25,26 @@ pub(crate) struct MessageSchema {
 /// The value of an argument of a message.
 #[derive(ToSchema)]
 #[serde(untagged)]
-#[schema(as = MessageArg, no_recursion)]
+#[schema(as = MessageArg)]
 #[expect(dead_code, reason = "as `MessageSchema`")]
 pub(crate) enum ArgSchema {
     Number(u64),
     Flag(bool),
     Text(String),
-    List(Vec<ArgSchema>),
+    List(Vec<ListItemSchema>),
     Money(Money),
+    #[schema(no_recursion)]
+    Message(Box<MessageSchema>),
+}
+
+/// An item of a list among the arguments of a message.
+// Generators of clients cannot read a union that holds a list of itself.
+#[derive(ToSchema)]
+#[serde(untagged)]
+#[schema(as = MessageListItem, no_recursion)]
+#[expect(dead_code, reason = "as `MessageSchema`")]
+pub(crate) enum ListItemSchema {
+    Text(String),
     Message(Box<MessageSchema>),
 }
 

@@ -44,7 +44,8 @@ fn no_library_switches_off_tests_that_it_has() {
     for file in rust_files() {
         let Some((package, _)) = file.path.split_once("/src/") else { continue };
         let manifest = text_file(&format!("{package}/Cargo.toml"));
-        let is_off = |key: &str| manifest.lines().any(|(_, line)| line == format!("{key} = false"));
+        let library = manifest.text.split("\n[").find(|table| table.starts_with("lib]")).unwrap_or_default();
+        let is_off = |key: &str| library.lines().any(|line| line == format!("{key} = false"));
         let mut is_in_block = false;
         for (number, line) in file.lines() {
             let line = line.trim();

@@ -281,7 +281,7 @@ impl Node {
         self.ended()
     }
 
-    fn signal(&self, signal: Signal) {
+    pub(crate) fn signal(&self, signal: Signal) {
         let mut process = self.process.lock().expect("no test panics");
         process.as_mut().expect("it has not ended before").signal(signal).expect("the signal is sent");
     }

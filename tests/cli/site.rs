@@ -4,6 +4,7 @@ use std::net::Ipv4Addr;
 
 use hailmesh_net::{Multiaddr, PeerId, WEB_MESSAGE_BYTES_MAX};
 use hailmesh_site::CONNECTIONS_MAX;
+use hailmesh_tests::process::Signal;
 use sha2::{Digest as _, Sha256};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
@@ -137,19 +138,21 @@ async fn oversized_and_slow_clients_are_closed() {
 async fn a_flood_evicts_only_its_own_connections() {
     hailmesh_rt::fd_limit::raise_limit();
     let place = Place::new("flood");
-    let (_relay, port) = relay(&place);
+    let (relay, port) = relay(&place);
     let request = get("/");
     let (begun, end) = request.as_bytes().split_at(8);
-    let (mut honest, mut first) = (send(1, port, begun).await, send(2, port, begun).await);
+    // The whole flood comes while the relay is busy.
+    relay.signal(Signal::Stop);
+    let (mut honest, first) = (send(1, port, begun).await, send(2, port, begun).await);
     let mut flood = Vec::new();
     for _ in 0..CONNECTIONS_MAX {
-        flood.push(send(2, port, begun).await);
+        flood.push(timeout(DEADLINE, send(2, port, begun)).await.expect("the backlog has room"));
     }
-    // The relay takes connections in order.
-    assert!(rest(send(3, port, request.as_bytes()).await).await.contains(PAGE));
-    let _closed = first.write_all(end).await;
+    relay.signal(Signal::Continue);
+    // A timeout would close the older connection first.
+    assert_eq!(rest(first).await, "");
     honest.write_all(end).await.unwrap();
-    assert!(rest(honest).await.contains(PAGE) && !rest(first).await.contains(PAGE));
+    assert!(rest(honest).await.contains(PAGE));
 }
 
 #[tokio::test]

@@ -31,6 +31,8 @@ pub fn clear_env(command: &mut Command) {
 /// A Unix signal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Signal {
+    /// SIGCONT.
+    Continue,
     /// SIGHUP, as from a terminal that closes.
     HangUp,
     /// SIGINT, as from Ctrl-C.
@@ -39,6 +41,8 @@ pub enum Signal {
     Kill,
     /// SIGQUIT.
     Quit,
+    /// SIGSTOP.
+    Stop,
     /// SIGTERM.
     Terminate,
 }
@@ -47,6 +51,8 @@ impl Signal {
     /// The standard library sends only SIGKILL, so this runs `kill`.
     fn send(self, id: u32) -> io::Result<()> {
         let flag = match self {
+            Self::Continue => "-CONT",
+            Self::Stop => "-STOP",
             Self::HangUp => "-HUP",
             Self::Interrupt => "-INT",
             Self::Kill => "-KILL",

@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::str::FromStr;
 
 use axum::http::Uri;
-use hailmesh_api::{ServeError, listen_everywhere};
+use hailmesh_api::{ServeError, listen_at, listen_everywhere};
 use hailmesh_net::Multiaddr;
 use tokio::net::TcpListener;
 
@@ -83,7 +83,7 @@ impl Link {
                 other => SiteError::Config(other.to_string()),
             })?
         } else {
-            TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await.map_err(failed)?
+            listen_at((Ipv4Addr::LOCALHOST, port).into()).map_err(failed)?
         };
         let port = listener.local_addr().map_err(failed)?.port();
         Ok((listener, Self { port, ..self }))

@@ -11,7 +11,7 @@ mod web_files;
 pub use config::ApiConfig;
 pub use error::ServeError;
 pub use released::{folder, serve, serve_joined};
-pub use server::{Server, listen_everywhere};
+pub use server::{Server, listen_at, listen_everywhere};
 pub use tls::{Certificate, PublicAddress, certificates};
 pub use web_files::{file as app_file, media_type, other_digits};
 

@@ -14,7 +14,7 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::graceful::GracefulShutdown;
 use hyper_util::service::TowerToHyperService;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -178,14 +178,29 @@ fn slots(most: usize) -> Arc<Semaphore> {
 ///
 /// # Errors
 /// When the port cannot be bound.
+#[expect(clippy::unused_async, reason = "a released signature")]
 pub async fn listen_everywhere(port: u16) -> Result<TcpListener, ServeError> {
     // This takes IPv4 as well, unless the system has no IPv6.
     let both = SocketAddr::from((Ipv6Addr::UNSPECIFIED, port));
-    if let Ok(listener) = TcpListener::bind(both).await {
+    if let Ok(listener) = listen_at(both) {
         return Ok(listener);
     }
     let addr = SocketAddr::from((Ipv4Addr::UNSPECIFIED, port));
-    TcpListener::bind(addr).await.map_err(|source| ServeError::Bind { addr, source })
+    listen_at(addr).map_err(|source| ServeError::Bind { addr, source })
+}
+
+/// Listens with room for a burst of connections.
+///
+/// # Errors
+/// When the address cannot be bound.
+#[doc(hidden)]
+pub fn listen_at(addr: SocketAddr) -> std::io::Result<TcpListener> {
+    /// Beyond this many connections that wait for `accept`, a client loses a second or more. The usual number is 128.
+    const BACKLOG_LENGTH: u32 = 2_048;
+    let socket = if addr.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+    socket.set_reuseaddr(true)?;
+    socket.bind(addr)?;
+    socket.listen(BACKLOG_LENGTH)
 }
 
 trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}

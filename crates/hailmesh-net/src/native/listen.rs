@@ -16,7 +16,7 @@ impl From<io::Error> for ListenReason {
             Some(Errno::ADDRINUSE) => Self::InUse,
             Some(Errno::ADDRNOTAVAIL | Errno::AFNOSUPPORT) => Self::NotAvailable,
             Some(Errno::ACCESS | Errno::PERM) => Self::NotPermitted,
-            _ if hailmesh_rt::fd_limit::are_lacking(&error.to_string()) => Self::TooManyFiles,
+            Some(Errno::MFILE | Errno::NFILE) => Self::TooManyFiles,
             _ => Self::Other(error.to_string()),
         }
     }

@@ -256,9 +256,7 @@ impl Engine {
                 tracing::info!("the network has changed: all connections are made anew");
                 self.reconnect().await;
             }
-            Event::ListenFailed { reason, .. } | Event::DialFailed { reason, .. }
-                if hailmesh_rt::fd_limit::are_lacking(&reason) =>
-            {
+            Event::ListenFailed { .. } | Event::DialFailed { .. } if hailmesh_rt::fd_limit::none_left() => {
                 self.seen.files = Some(self.clock.now());
             }
             Event::ListenFailed { addr, reason } => {

@@ -43,11 +43,11 @@ pub fn limit() -> Option<u64> {
 /// Whether this process cannot open another file now.
 #[must_use]
 pub fn none_left() -> bool {
-    File::open("/dev/null").is_err_and(|error| are_lacking(&error.to_string()))
+    File::open("/dev/null")
+        .is_err_and(|error| matches!(Errno::from_io_error(&error), Some(Errno::MFILE | Errno::NFILE)))
 }
 
-/// Whether the text of an error, such as one of libp2p, means too many open files. Such an
-/// error is not the other side's fault.
+/// Whether a text holds the system's own words for too many open files.
 #[must_use]
 pub fn are_lacking(reason: &str) -> bool {
     [Errno::MFILE, Errno::NFILE]

@@ -96,6 +96,7 @@ const FORMATS: &[(&str, Format)] = &[
     ("TipJson.amount", Format::Amount),
     ("scheme", Format::Pattern("^[a-z]{1,16}$")),
     ("no_show_at", Format::Time),
+    ("waiting_free_until", Format::Time),
     ("waiting_since", Format::Time),
     ("near", POSITION_FORMAT),
     ("from", POSITION_FORMAT),

@@ -41,6 +41,7 @@ pub(crate) async fn list(
         pickup: notes.pickup.map(|label| label.0),
         drop: notes.drop.map(|label| label.0),
         waiting_since: notes.waiting.map(|(since, _)| time(since)),
+        waiting_free_until: notes.waiting_free_until.map(time),
         no_show_at: notes.waiting.map(|(_, possible)| time(possible)),
     }))
 }

@@ -94,12 +94,15 @@ pub struct MeJson {
     /// Telephone number.
     pub phone: String,
     /// Home and work.
+    #[schema(max_items = 20)]
     pub places: Vec<SavedPlaceJson>,
     /// Where the user went, the latest first.
+    #[schema(max_items = 20)]
     pub recent: Vec<SavedPlaceJson>,
     /// The last ride whose end the user has seen.
     pub seen: String,
     /// The keys of drivers to ask first. A driver changes its key at least every 12 h.
+    #[schema(max_items = 20)]
     pub favourites: Vec<String>,
 }
 

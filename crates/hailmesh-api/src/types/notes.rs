@@ -23,6 +23,8 @@ pub struct MessagesJson {
     pub drop: Option<String>,
     /// Since when the waiting of a car at the pickup counts.
     pub waiting_since: Option<String>,
+    /// Until when it costs nothing.
+    pub waiting_free_until: Option<String>,
     /// From when its driver may claim a no-show.
     pub no_show_at: Option<String>,
 }

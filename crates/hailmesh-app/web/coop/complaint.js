@@ -2,6 +2,7 @@
 import { act } from "../actions.js";
 import { complain, followDriver } from "../actions/drivers.js";
 import { openRecord, openRidePage } from "../actions/record.js";
+import { LIMITS } from "../limits.js";
 import { heading } from "../parts.js";
 import { noRecord } from "../ride/record.js";
 import { date, hour, t } from "../say.js";
@@ -70,8 +71,8 @@ function form(ride) {
     const said = Object.fromEntries(new FormData(event.target));
     act(() => complain(ride, said));
   };
-  const text = { name: "text", dir: "auto", maxlength: "2000", required: true };
-  const contact = { name: "contact", dir: "auto", maxlength: "100", value: state.me.phone };
+  const text = { name: "text", dir: "auto", maxlength: LIMITS.ComplaintJson.text, required: true };
+  const contact = { name: "contact", dir: "auto", maxlength: LIMITS.ComplaintJson.contact, value: state.me.phone };
   return h(
     "form",
     { key: "complaint", class: "card form single coop-complaint", onsubmit: send },

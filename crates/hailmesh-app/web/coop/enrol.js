@@ -2,6 +2,7 @@
 import { act, openPage } from "../actions.js";
 import { askCoop } from "../actions/coop.js";
 import { keepStorage } from "../actions/shift.js";
+import { LIMITS } from "../limits.js";
 import { back, card, heading } from "../parts.js";
 import { t } from "../say.js";
 import { enrolmentAdvice } from "../shell/storage.js";
@@ -26,13 +27,13 @@ export function enrolScreen() {
   const given = state.application ?? { name: member?.name ?? "", class: member?.vehicle?.class };
   const classes = fares.map(one => one.class);
   const chosen = [ticked, given.class].find(one => one && classes.includes(one)) ?? classes[0];
-  /** @type {(key: keyof typeof given, label: string, most: number, more?: object) => unknown} */
-  const field = (key, label, most, more) =>
+  /** @type {(key: keyof typeof LIMITS.EnrolmentJson, label: string, more?: object) => unknown} */
+  const field = (key, label, more) =>
     h(
       "label",
       null,
       label,
-      h("input", { name: key, value: given[key] ?? "", maxlength: most, autocomplete: "off", dir: "auto", ...more }),
+      h("input", { name: key, value: given[key] ?? "", maxlength: LIMITS.EnrolmentJson[key], autocomplete: "off", dir: "auto", ...more }),
     );
   const capitals = { required: true, autocapitalize: "characters" };
   return {
@@ -54,8 +55,8 @@ export function enrolScreen() {
           h(
             "div",
             { class: "form single drive-form" },
-            field("name", t("Full name, as on your licence"), 64, { required: true, autocomplete: "name" }),
-            field("licence", t("Number of your driving licence"), 32, capitals),
+            field("name", t("Full name, as on your licence"), { required: true, autocomplete: "name" }),
+            field("licence", t("Number of your driving licence"), capitals),
           ),
         ),
         card(
@@ -64,10 +65,10 @@ export function enrolScreen() {
           h(
             "div",
             { class: "form drive-form" },
-            field("plate", t("Plate"), 16, capitals),
-            field("colour", t("Colour"), 16),
+            field("plate", t("Plate"), capitals),
+            field("colour", t("Colour")),
           ),
-          h("div", { class: "form single drive-form" }, field("model", t("Make and model"), 32)),
+          h("div", { class: "form single drive-form" }, field("model", t("Make and model"))),
         ),
         h("p", null, privacy()),
         h("button", { class: "main", disabled: state.busy }, t("Send and get my code")),

@@ -1,6 +1,7 @@
 // A member's prices, within the co-op's band. The vehicle is the one that a clerk has checked.
 import { act, openPage } from "../actions.js";
 import { changeOffer } from "../actions/driver.js";
+import { LIMITS } from "../limits.js";
 import { editable, money, readMoney } from "../money.js";
 import { card, heading } from "../parts.js";
 import { t } from "../say.js";
@@ -39,7 +40,7 @@ export function pricesScreen() {
       const input = h("input", { name, value, inputmode: "decimal", autocomplete: "off", required: true });
       return h("label", null, label, input, h("small", null, range(band, name, currency)));
     };
-  const seats = { name: "seats", value: profile?.seats, type: "number", min: "1", max: "16", required: true };
+  const seats = { name: "seats", value: profile?.seats, type: "number", min: "1", max: LIMITS.ProfileJson.seats, required: true };
   const reset = () => thenLeave(() => changeOffer({ tariff: { ...band?.usual, currency } }));
   return {
     bar: toStart(),

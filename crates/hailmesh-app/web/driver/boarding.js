@@ -48,7 +48,7 @@ function clock({ tariff, fare }, waited) {
     const counts = t("Waiting counts in {time}", { time: countdown(-waited) });
     return [h("b", null, t("You are early")), h("small", null, counts)];
   }
-  const free = (tariff?.wait_free_ms ?? 0) - waited;
+  const free = Date.parse(state.messages?.waiting_free_until ?? "") - now();
   const rate = tariff?.wait_per_min && money({ ...fare, amount: tariff.wait_per_min });
   const terms = rate
     ? free > 0

@@ -1,6 +1,7 @@
 // The vehicle and its prices. Prices are typed in whole units of the currency.
 import { act, openPage } from "../actions.js";
 import { changeOffer } from "../actions/driver.js";
+import { LIMITS } from "../limits.js";
 import { editable, readMoney } from "../money.js";
 import { heading, item } from "../parts.js";
 import { t } from "../say.js";
@@ -69,10 +70,10 @@ function vehicle(profile) {
     h(
       "div",
       { class: "form drive-form" },
-      field("plate", t("Plate"), profile.vehicle?.plate, { maxlength: "16", autocapitalize: "characters" }),
-      field("model", t("Make and model"), profile.vehicle?.model, { maxlength: "32" }),
-      field("colour", t("Colour"), profile.vehicle?.colour, { maxlength: "16" }),
-      field("seats", t("Seats for riders"), String(seats), { type: "number", min: "1", max: "16", required: true }),
+      field("plate", t("Plate"), profile.vehicle?.plate, { maxlength: LIMITS.VehicleJson.plate, autocapitalize: "characters" }),
+      field("model", t("Make and model"), profile.vehicle?.model, { maxlength: LIMITS.VehicleJson.model }),
+      field("colour", t("Colour"), profile.vehicle?.colour, { maxlength: LIMITS.VehicleJson.colour }),
+      field("seats", t("Seats for riders"), String(seats), { type: "number", min: "1", max: LIMITS.ProfileJson.seats, required: true }),
     ),
   ];
 }

@@ -98,16 +98,15 @@ function title(ride) {
 function waiting({ history, tariff, fare }) {
   const { messages, details } = state;
   const since = history.findLast(one => one.state === "arrived")?.at;
-  if (!since || !tariff) return null;
+  if (!since || !tariff || !messages?.waiting_free_until) return null;
   const waited = now() - Date.parse(since);
-  // For a car that is early, waiting counts only from the time that it had promised.
-  const free = Date.parse(messages?.waiting_since ?? since) + tariff.wait_free_ms - now();
+  const free = Date.parse(messages.waiting_free_until) - now();
   const price = money({ amount: tariff.wait_per_min, currency: fare.currency });
   const costs =
     free > 0
       ? t("Free for {time} more, then {price} a minute.", { time: countdown(free), price })
       : t("Waiting costs {price} a minute.", { price });
-  const leaves = messages?.no_show_at && hour(Date.parse(messages.no_show_at));
+  const leaves = messages.no_show_at && hour(Date.parse(messages.no_show_at));
   const fee = details?.no_show_fee?.amount && money(details.no_show_fee);
   return h(
     "p",

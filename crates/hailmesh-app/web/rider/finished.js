@@ -3,6 +3,7 @@ import { act, saveMe } from "../actions.js";
 import { saveReceipt } from "../actions/record.js";
 import { endTrip, rateRide } from "../actions/rider.js";
 import { afterRide } from "../coop/choices.js";
+import { LIMITS } from "../limits.js";
 import { money } from "../money.js";
 import { heading, icon, toggle } from "../parts.js";
 import { contactRow } from "../ride/messages.js";
@@ -29,7 +30,7 @@ export function finishedScreen(ride) {
   const shown = payment?.paid?.amount ?? payment?.due ?? ride.cost ?? ride.fare;
   const others = me.favourites.filter(one => one !== driver);
   /** @param {boolean} isOn */
-  const like = isOn => act(() => saveMe({ favourites: (isOn ? [driver, ...others] : others).slice(0, 20) }));
+  const like = isOn => act(() => saveMe({ favourites: (isOn ? [driver, ...others] : others).slice(0, LIMITS.MeJson.favourites) }));
   // A ride is rated once, so that the stars go out when the user has chosen.
   const done = () =>
     act(async () => {

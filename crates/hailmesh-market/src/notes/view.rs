@@ -58,6 +58,8 @@ pub struct RideNotes {
     pub drop: Option<Private<String>>,
     /// While the car waits: since when that counts, and from when its driver may claim a no-show.
     pub waiting: Option<(Timestamp, Timestamp)>,
+    /// Until when that waiting is free.
+    pub waiting_free_until: Option<Timestamp>,
     /// What the rider has signed to pay: the final fare, or a fee.
     pub total: Option<Money>,
     /// What only the driver has signed (P9.10).
@@ -98,6 +100,7 @@ pub(crate) fn notes_of(one: &Agreement, may_send: bool) -> RideNotes {
     let on_card = || one.contact().filter(|_| one.role() == Role::Driver).map(|card| card.phone);
     let envelope = |entry: &Entry| Arc::clone(entry.note.bytes());
     let is_waiting = one.is_firm() && !one.is_boarded() && one.is_car_there();
+    let waits_since = one.waits_since().filter(|_| is_waiting);
     let has_room = may_send && !book.is_refused;
     let claimed = one.open_claim().map(money);
     RideNotes {
@@ -113,7 +116,8 @@ pub(crate) fn notes_of(one: &Agreement, may_send: bool) -> RideNotes {
             NoteContent::DropLabel(label) => Some(Private(label.to_string())),
             _ => None,
         }),
-        waiting: one.waits_since().filter(|_| is_waiting).map(|since| (since, since + one.no_show_wait())),
+        waiting: waits_since.map(|since| (since, since + one.no_show_wait())),
+        waiting_free_until: waits_since.map(|since| since + one.free_wait()),
         total: one.signed_cost().map(money),
         claimed,
         may_agree: may_send && claimed.is_some() && one.role() == Role::Rider,

@@ -341,7 +341,12 @@ impl Agreement {
 
     /// How long the driver waits before it may claim a no-show (P9.6).
     pub(crate) fn no_show_wait(&self) -> Duration {
-        NO_SHOW_WAIT.max(tariff_of(self.offer.body()).map_or(Duration::ZERO, |tariff| tariff.wait_free))
+        NO_SHOW_WAIT.max(self.free_wait())
+    }
+
+    /// How long waiting costs nothing.
+    pub(crate) fn free_wait(&self) -> Duration {
+        tariff_of(self.offer.body()).map_or(Duration::ZERO, |tariff| tariff.wait_free)
     }
 
     /// The waiting time at the pickup, until BOARDED.

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use serde_json::Value;
 
-use crate::process::{Place, text};
+use crate::process::{Place, text, texts};
 
 /// A town whose simulation takes only a moment.
 const TOWN: &str = "\
@@ -111,6 +111,66 @@ fn one_seed_gives_one_trace_for_any_number_of_threads() {
     };
     let one = trace("1");
     assert_eq!((one.len(), one.as_str()), (64, trace("3").as_str()));
+}
+
+#[test]
+fn the_preset_gives_nodes_and_dispatchers_the_same_drivers_and_flags_override_it() {
+    let place = Place::new("sim-preset");
+    let (town, out) = (town(&place), text(&place.path("report")));
+    let line = ["sim", "run", &town, "--policy", "p2p,batched:5", "--preset", "co-op"];
+    let run = |flags: &[&str]| place.json(0, &[&line, flags].concat());
+    let traces = |document: &Value| [0, 1].map(|run| document["runs"][run]["trace_hash"].clone());
+    let document = run(&["--threads", "1", "--out", &out]);
+    assert_eq!(document["knowledge"], "map");
+    assert!(document["preset"].as_str().is_some_and(|text| text.ends_with("a relay of 100 to 400 ms")));
+    let drivers = "decide in 2 to 8 s, decline 20 %, leave 10 % unanswered, follow 20 % of advice";
+    assert_eq!(document["drivers"], drivers);
+    for run in document["runs"].as_array().expect("runs") {
+        let figure = |name: &str| run[name].as_f64().expect(name);
+        assert!(figure("requests_shown_per_ride") > 1.0 + figure("yeses_in_vain_per_ride"), "{run}");
+        assert!(figure("yeses_lost_to_changes_per_ride") <= figure("yeses_in_vain_per_ride"), "{run}");
+        assert_eq!(run["offered_to"].is_null(), run["policy"] == "p2p", "{run}");
+    }
+    assert_eq!(traces(&run(&["--threads", "3"])), traces(&document));
+    assert_eq!(place.json(0, &["sim", "report", &out]), document);
+    let (table, _) = texts(&place.run(&["sim", "report", &out]));
+    assert!(table.to_lowercase().contains("shown/ride") && table.contains(drivers), "{table}");
+
+    // Values that are the defaults without a preset override it too, also in the command of the report.
+    let flags = ["--follow=0.5", "--latency=50ms..200ms", "--declined=0", "--unanswered=0", "--out", &out];
+    let willing = run(&flags);
+    assert_eq!(
+        willing["drivers"],
+        "decide in 2 to 8 s, decline 0 %, leave 0 % unanswered, follow 50 % of advice"
+    );
+    assert!(willing["preset"].as_str().is_some_and(|text| text.ends_with("50 to 200 ms")));
+    let saved = std::fs::read_to_string(place.path("report").join("report.json")).expect("a report");
+    let saved: Value = serde_json::from_str(&saved).expect("JSON");
+    let command = saved["command"].as_str().and_then(|line| line.split_once(" --fleet ")).expect("a command");
+    let again: Vec<&str> = ["sim", "run", &town, "--fleet"].into_iter().chain(command.1.split(' ')).collect();
+    let again = place.json(0, &again);
+    assert_eq!((traces(&again), &again["drivers"]), (traces(&willing), &willing["drivers"]));
+
+    // `--acceptance` alone changes no dispatcher, and at 1 nobody decides.
+    let choosy = place.json(0, &[&line[..5], &["--acceptance=0.5"]].concat());
+    let automatic = run(&["--acceptance=1"]);
+    assert_eq!(traces(&choosy)[1], traces(&automatic)[1]);
+    let decides = |document: &Value| document["runs"][0]["requests_shown_per_ride"].is_f64();
+    assert!(decides(&choosy) && !decides(&automatic));
+}
+
+#[test]
+fn a_description_puts_made_up_riders_on_imported_roads() {
+    let place = Place::new("sim-roads");
+    let roads = folder(&place, "pair");
+    std::fs::remove_file(roads.join("requests.csv")).expect("removed");
+    let path = place.path("on-roads.toml");
+    std::fs::write(&path, format!("roads = \"pair\"\n{TOWN}")).expect("written");
+    let line = ["sim", "run", &text(&path), "--policy", "batched:5"];
+    let document = place.json(0, &line);
+    assert!(document["runs"][0]["served"].as_u64() > Some(5), "{document}");
+    std::fs::remove_file(roads.join("edges.csv")).expect("removed");
+    assert!(place.refused(7, &line).contains("edges.csv"));
 }
 
 #[test]
@@ -264,10 +324,24 @@ fn flags_out_of_range_exit_2_and_say_what_is_allowed() {
         ("--fleet", "0", "0"),
         ("--signatures", "none", "stand-in"),
         ("--uniform-speed", "0", "1 to 300"),
+        ("--preset", "coop", "co-op"),
+        ("--decision-time", "8s..2s", "smaller first"),
+        ("--decision-time", "61s", "0s to 60s"),
+        ("--declined", "1.1", "0 to 1"),
+        ("--unanswered", "NaN", "0 to 1"),
+        ("--offer-to", "0", "1"),
+        ("--offer-to", "2", "needs drivers who decide"),
     ] {
         let flag_and_value = format!("{flag}={value}");
         let message = place.refused(2, &["sim", "run", "grid", &flag_and_value]);
         assert!(message.contains(named), "{flag} {value}: {message}");
+    }
+    for (flags, named) in [
+        (["--preset=co-op", "--declined=95%"], "together is 1.05"),
+        (["--acceptance=1", "--declined=0"], "--declined"),
+    ] {
+        let message = place.refused(2, &[&["sim", "run", "grid"], &flags[..]].concat());
+        assert!(message.contains(named), "{flags:?}: {message}");
     }
 }
 

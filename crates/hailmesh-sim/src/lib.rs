@@ -15,7 +15,8 @@
 //! what their clocks say ([`city`]).
 //!
 //! Beside the nodes stand dispatchers that see everything ([`baseline`]). They show how good
-//! matches could be with central control.
+//! matches could be with central control. Drivers who decide by hand are the same people on both sides
+//! ([`driver_model`]).
 //!
 //! # In tests of your own crate
 //!
@@ -39,6 +40,7 @@ pub mod baseline;
 pub mod checker;
 pub mod city;
 pub mod cluster;
+pub mod driver_model;
 pub mod import;
 #[deprecated(note = "use `checker`")]
 pub mod judge;
@@ -52,6 +54,7 @@ pub mod report;
 pub mod roads;
 pub mod scenario;
 
+pub use driver_model::{DriverCounts, DriverModel};
 pub use outcome::{Moment, RideOutcome, RunOutcome, Traffic};
 pub use policy::{Policy, PolicyError, Rule};
 pub use roads::{Junction, Knowledge, Roads};

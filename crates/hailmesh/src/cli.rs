@@ -14,6 +14,7 @@ mod paths;
 pub mod place;
 mod ride;
 pub mod sim;
+pub(crate) mod sim_drivers;
 pub mod statement;
 pub mod trip;
 pub(crate) mod web;

@@ -1,13 +1,16 @@
 //! Cars, waiting requests, and sending one to the other.
 
+mod offers;
 mod rules;
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+use self::offers::Offers;
 use super::fleet::Fleet;
 use super::toward::toward;
 use crate::city::Draws;
+use crate::driver_model::{DriverCounts, DriverModel};
 use crate::outcome::{RideOutcome, RunOutcome};
 use crate::policy::{Policy, Rule};
 use crate::scenario::{Scenario, TripRequest, VehicleStart};
@@ -36,6 +39,7 @@ pub(super) struct Dispatcher<'a> {
     waiting: Vec<u32>,
     /// Requests with a car on its way that can still be sent elsewhere.
     coming: Vec<u32>,
+    offers: Offers,
     /// The next request that has not been made yet.
     next: usize,
     rides: Vec<RideOutcome>,
@@ -52,6 +56,7 @@ enum Event {
     Idle,
     Lost,
     Moved,
+    Offered,
 }
 
 const NONE: u32 = u32::MAX;
@@ -63,6 +68,7 @@ impl<'a> Dispatcher<'a> {
         seed: u64,
         rule: Rule,
         moves: bool,
+        drivers: Option<(DriverModel, u8)>,
     ) -> Self {
         let rides = scenario.requests.iter().zip(0..).map(|(request, number)| RideOutcome {
             request: number,
@@ -92,6 +98,7 @@ impl<'a> Dispatcher<'a> {
             busy: BinaryHeap::new(),
             waiting: Vec::new(),
             coming: Vec::new(),
+            offers: Offers::new(scenario.requests.len(), cars.len(), drivers),
             next: 0,
             rides: rides.collect(),
             events: 0,
@@ -99,14 +106,14 @@ impl<'a> Dispatcher<'a> {
         }
     }
 
-    pub(super) fn finish(mut self, policy: Policy) -> RunOutcome {
+    pub(super) fn finish(mut self, policy: Policy) -> (RunOutcome, DriverCounts) {
         let end_ms = self.scenario.end_ms();
         self.pick_up_until(end_ms);
         self.fleet.advance(end_ms);
         for number in std::mem::take(&mut self.waiting) {
             self.note(Event::Lost, end_ms, number, NONE);
         }
-        RunOutcome {
+        let outcome = RunOutcome {
             policy,
             fleet: self.fleet.size(),
             seed: self.seed,
@@ -119,7 +126,8 @@ impl<'a> Dispatcher<'a> {
             moments: Vec::new(),
             events: self.events,
             trace_hash: *self.trace.finalize().as_bytes(),
-        }
+        };
+        (outcome, self.offers.counts)
     }
 
     fn request(&self, number: u32) -> &'a TripRequest {
@@ -141,6 +149,7 @@ impl<'a> Dispatcher<'a> {
     fn free_one(&mut self, now: u64) -> u32 {
         let Reverse((at, car)) = self.busy.pop().expect("the caller saw one");
         self.idle_since[car as usize] = at;
+        self.offers.sent_to[car as usize] = None;
         self.note(Event::Idle, now, NONE, car);
         car
     }
@@ -162,6 +171,27 @@ impl<'a> Dispatcher<'a> {
         let has_seats = self.fleet.has_seats(car, request);
         let ms = has_seats.then(|| self.fleet.reach_ms(car, now, request.from_junction))?;
         (now + u64::from(ms) <= self.limit(number)).then_some(ms)
+    }
+
+    /// The same if the car can also get the ride: a driver who decides must be free to, and needs time for it.
+    fn drive_ms(&self, now: u64, car: u32, number: u32) -> Option<u32> {
+        match &self.offers.drivers {
+            Some(drivers) if self.rides[number as usize].vehicle != Some(car) => {
+                let ms = self.offers.allows(number, car).then(|| self.in_time(now, car, number))??;
+                (now + u64::from(drivers.decision_ms.0) + u64::from(ms) <= self.limit(number)).then_some(ms)
+            }
+            _ => self.in_time(now, car, number),
+        }
+    }
+
+    /// Sends an idle car, which is then no longer idle, and whose rider no longer waits for one.
+    fn take_and_send(&mut self, now: u64, number: u32, car: u32) {
+        self.waiting.retain(|other| *other != number);
+        if let Some(index) = self.idle.iter().position(|other| *other == car) {
+            self.idle.swap_remove(index);
+        }
+        self.offers.sent_to[car as usize] = Some(number);
+        self.send(now, number, car);
     }
 
     fn send(&mut self, now: u64, number: u32, car: u32) {
@@ -216,6 +246,11 @@ impl<'a> Dispatcher<'a> {
         for index in 0..self.idle.len() {
             let car = self.idle[index];
             if self.fleet.is_moving(car) || now < self.idle_since[car as usize] + REPOSITION_INTERVAL_MS {
+                continue;
+            }
+            let draws = Draws::of(self.seed, 0xf011, now, car.into());
+            if self.offers.has_car(car) || self.offers.drivers.is_some_and(|drivers| !drivers.follows(draws))
+            {
                 continue;
             }
             let riders: Vec<&TripRequest> = waited.iter().map(|&number| self.request(number)).collect();

@@ -66,17 +66,23 @@ impl<'a> Fleet<'a> {
 
     /// Moves all cars that drive without a passenger.
     pub(super) fn advance(&mut self, now: u64) {
-        for car in &mut self.whereabouts {
-            let Some(goal) = car.goal.filter(|_| car.from_ms < now) else { continue };
-            let driven = u32::try_from(now - car.from_ms).unwrap_or(u32::MAX);
-            let (next, ms) = self.roads.junction_ahead(car.at, goal, driven);
-            self.empty_m += u64::from(self.roads.drive(car.at, next).m);
-            *car = CarPosition {
-                at: next,
-                from_ms: car.from_ms + u64::from(ms),
-                goal: car.goal.filter(|goal| *goal != next),
-            };
+        for car in 0..self.size() {
+            self.advance_car(car, now);
         }
+    }
+
+    /// Moves one car, if it drives without a passenger.
+    pub(super) fn advance_car(&mut self, car: u32, now: u64) {
+        let car = &mut self.whereabouts[car as usize];
+        let Some(goal) = car.goal.filter(|_| car.from_ms < now) else { return };
+        let driven = u32::try_from(now - car.from_ms).unwrap_or(u32::MAX);
+        let (next, ms) = self.roads.junction_ahead(car.at, goal, driven);
+        self.empty_m += u64::from(self.roads.drive(car.at, next).m);
+        *car = CarPosition {
+            at: next,
+            from_ms: car.from_ms + u64::from(ms),
+            goal: car.goal.filter(|goal| *goal != next),
+        };
     }
 
     /// Drives the rest of the way to a pickup and then the trip, and is at the destination

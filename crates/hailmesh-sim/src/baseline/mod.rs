@@ -32,6 +32,20 @@
 //! car (`toward.rs` has the rule). It can be sent anywhere from the next junction on, and
 //! otherwise stops where that rider waited.
 //!
+//! # Drivers who decide
+//!
+//! With [`run_with`] a rule's choice is an *offer* to a driver of the [`DriverModel`], and the car sets out at
+//! the yes. Offers and answers take no time on a link.
+//!
+//! * A driver has one offer at a time. It expires as a node's request does. After a decline or an expiry the
+//!   ride and the car are in the next batch, or with *first-come* are matched again at once.
+//! * A ride goes to one driver, or to several: the assigned one and the nearest unassigned idle cars that are
+//!   at most 20 s farther away. The first yes wins and clears the other screens.
+//! * With *rematch* a rider's car is let go only at the yes of the next. A driver on the way to a pickup can be
+//!   offered another rider, and turns once the first rider has another car. A change must also gain the mean
+//!   time to decide.
+//! * With *+move* drivers follow their share of the advice.
+//!
 //! # How far figures can be trusted
 //!
 //! When cars are scarce a run is chaotic: a tie the other way, or boarding that takes a few
@@ -44,9 +58,27 @@ mod dispatcher;
 mod fleet;
 mod toward;
 
+use crate::city::SettingsError;
+use crate::driver_model::{DriverCounts, DriverModel};
 use crate::outcome::RunOutcome;
 use crate::policy::{DISPATCHERS, Policy};
 use crate::scenario::{Scenario, ScenarioError};
+
+/// The most drivers who get the same offer, when several do. With two or five, riders wait about as long or
+/// longer.
+pub const SEVERAL_DRIVERS: u8 = 3;
+
+/// Why a dispatcher with drivers who decide cannot run.
+#[derive(Debug, Clone, PartialEq, thiserror::Error)]
+#[non_exhaustive]
+pub enum OfferError {
+    /// As without such drivers.
+    #[error(transparent)]
+    Baseline(#[from] BaselineError),
+    /// A value of the drivers is outside its bounds.
+    #[error(transparent)]
+    Drivers(#[from] SettingsError),
+}
 
 /// Why a dispatcher cannot run.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
@@ -65,9 +97,43 @@ pub enum BaselineError {
 /// # Errors
 /// When the fleet is none or larger than the scenario's, or the policy is `p2p`.
 pub fn run(scenario: &Scenario, fleet: u32, seed: u64, policy: Policy) -> Result<RunOutcome, BaselineError> {
+    dispatch(scenario, fleet, seed, policy, None).map(|(outcome, _)| outcome)
+}
+
+/// [`run`] with drivers who decide, of whom at most `offer_to` get the same offer. Without that it runs with one
+/// and with [`SEVERAL_DRIVERS`], and returns the run with the shorter mean wait, lost requests included.
+///
+/// # Errors
+/// As there, or a value of the drivers outside its bounds.
+pub fn run_with(
+    scenario: &Scenario,
+    fleet: u32,
+    seed: u64,
+    policy: Policy,
+    drivers: &DriverModel,
+    offer_to: Option<u8>,
+) -> Result<(RunOutcome, DriverCounts), OfferError> {
+    drivers.check()?;
+    let run = |most: u8| dispatch(scenario, fleet, seed, policy, Some((*drivers, most.max(1))));
+    if let Some(most) = offer_to {
+        return Ok(run(most)?);
+    }
+    let waited_ms = |(run, _): &(RunOutcome, DriverCounts)| -> u64 {
+        run.rides.iter().map(|ride| ride.wait_ms().unwrap_or(run.patience_ms)).sum()
+    };
+    Ok(std::cmp::min_by_key(run(1)?, run(SEVERAL_DRIVERS)?, waited_ms))
+}
+
+fn dispatch(
+    scenario: &Scenario,
+    fleet: u32,
+    seed: u64,
+    policy: Policy,
+    drivers: Option<(DriverModel, u8)>,
+) -> Result<(RunOutcome, DriverCounts), BaselineError> {
     let Policy::Dispatcher { rule, moves } = policy else { return Err(BaselineError::NotCentral(policy)) };
     let cars = scenario.fleet(fleet, seed)?;
-    let mut dispatcher = dispatcher::Dispatcher::new(scenario, &cars, seed, rule, moves);
+    let mut dispatcher = dispatcher::Dispatcher::new(scenario, &cars, seed, rule, moves, drivers);
     dispatcher.run();
     Ok(dispatcher.finish(policy))
 }

@@ -8,6 +8,7 @@ use hailmesh_wire::{AcceptMode, RideState, VehicleCard};
 use super::host::{Host, OutgoingKind, Person};
 use super::link::Draws;
 use super::people::{Arrival, REPEAT_DELAY_MS, Remark};
+use super::screen::Screen;
 use super::shared::Shared;
 use crate::roads::Junction;
 
@@ -17,16 +18,13 @@ const POSITION_INTERVAL_MS: u64 = 15_000;
 const PICKUP_TIMEOUT_MS: u64 = 300_000;
 /// How often a free driver looks whether it is of more use elsewhere, milliseconds.
 const REPOSITION_INTERVAL_MS: u64 = 20_000;
-/// How long a driver looks at a request before it answers, milliseconds.
-const DECISION_DELAY_MS: (u32, u32) = (2_000, 8_000);
 
 /// A person who drives.
 pub(super) struct DriverPerson {
     pub(super) seats: u8,
     pub(super) task: Task,
     pub(super) next_ms: Option<u64>,
-    /// Requests to answer, and when.
-    asked: Vec<(u64, RideId)>,
+    pub(super) screen: Screen,
     /// Whether the driver has told its node to offer rides.
     online: bool,
     /// When the driver wants a break.
@@ -109,12 +107,12 @@ impl Leg {
 }
 
 impl DriverPerson {
-    pub(super) const fn new(at: Junction, seats: u8) -> Self {
+    pub(super) fn new(at: Junction, seats: u8) -> Self {
         Self {
             seats,
             task: Task::Idle { at },
             next_ms: None,
-            asked: Vec::new(),
+            screen: Screen::default(),
             online: false,
             break_ms: u64::MAX,
             draws: 0,
@@ -125,8 +123,7 @@ impl DriverPerson {
 
     /// When it next does something by itself.
     pub(super) fn acts_ms(&self) -> Option<u64> {
-        let answer = self.asked.iter().map(|(at, _)| *at).min();
-        [self.next_ms, answer].into_iter().flatten().min()
+        [self.next_ms, self.screen.answer_ms()].into_iter().flatten().min()
     }
 
     fn ride(&self) -> Option<RideId> {
@@ -159,7 +156,7 @@ fn profile(shared: &Shared, seats: u8) -> DriverProfile {
         seats: Seats::new(seats.clamp(1, 16)).unwrap_or(Seats::ONE),
         features: Features::NONE,
         tariff: tariff(),
-        accept_mode: if shared.settings.acceptance < 1.0 { AcceptMode::Ask } else { AcceptMode::Auto },
+        accept_mode: if shared.drivers_decide { AcceptMode::Ask } else { AcceptMode::Auto },
         precision: shared.settings.driver_precision,
         discount: 0,
         vehicle: VehicleCard {
@@ -173,7 +170,7 @@ fn profile(shared: &Shared, seats: u8) -> DriverProfile {
 }
 
 impl Host {
-    fn driver(&mut self) -> &mut DriverPerson {
+    pub(super) fn driver(&mut self) -> &mut DriverPerson {
         match &mut self.person {
             Person::Driver(person) => person,
             _ => unreachable!("a rider does not drive"),
@@ -186,7 +183,7 @@ impl Host {
 
     pub(super) fn driver_starts(&mut self, shared: &Shared, at_ms: u64) {
         let at = self.driver().at(shared, at_ms);
-        self.driver().asked.clear();
+        self.update_screen(shared, at_ms);
         self.move_to(shared, at_ms, shared.roads().point(at));
         if let Task::Break { until_ms, .. } = self.driver().task {
             self.driver().next_ms = Some(until_ms.max(at_ms));
@@ -218,7 +215,7 @@ impl Host {
         }
     }
 
-    fn driver_draws(&mut self, shared: &Shared) -> Draws {
+    pub(super) fn driver_draws(&mut self, shared: &Shared) -> Draws {
         let id = self.id;
         let driver = self.driver();
         driver.draws += 1;
@@ -241,7 +238,7 @@ impl Host {
     /// A free driver waits until it wants a break, or looks where it is of more use.
     fn rest_or_wait(&mut self, shared: &Shared, at_ms: u64) {
         let driver = self.driver();
-        let look = if shared.settings.follow > 0.0 { at_ms + REPOSITION_INTERVAL_MS } else { u64::MAX };
+        let look = if shared.drivers.follow > 0.0 { at_ms + REPOSITION_INTERVAL_MS } else { u64::MAX };
         let next = driver.break_ms.max(at_ms).min(look);
         driver.next_ms = (next < u64::MAX).then_some(next);
     }
@@ -253,7 +250,7 @@ impl Host {
         }
         let now = self.clock.reads(at_ms);
         let target = self.market.as_ref().and_then(|market| market.repositioning(now));
-        let Some(target) = target.filter(|_| self.driver_draws(shared).chance(shared.settings.follow)) else {
+        let Some(target) = target.filter(|_| shared.drivers.follows(self.driver_draws(shared))) else {
             return self.rest_or_wait(shared, at_ms);
         };
         let from = self.driver().at(shared, at_ms);
@@ -300,26 +297,9 @@ impl Host {
         self.go_online(shared, at_ms);
     }
 
-    /// A rider wants a ride, and the driver decides.
-    pub(super) fn driver_is_asked(&mut self, shared: &Shared, at_ms: u64, ride: RideId) {
-        let look = u64::from(self.driver_draws(shared).between(DECISION_DELAY_MS.0, DECISION_DELAY_MS.1));
-        self.driver().asked.push((at_ms + look, ride));
-    }
-
-    /// Answers the request that is due. Returns false if none is.
-    fn answer(&mut self, shared: &Shared, at_ms: u64) -> bool {
-        let driver = self.driver();
-        let Some(place) = driver.asked.iter().position(|(due, _)| *due <= at_ms) else { return false };
-        let (_, ride) = driver.asked.swap_remove(place);
-        let agrees = self.driver_draws(shared).chance(shared.settings.acceptance);
-        // Meanwhile the rider may have gone elsewhere: then there is nothing to answer.
-        let command = if agrees { Command::Accept(ride) } else { Command::Decline(ride) };
-        self.command(shared, at_ms, command);
-        true
-    }
-
     /// The node says something about a ride.
     pub(super) fn driver_hears(&mut self, shared: &Shared, at_ms: u64, ride: RideId, state: RideState) {
+        self.update_screen(shared, at_ms);
         match state {
             RideState::EnRoute if self.driver().ride().is_none() => self.set_out(shared, at_ms, ride),
             state if !is_under_way(state) && self.driver().ride() == Some(ride) => {
@@ -531,7 +511,7 @@ impl Host {
     }
 }
 
-const fn is_under_way(state: RideState) -> bool {
+pub(super) const fn is_under_way(state: RideState) -> bool {
     matches!(
         state,
         RideState::Held

@@ -23,10 +23,11 @@ use super::host::{Arrival, EXCHANGE_TIMEOUT_MS, Host, Outgoing, OutgoingKind, Pe
 use super::hostile::Hostile;
 use super::link::{Draws, frame_delays, is_cut};
 use super::rider::RiderPerson;
-use super::settings::{RunError, Settings};
+use super::settings::{Options, RunError, Settings};
 use super::shard::{Broadcast, Shard, Window};
 use super::shared::Shared;
 use crate::checker::{AttackTally, Checker, Settled, Violation};
+use crate::driver_model::DriverCounts;
 use crate::outcome::{Moment, RideOutcome, RunOutcome, Traffic};
 use crate::policy::Policy;
 use crate::scenario::Scenario;
@@ -80,23 +81,27 @@ pub fn run(
     policy: Policy,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Run, RunError> {
-    run_freezing(scenario, settings, (fleet, 0.0), seed, policy, progress)
+    let (mut run, _) = run_with(scenario, settings, &Options::default(), fleet, seed, progress)?;
+    run.outcome.policy = policy;
+    Ok(run)
 }
 
-/// [`run`] with a fleet, and the share of all hosts that freeze.
-pub(super) fn run_freezing(
+/// [`run`] with further settings. It also tells what drivers were asked, if they decide by hand.
+///
+/// # Errors
+/// As there.
+pub fn run_with(
     scenario: &Arc<Scenario>,
     settings: &Settings,
-    (fleet, freezing): (u32, f64),
+    options: &Options,
+    fleet: u32,
     seed: u64,
-    policy: Policy,
     progress: &mut dyn FnMut(Progress),
-) -> Result<Run, RunError> {
+) -> Result<(Run, Option<DriverCounts>), RunError> {
     settings.check()?;
     let vehicles = scenario.fleet(fleet, seed)?;
-    let mut shared = Shared::new(scenario, settings, fleet, seed);
-    shared.freezing = freezing;
-    let shared = Arc::new(shared);
+    let shared = Arc::new(Shared::new(scenario, settings, options, fleet, seed));
+    shared.drivers.check()?;
     let length_ms = u64::from(settings.latency_ms.0);
     let threads = u32::try_from(settings.threads).unwrap_or(1);
     let mut shards: Vec<Shard> = (0..threads).map(|_| Shard::new(threads, length_ms)).collect();
@@ -127,7 +132,14 @@ pub(super) fn run_freezing(
         }
         engine.run(&mut shards, &workers, progress);
     });
-    Ok(engine.finish(shards, policy, fleet))
+    let mut counts = DriverCounts::default();
+    for host in shards.iter().flat_map(Shard::hosts) {
+        if let Person::Driver(person) = &host.person {
+            counts.shown += person.screen.counts.shown;
+            counts.yeses += person.screen.counts.yeses;
+        }
+    }
+    Ok((engine.finish(shards, fleet), shared.drivers_decide.then_some(counts)))
 }
 
 /// A window's work for one thread.
@@ -541,7 +553,7 @@ impl Engine {
         self.forget_offer(host);
     }
 
-    fn finish(mut self, shards: Vec<Shard>, policy: Policy, fleet: u32) -> Run {
+    fn finish(mut self, shards: Vec<Shard>, fleet: u32) -> Run {
         let (settled, fault_counts) = self.settle(&shards);
         let (mut events, mut empty_m, mut full_m, mut node_ms) = (0, 0, 0, 0);
         (self.traffic.messages, self.traffic.bytes) = self.traffic_of(&shards);
@@ -588,7 +600,7 @@ impl Engine {
         }
         self.traffic.double_bookings = self.checker.bookings.double_bookings();
         let outcome = RunOutcome {
-            policy,
+            policy: Policy::PeerToPeer,
             fleet,
             seed: self.shared.seed,
             rides: self.rides,

@@ -8,21 +8,20 @@ use hailmesh_market::{
     Answer, Command, CommandError, Event, InboundId, Input, Keys, Marketplace, MessageRef, OutboundId,
     Output, Record, RideId, RideView, Role,
 };
-use hailmesh_types::{AgreementId, PeerKey, PublicKey, StatementId, Timestamp};
+use hailmesh_types::{AgreementId, PeerKey, PublicKey, StatementId};
 use hailmesh_wire::{Heard, RideState, Topic};
 
+use super::clock::Clock;
 use super::decoded;
 use super::driver::DriverPerson;
 use super::freeze::Freeze;
-use super::host_faults::{HostFaults, origin_of};
+use super::host_faults::HostFaults;
 use super::hostile::{AdmissionResults, Hostile};
 use super::link::Draws;
 use super::people::Remark;
 use super::rider::RiderPerson;
 use super::shared::Shared;
 
-/// The wall clock at which every run begins: 2027-01-15 08:00 UTC.
-pub(super) const START_MS: u64 = 1_800_000_000_000;
 /// How long a host waits for an answer that does not come, milliseconds (P12).
 pub(super) const EXCHANGE_TIMEOUT_MS: u64 = 10_000;
 /// The most requests of others without an answer. Limits keep the number far below.
@@ -141,38 +140,6 @@ pub(super) enum Person {
     Driver(DriverPerson),
     Rider(RiderPerson),
     Hostile(Hostile),
-}
-
-/// A clock that is wrong: ahead by `skew_ms`, and gaining `drift_ppm`.
-#[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Clock {
-    pub(super) skew_ms: i64,
-    pub(super) drift_ppm: i64,
-}
-
-impl Clock {
-    /// What the clock says at a time of the city.
-    pub(super) fn reads(self, at_ms: u64) -> Timestamp {
-        let gained = i64::try_from(at_ms).unwrap_or(i64::MAX / 2) * self.drift_ppm / 1_000_000;
-        let reads = (START_MS + at_ms).saturating_add_signed(self.skew_ms + gained);
-        let (least, most) = (Timestamp::MIN.as_millis(), Timestamp::MAX.as_millis());
-        Timestamp::from_millis(reads.clamp(least, most)).unwrap_or(Timestamp::MIN)
-    }
-
-    /// The first time of the city at which the clock says at least this.
-    pub(super) fn when(self, reading: Timestamp) -> u64 {
-        let local = reading.as_millis().cast_signed() - START_MS.cast_signed();
-        let unskewed = (local - self.skew_ms).max(0);
-        // Rounded twice, so up to two milliseconds from it on either side.
-        let mut at = u64::try_from(unskewed * 1_000_000 / (1_000_000 + self.drift_ppm)).unwrap_or(0);
-        while at > 0 && self.reads(at - 1) >= reading {
-            at -= 1;
-        }
-        while self.reads(at) < reading {
-            at += 1;
-        }
-        at
-    }
 }
 
 /// One node and its person.
@@ -474,7 +441,7 @@ impl Host {
                 self.note_hostile(shared, at_ms, &message, before);
             }
             Arrival::Connected { peer, host } => {
-                let origin = origin_of(host);
+                let origin = shared.origin(host);
                 self.input(shared, at_ms, Input::PeerConnected { peer, origin });
             }
             Arrival::Gone { peer } => self.input(shared, at_ms, Input::PeerGone { peer }),
@@ -483,6 +450,7 @@ impl Host {
             }
             Arrival::Request { from, peer, run, ask, frame } => {
                 self.note_read(shared, at_ms, from, &frame);
+                self.note_sender(from, &frame);
                 self.next_exchange += 1;
                 let exchange = self.next_exchange;
                 if self.exchanges.len() < EXCHANGES_MAX {
@@ -589,9 +557,9 @@ impl Host {
                     Person::Hostile(_) => {}
                 }
             }
-            Event::Asked { ride, .. } => {
+            Event::Asked { ride, wanted } => {
                 if let Person::Driver(_) = &self.person {
-                    self.driver_is_asked(shared, at_ms, ride);
+                    self.driver_is_asked(shared, at_ms, ride, wanted.pickup);
                 }
             }
             Event::KeyReplaced { .. } => self.learn_identity(at_ms),
@@ -668,32 +636,6 @@ impl Host {
             Person::Driver(_) => self.driver_acts(shared, at_ms),
             Person::Rider(_) => self.rider_acts(shared, at_ms),
             Person::Hostile(_) => self.hostile_acts(at_ms),
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn converts_between_true_time_and_a_wrong_clock() {
-        for clock in [
-            Clock::default(),
-            Clock { skew_ms: 12_345, drift_ppm: 10_000 },
-            Clock { skew_ms: -12_345, drift_ppm: -10_000 },
-            Clock { skew_ms: 86_400_000, drift_ppm: 10_000 },
-            Clock { skew_ms: -86_400_000, drift_ppm: -10_000 },
-        ] {
-            for at in [20_000_u64, 60_001, 3_599_999] {
-                let reading = clock.reads(at);
-                let when = clock.when(reading);
-                assert!(when <= at && clock.reads(when) >= reading, "{clock:?} {at} {when}");
-                assert!(clock.reads(when - 1) < reading, "the first such time: {clock:?} {at} {when}");
-            }
-            // Times before the run, and times that the clock never reaches.
-            assert_eq!(clock.when(Timestamp::MIN), 0);
-            assert_eq!(clock.reads(clock.when(Timestamp::MAX)), Timestamp::MAX);
         }
     }
 }

@@ -24,17 +24,17 @@ impl Draws {
 
     /// Between 0 and 1, 1 excluded.
     #[expect(clippy::cast_precision_loss, reason = "53 bits fit")]
-    pub(super) const fn unit(&mut self) -> f64 {
+    pub(crate) const fn unit(&mut self) -> f64 {
         (self.next() >> 11) as f64 / (1_u64 << 53) as f64
     }
 
     /// True with this probability.
-    pub(super) fn chance(&mut self, probability: f64) -> bool {
+    pub(crate) fn chance(&mut self, probability: f64) -> bool {
         probability > 0.0 && self.unit() < probability
     }
 
     /// Between both, ends included.
-    pub(super) const fn between(&mut self, least: u32, most: u32) -> u32 {
+    pub(crate) const fn between(&mut self, least: u32, most: u32) -> u32 {
         let span = most as u64 - least as u64 + 1;
         // The high half of a product: no modulo bias worth speaking of for spans of ms.
         let offset = (((self.next() >> 32) * span) >> 32) as u32;

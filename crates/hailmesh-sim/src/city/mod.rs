@@ -11,13 +11,14 @@
 //!
 //! * [`settings`]: the settings of a run; `builder`: a city for a test in a few lines.
 //! * `link`, `overlay`: how long messages take, which are lost, how gossip spreads.
-//! * `host`: one marketplace with its journal, its clock and its failures.
-//! * `driver`, `rider`: what people do; `hostile`: what attackers do.
+//! * `host`: one marketplace with its journal and its failures; `clock`: its clock.
+//! * `driver`, `screen`, `rider`: what people do; `hostile`: what attackers do.
 //! * `shard`, `engine`: windows, threads, order; `shared`, `decoded`: what all hosts share.
 //! * `travel`: the driving times that nodes expect.
 //! * [`fault`], `host_faults`: what goes wrong, by a plan; `trial`: random plans.
 
 mod builder;
+mod clock;
 mod decoded;
 mod driver;
 mod engine;
@@ -30,6 +31,7 @@ mod link;
 mod overlay;
 mod people;
 mod rider;
+mod screen;
 pub mod settings;
 mod shard;
 mod shared;
@@ -40,12 +42,12 @@ pub use crate::checker::{AttackTally, Settled, Violation};
 pub use crate::cluster::SeededBug;
 pub use builder::{City, Report};
 pub(crate) use driver::tariff;
-pub use engine::{Progress, Run, run};
+pub use engine::{Progress, Run, run, run_with};
 #[expect(deprecated, reason = "deprecated names stay where they are")]
 pub use fault::{Broken, Mischief};
 pub use fault::{FaultCounts, Faults};
 pub(crate) use link::Draws;
 pub use overlay::Overlay;
-pub use settings::{Partition, RunError, Settings, SettingsError, Signing};
+pub use settings::{Options, Partition, RunError, Settings, SettingsError, Signing};
 pub use travel::RoadTimes;
 pub use trial::{Failure, Tally, Trial, trials};

@@ -58,7 +58,15 @@ const INDEPENDENT_COPIES: u32 = 3;
 /// Heartbeats in which a missed message is still announced (history 6, 2 gossiped).
 const GOSSIP_HEARTBEATS: u32 = 2;
 
+/// The mesh degree of a relay.
+const RELAY_MESH: u32 = 256;
+
 impl Overlay {
+    /// The same where a relay passes each message on: its whole mesh hears as soon as an author's own peers do.
+    pub(super) const fn through_relay(self) -> Self {
+        Self { flood: RELAY_MESH, ..self }
+    }
+
     /// Delays of deliveries to one of so many listeners each, the author included if it
     /// listens, milliseconds; no link loses anything. `latency_ms` is that of a link, evenly
     /// spread. The same seed gives the same delays.

@@ -6,6 +6,7 @@ use hailmesh_types::{Duration, Resolution};
 use super::fault::Faults;
 use super::overlay::Overlay;
 use crate::adversary::Behaviour;
+use crate::driver_model::DriverModel;
 use crate::scenario::ScenarioError;
 
 /// The network is in two parts for a while.
@@ -127,6 +128,19 @@ impl Default for Settings {
             verify_receipts: false,
         }
     }
+}
+
+/// Further settings of a run, for [`run_with`](super::run_with).
+#[derive(Debug, Clone, Copy, Default, PartialEq)]
+#[non_exhaustive]
+pub struct Options {
+    /// Drivers who decide by hand, in place of [`Settings::acceptance`] and [`Settings::follow`].
+    pub drivers: Option<DriverModel>,
+    /// Whether all nodes are connected through a relay, as phones are. They know that of each other, and the
+    /// relay passes gossip on to its large mesh. [`Settings::latency_ms`] is that of both links together.
+    pub is_relayed: bool,
+    /// Share of the hosts that freeze now and then while there are faults, 0 to 1.
+    pub(super) freezing: f64,
 }
 
 /// A setting outside its bounds.

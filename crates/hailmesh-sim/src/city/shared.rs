@@ -3,16 +3,18 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use hailmesh_market::Config;
 use hailmesh_market::matching::TravelTime;
-use hailmesh_types::GeoPoint;
+use hailmesh_market::{Config, Origin};
+use hailmesh_types::{GeoPoint, PeerKey};
 use hailmesh_wire::{Ed25519, Receipt, Signatures, SimulatedSignatures};
 
+use super::host_faults::origin_of;
 use super::hostile::attackers;
 use super::link::Draws;
-use super::settings::{Settings, Signing};
+use super::settings::{Options, Settings, Signing};
 use super::travel;
 use crate::adversary::Behaviour;
+use crate::driver_model::DriverModel;
 use crate::roads::Roads;
 use crate::scenario::{Scenario, TripRequest};
 
@@ -24,6 +26,11 @@ pub(super) struct Shared {
     calm: Option<Box<Settings>>,
     /// Share of the hosts that freeze now and then while there are faults, 0 to 1.
     pub(super) freezing: f64,
+    /// How drivers answer and follow advice.
+    pub(super) drivers: DriverModel,
+    /// Whether drivers answer requests themselves.
+    pub(super) drivers_decide: bool,
+    is_relayed: bool,
     pub(super) patience_ms: u64,
     pub(super) boarding_ms: u64,
     pub(super) config: Arc<Config>,
@@ -39,7 +46,15 @@ pub(super) struct Shared {
 }
 
 impl Shared {
-    pub(super) fn new(scenario: &Arc<Scenario>, settings: &Settings, fleet: u32, seed: u64) -> Self {
+    pub(super) fn new(
+        scenario: &Arc<Scenario>,
+        settings: &Settings,
+        options: &Options,
+        fleet: u32,
+        seed: u64,
+    ) -> Self {
+        let overlay = if options.is_relayed { settings.overlay.through_relay() } else { settings.overlay };
+        let settings = &Settings { overlay, ..settings.clone() };
         let first_hostile = fleet + u32::try_from(scenario.requests.len()).unwrap_or(u32::MAX - fleet);
         let attackers = attackers(settings);
         let calm = || Box::new(Settings { loss: 0.0, duplication: 0.0, ..settings.clone() });
@@ -50,7 +65,10 @@ impl Shared {
             first_hostile,
             settings: settings.clone(),
             calm: settings.faults.as_ref().map(|_| calm()),
-            freezing: 0.0,
+            freezing: options.freezing,
+            drivers: options.drivers.unwrap_or(DriverModel::accepting(settings.acceptance, settings.follow)),
+            drivers_decide: options.drivers.is_some() || settings.acceptance < 1.0,
+            is_relayed: options.is_relayed,
             patience_ms: scenario.patience_ms,
             boarding_ms: scenario.boarding_ms,
             config: Arc::new(config(settings)),
@@ -67,6 +85,16 @@ impl Shared {
     /// The driving times of a host.
     pub(super) fn travel(&self, host: u32) -> Arc<dyn TravelTime> {
         Arc::clone(&self.travel[host as usize % self.travel.len()])
+    }
+
+    /// Where the connections of a host come from. A relay names each address behind it by a key (P15.14).
+    pub(super) fn origin(&self, host: u32) -> Origin {
+        if !self.is_relayed {
+            return origin_of(host);
+        }
+        let mut key = [0; 32];
+        key[..4].copy_from_slice(&host.to_be_bytes());
+        Origin::Relay(PeerKey::from_bytes(key))
     }
 
     /// Where a rider waits: at the junction where cars stop for its request.

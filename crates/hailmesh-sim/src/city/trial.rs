@@ -12,13 +12,12 @@ use std::sync::{Arc, Mutex};
 use hailmesh_market::Config;
 use hailmesh_types::Duration;
 
-use super::engine::{Run, WARM_UP_MS, run_freezing};
+use super::engine::{Run, WARM_UP_MS, run_with};
 use super::fault::{FaultCounts, Faults, Slow, Spike};
 use super::link::Draws;
-use super::settings::{Partition, RunError, Settings};
+use super::settings::{Options, Partition, RunError, Settings};
 use crate::checker::{Settled, Violation};
 use crate::cluster::SeededBug;
-use crate::policy::Policy;
 use crate::scenario::{GridCity, Scenario};
 
 /// The speed of the streets, and that which nodes expect. It is high so that rides end within the trial.
@@ -107,14 +106,9 @@ impl Trial {
     /// A setting or a parameter outside its bounds.
     pub fn run(&self) -> Result<Run, RunError> {
         let scenario = Arc::new(self.scenario()?);
-        run_freezing(
-            &scenario,
-            &self.settings,
-            (self.drivers, self.freezing),
-            self.seed,
-            Policy::PeerToPeer,
-            &mut |_| {},
-        )
+        let options = Options { freezing: self.freezing, ..Options::default() };
+        run_with(&scenario, &self.settings, &options, self.drivers, self.seed, &mut |_| {})
+            .map(|(run, _)| run)
     }
 
     fn scenario(&self) -> Result<Scenario, RunError> {

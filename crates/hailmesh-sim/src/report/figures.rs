@@ -208,7 +208,7 @@ pub(super) fn rounded(value: f64, decimals: i32) -> f64 {
     (value * unit).round() / unit
 }
 
-fn ratio(part: f64, whole: f64, decimals: i32) -> Option<f64> {
+pub(super) fn ratio(part: f64, whole: f64, decimals: i32) -> Option<f64> {
     (whole > 0.0).then(|| rounded(part / whole, decimals))
 }
 

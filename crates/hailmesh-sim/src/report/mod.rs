@@ -5,6 +5,7 @@
 //!
 //! * [`Figures`]: the figures of one run, named as `hailmesh sim run --json` prints them,
 //!   and [`Figures::metric`] to find one by its name;
+//! * [`DriverFigures`]: what a run asked of drivers who decide by hand;
 //! * [`Group`]: the runs of one policy and one fleet, averaged over their seeds;
 //! * [`Summary`], [`Report`]: all runs of a command; a report also holds what its plots and
 //!   its map are drawn from, so that it can be drawn again without running anything;
@@ -16,6 +17,7 @@ mod charts;
 mod columns;
 mod curves;
 mod document;
+mod drivers;
 mod figures;
 mod group;
 mod html;
@@ -29,6 +31,7 @@ pub use assertion::{Assertion, AssertionError, Failed};
 pub use columns::{Column, LEGEND, NODES, PEOPLE};
 pub use curves::{Bin, Curves};
 pub use document::{REPORT_LIMIT, Report, ReportError, Summary};
+pub use drivers::DriverFigures;
 pub use figures::{Figures, METRICS, Pickup, Wait, metric_names};
 pub use group::{Group, groups};
 pub use html::html;

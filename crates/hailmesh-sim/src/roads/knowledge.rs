@@ -74,6 +74,14 @@ impl Roads {
         Ok(Self { kind: self.kind.clone(), map: self.map.clone(), knowledge: wanted })
     }
 
+    /// A junction where the map that nodes have is densest; without a map the first one.
+    #[must_use]
+    pub fn downtown(&self) -> GeoPoint {
+        let speed_kmh = hailmesh_market::Config::default().speed_kmh;
+        let corners = self.known_map().map(|map| hailmesh_roads::Roads::new(map, speed_kmh).downtown(0.0));
+        corners.and_then(|corners| corners.first().copied()).unwrap_or_else(|| self.point(Junction(0)))
+    }
+
     /// The map that nodes have.
     pub(crate) fn known_map(&self) -> Option<Network> {
         let whole = || self.map.as_deref().cloned().or_else(|| self.junction_graph().to_network().ok());

@@ -15,6 +15,7 @@ use crate::quoted::quoted;
 /// boarding_s = 30
 /// drain_s = 600
 /// uniform_speed_kmh = 20  # instead of all speeds
+/// roads = "porto"         # instead of the streets of [grid]
 ///
 /// [grid]                  # or: folder = "data/manhattan-rush-hour"
 /// blocks_x = 12
@@ -30,6 +31,9 @@ pub struct Description {
     pub source: Source,
     /// One speed instead of all speeds, km/h.
     pub uniform_speed_kmh: Option<f64>,
+    /// A map, or a folder with `nodes.csv` and `edges.csv`, named as in [`Source::Folder`]. The riders and cars of
+    /// the synthetic city are in the middle of these roads.
+    pub roads: Option<String>,
     patience_s: Option<u32>,
     boarding_s: Option<u32>,
     drain_s: Option<u32>,
@@ -50,6 +54,7 @@ struct RawDescription {
     name: Option<String>,
     folder: Option<String>,
     grid: Option<GridCity>,
+    roads: Option<String>,
     uniform_speed_kmh: Option<f64>,
     #[serde(default, deserialize_with = "some_count")]
     patience_s: Option<u32>,
@@ -72,6 +77,12 @@ impl Description {
         let refuse = |reason: String| ScenarioError::Toml { file: file.to_owned(), reason };
         DESCRIPTION_LIMIT.check(text.len() as u64).map_err(|error| refuse(error.to_string()))?;
         let written: RawDescription = toml::from_str(text).map_err(|error| refuse(explain(text, &error)))?;
+        if let Some(roads) = written.roads.as_ref().filter(|_| written.grid.is_none()) {
+            return Err(refuse(format!(
+                "roads = \"{}\": expected [grid] with its riders and cars",
+                quoted(roads)
+            )));
+        }
         let source = match (written.folder, written.grid) {
             (Some(folder), None) => Source::Folder(folder),
             (None, Some(grid)) => Source::Grid(grid),
@@ -98,6 +109,7 @@ impl Description {
         Ok(Self {
             name: written.name,
             source,
+            roads: written.roads,
             uniform_speed_kmh: written.uniform_speed_kmh,
             patience_s: written.patience_s,
             boarding_s: written.boarding_s,

@@ -61,11 +61,7 @@ impl Scenario {
         files: Files<R>,
         uniform_speed_kmh: Option<f64>,
     ) -> Result<Self, ScenarioError> {
-        let path = |file: &str| path(folder, file);
-        let nodes = Nodes::read(path(NODES), files.nodes)?;
-        let links = read_links(path(EDGES), files.edges, &nodes, uniform_speed_kmh)?;
-        let roads =
-            Roads::new(nodes.points.clone(), links).map_err(|error| nodes.explain(path(EDGES), error))?;
+        let roads = Roads::from_files(folder, files.nodes, files.edges, uniform_speed_kmh)?;
         Self::on_roads(name, folder, roads, files.requests, files.vehicles)
     }
 
@@ -95,6 +91,23 @@ impl Scenario {
             boarding_ms: BOARDING_MS,
             left_out,
         })
+    }
+}
+
+impl Roads {
+    /// Reads [`NODES`] and [`EDGES`] alone, as [`Scenario::from_files`] does.
+    ///
+    /// # Errors
+    /// As there.
+    pub fn from_files<R: Read>(
+        folder: &str,
+        nodes: R,
+        edges: R,
+        uniform_speed_kmh: Option<f64>,
+    ) -> Result<Self, ScenarioError> {
+        let nodes = Nodes::read(path(folder, NODES), nodes)?;
+        let links = read_links(path(folder, EDGES), edges, &nodes, uniform_speed_kmh)?;
+        Self::new(nodes.points.clone(), links).map_err(|error| nodes.explain(path(folder, EDGES), error))
     }
 }
 

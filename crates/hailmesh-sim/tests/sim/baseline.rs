@@ -10,7 +10,7 @@ use hailmesh_sim::scenario::{GridCity, Scenario, ScenarioError, TripRequest, Veh
 use hailmesh_types::GeoPoint;
 
 /// A street of junctions 0, 1, 2 …, a minute apart in both directions.
-fn street(junctions: u32, cars: &[u32], requests: &[(u64, u32, u32)]) -> Scenario {
+pub(crate) fn street(junctions: u32, cars: &[u32], requests: &[(u64, u32, u32)]) -> Scenario {
     let point = |number: u32| GeoPoint::from_degrees(40.0, -74.0 + f64::from(number) * 0.01).unwrap();
     let link = |from, to| Link { from: Junction(from), to: Junction(to), length_km: 0.5, speed_kmh: 30.0 };
     let links = (1..junctions).flat_map(|to| [link(to - 1, to), link(to, to - 1)]).collect();
@@ -43,7 +43,7 @@ fn run(scenario: &Scenario, policy: &str) -> RunOutcome {
 }
 
 /// Car and pickup in seconds of each request.
-fn pickups(outcome: &RunOutcome) -> Vec<Option<(u32, u64)>> {
+pub(crate) fn pickups(outcome: &RunOutcome) -> Vec<Option<(u32, u64)>> {
     outcome.rides.iter().map(|ride| Some((ride.vehicle?, ride.picked_up_ms? / 1_000))).collect()
 }
 

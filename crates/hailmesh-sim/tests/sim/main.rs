@@ -4,6 +4,7 @@ mod adversaries;
 mod baseline;
 mod coop;
 mod crashes;
+mod drivers;
 mod faults;
 mod scenario;
 

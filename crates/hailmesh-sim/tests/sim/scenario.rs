@@ -260,6 +260,7 @@ fn wrong_descriptions_are_named() {
         ("", "expected folder"),
         ("folder = \"a\"\n[grid]", "expected one of them"),
         ("folder = \"a\"\npatience_s = 0", "patience_s = 0: expected 1 to 86400"),
+        ("folder = \"a\"\nroads = \"b\"", "expected [grid]"),
         ("folder = \"a\"\nspeed = 3", "speed"),
         ("[grid]\nblocks = 3", "line 2"),
         ("[grid]\nblocks_x = \"many\"", "line 2"),

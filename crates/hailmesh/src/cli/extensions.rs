@@ -8,6 +8,7 @@ use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
 
 use super::app::RightsArgs;
 use super::backup::BackupArgs;
+use super::sim_drivers::SimDriverArgs;
 use super::web::WebArgs;
 
 macro_rules! extensions {
@@ -39,6 +40,7 @@ extensions! {
     web: WebArgs = ["relay"],
     rights: RightsArgs = ["map", "import"],
     backup: BackupArgs = ["coop", "backup"],
+    sim_drivers: SimDriverArgs = ["sim", "run"],
 }
 
 /// A method, so that the attribute of [`super::Command`] can call it.

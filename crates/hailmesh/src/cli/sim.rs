@@ -1,5 +1,6 @@
 //! The options of `hailmesh sim`, for clap.
 
+use std::ops::RangeInclusive;
 use std::path::PathBuf;
 
 use clap::builder::FalseyValueParser;
@@ -14,7 +15,7 @@ SCENARIO is one of these:
   grid     a synthetic downtown with 200 cars and 600 riders an hour
   a .map   the same cars and riders in the middle of a town that `hailmesh map import` has made
   a folder requests.csv and vehicles.csv, with nodes.csv and edges.csv or with town.map
-  a .toml  a file that describes a city
+  a .toml  a file that describes a city: a folder, or made-up cars and riders on a grid or on real roads
 Requests and cars more than 5 km from every junction are left out for all policies, counted and shown;
 when most are, the files do not belong together and the run is refused.
 
@@ -27,6 +28,10 @@ With +move, as in rematch:5+move, a dispatcher's idle cars drive toward people w
 p2p:nearest, p2p:nearest-pair and p2p:assignment are other names of p2p.
 Every policy is run with every fleet and every seed.
 
+Drivers accept at once, unless they decide by hand: with --preset co-op, --decision-time, --declined or
+--unanswered. Then nodes and dispatchers have the same drivers, who look at one request at a time. A
+dispatcher offers a ride to one driver, or to several with the first yes winning; the better run counts.
+
 In the table:
   p50, p95    half of the riders, and 95 of 100, waited at most this long
   lost incl.  mean wait if those who got no car count with their whole patience
@@ -34,6 +39,8 @@ In the table:
   late        riders who were picked up more than 30 s later than first told
   changes     how often a rider got another car before the pickup
   earned/h    fares for each car and hour; rides under way at the end count in full
+  shown/ride  requests on drivers' screens for each pickup
+  in vain     yeses that led to no pickup, for each pickup
 
 Assertions: POLICY.METRIC OP LIMIT with one of >= <= > < == !=. METRIC is a field of a run such as
 served_share or wait_s.all_mean; LIMIT is a number, or [NUMBER*]POLICY.METRIC[+NUMBER|-NUMBER].
@@ -42,6 +49,7 @@ not hold, the exit code is 10; the results are still printed and written.
 
 Examples:
   hailmesh sim run grid
+  hailmesh sim run grid --preset co-op --policy p2p,batched:5,rematch:5
   hailmesh sim run data/manhattan-rush-hour --fleet 3200 --policy p2p,batched:5,first-come --json
   hailmesh sim run grid --seed 0,1,2 --loss 0.05 --churn 0.05/min --out report
   hailmesh sim run town.toml --policy p2p,batched:5 \\
@@ -201,7 +209,7 @@ pub struct Conditions {
     #[arg(long, value_name = "N", env = "HAILMESH_SIM_CHEATS", default_value_t = 0)]
     pub cheats: u32,
     /// Share of requests that drivers accept, 0 to 1; below 1 the drivers themselves
-    /// decide, within 2 to 8 s.
+    /// decide, within 2 to 8 s. Without a preset only at nodes.
     #[arg(long, value_name = "SHARE", env = "HAILMESH_SIM_ACCEPTANCE", default_value = "1", value_parser = share)]
     pub acceptance: f64,
     /// Share of repositioning suggestions that a free driver follows, 0 to 1: to drive toward riders who
@@ -381,7 +389,7 @@ pub struct SimWatchArgs {
 }
 
 /// A share from `0.01` or `1%`.
-fn share(text: &str) -> Result<f64, String> {
+pub(super) fn share(text: &str) -> Result<f64, String> {
     let (number, unit) = match text.strip_suffix('%') {
         Some(number) => (number, 100.0),
         None => (text, 1.0),
@@ -398,16 +406,19 @@ fn churn(text: &str) -> Result<f64, String> {
     })
 }
 
-/// `50ms..200ms`, or one time for both ends.
 fn latency(text: &str) -> Result<Latency, String> {
-    let bad = || "expected 1ms to 10s, the smaller first, such as 50ms..200ms".to_owned();
+    let latency = span_ms(text, 1..=10_000).map(|(least_ms, most_ms)| Latency { least_ms, most_ms });
+    latency.ok_or_else(|| "expected 1ms to 10s, the smaller first, such as 50ms..200ms".to_owned())
+}
+
+/// Milliseconds from `50ms..200ms`, or from one time for both ends.
+pub(super) fn span_ms(text: &str, allowed: RangeInclusive<u32>) -> Option<(u32, u32)> {
     let (least, most) = text.split_once("..").unwrap_or((text, text));
     let ms = |text: &str| {
-        let span = humantime::parse_duration(text.trim()).map_err(|_| bad())?;
-        u32::try_from(span.as_millis()).ok().filter(|ms| (1..=10_000).contains(ms)).ok_or_else(bad)
+        let span = humantime::parse_duration(text.trim()).ok()?;
+        u32::try_from(span.as_millis()).ok().filter(|ms| allowed.contains(ms))
     };
-    let latency = Latency { least_ms: ms(least)?, most_ms: ms(most)? };
-    if latency.least_ms <= latency.most_ms { Ok(latency) } else { Err(bad()) }
+    ms(least).zip(ms(most)).filter(|(least, most)| least <= most)
 }
 
 /// A rectangle from its corners in degrees.

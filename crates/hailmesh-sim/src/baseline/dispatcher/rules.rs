@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use super::super::assign::{self, Pair};
 use super::{Dispatcher, Event, NONE};
+use crate::driver_model::DriverModel;
 use crate::policy::Rule;
 
 /// A rider gets another car only if that is there this much earlier, milliseconds.
@@ -25,7 +26,8 @@ impl Dispatcher<'_> {
         loop {
             let freed = self.busy.peek().map(|&Reverse((at, _))| at);
             let made = self.scenario.requests.get(self.next).map(|request| request.t_ms);
-            let next = [freed, made, self.next_look].into_iter().flatten().min();
+            let answered = self.offers.next_ms();
+            let next = [freed, made, answered, self.next_look].into_iter().flatten().min();
             let Some(now) = next.filter(|now| *now <= self.scenario.end_ms()) else { break };
             self.lose_the_late(now);
             if self.next_look.is_some() {
@@ -33,15 +35,18 @@ impl Dispatcher<'_> {
             }
             if freed == Some(now) {
                 let car = self.free_one(now);
+                self.idle.push(car);
                 self.take_oldest(now, car);
             } else if made == Some(now) {
                 let request = self.receive(now);
-                match self.nearest_idle(now, request) {
-                    Some(index) => {
-                        let car = self.idle.swap_remove(index);
-                        self.send(now, request, car);
+                self.waiting.push(request);
+                self.take_nearest(now, request);
+            } else if answered == Some(now) {
+                for (request, car) in self.take_answer(now) {
+                    if self.waiting.contains(&request) && !self.offers.has_request(request) {
+                        self.take_nearest(now, request);
                     }
-                    None => self.waiting.push(request),
+                    self.take_oldest(now, car);
                 }
             } else {
                 self.look(now);
@@ -49,31 +54,38 @@ impl Dispatcher<'_> {
         }
     }
 
-    /// The index in `idle` of the car that is there first, if that is in time.
-    fn nearest_idle(&self, now: u64, number: u32) -> Option<usize> {
-        let drives = self
-            .idle
-            .iter()
-            .zip(0..)
-            .filter_map(|(&car, index)| Some((self.in_time(now, car, number)?, car, index)));
-        drives.min().map(|(_, _, index)| index)
+    /// Gives a request the idle car that is there first, if that is in time.
+    fn take_nearest(&mut self, now: u64, number: u32) {
+        let drives = self.idle.iter().filter_map(|&car| Some((self.drive_ms(now, car, number)?, car)));
+        if let Some((_, car)) = drives.min() {
+            self.assign(now, number, car);
+        }
     }
 
-    /// Sends a car that got idle to the oldest request that it reaches in time.
+    /// Gives an idle car the oldest request that it reaches in time.
     fn take_oldest(&mut self, now: u64, car: u32) {
-        match self.waiting.iter().position(|&number| self.in_time(now, car, number).is_some()) {
-            Some(index) => {
-                let request = self.waiting.remove(index);
-                self.send(now, request, car);
-            }
-            None => self.idle.push(car),
+        let fits =
+            |&number: &u32| !self.offers.has_request(number) && self.drive_ms(now, car, number).is_some();
+        if let Some(number) = self.waiting.iter().copied().find(fits) {
+            self.assign(now, number, car);
         }
+    }
+
+    /// Sends the car, or offers the ride to its driver.
+    fn assign(&mut self, now: u64, number: u32, car: u32) {
+        let Some(drivers) = self.offers.drivers else { return self.take_and_send(now, number, car) };
+        self.offer(now, &drivers, number, car);
+        self.offer_further(now, &drivers, number, car);
     }
 
     /// Matches every so many seconds.
     fn in_batches(&mut self, seconds: u32) {
         let step_ms = usize::try_from(seconds).unwrap_or(usize::MAX).saturating_mul(1_000);
         for now in (0..=self.scenario.end_ms()).step_by(step_ms).skip(1) {
+            while let Some(at) = self.offers.next_ms().filter(|at| *at <= now) {
+                self.take_answer(at);
+            }
+            self.withdraw(now);
             while self.scenario.requests.get(self.next).is_some_and(|request| request.t_ms < now) {
                 let request = self.receive(now);
                 self.waiting.push(request);
@@ -85,7 +97,10 @@ impl Dispatcher<'_> {
             }
             self.lose_the_late(now);
             self.fleet.advance(now);
-            self.match_batch(now);
+            match self.offers.drivers {
+                Some(drivers) => self.offer_batch(now, &drivers),
+                None => self.match_batch(now),
+            }
             if self.next_look.is_some_and(|at| at <= now) {
                 self.look(now);
             }
@@ -102,7 +117,7 @@ impl Dispatcher<'_> {
         // Ties go to the older request and the lower index.
         self.waiting.sort_unstable();
         self.idle.sort_unstable();
-        let chosen = self.choose(now);
+        let chosen = self.choose(now, &self.waiting, &self.idle);
         for pair in &chosen {
             let (number, car) = (self.waiting[pair.request as usize], self.idle[pair.car as usize]);
             if self.rides[number as usize].vehicle == Some(car) {
@@ -122,27 +137,51 @@ impl Dispatcher<'_> {
         }
     }
 
-    fn choose(&self, now: u64) -> Vec<Pair> {
-        let (requests, cars) = (self.waiting.len(), self.idle.len());
-        let mut pairs = self.pairs(now);
-        let car_of = |request: u32| self.rides[self.waiting[request as usize] as usize].vehicle;
-        match self.rule {
-            Rule::NearestPair { .. } => assign::nearest_first(pairs, requests, cars),
-            Rule::Rematch { .. } => {
-                let is_other = |pair: &&mut Pair| car_of(pair.request) != Some(self.idle[pair.car as usize]);
-                pairs.iter_mut().filter(is_other).for_each(|pair| pair.cost += REMATCH_GAIN_MIN_MS);
-                assign::least_total_keeping(pairs, requests, cars, |request| car_of(request).is_some())
-            }
-            Rule::Batched { .. } | Rule::FirstCome => assign::least_total(pairs, requests, cars),
+    /// The same with drivers who decide. Riders and cars with an open offer are left out.
+    fn offer_batch(&mut self, now: u64, drivers: &DriverModel) {
+        let car_of = |number: u32| self.rides[number as usize].vehicle;
+        let all = self.waiting.iter().chain(&self.coming).copied();
+        let mut requests: Vec<u32> = all.filter(|&number| !self.offers.has_request(number)).collect();
+        let idle = self.idle.iter().copied().filter(|&car| !self.offers.has_car(car));
+        let mut cars: Vec<u32> = idle.chain(requests.iter().filter_map(|&number| car_of(number))).collect();
+        requests.sort_unstable();
+        cars.sort_unstable();
+        let chosen = self.choose(now, &requests, &cars).into_iter();
+        let chosen = chosen.map(|pair| (requests[pair.request as usize], cars[pair.car as usize]));
+        let new: Vec<(u32, u32)> = chosen.filter(|&(number, car)| car_of(number) != Some(car)).collect();
+        for &(number, car) in &new {
+            self.offer(now, drivers, number, car);
+        }
+        for (number, car) in new {
+            self.offer_further(now, drivers, number, car);
         }
     }
 
-    /// All pairs of waiting requests and idle cars that are in time.
-    fn pairs(&self, now: u64) -> Vec<Pair> {
+    /// The pairs of a batch, as indices into its requests and cars.
+    fn choose(&self, now: u64, requests: &[u32], cars: &[u32]) -> Vec<Pair> {
+        let mut pairs = self.pairs(now, requests, cars);
+        let car_of = |request: u32| self.rides[requests[request as usize] as usize].vehicle;
+        let has_car = |request| car_of(request).is_some();
+        match self.rule {
+            Rule::NearestPair { .. } => assign::nearest_first(pairs, requests.len(), cars.len()),
+            Rule::Rematch { .. } => {
+                // The first car drives on while the driver of the other decides.
+                let (least, most) = self.offers.drivers.map_or((0, 0), |drivers| drivers.decision_ms);
+                let gain_ms = REMATCH_GAIN_MIN_MS + u64::from(least.midpoint(most));
+                let is_other = |pair: &&mut Pair| car_of(pair.request) != Some(cars[pair.car as usize]);
+                pairs.iter_mut().filter(is_other).for_each(|pair| pair.cost += gain_ms);
+                assign::least_total_keeping(pairs, requests.len(), cars.len(), has_car)
+            }
+            Rule::Batched { .. } | Rule::FirstCome => assign::least_total(pairs, requests.len(), cars.len()),
+        }
+    }
+
+    /// All pairs of these requests and cars that are possible.
+    fn pairs(&self, now: u64, requests: &[u32], cars: &[u32]) -> Vec<Pair> {
         let mut pairs = Vec::new();
-        for (&number, request) in self.waiting.iter().zip(0..) {
-            for (&idle, car) in self.idle.iter().zip(0..) {
-                if let Some(ms) = self.in_time(now, idle, number) {
+        for (&number, request) in requests.iter().zip(0..) {
+            for (&idle, car) in cars.iter().zip(0..) {
+                if let Some(ms) = self.drive_ms(now, idle, number) {
                     pairs.push(Pair { cost: ms.into(), request, car });
                 }
             }

@@ -4,26 +4,32 @@
 mod import;
 mod live;
 mod machine;
+mod preset;
 mod progress;
 mod replay;
 mod report;
 mod run;
 mod scale;
 mod scenario;
+mod table;
 mod watch;
 
 use hailmesh_sim::city::Settings;
 use hailmesh_sim::city::settings::Signing;
 use hailmesh_types::Resolution;
 
+use crate::cli::extensions::Extensions;
 use crate::cli::sim::{Conditions, Signatures, SimAction};
 use crate::exit::{Exit, Failure};
 use crate::output::Output;
 
-pub(super) async fn run(action: SimAction, out: Output) -> Result<Exit, Failure> {
+pub(super) async fn run(action: SimAction, extensions: Extensions, out: Output) -> Result<Exit, Failure> {
     // A run uses all cores for minutes, so the async runtime must not wait for it.
     match action {
-        SimAction::Run(args) => tokio::task::block_in_place(|| run::run(&args, out)),
+        SimAction::Run(args) => {
+            let setup = preset::Setup::new(*args, &extensions.sim_drivers.unwrap_or_default())?;
+            tokio::task::block_in_place(|| run::run(&setup, out))
+        }
         SimAction::Scale(args) => tokio::task::block_in_place(|| scale::run(&args, out)),
         SimAction::Live(args) => live::run(&args, out).await,
         SimAction::Import(args) => tokio::task::block_in_place(|| import::run(&args, out)),

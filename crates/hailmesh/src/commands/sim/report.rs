@@ -3,11 +3,11 @@
 use std::fs;
 
 use hailmesh_node::home::read_within;
-use hailmesh_sim::Knowledge;
 use hailmesh_sim::report::{REPORT_LIMIT, Report};
 use hailmesh_types::plain_text;
 
-use super::run::{KNOWLEDGE_LABEL, pages, show, unwritable};
+use super::run::{pages, unwritable};
+use super::table::{DriverRuns, show};
 use crate::cli::sim::SimReportArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::Output;
@@ -18,17 +18,19 @@ pub(super) fn run(args: &SimReportArgs, out: Output) -> Result<Exit, Failure> {
         Failure::new(Exit::BadConfig, format!("{}: {error}", path.display()))
             .hint("`hailmesh sim run SCENARIO --out DIR` writes a report.json")
     })?;
-    let report = Report::from_json(&plain_text(&bytes))
-        .map_err(|error| Failure::new(Exit::BadConfig, format!("{}: {error}", path.display())))?;
+    let text = plain_text(&bytes);
+    let bad = |error: String| Failure::new(Exit::BadConfig, format!("{}: {error}", path.display()));
+    let report = Report::from_json(&text).map_err(|error| bad(error.to_string()))?;
+    let drivers: DriverRuns = serde_json::from_str(&text).map_err(|error| {
+        bad(format!("line {}, column {}: expected the figures of drivers", error.line(), error.column()))
+    })?;
     let beside = path.parent().map(std::path::Path::to_path_buf).unwrap_or_default();
     let folder = args.out.clone().unwrap_or(beside);
     if !folder.as_os_str().is_empty() {
         fs::create_dir_all(&folder).map_err(|error| unwritable(&folder, &error))?;
     }
     pages(&folder, &report)?;
-    let is_named = |one: &Knowledge| report.settings.contains(&(KNOWLEDGE_LABEL.to_owned(), one.to_string()));
-    let knowledge = [Knowledge::NoMap, Knowledge::Map, Knowledge::MapWithSpeeds].into_iter().find(is_named);
-    show(&report.summary, knowledge, out)?;
+    show(&report, &drivers, out)?;
     out.remark(format!("the report is {}", folder.join("report.html").display()));
     Ok(Exit::Ok)
 }

@@ -8,19 +8,21 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use clap::CommandFactory as _;
-use hailmesh_sim::baseline::{self, BaselineError};
+use hailmesh_sim::baseline::{self, BaselineError, OfferError};
 use hailmesh_sim::city::settings::RunError;
 use hailmesh_sim::city::{self, Settings, Violation};
 use hailmesh_sim::policy::P2P_ALIASES;
-use hailmesh_sim::report::{self, Column, Curves, Failed, Figures, Group, Map, Replay, Report, Summary};
-use hailmesh_sim::{Knowledge, Policy, RunOutcome, Scenario};
+use hailmesh_sim::report::{self, Curves, DriverFigures, Failed, Figures, Map, Replay, Report, Summary};
+use hailmesh_sim::{Policy, RunOutcome, Scenario};
 use serde::Serialize;
 
+use super::preset::Setup;
+use super::table::{DriverRuns, KNOWLEDGE_LABEL, show};
 use super::{machine, progress, replay, scenario};
 use crate::cli::Cli;
 use crate::cli::sim::SimRunArgs;
 use crate::exit::{Exit, Failure};
-use crate::output::{Output, one_line, say};
+use crate::output::{Output, say};
 
 /// One run: its policy, fleet and seed.
 #[derive(Debug, Clone, Copy)]
@@ -35,35 +37,38 @@ pub(super) const REPLAY_FILE: &str = "replay.json";
 /// The largest fleet of the synthetic city.
 const FLEET_MAX: u32 = 1_000_000;
 
-/// The name of the setting in a report that says what nodes knew.
-pub(super) const KNOWLEDGE_LABEL: &str = "nodes had";
-
-/// What `--json` prints.
+/// What `report.json` holds.
 #[derive(Serialize)]
-struct JsonOutput<'a> {
+struct SavedReport<'a> {
     #[serde(flatten)]
-    summary: &'a Summary,
-    /// What nodes knew of the roads; missing if only dispatchers ran.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    knowledge: Option<Knowledge>,
+    report: &'a Report,
+    #[serde(flatten)]
+    drivers: &'a DriverRuns,
+}
+
+/// What came of one run.
+struct Ran {
+    outcome: RunOutcome,
+    figures: Figures,
+    drivers: Option<DriverFigures>,
+    violations: Vec<Violation>,
 }
 
 /// The common parts of all runs of a command.
 struct Runner<'a> {
-    args: &'a SimRunArgs,
+    setup: &'a Setup,
     scenario: Arc<Scenario>,
-    settings: Settings,
     out: Output,
 }
 
-pub(super) fn run(args: &SimRunArgs, out: Output) -> Result<Exit, Failure> {
+pub(super) fn run(setup: &Setup, out: Output) -> Result<Exit, Failure> {
+    let args = &setup.args;
     let begun = Instant::now();
     let policies = unique(&args.policy);
     for alias in aliases() {
         say(format!("warning: the policy {alias} runs as p2p: nodes have only one rule"));
     }
     let names: Vec<String> = policies.iter().map(ToString::to_string).collect();
-    let settings = super::settings(&args.conditions)?;
     // Checked first, so that a misspelt policy shows before the roads are loaded.
     let check = |fleets: &[u32]| args.assertions.iter().try_for_each(|one| one.check(&names, fleets));
     if !args.fleet.is_empty() {
@@ -71,8 +76,8 @@ pub(super) fn run(args: &SimRunArgs, out: Output) -> Result<Exit, Failure> {
     }
     let mut files = args.out.as_deref().map(Files::create).transpose()?;
     let mut scenario = scenario::load(&args.scenario, args.uniform_speed, out)?;
-    if let Some(knowledge) = args.knowledge {
-        scenario = scenario.with_knowledge(knowledge.into()).map_err(|error| {
+    if let Some(knowledge) = setup.knowledge(scenario.roads.knowledge()) {
+        scenario = scenario.with_knowledge(knowledge).map_err(|error| {
             Failure::usage(error)
                 .hint("a grid has a map with one_way = true; `map import --speeds` adds speeds")
         })?;
@@ -92,7 +97,7 @@ pub(super) fn run(args: &SimRunArgs, out: Output) -> Result<Exit, Failure> {
     for fleet in &fleets {
         scenario.fleet(*fleet, 0).map_err(scenario::bad)?;
     }
-    let bench = Runner { args, scenario, settings, out };
+    let bench = Runner { setup, scenario, out };
     let mut cases = Vec::new();
     for fleet in &fleets {
         for seed in &seeds {
@@ -103,9 +108,10 @@ pub(super) fn run(args: &SimRunArgs, out: Output) -> Result<Exit, Failure> {
     let shown = cases.iter().position(|case| matches!(case.policy, Policy::PeerToPeer)).unwrap_or_default();
     let (mut runs, mut curves, mut map, mut broken) = (Vec::new(), Vec::new(), None, Vec::new());
     let mut replay = files.as_ref().map(|_| Replay::of(&bench.scenario));
+    let mut asked = DriverRuns::default();
     let mut past = progress::PastRuns::default();
     for (place, case) in cases.iter().enumerate() {
-        let (outcome, figures, violations) = bench.run(*case, past.outlook(&cases, place))?;
+        let Ran { outcome, figures, drivers, violations } = bench.run(*case, past.outlook(&cases, place))?;
         past.add(*case, figures.wall_s);
         if let Some(files) = &mut files {
             curves.push(Curves::of(&outcome));
@@ -123,6 +129,7 @@ pub(super) fn run(args: &SimRunArgs, out: Output) -> Result<Exit, Failure> {
             broken.push((*case, first));
         }
         runs.push(figures);
+        asked.drivers.push(drivers);
     }
     let summary = Summary {
         scenario: bench.scenario.name.clone(),
@@ -132,24 +139,16 @@ pub(super) fn run(args: &SimRunArgs, out: Output) -> Result<Exit, Failure> {
         peak_rss_mib: machine::peak_rss_mib(),
         runs,
     };
-    show(&summary, knowledge, out)?;
     let failed: Vec<Failed> = args.assertions.iter().flat_map(|one| one.judge(&summary.runs)).collect();
+    let command = setup.command(&fleets, &seeds, &names);
+    let mut settings = [setup.described(), described(args)].concat();
+    settings.extend(knowledge.map(|knowledge| (KNOWLEDGE_LABEL.to_owned(), knowledge.to_string())));
+    let report = Report { summary, command, settings, curves, map };
+    show(&report, &asked, out)?;
     if let (Some(files), Some(replay)) = (files, replay) {
-        let command = replay::command(args, &fleets, &seeds, &names);
-        let mut settings = described(args);
-        settings.extend(knowledge.map(|knowledge| (KNOWLEDGE_LABEL.to_owned(), knowledge.to_string())));
-        files.report(&Report { summary, command, settings, curves, map }, &replay, out)?;
+        files.report(&SavedReport { report: &report, drivers: &asked }, &replay, out)?;
     }
     bench.verdict(&broken, &failed, &seeds, &names)
-}
-
-/// Prints the result, as a table or as JSON.
-pub(super) fn show(summary: &Summary, knowledge: Option<Knowledge>, out: Output) -> Result<(), Failure> {
-    if out.json {
-        return out.document(&JsonOutput { summary, knowledge });
-    }
-    print(summary, out)?;
-    knowledge.map_or(Ok(()), |knowledge| out.line(format!("{KNOWLEDGE_LABEL} {knowledge}")))
 }
 
 /// The other names of `p2p` that the user gave; a parsed policy no longer shows them.
@@ -162,46 +161,51 @@ fn aliases() -> Vec<&'static str> {
 
 impl Runner<'_> {
     /// One run.
-    fn run(
-        &self,
-        case: Case,
-        outlook: progress::TimeEstimate,
-    ) -> Result<(RunOutcome, Figures, Vec<Violation>), Failure> {
+    fn run(&self, case: Case, outlook: progress::TimeEstimate) -> Result<Ran, Failure> {
         let Case { policy, fleet, seed } = case;
         let bar = progress::bar(self.out, case, outlook);
         let begun = Instant::now();
-        let one = || match policy {
-            Policy::PeerToPeer => {
+        let Setup { settings, options, offer_to, .. } = self.setup;
+        let refused = |error| match error {
+            BaselineError::Scenario(error) => scenario::bad(error),
+            BaselineError::NotCentral(_) => Failure::failed(error),
+        };
+        let one = || match (policy, &options.drivers) {
+            (Policy::PeerToPeer, _) => {
                 let mut tell = |progress: city::Progress| {
                     bar.set_length(progress.end_ms / 1_000);
                     bar.set_position(progress.at_ms / 1_000);
                 };
-                let run = city::run(&self.scenario, &self.settings, fleet, seed, policy, &mut tell);
-                run.map(|run| (run.outcome, run.violations)).map_err(|error| match error {
+                let run = city::run_with(&self.scenario, settings, options, fleet, seed, &mut tell);
+                run.map(|(run, counts)| (run.outcome, counts, run.violations)).map_err(|error| match error {
                     RunError::Scenario(error) => scenario::bad(error),
                     RunError::Settings(error) => Failure::usage(error),
                 })
             }
-            _ => baseline::run(&self.scenario, fleet, seed, policy)
-                .map(|outcome| (outcome, Vec::new()))
+            (_, Some(drivers)) => baseline::run_with(&self.scenario, fleet, seed, policy, drivers, *offer_to)
+                .map(|(outcome, counts)| (outcome, Some(counts), Vec::new()))
                 .map_err(|error| match error {
-                    BaselineError::Scenario(error) => scenario::bad(error),
-                    BaselineError::NotCentral(_) => Failure::failed(error),
+                    OfferError::Baseline(error) => refused(error),
+                    error => Failure::usage(error),
                 }),
+            (_, None) => baseline::run(&self.scenario, fleet, seed, policy)
+                .map(|outcome| (outcome, None, Vec::new()))
+                .map_err(refused),
         };
         // If a run breaks an invariant, the user needs the command that repeats it.
         let result = catch_unwind(AssertUnwindSafe(one));
         bar.finish_and_clear();
-        let (outcome, violations) = match result {
+        let (outcome, counts, violations) = match result {
             Ok(result) => result?,
             Err(_) => return Err(Failure::failed("the run has failed with a bug").hint(self.replay(case))),
         };
         let figures = Figures::of(&outcome, begun.elapsed().as_secs_f64());
-        Ok((outcome, figures, violations))
+        let drivers = counts.map(|counts| DriverFigures::of(&outcome, &counts));
+        Ok(Ran { outcome, figures, drivers, violations })
     }
 
     fn replay(&self, case: Case) -> String {
-        let command = replay::command(self.args, &[case.fleet], &[case.seed], &[case.policy.to_string()]);
+        let command = self.setup.command(&[case.fleet], &[case.seed], &[case.policy.to_string()]);
         format!("repeat it with: {command}")
     }
 
@@ -235,61 +239,13 @@ impl Runner<'_> {
         let mut fleets: Vec<u32> = failed.iter().map(|failure| failure.fleet).collect();
         fleets.sort_unstable();
         fleets.dedup();
-        let mut command = replay::command(self.args, &fleets, seeds, policies);
+        let mut command = self.setup.command(&fleets, seeds, policies);
         for text in unique(&failed.iter().map(|failure| failure.assertion.clone()).collect::<Vec<_>>()) {
             command += &format!(" --assert {}", replay::quoted(&text));
         }
         say(format!("hint: repeat it with: {command}"));
         Ok(Exit::AssertionFailed)
     }
-}
-
-/// The figures as text: each run, and the mean of several seeds.
-fn print(summary: &Summary, out: Output) -> Result<(), Failure> {
-    let groups = report::groups(&summary.runs);
-    table(&report::PEOPLE, &groups, out)?;
-    let nodes: Vec<Group<'_>> = groups.into_iter().filter(Group::is_nodes).collect();
-    if !nodes.is_empty() {
-        out.line("")?;
-        table(&report::NODES, &nodes, out)?;
-    }
-    let rss = summary.peak_rss_mib.map_or_else(String::new, |mib| format!(", {mib:.0} MiB at most"));
-    let left_out: u64 = summary.left_out.iter().map(|rows| rows.rows).sum();
-    let left_out = if left_out > 0 { format!(", rows left out: {left_out}") } else { String::new() };
-    out.line(format!(
-        "\n{}: {} requests{left_out}; {:.1} s{rss}",
-        one_line(&summary.scenario),
-        summary.requests,
-        summary.wall_s
-    ))
-}
-
-fn table(columns: &[Column], groups: &[Group<'_>], out: Output) -> Result<(), Failure> {
-    let row = |group: &Group<'_>, seed: String| {
-        let cells = columns.iter().map(|column| {
-            let value = column.cell(group);
-            value.map_or_else(
-                || "-".to_owned(),
-                |value| format!("{value} {}", column.unit).trim_end().to_owned(),
-            )
-        });
-        [group.fleet.to_string(), one_line(group.policy).into_owned(), seed]
-            .into_iter()
-            .chain(cells)
-            .collect()
-    };
-    let mut rows = Vec::new();
-    for group in groups {
-        for run in &group.runs {
-            rows.push(row(&Group { runs: vec![run], ..group.clone() }, run.seed.to_string()));
-        }
-        if group.runs.len() > 1 {
-            rows.push(row(group, "mean".to_owned()));
-        }
-    }
-    let heads: Vec<&str> =
-        ["fleet", "policy", "seed"].into_iter().chain(columns.iter().map(|column| column.head)).collect();
-    out.table(&heads, rows)
 }
 
 /// The settings of the runs, for the report.
@@ -366,11 +322,11 @@ impl Files {
         write(&self.folder, "trips.geojson", &text)
     }
 
-    fn report(mut self, report: &Report, replay: &Replay, out: Output) -> Result<(), Failure> {
+    fn report(mut self, saved: &SavedReport<'_>, replay: &Replay, out: Output) -> Result<(), Failure> {
         self.rides.flush().map_err(|error| unwritable(&self.folder.join("rides.csv"), &error))?;
-        write(&self.folder, "report.json", &report.to_json())?;
+        write(&self.folder, "report.json", &(serde_json::to_string(saved).map_err(Failure::failed)? + "\n"))?;
         write(&self.folder, REPLAY_FILE, &serde_json::to_string(replay).map_err(Failure::failed)?)?;
-        pages(&self.folder, report)?;
+        pages(&self.folder, saved.report)?;
         out.remark(format!("the report is {}", self.folder.join("report.html").display()));
         out.remark(format!("watch the city with: hailmesh sim watch {}", self.folder.display()));
         Ok(())

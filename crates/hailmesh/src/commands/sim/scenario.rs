@@ -1,8 +1,8 @@
 //! Opens scenarios.
 
-use std::fs;
+use std::fs::{self, File};
 use std::io::BufReader;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use hailmesh_node::config::expand_home;
 use hailmesh_node::home::{MAP_FILE, open_within, read_within};
@@ -12,7 +12,7 @@ use hailmesh_sim::scenario::{
     DESCRIPTION_LIMIT, Description, EDGES, Files, GridCity, NODES, REQUESTS, ScenarioError, Source,
     TABLE_LIMIT, VEHICLES,
 };
-use hailmesh_sim::{Junction, Roads, Scenario};
+use hailmesh_sim::{Roads, Scenario};
 use hailmesh_types::plain_text;
 
 use crate::exit::{Exit, Failure};
@@ -47,11 +47,7 @@ fn find(name: &str, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Failure>
         return described(path, name, uniform_speed_kmh);
     }
     if is_synthetic(name) && path.exists() {
-        let map = read_map(path)?;
-        let downtown = hailmesh_roads::Roads::new(map.clone(), mean_kmh()).downtown(0.0);
-        let roads = roads_of(map, uniform_speed_kmh)?;
-        let centre = downtown.first().copied().unwrap_or_else(|| roads.point(Junction(0)));
-        let scenario = GridCity::default().generate_on(roads, centre).map_err(bad)?;
+        let scenario = grid_on(&GridCity::default(), path, uniform_speed_kmh)?;
         return Ok(Scenario { name: name.to_owned(), ..scenario });
     }
     let found =
@@ -100,17 +96,28 @@ fn grid(city: &GridCity, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Fai
     }
 }
 
-fn folder(path: &Path, shown: &str, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Failure> {
-    let open = |file: &str| {
-        let path = path.join(file);
-        match open_within(&path, TABLE_LIMIT) {
-            Ok(file) => Ok(BufReader::new(file)),
-            Err(error) => {
-                Err(Failure::new(Exit::BadConfig, format!("{}: {error}", one_line(&path.to_string_lossy())))
-                    .hint(format!("a scenario folder holds {NODES}, {EDGES}, {REQUESTS} and {VEHICLES}; {MAP_FILE} can replace the first two")))
-            }
-        }
+/// The cars and riders of a synthetic city in the middle of a map, or of the roads in a folder.
+fn grid_on(city: &GridCity, path: &Path, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Failure> {
+    let roads = if path.is_dir() {
+        let (nodes, edges) = (open_table(path, NODES)?, open_table(path, EDGES)?);
+        Roads::from_files(&one_line(&path.to_string_lossy()), nodes, edges, uniform_speed_kmh).map_err(bad)?
+    } else {
+        roads_of(read_map(path)?, uniform_speed_kmh)?
     };
+    let centre = roads.downtown();
+    city.generate_on(roads, centre).map_err(bad)
+}
+
+fn open_table(folder: &Path, file: &str) -> Result<BufReader<File>, Failure> {
+    let path = folder.join(file);
+    open_within(&path, TABLE_LIMIT).map(BufReader::new).map_err(|error| {
+        Failure::new(Exit::BadConfig, format!("{}: {error}", one_line(&path.to_string_lossy())))
+            .hint(format!("a scenario folder holds {NODES}, {EDGES}, {REQUESTS} and {VEHICLES}; {MAP_FILE} can replace the first two"))
+    })
+}
+
+fn folder(path: &Path, shown: &str, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Failure> {
+    let open = |file: &str| open_table(path, file);
     let whole = fs::canonicalize(path).unwrap_or_else(|_| path.to_path_buf());
     let name = whole.file_name().map_or_else(|| shown.into(), |name| name.to_string_lossy());
     if !path.join(NODES).exists() && path.join(MAP_FILE).exists() {
@@ -132,10 +139,14 @@ fn described(path: &Path, shown: &str, uniform_speed_kmh: Option<f64>) -> Result
         .map_err(|error| Failure::new(Exit::BadConfig, format!("{shown}: {error}")))?;
     let description = Description::from_toml(shown, &plain_text(&bytes)).map_err(bad)?;
     let speed = uniform_speed_kmh.or(description.uniform_speed_kmh);
+    let beside = |name: &str| path.parent().unwrap_or(Path::new("")).join(expand_home(Path::new(name)));
     let scenario = match &description.source {
-        Source::Grid(city) => grid(city, speed)?,
+        Source::Grid(city) => match &description.roads {
+            Some(name) => Scenario { name: name.clone(), ..grid_on(city, &beside(name), speed)? },
+            None => grid(city, speed)?,
+        },
         Source::Folder(name) => {
-            let place: PathBuf = path.parent().unwrap_or(Path::new("")).join(expand_home(Path::new(name)));
+            let place = beside(name);
             folder(&place, &place.display().to_string(), speed)?
         }
     };

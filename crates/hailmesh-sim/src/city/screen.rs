@@ -1,0 +1,115 @@
+//! The requests on a driver's screen, and the answers to them.
+
+use std::collections::VecDeque;
+
+use hailmesh_market::{Command, RideId};
+use hailmesh_types::{Duration, PublicKey};
+use hailmesh_wire::{AnyStatement, Frame, FrameContent, Kind, RideState};
+
+use super::driver::is_under_way;
+use super::host::{Host, Person};
+use super::shared::Shared;
+use crate::driver_model::{Decision, DriverCounts};
+
+/// A node shows a REQUEST before this many others have come.
+const SENDERS_MAX: usize = 32;
+
+/// What a driver is asked.
+#[derive(Default)]
+pub(super) struct Screen {
+    shown: Option<(Request, Option<Decision>)>,
+    waiting: Vec<Request>,
+    /// The ride that the driver said yes to last. While it is under way, it has the screen.
+    accepted: Option<RideId>,
+    /// The ride key and host of each of the latest REQUESTs.
+    senders: VecDeque<(PublicKey, u32)>,
+    /// The hosts of the riders whom the driver has declined. A node forgets a rider who asks with a new key.
+    declined: Vec<u32>,
+    pub(super) counts: DriverCounts,
+}
+
+#[derive(Clone, Copy)]
+struct Request {
+    ride: RideId,
+    rider: Option<u32>,
+    pickup: Duration,
+}
+
+impl Screen {
+    /// When the driver answers.
+    pub(super) fn answer_ms(&self) -> Option<u64> {
+        Some(self.shown?.1?.at_ms)
+    }
+}
+
+impl Host {
+    /// Notes who sends a REQUEST, before the node reads it.
+    pub(super) fn note_sender(&mut self, from: u32, frame: &[u8]) {
+        if let Person::Driver(driver) = &mut self.person
+            && Frame::peek_kind(frame) == Some(Kind::Request)
+            && let Ok(FrameContent::Statement(bytes)) = Frame::decode(frame).map(|frame| frame.content)
+            && let Ok(request) = AnyStatement::decode(bytes)
+        {
+            driver.screen.senders.truncate(SENDERS_MAX - 1);
+            driver.screen.senders.push_front((*request.signer(), from));
+        }
+    }
+
+    /// A rider wants a ride, and the driver decides.
+    pub(super) fn driver_is_asked(&mut self, shared: &Shared, at_ms: u64, ride: RideId, pickup: Duration) {
+        let key = self.ride(at_ms, ride).and_then(|view| view.counterparty);
+        let screen = &mut self.driver().screen;
+        let sender = screen.senders.iter().find(|(of, _)| Some(*of) == key).map(|(_, host)| *host);
+        let mut known = screen.shown.iter().map(|(request, _)| request).chain(&screen.waiting);
+        if known.any(|request| request.ride == ride) {
+            return;
+        }
+        if sender.is_some_and(|host| screen.declined.contains(&host)) {
+            self.command(shared, at_ms, Command::Decline(ride));
+            return;
+        }
+        screen.waiting.push(Request { ride, rider: sender, pickup });
+        self.update_screen(shared, at_ms);
+    }
+
+    /// Clears the requests that are gone. A free screen shows the one with the nearest pickup.
+    pub(super) fn update_screen(&mut self, shared: &Shared, at_ms: u64) {
+        let mut screen = std::mem::take(&mut self.driver().screen);
+        let state = |ride| self.ride(at_ms, ride).map(|view| view.state);
+        let is_open = |request: &Request| state(request.ride) == Some(RideState::Requested);
+        screen.shown = screen.shown.filter(|(request, _)| is_open(request));
+        screen.waiting.retain(is_open);
+        let nearest = (0..screen.waiting.len()).min_by_key(|place| screen.waiting[*place].pickup);
+        if let Some(place) = nearest
+            && screen.shown.is_none()
+            && !screen.accepted.and_then(state).is_some_and(is_under_way)
+        {
+            let decision = shared.drivers.decide(at_ms, self.driver_draws(shared));
+            screen.shown = Some((screen.waiting.remove(place), decision));
+            screen.counts.shown += 1;
+        }
+        self.driver().screen = screen;
+    }
+
+    /// Answers the request on the screen. Returns false if it is not time for that.
+    pub(super) fn answer(&mut self, shared: &Shared, at_ms: u64) -> bool {
+        let screen = &mut self.driver().screen;
+        let Some((request, Some(decision))) = screen.shown else { return false };
+        if at_ms < decision.at_ms {
+            return false;
+        }
+        let command = if decision.is_yes {
+            screen.counts.yeses += 1;
+            screen.accepted = Some(request.ride);
+            Command::Accept(request.ride)
+        } else {
+            screen.declined.extend(request.rider);
+            Command::Decline(request.ride)
+        };
+        // Answered once, even if the node refuses the command and keeps the request.
+        screen.shown = Some((request, None));
+        self.command(shared, at_ms, command);
+        self.update_screen(shared, at_ms);
+        true
+    }
+}

@@ -1,0 +1,169 @@
+//! Drivers who decide by hand, at nodes and under dispatchers.
+
+use std::sync::Arc;
+
+use hailmesh_sim::city::{self, Options, Settings};
+use hailmesh_sim::report::{DriverFigures, Figures};
+use hailmesh_sim::scenario::GridCity;
+use hailmesh_sim::{DriverCounts, DriverModel, RunOutcome, Scenario, baseline};
+
+use crate::baseline::{pickups, street};
+
+const DISPATCHERS: [&str; 4] = ["first-come", "batched:5", "nearest-pair:5", "rematch:5"];
+
+fn drivers(decision_s: u32, declined: f64, unanswered: f64) -> DriverModel {
+    let mut model = DriverModel::CO_OP;
+    model.decision_ms = (decision_s * 1_000, decision_s * 1_000);
+    (model.declined, model.unanswered, model.follow) = (declined, unanswered, 0.0);
+    model
+}
+
+fn run(
+    scenario: &Scenario,
+    policy: &str,
+    drivers: DriverModel,
+    most: Option<u8>,
+) -> (RunOutcome, DriverCounts) {
+    let fleet = u32::try_from(scenario.vehicles.len()).unwrap();
+    if policy != "p2p" {
+        return baseline::run_with(scenario, fleet, 0, policy.parse().unwrap(), &drivers, most).unwrap();
+    }
+    let mut options = Options::default();
+    (options.drivers, options.is_relayed) = (Some(drivers), true);
+    let settings = Settings { loss: 0.0, verify_receipts: true, ..Settings::default() };
+    let scenario = Arc::new(scenario.clone());
+    let (run, counts) = city::run_with(&scenario, &settings, &options, fleet, 0, &mut |_| {}).unwrap();
+    assert_eq!(run.violations, []);
+    (run.outcome, counts.unwrap())
+}
+
+fn town() -> Scenario {
+    let size = GridCity { blocks_x: 12, blocks_y: 8, hours: 0.5, ..GridCity::default() };
+    GridCity { vehicles: 30, riders_per_hour: 220.0, ..size }.generate().unwrap()
+}
+
+#[test]
+fn the_time_to_decide_delays_the_pickup_on_both_sides() {
+    let scenario = street(3, &[0], &[(1, 1, 2)]);
+    for policy in DISPATCHERS.into_iter().chain(["p2p"]) {
+        let pickup_ms = |seconds| {
+            let (outcome, counts) = run(&scenario, policy, drivers(seconds, 0.0, 0.0), None);
+            assert_eq!((counts.shown, counts.yeses), (1, 1), "{policy}");
+            outcome.rides[0].picked_up_ms.unwrap()
+        };
+        let delay_ms = pickup_ms(12) - pickup_ms(2);
+        assert!(delay_ms.abs_diff(10_000) < 1_000, "{policy}: {delay_ms} ms");
+    }
+}
+
+#[test]
+fn a_driver_who_has_declined_is_not_shown_that_rider_again() {
+    let scenario = street(4, &[0, 1, 2], &[(1, 1, 3)]);
+    for policy in DISPATCHERS.into_iter().chain(["p2p"]) {
+        let (outcome, counts) = run(&scenario, policy, drivers(3, 1.0, 0.0), None);
+        assert_eq!((pickups(&outcome), counts.shown, counts.yeses), (vec![None], 3, 0), "{policy}");
+    }
+}
+
+#[test]
+fn a_driver_sees_one_request_at_a_time() {
+    // The first trip outlasts the patience of the others.
+    let scenario = street(14, &[0], &[(1, 0, 13); 3]);
+    for policy in DISPATCHERS.into_iter().chain(["p2p"]) {
+        let (outcome, counts) = run(&scenario, policy, drivers(8, 0.0, 0.0), None);
+        let served = pickups(&outcome).into_iter().flatten().count();
+        assert_eq!((served, counts.shown, counts.yeses), (1, 1, 1), "{policy}");
+    }
+}
+
+#[test]
+fn an_unanswered_offer_keeps_the_screen_until_it_expires() {
+    // Offers at 5 s, 20 s and so on, while 3 s to decide and a drive of 60 s end by 601 s. The second rider
+    // adds none.
+    let scenario = street(3, &[0], &[(1, 1, 2), (1, 1, 2)]);
+    let (outcome, counts) = run(&scenario, "batched:5", drivers(3, 0.0, 1.0), None);
+    assert_eq!((pickups(&outcome), counts.shown), (vec![None, None], 36));
+}
+
+#[test]
+fn both_sides_have_the_shares_of_the_model() {
+    for policy in ["p2p", "batched:5"] {
+        // Without time to decide no request is withdrawn before its answer.
+        let (outcome, counts) = run(&town(), policy, drivers(0, 0.2, 0.1), Some(1));
+        let yes_share = counts.yeses as f64 / counts.shown as f64;
+        assert!((0.6..0.8).contains(&yes_share), "{policy}: {counts:?}");
+        assert!(Figures::of(&outcome, 0.0).served_share > Some(0.9), "{policy}");
+    }
+}
+
+#[test]
+fn the_first_yes_of_several_wins_and_clears_the_other_screens() {
+    let scenario = street(9, &[0, 0, 0, 0, 8], &[(1, 1, 2)]);
+    for policy in DISPATCHERS {
+        for (most, shown) in [(1, 1), (3, 3), (5, 4)] {
+            let (outcome, counts) = run(&scenario, policy, drivers(3, 0.0, 0.0), Some(most));
+            assert_eq!((counts.shown, counts.yeses), (shown, 1), "{policy}: the far car gets no offer");
+            assert!(outcome.rides[0].picked_up_ms.is_some());
+        }
+    }
+}
+
+#[test]
+fn the_better_way_to_offer_is_reported() {
+    let plenty =
+        GridCity { blocks_x: 4, blocks_y: 4, vehicles: 100, ..GridCity::default() }.generate().unwrap();
+    for (scenario, model, better) in
+        [(&plenty, DriverModel::CO_OP, baseline::SEVERAL_DRIVERS), (&town(), drivers(0, 0.0, 0.0), 1)]
+    {
+        let ways = [1, baseline::SEVERAL_DRIVERS].map(|most| run(scenario, "batched:5", model, Some(most)));
+        let best = run(scenario, "batched:5", model, None);
+        let wait_s = |outcome| Figures::of(outcome, 0.0).wait_s.all_mean;
+        assert_eq!(best.1.offered_to, Some(better));
+        assert!(ways.contains(&best) && ways.iter().all(|way| wait_s(&best.0) <= wait_s(&way.0)));
+    }
+}
+
+#[test]
+fn rematch_lets_a_car_go_only_at_the_yes_of_the_next() {
+    // Car 0 is on its way to 5 when car 1 gets idle there, at 98 s.
+    let scenario = street(10, &[0, 6], &[(0, 6, 5), (1, 5, 9)]);
+    let (outcome, counts) = run(&scenario, "rematch:5", drivers(3, 0.0, 0.0), Some(1));
+    assert_eq!(pickups(&outcome), [Some((1, 8)), Some((1, 103))]);
+    let figures = DriverFigures::of(&outcome, &counts);
+    assert_eq!(figures.requests_shown_per_ride, Some(1.5));
+    assert_eq!(
+        (figures.yeses_in_vain_per_ride, figures.yeses_lost_to_changes_per_ride),
+        (Some(0.5), Some(0.5))
+    );
+
+    let (outcome, _) = run(&town(), "rematch:5", DriverModel::CO_OP, None);
+    assert!(outcome.rides.iter().filter(|ride| ride.changes > 0).count() > 5, "the town is no test");
+    assert!(outcome.rides.iter().all(|ride| ride.promised_ms.is_some() == ride.picked_up_ms.is_some()));
+}
+
+#[test]
+fn no_car_of_a_dispatcher_has_two_rides_and_none_is_late() {
+    for policy in DISPATCHERS.into_iter().chain(["first-come+move", "rematch:5+move"]) {
+        for most in [1, 3] {
+            let (outcome, _) = run(&town(), policy, DriverModel::CO_OP, Some(most));
+            let mut rides: Vec<_> = outcome.rides.iter().filter(|ride| ride.vehicle.is_some()).collect();
+            rides.sort_by_key(|ride| (ride.vehicle, ride.matched_ms));
+            assert!(rides.len() > 80 && rides.iter().all(|ride| ride.wait_ms() <= Some(600_000)), "{policy}");
+            for pair in rides.windows(2).filter(|pair| pair[0].vehicle == pair[1].vehicle) {
+                assert!(pair[0].dropped_ms.unwrap() <= pair[1].matched_ms.unwrap(), "{policy}: {pair:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn idle_cars_of_a_dispatcher_move_if_their_drivers_follow() {
+    // The rider is too far away to be served, but near enough to draw a car.
+    let scenario = street(14, &[0], &[(1, 12, 13)]);
+    let empty_m = |follow| {
+        let mut model = DriverModel::CO_OP;
+        model.follow = follow;
+        run(&scenario, "batched:5+move", model, None).0.empty_m
+    };
+    assert_eq!((empty_m(0.0), empty_m(1.0)), (0, 6_000));
+}

@@ -1,0 +1,76 @@
+//! The flags of `hailmesh sim run` for its preset and for drivers who decide by hand.
+
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Args, Command, Error, FromArgMatches, ValueEnum, value_parser};
+
+use super::sim::{share, span_ms};
+
+const HEADING: &str = "Drivers who decide, at nodes and under dispatchers";
+
+/// A preset, and how drivers answer.
+#[derive(Debug, Clone, Default, Args)]
+pub(crate) struct SimDriverArgs {
+    /// Conditions under a name. Other flags override its values.
+    #[arg(long, env = "HAILMESH_SIM_PRESET", value_enum)]
+    pub(crate) preset: Option<Preset>,
+    /// Time that a driver looks at a request before answering, evenly distributed: 2s..8s, or one value.
+    /// Without it 2s..8s, if drivers decide.
+    #[arg(long, value_name = "SPAN", env = "HAILMESH_SIM_DECISION_TIME", value_parser = decision_time, conflicts_with = "acceptance", help_heading = HEADING)]
+    pub(crate) decision_time: Option<(u32, u32)>,
+    /// Share of the requests shown that drivers decline, 0 to 1.
+    #[arg(long, value_name = "SHARE", env = "HAILMESH_SIM_DECLINED", value_parser = share, conflicts_with = "acceptance", help_heading = HEADING)]
+    pub(crate) declined: Option<f64>,
+    /// Share of the requests shown that drivers do not answer, 0 to 1.
+    #[arg(long, value_name = "SHARE", env = "HAILMESH_SIM_UNANSWERED", value_parser = share, conflicts_with = "acceptance", help_heading = HEADING)]
+    pub(crate) unanswered: Option<f64>,
+    /// Most drivers to whom a dispatcher offers a ride at once, 1 to 10. Without it dispatchers run with one and
+    /// with several, and the run with the shorter wait counts.
+    #[arg(long, value_name = "N", env = "HAILMESH_SIM_OFFER_TO", value_parser = value_parser!(u8).range(1..=10), help_heading = HEADING)]
+    pub(crate) offer_to: Option<u8>,
+    #[command(flatten)]
+    pub(crate) given: Given,
+}
+
+/// Conditions under a name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Preset {
+    /// A co-op as it starts: a map without speeds, the settings of the browser's node, links through a relay
+    /// (100ms..400ms), and drivers who decide in 2s..8s, decline 20%, leave 10% unanswered and follow 20% of the
+    /// advice to reposition.
+    CoOp,
+}
+
+/// Which flags with a default the user has given, of those that a preset sets.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Given {
+    pub(crate) latency: bool,
+    pub(crate) acceptance: bool,
+    pub(crate) follow: bool,
+}
+
+impl FromArgMatches for Given {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, Error> {
+        let has = |flag| matches.value_source(flag) != Some(ValueSource::DefaultValue);
+        Ok(Self { latency: has("latency"), acceptance: has("acceptance"), follow: has("follow") })
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), Error> {
+        Self::from_arg_matches(matches).map(|given| *self = given)
+    }
+}
+
+/// It has no flags of its own.
+impl Args for Given {
+    fn augment_args(command: Command) -> Command {
+        command
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        command
+    }
+}
+
+fn decision_time(text: &str) -> Result<(u32, u32), String> {
+    span_ms(text, 0..=60_000)
+        .ok_or_else(|| "expected 0s to 60s, the smaller first, such as 2s..8s".to_owned())
+}

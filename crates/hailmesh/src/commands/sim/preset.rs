@@ -1,0 +1,139 @@
+//! What the flags of `hailmesh sim run` and its preset come to.
+
+use std::fmt::Write as _;
+
+use hailmesh_sim::city::{Options, Settings};
+use hailmesh_sim::{DriverModel, Knowledge};
+
+use crate::cli::sim::{Latency, SimRunArgs};
+use crate::cli::sim_drivers::{Preset, SimDriverArgs};
+use crate::exit::Failure;
+
+/// The names of the settings in a report that say what the preset is, and how drivers decide.
+pub(super) const PRESET_LABEL: &str = "preset";
+pub(super) const DRIVERS_LABEL: &str = "drivers";
+/// Links that a message passes between two phones: to the relay, and from it.
+const RELAY_HOPS: u32 = 2;
+
+/// The conditions of all runs of a command.
+pub(super) struct Setup {
+    /// The flags, with the values of the preset in place of their defaults.
+    pub(super) args: SimRunArgs,
+    pub(super) settings: Settings,
+    /// Its drivers are those of dispatchers, too.
+    pub(super) options: Options,
+    pub(super) preset: Option<Preset>,
+    pub(super) offer_to: Option<u8>,
+}
+
+impl Setup {
+    pub(super) fn new(mut args: SimRunArgs, flags: &SimDriverArgs) -> Result<Self, Failure> {
+        let SimDriverArgs { preset, offer_to, given, .. } = *flags;
+        let conditions = &mut args.conditions;
+        if preset.is_some() && !given.latency {
+            let Latency { least_ms, most_ms } = conditions.latency;
+            conditions.latency = Latency { least_ms: RELAY_HOPS * least_ms, most_ms: RELAY_HOPS * most_ms };
+        }
+        if preset.is_some() && !given.follow {
+            conditions.follow = DriverModel::CO_OP.follow;
+        }
+        let mut settings = super::settings(conditions)?;
+        if preset.is_some() {
+            use_phones(&mut settings, conditions.precision, conditions.rider_precision)?;
+        }
+        let mut options = Options::default();
+        options.is_relayed = preset.is_some();
+        options.drivers = drivers(flags, &settings)?;
+        if offer_to.is_some() && options.drivers.is_none() {
+            return Err(Failure::usage("--offer-to needs drivers who decide")
+                .hint("add --preset co-op, --decision-time, --declined or --unanswered"));
+        }
+        Ok(Self { args, settings, options, preset, offer_to })
+    }
+
+    /// What nodes know of a scenario that has so much, if that is set.
+    pub(super) fn knowledge(&self, most: Knowledge) -> Option<Knowledge> {
+        self.args.knowledge.map(Knowledge::from).or_else(|| self.preset.map(|_| most.min(Knowledge::Map)))
+    }
+
+    /// The preset and the drivers in words, each with its label.
+    pub(super) fn described(&self) -> Vec<(String, String)> {
+        let (least, most) = self.settings.latency_ms;
+        let preset = self.preset.map(|Preset::CoOp| {
+            format!("co-op: nodes with the browser's settings, links through a relay of {least} to {most} ms")
+        });
+        let drivers = self.options.drivers.map(|model| {
+            let [least, most] = [model.decision_ms.0, model.decision_ms.1].map(|ms| f64::from(ms) / 1_000.0);
+            let [declined, unanswered, follow] =
+                [model.declined, model.unanswered, model.follow].map(|share| super::rounded(share * 100.0, 3));
+            format!(
+                "decide in {least} to {most} s, decline {declined} %, leave {unanswered} % unanswered, follow \
+                 {follow} % of advice"
+            )
+        });
+        let rows = [(PRESET_LABEL, preset), (DRIVERS_LABEL, drivers)];
+        rows.into_iter().filter_map(|(label, text)| Some((label.to_owned(), text?))).collect()
+    }
+
+    /// The command for these fleets, seeds and policies.
+    pub(super) fn command(&self, fleets: &[u32], seeds: &[u64], policies: &[String]) -> String {
+        let mut args = self.args.clone();
+        if self.options.drivers.is_some() {
+            // The drivers' own flags say it.
+            args.conditions.acceptance = 1.0;
+        }
+        let mut line = super::replay::command(&args, fleets, seeds, policies);
+        // Writing to a String cannot fail.
+        if self.preset.is_some() {
+            line += " --preset co-op";
+            if !line.contains(" --follow ") {
+                let _ = write!(line, " --follow {}", args.conditions.follow);
+            }
+        }
+        match self.options.drivers {
+            Some(DriverModel { decision_ms: (least, most), declined, unanswered, .. }) => {
+                let _ = write!(
+                    line,
+                    " --decision-time {least}ms..{most}ms --declined {declined} --unanswered {unanswered}"
+                );
+            }
+            None if self.preset.is_some() => line += " --acceptance 1",
+            None => {}
+        }
+        line + &self.offer_to.map(|most| format!(" --offer-to {most}")).unwrap_or_default()
+    }
+}
+
+/// The drivers of nodes and dispatchers alike. `--acceptance` without a preset is for nodes alone.
+fn drivers(flags: &SimDriverArgs, settings: &Settings) -> Result<Option<DriverModel>, Failure> {
+    let is_set = flags.decision_time.is_some() || flags.declined.is_some() || flags.unanswered.is_some();
+    let mut model = match flags.preset {
+        Some(Preset::CoOp) if !flags.given.acceptance => DriverModel::CO_OP,
+        _ if is_set || flags.preset.is_some() && settings.acceptance < 1.0 => {
+            DriverModel::accepting(settings.acceptance, settings.follow)
+        }
+        _ => return Ok(None),
+    };
+    model.decision_ms = flags.decision_time.unwrap_or(model.decision_ms);
+    model.declined = flags.declined.unwrap_or(model.declined);
+    model.unanswered = flags.unanswered.unwrap_or(model.unanswered);
+    model.follow = settings.follow;
+    model.check().map_err(Failure::usage)?;
+    Ok(Some(model))
+}
+
+/// Gives nodes the settings that a browser starts its node with, apart from the precisions that are given.
+fn use_phones(settings: &mut Settings, of_drivers: Option<u8>, of_riders: Option<u8>) -> Result<(), Failure> {
+    let phone = hailmesh_node::config::Settings::default();
+    settings.node = phone.market_config().map_err(Failure::failed)?;
+    // Simulated hosts search for no proof of work.
+    settings.node.pow_bits = 0;
+    settings.change_car &= phone.rider.change_car;
+    if of_drivers.is_none() {
+        settings.driver_precision = phone.driver.profile().map_err(Failure::failed)?.precision;
+    }
+    if of_riders.is_none() {
+        settings.rider_precision = settings.node.rider_precision;
+    }
+    Ok(())
+}

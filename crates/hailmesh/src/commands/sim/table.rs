@@ -1,0 +1,161 @@
+//! Prints the figures of runs, as tables or as JSON.
+
+use hailmesh_sim::Knowledge;
+use hailmesh_sim::report::{self, Column, DriverFigures, Figures, Group, Report, Summary};
+use hailmesh_sim::scenario::LeftOut;
+use serde::{Deserialize, Serialize};
+
+use super::preset::{DRIVERS_LABEL, PRESET_LABEL};
+use crate::exit::Failure;
+use crate::output::{Output, one_line};
+
+/// The name of the setting in a report that says what nodes knew.
+pub(super) const KNOWLEDGE_LABEL: &str = "nodes had";
+
+/// What `report.json` holds beside its [`Report`].
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct DriverRuns {
+    /// One for each run; none for a run whose drivers did not decide.
+    #[serde(default)]
+    pub(super) drivers: Vec<Option<DriverFigures>>,
+}
+
+/// What `--json` prints: the fields of a [`Summary`], and more.
+#[derive(Serialize)]
+struct JsonOutput<'a> {
+    scenario: &'a str,
+    requests: u64,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    left_out: &'a [LeftOut],
+    wall_s: f64,
+    peak_rss_mib: Option<f64>,
+    runs: Vec<JsonRun<'a>>,
+    /// What nodes knew of the roads; missing if only dispatchers ran.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    knowledge: Option<Knowledge>,
+    /// The preset in words.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    preset: Option<&'a str>,
+    /// How the drivers of nodes and dispatchers decide, in words.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    drivers: Option<&'a str>,
+}
+
+#[derive(Serialize)]
+struct JsonRun<'a> {
+    #[serde(flatten)]
+    figures: &'a Figures,
+    #[serde(flatten)]
+    drivers: Option<DriverFigures>,
+}
+
+/// Prints the result.
+pub(super) fn show(report: &Report, asked: &DriverRuns, out: Output) -> Result<(), Failure> {
+    let setting =
+        |label: &str| report.settings.iter().find(|(name, _)| name == label).map(|(_, value)| value.as_str());
+    let is_named = |one: &Knowledge| setting(KNOWLEDGE_LABEL) == Some(&one.to_string());
+    let knowledge = [Knowledge::NoMap, Knowledge::Map, Knowledge::MapWithSpeeds].into_iter().find(is_named);
+    let (preset, drivers) = (setting(PRESET_LABEL), setting(DRIVERS_LABEL));
+    let Summary { scenario, requests, left_out, wall_s, peak_rss_mib, runs } = &report.summary;
+    let asked = asked.drivers.iter().copied().chain(std::iter::repeat(None));
+    let runs: Vec<_> =
+        runs.iter().zip(asked).map(|(figures, drivers)| JsonRun { figures, drivers }).collect();
+    if out.json {
+        let (requests, wall_s, peak_rss_mib) = (*requests, *wall_s, *peak_rss_mib);
+        let json = JsonOutput {
+            scenario,
+            requests,
+            left_out,
+            wall_s,
+            peak_rss_mib,
+            runs,
+            knowledge,
+            preset,
+            drivers,
+        };
+        return out.document(&json);
+    }
+    print(&report.summary, &runs, out)?;
+    let lines = [
+        preset.map(|text| format!("{PRESET_LABEL} {}", one_line(text))),
+        drivers.map(|text| format!("{DRIVERS_LABEL} {}", one_line(text))),
+        knowledge.map(|knowledge| format!("{KNOWLEDGE_LABEL} {knowledge}")),
+    ];
+    lines.into_iter().flatten().try_for_each(|line| out.line(line))
+}
+
+/// What each run asked of drivers who decide.
+fn driver_table(runs: &[JsonRun<'_>], out: Output) -> Result<(), Failure> {
+    let cell = |value: Option<f64>| value.map_or_else(|| "-".to_owned(), |value| format!("{value:.2}"));
+    let row = |&JsonRun { figures, drivers }: &JsonRun<'_>| {
+        let drivers = drivers?;
+        let offered_to = match drivers.offered_to {
+            None => "-".to_owned(),
+            Some(1) => "one driver".to_owned(),
+            Some(most) => format!("up to {most} drivers"),
+        };
+        Some(vec![
+            figures.fleet.to_string(),
+            one_line(&figures.policy).into_owned(),
+            figures.seed.to_string(),
+            cell(drivers.requests_shown_per_ride),
+            cell(drivers.yeses_in_vain_per_ride),
+            offered_to,
+        ])
+    };
+    let rows: Vec<Vec<String>> = runs.iter().filter_map(row).collect();
+    if rows.is_empty() {
+        return Ok(());
+    }
+    out.line("")?;
+    out.table(&["fleet", "policy", "seed", "shown/ride", "in vain", "offered to"], rows)
+}
+
+/// The figures as text: each run, and the mean of several seeds.
+fn print(summary: &Summary, runs: &[JsonRun<'_>], out: Output) -> Result<(), Failure> {
+    let groups = report::groups(&summary.runs);
+    table(&report::PEOPLE, &groups, out)?;
+    driver_table(runs, out)?;
+    let nodes: Vec<Group<'_>> = groups.into_iter().filter(Group::is_nodes).collect();
+    if !nodes.is_empty() {
+        out.line("")?;
+        table(&report::NODES, &nodes, out)?;
+    }
+    let rss = summary.peak_rss_mib.map_or_else(String::new, |mib| format!(", {mib:.0} MiB at most"));
+    let left_out: u64 = summary.left_out.iter().map(|rows| rows.rows).sum();
+    let left_out = if left_out > 0 { format!(", rows left out: {left_out}") } else { String::new() };
+    out.line(format!(
+        "\n{}: {} requests{left_out}; {:.1} s{rss}",
+        one_line(&summary.scenario),
+        summary.requests,
+        summary.wall_s
+    ))
+}
+
+fn table(columns: &[Column], groups: &[Group<'_>], out: Output) -> Result<(), Failure> {
+    let row = |group: &Group<'_>, seed: String| {
+        let cells = columns.iter().map(|column| {
+            let value = column.cell(group);
+            value.map_or_else(
+                || "-".to_owned(),
+                |value| format!("{value} {}", column.unit).trim_end().to_owned(),
+            )
+        });
+        [group.fleet.to_string(), one_line(group.policy).into_owned(), seed]
+            .into_iter()
+            .chain(cells)
+            .collect()
+    };
+    let mut rows = Vec::new();
+    for group in groups {
+        for run in &group.runs {
+            rows.push(row(&Group { runs: vec![run], ..group.clone() }, run.seed.to_string()));
+        }
+        if group.runs.len() > 1 {
+            rows.push(row(group, "mean".to_owned()));
+        }
+    }
+    let heads: Vec<&str> =
+        ["fleet", "policy", "seed"].into_iter().chain(columns.iter().map(|column| column.head)).collect();
+    out.table(&heads, rows)
+}

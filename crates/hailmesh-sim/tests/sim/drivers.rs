@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_sim::city::{self, Options, Settings};
+use hailmesh_sim::city::{self, City, Options, Settings};
 use hailmesh_sim::report::{DriverFigures, Figures};
 use hailmesh_sim::scenario::GridCity;
 use hailmesh_sim::{DriverCounts, DriverModel, RunOutcome, Scenario, baseline};
@@ -166,4 +166,13 @@ fn idle_cars_of_a_dispatcher_move_if_their_drivers_follow() {
         run(&scenario, "batched:5+move", model, None).0.empty_m
     };
     assert_eq!((empty_m(0.0), empty_m(1.0)), (0, 6_000));
+}
+
+#[test]
+fn attackers_break_no_promise_to_drivers_who_decide() {
+    let size = GridCity { blocks_x: 12, blocks_y: 8, ..GridCity::default() };
+    let city = City::of(size).drivers(30).riders_per_hour(150.0).minutes(10);
+    let report = city.acceptance(0.7).adversaries(0.45).run();
+    report.assert_sound();
+    assert!(report.served_share() > 0.8, "{report}");
 }

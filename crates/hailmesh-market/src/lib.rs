@@ -76,6 +76,7 @@ pub use marketplace::Marketplace;
 pub use notes::{NoteCommand, RideNotes};
 pub use output::{Event, Output, Verdict};
 pub use ride::details::{BillParts, RideDetails};
+pub use ride::position::CarArea;
 pub use ride::history::StoredRide;
 pub use ride::write_boarding_secret;
 pub use shared::Keys;

@@ -5,6 +5,7 @@
 #![forbid(unsafe_code)]
 
 mod corners;
+mod districts;
 mod pack;
 mod region;
 mod text;

@@ -12,6 +12,7 @@ use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
 use tokio::sync::OnceCell;
 
 use crate::corners::corners;
+use crate::districts::Districts;
 use crate::pack::{Pack, TileKey};
 use crate::text::inert;
 use crate::tiles::{LEVELS, MapPoint, Tile, nearest_street};
@@ -29,6 +30,8 @@ pub struct Region {
     about: About,
     /// Made at the first search.
     gazetteer: Arc<OnceCell<Arc<Gazetteer>>>,
+    /// Made when the first is asked for.
+    districts: Arc<OnceCell<Districts>>,
 }
 
 pub(crate) type Reply<'a, T, E> = Pin<Box<dyn Future<Output = Result<T, E>> + Send + 'a>>;
@@ -70,7 +73,7 @@ impl From<Pack> for Region {
 
 impl Region {
     pub(crate) fn new(source: Arc<dyn Source>, about: About) -> Self {
-        Self { source, about, gazetteer: Arc::default() }
+        Self { source, about, gazetteer: Arc::default(), districts: Arc::default() }
     }
 
     /// The whole town for one download.
@@ -162,6 +165,15 @@ impl Region {
         Ok(hailmesh_rt::spawn_blocking(index)
             .await
             .map_err(|error| std::io::Error::other(error.to_string()))?)
+    }
+
+    /// The nearest town, village or part of a town; none when the map has none near.
+    ///
+    /// # Errors
+    /// When the file cannot be read.
+    pub async fn district(&self, place: GeoPoint) -> Result<Option<String>, RegionError> {
+        let read = || async { self.source.places(place).await.map(Districts::among) };
+        Ok(self.districts.get_or_try_init(read).await?.nearest(place).map(inert))
     }
 
     /// The street of a place; none when it is at no street.

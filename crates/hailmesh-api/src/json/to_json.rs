@@ -8,14 +8,14 @@ use hailmesh_node::market::matching::Explain;
 use hailmesh_node::market::{DriverProfile, Quote, RideDetails, RideView, Role, Snapshot, Wanted};
 use hailmesh_node::wire::{RideState, VehicleCard};
 use hailmesh_node::{NodeStatus, PeerInfo, Problem, QuoteAnswer, SearchAnswer, SearchItem};
-use hailmesh_types::{Amount, Currency, GeoPoint, Place, Tariff, Timestamp};
+use hailmesh_types::{Amount, Cell, Currency, GeoPoint, Place, Private, Tariff, Timestamp};
 
 use crate::json::next::next_step;
 use crate::types::{
-    AdviceJson, BillJson, ContactJson, DisputedJson, ErrorJson, ExplainJson, MessageField, Money,
-    NoMatchJson, NodeJson, OfferJson, OffersJson, OwnOfferJson, PeerJson, Point, ProfileJson, QuoteJson,
-    QuotesJson, RideDetailsJson, RideJson, RideMessages, RideSummary, StateJson, StepJson, TariffChangeJson,
-    TariffJson, VehicleJson, WantedJson,
+    AdviceJson, AreaJson, BillJson, CarAreaJson, ContactJson, DisputedJson, ErrorJson, ExplainJson,
+    MessageField, Money, NoMatchJson, NodeJson, OfferJson, OffersJson, OwnOfferJson, PeerJson, Point,
+    ProfileJson, QuoteJson, QuotesJson, RideDetailsJson, RideJson, RideMessages, RideSummary, StateJson,
+    StepJson, TariffChangeJson, TariffJson, VehicleJson, WantedJson,
 };
 
 /// RFC 3339 UTC with milliseconds.
@@ -347,10 +347,16 @@ pub fn ride_json(ride: &RideView, reveal: bool) -> RideJson {
     }
 }
 
-pub(crate) fn details_json(details: &RideDetails) -> RideDetailsJson {
+/// Without `reveal` they have no places.
+pub(crate) fn details_json(details: &RideDetails, reveal: bool) -> RideDetailsJson {
+    let area = |Private(cell): Private<Cell>| AreaJson {
+        centre: point(cell.centre()),
+        outline: cell.vertices().map(point).collect(),
+    };
     let sum = |sum: hailmesh_types::Money| money(sum.amount, sum.currency);
     RideDetailsJson {
         asking: details.is_asking,
+        declined: details.is_declined,
         refused: details.is_refused,
         refused_until: details.refused_until.map(time),
         out_of_reach: details.is_out_of_reach,
@@ -364,6 +370,15 @@ pub(crate) fn details_json(details: &RideDetails) -> RideDetailsJson {
         settled: details.settled.iter().copied().map(sum).collect(),
         no_show_fee: details.no_show_fee.map(sum),
         cancel_free_until: details.cancel_free_until.map(time),
+        pickup_area: details.pickup_cell.filter(|_| reveal).map(area),
+        drop_area: details.drop_cell.filter(|_| reveal).map(area),
+        car_area: details.car_area.filter(|_| reveal).map(|car| CarAreaJson {
+            centre: point(*car.centre.expose()),
+            radius_m: car.radius_m,
+            since: time(car.since),
+            until: time(car.until),
+        }),
+        at_pickup: details.is_at_pickup,
     }
 }
 

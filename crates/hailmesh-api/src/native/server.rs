@@ -178,7 +178,6 @@ fn slots(most: usize) -> Arc<Semaphore> {
 ///
 /// # Errors
 /// When the port cannot be bound.
-#[expect(clippy::unused_async, reason = "a released signature")]
 pub async fn listen_everywhere(port: u16) -> Result<TcpListener, ServeError> {
     // This takes IPv4 as well, unless the system has no IPv6.
     let both = SocketAddr::from((Ipv6Addr::UNSPECIFIED, port));

@@ -3,7 +3,7 @@
 use utoipa::PartialSchema;
 use utoipa::openapi::{Components, Object, RefOr, Schema};
 
-use crate::types::{MessageField, NoticeFields, RideMessages, RouteEstimate};
+use crate::types::{CoopQuote, MessageField, NoticeFields, RideMessages, RouteEstimate};
 
 /// Adds the later fields to each schema.
 ///
@@ -20,6 +20,7 @@ pub(super) fn describe(components: &mut Components) {
         ("StepJson", MessageField::schema()),
         ("DisputedJson", MessageField::schema()),
         ("NamedJson", MessageField::schema()),
+        ("QuotesJson", CoopQuote::schema()),
         ("RouteJson", RouteEstimate::schema()),
     ];
     for (name, mut added) in extensions {

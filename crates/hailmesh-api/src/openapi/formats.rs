@@ -116,6 +116,7 @@ const FORMATS: &[(&str, Format)] = &[
     ("RideRequestJson.name", Format::Longest(32)),
     ("role", Format::OneOf(&["driver", "rider", "relay"])),
     ("seen", Format::Time),
+    ("CarAreaJson.since", Format::Time),
     ("side", Format::OneOf(&["drivers", "riders"])),
     ("OfferJson.side", Format::OneOf(&["driver", "rider"])),
     ("RateJson.text", Format::Longest(140)),

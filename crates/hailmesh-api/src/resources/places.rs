@@ -15,7 +15,9 @@ use crate::http::error::ApiError;
 use crate::http::extract::{Params, PathParams};
 use crate::http::problem::{Code, Problem};
 use crate::map_import::{EXTRACT_BYTES_MAX, too_large};
-use crate::types::{HoursJson, MapJson, PlaceJson, PlacesJson, PlacesQuery, PointQuery, StreetJson};
+use crate::types::{
+    DistrictJson, HoursJson, MapJson, PlaceJson, PlacesJson, PlacesQuery, PointQuery, StreetJson,
+};
 
 /// Default and greatest number of places in an answer.
 const PLACES_DEFAULT: u8 = 8;
@@ -146,6 +148,19 @@ pub(crate) async fn street(
 ) -> Result<Json<StreetJson>, ApiError> {
     let street = region(&app).await?.street(point(&query.point)?).await.map_err(failed)?;
     Ok(Json(StreetJson { street }))
+}
+
+/// The district of a point.
+#[utoipa::path(get, path = "/v1/places/district", tag = "places", params(PointQuery), responses(
+    (status = 200, body = DistrictJson),
+    (status = 404, description = "There is no map", body = Problem)
+))]
+pub(crate) async fn district(
+    State(app): State<App>,
+    Params(query): Params<PointQuery>,
+) -> Result<Json<DistrictJson>, ApiError> {
+    let district = region(&app).await?.district(point(&query.point)?).await.map_err(failed)?;
+    Ok(Json(DistrictJson { district }))
 }
 
 /// When the driver was online.

@@ -63,9 +63,10 @@ pub(crate) async fn show(
     responses((status = 200, body = RideDetailsJson), (status = 404, description = "No such ride", body = Problem)))]
 pub(crate) async fn details(
     State(app): State<App>,
+    Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
 ) -> Result<Json<RideDetailsJson>, ApiError> {
-    Ok(Json(details_json(&app.node.details(ride).await?)))
+    Ok(Json(details_json(&app.node.details(ride).await?, scope != Scope::Read)))
 }
 
 /// The receipt, a file that can be checked offline. The answer is JSON with the file in

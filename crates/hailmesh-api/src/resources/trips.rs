@@ -8,7 +8,7 @@ use axum::http::{HeaderMap, StatusCode};
 use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::market::{Command, Response, RideRequest, Role};
 use hailmesh_node::roads::Vehicle;
-use hailmesh_types::Private;
+use hailmesh_types::{Private, Tariff};
 
 use super::drivers::hail;
 use super::me::fit_saved;
@@ -20,8 +20,11 @@ use crate::http::error::ApiError;
 use crate::http::extract::{Body, HailQuery, Params, WaitQuery};
 use crate::http::problem::{Code, Problem};
 use crate::json::from_json::{check_long, point, quote_from_json, request_from_json};
-use crate::json::to_json::{over_or_firm, quotes_json};
-use crate::types::{DoneJson, Point, PositionJson, QuoteRequestJson, QuotesJson, RideJson, RideRequestJson};
+use crate::json::to_json::{money, over_or_firm, quotes_json};
+use crate::types::{
+    CoopFareJson, CoopQuote, DoneJson, Extended, Point, PositionJson, QuoteRequestJson, QuotesJson, RideJson,
+    RideRequestJson,
+};
 
 /// Sets the position of this node. `share` says whether the driver of a rider's firm ride
 /// sees it (P8.10), until that ride ends. Without `share` that stays unchanged; the default
@@ -69,11 +72,26 @@ pub(crate) async fn quotes(
     State(app): State<App>,
     Params(query): Params<HailQuery>,
     Body(mut body, _): Body<QuoteRequestJson>,
-) -> Result<Json<QuotesJson>, ApiError> {
+) -> Result<Json<Extended<QuotesJson, CoopQuote>>, ApiError> {
     body.class = body.class.or_else(|| app.usual_class());
     let known = app.known_near(body.from).await?;
     let trip = hail(&app, query.hail.as_deref(), quote_from_json(body, &app.rider, known)?).await?;
-    quoted(&app, trip).await.map(Json)
+    let quotes = quoted(&app, trip.clone()).await?;
+    Ok(Json(Extended(quotes, CoopQuote { coop_fare: coop_fare(&app, &trip).await? })))
+}
+
+async fn coop_fare(app: &App, trip: &RideRequest) -> Result<Option<CoopFareJson>, ApiError> {
+    let (Some(profile), Some(to)) = (app.account.coop().map(|coop| coop.profile()), &trip.to) else {
+        return Ok(None);
+    };
+    let Some(fares) = profile.fares.iter().find(|fares| fares.class == trip.class) else { return Ok(None) };
+    let (dist_m, time) = app.node.estimate_ride(*trip.from.expose(), *to.expose(), trip.class).await?;
+    let by = |tariff: Tariff| {
+        let fare = tariff.fare(dist_m, time, hailmesh_types::Duration::ZERO).ok()?;
+        Some(money(app.account.cash_step(tariff.currency).round(fare.total), tariff.currency))
+    };
+    let prices = by(fares.tariff(profile.currency)).zip(by(fares.band(profile.currency).most));
+    Ok(prices.map(|(usual, most)| CoopFareJson { usual, most, dist_m, ride_time_ms: time.as_millis() }))
 }
 
 async fn quoted(app: &App, trip: RideRequest) -> Result<QuotesJson, ApiError> {

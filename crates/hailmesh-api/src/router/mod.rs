@@ -125,6 +125,7 @@ operations! {
         places::tile => Read,
         places::places => Read,
         places::street => Read,
+        places::district => Read,
         routes::route => Read,
         diagnostics::diagnostics => Read,
         network::list => Read,

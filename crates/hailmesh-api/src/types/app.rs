@@ -190,3 +190,11 @@ pub struct StreetJson {
     /// Its name; null when there is no street within 150 m.
     pub street: Option<String>,
 }
+
+/// The district of a point.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct DistrictJson {
+    /// The nearest town, village or part of a town; null when the map has none near.
+    pub district: Option<String>,
+}

@@ -4,14 +4,16 @@ use hailmesh_types::Message;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{MessageSchema, Money};
+use super::{MessageSchema, Money, Point};
 
 /// The warnings about a ride that hold now, and what its bill is made of.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct RideDetailsJson {
     /// Whether a driver is being asked.
     pub asking: bool,
+    /// Whether every driver that could be asked has declined or not answered. The search goes on.
+    pub declined: bool,
     /// Whether a driver that was asked refuses this rider for now.
     pub refused: bool,
     /// Until when, if the driver has said so.
@@ -29,6 +31,38 @@ pub struct RideDetailsJson {
     pub no_show_fee: Option<Money>,
     /// Until when cancelling is free by the tariff.
     pub cancel_free_until: Option<String>,
+    /// The area of the pickup, while a driver decides on the request. The scope `read` gets no areas.
+    pub pickup_area: Option<AreaJson>,
+    /// The area of the destination, if the request names one.
+    pub drop_area: Option<AreaJson>,
+    /// Where the car roughly is, while its rider does not learn its position.
+    pub car_area: Option<CarAreaJson>,
+    /// Whether the car is at the pickup, and its driver has not said so yet.
+    pub at_pickup: bool,
+}
+
+/// A cell in which a place is.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct AreaJson {
+    /// Its middle.
+    pub centre: Point,
+    /// Its corners, in order.
+    pub outline: Vec<Point>,
+}
+
+/// Where a car roughly is.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct CarAreaJson {
+    /// The middle of the area, which need not be on a road.
+    pub centre: Point,
+    /// Its radius, metres.
+    pub radius_m: u32,
+    /// Since when the rider has known no more.
+    pub since: String,
+    /// By then a car that moves has told its position. The time of arrival counts down until then.
+    pub until: String,
 }
 
 /// A bill: `ride` + `waiting` + `extra` − `discount` is its total.

@@ -29,11 +29,11 @@ pub use actions::{
     RateJson, ReceiptJson,
 };
 pub use app::{
-    HoursJson, JoinJson, JoinedJson, LinkJson, LinkRequestJson, MapJson, MeJson, OnlineJson, PlaceJson,
-    PlacesJson, PlacesQuery, PointQuery, SavedPlaceJson, SessionJson, SessionsJson, StreetJson,
+    DistrictJson, HoursJson, JoinJson, JoinedJson, LinkJson, LinkRequestJson, MapJson, MeJson, OnlineJson,
+    PlaceJson, PlacesJson, PlacesQuery, PointQuery, SavedPlaceJson, SessionJson, SessionsJson, StreetJson,
 };
 pub use coop::*;
-pub use details::{BillJson, RideDetailsJson};
+pub use details::{AreaJson, BillJson, CarAreaJson, RideDetailsJson};
 pub(crate) use extended::Extended;
 pub use history::{EraseQuery, ErasedJson, ExportJson, ExportQuery};
 pub(crate) use message::*;

@@ -87,3 +87,25 @@ pub struct EarnedRideJson {
     /// What the driver claims besides, and the rider has neither signed nor paid.
     pub claimed: Money,
 }
+
+/// What a ride costs by the prices of a co-op, before waiting.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct CoopFareJson {
+    /// By its default prices.
+    pub(crate) usual: Money,
+    /// The most that its fare band lets a member ask.
+    pub(crate) most: Money,
+    /// Estimated length of the ride, metres.
+    pub(crate) dist_m: u32,
+    /// Estimated time of the ride.
+    pub(crate) ride_time_ms: u32,
+}
+
+/// The later fields of a [`QuotesJson`](super::QuotesJson).
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct CoopQuote {
+    /// The price of this node's co-op, whether or not a car is near; null without one for this class, or without a
+    /// destination.
+    #[schema(inline)]
+    pub(crate) coop_fare: Option<CoopFareJson>,
+}

@@ -326,6 +326,9 @@ async fn browser(node: &mut Party<'_>) {
     let found = node.call_with("GET", "/v1/places", "", "?q=elm", &[], None, 200).await.json();
     assert_eq!(found["items"][0]["name"], "Elm Street");
     node.call_with("GET", "/v1/places/street", "", "?point=40.7581,-73.9851", &[], None, 200).await;
+    let district =
+        node.call_with("GET", "/v1/places/district", "", "?point=40.7581,-73.9851", &[], None, 200);
+    assert!(district.await.json()["district"].is_null(), "this map has only a street");
     let ends = "?from=40.7581,-73.989&to=40.7581,-73.981";
     let route = node.call_with("GET", "/v1/route", "", ends, &[], None, 200).await.json();
     assert!(route["dist_m"].as_u64().is_some_and(|metres| metres.abs_diff(675) < 5), "{route}");

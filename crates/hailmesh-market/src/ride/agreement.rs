@@ -91,12 +91,16 @@ pub(crate) struct Agreement {
     pub(crate) eta: Option<Duration>,
     /// Where the other side last said it was (P8.10).
     pub(crate) seen: Option<Seen>,
+    /// Since when the car has said that it is only somewhere near there.
+    pub(crate) hidden_since: Option<Timestamp>,
     /// A later position that it cannot have reached from there.
     pub(crate) jump: Option<Seen>,
     /// Where it was when it last got any further, and when this node heard that.
     pub(crate) moved: Option<Seen>,
-    /// When this node last sent its position to the other side, and the time of that position.
-    pub(crate) told: Option<(Timestamp, Timestamp)>,
+    /// When this node last sent its position to the other side, and that position.
+    pub(crate) told: Option<(Timestamp, Seen)>,
+    /// Whether it has said with that position that the car is only somewhere near there.
+    pub(crate) has_told_hidden: bool,
     /// Positions that the other side may send.
     pub(crate) positions: Bucket,
     /// When the last EN_ROUTE was signed, by this driver or that of this rider.
@@ -154,9 +158,11 @@ impl Agreement {
             ended: None,
             eta,
             seen: None,
+            hidden_since: None,
             jump: None,
             moved: None,
             told: None,
+            has_told_hidden: false,
             positions: Bucket::default(),
             en_route_at: None,
             has_new_place: false,

@@ -1,10 +1,11 @@
 //! What a user must know of a ride beyond its [`RideView`](crate::RideView). All of it follows from the present
 //! state, so each warning ends with its cause.
 
-use hailmesh_types::{Amount, Money, Role, Timestamp};
+use hailmesh_types::{Amount, Cell, Class, Duration, GeoPoint, Money, Private, Role, Timestamp};
 use hailmesh_wire::{Complete, FareKind, ItemCode, Kind, Void, tariff_of};
 
 use super::agreement::{Agreement, decoded};
+use super::position::CarArea;
 use super::view::disputes;
 use crate::codes::{Objection, Reason};
 use crate::journal::RideId;
@@ -16,6 +17,8 @@ use crate::marketplace::{Marketplace, Side};
 pub struct RideDetails {
     /// Whether a REQUEST of this rider waits for its answer.
     pub is_asking: bool,
+    /// Whether every driver that could be asked has declined or not answered. The search goes on.
+    pub is_declined: bool,
     /// Whether a driver that this rider has asked refuses it for now (P20).
     pub is_refused: bool,
     /// Until when, if the driver has said so (P20.2).
@@ -36,6 +39,14 @@ pub struct RideDetails {
     pub no_show_fee: Option<Money>,
     /// Until when cancelling is free by the tariff (P9.5).
     pub cancel_free_until: Option<Timestamp>,
+    /// The cell of the pickup, while a driver decides on the REQUEST (P4.5).
+    pub pickup_cell: Option<Private<Cell>>,
+    /// The cell of its destination, if it names one.
+    pub drop_cell: Option<Private<Cell>>,
+    /// Where the car roughly is, while its rider does not learn its position.
+    pub car_area: Option<CarArea>,
+    /// Whether the car is at the pickup, and its driver has not said so yet.
+    pub is_at_pickup: bool,
 }
 
 /// A bill as people read it: `ride` + `waiting` + `extra` − `discount` is its total.
@@ -68,7 +79,15 @@ impl Marketplace {
         details.is_refused = refusal.is_some();
         details.refused_until = refusal.filter(|refusal| refusal.is_told).map(|refusal| refusal.until);
         details.is_asking = matches!(&self.side, Side::Rider(rider) if rider.is_asking(ride));
+        details.is_declined = matches!(&self.side, Side::Rider(rider) if rider.is_declined(ride));
+        if let Side::Driver(driver) = &self.side
+            && let Some(request) = driver.pending_request(ride)
+        {
+            details.pickup_cell = Some(Private(request.pickup_cell));
+            details.drop_cell = request.drop_cell.map(Private);
+        }
         let Some(one) = one else { return Some(details) };
+        (details.car_area, details.is_at_pickup) = (one.car_area(), shared.is_at_pickup(one));
         details.is_out_of_reach = one.is_firm() && shared.is_out_of_reach(now, one);
         if one.role() == Role::Rider {
             let from = shared.origin(Some(one.peer()));
@@ -83,6 +102,13 @@ impl Marketplace {
             };
         }
         Some(details)
+    }
+
+    /// The length in metres and the time that a REQUEST for this ride would state (P4.5).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn estimate_ride(&self, from: GeoPoint, to: GeoPoint, class: Class) -> (u32, Duration) {
+        self.shared.estimate_ride(from, to, class)
     }
 }
 

@@ -16,7 +16,7 @@ pub(crate) mod ending;
 pub(crate) mod history;
 mod memory;
 pub(crate) mod openings;
-mod position;
+pub(crate) mod position;
 mod progress;
 mod status;
 pub(crate) mod view;

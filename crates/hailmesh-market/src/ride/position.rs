@@ -2,12 +2,13 @@
 //! the other party. A driver's flows from FIRM on; a rider's only while its user shares it.
 
 use hailmesh_types::{Cell, Duration, GeoPoint, Private, Role, Timestamp};
-use hailmesh_wire::{Frame, FrameContent, PickupPlace, Position, RejectReason};
+use hailmesh_wire::{Frame, FrameContent, PickupPlace, Position, RejectReason, RideState};
 
 use super::agreement::{Agreement, Seen};
 use crate::exchange::{About, Responder};
 use crate::input::Origin;
 use crate::journal::{Record, SecretPurpose, SlotRef};
+use crate::matching::Spot;
 use crate::output::Event;
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -35,6 +36,27 @@ const STALL_TIMEOUT: Duration = Duration::from_secs(180);
 const STARTS_MAX: usize = 4;
 /// The accuracy that is stated, since none is measured, metres.
 const ACCURACY_M: u16 = 10;
+/// The accuracy with which a car repeats its last position when it has entered a cell where a shift began, metres.
+/// It is about the radius of that cell.
+const HIDDEN_ACCURACY_M: u16 = 500;
+/// A car is at the pickup within so many metres, or in sight of it and within so short a drive: the pickup may be
+/// off the road.
+const AT_PICKUP_M: f64 = 50.0;
+const AT_PICKUP_DRIVE: Duration = Duration::from_secs(5);
+
+/// Where a car roughly is while its rider does not learn its position (P8.10).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct CarArea {
+    /// The middle of the area, which need not be on a road.
+    pub centre: Private<GeoPoint>,
+    /// Its radius, metres.
+    pub radius_m: u32,
+    /// Since when the rider has known no more.
+    pub since: Timestamp,
+    /// By then a car that moves has told its position. The time of arrival counts down until then.
+    pub until: Timestamp,
+}
 
 impl Seen {
     /// Whether a vehicle can have come here from there.
@@ -65,6 +87,28 @@ impl Agreement {
         let driven = now.millis_since(seen.at) as f64 * FASTEST_M_MS;
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most half the globe")]
         (away > AWAY_M + driven).then_some(away as u32)
+    }
+
+    /// Where the car roughly is, if its rider knows no better: in the cell of its offer before its first position,
+    /// and near its last position while it is hidden. No rule of the ride uses this.
+    pub(super) fn car_area(&self) -> Option<CarArea> {
+        if self.role() != Role::Rider || !self.is_firm() || self.phase == RideState::Arrived {
+            return None;
+        }
+        let (centre, radius_m, since) = match self.seen {
+            Some(seen) => (seen.point, HIDDEN_ACCURACY_M.into(), self.hidden_since?),
+            None if self.is_boarded() => return None,
+            None => {
+                let cell = self.offer.body().cell;
+                #[expect(
+                    clippy::cast_possible_truncation,
+                    clippy::cast_sign_loss,
+                    reason = "some kilometres"
+                )]
+                (Private(cell.centre()), cell.radius_m().ceil() as u32, self.firm_at?)
+            }
+        };
+        Some(CarArea { centre, radius_m, since, until: since + STALL_TIMEOUT })
     }
 
     /// Whether a rider has seen the car, and not seen it move for a long time.
@@ -129,7 +173,7 @@ impl Shared {
     /// A ride is over: the node forgets the other side's position, and the consent ends.
     pub(crate) fn end_sharing(&mut self, slot: &SlotRef) {
         if let Some(one) = self.agreements.get_mut(slot) {
-            (one.seen, one.jump, one.moved) = (None, None, None);
+            (one.seen, one.jump, one.moved, one.hidden_since) = (None, None, None, None);
         }
         self.timers.clear(Timer::Share);
         self.shares_position = self.config.share_position;
@@ -149,14 +193,31 @@ impl Shared {
         one.role() == Role::Rider || !is_start || one.pickup().is_some_and(is_near)
     }
 
-    /// Sends this node's position to the other side of the firm ride, if it is new.
+    /// Whether the car is at the pickup, and its driver has not said so yet.
+    pub(super) fn is_at_pickup(&self, one: &Agreement) -> bool {
+        let is_coming = one.is_firm() && matches!(one.phase, RideState::Firm | RideState::EnRoute);
+        let car = if one.role() == Role::Driver { self.here } else { one.seen };
+        let car = car.filter(|_| is_coming && one.hidden_since.is_none());
+        let Some((car, pickup)) = car.zip(one.pickup()) else { return false };
+        let (car, pickup) = (*car.point.expose(), pickup.point);
+        let drive = || self.drive_by(one.request.body().class, Spot::Point(car), Spot::Point(pickup));
+        let away_m = pickup.distance_m(car);
+        away_m <= AT_PICKUP_M || away_m < IN_SIGHT_M && drive() <= AT_PICKUP_DRIVE
+    }
+
+    /// Sends this node's position to the other side of the firm ride, if it is new. A car that becomes hidden repeats
+    /// its last position instead, with the time of then: that changes nothing for a rider who ignores the accuracy.
     pub(crate) fn share_position(&mut self) {
-        let Some(Seen { point, at }) = self.here else { return };
+        let Some(here) = self.here else { return };
         let Some(one) = self.agreements.values().find(|one| self.shares_with(one)) else { return };
         let (slot, peer, agreement_id) = (one.slot(), one.peer(), one.bound.agreement);
-        if one.told.is_some_and(|(_, measured)| measured >= at) || !self.is_shown(one, *point.expose()) {
-            return;
-        }
+        let (last, is_hidden) = (one.told.map(|(_, last)| last), !self.is_shown(one, *here.point.expose()));
+        let news = if is_hidden {
+            last.filter(|_| !one.has_told_hidden)
+        } else {
+            last.is_none_or(|last| last.at < here.at).then_some(here)
+        };
+        let Some(news) = news else { return };
         let apart = match self.origin(Some(peer)) {
             None => return,
             Some(Origin::Relay(_)) => RELAYED_POSITION_INTERVAL,
@@ -168,10 +229,11 @@ impl Shared {
             return self.timers.set(Timer::Share, last + apart);
         }
         if let Some(one) = self.agreements.get_mut(&slot) {
-            one.told = Some((self.now, at));
+            (one.told, one.has_told_hidden) = (Some((self.now, news)), is_hidden);
         }
-        let point = *point.expose();
-        let position = Position { agreement_id, point, heading: 0, speed: 0, accuracy: ACCURACY_M, time: at };
+        let (point, accuracy) =
+            (*news.point.expose(), if is_hidden { HIDDEN_ACCURACY_M } else { ACCURACY_M });
+        let position = Position { agreement_id, point, heading: 0, speed: 0, accuracy, time: news.at };
         let frame = Frame::new(FrameContent::Position(position));
         self.send(&mut Responder::none(), peer, Vec::new(), frame, About::Once);
     }
@@ -200,6 +262,8 @@ impl Shared {
                 && one.elsewhere(self.now).is_none()
                 && one.pickup().is_some_and(is_in_sight);
             one.seen = Some(Seen { point: Private(position.point), at });
+            let is_hidden = one.role() == Role::Rider && position.accuracy >= HIDDEN_ACCURACY_M;
+            one.hidden_since = is_hidden.then(|| one.hidden_since.unwrap_or(self.now));
             if one.moved.is_none_or(|moved| moved.point.expose().distance_m(position.point) > STEP_M) {
                 one.moved = Some(Seen { point: Private(position.point), at: self.now });
             }

@@ -58,8 +58,9 @@ impl Shared {
 
     /// The same for the user: it counts down only until the next position is due (P8.10).
     fn eta_shown(&self, now: Timestamp, one: &Agreement) -> Option<Duration> {
-        self.eta_counted(now, one)
-            .map(|(drive, gone)| drive.saturating_sub(gone.min(RELAYED_POSITION_INTERVAL)))
+        let area = one.car_area();
+        let (drive, gone) = self.eta_counted(area.map_or(now, |area| now.min(area.until)), one)?;
+        Some(drive.saturating_sub(if area.is_some() { gone } else { gone.min(RELAYED_POSITION_INTERVAL) }))
     }
 
     /// The drive to the pickup, and how long ago that was estimated.

@@ -1,12 +1,12 @@
 //! When a rider's node believes that its car has come (P8.10), before and after a restart.
 
-use hailmesh_market::{BillObjection, Command, Completion};
-use hailmesh_types::{Amount, Duration};
+use hailmesh_market::{BillObjection, Command, Completion, RideDetails};
+use hailmesh_types::{Amount, Cell, Duration, Resolution};
 use hailmesh_wire::{Arrived, Boarded, Kind, RideState};
 
 use crate::matching::off;
 use crate::ride::Pair;
-use crate::scenarios::NEAR;
+use crate::scenarios::{HERE, NEAR};
 use crate::world::*;
 
 impl Pair {
@@ -14,6 +14,18 @@ impl Pair {
         self.world.crash(self.rider);
         self.world.start(self.rider);
         self.world.run(15_000);
+    }
+
+    /// What the driver and the rider know of the car.
+    fn whereabouts(&self) -> [RideDetails; 2] {
+        [(self.driver, self.at_driver), (self.rider, self.ride)].map(|(name, ride)| {
+            self.world.hosts[name].market.as_ref().unwrap().details(ride, self.world.time(name)).unwrap()
+        })
+    }
+
+    fn move_car(&mut self, to: &str, then_ms: u64) {
+        self.world.command(self.driver, Command::Move(place(to))).unwrap();
+        self.world.run(then_ms);
     }
 
     /// The driver signs another ARRIVED.
@@ -101,6 +113,65 @@ fn a_car_is_seen_where_its_shift_began_only_from_close_by() {
         pair.world.run(6_000);
         assert_eq!(pair.both(|view| view.seen_at.is_some())[1], is_seen);
     }
+}
+
+#[test]
+fn a_car_at_its_rank_is_shown_by_its_published_cell_and_its_time_counts_down() {
+    let far = off(2_000.0, 0.0);
+    let mut pair = Pair::of(708, |config| config.hide_start = true, |request| request.from = place(&far));
+    let area = pair.whereabouts()[1].car_area.unwrap();
+    assert_eq!(area.centre.0, Cell::at(HERE.parse().unwrap(), Resolution::RIDER).centre());
+    assert!(area.centre.0.distance_m(HERE.parse().unwrap()) < f64::from(area.radius_m));
+    pair.world.run(2_000);
+    let first = pair.eta().unwrap();
+    pair.move_car(&off(10.0, 0.0), 100_000);
+    assert_eq!(pair.eta(), Some(first.saturating_sub(Duration::from_secs(100))));
+    assert_eq!(pair.whereabouts().map(|details| details.car_area), [None, Some(area)]);
+    assert_eq!(pair.both(|view| view.seen_at)[1], None);
+
+    // A car that does not leave comes no nearer for ever.
+    pair.world.run(80_000);
+    let last = pair.eta();
+    pair.world.run(60_000);
+    assert!(last > Some(Duration::ZERO) && pair.eta() == last);
+
+    pair.move_car(&off(1_200.0, 0.0), 1_000);
+    assert_eq!(pair.whereabouts()[1].car_area, None);
+    assert_eq!(pair.both(|view| view.seen_at)[1].unwrap().0, place(&off(1_200.0, 0.0)));
+}
+
+#[test]
+fn a_car_that_passes_its_rank_repeats_its_last_position_as_a_rough_one() {
+    let (beyond, outside) = (off(-1_200.0, 0.0), off(1_200.0, 0.0));
+    let mut pair = Pair::of(709, |config| config.hide_start = true, |request| request.from = place(&beyond));
+    pair.world.run(2_000);
+    pair.move_car(&outside, 60_000);
+    let seen = pair.both(|view| view.seen_at)[1];
+    pair.move_car(HERE, 1_000);
+    // So a rider of a release that ignores the accuracy learns nothing new.
+    assert_eq!(pair.both(|view| view.seen_at)[1], seen);
+    assert_eq!(pair.whereabouts()[1].car_area.unwrap().centre, place(&outside));
+    let first = pair.eta().unwrap();
+    pair.move_car(&off(-10.0, 0.0), 60_000);
+    assert_eq!(pair.eta(), Some(first.saturating_sub(Duration::from_secs(60))));
+
+    pair.move_car(&beyond, 1_000);
+    assert_eq!(pair.whereabouts()[1].car_area, None);
+    pair.drive(Command::Arrive).unwrap();
+    pair.world.run(1_000);
+    assert!(pair.both(|view| view.contact)[0].is_some(), "the car was not elsewhere");
+}
+
+#[test]
+fn both_know_that_the_car_is_at_the_pickup_before_its_driver_says_so() {
+    let mut pair = Pair::under_way(710);
+    let is_there = |pair: &Pair| pair.whereabouts().map(|details| details.is_at_pickup);
+    assert_eq!(is_there(&pair), [false; 2]);
+    pair.move_car(NEAR, 6_000);
+    assert_eq!(is_there(&pair), [true; 2]);
+    pair.drive(Command::Arrive).unwrap();
+    pair.world.run(1_000);
+    assert_eq!(is_there(&pair), [false; 2]);
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Messages, payment and the details of a ride.
 
 use hailmesh_market::{CommandError, NoteCommand, RideDetails, RideId, RideNotes};
+use hailmesh_types::{Class, Duration, GeoPoint};
 
 use super::NodeHandle;
 use crate::engine::Lookup;
@@ -43,5 +44,19 @@ impl NodeHandle {
         }
         self.ride(ride).await?.ok_or(CommandError::UnknownRide(ride))?;
         Ok(RideDetails::default())
+    }
+
+    /// The length in metres and the time by which this node would price a ride.
+    ///
+    /// # Errors
+    /// When the node has stopped.
+    #[doc(hidden)]
+    pub async fn estimate_ride(
+        &self,
+        from: GeoPoint,
+        to: GeoPoint,
+        class: Class,
+    ) -> Result<(u32, Duration), NodeError> {
+        self.read(|reply| Lookup::Estimate(from, to, class, reply)).await
     }
 }

@@ -120,6 +120,16 @@ async fn each_place_has_its_own_town_and_a_town_has_none() {
 }
 
 #[tokio::test]
+async fn a_point_is_named_after_the_nearest_district() {
+    let town = town().await;
+    for (lat, lon, expected) in
+        [(40.1, -73.99, Some("Testford")), (40.1, -73.96, Some("Il-Marsa")), (40.3, -74.0, None)]
+    {
+        assert_eq!(town.district(at(lat, lon)).await.unwrap().as_deref(), expected);
+    }
+}
+
+#[tokio::test]
 async fn a_corner_is_found_however_it_is_written() {
     let town = town().await;
     for (text, expected, fit) in [

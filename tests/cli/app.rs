@@ -33,7 +33,10 @@ pub(crate) fn town(dir: &Path) -> PathBuf {
     let ways: Vec<(&[i64], Tags<'_>)> =
         refs.iter().zip(&tags).map(|(refs, tags)| (refs.as_slice(), tags.as_slice())).collect();
     let path = dir.join("town.osm.pbf");
-    std::fs::write(&path, sample::extract(&places, &ways)).expect("the folder is there");
+    let districts = [(corner(3, 3).0, "Midtown"), (corner(0, 3).0, "Riverside")];
+    let districts =
+        districts.map(|(node, name)| [(node, ("place", "suburb")), (node, ("name", name))]).concat();
+    std::fs::write(&path, sample::with_tags(&places, &districts, &ways)).expect("the folder is there");
     path
 }
 

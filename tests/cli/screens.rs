@@ -29,6 +29,7 @@ scenarios! {
     going_online_asks_for_the_position_and_the_best_fix_wins: "driver.py" "position_on_android";
     a_shift_outlasts_its_node: "driver.py" "shift_on_ios";
     a_slow_answer_does_not_take_the_screen_back: "driver.py" "slow_answers";
+    a_driver_decides_on_one_request_at_a_time: "driver.py" "requests_on_android";
     unsigned_claims_are_no_earnings: "driver.py" "claims_on_android";
     two_people_write_and_pay: "together.py" "on_native_nodes";
     a_ride_in_indonesian: "language_ride.py" "a_ride_in_indonesian";

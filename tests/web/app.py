@@ -361,7 +361,7 @@ def no_car(r):
     r.key("button", "^Elm Street")
     expect(r.page.get_by_text("No car can take you now")).to_be_visible(timeout=20_000)
     r.look("no-car")
-    r.key("textbox", "The most that you pay", key="9")
+    expect(r.page.get_by_role("textbox")).to_have_count(0)
     r.key("button", "Wait for a car")
     r.sees("heading", "Looking for cars")
     r.look("waiting")

@@ -106,10 +106,30 @@ def afterwards(rider, driver, coop):
     driver.press("Back")
 
 
-def revoked_on_the_way(rider, driver, coop):
+def no_car(rider, driver):
+    """The rider waits at the co-op's price, and the only driver declines."""
+    driver.press("Go offline")
     rider.press("Back")
     rider.page.get_by_role("searchbox").fill("elm str")
     rider.press("^Elm Street")
+    rider.reads("The co-op's price")
+    price = rider.page.locator(".price").inner_text()
+    expect(rider.page.get_by_role("textbox")).to_have_count(0)
+    rider.look("coop-no-car")
+    rider.press("Wait for a car")
+    rider.sees("heading", "^Looking for cars")
+    driver.press("Go online")
+    driver.sees("heading", f"^{re.escape(price)}$")
+    driver.reads("Pickup near Midtown")
+    driver.press("Decline")
+    rider.sees("heading", "^No driver has taken the ride yet")
+    expect(rider.find("link", f"^Call {COOP}")).to_have_attribute("href", "tel:5550199")
+    rider.look("coop-declined")
+    rider.press("Stop asking")
+    rider.press("Look again")
+
+
+def revoked_on_the_way(rider, driver, coop):
     rider.press("Ask for this ride")
     driver.press("Take this ride")
     rider.reads(f"Member of {COOP}")
@@ -130,6 +150,7 @@ def from_the_link_to_a_revocation(town):
     hail(rider, driver)
     ride(rider, driver, coop)
     afterwards(rider, driver, coop)
+    no_car(rider, driver)
     revoked_on_the_way(rider, driver, coop)
     rider.context.close()
 

@@ -6,6 +6,7 @@ FOLDER holds town.map, and cert.pem with key.pem. Exits with 1 at the first thin
 """
 
 import re
+import time
 
 from app import HERE
 from playwright.sync_api import expect
@@ -149,6 +150,7 @@ def ride_on_ios(town):
     phone.press("Cancel ride")
     phone.look("driver-cancel")
     phone.press("Keep the ride")
+    phone.reads("You are at the pickup. Tap")
     phone.look("driver-pickup")
 
     phone.press("I am here")
@@ -202,6 +204,75 @@ def slow_answers(town):
     phone.sees("button", "I am here")
     phone.reads("The rider has cancelled. This is another ride")
     phone.look("driver-cancelled")
+
+
+def ask_meanwhile(node, rider, north, seats):
+    """Returns when the request, which its number of seats tells apart, waits for the driver."""
+    places = ["--from", f"{LAT + north},{LON}", "--to", "{lat},{lon}".format(**DROP)]
+    rider.begin("ride", "request", *places, "--seats", str(seats))
+    node.watch(lambda event: event["type"] == "asked" and event["seats"] == seats, *EVENTS)
+
+
+def requests_on_android(town):
+    """A request rings and shows its districts. Others wait behind it, and each leaves with its rider."""
+    node, phone = offline_driver(town, "android", "--accept", "ask")
+    first, far, near = (town.node("rider", "--at", AT, "--bootstrap", node.run("invite")) for _ in range(3))
+    rider = town.app(first)
+    phone.page.clock.install()
+    go_online(phone)
+    rider.choose()
+    with rider.page.expect_request("**/v1/rides") as asked:
+        rider.press("Ask for this ride")
+    assert (asked.value.post_data_json["patience_ms"], asked.value.post_data_json["change_car"]) == (600_000, True)
+    phone.reads("Pickup near Midtown")
+    phone.reads("Destination near Riverside")
+    assert [len(cell["outline"]) for cell in phone.drawn()["cells"]] == [6, 6]
+    rider.sees("heading", "^Asking drivers")
+    # A chime has three tones.
+    phone.until("device.sounds >= 6")
+    phone.look("driver-request")
+    phone.press("Decline")
+    rider.sees("heading", "^No driver has taken the ride yet")
+    rider.look("declined")
+    rider.press("Stop asking")
+    rider.press("Look again")
+    rider.press("Ask for this ride")
+
+    take = phone.find("button", "Take this ride")
+    expect(take).to_be_enabled()
+    ask_meanwhile(node, near, 0.001, 3)
+    ask_meanwhile(node, far, 0.005, 2)
+    phone.reads("Destination near Riverside")
+    phone.page.clock.pause_at(time.time() + 1)
+    rider.press("Stop asking")
+    phone.reads("3 people")
+    phone.page.clock.run_for(1_000)
+    assert take.is_disabled(), "a tap that was meant for the first request takes this one"
+    phone.page.clock.resume()
+
+    # The yes is still on its way when the rider gives up.
+    phone.page.evaluate(HOLD, "/accept")
+    take.click()
+    near.run("ride", "cancel")
+    phone.reads("2 people")
+    phone.page.evaluate("() => { window.held.pop()(); window.held.push = go => go(); }")
+    phone.reads("You did not get that ride.* This is another ride")
+    phone.look("driver-in-vain")
+    far.run("ride", "cancel")
+    phone.sees("heading", "^Today")
+    sounds = phone.noticed("sounds")
+    phone.page.clock.run_for(5_000)
+    assert (phone.noticed("sounds"), phone.noticed("vibrated")[-1]) == (sounds, 0)
+    expect(phone.page.get_by_text(re.compile("run out|ride has ended|did not get"))).to_be_hidden()
+    lose_to_a_nearer_car(town, phone, far)
+
+
+def lose_to_a_nearer_car(town, phone, rider_node):
+    rider = town.app(rider_node, at={"latitude": LAT + 0.015, "longitude": LON})
+    rider.book(phone)
+    town.node("driver", "--at", f"{LAT + 0.015},{LON}", "--tariff", TARIFF, "--bootstrap", rider_node.run("invite"))
+    rider.reads("A nearer car comes instead")
+    phone.reads("A nearer car has taken the rider")
 
 
 def claims_on_android(town):
@@ -264,4 +335,4 @@ def claims_on_android(town):
 
 if __name__ == "__main__":
     shifts = [position_on_android, shift_on_ios, shift_in_a_browser]
-    main([*shifts, ride_on_ios, slow_answers, claims_on_android], __doc__)
+    main([*shifts, ride_on_ios, slow_answers, requests_on_android, claims_on_android], __doc__)

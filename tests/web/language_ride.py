@@ -79,7 +79,7 @@ def a_ride_in_indonesian(town):
     assert driver.notices("sounds") and driver.notices("vibrated") and not driver.noticed("notified")
     look_both_ways(driver, "request")
     driver.press("Terima order")
-    rider.sees("heading", "^Drivermu")
+    rider.sees("heading", "^Drivermu ada di titik jemput")
     look_both_ways(rider, "coming")
     code = rider.page.get_by_role("status", name="Kode naik").inner_text().replace(" ", "")
 

@@ -161,10 +161,14 @@ def a_car_that_comes(town):
     _, rider = rider_of(town, car, platform="ios", allows=False)
     own_position(rider)
     rider.book()
-    # Where its shift began, a car does not say where it is (P8.10).
-    rider.reads("has sent no position yet")
-    rider.sees("heading", "^Your car is on its way")
-    rider.look("no-position")
+    # Where its shift began, a car shows no more than its published cell (P8.10).
+    rider.reads("The circle shows roughly where it is")
+    rider.sees("heading", r"^Your car is about \d+ min away")
+    assert rider.drawn()["cars"][0]["isRough"]
+    rider.look("rough-position")
+    rider.page.clock.set_system_time(time.time() + 240)
+    rider.reads("No exact position has come for 4 min")
+    rider.page.clock.set_system_time(time.time())
     car.run("here", "40.7590,-73.9855")
     rider.sees("heading", r"^Your car is \d+ min away")
     rider.look("coming")
@@ -184,6 +188,9 @@ def a_car_that_comes(town):
     rider.sees("button", "Cancel ride")
     assert writes(rider, since) == [], "a double tap has cancelled"
 
+    car.run("here", AT)
+    rider.sees("heading", "^Your car is at the pickup")
+    rider.look("at-pickup")
     car.run("ride", "arrive")
     timer = rider.page.get_by_role("timer")
     expect(timer).to_contain_text(re.compile(r"waited 0:\d\d\. Free for \d:\d\d more"))

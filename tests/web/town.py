@@ -71,6 +71,12 @@ class Program(Node):
         assert done.returncode == 0, f"{args}: {done.stderr}"
         return done.stdout.strip()
 
+    def begin(self, *args):
+        """Starts a command that waits, and ends with its node at the latest."""
+        command = [*self.through, self.program, *args]
+        quiet = {"env": self.env, "capture_output": True, "timeout": DEADLINE_S}
+        threading.Thread(target=subprocess.run, args=[command], kwargs=quiet, daemon=True).start()
+
     def json(self, *args):
         return json.loads(self.run(*args, "--json"))
 
@@ -191,6 +197,10 @@ class Phone:
     def until(self, condition):
         """Waits until an expression of JavaScript holds in the page."""
         self.page.wait_for_function(f"() => {condition}")
+
+    def drawn(self):
+        """The cars, pins, areas and cells on the map."""
+        return self.page.evaluate("async () => (await import('/app/shell/town-map.js')).map.things")
 
     def look(self, screen):
         self.page.screenshot(path=str(self.town.pictures / f"{screen}.png"))

@@ -307,7 +307,7 @@ export class TownMap {
   }
 
   #things(pen, place, colour) {
-    const { cars, pins, areas, line } = this.things;
+    const { cars, pins, areas, line, cells = [] } = this.things;
     pen.lineJoin = "round";
     if (line.length > 1) {
       pen.beginPath();
@@ -331,6 +331,18 @@ export class TownMap {
       pen.strokeStyle = colour("act");
       pen.stroke();
     }
+    for (const cell of cells) {
+      pen.beginPath();
+      for (const corner of cell.outline) pen.lineTo(...place(corner));
+      pen.closePath();
+      pen.fillStyle = pen.strokeStyle = colour(cell.isPale ? "ink" : "act");
+      pen.globalAlpha = cell.isPale ? 0.1 : 0.45;
+      pen.fill();
+      pen.globalAlpha = 1;
+      pen.lineWidth = 2;
+      pen.stroke();
+    }
+    for (const cell of cells) this.#label(pen, cell, place, colour);
     // From afar, whole cars would hide the town.
     const size = Math.min(1, 2 ** ((this.#zoom - 15) / 2));
     const isFar = size < 0.5;
@@ -368,6 +380,7 @@ export class TownMap {
       pen.translate(x, y);
       if (car.turn) pen.rotate(car.turn);
       pen.scale(big, big);
+      if (car.isRough) pen.globalAlpha = 0.6;
       pen.lineWidth = 2;
       pen.strokeStyle = colour("on-signal");
       pen.fillStyle = colour(car.busy ? "act" : "signal");
@@ -380,6 +393,23 @@ export class TownMap {
       pen.fillRect(3, -5, 4, 10);
       pen.restore();
     }
+  }
+
+  #label(pen, { centre, outline, label, isAbove, isPale }, place, colour) {
+    const room = this.canvas.clientWidth - 16;
+    pen.font = "600 14px system-ui, sans-serif";
+    pen.textAlign = "center";
+    pen.textBaseline = "middle";
+    const wide = Math.min(pen.measureText(label).width + 16, room);
+    const ys = outline.map(corner => place(corner)[1]);
+    const x = Math.max(8 + wide / 2, Math.min(place(centre)[0], 8 + room - wide / 2));
+    const y = isAbove ? Math.min(...ys) - 20 : Math.max(...ys) + 20;
+    pen.beginPath();
+    pen.roundRect(x - wide / 2, y - 12, wide, 24, 8);
+    pen.fillStyle = colour(isPale ? "ink" : "act");
+    pen.fill();
+    pen.fillStyle = colour("sheet");
+    pen.fillText(label, x, y, wide - 16);
   }
 }
 

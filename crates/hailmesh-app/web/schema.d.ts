@@ -117,6 +117,7 @@ export interface Answers {
   "GET /v1/peers": PeersJson;
   "POST /v1/peers": DoneJson;
   "GET /v1/places": PlacesJson;
+  "GET /v1/places/district": DistrictJson;
   "GET /v1/places/street": StreetJson;
   "PUT /v1/position": DoneJson;
   "DELETE /v1/position": DoneJson;
@@ -514,10 +515,19 @@ export interface PlaceJson {
   name: string;
   sure?: boolean;
 }
+export interface DistrictJson {
+  district?: string | null;
+}
 export interface StreetJson {
   street?: string | null;
 }
 export interface QuotesJson {
+  coop_fare?: {
+    dist_m: number;
+    most: Money;
+    ride_time_ms: number;
+    usual: Money;
+  } | null;
   currency?: string | null;
   explain: ExplainJson;
   fallback?: Fallback | null;
@@ -548,11 +558,16 @@ export interface VouchedJson {
 }
 export interface RideDetailsJson {
   asking: boolean;
+  at_pickup: boolean;
   bill?: BillJson | null;
   cancel_free_until?: string | null;
+  car_area?: CarAreaJson | null;
+  declined: boolean;
+  drop_area?: AreaJson | null;
   no_show_fee?: Money | null;
   objections: Message[];
   out_of_reach: boolean;
+  pickup_area?: AreaJson | null;
   refused: boolean;
   refused_until?: string | null;
   settled: Money[];
@@ -563,6 +578,16 @@ export interface BillJson {
   ride: Money;
   waiting: Money;
 }
+export interface CarAreaJson {
+  centre: Point;
+  radius_m: number;
+  since: string;
+  until: string;
+}
+export interface AreaJson {
+  centre: Point;
+  outline: Point[];
+}
 export interface MessagesJson {
   drop?: string | null;
   items: MessageJson[];
@@ -571,6 +596,7 @@ export interface MessagesJson {
   phone?: string | null;
   pickup?: string | null;
   supported: boolean;
+  waiting_free_until?: string | null;
   waiting_since?: string | null;
 }
 export interface MessageJson {

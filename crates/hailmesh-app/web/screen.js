@@ -8,7 +8,7 @@
  * @property {unknown} [chip] a short text at the end of the bar
  * @property {unknown} [sheet] what lies over the map
  * @property {unknown} [page] what covers the map, in place of a sheet
- * @property {Record<string, unknown>} [things] cars, pins, areas and the line on the map
+ * @property {Record<string, unknown>} [things] cars, pins, areas, cells and the line on the map
  * @property {string} [scene] when it changes, the map shows `points` even if its user has moved it
  * @property {Point[]} [points] what the map shows
  * @property {unknown} [overlay]

@@ -75,7 +75,6 @@ export const trip = {
   choice: "",
   showsAll: false,
   showsOptions: false,
-  currency: "USD",
   limit: /** @type {Money | null} */ (null),
   /** The class of vehicle. */
   kind: String(remembered("kind") ?? "standard"),

@@ -68,23 +68,37 @@ async function notify(text) {
   await (await registered())?.showNotification(text, options);
 }
 
+/** @param {(() => unknown)[]} signs one that fails does not stop the others */
+function give(signs) {
+  for (const sign of signs) {
+    Promise.resolve()
+      .then(sign)
+      .catch(() => {});
+  }
+}
+
+const vibrate = () => navigator.vibrate?.(VIBRATION_PATTERN_MS);
+
 /**
  * It never throws.
  * @param {string} text for a lock screen: never what a person has written
  */
-export function alertUser(text) {
-  const vibrate = () => navigator.vibrate?.(VIBRATION_PATTERN_MS);
-  for (const sign of [chime, document.hidden ? () => notify(text) : vibrate]) {
-    Promise.resolve()
-      .then(/** @type {() => unknown} */ (sign))
-      .catch(() => {});
-  }
+export const alertUser = text => give([chime, document.hidden ? () => notify(text) : vibrate]);
+
+/** Repeats an alert, without another notification. */
+export const ring = () => give([chime, vibrate]);
+
+const notifications = async () => (await (await registration)?.getNotifications().catch(() => [])) ?? [];
+
+/** @param {string} text that of an alert whose cause has ended */
+export function endAlert(text) {
+  const close = async () => (await notifications()).find(one => one.title === text)?.close();
+  give([() => navigator.vibrate?.(0), close]);
 }
 
 /** A notification has done its work once the page is in front. */
 addEventListener("visibilitychange", async () => {
   if (document.hidden) return;
   if (audio) allowSound();
-  const shown = await (await registration)?.getNotifications().catch(() => []);
-  for (const one of shown ?? []) one.close();
+  for (const one of await notifications()) one.close();
 });

@@ -21,6 +21,7 @@ const forItsTime = (ageMs, args) => ageMs < Number(args.time_ms);
  */
 const RIDE_NOTICE_CAUSES = {
   // The screens say these themselves.
+  all_declined: never,
   out_of_reach: never,
   requests_refused: never,
   driver_revoked: never,

@@ -1,6 +1,6 @@
 // What the node tells its user: notices, and turns of a ride that need attention.
 import { now } from "../backend.js";
-import { isUnderWay } from "../ride-states.js";
+import { isOpen, isUnderWay } from "../ride-states.js";
 import { t } from "../say.js";
 import { isDriver, set, state } from "../store.js";
 import { alertUser } from "./alerts.js";
@@ -12,8 +12,8 @@ import { holds, isAboutRide } from "./notice-causes.js";
 /** So many notices are shown, the latest. */
 const MAX_NOTICES = 3;
 
-/** How long a cancellation stays above the driver's next ride. */
-const CANCELLATION_DISPLAY_MS = 30_000;
+/** How long the loss of a ride stays above the driver's next one. */
+const LOSS_DISPLAY_MS = 30_000;
 
 /** @type {WeakMap<Message, number>} when each notice came */
 const heardAt = new WeakMap();
@@ -22,6 +22,7 @@ const heardAt = new WeakMap();
 export function hearNotice(notice) {
   const isMessage = notice.code === "new_message";
   if (isMessage) alertUser(t("You have a new message"));
+  else if (notice.code === "all_declined") alertUser(t("No driver has taken the ride yet"));
   else if (document.hidden) alertUser(t("Hailmesh has news for you"));
   // The screens of a ride show its messages. One about an earlier ride has only this notice.
   if (isMessage && notice.args.ride === state.ride?.name) return;
@@ -41,8 +42,32 @@ export const laterNotices = () => state.notices.filter(notice => !isAboutRide(no
 /** The ride that was last read, whether it had been agreed, and what its user has been alerted to. */
 let last = { id: "", wasAgreed: false, told: new Set() };
 
-/** The agreed ride that its rider has cancelled last, and when this driver learned of that. */
-let cancellation = { id: "", at: 0 };
+/** The ride that this driver has lost last, why, and when it learned of that. */
+let loss = { id: "", why: "", at: 0 };
+
+const notWon = () => t("You did not get that ride: the rider has another car, or has stopped asking.");
+
+/**
+ * The driver has said yes to a request that had just gone.
+ * @param {string} id
+ */
+export function noteLateYes(id) {
+  loss = { id, why: notWon(), at: now() };
+}
+
+/**
+ * Why a driver who wanted a ride does not drive it.
+ * @param {RideJson} ride
+ * @returns {string} empty unless the rider has left the driver
+ */
+export function whyLost(ride) {
+  if (isOpen(ride) || ride.cancelled_by === "driver") return "";
+  const had = (/** @type {string} */ stage) => ride.history.some(one => one.state === stage);
+  if (ride.history.at(-1)?.message?.code === "lost_to_nearer_car") return t("A nearer car has taken the rider.");
+  if (had("firm")) return ride.cancelled_by === "rider" ? t("The rider has cancelled.") : "";
+  // A yes of the node alone is no concern of its driver.
+  return (had("held") && state.profile?.accept === "ask") || loss.id === ride.ride_id ? notWon() : "";
+}
 
 /**
  * What in a ride needs its user's attention, by a name and in words.
@@ -50,12 +75,15 @@ let cancellation = { id: "", at: 0 };
  * @returns {[string, string] | null}
  */
 function attention(ride) {
+  const isAtPickup = isUnderWay(ride) && state.details?.at_pickup;
   if (isUnderWay(ride) && driverOf(ride)?.revoked) return ["revoked", t("Your driver is no longer a member.")];
-  if (!isDriver()) return ride.state === "arrived" ? ["arrived", t("Your car is here")] : null;
+  if (!isDriver() && ride.state === "arrived") return ["arrived", t("Your car is here")];
+  if (!isDriver()) return isAtPickup ? ["pickup", t("Your car is at the pickup")] : null;
   if (ride.state === "requested" && ride.wanted) return ["called", t("Someone wants a ride")];
+  if (isAtPickup && last.told.has("called")) return ["pickup", t("You are at the pickup.")];
   // A driver who is not asked first learns of a ride when it is agreed.
   if (isUnderWay(ride)) return ["called", t("You have a new ride")];
-  return last.wasAgreed && ride.cancelled_by === "rider" ? ["cancelled", t("The rider has cancelled.")] : null;
+  return last.wasAgreed && whyLost(ride) ? ["lost", whyLost(ride)] : null;
 }
 
 /**
@@ -68,14 +96,14 @@ export function announce(ride, isNews) {
   if (ride.ride_id !== last.id) last = { id: ride.ride_id, wasAgreed: false, told: new Set() };
   last.wasAgreed ||= isUnderWay(ride);
   const [what, text] = attention(ride) ?? [];
-  if (what === "cancelled" && !last.told.has(what)) cancellation = { id: ride.ride_id, at: now() };
+  const why = isDriver() && whyLost(ride);
+  if (why && loss.id !== ride.ride_id) loss = { id: ride.ride_id, why, at: now() };
   if (text && isNews && !last.told.has(what)) alertUser(text);
   last.told.add(what);
 }
 
 /**
- * Whether this open ride has just taken the place of one that its rider cancelled.
+ * Why the driver has lost the ride whose place this open one has just taken.
  * @param {RideJson} ride
  */
-export const followsCancellation = ride =>
-  ride.ride_id !== cancellation.id && now() - cancellation.at < CANCELLATION_DISPLAY_MS;
+export const lossBefore = ride => (ride.ride_id !== loss.id && now() - loss.at < LOSS_DISPLAY_MS ? loss.why : "");

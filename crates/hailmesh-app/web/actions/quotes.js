@@ -57,9 +57,9 @@ export async function quote() {
     if (found instanceof Refused) return set({ to: null, error: found });
     // A node that does not answer may come back.
     if (found) {
-      const { items, explain, currency } = found.answer;
+      const { items, explain } = found.answer;
       if (items.length || explain.passed_over || now() - began > OFFER_WAIT_MS) trip.quotes = found.answer;
-      Object.assign(trip, { kind: found.kind, currency: items[0]?.fare.currency ?? currency ?? trip.currency });
+      trip.kind = found.kind;
     }
     redraw();
     await pause(found?.answer.items.length ? QUOTE_INTERVAL_MS : EMPTY_QUOTE_INTERVAL_MS);

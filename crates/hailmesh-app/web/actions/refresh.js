@@ -2,10 +2,11 @@
 import { openPage } from "../actions.js";
 import { backend, now } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
-import { isOpen, isUnderWay } from "../ride-states.js";
+import { isOpen } from "../ride-states.js";
 import { assign, isDriver, redraw, state } from "../store.js";
 import { readDriver } from "./drivers.js";
 import { announce, laterNotices } from "./notices.js";
+import { isRequest, nextRequestId, noteRequestGone } from "./requests.js";
 import { useTown } from "./town.js";
 
 /** @import { CoopJson, RideJson } from "../schema.js" */
@@ -27,10 +28,10 @@ export async function refresh() {
   if (!wasKnown || state.gone) await readCoop();
   assign({ node, market });
   // Others may ask a driver while one ride is agreed.
-  const open = market.rides.find(one => one.state !== "requested") ?? market.rides.at(0);
-  const id = open?.ride_id ?? state.ride?.ride_id ?? (isDriver() ? null : await unseenRideId());
+  const open = market.rides.find(one => one.state !== "requested")?.ride_id ?? (await nextRequestId(market.rides));
+  const id = open ?? state.ride?.ride_id ?? (isDriver() ? null : await unseenRideId());
   const ride = id ? await readRide(id) : null;
-  const former = before && isUnderWay(before) && id !== before.ride_id ? await readRide(before.ride_id) : null;
+  const former = before && isOpen(before) && id !== before.ride_id ? await readRide(before.ride_id) : null;
   const shown = ride && (isOpen(ride) || endOf(ride) > now() - ENDED_RIDE_DISPLAY_MS) ? ride : null;
   const [parts] = await Promise.all([readParts(shown), readDriver(shown)]);
   // What was read may be older than a press of the user, and must not take the screen back.
@@ -87,11 +88,14 @@ async function readParts(ride) {
  */
 function showRide(ride, parts, isNews) {
   const isAnother = ride?.ride_id !== state.ride?.ride_id;
+  const wasRequest = isRequest(state.ride);
+  if (wasRequest && (isAnother || ride?.state === "expired")) noteRequestGone();
   if (state.ride && isAnother) assign({ notices: laterNotices() });
   assign({ ride, ...parts });
   announce(ride, isNews);
   // A driver must not miss a ride behind another page.
   if (isNews && isDriver() && isOpen(ride) && isAnother && state.page !== "emergency") openPage("", state.error);
+  else if (wasRequest) redraw();
 }
 
 /** With a period for each of the last seven days on this phone's clock. */

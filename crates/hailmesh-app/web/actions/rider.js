@@ -12,29 +12,33 @@ import { savedPlace } from "./town.js";
 /** @import { Money, Point, RideJson, RideRequestJson } from "../schema.js" */
 /** @import { Place } from "../store.js" */
 
+/** How long the node searches. */
+export const SEARCH_MS = 600_000;
+/** The same for a street hail, which asks one driver. */
+const HAIL_SEARCH_MS = 60_000;
 /** So many destinations are kept. */
 const MAX_RECENT_PLACES = 8;
 
 /**
- * Asks for a ride at this price, between the places of the store.
- * @param {Money} fare
- * @param {number} searchMs how long to search
+ * Asks for a ride between the places of the store.
+ * @param {Money | null} fare the most to pay; without it the node takes no car that costs far more than usual
  * @param {string} [driver] the one to ask first
  */
-export async function requestRide(fare, searchMs, driver) {
+export async function requestRide(fare, driver) {
   const [{ from, to, me }, hail] = [state, hailed()];
   if (!from || !to) return;
   if (backend.isInBrowser) navigator.storage?.persist?.();
   /** @type {RideRequestJson} */
   const body = {
     ...{ from: sure(from), to: sure(to), ...needs(), name: me.name, phone: me.phone, note: trip.note.trim() },
-    ...{ patience_ms: searchMs, max_fare: fare.amount, currency: fare.currency, driver: hail ? undefined : driver },
+    ...{ max_fare: fare?.amount, currency: fare?.currency, driver: hail ? undefined : driver },
+    patience_ms: hail ? HAIL_SEARCH_MS : SEARCH_MS,
     change_car: !hail && !["favourite", driver].includes(trip.choice),
   };
   const headers = { "idempotency-key": crypto.randomUUID() };
   const ride = await askNode("POST /v1/rides", { query: { hail: hail?.key }, body, headers });
   keepBooked({ id: ride.ride_id, pickup: labelOf(from), drop: labelOf(to), kind: trip.kind, hailedAt: hail?.at });
-  Object.assign(trip, { currency: fare.currency, limit: fare, stars: 0, showsOptions: false });
+  Object.assign(trip, { limit: fare, stars: 0, showsOptions: false });
   // An event may have brought a later state of it already.
   if (state.ride?.ride_id !== ride.ride_id) assign({ ride });
   await sendLabels(ride);

@@ -62,26 +62,41 @@ export const savedPlace = ({ name, lat, lon, isUnnamed }, label) => ({
   lon,
 });
 
-/** @type {Map<string, string>} */
-const streets = new Map();
-
 /**
  * For screens that name a place again and again.
- * @param {Point | null | undefined} point
- * @returns {string} empty until it is read
+ * @param {(point: Point) => Promise<string | null>} read
+ * @returns {(point: Point | null | undefined) => string} empty until it is read
  */
-export function streetAt(point) {
-  if (!point) return "";
-  const key = pointParameter(point);
-  if (!streets.has(key)) {
-    streets.set(key, "");
-    readStreet(point).then(
-      street => streets.set(key, street ?? ""),
-      () => streets.delete(key),
-    );
-  }
-  return streets.get(key) ?? "";
+function cached(read) {
+  /** @type {Map<string, string>} */
+  const names = new Map();
+  return point => {
+    if (!point || !state.town) return "";
+    const key = pointParameter(point);
+    if (!names.has(key)) {
+      names.set(key, "");
+      const keep = (/** @type {string | null} */ name) => {
+        names.set(key, name ?? "");
+        redraw();
+      };
+      read(point).then(keep, () => names.delete(key));
+    }
+    return names.get(key) ?? "";
+  };
 }
+
+export const streetAt = cached(readStreet);
+
+/** @param {Point} point */
+async function readDistrict(point) {
+  const found = await askNode("GET /v1/places/district", { query: { point: pointParameter(point) } });
+  return found.district ?? null;
+}
+
+export const districtAt = cached(readDistrict);
+
+/** For an area of a few blocks, on a map that may have only roads. */
+export const districtOrStreetAt = cached(async point => (await readDistrict(point)) ?? readStreet(point));
 
 /** @param {Place} from a rider's pickup */
 export async function startAt(from) {

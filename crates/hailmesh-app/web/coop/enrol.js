@@ -33,7 +33,14 @@ export function enrolScreen() {
       "label",
       null,
       label,
-      h("input", { name: key, value: given[key] ?? "", maxlength: LIMITS.EnrolmentJson[key], autocomplete: "off", dir: "auto", ...more }),
+      h("input", {
+        name: key,
+        value: given[key] ?? "",
+        maxlength: LIMITS.EnrolmentJson[key],
+        autocomplete: "off",
+        dir: "auto",
+        ...more,
+      }),
     );
   const capitals = { required: true, autocapitalize: "characters" };
   return {
@@ -62,12 +69,7 @@ export function enrolScreen() {
         card(
           t("What you drive"),
           kinds(classes, chosen),
-          h(
-            "div",
-            { class: "form drive-form" },
-            field("plate", t("Plate"), capitals),
-            field("colour", t("Colour")),
-          ),
+          h("div", { class: "form drive-form" }, field("plate", t("Plate"), capitals), field("colour", t("Colour"))),
           h("div", { class: "form single drive-form" }, field("model", t("Make and model"))),
         ),
         h("p", null, privacy()),

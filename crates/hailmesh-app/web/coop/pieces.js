@@ -55,6 +55,14 @@ export function complaintNumber() {
   return h("a", { class: "button coop-call", href: `tel:${dialled(number)}` }, text);
 }
 
+/** The same number for a rider who finds no car: it is the only one of the co-op's office. */
+export function callCoop() {
+  const { complaint_number: number, name } = state.coop ?? {};
+  if (!number || !dialled(number)) return null;
+  const text = t("Call {coop}: {number}", { coop: name ?? "", number: `\u2066${number}\u2069` });
+  return h("a", { class: "button coop-call", href: `tel:${dialled(number)}` }, text);
+}
+
 /** Why the node has no news of the co-op. */
 export function problemNote() {
   const problem = state.coop?.problem;

@@ -40,7 +40,14 @@ export function pricesScreen() {
       const input = h("input", { name, value, inputmode: "decimal", autocomplete: "off", required: true });
       return h("label", null, label, input, h("small", null, range(band, name, currency)));
     };
-  const seats = { name: "seats", value: profile?.seats, type: "number", min: "1", max: LIMITS.ProfileJson.seats, required: true };
+  const seats = {
+    name: "seats",
+    value: profile?.seats,
+    type: "number",
+    min: "1",
+    max: LIMITS.ProfileJson.seats,
+    required: true,
+  };
   const reset = () => thenLeave(() => changeOffer({ tariff: { ...band?.usual, currency } }));
   return {
     bar: toStart(),

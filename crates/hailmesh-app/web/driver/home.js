@@ -2,6 +2,8 @@
 import { act, openPage } from "../actions.js";
 import { canSound } from "../actions/alerts.js";
 import { changeOffer } from "../actions/driver.js";
+import { whyLost } from "../actions/notices.js";
+import { mayBeLateTap } from "../actions/requests.js";
 import { goOffline, goOnline, whyUnheard } from "../actions/shift.js";
 import { streetAt } from "../actions/town.js";
 import { backend } from "../backend.js";
@@ -52,7 +54,7 @@ export function homeScreen() {
         "div",
         { class: "drive-foot" },
         isOn
-          ? h("button", { disabled: busy, onclick: () => act(goOffline) }, t("Go offline"))
+          ? h("button", { disabled: busy || mayBeLateTap(), onclick: () => act(goOffline) }, t("Go offline"))
           : h("button", { class: "main", disabled: busy, onclick: () => act(goOnline) }, t("Go online")),
       ),
     ],
@@ -129,16 +131,17 @@ function advice(place) {
  * @param {RideJson} ride
  */
 function lastRide(ride) {
-  const sentences = [ending(ride), earnedBy(ride.ride_id)].filter(Boolean);
+  const sentences = [whyLost(ride) || ending(ride), earnedBy(ride.ride_id)].filter(Boolean);
   // A driver who is on the way must not miss it.
-  const look = { role: "status", class: ride.cancelled_by === "rider" && "drive-warning" };
+  const look = { role: "status", class: Boolean(whyLost(ride)) && "drive-warning" };
   return [sentences.length > 0 && h("p", look, sentences.join(" ")), complaints(ride)];
 }
 
 /** @param {RideJson} ride */
-function ending({ state, cancelled_by: by }) {
-  if (state === "completed" || state === "declined") return "";
-  if (by) return by === "rider" ? t("The rider has cancelled.") : t("You have cancelled.");
+function ending({ state, cancelled_by: by, history }) {
+  const isTakenBack = ["request_withdrawn", "no_longer_free"].includes(history.at(-1)?.message?.code ?? "");
+  if (state === "completed" || state === "declined" || by === "rider" || isTakenBack) return "";
+  if (by) return t("You have cancelled.");
   if (state === "no_show") return t("You and the rider did not meet.");
   return state === "expired" ? t("The request has run out.") : t("The ride has ended.");
 }

@@ -1,8 +1,10 @@
 // What a driver's map shows.
 import { route } from "../actions/route.js";
+import { districtAt, districtOrStreetAt } from "../actions/town.js";
+import { t } from "../say.js";
 import { state } from "../store.js";
 
-/** @import { RideJson } from "../schema.js" */
+/** @import { AreaJson, RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
 function ownCar() {
@@ -15,6 +17,41 @@ export function around() {
   const { offers, market } = state;
   const areas = offers.items.map(one => ({ ...one.centre, metres: 150 }));
   return { cars: ownCar(), areas: market?.advice ? [...areas, { ...market.advice, metres: 460 }] : areas };
+}
+
+/** What the areas of a request are called; the names of districts come from the map. */
+export function areaNames() {
+  const { pickup_area: pickup, drop_area: drop } = state.details ?? {};
+  const [from, to] = [districtOrStreetAt(pickup?.centre), districtAt(drop?.centre)];
+  return {
+    pickup: from && t("Pickup near {name}", { name: from }),
+    drop: to && t("Destination near {name}", { name: to }),
+  };
+}
+
+/**
+ * The car, and the areas of a request's pickup and destination.
+ * @param {RideJson} ride
+ * @returns {Screen}
+ */
+export function requestedAreas(ride) {
+  const { pickup_area: pickup, drop_area: drop } = state.details ?? {};
+  if (!pickup) return { things: around() };
+  const names = areaNames();
+  // A label lies on the side away from what comes before it.
+  const isNorthOfCar = pickup.centre.lat >= (state.from?.lat ?? -90);
+  const isNorthward = Boolean(drop && drop.centre.lat > pickup.centre.lat);
+  /** @type {(area: AreaJson, label: string, isAbove: boolean) => AreaJson & { label: string, isAbove: boolean }} */
+  const labelled = (area, label, isAbove) => ({ ...area, label, isAbove });
+  const cells = [
+    ...(drop ? [{ ...labelled(drop, names.drop || t("Destination"), isNorthward), isPale: true }] : []),
+    labelled(pickup, names.pickup || t("Pickup"), isNorthOfCar),
+  ];
+  return {
+    things: { cars: ownCar(), cells, line: [...ownCar(), pickup.centre, ...(drop ? [drop.centre] : [])] },
+    scene: `request ${ride.ride_id}`,
+    points: [...ownCar(), ...cells.flatMap(cell => cell.outline)],
+  };
 }
 
 /**

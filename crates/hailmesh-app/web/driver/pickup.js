@@ -1,6 +1,7 @@
 // On the way to the rider.
 import { stepRide } from "../actions.js";
 import { t } from "../say.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
 import { arrival } from "./arrival.js";
 import { onTheWay } from "./on-map.js";
@@ -21,6 +22,12 @@ export const pickupScreen = ride => ({
     h(
       "div",
       { class: "drive-foot" },
+      state.details?.at_pickup &&
+        h(
+          "p",
+          { class: "drive-warning", role: "status" },
+          `${t("You are at the pickup.")} ${t("Tap “I am here”, so that your waiting counts.")}`,
+        ),
       h(
         "button",
         { class: "main", disabled: isOff(`pickup ${ride.ride_id}`), onclick: () => stepRide("arrive") },

@@ -1,11 +1,11 @@
 // All that a request brings, before the driver says yes.
-import { stepRide } from "../actions.js";
+import { answerRequest } from "../actions/requests.js";
 import { now } from "../backend.js";
 import { money, roughly } from "../money.js";
 import { heading } from "../parts.js";
 import { span, t, way } from "../say.js";
 import { h } from "../view.js";
-import { around } from "./on-map.js";
+import { areaNames, requestedAreas } from "./on-map.js";
 import { fact } from "./pieces.js";
 import { isOff } from "./tap-guard.js";
 
@@ -25,9 +25,11 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
   const perKm = metres ? roughly({ ...fare, amount: (fare.amount * 1000) / metres }) : null;
   const [disabled, n] = [isOff(`request ${ride.ride_id}`), Math.ceil(left / 1000)];
   const hurry = t("{n, plural, one {# second} other {# seconds}} left. Not answering costs you nothing.", { n });
+  const { pickup, drop } = areaNames();
+  const districts = [pickup, drop].filter(Boolean).map(name => h("b", { class: "drive-line" }, name));
   return {
     chip: t("Someone wants a ride"),
-    things: around(),
+    ...requestedAreas(ride),
     role: { role: "alertdialog", "aria-label": t("Ride request") },
     sheet: [
       h("div", { class: "left" }, h("i", { style: { "--part": `${part * 100}%` } })),
@@ -43,6 +45,7 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
             h("small", { class: "drive-line" }, t("with the way there")),
           ),
       ),
+      h("p", { class: "drive-districts" }, districts),
       h(
         "div",
         { class: "facts" },
@@ -55,8 +58,8 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
       h(
         "div",
         { class: "pair second" },
-        h("button", { disabled, onclick: () => stepRide("decline") }, t("Decline")),
-        h("button", { class: "main", disabled, onclick: () => stepRide("accept") }, t("Take this ride")),
+        h("button", { disabled, onclick: () => answerRequest(ride, "decline") }, t("Decline")),
+        h("button", { class: "main", disabled, onclick: () => answerRequest(ride, "accept") }, t("Take this ride")),
       ),
     ],
   };

@@ -1,4 +1,5 @@
 // Keeps a double tap from pressing the buttons of two screens.
+import { mayBeLateTap } from "../actions/requests.js";
 import { redraw, state } from "../store.js";
 
 /** How long the main button of a new screen ignores taps. */
@@ -20,5 +21,5 @@ export function isOff(moment) {
       redraw();
     }, TAP_GUARD_MS);
   }
-  return state.busy || !shown.isSteady;
+  return state.busy || !shown.isSteady || mayBeLateTap();
 }

@@ -70,10 +70,18 @@ function vehicle(profile) {
     h(
       "div",
       { class: "form drive-form" },
-      field("plate", t("Plate"), profile.vehicle?.plate, { maxlength: LIMITS.VehicleJson.plate, autocapitalize: "characters" }),
+      field("plate", t("Plate"), profile.vehicle?.plate, {
+        maxlength: LIMITS.VehicleJson.plate,
+        autocapitalize: "characters",
+      }),
       field("model", t("Make and model"), profile.vehicle?.model, { maxlength: LIMITS.VehicleJson.model }),
       field("colour", t("Colour"), profile.vehicle?.colour, { maxlength: LIMITS.VehicleJson.colour }),
-      field("seats", t("Seats for riders"), String(seats), { type: "number", min: "1", max: LIMITS.ProfileJson.seats, required: true }),
+      field("seats", t("Seats for riders"), String(seats), {
+        type: "number",
+        min: "1",
+        max: LIMITS.ProfileJson.seats,
+        required: true,
+      }),
     ),
   ];
 }

@@ -1,7 +1,9 @@
 // The node looks for a driver; the rider is not bound yet.
-import { labelsOf } from "../actions/booking.js";
+import { bookedAs, labelsOf } from "../actions/booking.js";
 import { isCutOff } from "../actions/connection.js";
 import { cancelRide } from "../actions/rider.js";
+import { backend } from "../backend.js";
+import { callCoop } from "../coop/pieces.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { hour, t } from "../say.js";
@@ -20,15 +22,12 @@ export function askingScreen(ride) {
   const isLeft = ride.history.some(one => one.state === "firm");
   const { details } = state;
   const isAsking = !isLeft && (ride.state !== "requested" || (details?.asking ?? ride.asked > 0));
-  const title = isAsking ? t("Asking the driver…") : t("Looking for cars…");
+  const [title, note] = progress(ride, isAsking);
   const { drop } = labelsOf(ride);
   const requested = [
     drop && t("To {name}", { name: drop }),
     trip.limit && t("at most {price}", { price: money(trip.limit) }),
   ];
-  const note = isAsking
-    ? t("A driver has some seconds to answer, then the next one is asked. You are not bound yet.")
-    : t("No car fits yet. The app goes on looking, and you are not bound.");
   return {
     things: carsAround(),
     sheet: [
@@ -37,9 +36,35 @@ export function askingScreen(ride) {
       isLeft && h("p", { class: "caution" }, t("Your car does not come. The app looks for another one.")),
       details?.refused && h("p", { class: "caution", role: "status" }, refusal(details)),
       !isCutOff() && h("p", { class: "soft", role: "status" }, note),
-      h("button", { disabled: state.busy, onclick: () => cancelRide(ride) }, t("Stop asking")),
+      h(
+        "div",
+        { class: "stack" },
+        !isAsking && backend.isInBrowser && h("p", { class: "soft" }, t("Keep this page in front.")),
+        !isAsking && callCoop(),
+        h("button", { key: "stop", disabled: state.busy, onclick: () => cancelRide(ride) }, t("Stop asking")),
+      ),
     ],
   };
+}
+
+/**
+ * How the search stands: a title and a sentence.
+ * @param {RideJson} ride
+ * @param {boolean} isAsking
+ */
+function progress(ride, isAsking) {
+  const isHail = Boolean(bookedAs(ride)?.hailedAt);
+  if (isAsking) {
+    const title = isHail ? t("Asking the driver…") : t("Asking drivers…");
+    return [title, t("A driver has some seconds to answer. You are not bound yet.")];
+  }
+  if (!state.details?.declined) {
+    return [t("Looking for cars…"), t("No car fits yet. The app goes on looking, and you are not bound.")];
+  }
+  const note = isHail
+    ? t("Its driver did not take the ride.")
+    : t("You can wait: the app asks every car that becomes free, and you are not bound.");
+  return [t("No driver has taken the ride yet"), note];
 }
 
 /**

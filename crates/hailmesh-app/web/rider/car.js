@@ -18,17 +18,21 @@ const MAX_POSITION_AGE_MS = 60_000;
 const MOTORBIKE_ICON_PATH =
   "M5 13a3 3 0 1 0 0 6 3 3 0 0 0 0-6M19 13a3 3 0 1 0 0 6 3 3 0 0 0 0-6M19 16L15 6h-3M5 16h7l4-6M4 10h5l3 6";
 
+/** Whether the car tells only roughly where it is, and its next position is not overdue. */
+export const isRough = () => Date.parse(state.details?.car_area?.until ?? "") > now();
+
 /**
  * @param {RideJson} ride
  * @returns {number} the age of the car's position if that is too old to count on, ms; else 0
  */
 export function staleFor({ seen }) {
+  if (isRough() || state.details?.at_pickup) return 0;
   const age = seen ? now() - Date.parse(seen) : 0;
   return age >= MAX_POSITION_AGE_MS ? age : 0;
 }
 
 /**
- * Says that the car's position is old or missing, or that its phone does not answer.
+ * Says that the car's position is old or rough, or that its phone does not answer.
  * @param {RideJson} ride
  */
 export function positionNote(ride) {
@@ -43,10 +47,11 @@ export function positionNote(ride) {
     const seen = age > 0 && [h("b", null, t("Last seen {time} ago.", { time: span(age) })), " "];
     return h("p", { class: "caution", role: "status" }, seen, why);
   }
-  if (!isMoving || ride.state === "firm" || ride.seen_at) return null;
-  // The driver's own estimate, which stands still until a position comes.
-  const estimate = ride.eta_ms ? [t("There in {time}", { time: span(ride.eta_ms) }), " · "] : null;
-  return h("p", { class: "soft", role: "status" }, estimate, t("The driver's phone has sent no position yet."));
+  const area = state.details?.car_area;
+  if (!area || ride.state === "firm") return null;
+  if (isRough()) return h("p", { class: "soft", role: "status" }, t("The circle shows roughly where it is."));
+  const time = span(now() - Date.parse(area.since));
+  return h("p", { class: "caution", role: "status" }, t("No exact position has come for {time}.", { time }));
 }
 
 /**
@@ -74,7 +79,11 @@ export function vehicleRow(ride) {
 }
 
 /**
- * The car, for the map.
+ * The car for the map, in a circle if its place is rough.
  * @param {RideJson} ride
  */
-export const carOnMap = ({ seen_at: car }) => (car ? [{ ...car, mine: true }] : []);
+export function carOnMap({ seen_at: car }) {
+  const area = state.details?.car_area;
+  if (!area) return { cars: car ? [{ ...car, mine: true }] : [], areas: [] };
+  return { cars: [{ ...area.centre, mine: true, isRough: true }], areas: [{ ...area.centre, metres: area.radius_m }] };
+}

@@ -1,12 +1,12 @@
 // Which car, and at what price.
 import { act } from "../actions.js";
 import { prepareAlerts } from "../actions/alerts.js";
-import { requestRide } from "../actions/rider.js";
+import { SEARCH_MS, requestRide } from "../actions/rider.js";
 import { route } from "../actions/route.js";
 import { hailed } from "../actions/sticker.js";
 import { hasFavourites } from "../coop/choices.js";
 import { hailNote, notFree } from "../coop/hail.js";
-import { money, readMoney } from "../money.js";
+import { money } from "../money.js";
 import { back, heading } from "../parts.js";
 import { span, t, way } from "../say.js";
 import { set, setTrip, state, trip } from "../store.js";
@@ -15,19 +15,16 @@ import { kinds, options } from "./options.js";
 import { carsAround, reason, roughWarning } from "./pieces.js";
 import { carsNear } from "./where.js";
 
-/** @import { ExplainJson, Money, QuoteJson } from "../schema.js" */
+/** @import { ExplainJson, Money, QuoteJson, QuotesJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 /** @import { Place } from "../store.js" */
 
 /** @typedef {{ key: string, name: string, car: QuoteJson }} CarChoice */
 
-/** How long the node searches for a car that is near, and for one that the rider waits for. */
-const [SEARCH_MS, LONG_SEARCH_MS] = [60_000, 600_000];
-
 /** @type {(from: Place, to: Place) => Screen} */
 export function carsScreen(from, to) {
   const course = route(from, to, { moving: false });
-  const first = trip.quotes?.items[0];
+  const first = trip.quotes?.items[0] ?? trip.quotes?.coop_fare;
   const size = first && t("{way} · about {time}", { way: way(first.dist_m), time: span(first.ride_time_ms) });
   return {
     bar: back(() => set({ to: null, error: "" })),
@@ -60,7 +57,7 @@ function offer() {
   if (!trip.quotes) return h("p", { class: "looking", role: "status" }, t("Looking for cars…"));
   const { items, explain } = trip.quotes;
   if (!items.length && !explain.passed_over && hailed()) return notFree(reason(explain));
-  if (!items.length) return explain.passed_over ? expensive(explain.passed_over, explain) : noCars(explain);
+  if (!items.length) return explain.passed_over ? expensive(explain.passed_over, explain) : noCars(trip.quotes);
   const all = choices(items);
   const chosen = all.find(({ key }) => key === trip.choice) ?? all[0];
   /** @param {CarChoice} one */
@@ -135,37 +132,45 @@ function expensive(fare, { excluded }) {
 }
 
 /**
- * The rider may wait for a car, up to a price of their own.
- * @param {ExplainJson} explain
+ * The rider may wait for a car. Any member of a co-op may come, so the limit is the most that its band allows.
+ * @param {QuotesJson} quotes
  */
-function noCars(explain) {
-  /** @param {SubmitEvent} event */
-  const wait = async event => {
-    event.preventDefault();
-    prepareAlerts();
-    const said = new FormData(/** @type {HTMLFormElement} */ (event.target));
-    const currency = String(said.get("currency")).toUpperCase();
-    await act(async () =>
-      requestRide({ amount: await readMoney(String(said.get("most")), currency), currency }, LONG_SEARCH_MS),
-    );
-  };
-  const currency = { name: "currency", pattern: "[A-Za-z]{3}", maxlength: "3", required: true };
-  Object.assign(currency, { value: state.coop?.currency ?? trip.currency, readonly: Boolean(state.coop) });
+function noCars({ explain, coop_fare: price }) {
   const none = trip.kind === "two-wheeler" ? t("No motorbike can take you now") : t("No car can take you now");
+  const time = span(SEARCH_MS);
+  const terms = price
+    ? t("The app looks for {time}. Never more than {price}, unless you agree.", { time, price: money(price.most) })
+    : t("The app looks for {time}, and takes no car that costs far more than usual.", { time });
   return [
     h("p", { role: "status" }, h("b", null, none), h("br"), reason(explain)),
+    price && coopPrice(price),
     h(
-      "form",
-      { class: "form", onsubmit: wait },
-      h("label", null, t("The most that you pay"), h("input", { name: "most", inputmode: "decimal", required: true })),
-      h("label", null, t("Currency"), h("input", currency)),
-      h("button", { class: "main", style: { "grid-column": "1 / -1" }, disabled: state.busy }, t("Wait for a car")),
+      "button",
+      { class: "main", disabled: state.busy, onclick: () => ask({ fare: price?.most ?? null }) },
+      t("Wait for a car"),
     ),
+    h("small", null, terms),
   ];
 }
 
-/** @param {{ fare: Money, driver?: string }} car */
+/** @param {{ usual: Money, most: Money }} price */
+const coopPrice = ({ usual, most }) =>
+  h(
+    "p",
+    { class: "row ends" },
+    h(
+      "span",
+      { class: "wide" },
+      h("b", { class: "below" }, t("The co-op's price")),
+      " ",
+      most.amount > usual.amount && h("small", null, t("A driver may ask up to {price}.", { price: money(most) })),
+    ),
+    " ",
+    h("span", { class: "price" }, money(usual)),
+  );
+
+/** @param {{ fare: Money | null, driver?: string }} car */
 function ask({ fare, driver }) {
   prepareAlerts();
-  return act(() => requestRide(fare, SEARCH_MS, driver));
+  return act(() => requestRide(fare, driver));
 }

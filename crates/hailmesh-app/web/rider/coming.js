@@ -12,11 +12,14 @@ import { countdown, hour, span, t, way } from "../say.js";
 import { set, setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
 import { terms } from "./cancel.js";
-import { carOnMap, positionNote, staleFor, vehicleRow } from "./car.js";
+import { carOnMap, isRough, positionNote, staleFor, vehicleRow } from "./car.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
-/** @import { RideJson } from "../schema.js" */
+/** @import { CarAreaJson, RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
+
+/** Of latitude. */
+const METRES_PER_DEGREE = 111_195;
 
 /**
  * @param {PricedRide} ride
@@ -27,11 +30,12 @@ export function comingScreen(ride) {
   const { seen_at: car, pickup } = ride;
   const name = labelsOf(ride).pickup;
   const where = name ? t("Pickup: {name}", { name }) : t("It comes to where you are");
-  const course = route(isHere ? null : car, pickup, { moving: true });
+  const { car_area: area, at_pickup: isAtPickup } = state.details ?? {};
+  const course = route(isHere || isAtPickup || area ? null : car, pickup, { moving: true });
   return {
-    things: { cars: carOnMap(ride), pins: pickup ? [pickup] : [], ...course },
-    scene: `coming ${car ? "car" : ""}`,
-    points: [car ?? [], pickup ?? []].flat(),
+    things: { ...carOnMap(ride), pins: pickup ? [pickup] : [], ...course },
+    scene: `coming ${area ? "area" : "car"}`,
+    points: [area ? extent(area) : (car ?? []), pickup ?? []].flat(),
     sheet: [
       h(
         "div",
@@ -69,6 +73,13 @@ export function comingScreen(ride) {
 }
 
 /**
+ * The north and the south of an area.
+ * @param {CarAreaJson} area
+ */
+const extent = ({ centre, radius_m: radius }) =>
+  [-radius, radius].map(away => ({ lat: centre.lat + away / METRES_PER_DEGREE, lon: centre.lon }));
+
+/**
  * The times at which a driver agreed, since the last search.
  * @param {RideJson} ride
  */
@@ -78,16 +89,20 @@ const agreements = ({ history }) =>
 const nearer = () => t("A nearer car comes instead, and the price is not higher. Look for this one.");
 
 /**
- * A time is promised only for a car that is seen to move.
+ * A time is promised only for a car that is seen to move, or is not expected to be seen yet.
  * @param {PricedRide} ride
  */
 function title(ride) {
   const bike = isBike(ride);
   if (ride.state === "firm") return t("Confirming with the driver");
   if (ride.state === "arrived") return bike ? t("Your motorbike is here") : t("Your car is here");
-  if (!ride.eta_ms || !ride.seen_at) return bike ? t("Your motorbike is on its way") : t("Your car is on its way");
+  if (state.details?.at_pickup) return bike ? t("Your motorbike is at the pickup") : t("Your car is at the pickup");
+  if (!ride.eta_ms) return bike ? t("Your motorbike is on its way") : t("Your car is on its way");
   const time = span(ride.eta_ms);
-  if (staleFor(ride)) return t("Your driver was {time} away", { time });
+  if (isRough()) {
+    return bike ? t("Your motorbike is about {time} away", { time }) : t("Your car is about {time} away", { time });
+  }
+  if (staleFor(ride) || !ride.seen_at) return t("Your driver was {time} away", { time });
   return bike ? t("Your motorbike is {time} away", { time }) : t("Your car is {time} away", { time });
 }
 

@@ -2,6 +2,7 @@
 import { goTo } from "../actions/places.js";
 import { closeRide, endTrip } from "../actions/rider.js";
 import { afterRide } from "../coop/choices.js";
+import { callCoop } from "../coop/pieces.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { claimPanel } from "../ride/claim.js";
@@ -46,6 +47,7 @@ export function endedScreen(ride) {
       claimPanel(ride, payment, details) ?? h("p", null, why || due(ride)),
       h("div", { class: "stack" }, isOpenMatter && payPanel(ride), isOpenMatter && contactRow(ride), driver),
       mayAskAgain && h("button", { class: "main", onclick: again }, t("Look again")),
+      ride.no_match && !isStopped(ride) && callCoop(),
       h("button", { onclick: endTrip }, t("Done")),
       isOpenMatter &&
         h(

@@ -30,7 +30,8 @@ export function finishedScreen(ride) {
   const shown = payment?.paid?.amount ?? payment?.due ?? ride.cost ?? ride.fare;
   const others = me.favourites.filter(one => one !== driver);
   /** @param {boolean} isOn */
-  const like = isOn => act(() => saveMe({ favourites: (isOn ? [driver, ...others] : others).slice(0, LIMITS.MeJson.favourites) }));
+  const like = isOn =>
+    act(() => saveMe({ favourites: (isOn ? [driver, ...others] : others).slice(0, LIMITS.MeJson.favourites) }));
   // A ride is rated once, so that the stars go out when the user has chosen.
   const done = () =>
     act(async () => {

@@ -28,7 +28,7 @@ export function ridingScreen(ride) {
   const isRefused = Boolean(ride.total && ride.doubt);
   const isLeft = ride.silent && now() - Date.parse(ride.history.at(-1)?.at ?? "") > ABANDONED_RIDE_AGE_MS;
   return {
-    things: { cars: carOnMap(ride), pins: drop ? [{ ...drop, square: true }] : [], ...course },
+    things: { ...carOnMap(ride), pins: drop ? [{ ...drop, square: true }] : [], ...course },
     scene: "riding",
     points: [pickup ?? [], drop ?? []].flat(),
     sheet: [

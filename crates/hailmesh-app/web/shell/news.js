@@ -1,7 +1,7 @@
 // The warnings, the notices and the error, above every screen.
 import { isCutOff } from "../actions/connection.js";
 import { driverOf } from "../actions/drivers.js";
-import { followsCancellation, shownNotices } from "../actions/notices.js";
+import { lossBefore, shownNotices } from "../actions/notices.js";
 import { explained } from "../from-node.js";
 import { isOpen, isUnderWay } from "../ride-states.js";
 import { t } from "../say.js";
@@ -35,9 +35,7 @@ function warnings() {
     found.push([t("Your driver is no longer a member."), advice]);
   }
   // The home screen says it itself, but another request may take its place at once.
-  if (ride && isOpen(ride) && followsCancellation(ride)) {
-    found.push([t("The rider has cancelled."), t("This is another ride.")]);
-  }
+  if (ride && isOpen(ride) && lossBefore(ride)) found.push([lossBefore(ride), t("This is another ride.")]);
   return found;
 }
 

@@ -1,0 +1,81 @@
+// The requests on which a driver decides: which one is shown, its ring, and the answer.
+import { act } from "../actions.js";
+import { now } from "../backend.js";
+import { askNode, isRefusal } from "../client.js";
+import { t } from "../say.js";
+import { assign, isDriver, redraw, state, subscribe } from "../store.js";
+import { endAlert, ring } from "./alerts.js";
+import { noteLateYes } from "./notices.js";
+
+/** @import { RideJson, RideSummary } from "../schema.js" */
+
+const RING_INTERVAL_MS = 2_000;
+/** A driver who had decided on a request may tap so long after it has gone. */
+const LATE_TAP_MS = 1_500;
+
+/** @param {RideJson | null} ride */
+export const isRequest = ride => ride?.state === "requested" && Boolean(ride.wanted);
+
+/**
+ * The request on the screen stays until it is answered or gone. Then comes the one with the nearest pickup.
+ * @param {RideSummary[]} waiting
+ * @returns {Promise<string | undefined>} its id
+ */
+export async function nextRequestId(waiting) {
+  const shown = waiting.find(one => one.ride_id === state.ride?.ride_id);
+  if (shown || waiting.length < 2) return (shown ?? waiting.at(0))?.ride_id;
+  const rides = await Promise.all(waiting.map(one => askNode("GET /v1/rides/{id}", { id: one.ride_id })));
+  const away = (/** @type {RideJson} */ ride) => ride.wanted?.pickup_ms ?? Infinity;
+  return rides.reduce((a, b) => (away(b) <= away(a) ? b : a)).ride_id;
+}
+
+/** @type {number | null} */
+let lateTapTimer = null;
+
+/** Whether a tap now may be meant for a request that has gone. What lies in the place of its buttons is off. */
+export const mayBeLateTap = () => lateTapTimer !== null;
+
+/** A request has left the screen without an answer. */
+export function noteRequestGone() {
+  clearTimeout(lateTapTimer ?? undefined);
+  lateTapTimer = setTimeout(() => {
+    lateTapTimer = null;
+    redraw();
+  }, LATE_TAP_MS);
+}
+
+/**
+ * @param {RideJson} request the one that the driver sees, which the store may have replaced already
+ * @param {"accept" | "decline"} answer
+ */
+export const answerRequest = ({ ride_id: id }, answer) =>
+  act(async () => {
+    try {
+      const ride = await askNode(`POST /v1/rides/{id}/${answer}`, { id });
+      // An event may have brought a later state of it already, or the next request.
+      if (state.ride?.ride_id === id && state.ride.history.length <= ride.history.length) assign({ ride });
+    } catch (error) {
+      if (!isRefusal(error, "wrong_state")) throw error;
+      if (answer === "accept") noteLateYes(id);
+    }
+  });
+
+function isWaiting() {
+  const { ride, busy, gone } = state;
+  return isDriver() && isRequest(ride) && !busy && !gone && Date.parse(ride?.wanted?.until ?? "") > now();
+}
+
+/** @type {number | null} */
+let ringTimer = null;
+
+/** A request rings until it is answered or gone. Its first ring is the alert that announces it. */
+function followRequest() {
+  if (isWaiting()) {
+    ringTimer ??= setInterval(() => (isWaiting() ? ring() : followRequest()), RING_INTERVAL_MS);
+  } else if (ringTimer !== null) {
+    clearInterval(ringTimer);
+    ringTimer = null;
+    endAlert(t("Someone wants a ride"));
+  }
+}
+subscribe(followRequest);

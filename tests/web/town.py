@@ -50,9 +50,9 @@ class Program(Node):
     def start(self):
         self.process = subprocess.Popen(self.through + self.args, env=self.env, stderr=subprocess.PIPE, text=True)
         self.lines, self.said = queue.Queue(), []
-        threading.Thread(
-            target=lambda: [*map(self.lines.put, self.process.stderr), self.lines.put("")], daemon=True
-        ).start()
+        # The reader of an earlier process may end after this start, and must not write into this queue.
+        lines, stderr = self.lines, self.process.stderr
+        threading.Thread(target=lambda: [*map(lines.put, stderr), lines.put("")], daemon=True).start()
         self.wait("Ready.")
 
     def wait(self, text):

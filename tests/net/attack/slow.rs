@@ -12,7 +12,8 @@ use libp2p::StreamProtocol;
 use libp2p::gossipsub::IdentTopic;
 use libp2p::multiaddr::Protocol;
 use libp2p::request_response::{self, Codec};
-use libp2p::swarm::Swarm;
+use libp2p::swarm::dial_opts::DialOpts;
+use libp2p::swarm::{Swarm, SwarmEvent};
 use rand::RngExt as _;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
@@ -102,7 +103,7 @@ async fn stall(addr: Multiaddr, peer: PeerId) -> Slow {
 const DISCONNECTED_WITHIN: Duration = Duration::from_secs(90);
 
 /// A TCP proxy between a peer and a node; once told to, it throttles the node's bytes.
-async fn slow_line(node: Multiaddr, mut slowly: watch::Receiver<bool>) -> Multiaddr {
+async fn slow_line(node: Multiaddr, slowly: watch::Receiver<bool>) -> Multiaddr {
     let port = node.iter().find_map(|part| match part {
         Protocol::Tcp(port) => Some(port),
         _ => None,
@@ -110,8 +111,7 @@ async fn slow_line(node: Multiaddr, mut slowly: watch::Receiver<bool>) -> Multia
     let node = ("127.0.0.1", port.expect("it listens on TCP"));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
-    tokio::spawn(async move {
-        let (peer, _) = listener.accept().await.unwrap();
+    let pass_on = move |peer: TcpStream, mut slowly: watch::Receiver<bool>| async move {
         let (mut from_peer, mut to_peer) = peer.into_split();
         let (mut from_node, mut to_node) = TcpStream::connect(node).await.unwrap().into_split();
         let up = async {
@@ -138,6 +138,12 @@ async fn slow_line(node: Multiaddr, mut slowly: watch::Receiver<bool>) -> Multia
             }
         };
         tokio::join!(up, down);
+    };
+    // A node of another test may dial this port, which its dead peer had.
+    tokio::spawn(async move {
+        while let Ok((peer, _)) = listener.accept().await {
+            tokio::spawn(pass_on(peer, slowly.clone()));
+        }
     });
     format!("/ip4/127.0.0.1/tcp/{port}").parse().unwrap()
 }
@@ -194,7 +200,14 @@ pub(super) async fn a_peer_that_reads_a_few_bytes_a_second_is_closed_and_delays_
     let topic = IdentTopic::new(Topic::evidence(&network).to_string());
     swarm.behaviour_mut().gossip().subscribe(&topic).unwrap();
     let (slow_down, slowly) = watch::channel(false);
-    swarm.dial(slow_line(status.listen[0].clone(), slowly).await).unwrap();
+    let line = slow_line(status.listen[0].clone(), slowly).await;
+    swarm.dial(DialOpts::unknown_peer_id().address(line).allocate_new_port().build()).unwrap();
+    let connected = raw::until(&mut swarm, |event| match event {
+        SwarmEvent::ConnectionEstablished { .. } => Some(Ok(())),
+        SwarmEvent::OutgoingConnectionError { error, .. } => Some(Err(error)),
+        _ => None,
+    });
+    connected.await.unwrap();
     let task = tokio::spawn(async move {
         loop {
             swarm.select_next_some().await;

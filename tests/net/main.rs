@@ -11,6 +11,7 @@ mod book;
 mod city;
 mod clocks;
 mod crowd;
+mod deciding;
 mod disk;
 mod endings;
 mod hostile;

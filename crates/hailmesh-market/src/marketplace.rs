@@ -593,7 +593,8 @@ impl Marketplace {
                 AnyVerified::Confirm(confirm) => driver.on_confirm(shared, to, &confirm),
                 AnyVerified::Release(release) => driver.on_release(shared, to, &release),
                 AnyVerified::Cosign(cosign) => driver.on_cosign(shared, to, &cosign),
-                AnyVerified::Reject(_) => driver.on_reject(shared, to),
+                AnyVerified::Reject(_) if to.is_answer() => driver.on_reject(shared, to),
+                AnyVerified::Reject(reject) => driver.on_request_withdrawn(shared, to, &reject),
                 _ => to.refuse(RejectReason::Unknown),
             },
             (Side::Rider(rider), statement) => match statement {

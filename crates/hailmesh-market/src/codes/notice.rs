@@ -43,6 +43,9 @@ messages! {
         ),
 
         // ---- for a rider ----
+        AllDeclined = "all_declined" =>
+            "no driver near you has taken the ride; your node asks any car that becomes free, until you cancel or \
+             your patience ends",
         CarsSilent { count: u32 } = "cars_silent" =>
             format!("{count} cars near you do not answer and may not exist; keep waiting while your node asks others"),
         FareHigh { sum: Money } = "fare_high" => format!(

@@ -8,6 +8,8 @@ messages! {
     pub enum Reason {
         // ---- for a driver ----
         RequestExpired = "request_expired" => "no answer in time",
+        RequestWithdrawn = "request_withdrawn" => "the rider has another car, or has stopped asking",
+        NoLongerFree = "no_longer_free" => "you have taken another ride, or have gone offline",
         OfferChanged = "offer_changed" => "the request no longer fits the offer",
         Countered = "countered" => "another fare was proposed",
         LostToNearerCar = "lost_to_nearer_car" =>

@@ -58,6 +58,9 @@ impl Driver {
             }
         }
         self.carry_out(shared, to, key, &step.sends);
+        if self.is_firm() {
+            self.refuse_pending(shared);
+        }
     }
 
     /// P6.6, W2: CONFIRM is in, ACK goes out.

@@ -122,6 +122,15 @@ impl Driver {
         waiting
     }
 
+    /// This attempt of the rider gets no further INVITE for the open slot.
+    pub(super) fn note_invited(&mut self, rider: PublicKey, attempt: u16, until: Timestamp) {
+        // A car that stands for an hour goes on inviting; the first riders are long gone.
+        if self.requests.invites.len() >= INVITED_MAX {
+            self.requests.invites.remove(0);
+        }
+        self.requests.invites.push(OpenInvite { rider, attempt, slot: self.lane.slot, until });
+    }
+
     fn was_invited(&self, rider: &PublicKey, attempt: u16) -> bool {
         let slot = self.lane.slot;
         self.requests
@@ -169,12 +178,7 @@ impl Driver {
             ext: Extensions::NONE,
         };
         let invite = shared.sign(&self.shift.signer, body);
-        // A car that stands for an hour goes on inviting; the first riders are long gone.
-        if self.requests.invites.len() >= INVITED_MAX {
-            self.requests.invites.remove(0);
-        }
-        let until = shared.now + INVITE_TTL;
-        self.requests.invites.push(OpenInvite { rider: *rider, attempt: terms.attempt, slot, until });
+        self.note_invited(*rider, terms.attempt, shared.now + INVITE_TTL);
         let frame = Frame::statement(invite.bytes()).with(Attachment::DriverOffer(own.bytes().to_vec()));
         // Anybody can publish a rider offer, so it names no address. The node is connected, or has met the
         // rider's before, or both are at one relay. Otherwise the rider asks, as it does without an INVITE.

@@ -86,6 +86,8 @@ pub(crate) struct Driver {
 #[derive(Default)]
 struct Requests {
     pending: BTreeMap<RideId, Pending>,
+    /// Since when one or more have waited for the user.
+    pending_since: Option<Timestamp>,
     collected: Vec<Collected>,
     counters: BTreeMap<StatementId, Verified<Counter>>,
     invites: Vec<OpenInvite>,
@@ -195,6 +197,11 @@ impl Driver {
     pub(crate) fn wanted(&self, ride: RideId) -> Option<(PublicKey, Wanted)> {
         let pending = self.requests.pending.get(&ride)?;
         Some((*pending.request.signer(), pending.wanted))
+    }
+
+    /// The REQUEST of a ride that waits for the user.
+    pub(crate) fn pending_request(&self, ride: RideId) -> Option<&Request> {
+        self.requests.pending.get(&ride).map(|pending| pending.request.body())
     }
 
     pub(crate) fn signing_key(&self) -> [u8; 32] {

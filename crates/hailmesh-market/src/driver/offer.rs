@@ -105,6 +105,7 @@ impl Driver {
             self.offline_since = Some(shared.now);
         }
         self.withdraw(shared);
+        self.refuse_pending(shared);
         shared.timers.clear(Timer::Invite);
     }
 

@@ -2,7 +2,9 @@
 //! for competing REQUESTs (P5.9, P5.10, P6.22).
 
 use hailmesh_types::{Amount, Duration, PublicKey, Role, StatementId, Timestamp};
-use hailmesh_wire::{Counter, Extensions, Frame, FrameContent, RejectReason, Request, RideState, Verified};
+use hailmesh_wire::{
+    Counter, Extensions, Frame, FrameContent, Reject, RejectReason, Request, RideState, Verified,
+};
 
 use super::request::Plan;
 use super::{Collected, Driver, Pending, Requests};
@@ -23,18 +25,15 @@ const DECLINED_MAX: usize = 64;
 const COUNTER_TTL: Duration = Duration::from_secs(20);
 /// How long a driver collects REQUESTs when several riders may want it (P6.22).
 const COLLECT_WINDOW: Duration = Duration::from_millis(150);
+/// The same for a driver who decides: phones hear of a free car at times that are further apart.
+const MANUAL_COLLECT_WINDOW: Duration = Duration::from_millis(700);
+/// When a rider that has found no room among the pending REQUESTs may ask again.
+const QUEUE_RETRY_DELAY: Duration = Duration::from_secs(10);
 
 impl Requests {
     /// COUNTERs to this rider that still stand.
     pub(super) fn counters_to(&self, rider: &PublicKey) -> usize {
         self.counters.values().filter(|counter| counter.body().to == *rider).count()
-    }
-
-    fn take_pending(&mut self, shared: &mut Shared, ride: RideId) -> Result<Pending, Refusal> {
-        let pending = self.pending.remove(&ride);
-        let pending = pending.ok_or_else(|| shared.wrong_state(ride, &[RideState::Requested]))?;
-        shared.timers.clear(Timer::Pending(ride));
-        Ok(pending)
     }
 
     /// The user does not drive this ride, whatever its rider's node asks.
@@ -48,12 +47,60 @@ impl Requests {
         let shown = self.pending.iter().find(|(_, pending)| pending.request.id() == *request);
         let Some(ride) = shown.map(|(ride, _)| *ride) else { return shared.new_ride(Role::Driver) };
         self.pending.remove(&ride);
+        self.pending_since.take_if(|_| self.pending.is_empty());
         shared.timers.clear(Timer::Pending(ride));
         ride
     }
 }
 
 impl Driver {
+    /// A REQUEST leaves the user's screen without an ACCEPT.
+    fn take_pending(&mut self, shared: &mut Shared, ride: RideId) -> Result<Pending, Refusal> {
+        let pending = self.requests.pending.remove(&ride);
+        let pending = pending.ok_or_else(|| shared.wrong_state(ride, &[RideState::Requested]))?;
+        shared.timers.clear(Timer::Pending(ride));
+        if let Some(since) = self.requests.pending_since.take_if(|_| self.requests.pending.is_empty()) {
+            // Riders have wanted the car meanwhile, so this time does not count against them (P20.5).
+            self.skip_booking(shared, Duration::between(since, shared.now));
+            shared.timers.set_by(Timer::Invite, shared.now);
+        }
+        Ok(pending)
+    }
+
+    /// P5.15: the rider takes its REQUEST back.
+    pub(crate) fn on_request_withdrawn(
+        &mut self,
+        shared: &mut Shared,
+        from: &mut Responder,
+        reject: &Verified<Reject>,
+    ) {
+        from.nothing();
+        let is_it = |request: &Verified<Request>| {
+            request.id() == reject.body().about && request.signer() == reject.signer()
+        };
+        let ride = self.requests.pending.iter().find(|(_, one)| is_it(&one.request)).map(|(ride, _)| *ride);
+        if let Some(ride) = ride
+            && self.take_pending(shared, ride).is_ok()
+        {
+            shared.set_ride(ride, RideState::Expired, Some(Reason::RequestWithdrawn));
+        }
+    }
+
+    /// P5.9: the driver has a ride or is offline, so the riders who wait for its user can ask others.
+    pub(super) fn refuse_pending(&mut self, shared: &mut Shared) {
+        self.requests.pending_since = None;
+        for (ride, Pending { request, peer, .. }) in std::mem::take(&mut self.requests.pending) {
+            shared.timers.clear(Timer::Pending(ride));
+            self.refuse(
+                shared,
+                &mut Responder::toward(peer, *request.signer()),
+                request.id(),
+                RejectReason::Busy,
+            );
+            shared.set_ride(ride, RideState::Expired, Some(Reason::NoLongerFree));
+        }
+    }
+
     /// P5.10: proposes another fare.
     pub(super) fn counter(
         &mut self,
@@ -120,17 +167,23 @@ impl Driver {
         let shown =
             self.requests.pending.iter().find(|(_, pending)| is_repeated(pending)).map(|(ride, _)| *ride);
         if shown.is_none() && self.requests.pending.len() >= shared.config.limits.pending_asks {
-            return self.turn_down(shared, to, &request, RejectReason::Busy);
+            let (rider, about, slot) = (*request.signer(), request.id(), Some(self.lane.slot));
+            let refusal =
+                Rejection { to: rider, about, reason: RejectReason::Busy, slot, retry: QUEUE_RETRY_DELAY };
+            return shared.reject(to, &self.shift.signer, &refusal);
         }
+        let is_queued = shown.is_none() && !self.requests.pending.is_empty();
         let Some(peer) = to.peer else { return };
         let ride = shown.unwrap_or_else(|| shared.new_ride(Role::Driver));
         if let Some(entry) = shared.rides.get_mut(&ride) {
             entry.request = Some(request.id());
         }
         self.requests.pending.insert(ride, Pending { request, peer, wanted });
+        self.requests.pending_since.get_or_insert(shared.now);
         shared.timers.set(Timer::Pending(ride), until);
         shared.notify(Event::Asked { ride, wanted });
-        to.answer(Frame::new(FrameContent::Wait { ms: ttl.as_millis() }));
+        // A time below the `ttl` tells the rider that its REQUEST is not on the screen yet.
+        to.answer(Frame::new(FrameContent::Wait { ms: ttl.as_millis() - u32::from(is_queued) }));
     }
 
     /// What the user sees of a REQUEST.
@@ -159,7 +212,9 @@ impl Driver {
     }
 
     pub(super) fn on_pending_overdue(&mut self, shared: &mut Shared, ride: RideId) {
-        if self.requests.pending.remove(&ride).is_some() {
+        if let Ok(Pending { request, .. }) = self.take_pending(shared, ride) {
+            // An INVITE would make the phone ring again at once.
+            self.note_invited(*request.signer(), request.body().attempt, shared.now);
             shared.set_ride(ride, RideState::Expired, Some(Reason::RequestExpired));
         }
     }
@@ -185,14 +240,15 @@ impl Driver {
             self.bind(shared, &mut to, &request, plan);
             return Ok(Answer::Ride(ride));
         }
-        self.requests.take_pending(shared, ride)?;
+        self.take_pending(shared, ride)?;
+        self.turn_down(shared, &mut to, &request, RejectReason::Busy);
         shared.set_ride(ride, RideState::Expired, Some(Reason::OfferChanged));
         Err(shared.wrong_state(ride, &[RideState::Requested]))
     }
 
     /// The user does not agree.
     pub(super) fn decline_request(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
-        let Pending { request, peer, .. } = self.requests.take_pending(shared, ride)?;
+        let Pending { request, peer, .. } = self.take_pending(shared, ride)?;
         self.requests.decline_for_good(*request.signer());
         let mut to = Responder::toward(peer, *request.signer());
         self.turn_down(shared, &mut to, &request, RejectReason::Policy);
@@ -217,7 +273,7 @@ impl Driver {
         if pending.is_some_and(|pending| !shared.coop.allows_fare(pending.request.body(), fare)) {
             return Err(Refusal::FareBelowBand);
         }
-        let Pending { request, peer, .. } = self.requests.take_pending(shared, ride)?;
+        let Pending { request, peer, .. } = self.take_pending(shared, ride)?;
         let mut to = Responder::toward(peer, *request.signer());
         self.counter(shared, &mut to, &request, fare);
         shared.set_ride(ride, RideState::Declined, Some(Reason::Countered));
@@ -231,10 +287,11 @@ impl Driver {
             return to.refuse(RejectReason::Busy);
         }
         self.requests.collected.push(Collected { exchange: to.defer(), peer, request });
-        shared.timers.set_by(Timer::Collect, shared.now + COLLECT_WINDOW);
+        let window = if self.decides() { MANUAL_COLLECT_WINDOW } else { COLLECT_WINDOW };
+        shared.timers.set_by(Timer::Collect, shared.now + window);
     }
 
-    /// Answers the REQUEST that is worth most first; the table refuses the others.
+    /// Answers or shows the REQUEST that is worth most first.
     pub(super) fn on_collected(&mut self, shared: &mut Shared) {
         let collected = std::mem::take(&mut self.requests.collected);
         // Equal worth: by the number of the request, which no rider chooses freely.
@@ -252,7 +309,7 @@ impl Driver {
             to.signer = Some(rider);
             let busy = Err(Guard::Refuse(RejectReason::Busy));
             match if self.is_free() { self.plan(shared, &request) } else { busy } {
-                Ok(plan) => self.bind(shared, &mut to, &request, plan),
+                Ok(plan) => self.agree_or_ask(shared, &mut to, request, plan),
                 Err(guard) => {
                     let event = DriverEvent::Request { request: id, rider, guard, accept: id };
                     self.apply(shared, &mut to, self.shift.key, event);

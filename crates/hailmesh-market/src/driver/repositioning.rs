@@ -25,6 +25,8 @@ const RIDER_WAIT_MAX: Duration = Duration::from_secs(180);
 const COUNTED_MAX: usize = 512;
 /// A place draws a car for every so many riders there, rounded up: cars that drop off serve the others.
 const RIDERS_PER_CAR: u32 = 2;
+/// The same where drivers decide: few of them follow.
+const MANUAL_RIDERS_PER_CAR: u32 = 1;
 /// Riders at so many places are no shortage. Each further place lets every place draw one car more.
 const SHORTAGE_THRESHOLD: u32 = 3;
 
@@ -60,8 +62,8 @@ impl Driver {
             *waiting.entry(rider.booked.offer.body().cell).or_default() += 1;
         }
         let most = u32::try_from(waiting.len()).unwrap_or(u32::MAX).saturating_sub(SHORTAGE_THRESHOLD);
-        let wanted =
-            waiting.iter().map(|(place, riders)| (*place, riders.div_ceil(RIDERS_PER_CAR).min(most)));
+        let per_car = if self.decides() { MANUAL_RIDERS_PER_CAR } else { RIDERS_PER_CAR };
+        let wanted = waiting.iter().map(|(place, riders)| (*place, riders.div_ceil(per_car).min(most)));
         let cell = self.place_of(shared, here, wanted.filter(|(_, cars)| *cars > 0).collect(), now)?;
         let drive = shared.drive(here, cell);
         let goes = drive > SERVED_DRIVE_MAX && is_near(shared, here, cell);

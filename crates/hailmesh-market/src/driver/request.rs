@@ -15,7 +15,7 @@ use crate::exchange::Responder;
 use crate::exchange::frames::Rejection;
 use crate::handshake::{DriverEvent, DriverWrite, Guard};
 use crate::journal::{Bound, Record, SecretPurpose};
-use crate::matching::{StraightLine, TravelTime, least_ride_time, may_offer};
+use crate::matching::{StraightLine, TravelTime, least_ride_time, may_offer, pickup_limit};
 use crate::ride::Agreement;
 use crate::ride::agreement::opening_bytes;
 use crate::shared::Shared;
@@ -117,15 +117,31 @@ impl Driver {
         if !is_allowed {
             return self.apply(shared, to, key, refused(Guard::Refuse(RejectReason::Rate)));
         }
-        // If the fare is from a COUNTER of the user, the user has already agreed.
-        let decides = self.profile.as_ref().is_some_and(|profile| profile.accept_mode == AcceptMode::Ask);
-        if decides && plan.counter.is_none() {
-            return self.ask_user(shared, to, request, &plan);
-        }
-        if self.has_choice(shared) {
+        if self.requests.pending.is_empty() && self.has_choice(shared) {
             return self.collect(shared, to, request);
         }
-        self.bind(shared, to, &request, plan);
+        self.agree_or_ask(shared, to, request, plan);
+    }
+
+    /// Whether the user decides on each REQUEST (P5.9).
+    pub(super) fn decides(&self) -> bool {
+        self.profile.as_ref().is_some_and(|profile| profile.accept_mode == AcceptMode::Ask)
+    }
+
+    /// Answers a REQUEST that has passed the checks.
+    pub(super) fn agree_or_ask(
+        &mut self,
+        shared: &mut Shared,
+        to: &mut Responder,
+        request: Verified<Request>,
+        plan: Plan,
+    ) {
+        // If the fare is from a COUNTER of the user, the user has already agreed.
+        if self.decides() && plan.counter.is_none() {
+            self.ask_user(shared, to, request, &plan);
+        } else {
+            self.bind(shared, to, &request, plan);
+        }
     }
 
     /// Whether several riders may want this car: it has invited them, or more riders wait than drivers
@@ -136,6 +152,10 @@ impl Driver {
         }
         if self.requests.invites.iter().filter(|invite| invite.until > shared.now).count() > 1 {
             return true;
+        }
+        // A person takes the first request that the phone shows, and a moment more counts for little.
+        if self.decides() {
+            return shared.book.live_count(Role::Rider, shared.now) > 1;
         }
         // The node listens to one topic of drivers, and to more of riders.
         let drivers = shared.book.live_count(Role::Driver, shared.now) + 1;
@@ -169,6 +189,10 @@ impl Driver {
         self.abuse.note_level(now, standing.level);
         let hold = self.abuse.hold_for(shared, standing.level, standing.identity)?;
         if self.cell().is_some_and(|here| !is_near(shared, here, body.pickup_cell)) {
+            return refuse(RejectReason::TooFar);
+        }
+        let drive = |here| shared.drive(here, body.pickup_cell);
+        if pickup_limit(body).zip(self.cell()).is_some_and(|(limit, here)| drive(here) > limit) {
             return refuse(RejectReason::TooFar);
         }
         // P8.9: a signature outside the certificate's time proves nothing later.
@@ -225,8 +249,7 @@ impl Driver {
         let ask = named.round(ask.total);
         // The driver sees what a rider offers below the tariff: P9.2 binds to that.
         let profile = self.profile.as_ref();
-        let decides = profile.is_some_and(|profile| profile.accept_mode == AcceptMode::Ask);
-        let is_offer = decides && may_offer(body.max_fare, ask);
+        let is_offer = self.decides() && may_offer(body.max_fare, ask);
         if counter.is_none() && ask > body.max_fare && !is_offer {
             let discount = u64::from(profile.map_or(0, |profile| profile.discount.min(1_000)));
             let least = ask.minor() - ask.minor() * discount / 1_000;

@@ -85,7 +85,13 @@ impl Driver {
         }
     }
 
-    fn refuse(&self, shared: &mut Shared, to: &mut Responder, about: StatementId, reason: RejectReason) {
+    pub(super) fn refuse(
+        &self,
+        shared: &mut Shared,
+        to: &mut Responder,
+        about: StatementId,
+        reason: RejectReason,
+    ) {
         let Some(rider) = to.signer else { return };
         // A rider that asks now has missed the withdrawal. An offer from before a ride or from an
         // ended shift is over for good; a hold may end soon.

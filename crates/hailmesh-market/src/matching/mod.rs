@@ -9,6 +9,7 @@
 mod candidates;
 mod estimate;
 mod pace;
+mod pickup_limit;
 mod price;
 mod reach;
 mod travel;
@@ -19,6 +20,7 @@ pub use candidates::{
     Candidate, DriverWant, Exclusion, Explain, Query, RiderWant, SearchReport, search_drivers, search_riders,
 };
 pub(crate) use pace::Pace;
+pub(crate) use pickup_limit::{pickup_limit, with_pickup_limit};
 pub(crate) use price::{
     COMPARED_CARS_MIN, GoingRate, inflated, is_high, ride_length, usual_ms, with_headroom,
 };

@@ -5,13 +5,13 @@ use hailmesh_types::{Duration, Timestamp};
 
 const HOURS_PER_DAY: usize = 24;
 /// The least and the greatest correction.
-const FACTOR_RANGE: (f64, f64) = (0.5, 2.0);
+const FACTOR_RANGE: (f64, f64) = (1.0 / 3.0, 2.0);
 /// A ride that differs from its estimate by more than this factor was no plain drive.
-const OUTLIER_FACTOR: f64 = 3.0;
+const OUTLIER_FACTOR: f64 = 4.0;
 /// Shorter rides are mostly boarding.
 const RIDE_TIME_MIN: Duration = Duration::from_secs(120);
 /// The map counts as much as so many seconds of riding.
-const PRIOR_S: f64 = 900.0;
+const PRIOR_S: f64 = 300.0;
 /// How much a ride counts for the hours beside its own, and for all others.
 const ADJACENT_HOUR_WEIGHT: f64 = 0.5;
 const OTHER_HOUR_WEIGHT: f64 = 0.1;

@@ -121,15 +121,19 @@ impl Rider {
             behind.and_then(|asked| asked.counter.as_ref()),
         );
         shared.accuse(found);
-        self.take_accept(shared, to, asked.as_ref(), accept);
-        if asked.is_some() {
-            self.continue_search(shared);
+        let Some(asked) = asked else { return self.take_accept(shared, to, None, accept) };
+        let search = self.search.as_ref().filter(|_| self.is_shopping());
+        if search.is_some_and(|search| search.check_accept(shared, &asked, accept).is_ok()) {
+            self.weigh_accept(shared, to, asked, accept);
+        } else {
+            self.take_accept(shared, to, Some(&asked), accept);
         }
+        self.continue_search(shared);
     }
 
     /// P7.20: a person need not decide again because a REQUEST was long on its way, while the search that sent it
     /// goes on.
-    fn still_wants(&self, late: &Asked, key: &PublicKey) -> bool {
+    pub(super) fn still_wants(&self, late: &Asked, key: &PublicKey) -> bool {
         let request = late.request.body();
         let is_same = |search: &Search| search.key == *key && search.attempt == request.attempt;
         late.human
@@ -140,7 +144,7 @@ impl Rider {
     }
 
     /// Takes an ACCEPT if it is valid and no other is taken yet; otherwise declines it.
-    fn take_accept(
+    pub(super) fn take_accept(
         &mut self,
         shared: &mut Shared,
         to: &mut Responder,
@@ -168,6 +172,9 @@ impl Rider {
             search.note_misfit(shared.now, driver, why);
         }
         self.carry_out(shared, to, slot, &step.sends);
+        if !step.writes.is_empty() {
+            self.dismiss_deciding(shared);
+        }
     }
 
     fn draft_confirm(

@@ -7,13 +7,13 @@ use hailmesh_wire::{
 };
 
 use super::Rider;
-use super::choice::estimate_trip;
+use super::choice::{estimate_trip, longest_drive};
 use super::search::{REFUSAL_BACKOFF, Search};
 use crate::book::BookedDriver;
 use crate::codes::Notice;
 use crate::exchange::frames::retry_of;
 use crate::exchange::{About, Responder};
-use crate::matching::with_headroom;
+use crate::matching::{with_headroom, with_pickup_limit};
 use crate::ride::RateRefusal;
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -22,6 +22,8 @@ use crate::timers::Timer;
 const BUSY_BACKOFF: Duration = Duration::from_secs(3);
 /// A node answers at once. Without an answer after so long, it may not exist.
 const SILENCE_THRESHOLD: Duration = Duration::from_millis(800);
+/// The same for a driver who decides: each further REQUEST makes a phone ring, and phones connect slowly.
+const MANUAL_SILENCE_THRESHOLD: Duration = Duration::from_secs(2);
 /// Longest pause that a driver can ask for: the life of an offer.
 const AWAY_MAX: Duration = Duration::from_secs(120);
 /// REQUESTs that the rider remembers after their search.
@@ -35,7 +37,11 @@ pub(crate) struct Asked {
     pub(super) counter: Option<Verified<Counter>>,
     pub(super) human: bool,
     /// The driver's node has said that its user decides.
-    waits: bool,
+    pub(super) waits: bool,
+    /// The REQUEST waits behind another one (P5.9).
+    pub(super) is_queued: bool,
+    /// See [`Ranked::preference`](super::choice::Ranked::preference).
+    pub(super) preference: u64,
 }
 
 impl Asked {
@@ -45,7 +51,8 @@ impl Asked {
 
     /// When the driver begins to count as silent; never, if its node has said anything.
     pub(super) fn silent_at(&self) -> Option<Timestamp> {
-        (!self.waits).then(|| self.request.body().issued + SILENCE_THRESHOLD)
+        let threshold = if self.human { MANUAL_SILENCE_THRESHOLD } else { SILENCE_THRESHOLD };
+        (!self.waits).then(|| self.request.body().issued + threshold)
     }
 
     pub(super) fn is_silent(&self, now: Timestamp) -> bool {
@@ -105,7 +112,7 @@ impl Rider {
     pub(super) fn ask(
         &mut self,
         shared: &mut Shared,
-        driver: BookedDriver,
+        (driver, preference): (BookedDriver, u64),
         counter: Option<Verified<Counter>>,
         invite: Option<StatementId>,
     ) {
@@ -128,6 +135,8 @@ impl Rider {
         let human = terms.accept_mode == AcceptMode::Ask;
         let timers = &shared.config.timers;
         let ttl = if human { timers.ask_human } else { timers.ask_auto };
+        let limit =
+            ride_request.pickup_within.map(|_| longest_drive(shared, now, ride_request, Some(search)));
         let body = Request {
             to: *driver.key(),
             issued: now,
@@ -150,13 +159,14 @@ impl Rider {
             cert_id: None,
             certs: Vec::new(),
             pow: shared.work_for_request(&search.key),
-            ext: Extensions::of_cash_step(step),
+            ext: with_pickup_limit(Extensions::of_cash_step(step), limit),
         };
         let request = shared.sign(&chain.signer, body);
         let id = request.id();
         let (peer, addrs) = (driver.key().to_peer_key(), offer.addrs.clone());
         let frame = Frame::statement(request.bytes());
-        let asked = Asked { offer: driver, request, counter, human, waits: false };
+        let asked =
+            Asked { offer: driver, request, counter, human, waits: false, is_queued: false, preference };
         if self.lately.len() >= LATELY_MAX {
             self.lately.pop_front();
         }
@@ -188,10 +198,18 @@ impl Rider {
         if let Some(asked) = asked {
             (asked.human, asked.waits) = (true, true);
             let body = asked.request.body();
+            asked.is_queued = ms < body.ttl.as_millis();
+            if asked.is_queued {
+                shared.timers.set_by(Timer::Hedge, shared.now);
+            }
             let own = body.issued + body.ttl;
             let most = shared.now + shared.config.timers.ask_human;
             let due = own.min(shared.now + Duration::from_millis(ms)).min(most);
             shared.timers.set(Timer::Ask(request), due);
+        } else if let Some(late) = self.lately.iter().find(|asked| asked.request.id() == request)
+            && !self.still_wants(late, late.request.signer())
+        {
+            self.withdraw_request(shared, late);
         }
     }
 
@@ -280,6 +298,18 @@ impl Rider {
         let pause = if why.is_silence() && !asked.waits {
             search.note_silent(&asked.offer, false);
             standings.stayed_silent(now, driver, pause)
+        } else if why.is_silence() && asked.is_queued {
+            // Its user may never have seen it.
+            search.note_answer();
+            BUSY_BACKOFF
+        } else if why.is_silence() {
+            // Its user does not look, so the phone rings ever more seldom.
+            search.note_declined();
+            standings.stayed_silent(now, driver, pause)
+        } else if asked.human && matches!(why, AskFailure::Refused(RejectReason::Policy)) {
+            search.note_declined();
+            standings.answered(&driver);
+            Duration::between(now, search.deadline).max(pause)
         } else {
             search.note_answer();
             standings.answered(&driver);
@@ -329,7 +359,7 @@ impl Rider {
         let agreeable = limit.is_none_or(|limit| fare <= limit.amount)
             && by_tariff.is_some_and(|by_tariff| fare <= by_tariff.total);
         if agreeable && asked.counter.is_none() {
-            return self.ask(shared, asked.offer, Some(counter), None);
+            return self.ask(shared, (asked.offer, asked.preference), Some(counter), None);
         }
         if let Some(tariff) = tariff {
             search.note_countered(Money { amount: fare, currency: tariff.currency });
@@ -367,9 +397,13 @@ impl Rider {
         let Some(one) = survey.ranked.iter().find(|one| is_it(&one.booked)) else { return };
         if one.due > now {
             shared.timers.set_by(Timer::Decide, one.due);
-        } else if search.asks.len() < usize::from(shared.config.timers.hedge_max) {
+        } else if search.unanswered_count(now) < usize::from(shared.config.timers.hedge_max)
+            && search.waiting.is_none()
+            && search.has_room_for(one, now)
+        {
             search.note_choice(shared, one, &survey);
-            self.ask(shared, one.booked.clone(), None, Some(invite.id()));
+            self.ask(shared, (one.booked.clone(), one.preference()), None, Some(invite.id()));
+            shared.timers.set_by(Timer::Hedge, now + shared.config.timers.hedge_step);
         }
     }
 }

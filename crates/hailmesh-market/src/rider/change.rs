@@ -6,10 +6,11 @@
 //! again and nearer to another rider, which is why the whole city waits less.
 
 use hailmesh_types::{Amount, Duration, Timestamp};
-use hailmesh_wire::{Accept, EndReason, Outcome, Verified};
+use hailmesh_wire::{Accept, AcceptMode, EndReason, Outcome, Verified};
 
 use super::Rider;
 use super::choice::Ranked;
+use super::deciding::ANSWER_TIME;
 use super::search::CHANGES_MAX;
 use crate::book::BookedDriver;
 use crate::coop::credential::credential_of;
@@ -30,12 +31,33 @@ const GAIN_MIN: Duration = Duration::from_secs(30);
 /// Riders without a car come first: a car that none of them has taken for so long is left over. By then most
 /// cars that were taken have withdrawn their offers, too (P6.21).
 const UNTAKEN_TIME_MIN: Duration = Duration::from_secs(3);
+/// The same three for a driver who decides. Riders without a car still come first, since its node sorts their
+/// REQUESTs (P6.22). A change makes a phone ring and wastes a yes, so it has to save more.
+const MANUAL_DRIVE_MAX: Duration = Duration::from_secs(600);
+const MANUAL_GAIN_MIN: Duration = Duration::from_secs(60);
+const MANUAL_UNTAKEN_TIME_MIN: Duration = Duration::from_secs(1);
 
 /// The car that is on its way and may be left.
 pub(super) struct ReplaceableCar {
     slot: SlotRef,
-    /// A car must be so near to be taken instead.
-    within: Duration,
+    /// A car that auto-accepts must be so near to be taken instead.
+    auto_within: Duration,
+    /// The same for a driver who decides.
+    manual_within: Duration,
+    /// Whether its own driver decides.
+    is_manual: bool,
+}
+
+impl ReplaceableCar {
+    /// Whether the cars that could replace it are beside the rider. Its driver shows how those of this town answer.
+    pub(super) fn is_near(&self) -> bool {
+        !self.is_manual || self.manual_within <= DRIVE_MAX
+    }
+
+    fn is_beaten_by(&self, other: &BookedDriver, drive: Duration) -> bool {
+        let within = if other.decides() { self.manual_within } else { self.auto_within };
+        within > Duration::ZERO && drive <= within
+    }
 }
 
 impl Rider {
@@ -51,13 +73,26 @@ impl Rider {
         }
         let is_free = shared.fee_to_cancel(shared.now, one) == Amount::ZERO;
         let left = shared.eta_left(shared.now, one).filter(|_| is_free)?;
-        let within = left.saturating_sub(GAIN_MIN.saturating_mul(search.changes + 1)).min(DRIVE_MAX);
-        (within > Duration::ZERO).then(|| ReplaceableCar { slot: one.slot(), within })
+        let within =
+            |gain: Duration, most| left.saturating_sub(gain.saturating_mul(search.changes + 1)).min(most);
+        let auto_within = within(GAIN_MIN, DRIVE_MAX);
+        (auto_within > Duration::ZERO).then(|| ReplaceableCar {
+            slot: one.slot(),
+            auto_within,
+            manual_within: within(MANUAL_GAIN_MIN, MANUAL_DRIVE_MAX),
+            is_manual: one
+                .offer
+                .body()
+                .live
+                .as_ref()
+                .is_some_and(|terms| terms.accept_mode == AcceptMode::Ask),
+        })
     }
 
     /// A driver's offer came in while another car is on its way.
     pub(super) fn on_nearer_heard(&self, shared: &mut Shared, booked: &BookedDriver, drive: Duration) {
-        if drive <= DRIVE_MAX && self.leavable(shared).is_some_and(|car| drive <= car.within) {
+        let most = if booked.decides() { MANUAL_DRIVE_MAX } else { DRIVE_MAX };
+        if drive <= most && self.leavable(shared).is_some_and(|car| car.is_beaten_by(booked, drive)) {
             shared.timers.set_by(Timer::Decide, left_over_at(booked, drive));
         }
     }
@@ -70,15 +105,17 @@ impl Rider {
         let now = shared.now;
         let level = shared.book.driver(&agreed.counterparty()).map_or(Level::L0, |booked| booked.level);
         let survey = search.rank_drivers(shared, &self.experience);
+        // A driver who decides is asked only if leaving is still free when the answer comes.
+        let has_time = shared.fee_to_cancel(now + ANSWER_TIME, agreed) == Amount::ZERO;
         let is_better = |one: &&Ranked| {
             let is_no_dearer = one.fare.is_some_and(|fare| {
                 fare.currency == agreed.bound.currency && fare.amount <= agreed.bound.fare
             });
             let key = one.booked.key();
-            let is_other = *key != agreed.counterparty() && !one.is_human();
+            let is_other = *key != agreed.counterparty() && (has_time || !one.is_human());
             // A sure car is not left for one that may not come.
             let is_trusted = one.booked.level >= level && !self.experience.standings.is_poor(now, key);
-            one.drive <= car.within && is_no_dearer && is_other && is_trusted
+            car.is_beaten_by(&one.booked, one.drive) && is_no_dearer && is_other && is_trusted
         };
         let better = survey.ranked.iter().filter(is_better);
         let Some((at, chosen)) = better
@@ -90,7 +127,7 @@ impl Rider {
         if at > now {
             return shared.timers.set_by(Timer::Decide, at);
         }
-        self.ask(shared, chosen.booked.clone(), None, None);
+        self.ask(shared, (chosen.booked.clone(), chosen.preference()), None, None);
     }
 
     /// Whether this ACCEPT is of a car that is worth the change.
@@ -127,6 +164,9 @@ impl Rider {
 
 /// From when on a rider that has a car may ask this one.
 fn left_over_at(car: &BookedDriver, drive: Duration) -> Timestamp {
+    if car.decides() {
+        return car.since + MANUAL_UNTAKEN_TIME_MIN;
+    }
     car.since
         + UNTAKEN_TIME_MIN
         + Duration::from_millis(drive.saturating_sub(NEARBY_DRIVE_MAX).as_millis() / 3)

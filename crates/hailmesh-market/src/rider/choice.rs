@@ -30,6 +30,9 @@ const OPEN_RIDE_TIME: Duration = Duration::from_secs(3_600);
 /// How much more than the best car a favourite may cost, in time and money together, milliseconds (P27.5).
 const FAVOURITE_MS: u64 = 300_000;
 
+/// A map without speeds may make a drive so many times longer than it is.
+const ESTIMATE_ERROR_FACTOR_MAX: u32 = 3;
+
 /// How long a rider remembers what cars asked.
 const PRICE_TTL: Duration = Duration::from_secs(3_600);
 
@@ -69,6 +72,10 @@ pub(super) struct Ranked {
     pub(super) fare_ms: u64,
     /// From when on it is asked.
     pub(super) due: Timestamp,
+    /// The user has named this driver, or likes it.
+    is_first: bool,
+    /// Its fare is so high that the rider first looks around.
+    pub(super) is_high: bool,
 }
 
 impl Ranked {
@@ -77,9 +84,20 @@ impl Ranked {
         self.fare_ms.saturating_add(self.drive.as_millis().into())
     }
 
+    /// The rider prefers the car for which this is least, milliseconds.
+    pub(super) fn preference(&self) -> u64 {
+        if self.is_first { 0 } else { self.cost() }
+    }
+
     pub(super) fn is_human(&self) -> bool {
-        let terms = self.booked.offer.body().live.as_ref();
-        terms.is_some_and(|terms| terms.accept_mode == AcceptMode::Ask)
+        self.booked.decides()
+    }
+}
+
+impl BookedDriver {
+    /// Whether its user decides on each REQUEST (P5.9).
+    pub(super) fn decides(&self) -> bool {
+        self.offer.body().live.as_ref().is_some_and(|terms| terms.accept_mode == AcceptMode::Ask)
     }
 }
 
@@ -142,7 +160,7 @@ fn rank(
         min_level: if config.issuers.is_empty() { Level::L0 } else { config.driver_level },
     };
     let newest = |key: &PublicKey| shared.book.driver(key).map_or(0, |booked| booked.offer.body().seq);
-    let most = longest_drive(shared, now, ride_request, search);
+    let most = longest_asked(shared, now, ride_request, search);
     let hailed = shared.coop.hailed_by(ride_request);
     let shuns = Cell::new(search.is_some_and(Search::shuns));
     // The drive is computed once for each car, before other reasons exclude it.
@@ -214,6 +232,8 @@ fn rank(
             fare: candidate.fare,
             fare_ms: candidate.fare.and_then(worth).unwrap_or(0),
             due: now,
+            is_first: false,
+            is_high: false,
         }
     });
     let mut ranked: Vec<Ranked> = candidates.collect();
@@ -253,11 +273,13 @@ fn rank(
         for one in &mut ranked {
             let surplus = rate.map_or(Duration::ZERO, |rate| rate.surplus(one.fare_ms));
             let farther = one.drive.saturating_add(surplus);
-            one.due = due_at(shared, now, near, farther, search, one.booked.since);
-            if is_first(one) {
+            one.due = due_at(shared, now, near, farther, search, &one.booked);
+            one.is_first = is_first(one);
+            if one.is_first {
                 one.due = now;
             } else if ride_request.max_fare.is_none() && is_high(one.fare_ms, length) {
                 one.due = one.due.max(search.has_looked_around());
+                one.is_high = true;
             }
         }
     }
@@ -281,6 +303,18 @@ pub(super) fn longest_drive(
     ride_request.pickup_within.map_or(shared.config.pickup_max, |within| within.saturating_sub(waited))
 }
 
+/// The same by this node's estimate. A map without speeds may be too slow, so the driver's node decides (P5.16).
+fn longest_asked(
+    shared: &Shared,
+    now: Timestamp,
+    ride_request: &RideRequest,
+    search: Option<&Search>,
+) -> Duration {
+    let most = longest_drive(shared, now, ride_request, search);
+    let is_unsure = search.is_some() && ride_request.pickup_within.is_some() && shared.travel.learns();
+    if is_unsure { most.saturating_mul(ESTIMATE_ERROR_FACTOR_MAX) } else { most }
+}
+
 fn drive_to(shared: &Shared, booked: &BookedDriver, ride_request: &RideRequest) -> Duration {
     let from = Spot::Cell(booked.offer.body().cell);
     shared.drive_by(ride_request.class, from, Spot::Point(*ride_request.from.expose()))
@@ -292,14 +326,16 @@ fn due_at(
     near: Option<Duration>,
     drive: Duration,
     search: &Search,
-    since: Timestamp,
+    car: &BookedDriver,
 ) -> Timestamp {
-    let together = search.started.max(since).min(now);
-    shared.config.reach().due(aged(shared, near, search, together), drive, together)
+    let together = search.started.max(car.since).min(now);
+    shared.config.reach().due(aged(shared, near, search, car), drive, together)
 }
 
-fn aged(shared: &Shared, near: Option<Duration>, search: &Search, since: Timestamp) -> Option<Duration> {
-    Some(shared.config.reach().aged(near?, Duration::between(search.started, since)))
+/// A rider that has waited long reaches farther. Not for a driver who decides (ADR 0035).
+fn aged(shared: &Shared, near: Option<Duration>, search: &Search, car: &BookedDriver) -> Option<Duration> {
+    let waited = Duration::between(search.started, car.since.min(shared.now));
+    near.map(|near| if car.decides() { near } else { shared.config.reach().aged(near, waited) })
 }
 
 impl Search {
@@ -311,7 +347,7 @@ impl Search {
     /// Remembers why this driver is asked.
     pub(super) fn note_choice(&self, shared: &mut Shared, chosen: &Ranked, survey: &Survey) {
         let together = Duration::between(self.started.max(chosen.booked.since), shared.now);
-        let near = aged(shared, survey.near, self, chosen.booked.since);
+        let near = aged(shared, survey.near, self, &chosen.booked);
         let choice = Choice {
             driver: *chosen.booked.key(),
             drive: chosen.drive,
@@ -335,10 +371,10 @@ impl Rider {
         if !self.is_shopping() {
             return self.on_nearer_heard(shared, booked, drive);
         }
-        if drive > longest_drive(shared, now, &search.ride_request, Some(search)) {
+        if drive > longest_asked(shared, now, &search.ride_request, Some(search)) {
             return;
         }
-        let due = due_at(shared, now, shared.near(now, Role::Driver), drive, search, booked.since);
+        let due = due_at(shared, now, shared.near(now, Role::Driver), drive, search, booked);
         let soonest = search.looked.map_or(now, |looked| looked + DECISION_PERIOD);
         shared.timers.set_by(Timer::Decide, due.max(soonest).max(now));
     }

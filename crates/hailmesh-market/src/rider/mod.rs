@@ -2,6 +2,7 @@
 //!
 //! * `search`: when to ask and when to give up; `choice`: which driver; `ask`: the REQUEST and
 //!   its answers; `standing`: what is known of drivers; `offer`: how drivers hear of a rider who waits.
+//! * `deciding`: drivers who decide by hand.
 //! * `accept`: from an ACCEPT to the end of the ride. `ride`: what the driver says on the way.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
 //! * `change`: a nearer car while the first one is on its way.
@@ -12,6 +13,7 @@ mod ask;
 mod bill;
 mod change;
 mod choice;
+mod deciding;
 mod offer;
 mod ride;
 mod ride_key;
@@ -171,8 +173,8 @@ impl Rider {
             shared.listening.is_idle = !self.is_shopping();
             match self.leavable(shared) {
                 // Only a car beside the rider is worth a change.
-                Some(_) => shared.hear_partners(cell, Width::Near),
-                None => shared.listen_around(cell),
+                Some(car) if car.is_near() => shared.hear_partners(cell, Width::Near),
+                _ => shared.listen_around(cell),
             }
         }
         if self.is_shopping() {

@@ -6,6 +6,7 @@ use hailmesh_types::{Duration, Money, PublicKey, Role, StatementId, Tariff, Time
 use hailmesh_wire::{Address, RideState, RiderOffer, Verified};
 
 use super::choice::{Ranked, Survey};
+use super::deciding::WaitingAccept;
 use super::{AskFailure, Asked, Chain, Rider};
 use crate::book::BookedDriver;
 use crate::codes::{Notice, Reason, Refusal};
@@ -25,9 +26,6 @@ pub(super) const CHANGES_MAX: u32 = 2;
 const IDLE_DECISION_PERIODS: u32 = 50;
 /// Most drivers remembered as having declined.
 const REFUSALS_MAX: usize = 1_000;
-/// How long a driver who decides has the rider to itself. Then a car that auto-accepts is asked,
-/// too.
-const MANUAL_DRIVER_EXCLUSIVE_TIME: Duration = Duration::from_secs(5);
 /// A driver that agrees and vanishes counts for so many silent ones.
 const VANISHED_WEIGHT: u32 = 3;
 /// The ACK timeout after another driver of this search has failed or was left: cars
@@ -60,7 +58,9 @@ pub(crate) struct Search {
     pub(super) first_request: Option<Timestamp>,
     pub(super) last_request: Option<Timestamp>,
     pub(super) asks: BTreeMap<StatementId, Asked>,
+    pub(super) waiting: Option<WaitingAccept>,
     refused: BTreeMap<PublicKey, Backoff>,
+    declined: Declined,
     /// When the rider last looked at the market.
     pub(super) looked: Option<Timestamp>,
     /// The lowest going rate so far. Cars that are busy, or have been asked, still show what is
@@ -92,6 +92,17 @@ pub(crate) struct Search {
     pub(super) agreed: Option<(Money, Tariff)>,
 }
 
+/// How far drivers who decide have declined the ride, or not answered.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Declined {
+    None,
+    Some,
+    /// Nobody is left to ask for now.
+    All,
+    /// It was so, and the rider asks again.
+    AllBefore,
+}
+
 /// A driver that has declined is not asked for a while.
 #[derive(Debug, Clone, Copy)]
 struct Backoff {
@@ -115,7 +126,9 @@ impl Search {
             first_request: None,
             last_request: None,
             asks: BTreeMap::new(),
+            waiting: None,
             refused: BTreeMap::new(),
+            declined: Declined::None,
             looked: None,
             rate: None,
             answers: BTreeMap::new(),
@@ -172,6 +185,27 @@ impl Search {
     /// A driver has answered, so there are some.
     pub(super) const fn note_answer(&mut self) {
         self.unanswered = 0;
+    }
+
+    /// A driver's user has declined, or let the time pass.
+    pub(super) fn note_declined(&mut self) {
+        self.note_answer();
+        if self.declined == Declined::None {
+            self.declined = Declined::Some;
+        }
+    }
+
+    /// Tells the user, once, that all drivers have declined.
+    fn warn_if_declined(&mut self, shared: &mut Shared, is_nobody_left: bool) {
+        self.declined = match (self.declined, is_nobody_left) {
+            (Declined::Some, true) => {
+                shared.tell(Notice::AllDeclined);
+                Declined::All
+            }
+            (Declined::AllBefore, true) => Declined::All,
+            (Declined::All, false) => Declined::AllBefore,
+            (same, _) => same,
+        };
     }
 
     /// A driver has not answered: not at all, or not after it had agreed. That costs a whole ACK timeout, and
@@ -303,6 +337,9 @@ impl Rider {
         if !self.is_shopping() {
             return self.look_for_nearer(shared);
         }
+        if self.settle_waiting(shared) {
+            return;
+        }
         let now = shared.now;
         let timers = shared.config.timers;
         let Some(search) = self.search.as_mut() else { return };
@@ -314,14 +351,14 @@ impl Rider {
         search.warn_of_silence(shared);
         let most = usize::from(timers.hedge_max) << escalation;
         let pause = Duration::from_millis(timers.hedge_step.as_millis() >> escalation);
-        // Each REQUEST to a driver who decides makes a phone ring, so there is one at a time (P5.8).
-        let mut heard = search.asks.values().filter(|asked| !asked.is_silent(now));
-        let idle = heard.clone().next().is_none();
-        let step = if heard.any(|asked| asked.human) { MANUAL_DRIVER_EXCLUSIVE_TIME } else { pause };
-        let step_over = search.last_request.map(|last| last + step);
-        let mut could = survey.ranked.iter().filter(|one| idle || !one.is_human());
+        let is_nobody_left = survey.ranked.is_empty() && search.asks.is_empty();
+        search.warn_if_declined(shared, is_nobody_left);
+        let step_over = search.last_request.map(|last| last + pause);
+        let widens_at = search.widens_at(now);
+        let is_alone = shared.book.live_count(Role::Rider, now) == 0;
+        let mut could = survey.ranked.iter().filter(|one| search.has_room_for(one, now));
         let pick = if escalation == 0 {
-            could.find(|one| one.due <= now)
+            could.find(|one| one.due <= now || is_alone && search.skips_turn(one, now))
         } else {
             // The cheapest may all be fakes. After so many, look farther and leave it to chance.
             let is_random = escalation >= RANDOM_ESCALATION_MIN && search.asks.len() % 2 == 1;
@@ -338,7 +375,7 @@ impl Rider {
                 (is_unknown, search.silent_beside(&one.booked, now), draw)
             })
         };
-        let room = search.asks.len() < most;
+        let room = search.unanswered_count(now) < most;
         match (pick, step_over) {
             (Some(_), Some(due)) if room && !search.asks.is_empty() && due > now => {
                 shared.timers.set(Timer::Hedge, due);
@@ -346,16 +383,16 @@ impl Rider {
             (Some(chosen), _) if room => {
                 search.warn_of_fare(shared, chosen, &survey);
                 search.note_choice(shared, chosen, &survey);
-                self.ask(shared, chosen.booked.clone(), None, None);
-                let step = if chosen.is_human() { MANUAL_DRIVER_EXCLUSIVE_TIME } else { pause };
-                shared.timers.set(Timer::Hedge, now + step);
+                self.ask(shared, (chosen.booked.clone(), chosen.preference()), None, None);
+                shared.timers.set(Timer::Hedge, now + pause);
             }
             _ => {
-                let silent = search.asks.values().filter_map(Asked::silent_at).filter(|at| *at > now).min();
-                silent.into_iter().for_each(|at| shared.timers.set(Timer::Hedge, at));
+                let silent = search.asks.values().filter_map(Asked::silent_at);
+                let next = silent.chain(widens_at.into_iter().flatten()).filter(|at| *at > now).min();
+                next.into_iter().for_each(|at| shared.timers.set(Timer::Hedge, at));
             }
         }
-        if survey.ranked.is_empty() && self.search.as_ref().is_some_and(|search| search.asks.is_empty()) {
+        if is_nobody_left {
             // P5.13: there is no driver to ask, so the rider publishes its offer.
             self.open_search(shared);
         }
@@ -369,7 +406,10 @@ impl Rider {
     /// fare.
     pub(super) fn stop_if_alone(&mut self, shared: &mut Shared) {
         let Some(search) = self.search.as_ref() else { return };
-        if search.asks.is_empty() && search.rank_drivers(shared, &self.experience).ranked.is_empty() {
+        if search.asks.is_empty()
+            && search.waiting.is_none()
+            && search.rank_drivers(shared, &self.experience).ranked.is_empty()
+        {
             self.stop_search(shared, RideState::Declined, Some(Reason::DriverCountered));
         }
     }
@@ -386,7 +426,15 @@ impl Rider {
 
     /// Whether a REQUEST for this ride waits for its answer.
     pub(crate) fn is_asking(&self, ride: RideId) -> bool {
-        self.search.as_ref().is_some_and(|search| search.ride == ride && !search.asks.is_empty())
+        self.search.as_ref().is_some_and(|search| {
+            search.ride == ride && (!search.asks.is_empty() || search.waiting.is_some())
+        })
+    }
+
+    /// Whether every driver that could be asked for this ride has declined or not answered.
+    pub(crate) fn is_declined(&self, ride: RideId) -> bool {
+        let search = self.search.as_ref().filter(|search| search.ride == ride && self.is_shopping());
+        search.is_some_and(|search| search.declined == Declined::All) && !self.is_asking(ride)
     }
 
     /// P7.6: patience is over.
@@ -430,6 +478,7 @@ impl Rider {
     /// The rider needs no other car. Its ride request stays known until the ride is over.
     pub(super) fn end_asking(&mut self, shared: &mut Shared) {
         self.withdraw(shared);
+        self.dismiss_deciding(shared);
         let asks = self.search.as_mut().map(|search| std::mem::take(&mut search.asks)).unwrap_or_default();
         for request in asks.keys() {
             shared.timers.clear(Timer::Ask(*request));
@@ -451,6 +500,7 @@ impl Rider {
         failed: Option<PublicKey>,
     ) -> bool {
         let now = shared.now;
+        self.dismiss_deciding(shared);
         let Some(search) = self.search.as_mut().filter(|search| search.ride == ride) else { return false };
         if now >= search.deadline || shared.halted.is_some() {
             return false;

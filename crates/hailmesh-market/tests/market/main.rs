@@ -14,6 +14,7 @@ mod coop;
 mod coop_credentials;
 mod coop_rides;
 mod currencies;
+mod deciding;
 mod edges;
 mod endings;
 mod estimates;

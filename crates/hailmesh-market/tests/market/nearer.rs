@@ -85,7 +85,7 @@ fn no_moment_of_a_nearer_car_makes_the_rider_owe_a_fee() {
 }
 
 /// A car whose every drive takes five minutes.
-struct Slow;
+pub(crate) struct Slow;
 
 impl TravelTime for Slow {
     fn drive(&self, _: Spot, _: Spot) -> Duration {

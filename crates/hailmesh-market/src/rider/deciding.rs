@@ -1,0 +1,175 @@
+//! Drivers who decide by hand (P5.8, P5.15): how many phones ring at once, which yes counts, and when the others
+//! stop ringing.
+//!
+//! Most people answer within seconds, and most say yes. So the rider begins with one driver and asks more only as
+//! time passes. A yes binds its driver, so the rider keeps it waiting only briefly, and only for a better car.
+
+use hailmesh_types::{Duration, Timestamp};
+use hailmesh_wire::{Accept, Extensions, Frame, Reject, RejectReason, Verified};
+
+use super::choice::Ranked;
+use super::search::{REFUSAL_BACKOFF, Search};
+use super::{Asked, Rider};
+use crate::exchange::{About, Responder};
+use crate::shared::Shared;
+use crate::timers::Timer;
+
+/// A driver who looks at the phone has answered by then. From then on the rider asks [`DECIDING_MAX`].
+pub(super) const ANSWER_TIME: Duration = Duration::from_secs(8);
+/// How long the first driver has the rider alone. Then a second one is asked.
+const EXCLUSIVE_TIME: Duration = Duration::from_secs(5);
+/// So long after [`ANSWER_TIME`] the rider has waited enough, and takes the next yes.
+const WIDENED_CHOICE_TIME: Duration = Duration::from_secs(3);
+/// Most drivers who decide at once.
+const DECIDING_MAX: usize = 4;
+/// So many REQUESTs can wait behind those of other riders, before they count against K.
+const QUEUED_MAX: usize = 4;
+/// A car that is better by this much is asked at once, and is worth keeping a yes waiting.
+const BETTER_BY_MIN: Duration = Duration::from_secs(15);
+
+/// A yes that waits for the answer of a better car.
+pub(super) struct WaitingAccept {
+    pub(super) asked: Asked,
+    pub(super) accept: Verified<Accept>,
+    /// Half of its hold: the CONFIRM must still arrive in time.
+    until: Timestamp,
+}
+
+fn is_clearly_better(cost: u64, than: u64) -> bool {
+    cost.saturating_add(BETTER_BY_MIN.as_millis().into()) <= than
+}
+
+impl Search {
+    /// The open REQUESTs that are, or will soon be, on a driver's screen.
+    pub(super) fn deciding(&self, now: Timestamp) -> impl Iterator<Item = &Asked> + Clone {
+        self.asks.values().filter(move |asked| asked.human && !asked.is_queued && !asked.is_silent(now))
+    }
+
+    /// How many open REQUESTs count against K: not those that wait for a person.
+    pub(super) fn unanswered_count(&self, now: Timestamp) -> usize {
+        let queued = self.asks.values().filter(|asked| asked.is_queued).count();
+        self.asks.len() - self.deciding(now).count() - queued.min(QUEUED_MAX)
+    }
+
+    /// When the rider asks a second driver, and when all.
+    pub(super) fn widens_at(&self, now: Timestamp) -> Option<[Timestamp; 2]> {
+        let first = self.deciding(now).map(|asked| asked.request.body().issued).min()?;
+        Some([first + EXCLUSIVE_TIME, first + ANSWER_TIME])
+    }
+
+    /// Whether the drivers who are deciding leave room for this one.
+    pub(super) fn has_room_for(&self, one: &Ranked, now: Timestamp) -> bool {
+        // A node answers within a moment, so no phone rings meanwhile.
+        if one.is_human() && self.asks.values().any(|asked| !asked.human && !asked.is_silent(now)) {
+            return false;
+        }
+        let Some([second, all]) = self.widens_at(now) else { return true };
+        let count = self.deciding(now).count();
+        if now >= all || self.deciding(now).all(|asked| is_clearly_better(one.preference(), asked.preference))
+        {
+            return count < DECIDING_MAX || !one.is_human();
+        }
+        now >= second && (count < 2 || !one.is_human())
+    }
+
+    /// Whether a rider that knows of no other asks this car before its turn. It then waits only for a better car,
+    /// and that may as well come while a person decides.
+    pub(super) fn skips_turn(&self, one: &Ranked, now: Timestamp) -> bool {
+        let is_overdue = self.widens_at(now).is_some_and(|[_, all]| now >= all);
+        !one.is_high && (is_overdue || one.is_human() && one.due <= now + ANSWER_TIME)
+    }
+
+    /// Until when a better car than this one may still say yes.
+    fn awaits_better(&self, than: &Asked, now: Timestamp) -> Option<Timestamp> {
+        let better = self.deciding(now).filter(|asked| is_clearly_better(asked.preference, than.preference));
+        let answered = better.map(|asked| asked.request.body().issued + ANSWER_TIME).max()?;
+        let [_, widened] = self.widens_at(now)?;
+        Some(answered.min(widened + WIDENED_CHOICE_TIME)).filter(|until| now < *until)
+    }
+}
+
+impl Rider {
+    /// A valid ACCEPT has come while the rider searches. The better of it and the one that waits is confirmed, or
+    /// waits; the other is released.
+    pub(super) fn weigh_accept(
+        &mut self,
+        shared: &mut Shared,
+        to: &mut Responder,
+        asked: Asked,
+        accept: &Verified<Accept>,
+    ) {
+        let Some(search) = self.search.as_mut() else { return };
+        match &search.waiting {
+            Some(first) if first.accept.id() == accept.id() => return to.nothing(),
+            Some(first) if first.asked.preference <= asked.preference => {
+                return self.take_accept(shared, to, None, accept);
+            }
+            _ => {}
+        }
+        let worse = search.waiting.take();
+        if asked.human && search.awaits_better(&asked, shared.now).is_some() {
+            let until = shared.now + accept.body().hold.half();
+            search.waiting = Some(WaitingAccept { asked, accept: accept.clone(), until });
+            to.nothing();
+        } else {
+            self.take_accept(shared, to, Some(&asked), accept);
+        }
+        if let Some(worse) = worse {
+            self.take_accept(shared, &mut Responder::none(), None, &worse.accept);
+        }
+    }
+
+    /// Confirms the yes that waits, if its time has come. Returns whether the rider needs to ask nobody else.
+    pub(super) fn settle_waiting(&mut self, shared: &mut Shared) -> bool {
+        let Some(search) = self.search.as_mut() else { return false };
+        let Some(waiting) = search.waiting.take() else { return false };
+        let until = search.awaits_better(&waiting.asked, shared.now).map(|until| until.min(waiting.until));
+        if let Some(until) = until.filter(|until| shared.now < *until) {
+            shared.timers.set(Timer::Hedge, until);
+            search.waiting = Some(waiting);
+            return true;
+        }
+        self.take_accept(shared, &mut Responder::none(), Some(&waiting.asked), &waiting.accept);
+        !self.is_shopping()
+    }
+
+    /// P5.15: the rider no longer needs the drivers who decide, or have said yes.
+    pub(super) fn dismiss_deciding(&mut self, shared: &mut Shared) {
+        let Some(search) = self.search.as_mut() else { return };
+        let waiting = search.waiting.take();
+        let deciding: Vec<_> = search.asks.extract_if(.., |_, asked| asked.human).collect();
+        for (request, asked) in deciding {
+            shared.timers.clear(Timer::Ask(request));
+            // Without a WAIT the REQUEST may be on its way still: it is withdrawn when the WAIT comes.
+            if asked.waits {
+                self.withdraw_request(shared, &asked);
+            }
+            if !asked.is_queued && shared.now >= asked.request.body().issued + ANSWER_TIME {
+                self.experience.standings.stayed_silent(shared.now, *asked.offer.key(), REFUSAL_BACKOFF);
+            }
+        }
+        if let Some(waiting) = waiting {
+            self.take_accept(shared, &mut Responder::none(), None, &waiting.accept);
+        }
+    }
+
+    /// P5.15: takes a REQUEST off its driver's screen.
+    pub(super) fn withdraw_request(&self, shared: &mut Shared, asked: &Asked) {
+        let Some(chain) = self.chains.get(asked.request.signer()).filter(|_| shared.halted.is_none()) else {
+            return;
+        };
+        let driver = *asked.offer.key();
+        let body = Reject {
+            to: driver,
+            issued: shared.now,
+            about: asked.request.id(),
+            reason: RejectReason::Ended,
+            slot: None,
+            retry: Duration::ZERO,
+            ext: Extensions::NONE,
+        };
+        let frame = Frame::statement(shared.sign(&chain.signer, body).bytes());
+        let addrs = asked.offer.offer.body().addrs.clone();
+        shared.send(&mut Responder::none(), driver.to_peer_key(), addrs, frame, About::Once);
+    }
+}

@@ -1,0 +1,245 @@
+//! Drivers who decide by hand (P5.8, P5.9, P5.15).
+
+use std::sync::Arc;
+
+use hailmesh_market::{Command, Event, RideId, RideRequest, Role};
+use hailmesh_types::Duration;
+use hailmesh_wire::{AcceptMode, Kind, RideState};
+
+use crate::nearer::Slow;
+use crate::scenarios::{NEAR, THERE, finish};
+use crate::world::*;
+
+/// Each is some minutes farther from [`NEAR`] than the one before.
+const PLACES: [&str; 5] =
+    ["40.7624,-73.9776", "40.7664,-73.9776", "40.7714,-73.9776", "40.7764,-73.9776", "40.7814,-73.9776"];
+
+struct Street {
+    world: World,
+    drivers: Vec<Name>,
+    rider: Name,
+    ride: RideId,
+}
+
+impl Street {
+    /// The rider has just asked, with links as slow as those through a relay.
+    fn new(cars: usize) -> Self {
+        let mut world = World::of(46);
+        world.network.latency_ms = (40, 120);
+        let drivers = PLACES[..cars].iter().map(|at| person(&mut world, at)).collect();
+        let rider = world.rider();
+        world.command(rider, Command::Move(place(NEAR))).unwrap();
+        world.run(5_000);
+        let request = RideRequest { patience: Duration::from_secs(600), ..ride_request(NEAR, THERE) };
+        let heard = world.hosts[rider].market.as_ref().unwrap().snapshot(world.time(rider)).drivers;
+        assert_eq!(heard, cars);
+        let ride = world.ask(rider, request);
+        Self { world, drivers, rider, ride }
+    }
+
+    fn ringing(&self) -> Vec<bool> {
+        self.drivers.iter().map(|driver| shown(&self.world, *driver).is_some()).collect()
+    }
+
+    /// Waits until the driver's phone rings, and answers after so many milliseconds.
+    fn answer(&mut self, car: usize, after_ms: u64, answer: fn(RideId) -> Command) {
+        let driver = self.drivers[car];
+        let rings = self.world.run_until(30_000, |world| shown(world, driver).is_some());
+        assert!(rings, "{}", self.world.transcript());
+        self.world.run(after_ms);
+        self.world.command(driver, answer(shown(&self.world, driver).unwrap())).unwrap();
+    }
+
+    fn is_declined(&self) -> bool {
+        let market = self.world.hosts[self.rider].market.as_ref().unwrap();
+        market.details(self.ride, self.world.time(self.rider)).unwrap().is_declined
+    }
+
+    /// The cars that come to the rider.
+    fn coming(&self) -> Vec<usize> {
+        let comes = |car: &usize| {
+            let rides = self.world.rides(self.drivers[*car]);
+            rides.iter().any(|ride| matches!(ride.state, RideState::Firm | RideState::EnRoute))
+        };
+        (0..self.drivers.len()).filter(comes).collect()
+    }
+}
+
+fn person(world: &mut World, at: &str) -> Name {
+    world.driver_with(at, |_| {}, |profile| profile.accept_mode = AcceptMode::Ask)
+}
+
+/// The oldest request on a driver's screen.
+fn shown(world: &World, driver: Name) -> Option<RideId> {
+    world.rides(driver).into_iter().rfind(|ride| ride.wanted.is_some()).map(|ride| ride.ride)
+}
+
+fn rings(world: &World, driver: Name) -> usize {
+    world.hosts[driver].events.iter().filter(|event| matches!(event, Event::Asked { .. })).count()
+}
+
+#[test]
+fn a_prompt_yes_rings_no_other_phone() {
+    let mut street = Street::new(4);
+    street.answer(0, 3_000, Command::Accept);
+    street.world.run(30_000);
+    assert_eq!(street.coming(), [0]);
+    let rung: Vec<_> = street.drivers.iter().map(|driver| rings(&street.world, *driver)).collect();
+    assert_eq!(rung, [1, 0, 0, 0]);
+}
+
+#[test]
+fn three_who_do_not_look_delay_the_fourth_by_seconds_and_then_stop_ringing() {
+    let mut street = Street::new(5);
+    let asked_ms = street.world.now_ms;
+    street.answer(3, 3_000, Command::Accept);
+    assert_eq!(street.ringing(), [true, true, true, false, false], "at most four at once");
+    let (rider, ride) = (street.rider, street.ride);
+    assert!(street.world.run_until(2_000, |world| world.state(rider, ride) == Some(RideState::Firm)));
+    let took_ms = street.world.now_ms - asked_ms;
+    assert!(took_ms <= 12_000, "{took_ms} ms");
+    assert_eq!(street.ringing(), [false; 5]);
+    street.world.run(1_000);
+    finish(&mut street.world, street.drivers[3], rider, ride);
+    assert_eq!(street.world.checker.violations, []);
+}
+
+#[test]
+fn a_yes_waits_briefly_for_a_better_car() {
+    for (nearest, winner) in
+        [(Some(Command::Accept as fn(_) -> _), 0), (Some(Command::Decline), 1), (None, 1)]
+    {
+        let mut street = Street::new(2);
+        street.answer(1, 0, Command::Accept);
+        street.world.run(400);
+        assert_eq!(street.coming(), [0_usize; 0]);
+        if let Some(answer) = nearest {
+            street.answer(0, 0, answer);
+        }
+        street.world.run(if nearest.is_some() { 1_000 } else { 3_500 });
+        assert_eq!(street.coming(), [winner], "{}", street.world.transcript());
+        assert_eq!(street.ringing(), [false; 2]);
+        assert_eq!(street.world.statements::<hailmesh_wire::Confirm>(street.rider, Whose::Own).len(), 1);
+    }
+}
+
+#[test]
+fn a_rider_that_gives_up_clears_the_screens_and_releases_a_waiting_yes() {
+    let mut street = Street::new(2);
+    street.answer(1, 0, Command::Accept);
+    street.world.run(300);
+    street.world.command(street.rider, Command::Cancel(street.ride)).unwrap();
+    street.world.run(300);
+    assert_eq!(street.ringing(), [false; 2]);
+    assert!(street.world.last_state(street.drivers[1]).unwrap().is_over());
+}
+
+#[test]
+fn a_request_that_is_on_its_way_when_its_rider_gives_up_is_withdrawn_too() {
+    let mut street = Street::new(1);
+    assert_eq!(street.world.times_sent(street.rider, Kind::Request), 1);
+    street.world.command(street.rider, Command::Cancel(street.ride)).unwrap();
+    street.world.run(500);
+    assert_eq!((rings(&street.world, street.drivers[0]), street.ringing()), (1, vec![false]));
+}
+
+#[test]
+fn a_rider_whom_all_have_declined_is_told_at_once_and_gets_the_next_car() {
+    let mut street = Street::new(2);
+    street.answer(0, 1_000, Command::Decline);
+    street.answer(1, 1_000, Command::Decline);
+    assert!(!street.is_declined());
+    street.world.run(200);
+    assert!(street.is_declined());
+    street.world.run(120_000);
+    assert_eq!(street.world.warned(street.rider, "no driver near you has taken the ride"), 1);
+    assert_eq!(street.world.times_sent(street.rider, Kind::Request), 2);
+    street.drivers.push(person(&mut street.world, NEAR));
+    street.answer(2, 3_000, Command::Accept);
+    assert!(!street.is_declined());
+    street.world.run(1_000);
+    assert_eq!(street.coming(), [2]);
+}
+
+#[test]
+fn a_phone_that_nobody_looks_at_rings_ever_more_seldom() {
+    let mut street = Street::new(1);
+    street.world.run(16_000);
+    assert!(street.is_declined());
+    street.world.run(590_000);
+    let rung = rings(&street.world, street.drivers[0]);
+    assert!((3..=6).contains(&rung), "{rung}");
+}
+
+#[test]
+fn a_driver_who_takes_a_ride_or_goes_offline_sends_the_other_riders_on() {
+    for answer in [Command::Accept as fn(_) -> _, |_| Command::GoOffline] {
+        let mut street = Street::new(2);
+        let other = street.world.rider();
+        street.world.command(other, Command::Move(place(NEAR))).unwrap();
+        street.world.run(1_500);
+        street.world.request(other, NEAR, THERE);
+        street.answer(0, 1_000, answer);
+        assert_eq!(rings(&street.world, street.drivers[0]), 2);
+        street.world.run(600);
+        assert!(!street.ringing()[0]);
+        let refused = street.world.transcript().matches("REJECT busy").count();
+        assert!(refused >= 1, "{}", street.world.transcript());
+    }
+}
+
+#[test]
+fn a_nearer_car_whose_driver_decides_replaces_the_first_only_with_a_yes() {
+    for (answer, winner) in [(Command::Accept as fn(_) -> _, 1), (Command::Decline, 0)] {
+        let mut street = Street::new(0);
+        street.drivers.push(person(&mut street.world, PLACES[2]));
+        street.answer(0, 3_000, Command::Accept);
+        street.world.run(2_000);
+        street.drivers.push(person(&mut street.world, NEAR));
+        street.answer(1, 6_000, answer);
+        assert_eq!(street.coming(), [0]);
+        street.world.run(1_500);
+        assert_eq!(street.coming(), [winner]);
+        let first = street.world.last_ride(street.drivers[0]).unwrap();
+        assert_eq!(first.cancelled_by, (winner == 1).then_some(Role::Rider));
+    }
+}
+
+#[test]
+fn a_driver_who_lets_real_riders_wait_does_not_take_them_for_fakes() {
+    let mut street = Street::new(1);
+    for _ in 0..5 {
+        let rider = street.world.rider();
+        let request = RideRequest { patience: Duration::from_secs(600), ..ride_request(NEAR, THERE) };
+        street.world.ask(rider, request);
+    }
+    street.world.run(100_000);
+    assert_eq!(street.world.warned(street.drivers[0], "may not exist"), 0);
+}
+
+#[test]
+fn a_rider_that_waits_behind_another_asks_the_next_car_at_once() {
+    let mut street = Street::new(2);
+    let other = street.world.rider();
+    street.world.command(other, Command::Move(place(NEAR))).unwrap();
+    street.world.run(1_500);
+    assert_eq!(street.ringing(), [true, false]);
+    street.world.request(other, NEAR, THERE);
+    street.world.run(2_000);
+    assert_eq!(street.ringing(), [true, true]);
+}
+
+#[test]
+fn no_phone_rings_for_a_pickup_that_its_car_would_be_late_for() {
+    let mut world = World::of(46);
+    let (driver, rider) = (person(&mut world, PLACES[0]), world.rider());
+    let market = world.hosts[driver].market.take().unwrap();
+    world.hosts[driver].market = Some(Box::new(market.with_travel_time(Arc::new(Slow))));
+    for (within_s, rung) in [(240, 0), (360, 1)] {
+        let pickup_within = Some(Duration::from_secs(within_s));
+        let ride = world.ask(rider, RideRequest { pickup_within, ..ride_request(NEAR, THERE) });
+        world.run(3_000);
+        assert_eq!((world.view(rider, ride).asked, rings(&world, driver)), (1, rung));
+        world.command(rider, Command::Cancel(ride)).unwrap();
+    }
+}

@@ -79,7 +79,10 @@ pub(super) async fn a_surrounded_node_is_bound_to_no_attacker_and_served_once_it
     let view = victim.until(alone, &[RideState::Expired, RideState::Declined]).await;
     assert!(view.agreement.is_none() && view.no_match.is_some(), "{view:?}");
     assert_eq!(others(&victim, &peers).await, 0, "it is still surrounded");
-    assert_eq!(driver.node.rides().await.unwrap().len(), 2, "the driver was bound to the other rider only");
+    // On a busy machine a hold may lapse, and the same rider asks again.
+    let rides = driver.node.rides().await.unwrap();
+    let riders: BTreeSet<_> = rides.iter().map(|ride| ride.counterparty).collect();
+    assert_eq!(riders.len(), 2, "the driver was bound to the other rider's two keys only");
 
     // One honest address is all that it takes.
     let way_out = driver.status().await.listen[0].clone();

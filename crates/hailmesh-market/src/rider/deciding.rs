@@ -119,7 +119,7 @@ impl Rider {
         }
     }
 
-    /// Confirms the yes that waits, if its time has come. Returns whether the rider needs to ask nobody else.
+    /// Confirms the yes that waits, if its time has come. Returns whether the rider can stop asking.
     pub(super) fn settle_waiting(&mut self, shared: &mut Shared) -> bool {
         let Some(search) = self.search.as_mut() else { return false };
         let Some(waiting) = search.waiting.take() else { return false };

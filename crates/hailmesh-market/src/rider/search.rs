@@ -97,7 +97,7 @@ pub(crate) struct Search {
 enum Declined {
     None,
     Some,
-    /// Nobody is left to ask for now.
+    /// The rider has no other driver to ask for now.
     All,
     /// It was so, and the rider asks again.
     AllBefore,

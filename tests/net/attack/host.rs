@@ -186,6 +186,12 @@ impl Host {
     }
 
     fn turn(&mut self, now: Instant) {
+        // All nodes here have one address, and each wasted hold makes a driver refuse it for longer (P20.2). An
+        // attacker that went on would keep the other attackers from being heard. Simulated ones do go on.
+        if self.attacker.heard().contains_key("answered with ACCEPT") && self.checker.is_met(self.number) {
+            self.next = Some(now + ANSWER_TIMEOUT);
+            return;
+        }
         let actions = self.attacker.timer(self.clock.now());
         let is_loud = actions.iter().any(|action| matches!(action, Action::Publish { .. }));
         let next = Instant::from_std(self.clock.instant_of(self.attacker.next()));

@@ -17,16 +17,18 @@ mod proof;
 mod slow;
 mod town;
 
-use futures::future::join_all;
+use futures::{StreamExt as _, stream};
 use hailmesh_node::market::admission::Stop;
 use hailmesh_sim::adversary::{Behaviour, Exposure};
 use rand::RngExt as _;
 
 use self::town::Town;
 
-/// Towns at a time. More attackers beside so few honest people would get in each other's
-/// way, more towns would take more time.
+/// More attackers beside so few honest people would get in each other's way, more towns would take more time.
 const TOWNS: usize = 6;
+/// Attackers keep their pace on a busy machine, and six towns need a whole core. With less, answers take longer
+/// than nodes wait, and no handshake succeeds.
+const CONCURRENT_TOWNS_MAX: usize = 2;
 /// Steps of admission that everybody meets with.
 const COMMON: [&str; 2] = [Stop::None.name(), Stop::Banned.name()];
 /// Attacks that exhaust the rate limit of a cell for unknown keys: a dropped offer yields no evidence.
@@ -74,11 +76,12 @@ async fn every_attack_meets_real_nodes_and_harms_none() {
     if cfg!(lacks = "time") {
         towns.truncate(1);
     }
-    let lived = towns
-        .iter()
-        .map(|behaviours| Box::pin(async move { Town::start().await.suffer(seed, behaviours).await }));
+    let lived = stream::iter(towns.iter().enumerate()).map(|(number, behaviours)| {
+        Box::pin(async move { (number, Town::start().await.suffer(seed, behaviours).await) })
+    });
+    let outcomes: Vec<_> = lived.buffer_unordered(CONCURRENT_TOWNS_MAX).collect().await;
     let mut wrong = Vec::new();
-    for (number, outcome) in join_all(lived).await.into_iter().enumerate() {
+    for (number, outcome) in outcomes {
         for tally in &outcome.tallies {
             let met_ms = outcome.met_ms.get(&tally.behaviour).copied().unwrap_or(u64::MAX);
             println!("town {number}, after {met_ms} ms: {tally}");

@@ -29,9 +29,9 @@ const DRIVERS: usize = 3;
 const RIDERS: usize = 2;
 /// Numbers of attackers begin here.
 const FIRST_ATTACKER_NUMBER: u32 = 100;
-/// Within this time every attack must have taken place and have been found out. Honest riders share the
-/// attackers' address here, so drivers may refuse them for minutes (P20.2).
-const ATTACK_TIMEOUT: Duration = Duration::from_secs(300);
+/// Within this time every attack must have taken place and have been found out. Drivers refuse the address
+/// for some seconds after each attack that has held them (P20.2).
+const ATTACK_TIMEOUT: Duration = Duration::from_secs(180);
 /// When two more come to town: offers of the beginning are old by then.
 const NEWCOMER_DELAY: Duration = Duration::from_secs(12);
 /// When they come though more than one attack waits for somebody to listen, which may get

@@ -131,10 +131,17 @@ fn the_preset_gives_nodes_and_dispatchers_the_same_drivers_and_flags_override_it
         assert!(figure("yeses_lost_to_changes_per_ride") <= figure("yeses_in_vain_per_ride"), "{run}");
         assert_eq!(run["offered_to"].is_null(), run["policy"] == "p2p", "{run}");
     }
+    let page = |name: &str| std::fs::read_to_string(place.path("report").join(name)).expect(name);
+    let (html, markdown) = (page("report.html"), page("report.md"));
+    let [shown, in_vain] = ["requests_shown_per_ride", "yeses_in_vain_per_ride"]
+        .map(|name| format!("{:.2}", document["runs"][0][name].as_f64().expect(name)));
+    assert!(html.contains(&format!("<td>p2p</td><td>0</td><td>{shown}</td><td>{in_vain}</td>")), "{html}");
+    assert!(markdown.contains(&format!("| p2p | 0 | {shown} | {in_vain} |")), "{markdown}");
     assert_eq!(traces(&run(&["--threads", "3"])), traces(&document));
     assert_eq!(place.json(0, &["sim", "report", &out]), document);
     let (table, _) = texts(&place.run(&["sim", "report", &out]));
     assert!(table.to_lowercase().contains("shown/ride") && table.contains(drivers), "{table}");
+    assert_eq!(page("report.md"), markdown);
 
     // Values that are the defaults without a preset override it too, also in the command of the report.
     let flags = ["--follow=0.5", "--latency=50ms..200ms", "--declined=0", "--unanswered=0", "--out", &out];

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::figures::{count, ratio};
+use super::figures::{Figures, count, ratio};
 use crate::driver_model::DriverCounts;
 use crate::outcome::RunOutcome;
 
@@ -33,5 +33,44 @@ impl DriverFigures {
             yeses_in_vain_per_ride: per_ride(counts.yeses.saturating_sub(served)),
             yeses_lost_to_changes_per_ride: per_ride(changes),
         }
+    }
+}
+
+/// The [`DriverFigures`] of several runs as text, the same in the terminal and in the report.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct DriverTable {
+    /// One for each run whose drivers decided. Whoever shows a cell escapes it.
+    pub rows: Vec<Vec<String>>,
+}
+
+impl DriverTable {
+    /// The title of each column.
+    pub const COLUMNS: &[&str] = &["fleet", "policy", "seed", "shown/ride", "in vain", "offered to"];
+    pub(super) const TITLE: &str = "What drivers were asked";
+    pub(super) const LEGEND: &str = "For each pickup: requests that came on a driver's screen, and yeses that \
+                                     led to no pickup. A dispatcher offers a ride to one driver or to several at once.";
+
+    /// The table of these runs. `drivers` has their figures in the same order.
+    #[must_use]
+    pub fn of(runs: &[Figures], drivers: &[Option<DriverFigures>]) -> Self {
+        let cell = |value: Option<f64>| value.map_or_else(|| "-".to_owned(), |value| format!("{value:.2}"));
+        let row = |(run, drivers): (&Figures, &Option<DriverFigures>)| {
+            let drivers = drivers.as_ref()?;
+            let offered_to = match drivers.offered_to {
+                None => "-".to_owned(),
+                Some(1) => "one driver".to_owned(),
+                Some(most) => format!("up to {most} drivers"),
+            };
+            Some(vec![
+                run.fleet.to_string(),
+                run.policy.clone(),
+                run.seed.to_string(),
+                cell(drivers.requests_shown_per_ride),
+                cell(drivers.yeses_in_vain_per_ride),
+                offered_to,
+            ])
+        };
+        Self { rows: runs.iter().zip(drivers).filter_map(row).collect() }
     }
 }

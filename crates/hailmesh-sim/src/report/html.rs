@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use super::charts;
 use super::columns::{Column, LEGEND, NODES, PEOPLE};
 use super::document::Report;
+use super::drivers::DriverTable;
 use super::group::{Group, groups};
 use crate::quoted::inert;
 
@@ -32,6 +33,12 @@ svg.map{max-height:85vh}.roads{fill:none;stroke:currentColor;stroke-opacity:.22;
 /// A report as one page: it loads nothing, and reads as well offline and on a phone.
 #[must_use]
 pub fn html(report: &Report) -> String {
+    html_with(report, &DriverTable::default())
+}
+
+/// [`html()`] with what the runs asked of drivers who decide.
+#[must_use]
+pub fn html_with(report: &Report, drivers: &DriverTable) -> String {
     let summary = &report.summary;
     let mut page = String::new();
     let name = escape(&summary.scenario);
@@ -62,6 +69,7 @@ pub fn html(report: &Report) -> String {
     let all = groups(&summary.runs);
     let _ = writeln!(page, "<h2>Means over seeds</h2>\n<p>{LEGEND}</p>");
     table(&mut page, report, &PEOPLE, &all);
+    driver_table(&mut page, drivers);
     let mut fleets: Vec<u32> = summary.runs.iter().map(|run| run.fleet).collect();
     fleets.sort_unstable();
     fleets.dedup();
@@ -133,6 +141,20 @@ fn table(page: &mut String, report: &Report, columns: &[Column], groups: &[Group
             let _ = write!(page, "<td>{}</td>", column.cell(group).as_deref().unwrap_or("–"));
         }
         page.push_str("</tr>\n");
+    }
+    page.push_str("</table></div>\n");
+}
+
+fn driver_table(page: &mut String, drivers: &DriverTable) {
+    if drivers.rows.is_empty() {
+        return;
+    }
+    let _ = writeln!(page, "<h2>{}</h2>\n<p>{}</p>", DriverTable::TITLE, DriverTable::LEGEND);
+    let titles = DriverTable::COLUMNS.join("</th><th>");
+    let _ = writeln!(page, "<div class=\"wide\"><table><tr><th>{titles}</th></tr>");
+    for row in &drivers.rows {
+        let cells: Vec<String> = row.iter().map(|cell| escape(cell)).collect();
+        let _ = writeln!(page, "<tr><td>{}</td></tr>", cells.join("</td><td>"));
     }
     page.push_str("</table></div>\n");
 }

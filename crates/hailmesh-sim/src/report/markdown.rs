@@ -4,12 +4,19 @@ use std::fmt::Write as _;
 
 use super::columns::{Column, LEGEND, NODES, PEOPLE};
 use super::document::Report;
+use super::drivers::DriverTable;
 use super::group::{Group, groups};
 use crate::quoted::inert;
 
 /// A report as Markdown: how it was made, means over seeds, every run.
 #[must_use]
 pub fn markdown(report: &Report) -> String {
+    markdown_with(report, &DriverTable::default())
+}
+
+/// [`markdown()`] with what the runs asked of drivers who decide.
+#[must_use]
+pub fn markdown_with(report: &Report, drivers: &DriverTable) -> String {
     let summary = &report.summary;
     let mut text = String::new();
     let rss = summary.peak_rss_mib.map_or_else(String::new, |mib| format!(", {mib:.0} MiB at most"));
@@ -36,6 +43,7 @@ pub fn markdown(report: &Report) -> String {
     let _ = write!(text, "## Means over seeds\n\n{LEGEND}\n\n");
     let groups = groups(&summary.runs);
     table(&mut text, &PEOPLE, &groups);
+    driver_table(&mut text, drivers);
     let nodes: Vec<Group<'_>> = groups.into_iter().filter(Group::is_nodes).collect();
     if !nodes.is_empty() {
         text.push_str("\n## What nodes did\n\n");
@@ -71,6 +79,19 @@ fn table(text: &mut String, columns: &[Column], groups: &[Group<'_>]) {
             let _ = write!(text, " {} |", column.cell(group).as_deref().unwrap_or("–"));
         }
         text.push('\n');
+    }
+}
+
+fn driver_table(text: &mut String, drivers: &DriverTable) {
+    if drivers.rows.is_empty() {
+        return;
+    }
+    let _ = writeln!(text, "\n## {}\n\n{}\n", DriverTable::TITLE, DriverTable::LEGEND);
+    let columns = DriverTable::COLUMNS;
+    let _ = writeln!(text, "| {} |\n|{}", columns.join(" | "), "---:|".repeat(columns.len()));
+    for row in &drivers.rows {
+        let cells: Vec<String> = row.iter().map(|cell| plain(cell)).collect();
+        let _ = writeln!(text, "| {} |", cells.join(" | "));
     }
 }
 

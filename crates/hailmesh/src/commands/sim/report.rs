@@ -29,7 +29,7 @@ pub(super) fn run(args: &SimReportArgs, out: Output) -> Result<Exit, Failure> {
     if !folder.as_os_str().is_empty() {
         fs::create_dir_all(&folder).map_err(|error| unwritable(&folder, &error))?;
     }
-    pages(&folder, &report)?;
+    pages(&folder, &report, &drivers)?;
     show(&report, &drivers, out)?;
     out.remark(format!("the report is {}", folder.join("report.html").display()));
     Ok(Exit::Ok)

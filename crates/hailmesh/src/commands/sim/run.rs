@@ -12,7 +12,9 @@ use hailmesh_sim::baseline::{self, BaselineError, OfferError};
 use hailmesh_sim::city::settings::RunError;
 use hailmesh_sim::city::{self, Settings, Violation};
 use hailmesh_sim::policy::P2P_ALIASES;
-use hailmesh_sim::report::{self, Curves, DriverFigures, Failed, Figures, Map, Replay, Report, Summary};
+use hailmesh_sim::report::{
+    self, Curves, DriverFigures, DriverTable, Failed, Figures, Map, Replay, Report, Summary,
+};
 use hailmesh_sim::{Policy, RunOutcome, Scenario};
 use serde::Serialize;
 
@@ -326,7 +328,7 @@ impl Files {
         self.rides.flush().map_err(|error| unwritable(&self.folder.join("rides.csv"), &error))?;
         write(&self.folder, "report.json", &(serde_json::to_string(saved).map_err(Failure::failed)? + "\n"))?;
         write(&self.folder, REPLAY_FILE, &serde_json::to_string(replay).map_err(Failure::failed)?)?;
-        pages(&self.folder, saved.report)?;
+        pages(&self.folder, saved.report, saved.drivers)?;
         out.remark(format!("the report is {}", self.folder.join("report.html").display()));
         out.remark(format!("watch the city with: hailmesh sim watch {}", self.folder.display()));
         Ok(())
@@ -334,9 +336,10 @@ impl Files {
 }
 
 /// The pages that can be drawn from a report.
-pub(super) fn pages(folder: &Path, report: &Report) -> Result<(), Failure> {
-    write(folder, "report.html", &report::html(report))?;
-    write(folder, "report.md", &report::markdown(report))
+pub(super) fn pages(folder: &Path, report: &Report, asked: &DriverRuns) -> Result<(), Failure> {
+    let drivers = DriverTable::of(&report.summary.runs, &asked.drivers);
+    write(folder, "report.html", &report::html_with(report, &drivers))?;
+    write(folder, "report.md", &report::markdown_with(report, &drivers))
 }
 
 fn write(folder: &Path, name: &str, text: &str) -> Result<(), Failure> {

@@ -1,7 +1,7 @@
 //! Prints the figures of runs, as tables or as JSON.
 
 use hailmesh_sim::Knowledge;
-use hailmesh_sim::report::{self, Column, DriverFigures, Figures, Group, Report, Summary};
+use hailmesh_sim::report::{self, Column, DriverFigures, DriverTable, Figures, Group, Report, Summary};
 use hailmesh_sim::scenario::LeftOut;
 use serde::{Deserialize, Serialize};
 
@@ -57,10 +57,9 @@ pub(super) fn show(report: &Report, asked: &DriverRuns, out: Output) -> Result<(
     let knowledge = [Knowledge::NoMap, Knowledge::Map, Knowledge::MapWithSpeeds].into_iter().find(is_named);
     let (preset, drivers) = (setting(PRESET_LABEL), setting(DRIVERS_LABEL));
     let Summary { scenario, requests, left_out, wall_s, peak_rss_mib, runs } = &report.summary;
-    let asked = asked.drivers.iter().copied().chain(std::iter::repeat(None));
-    let runs: Vec<_> =
-        runs.iter().zip(asked).map(|(figures, drivers)| JsonRun { figures, drivers }).collect();
     if out.json {
+        let asked = asked.drivers.iter().copied().chain(std::iter::repeat(None));
+        let runs = runs.iter().zip(asked).map(|(figures, drivers)| JsonRun { figures, drivers }).collect();
         let (requests, wall_s, peak_rss_mib) = (*requests, *wall_s, *peak_rss_mib);
         let json = JsonOutput {
             scenario,
@@ -75,7 +74,7 @@ pub(super) fn show(report: &Report, asked: &DriverRuns, out: Output) -> Result<(
         };
         return out.document(&json);
     }
-    print(&report.summary, &runs, out)?;
+    print(&report.summary, &DriverTable::of(runs, &asked.drivers), out)?;
     let lines = [
         preset.map(|text| format!("{PRESET_LABEL} {}", one_line(text))),
         drivers.map(|text| format!("{DRIVERS_LABEL} {}", one_line(text))),
@@ -85,37 +84,20 @@ pub(super) fn show(report: &Report, asked: &DriverRuns, out: Output) -> Result<(
 }
 
 /// What each run asked of drivers who decide.
-fn driver_table(runs: &[JsonRun<'_>], out: Output) -> Result<(), Failure> {
-    let cell = |value: Option<f64>| value.map_or_else(|| "-".to_owned(), |value| format!("{value:.2}"));
-    let row = |&JsonRun { figures, drivers }: &JsonRun<'_>| {
-        let drivers = drivers?;
-        let offered_to = match drivers.offered_to {
-            None => "-".to_owned(),
-            Some(1) => "one driver".to_owned(),
-            Some(most) => format!("up to {most} drivers"),
-        };
-        Some(vec![
-            figures.fleet.to_string(),
-            one_line(&figures.policy).into_owned(),
-            figures.seed.to_string(),
-            cell(drivers.requests_shown_per_ride),
-            cell(drivers.yeses_in_vain_per_ride),
-            offered_to,
-        ])
-    };
-    let rows: Vec<Vec<String>> = runs.iter().filter_map(row).collect();
-    if rows.is_empty() {
+fn driver_table(drivers: &DriverTable, out: Output) -> Result<(), Failure> {
+    if drivers.rows.is_empty() {
         return Ok(());
     }
+    let rows = drivers.rows.iter().map(|row| row.iter().map(|cell| one_line(cell).into_owned()).collect());
     out.line("")?;
-    out.table(&["fleet", "policy", "seed", "shown/ride", "in vain", "offered to"], rows)
+    out.table(DriverTable::COLUMNS, rows.collect())
 }
 
 /// The figures as text: each run, and the mean of several seeds.
-fn print(summary: &Summary, runs: &[JsonRun<'_>], out: Output) -> Result<(), Failure> {
+fn print(summary: &Summary, drivers: &DriverTable, out: Output) -> Result<(), Failure> {
     let groups = report::groups(&summary.runs);
     table(&report::PEOPLE, &groups, out)?;
-    driver_table(runs, out)?;
+    driver_table(drivers, out)?;
     let nodes: Vec<Group<'_>> = groups.into_iter().filter(Group::is_nodes).collect();
     if !nodes.is_empty() {
         out.line("")?;

@@ -10,7 +10,7 @@ import time
 
 from app import HERE
 from playwright.sync_api import expect
-from town import AT, main
+from town import AT, DEADLINE_S, main
 
 LAT, LON = HERE["latitude"], HERE["longitude"]
 # So near that the rider's node signs the fare of a ride that took seconds.
@@ -206,11 +206,14 @@ def slow_answers(town):
     phone.look("driver-cancelled")
 
 
-def ask_meanwhile(node, rider, north, seats):
-    """Returns when the request, which its number of seats tells apart, waits for the driver."""
+def ask_meanwhile(rider, north, seats):
+    """Returns when the request, which its number of seats tells apart, is sent. A queued one makes no event."""
     places = ["--from", f"{LAT + north},{LON}", "--to", "{lat},{lon}".format(**DROP)]
     rider.begin("ride", "request", *places, "--seats", str(seats))
-    node.watch(lambda event: event["type"] == "asked" and event["seats"] == seats, *EVENTS)
+    rider.watch(lambda event: "ride_id" in event, *EVENTS)
+    deadline = time.monotonic() + DEADLINE_S
+    while not rider.json("ride", "show")["asked"]:
+        assert time.monotonic() < deadline, "the rider asks no driver"
 
 
 def requests_on_android(town):
@@ -240,8 +243,8 @@ def requests_on_android(town):
 
     take = phone.find("button", "Take this ride")
     expect(take).to_be_enabled()
-    ask_meanwhile(node, near, 0.001, 3)
-    ask_meanwhile(node, far, 0.005, 2)
+    ask_meanwhile(near, 0.001, 3)
+    ask_meanwhile(far, 0.005, 2)
     phone.reads("Destination near Riverside")
     phone.page.clock.pause_at(time.time() + 1)
     rider.press("Stop asking")

@@ -653,6 +653,7 @@ export interface StateJson {
   advice?: AdviceJson | null;
   as_of_event: number;
   bans: number;
+  busy_area?: AdviceJson | null;
   cell?: string | null;
   drivers: number;
   halted?: string | null;

@@ -87,10 +87,10 @@ impl Marketplace {
 
 impl Driver {
     pub(crate) fn on_news(&mut self, shared: &mut Shared, news: impl IntoIterator<Item = News>) {
-        shared.learn(news, |shared, one| {
-            if let News::Rider(booked) = one {
-                self.on_rider_heard(shared, booked);
-            }
+        shared.learn(news, |shared, one| match one {
+            News::Rider(booked) => self.on_rider_heard(shared, booked),
+            News::Driver(booked) => shared.note_pace(booked),
+            _ => {}
         });
         if shared.knows_more() {
             self.on_more_known(shared);
@@ -102,6 +102,7 @@ impl Rider {
     pub(crate) fn on_news(&mut self, shared: &mut Shared, news: impl IntoIterator<Item = News>) {
         shared.learn(news, |shared, one| {
             if let News::Driver(booked) = one {
+                shared.note_pace(booked);
                 shared.watch_counterparty(booked);
                 self.on_driver_heard(shared, booked);
             }

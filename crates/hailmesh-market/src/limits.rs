@@ -165,7 +165,7 @@ impl Default for Limits {
             lapsed_all: secs(120),
             lapse_span: secs(600),
             hold_short: Duration::from_millis(1_600),
-            pending_asks: 3,
+            pending_asks: 7,
             counters: 3,
             invites: Rate::per_span(10, secs(60)),
             invites_open: 5,

@@ -93,6 +93,14 @@ impl Marketplace {
         driver.repositioning(&self.shared, now)
     }
 
+    /// Where a free driver who decides is likely to get a ride sooner; `riders` have looked for a car there in the
+    /// last five minutes. It comes before [`Marketplace::repositioning`].
+    #[must_use]
+    pub fn busy_area(&self, now: Timestamp) -> Option<Repositioning> {
+        let Side::Driver(driver) = &self.side else { return None };
+        driver.busy_area(&self.shared, now)
+    }
+
     /// [`Marketplace::repositioning`].
     #[deprecated(note = "use `repositioning`")]
     #[must_use]

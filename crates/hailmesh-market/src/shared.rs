@@ -19,7 +19,7 @@ use crate::coop::Coop;
 use crate::exchange::{Exchanges, Outbox};
 use crate::input::{Origin, WorkOrder};
 use crate::journal::{Record, RideId, SlotRef};
-use crate::matching::{Exclusion, Pace, StraightLine, TravelTime};
+use crate::matching::{Exclusion, Pace, StraightLine, TownPace, TravelTime};
 use crate::notes::PreparedNotes;
 use crate::output::{Event, Output};
 use crate::presence::Presence;
@@ -131,6 +131,7 @@ pub(crate) struct Shared {
     pub(crate) hash_key: HashKey,
     pub(crate) travel: Arc<dyn TravelTime>,
     pub(crate) pace: Pace,
+    pub(crate) town_pace: TownPace,
     /// The class of a driver's own vehicle.
     pub(crate) class: Class,
     /// Reads an offer that has come in a frame.
@@ -200,6 +201,7 @@ impl Shared {
             read_offer: |bytes| Heard::new(bytes),
             travel: Arc::new(StraightLine { speed_kmh: config.speed_kmh }),
             pace: Pace::default(),
+            town_pace: TownPace::default(),
             class: Class::STANDARD,
             outputs: VecDeque::new(),
             timers: Timers::default(),

@@ -3,7 +3,7 @@
 use utoipa::PartialSchema;
 use utoipa::openapi::{Components, Object, RefOr, Schema};
 
-use crate::types::{CoopQuote, MessageField, NoticeFields, RideMessages, RouteEstimate};
+use crate::types::{BusyAreaField, CoopQuote, MessageField, NoticeFields, RideMessages, RouteEstimate};
 
 /// Adds the later fields to each schema.
 ///
@@ -22,6 +22,7 @@ pub(super) fn describe(components: &mut Components) {
         ("NamedJson", MessageField::schema()),
         ("QuotesJson", CoopQuote::schema()),
         ("RouteJson", RouteEstimate::schema()),
+        ("StateJson", BusyAreaField::schema()),
     ];
     for (name, mut added) in extensions {
         let (Some(released), Some(added)) =

@@ -5,6 +5,7 @@
 
 mod accessors;
 mod actions;
+mod advice;
 mod app;
 mod coop;
 mod details;
@@ -28,6 +29,8 @@ pub use actions::{
     AcceptQuery, BoardJson, CancelQuery, CompleteJson, CounterJson, DisputeJson, DisputedJson, EnRouteJson,
     RateJson, ReceiptJson,
 };
+pub use advice::AdviceJson;
+pub(crate) use advice::BusyAreaField;
 pub use app::{
     DistrictJson, HoursJson, JoinJson, JoinedJson, LinkJson, LinkRequestJson, MapJson, MeJson, OnlineJson,
     PlaceJson, PlacesJson, PlacesQuery, PointQuery, SavedPlaceJson, SessionJson, SessionsJson, StreetJson,
@@ -205,19 +208,6 @@ pub struct StateJson {
     pub halted: Option<String>,
     /// Rides that have not ended.
     pub rides: Vec<RideSummary>,
-}
-
-/// Where to drive: to riders to whom this node knows no nearer free car. The place is the centre of a cell.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
-pub struct AdviceJson {
-    /// Latitude.
-    pub lat: f64,
-    /// Longitude.
-    pub lon: f64,
-    /// The drive there, milliseconds.
-    pub drive_ms: u32,
-    /// How many wait there. 0: this is the way back, because no rider has taken the car.
-    pub riders: u32,
 }
 
 /// A search in the offer book.

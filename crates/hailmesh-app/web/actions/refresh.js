@@ -6,7 +6,7 @@ import { isOpen } from "../ride-states.js";
 import { assign, isDriver, redraw, state } from "../store.js";
 import { readDriver } from "./drivers.js";
 import { announce, laterNotices } from "./notices.js";
-import { isRequest, nextRequestId, noteRequestGone } from "./requests.js";
+import { isRequest, noteRequestGone } from "./requests.js";
 import { useTown } from "./town.js";
 
 /** @import { CoopJson, RideJson } from "../schema.js" */
@@ -27,8 +27,7 @@ export async function refresh() {
   // A node joins a co-op only at its start.
   if (!wasKnown || state.gone) await readCoop();
   assign({ node, market });
-  // Others may ask a driver while one ride is agreed.
-  const open = market.rides.find(one => one.state !== "requested")?.ride_id ?? (await nextRequestId(market.rides));
+  const open = market.rides.at(0)?.ride_id;
   const id = open ?? state.ride?.ride_id ?? (isDriver() ? null : await unseenRideId());
   const ride = id ? await readRide(id) : null;
   const former = before && isOpen(before) && id !== before.ride_id ? await readRide(before.ride_id) : null;

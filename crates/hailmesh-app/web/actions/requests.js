@@ -1,4 +1,4 @@
-// The requests on which a driver decides: which one is shown, its ring, and the answer.
+// The requests on which a driver decides: their ring, and the answer.
 import { act } from "../actions.js";
 import { now } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
@@ -7,7 +7,7 @@ import { assign, isDriver, redraw, state, subscribe } from "../store.js";
 import { endAlert, ring } from "./alerts.js";
 import { noteLateYes } from "./notices.js";
 
-/** @import { RideJson, RideSummary } from "../schema.js" */
+/** @import { RideJson } from "../schema.js" */
 
 const RING_INTERVAL_MS = 2_000;
 /** A driver who had decided on a request may tap so long after it has gone. */
@@ -15,19 +15,6 @@ const LATE_TAP_MS = 1_500;
 
 /** @param {RideJson | null} ride */
 export const isRequest = ride => ride?.state === "requested" && Boolean(ride.wanted);
-
-/**
- * The request on the screen stays until it is answered or gone. Then comes the one with the nearest pickup.
- * @param {RideSummary[]} waiting
- * @returns {Promise<string | undefined>} its id
- */
-export async function nextRequestId(waiting) {
-  const shown = waiting.find(one => one.ride_id === state.ride?.ride_id);
-  if (shown || waiting.length < 2) return (shown ?? waiting.at(0))?.ride_id;
-  const rides = await Promise.all(waiting.map(one => askNode("GET /v1/rides/{id}", { id: one.ride_id })));
-  const away = (/** @type {RideJson} */ ride) => ride.wanted?.pickup_ms ?? Infinity;
-  return rides.reduce((a, b) => (away(b) <= away(a) ? b : a)).ride_id;
-}
 
 /** @type {number | null} */
 let lateTapTimer = null;

@@ -44,7 +44,7 @@ export function homeScreen() {
         isOn ? [shiftWarning(), warnings()] : inAppWarning(),
         ride && lastRide(ride),
         ride && state.messages && unread(ride, state.messages) > 0 && contactRow(ride),
-        market?.advice && advice(market.advice),
+        market?.busy_area ? busyArea(market.busy_area) : market?.advice && advice(market.advice),
         isOn &&
           backend.isInBrowser &&
           h("p", { class: "soft" }, t("Keep this page in front. Riders do not see you while it is hidden.")),
@@ -111,17 +111,31 @@ function prices() {
  * @param {AdviceJson} place
  */
 function advice(place) {
-  const [n, time, street] = [place.riders, span(place.drive_ms), streetAt(place)];
+  const [n, time] = [place.riders, span(place.drive_ms)];
   const sentences = n
     ? [
         t("{n, plural, one {A rider waits} other {# riders wait}} {time} away.", { n, time }),
         t("Your node knows of no nearer free car."),
       ]
-    : [t("The riders who seemed to wait here may not exist. Drive back: {time}.", { time })];
+    : [t("No rider has taken your car here. Drive back: {time}.", { time })];
+  return suggestion(place, sentences.join(" "));
+}
+
+/** @param {AdviceJson} place */
+function busyArea(place) {
+  return suggestion(place, t("Riders have lately looked for a car {time} away.", { time: span(place.drive_ms) }));
+}
+
+/**
+ * @param {AdviceJson} place
+ * @param {string} why
+ */
+function suggestion(place, why) {
+  const street = streetAt(place);
   return h(
     "div",
     { class: "row ends", role: "status" },
-    h("p", null, sentences.join(" "), street && h("b", { class: "drive-line", dir: "auto" }, street)),
+    h("p", null, why, street && h("b", { class: "drive-line", dir: "auto" }, street)),
     navigate(place),
   );
 }

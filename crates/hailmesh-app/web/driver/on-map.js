@@ -16,7 +16,8 @@ function ownCar() {
 export function around() {
   const { offers, market } = state;
   const areas = offers.items.map(one => ({ ...one.centre, metres: 150 }));
-  return { cars: ownCar(), areas: market?.advice ? [...areas, { ...market.advice, metres: 460 }] : areas };
+  const advised = market?.busy_area ?? market?.advice;
+  return { cars: ownCar(), areas: advised ? [...areas, { ...advised, metres: 460 }] : areas };
 }
 
 /** What the areas of a request are called; the names of districts come from the map. */

@@ -87,7 +87,10 @@ impl Driver {
         let is_left_standing = wait.nearby_since.is_some_and(|since| now >= since + NEARBY_REQUEST_TIMEOUT);
         if is_left_standing || matches!(wait.trip, Trip::Followed(by) if now >= by) {
             if !self.demand.is_distrusted(now) {
-                shared.tell(Notice::DemandSuspect);
+                // A busy area promises no rider, so a drive there in vain accuses none.
+                if is_left_standing || !self.decides() {
+                    shared.tell(Notice::DemandSuspect);
+                }
                 wait.trip =
                     if shared.drive(here, wait.start) > SERVED_DRIVE_MAX { Trip::InVain } else { Trip::None };
             }
@@ -123,7 +126,9 @@ impl Driver {
             Trip::Begun(target) if left(&target) <= target.drive.saturating_add(SERVED_DRIVE_MAX) => {
                 Some(target)
             }
-            _ => self.shortage(shared, wait.last, shared.now),
+            _ => self
+                .busy_area_from(shared, wait.last, shared.now)
+                .or_else(|| self.shortage(shared, wait.last, shared.now)),
         };
         match target {
             Some(target) if left(&target) <= target.drive.half() => {

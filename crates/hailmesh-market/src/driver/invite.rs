@@ -6,7 +6,7 @@ use hailmesh_types::{Cell, Duration, PublicKey, Role, Timestamp};
 use hailmesh_wire::{Attachment, DriverOffer, Extensions, Frame, Invite, RiderOffer, Verified};
 
 use super::request::rider_level;
-use super::{Driver, OpenInvite};
+use super::{Driver, OpenInvite, Requests};
 use crate::book::BookedRider;
 use crate::exchange::{About, Responder};
 use crate::matching::{
@@ -25,6 +25,10 @@ const INVITED_MAX: usize = 256;
 const VIEW_MAX: usize = 64;
 /// Without an event, the driver looks at the market again after this many decision periods.
 const IDLE_DECISION_PERIODS: u32 = 50;
+/// A driver who decides invites only when no rider has asked for so long, because an invited one skips its turn.
+const MANUAL_INVITE_DELAY: Duration = Duration::from_secs(6);
+/// Of such cars the nearer invite first: a second later for every so many seconds of the drive.
+const MANUAL_INVITE_DIVISOR: u32 = 100;
 /// The next best car is searched among this many cars near the pickup.
 const NEXT_BEST_CANDIDATES: usize = 8;
 
@@ -55,7 +59,8 @@ impl Driver {
         self.requests.invites.retain(|invite| invite.until > now || invite.slot == slot);
         let is_open = |invite: &&OpenInvite| invite.until > now && invite.slot == slot;
         let open = self.requests.invites.iter().filter(is_open).count();
-        let engaged = !self.requests.pending.is_empty() || !self.requests.collected.is_empty();
+        let Requests { pending, queue, collected, .. } = &self.requests;
+        let engaged = !(pending.is_empty() && queue.is_empty() && collected.is_empty());
         if engaged || open >= limit || now < self.quiet_until(shared) {
             return shared.timers.set(Timer::Invite, later.max(self.quiet_until(shared)));
         }
@@ -148,13 +153,19 @@ impl Driver {
         rider: &BookedRider,
     ) -> (Duration, Timestamp) {
         let drive = shared.drive(here, rider.offer.body().cell);
+        if self.decides() {
+            let unasked = self.free_since.max(self.open_since) + MANUAL_INVITE_DELAY;
+            let delay = Duration::from_millis(drive.as_millis() / MANUAL_INVITE_DIVISOR);
+            return (drive, unasked.max(rider.since + delay));
+        }
         let since = (self.free_since, self.open_since);
         let due = shared.config.reach().due_of_car(near, drive, since, rider.since, shared.now);
         (drive, due)
     }
 
     /// A new rider waits: the driver invites it when its turn comes.
-    pub(crate) fn on_rider_heard(&self, shared: &mut Shared, booked: &BookedRider) {
+    pub(crate) fn on_rider_heard(&mut self, shared: &mut Shared, booked: &BookedRider) {
+        self.note_rider(shared, booked);
         let Some(here) = self.cell().filter(|_| self.online && self.is_free()) else { return };
         let near = shared.near(shared.now, Role::Rider);
         let (_, due) = self.turn_of(shared, here, near, booked);

@@ -1,15 +1,16 @@
 //! The driver's side: it offers rides, answers REQUESTs, and drives.
 //!
 //! * `offer`, `own_offers`: what it publishes; `invite`: which waiting rider it invites to send a REQUEST.
-//! * `request`: what a REQUEST gets, `pending` when not at once; `firm`: from there to the end.
+//! * `request`: what a REQUEST gets, `queue` and `pending` when not at once; `firm`: from there to the end.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
 //! * `ride`, `boarding`: the user's commands on the way; `misstated`: a ride that is not the requested one.
 //! * `shift_key`: the key it signs with. `listening`: when it stops listening to offers.
-//! * `repositioning`: where it would be of more use; `fake_demand`: whether riders really wait there.
+//! * `repositioning`, `busy_area`: where it would be of more use; `fake_demand`: whether riders really wait there.
 //! * `abuse_limits`, `hold_budget`: rate limits, and riders that hold the car without riding.
 
 mod abuse_limits;
 mod boarding;
+mod busy_area;
 mod fake_demand;
 mod firm;
 mod hold_budget;
@@ -19,6 +20,7 @@ mod misstated;
 mod offer;
 mod own_offers;
 mod pending;
+mod queue;
 mod repositioning;
 mod request;
 mod ride;
@@ -45,8 +47,10 @@ use crate::view::Wanted;
 use abuse_limits::AbuseLimits;
 use boarding::PendingBoardAsk;
 pub(crate) use boarding::boarding_refused;
+use busy_area::RecentRiders;
 use fake_demand::DemandCheck;
 use offer::OwnOffer;
+use queue::Queued;
 use shift_key::Shift;
 pub(crate) use shift_key::Shifts;
 
@@ -57,6 +61,7 @@ pub(crate) struct Driver {
     requests: Requests,
     abuse: AbuseLimits,
     demand: DemandCheck,
+    recent: RecentRiders,
     pub(crate) lane: DriverLane,
     /// Lanes of earlier shift keys, which sign nothing new.
     retired: BTreeMap<PublicKey, DriverLane>,
@@ -67,7 +72,7 @@ pub(crate) struct Driver {
     position: Option<PublishedPosition>,
     /// Since when it has waited for a ride.
     free_since: Timestamp,
-    /// Since when the open slot can be taken.
+    /// Since when the open slot can be taken, and no REQUEST has waited for the user.
     open_since: Timestamp,
     asking: Option<PendingBoardAsk>,
     /// When the ride under way is expected to end.
@@ -85,9 +90,14 @@ pub(crate) struct Driver {
 /// Negotiations with riders that have not led to an ACCEPT.
 #[derive(Default)]
 struct Requests {
+    /// The one that the user sees.
     pending: BTreeMap<RideId, Pending>,
-    /// Since when one or more have waited for the user.
+    /// Since when it has waited for the user.
     pending_since: Option<Timestamp>,
+    /// Those behind it, the best first.
+    queue: Vec<Queued>,
+    /// When all riders around last began to ask for this car (P5.17).
+    contested_since: Option<Timestamp>,
     collected: Vec<Collected>,
     counters: BTreeMap<StatementId, Verified<Counter>>,
     invites: Vec<OpenInvite>,
@@ -126,6 +136,7 @@ impl Driver {
             requests: Requests::default(),
             abuse: AbuseLimits::new(limits, hash_key),
             demand: DemandCheck::default(),
+            recent: RecentRiders::default(),
             lane: DriverLane::default(),
             retired: BTreeMap::new(),
             profile: None,

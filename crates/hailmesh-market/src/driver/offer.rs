@@ -8,7 +8,7 @@ use super::own_offers::OwnOffers;
 use crate::codes::{Notice, Refusal};
 use crate::command::{Answer, DriverProfile};
 use crate::journal::Record;
-use crate::matching::DECISION_PERIOD;
+use crate::matching::{DECISION_PERIOD, TimeExtension};
 use crate::output::{Event, Output};
 use crate::shared::{SEQ_BLOCK_SIZE, Shared, spare_seq};
 use crate::tables::rates::Bucket;
@@ -178,11 +178,13 @@ impl Driver {
             shared.timers.set_by(Timer::Rotate, shared.now);
         }
         if !after_ride {
+            self.requests.show_next_soon(shared);
             self.offer_changed(shared);
             return shared.timers.set_by(Timer::Invite, shared.now);
         }
         self.listen_again(shared);
         self.free_since = shared.now;
+        self.requests.contested_since = Some(shared.now);
         self.ride_ends = None;
         if self.online && shared.halted.is_none() {
             let delay = shared.jitter(shared.config.timers.offer_freed);
@@ -295,6 +297,7 @@ impl Driver {
         let credential = self.shift.credential.iter().map(|credential| credential.bytes());
         let certs = cert.iter().map(|cert| cert.bytes()).chain(credential).filter(|_| live && cert.is_some());
         let step = shared.coop.cash_step(profile.tariff.currency);
+        let ext = TimeExtension::Pace.append(Extensions::of_cash_step(step), shared.pace.to_tell(shared.now));
         let mut body = DriverOffer {
             seq,
             issued: shared.now,
@@ -313,7 +316,7 @@ impl Driver {
             certs: certs.map(|bytes| bytes.to_vec()).collect(),
             pow: shared.work_for_offer(&self.shift.key, cell),
             head,
-            ext: if live { Extensions::of_cash_step(step) } else { Extensions::NONE },
+            ext: if live { ext } else { Extensions::NONE },
         };
         body.fit_addresses();
         Some(shared.sign(&self.shift.signer, body))

@@ -1,10 +1,8 @@
 //! REQUESTs that are not answered at once: they get a counter-offer, or wait for the user's decision, or briefly
 //! for competing REQUESTs (P5.9, P5.10, P6.22).
 
-use hailmesh_types::{Amount, Duration, PublicKey, Role, StatementId, Timestamp};
-use hailmesh_wire::{
-    Counter, Extensions, Frame, FrameContent, Reject, RejectReason, Request, RideState, Verified,
-};
+use hailmesh_types::{Amount, Duration, PeerKey, PublicKey, Role, StatementId, Timestamp};
+use hailmesh_wire::{Counter, Extensions, Frame, Reject, RejectReason, Request, RideState, Verified};
 
 use super::request::Plan;
 use super::{Collected, Driver, Pending, Requests};
@@ -25,10 +23,6 @@ const DECLINED_MAX: usize = 64;
 const COUNTER_TTL: Duration = Duration::from_secs(20);
 /// How long a driver collects REQUESTs when several riders may want it (P6.22).
 const COLLECT_WINDOW: Duration = Duration::from_millis(150);
-/// The same for a driver who decides: phones hear of a free car at times that are further apart.
-const MANUAL_COLLECT_WINDOW: Duration = Duration::from_millis(700);
-/// When a rider that has found no room among the pending REQUESTs may ask again.
-const QUEUE_RETRY_DELAY: Duration = Duration::from_secs(10);
 
 impl Requests {
     /// COUNTERs to this rider that still stand.
@@ -40,6 +34,14 @@ impl Requests {
     pub(super) fn decline_for_good(&mut self, rider: PublicKey) {
         self.declined.truncate(DECLINED_MAX - 1);
         self.declined.push_front(rider);
+        self.queue.retain(|one| *one.request.signer() != rider);
+    }
+
+    /// The screen may be free for the next REQUEST, once the user has been told what became of the last.
+    pub(super) fn show_next_soon(&self, shared: &mut Shared) {
+        if !self.queue.is_empty() {
+            shared.timers.set(Timer::Collect, shared.now);
+        }
     }
 
     /// The ride under which the user saw this REQUEST, or a new one.
@@ -47,7 +49,7 @@ impl Requests {
         let shown = self.pending.iter().find(|(_, pending)| pending.request.id() == *request);
         let Some(ride) = shown.map(|(ride, _)| *ride) else { return shared.new_ride(Role::Driver) };
         self.pending.remove(&ride);
-        self.pending_since.take_if(|_| self.pending.is_empty());
+        self.pending_since = None;
         shared.timers.clear(Timer::Pending(ride));
         ride
     }
@@ -59,7 +61,9 @@ impl Driver {
         let pending = self.requests.pending.remove(&ride);
         let pending = pending.ok_or_else(|| shared.wrong_state(ride, &[RideState::Requested]))?;
         shared.timers.clear(Timer::Pending(ride));
-        if let Some(since) = self.requests.pending_since.take_if(|_| self.requests.pending.is_empty()) {
+        self.open_since = shared.now;
+        self.requests.show_next_soon(shared);
+        if let Some(since) = self.requests.pending_since.take() {
             // Riders have wanted the car meanwhile, so this time does not count against them (P20.5).
             self.skip_booking(shared, Duration::between(since, shared.now));
             shared.timers.set_by(Timer::Invite, shared.now);
@@ -78,6 +82,7 @@ impl Driver {
         let is_it = |request: &Verified<Request>| {
             request.id() == reject.body().about && request.signer() == reject.signer()
         };
+        self.requests.queue.retain(|one| !is_it(&one.request));
         let ride = self.requests.pending.iter().find(|(_, one)| is_it(&one.request)).map(|(ride, _)| *ride);
         if let Some(ride) = ride
             && self.take_pending(shared, ride).is_ok()
@@ -88,6 +93,9 @@ impl Driver {
 
     /// P5.9: the driver has a ride or is offline, so the riders who wait for its user can ask others.
     pub(super) fn refuse_pending(&mut self, shared: &mut Shared) {
+        for queued in std::mem::take(&mut self.requests.queue) {
+            self.refuse(shared, &mut queued.responder(), queued.request.id(), RejectReason::Busy);
+        }
         self.requests.pending_since = None;
         for (ride, Pending { request, peer, .. }) in std::mem::take(&mut self.requests.pending) {
             shared.timers.clear(Timer::Pending(ride));
@@ -147,34 +155,32 @@ impl Driver {
         shared.reject(to, &self.shift.signer, &refusal);
     }
 
+    /// The ride on the screen that this REQUEST repeats. A rider that has missed the WAIT asks again, and the user
+    /// decides once.
+    pub(super) fn shown_as(
+        &self,
+        shared: &Shared,
+        request: &Verified<Request>,
+        plan: &Plan,
+    ) -> Option<RideId> {
+        let (ride, pending) = self.requests.pending.first_key_value()?;
+        let is_repeated = pending.request.signer() == request.signer()
+            && pending.request.body().issued <= request.body().issued
+            && pending.wanted == self.what_is_wanted(shared, request.body(), plan, pending.wanted.until);
+        is_repeated.then_some(*ride)
+    }
+
     /// P5.9: a human decides.
     pub(super) fn ask_user(
         &mut self,
         shared: &mut Shared,
-        to: &mut Responder,
+        peer: PeerKey,
         request: Verified<Request>,
         plan: &Plan,
+        until: Timestamp,
     ) {
-        let ttl = request.body().ttl;
-        let until = shared.now + ttl;
         let wanted = self.what_is_wanted(shared, request.body(), plan, until);
-        // A rider that has missed the WAIT asks again. The user decides once.
-        let is_repeated = |pending: &Pending| {
-            pending.request.signer() == request.signer()
-                && pending.request.body().issued <= request.body().issued
-                && Wanted { until, ..pending.wanted } == wanted
-        };
-        let shown =
-            self.requests.pending.iter().find(|(_, pending)| is_repeated(pending)).map(|(ride, _)| *ride);
-        if shown.is_none() && self.requests.pending.len() >= shared.config.limits.pending_asks {
-            let (rider, about, slot) = (*request.signer(), request.id(), Some(self.lane.slot));
-            let refusal =
-                Rejection { to: rider, about, reason: RejectReason::Busy, slot, retry: QUEUE_RETRY_DELAY };
-            return shared.reject(to, &self.shift.signer, &refusal);
-        }
-        let is_queued = shown.is_none() && !self.requests.pending.is_empty();
-        let Some(peer) = to.peer else { return };
-        let ride = shown.unwrap_or_else(|| shared.new_ride(Role::Driver));
+        let ride = self.shown_as(shared, &request, plan).unwrap_or_else(|| shared.new_ride(Role::Driver));
         if let Some(entry) = shared.rides.get_mut(&ride) {
             entry.request = Some(request.id());
         }
@@ -182,8 +188,6 @@ impl Driver {
         self.requests.pending_since.get_or_insert(shared.now);
         shared.timers.set(Timer::Pending(ride), until);
         shared.notify(Event::Asked { ride, wanted });
-        // A time below the `ttl` tells the rider that its REQUEST is not on the screen yet.
-        to.answer(Frame::new(FrameContent::Wait { ms: ttl.as_millis() - u32::from(is_queued) }));
     }
 
     /// What the user sees of a REQUEST.
@@ -213,6 +217,7 @@ impl Driver {
 
     pub(super) fn on_pending_overdue(&mut self, shared: &mut Shared, ride: RideId) {
         if let Ok(Pending { request, .. }) = self.take_pending(shared, ride) {
+            self.requests.contested_since = Some(shared.now);
             // An INVITE would make the phone ring again at once.
             self.note_invited(*request.signer(), request.body().attempt, shared.now);
             shared.set_ride(ride, RideState::Expired, Some(Reason::RequestExpired));
@@ -287,12 +292,12 @@ impl Driver {
             return to.refuse(RejectReason::Busy);
         }
         self.requests.collected.push(Collected { exchange: to.defer(), peer, request });
-        let window = if self.decides() { MANUAL_COLLECT_WINDOW } else { COLLECT_WINDOW };
-        shared.timers.set_by(Timer::Collect, shared.now + window);
+        shared.timers.set_by(Timer::Collect, shared.now + COLLECT_WINDOW);
     }
 
     /// Answers or shows the REQUEST that is worth most first.
     pub(super) fn on_collected(&mut self, shared: &mut Shared) {
+        self.show_next(shared);
         let collected = std::mem::take(&mut self.requests.collected);
         // Equal worth: by the number of the request, which no rider chooses freely.
         let mut ranked: Vec<(i64, Collected)> = collected

@@ -25,12 +25,23 @@ const RIDER_WAIT_MAX: Duration = Duration::from_secs(180);
 const COUNTED_MAX: usize = 512;
 /// A place draws a car for every so many riders there, rounded up: cars that drop off serve the others.
 const RIDERS_PER_CAR: u32 = 2;
-/// The same where drivers decide: few of them follow.
-const MANUAL_RIDERS_PER_CAR: u32 = 1;
 /// Riders at so many places are no shortage. Each further place lets every place draw one car more.
-const SHORTAGE_THRESHOLD: u32 = 3;
+pub(super) const SHORTAGE_THRESHOLD: u32 = 3;
+
+/// The drive to a place with so many riders, unless the car is there or it is too far.
+pub(super) fn suggestion(shared: &Shared, here: Cell, cell: Cell, riders: u32) -> Option<Repositioning> {
+    let drive = shared.drive(here, cell);
+    (drive > SERVED_DRIVE_MAX && is_near(shared, here, cell)).then_some(Repositioning { cell, drive, riders })
+}
 
 impl Driver {
+    /// Where riders have lately looked for a car, if this one is free and is to go there.
+    pub(crate) fn busy_area(&self, shared: &Shared, now: Timestamp) -> Option<Repositioning> {
+        let stands = self.online && self.is_free() && now >= self.free_since + IDLE_TIME_MIN;
+        let here = self.cell().filter(|_| stands && !self.demand.is_distrusted(now))?;
+        self.busy_area_from(shared, here, now)
+    }
+
     /// Where this car is to go, if it is free.
     pub(crate) fn repositioning(&self, shared: &Shared, now: Timestamp) -> Option<Repositioning> {
         let here = self.cell().filter(|_| self.online && self.is_free())?;
@@ -62,12 +73,10 @@ impl Driver {
             *waiting.entry(rider.booked.offer.body().cell).or_default() += 1;
         }
         let most = u32::try_from(waiting.len()).unwrap_or(u32::MAX).saturating_sub(SHORTAGE_THRESHOLD);
-        let per_car = if self.decides() { MANUAL_RIDERS_PER_CAR } else { RIDERS_PER_CAR };
-        let wanted = waiting.iter().map(|(place, riders)| (*place, riders.div_ceil(per_car).min(most)));
+        let wanted =
+            waiting.iter().map(|(place, riders)| (*place, riders.div_ceil(RIDERS_PER_CAR).min(most)));
         let cell = self.place_of(shared, here, wanted.filter(|(_, cars)| *cars > 0).collect(), now)?;
-        let drive = shared.drive(here, cell);
-        let goes = drive > SERVED_DRIVE_MAX && is_near(shared, here, cell);
-        goes.then(|| Repositioning { cell, drive, riders: waiting[&cell] })
+        suggestion(shared, here, cell, waiting[&cell])
     }
 
     /// The place that still wants a car when all nearer pairs of a place and a car are made.

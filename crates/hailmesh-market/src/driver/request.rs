@@ -15,7 +15,7 @@ use crate::exchange::Responder;
 use crate::exchange::frames::Rejection;
 use crate::handshake::{DriverEvent, DriverWrite, Guard};
 use crate::journal::{Bound, Record, SecretPurpose};
-use crate::matching::{StraightLine, TravelTime, least_ride_time, may_offer, pickup_limit};
+use crate::matching::{StraightLine, TimeExtension, TravelTime, least_ride_time, may_offer};
 use crate::ride::Agreement;
 use crate::ride::agreement::opening_bytes;
 use crate::shared::Shared;
@@ -117,7 +117,7 @@ impl Driver {
         if !is_allowed {
             return self.apply(shared, to, key, refused(Guard::Refuse(RejectReason::Rate)));
         }
-        if self.requests.pending.is_empty() && self.has_choice(shared) {
+        if !self.decides() && self.has_choice(shared) {
             return self.collect(shared, to, request);
         }
         self.agree_or_ask(shared, to, request, plan);
@@ -138,7 +138,7 @@ impl Driver {
     ) {
         // If the fare is from a COUNTER of the user, the user has already agreed.
         if self.decides() && plan.counter.is_none() {
-            self.ask_user(shared, to, request, &plan);
+            self.enqueue(shared, to, request, &plan);
         } else {
             self.bind(shared, to, &request, plan);
         }
@@ -152,10 +152,6 @@ impl Driver {
         }
         if self.requests.invites.iter().filter(|invite| invite.until > shared.now).count() > 1 {
             return true;
-        }
-        // A person takes the first request that the phone shows, and a moment more counts for little.
-        if self.decides() {
-            return shared.book.live_count(Role::Rider, shared.now) > 1;
         }
         // The node listens to one topic of drivers, and to more of riders.
         let drivers = shared.book.live_count(Role::Driver, shared.now) + 1;
@@ -192,7 +188,8 @@ impl Driver {
             return refuse(RejectReason::TooFar);
         }
         let drive = |here| shared.drive(here, body.pickup_cell);
-        if pickup_limit(body).zip(self.cell()).is_some_and(|(limit, here)| drive(here) > limit) {
+        let limit = TimeExtension::PickupLimit.read(&body.ext).map(|limit| shared.with_estimate_error(limit));
+        if limit.zip(self.cell()).is_some_and(|(limit, here)| drive(here) > limit) {
             return refuse(RejectReason::TooFar);
         }
         // P8.9: a signature outside the certificate's time proves nothing later.

@@ -5,8 +5,10 @@ use hailmesh_types::{Cell, Class, Duration, GeoPoint, Resolution};
 use hailmesh_wire::Outcome;
 
 use super::{
-    DETOUR_FACTOR, DRIVE_MAX, Pace, RIDE_MAX_M, Spot, StraightLine, least_ride_time, ride_length, rounded_up,
+    DETOUR_FACTOR, DRIVE_MAX, Pace, RIDE_MAX_M, Spot, StraightLine, TimeExtension, least_ride_time,
+    ride_length, rounded_up,
 };
+use crate::book::BookedDriver;
 use crate::journal::SlotRef;
 use crate::shared::Shared;
 
@@ -14,13 +16,19 @@ use crate::shared::Shared;
 const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
 /// A node that starts, or gets a new map, learns from so many of its last rides. Each costs a route.
 const RELEARNED_RIDES_MAX: usize = 64;
+/// With a learned pace, an estimate is often too long by this part.
+const ESTIMATE_ERROR_DIVISOR: u32 = 10;
 
 impl Shared {
     /// The expected drive of a vehicle.
     pub(crate) fn drive_by(&self, class: Class, from: Spot, to: Spot) -> Duration {
         let time = self.travel.drive_by(class, from, to);
         // The longest drive stands for all that are too long.
-        if time < DRIVE_MAX { self.pace.correct(self.now, time).min(DRIVE_MAX) } else { time }
+        if time < DRIVE_MAX && self.travel.learns() {
+            self.pace.correct_with(&self.town_pace, self.now, time).min(DRIVE_MAX)
+        } else {
+            time
+        }
     }
 
     /// The expected drive of this node's vehicle from one cell to another.
@@ -33,7 +41,8 @@ impl Shared {
         rounded_up(self.drive(from, to))
     }
 
-    /// The expected length in metres and time of a ride (P4.5).
+    /// The expected length in metres and time of a ride (P4.5). The fare follows from them, so the pace that drivers
+    /// tell does not count.
     pub(crate) fn estimate_ride(&self, from: GeoPoint, to: GeoPoint, class: Class) -> (u32, Duration) {
         let speed_kmh = self.config.speed_kmh;
         if let Some((dist_m, time)) = self.travel.ride(from, to, class) {
@@ -62,6 +71,21 @@ impl Shared {
         let boarded = one.boarded_at?;
         self.pace.learn(boarded, expected, Duration::between(boarded, bill.issued.min(ended.at)));
         Some(())
+    }
+
+    /// P14.10: learns from the offer of a driver that a rider would ask.
+    pub(crate) fn note_pace(&mut self, driver: &BookedDriver) {
+        if let Some(pace) = TimeExtension::Pace.read(&driver.offer.body().ext)
+            && (self.config.issuers.is_empty() || driver.level >= self.config.driver_level)
+        {
+            self.town_pace.note(driver.key(), pace);
+        }
+    }
+
+    /// P5.16: the longest estimate of a drive that may still end within this limit.
+    pub(crate) fn with_estimate_error(&self, limit: Duration) -> Duration {
+        let error_ms = if self.travel.learns() { limit.as_millis() / ESTIMATE_ERROR_DIVISOR } else { 0 };
+        limit.saturating_add(Duration::from_millis(error_ms))
     }
 
     /// Learns anew from the last rides of the journal.

@@ -8,9 +8,10 @@
 
 mod candidates;
 mod estimate;
+mod extensions;
 mod pace;
-mod pickup_limit;
 mod price;
+pub(crate) mod priority;
 mod reach;
 mod travel;
 
@@ -19,8 +20,8 @@ use hailmesh_types::{Amount, Duration};
 pub use candidates::{
     Candidate, DriverWant, Exclusion, Explain, Query, RiderWant, SearchReport, search_drivers, search_riders,
 };
-pub(crate) use pace::Pace;
-pub(crate) use pickup_limit::{pickup_limit, with_pickup_limit};
+pub(crate) use extensions::TimeExtension;
+pub(crate) use pace::{Pace, TownPace};
 pub(crate) use price::{
     COMPARED_CARS_MIN, GoingRate, inflated, is_high, ride_length, usual_ms, with_headroom,
 };

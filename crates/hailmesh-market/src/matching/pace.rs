@@ -1,7 +1,8 @@
 //! What a node learns about traffic from its own rides: how much longer they take than its map says, for each
-//! hour of the day. It needs only times, and no tracks.
+//! hour of the day. It needs only times, and no tracks. Drivers tell it in their offers, because a rider has few
+//! rides to learn from (P14.10).
 
-use hailmesh_types::{Duration, Timestamp};
+use hailmesh_types::{Duration, PublicKey, Timestamp};
 
 const HOURS_PER_DAY: usize = 24;
 /// The least and the greatest correction.
@@ -17,10 +18,42 @@ const ADJACENT_HOUR_WEIGHT: f64 = 0.5;
 const OTHER_HOUR_WEIGHT: f64 = 0.1;
 /// What is left of an earlier ride's weight after each new one of the same hour.
 const DECAY_FACTOR: f64 = 0.95;
+/// A pace is told as the time that so many seconds of the map take, in steps that many drivers share.
+const TOLD_MAP_S: f64 = 60.0;
+const TOLD_STEP_S: f64 = 2.0;
+/// Most drivers whose pace is remembered, the latest.
+const DRIVERS_MAX: usize = 15;
 
 /// For each hour of the day in UTC, weighted sums of the seconds that rides were expected to take, and took.
 #[derive(Debug, Default)]
 pub(crate) struct Pace(Option<Box<[(f64, f64); HOURS_PER_DAY]>>);
+
+/// What other drivers have told of their pace.
+#[derive(Debug, Default)]
+pub(crate) struct TownPace {
+    /// The start of each one's key, and its pace.
+    told: Vec<([u8; 4], Duration)>,
+    median: Option<Duration>,
+}
+
+impl TownPace {
+    pub(crate) fn note(&mut self, driver: &PublicKey, pace: Duration) {
+        let [a, b, c, d, ..] = *driver.as_bytes();
+        let entry = ([a, b, c, d], pace);
+        if self.told.contains(&entry) {
+            return;
+        }
+        self.told.retain(|(other, _)| *other != entry.0);
+        self.told.truncate(DRIVERS_MAX - 1);
+        self.told.insert(0, entry);
+        let mut paces: Vec<Duration> = self.told.iter().map(|(_, pace)| *pace).collect();
+        self.median = Some(*paces.select_nth_unstable(self.told.len() / 2).1);
+    }
+
+    pub(crate) const fn is_known(&self) -> bool {
+        self.median.is_some()
+    }
+}
 
 fn hour(at: Timestamp) -> usize {
     usize::try_from(at.as_millis() / 3_600_000 % 24).unwrap_or_default()
@@ -46,14 +79,34 @@ impl Pace {
         }
     }
 
-    /// A time of the map, corrected for a time of day.
-    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
-    pub(crate) fn correct(&self, at: Timestamp, time: Duration) -> Duration {
-        let Some(sums) = &self.0 else { return time };
-        let (expected_s, took_s) = sums[hour(at)];
-        let factor = ((took_s + PRIOR_S) / (expected_s + PRIOR_S)).clamp(FACTOR_RANGE.0, FACTOR_RANGE.1);
-        Duration::from_millis((f64::from(time.as_millis()) * factor) as u32)
+    /// The pace of this node's own rides, for an offer.
+    pub(crate) fn to_tell(&self, at: Timestamp) -> Option<Duration> {
+        let (expected_s, took_s) = self.0.as_ref()?[hour(at)];
+        Some(scaled(
+            Duration::from_secs(1),
+            (took_s / expected_s * TOLD_MAP_S / TOLD_STEP_S).round() * TOLD_STEP_S,
+        ))
     }
+
+    /// A time of the map, corrected for a time of day by this node's rides alone.
+    pub(crate) fn correct(&self, at: Timestamp, time: Duration) -> Duration {
+        self.correct_with(&TownPace::default(), at, time)
+    }
+
+    /// The same where other drivers take the place of the map, each with its weight.
+    pub(crate) fn correct_with(&self, town: &TownPace, at: Timestamp, time: Duration) -> Duration {
+        let bounded = |factor: f64| factor.clamp(FACTOR_RANGE.0, FACTOR_RANGE.1);
+        let (expected_s, took_s) = self.0.as_ref().map_or((0.0, 0.0), |sums| sums[hour(at)]);
+        let prior =
+            town.median.map_or(1.0, |pace| bounded(f64::from(pace.as_millis()) / 1_000.0 / TOLD_MAP_S));
+        let prior_s = PRIOR_S * f64::from(u8::try_from(town.told.len().max(1)).unwrap_or(u8::MAX));
+        scaled(time, bounded((took_s + prior * prior_s) / (expected_s + prior_s)))
+    }
+}
+
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
+fn scaled(time: Duration, factor: f64) -> Duration {
+    Duration::from_millis((f64::from(time.as_millis()) * factor) as u32)
 }
 
 #[cfg(test)]

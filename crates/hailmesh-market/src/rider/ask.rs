@@ -13,13 +13,15 @@ use crate::book::BookedDriver;
 use crate::codes::Notice;
 use crate::exchange::frames::retry_of;
 use crate::exchange::{About, Responder};
-use crate::matching::{with_headroom, with_pickup_limit};
+use crate::matching::{TimeExtension, with_headroom};
 use crate::ride::RateRefusal;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
 /// How long a rider does not ask a driver that is busy for the moment.
 const BUSY_BACKOFF: Duration = Duration::from_secs(3);
+/// Least time between two REQUESTs to a driver, whatever times its answers name.
+const ASK_INTERVAL_MIN: Duration = Duration::from_secs(1);
 /// A node answers at once. Without an answer after so long, it may not exist.
 const SILENCE_THRESHOLD: Duration = Duration::from_millis(800);
 /// The same for a driver who decides: each further REQUEST makes a phone ring, and phones connect slowly.
@@ -137,6 +139,7 @@ impl Rider {
         let ttl = if human { timers.ask_human } else { timers.ask_auto };
         let limit =
             ride_request.pickup_within.map(|_| longest_drive(shared, now, ride_request, Some(search)));
+        let ext = TimeExtension::PickupLimit.append(Extensions::of_cash_step(step), limit);
         let body = Request {
             to: *driver.key(),
             issued: now,
@@ -159,7 +162,7 @@ impl Rider {
             cert_id: None,
             certs: Vec::new(),
             pow: shared.work_for_request(&search.key),
-            ext: with_pickup_limit(Extensions::of_cash_step(step), limit),
+            ext: TimeExtension::WeightedDrive.append(ext, search.weighted_drive_to_tell(shared, &driver)),
         };
         let request = shared.sign(&chain.signer, body);
         let id = request.id();
@@ -301,7 +304,7 @@ impl Rider {
         } else if why.is_silence() && asked.is_queued {
             // Its user may never have seen it.
             search.note_answer();
-            BUSY_BACKOFF
+            Duration::ZERO
         } else if why.is_silence() {
             // Its user does not look, so the phone rings ever more seldom.
             search.note_declined();
@@ -315,6 +318,7 @@ impl Rider {
             standings.answered(&driver);
             pause
         };
+        let pause = pause.max(Duration::between(now, asked.request.body().issued + ASK_INTERVAL_MIN));
         let over = is_over.then(|| asked.offer.offer.body().seq);
         search.refuse(now, driver, why, pause, over);
         self.continue_search(shared);
@@ -395,7 +399,8 @@ impl Rider {
         let survey = search.rank_drivers(shared, &self.experience);
         let is_it = |booked: &BookedDriver| *booked.key() == driver && booked.offer.id() == body.offer_id;
         let Some(one) = survey.ranked.iter().find(|one| is_it(&one.booked)) else { return };
-        if one.due > now {
+        // A driver who decides invites only when no rider whose turn it was has asked.
+        if one.due > now && (one.is_high || !one.is_human()) {
             shared.timers.set_by(Timer::Decide, one.due);
         } else if search.unanswered_count(now) < usize::from(shared.config.timers.hedge_max)
             && search.waiting.is_none()

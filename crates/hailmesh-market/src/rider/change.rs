@@ -11,7 +11,7 @@ use hailmesh_wire::{Accept, AcceptMode, EndReason, Outcome, Verified};
 use super::Rider;
 use super::choice::Ranked;
 use super::deciding::ANSWER_TIME;
-use super::search::CHANGES_MAX;
+use super::search::{CHANGES_MAX, Search};
 use crate::book::BookedDriver;
 use crate::coop::credential::credential_of;
 use crate::journal::{Record, SlotRef};
@@ -31,11 +31,12 @@ const GAIN_MIN: Duration = Duration::from_secs(30);
 /// Riders without a car come first: a car that none of them has taken for so long is left over. By then most
 /// cars that were taken have withdrawn their offers, too (P6.21).
 const UNTAKEN_TIME_MIN: Duration = Duration::from_secs(3);
-/// The same three for a driver who decides. Riders without a car still come first, since its node sorts their
-/// REQUESTs (P6.22). A change makes a phone ring and wastes a yes, so it has to save more.
+/// The longest drive and the gain for a driver who decides, whose node sorts the REQUESTs (P5.17). A change makes a
+/// phone ring and wastes a yes, so it has to save more.
 const MANUAL_DRIVE_MAX: Duration = Duration::from_secs(600);
-const MANUAL_GAIN_MIN: Duration = Duration::from_secs(60);
-const MANUAL_UNTAKEN_TIME_MIN: Duration = Duration::from_secs(1);
+const MANUAL_GAIN_MIN: Duration = Duration::from_secs(45);
+/// Most open REQUESTs for a nearer car. All but one wait behind those of other riders.
+const ASKS_MAX: usize = 4;
 
 /// The car that is on its way and may be left.
 pub(super) struct ReplaceableCar {
@@ -92,15 +93,21 @@ impl Rider {
     /// A driver's offer came in while another car is on its way.
     pub(super) fn on_nearer_heard(&self, shared: &mut Shared, booked: &BookedDriver, drive: Duration) {
         let most = if booked.decides() { MANUAL_DRIVE_MAX } else { DRIVE_MAX };
-        if drive <= most && self.leavable(shared).is_some_and(|car| car.is_beaten_by(booked, drive)) {
-            shared.timers.set_by(Timer::Decide, left_over_at(booked, drive));
+        if drive <= most
+            && self.leavable(shared).is_some_and(|car| car.is_beaten_by(booked, drive))
+            && let Some(search) = &self.search
+        {
+            shared.timers.set_by(Timer::Decide, left_over_at(shared, search, booked, drive));
         }
     }
 
     /// Asks a nearer car, one at a time.
     pub(super) fn look_for_nearer(&mut self, shared: &mut Shared) {
         let Some(car) = self.leavable(shared) else { return };
-        let Some(search) = self.search.as_ref().filter(|search| search.asks.is_empty()) else { return };
+        let has_room = |search: &&Search| {
+            search.asks.len() < ASKS_MAX && search.asks.values().all(|asked| asked.is_queued)
+        };
+        let Some(search) = self.search.as_ref().filter(has_room) else { return };
         let Some(agreed) = shared.agreements.get(&car.slot) else { return };
         let now = shared.now;
         let level = shared.book.driver(&agreed.counterparty()).map_or(Level::L0, |booked| booked.level);
@@ -119,7 +126,7 @@ impl Rider {
         };
         let better = survey.ranked.iter().filter(is_better);
         let Some((at, chosen)) = better
-            .map(|one| (left_over_at(&one.booked, one.drive).max(now), one))
+            .map(|one| (left_over_at(shared, search, &one.booked, one.drive).max(now), one))
             .min_by_key(|(at, one)| (*at, one.drive))
         else {
             return;
@@ -163,9 +170,9 @@ impl Rider {
 }
 
 /// From when on a rider that has a car may ask this one.
-fn left_over_at(car: &BookedDriver, drive: Duration) -> Timestamp {
+fn left_over_at(shared: &Shared, search: &Search, car: &BookedDriver, drive: Duration) -> Timestamp {
     if car.decides() {
-        return car.since + MANUAL_UNTAKEN_TIME_MIN;
+        return search.turn_with(shared, car, drive);
     }
     car.since
         + UNTAKEN_TIME_MIN

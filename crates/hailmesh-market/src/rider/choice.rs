@@ -268,7 +268,12 @@ fn rank(
     let is_first = |one: &Ranked| {
         is_named(one) || shared.coop.is_favourite(one.booked.identity()) && one.cost() <= dearest
     };
-    ranked.sort_by_key(|one| (!is_named(one), !is_first(one), one.cost(), *one.booked.key().as_bytes()));
+    // Each search has its own order of equal drivers who decide, or all riders at a rank would wait for one.
+    let salt = |one: &Ranked| search.filter(|_| one.is_human()).map_or(0, |search| search.key.as_bytes()[0]);
+    ranked.sort_by_cached_key(|one| {
+        let key = *one.booked.key().as_bytes();
+        (!is_named(one), !is_first(one), one.cost(), key[0] ^ salt(one), key)
+    });
     if let Some(search) = search {
         for one in &mut ranked {
             let surplus = rate.map_or(Duration::ZERO, |rate| rate.surplus(one.fare_ms));
@@ -303,7 +308,8 @@ pub(super) fn longest_drive(
     ride_request.pickup_within.map_or(shared.config.pickup_max, |within| within.saturating_sub(waited))
 }
 
-/// The same by this node's estimate. A map without speeds may be too slow, so the driver's node decides (P5.16).
+/// The same by this node's estimate. Without the pace of the town it may be far off, so the driver's node decides
+/// (P5.16).
 fn longest_asked(
     shared: &Shared,
     now: Timestamp,
@@ -312,10 +318,14 @@ fn longest_asked(
 ) -> Duration {
     let most = longest_drive(shared, now, ride_request, search);
     let is_unsure = search.is_some() && ride_request.pickup_within.is_some() && shared.travel.learns();
-    if is_unsure { most.saturating_mul(ESTIMATE_ERROR_FACTOR_MAX) } else { most }
+    match (is_unsure, shared.town_pace.is_known()) {
+        (false, _) => most,
+        (true, true) => shared.with_estimate_error(most),
+        (true, false) => most.saturating_mul(ESTIMATE_ERROR_FACTOR_MAX),
+    }
 }
 
-fn drive_to(shared: &Shared, booked: &BookedDriver, ride_request: &RideRequest) -> Duration {
+pub(super) fn drive_to(shared: &Shared, booked: &BookedDriver, ride_request: &RideRequest) -> Duration {
     let from = Spot::Cell(booked.offer.body().cell);
     shared.drive_by(ride_request.class, from, Spot::Point(*ride_request.from.expose()))
 }
@@ -328,14 +338,17 @@ fn due_at(
     search: &Search,
     car: &BookedDriver,
 ) -> Timestamp {
+    if car.decides() {
+        return search.turn_with(shared, car, drive);
+    }
     let together = search.started.max(car.since).min(now);
     shared.config.reach().due(aged(shared, near, search, car), drive, together)
 }
 
-/// A rider that has waited long reaches farther. Not for a driver who decides (ADR 0035).
+/// A rider that has waited long reaches farther. A driver who decides has no reach (P5.17).
 fn aged(shared: &Shared, near: Option<Duration>, search: &Search, car: &BookedDriver) -> Option<Duration> {
     let waited = Duration::between(search.started, car.since.min(shared.now));
-    near.map(|near| if car.decides() { near } else { shared.config.reach().aged(near, waited) })
+    near.filter(|_| !car.decides()).map(|near| shared.config.reach().aged(near, waited))
 }
 
 impl Search {

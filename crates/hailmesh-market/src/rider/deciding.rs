@@ -7,25 +7,33 @@
 use hailmesh_types::{Duration, Timestamp};
 use hailmesh_wire::{Accept, Extensions, Frame, Reject, RejectReason, Verified};
 
-use super::choice::Ranked;
+use super::choice::{Ranked, drive_to, longest_drive};
 use super::search::{REFUSAL_BACKOFF, Search};
 use super::{Asked, Rider};
+use crate::book::BookedDriver;
 use crate::exchange::{About, Responder};
+use crate::matching::priority;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
 /// A driver who looks at the phone has answered by then. From then on the rider asks [`DECIDING_MAX`].
 pub(super) const ANSWER_TIME: Duration = Duration::from_secs(8);
 /// How long the first driver has the rider alone. Then a second one is asked.
-const EXCLUSIVE_TIME: Duration = Duration::from_secs(5);
+const EXCLUSIVE_TIME: Duration = Duration::from_secs(7);
 /// So long after [`ANSWER_TIME`] the rider has waited enough, and takes the next yes.
 const WIDENED_CHOICE_TIME: Duration = Duration::from_secs(3);
 /// Most drivers who decide at once.
 const DECIDING_MAX: usize = 4;
 /// So many REQUESTs can wait behind those of other riders, before they count against K.
-const QUEUED_MAX: usize = 4;
+const QUEUED_MAX: usize = 12;
 /// A car that is better by this much is asked at once, and is worth keeping a yes waiting.
 const BETTER_BY_MIN: Duration = Duration::from_secs(15);
+/// The rider passes over no car whose turn comes within this time.
+const AWAITED_TURN_MAX: Duration = Duration::from_secs(3);
+/// A car that is free by so long after the start of a search was there before, and the other riders have had their
+/// turn. The rider asks it within the second time, in which a node that has just started hears of the nearer ones.
+const STANDING_CAR_TOLERANCE: Duration = Duration::from_secs(2);
+const STANDING_CAR_DELAY_MAX: Duration = Duration::from_millis(1_500);
 
 /// A yes that waits for the answer of a better car.
 pub(super) struct WaitingAccept {
@@ -72,11 +80,42 @@ impl Search {
         now >= second && (count < 2 || !one.is_human())
     }
 
-    /// Whether a rider that knows of no other asks this car before its turn. It then waits only for a better car,
-    /// and that may as well come while a person decides.
-    pub(super) fn skips_turn(&self, one: &Ranked, now: Timestamp) -> bool {
-        let is_overdue = self.widens_at(now).is_some_and(|[_, all]| now >= all);
-        !one.is_high && (is_overdue || one.is_human() && one.due <= now + ANSWER_TIME)
+    /// The first of these cars whose turn has come, unless that of a better driver who decides comes soon. A rider
+    /// that knows of no other, and has waited for an answer in vain, waits for no turn.
+    pub(super) fn first_due<'a>(
+        &self,
+        mut cars: impl Iterator<Item = &'a Ranked>,
+        now: Timestamp,
+    ) -> Option<&'a Ranked> {
+        let skips_turn = self.other_riders == 0 && self.widens_at(now).is_some_and(|[_, all]| now >= all);
+        let is_due = |one: &&Ranked| one.due <= now || skips_turn && !one.is_high;
+        cars.find(|one| is_due(one) || one.is_human() && one.due <= now + AWAITED_TURN_MAX).filter(is_due)
+    }
+
+    /// P5.17: from when on the rider asks a driver who decides, and is so far away.
+    pub(super) fn turn_with(&self, shared: &Shared, car: &BookedDriver, drive: Duration) -> Timestamp {
+        let since = self.askable_since(car);
+        let weighted = self.weighted_drive(shared, drive, since);
+        if self.paused || since > self.started + STANDING_CAR_TOLERANCE {
+            return since + priority::ask_delay(weighted, self.other_riders);
+        }
+        (since.min(self.started) + priority::ask_delay(weighted, 0))
+            .min(self.started + STANDING_CAR_DELAY_MAX)
+    }
+
+    /// P5.17: the weighted drive for a REQUEST. A rider tells none while it has no sign of competition.
+    pub(super) fn weighted_drive_to_tell(&self, shared: &Shared, car: &BookedDriver) -> Option<Duration> {
+        let competes = self.other_riders > 0 || shared.now > self.started + shared.config.timers.ask_human;
+        (car.decides() && competes).then(|| {
+            let drive = drive_to(shared, car, &self.ride_request);
+            priority::rounded(self.weighted_drive(shared, drive, shared.now))
+        })
+    }
+
+    /// The wait of a rider that has a car does not count.
+    fn weighted_drive(&self, shared: &Shared, drive: Duration, at: Timestamp) -> Duration {
+        let waited = if self.paused { Duration::ZERO } else { Duration::between(self.started, at) };
+        priority::weighted_drive(drive, waited, longest_drive(shared, at, &self.ride_request, Some(self)))
     }
 
     /// Until when a better car than this one may still say yes.

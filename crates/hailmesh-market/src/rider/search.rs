@@ -61,6 +61,8 @@ pub(crate) struct Search {
     pub(super) waiting: Option<WaitingAccept>,
     refused: BTreeMap<PublicKey, Backoff>,
     declined: Declined,
+    /// How many other riders it heard at its last look.
+    pub(super) other_riders: usize,
     /// When the rider last looked at the market.
     pub(super) looked: Option<Timestamp>,
     /// The lowest going rate so far. Cars that are busy, or have been asked, still show what is
@@ -129,6 +131,7 @@ impl Search {
             waiting: None,
             refused: BTreeMap::new(),
             declined: Declined::None,
+            other_riders: 0,
             looked: None,
             rate: None,
             answers: BTreeMap::new(),
@@ -173,6 +176,15 @@ impl Search {
         let refusal = self.refused.get(driver).filter(|refusal| refusal.until > now);
         self.asks.values().any(|asked| asked.offer.key() == driver)
             || refusal.is_some_and(|refusal| refusal.over.is_none_or(|over| newest() <= over))
+    }
+
+    /// Since when a car can be asked: it has become free, or has room for REQUESTs again.
+    pub(super) fn askable_since(&self, car: &BookedDriver) -> Timestamp {
+        let is_of_offer = |refusal: &&Backoff| refusal.over.is_some_and(|over| car.offer.body().seq <= over);
+        self.refused
+            .get(car.key())
+            .filter(is_of_offer)
+            .map_or(car.since, |refusal| refusal.until.max(car.since))
     }
 
     /// The escalation: how often silence has made the rider ask faster. One lost message is no reason yet.
@@ -247,7 +259,8 @@ impl Search {
         pause: Duration,
         over: Option<u64>,
     ) {
-        self.refused.retain(|_, refusal| refusal.until > now);
+        // The next turn counts from the end of a refusal.
+        self.refused.retain(|_, refusal| refusal.until + REFUSAL_BACKOFF > now);
         if self.refused.len() < REFUSALS_MAX {
             self.refused.insert(driver, Backoff { until: now + pause, over, is_silence: why.is_silence() });
         }
@@ -334,6 +347,9 @@ impl Rider {
 
     /// Looks at the market again and asks the driver whose turn it is.
     pub(super) fn continue_search(&mut self, shared: &mut Shared) {
+        if let Some(search) = self.search.as_mut() {
+            search.other_riders = shared.book.live_count(Role::Rider, shared.now);
+        }
         if !self.is_shopping() {
             return self.look_for_nearer(shared);
         }
@@ -353,12 +369,11 @@ impl Rider {
         let pause = Duration::from_millis(timers.hedge_step.as_millis() >> escalation);
         let is_nobody_left = survey.ranked.is_empty() && search.asks.is_empty();
         search.warn_if_declined(shared, is_nobody_left);
-        let step_over = search.last_request.map(|last| last + pause);
         let widens_at = search.widens_at(now);
-        let is_alone = shared.book.live_count(Role::Rider, now) == 0;
-        let mut could = survey.ranked.iter().filter(|one| search.has_room_for(one, now));
+        let retry = search.refused.values().map(|refusal| refusal.until).filter(|until| *until > now).min();
+        let could = survey.ranked.iter().filter(|one| search.has_room_for(one, now));
         let pick = if escalation == 0 {
-            could.find(|one| one.due <= now || is_alone && search.skips_turn(one, now))
+            search.first_due(could, now)
         } else {
             // The cheapest may all be fakes. After so many, look farther and leave it to chance.
             let is_random = escalation >= RANDOM_ESCALATION_MIN && search.asks.len() % 2 == 1;
@@ -375,6 +390,10 @@ impl Rider {
                 (is_unknown, search.silent_beside(&one.booked, now), draw)
             })
         };
+        // Drivers who decide have their own pauses (`has_room_for`).
+        let is_manual = escalation == 0 && pick.is_some_and(Ranked::is_human);
+        let pause = if is_manual { pause.min(DECISION_PERIOD) } else { pause };
+        let step_over = search.last_request.filter(|_| !is_manual).map(|last| last + pause);
         let room = search.unanswered_count(now) < most;
         match (pick, step_over) {
             (Some(_), Some(due)) if room && !search.asks.is_empty() && due > now => {
@@ -396,7 +415,7 @@ impl Rider {
             // P5.13: there is no driver to ask, so the rider publishes its offer.
             self.open_search(shared);
         }
-        let next = survey.ranked.iter().map(|one| one.due).filter(|due| *due > now).min();
+        let next = survey.ranked.iter().map(|one| one.due).filter(|due| *due > now).chain(retry).min();
         let soon = now + DECISION_PERIOD;
         let later = now + DECISION_PERIOD.saturating_mul(IDLE_DECISION_PERIODS);
         shared.timers.set_by(Timer::Decide, next.unwrap_or(later).clamp(soon, later));

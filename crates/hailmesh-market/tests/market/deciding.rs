@@ -65,16 +65,16 @@ impl Street {
     }
 }
 
-fn person(world: &mut World, at: &str) -> Name {
+pub(crate) fn person(world: &mut World, at: &str) -> Name {
     world.driver_with(at, |_| {}, |profile| profile.accept_mode = AcceptMode::Ask)
 }
 
-/// The oldest request on a driver's screen.
-fn shown(world: &World, driver: Name) -> Option<RideId> {
+/// The request on a driver's screen.
+pub(crate) fn shown(world: &World, driver: Name) -> Option<RideId> {
     world.rides(driver).into_iter().rfind(|ride| ride.wanted.is_some()).map(|ride| ride.ride)
 }
 
-fn rings(world: &World, driver: Name) -> usize {
+pub(crate) fn rings(world: &World, driver: Name) -> usize {
     world.hosts[driver].events.iter().filter(|event| matches!(event, Event::Asked { .. })).count()
 }
 
@@ -97,7 +97,7 @@ fn three_who_do_not_look_delay_the_fourth_by_seconds_and_then_stop_ringing() {
     let (rider, ride) = (street.rider, street.ride);
     assert!(street.world.run_until(2_000, |world| world.state(rider, ride) == Some(RideState::Firm)));
     let took_ms = street.world.now_ms - asked_ms;
-    assert!(took_ms <= 12_000, "{took_ms} ms");
+    assert!(took_ms <= 11_600, "{took_ms} ms");
     assert_eq!(street.ringing(), [false; 5]);
     street.world.run(1_000);
     finish(&mut street.world, street.drivers[3], rider, ride);
@@ -180,7 +180,7 @@ fn a_driver_who_takes_a_ride_or_goes_offline_sends_the_other_riders_on() {
         street.world.run(1_500);
         street.world.request(other, NEAR, THERE);
         street.answer(0, 1_000, answer);
-        assert_eq!(rings(&street.world, street.drivers[0]), 2);
+        assert_eq!(rings(&street.world, street.drivers[0]), 1);
         street.world.run(600);
         assert!(!street.ringing()[0]);
         let refused = street.world.transcript().matches("REJECT busy").count();

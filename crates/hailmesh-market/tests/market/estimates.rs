@@ -172,3 +172,23 @@ fn a_node_learns_from_its_rides_and_knows_it_after_a_restart() {
     give(&mut world, rider, Some(PLAIN));
     assert!(ride_in(&mut world, 15) > stated[2]);
 }
+
+#[test]
+fn a_new_rider_takes_the_pace_of_drivers_for_the_pickup_and_not_for_the_fare() {
+    let to = off(3_000.0, 0.0);
+    let quoted = |slower_percent: u64| {
+        let Pair { mut world, driver, rider, ride, .. } = pair(Some(PLAIN), Some(PLAIN), &to);
+        board(&mut world, driver, rider, ride);
+        let planned = world.statements::<Request>(rider, Whose::Own)[0].body().ride_time;
+        world.run(u64::from(planned.as_millis()) * (100 + slower_percent) / 100);
+        complete(&mut world, driver, rider, ride);
+        let new = world.rider();
+        give(&mut world, new, Some(PLAIN));
+        let (_, ride) = book(&mut world, driver, new, &to);
+        let view = world.view(new, ride);
+        (view.choice.unwrap().drive.as_millis() / 1_000, view.fare)
+    };
+    let (as_mapped, slow, extreme) = (quoted(0), quoted(50), quoted(250));
+    assert_eq!([as_mapped.0, slow.0, extreme.0], [60, 90, 120]);
+    assert_eq!([slow.1, extreme.1], [as_mapped.1; 2]);
+}

@@ -26,6 +26,16 @@ impl Street {
         Self { world, car }
     }
 
+    fn deciding() -> Self {
+        let mut world = World::of(46);
+        let car = crate::deciding::person(&mut world, HERE);
+        Self { world, car }
+    }
+
+    fn busy_area(&self) -> Option<Repositioning> {
+        self.world.hosts[self.car].market.as_ref().unwrap().busy_area(self.world.time(self.car))
+    }
+
     /// Riders begin to wait at these places, and take no car: they hear of none.
     fn fake_riders(&mut self, places: &[(f64, f64)]) -> Vec<(Name, RideId)> {
         let patience = Duration::from_secs(600);
@@ -225,4 +235,31 @@ fn two_riders_who_have_gone_and_a_drive_of_ones_own_prove_nothing() {
     street.world.run(900_000);
     assert!(street.is_drawn());
     assert_eq!(street.warnings(), 0);
+}
+
+#[test]
+fn a_driver_who_decides_is_told_of_a_busy_area_for_five_minutes() {
+    for (places, is_advised) in [(&FAR[..3], false), (&FAR[..], true)] {
+        let mut street = Street::deciding();
+        let riders = street.fake_riders(places);
+        street.withdraw(riders);
+        let area = street.busy_area();
+        assert_eq!((area.map(|area| area.riders), street.repositioning()), (is_advised.then_some(1), None));
+        street.world.run(200_000);
+        assert_eq!(street.busy_area(), area);
+        street.world.run(100_000);
+        assert_eq!(street.busy_area(), None);
+    }
+}
+
+#[test]
+fn a_drive_to_a_busy_area_in_vain_pauses_the_advice_and_accuses_no_rider() {
+    let mut street = Street::deciding();
+    let riders = street.fake_riders(&FAR);
+    street.withdraw(riders);
+    street.drive(street.busy_area().unwrap().cell.centre(), 1..=10);
+    street.world.run(600_000);
+    street.fake_riders(&FAR);
+    assert_eq!((street.busy_area(), street.repositioning().map(|back| back.riders)), (None, Some(0)));
+    assert_eq!(street.world.warned(street.car, "may not exist"), 0);
 }

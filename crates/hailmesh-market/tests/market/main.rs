@@ -29,6 +29,7 @@ mod newcomers;
 mod notes;
 mod outbox;
 mod prices;
+mod queue;
 mod ride;
 mod scenarios;
 mod sharing;

@@ -215,7 +215,7 @@ fn drivers_who_let_the_phone_ring_do_not_hold_a_rider_up() {
     }
     let honest = world.driver(HERE);
     world.run(500);
-    let view = ride(&mut world, ride_request(NEAR, THERE), 7_000);
+    let view = ride(&mut world, ride_request(NEAR, THERE), 9_000);
     assert!(view.state != RideState::Requested, "{}", world.transcript());
     assert!(world.last_state(honest).is_some());
 }

@@ -3,7 +3,7 @@
 use hailmesh_market::Role;
 use hailmesh_market::coop::{CoopView, Ineligibility, Vouched};
 use hailmesh_market::matching::{Candidate, DRIVE_MAX, DriverWant, Query, RiderWant};
-use hailmesh_market::{RideId, RideRequest, RideView, Snapshot};
+use hailmesh_market::{Repositioning, RideId, RideRequest, RideView, Snapshot};
 use hailmesh_types::{Class, Duration, GeoPoint, SEATS_MAX, Seats, Timestamp};
 use hailmesh_wire::{DriverOffer, RiderOffer};
 use tokio::sync::oneshot;
@@ -24,6 +24,7 @@ pub(crate) enum Lookup {
     Core(oneshot::Sender<EngineStatus>),
     Search(Box<SearchRequest>, Reply<SearchAnswer>),
     Quote(Box<RideRequest>, Reply<QuoteAnswer>),
+    BusyArea(Reply<Option<Repositioning>>),
     Estimate(GeoPoint, GeoPoint, Class, Reply<(u32, Duration)>),
     Rides(Reply<Vec<RideView>>),
     Ride(RideId, Reply<Option<RideView>>),
@@ -59,6 +60,7 @@ impl Engine {
             Lookup::Estimate(from, to, class, reply) => {
                 drop(reply.send(Ok(self.market.estimate_ride(from, to, class))))
             }
+            Lookup::BusyArea(reply) => drop(reply.send(Ok(self.market.busy_area(self.clock.now())))),
             Lookup::Coop(reply) => drop(reply.send(Ok(self.market.coop_view(self.clock.now())))),
             Lookup::Vouched(ride, reply) => {
                 self.when_durable(reply, |engine, _| engine.market.vouched(ride)).await

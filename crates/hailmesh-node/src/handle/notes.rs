@@ -1,6 +1,6 @@
-//! Messages, payment and the details of a ride.
+//! Messages, payment the details of a ride, and estimates.
 
-use hailmesh_market::{CommandError, NoteCommand, RideDetails, RideId, RideNotes};
+use hailmesh_market::{CommandError, NoteCommand, Repositioning, RideDetails, RideId, RideNotes};
 use hailmesh_types::{Class, Duration, GeoPoint};
 
 use super::NodeHandle;
@@ -58,5 +58,14 @@ impl NodeHandle {
         class: Class,
     ) -> Result<(u32, Duration), NodeError> {
         self.read(|reply| Lookup::Estimate(from, to, class, reply)).await
+    }
+
+    /// See [`Marketplace::busy_area`](hailmesh_market::Marketplace::busy_area).
+    ///
+    /// # Errors
+    /// When the node has stopped.
+    #[doc(hidden)]
+    pub async fn busy_area(&self) -> Result<Option<Repositioning>, NodeError> {
+        self.read(Lookup::BusyArea).await
     }
 }

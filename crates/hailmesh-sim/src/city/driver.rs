@@ -183,7 +183,7 @@ impl Host {
 
     pub(super) fn driver_starts(&mut self, shared: &Shared, at_ms: u64) {
         let at = self.driver().at(shared, at_ms);
-        self.update_screen(shared, at_ms);
+        self.update_screen(at_ms);
         self.move_to(shared, at_ms, shared.roads().point(at));
         if let Task::Break { until_ms, .. } = self.driver().task {
             self.driver().next_ms = Some(until_ms.max(at_ms));
@@ -249,7 +249,10 @@ impl Host {
             return self.take_break(shared, at_ms);
         }
         let now = self.clock.reads(at_ms);
-        let target = self.market.as_ref().and_then(|market| market.repositioning(now));
+        let target = self
+            .market
+            .as_ref()
+            .and_then(|market| market.busy_area(now).or_else(|| market.repositioning(now)));
         let Some(target) = target.filter(|_| shared.drivers.follows(self.driver_draws(shared))) else {
             return self.rest_or_wait(shared, at_ms);
         };
@@ -299,7 +302,7 @@ impl Host {
 
     /// The node says something about a ride.
     pub(super) fn driver_hears(&mut self, shared: &Shared, at_ms: u64, ride: RideId, state: RideState) {
-        self.update_screen(shared, at_ms);
+        self.update_screen(at_ms);
         match state {
             RideState::EnRoute if self.driver().ride().is_none() => self.set_out(shared, at_ms, ride),
             state if !is_under_way(state) && self.driver().ride() == Some(ride) => {
@@ -511,7 +514,7 @@ impl Host {
     }
 }
 
-pub(super) const fn is_under_way(state: RideState) -> bool {
+const fn is_under_way(state: RideState) -> bool {
     matches!(
         state,
         RideState::Held

@@ -557,9 +557,9 @@ impl Host {
                     Person::Hostile(_) => {}
                 }
             }
-            Event::Asked { ride, wanted } => {
+            Event::Asked { ride, .. } => {
                 if let Person::Driver(_) = &self.person {
-                    self.driver_is_asked(shared, at_ms, ride, wanted.pickup);
+                    self.driver_is_asked(shared, at_ms, ride);
                 }
             }
             Event::KeyReplaced { .. } => self.learn_identity(at_ms),

@@ -14,6 +14,8 @@ use crate::outcome::RideOutcome;
 const RETRY_DELAY_MS: u64 = 1_000;
 /// How long a node stays up after its ride, for what is still to be delivered.
 const LINGER_MS: u64 = 20_000;
+/// How long a rider at its destination takes to agree to a bill that its node has not paid by itself.
+const BILL_READING_MS: u64 = 5_000;
 
 /// A person who wants a ride.
 pub(super) struct RiderPerson {
@@ -37,7 +39,9 @@ pub(super) enum Phase {
     Waiting,
     /// It sits in the car.
     Riding,
-    /// It has arrived, or has given up.
+    /// It has arrived, and reads the bill.
+    Paying,
+    /// It has paid, or has given up.
     Leaving,
 }
 
@@ -155,6 +159,15 @@ impl Host {
                 }
             }
             Phase::Riding => {}
+            Phase::Paying => {
+                let person = self.rider();
+                (person.mood, person.next_ms) = (Phase::Leaving, Some(at_ms + LINGER_MS - BILL_READING_MS));
+                // Its node asks if the ride was much quicker than the map says.
+                let view = person.ride.and_then(|ride| self.ride(at_ms, ride));
+                if let Some(view) = view.filter(|view| view.state.is_open() && view.total.is_some()) {
+                    self.command(shared, at_ms, Command::Accept(view.ride));
+                }
+            }
             // With a plan of faults the node stays up until everything is delivered.
             Phase::Leaving => self.rider().done = shared.settings.faults.is_none(),
         }
@@ -206,8 +219,8 @@ impl Host {
                 let person = self.rider();
                 if person.mood == Phase::Riding {
                     person.outcome.dropped_ms = Some(there);
-                    person.mood = Phase::Leaving;
-                    person.next_ms = Some(at_ms + LINGER_MS);
+                    person.mood = Phase::Paying;
+                    person.next_ms = Some(at_ms + BILL_READING_MS);
                 }
             }
             Remark::Code { .. } | Remark::Gone { .. } => {}

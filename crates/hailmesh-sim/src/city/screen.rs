@@ -1,26 +1,22 @@
-//! The requests on a driver's screen, and the answers to them.
+//! The request on a driver's screen, and the answer to it.
 
 use std::collections::VecDeque;
 
 use hailmesh_market::{Command, RideId};
-use hailmesh_types::{Duration, PublicKey};
+use hailmesh_types::PublicKey;
 use hailmesh_wire::{AnyStatement, Frame, FrameContent, Kind, RideState};
 
-use super::driver::is_under_way;
 use super::host::{Host, Person};
 use super::shared::Shared;
 use crate::driver_model::{Decision, DriverCounts};
 
 /// A node shows a REQUEST before this many others have come.
-const SENDERS_MAX: usize = 32;
+const SENDERS_MAX: usize = 128;
 
 /// What a driver is asked.
 #[derive(Default)]
 pub(super) struct Screen {
     shown: Option<(Request, Option<Decision>)>,
-    waiting: Vec<Request>,
-    /// The ride that the driver said yes to last. While it is under way, it has the screen.
-    accepted: Option<RideId>,
     /// The ride key and host of each of the latest REQUESTs.
     senders: VecDeque<(PublicKey, u32)>,
     /// The hosts of the riders whom the driver has declined. A node forgets a rider who asks with a new key.
@@ -32,7 +28,6 @@ pub(super) struct Screen {
 struct Request {
     ride: RideId,
     rider: Option<u32>,
-    pickup: Duration,
 }
 
 impl Screen {
@@ -56,39 +51,28 @@ impl Host {
     }
 
     /// A rider wants a ride, and the driver decides.
-    pub(super) fn driver_is_asked(&mut self, shared: &Shared, at_ms: u64, ride: RideId, pickup: Duration) {
+    pub(super) fn driver_is_asked(&mut self, shared: &Shared, at_ms: u64, ride: RideId) {
         let key = self.ride(at_ms, ride).and_then(|view| view.counterparty);
         let screen = &mut self.driver().screen;
         let sender = screen.senders.iter().find(|(of, _)| Some(*of) == key).map(|(_, host)| *host);
-        let mut known = screen.shown.iter().map(|(request, _)| request).chain(&screen.waiting);
-        if known.any(|request| request.ride == ride) {
+        if screen.shown.is_some_and(|(request, _)| request.ride == ride) {
             return;
         }
         if sender.is_some_and(|host| screen.declined.contains(&host)) {
             self.command(shared, at_ms, Command::Decline(ride));
             return;
         }
-        screen.waiting.push(Request { ride, rider: sender, pickup });
-        self.update_screen(shared, at_ms);
+        screen.counts.shown += 1;
+        let decision = shared.drivers.decide(at_ms, self.driver_draws(shared));
+        self.driver().screen.shown = Some((Request { ride, rider: sender }, decision));
     }
 
-    /// Clears the requests that are gone. A free screen shows the one with the nearest pickup.
-    pub(super) fn update_screen(&mut self, shared: &Shared, at_ms: u64) {
-        let mut screen = std::mem::take(&mut self.driver().screen);
-        let state = |ride| self.ride(at_ms, ride).map(|view| view.state);
-        let is_open = |request: &Request| state(request.ride) == Some(RideState::Requested);
-        screen.shown = screen.shown.filter(|(request, _)| is_open(request));
-        screen.waiting.retain(is_open);
-        let nearest = (0..screen.waiting.len()).min_by_key(|place| screen.waiting[*place].pickup);
-        if let Some(place) = nearest
-            && screen.shown.is_none()
-            && !screen.accepted.and_then(state).is_some_and(is_under_way)
-        {
-            let decision = shared.drivers.decide(at_ms, self.driver_draws(shared));
-            screen.shown = Some((screen.waiting.remove(place), decision));
-            screen.counts.shown += 1;
+    /// Clears the request if it is gone.
+    pub(super) fn update_screen(&mut self, at_ms: u64) {
+        let Some((request, _)) = self.driver().screen.shown else { return };
+        if self.ride(at_ms, request.ride).is_none_or(|view| view.state != RideState::Requested) {
+            self.driver().screen.shown = None;
         }
-        self.driver().screen = screen;
     }
 
     /// Answers the request on the screen. Returns false if it is not time for that.
@@ -100,7 +84,6 @@ impl Host {
         }
         let command = if decision.is_yes {
             screen.counts.yeses += 1;
-            screen.accepted = Some(request.ride);
             Command::Accept(request.ride)
         } else {
             screen.declined.extend(request.rider);
@@ -109,7 +92,7 @@ impl Host {
         // Answered once, even if the node refuses the command and keeps the request.
         screen.shown = Some((request, None));
         self.command(shared, at_ms, command);
-        self.update_screen(shared, at_ms);
+        self.update_screen(at_ms);
         true
     }
 }

@@ -1,6 +1,6 @@
 //! `hailmesh status`.
 
-use hailmesh_api::types::{NodeJson, RideJson, RideSummary, StateJson};
+use hailmesh_api::types::{AdviceJson, NodeJson, RideJson, RideSummary, StateJson};
 use hailmesh_types::Cell;
 use serde_json::{Value, json};
 
@@ -11,12 +11,20 @@ use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
+/// The answer of `/v1/state`, with its later fields.
+#[derive(serde::Deserialize)]
+struct FullState {
+    #[serde(flatten)]
+    state: StateJson,
+    busy_area: Option<AdviceJson>,
+}
+
 pub(super) async fn run(homes: &Homes, out: Output) -> Result<Exit, Failure> {
     let client = client::find(homes, Pick::Rider, out).await?;
     let node: NodeJson = client.get("/v1/node").await?;
-    let state: StateJson = client.get("/v1/state").await?;
+    let FullState { state, busy_area } = client.get("/v1/state").await?;
     if out.json {
-        out.document(&document(&node, &state))?;
+        out.document(&document(&node, &state, busy_area.as_ref()))?;
         return Ok(Exit::Ok);
     }
     let mut lines = vec![
@@ -64,8 +72,9 @@ pub(super) async fn run(homes: &Homes, out: Output) -> Result<Exit, Failure> {
             format!("{terms} (published {})", output::clock(offer.issued.as_deref().unwrap_or_default())),
         ));
     }
-    if let Some(target) = &state.advice {
+    if let Some(target) = busy_area.as_ref().or(state.advice.as_ref()) {
         let who = match target.riders {
+            _ if busy_area.is_some() => "riders have lately looked for a car".to_owned(),
             0 => "no rider has asked for you here, and you came from".to_owned(),
             1 => "a rider waits".to_owned(),
             riders => format!("{riders} riders wait"),
@@ -111,7 +120,7 @@ fn ride_line(ride: &RideSummary) -> String {
     format!("{} is {}{fare}", called(ride), state(ride))
 }
 
-fn document(node: &NodeJson, state: &StateJson) -> Value {
+fn document(node: &NodeJson, state: &StateJson, busy_area: Option<&AdviceJson>) -> Value {
     json!({
         "version": node.version,
         "role": node.role,
@@ -137,6 +146,7 @@ fn document(node: &NodeJson, state: &StateJson) -> Value {
         },
         "offer": state.offer,
         "advice": state.advice,
+        "busy_area": busy_area,
         "outbox": state.outbox,
         "halted": state.halted,
         "rides": state.rides,

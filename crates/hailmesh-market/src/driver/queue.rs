@@ -1,0 +1,115 @@
+//! The REQUESTs that wait for the screen of a driver who decides (P5.9). The user sees one at a time, and always
+//! the best that the node has: the order in which they arrive says more about connections than about riders.
+
+use hailmesh_types::{Duration, PeerKey, Timestamp};
+use hailmesh_wire::{Frame, FrameContent, RejectReason, Request, Verified};
+
+use super::Driver;
+use super::request::Plan;
+use crate::exchange::Responder;
+use crate::exchange::frames::Rejection;
+use crate::matching::{TimeExtension, priority};
+use crate::shared::Shared;
+use crate::timers::Timer;
+
+/// A REQUEST is not shown with less of its `ttl` left: the user could not answer in time.
+const SHOWN_TTL_PERCENT_MIN: u32 = 40;
+/// It waits for better ones for at most so much of it.
+const DELAY_TTL_PERCENT_MAX: u32 = 25;
+/// A `retry` of zero would name no time.
+const RETRY_MIN: Duration = Duration::from_millis(1);
+
+/// A REQUEST that the user has not seen.
+pub(super) struct Queued {
+    pub(super) request: Verified<Request>,
+    peer: PeerKey,
+    weighted_drive: Duration,
+    until: Timestamp,
+}
+
+impl Queued {
+    pub(super) fn responder(&self) -> Responder {
+        Responder::toward(self.peer, *self.request.signer())
+    }
+
+    fn part_of_ttl(&self, percent: u32) -> Duration {
+        Duration::from_millis(self.request.body().ttl.as_millis() / 100 * percent)
+    }
+}
+
+impl Driver {
+    /// Gives a REQUEST its place. Without room, the last one is refused.
+    pub(super) fn enqueue(
+        &mut self,
+        shared: &mut Shared,
+        to: &mut Responder,
+        request: Verified<Request>,
+        plan: &Plan,
+    ) {
+        let (Some(peer), Some(here)) = (to.peer, self.cell()) else { return };
+        let (id, body) = (request.id(), request.body());
+        let (ttl, until) = (body.ttl, shared.now + body.ttl);
+        // A time below the `ttl` tells the rider that its REQUEST waits behind another.
+        let wait = |is_behind| Frame::new(FrameContent::Wait { ms: ttl.as_millis() - u32::from(is_behind) });
+        if self.shown_as(shared, &request, plan).is_some() {
+            self.ask_user(shared, peer, request, plan, until);
+            return to.answer(wait(false));
+        }
+        let told = TimeExtension::WeightedDrive.read(&body.ext);
+        let weighted_drive = priority::credible(told, shared.drive(here, body.pickup_cell));
+        let shown_until = self.requests.pending.values().map(|pending| pending.wanted.until).next();
+        let room = shared.config.limits.pending_asks.saturating_sub(self.requests.pending.len());
+        let queue = &mut self.requests.queue;
+        // One of each rider: otherwise one could keep the others out.
+        queue.retain(|one| one.request.signer() != request.signer());
+        let place = queue.partition_point(|one| one.weighted_drive <= weighted_drive);
+        queue.insert(place, Queued { request, peer, weighted_drive, until });
+        if queue.len() > room
+            && let Some(last) = queue.pop()
+        {
+            let retry = Duration::between(shared.now, shown_until.unwrap_or(until));
+            if last.request.id() == id {
+                return self.put_off(shared, to, &last, retry);
+            }
+            self.put_off(shared, &mut last.responder(), &last, retry);
+        }
+        to.answer(wait(place > 0 || shown_until.is_some()));
+        self.show_next(shared);
+    }
+
+    /// Shows the first REQUEST, if the screen is free and no better one can be on its way.
+    pub(super) fn show_next(&mut self, shared: &mut Shared) {
+        let now = shared.now;
+        while self.is_free() && self.requests.pending.is_empty() {
+            let is_stale = |one: &mut Queued| now > one.until - one.part_of_ttl(SHOWN_TTL_PERCENT_MIN);
+            for stale in self.requests.queue.extract_if(.., is_stale).collect::<Vec<_>>() {
+                self.requests.contested_since = Some(now);
+                self.put_off(shared, &mut stale.responder(), &stale, Duration::ZERO);
+            }
+            let Some(first) = self.requests.queue.first() else { return };
+            let delay =
+                priority::show_delay(first.weighted_drive).min(first.part_of_ttl(DELAY_TTL_PERCENT_MAX));
+            let due = self.requests.contested_since.map_or(now, |since| since + delay);
+            if now < due {
+                return shared.timers.set(Timer::Collect, due);
+            }
+            let first = self.requests.queue.remove(0);
+            match self.plan(shared, &first.request) {
+                Ok(plan) => self.ask_user(shared, first.peer, first.request, &plan, first.until),
+                Err(_) => self.turn_down(shared, &mut first.responder(), &first.request, RejectReason::Busy),
+            }
+        }
+    }
+
+    /// Tells a rider when to ask again.
+    fn put_off(&self, shared: &mut Shared, to: &mut Responder, one: &Queued, retry: Duration) {
+        let refusal = Rejection {
+            to: *one.request.signer(),
+            about: one.request.id(),
+            reason: RejectReason::Busy,
+            slot: Some(self.lane.slot),
+            retry: retry.max(RETRY_MIN),
+        };
+        shared.reject(to, &self.shift.signer, &refusal);
+    }
+}

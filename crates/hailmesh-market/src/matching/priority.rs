@@ -1,0 +1,67 @@
+//! Which rider a driver who decides sees first (P5.17): the one with the least *weighted drive*.
+//!
+//! The nearest rider frees the car soonest. But if the nearest always won, those at the edge of a shortage would
+//! wait until they give up. So a drive weighs less the longer its rider has waited.
+
+use hailmesh_types::Duration;
+
+/// After so long a wait, a drive weighs half. A shorter time serves more riders and lengthens the mean wait.
+const HALF_WEIGHT_WAIT: Duration = Duration::from_secs(300);
+/// A car may be late unless this much is to spare, and a fifth of its drive.
+const SPARE_TIME_MIN: Duration = Duration::from_secs(30);
+/// Such a drive may be in vain, so it weighs this much more.
+const LATE_PENALTY: Duration = Duration::from_secs(60);
+/// A rider tells its weighted drive in these steps, because it follows from the exact pickup.
+const WEIGHTED_DRIVE_STEP: Duration = Duration::from_secs(10);
+/// A driver believes a weighted drive down to this part of its own estimate, less what a cell hides.
+const CREDIBLE_DIVISOR: u32 = 3;
+const PICKUP_CELL_DRIVE: Duration = Duration::from_secs(120);
+/// A turn is the geometric mean of the weighted drive and this time: a second for 100 s, two for 400 s.
+const TURN_SCALE: Duration = Duration::from_millis(10);
+/// What a REQUEST takes over a new connection through a relay.
+const REQUEST_LATENCY: Duration = Duration::from_secs(1);
+/// Among many riders a car is taken before the farther ones are needed. For each other rider, they ask a second
+/// later for every so many seconds beyond the nearby drive.
+const CROWD_DIVISOR: u64 = 600;
+const NEARBY_DRIVE_MAX: Duration = Duration::from_secs(50);
+/// Most riders that count for that: they may not exist.
+const COUNTED_RIDERS_MAX: usize = 100;
+
+/// The weighted drive to a rider who has waited so long without a car, and needs one within `limit`.
+pub(crate) fn weighted_drive(drive: Duration, waited: Duration, limit: Duration) -> Duration {
+    if ms(drive) * 6 / 5 + ms(SPARE_TIME_MIN) > ms(limit) {
+        return drive.saturating_add(LATE_PENALTY);
+    }
+    time(ms(drive) * ms(HALF_WEIGHT_WAIT) / (ms(HALF_WEIGHT_WAIT) + ms(waited)))
+}
+
+/// A weighted drive as a REQUEST tells it.
+pub(crate) fn rounded(weighted: Duration) -> Duration {
+    time((ms(weighted) + ms(WEIGHTED_DRIVE_STEP.half())) / ms(WEIGHTED_DRIVE_STEP) * ms(WEIGHTED_DRIVE_STEP))
+}
+
+/// The weighted drive that counts for a driver with this estimate of the drive.
+pub(crate) fn credible(told: Option<Duration>, drive: Duration) -> Duration {
+    let least = drive.saturating_sub(PICKUP_CELL_DRIVE).as_millis() / CREDIBLE_DIVISOR;
+    told.map_or(drive, |told| told.max(Duration::from_millis(least)))
+}
+
+/// How long after a car has become free a rider asks it, among so many other riders.
+pub(crate) fn ask_delay(weighted: Duration, riders: usize) -> Duration {
+    let beyond = ms(weighted.saturating_sub(NEARBY_DRIVE_MAX));
+    let in_crowd = beyond * riders.min(COUNTED_RIDERS_MAX) as u64 / CROWD_DIVISOR;
+    time((ms(weighted) * ms(TURN_SCALE)).isqrt().max(in_crowd))
+}
+
+/// How long after that moment its node shows the REQUEST: by then the better ones have arrived.
+pub(crate) fn show_delay(weighted: Duration) -> Duration {
+    ask_delay(weighted.saturating_mul(2), 0).saturating_add(REQUEST_LATENCY)
+}
+
+fn ms(time: Duration) -> u64 {
+    time.as_millis().into()
+}
+
+fn time(ms: u64) -> Duration {
+    Duration::from_millis(u32::try_from(ms).unwrap_or(u32::MAX))
+}

@@ -2,7 +2,9 @@
 //! the destination, and waits for the next ride.
 
 use hailmesh_market::{Command, Completion, DriverProfile, RideId};
-use hailmesh_types::{AgreementId, Class, Features, GeoPoint, Private, Seats, Tariff, Text};
+use hailmesh_types::{
+    AgreementId, Cell, Class, Features, GeoPoint, Private, Resolution, Seats, Tariff, Text,
+};
 use hailmesh_wire::{AcceptMode, RideState, VehicleCard};
 
 use super::host::{Host, OutgoingKind, Person};
@@ -10,7 +12,7 @@ use super::link::Draws;
 use super::people::{Arrival, REPEAT_DELAY_MS, Remark};
 use super::screen::Screen;
 use super::shared::Shared;
-use crate::roads::Junction;
+use crate::roads::{Junction, Roads};
 
 /// How often a moving car tells its node where it is, milliseconds.
 const POSITION_INTERVAL_MS: u64 = 15_000;
@@ -18,6 +20,9 @@ const POSITION_INTERVAL_MS: u64 = 15_000;
 const PICKUP_TIMEOUT_MS: u64 = 300_000;
 /// How often a free driver looks whether it is of more use elsewhere, milliseconds.
 const REPOSITION_INTERVAL_MS: u64 = 20_000;
+/// It then chooses among so many places, within so many fine cells of the suggested one: about 400 m.
+const WAITING_PLACE_COUNT: usize = 5;
+const WAITING_PLACE_RINGS: u32 = 3;
 
 /// A person who drives.
 pub(super) struct DriverPerson {
@@ -29,6 +34,8 @@ pub(super) struct DriverPerson {
     online: bool,
     /// When the driver wants a break.
     break_ms: u64,
+    /// When a car that has changed its plan between two junctions reaches the next one.
+    turn_ms: u64,
     /// Breaks so far, and requests answered.
     draws: u64,
     /// Road driven without and with a passenger, metres.
@@ -95,6 +102,13 @@ impl Leg {
         shared.roads().junction_after(self.from, self.to, driven)
     }
 
+    /// The next junction at which the car can turn, and when it is there.
+    fn next_turn(&self, shared: &Shared, at_ms: u64) -> (Junction, u64) {
+        let driven = u32::try_from(self.driven_ms(at_ms)).unwrap_or(u32::MAX);
+        let (junction, ms) = shared.roads().junction_ahead(self.from, self.to, driven);
+        (junction, self.left_ms + u64::from(ms))
+    }
+
     /// Road driven so far, metres.
     fn driven_m(&self, at_ms: u64) -> u64 {
         u64::from(self.drive_m) * self.driven_ms(at_ms) / (self.due_ms - self.left_ms).max(1)
@@ -115,6 +129,7 @@ impl DriverPerson {
             screen: Screen::default(),
             online: false,
             break_ms: u64::MAX,
+            turn_ms: 0,
             draws: 0,
             empty_m: 0,
             full_m: 0,
@@ -124,6 +139,22 @@ impl DriverPerson {
     /// When it next does something by itself.
     pub(super) fn acts_ms(&self) -> Option<u64> {
         [self.next_ms, self.screen.answer_ms()].into_iter().flatten().min()
+    }
+
+    /// Ends what the car does. Returns where and when it can begin another drive: like a dispatcher's car, it first
+    /// drives on to the next junction.
+    fn stop(&mut self, shared: &Shared, at_ms: u64) -> (Junction, u64) {
+        let mut at = self.at(shared, at_ms);
+        match &self.task {
+            Task::Roaming(leg) | Task::ToPickup(Trip { leg, .. }) => {
+                (at, self.turn_ms) = leg.next_turn(shared, at_ms);
+                self.empty_m += leg.driven_m(self.turn_ms);
+            }
+            Task::ToDrop(trip) => self.full_m += u64::from(trip.leg.drive_m),
+            _ => {}
+        }
+        self.task = Task::Idle { at };
+        (at, self.turn_ms.max(at_ms))
     }
 
     fn ride(&self) -> Option<RideId> {
@@ -138,11 +169,24 @@ impl DriverPerson {
     fn at(&self, shared: &Shared, at_ms: u64) -> Junction {
         match &self.task {
             Task::Idle { at } | Task::Break { at, .. } => *at,
-            Task::Roaming(leg) => leg.at(shared, at_ms),
+            // Ahead by about as much as a position ages until the next one.
+            Task::Roaming(leg) => leg.next_turn(shared, at_ms).0,
             Task::ToPickup(trip) | Task::ToDrop(trip) => trip.leg.at(shared, at_ms),
             Task::Boarding { trip, .. } | Task::Paying(trip) => trip.leg.to,
         }
     }
+}
+
+/// Where a person who is sent to a cell waits: at the best connected of a few junctions. The one in the middle may
+/// be on a motorway or in a tunnel, ten minutes from the streets beside it.
+fn waiting_place(roads: &Roads, cell: Cell, mut draws: Draws) -> Junction {
+    let mut parts = Cell::at(cell.centre(), Resolution::DRIVER).disk(WAITING_PLACE_RINGS);
+    parts.sort_by_cached_key(|_| draws.next());
+    let places: Vec<_> =
+        parts.iter().take(WAITING_PLACE_COUNT).map(|part| roads.snap(part.centre())).collect();
+    let round_trip_ms = |a, b| u64::from(roads.drive(a, b).ms) + u64::from(roads.drive(b, a).ms);
+    let best = places.iter().min_by_key(|a| places.iter().map(|b| round_trip_ms(**a, *b)).sum::<u64>());
+    *best.expect("a disk has its centre")
 }
 
 /// What every simulated driver charges.
@@ -249,26 +293,22 @@ impl Host {
             return self.take_break(shared, at_ms);
         }
         let now = self.clock.reads(at_ms);
-        let target = self
-            .market
-            .as_ref()
-            .and_then(|market| market.busy_area(now).or_else(|| market.repositioning(now)));
+        let market = self.market.as_ref();
+        let area = market.and_then(|market| market.busy_area(now));
+        let target = area.or_else(|| market?.repositioning(now));
         let Some(target) = target.filter(|_| shared.drivers.follows(self.driver_draws(shared))) else {
             return self.rest_or_wait(shared, at_ms);
         };
-        let from = self.driver().at(shared, at_ms);
-        let leg = Leg::new(shared, from, shared.roads().snap(target.cell.centre()), at_ms);
+        let (from, left_ms) = self.driver().stop(shared, at_ms);
+        let to = if shared.drivers_decide {
+            waiting_place(shared.roads(), target.cell, self.driver_draws(shared))
+        } else {
+            shared.roads().snap(target.cell.centre())
+        };
+        let leg = Leg::new(shared, from, to, left_ms);
         let driver = self.driver();
         driver.task = Task::Roaming(leg);
         driver.next_ms = Some(leg.next_fix(at_ms));
-    }
-
-    /// A free car that was driving toward waiting riders has a ride, or stops.
-    fn stop_roaming(&mut self, at_ms: u64) {
-        let driver = self.driver();
-        if let Task::Roaming(leg) = &driver.task {
-            driver.empty_m += leg.driven_m(at_ms);
-        }
     }
 
     /// The driver takes the break after a ride that was agreed on just before.
@@ -281,10 +321,9 @@ impl Host {
     }
 
     fn take_break(&mut self, shared: &Shared, at_ms: u64) {
-        let at = self.driver().at(shared, at_ms);
+        let (at, _) = self.driver().stop(shared, at_ms);
         let (least, most) = shared.settings.break_ms;
         let until_ms = at_ms + u64::from(self.driver_draws(shared).between(least, most));
-        self.stop_roaming(at_ms);
         let driver = self.driver();
         driver.task = Task::Break { at, until_ms };
         driver.next_ms = Some(until_ms);
@@ -325,24 +364,16 @@ impl Host {
             let text = format!("driver {} is on its way and does not know where to go", self.id);
             return self.say(at_ms, OutgoingKind::Violation("P8.7", text));
         };
-        let from = self.driver().at(shared, at_ms);
+        let (from, left_ms) = self.driver().stop(shared, at_ms);
         let to = shared.roads().snap(*pickup.expose());
-        self.stop_roaming(at_ms);
-        let leg = Leg::new(shared, from, to, at_ms);
+        let leg = Leg::new(shared, from, to, left_ms);
         let person = self.driver();
         person.next_ms = Some(leg.next_fix(at_ms));
         person.task = Task::ToPickup(Trip { ride, agreement, leg });
     }
 
     fn become_idle(&mut self, shared: &Shared, at_ms: u64) {
-        let at = self.driver().at(shared, at_ms);
-        let person = self.driver();
-        match &person.task {
-            Task::ToPickup(trip) => person.empty_m += trip.leg.driven_m(at_ms),
-            Task::ToDrop(trip) => person.full_m += u64::from(trip.leg.drive_m),
-            _ => {}
-        }
-        person.task = Task::Idle { at };
+        let (at, _) = self.driver().stop(shared, at_ms);
         self.rest_or_wait(shared, at_ms);
         self.move_to(shared, at_ms, shared.roads().point(at));
         self.return_online(shared, at_ms);
@@ -388,8 +419,7 @@ impl Host {
                 if at_ms < leg.due_ms {
                     self.driver().next_ms = Some(leg.next_fix(at_ms));
                 } else {
-                    self.stop_roaming(at_ms);
-                    self.driver().task = Task::Idle { at: leg.to };
+                    self.driver().stop(shared, at_ms);
                     self.rest_or_wait(shared, at_ms);
                 }
                 self.move_to(shared, at_ms, place);

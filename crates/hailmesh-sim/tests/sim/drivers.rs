@@ -176,3 +176,13 @@ fn attackers_break_no_promise_to_drivers_who_decide() {
     report.assert_sound();
     assert!(report.served_share() > 0.8, "{report}");
 }
+
+#[test]
+fn a_car_that_loses_its_rider_drives_on_to_the_next_junction() {
+    // Car 0 is in its second street of 500 m when car 1 gets idle beside its rider.
+    let scenario = street(10, &[1, 6], &[(0, 6, 5), (10, 5, 9)]);
+    for policy in ["rematch:5", "p2p"] {
+        let (outcome, _) = run(&scenario, policy, drivers(3, 0.0, 0.0), Some(1));
+        assert_eq!((outcome.rides[1].changes, outcome.empty_m), (1, 1_000), "{policy}");
+    }
+}

@@ -157,7 +157,7 @@ impl<O: Offer> Booked<O> {
         Rank { level: self.level, expires: self.expires(), side: O::SIDE, author }
     }
 
-    pub(super) fn cell(&self) -> Cell {
+    pub(crate) fn cell(&self) -> Cell {
         self.offer.body().cell()
     }
 

@@ -20,26 +20,42 @@ const RIDERS_MAX: usize = 256;
 /// So many of the cars around are advised for each rider: about one in five follows.
 const CARS_PER_RIDER: u32 = 5;
 /// A place that is so much farther is less likely by the factor e, metres.
-const DISTANCE_SCALE_M: f64 = 3_000.0;
+const DISTANCE_SCALE_M: f64 = 1_500.0;
+/// A rider who still waits counts once more for each such time.
+const WAIT_PER_RIDER: Duration = Duration::from_secs(10);
+/// A car that stays free for so long is not needed where it is, and draws again.
+const DRAW_PERIOD: Duration = Duration::from_secs(120);
 
 /// When and where riders began to wait, the last one heard first.
 #[derive(Default)]
 pub(super) struct RecentRiders(VecDeque<(Timestamp, Cell)>);
 
+impl RecentRiders {
+    /// The time of a ride does not count: where it has ended, the node may hear of no riders.
+    pub(super) fn skip_ride(&mut self, began: Timestamp, now: Timestamp) {
+        for (since, _) in self.0.iter_mut().filter(|(since, _)| *since <= began) {
+            *since = *since + Duration::between(began, now);
+        }
+    }
+}
+
+/// Whether this car would serve a rider.
+fn suits(shared: &Shared, rider: &BookedRider) -> bool {
+    let terms = rider.offer.body().live.as_ref();
+    terms.is_some_and(|terms| terms.class == shared.class) && rider.level >= rider_level(shared)
+}
+
 impl Driver {
     /// Remembers a rider who wants such a car.
     pub(super) fn note_rider(&mut self, shared: &Shared, rider: &BookedRider) {
-        let offer = rider.offer.body();
-        let suits = offer.live.as_ref().is_some_and(|terms| terms.class == shared.class);
-        let entry = (rider.since, offer.cell);
-        if self.decides() && suits && rider.level >= rider_level(shared) && !self.recent.0.contains(&entry) {
+        let entry = (rider.since, rider.cell());
+        if self.decides() && suits(shared, rider) && !self.recent.0.contains(&entry) {
             self.recent.0.truncate(RIDERS_MAX - 1);
             self.recent.0.push_front(entry);
         }
     }
 
-    /// The place that this car draws from `here`. The draws stay the same until its next ride, so that the advice
-    /// changes only with the demand.
+    /// The place that this car draws from `here`. Within a [`DRAW_PERIOD`] it changes only with the demand.
     pub(super) fn busy_area_from(
         &self,
         shared: &Shared,
@@ -56,10 +72,17 @@ impl Driver {
         if self.draw(0) * f64::from(cars) >= f64::from(advised) {
             return None;
         }
+        let mut waits: BTreeMap<Cell, u32> = BTreeMap::new();
+        for rider in shared.book.riders().filter(|rider| suits(shared, rider)) {
+            let waited = Duration::between(rider.since, now).min(RIDER_TTL);
+            *waits.entry(rider.cell()).or_default() += waited.as_millis() / WAIT_PER_RIDER.as_millis();
+        }
+        let period = now.millis_since(self.free_since) / u64::from(DRAW_PERIOD.as_millis());
         // Weighted rendezvous hashing.
         let rank = |place: Cell, riders: u32| {
             let far = here.centre().distance_m(place.centre()) / DISTANCE_SCALE_M;
-            -self.draw(place.index()).ln() * far.exp() / f64::from(riders)
+            let weight = riders + waits.get(&place).unwrap_or(&0);
+            -self.draw(place.index() ^ period).ln() * far.exp() / f64::from(weight)
         };
         let ranked = places.into_iter().map(|(place, riders)| (rank(place, riders), place, riders));
         let (_, place, riders) = ranked.min_by(|a, b| a.0.total_cmp(&b.0))?;

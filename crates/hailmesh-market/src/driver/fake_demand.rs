@@ -24,6 +24,10 @@ const NEARBY_REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// A car that has repositioned is taken within this time after it should be there. The riders that
 /// it came for may have other cars by then, so it waits for the next ones.
 const REPOSITIONED_REQUEST_TIMEOUT: Duration = Duration::from_secs(120);
+/// The same in a busy area, which promises no rider.
+const BUSY_AREA_REQUEST_TIMEOUT: Duration = Duration::from_secs(300);
+/// Where drivers decide, a rider that has waited less may be waiting for another one's answer.
+const UNSERVED_WAIT_MIN: Duration = Duration::from_secs(30);
 /// How long the node distrusts rider offers after they have proved fake.
 const DISTRUST_TIME: Duration = Duration::from_secs(3_600);
 
@@ -62,6 +66,11 @@ impl DemandCheck {
         self.distrusted_until.is_some_and(|until| now < until)
     }
 
+    /// A driver who decides has had a ride. Its checks often fail without an attacker: other drivers were quicker.
+    pub(super) const fn trust_again(&mut self) {
+        self.distrusted_until = None;
+    }
+
     /// A rider has boarded, or the driver has come back from a break.
     pub(super) const fn end_wait(&mut self) {
         self.wait = None;
@@ -69,8 +78,12 @@ impl DemandCheck {
 }
 
 /// Whether several of these riders wait nearby.
-pub(super) fn are_nearby(shared: &Shared, here: Cell, riders: &[Candidate<RiderOffer>]) -> bool {
-    let drives = riders.iter().map(|rider| shared.drive(here, rider.booked.offer.body().cell));
+pub(super) fn are_nearby<'a>(
+    shared: &Shared,
+    here: Cell,
+    riders: impl IntoIterator<Item = &'a Candidate<RiderOffer>>,
+) -> bool {
+    let drives = riders.into_iter().map(|rider| shared.drive(here, rider.booked.offer.body().cell));
     drives.filter(|drive| *drive <= NEARBY_DRIVE_MAX).take(NEARBY_RIDERS_MIN).count() == NEARBY_RIDERS_MIN
 }
 
@@ -83,7 +96,9 @@ impl Driver {
         if wait.last != here {
             (wait.trip, wait.last) = (self.trip_after_move(shared, &wait, here), here);
         }
-        wait.nearby_since = are_nearby(shared, here, riders).then(|| wait.nearby_since.unwrap_or(now));
+        let unserved =
+            riders.iter().filter(|one| !self.decides() || now >= one.booked.since + UNSERVED_WAIT_MIN);
+        wait.nearby_since = are_nearby(shared, here, unserved).then(|| wait.nearby_since.unwrap_or(now));
         let is_left_standing = wait.nearby_since.is_some_and(|since| now >= since + NEARBY_REQUEST_TIMEOUT);
         if is_left_standing || matches!(wait.trip, Trip::Followed(by) if now >= by) {
             if !self.demand.is_distrusted(now) {
@@ -132,7 +147,9 @@ impl Driver {
         };
         match target {
             Some(target) if left(&target) <= target.drive.half() => {
-                Trip::Followed(shared.now + left(&target) + REPOSITIONED_REQUEST_TIMEOUT)
+                let timeout =
+                    if self.decides() { BUSY_AREA_REQUEST_TIMEOUT } else { REPOSITIONED_REQUEST_TIMEOUT };
+                Trip::Followed(shared.now + left(&target) + timeout)
             }
             target => target.map_or(Trip::None, Trip::Begun),
         }

@@ -188,7 +188,7 @@ impl Driver {
             return refuse(RejectReason::TooFar);
         }
         let drive = |here| shared.drive(here, body.pickup_cell);
-        let limit = TimeExtension::PickupLimit.read(&body.ext).map(|limit| shared.with_estimate_error(limit));
+        let limit = TimeExtension::PickupLimit.read(&body.ext);
         if limit.zip(self.cell()).is_some_and(|(limit, here)| drive(here) > limit) {
             return refuse(RejectReason::TooFar);
         }

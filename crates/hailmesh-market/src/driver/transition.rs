@@ -171,9 +171,18 @@ impl Driver {
             self.left_in_the_car(shared, &one);
         } else if claims_fare || outcome == Outcome::Completed {
             self.move_with_ride(shared, one.boarded_at, one.destination());
+            if self.decides()
+                && let Some((position, destination)) = self.position.as_mut().zip(one.destination())
+            {
+                position.show_drop_off(destination);
+            }
         }
-        if one.boarded_at.is_some() {
+        if let Some(boarded) = one.boarded_at {
             self.demand.end_wait();
+            self.recent.skip_ride(boarded, shared.now);
+            if self.decides() {
+                self.demand.trust_again();
+            }
         } else if firm {
             self.skip_booking(shared, Duration::between(one.bound.at, shared.now));
         }

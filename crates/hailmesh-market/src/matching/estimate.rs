@@ -16,8 +16,6 @@ use crate::shared::Shared;
 const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
 /// A node that starts, or gets a new map, learns from so many of its last rides. Each costs a route.
 const RELEARNED_RIDES_MAX: usize = 64;
-/// With a learned pace, an estimate is often too long by this part.
-const ESTIMATE_ERROR_DIVISOR: u32 = 10;
 
 impl Shared {
     /// The expected drive of a vehicle.
@@ -80,12 +78,6 @@ impl Shared {
         {
             self.town_pace.note(driver.key(), pace);
         }
-    }
-
-    /// P5.16: the longest estimate of a drive that may still end within this limit.
-    pub(crate) fn with_estimate_error(&self, limit: Duration) -> Duration {
-        let error_ms = if self.travel.learns() { limit.as_millis() / ESTIMATE_ERROR_DIVISOR } else { 0 };
-        limit.saturating_add(Duration::from_millis(error_ms))
     }
 
     /// Learns anew from the last rides of the journal.

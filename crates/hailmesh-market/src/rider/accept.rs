@@ -448,7 +448,14 @@ impl Rider {
         match shared.slot_to_cancel(ride)? {
             None => self.stop_search(shared, RideState::Cancelled, None),
             Some(slot) => {
-                let fee = shared.agreements.get(&slot).map(|one| shared.fee_to_cancel(shared.now, one));
+                let (now, one) = (shared.now, shared.agreements.get(&slot));
+                if let Some((one, search)) = one.zip(self.search.as_mut())
+                    && shared.eta_left(now, one)
+                        > Some(longest_drive(shared, now, &search.ride_request, Some(search)))
+                {
+                    search.wait.note_late(one.offer.body().cell);
+                }
+                let fee = one.map(|one| shared.fee_to_cancel(now, one));
                 let terms = EndingTerms { fee: fee.unwrap_or_default(), ..EndingTerms::default() };
                 self.apply(shared, &mut Responder::none(), slot, RiderEvent::Cancel, None, terms);
             }

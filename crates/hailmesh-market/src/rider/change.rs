@@ -31,20 +31,16 @@ const GAIN_MIN: Duration = Duration::from_secs(30);
 /// Riders without a car come first: a car that none of them has taken for so long is left over. By then most
 /// cars that were taken have withdrawn their offers, too (P6.21).
 const UNTAKEN_TIME_MIN: Duration = Duration::from_secs(3);
-/// The longest drive and the gain for a driver who decides, whose node sorts the REQUESTs (P5.17). A change makes a
-/// phone ring and wastes a yes, so it has to save more.
+/// The longest drive for a driver who decides, whose node sorts the REQUESTs (P5.17).
 const MANUAL_DRIVE_MAX: Duration = Duration::from_secs(600);
-const MANUAL_GAIN_MIN: Duration = Duration::from_secs(45);
 /// Most open REQUESTs for a nearer car. All but one wait behind those of other riders.
 const ASKS_MAX: usize = 4;
 
 /// The car that is on its way and may be left.
 pub(super) struct ReplaceableCar {
     slot: SlotRef,
-    /// A car that auto-accepts must be so near to be taken instead.
-    auto_within: Duration,
-    /// The same for a driver who decides.
-    manual_within: Duration,
+    /// Another car must be so near to be taken instead.
+    within: Duration,
     /// Whether its own driver decides.
     is_manual: bool,
 }
@@ -52,12 +48,11 @@ pub(super) struct ReplaceableCar {
 impl ReplaceableCar {
     /// Whether the cars that could replace it are beside the rider. Its driver shows how those of this town answer.
     pub(super) fn is_near(&self) -> bool {
-        !self.is_manual || self.manual_within <= DRIVE_MAX
+        !self.is_manual || self.within <= DRIVE_MAX
     }
 
     fn is_beaten_by(&self, other: &BookedDriver, drive: Duration) -> bool {
-        let within = if other.decides() { self.manual_within } else { self.auto_within };
-        within > Duration::ZERO && drive <= within
+        drive <= self.within.min(drive_max(other))
     }
 }
 
@@ -74,13 +69,10 @@ impl Rider {
         }
         let is_free = shared.fee_to_cancel(shared.now, one) == Amount::ZERO;
         let left = shared.eta_left(shared.now, one).filter(|_| is_free)?;
-        let within =
-            |gain: Duration, most| left.saturating_sub(gain.saturating_mul(search.changes + 1)).min(most);
-        let auto_within = within(GAIN_MIN, DRIVE_MAX);
-        (auto_within > Duration::ZERO).then(|| ReplaceableCar {
+        let within = left.saturating_sub(GAIN_MIN.saturating_mul(search.changes + 1));
+        (within > Duration::ZERO).then(|| ReplaceableCar {
             slot: one.slot(),
-            auto_within,
-            manual_within: within(MANUAL_GAIN_MIN, MANUAL_DRIVE_MAX),
+            within,
             is_manual: one
                 .offer
                 .body()
@@ -92,8 +84,7 @@ impl Rider {
 
     /// A driver's offer came in while another car is on its way.
     pub(super) fn on_nearer_heard(&self, shared: &mut Shared, booked: &BookedDriver, drive: Duration) {
-        let most = if booked.decides() { MANUAL_DRIVE_MAX } else { DRIVE_MAX };
-        if drive <= most
+        if drive <= drive_max(booked)
             && self.leavable(shared).is_some_and(|car| car.is_beaten_by(booked, drive))
             && let Some(search) = &self.search
         {
@@ -167,6 +158,10 @@ impl Rider {
         let terms = EndingTerms { reason: EndReason::NearerCar, ..EndingTerms::default() };
         self.end_slot(shared, slot, Outcome::RiderCancelled, false, terms)
     }
+}
+
+fn drive_max(car: &BookedDriver) -> Duration {
+    if car.decides() { MANUAL_DRIVE_MAX } else { DRIVE_MAX }
 }
 
 /// From when on a rider that has a car may ask this one.

@@ -5,10 +5,12 @@ use std::cell::{Cell, RefCell};
 
 use hailmesh_types::{Duration, Money, PublicKey, Role, Timestamp};
 use hailmesh_wire::AcceptMode;
+use itertools::Itertools as _;
 
 use super::Rider;
 use super::search::Search;
 use super::standing::Standings;
+use super::wait::Wait;
 use crate::book::BookedDriver;
 use crate::command::RideRequest;
 use crate::matching::{
@@ -17,11 +19,15 @@ use crate::matching::{
 };
 use crate::shared::Shared;
 use crate::timers::Timer;
+use crate::topics::published_cell::START_RESOLUTION;
 use crate::trust::certificates::Level;
 use crate::view::{Choice, Quote};
 
 /// Most drivers that a rider compares while they answer.
 const VIEW_MAX: usize = 64;
+/// It looks as far as the first number to find so many cars that show a fine cell.
+const COARSE_VIEW_MAX: usize = 384;
+const FINE_CARS_MIN: usize = 12;
 /// Distance assumed for a ride without a destination, metres: an hour in a city. It only caps the fare.
 const OPEN_RIDE_M: u32 = 20_000;
 /// Time assumed for a ride without a destination.
@@ -44,6 +50,8 @@ pub(crate) struct Experience {
     /// with this.
     rate: Option<(GoingRate, Duration, Timestamp)>,
     pub(super) standings: Standings,
+    /// The wait of the last search, and when that ended.
+    pub(super) last_wait: Option<(Wait, Timestamp)>,
 }
 
 impl Experience {
@@ -178,13 +186,16 @@ fn rank(
         }
         let drive = booked.map_or(DRIVE_MAX, |booked| drive_to(shared, booked, ride_request));
         drives.borrow_mut().push((*key, drive));
-        let is_far = drive > most || drive >= DRIVE_MAX;
+        let is_late =
+            booked.zip(search).is_some_and(|(car, search)| search.wait.is_late(car.offer.body().cell));
+        let is_far = drive > most || drive >= DRIVE_MAX || is_late && ride_request.pickup_within.is_some();
         shared.never(key, now).or(is_far.then_some(Exclusion::TooFar))
     };
     let query = Query {
         near: *ride_request.from.expose(),
         radius_m: None,
-        limit: VIEW_MAX << search.map_or(0, |search| search.escalation(now)),
+        limit: view_size(shared, now, ride_request)
+            .max(VIEW_MAX << search.map_or(0, |search| search.escalation(now))),
         want,
         speed_kmh: config.speed_kmh,
         exclude: &exclude,
@@ -291,6 +302,14 @@ fn rank(
     Survey { ranked, explain, near, rate, length }
 }
 
+/// How many of the nearest cars a rider compares. Those of a coarse cell all seem to stand in its middle, so they
+/// would hide cars that are surely near.
+fn view_size(shared: &Shared, now: Timestamp, ride_request: &RideRequest) -> usize {
+    let nearest = shared.book.nearest_drivers(*ride_request.from.expose(), now).take(COARSE_VIEW_MAX);
+    let is_fine = |car: &BookedDriver| !car.decides() || car.cell().resolution() > START_RESOLUTION;
+    nearest.positions(|(car, _)| is_fine(car)).take(FINE_CARS_MIN).last().map_or(0, |last| last + 1)
+}
+
 /// The rider's own estimate of the ride, metres and time (P4.5).
 pub(super) fn estimate_trip(shared: &Shared, ride_request: &RideRequest) -> (u32, Duration) {
     let Some(to) = &ride_request.to else { return (OPEN_RIDE_M, OPEN_RIDE_TIME) };
@@ -318,10 +337,10 @@ fn longest_asked(
 ) -> Duration {
     let most = longest_drive(shared, now, ride_request, search);
     let is_unsure = search.is_some() && ride_request.pickup_within.is_some() && shared.travel.learns();
-    match (is_unsure, shared.town_pace.is_known()) {
-        (false, _) => most,
-        (true, true) => shared.with_estimate_error(most),
-        (true, false) => most.saturating_mul(ESTIMATE_ERROR_FACTOR_MAX),
+    if is_unsure && !shared.town_pace.is_known() {
+        most.saturating_mul(ESTIMATE_ERROR_FACTOR_MAX)
+    } else {
+        most
     }
 }
 

@@ -96,25 +96,31 @@ impl Search {
     pub(super) fn turn_with(&self, shared: &Shared, car: &BookedDriver, drive: Duration) -> Timestamp {
         let since = self.askable_since(car);
         let weighted = self.weighted_drive(shared, drive, since);
-        if self.paused || since > self.started + STANDING_CAR_TOLERANCE {
-            return since + priority::ask_delay(weighted, self.other_riders);
-        }
-        (since.min(self.started) + priority::ask_delay(weighted, 0))
-            .min(self.started + STANDING_CAR_DELAY_MAX)
+        let turn = if self.paused || since > self.started + STANDING_CAR_TOLERANCE {
+            since + priority::ask_delay(weighted, self.other_riders)
+        } else {
+            (since.min(self.started) + priority::ask_delay(weighted, 0))
+                .min(self.started + STANDING_CAR_DELAY_MAX)
+        };
+        // A short search leaves the driver time to answer.
+        let delay = priority::far_car_delay(drive, shared.book.len()).min(self.ride_request.patience.half());
+        if self.paused || self.other_riders == 0 { turn } else { turn.max(self.wait.since + delay) }
     }
 
     /// P5.17: the weighted drive for a REQUEST. A rider tells none while it has no sign of competition.
     pub(super) fn weighted_drive_to_tell(&self, shared: &Shared, car: &BookedDriver) -> Option<Duration> {
-        let competes = self.other_riders > 0 || shared.now > self.started + shared.config.timers.ask_human;
+        let competes = self.other_riders > 0 || shared.now > self.wait.since + shared.config.timers.ask_human;
         (car.decides() && competes).then(|| {
             let drive = drive_to(shared, car, &self.ride_request);
             priority::rounded(self.weighted_drive(shared, drive, shared.now))
         })
     }
 
-    /// The wait of a rider that has a car does not count.
     fn weighted_drive(&self, shared: &Shared, drive: Duration, at: Timestamp) -> Duration {
-        let waited = if self.paused { Duration::ZERO } else { Duration::between(self.started, at) };
+        if self.paused {
+            return priority::weighted_change(drive);
+        }
+        let waited = Duration::between(self.wait.since, at);
         priority::weighted_drive(drive, waited, longest_drive(shared, at, &self.ride_request, Some(self)))
     }
 

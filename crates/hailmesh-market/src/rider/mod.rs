@@ -20,6 +20,7 @@ mod ride_key;
 mod search;
 mod standing;
 mod transition;
+mod wait;
 
 use std::collections::VecDeque;
 

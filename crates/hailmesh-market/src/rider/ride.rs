@@ -16,6 +16,7 @@ use crate::journal::{Record, SecretPurpose, SlotRef};
 use crate::ride::ending::EndingTerms;
 use crate::ride::openings::Stage;
 use crate::shared::Shared;
+use crate::timers::Timer;
 
 /// The slot of ours that a driver's statement about an agreement belongs to.
 pub(super) fn rider_slot(
@@ -54,6 +55,8 @@ impl Rider {
         if one.en_route_at.is_none_or(|at| at <= body.issued) {
             one.en_route_at = Some(body.issued);
             one.eta = Some(body.eta);
+            // The car may be much farther than its cell seemed (P7.25).
+            shared.timers.set_by(Timer::Decide, shared.now);
         }
         let ride = one.bound.ride;
         let record = shared.note_theirs(slot, en_route);

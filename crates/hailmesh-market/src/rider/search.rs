@@ -7,6 +7,7 @@ use hailmesh_wire::{Address, RideState, RiderOffer, Verified};
 
 use super::choice::{Ranked, Survey};
 use super::deciding::WaitingAccept;
+use super::wait::Wait;
 use super::{AskFailure, Asked, Chain, Rider};
 use crate::book::BookedDriver;
 use crate::codes::{Notice, Reason, Refusal};
@@ -53,6 +54,7 @@ pub(crate) struct Search {
     pub(super) ride_request: RideRequest,
     /// When the user asked for the ride.
     pub(super) started: Timestamp,
+    pub(super) wait: Wait,
     pub(super) attempt: u16,
     pub(super) deadline: Timestamp,
     pub(super) first_request: Option<Timestamp>,
@@ -117,11 +119,12 @@ struct Backoff {
 }
 
 impl Search {
-    fn new(ride: RideId, key: PublicKey, ride_request: RideRequest, now: Timestamp) -> Self {
+    fn new(ride: RideId, key: PublicKey, ride_request: RideRequest, wait: Wait, now: Timestamp) -> Self {
         Self {
             ride,
             key,
             started: now,
+            wait,
             attempt: 1,
             deadline: now + ride_request.patience,
             ride_request,
@@ -335,7 +338,8 @@ impl Rider {
         shared.keys.add(key, &chain.signer);
         self.chains.insert(key, chain);
         self.here = Some(ride_request.from);
-        let search = Search::new(ride, key, ride_request, shared.now);
+        let wait = Wait::after(self.experience.last_wait.take(), ride_request.from, shared.now);
+        let search = Search::new(ride, key, ride_request, wait, shared.now);
         let deadline = search.deadline;
         self.search = Some(search);
         shared.timers.set(Timer::Patience, deadline);
@@ -490,7 +494,7 @@ impl Rider {
     pub(super) fn drop_search(&mut self, shared: &mut Shared, ride: RideId) {
         if self.search.as_ref().is_some_and(|search| search.ride == ride) {
             self.end_asking(shared);
-            self.search = None;
+            self.experience.last_wait = self.search.take().map(|search| (search.wait, shared.now));
         }
     }
 
@@ -526,7 +530,7 @@ impl Rider {
         }
         let Some(chain) = self.chains.get_mut(&search.key) else { return false };
         chain.chain.transition(RiderEvent::Want);
-        search.paused = false;
+        (search.paused, search.opened) = (false, false);
         search.attempt = search.attempt.saturating_add(1);
         search.asks.clear();
         if let Some(driver) = failed {

@@ -10,6 +10,7 @@ use hailmesh_wire::{
     AnyStatement, DriverOffer, Frame, FrameContent, Kind, Near, RejectReason, RiderOffer, Subject, Topic,
 };
 
+use super::published_cell::START_RESOLUTION;
 use super::state::INITIAL_PAUSE;
 use crate::admission::News;
 use crate::book::Offer;
@@ -29,6 +30,8 @@ const ANSWERING_PEERS_MIN: usize = 3;
 const PAUSE_MAX: Duration = Duration::from_secs(300);
 /// A node asks for more as long as half of an answer is news, up to this many offers.
 const OFFERS_MAX: u16 = 128;
+/// Further cars of one coarse cell come after all others.
+const COARSE_CELL_OFFERS_MAX: usize = 8;
 /// Room that an answer leaves for the frame around its offers, bytes.
 const FRAME_OVERHEAD_BYTES: usize = 64;
 
@@ -137,8 +140,17 @@ impl Shared {
 
     fn offers_near<O: Offer>(&self, near: &Near) -> Vec<Vec<u8>> {
         let own = self.own_offer.iter().filter(|_| near.side == self.own_side());
-        let known =
-            self.book.nearest::<O>(near.cell.centre(), self.now).map(|(booked, _)| booked.offer.bytes());
+        // Cars of one coarse cell come in a row, and all seem to stand in its middle. They must not hide the others.
+        let nearest = |surplus: bool| {
+            let mut row = (None, 0);
+            self.book.nearest::<O>(near.cell.centre(), self.now).filter(move |(booked, _)| {
+                let cell = booked.cell();
+                row = (Some(cell), if row.0 == Some(cell) { row.1 + 1 } else { 1 });
+                let is_coarse = O::SIDE == Role::Driver && cell.resolution() <= START_RESOLUTION;
+                surplus == (is_coarse && row.1 > COARSE_CELL_OFFERS_MAX)
+            })
+        };
+        let known = [false, true].into_iter().flat_map(nearest).map(|(booked, _)| booked.offer.bytes());
         let mut room = FRAME_BYTES_MAX - FRAME_OVERHEAD_BYTES;
         let mut offers = Vec::new();
         // They come first, so that a newcomer takes no offer of a revoked driver from any peer (P27.6).

@@ -20,22 +20,37 @@ pub struct PublishedPosition {
     resolution: Resolution,
     /// Where shifts began.
     starts: Vec<Cell>,
+    /// Where a ride has just ended. Its rider has chosen that place, so it says nothing about a home.
+    drop_off: Option<Cell>,
     cell: Option<Cell>,
     last: Option<GeoPoint>,
     outside_since: Option<Timestamp>,
+}
+
+fn is_within_margin(cell: Cell, point: GeoPoint) -> bool {
+    Cell::at(point, cell.resolution()) == cell || metres_outside(cell, point) <= cell.resolution().margin_m()
 }
 
 impl PublishedPosition {
     /// No position yet; cells of this resolution, 7 to 10.
     #[must_use]
     pub const fn new(resolution: Resolution) -> Self {
-        Self { resolution, starts: Vec::new(), cell: None, last: None, outside_since: None }
+        Self { resolution, starts: Vec::new(), drop_off: None, cell: None, last: None, outside_since: None }
     }
 
     /// From the next position on, it publishes nothing finer in these cells of 0.7 km² (P14.9).
     pub fn hide_in(&mut self, starts: &[Cell]) {
         if self.starts != starts {
             (self.starts, self.cell, self.outside_since) = (starts.to_vec(), None, None);
+        }
+    }
+
+    /// A ride has ended at its destination. Until the car leaves its cell, it is not hidden there (P14.9).
+    pub(crate) fn show_drop_off(&mut self, destination: GeoPoint) {
+        let is_hidden = self.cell.is_some_and(|cell| cell.resolution() < self.resolution);
+        let cell = Cell::at(destination, self.resolution);
+        if is_hidden && self.last.is_some_and(|here| is_within_margin(cell, here)) {
+            (self.drop_off, self.cell, self.outside_since) = (Some(cell), Some(cell), None);
         }
     }
 
@@ -67,7 +82,8 @@ impl PublishedPosition {
     /// Sets the position. Returns the new cell if the published one changes.
     pub fn update(&mut self, now: Timestamp, point: GeoPoint) -> Option<Cell> {
         self.last = Some(point);
-        let here = self.shown(point);
+        self.drop_off.take_if(|cell| self.cell != Some(*cell) || !is_within_margin(*cell, point));
+        let here = self.drop_off.unwrap_or_else(|| self.shown(point));
         let Some(published) = self.cell else {
             self.cell = Some(here);
             return Some(here);
@@ -77,7 +93,7 @@ impl PublishedPosition {
             return None;
         }
         let since = *self.outside_since.get_or_insert(now);
-        if now >= since + DWELL_TIME || metres_outside(published, point) > published.resolution().margin_m() {
+        if now >= since + DWELL_TIME || !is_within_margin(published, point) {
             self.outside_since = None;
             self.cell = Some(here);
             return self.cell;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use hailmesh_market::matching::StraightLine;
 use hailmesh_market::{Command, Event, RideId, RideRequest, Role};
 use hailmesh_types::Duration;
 use hailmesh_wire::{AcceptMode, Kind, RideState};
@@ -63,6 +64,13 @@ impl Street {
         };
         (0..self.drivers.len()).filter(comes).collect()
     }
+}
+
+/// The driver says yes when its phone rings, and sets out.
+pub(crate) fn agree(world: &mut World, driver: Name, rider: Name) {
+    assert!(world.run_until(5_000, |world| shown(world, driver).is_some()));
+    world.command(driver, Command::Accept(shown(world, driver).unwrap())).unwrap();
+    assert!(world.run_until(5_000, |world| world.last_state(rider) == Some(RideState::EnRoute)));
 }
 
 pub(crate) fn person(world: &mut World, at: &str) -> Name {
@@ -242,4 +250,28 @@ fn no_phone_rings_for_a_pickup_that_its_car_would_be_late_for() {
         assert_eq!((world.view(rider, ride).asked, rings(&world, driver)), (1, rung));
         world.command(rider, Command::Cancel(ride)).unwrap();
     }
+}
+
+#[test]
+fn a_car_that_was_cancelled_for_being_late_is_not_asked_again_from_there() {
+    let mut world = World::of(46);
+    let (late, other, rider) = (person(&mut world, PLACES[0]), person(&mut world, PLACES[1]), world.rider());
+    let request = RideRequest {
+        pickup_within: Some(Duration::from_secs(600)),
+        change_car: false,
+        ..ride_request(NEAR, THERE)
+    };
+    let ride = world.ask(rider, request.clone());
+    agree(&mut world, late, rider);
+    world.command(late, Command::Move(place("40.7644,-73.9776"))).unwrap();
+    world.hosts[rider].market.as_mut().unwrap().set_travel_time(Arc::new(StraightLine { speed_kmh: 1 }));
+    world.run(6_000);
+    assert!(world.view(rider, ride).eta > request.pickup_within);
+    world.command(rider, Command::Cancel(ride)).unwrap();
+    world.hosts[rider].market.as_mut().unwrap().set_travel_time(Arc::new(StraightLine { speed_kmh: 20 }));
+    world.command(late, Command::Move(place(PLACES[0]))).unwrap();
+    world.run(30_000);
+    world.ask(rider, request);
+    world.run(3_000);
+    assert_eq!((rings(&world, late), rings(&world, other)), (1, 1));
 }

@@ -245,8 +245,10 @@ fn a_driver_who_decides_is_told_of_a_busy_area_for_five_minutes() {
         street.withdraw(riders);
         let area = street.busy_area();
         assert_eq!((area.map(|area| area.riders), street.repositioning()), (is_advised.then_some(1), None));
-        street.world.run(200_000);
+        street.world.run(60_000);
         assert_eq!(street.busy_area(), area);
+        street.world.run(140_000);
+        assert_eq!(street.busy_area().is_some(), is_advised);
         street.world.run(100_000);
         assert_eq!(street.busy_area(), None);
     }
@@ -258,8 +260,32 @@ fn a_drive_to_a_busy_area_in_vain_pauses_the_advice_and_accuses_no_rider() {
     let riders = street.fake_riders(&FAR);
     street.withdraw(riders);
     street.drive(street.busy_area().unwrap().cell.centre(), 1..=10);
-    street.world.run(600_000);
+    street.world.run(900_000);
     street.fake_riders(&FAR);
     assert_eq!((street.busy_area(), street.repositioning().map(|back| back.riders)), (None, Some(0)));
     assert_eq!(street.world.warned(street.car, "may not exist"), 0);
+}
+
+#[test]
+fn after_a_long_ride_a_driver_is_told_of_the_busy_area_before_it() {
+    let mut street = Street::deciding();
+    let riders = street.fake_riders(&FAR);
+    street.withdraw(riders);
+    let there = street.busy_area().unwrap().cell.centre();
+    street.drive(there, 1..=10);
+    street.world.run(900_000);
+    street.drive(there, (0..10).rev());
+    let riders = street.fake_riders(&FAR);
+    street.withdraw(riders);
+    assert_eq!(street.busy_area(), None, "the last one was quiet");
+
+    let (car, world) = (street.car, &mut street.world);
+    let rider = world.rider();
+    let ride = world.request(rider, HERE, THERE);
+    crate::deciding::agree(world, car, rider);
+    board(world, car, rider, ride);
+    world.run(900_000);
+    complete(world, car, rider, ride);
+    world.run(15_000);
+    assert!(street.busy_area().is_some());
 }

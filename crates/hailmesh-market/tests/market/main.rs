@@ -35,6 +35,7 @@ mod scenarios;
 mod sharing;
 mod signatures;
 mod sleep;
+mod start_cells;
 mod strangers;
 mod tables;
 mod told;

@@ -142,3 +142,39 @@ fn a_rider_without_competition_tells_no_more_than_the_cell_of_its_pickup() {
     world.run(1_000);
     assert_eq!(world.statements::<Request>(alone, Whose::Own)[0].body().ext.get(0x0052), None);
 }
+
+#[test]
+fn a_rider_who_asks_again_within_a_minute_keeps_its_wait() {
+    for (pause_ms, first) in [(30_000, 2), (90_000, 1)] {
+        let mut world = World::of(46);
+        let patient = rider(&mut world, 900.0, 2);
+        world.run(400_000);
+        world.command(patient, Command::Cancel(world.last_ride(patient).unwrap().ride)).unwrap();
+        world.run(pause_ms);
+        ask(&mut world, patient, 900.0, 2);
+        rider(&mut world, 600.0, 1);
+        rider(&mut world, 0.0, 4);
+        world.run(20_000);
+        let driver = person(&mut world, HERE);
+        world.run(5_000);
+        decline(&mut world, driver);
+        assert_eq!(party(&world, driver), Some(first), "after {pause_ms} ms");
+    }
+}
+
+#[test]
+fn only_among_many_does_a_new_rider_wait_before_it_asks_a_far_car() {
+    for (others, asked) in [(0, 1), (10, 0)] {
+        let mut world = World::of(46);
+        person(&mut world, &off(1_500.0, 0.0));
+        let new = world.rider();
+        world.command(new, Command::Move(place(HERE))).unwrap();
+        // The car has too few seats for them.
+        (0..others).for_each(|_| _ = rider(&mut world, 0.0, 9));
+        world.run(15_000);
+        ask(&mut world, new, 0.0, 1);
+        world.run(5_000);
+        assert_eq!(world.last_ride(new).unwrap().asked, asked);
+        assert!(world.run_until(26_000, |world| world.last_ride(new).unwrap().asked == 1));
+    }
+}

@@ -1,0 +1,74 @@
+//! Cars that show a coarse cell where their shift began (P14.9), with drivers who decide.
+
+use hailmesh_market::Command;
+use hailmesh_types::{Cell, Resolution};
+use hailmesh_wire::{AcceptMode, DriverOffer, RideState, Signed};
+
+use crate::deciding::{agree, person, shown};
+use crate::scenarios::{HERE, THERE, board, complete};
+use crate::world::*;
+
+/// A place so far north of the middle of a coarse cell.
+fn north(metres: f64) -> String {
+    let middle = Cell::at(HERE.parse().unwrap(), Resolution::RIDER).centre();
+    format!("{:.6},{:.6}", middle.lat() + metres / 111_200.0, middle.lon())
+}
+
+fn hidden(world: &mut World, at: &str) -> Name {
+    world.driver_with(at, |config| config.hide_start = true, |profile| profile.accept_mode = AcceptMode::Ask)
+}
+
+fn published(world: &mut World, driver: Name) -> Resolution {
+    world.run(30_000);
+    Signed::<DriverOffer>::decode(world.hosts[driver].offer.clone().unwrap())
+        .unwrap()
+        .body()
+        .cell
+        .resolution()
+}
+
+#[test]
+fn a_car_shows_where_its_rider_got_out_but_never_its_home_nearby() {
+    let (home, destination) = (north(-150.0), north(150.0));
+    for (billed_at, resolution) in [(&destination, profile().precision), (&home, Resolution::RIDER)] {
+        let mut world = World::of(46);
+        let (driver, rider) = (hidden(&mut world, &home), world.rider());
+        let ride = world.request(rider, &home, &destination);
+        agree(&mut world, driver, rider);
+        board(&mut world, driver, rider, ride);
+        world.run(60_000);
+        world.command(driver, Command::Move(place(billed_at))).unwrap();
+        complete(&mut world, driver, rider, ride);
+        assert_eq!(published(&mut world, driver), resolution);
+        world.command(driver, Command::Move(place(&home))).unwrap();
+        assert_eq!(published(&mut world, driver), Resolution::RIDER);
+    }
+}
+
+#[test]
+fn a_car_that_proves_far_within_its_cell_makes_the_rider_ask_a_nearer_one_at_once() {
+    let mut world = World::of(46);
+    let (far, near) = (hidden(&mut world, &north(-400.0)), person(&mut world, &north(300.0)));
+    let rider = world.rider();
+    world.command(rider, Command::Move(place(&north(50.0)))).unwrap();
+    world.run(30_000);
+    world.request(rider, &north(50.0), THERE);
+    agree(&mut world, far, rider);
+    assert!(world.run_until(2_000, |world| shown(world, near).is_some()));
+    assert_eq!(world.last_state(rider), Some(RideState::EnRoute));
+}
+
+#[test]
+fn a_crowd_in_one_coarse_cell_does_not_hide_the_other_cars() {
+    let mut world = World::of(46);
+    for _ in 0..70 {
+        hidden(&mut world, &north(0.0));
+    }
+    person(&mut world, &north(200.0));
+    let rider = world.rider();
+    world.command(rider, Command::Move(place(&north(0.0)))).unwrap();
+    world.run(15_000);
+    let ride = world.request(rider, &north(0.0), THERE);
+    world.run(2_000);
+    assert_eq!(world.view(rider, ride).choice.unwrap().candidates, 71);
+}

@@ -88,6 +88,7 @@ impl Driver {
             }
             self.free_since = shared.now;
             self.demand.end_wait();
+            self.position.iter_mut().for_each(PublishedPosition::forget_drop_off);
         }
         self.online = true;
         self.occupied_until = Timestamp::MIN;

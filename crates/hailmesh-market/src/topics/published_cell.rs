@@ -54,6 +54,13 @@ impl PublishedPosition {
         }
     }
 
+    /// A driver who is still at the last destination after a break may live there. The next position is hidden.
+    pub(crate) const fn forget_drop_off(&mut self) {
+        if self.drop_off.take().is_some() {
+            self.cell = None;
+        }
+    }
+
     /// From the next position on, cells have this resolution.
     pub fn set_resolution(&mut self, resolution: Resolution) {
         if self.resolution != resolution {

@@ -29,8 +29,11 @@ fn published(world: &mut World, driver: Name) -> Resolution {
 
 #[test]
 fn a_car_shows_where_its_rider_got_out_but_never_its_home_nearby() {
-    let (home, destination) = (north(-150.0), north(150.0));
-    for (billed_at, resolution) in [(&destination, profile().precision), (&home, Resolution::RIDER)] {
+    let (home, destination) = (north(-300.0), north(300.0));
+    let (fine, coarse) = (profile().precision, Resolution::RIDER);
+    for (billed_at, resolution, stays) in
+        [(&destination, fine, false), (&destination, fine, true), (&home, coarse, false)]
+    {
         let mut world = World::of(46);
         let (driver, rider) = (hidden(&mut world, &home), world.rider());
         let ride = world.request(rider, &home, &destination);
@@ -40,8 +43,13 @@ fn a_car_shows_where_its_rider_got_out_but_never_its_home_nearby() {
         world.command(driver, Command::Move(place(billed_at))).unwrap();
         complete(&mut world, driver, rider, ride);
         assert_eq!(published(&mut world, driver), resolution);
-        world.command(driver, Command::Move(place(&home))).unwrap();
-        assert_eq!(published(&mut world, driver), Resolution::RIDER);
+        if stays {
+            world.command(driver, Command::GoOffline).unwrap();
+            world.command(driver, Command::GoOnline(profile())).unwrap();
+        } else {
+            world.command(driver, Command::Move(place(&home))).unwrap();
+        }
+        assert_eq!(published(&mut world, driver), coarse);
     }
 }
 

@@ -4,6 +4,7 @@
 //! So a car that is still free after a while beside them, or after it has repositioned, shows that the offers
 //! are fake. The node then suggests the way back, and no other repositioning for an hour. It looks at no key
 //! and at no answer, and only a rider who boards has taken the car: an attacker can book from afar.
+//! For a driver who decides, the next ride ends that pause.
 
 use hailmesh_types::{Cell, Duration, Timestamp};
 use hailmesh_wire::RiderOffer;

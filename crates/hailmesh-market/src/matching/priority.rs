@@ -29,7 +29,7 @@ const NEARBY_DRIVE_MAX: Duration = Duration::from_secs(50);
 /// Most riders that count for that: they may not exist.
 const COUNTED_RIDERS_MAX: usize = 100;
 /// Among so many offers a nearer car is soon free. So a new rider asks a car a second later for every so many
-/// seconds beyond the nearby drive, but within the last time.
+/// seconds beyond the nearby drive, up to [`FAR_CAR_DELAY_MAX`].
 const BUSY_OFFERS_MIN: usize = 10;
 const FAR_CAR_DIVISOR: u64 = 10;
 const FAR_CAR_DELAY_MAX: Duration = Duration::from_secs(30);

@@ -113,6 +113,16 @@ impl Marketplace {
     pub fn set_travel_time(&mut self, travel: Arc<dyn TravelTime>) {
         self.shared.travel = travel;
         self.shared.relearn();
+        // These may have waited for a route.
+        if self.shared.travel.guesses() > 0 {
+            match &mut self.side {
+                Side::Driver(driver) => _ = driver.end_if_misstated(&mut self.shared),
+                Side::Rider(rider) if rider.is_shopping() => {
+                    self.shared.timers.set_by(Timer::Decide, self.shared.now);
+                }
+                _ => {}
+            }
+        }
     }
 
     /// Reads the offers that come in frames with this function instead of [`Heard::new`]. Many nodes in
@@ -150,6 +160,7 @@ impl Marketplace {
         }
         if let Side::Rider(rider) = &self.side {
             rider.warn_if_revoked(&mut self.shared);
+            rider.prepare_work(&mut self.shared);
         }
         if may_open && self.shared.halted.is_none() {
             self.shared.send_prepared_notes();
@@ -220,6 +231,7 @@ impl Marketplace {
                     Side::Rider(rider) => {
                         rider.here = Some(point);
                         rider.listen(shared);
+                        rider.prepare_work(shared);
                     }
                     Side::Relay => {
                         shared.listen_around(Cell::at(place, Resolution::TOPIC));

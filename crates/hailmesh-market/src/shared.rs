@@ -318,7 +318,10 @@ impl Shared {
     /// Whether the work for an offer in this cell is done, or none is owed. Where it is
     /// missing, the node orders it and publishes the offer when it is done.
     pub(crate) fn has_worked_for_offer(&mut self, key: &PublicKey, cell: Cell) -> bool {
-        let cell = cell.parent(Resolution::TOPIC).index();
+        self.has_worked(key, cell.parent(Resolution::TOPIC).index())
+    }
+
+    fn has_worked(&mut self, key: &PublicKey, cell: u64) -> bool {
         let has_worked = self.order_work(key, cell, self.now);
         if let Some(ahead) = next_hour(self.now).filter(|_| has_worked) {
             self.order_work(key, cell, ahead);
@@ -328,7 +331,7 @@ impl Shared {
 
     /// The same for REQUESTs of a ride key.
     pub(crate) fn has_worked_for_request(&mut self, key: &PublicKey) -> bool {
-        self.order_work(key, 0, self.now)
+        self.has_worked(key, 0)
     }
 
     pub(crate) fn work_for_offer(&self, key: &PublicKey, cell: Cell) -> Option<[u8; 8]> {

@@ -85,10 +85,7 @@ pub fn pow_ok(
     pow: &[u8; 8],
     bits: u8,
 ) -> bool {
-    let period = issued.as_millis() / POW_PERIOD_MS;
-    let content: [&[u8]; 5] =
-        [network.as_bytes(), signer.as_bytes(), &cell.to_be_bytes(), &period.to_be_bytes(), pow];
-    leading_zeros(&prefixed("hailmesh-pow-v1", &content)) >= u32::from(bits)
+    pow_search(network, signer, cell, issued, bits, u64::from_be_bytes(*pow), 1).is_some()
 }
 
 /// Searches for a proof of work among `tries` candidates, beginning with `first`. With 20
@@ -103,9 +100,25 @@ pub fn pow_search(
     first: u64,
     tries: u64,
 ) -> Option<[u8; 8]> {
+    pow_solve(&pow_challenge(network, signer, cell, issued), bits, first, tries)
+}
+
+/// All that a proof of work hashes before its candidate.
+#[doc(hidden)]
+#[must_use]
+pub fn pow_challenge(network: NetworkId, signer: &PublicKey, cell: u64, issued: Timestamp) -> Vec<u8> {
+    let (cell, period) = (cell.to_be_bytes(), (issued.as_millis() / POW_PERIOD_MS).to_be_bytes());
+    [&b"hailmesh-pow-v1\0"[..], network.as_bytes(), signer.as_bytes(), &cell, &period].concat()
+}
+
+/// [`pow_search`] for a [`pow_challenge`]. Its first block is hashed once, which halves the work.
+#[doc(hidden)]
+#[must_use]
+pub fn pow_solve(challenge: &[u8], bits: u8, first: u64, tries: u64) -> Option<[u8; 8]> {
+    let midstate = Sha256::new_with_prefix(challenge);
     (0..tries)
         .map(|n| first.wrapping_add(n).to_be_bytes())
-        .find(|pow| pow_ok(network, signer, cell, issued, pow, bits))
+        .find(|pow| leading_zeros(&midstate.clone().chain_update(pow).finalize().into()) >= u32::from(bits))
 }
 
 fn leading_zeros(bytes: &[u8; 32]) -> u32 {

@@ -67,7 +67,8 @@ pub use frame::{
     Attachment, Frame, FrameContent, FrameTooLong, Near, Opening, Position, pad, padded_size, unpad,
 };
 pub use hash::{
-    Purpose, agreement_id, board_hash, commit, pow_ok, pow_search, prefixed, short_form, tariff_hash,
+    Purpose, agreement_id, board_hash, commit, pow_challenge, pow_ok, pow_search, pow_solve, prefixed,
+    short_form, tariff_hash,
 };
 pub use heard::Heard;
 pub use kind::Kind;

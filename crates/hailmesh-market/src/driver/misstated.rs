@@ -41,8 +41,10 @@ impl Driver {
         let one = one.clone();
         let is_misstated = is_misstated(&one);
         if !is_misstated || one.boarded_at.is_some_and(|at| shared.now > at + END_AFTER_BOARDING_MAX) {
-            if let Some(notice) = warning(shared, &one, is_misstated) {
-                shared.tell(notice);
+            match shared.unless_guessed(|| warning(shared, &one, is_misstated)) {
+                Some(Some(notice)) => shared.tell(notice),
+                Some(None) => {}
+                None => shared.agreements.get_mut(&slot).into_iter().for_each(|one| one.has_new_place = true),
             }
             return false;
         }

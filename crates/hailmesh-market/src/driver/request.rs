@@ -187,9 +187,9 @@ impl Driver {
         if self.cell().is_some_and(|here| !is_near(shared, here, body.pickup_cell)) {
             return refuse(RejectReason::TooFar);
         }
-        let drive = |here| shared.drive(here, body.pickup_cell);
+        let drive = |here| shared.unless_guessed(|| shared.drive(here, body.pickup_cell));
         let limit = TimeExtension::PickupLimit.read(&body.ext);
-        if limit.zip(self.cell()).is_some_and(|(limit, here)| drive(here) > limit) {
+        if limit.zip(self.cell()).is_some_and(|(limit, here)| drive(here) > Some(limit)) {
             return refuse(RejectReason::TooFar);
         }
         // P8.9: a signature outside the certificate's time proves nothing later.

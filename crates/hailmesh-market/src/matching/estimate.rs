@@ -18,6 +18,12 @@ const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
 const RELEARNED_RIDES_MAX: usize = 64;
 
 impl Shared {
+    /// An estimate, unless it rests on a route that is still being searched.
+    pub(crate) fn unless_guessed<T>(&self, estimate: impl FnOnce() -> T) -> Option<T> {
+        let before = self.travel.guesses();
+        Some(estimate()).filter(|_| self.travel.guesses() == before)
+    }
+
     /// The expected drive of a vehicle.
     pub(crate) fn drive_by(&self, class: Class, from: Spot, to: Spot) -> Duration {
         let time = self.travel.drive_by(class, from, to);

@@ -56,6 +56,13 @@ pub trait TravelTime: Send + Sync {
     fn learns(&self) -> bool {
         false
     }
+
+    /// How many answers so far were guesses, because their routes are still being searched on another thread.
+    /// Its owner gives it to the marketplace again when the route of a ride has come.
+    #[doc(hidden)]
+    fn guesses(&self) -> u64 {
+        0
+    }
 }
 
 /// The least `ride_time` that a driver with these times accepts (P6.20): two thirds of its own estimate.

@@ -128,7 +128,9 @@ impl Rider {
         let offer = driver.offer.body();
         let Some(terms) = offer.live.as_ref() else { return };
         let ride_request = &search.ride_request;
-        let (dist, ride_time) = estimate_trip(shared, ride_request);
+        let Some((dist, ride_time)) = shared.unless_guessed(|| estimate_trip(shared, ride_request)) else {
+            return;
+        };
         let Ok(fare) = terms.tariff.fare(dist, ride_time, Duration::ZERO) else { return };
         let step = offer.ext.cash_step();
         // What this node will auto-accept in the end, waiting included (P9.4).

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
-use hailmesh_types::{Duration, Private, PublicKey, Role, Timestamp};
+use hailmesh_types::{Cell, Duration, Private, PublicKey, Role, Timestamp};
 use hailmesh_wire::RideState;
 
 use super::{Chain, Rider};
@@ -82,7 +82,18 @@ impl Rider {
             replaces_lost: false,
         })]);
         self.spare = Some((signer, until));
+        self.prepare_work(shared);
+    }
+
+    /// Orders the proofs of work that a ride from here would need now, or early in the next hour.
+    pub(crate) fn prepare_work(&self, shared: &mut Shared) {
+        let Some((signer, _)) = self.spare.as_ref().filter(|_| shared.config.pow_bits > 0) else { return };
+        let key = PublicKey::from(signer.verifying_key());
         shared.has_worked_for_request(&key);
+        // During a ride the place changes, and no search is near.
+        if let Some(here) = self.here.filter(|_| self.bound().is_none()) {
+            shared.has_worked_for_offer(&key, Cell::at(*here.expose(), shared.config.rider_precision));
+        }
     }
 
     /// P17.5: a ride key past its life is erased once its agreements have ended, no claim waits

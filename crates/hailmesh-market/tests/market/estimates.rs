@@ -1,7 +1,8 @@
 //! Estimates of a ride: between nodes with different maps, from a rider who lies (P9.8), and after rides that took
 //! longer than the map said.
 
-use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use hailmesh_market::matching::{Spot, TravelTime};
 use hailmesh_market::{BillObjection, Command, Completion, RideId};
@@ -191,4 +192,51 @@ fn a_new_rider_takes_the_pace_of_drivers_for_the_pickup_and_not_for_the_fare() {
     let (as_mapped, slow, extreme) = (quoted(0), quoted(50), quoted(250));
     assert_eq!([as_mapped.0, slow.0, extreme.0], [60, 90, 120]);
     assert_eq!([slow.1, extreme.1], [as_mapped.1; 2]);
+}
+
+/// A map on another thread: it guesses until it has its routes.
+#[derive(Default)]
+struct Late(OnceLock<Map>, AtomicU64);
+
+impl TravelTime for Late {
+    fn drive(&self, from: Spot, to: Spot) -> Duration {
+        PLAIN.drive(from, to)
+    }
+
+    fn ride(&self, from: GeoPoint, to: GeoPoint, class: Class) -> Option<(u32, Duration)> {
+        self.1.fetch_add(self.0.get().is_none().into(), Ordering::Relaxed);
+        self.0.get()?.ride(from, to, class)
+    }
+
+    fn guesses(&self) -> u64 {
+        self.1.load(Ordering::Relaxed)
+    }
+}
+
+#[test]
+fn no_fare_and_no_warning_rests_on_a_guess() {
+    let mut world = World::of(361);
+    let (driver, rider) = (world.driver(HERE), world.rider());
+    let (of_driver, of_rider) = (Arc::<Late>::default(), Arc::<Late>::default());
+    let tell = |world: &mut World, name: Name, late: &Arc<Late>| {
+        world.hosts[name].market.as_mut().unwrap().set_travel_time(late.clone());
+        world.run(2_000);
+    };
+    tell(&mut world, driver, &of_driver);
+    tell(&mut world, rider, &of_rider);
+    let to = off(3_000.0, 0.0);
+    let ride = world.ask(rider, hailmesh_market::RideRequest { max_fare: None, ..ride_request(NEAR, &to) });
+    world.run(3_000);
+    assert!(world.statements::<Request>(rider, Whose::Own).is_empty());
+
+    of_rider.0.get_or_init(|| Map(2.0, 300.0));
+    tell(&mut world, rider, &of_rider);
+    assert!(world.run_until(60_000, |world| world.state(rider, ride) == Some(RideState::EnRoute)));
+    assert!(world.statements::<Request>(rider, Whose::Own).iter().all(|request| request.body().dist > 5_000));
+    board(&mut world, driver, rider, ride);
+    world.run(2_000);
+    of_driver.0.get_or_init(|| Map(5.0, 600.0));
+    tell(&mut world, driver, &of_driver);
+    world.run(60_000);
+    assert_eq!(world.warned(driver, "you can ask for as an extra"), 1);
 }

@@ -130,3 +130,19 @@ fn a_certificate_without_an_issuer_replaces_no_work() {
     let pow = pow_search(like.network(), &signer, 0, issued, 6, 0, u64::MAX);
     assert!(matches!(answer(pow), Some(FrameContent::Statement(_))), "with the work, it gets an ACCEPT");
 }
+
+#[test]
+fn a_rider_has_all_its_work_before_it_asks_also_after_an_hour() {
+    for idle_minutes in [1, 70] {
+        let mut world = World::of(76);
+        let (driver, rider) = strangers(&mut world);
+        assert_eq!(world.work(rider), 2, "for its REQUESTs and for its offer");
+        for _ in 0..idle_minutes {
+            world.work(driver);
+            world.run(60_000);
+            world.work(rider);
+        }
+        let ride = world.request(rider, NEAR, THERE);
+        assert!(world.run_until(5_000, |world| world.state(rider, ride) == Some(RideState::Firm)));
+    }
+}

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 use hailmesh_net::{Tap, Tapped};
 use hailmesh_node::config::Settings;
 use hailmesh_node::{Node, NodeConfig};
+use hailmesh_osm::sample;
 use hailmesh_site::{Acme, Bundle, CertificateSource, Site};
 use hailmesh_wire::{AnyStatement, Frame, FrameContent};
 
@@ -79,6 +80,38 @@ fn a_phone_reaches_cars_behind_routers_at_any_relay_and_at_none() {
                     router phone 6 random,fully-random";
     let internet = Internet::new("phones", machines);
     play(&place(), &internet.way("phone"), &["behind_routers"]);
+}
+
+/// Adds a grid of 30 km to the usual town.
+#[test]
+#[cfg_attr(
+    any(lacks = "time", lacks = "phone"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs chromium, playwright, deploy/bundle"
+)]
+fn a_phone_downloads_only_signed_pieces_of_a_city_and_hides_its_place_among_them() {
+    let (place, side) = (place(), 23);
+    // Where the town has a junction, it is that one.
+    let corner = |row: i64, column: i64| {
+        let is_in_town = (8..15).contains(&row) && (8..15).contains(&column);
+        let id = if is_in_town { 1 + (row - 8) * 7 + column - 8 } else { 100 + row * side + column };
+        (id, 407_580_000 + (row - 11) * 135_000, -739_855_000 + (column - 11) * 178_000)
+    };
+    let points: Vec<_> = (0..side * side).map(|at| corner(at / side, at % side)).collect();
+    let line = |at| -> [Vec<i64>; 2] { (0..side).map(|n| (corner(at, n).0, corner(n, at).0)).unzip().into() };
+    let lines: Vec<_> = (0..side).flat_map(line).collect();
+    let ways: Vec<_> = lines.iter().map(|refs| (&refs[..], &[("highway", "residential")][..])).collect();
+    let shops = [(corner(22, 22).0, "Far End Bakery"), (corner(11, 11).0, "Crumb")];
+    let shops = shops.map(|(id, name)| [(id, ("shop", "bakery")), (id, ("name", name))]);
+    let town = std::fs::read(place.path("town.osm.pbf")).expect("written");
+    for (file, count) in [("city.osm.pbf", 1), ("next.osm.pbf", 2)] {
+        let grid = sample::with_tags(&points, &shops[..count].concat(), &ways);
+        std::fs::write(place.path(file), [&town[..], &grid].concat()).expect("the folder is there");
+    }
+    place.refused(
+        0,
+        &["map", "import", &text(&place.path("city.osm.pbf")), "--out", &text(&place.path("town.map"))],
+    );
+    play_from("map_pieces.py", &place, &[], &[]);
 }
 
 /// The relay runs in this process, so that the test reads all that it decrypts.

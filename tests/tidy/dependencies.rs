@@ -83,6 +83,7 @@ const DIRECTION: [(&str, &[&str]); 23] = [
             "hailmesh-region",
             "hailmesh-rt",
             "hailmesh-store",
+            "hailmesh-types",
         ],
     ),
     (

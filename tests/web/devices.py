@@ -26,7 +26,7 @@ def with_wrong_clocks(town):
 
 def set_clock(phone, wrong_ms):
     phone.page.evaluate("ms => device.keep({ wrongMs: ms })", wrong_ms)
-    phone.page.workers[-1].evaluate("ms => void (self.wrongMs = ms)", wrong_ms)
+    phone.node_worker().evaluate("ms => void (self.wrongMs = ms)", wrong_ms)
 
 
 def has_time(phone, ahead_ms=0):

@@ -210,7 +210,7 @@ def closed_at_each_step(town, side):
         driver, rider = town.phone_driver(relay), town.phone(relay.link)
         victim = driver if side == "driver" else rider
         rider.choose()
-        victim.page.workers[0].evaluate(CUT, [nth, is_durable])
+        victim.node_worker().evaluate(CUT, [nth, is_durable])
         with victim.page.expect_console_message(lambda said: said.text == "cut"):
             rider.press("Ask for this ride")
             driver.press("Take this ride")

@@ -1,33 +1,53 @@
 """Measures a phone: a quarter of this processor's speed, 10 Mbit/s and a round trip of 60 ms.
 
-    python3 tests/web/phone_bench.py PROGRAM BUNDLE TOWN.map LAT,LON DESTINATION
+    python3 tests/web/phone_bench.py PROGRAM BUNDLE TOWN.map LAT,LON DESTINATION [LARGE.map]
 
 It rides from that position to a place of that name, with the proof of work of the network `main`, and prints the
-median and range of three runs. Then it connects 500 nodes in Chromium to one relay.
+median and range of five runs. With the map of large_town.py it does so on both in turn, and asks for a ride of 30 km.
+Then it counts the data of a driver, and connects 500 nodes in Chromium to one relay.
 """
 
-import asyncio
+import base64
+import contextlib
+import hashlib
+import json
 import os
 import pathlib
 import shutil
-import signal
+import ssl
 import statistics
 import subprocess
 import sys
 import tempfile
-import threading
 import time
+import urllib.request
 
 from app import free_port
 from playwright.sync_api import sync_playwright
+from slow_phone import SLOWDOWN, SlowProcessor, slow_line
 from town import Town
 
-ONE_WAY_S, BYTES_PER_S = 0.030, 10e6 / 8
-RUNS, CROWD, PAGES = 3, 500, 4
+RUNS, CROWD, PAGES = 5, 500, 4
+# The time that a person takes for a key, and to read the quote.
+KEY_S, READING_S = 0.25, 2
+# A driver's day, and how long each of its two states is measured.
+DAY_H, DAY_RIDES, RIDE_MIN, OTHER_CARS, SAMPLE_S = 10, 20, 15, 5, 120
 WORK = {"HAILMESH_NETWORK__POW_BITS": "20"}
+
+# Playwright's own selectors would take much of the slow processor.
+TYPE = """text => {
+    const field = Object.assign(document.querySelector('[type=search]'), { value: text });
+    field.dispatchEvent(new Event('input'));
+}"""
+PRESS = """text => {
+    const button = [...document.querySelectorAll('button')].find(one => one.textContent.startsWith(text));
+    return button && (button.click(), true);
+}"""
+WASM_MIB = "async () => (await (await import('/node/node.js')).default()).memory.buffer.byteLength / 2 ** 20"
 
 # Nodes of the bundle, each with a socket of its own and a home in memory.
 MANY = """async ([count, lat, lon]) => {
+    window.hailmeshNow = Date.now;
     const glue = await import('/node/node.js');
     await glue.default();
     const town = await (await fetch('/town.json')).json();
@@ -53,53 +73,6 @@ MANY = """async ([count, lat, lon]) => {
 }"""
 
 
-def slow_line(port, to):
-    """Passes connections on as a mobile network would. All of them share its rate."""
-    free_at = {"up": 0.0, "down": 0.0}
-
-    async def carry(reader, writer, way):
-        loop = asyncio.get_running_loop()
-        while piece := await reader.read(8192):
-            free_at[way] = max(free_at[way], loop.time()) + len(piece) / BYTES_PER_S
-            loop.call_at(free_at[way] + ONE_WAY_S, writer.write, piece)
-            await asyncio.sleep(free_at[way] - loop.time())
-        loop.call_later(ONE_WAY_S, writer.close)
-
-    async def join(reader, writer):
-        # The handshake of TCP.
-        await asyncio.sleep(2 * ONE_WAY_S)
-        far_reader, far_writer = await asyncio.open_connection("127.0.0.1", to)
-        await asyncio.gather(carry(reader, far_writer, "up"), carry(far_reader, writer, "down"), return_exceptions=True)
-
-    async def serve():
-        await (await asyncio.start_server(join, "127.0.0.1", port)).serve_forever()
-
-    threading.Thread(target=asyncio.run, args=[serve()], daemon=True).start()
-
-
-class SlowProcessor:
-    """Lets renderers run for 2 ms in 8. Chromium's own throttle does not reach workers."""
-
-    def __init__(self, browser):
-        self.session, self.ids, self.asleep = browser.new_browser_cdp_session(), [], False
-        threading.Thread(target=self.run, daemon=True).start()
-
-    def follow(self):
-        processes = self.session.send("SystemInfo.getProcessInfo")["processInfo"]
-        self.ids = [os.pidfd_open(one["id"]) for one in processes if one["type"] == "renderer"]
-
-    def run(self):
-        while True:
-            ids = self.ids
-            for sign, seconds in ((signal.SIGSTOP, 0.006), (signal.SIGCONT, 0.002)):
-                for one in ids if sign == signal.SIGSTOP or not self.asleep else []:
-                    try:
-                        signal.pidfd_send_signal(one, sign)
-                    except ProcessLookupError:
-                        continue
-                time.sleep(seconds)
-
-
 def until(phone, text):
     phone.page.wait_for_function("text => new RegExp(text).test(document.body.innerText)", arg=text, polling=20)
 
@@ -110,51 +83,183 @@ def timed(work):
     return time.monotonic() - began
 
 
-def one_run(town, relay, slow, at, destination):
-    driver = town.node(
-        "driver", "--at", "{latitude},{longitude}".format(**at), "--bootstrap", relay.run("invite"), **WORK
-    )
-    driver.watch(lambda event: event["type"] == "offer_published", "events", "--after", "0")
-    phone = town.phone(f"{relay.link}/town.json", at=at)
-    # The time that a person takes to allow it is not measured.
-    phone.page.evaluate("device.keep({ position: 'granted' })")
-    slow.follow()
+class Bench(Town):
+    """A town with one map, whose relay is at the end of a slow line."""
 
-    def visit():
-        phone.page.goto(relay.link, wait_until="commit")
-        until(phone, "car near you")
+    def __init__(self, play, program, root, bundle, town_map, at):
+        super().__init__(None, program, root, bundle, root)
+        self.play, self.at = play, at
+        shutil.copy(town_map, f"{root}/town.map")
+        key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "key.pem"]
+        command = ["openssl", "req", "-x509", *key, "-out", "cert.pem", "-subj", "/CN=localhost"]
+        subprocess.run(command, cwd=root, check=True, capture_output=True)
+        public = subprocess.check_output(["openssl", "pkey", "-in", "key.pem", "-pubout", "-outform", "der"], cwd=root)
+        self.key_hash = base64.b64encode(hashlib.sha256(public).digest()).decode()
 
-    times = {"first visit: cars": timed(visit)}
-    phone.page.wait_for_function("() => document.querySelector('.credit')")
-    phone.page.evaluate(
-        "async () => { while (!(await caches.match('/newest'))) await new Promise(requestAnimationFrame); }"
-    )
-    times["later visit: cars"] = timed(visit)
-    times["then: a place found"] = timed(
-        lambda: (
-            phone.page.get_by_role("searchbox").fill(destination),
-            phone.page.locator("[aria-label] > li .item").first.click(),
+    def launch(self, *args):
+        # Chromium caches nothing of a site whose certificate it only ignores.
+        args = [f"--ignore-certificate-errors-spki-list={self.key_hash}", *args]
+        self.browser = self.play.chromium.launch(executable_path=shutil.which("chromium"), args=args)
+
+    def start(self):
+        self.site, line = self.relay(**WORK), free_port()
+        port = int(self.site.link.rsplit(":", 1)[1])
+        # The first answer comes once the relay has read its map.
+        trusted = ssl.create_default_context(cafile=self.root / "cert.pem")
+        urllib.request.urlopen(f"{self.site.link}/town.json", context=trusted).close()
+        self.carried = slow_line(line, port)
+        self.launch(f"--host-resolver-rules=MAP localhost:{port} 127.0.0.1:{line}")
+        self.slow = SlowProcessor(self.browser)
+
+    def car(self, north=0.0):
+        place = f"{self.at['latitude'] + north},{self.at['longitude']}"
+        driver = self.node("driver", "--at", place, "--bootstrap", self.site.run("invite"), **WORK)
+        driver.watch(lambda event: event["type"] == "offer_published", "events", "--after", "0")
+        return driver
+
+    def new_phone(self):
+        phone = self.phone(f"{self.site.link}/town.json", at=self.at)
+        # The time that a person takes to allow it is not measured.
+        phone.page.evaluate("device.keep({ position: 'granted' })")
+        return phone
+
+    @contextlib.contextmanager
+    def slow_rider(self):
+        driver, phone = self.car(), self.new_phone()
+        self.slow.follow()
+        yield phone, driver
+        assert not phone.errors, phone.errors
+        self.slow.ids = []
+        phone.context.close()
+        driver.process.terminate()
+        driver.process.wait()
+
+    def reopen(self, phone):
+        """A new process, which has none of the code that the last one has compiled."""
+        self.slow.ids = []
+        session = phone.context.new_cdp_session(phone.page)
+        session.send("ServiceWorker.enable")
+        session.send("ServiceWorker.stopAllWorkers")
+        phone.page.close()
+        time.sleep(3)
+        phone.open()
+        self.slow.follow()
+
+    def visit(self, phone, destination):
+        """The seconds until the place is listed, and until its quote. Typing takes no time here."""
+        began = time.monotonic()
+        phone.page.goto(self.site.link, wait_until="commit")
+        until(phone, "From ")
+        phone.page.evaluate(TYPE, destination)
+        phone.page.wait_for_function(PRESS, arg=destination, polling=20)
+        found = time.monotonic() - began
+        until(phone, "Ask for this ride")
+        return found, time.monotonic() - began
+
+
+def book(phone):
+    phone.page.evaluate(PRESS, "Ask for this ride")
+    until(phone, "Your car is")
+
+
+def one_run(town, destination, sleeps=False):
+    with town.slow_rider() as (phone, driver):
+        before = town.carried()
+        figures = {"first visit to a quote, s": town.visit(phone, destination)[1]}
+        figures["data until then, MB"] = (town.carried() - before) / 1e6
+        phone.page.evaluate(
+            "async () => { while (!(await caches.match('/newest'))) await new Promise(on => setTimeout(on, 500)); }"
         )
-    )
-    phone.sees("button", "Ask for this ride")
-    times["press to firm"] = timed(
-        lambda: (
-            phone.find("button", "Ask for this ride").dispatch_event("click"),
-            until(phone, "Confirming|Your car is"),
-        )
-    )
-    phone.sees("heading", "^Your car is")
-    phone.hide()
-    slow.asleep = True
-    time.sleep(25)
-    driver.run("ride", "arrive")
-    slow.asleep = False
-    times["waking to the news"] = timed(lambda: (phone.hide(False), until(phone, "Your car is here")))
-    slow.ids = []
-    driver.run("ride", "cancel")
-    phone.context.close()
-    driver.process.terminate()
-    return times
+        town.reopen(phone)
+        found, quoted = town.visit(phone, destination)
+        figures |= {"later visit to a found place, s": found, "later visit to a quote, s": quoted}
+        time.sleep(len(destination) * KEY_S + READING_S)
+        figures["press to firm, s"] = timed(lambda: book(phone))
+        figures["memory of the node and its map, MiB"] = sum(one.evaluate(WASM_MIB) for one in phone.page.workers)
+        figures["memory of the tab, MiB"] = town.slow.private_mib()
+        if sleeps:
+            phone.hide()
+            town.slow.asleep = True
+            time.sleep(25)
+            driver.run("ride", "arrive")
+            town.slow.asleep = False
+            print(f"waking to the news: {timed(lambda: (phone.hide(False), until(phone, 'Your car is here'))):.1f} s")
+        driver.run("ride", "cancel")
+        return figures
+
+
+def compare(towns, destination):
+    runs = [[one_run(town, destination, sleeps=run == 0) for town in towns] for run in range(RUNS)]
+    for name in runs[0][0]:
+        columns = [[figures[name] for figures in column] for column in zip(*runs, strict=True)]
+        texts = [f"{statistics.median(one):.2f} ({min(one):.2f} to {max(one):.2f})" for one in columns]
+        ratio = [f"ratio {statistics.median(one) / statistics.median(columns[0]):.2f}" for one in columns[1:]]
+        print(f"{name}: {' | '.join(texts + ratio)}")
+
+
+def node_tasks(town, destination):
+    """A run of its own, because tracing costs time."""
+    town.browser.start_tracing(categories=["disabled-by-default-devtools.timeline"])
+    one_run(town, destination)
+    events = json.loads(town.browser.stop_tracing())["traceEvents"]
+    workers = [one["args"]["data"] for one in events if one["name"] == "TracingSessionIdForWorker"]
+    threads = {one["workerThreadId"] for one in workers if one["url"].endswith("/worker.js")}
+    tasks = [one for one in events if one["name"] == "RunTask" and one["tid"] in threads]
+    for name, field, factor in (("processor time", "tdur", SLOWDOWN), ("with waits for a core", "dur", 1)):
+        ms = [one.get(field, 0) * factor / 1e3 for one in tasks]
+        long = sum(one > 50 for one in ms)
+        print(f"{len(ms)} tasks of the node, {name}: the longest {max(ms):.0f} ms, {long} over 50")
+
+
+def far_ride(town):
+    with town.slow_rider() as (phone, driver):
+        before = town.carried()
+        seconds, megabytes = town.visit(phone, "Far End Bakery")[1], (town.carried() - before) / 1e6
+        ends = phone.page.evaluate("import('/app/store.js').then(({ state }) => [state.from, state.to])")
+        path = "/v1/route?from={0[lat]},{0[lon]}&to={1[lat]},{1[lon]}".format(*ends)
+        route, mib = phone.ask("GET", path), sum(one.evaluate(WASM_MIB) for one in phone.page.workers)
+        book(phone)
+        native = town.app(driver)
+        native.until("localStorage.hailmesh")
+        assert route == native.ask("GET", path), "the whole map has another route"
+        native.context.close()
+        km = route["dist_m"] / 1e3
+        print(f"first visit to a quote for {km:.0f} km: {seconds:.1f} s, {megabytes:.1f} MB, {mib:.0f} MiB")
+        driver.run("ride", "cancel")
+
+
+def drivers_day(town, destination):
+    """Scales some minutes of waiting and one ride to a day. The car gets a new position each second."""
+    cars = [town.car(north=0.02 + 0.001 * car) for car in range(OTHER_CARS)]
+    before, driver = town.carried(), town.phone_driver(town.site, at=town.at)
+    # Its connection is not metered, so it ends with the whole map.
+    count = 0
+    while count < (count := sum("/map/" in one.url for one in driver.requests)):
+        driver.page.wait_for_timeout(25_000)
+    print(f"the app and the whole map: {(town.carried() - before) / 1e6:.1f} MB")
+
+    def bytes_per_s(degrees_per_s):
+        before = town.carried()
+        for second in range(SAMPLE_S):
+            driver.move(town.at["latitude"] + second * degrees_per_s, town.at["longitude"])
+            time.sleep(1)
+        return (town.carried() - before) / SAMPLE_S
+
+    waiting = bytes_per_s(1e-6)
+    town.launch()
+    before, rider = town.carried(), town.new_phone()
+    town.visit(rider, destination)
+    rider.page.evaluate(PRESS, "Ask for this ride")
+    driver.press("Take this ride")
+    until(rider, "Your car is")
+    booking, driving = town.carried() - before, bytes_per_s(7e-5)
+    day = DAY_H * 3_600 * waiting + DAY_RIDES * (booking + RIDE_MIN * 60 * (driving - waiting))
+    print(f"a driver: {waiting:.0f} B/s waiting, {booking / 1e3:.0f} kB a booking, {driving:.0f} B/s with a rider")
+    print(f"{DAY_H} hours with {DAY_RIDES} rides of {RIDE_MIN} minutes, among {OTHER_CARS} cars: {day / 1e6:.1f} MB")
+    for phone in (driver, rider):
+        phone.context.close()
+    for car in cars:
+        car.stop()
 
 
 def crowd(town, relay, at):
@@ -171,7 +276,7 @@ def crowd(town, relay, at):
     print(f"{browsers} browsers have seen the car; the relay grew by {resident_mib() - before:.0f} MiB")
 
 
-def main(program, bundle, town_map, position, destination):
+def main(program, bundle, town_map, position, destination, *large_map):
     at = dict(zip(("latitude", "longitude"), map(float, position.split(",")), strict=True))
     smallest = [
         min(one.stat().st_size for one in file.parent.glob(f"{file.name}*") if one.stem == file.name or one == file)
@@ -180,33 +285,19 @@ def main(program, bundle, town_map, position, destination):
         )
     ]
     print(f"bundle: {sum(smallest) / 1e6:.2f} MB compressed")
-    with tempfile.TemporaryDirectory() as root, sync_playwright() as play:
-        shutil.copy(town_map, f"{root}/town.map")
-        key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "key.pem"]
-        subprocess.run(
-            ["openssl", "req", "-x509", *key, "-out", "cert.pem", "-subj", "/CN=localhost"],
-            cwd=root,
-            check=True,
-            capture_output=True,
-        )
-        town = Town(None, program, root, bundle, root)
-        try:
-            relay, line = town.relay(**WORK), free_port()
-            port = int(relay.link.rsplit(":", 1)[1])
-            slow_line(line, port)
-            rules = f"--host-resolver-rules=MAP localhost:{port} 127.0.0.1:{line}"
-            town.browser = play.chromium.launch(
-                executable_path=shutil.which("chromium"), args=["--ignore-certificate-errors", rules]
-            )
-            slow = SlowProcessor(town.browser)
-            runs = [one_run(town, relay, slow, at, destination) for _ in range(RUNS)]
-            for name in runs[0]:
-                seconds = sorted(run[name] for run in runs)
-                print(f"{name}: {statistics.median(seconds):.1f} s ({seconds[0]:.1f} to {seconds[-1]:.1f})")
-            crowd(town, town.relay(), at)
-        finally:
-            town.close()
+    with sync_playwright() as play, contextlib.ExitStack() as stack:
+        towns = []
+        for path in (town_map, *large_map):
+            towns.append(Bench(play, program, stack.enter_context(tempfile.TemporaryDirectory()), bundle, path, at))
+            stack.callback(towns[-1].close)
+            towns[-1].start()
+        compare(towns, destination)
+        node_tasks(towns[-1], destination)
+        if large_map:
+            far_ride(towns[-1])
+        drivers_day(towns[0], destination)
+        crowd(towns[0], towns[0].relay(), at)
 
 
 if __name__ == "__main__":
-    main(os.path.abspath(sys.argv[1]), *sys.argv[2:]) if len(sys.argv) == 6 else sys.exit(__doc__)
+    main(os.path.abspath(sys.argv[1]), *sys.argv[2:]) if len(sys.argv) in (6, 7) else sys.exit(__doc__)

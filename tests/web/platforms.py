@@ -190,7 +190,7 @@ DEVICE = """({ isIos, allows, fix, wrongMs }) => {
 }"""
 
 
-def imitate(browser, platform, at, allows=True, wrong_ms=0, **context):
+def imitate(browser, platform, at, allows=True, wrong_ms=0, is_metered=False, **context):
     """A context of `browser` that is a phone at `at`, whose user answers each of its questions with `allows`.
 
     Its clock is `wrong_ms` ahead.
@@ -198,4 +198,6 @@ def imitate(browser, platform, at, allows=True, wrong_ms=0, **context):
     made = browser.new_context(**{"user_agent": AGENTS[platform], "has_touch": True, **context})
     settings = {"isIos": platform == "ios", "allows": allows, "fix": at and {"accuracy": 5, **at}, "wrongMs": wrong_ms}
     made.add_init_script(f"({DEVICE})({json.dumps(settings)})")
+    if is_metered:
+        made.add_init_script("Object.defineProperty(navigator.connection, 'type', { value: 'cellular' })")
     return made

@@ -170,6 +170,9 @@ class Phone:
         """Calls the API of the node in this page."""
         return self.page.evaluate(ASK, [method, path, body])
 
+    def node_worker(self):
+        return [one for one in self.page.workers if one.url.endswith("/worker.js")][-1]
+
     def hide(self, hidden=True):
         self.page.evaluate("hidden => device.hide(hidden)", hidden)
 

@@ -4,9 +4,12 @@ use std::sync::{Arc, OnceLock};
 
 use futures::future::BoxFuture;
 use hailmesh_node::NodeHandle;
-use hailmesh_node::roads::Roads;
-use hailmesh_region::Region;
+use hailmesh_node::market::matching::StraightLine;
+use hailmesh_node::roads::Trip;
+use hailmesh_region::{IndexedMap, MissingRoads, Region, TownRoads};
 use tokio::sync::Mutex;
+
+use crate::{RemoteTravel, TripAnswer};
 
 /// Where a map comes from.
 pub trait MapSource: Send + Sync {
@@ -27,79 +30,102 @@ impl MapSource for OnceLock<Region> {
     }
 }
 
-/// Why a node has no roads.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum MissingRoads {
-    /// It has no map.
-    NoMap,
-    /// Its map was made before maps had routes.
-    OldMap,
-    /// Its map has no roads that can be used.
-    NoRoads,
+/// A map that is ready for questions, or the lack of one.
+#[derive(Debug, Clone)]
+pub struct OpenMap {
+    /// Its tiles and places.
+    pub map: Option<Arc<IndexedMap>>,
+    /// Its roads.
+    pub roads: Result<Arc<TownRoads>, MissingRoads>,
+    /// The times where there is no route.
+    pub line: StraightLine,
 }
 
-/// The map that is open.
-#[derive(Clone)]
-struct LoadedMap {
-    version: Option<String>,
-    region: Option<Region>,
-    roads: Result<Arc<Roads>, MissingRoads>,
+impl OpenMap {
+    /// No map.
+    #[must_use]
+    pub const fn none(line: StraightLine) -> Self {
+        Self { map: None, roads: Err(MissingRoads::NoMap), line }
+    }
+
+    /// A map at the mean speed of `line`.
+    pub async fn of(map: Arc<IndexedMap>, line: StraightLine) -> Self {
+        let roads = TownRoads::open(Arc::clone(&map), line.speed_kmh).await.map(Arc::new);
+        if matches!(roads, Err(MissingRoads::NoRoads)) {
+            tracing::warn!("the map has no routes");
+        }
+        Self { map: Some(map), roads, line }
+    }
+
+    async fn read(source: &dyn MapSource, line: StraightLine) -> Option<Self> {
+        let map = source.open().await?.indexed().await.cloned();
+        let map = map.inspect_err(|error| tracing::warn!(%error, "the map cannot be used")).ok()?;
+        Some(Self::of(map, line).await)
+    }
 }
 
 /// The map of a node.
 pub struct Map {
     source: Arc<dyn MapSource>,
     node: NodeHandle,
-    open: Arc<Mutex<LoadedMap>>,
+    /// With the version of its source.
+    open: Arc<Mutex<(Option<String>, OpenMap)>>,
+    remote: OnceLock<Arc<RemoteTravel>>,
 }
 
 impl Map {
     pub(crate) fn new(source: Arc<dyn MapSource>, node: NodeHandle) -> Self {
-        let open = LoadedMap { version: None, region: None, roads: Err(MissingRoads::NoMap) };
-        Self { source, node, open: Arc::new(Mutex::new(open)) }
+        let open = Arc::new(Mutex::new((None, OpenMap::none(node.straight_line()))));
+        Self { source, node, open, remote: OnceLock::new() }
+    }
+
+    /// Has a node without a map of its own ask another thread for its driving times. The first call counts.
+    pub fn use_remote(
+        &self,
+        ask: impl Fn(Trip) -> BoxFuture<'static, TripAnswer> + Send + Sync + 'static,
+    ) -> Arc<RemoteTravel> {
+        Arc::clone(self.remote.get_or_init(|| RemoteTravel::start(self.node.clone(), ask)))
+    }
+
+    /// Reads something from the node, once it has the driving times for that.
+    pub async fn exactly<F: Future>(&self, read: impl Fn() -> F) -> F::Output {
+        match self.remote.get() {
+            Some(remote) => remote.exactly(read).await,
+            None => read().await,
+        }
+    }
+
+    /// The node's estimate of a trip, by the newest map.
+    ///
+    /// # Errors
+    /// Why it has no roads.
+    pub async fn estimate(&self, trip: Trip) -> TripAnswer {
+        match self.remote.get() {
+            Some(remote) => {
+                remote.exactly(|| async { remote.answer(trip) }).await.ok_or(MissingRoads::NoMap)?
+            }
+            None => self.open().await.roads?.estimate(trip).await,
+        }
     }
 
     /// The newest map, which the node uses from now on, too.
-    pub async fn region(&self) -> Option<Region> {
-        self.open().await?.region
-    }
-
-    /// Its roads.
-    ///
-    /// # Errors
-    /// Why there are none.
-    pub async fn roads(&self) -> Result<Arc<Roads>, MissingRoads> {
-        self.open().await.ok_or(MissingRoads::NoMap)?.roads
-    }
-
-    async fn open(&self) -> Option<LoadedMap> {
+    pub async fn open(&self) -> OpenMap {
         let mut open = Arc::clone(&self.open).lock_owned().await;
-        let version = self.source.version();
-        if open.version == version {
-            return Some(open.clone());
+        let (version, line) = (self.source.version(), self.node.straight_line());
+        if open.0 == version {
+            return open.1.clone();
         }
         // In a task of its own, so that the node and this cannot differ when a caller leaves.
         let (source, node) = (Arc::clone(&self.source), self.node.clone());
         let opening = async move {
-            *open = LoadedMap::read(version, source.open().await, &node).await;
-            open.clone()
+            let map = OpenMap::read(&*source, line).await.unwrap_or(OpenMap::none(line));
+            let _stopped = match &map.roads {
+                Ok(roads) => node.use_travel_time(roads.by_road()).await,
+                Err(_) => node.use_travel_time(Arc::new(line)).await,
+            };
+            *open = (version, map.clone());
+            map
         };
-        hailmesh_rt::spawn(opening).await.ok()
-    }
-}
-
-impl LoadedMap {
-    async fn read(version: Option<String>, region: Option<Region>, node: &NodeHandle) -> Self {
-        let (network, fallback) = match &region {
-            None => (None, MissingRoads::NoMap),
-            Some(region) => match region.roads().await {
-                Ok(network) => (network, MissingRoads::OldMap),
-                Err(error) => {
-                    tracing::warn!(%error, "the map has no routes");
-                    (None, MissingRoads::NoRoads)
-                }
-            },
-        };
-        Self { version, region, roads: node.use_roads(network).await.ok().flatten().ok_or(fallback) }
+        hailmesh_rt::spawn(opening).await.unwrap_or(OpenMap::none(line))
     }
 }

@@ -1,16 +1,13 @@
 //! Converts between the types of the account and the JSON of the API.
 
 use hailmesh_account::earnings::{RideEarnings, Totals};
-use hailmesh_account::{
-    self as account, ChosenDriver, MissingRoads, OnlinePeriod, PayeeCard, SavedPlace, UserDetails,
-};
+use hailmesh_account::{self as account, ChosenDriver, OnlinePeriod, PayeeCard, SavedPlace, UserDetails};
 use hailmesh_types::Currency;
 
 use crate::http::error::ApiError;
 use crate::http::problem::Code;
 use crate::types::{
-    Choice, ChosenJson, DriverCardJson, EarnedJson, EarnedRideJson, Fallback, MeJson, Money, OnlineJson,
-    SavedPlaceJson,
+    Choice, ChosenJson, DriverCardJson, EarnedJson, EarnedRideJson, MeJson, Money, OnlineJson, SavedPlaceJson,
 };
 
 impl From<account::Error> for ApiError {
@@ -66,14 +63,6 @@ pub(crate) const fn choice_from_json(choice: Choice) -> account::Choice {
 
 pub(crate) const fn online_json(period: OnlinePeriod) -> OnlineJson {
     OnlineJson { from_ms: period.from_ms, to_ms: period.to_ms }
-}
-
-pub(crate) const fn fallback(missing: MissingRoads) -> Fallback {
-    match missing {
-        MissingRoads::NoMap => Fallback::NoMap,
-        MissingRoads::OldMap => Fallback::OldMap,
-        MissingRoads::NoRoads => Fallback::NoRoads,
-    }
 }
 
 pub(crate) fn earned_ride_json(earned: &RideEarnings) -> EarnedRideJson {

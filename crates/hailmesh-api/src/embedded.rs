@@ -35,20 +35,14 @@ impl Embedded {
         Self::of(App::new(Account::start(node, setup, closing), config), map)
     }
 
-    /// For requests to one host, over a running account whose map is `map`.
+    /// For requests to one host, over a running account.
     #[doc(hidden)]
     #[must_use]
-    pub fn new(
-        account: Account,
-        map: Arc<OnceLock<Region>>,
-        token: Token,
-        host: &str,
-        rider: RiderSettings,
-    ) -> Self {
+    pub fn new(account: Account, token: Token, host: &str, rider: RiderSettings) -> Self {
         let hosts = vec![host.to_owned()];
         let config =
             AppConfig { token, hosts, origins: Vec::new(), public_origin: None, rider, importer: None };
-        Self::of(App::new(account, config), map)
+        Self::of(App::new(account, config), Arc::default())
     }
 
     fn of(app: App, map: Arc<OnceLock<Region>>) -> Self {
@@ -58,7 +52,7 @@ impl Embedded {
     /// Gives a node that has no map one, and returns when it routes by it.
     pub async fn add_map(&self, map: Region) {
         self.map.get_or_init(|| map);
-        self.app.account.map().region().await;
+        self.app.account.map().open().await;
     }
 
     /// The service that answers requests.

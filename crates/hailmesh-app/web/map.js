@@ -8,6 +8,10 @@ const UNITS = 4096;
 /** Width of a painted tile, CSS pixels at its own zoom, and how many are kept. */
 const TILE = 512;
 const TILES = 96;
+/** After painting tiles for so long, the page gets as much time for its user, ms. */
+const PAINT_BUDGET_MS = 20;
+/** How far the map shows behind the round corners of a sheet, pixels. */
+const SHEET_CORNER_PX = 32;
 /** After this time a square that did not come is asked for again, ms. */
 const AGAIN = 5_000;
 /** Units of the whole map in which a made-up city is drawn: pixels at zoom 14. */
@@ -30,6 +34,8 @@ export class TownMap {
   /** Maps that always show the same part. */
   twins = [];
   hasTown = false;
+  /** Whether the node downloads squares when they are asked for. */
+  isInPieces = false;
   /** Whether a person has chosen what is seen. */
   wasMoved = false;
   /** Free space at the edges that a sheet does not cover, pixels. A negative `left` is at the right edge. */
@@ -40,6 +46,9 @@ export class TownMap {
   #tiles = new Map();
   #ground = { seen: "", canvas: document.createElement("canvas") };
   #asked = false;
+  #isPaused = false;
+  /** The places for which a node in this browser downloads squares, as a query. */
+  #focus = "";
 
   /** @param {HTMLCanvasElement} canvas */
   constructor(canvas) {
@@ -195,20 +204,42 @@ export class TownMap {
     const level = Math.max(FAR, Math.min(17, Math.round(this.#zoom) - 1));
     const size = this.#scale / 2 ** level;
     const origin = [centre[0] - this.#at[0] * this.#scale, centre[1] - this.#at[1] * this.#scale];
+    const [began, seenHeight] = [performance.now(), height - Math.max(0, this.free.bottom - SHEET_CORNER_PX)];
     const range = (from, to) => [Math.floor(-from / size), Math.floor((to - from) / size)];
-    const [[west, east], [north, south]] = [range(origin[0], width), range(origin[1], height)];
+    const [[west, east], [north, south]] = [range(origin[0], width), range(origin[1], seenHeight)];
     const names = new Map();
+    if (this.isInPieces) this.#refocus();
     for (let x = west; x <= east; x++) {
       for (let y = north; y <= south; y++) {
         const squares = this.#under(level, x, y);
-        if (squares.every(one => one.data)) {
+        const isNew = !this.#tiles.has(`${level}/${x}/${y}`);
+        if (squares.every(one => one.data) && !(isNew && this.#isPaused)) {
           const tile = this.#tile(level, x, y, squares, ratio, colour);
           pen.drawImage(tile, origin[0] + x * size, origin[1] + y * size, size + 0.5, size + 0.5);
+          if (isNew) this.#pauseAfter(performance.now() - began);
         }
         for (const one of squares) for (const name of one.data?.names ?? []) names.set(name, one);
       }
     }
     if (this.#zoom >= 14.3) this.#names(pen, names, origin, { width, height }, colour);
+  }
+
+  /** @param {number} spentMs */
+  #pauseAfter(spentMs) {
+    if (spentMs < PAINT_BUDGET_MS) return;
+    this.#isPaused = true;
+    setTimeout(() => {
+      this.#isPaused = false;
+      this.draw();
+    }, spentMs);
+  }
+
+  /** The edges of the screen would tell the relay more than the ends of a trip, or the middle. */
+  #refocus() {
+    const { pins, line } = this.things;
+    const shown = (!this.wasMoved && [pins, line].find(all => all.length > 1)) || [this.middle()];
+    const [from, to] = [shown[0], shown.at(-1)].map(({ lat, lon }) => `${lat.toFixed(5)},${lon.toFixed(5)}`);
+    this.#focus = `?from=${from}&to=${to}`;
   }
 
   /** The squares of the node that a tile shows. */
@@ -219,6 +250,9 @@ export class TownMap {
     const all = [];
     for (let i = 0; i < count; i++)
       for (let j = 0; j < count; j++) all.push(this.#square(source, from(x) + i, from(y) + j));
+    // The overview stands in for what is not downloaded.
+    if (source === CLOSE && all.some(one => one.isDeferred))
+      all.unshift(this.#square(FAR, x >> (level - FAR), y >> (level - FAR)));
     return all;
   }
 
@@ -228,12 +262,21 @@ export class TownMap {
     if (!square) {
       square = { level, x, y, data: null };
       this.#squares.set(key, square);
-      call("GET", `/v1/map/squares/${key}`)
+    }
+    if (!square.isAsked && (!square.data || (square.isDeferred && square.focus !== this.#focus))) {
+      Object.assign(square, { isAsked: true, focus: this.#focus });
+      const settle = () => {
+        square.isAsked = false;
+        this.draw();
+      };
+      call("GET", `/v1/map/squares/${key}${this.#focus}`)
         .then(found => {
+          if (square.isDeferred && !found?.deferred) this.#tiles.clear();
+          square.isDeferred = found?.deferred;
           square.data = prepared(found ?? { roads: [], areas: [] });
-          this.draw();
+          settle();
         })
-        .catch(() => setTimeout(() => this.#squares.delete(key), AGAIN));
+        .catch(() => setTimeout(settle, AGAIN));
     }
     return square;
   }
@@ -252,6 +295,7 @@ export class TownMap {
       const at = (n, of) => (of * 2 ** (level - square.level) - n) * TILE * ratio;
       pen.setTransform(unit, 0, 0, unit, at(x, square.x), at(y, square.y));
       const { areas, roads } = square.data;
+      if (square.level > squares[0].level && !square.isDeferred) pen.clearRect(0, 0, UNITS, UNITS);
       for (const kind of ["green", "water", "building"]) {
         pen.fillStyle = colour(`map-${kind}`);
         if (areas[kind] && (kind !== "building" || zoom > 14)) pen.fill(areas[kind], "evenodd");

@@ -505,6 +505,7 @@ export interface PeerJson {
 }
 export interface PlacesJson {
   items: PlaceJson[];
+  next_round?: number | null;
 }
 export interface PlaceJson {
   detail: string;

@@ -70,6 +70,8 @@ export const trip = {
   picking: /** @type {PlacePurpose | ""} */ (""),
   query: "",
   found: /** @type {PlaceJson[]} */ ([]),
+  /** Whether more places may be found. */
+  isSearching: false,
   quotes: /** @type {QuotesJson | null} */ (null),
   /** `best`, `soonest`, `cheapest`, `favourite`, or a driver's key; empty for the first that is shown. */
   choice: "",

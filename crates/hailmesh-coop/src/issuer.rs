@@ -9,7 +9,7 @@ use hailmesh_wire::{
     SigningKey, VehicleCard, Verified,
 };
 
-use crate::{Base64, FieldError, Pass, Vehicle};
+use crate::{Base64, FieldError, MapCertificate, Pass, Sealed, Vehicle};
 
 /// How long a credential lasts, and so how long members ride on without their co-op.
 pub const CREDENTIAL_LIFE: Duration = Duration::from_secs(7 * 86_400);
@@ -56,6 +56,13 @@ impl Issuer {
     #[must_use]
     pub fn new(key: SigningKey, network: &NetworkName) -> Self {
         Self { key, network: NetworkId::of(network), signatures: Arc::new(Ed25519) }
+    }
+
+    /// Signs the pieces of a map.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn certify_map(&self, certificate: MapCertificate) -> Sealed<MapCertificate> {
+        Sealed::new(&self.key, &certificate)
     }
 
     /// The same with the signatures of a simulation.

@@ -10,6 +10,7 @@
 
 mod issuer;
 mod link;
+mod map_certificate;
 mod messages;
 mod pass;
 mod profile;
@@ -24,6 +25,8 @@ pub use issuer::{
     CREDENTIAL_LIFE, Grant, Issuer, RENEW_AFTER, REVOCATION_EARLY, REVOCATION_LIFE, REVOKED_MAX,
 };
 pub use link::Link;
+#[doc(hidden)]
+pub use map_certificate::MapCertificate;
 pub use messages::{
     ANSWER_BYTES_MAX, Application, COMPLAINT_CHARACTERS_MAX, COMPLAINTS_PATH, Complaint, DECLINED, MAP_PATH,
     MEMBER_PATH, MemberState, MemberStatus, NEWS_PATH, News, QUESTION_LIFE, Question, Refusal,

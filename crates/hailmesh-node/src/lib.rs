@@ -54,6 +54,8 @@ use browser as platform;
 use native as platform;
 
 pub use engine::fail_point::{FailPoint, FailPoints};
+#[doc(hidden)]
+pub use engine::proof_of_work::set_work_solver;
 pub use error::{ActionError, NodeError, StartError};
 pub use events::{
     EVENTS_KEPT, EventItem, EventStream, NodeEvent, NodeUpdate, Numbered, RideTag, UpdateStream,

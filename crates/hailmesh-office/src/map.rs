@@ -3,12 +3,24 @@
 use std::io::Read as _;
 use std::path::Path;
 
-use hailmesh_coop::MapHashes;
+use hailmesh_coop::{MapCertificate, MapHashes, Sealed};
 use hailmesh_region::{PACK_LIMIT, Region, RegionError};
 use hailmesh_types::Hash;
 use sha2::{Digest as _, Sha256};
 
+use crate::Office;
 use crate::error::{OfficeError, Result};
+
+impl Office {
+    /// Has the issuer sign the pieces of a map.
+    ///
+    /// # Errors
+    /// When the store cannot be read.
+    #[doc(hidden)]
+    pub async fn certify_map(&self, certificate: MapCertificate) -> Result<Sealed<MapCertificate>> {
+        Ok(self.begin_read().await?.issuer.certify_map(certificate))
+    }
+}
 
 /// The hashes of a map file, and of the pack that the site makes of it.
 ///

@@ -66,7 +66,7 @@ const TERMS: [(&str, &str); 29] = [
 pub(crate) const WORSHIP: &str = "place_of_worship";
 
 /// How often a kind of place is meant, among places of one name.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Prominence {
     Town,
     Village,

@@ -4,9 +4,11 @@
 //! says whether one of them is surely meant. The crate uses no files, threads, database or network.
 #![forbid(unsafe_code)]
 
+mod columns;
 mod corner;
 mod gazetteer;
 mod house;
+mod index;
 mod kinds;
 mod lexicon;
 mod link;
@@ -20,6 +22,8 @@ use hailmesh_types::GeoPoint;
 #[doc(hidden)]
 pub use corner::StreetPair;
 pub use gazetteer::Gazetteer;
+#[doc(hidden)]
+pub use index::PlaceIndex;
 pub use link::{LinkError, position};
 
 /// A place that can be found.

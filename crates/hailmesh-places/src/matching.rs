@@ -1,14 +1,15 @@
 //! How well typed words match one name.
 
 use std::ops::Range;
+use std::sync::Arc;
 
+use crate::index::{PlaceIndex, Word};
 use crate::kinds::kind_words;
 use crate::lexicon::{equivalents, is_filler, is_generic};
-use crate::vocabulary::{Vocabulary, Word};
 use crate::words::{is_number, is_unspaced};
 
 /// Most words of a search that count.
-const WORDS_MAX: usize = 16;
+pub(crate) const WORDS_MAX: usize = 16;
 /// A word of so many letters may have a typing error.
 const TYPO_FROM: usize = 4;
 /// A number of so many digits may be a postcode.
@@ -35,7 +36,10 @@ fn likeness(typed: &str, word: &str) -> Option<Likeness> {
     } else if word.starts_with(typed) {
         Some(Likeness::Beginning)
     } else {
-        let is_near = letters >= TYPO_FROM && letters.abs_diff(word.chars().count()) <= 1;
+        // One error leaves one end as it is.
+        let shares_end =
+            typed.chars().next() == word.chars().next() || typed.chars().last() == word.chars().last();
+        let is_near = shares_end && letters >= TYPO_FROM && letters.abs_diff(word.chars().count()) <= 1;
         let is_longer = is_unspaced(word) && word.chars().count() > 1 && typed.contains(word);
         (is_longer || is_near && strsim::osa_distance(typed, word) <= 1).then_some(Likeness::Typo)
     }
@@ -95,17 +99,17 @@ pub(crate) struct Setting<'a> {
     pub(crate) borrows_name: bool,
 }
 
-/// Typed words, compared with all words of a town.
+/// Typed words, compared with all words of an index.
 pub(crate) struct Query<'v> {
     pub(crate) words: Vec<String>,
     typed: Vec<Typed>,
-    vocabulary: &'v Vocabulary,
+    pub(crate) index: &'v PlaceIndex,
 }
 
 /// What is known of a typed word.
 #[derive(Clone)]
 struct Typed {
-    /// For each word of the town.
+    /// For each word of the index.
     likeness: Vec<Option<Likeness>>,
     is_generic: bool,
     is_filler: bool,
@@ -113,30 +117,30 @@ struct Typed {
 }
 
 impl<'v> Query<'v> {
-    pub(crate) fn new(mut words: Vec<String>, vocabulary: &'v Vocabulary) -> Self {
-        words.truncate(WORDS_MAX);
-        let compared = |typed: &String| {
-            let mut all = vec![None; vocabulary.traits.len()];
-            for (word, number) in &vocabulary.numbers {
-                all[*number] = likeness(typed, word);
+    /// One for each index.
+    pub(crate) fn all(words: &[String], indexes: &'v [Arc<PlaceIndex>]) -> Vec<Self> {
+        let words = &words[..words.len().min(WORDS_MAX)];
+        let mut all: Vec<_> =
+            indexes.iter().map(|index| Self { words: words.to_vec(), typed: Vec::new(), index }).collect();
+        for word in words {
+            let equivalents: Vec<&str> = equivalents(word).collect();
+            let (is_generic, is_filler) = (is_generic(word), is_filler(word) && word.len() > 1);
+            let is_kind = kind_words().any(|kind| kind == word);
+            for Self { typed, index, .. } in &mut all {
+                let mut likeness: Vec<_> = index.words.iter().map(|known| likeness(word, known)).collect();
+                for number in equivalents.iter().filter_map(|word| index.words.find(word)) {
+                    likeness[number] = Some(Likeness::Same);
+                }
+                typed.push(Typed { likeness, is_generic, is_filler, is_kind });
             }
-            for number in equivalents(typed).filter_map(|word| vocabulary.numbers.get(word)) {
-                all[*number] = Some(Likeness::Same);
-            }
-            Typed {
-                likeness: all,
-                is_generic: is_generic(typed),
-                is_filler: is_filler(typed) && typed.len() > 1,
-                is_kind: kind_words().any(|word| word == typed),
-            }
-        };
-        Self { typed: words.iter().map(compared).collect(), words, vocabulary }
+        }
+        all
     }
 
     /// Some of the typed words alone.
     pub(crate) fn part(&self, range: Range<usize>) -> Self {
         let (words, typed) = (self.words[range.clone()].to_vec(), self.typed[range].to_vec());
-        Self { words, typed, vocabulary: self.vocabulary }
+        Self { words, typed, index: self.index }
     }
 
     /// Whether nothing but words such as "street" were typed.
@@ -146,7 +150,7 @@ impl<'v> Query<'v> {
 
     /// Whether a typed word is like a word that tells this name from others.
     pub(crate) fn touches(&self, name: &[Word]) -> bool {
-        let is_generic = |word: &Word| self.vocabulary.traits[*word].is_generic;
+        let is_generic = |word: &Word| self.index.traits[*word].is_generic;
         let counts = |word: &Word| !is_generic(word) || self.is_generic() || name.iter().all(is_generic);
         name.iter().any(|word| self.typed.iter().any(|typed| typed.likeness[*word].is_some()) && counts(word))
     }
@@ -171,7 +175,7 @@ impl<'v> Query<'v> {
         let unexplained = open.len();
         open.retain(|at| !self.typed[*at].is_filler && !self.is_around(*at, setting, Likeness::Beginning));
 
-        let traits = |word: &Word| self.vocabulary.traits[*word];
+        let traits = |word: &Word| self.index.traits[*word];
         let is_telling = |word: &&Word| {
             let is_implied = !setting.is_street && (traits(word).is_kind || setting.around.contains(word));
             !traits(word).is_generic && !is_implied

@@ -2,7 +2,7 @@
 
 use hailmesh_types::GeoPoint;
 
-use crate::Entry;
+use crate::index::EntryRef;
 use crate::kinds::Prominence;
 use crate::matching::{Grade, Verdict};
 
@@ -17,7 +17,7 @@ const SAME_AIRPORT_M: f64 = 5_000.0;
 /// A place that matches a search.
 #[derive(Clone, Copy)]
 pub(crate) struct Match<'g> {
-    pub(crate) entry: &'g Entry,
+    pub(crate) entry: EntryRef<'g>,
     pub(crate) prominence: Prominence,
     pub(crate) verdict: Verdict,
     /// Whether typed words were joined or split for it.
@@ -30,7 +30,12 @@ pub(crate) struct Match<'g> {
 pub(crate) fn sort(matches: &mut [Match<'_>], near: GeoPoint) {
     #[expect(clippy::cast_possible_truncation, reason = "a cost is a few hundred")]
     matches.sort_by_cached_key(|one| {
-        (one.verdict.grade.max(Grade::InStreet), (one.cost(near) * 1e6) as i64, &one.entry.name)
+        (
+            one.verdict.grade.max(Grade::InStreet),
+            (one.cost(near) * 1e6) as i64,
+            one.entry.name(),
+            one.entry.at(),
+        )
     });
 }
 
@@ -60,17 +65,17 @@ impl Match<'_> {
         };
         let doubts = [(needs_surroundings, 10.0), (is_named_after, 12.0), (self.is_respaced, 6.0)];
         let doubt: f64 = doubts.iter().filter(|(holds, _)| *holds).map(|(_, cost)| cost).sum();
-        let distance = 5.0 * (1.0 + self.entry.at.distance_m(near) / 3_000.0).log2();
-        name + kind + doubt + distance + 2.0 * f64::from(self.entry.weight)
+        let distance = 5.0 * (1.0 + self.entry.at().distance_m(near) / 3_000.0).log2();
+        name + kind + doubt + distance + 2.0 * f64::from(self.entry.weight())
     }
 
     /// Whether a list would seem to show one place twice. Two shops in two streets are two.
     pub(crate) fn repeats(&self, other: &Self) -> bool {
         let (one, other) = (self.entry, other.entry);
-        let is_airport = one.kind == "aerodrome" || other.kind == "aerodrome";
-        one.name == other.name
-            && (is_airport || one.kind != other.kind || one.detail == other.detail)
-            && one.at.distance_m(other.at) <= if is_airport { SAME_AIRPORT_M } else { SAME_NAME_M }
+        let is_airport = one.kind() == "aerodrome" || other.kind() == "aerodrome";
+        one.name() == other.name()
+            && (is_airport || one.kind() != other.kind() || one.detail() == other.detail())
+            && one.at().distance_m(other.at()) <= if is_airport { SAME_AIRPORT_M } else { SAME_NAME_M }
     }
 
     /// Whether it may be meant as well as the first match.
@@ -87,7 +92,7 @@ impl Match<'_> {
         }
         !self.is_respaced
             && (self.verdict.grade, self.verdict.needs_surroundings) <= bar
-            && self.entry.at.distance_m(first.entry.at) > same_m
+            && self.entry.at().distance_m(first.entry.at()) > same_m
             && !self.repeats(first)
     }
 }

@@ -1,11 +1,11 @@
 //! All words of a town, and the ways to read typed words that lack a space or have one too many.
 
-use std::collections::BTreeMap;
-use std::ops::Bound;
+use std::sync::Arc;
 
+use crate::index::PlaceIndex;
 use crate::kinds::kind_words;
-use crate::lexicon::{equivalents, generic_words, is_filler};
-use crate::words::{is_number, words};
+use crate::lexicon::equivalents;
+use crate::words::is_number;
 
 /// Lengths of a typed word that may be several words, and the least length of each of them.
 const RUN_LETTERS: std::ops::RangeInclusive<usize> = 5..=40;
@@ -14,47 +14,16 @@ const PIECE_LETTERS_MIN: usize = 2;
 const SPLITS_MAX: usize = 3;
 const READINGS_MAX: usize = 4;
 
-/// The number of a word in a [`Vocabulary`].
-pub(crate) type Word = usize;
+/// The words of some indexes together.
+pub(crate) struct Vocabulary<'i>(pub(crate) &'i [Arc<PlaceIndex>]);
 
-/// All words of a town.
-#[derive(Debug, Default)]
-pub(crate) struct Vocabulary {
-    pub(crate) numbers: BTreeMap<String, Word>,
-    pub(crate) traits: Vec<Traits>,
-}
-
-#[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Traits {
-    pub(crate) is_generic: bool,
-    pub(crate) is_filler: bool,
-    pub(crate) is_kind: bool,
-    /// How often the names of the town have it.
-    count: u32,
-}
-
-impl Vocabulary {
-    pub(crate) fn learn(&mut self, text: &str) -> Vec<Word> {
-        let number = |word: String| {
-            let number = *self.numbers.entry(word).or_insert_with(|| {
-                self.traits.push(Traits::default());
-                self.traits.len() - 1
-            });
-            self.traits[number].count += 1;
-            number
-        };
-        words(text).into_iter().map(number).collect()
-    }
-
-    /// Marks the words with a meaning of their own, once all are learned.
-    pub(crate) fn classify(&mut self) {
-        for (word, number) in generic_words().filter_map(|word| self.numbers.get_key_value(word)) {
-            self.traits[*number].is_generic = true;
-            self.traits[*number].is_filler = is_filler(word);
-        }
-        for number in kind_words().filter_map(|word| self.numbers.get(word)) {
-            self.traits[*number].is_kind = true;
-        }
+impl Vocabulary<'_> {
+    /// How often names have a word; none if never.
+    fn count(&self, word: &str) -> Option<u32> {
+        self.0
+            .iter()
+            .filter_map(|index| Some(index.traits[index.words.find(word)?].count))
+            .reduce(u32::saturating_add)
     }
 
     /// The typed words with two of them joined to a word of the town, and if `splits`, with one of them split.
@@ -64,14 +33,14 @@ impl Vocabulary {
         let mut readings = Vec::new();
         for (at, pair) in typed.windows(2).enumerate() {
             let joined = pair.concat();
-            if !is_number(&joined) && self.numbers.contains_key(&joined) {
+            if !is_number(&joined) && self.count(&joined).is_some() {
                 readings.push(with(at, 2, &[joined]));
             }
         }
         if splits {
             let mut all: Vec<_> = typed.iter().map(|word| self.splits(word)).enumerate().collect();
             // Words that the town lacks come first.
-            all.sort_by_key(|(at, _)| self.numbers.contains_key(&typed[*at]));
+            all.sort_by_key(|(at, _)| self.count(&typed[*at]).is_some());
             for (at, splits) in all {
                 readings.extend(splits.iter().map(|pieces| with(at, 1, pieces)));
             }
@@ -111,13 +80,14 @@ impl Vocabulary {
 
     /// The negative logarithm of how often a piece is a word of the town; none if it is none.
     fn rarity(&self, piece: &str, may_be_unfinished: bool) -> Option<f64> {
-        let counts = equivalents(piece).filter_map(|word| Some(self.traits[*self.numbers.get(word)?].count));
+        let counts = equivalents(piece).filter_map(|word| self.count(word));
         let begins = || {
-            let mut later = self.numbers.range::<str, _>((Bound::Included(piece), Bound::Unbounded));
-            may_be_unfinished && later.next().is_some_and(|(word, _)| word.starts_with(piece))
+            let mut next = self.0.iter().map(|index| index.words.get(index.words.lower_bound(piece)));
+            may_be_unfinished && next.any(|word| word.starts_with(piece))
         };
         let count =
             counts.max().or_else(|| (begins() || kind_words().any(|word| word == piece)).then_some(0))?;
-        Some((self.traits.len() as f64 / (f64::from(count) + 0.5)).ln().max(1.0))
+        let words: usize = self.0.iter().map(|index| index.words.len()).sum();
+        Some((words as f64 / (f64::from(count) + 0.5)).ln().max(1.0))
     }
 }

@@ -1,16 +1,12 @@
 //! Turns a text into words that are equal however they were spelled.
 
-use any_ascii::any_ascii_char;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
 use crate::lexicon::{ENDINGS, ORDINALS};
 
-/// Latin, Greek and Cyrillic letters are compared in plain Latin. Other scripts keep their letters, because
-/// transliteration would make different names equal.
-const fn is_transliterated(c: char) -> bool {
-    matches!(c, '\0'..='\u{52f}' | '\u{1e00}'..='\u{1fff}')
-}
+/// Latin, Greek and Cyrillic letters and all digits in plain Latin, sorted. `build.rs` makes it.
+static TRANSLITERATIONS: &[(char, &str)] = include!(concat!(env!("OUT_DIR"), "/transliterations.rs"));
 
 /// Marks that people leave out: accents, and the vowel points of Hebrew and Arabic. The vowel signs of Indic
 /// scripts and of Thai are letters.
@@ -36,16 +32,16 @@ fn folded(text: &str) -> String {
         match c {
             _ if c.is_ascii_alphanumeric() => folded.push(c),
             _ if !c.is_alphanumeric() && !is_combining_mark(c) => folded.push(' '),
-            _ if is_transliterated(c) || c.is_numeric() => {
-                folded.extend(any_ascii_char(c).chars().filter(char::is_ascii_alphanumeric));
-            }
             // Letters that keyboards of Arabic and Persian give for each other.
             'ى' | 'ی' => folded.push('ي'),
             'ة' => folded.push('ه'),
             'ک' => folded.push('ك'),
             // Katakana as hiragana.
             'ァ'..='ヶ' => folded.extend(char::from_u32(u32::from(c) - 0x60)),
-            _ => folded.push(c),
+            _ => match TRANSLITERATIONS.binary_search_by_key(&c, |row| row.0) {
+                Ok(row) => folded.push_str(TRANSLITERATIONS[row].1),
+                Err(_) => folded.push(c),
+            },
         }
     }
     folded

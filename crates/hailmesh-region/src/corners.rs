@@ -8,12 +8,14 @@ use serde::Deserialize;
 
 use crate::text::inert;
 use crate::tiles::{LEVELS, Line, MapPoint, Point, UNITS, nearest_on, points, units_per_metre};
-use crate::{Region, RegionError, unpacked};
+use crate::{Drawing, IndexedMap, RegionError, unpacked};
 
 /// Most tiles that are read for a pair of streets, most segments of each street in a tile, and most corners.
 const TILES_MAX: usize = 32;
 const SEGMENTS_MAX: usize = 2_000;
 const CORNERS_MAX: usize = 50;
+/// The largest square whose tiles a phone downloads to find a corner.
+const DOWNLOAD_SIDE_SECTORS_MAX: i32 = 8;
 /// Streets whose entries are farther apart are not followed, metres.
 const STREET_DISTANCE_M_MAX: f64 = 10_000.0;
 /// Lines within the first distance touch; those within the second meet at a roundabout or a square, metres.
@@ -38,7 +40,7 @@ struct Corner<'s> {
 
 /// The corners of a street of one list with one of the other, the best first.
 pub(crate) async fn corners(
-    region: &Region,
+    map: &IndexedMap,
     pair: &StreetPair,
     near: GeoPoint,
 ) -> Result<Vec<Found>, RegionError> {
@@ -48,13 +50,17 @@ pub(crate) async fn corners(
         .map(|streets| streets.iter().rev().map(|one| (one.entry.name.as_str(), one)).collect());
     // The list with fewer entries is followed from tile to tile.
     let followed = usize::from(pair[1].len() < pair[0].len());
+    let is_worth_download = pair.iter().all(|streets| streets.iter().any(|street| street.fit == Fit::Sure));
     let mut waiting = first_tiles(&pair[followed], &pair[1 - followed]);
     let (mut read, mut corners) = (BTreeSet::new(), Vec::new());
     while let Some(tile) = waiting.pop().filter(|_| read.len() < TILES_MAX) {
         let (Ok(x), Ok(y), true) = (u32::try_from(tile.0), u32::try_from(tile.1), read.insert(tile)) else {
             continue;
         };
-        let Some(packed) = region.tile(LEVELS[1], x, y).await? else { continue };
+        // The download says how far away the streets are, and not where.
+        let area = map.grid().around([near; 2]).reaching(map.grid().sector_of_tile(tile));
+        let area = Some(area).filter(|area| is_worth_download && area.side() <= DOWNLOAD_SIDE_SECTORS_MAX);
+        let Drawing::Packed(packed) = map.tile_within((LEVELS[1], x, y), area).await? else { continue };
         let Ok(TileRoads { roads }) = serde_json::from_slice(&unpacked(&packed)) else { continue };
         let sides = names.each_ref().map(|names| segments(&roads, names));
         let step = |units: f64| i32::from(units >= f64::from(UNITS)) - i32::from(units < 0.0);

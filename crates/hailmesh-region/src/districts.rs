@@ -1,6 +1,8 @@
 //! The names by which people know the parts of a town.
 
-use hailmesh_places::Entry;
+use std::sync::Arc;
+
+use hailmesh_places::PlaceIndex;
 use hailmesh_types::GeoPoint;
 
 /// Kinds of place, and how far from its centre one may give its name, metres.
@@ -15,25 +17,11 @@ const REACHES_M: [(&str, f64); 8] = [
     ("hamlet", 500.0),
 ];
 
-/// The towns, villages and parts of towns of a map, each with its reach.
-#[derive(Debug)]
-pub(crate) struct Districts(Vec<(Entry, f64)>);
-
-impl Districts {
-    pub(crate) fn among(places: Vec<Entry>) -> Self {
-        let with_reach = |place: Entry| {
-            let (_, reach_m) = REACHES_M.into_iter().find(|(kind, _)| *kind == place.kind)?;
-            Some((place, reach_m))
-        };
-        Self(places.into_iter().filter_map(with_reach).collect())
-    }
-
-    /// The name of the nearest one that reaches a point.
-    pub(crate) fn nearest(&self, point: GeoPoint) -> Option<&str> {
-        let reaching = self.0.iter().filter_map(|(place, reach_m)| {
-            let away_m = place.at.distance_m(point);
-            (away_m <= *reach_m).then_some((away_m, place.name.as_str()))
-        });
-        reaching.min_by(|a, b| a.0.total_cmp(&b.0)).map(|(_, name)| name)
-    }
+/// The name of the nearest town, village or part of a town that reaches a point.
+pub(crate) fn nearest_district(indexes: &[Arc<PlaceIndex>], point: GeoPoint) -> Option<&str> {
+    let reaching = REACHES_M.into_iter().flat_map(|(kind, reach_m)| {
+        let all = indexes.iter().flat_map(move |index| index.of_kind(kind));
+        all.map(move |(name, at)| (at.distance_m(point), name)).filter(move |(away_m, _)| *away_m <= reach_m)
+    });
+    reaching.min_by(|a, b| a.0.total_cmp(&b.0)).map(|(_, name)| name)
 }

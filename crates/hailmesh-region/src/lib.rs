@@ -2,12 +2,19 @@
 //!
 //! [`import`] makes it. [`Region`] says what is drawn in a tile of the map, where a place is, and which
 //! roads there are. Nobody else learns what its user looks at. A [`Pack`] is the same town as one download.
+//!
+//! Searches and routes read the map's pieces (`pieces.rs`), which a phone downloads as it needs them.
 #![forbid(unsafe_code)]
 
 mod corners;
 mod districts;
+mod grid;
+mod indexed;
 mod pack;
+mod pieces;
 mod region;
+mod routing;
+mod search;
 mod text;
 mod tiles;
 
@@ -30,6 +37,12 @@ pub use native::{Imported, import, import_with_rights, import_with_speeds};
 pub use pack::{PACK_LIMIT, Pack};
 pub use region::{Region, unpacked};
 pub use tiles::{LEVELS, UNITS};
+#[doc(hidden)]
+pub use {
+    indexed::{Drawing, IndexedMap},
+    pieces::{MissingRoads, PieceHash, PieceStore, Pieces},
+    routing::TownRoads,
+};
 
 /// The largest extract that [`import`] reads.
 pub const EXTRACT_LIMIT: FileLimit = FileLimit::mib(2_048);

@@ -5,21 +5,17 @@ use std::future::ready;
 use std::pin::Pin;
 use std::sync::Arc;
 
-use hailmesh_places::{Entry, Fit, Found, Gazetteer};
+use hailmesh_places::{Entry, Fit, Found};
 use hailmesh_roads::{Network, NetworkError};
 use hailmesh_types::GeoPoint;
 use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
 use tokio::sync::OnceCell;
 
-use crate::corners::corners;
-use crate::districts::Districts;
+use crate::indexed::IndexedMap;
 use crate::pack::{Pack, TileKey};
-use crate::text::inert;
-use crate::tiles::{LEVELS, MapPoint, Tile, nearest_street};
+use crate::pieces::{Manifest, PieceStore, Pieces};
 use crate::{About, Place, RegionError};
 
-/// A place farther from every street than this has no street, metres.
-const STREET_DISTANCE_M_MAX: f64 = 150.0;
 /// Most bytes of a tile; a dense one has 100 kB.
 const TILE_BYTES_MAX: usize = 16 << 20;
 
@@ -28,10 +24,8 @@ const TILE_BYTES_MAX: usize = 16 << 20;
 pub struct Region {
     source: Arc<dyn Source>,
     about: About,
-    /// Made at the first search.
-    gazetteer: Arc<OnceCell<Arc<Gazetteer>>>,
-    /// Made when the first is asked for.
-    districts: Arc<OnceCell<Districts>>,
+    /// A pack and a map of release 063f4c3 have no pieces. They are made when they are first needed.
+    indexed: Arc<OnceCell<Arc<IndexedMap>>>,
 }
 
 pub(crate) type Reply<'a, T, E> = Pin<Box<dyn Future<Output = Result<T, E>> + Send + 'a>>;
@@ -67,13 +61,46 @@ impl Source for Pack {
 impl From<Pack> for Region {
     fn from(pack: Pack) -> Self {
         let about = pack.about.clone();
-        Self::new(Arc::new(pack), about)
+        Self::new(Arc::new(pack), about, None)
     }
 }
 
 impl Region {
-    pub(crate) fn new(source: Arc<dyn Source>, about: About) -> Self {
-        Self { source, about, gazetteer: Arc::default(), districts: Arc::default() }
+    pub(crate) fn new(
+        source: Arc<dyn Source>,
+        about: About,
+        pieces: Option<(Manifest, Arc<dyn PieceStore>)>,
+    ) -> Self {
+        let indexed =
+            pieces.map(|(manifest, store)| IndexedMap::new(manifest, store, Some(Arc::clone(&source))));
+        Self { source, about, indexed: Arc::new(OnceCell::new_with(indexed)) }
+    }
+
+    /// The map as searches and routes read it.
+    ///
+    /// # Errors
+    /// When the file cannot be read.
+    #[doc(hidden)]
+    pub async fn indexed(&self) -> Result<&Arc<IndexedMap>, RegionError> {
+        let make = || async {
+            let middle = self.about.middle().ok_or_else(|| RegionError::NoMap("its bounds".to_owned()))?;
+            let (about, roads, places) =
+                (self.about.clone(), self.roads().await, self.source.places(middle).await?);
+            let Pieces { manifest, bytes } = compute(move || Pieces::new(about, roads, &places)).await?;
+            Ok(IndexedMap::new(manifest, Arc::new(bytes), Some(Arc::clone(&self.source))))
+        };
+        self.indexed.get_or_try_init(make).await
+    }
+
+    /// All that phones download, given its pack.
+    ///
+    /// # Errors
+    /// When the file cannot be read.
+    #[doc(hidden)]
+    pub async fn pieces(&self, pack: &Pack) -> Result<Pieces, RegionError> {
+        let mut pieces = self.indexed().await?.read_all().await?;
+        pieces.add_tiles(&pack.tiles);
+        Ok(pieces)
     }
 
     /// The whole town for one download.
@@ -117,31 +144,12 @@ impl Region {
         hailmesh_rt::spawn_blocking(read).await.unwrap_or(Err(NetworkError::Unreadable))
     }
 
-    /// The places that match a text best ([`Gazetteer::search`]), and before them the corners that it names.
+    /// The places that match a text best ([`crate::places::Gazetteer::search`]), and before them the corners that it names.
     ///
     /// # Errors
     /// When the file cannot be read.
     pub async fn search(&self, text: &str, near: GeoPoint, limit: u8) -> Result<Vec<Found>, RegionError> {
-        // In a task of its own, so that the index is finished even if this caller does not wait for it.
-        let (region, text) = (self.clone(), text.to_owned());
-        let search = async move {
-            let gazetteer = Arc::clone(region.gazetteer.get_or_try_init(|| region.index(near)).await?);
-            let search = move || gazetteer.search_with_streets(&text, near, limit.into());
-            let found = hailmesh_rt::spawn_blocking(search).await;
-            let (places, pairs) = found.map_err(|error| std::io::Error::other(error.to_string()))?;
-            for pair in pairs {
-                let mut found = corners(&region, &pair, near).await?;
-                if let Some(best) = found.first().map(|corner| corner.fit) {
-                    let others =
-                        places.into_iter().filter(|one| one.fit < Fit::Similar || best == Fit::Similar);
-                    found.extend(others.map(|one| Found { fit: one.fit.max(Fit::Possible), ..one }));
-                    found.truncate(limit.into());
-                    return Ok(found);
-                }
-            }
-            Ok(places)
-        };
-        hailmesh_rt::spawn(search).await.map_err(|error| std::io::Error::other(error.to_string()))?
+        Ok(self.indexed().await?.search(text, near, limit, None).await?.0)
     }
 
     /// [`Region::search`], without saying which place is sure.
@@ -159,21 +167,12 @@ impl Region {
         Ok(self.search(text, near, limit).await?.into_iter().map(place).collect())
     }
 
-    async fn index(&self, near: GeoPoint) -> Result<Arc<Gazetteer>, RegionError> {
-        let places = self.source.places(near).await?;
-        let index = move || Arc::new(Gazetteer::new(places));
-        Ok(hailmesh_rt::spawn_blocking(index)
-            .await
-            .map_err(|error| std::io::Error::other(error.to_string()))?)
-    }
-
     /// The nearest town, village or part of a town; none when the map has none near.
     ///
     /// # Errors
     /// When the file cannot be read.
     pub async fn district(&self, place: GeoPoint) -> Result<Option<String>, RegionError> {
-        let read = || async { self.source.places(place).await.map(Districts::among) };
-        Ok(self.districts.get_or_try_init(read).await?.nearest(place).map(inert))
+        self.indexed().await?.district(place).await
     }
 
     /// The street of a place; none when it is at no street.
@@ -181,16 +180,15 @@ impl Region {
     /// # Errors
     /// When the file cannot be read.
     pub async fn street(&self, place: GeoPoint) -> Result<Option<String>, RegionError> {
-        let (x, y) = MapPoint::of(place).tile(LEVELS[1]);
-        let mut tiles = Vec::new();
-        for at in (x - 1..=x + 1).flat_map(|x| (y - 1..=y + 1).map(move |y| (x, y))) {
-            let (Ok(x), Ok(y)) = (u32::try_from(at.0), u32::try_from(at.1)) else { continue };
-            let Some(packed) = self.tile(LEVELS[1], x, y).await? else { continue };
-            tiles.extend(serde_json::from_slice::<Tile>(&unpacked(&packed)).ok().map(|tile| (at, tile)));
-        }
-        let nearest = nearest_street(&tiles, place).filter(|(away, _)| *away < STREET_DISTANCE_M_MAX);
-        Ok(nearest.map(|(_, name)| inert(&name)))
+        self.indexed().await?.street(place).await
     }
+}
+
+/// Computes beside the threads that answer others.
+pub(crate) async fn compute<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, RegionError> {
+    Ok(hailmesh_rt::spawn_blocking(work).await.map_err(|error| std::io::Error::other(error.to_string()))?)
 }
 
 /// The JSON of a tile; empty if its bytes are damaged.

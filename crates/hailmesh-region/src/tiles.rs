@@ -10,6 +10,8 @@ use serde::{Deserialize, Serialize};
 pub const LEVELS: [u8; 2] = [11, 14];
 /// The width of a tile.
 pub const UNITS: i32 = 4_096;
+/// The length of the equator, metres.
+pub(crate) const EQUATOR_M: f64 = 40_075_017.0;
 
 /// A place on the map: 0 to 1 from west to east and from north to south.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -92,8 +94,7 @@ pub(crate) fn nearest_street(tiles: &[((i32, i32), Tile)], place: GeoPoint) -> O
 
 /// In the tiles with every street.
 pub(crate) fn units_per_metre(place: GeoPoint) -> f64 {
-    // The circumference of the earth, shrunk by the projection at this latitude.
-    f64::from(UNITS) * f64::from(1_u32 << LEVELS[1]) / (40_075_017.0 * place.lat().to_radians().cos())
+    f64::from(UNITS) * f64::from(1_u32 << LEVELS[1]) / (EQUATOR_M * place.lat().to_radians().cos())
 }
 
 pub(crate) fn points(line: &[i32]) -> Vec<Point> {

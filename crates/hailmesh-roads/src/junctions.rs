@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use hailmesh_types::{Cell, Duration, GeoPoint, Resolution};
 
-use crate::network::{Edge, Link, Network, NetworkError, length_m, number};
+use crate::network::{Edge, Link, Network, NetworkError, length_m, number, whole};
 use crate::profile::{Profile, whole_kmh};
-use crate::search::Graph;
+use crate::sector::edge_ms;
+use crate::turns::Turns;
 use crate::{Roads, Vehicle};
 
 /// The speed on an empty street of unknown class, km/h.
@@ -65,14 +66,12 @@ impl Network {
     #[doc(hidden)]
     #[must_use]
     pub fn into_free_flow_graph(self, vehicle: Vehicle) -> JunctionGraph {
-        Graph::new(self).junction_graph(vehicle, Duration::from_millis)
+        self.junction_graph(vehicle, None)
     }
-}
 
-impl Graph {
-    /// `time` turns the milliseconds of an edge into the time of its street.
-    fn junction_graph(&self, vehicle: Vehicle, time: impl Fn(u32) -> Duration) -> JunctionGraph {
-        let (network, turns) = (&self.network, &self.turns);
+    /// `traffic` is that of [`edge_ms`].
+    fn junction_graph(&self, vehicle: Vehicle, traffic: Option<f64>) -> JunctionGraph {
+        let (network, turns) = (self, Turns::of(self));
         let is_open = |edge: &Edge| network.open_to(*edge) & vehicle.bit() != 0;
         let exits = |junction: u32| turns.exits(junction).iter().copied().filter(is_open);
         let onward = |state: u32| turns.onward(state, vehicle).map(|turn| turn.state);
@@ -91,10 +90,12 @@ impl Graph {
                 restricted.push(state);
             }
         }
-        let street = |from: u32, state: u32| Street {
-            ends: [from, heads[state as usize]],
-            length_m: length_m(network.shape(turns.edge(state).link())),
-            time: time(self.part_ms(turns.edge(state), 1.0)),
+        let street = |from: u32, state: u32| {
+            let edge = turns.edge(state);
+            let (link, length_m) = (network.link(edge.link()), length_m(network.shape(edge.link())));
+            let ms = edge_ms(length_m, link.profile.free_kmh, link.typical_kmh[edge.direction()], traffic);
+            let time = Duration::from_millis(whole(f64::from(ms) * traffic.unwrap_or(1.0)));
+            Street { ends: [from, heads[state as usize]], length_m, time }
         };
         let mut streets: Vec<Street> =
             network.edges().filter(is_open).map(|edge| street(network.tail(edge), edge.0)).collect();
@@ -110,16 +111,16 @@ impl Roads {
     /// more for each way into it from which not all ways lead on. Turns take no time.
     #[must_use]
     pub fn junction_graph(&self, vehicle: Vehicle) -> JunctionGraph {
-        self.graph.junction_graph(vehicle, |ms| self.time(ms))
+        self.network.junction_graph(vehicle, self.router.traffic)
     }
 
     /// The junctions within a radius of where the roads are densest, at which a car can stop and drive on.
     /// The nearest comes first.
     #[must_use]
     pub fn downtown(&self, radius_m: f64) -> Vec<GeoPoint> {
-        let network = &self.graph.network;
+        let (network, connected) = (&self.network, Turns::of(&self.network).connected());
         let is_usable = |edge: &Edge| {
-            let is_connected = self.connected[edge.link() as usize] & Vehicle::Car.bit() != 0;
+            let is_connected = connected[edge.link() as usize] & Vehicle::Car.bit() != 0;
             is_connected && network.link(edge.link()).profile.can_stop
         };
         let mut corners: Vec<GeoPoint> =

@@ -1,13 +1,13 @@
 //! Where cars can stop, for an import that has no need of routes.
 
-use std::cell::Cell;
-
 use hailmesh_types::GeoPoint;
 use petgraph::unionfind::UnionFind;
+use rstar::primitives::{GeomWithData, Rectangle};
+use rstar::{AABB, RTree};
 
-use crate::Vehicle;
 use crate::network::{Link, Network};
-use crate::snap::Index;
+use crate::plane::{EARTH_RADIUS_M, Plane};
+use crate::{SNAP_M, Vehicle};
 
 /// Fewer links than this that no road joins to others are a fragment, such as the lanes behind a gate, unless
 /// the network has no part of twice their number.
@@ -17,9 +17,14 @@ const FRAGMENT_LINKS: usize = 200;
 #[derive(Debug)]
 pub struct Kerbs<'n> {
     network: &'n Network,
-    index: Index,
-    /// For each link.
-    is_usable: Vec<bool>,
+    links: RTree<GeomWithData<Rectangle<[f64; 3]>, u32>>,
+}
+
+/// Metres from the centre of the earth. Distances there hold at any latitude and across the date line.
+fn position(point: GeoPoint) -> [f64; 3] {
+    let ((sin_lat, cos_lat), (sin_lon, cos_lon)) =
+        (point.lat().to_radians().sin_cos(), point.lon().to_radians().sin_cos());
+    [cos_lat * cos_lon, cos_lat * sin_lon, sin_lat].map(|share| share * EARTH_RADIUS_M)
 }
 
 impl<'n> Kerbs<'n> {
@@ -43,18 +48,29 @@ impl<'n> Kerbs<'n> {
         let is_usable = |link: &Link| {
             is_open(link) && link.profile.can_stop && part(link).is_some_and(|part| sizes[part] >= least)
         };
-        Self { network, index: Index::of(network), is_usable: network.links.iter().map(is_usable).collect() }
+        let bounded = |(link, _)| {
+            let positions: Vec<_> = network.shape(link).iter().copied().map(position).collect();
+            GeomWithData::new(Rectangle::from_aabb(AABB::from_points(&positions)), link)
+        };
+        let usable = (0..).zip(&network.links).filter(|(_, link)| is_usable(link));
+        Self { network, links: RTree::bulk_load(usable.map(bounded).collect()) }
     }
 
-    /// The nearest point of such a road within [`SNAP_M`](crate::SNAP_M), and how many points of roads it took
+    /// The nearest point of such a road within [`SNAP_M`], and how many points of roads it took
     /// at most to find it.
     #[must_use]
     pub fn nearest(&self, place: GeoPoint) -> (Option<GeoPoint>, usize) {
-        let compared = Cell::new(0);
-        let snap = self.index.snap(self.network, place, &|link| {
-            compared.set(compared.get() + self.network.shape(link).len());
-            self.is_usable[link as usize]
-        });
-        (snap.map(|snap| snap.point), compared.get())
+        let (plane, mut least_m, mut nearest, mut compared) = (Plane::at(place.lat()), SNAP_M, None, 0);
+        for (link, squared) in self.links.nearest_neighbor_iter_with_distance_2(position(place)) {
+            if squared > least_m * least_m {
+                break;
+            }
+            let shape = self.network.shape(link.data);
+            compared += shape.len();
+            if let Some(on) = plane.project(place, shape, least_m) {
+                (least_m, nearest) = (on.away_m, Some(on.point));
+            }
+        }
+        (nearest, compared)
     }
 }

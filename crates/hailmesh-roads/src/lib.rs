@@ -4,6 +4,8 @@
 //! map stores. [`Roads`] prepares a network for questions: the [`Route`] of a trip, and the [`Approaches`]
 //! of many cars to one pickup. [`ByRoad`] answers the questions of a marketplace with them.
 //!
+//! Searches run on sectors, which `partition.rs` makes once and `router.rs` reads as they are reached.
+//!
 //! The crate uses no files, threads or database.
 #![forbid(unsafe_code)]
 
@@ -13,9 +15,13 @@ mod junctions;
 mod kerbs;
 mod network;
 mod packed;
+mod partition;
+mod plane;
 mod profile;
 mod roads;
+mod router;
 mod search;
+mod sector;
 mod snap;
 mod speeds;
 mod travel;
@@ -30,9 +36,13 @@ pub use junctions::{JunctionGraph, Street};
 pub use kerbs::Kerbs;
 pub use network::{LINKS_MAX, Network, NetworkError};
 pub use roads::{Approaches, Roads};
+#[doc(hidden)]
+pub use router::{Directory, MissingSector, Router, SectorKey};
 pub use snap::SNAP_M;
 pub use speeds::{SPEEDS_LIMIT, Speeds, SpeedsError};
 pub use travel::ByRoad;
+#[doc(hidden)]
+pub use travel::{Estimate, Trip};
 
 /// Whose rules of access apply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]

@@ -155,9 +155,11 @@ impl Network {
     pub(crate) fn within_limits(self) -> Result<Self, NetworkError> {
         let mut degrees = vec![0_u64; self.barriers.len()];
         self.edges().for_each(|edge| degrees[self.tail(edge) as usize] += 1);
-        let restricted = self.restrictions.iter().flat_map(|restriction| &restriction.edges);
-        let turns: u64 =
-            self.edges().chain(restricted.copied()).map(|edge| degrees[self.head(edge) as usize]).sum();
+        // A sector holds a copy of each edge within a restriction.
+        for edge in self.restrictions.iter().flat_map(|one| &one.edges[1..one.edges.len() - 1]) {
+            self.link(edge.link()).ends.into_iter().for_each(|end| degrees[end as usize] += 1);
+        }
+        let turns: u64 = degrees.iter().map(|degree| degree * degree).sum();
         match self.links.len() {
             0 => Err(NetworkError::NoRoads),
             links if links > LINKS_MAX || turns > TURNS_PER_LINK * links as u64 + EXTRA_TURNS => {
@@ -170,6 +172,11 @@ impl Network {
 
 pub(crate) fn length_m(line: &[GeoPoint]) -> f64 {
     line.windows(2).map(|pair| pair[0].distance_m(pair[1])).sum()
+}
+
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
+pub(crate) fn whole(value: f64) -> u32 {
+    value as u32
 }
 
 /// An index as it is stored; the limits keep it far below the greatest.

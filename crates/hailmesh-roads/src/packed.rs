@@ -11,9 +11,9 @@ use crate::profile::Profile;
 
 const VERSION: u8 = 1;
 /// Most bytes of the columns, unpacked.
-const UNPACKED_BYTES_MAX: usize = 96 << 20;
+pub(crate) const UNPACKED_BYTES_MAX: usize = 96 << 20;
 /// Positions are kept to 1e-5 degree, about a metre: so many 1e-7 degrees.
-const STEP_E7: i32 = 100;
+pub(crate) const STEP_E7: i32 = 100;
 
 /// Of a link: who may drive each way, its free and its typical speeds, and whether one can stop.
 type Properties = ([u8; 2], u8, [u8; 2], bool);

@@ -1,209 +1,233 @@
-//! Quickest paths: A* for one trip, and Dijkstra's algorithm backwards for all ways to one place.
+//! Quickest paths: bidirectional A* for one trip, and Dijkstra's algorithm backwards for all ways to one place.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+use hailmesh_types::{Duration, GeoPoint};
+
 use crate::Vehicle;
-use crate::network::{Edge, Network, length_m};
-use crate::snap::{Position, Snap, chord_m, position};
-use crate::turns::Turns;
+use crate::network::whole;
+use crate::router::{MissingSector, Router};
+use crate::snap::{EdgePoint, Endpoint};
 
-/// The time of a state that cannot be reached, and the state before the first.
+/// The time of an arm that was not reached, and the arm before the first.
 const NONE: u32 = u32::MAX;
+const LABELS_PER_PAGE: usize = 1_024;
 
-/// A network with a time for each edge.
+/// A number for each arm. Memory is taken only where a search has been.
 #[derive(Debug)]
-pub(crate) struct Graph {
-    pub(crate) network: Network,
-    pub(crate) turns: Turns,
-    junctions: Vec<Position>,
-    edge_ms: Vec<u32>,
-    /// The pace of the quickest edge.
-    least_ms_per_m: f64,
+struct Labels {
+    pages: Vec<Option<Box<[u32; LABELS_PER_PAGE]>>>,
+    pages_used: usize,
 }
 
-/// The edges of a path, the first and the last of which are driven in part.
+impl Labels {
+    fn new(router: &Router) -> Self {
+        Self { pages: vec![None; router.arms().div_ceil(LABELS_PER_PAGE)], pages_used: 0 }
+    }
+
+    fn get(&self, arm: u32) -> u32 {
+        self.pages[arm as usize / LABELS_PER_PAGE]
+            .as_ref()
+            .map_or(NONE, |page| page[arm as usize % LABELS_PER_PAGE])
+    }
+
+    fn set(&mut self, arm: u32, value: u32) {
+        let page = self.pages[arm as usize / LABELS_PER_PAGE].get_or_insert_with(|| {
+            self.pages_used += 1;
+            Box::new([NONE; LABELS_PER_PAGE])
+        });
+        page[arm as usize % LABELS_PER_PAGE] = value;
+    }
+}
+
+/// Arms, the one with the least time first. Time and arm are one number, which is quicker to compare.
+#[derive(Debug, Default)]
+struct Queue(BinaryHeap<Reverse<u64>>);
+
+impl Queue {
+    fn push(&mut self, ms: u32, arm: u32) {
+        self.0.push(Reverse(u64::from(ms) << 32 | u64::from(arm)));
+    }
+
+    #[expect(clippy::cast_possible_truncation, reason = "the two halves")]
+    fn peek(&self) -> Option<(u32, u32)> {
+        self.0.peek().map(|Reverse(both)| ((both >> 32) as u32, *both as u32))
+    }
+}
+
 pub(crate) struct Path {
     pub(crate) ms: u32,
-    pub(crate) edges: Vec<Edge>,
+    pub(crate) line: Vec<GeoPoint>,
 }
 
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
-pub(crate) fn whole(value: f64) -> u32 {
-    value as u32
+/// The time of the quickest path that stays on one edge or needs none, and the tail of that edge.
+fn direct(from: &Endpoint, to: &Endpoint) -> Option<(u32, Option<u32>)> {
+    if (from.arm, from.point) == (to.arm, to.point) {
+        return Some((0, None));
+    }
+    let along = |start: &EdgePoint| {
+        let end = to.arrivals.iter().find(|end| end.tail == start.tail && start.share <= end.share)?;
+        Some((start.ms_to(end.share), Some(start.tail)))
+    };
+    from.departures.iter().filter_map(along).min()
 }
 
-impl Graph {
-    /// With the times of empty roads.
-    pub(crate) fn new(network: Network) -> Self {
-        let mut junctions = vec![[0.0; 3]; network.barriers.len()];
-        for edge in network.edges() {
-            junctions[network.tail(edge) as usize] = position(network.start(edge));
-        }
-        let turns = Turns::of(&network);
-        let mut graph = Self { network, turns, junctions, edge_ms: Vec::new(), least_ms_per_m: 0.0 };
-        graph.set_speeds(|_| None);
-        graph
-    }
+/// One half of a search. Forwards it labels the arms by which one arrives, backwards those by which one leaves.
+struct Frontier {
+    ms: Labels,
+    before: Labels,
+    queue: Queue,
+}
 
-    /// Times each edge by the speed that `other_kmh` makes of its typical one, or else as an empty road.
-    pub(crate) fn set_speeds(&mut self, other_kmh: impl Fn(u8) -> Option<f64>) {
-        self.edge_ms.clear();
-        self.least_ms_per_m = f64::INFINITY;
-        for (at, link) in (0..).zip(&self.network.links) {
-            let metres = length_m(self.network.shape(at));
-            for typical_kmh in link.typical_kmh {
-                let ms_per_m = 3_600.0 / other_kmh(typical_kmh).unwrap_or(f64::from(link.profile.free_kmh));
-                self.least_ms_per_m = self.least_ms_per_m.min(ms_per_m);
-                self.edge_ms.push(whole((metres * ms_per_m).ceil()));
-            }
+impl Frontier {
+    fn reach(&mut self, arm: u32, ms: u32, before: u32, potential: impl FnOnce() -> u32) {
+        if ms < self.ms.get(arm) {
+            self.ms.set(arm, ms);
+            self.before.set(arm, before);
+            self.queue.push(ms.saturating_add(potential()), arm);
         }
     }
 
-    /// The time of a share of an edge.
-    pub(crate) fn part_ms(&self, edge: Edge, share: f64) -> u32 {
-        whole(f64::from(self.edge_ms[edge.index()]) * share)
+    /// From an arm back to where this half began.
+    fn chain(&self, arm: u32) -> impl Iterator<Item = u32> {
+        std::iter::successors(Some(arm), |arm| Some(self.before.get(*arm)).filter(|arm| *arm != NONE))
     }
+}
 
-    fn is_open(&self, edge: Edge, vehicle: Vehicle) -> bool {
-        self.network.open_to(edge) & vehicle.bit() != 0
-    }
-
-    /// The edges on which a vehicle can leave a point, each with the share of it that comes before the point.
-    fn departures(&self, from: &Snap, vehicle: Vehicle) -> impl Iterator<Item = (Edge, f64)> {
-        let exits = from.corner.into_iter().flat_map(|junction| self.turns.exits(junction));
-        let along = Edge::both(from.link).into_iter().filter(|_| from.corner.is_none());
-        let all = exits.map(|edge| (*edge, 0.0)).chain(along.map(|edge| (edge, from.share_of(edge))));
-        all.filter(move |(edge, _)| self.is_open(*edge, vehicle))
-    }
-
-    /// The edges on which a vehicle can arrive at a point, likewise.
-    fn arrivals(&self, to: &Snap, vehicle: Vehicle) -> impl Iterator<Item = (Edge, f64)> {
-        let entries = to.corner.into_iter().flat_map(|junction| self.turns.exits(junction));
-        let along = Edge::both(to.link).into_iter().filter(|_| to.corner.is_none());
-        let entries = entries.map(|edge| (edge.reversed(), 1.0));
-        let all = entries.chain(along.map(|edge| (edge, to.share_of(edge))));
-        all.filter(move |(edge, _)| self.is_open(*edge, vehicle))
-    }
-
-    /// The quickest path that stays on one edge, or needs none.
-    fn direct(&self, from: &Snap, to: &Snap, vehicle: Vehicle) -> Option<(u32, Option<Edge>)> {
-        if from.corner.is_some() && from.corner == to.corner {
-            return Some((0, None));
-        }
-        let along = |(edge, start): (Edge, f64)| {
-            let end = self.share_to(edge, to).filter(|end| start <= *end)?;
-            Some((self.part_ms(edge, end - start), Some(edge)))
+impl Router {
+    pub(crate) fn path(
+        &self,
+        from: &Endpoint,
+        to: &Endpoint,
+        vehicle: Vehicle,
+    ) -> Result<Option<Path>, MissingSector> {
+        let found = match direct(from, to) {
+            Some((ms, tail)) => Some((ms, tail.into_iter().collect())),
+            None => self.search(from, to, vehicle)?,
         };
-        self.departures(from, vehicle).filter_map(along).min()
+        let Some((ms, tails)) = found else { return Ok(None) };
+        let mut line = vec![from.point];
+        for (at, tail) in tails.iter().enumerate() {
+            let cut = |ends: &[EdgePoint], is_end: bool| {
+                ends.iter().find(|end| is_end && end.tail == *tail).map(|end| end.points_before)
+            };
+            let shape =
+                self.arm(*tail)?.shape().take(cut(&to.arrivals, at + 1 == tails.len()).unwrap_or(usize::MAX));
+            line.extend(shape.skip(cut(&from.departures, at == 0).unwrap_or(0)));
+        }
+        line.push(to.point);
+        line.dedup();
+        Ok(Some(Path { ms, line }))
     }
 
-    /// The share of an edge that is driven to a point, if it leads there.
-    fn share_to(&self, edge: Edge, to: &Snap) -> Option<f64> {
-        match to.corner {
-            Some(junction) => (self.network.head(edge) == junction).then_some(1.0),
-            None => (edge.link() == to.link).then(|| to.share_of(edge)),
-        }
-    }
-
-    pub(crate) fn path(&self, from: &Snap, to: &Snap, vehicle: Vehicle) -> Option<Path> {
-        if let Some((ms, edge)) = self.direct(from, to, vehicle) {
-            return Some(Path { ms, edges: edge.into_iter().collect() });
-        }
-        let goal = position(to.point);
-        let least_left = |edge: Edge| {
-            whole(chord_m(self.junctions[self.network.head(edge) as usize], goal) * self.least_ms_per_m)
+    /// The time of the quickest path over a junction, and the tails of its edges. The search ends when either half
+    /// does, so a place behind a barrier does not cost the whole map.
+    fn search(
+        &self,
+        from: &Endpoint,
+        to: &Endpoint,
+        vehicle: Vehicle,
+    ) -> Result<Option<(u32, Vec<u32>)>, MissingSector> {
+        // The two potentials of a place add up to `span`, and no edge changes one by more than its time.
+        let least_ms = |a, b| self.plane.distance_m(a, b) * self.least_ms_per_m;
+        let span = whole(least_ms(from.point, to.point));
+        let potential = |side: usize, at: GeoPoint| {
+            let ahead =
+                whole((f64::from(span) + least_ms(at, to.point) - least_ms(at, from.point)) / 2.0).min(span);
+            if side == 0 { ahead } else { span - ahead }
         };
-        // For each state the time at the end of its edge, and the state before it.
-        let mut reached = vec![(NONE, NONE); self.turns.states()];
-        let mut queue = BinaryHeap::new();
-        for (edge, share) in self.departures(from, vehicle) {
-            let ms = self.part_ms(edge, 1.0 - share);
-            reached[edge.index()].0 = ms;
-            queue.push(Reverse((ms.saturating_add(least_left(edge)), ms, edge.0)));
+        let mut halves = [(); 2].map(|()| Frontier {
+            ms: Labels::new(self),
+            before: Labels::new(self),
+            queue: Queue::default(),
+        });
+        let starts = from.departures.iter().map(|start| (0, start.head, start.ms_to(1.0)));
+        for (side, arm, ms) in starts.chain(to.arrivals.iter().map(|end| (1, end.tail, end.ms_to(0.0)))) {
+            let at = self.arm(arm)?.junction().at;
+            halves[side].reach(arm, ms, NONE, || potential(side, at));
         }
-        // The best arrival so far: its time, its last edge and the state before that.
-        let mut best: Option<(u32, Edge, u32)> = None;
-        while let Some(Reverse((at_least, ms, state))) = queue.pop() {
-            if best.is_some_and(|(best_ms, ..)| best_ms <= at_least) {
-                break;
-            }
-            if ms > reached[state as usize].0 {
-                continue;
-            }
-            for turn in self.turns.onward(state, vehicle) {
-                let (edge, entered) = (self.turns.edge(turn.state), ms.saturating_add(turn.ms.into()));
-                if let Some(share) = self.share_to(edge, to) {
-                    let arrival = (entered.saturating_add(self.part_ms(edge, share)), edge, state);
-                    best = Some(best.map_or(arrival, |best| best.min(arrival)));
+        // The arms between which the halves meet.
+        let (mut best_ms, mut meeting, mut side) = (NONE, [NONE; 2], 0);
+        while let (Some((key, id)), Some((other_key, _))) =
+            (halves[side].queue.peek(), halves[1 - side].queue.peek())
+            && key.saturating_add(other_key) < best_ms.saturating_add(span)
+        {
+            halves[side].queue.0.pop();
+            let ms = halves[side].ms.get(id);
+            for (next, turn_ms) in self.arm(id)?.turns(vehicle, side == 1) {
+                let (arm, turned) = (next.arm(), ms.saturating_add(turn_ms));
+                let through = turned.saturating_add(halves[1 - side].ms.get(next.id()));
+                if through < best_ms {
+                    (best_ms, meeting[side], meeting[1 - side]) = (through, id, next.id());
                 }
-                let left = entered.saturating_add(self.edge_ms[edge.index()]);
-                if left < reached[turn.state as usize].0 {
-                    reached[turn.state as usize] = (left, state);
-                    queue.push(Reverse((left.saturating_add(least_left(edge)), left, turn.state)));
-                }
+                halves[side].reach(arm.twin, turned.saturating_add(arm.ms[side]), id, || {
+                    potential(side, arm.twin_at)
+                });
             }
+            side = 1 - side;
         }
-        let (ms, last, before) = best?;
-        let earlier = |state: &u32| Some(reached[*state as usize].1).filter(|state| *state != NONE);
-        let states = std::iter::successors(Some(before), earlier);
-        let mut edges: Vec<Edge> =
-            [last].into_iter().chain(states.map(|state| self.turns.edge(state))).collect();
-        edges.reverse();
-        Some(Path { ms, edges })
-    }
-
-    /// Begins a search for the times from everywhere to a point, up to `most_ms`.
-    pub(crate) fn tree(&self, to: Snap, vehicle: Vehicle, most_ms: u32) -> Tree {
-        let mut queue = BinaryHeap::new();
-        for (edge, share) in self.arrivals(&to, vehicle) {
-            let ms = self.part_ms(edge, share);
-            queue.extend(self.turns.states_on(edge).map(|state| Reverse((ms, state))));
+        if best_ms == NONE {
+            return Ok(None);
         }
-        Tree { to, vehicle, most_ms, left_ms: vec![NONE; self.turns.states()], queue }
+        let tails = halves[0].chain(meeting[0]).map(|head| Ok(self.arm(head)?.arm().twin));
+        let mut tails = tails.collect::<Result<Vec<u32>, _>>()?;
+        tails.reverse();
+        tails.extend(halves[1].chain(meeting[1]));
+        Ok(Some((best_ms, tails)))
     }
 }
 
 /// The quickest ways to one point. The search goes on only as far as a question needs.
 #[derive(Debug)]
 pub(crate) struct Tree {
-    to: Snap,
+    to: Endpoint,
     pub(crate) vehicle: Vehicle,
     most_ms: u32,
-    /// For each state the least known time from the end of its edge.
-    left_ms: Vec<u32>,
-    /// States, with the time from the start of their edges.
-    queue: BinaryHeap<Reverse<(u32, u32)>>,
+    /// The least known time after arriving by an arm.
+    left_ms: Labels,
+    /// Arms, with the time after leaving by them.
+    queue: Queue,
 }
 
 impl Tree {
-    pub(crate) fn ms_from(&mut self, graph: &Graph, from: &Snap) -> Option<u32> {
-        if let Some((ms, _)) = graph.direct(from, &self.to, self.vehicle) {
-            return Some(ms);
-        }
-        let mut best = NONE;
-        for (edge, share) in graph.departures(from, self.vehicle) {
-            let first = graph.part_ms(edge, 1.0 - share);
-            // Each step gives a longer time than the one before.
-            while let Some(&Reverse((ms, state))) = self.queue.peek()
-                && ms < self.left_ms[edge.index()].min(best.saturating_sub(first))
-            {
-                self.queue.pop();
-                self.step(graph, ms, state);
-            }
-            best = best.min(self.left_ms[edge.index()].saturating_add(first));
-        }
-        (best != NONE).then_some(best)
+    pub(crate) fn new(router: &Router, to: Endpoint, vehicle: Vehicle, longest: Duration) -> Self {
+        let mut queue = Queue::default();
+        to.arrivals.iter().for_each(|end| queue.push(end.ms_to(0.0), end.tail));
+        let most_ms = whole(f64::from(longest.as_millis()) / router.traffic.unwrap_or(1.0));
+        Self { to, vehicle, most_ms, left_ms: Labels::new(router), queue }
     }
 
-    fn step(&mut self, graph: &Graph, ms: u32, state: u32) {
-        for turn in graph.turns.back(state, self.vehicle) {
-            let ms = ms.saturating_add(turn.ms.into());
-            if ms <= self.most_ms && ms < self.left_ms[turn.state as usize] {
-                self.left_ms[turn.state as usize] = ms;
-                let whole_edge = graph.edge_ms[graph.turns.edge(turn.state).index()];
-                self.queue.push(Reverse((ms.saturating_add(whole_edge), turn.state)));
+    pub(crate) const fn bytes(&self) -> usize {
+        self.left_ms.pages_used * size_of::<[u32; LABELS_PER_PAGE]>()
+    }
+
+    /// After an error, the search can go on once the sector is there.
+    pub(crate) fn ms_from(&mut self, router: &Router, from: &Endpoint) -> Result<Option<u32>, MissingSector> {
+        if let Some((ms, _)) = direct(from, &self.to) {
+            return Ok(Some(ms));
+        }
+        let best = |left_ms: &Labels| {
+            let times =
+                from.departures.iter().map(|start| left_ms.get(start.head).saturating_add(start.ms_to(1.0)));
+            times.min().unwrap_or(NONE)
+        };
+        let mut best_ms = best(&self.left_ms);
+        // Each step gives a longer time than the one before.
+        while let Some((ms, id)) = self.queue.peek().filter(|(ms, _)| *ms < best_ms) {
+            let turns = router.arm(id)?.turns(self.vehicle, true);
+            self.queue.0.pop();
+            for (entry, turn_ms) in turns {
+                let ms = ms.saturating_add(turn_ms);
+                if ms <= self.most_ms && ms < self.left_ms.get(entry.id()) {
+                    self.left_ms.set(entry.id(), ms);
+                    self.queue.push(ms.saturating_add(entry.arm().ms[1]), entry.arm().twin);
+                    if from.departures.iter().any(|start| start.head == entry.id()) {
+                        best_ms = best(&self.left_ms);
+                    }
+                }
             }
         }
+        Ok((best_ms != NONE).then_some(best_ms))
     }
 }

@@ -1,116 +1,193 @@
-//! Finds the nearest point of a road.
+//! Finds where on the roads a trip begins and ends.
 
-use hailmesh_types::GeoPoint;
-use rstar::RTree;
-use rstar::primitives::{GeomWithData, Line, Rectangle};
+use hailmesh_types::{Cell, GeoPoint};
 
-use crate::network::{Edge, Network, length_m, number};
+use crate::Vehicle;
+use crate::network::{length_m, whole};
+use crate::plane::{Plane, Projection};
+use crate::router::{MissingSector, Router};
+use crate::sector::{ArmRef, LINKS_PER_BOX, Properties, Sector, SectorLink};
 
 /// A place farther from every road is off the road, metres.
 pub const SNAP_M: f64 = 300.0;
-const EARTH_RADIUS_M: f64 = 6_371_000.0;
+/// A drive that begins or ends so near to a junction may use any of its roads, metres.
+const JUNCTION_RADIUS_M: f64 = 10.0;
 
-/// A position in space, metres from the centre of the earth. Distances there hold at any latitude and across
-/// the date line.
-pub(crate) type Position = [f64; 3];
-
-pub(crate) fn position(point: GeoPoint) -> Position {
-    let ((sin_lat, cos_lat), (sin_lon, cos_lon)) =
-        (point.lat().to_radians().sin_cos(), point.lon().to_radians().sin_cos());
-    [cos_lat * cos_lon, cos_lat * sin_lon, sin_lat].map(|share| share * EARTH_RADIUS_M)
+/// The links that an end of a route may lie on.
+#[derive(Clone, Copy)]
+pub(crate) struct LinkFilter {
+    pub(crate) vehicle: Vehicle,
+    pub(crate) can_stop: bool,
+    pub(crate) is_connected: bool,
 }
 
-fn point([x, y, z]: Position) -> Option<GeoPoint> {
-    GeoPoint::from_degrees(z.atan2(x.hypot(y)).to_degrees(), y.atan2(x).to_degrees()).ok()
+impl LinkFilter {
+    const fn admits(self, link: &SectorLink) -> bool {
+        let Properties { open, connected, can_stop, is_copy, .. } = link.properties;
+        let vehicles = if self.is_connected { connected } else { open[0] | open[1] };
+        vehicles & self.vehicle.bit() != 0 && (can_stop || !self.can_stop) && !is_copy
+    }
 }
 
-/// The length of the chord, which no road between the two is shorter than.
-pub(crate) fn chord_m(a: Position, b: Position) -> f64 {
-    let [x, y, z] = [a[0] - b[0], a[1] - b[1], a[2] - b[2]];
-    (x * x + y * y + z * z).sqrt()
-}
-
-/// A point of a link.
+/// A point of a link in one direction.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub(crate) struct Snap {
-    pub(crate) link: u32,
+pub(crate) struct EdgePoint {
+    /// The arms at which the edge begins and ends.
+    pub(crate) tail: u32,
+    pub(crate) head: u32,
+    edge_ms: u32,
+    /// The share of the edge, and how many points of its shape, come before it.
+    pub(crate) share: f64,
+    pub(crate) points_before: usize,
+}
+
+impl EdgePoint {
+    /// The junction of an arm, on the edge that leaves or that arrives by it; none if that is closed.
+    fn at(arm: ArmRef<'_>, arrives: bool, vehicle: Vehicle) -> Option<Self> {
+        let (own, twin, edge_ms) = (arm.id(), arm.arm().twin, arm.arm().ms[usize::from(arrives)]);
+        let open = arm.link().properties.open[usize::from(arm.arm().is_second != arrives)];
+        (open & vehicle.bit() != 0).then_some(if arrives {
+            Self { tail: twin, head: own, edge_ms, share: 1.0, points_before: usize::MAX }
+        } else {
+            Self { tail: own, head: twin, edge_ms, share: 0.0, points_before: 0 }
+        })
+    }
+
+    /// The time between it and another share of its edge.
+    pub(crate) fn ms_to(&self, share: f64) -> u32 {
+        whole(f64::from(self.edge_ms) * (share - self.share).abs())
+    }
+}
+
+/// A point of the roads, with the edges on which a vehicle can leave it and reach it.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Endpoint {
     pub(crate) point: GeoPoint,
-    /// How many points of the link's shape come before it.
-    pub(crate) after: usize,
-    /// The share of the link that comes before it.
-    share: f64,
-    /// The junction that it stands for. There a vehicle may come and go on any road.
-    pub(crate) corner: Option<u32>,
+    /// The first arm of its junction or its link.
+    pub(crate) arm: u32,
+    pub(crate) departures: Vec<EdgePoint>,
+    pub(crate) arrivals: Vec<EdgePoint>,
 }
 
-impl Snap {
-    /// The junction at which an edge begins.
-    pub(crate) fn at_start(network: &Network, edge: Edge) -> Self {
-        let (point, corner) = (network.start(edge), Some(network.tail(edge)));
-        Self { link: edge.link(), point, after: 0, share: 0.0, corner }
+impl Endpoint {
+    /// At a junction a vehicle may come and go on any road.
+    fn at_junction(arm: ArmRef<'_>, vehicle: Vehicle) -> Self {
+        let originals = arm.siblings().filter(|arm| !arm.link().properties.is_copy);
+        Self {
+            point: arm.junction().at,
+            arm: arm.sector.first_arm + arm.junction().arms.start,
+            departures: originals.filter_map(|arm| EdgePoint::at(arm, false, vehicle)).collect(),
+            arrivals: arm.siblings().filter_map(|arm| EdgePoint::at(arm, true, vehicle)).collect(),
+        }
     }
 
-    /// The nearer end of its link, if that is within `most_m` and is no barrier; otherwise itself.
-    pub(crate) fn or_corner(self, network: &Network, most_m: f64) -> Self {
-        let edge = Edge::both(self.link)[usize::from(self.share > 0.5)];
-        let is_near = network.start(edge).distance_m(self.point) <= most_m;
-        if is_near && !network.is_barrier(network.tail(edge)) { Self::at_start(network, edge) } else { self }
-    }
-
-    /// The share of one of the two edges of its link that comes before it.
-    pub(crate) fn share_of(&self, edge: Edge) -> f64 {
-        if edge.direction() == 0 { self.share } else { 1.0 - self.share }
+    /// `arms` are those of the link, and `share` is its part before the point.
+    fn on_link(arms: [ArmRef<'_>; 2], on: &Projection, share: f64, vehicle: Vehicle) -> Self {
+        let (mut departures, mut arrivals) = (Vec::new(), Vec::new());
+        let before = [(share, on.points_before), (1.0 - share, arms[0].shape().len() - on.points_before)];
+        for (arm, (share, points_before)) in arms.into_iter().zip(before) {
+            let along = |arm| Some(EdgePoint { share, points_before, ..EdgePoint::at(arm, false, vehicle)? });
+            let copies =
+                arm.siblings().filter(|it| it.link().properties.is_copy && it.shape().eq(arm.shape()));
+            departures.extend(along(arm));
+            arrivals.extend(copies.chain([arm]).filter_map(along));
+        }
+        Self { point: on.point, arm: arms[0].id(), departures, arrivals }
     }
 }
 
-/// The links of a network by their bounding boxes.
-#[derive(Debug)]
-pub(crate) struct Index(RTree<GeomWithData<Rectangle<Position>, u32>>);
+/// The links of a bounding box, and its distance in metres.
+type NearLinks<'r> = (&'r Sector, &'r [SectorLink], f64);
 
-impl Index {
-    pub(crate) fn of(network: &Network) -> Self {
-        let bounded = |link: u32| {
-            let positions: Vec<Position> = network.shape(link).iter().copied().map(position).collect();
-            GeomWithData::new(Rectangle::from_aabb(rstar::AABB::from_points(&positions)), link)
-        };
-        Self(RTree::bulk_load((0..number(network.links.len())).map(bounded).collect()))
+impl Router {
+    /// The links that may come within a distance of a place, the nearest boxes first.
+    fn links_near(&self, place: GeoPoint, metres: f64) -> Result<Vec<NearLinks<'_>>, MissingSector> {
+        let (plane, mut near) = (Plane::at(place.lat()), Vec::new());
+        let within = |bounds| Some(plane.distance_to_box_m(place, bounds)).filter(|away_m| *away_m <= metres);
+        for (at, _) in self.directory.sectors.iter().enumerate().filter(|(_, it)| within(it.bounds).is_some())
+        {
+            let sector = self.sector(at)?;
+            let boxes = sector.boxes.iter().zip(sector.links.chunks(LINKS_PER_BOX));
+            near.extend(boxes.filter_map(|(bounds, links)| Some((sector, links, within(*bounds)?))));
+        }
+        near.sort_by(|a, b| a.2.total_cmp(&b.2));
+        Ok(near)
     }
 
-    /// The links that may come within a distance of a place.
-    pub(crate) fn links_near(&self, place: GeoPoint, metres: f64) -> impl Iterator<Item = u32> {
-        self.0.locate_within_distance(position(place), metres * metres).map(|bounds| bounds.data)
-    }
-
-    /// The nearest point of a link that `fits`, within [`SNAP_M`].
+    /// The nearest point of a wanted link within [`SNAP_M`]; with `takes_junction`, a junction beside it instead.
     pub(crate) fn snap(
         &self,
-        network: &Network,
         place: GeoPoint,
-        fits: &dyn Fn(u32) -> bool,
-    ) -> Option<Snap> {
-        let place = position(place);
-        let (mut least_m, mut nearest) = (SNAP_M, None);
-        for (bounds, squared) in self.0.nearest_neighbor_iter_with_distance_2(place) {
-            if squared > least_m * least_m {
+        wanted: LinkFilter,
+        takes_junction: bool,
+    ) -> Result<Option<Endpoint>, MissingSector> {
+        let (plane, mut least_m, mut nearest) = (Plane::at(place.lat()), SNAP_M, None);
+        // Of the links of one junction the same is taken, however the map is divided.
+        let rank = |shape: &[GeoPoint]| (shape.iter().copied().min(), shape.iter().copied().max());
+        for (sector, links, away_m) in self.links_near(place, SNAP_M)? {
+            if away_m > least_m {
                 break;
             }
-            if !fits(bounds.data) {
-                continue;
-            }
-            let shape = network.shape(bounds.data);
-            let mut from = position(shape[0]);
-            for (after, to) in shape.iter().copied().map(position).enumerate().skip(1) {
-                let on = if from == to { to } else { Line::new(from, to).nearest_point(&place) };
-                if chord_m(place, on) < least_m {
-                    (least_m, nearest) = (chord_m(place, on), Some((bounds.data, after, on)));
+            for link in links.iter().filter(|link| wanted.admits(link)) {
+                let shape = sector.shape(link);
+                if let Some(on) = plane.project(place, shape, least_m)
+                    && (on.away_m < least_m
+                        || nearest.as_ref().is_none_or(|&(_, other, _)| rank(shape) < rank(other)))
+                {
+                    (least_m, nearest) = (on.away_m, Some((link, shape, on)));
                 }
-                from = to;
             }
         }
-        let (link, after, on) = nearest?;
-        let (shape, point) = (network.shape(link), point(on)?);
-        let before_m = length_m(&shape[..after]) + shape[after - 1].distance_m(point);
+        let Some((link, shape, on)) = nearest else { return Ok(None) };
+        let before_m =
+            length_m(&shape[..on.points_before]) + shape[on.points_before - 1].distance_m(on.point);
         let share = (before_m / length_m(shape).max(1e-3)).min(1.0);
-        Some(Snap { link, point, after, share, corner: None })
+        let arms = [self.arm(link.arms[0])?, self.arm(link.arms[1])?];
+        let nearer = arms[usize::from(share > 0.5)];
+        let is_beside = nearer.junction().at.distance_m(on.point) <= JUNCTION_RADIUS_M;
+        Ok(Some(if takes_junction && is_beside && !nearer.junction().is_barrier {
+            Endpoint::at_junction(nearer, wanted.vehicle)
+        } else {
+            Endpoint::on_link(arms, &on, share, wanted.vehicle)
+        }))
+    }
+
+    /// Where a vehicle stops for a place.
+    pub(crate) fn kerb(&self, place: GeoPoint, vehicle: Vehicle) -> Result<Option<Endpoint>, MissingSector> {
+        let snap =
+            |is_connected| self.snap(place, LinkFilter { vehicle, can_stop: true, is_connected }, true);
+        snap(true).transpose().or_else(|| snap(false).transpose()).transpose()
+    }
+
+    /// Up to `most` junctions, evenly spread, that stand for a cell. Without any, the road nearest to it.
+    pub(crate) fn kerbs_in(
+        &self,
+        cell: Cell,
+        vehicle: Vehicle,
+        most: usize,
+    ) -> Result<Vec<Endpoint>, MissingSector> {
+        let wanted = LinkFilter { vehicle, can_stop: true, is_connected: true };
+        let (centre, radius_m, mut arms) = (cell.centre(), cell.radius_m() + 1.0, Vec::new());
+        for (sector, links, _) in self.links_near(centre, radius_m)? {
+            let ends = links.iter().filter(|link| wanted.admits(link)).flat_map(|link| link.arms);
+            let own = ends
+                .map(|id| id.wrapping_sub(sector.first_arm))
+                .filter(|at| (*at as usize) < sector.arms.len());
+            arms.extend(own.map(|index| ArmRef { sector, index }));
+        }
+        arms.retain(|arm| {
+            !arm.junction().is_barrier && self.plane.distance_m(centre, arm.junction().at) <= radius_m
+        });
+        arms.sort_unstable_by_key(|arm| (arm.junction().at, arm.index));
+        arms.dedup_by_key(|arm| (arm.junction().at, arm.arm().junction));
+        arms.retain(|arm| Cell::at(arm.junction().at, cell.resolution()) == cell);
+        let count = arms.len().min(most);
+        if count == 0 {
+            let mut places = [centre].into_iter().chain(cell.vertices());
+            return places.find_map(|place| self.kerb(place, vehicle).transpose()).into_iter().collect();
+        }
+        Ok((0..count)
+            .map(|n| Endpoint::at_junction(arms[(2 * n + 1) * arms.len() / (2 * count)], vehicle))
+            .collect())
     }
 }

@@ -5,38 +5,73 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hailmesh_market::matching::{DRIVE_MAX, Spot, StraightLine, TravelTime};
 use hailmesh_market::tables::HashKey;
-use hailmesh_types::{Cell, Class, Duration, GeoPoint};
+use hailmesh_types::{Class, Duration, GeoPoint};
 use hashbrown::HashMap;
+use hashbrown::hash_map::Entry;
 
-use crate::snap::Snap;
-use crate::{Approaches, Roads, Vehicle};
+use crate::router::{Directory, MissingSector, Router};
+use crate::search::Tree;
+use crate::snap::Endpoint;
+use crate::{NoRoute, Roads, Vehicle};
 
 /// The memory for searches that one node keeps, bytes.
 const CACHE_BYTES: usize = 16 << 20;
 /// For so many bytes of that, one small answer of each kind is kept.
 const BYTES_PER_ANSWER: usize = 1_024;
+/// A larger search is not kept, bytes. One over a town of a million people is smaller.
+const SEARCH_BYTES_MAX: usize = 1 << 20;
 /// A time from or to a cell is the mean over so many of its junctions.
 const JUNCTIONS_PER_CELL: usize = 4;
 
+/// What a marketplace asks about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub struct Trip {
+    /// Where it begins.
+    pub from: Spot,
+    /// Where it ends.
+    pub to: Spot,
+    /// Whose rules apply.
+    pub vehicle: Vehicle,
+    /// Whether it is a ride; otherwise the drive of a vehicle that is under way.
+    pub is_ride: bool,
+}
+
+impl Trip {
+    /// As [`Roads::ride`].
+    #[must_use]
+    pub fn ride(from: GeoPoint, to: GeoPoint, class: Class) -> Self {
+        Self { is_ride: true, ..Self::drive(Spot::Point(from), Spot::Point(to), class) }
+    }
+
+    /// As [`Roads::drive`].
+    #[must_use]
+    pub fn drive(from: Spot, to: Spot, class: Class) -> Self {
+        Self { from, to, vehicle: Vehicle::of(class), is_ride: false }
+    }
+
+    /// Where its search begins: at both ends, or for a trip from a cell at the destination alone.
+    #[must_use]
+    pub fn origins(self) -> [GeoPoint; 2] {
+        [if let Spot::Point(_) = self.from { self.from } else { self.to }, self.to].map(Spot::centre)
+    }
+}
+
+/// The length of a trip in metres, 0 from a cell, and its time.
+pub type Estimate = Result<(u32, Duration), NoRoute>;
+
 /// By road where there is a route, and otherwise by the straight line.
 pub struct ByRoad {
-    roads: Arc<Roads>,
+    router: Arc<Router>,
     line: StraightLine,
-    has_speeds: bool,
     cache: Mutex<Cache>,
 }
 
 /// A marketplace asks the same again at each decision. No answer depends on what is cached.
 struct Cache {
-    rides: GenerationCache<(GeoPoint, GeoPoint, Vehicle), Option<(u32, Duration)>>,
-    drives: GenerationCache<(GeoPoint, GeoPoint, Vehicle), Option<Duration>>,
-    approaches: GenerationCache<(Cell, Spot, Vehicle), Option<Duration>>,
-    kerbs: GenerationCache<(Spot, Vehicle), Arc<[Snap]>>,
-    searches: GenerationCache<(End, Vehicle), Approaches>,
+    estimates: GenerationCache<Trip, Estimate>,
+    kerbs: GenerationCache<(Spot, Vehicle), Arc<[Endpoint]>>,
+    searches: GenerationCache<(u32, GeoPoint, Vehicle), Tree>,
 }
-
-/// Where a search ends: at a junction, or else at a point of a link.
-type End = Result<u32, (u32, GeoPoint)>;
 
 impl ByRoad {
     /// For one node. Off the roads, cars have the speed of `line`.
@@ -48,44 +83,77 @@ impl ByRoad {
     /// For many nodes, with about so many bytes of cached searches.
     #[must_use]
     pub fn with_memory(roads: Arc<Roads>, line: StraightLine, bytes: usize) -> Self {
-        let answers = bytes / BYTES_PER_ANSWER;
+        Self::sized(Arc::clone(&roads.router), line, bytes)
+    }
+
+    /// For one node, on the sectors of a map.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn on(directory: Directory, speed_kmh: u16) -> Self {
+        Self::sized(
+            Arc::new(Router::new(directory, Some(speed_kmh))),
+            StraightLine { speed_kmh },
+            CACHE_BYTES,
+        )
+    }
+
+    fn sized(router: Arc<Router>, line: StraightLine, bytes: usize) -> Self {
+        let search_bytes = (router.arms() * size_of::<u32>()).min(SEARCH_BYTES_MAX);
         let cache = Cache {
-            rides: GenerationCache::new(answers),
-            drives: GenerationCache::new(answers),
-            approaches: GenerationCache::new(answers),
-            kerbs: GenerationCache::new(answers),
-            searches: GenerationCache::new(
-                bytes / (roads.graph.turns.states() * size_of::<u32>() + BYTES_PER_ANSWER),
-            ),
+            estimates: GenerationCache::new(2 * (bytes / BYTES_PER_ANSWER)),
+            kerbs: GenerationCache::new(bytes / BYTES_PER_ANSWER),
+            searches: GenerationCache::new(bytes / (search_bytes + BYTES_PER_ANSWER)),
         };
-        Self { has_speeds: roads.has_speeds(), roads, line, cache: Mutex::new(cache) }
+        Self { router, line, cache: Mutex::new(cache) }
+    }
+
+    /// Its roads.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn router(&self) -> &Router {
+        &self.router
     }
 
     fn cache(&self) -> MutexGuard<'_, Cache> {
         self.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The mean time from the junctions of a cell.
-    fn approach(&self, from: Cell, to: Spot, vehicle: Vehicle) -> Option<Duration> {
-        let Cache { approaches, kerbs, searches, .. } = &mut *self.cache();
-        *approaches.get((from, to, vehicle), || {
-            let [starts, ends] = [Spot::Cell(from), to].map(|spot| {
-                Arc::clone(kerbs.get((spot, vehicle), || match spot {
-                    Spot::Cell(cell) => self.roads.kerbs_in(cell, vehicle, JUNCTIONS_PER_CELL).into(),
-                    Spot::Point(point) => self.roads.kerb(point, vehicle).into_iter().collect(),
-                }))
-            });
+    /// The estimate for a trip. From a cell, it is the mean time from its junctions.
+    ///
+    /// # Errors
+    /// The sector that it needs.
+    #[doc(hidden)]
+    pub fn estimate(&self, trip: Trip) -> Result<Estimate, MissingSector> {
+        let (router, Trip { from, to, vehicle, is_ride }) = (self.router(), trip);
+        let Cache { estimates, kerbs, searches } = &mut *self.cache();
+        let find = || {
+            if let Spot::Point(from) = from {
+                return Ok(router.route(from, to.centre(), vehicle, is_ride)?.map(|it| (it.dist_m, it.time)));
+            }
+            let mut kerbs_of = |spot| {
+                let find = || match spot {
+                    Spot::Cell(cell) => Ok(router.kerbs_in(cell, vehicle, JUNCTIONS_PER_CELL)?.into()),
+                    Spot::Point(point) => Ok(router.kerb(point, vehicle)?.into_iter().collect()),
+                };
+                kerbs.get((spot, vehicle), find).cloned()
+            };
+            let (starts, ends) = (kerbs_of(from)?, kerbs_of(to)?);
             let (mut sum, mut count) = (0_u32, 0);
             for end in &*ends {
-                let key = (end.corner.ok_or((end.link, end.point)), vehicle);
-                let Approaches(tree) =
-                    searches.get(key, || self.roads.approaches_to(*end, vehicle, DRIVE_MAX));
-                for ms in starts.iter().filter_map(|start| tree.ms_from(&self.roads.graph, start)) {
-                    (sum, count) = (sum.saturating_add(ms), count + 1);
+                let key = (end.arm, end.point, vehicle);
+                let tree = searches.get(key, || Ok(Tree::new(router, end.clone(), vehicle, DRIVE_MAX)))?;
+                for start in &*starts {
+                    if let Some(ms) = tree.ms_from(router, start)? {
+                        (sum, count) = (sum.saturating_add(ms), count + 1);
+                    }
+                }
+                if tree.bytes() > SEARCH_BYTES_MAX {
+                    searches.young.remove(&key);
                 }
             }
-            sum.checked_div(count).map(|ms| self.roads.time(ms))
-        })
+            Ok(sum.checked_div(count).map(|ms| (0, router.time(ms))).ok_or(NoRoute::NoConnection))
+        };
+        estimates.get(trip, find).copied()
     }
 }
 
@@ -95,32 +163,23 @@ impl TravelTime for ByRoad {
     }
 
     fn drive_by(&self, class: Class, from: Spot, to: Spot) -> Duration {
-        let vehicle = Vehicle::of(class);
-        let by_road = match from {
-            Spot::Cell(from) => self.approach(from, to, vehicle),
-            Spot::Point(from) => *self.cache().drives.get((from, to.centre(), vehicle), || {
-                self.roads.drive(from, to.centre(), vehicle).ok().map(|route| route.time)
-            }),
-        };
-        by_road.unwrap_or_else(|| self.line.drive(from, to)).min(DRIVE_MAX)
+        let by_road = self.estimate(Trip::drive(from, to, class)).ok().and_then(Result::ok);
+        by_road.map_or_else(|| self.line.drive(from, to), |(_, time)| time).min(DRIVE_MAX)
     }
 
     fn ride(&self, from: GeoPoint, to: GeoPoint, class: Class) -> Option<(u32, Duration)> {
-        let vehicle = Vehicle::of(class);
-        *self.cache().rides.get((from, to, vehicle), || {
-            self.roads.ride(from, to, vehicle).ok().map(|route| (route.dist_m, route.time))
-        })
+        self.estimate(Trip::ride(from, to, class)).ok()?.ok()
     }
 
     fn learns(&self) -> bool {
-        !self.has_speeds
+        !self.router.directory.has_speeds()
     }
 }
 
 impl std::fmt::Debug for ByRoad {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         // The cache holds places.
-        f.debug_struct("ByRoad").field("has_speeds", &self.has_speeds).finish_non_exhaustive()
+        f.debug_struct("ByRoad").finish_non_exhaustive()
     }
 }
 
@@ -136,10 +195,20 @@ impl<K: Hash + Eq, V> GenerationCache<K, V> {
         Self { generation: (most / 2).max(1), young: HashMap::default(), old: HashMap::default() }
     }
 
-    fn get(&mut self, key: K, find: impl FnOnce() -> V) -> &mut V {
+    fn get(
+        &mut self,
+        key: K,
+        find: impl FnOnce() -> Result<V, MissingSector>,
+    ) -> Result<&mut V, MissingSector> {
         if self.young.len() >= self.generation && !self.young.contains_key(&key) {
             self.old = std::mem::take(&mut self.young);
         }
-        self.young.entry(key).or_insert_with_key(|key| self.old.remove(key).unwrap_or_else(find))
+        Ok(match self.young.entry(key) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(free) => {
+                let value = self.old.remove(free.key()).map_or_else(find, Ok)?;
+                free.insert(value)
+            }
+        })
     }
 }

@@ -1,4 +1,4 @@
-//! The graph that searches walk: its states are edges, and its arcs the turns between them.
+//! The graph of turns: its states are edges, and its arcs the turns between them.
 //!
 //! A restriction over several edges depends on where a vehicle came from. So each beginning of such a
 //! restriction is a further state, numbered after the edges.
@@ -15,18 +15,18 @@ use crate::{Vehicle, Vehicles};
 
 /// What a sharp turn at a junction and a U-turn take, milliseconds. A right angle takes half of a sharp turn.
 const SHARP_TURN_MS: f64 = 7_500.0;
-const U_TURN_MS: u16 = 27_000;
+pub(crate) const U_TURN_MS: u16 = 27_000;
 /// The direction of a road at a junction is taken over this length, metres.
 const BEARING_LENGTH_M: f64 = 10.0;
 /// A part of the network with fewer states, which cannot be both entered and left, is a fragment.
 const FRAGMENT_STATES: usize = 500;
 
-/// A turn to or from another state.
+/// A turn to another state.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Turn {
     pub(crate) state: u32,
     pub(crate) ms: u16,
-    vehicles: Vehicles,
+    pub(crate) vehicles: Vehicles,
 }
 
 /// Lists, one for each number, in one allocation.
@@ -65,7 +65,6 @@ pub(crate) struct Turns {
     /// By junction.
     exits: Lists<Edge>,
     onward: Lists<Turn>,
-    back: Lists<Turn>,
 }
 
 /// The restrictions of a network, by state.
@@ -145,7 +144,6 @@ impl Turns {
             further: rules.further,
             exits,
             onward: Lists::new(states, all.iter().copied()),
-            back: Lists::new(states, all.iter().map(|&(state, turn)| (turn.state, Turn { state, ..turn }))),
         }
     }
 
@@ -155,12 +153,6 @@ impl Turns {
 
     pub(crate) fn edge(&self, state: u32) -> Edge {
         state.checked_sub(self.edges).map_or(Edge(state), |further| self.further[further as usize])
-    }
-
-    /// All states that drive on an edge.
-    pub(crate) fn states_on(&self, edge: Edge) -> impl Iterator<Item = u32> {
-        let further = (self.edges..).zip(&self.further).filter(move |(_, other)| **other == edge);
-        further.map(|(state, _)| state).chain([edge.0])
     }
 
     /// The edges that begin at a junction.
@@ -173,9 +165,9 @@ impl Turns {
         self.onward.get(state).iter().filter(move |turn| turn.vehicles & vehicle.bit() != 0)
     }
 
-    /// The turns into a state.
-    pub(crate) fn back(&self, state: u32, vehicle: Vehicle) -> impl Iterator<Item = &Turn> {
-        self.back.get(state).iter().filter(move |turn| turn.vehicles & vehicle.bit() != 0)
+    /// The same for all vehicles.
+    pub(crate) fn all_onward(&self, state: u32) -> &[Turn] {
+        self.onward.get(state)
     }
 
     /// For each link, the vehicles for which it belongs to the largest part of the network or to an island,

@@ -11,6 +11,7 @@ mod certificate;
 mod health;
 mod limiter;
 mod link;
+mod map;
 mod redirect;
 mod routes;
 mod server;
@@ -33,6 +34,8 @@ pub use bundle::Bundle;
 #[doc(hidden)]
 pub use certificate::{CertificateState, Validity};
 pub use link::Link;
+#[doc(hidden)]
+pub use map::MapCertifier;
 #[expect(deprecated, reason = "a released name")]
 pub use server::GREETING;
 pub use server::{CONNECTIONS_MAX, HANDSHAKE_TIMEOUT};
@@ -73,6 +76,7 @@ pub struct Site {
     bundle: Bundle,
     profile: Option<watch::Receiver<Sealed<Profile>>>,
     office: Router,
+    certifier: Option<MapCertifier>,
     /// Port 80.
     redirect: Option<TcpListener>,
     is_ready: watch::Receiver<bool>,
@@ -87,7 +91,17 @@ impl Site {
         let tls = tls::Tls::new(&link, certificate).map_err(SiteError::Config)?;
         let (listener, link) = link.bind().await?;
         let (office, (_, is_ready)) = (Router::new(), watch::channel(true));
-        Ok(Self { link, listener, tls, bundle, profile: None, office, redirect: None, is_ready })
+        Ok(Self {
+            link,
+            listener,
+            tls,
+            bundle,
+            profile: None,
+            office,
+            certifier: None,
+            redirect: None,
+            is_ready,
+        })
     }
 
     /// Also binds port 80 and redirects it, if the link is `https` on port 443. A failure is logged.
@@ -118,6 +132,13 @@ impl Site {
         Self { profile: Some(profile), office, ..self }
     }
 
+    /// Sets who signs the pieces of a co-op's map. Without one, browsers ask the co-op's own site.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_certifier(self, certifier: Option<MapCertifier>) -> Self {
+        Self { certifier, ..self }
+    }
+
     /// The link, with the real port.
     #[must_use]
     pub const fn link(&self) -> &Link {
@@ -139,8 +160,15 @@ impl Site {
     /// Answers browsers until it is dropped. They get the network and the prices of `settings`, and the first
     /// of `maps` that exists.
     pub async fn serve(self, node: NodeHandle, settings: Settings, maps: Vec<PathBuf>) {
-        let town =
-            town::Town::new(&self.link, &settings, self.bundle.hash(), maps, node.clone(), self.profile);
+        let town = town::Town::new(
+            &self.link,
+            &settings,
+            self.bundle.hash(),
+            maps,
+            node.clone(),
+            self.profile,
+            self.certifier,
+        );
         let office = self.office.merge(health::routes(self.is_ready));
         let router = routes::router(&self.link, self.bundle, town, node, office);
         let router = if self.link.is_tls { redirect::require_tls(router) } else { router };

@@ -6,7 +6,6 @@ use std::time::{Duration, SystemTime};
 use hailmesh_coop::{Profile, Sealed};
 use hailmesh_node::NodeHandle;
 use hailmesh_node::config::Settings;
-use hailmesh_region::{PACK_LIMIT, Region};
 use hailmesh_types::PublicKey;
 use serde_json::{Value, json};
 use tokio::sync::{Mutex, watch};
@@ -14,6 +13,7 @@ use tokio::time::Instant;
 
 use crate::Link;
 use crate::bundle::File;
+use crate::map::{MapCertifier, ServedMap};
 
 /// Most further relays that a browser is told of.
 const RELAYS_MAX: usize = 3;
@@ -27,6 +27,7 @@ pub(crate) struct Town {
     maps: Vec<PathBuf>,
     node: NodeHandle,
     profile: Option<watch::Receiver<Sealed<Profile>>>,
+    certifier: Option<MapCertifier>,
     latest: Mutex<Cache>,
 }
 
@@ -35,7 +36,7 @@ struct Cache {
     made: Option<(Instant, Value)>,
     /// The file of the map, and when it was written.
     source: Option<(PathBuf, SystemTime)>,
-    map: Option<File>,
+    map: Option<ServedMap>,
 }
 
 impl Town {
@@ -46,6 +47,7 @@ impl Town {
         maps: Vec<PathBuf>,
         node: NodeHandle,
         profile: Option<watch::Receiver<Sealed<Profile>>>,
+        certifier: Option<MapCertifier>,
     ) -> Self {
         let Settings { network, driver, policy, .. } = settings;
         // Nothing of this machine or its user: only what all nodes of a town have in common.
@@ -55,7 +57,15 @@ impl Town {
             "policy": policy,
         });
         let fixed = json!({ "bundle": bundle, "settings": without_nulls(common) });
-        Self { fixed, socket: link.socket().to_string(), maps, node, profile, latest: Mutex::default() }
+        Self {
+            fixed,
+            socket: link.socket().to_string(),
+            maps,
+            node,
+            profile,
+            certifier,
+            latest: Mutex::default(),
+        }
     }
 
     /// The root key of the co-op, if the town has one.
@@ -79,7 +89,12 @@ impl Town {
         // TLS proves this relay, so its key may change.
         town["relays"] =
             std::iter::once(self.socket.clone()).chain(others.iter().map(ToString::to_string)).collect();
-        town["map"] = latest.map.as_ref().map(|map| format!("/map/{}", map.hash)).into();
+        town["map"] = latest.map.as_ref().map(|map| format!("/map/{}", map.hashes.pack)).into();
+        if let Some(map) = &mut latest.map {
+            self.certify(map).await;
+            town["map_manifest"] = map.hashes.manifest.to_string().into();
+            town["map_certificate"] = json!(map.certificate);
+        }
         if let Some(profile) = &self.profile {
             town["profile"] = json!(*profile.borrow());
         }
@@ -88,10 +103,19 @@ impl Town {
     }
 
     pub(crate) async fn map(&self, hash: &str) -> Option<File> {
-        self.latest.lock().await.map.clone().filter(|map| map.hash == hash)
+        self.latest.lock().await.map.as_ref()?.files.get(hash).cloned()
     }
 
-    /// Packs the map whenever its file is new.
+    /// Has a new map signed, and the same one again by a new issuer.
+    async fn certify(&self, map: &mut ServedMap) -> Option<()> {
+        let (certify, profile) = (&self.certifier.as_ref()?.0, self.profile.as_ref()?.borrow().open()?.ok()?);
+        if map.certificate.as_ref().is_none_or(|known| !profile.issuers.contains(&known.signer)) {
+            map.certificate = certify(map.hashes).await;
+        }
+        Some(())
+    }
+
+    /// Reads the map whenever its file is new.
     async fn follow_map(&self, latest: &mut Cache) {
         let source =
             self.maps.iter().find_map(|path| Some((path.clone(), path.metadata().ok()?.modified().ok()?)));
@@ -99,20 +123,14 @@ impl Town {
             return;
         }
         latest.map = match source.clone() {
-            Some((path, _)) => {
-                pack(path).await.inspect_err(|error| tracing::warn!(error, "browsers get no map")).ok()
-            }
+            Some((path, _)) => ServedMap::read(&path)
+                .await
+                .inspect_err(|error| tracing::warn!(%error, "browsers get no map"))
+                .ok(),
             None => None,
         };
         latest.source = source;
     }
-}
-
-async fn pack(path: PathBuf) -> Result<File, String> {
-    let region = Region::open(&path).await.map_err(|error| error.to_string())?;
-    let bytes = region.pack().await.map_err(|error| error.to_string())?.to_bytes();
-    PACK_LIMIT.check(bytes.len() as u64).map_err(|error| format!("{}: {error}", path.display()))?;
-    Ok(File::new(bytes))
 }
 
 fn without_nulls(value: Value) -> Value {

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use hailmesh_account::{HttpAnswer, Joined, OfficeTransport, Storage};
+use hailmesh_account::{Coop, HttpAnswer, Joined, OfficeTransport, Storage};
+use hailmesh_coop::{MapCertificate, Profile, Sealed};
 use js_sys::{Array, Uint8Array};
 use send_wrapper::SendWrapper;
 use wasm_bindgen::prelude::{JsCast as _, JsValue, wasm_bindgen};
@@ -28,7 +29,7 @@ pub(crate) fn join(office: &Office, storage: Arc<dyn Storage>) -> Result<Option<
     let linked = office.root().map(|root| root.parse()).transpose().map_err(|_| "the link is damaged")?;
     let known = Joined::read(Arc::clone(&storage)).ok().flatten();
     let known = known.filter(|known| linked.is_none_or(|root| root == known.sealed().signer));
-    let offered = office.profile().map(|text| serde_json::from_str::<hailmesh_coop::Sealed<_>>(&text));
+    let offered = office.profile().map(|text| serde_json::from_str::<Sealed<_>>(&text));
     let joined = match offered {
         Some(Ok(offered)) => {
             let root = linked.or(known.as_ref().map(|known| known.sealed().signer)).unwrap_or(offered.signer);
@@ -40,6 +41,17 @@ pub(crate) fn join(office: &Office, storage: Arc<dyn Storage>) -> Result<Option<
     };
     // The first sync tells the user of a refused profile.
     Ok(if known.is_some() { joined.ok().flatten().or(known) } else { joined? })
+}
+
+/// See [`WebNode::signed_map`](crate::WebNode::signed_map). A site may have a new profile before the node does.
+pub(crate) fn signed_map(coop: &Coop, profile: &str, certificate: &str) -> Vec<String> {
+    let (known, root) = (coop.profile(), coop.watch().borrow().signer);
+    let offered = serde_json::from_str::<Sealed<Profile>>(profile).ok();
+    let profile = offered.and_then(|offered| offered.accept(&root, Some(&known)).ok()).unwrap_or(known);
+    let certificate = serde_json::from_str::<Sealed<MapCertificate>>(certificate).ok();
+    let hashes = [profile.map.map(|map| map.pack), certificate.and_then(|it| it.manifest_for(&profile))];
+    let [pack, manifest] = hashes.map(|hash| hash.map(|hash| hash.to_string()).unwrap_or_default());
+    vec![profile.url, pack, manifest]
 }
 
 #[derive(Debug)]

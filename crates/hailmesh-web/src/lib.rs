@@ -1,47 +1,42 @@
-//! The node and its API as WebAssembly. `web/worker.js` runs it, and `deploy/bundle` builds it; for other
-//! targets this crate is empty.
+//! The node and its API as WebAssembly. Three workers run it: for the node, for the map and for proofs of work.
+//! `deploy/bundle` builds it; for other targets this crate is empty.
 #![forbid(unsafe_code)]
 #![cfg(target_family = "wasm")]
 
+mod api;
 mod coop;
 mod host;
 mod log;
+mod map;
+mod remote;
 
 use std::sync::{Arc, OnceLock};
 
-use axum::body::Body;
-use axum::http::{HeaderValue, Request, header};
-use futures::StreamExt as _;
-use hailmesh_account::{Account, AccountSetup, Coop, Joined, Storage};
+use axum::http::{HeaderValue, header};
+use hailmesh_account::{Account, AccountSetup, Coop, Joined, RemoteTravel, Storage};
 use hailmesh_api::{Embedded, Token};
 use hailmesh_node::config::Settings;
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::market::Role;
 use hailmesh_node::{Node, NodeConfig};
-use hailmesh_region::{Pack, Region};
+use hailmesh_region::Region;
 use hailmesh_store::Store;
-use js_sys::Uint8Array;
 use send_wrapper::SendWrapper;
 use tokio_util::sync::CancellationToken;
-use tower::ServiceExt as _;
 use wasm_bindgen::prelude::{JsError, wasm_bindgen};
 
 use coop::{Fetch, Office};
 use host::{Answer, Documents, Home, Journal};
+pub use map::WebMap;
+pub use remote::solve;
 
 /// The `Host` of requests that never leave the worker.
 const HOST: &str = "node";
 
-/// Runs when the module is loaded, before anything reads the time.
-#[wasm_bindgen(start)]
-fn use_site_time() {
-    hailmesh_rt::clock::set_source(host::site_time);
-}
-
 /// A running node.
 #[wasm_bindgen]
-#[derive(Debug)]
 pub struct WebNode {
+    travel: Arc<RemoteTravel>,
     account: Account,
     api: Embedded,
     authorisation: HeaderValue,
@@ -69,6 +64,8 @@ impl WebNode {
         office: Office,
     ) -> Result<Self, JsError> {
         log::to_console();
+        hailmesh_rt::clock::set_source(host::site_time);
+        hailmesh_node::set_work_solver(remote::order_work);
         let mut settings: Settings = serde_json::from_str(settings)?;
         let documents: Arc<dyn Storage> = Arc::new(Documents::of(home.clone()));
         let identity = IdentityKey::from_seed(secret.try_into()?);
@@ -77,15 +74,8 @@ impl WebNode {
         let coop = joined
             .map(|joined| Coop::new(joined, identity.signing_key().clone(), Arc::clone(&documents), fetch));
         let role = Some(if is_driver { Role::Driver } else { Role::Rider });
-        let map = Arc::new(OnceLock::<Region>::new());
-        let setup = AccountSetup::read(
-            role,
-            documents,
-            coop,
-            Arc::<OnceLock<Region>>::clone(&map),
-            &mut settings,
-            |_| false,
-        );
+        let no_map = Arc::new(OnceLock::<Region>::new());
+        let setup = AccountSetup::read(role, documents, coop, no_map, &mut settings, |_| false);
         let setup = setup.map_err(|error| JsError::new(&error))?;
         let token = Token::random()?;
         let authorisation = format!("Bearer {}", token.expose()).try_into()?;
@@ -94,15 +84,27 @@ impl WebNode {
         let config = NodeConfig { identity, ..NodeConfig::ephemeral(role, settings)? };
         let (node, _task) = Node::start_in_browser(config, store).await?;
         let account = Account::start(node, setup, CancellationToken::new());
-        let api = Embedded::new(account.clone(), map, token, HOST, rider);
-        Ok(Self { account, api, authorisation })
+        let api = Embedded::new(account.clone(), token, HOST, rider);
+        Ok(Self { travel: account.map().use_remote(remote::estimate), account, api, authorisation })
     }
 
-    /// The SHA-256 that the co-op's profile names for the map: empty if it names none, and none without a co-op.
-    #[wasm_bindgen(js_name = mapHash)]
+    /// What a co-op has signed, given the profile and the map's certificate of a site as JSON: the address of its
+    /// office, and the hashes of the pack and the manifest, which may be empty. None without a co-op.
+    #[wasm_bindgen(js_name = signedMap)]
     #[must_use]
-    pub fn map_hash(&self) -> Option<String> {
-        Some(self.account.coop()?.profile().map.map(|map| map.pack.to_string()).unwrap_or_default())
+    pub fn signed_map(&self, profile: Option<String>, certificate: Option<String>) -> Option<Vec<String>> {
+        Some(coop::signed_map(
+            self.account.coop()?,
+            &profile.unwrap_or_default(),
+            &certificate.unwrap_or_default(),
+        ))
+    }
+
+    /// The mean speed of its town.
+    #[wasm_bindgen(js_name = speedKmh)]
+    #[must_use]
+    pub fn speed_kmh(&self) -> u16 {
+        self.account.node().straight_line().speed_kmh
     }
 
     /// Answers a request to the API, whose headers come as names and values in turn.
@@ -117,34 +119,16 @@ impl WebNode {
         body: Vec<u8>,
         answer: Answer,
     ) -> Result<(), JsError> {
-        let request = Request::builder().method(method).uri(path);
-        let request =
-            headers.chunks_exact(2).fold(request, |request, pair| request.header(&pair[0], &pair[1]));
-        let mut request = request.body(Body::from(body))?;
+        let mut request = api::request(method, path, &headers, body)?;
         request.headers_mut().insert(header::HOST, HeaderValue::from_static(HOST));
         request.headers_mut().insert(header::AUTHORIZATION, self.authorisation.clone());
-        let (head, body) = self.api.router().oneshot(request).await?.into_parts();
-        let pairs =
-            head.headers.iter().flat_map(|(name, value)| [name.as_str(), value.to_str().unwrap_or_default()]);
-        answer.head(head.status.as_u16(), pairs.map(str::to_owned).collect());
-        let cancelled = wasm_bindgen_futures::JsFuture::from(answer.cancelled());
-        let mut pieces = body.into_data_stream().take_until(cancelled);
-        while let Some(piece) = pieces.next().await {
-            answer.piece(Uint8Array::from(&piece?[..]));
-        }
-        Ok(())
+        api::respond(self.api.router(), request, answer).await
     }
 
-    /// Gives the node the pack of its town.
-    ///
-    /// # Errors
-    /// When the bytes are no pack.
-    #[wasm_bindgen(js_name = addMap)]
-    pub async fn add_map(&self, bytes: Vec<u8>) -> Result<(), JsError> {
-        let pack = Pack::from_bytes(&bytes).ok_or_else(|| JsError::new("the map cannot be read"))?;
-        drop(bytes);
-        self.api.add_map(Region::from(pack)).await;
-        Ok(())
+    /// Tells the node that the map's worker has another map.
+    #[wasm_bindgen(js_name = renewMap)]
+    pub async fn renew_map(&self, learns: bool) {
+        self.travel.renew(learns).await;
     }
 
     /// Dials the WebSocket of a further relay.

@@ -2,6 +2,8 @@
 
 /** A table that the relay makes; it holds no code. */
 const CURRENCY_TABLE_PATH = "/app/currency-digits.json";
+/** A browser has six connections to a site, and the map of a first ride must not wait for one. */
+const PARALLEL_DOWNLOADS = 2;
 
 /** @param {"/newest" | "/current"} which */
 const hashOf = async which => (await caches.match(which, { cacheName: "bundles" }))?.text();
@@ -11,7 +13,7 @@ const hashOf = async which => (await caches.match(which, { cacheName: "bundles" 
  * @param {string} name
  * @param {string} hash in hexadecimal
  */
-function checked(name, hash) {
+export function checked(name, hash) {
   const bytes = (hash.match(/../g) ?? []).map(byte => parseInt(byte, 16));
   return new Request(`/${name}`, { integrity: `sha256-${btoa(String.fromCharCode(...bytes))}` });
 }
@@ -34,7 +36,12 @@ export async function keepBundle(hash) {
     .trim()
     .split("\n")
     .map(line => checked(line.slice(66), line.slice(0, 64)));
-  await (await caches.open(`bundle-${hash}`)).addAll([...files, CURRENCY_TABLE_PATH]);
+  const kept = await caches.open(`bundle-${hash}`);
+  const queue = [...files, CURRENCY_TABLE_PATH].values();
+  const download = async () => {
+    for (const file of queue) await kept.add(file);
+  };
+  await Promise.all(Array.from({ length: PARALLEL_DOWNLOADS }, download));
   await (await caches.open("bundles")).put("/newest", new Response(hash));
   if (newest !== current) await caches.delete(`bundle-${newest}`);
 }

@@ -1,6 +1,6 @@
 // The time of the node. It is that of the site, and runs on the monotonic clock in between, so that it does not
 // matter what the phone's clock shows or when it is set. That clock only hints at sleep, which stops the other.
-import { keepOffset, siteTime } from "./town.js";
+import { keepOffset, townOf } from "./town.js";
 
 /** Differences up to this are drift. */
 const DRIFT_TOLERANCE_MS = 2_000;
@@ -92,9 +92,9 @@ export class SiteClock {
 
   /** Anybody can run a relay, so the others are asked only while the time is a guess. */
   async #ask() {
-    await this.setBy(() => siteTime("")).catch(() => {});
+    await this.setBy(() => townOf("")).catch(() => {});
     if (this.#isKnown) return;
-    await this.setBy(() => Promise.any(this.#relays.map(siteTime))).catch(() => {});
+    await this.setBy(() => Promise.any(this.#relays.map(townOf))).catch(() => {});
   }
 
   #noteJump() {

@@ -1,4 +1,4 @@
-// Starts the node of this page in a worker, and offers it to the app (`app/backend.js`).
+// Starts the node of this page in its workers, and offers it to the app (`app/backend.js`).
 // @ts-expect-error: only the bundle has the app at this path.
 import { keysOf } from "/app/link.js";
 import { keepBundle, ownBundle } from "./bundle.js";
@@ -6,22 +6,25 @@ import { keepBundle, ownBundle } from "./bundle.js";
 /**
  * @typedef {import("../../hailmesh-app/web/backend.js").Backend} Backend
  * @typedef {import("../../hailmesh-app/web/backend.js").Trouble} Trouble
+ * @typedef {Record<"node" | "map" | "pow", Worker>} Workers
  */
 
 /** A page that was hidden for so long may have slept, and its connections may be dead. */
 const MIN_SLEEP_MS = 3_000;
 /** After these the node must not go on. */
 const FATAL_TROUBLES = ["elsewhere", "cleared", "failed"];
+/** What the map's worker answers. */
+const MAP_REQUEST_PATTERN = /^GET \/v1\/(map|places|route)\b/;
 
 const isDriver = location.pathname === "/drive";
 const { root } = keysOf(location.hash);
 /** What the node's clock adds to the monotonic one of this page. */
 let clockOrigin = Date.now() - performance.now();
-/** @type {Worker | undefined} */
-let worker;
-/** @type {(worker: Worker) => void} */
+/** @type {Workers | undefined} */
+let workers;
+/** @type {(workers: Workers) => void} */
 let onStarted;
-/** @type {Promise<Worker>} */
+/** @type {Promise<Workers>} */
 const started = new Promise(resolve => (onStarted = resolve));
 /**
  * What takes the next message about each request.
@@ -49,18 +52,20 @@ Object.assign(globalThis, { hailmeshBackend: backend });
  */
 function report(trouble, detail = "") {
   if (FATAL_TROUBLES.includes(backend.trouble) || backend.trouble === trouble) return;
-  if (FATAL_TROUBLES.includes(trouble)) worker?.terminate();
+  if (FATAL_TROUBLES.includes(trouble)) for (const worker of Object.values(workers ?? {})) worker.terminate();
   Object.assign(backend, { trouble, detail });
   backend.onchange();
 }
 
 /** @type {Backend["fetch"]} */
 async function request(path, { method = "GET", headers, body, signal } = {}) {
-  const [node, bytes] = await Promise.all([started, new Response(body).arrayBuffer()]);
+  const [{ node, map }, bytes] = await Promise.all([started, new Response(body).arrayBuffer()]);
   signal?.throwIfAborted();
-  const id = ++lastCall;
+  const [id, operation] = [++lastCall, `${method} ${path}`];
+  const worker = MAP_REQUEST_PATTERN.test(operation) ? map : node;
+  if (operation === "PUT /v1/position") map.postMessage({ phone: { position: JSON.parse(String(body)) } });
   /** Returns whether the request was still open. */
-  const cancel = () => (node.postMessage({ cancel: id }), calls.delete(id));
+  const cancel = () => (worker.postMessage({ cancel: id }), calls.delete(id));
   return new Promise((resolve, reject) => {
     const stream = new ReadableStream({
       cancel: () => void cancel(),
@@ -79,7 +84,7 @@ async function request(path, { method = "GET", headers, body, signal } = {}) {
         });
       },
     });
-    node.postMessage({ id, method, path, headers: [...new Headers(headers)].flat(), body: new Uint8Array(bytes) });
+    worker.postMessage({ id, method, path, headers: [...new Headers(headers)].flat(), body: new Uint8Array(bytes) });
   });
 }
 
@@ -89,11 +94,54 @@ function watchSleep() {
     if (document.hidden) hiddenAt = Date.now();
     else if (Math.abs(Date.now() - hiddenAt) >= MIN_SLEEP_MS) {
       backend.clock = "checking";
-      worker?.postMessage({ wake: true });
+      workers?.node.postMessage({ wake: true });
     }
   });
   // Without a network a socket may stay open, and the node would count a peer that hears nothing.
-  for (const sign of ["online", "offline"]) addEventListener(sign, () => worker?.postMessage({ reconnect: true }));
+  for (const sign of ["online", "offline"])
+    addEventListener(sign, () => workers?.node.postMessage({ reconnect: true }));
+}
+
+/** @param {Worker} map is told whether data costs money. Only Chromium says so. */
+function watchMetering(map) {
+  const { connection } = /** @type {{ connection?: EventTarget & { saveData: boolean, type?: string } }} */ (navigator);
+  const isMetered = () => Boolean(connection?.saveData) || ["cellular", "bluetooth"].includes(connection?.type ?? "");
+  const tell = () => map.postMessage({ phone: { isMetered: isMetered() } });
+  connection?.addEventListener("change", tell);
+  tell();
+}
+
+/** @param {MessageEvent} event */
+function onMessage({ data }) {
+  if ("trouble" in data) report(data.trouble, data.detail);
+  else if ("time" in data) {
+    clockOrigin = data.time - performance.now();
+    backend.clock = data.isTimeKnown ? "known" : "guessed";
+  } else if (data.bundle) {
+    backend.bundle ||= data.bundle;
+    // The worker names it again in a minute.
+    keepBundle(data.bundle).catch(() => {});
+  } else calls.get(data.id)?.(data);
+}
+
+/** @returns {Workers} */
+function startWorkers() {
+  const compiling = WebAssembly.compileStreaming(fetch("/node/node_bg.wasm"));
+  const [node, map, pow] = ["worker", "map-worker", "pow-worker"].map(name => {
+    const worker = new Worker(`/node/${name}.js`, { type: "module" });
+    worker.onerror = event => report(event.message ? "failed" : "download", event.message);
+    worker.onmessage = onMessage;
+    compiling.then(module => worker.postMessage({ module })).catch(error => report("download", error.message));
+    return worker;
+  });
+  for (const [field, worker] of Object.entries({ mapPort: map, powPort: pow })) {
+    const { port1, port2 } = new MessageChannel();
+    node.postMessage({ [field]: port1 }, [port1]);
+    worker.postMessage({ port: port2 }, [port2]);
+  }
+  node.postMessage({ isDriver, root });
+  watchMetering(map);
+  return { node, map, pow };
 }
 
 async function start() {
@@ -104,21 +152,7 @@ async function start() {
   backend.bundle = (await ownBundle()) || "";
   // The newest tab wins: on a phone the older one is asleep and could not hand over. `home.js` makes that safe.
   await navigator.locks.request(isDriver ? "hailmesh-driver" : "hailmesh-rider", { steal: true }, () => {
-    worker = new Worker("/node/worker.js", { type: "module" });
-    worker.onerror = event => report(event.message ? "failed" : "download", event.message);
-    worker.onmessage = ({ data }) => {
-      if ("trouble" in data) report(data.trouble, data.detail);
-      else if ("time" in data) {
-        clockOrigin = data.time - performance.now();
-        backend.clock = data.isTimeKnown ? "known" : "guessed";
-      } else if (data.bundle) {
-        backend.bundle ||= data.bundle;
-        // The worker names it again in a minute.
-        keepBundle(data.bundle).catch(() => {});
-      } else calls.get(data.id)?.(data);
-    };
-    worker.postMessage({ isDriver, root });
-    onStarted(worker);
+    onStarted((workers = startWorkers()));
     watchSleep();
     return new Promise(() => {});
   });

@@ -15,6 +15,9 @@ const scope = /** @type {Scope} */ (/** @type {unknown} */ (self));
  */
 const hashOf = async which => (await caches.match(which, { cacheName: "bundles" }))?.text();
 
+/** @type {string | undefined} */
+let currentHash;
+
 async function changeToNewest() {
   const [newest, current] = await Promise.all([hashOf("/newest"), hashOf("/current")]);
   if (!newest || newest === current) return;
@@ -29,7 +32,8 @@ async function kept(request) {
   const isPage = request.mode === "navigate" && ["/", "/drive"].includes(pathname);
   // A full storage keeps the bundle that it has.
   if (isPage) await changeToNewest().catch(() => {});
-  const cacheName = `bundle-${await hashOf("/current")}`;
+  if (isPage || !currentHash) currentHash = await hashOf("/current");
+  const cacheName = `bundle-${currentHash}`;
   const response = await caches.match(isPage ? "/index.html" : pathname, { cacheName, ignoreVary: true });
   // That header parts the staff page from the app, so no page of the app may have it.
   return response?.headers.has("cross-origin-opener-policy") ? undefined : response;

@@ -1,23 +1,30 @@
-// What the relay says of its town, and the map. Both are kept, so that a later visit waits for neither.
+// What the relay says of its town, and which map is in use. Both are kept, so that a later visit waits for neither.
 
 /**
  * @typedef {object} Town
  * @property {string} bundle the hash of the newest bundle
  * @property {string[]} relays their WebSockets, that of this site first
- * @property {string | null} map its path, which changes with its content
+ * @property {string | null} map the path of its pack, which ends with its SHA-256
+ * @property {string} [map_manifest] the SHA-256 of the list of its pieces
+ * @property {object | null} [map_certificate] by which a co-op vouches for that list
  * @property {{ network: object, driver: object }} settings
  * @property {{ signer: string }} [profile] that of its co-op, which the node checks
  * @property {number} [now_ms] the time of the answer; a kept town has none
+ *
+ * @typedef {{ pack?: string, manifest?: string, speedKmh: number }} MapChoice by hashes; without any, no map
  */
 
 const TOWN_PATH = "/town.json";
 /** The name under which the error of the phone's clock is kept. */
 const CLOCK_OFFSET_KEY = "/clock-offset";
+const MAP_CHOICE_KEY = "/map-choice";
 /** How long a site may take to tell the time. */
 const TIME_REQUEST_TIMEOUT_MS = 5_000;
 
+/** @type {Promise<Cache | null> | undefined} */
+let opened;
 /** A browser may forbid the cache, or have no room: then everything is downloaded each time. */
-const cache = () => caches.open("town").catch(() => null);
+export const cache = () => (opened ??= caches.open("town").catch(() => null));
 
 /**
  * @param {string} path
@@ -47,9 +54,9 @@ export async function freshTown() {
 
 /**
  * @param {string} origin of a relay; empty for this site
- * @returns {Promise<Pick<Town, "now_ms">>}
+ * @returns {Promise<Town>}
  */
-export async function siteTime(origin) {
+export async function townOf(origin) {
   const request = new AbortController();
   setTimeout(() => request.abort(), TIME_REQUEST_TIMEOUT_MS);
   return (
@@ -63,24 +70,8 @@ export const keptOffset = async () => Number(await read(CLOCK_OFFSET_KEY).catch(
 /** @param {number} ms */
 export const keepOffset = ms => keep(CLOCK_OFFSET_KEY, ms);
 
-/** The map that was downloaded last, if any. */
-export async function keptMap() {
-  const kept = await cache();
-  const request = (await kept?.keys())?.find(one => one.url.includes("/map/"));
-  return (request && (await kept?.match(request))?.arrayBuffer()) ?? null;
-}
+/** @returns {Promise<MapChoice | undefined>} */
+export const keptMap = () => read(MAP_CHOICE_KEY);
 
-/**
- * Downloads this map in place of an older one, unless it is kept already.
- * @param {string} path ends with its SHA-256
- */
-export async function freshMap(path) {
-  const kept = await cache();
-  if (await kept?.match(path)) return null;
-  const bytes = await (await download(path)).arrayBuffer();
-  const hash = [...new Uint8Array(await crypto.subtle.digest("SHA-256", bytes))];
-  if (path !== `/map/${hash.map(byte => byte.toString(16).padStart(2, "0")).join("")}`) throw new Error("another map");
-  for (const old of (await kept?.keys()) ?? []) if (old.url.includes("/map/")) await kept?.delete(old);
-  await kept?.put(path, new Response(bytes)).catch(() => {});
-  return bytes;
-}
+/** @param {MapChoice} choice */
+export const keepMap = choice => keep(MAP_CHOICE_KEY, choice);

@@ -152,9 +152,9 @@ impl Account {
 
     /// Gives the node each new map.
     async fn watch_map(self) {
-        self.map().region().await;
+        self.map().open().await;
         while self.is_open_after(MAP_POLL_INTERVAL).await {
-            self.map().region().await;
+            self.map().open().await;
         }
     }
 

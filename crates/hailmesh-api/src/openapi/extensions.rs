@@ -3,7 +3,9 @@
 use utoipa::PartialSchema;
 use utoipa::openapi::{Components, Object, RefOr, Schema};
 
-use crate::types::{BusyAreaField, CoopQuote, MessageField, NoticeFields, RideMessages, RouteEstimate};
+use crate::types::{
+    BusyAreaField, CoopQuote, MessageField, NextRound, NoticeFields, RideMessages, RouteEstimate,
+};
 
 /// Adds the later fields to each schema.
 ///
@@ -21,6 +23,7 @@ pub(super) fn describe(components: &mut Components) {
         ("DisputedJson", MessageField::schema()),
         ("NamedJson", MessageField::schema()),
         ("QuotesJson", CoopQuote::schema()),
+        ("PlacesJson", NextRound::schema()),
         ("RouteJson", RouteEstimate::schema()),
         ("StateJson", BusyAreaField::schema()),
     ];

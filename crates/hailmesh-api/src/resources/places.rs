@@ -5,18 +5,21 @@ use axum::body::HttpBody as _;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use hailmesh_account::OpenMap;
 use hailmesh_region::places::{Entry, Fit, Found, position};
-use hailmesh_region::{About, Region, RegionError, unpacked};
+use hailmesh_region::{About, Drawing, IndexedMap, RegionError, unpacked};
 use hailmesh_types::GeoPoint;
 
 use crate::account_json::online_json;
 use crate::app::App;
+use crate::current_map::CurrentMap;
 use crate::http::error::ApiError;
 use crate::http::extract::{Params, PathParams};
 use crate::http::problem::{Code, Problem};
 use crate::map_import::{EXTRACT_BYTES_MAX, too_large};
 use crate::types::{
-    DistrictJson, HoursJson, MapJson, PlaceJson, PlacesJson, PlacesQuery, PointQuery, StreetJson,
+    DistrictJson, Extended, HoursJson, MapJson, NextRound, PlaceJson, PlacesJson, PointQuery, SearchQuery,
+    StreetJson, TileQuery,
 };
 
 /// Default and greatest number of places in an answer.
@@ -30,14 +33,14 @@ const QUERY_CHARACTERS_MAX: usize = 2_000;
     (status = 200, body = MapJson),
     (status = 204, description = "There is no map")
 ))]
-pub(crate) async fn map(State(app): State<App>) -> Response {
-    match app.account.map().region().await {
+pub(crate) async fn map(CurrentMap(open): CurrentMap) -> Response {
+    match open.map {
         Some(region) => Json(map_json(&region)).into_response(),
         None => StatusCode::NO_CONTENT.into_response(),
     }
 }
 
-fn map_json(region: &Region) -> MapJson {
+fn map_json(region: &IndexedMap) -> MapJson {
     let About { attribution, bounds, places } = region.about().clone();
     MapJson { attribution, bounds: bounds.into(), places }
 }
@@ -62,24 +65,34 @@ pub(crate) async fn set_map(State(app): State<App>, request: Request) -> Result<
         .as_ref()
         .ok_or_else(|| ApiError::new(Code::NoMap, "this node has no folder for a map"))?;
     importer.replace(request.into_body().into_data_stream()).await?;
-    Ok(Json(map_json(&region(&app).await?)))
+    Ok(Json(map_json(indexed(&app.account.map().open().await)?)))
 }
 
 /// What is drawn in a tile of the map. `level` is 11 or 14; x and y count as in other web maps.
 #[utoipa::path(get, path = "/v1/map/squares/{level}/{x}/{y}", tag = "places",
-    params(("level" = u8, Path, description = "11 or 14"), ("x" = u32, Path, description = "Column"), ("y" = u32, Path, description = "Row")),
+    params(("level" = u8, Path, description = "11 or 14"), ("x" = u32, Path, description = "Column"), ("y" = u32, Path, description = "Row"), TileQuery),
     responses(
-        (status = 200, description = "`roads`: class, name and line of each; `areas`: kind and outlines", body = serde_json::Value),
+        (status = 200, description = "`roads`: class, name and line of each; `areas`: kind and outlines; `deferred` is true if both are empty because of `from` and `to`", body = serde_json::Value),
         (status = 204, description = "Nothing is there"),
         (status = 404, description = "There is no map", body = Problem)
     ))]
 pub(crate) async fn tile(
-    State(app): State<App>,
+    CurrentMap(open): CurrentMap,
+    Params(TileQuery { from, to }): Params<TileQuery>,
     headers: HeaderMap,
     PathParams((level, x, y)): PathParams<(u8, u32, u32)>,
 ) -> Result<Response, ApiError> {
-    let found = region(&app).await?.tile(level, x, y).await.map_err(failed)?;
-    let Some(packed) = found else { return Ok(StatusCode::NO_CONTENT.into_response()) };
+    let [from, to] = [from, to].map(|text| text.as_deref().map(point).transpose());
+    let shown = from?.zip(to?).map(<[GeoPoint; 2]>::from);
+    let packed = match indexed(&open)?.tile((level, x, y), shown).await.map_err(failed)? {
+        Drawing::Packed(packed) => packed,
+        Drawing::Empty => return Ok(StatusCode::NO_CONTENT.into_response()),
+        Drawing::Deferred => {
+            return Ok(
+                Json(serde_json::json!({ "roads": [], "areas": [], "deferred": true })).into_response()
+            );
+        }
+    };
     let accepts = headers.get(header::ACCEPT_ENCODING).and_then(|value| value.to_str().ok());
     let kind = (header::CONTENT_TYPE, "application/json");
     let kept = (header::CACHE_CONTROL, "private, max-age=3600");
@@ -92,14 +105,14 @@ pub(crate) async fn tile(
 
 /// The places that a text may mean. A position or a link needs no map. Only this node learns what is looked
 /// for: it opens no link, and refuses one that holds no position of a place.
-#[utoipa::path(get, path = "/v1/places", tag = "places", params(PlacesQuery), responses(
+#[utoipa::path(get, path = "/v1/places", tag = "places", params(SearchQuery), responses(
     (status = 200, body = PlacesJson),
     (status = 404, description = "There is no map", body = Problem)
 ))]
 pub(crate) async fn places(
-    State(app): State<App>,
-    Params(query): Params<PlacesQuery>,
-) -> Result<Json<PlacesJson>, ApiError> {
+    CurrentMap(open): CurrentMap,
+    Params(query): Params<SearchQuery>,
+) -> Result<Json<Extended<PlacesJson, NextRound>>, ApiError> {
     let limit = query.limit.unwrap_or(PLACES_DEFAULT);
     if !(1..=PLACES_MAX).contains(&limit) || query.q.chars().count() > QUERY_CHARACTERS_MAX {
         let what = format!("expected 1 to {PLACES_MAX} places and at most {QUERY_CHARACTERS_MAX} characters");
@@ -111,17 +124,24 @@ pub(crate) async fn places(
         let name = format!("{:.4}, {:.4}", typed.point.lat(), typed.point.lon());
         let fit = if typed.check(None).is_ok() { Fit::Sure } else { Fit::Possible };
         let found = Found { entry: Entry::new(&name, "position", typed.point, 0), fit };
-        return Ok(Json(PlacesJson { items: vec![place_json(found)] }));
+        return Ok(Json(Extended(
+            PlacesJson { items: vec![place_json(found)] },
+            NextRound { next_round: None },
+        )));
     }
-    let region = region(&app).await?;
+    let region = indexed(&open)?;
     let near = match &query.near {
         Some(near) => point(near)?,
         None => {
             region.about().middle().ok_or_else(|| ApiError::new(Code::Internal, "the map has no bounds"))?
         }
     };
-    let found = region.search(&query.q, near, limit).await.map_err(failed)?;
-    Ok(Json(PlacesJson { items: found.into_iter().map(place_json).collect() }))
+    let (found, is_partial) = region.search(&query.q, near, limit, query.round).await.map_err(failed)?;
+    let next_round = query.round.filter(|_| is_partial).map(|round| round + 1);
+    Ok(Json(Extended(
+        PlacesJson { items: found.into_iter().map(place_json).collect() },
+        NextRound { next_round },
+    )))
 }
 
 fn place_json(Found { entry, fit }: Found) -> PlaceJson {
@@ -143,10 +163,10 @@ fn place_json(Found { entry, fit }: Found) -> PlaceJson {
     (status = 404, description = "There is no map", body = Problem)
 ))]
 pub(crate) async fn street(
-    State(app): State<App>,
+    CurrentMap(open): CurrentMap,
     Params(query): Params<PointQuery>,
 ) -> Result<Json<StreetJson>, ApiError> {
-    let street = region(&app).await?.street(point(&query.point)?).await.map_err(failed)?;
+    let street = indexed(&open)?.street(point(&query.point)?).await.map_err(failed)?;
     Ok(Json(StreetJson { street }))
 }
 
@@ -156,10 +176,10 @@ pub(crate) async fn street(
     (status = 404, description = "There is no map", body = Problem)
 ))]
 pub(crate) async fn district(
-    State(app): State<App>,
+    CurrentMap(open): CurrentMap,
     Params(query): Params<PointQuery>,
 ) -> Result<Json<DistrictJson>, ApiError> {
-    let district = region(&app).await?.district(point(&query.point)?).await.map_err(failed)?;
+    let district = indexed(&open)?.district(point(&query.point)?).await.map_err(failed)?;
     Ok(Json(DistrictJson { district }))
 }
 
@@ -169,8 +189,8 @@ pub(crate) async fn hours(State(app): State<App>) -> Json<HoursJson> {
     Json(HoursJson { items: app.account.online_periods().into_iter().map(online_json).collect() })
 }
 
-async fn region(app: &App) -> Result<Region, ApiError> {
-    app.account.map().region().await.ok_or_else(|| {
+fn indexed(open: &OpenMap) -> Result<&IndexedMap, ApiError> {
+    open.map.as_deref().ok_or_else(|| {
         ApiError::new(Code::NoMap, "this node has no map: `hailmesh map import TOWN.osm.pbf` makes one")
     })
 }

@@ -1,13 +1,12 @@
 //! Routes on the map of the town.
 
 use axum::Json;
-use axum::extract::State;
-use hailmesh_node::roads::{NoRoute, Roads, Route, Vehicle};
+use hailmesh_node::roads::{NoRoute, Trip};
+use hailmesh_region::MissingRoads;
 use hailmesh_types::GeoPoint;
 
 use super::places::point;
-use crate::account_json::fallback;
-use crate::app::App;
+use crate::current_map::CurrentMap;
 use crate::http::error::ApiError;
 use crate::http::extract::Params;
 use crate::http::problem::Problem;
@@ -20,34 +19,35 @@ use crate::types::{Extended, Fallback, Point, RouteEstimate, RouteJson, RouteQue
     (status = 422, description = "No such class", body = Problem)
 ))]
 pub(crate) async fn route(
-    State(app): State<App>,
+    CurrentMap(map): CurrentMap,
     Params(query): Params<RouteQuery>,
 ) -> Result<Json<Extended<RouteJson, RouteEstimate>>, ApiError> {
     let (from, to) = (point(&query.from)?, point(&query.to)?);
-    let vehicle = Vehicle::of(class(query.class.as_deref())?);
-    let search = if query.moving == Some(true) { Roads::drive } else { Roads::ride };
-    let route = find(&app, move |roads| search(roads, from, to, vehicle)).await;
+    let trip =
+        Trip { is_ride: query.moving != Some(true), ..Trip::ride(from, to, class(query.class.as_deref())?) };
+    let route = or_fallback(async { map.roads?.route(trip).await }.await);
     let json = |point: &GeoPoint| Point { lat: point.lat(), lon: point.lon(), sure: false };
     let found = route.as_ref().ok();
-    let estimate = found.map_or_else(|| app.node.time_without_route(from, to), |route| route.time);
+    // The straight line stops at two hours, and a ride may take longer.
+    let line_ms =
+        (f64::from(map.line.over(1_000.0).as_millis()) * from.distance_m(to) / 1_000.0).ceil() as u32;
+    let estimate_ms = found.map_or(line_ms, |route| route.time.as_millis());
     let released = RouteJson {
         line: found.map_or(&[from, to][..], |route| &route.line).iter().map(json).collect(),
         dist_m: found.map(|route| route.dist_m),
         time_ms: found.map(|route| route.time.as_millis()),
         fallback: route.as_ref().err().copied(),
     };
-    Ok(Json(Extended(released, RouteEstimate { estimate_ms: estimate.as_millis() })))
+    Ok(Json(Extended(released, RouteEstimate { estimate_ms })))
 }
 
-/// Searches the roads beside the threads that answer others.
-pub(super) async fn find(
-    app: &App,
-    search: impl FnOnce(&Roads) -> Result<Route, NoRoute> + Send + 'static,
-) -> Result<Route, Fallback> {
-    let roads = app.account.map().roads().await.map_err(fallback)?;
-    match hailmesh_rt::spawn_blocking(move || search(&roads)).await {
-        Ok(Ok(route)) => Ok(route),
-        Ok(Err(NoRoute::OffRoad)) => Err(Fallback::OffRoad),
-        Ok(Err(NoRoute::NoConnection)) | Err(_) => Err(Fallback::NoConnection),
-    }
+pub(super) fn or_fallback<T>(found: Result<Result<T, NoRoute>, MissingRoads>) -> Result<T, Fallback> {
+    Err(match found {
+        Ok(Ok(found)) => return Ok(found),
+        Ok(Err(NoRoute::OffRoad)) => Fallback::OffRoad,
+        Ok(Err(NoRoute::NoConnection)) => Fallback::NoConnection,
+        Err(MissingRoads::NoMap) => Fallback::NoMap,
+        Err(MissingRoads::OldMap) => Fallback::OldMap,
+        Err(MissingRoads::NoRoads) => Fallback::NoRoads,
+    })
 }

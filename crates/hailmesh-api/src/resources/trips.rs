@@ -7,13 +7,13 @@ use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
 use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::market::{Command, Response, RideRequest, Role};
-use hailmesh_node::roads::Vehicle;
+use hailmesh_node::roads::Trip;
 use hailmesh_types::{Private, Tariff};
 
 use super::drivers::hail;
 use super::me::fit_saved;
 use super::rides::{RideAnswer, ride_answer};
-use super::routes::find;
+use super::routes::or_fallback;
 use crate::app::App;
 use crate::auth::Caller;
 use crate::http::error::ApiError;
@@ -95,12 +95,12 @@ async fn coop_fare(app: &App, trip: &RideRequest) -> Result<Option<CoopFareJson>
 }
 
 async fn quoted(app: &App, trip: RideRequest) -> Result<QuotesJson, ApiError> {
-    let (from, vehicle) = (*trip.from.expose(), Vehicle::of(trip.class));
+    let (from, map) = (*trip.from.expose(), app.account.map());
     let fallback = match trip.to.as_ref().map(|to| *to.expose()) {
-        Some(to) => find(app, move |roads| roads.ride(from, to, vehicle)).await.err(),
+        Some(to) => or_fallback(map.estimate(Trip::ride(from, to, trip.class)).await).err(),
         None => None,
     };
-    let answer = app.node.quote(trip).await?;
+    let answer = map.exactly(|| app.node.quote(trip.clone())).await?;
     let own = app.rider.hour_value().ok().flatten();
     Ok(QuotesJson { fallback, ..quotes_json(&answer, own.map(|hour| hour.currency)) })
 }
@@ -138,7 +138,7 @@ pub(crate) async fn request(
     let trip = hail(&app, hailed.as_deref(), request_from_json(&body, &app.rider, known)?).await?;
     check_long(&trip)?;
     // A map that was just imported counts for this ride.
-    app.account.map().region().await;
+    app.account.map().open().await;
     let entry = app.keys.entry(key, &bytes)?;
     let ride = *entry
         .ride

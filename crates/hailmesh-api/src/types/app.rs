@@ -198,3 +198,38 @@ pub struct DistrictJson {
     /// The nearest town, village or part of a town; null when the map has none near.
     pub district: Option<String>,
 }
+
+/// A [`PlacesQuery`] with its later fields.
+#[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct SearchQuery {
+    /// A name, an address or a kind of place, whole or begun; a position; or the link of another map.
+    pub(crate) q: String,
+    /// `LAT,LON`: of equal places the nearest come first. The default is the middle of the map.
+    pub(crate) near: Option<String>,
+    /// Most places in the answer, 1 to 50; the default is 8.
+    #[param(minimum = 1, maximum = 50)]
+    pub(crate) limit: Option<u8>,
+    /// With 0, a node that downloads its map in pieces searches only the landmarks and around `near`. Each further
+    /// round reaches twice as far. The default is the whole map.
+    pub(crate) round: Option<u8>,
+}
+
+/// The later fields of a [`PlacesJson`].
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct NextRound {
+    /// The `round` that searches farther; absent once the whole map was searched. Until then no place is `sure`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) next_round: Option<u8>,
+}
+
+/// What the screen shows for which a tile is asked.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct TileQuery {
+    /// `LAT,LON`. With `to`: a node that downloads its map in pieces does so only around and between the two.
+    pub(crate) from: Option<String>,
+    /// `LAT,LON`; it may equal `from`.
+    pub(crate) to: Option<String>,
+}

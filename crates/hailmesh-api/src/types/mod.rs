@@ -35,6 +35,7 @@ pub use app::{
     DistrictJson, HoursJson, JoinJson, JoinedJson, LinkJson, LinkRequestJson, MapJson, MeJson, OnlineJson,
     PlaceJson, PlacesJson, PlacesQuery, PointQuery, SavedPlaceJson, SessionJson, SessionsJson, StreetJson,
 };
+pub(crate) use app::{NextRound, SearchQuery, TileQuery};
 pub use coop::*;
 pub use details::{AreaJson, BillJson, CarAreaJson, RideDetailsJson};
 pub(crate) use extended::Extended;

@@ -1,6 +1,7 @@
 // How a place becomes the pickup, the destination, home or work.
-import { act, saveMe } from "../actions.js";
-import { askNode, pointParameter } from "../client.js";
+import { act, pause, saveMe } from "../actions.js";
+import { backend } from "../backend.js";
+import { askNode, isRefusal, pointParameter } from "../client.js";
 import { metres } from "../distance.js";
 import { t } from "../say.js";
 import { assign, redraw, set, state, trip } from "../store.js";
@@ -13,6 +14,9 @@ import { placeAt, savedPlace, startAt } from "./town.js";
 /** So many more fixes are awaited after a poor one. */
 const MAX_FIX_ATTEMPTS = 20;
 const MIN_TRIP_LENGTH_M = 50;
+/** A search goes farther once the user has neither typed nor chosen for so long: with places that fit, and without. */
+const [WIDENING_DELAY_MS, EMPTY_WIDENING_DELAY_MS] = [1_500, 300];
+const SEARCH_RETRY_DELAY_MS = 2_000;
 
 /** The pickup that was looked at last, and how far off it may be, m; 0 for a good one. */
 const pickup = { place: /** @type {Place | null} */ (null), roughBy: 0 };
@@ -110,18 +114,28 @@ export function pickupErrorM() {
   return from ? pickup.roughBy : 0;
 }
 
+/** Counts the calls of `searchPlaces`: a later one ends the earlier. */
+let searches = 0;
+
 /** @param {string} text */
 export async function searchPlaces(text) {
+  const [{ from, town, isTownComing }, own] = [state, (searches += 1)];
+  const isWanted = () => own === searches && trip.query === text;
   trip.query = text;
-  const { from, town, isTownComing } = state;
-  if (isTownComing) redraw();
-  const query = { q: text, near: from && pointParameter(from) };
-  const ask = () => askNode("GET /v1/places", { query }).catch(() => ({ items: [] }));
   // Without a map, only a position or a link can be found.
-  const isWorthAsking = town || isTownComing ? text.trim() : /\d\D+\d|:\/\//.test(text);
-  const found = isWorthAsking ? (await ask()).items : [];
-  // A slow answer may belong to what was typed before.
-  if (trip.query !== text) return;
-  trip.found = found;
-  redraw();
+  trip.isSearching = town || isTownComing ? text.trim() !== "" : /\d\D+\d|:\/\//.test(text);
+  if (!trip.isSearching) trip.found = [];
+  if (!trip.found.length) redraw();
+  for (let round = 0; trip.isSearching && isWanted();) {
+    const answer = await askNode("GET /v1/places", { query: { q: text, near: from && pointParameter(from), round } })
+      // A piece of the map may come at the next try.
+      .catch(error => (backend.isInBrowser && isRefusal(error, "internal") ? null : { items: [], next_round: null }));
+    if (!isWanted()) return;
+    if (answer) Object.assign(trip, { found: answer.items, isSearching: Boolean(answer.next_round) });
+    else if (!round) trip.found = [];
+    round = answer?.next_round ?? round;
+    redraw();
+    const delay = trip.found.some(one => one.fits) ? WIDENING_DELAY_MS : EMPTY_WIDENING_DELAY_MS;
+    if (trip.isSearching) await pause(answer ? delay : SEARCH_RETRY_DELAY_MS);
+  }
 }

@@ -2,7 +2,7 @@
 import { pause } from "../actions.js";
 import { Refused } from "../api.js";
 import { now } from "../backend.js";
-import { askNode } from "../client.js";
+import { askNode, isRefusal } from "../client.js";
 import { redraw, set, state, trip } from "../store.js";
 import { readCoop } from "./refresh.js";
 import { hailed } from "./sticker.js";
@@ -52,7 +52,10 @@ export async function quote() {
   const [own, began] = [(round += 1), now()];
   const isWanted = () => own === round && state.to === to && state.from === from && !state.ride;
   while (from && to && isWanted()) {
-    const found = await prices(from, to).catch(error => (error instanceof Refused ? error : null));
+    // On a slow line, the roads of the ride may take longer than one request.
+    const found = await prices(from, to).catch(error =>
+      error instanceof Refused && !isRefusal(error, "timeout") ? error : null,
+    );
     if (!isWanted()) return;
     if (found instanceof Refused) return set({ to: null, error: found });
     // A node that does not answer may come back.

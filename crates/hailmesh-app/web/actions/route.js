@@ -1,8 +1,10 @@
 // The route that the map draws, and its time. The node finds it on its own map.
 import { askNode } from "../client.js";
-import { redraw } from "../store.js";
+import { redraw, state } from "../store.js";
 
 /** @import { Answers, Point } from "../schema.js" */
+
+const RETRY_DELAY_MS = 3_000;
 
 /**
  * The last route that was asked for. While the car moves on, it stands until the next one comes.
@@ -27,6 +29,8 @@ export function route(from, to, { moving }) {
       found => {
         asked.found = found;
         if (last === asked) redraw();
+        // Its roads could not be downloaded.
+        if (state.town && found.fallback === "no_map") setTimeout(() => (asked.from = ""), RETRY_DELAY_MS);
       },
       // The straight line serves until an end changes.
       () => {},

@@ -19,7 +19,7 @@ export function useTown(town) {
   assign({ town });
 }
 
-/** A node in this browser answers once it has downloaded the map; the page does not wait for that. */
+/** A node in this browser answers once it has the map's manifest; the page does not wait for that. */
 export async function awaitTown() {
   for (; !state.town; await pause(OFFER_POLL_INTERVAL_MS)) {
     const town = await askNode("GET /v1/map").catch(() => null);
@@ -44,7 +44,7 @@ export async function readStreet(point) {
  * @returns {Promise<Place>}
  */
 export async function placeAt({ lat, lon }, fallback = t("here")) {
-  const street = await readStreet({ lat, lon });
+  const street = await readStreet({ lat, lon }).catch(() => null);
   return { lat, lon, name: street ?? fallback, isUnnamed: street === null };
 }
 

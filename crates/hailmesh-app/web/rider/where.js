@@ -86,7 +86,11 @@ function results(what) {
     h("ul", { class: "list", "aria-label": t("Places found") }, trip.found.map(line)),
     trip.found.length === 0 && h("p", { class: "soft" }, whyNone()),
     onMap(what),
-    h("small", null, t("What you type stays on this device.")),
+    h(
+      "small",
+      null,
+      trip.found.length && trip.isSearching ? t("Searching the town…") : t("What you type stays on this device."),
+    ),
   ];
 }
 
@@ -94,7 +98,7 @@ function whyNone() {
   if (trip.query.includes("://")) {
     return t("This link holds no position. Open it, and copy the coordinates of the place or type its name.");
   }
-  if (state.town) return t("No place has this name.");
+  if (state.town) return trip.isSearching ? t("Searching the town…") : t("No place has this name.");
   if (state.isTownComing) return t("The map of the town is loading.");
   return t("Without a map of your town, type a position such as 60.17, 24.94, or choose on the map.");
 }

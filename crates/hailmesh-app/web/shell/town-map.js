@@ -1,9 +1,11 @@
 // The map behind all screens.
+import { backend } from "../backend.js";
 import { TownMap } from "../map.js";
 
 /** @import { MapJson } from "../schema.js" */
 
 export const map = new TownMap(/** @type {HTMLCanvasElement} */ (document.getElementById("map")));
+map.isInPieces = backend.isInBrowser;
 
 /** @type {MapJson | null} */
 let shownTown = null;

@@ -472,6 +472,9 @@ impl Engine {
             Request::Travel(travel) => {
                 self.market.set_travel_time(Arc::clone(&travel));
                 self.last.travel = Some(travel);
+                if self.halt.is_none() {
+                    self.drain().await;
+                }
             }
             Request::Shutdown => {}
         }

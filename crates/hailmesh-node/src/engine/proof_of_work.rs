@@ -1,14 +1,25 @@
 //! Computes proofs of work outside the loop, one after the other on a blocking thread.
 
+use std::sync::OnceLock;
+
+use futures::future::BoxFuture;
 use hailmesh_market::WorkOrder;
-use hailmesh_wire::pow_search;
+use hailmesh_wire::{pow_challenge, pow_search};
 use tokio::sync::mpsc;
 
 /// Most proofs that may wait for the loop.
 const PENDING_PROOFS_MAX: usize = 64;
-/// Candidates tried in one piece: a hundredth of a second or two. A browser has one thread, and its node runs
-/// between the pieces.
+/// Candidates tried in one piece: a hundredth of a second or two.
 const TRIES_PER_BATCH: u64 = 1 << 14;
+
+/// Runs `pow_solve` for a challenge, its bits and the first candidate; none if it cannot.
+type WorkSolver = fn(Vec<u8>, u8, u64) -> BoxFuture<'static, Option<[u8; 8]>>;
+static SOLVER: OnceLock<WorkSolver> = OnceLock::new();
+
+/// Has the nodes of this process order their proofs of work there. A browser has no blocking threads.
+pub fn set_work_solver(solver: WorkSolver) {
+    SOLVER.get_or_init(|| solver);
+}
 
 /// An order and its proof.
 pub(crate) type Found = (WorkOrder, [u8; 8]);
@@ -30,9 +41,13 @@ pub(crate) fn spawn_worker() -> (mpsc::UnboundedSender<WorkOrder>, mpsc::Receive
 }
 
 async fn find(order: &WorkOrder, wanted: impl Fn() -> bool) -> Option<[u8; 8]> {
-    let mut first = order.first;
+    let WorkOrder { network, signer, cell, issued, bits, mut first } = *order;
+    if let Some(solve) = SOLVER.get()
+        && let Some(pow) = solve(pow_challenge(network, &signer, cell, issued), bits, first).await
+    {
+        return Some(pow);
+    }
     while wanted() {
-        let WorkOrder { network, signer, cell, issued, bits, .. } = *order;
         let piece = move || pow_search(network, &signer, cell, issued, bits, first, TRIES_PER_BATCH);
         let found = hailmesh_rt::spawn_blocking(piece).await.ok()?;
         if found.is_some() {

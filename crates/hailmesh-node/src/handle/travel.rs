@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use hailmesh_market::matching::{StraightLine, TravelTime};
 use hailmesh_roads::{ByRoad, Network, Roads};
-use hailmesh_types::{Duration, GeoPoint};
 
 use super::NodeHandle;
 use crate::engine::Request;
@@ -17,7 +16,7 @@ impl NodeHandle {
     /// # Errors
     /// [`NodeError::Stopped`].
     pub async fn use_roads(&self, network: Option<Network>) -> Result<Option<Arc<Roads>>, NodeError> {
-        let line = StraightLine { speed_kmh: self.shared.speed_kmh };
+        let line = self.straight_line();
         let prepare = move || network.map(|network| Arc::new(Roads::new(network, line.speed_kmh)));
         let roads = hailmesh_rt::spawn_blocking(prepare).await.map_err(|_| NodeError::Stopped)?;
         match roads.clone() {
@@ -27,13 +26,11 @@ impl NodeHandle {
         Ok(roads)
     }
 
-    /// The time that this node assumes for a drive where it has no route.
+    /// The times that this node assumes where it has no route.
     #[doc(hidden)]
     #[must_use]
-    pub fn time_without_route(&self, from: GeoPoint, to: GeoPoint) -> Duration {
-        // The straight line stops at two hours, and a ride may take longer.
-        let per_km = StraightLine { speed_kmh: self.shared.speed_kmh }.over(1_000.0);
-        Duration::from_millis((f64::from(per_km.as_millis()) * from.distance_m(to) / 1_000.0).ceil() as u32)
+    pub fn straight_line(&self) -> StraightLine {
+        StraightLine { speed_kmh: self.shared.speed_kmh }
     }
 
     /// Estimates with these driving times from now on. The nodes of one process can share them.

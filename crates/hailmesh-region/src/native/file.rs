@@ -13,6 +13,7 @@ use sqlx::Row as _;
 use sqlx::sqlite::{SqliteConnectOptions, SqlitePool, SqlitePoolOptions, SqliteRow};
 
 use crate::pack::{Columns, MAGIC, PACK_LIMIT, PLACES_MAX, Pack, STEP_E7, TileKey};
+use crate::pieces::{Manifest, PieceHash, PieceStore};
 use crate::region::{Region, Reply, Source};
 use crate::text::inert;
 use crate::{About, RegionError};
@@ -37,7 +38,10 @@ impl Region {
             return Pack::from_bytes(&bytes).map(Self::from).ok_or_else(no_map);
         }
         let (file, about) = MapFile::open(path).await.ok_or_else(no_map)?;
-        Ok(Self::new(Arc::new(file), about))
+        let file = Arc::new(file);
+        let pieces =
+            file.manifest().await.map(|manifest| (manifest, Arc::clone(&file) as Arc<dyn PieceStore>));
+        Ok(Self::new(file, about, pieces))
     }
 }
 
@@ -52,6 +56,12 @@ impl MapFile {
         let pool = SqlitePoolOptions::new().max_connections(2).connect_with(options).await.ok()?;
         let text: String = sqlx::query_scalar("SELECT text FROM about").fetch_one(&pool).await.ok()?;
         Some((Self(pool), About::read(&text)?))
+    }
+
+    /// None in a map of an earlier or a later release.
+    async fn manifest(&self) -> Option<Manifest> {
+        let bytes: Vec<u8> = sqlx::query_scalar("SELECT data FROM manifest").fetch_one(&self.0).await.ok()?;
+        Manifest::from_bytes(&bytes)
     }
 
     async fn tile(&self, (level, x, y): TileKey) -> Result<Option<Vec<u8>>, RegionError> {
@@ -78,6 +88,13 @@ impl MapFile {
     async fn places(&self, near: GeoPoint) -> Result<Vec<Entry>, RegionError> {
         let places = sqlx::query(PLACES_QUERY).bind(near.lat_e7()).bind(near.lon_e7()).bind(PLACES_MAX);
         Ok(places.map(|row| entry(&row)).fetch_all(&self.0).await?.into_iter().flatten().collect())
+    }
+}
+
+impl PieceStore for MapFile {
+    fn read(&self, hash: PieceHash) -> Reply<'_, Option<Vec<u8>>, RegionError> {
+        let piece = sqlx::query_scalar("SELECT data FROM piece WHERE hash = ?").bind(hash.to_vec());
+        Box::pin(async { Ok(piece.fetch_optional(&self.0).await?) })
     }
 }
 

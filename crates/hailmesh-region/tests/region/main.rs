@@ -1,5 +1,6 @@
 //! A small town, from its extract to streets and names.
 
+mod pieces;
 mod search;
 
 use std::path::{Path, PathBuf};
@@ -188,6 +189,8 @@ async fn names_are_sanitised_on_import_and_on_reading() {
         .execute(&map)
         .await
         .unwrap();
+    sqlx::query("DROP TABLE manifest").execute(&map).await.unwrap();
+    let region = Region::open(&dir.path().join("town.map")).await.unwrap();
     let found = region.find("elm", at(40.1, -74.0), 8).await.unwrap();
     assert_eq!([&found[0].name, &found[0].kind, &found[0].detail], [SHOWN; 3]);
 }
@@ -294,7 +297,7 @@ async fn a_map_with_the_tables_of_release_9cefeb8_finds_its_houses_and_has_no_ro
         .await
         .unwrap();
     let back = "DROP TABLE roads; ALTER TABLE place DROP other_names; ALTER TABLE place DROP number;
-                ALTER TABLE place DROP postal;";
+                ALTER TABLE place DROP postal; DROP TABLE manifest; DROP TABLE piece;";
     sqlx::raw_sql(back).execute(&file).await.unwrap();
     let region = Region::open(&map).await.unwrap();
     assert_eq!(sure(&region, "12 Elm St").await, Some((2, 2)));

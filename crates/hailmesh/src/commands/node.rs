@@ -233,6 +233,8 @@ impl NodeLaunch<'_> {
         self.banner(&node, server.as_ref(), &home, account.coop()).await;
         let site = site.map(|site| {
             let maps = self.maps(&home);
+            let site =
+                site.with_certifier(hosted.as_ref().map(|hosted| site::certifier(hosted.office.clone())));
             let hosted = hosted.map(|hosted| (hosted.profile, (hosted.routes)(node.clone())));
             let of_coop = hosted.or_else(|| Some((account.coop()?.watch(), axum::Router::new())));
             let root = of_coop.as_ref().map(|(profile, _)| profile.borrow().signer);

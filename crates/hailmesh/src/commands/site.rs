@@ -4,7 +4,8 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use hailmesh_api::qr_rows;
-use hailmesh_site::{Acme, Bundle, CertificateSource, Site, SiteError};
+use hailmesh_office::Office;
+use hailmesh_site::{Acme, Bundle, CertificateSource, MapCertifier, Site, SiteError};
 use hailmesh_types::PublicKey;
 
 use super::app::drawn;
@@ -76,4 +77,12 @@ pub(super) fn banner(site: &Site, root: Option<PublicKey>, has_map: bool, out: O
     if let Some(rows) = qr_rows(&riders) {
         out.picture(&drawn(&rows));
     }
+}
+
+/// Signs the pieces of the map with the key of this office.
+pub(super) fn certifier(office: Office) -> MapCertifier {
+    MapCertifier(Box::new(move |certificate| {
+        let office = office.clone();
+        Box::pin(async move { office.certify_map(certificate).await.ok() })
+    }))
 }

@@ -2,18 +2,18 @@
 
 use std::path::{Path, PathBuf};
 
-use hailmesh_roads::Network;
+use hailmesh_roads::{Network, NetworkError};
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use sqlx::sqlite::{SqliteConnectOptions, SqliteJournalMode};
 use sqlx::{ConnectOptions as _, Connection as _};
 
 use super::town::Town;
-use crate::{About, RegionError};
+use crate::{About, Pieces, RegionError};
 
 const ATTRIBUTION: &str = "© OpenStreetMap contributors";
 
 /// Maps of release 9cefeb8 lack the table `roads` and the last three columns of `place`. A map without routes
-/// has no row in `roads`.
+/// has no row in `roads`. Maps of 063f4c3 lack `manifest` and `piece`; its nodes read `place` and `roads` instead.
 const SCHEMA: &str = "
 CREATE TABLE about (text TEXT NOT NULL) STRICT;
 CREATE TABLE square (level INTEGER, x INTEGER, y INTEGER, data BLOB NOT NULL, PRIMARY KEY (level, x, y))
@@ -21,7 +21,9 @@ CREATE TABLE square (level INTEGER, x INTEGER, y INTEGER, data BLOB NOT NULL, PR
 CREATE TABLE place (id INTEGER PRIMARY KEY, name TEXT NOT NULL, kind TEXT NOT NULL, detail TEXT NOT NULL,
   lat_e7 INTEGER NOT NULL, lon_e7 INTEGER NOT NULL, weight INTEGER NOT NULL,
   other_names TEXT NOT NULL, number TEXT NOT NULL, postal TEXT NOT NULL) STRICT;
-CREATE TABLE roads (data BLOB NOT NULL) STRICT;";
+CREATE TABLE roads (data BLOB NOT NULL) STRICT;
+CREATE TABLE manifest (data BLOB NOT NULL) STRICT;
+CREATE TABLE piece (hash BLOB PRIMARY KEY, data BLOB NOT NULL) STRICT;";
 
 /// Writes a map beside its place, and moves it there once it is whole.
 pub(crate) async fn write(path: &Path, town: &Town, roads: Option<&Network>) -> Result<About, RegionError> {
@@ -72,13 +74,21 @@ async fn fill(path: &Path, town: &Town, roads: Option<&Network>) -> Result<About
             .execute(&mut *all)
             .await?;
     }
-    if let Some(roads) = roads {
-        sqlx::query("INSERT INTO roads VALUES (?)").bind(roads.to_bytes()).execute(&mut *all).await?;
+    let roads = roads.map(Network::to_bytes);
+    if let Some(roads) = &roads {
+        sqlx::query("INSERT INTO roads VALUES (?)").bind(roads).execute(&mut *all).await?;
     }
     let bounds = town.corners.map_or([0.0; 4], |(low, high)| [low.lat(), low.lon(), high.lat(), high.lon()]);
     let about = About { attribution: ATTRIBUTION.to_owned(), bounds, places: town.places.len() as u64 };
     let text = serde_json::to_string(&about).unwrap_or_default();
     sqlx::query("INSERT INTO about VALUES (?)").bind(text).execute(&mut *all).await?;
+    // From the bytes, whose positions are rounded, so that a pack gives the same routes.
+    let roads = roads.ok_or(NetworkError::NoRoads).and_then(|bytes| Network::from_bytes(&bytes).map(Some));
+    let pieces = Pieces::new(about.clone(), roads, &town.places);
+    sqlx::query("INSERT INTO manifest VALUES (?)").bind(pieces.manifest()).execute(&mut *all).await?;
+    for (hash, bytes) in pieces.bytes {
+        sqlx::query("INSERT INTO piece VALUES (?, ?)").bind(&hash[..]).bind(bytes).execute(&mut *all).await?;
+    }
     all.commit().await?;
     connection.close().await?;
     Ok(about)

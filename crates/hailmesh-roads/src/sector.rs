@@ -1,0 +1,248 @@
+//! The roads of one sector of a map: as they are stored, and as searches read them.
+//!
+//! A sector has the junctions within it. An *arm* is an end of a link at a junction, and its *twin* is the other
+//! end. A link between two sectors is in both. Each junction has a matrix of the turns between its arms. Within a
+//! restriction over several links, a vehicle drives on copies of them, which have arms and turns of their own.
+
+use std::ops::Range;
+
+use hailmesh_types::GeoPoint;
+use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
+use serde::{Deserialize, Serialize};
+
+use crate::network::{number, whole};
+use crate::packed::UNPACKED_BYTES_MAX;
+use crate::plane::BoundingBox;
+use crate::router::SectorKey;
+use crate::turns::U_TURN_MS;
+use crate::{Vehicle, Vehicles};
+
+/// So many links in a row share a bounding box.
+pub(crate) const LINKS_PER_BOX: usize = 16;
+/// A turn is a byte: its time in this unit or [`U_TURN_CODE`] in the upper six bits, and its vehicles.
+const TURN_UNIT_MS: u16 = 125;
+const U_TURN_CODE: u8 = 63;
+
+pub(crate) fn turn_byte(ms: u16, vehicles: Vehicles) -> u8 {
+    let units = u8::try_from((ms + TURN_UNIT_MS / 2) / TURN_UNIT_MS).unwrap_or(u8::MAX);
+    units.min(U_TURN_CODE) << 2 | vehicles
+}
+
+/// None if the vehicle must not take the turn.
+pub(crate) fn turn_ms(byte: u8, vehicle: Vehicle) -> Option<u32> {
+    let ms = if byte >> 2 == U_TURN_CODE { U_TURN_MS } else { u16::from(byte >> 2) * TURN_UNIT_MS };
+    (byte & vehicle.bit() != 0).then_some(ms.into())
+}
+
+/// The time of an edge in a search, whose result is multiplied by `traffic`. Without it, all roads are empty.
+pub(crate) fn edge_ms(metres: f64, free_kmh: u8, typical_kmh: u8, traffic: Option<f64>) -> u32 {
+    let typical = traffic.filter(|_| typical_kmh > 0).map(|traffic| f64::from(typical_kmh) * traffic);
+    whole((metres * (3_600.0 / typical.unwrap_or(f64::from(free_kmh)))).ceil())
+}
+
+/// What a link is. Pairs are for the direction from its first arm, and the other one.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Properties {
+    pub(crate) open: [Vehicles; 2],
+    /// For whom it is no fragment.
+    pub(crate) connected: Vehicles,
+    pub(crate) can_stop: bool,
+    pub(crate) is_copy: bool,
+    pub(crate) free_kmh: u8,
+    pub(crate) typical_kmh: [u8; 2],
+}
+
+/// A sector as it is stored: in the format of `postcard`, packed with zlib. Links have the order of their first arms.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Columns {
+    /// The unit of positions, 1e-7 degrees.
+    pub(crate) step_e7: i32,
+    /// Of each junction: north and east of the one before.
+    pub(crate) positions: Vec<[i32; 2]>,
+    /// Its number of arms, and whether it is a barrier.
+    pub(crate) junctions: Vec<(u16, bool)>,
+    /// Their matrices, with a row for each arm by which one comes.
+    pub(crate) turns: Vec<u8>,
+    /// Of each link: how many arms after its first one the twin comes; 0 for the next of `foreign_twins`.
+    pub(crate) twins: Vec<u32>,
+    pub(crate) foreign_twins: Vec<(SectorKey, u32)>,
+    pub(crate) properties: Vec<Properties>,
+    pub(crate) lengths_dm: Vec<u32>,
+    /// How many of its points are no junctions of this sector.
+    pub(crate) point_counts: Vec<u32>,
+    /// Those points, each from the point of its link before it.
+    pub(crate) points: Vec<[i32; 2]>,
+    pub(crate) boxes: Vec<BoundingBox>,
+}
+
+#[derive(Debug)]
+pub(crate) struct Junction {
+    pub(crate) at: GeoPoint,
+    /// In [`Sector::arms`].
+    pub(crate) arms: Range<u32>,
+    pub(crate) first_turn: u32,
+    pub(crate) is_barrier: bool,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Arm {
+    pub(crate) junction: u32,
+    pub(crate) link: u32,
+    pub(crate) is_second: bool,
+    /// Its number in the whole map, and its position.
+    pub(crate) twin: u32,
+    pub(crate) twin_at: GeoPoint,
+    /// The time to the twin, and from it.
+    pub(crate) ms: [u32; 2],
+}
+
+#[derive(Debug)]
+pub(crate) struct SectorLink {
+    /// The numbers of its arms in the whole map.
+    pub(crate) arms: [u32; 2],
+    shape: Range<u32>,
+    pub(crate) properties: Properties,
+}
+
+/// See the module's documentation.
+#[derive(Debug)]
+pub(crate) struct Sector {
+    /// The number of its first arm in the whole map.
+    pub(crate) first_arm: u32,
+    pub(crate) junctions: Vec<Junction>,
+    pub(crate) arms: Vec<Arm>,
+    pub(crate) turns: Vec<u8>,
+    pub(crate) links: Vec<SectorLink>,
+    pub(crate) boxes: Vec<BoundingBox>,
+    points: Vec<GeoPoint>,
+}
+
+impl Sector {
+    /// None unless every index is valid. `arms_of` gives the numbers of a sector's arms in the whole map.
+    pub(crate) fn read(
+        bytes: &[u8],
+        own: Range<u32>,
+        arms_of: impl Fn(SectorKey) -> Option<Range<u32>>,
+        traffic: Option<f64>,
+    ) -> Option<Self> {
+        let stored: Columns =
+            postcard::from_bytes(&decompress_to_vec_zlib_with_limit(bytes, UNPACKED_BYTES_MAX).ok()?).ok()?;
+        let (junctions, mut arms) = stored.read_junctions().filter(|(_, arms)| arms.len() == own.len())?;
+        let mut links = Vec::with_capacity(stored.twins.len());
+        let mut points = Vec::with_capacity(stored.points.len() + 2 * stored.twins.len());
+        let (mut steps, mut foreign_twins) = (stored.points.iter(), stored.foreign_twins.iter());
+        for (index, first) in own.clone().enumerate() {
+            if arms[index].is_second {
+                continue;
+            }
+            let (at, start) = (links.len(), points.len());
+            let (properties, metres) =
+                (*stored.properties.get(at)?, f64::from(*stored.lengths_dm.get(at)?) / 10.0);
+            let (link, ms) = (
+                number(at),
+                properties.typical_kmh.map(|kmh| edge_ms(metres, properties.free_kmh, kmh, traffic)),
+            );
+            points.push(junctions[arms[index].junction as usize].at);
+            for _ in 0..*stored.point_counts.get(at)? {
+                points.push(stored.moved(*points.last()?, *steps.next()?)?);
+            }
+            let twin = match *stored.twins.get(at)? {
+                0 => foreign_twins.next().and_then(|(key, arm)| arms_of(*key)?.nth(*arm as usize))?,
+                later => {
+                    let second = arms.get_mut(index.checked_add(later as usize)?)?;
+                    let (twin_at, ms) = (points[start], [ms[1], ms[0]]);
+                    *second = Arm { link, is_second: true, twin: first, twin_at, ms, ..*second };
+                    points.push(junctions[second.junction as usize].at);
+                    first + later
+                }
+            };
+            arms[index] = Arm { link, twin, twin_at: *points.last()?, ms, ..arms[index] };
+            links.push(SectorLink {
+                arms: [first, twin],
+                shape: number(start)..number(points.len()),
+                properties,
+            });
+        }
+        let Columns { turns, boxes, .. } = stored;
+        Some(Self { first_arm: own.start, junctions, arms, turns, links, boxes, points })
+    }
+
+    pub(crate) fn shape(&self, link: &SectorLink) -> &[GeoPoint] {
+        &self.points[link.shape.start as usize..link.shape.end as usize]
+    }
+}
+
+impl Columns {
+    fn moved(&self, from: GeoPoint, steps: [i32; 2]) -> Option<GeoPoint> {
+        let [north, east] = steps.map(|steps| steps.wrapping_mul(self.step_e7));
+        GeoPoint::from_e7(from.lat_e7().wrapping_add(north), from.lon_e7().wrapping_add(east)).ok()
+    }
+
+    /// The junctions, and their arms without links.
+    fn read_junctions(&self) -> Option<(Vec<Junction>, Vec<Arm>)> {
+        let mut junctions = Vec::with_capacity(self.junctions.len());
+        let mut arms = Vec::with_capacity(2 * self.twins.len());
+        let (mut at, mut first_turn) = (GeoPoint::from_e7(0, 0).ok()?, 0_u32);
+        for (junction, (steps, &(degree, is_barrier))) in
+            (0..).zip(self.positions.iter().zip(&self.junctions))
+        {
+            at = self.moved(at, *steps)?;
+            let (first, degree) = (number(arms.len()), u32::from(degree));
+            junctions.push(Junction { at, arms: first..first + degree, first_turn, is_barrier });
+            first_turn =
+                first_turn.checked_add(degree * degree).filter(|end| *end <= number(self.turns.len()))?;
+            let arm = Arm { junction, link: 0, is_second: false, twin: 0, twin_at: at, ms: [0; 2] };
+            arms.resize((first + degree) as usize, arm);
+        }
+        Some((junctions, arms))
+    }
+}
+
+/// An arm in its sector.
+#[derive(Clone, Copy)]
+pub(crate) struct ArmRef<'s> {
+    pub(crate) sector: &'s Sector,
+    pub(crate) index: u32,
+}
+
+impl<'s> ArmRef<'s> {
+    /// Its number in the whole map.
+    pub(crate) const fn id(self) -> u32 {
+        self.sector.first_arm + self.index
+    }
+
+    pub(crate) fn arm(self) -> &'s Arm {
+        &self.sector.arms[self.index as usize]
+    }
+
+    pub(crate) fn junction(self) -> &'s Junction {
+        &self.sector.junctions[self.arm().junction as usize]
+    }
+
+    pub(crate) fn link(self) -> &'s SectorLink {
+        &self.sector.links[self.arm().link as usize]
+    }
+
+    /// The points from here to the twin.
+    pub(crate) fn shape(self) -> impl ExactSizeIterator<Item = GeoPoint> {
+        let (shape, is_second) = (self.sector.shape(self.link()), self.arm().is_second);
+        (0..shape.len()).map(move |at| shape[if is_second { shape.len() - 1 - at } else { at }])
+    }
+
+    /// All arms of its junction.
+    pub(crate) fn siblings(self) -> impl Iterator<Item = Self> {
+        self.junction().arms.clone().map(move |index| Self { index, ..self })
+    }
+
+    /// The arms into which a vehicle can turn from this one, or backwards those from which it can turn into this
+    /// one, each with the time of the turn.
+    pub(crate) fn turns(self, vehicle: Vehicle, is_backward: bool) -> impl Iterator<Item = (Self, u32)> {
+        let Junction { arms, first_turn, .. } = self.junction();
+        let (degree, own) = (arms.end - arms.start, self.index - arms.start);
+        let (start, stride) = if is_backward { (own, degree) } else { (own * degree, 1) };
+        (0..degree).filter_map(move |other| {
+            let ms = turn_ms(self.sector.turns[(first_turn + start + other * stride) as usize], vehicle)?;
+            Some((Self { index: arms.start + other, ..self }, ms))
+        })
+    }
+}

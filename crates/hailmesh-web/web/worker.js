@@ -4,6 +4,7 @@ import { Office } from "./coop.js";
 import { Home } from "./home.js";
 import { instantiate, otherWorker, serveApi } from "./messages.js";
 import { askMap, followMap, useMap } from "./signed-map.js";
+import { useTimeSlices } from "./time-slices.js";
 import { freshTown, keptOffset, keptTown } from "./town.js";
 
 /**
@@ -23,6 +24,7 @@ const [TOWN_POLL_INTERVAL_MS, RETRY_DELAY_MS] = [60_000, 3_000];
 /** Within this time the node has noticed that its clock has moved. */
 const CLOCK_NOTICE_DELAY_MS = 1_200;
 
+useTimeSlices();
 const loading = instantiate();
 const askSolver = otherWorker("powPort");
 /** @type {Promise<{ node: WebNode, home: Home }> | undefined} */

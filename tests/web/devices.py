@@ -25,8 +25,8 @@ def with_wrong_clocks(town):
 
 
 def set_clock(phone, wrong_ms):
-    phone.page.evaluate("ms => device.keep({ wrongMs: ms })", wrong_ms)
     phone.node_worker().evaluate("ms => void (self.wrongMs = ms)", wrong_ms)
+    phone.page.evaluate("ms => device.keep({ wrongMs: ms })", wrong_ms)
 
 
 def has_time(phone, ahead_ms=0):
@@ -149,6 +149,12 @@ def links_and_browsers(town):
     rider.page.get_by_role("searchbox").fill("elm str")
     rider.press("^Elm Street")
     rider.sees("radio", "^This car")
+    # A hidden page on iOS cannot ring.
+    driver.hide()
+    driver.reads("You are offline")
+    driver.hide(False)
+    driver.reads("Riders could not reach you")
+    driver.reads("You are online")
     assert rider.page.evaluate(MANIFEST)["start_url"] == f"/#{root}"
     for fragment, keys in {
         f"#{root}?utm_source=x": [root, None],

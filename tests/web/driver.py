@@ -15,6 +15,8 @@ from town import AT, DEADLINE_S, main
 LAT, LON = HERE["latitude"], HERE["longitude"]
 # So near that the rider's node signs the fare of a ride that took seconds.
 DROP = {"lat": 40.7660, "lon": -73.9800}
+# A page that was stopped for less has no absence to report.
+MIN_SLEEP_S = 5
 EVENTS = ("events", "--after", "0")
 TARIFF = "base=2.50,km=1.20,min=0.30,minimum=5.00,currency=USD"
 
@@ -26,6 +28,15 @@ HOLD = """ending => {
         if (path.endsWith(ending)) await new Promise(go => window.held.push(go));
         return send(path, request);
     };
+}"""
+
+# A page that has been hidden for a while runs its timers once a minute.
+THROTTLE = """for (const name of ['setTimeout', 'setInterval']) {
+    const start = window[name];
+    window[name] = (run, ms) => start(() => {
+        if (!document.hidden) run();
+        else if (name === 'setTimeout') addEventListener('visibilitychange', () => run(), { once: true });
+    }, ms);
 }"""
 
 
@@ -124,12 +135,69 @@ def shift_on_ios(town):
     assert phone.ask("GET", "/v1/state")["state"] == "offline"
 
 
+def rings_while_hidden(phone, rider):
+    reported = phone.page.evaluate("localStorage['hailmesh.shift']")
+    phone.hide()
+    phone.until(f"localStorage['hailmesh.shift'] > {reported} + 5000")
+    rider.begin("ride", "request", "--from", AT, "--to", "{lat},{lon}".format(**DROP))
+    assert phone.notices("notified")[0][0] == "Someone wants a ride"
+    phone.until("device.sounds >= 6")
+    sockets = []
+    phone.page.on("websocket", lambda socket: sockets.append(socket.url))
+    phone.hide(False)
+    phone.press("Take this ride")
+    phone.sees("button", "I am here")
+    assert not sockets, "a page that has not slept keeps its connections"
+    phone.page.reload()
+    phone.press("Tap for sound")
+    rider.run("ride", "cancel")
+    phone.reads("You are online")
+    expect(phone.page.get_by_text("could not reach you")).to_be_hidden()
+
+
+def until_cars(rider, count):
+    """Offers make no event."""
+    deadline = time.monotonic() + DEADLINE_S
+    while len(rider.json("offers")["items"]) != count:
+        assert time.monotonic() < deadline, f"the rider does not see {count} cars"
+
+
+def stops(town, relay, phone):
+    """The browser stops the page: first with notice, then without."""
+    rider = town.node("rider", "--at", AT, "--bootstrap", relay.run("invite"))
+    until_cars(rider, 1)
+    with town.asleep(phone, "renderer", freezes=True):
+        until_cars(rider, 0)
+    assert phone.noticed("notified")[-1][0].startswith("You are offline")
+    phone.reads("Riders could not reach you")
+    phone.reads("You are online")
+    phone.look("driver-back")
+    phone.press("^Close")
+    town.node("driver", "--at", f"{LAT + 0.006},{LON}", "--bootstrap", relay.run("invite"))
+    until_cars(rider, 2)
+
+    with town.asleep(phone, "renderer"):
+        end = time.monotonic() + MIN_SLEEP_S
+        request(rider)
+        ride = rider.json("ride", "show")
+        # A driver whose page runs has 7 s before the next one is asked (P5.8).
+        assert ride["asked"] == 2 and ride["settle_ms"] < 7_000, ride
+        # The length of the stop is the input of this test.
+        time.sleep(max(0, end - time.monotonic()))
+    phone.reads("Riders could not reach you")
+    phone.reads("You are online")
+
+
 def shift_in_a_browser(town):
-    """The node ends with its page. The next page goes on with the shift, unless it has ended."""
-    phone = town.phone_driver(town.relay())
+    """The shift outlasts a page that is loaded again, hidden or stopped, unless it has ended."""
+    relay = town.relay()
+    phone = town.phone_driver(relay)
+    phone.context.add_init_script(THROTTLE)
     phone.page.reload()
     phone.press("Tap for sound")
     phone.reads("You are online")
+    rings_while_hidden(phone, town.node("rider", "--at", AT, "--bootstrap", relay.run("invite")))
+    stops(town, relay, phone)
     phone.press("Go offline")
     phone.reads("You are offline")
     phone.page.reload()

@@ -170,10 +170,6 @@ def two_browsers(town):
     rude, rider = town.phone(first.link), town.phone(first.link)
     rider.locate()
     rider.reads("1 car near you")
-    driver.hide()
-    rider.reads("No cars near you")
-    driver.hide(False)
-    rider.reads("1 car near you")
 
     for _ in range(2):
         rude.book(driver)
@@ -223,7 +219,7 @@ def closed_at_each_step(town, side):
             assert other.ask("GET", "/v1/state")["state"] not in ("committed", "firm")
         else:
             until_agreed(driver, rider)
-        driver.hide()
+        driver.ask("DELETE", "/v1/offer")
         for phone in (driver, rider):
             phone.context.close()
 

@@ -287,12 +287,21 @@ class Town:
         """A copy that the test may change."""
         self.bundle = str(shutil.copytree(self.bundle, self.root / "bundle"))
 
+    def processes(self):
+        """The type of each of the browser's processes, by its id."""
+        found = self.browser.new_browser_cdp_session().send("SystemInfo.getProcessInfo")["processInfo"]
+        return {one["id"]: one["type"] for one in found}
+
     @contextlib.contextmanager
-    def asleep(self, phone):
-        """The screen is locked: the browser's pages and its network stand still."""
-        processes = self.browser.new_browser_cdp_session().send("SystemInfo.getProcessInfo")["processInfo"]
-        ids = [one["id"] for one in processes if one["type"] != "browser"]
+    def asleep(self, phone, only=None, freezes=False):
+        """The screen is locked: the browser's pages and its network stand still, or `only` processes of that type.
+
+        If it `freezes`, the page is told just before, as on Android.
+        """
+        ids = [one for one, kind in self.processes().items() if kind != "browser" and only in (None, kind)]
         phone.hide()
+        if freezes:
+            phone.page.evaluate("document.dispatchEvent(new Event('freeze'))")
         for one in ids:
             os.kill(one, signal.SIGSTOP)
         try:

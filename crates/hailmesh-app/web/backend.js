@@ -13,6 +13,9 @@
  * @property {string} detail what the browser or the node says of the trouble
  * @property {string} bundle the hash of the code that runs
  * @property {() => void} onchange called when the trouble changes
+ * @property {() => void} onwake called when a node in this browser runs again after the browser had stopped it
+ * @property {(listener: () => void) => void} everySecond with a node in this browser, also while the page is hidden
+ * @property {() => void} [withdrawBeforeStop] takes a node in this browser offline, in the last event of its page
  */
 
 /** The `Date` of an answer has whole seconds, and takes time to arrive: smaller differences mean nothing. */
@@ -47,6 +50,8 @@ export const backend = Reflect.get(globalThis, "hailmeshBackend") ?? {
   detail: "",
   bundle: "",
   onchange: () => {},
+  onwake: () => {},
+  everySecond: listener => void setInterval(listener, 1_000),
 };
 
 /** The node's time, ms since 1970. The phone's own clock may be days off, and may jump. */

@@ -53,7 +53,7 @@ export class SiteClock {
   }
 
   /**
-   * The page is back in front. Without an answer, the time that the phone's clock has gained was sleep.
+   * The page runs again. Without an answer, the time that the phone's clock has gained was sleep.
    * @returns {Promise<boolean>} whether the time has moved
    */
   async wake() {

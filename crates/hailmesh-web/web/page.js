@@ -2,6 +2,7 @@
 // @ts-expect-error: only the bundle has the app at this path.
 import { keysOf } from "/app/link.js";
 import { keepBundle, ownBundle } from "./bundle.js";
+import { watchSleep } from "./sleep.js";
 
 /**
  * @typedef {import("../../hailmesh-app/web/backend.js").Backend} Backend
@@ -9,8 +10,8 @@ import { keepBundle, ownBundle } from "./bundle.js";
  * @typedef {Record<"node" | "map" | "pow", Worker>} Workers
  */
 
-/** A page that was hidden for so long may have slept, and its connections may be dead. */
-const MIN_SLEEP_MS = 3_000;
+/** The node's time to send a withdrawal before its page stops. Chromium discards a page that takes 500 ms. */
+const WITHDRAWAL_TIME_MS = 300;
 /** After these the node must not go on. */
 const FATAL_TROUBLES = ["elsewhere", "cleared", "failed"];
 /** What the map's worker answers. */
@@ -32,6 +33,8 @@ const started = new Promise(resolve => (onStarted = resolve));
  */
 const calls = new Map();
 let lastCall = 0;
+/** @type {(() => void)[]} */
+const tickListeners = [watchSleep(wake)];
 
 /** @type {Backend} */
 const backend = {
@@ -43,6 +46,9 @@ const backend = {
   detail: "",
   bundle: "",
   onchange: () => {},
+  onwake: () => {},
+  everySecond: listener => void tickListeners.push(listener),
+  withdrawBeforeStop,
 };
 Object.assign(globalThis, { hailmeshBackend: backend });
 
@@ -88,15 +94,23 @@ async function request(path, { method = "GET", headers, body, signal } = {}) {
   });
 }
 
-function watchSleep() {
-  let hiddenAt = Date.now();
-  addEventListener("visibilitychange", () => {
-    if (document.hidden) hiddenAt = Date.now();
-    else if (Math.abs(Date.now() - hiddenAt) >= MIN_SLEEP_MS) {
-      backend.clock = "checking";
-      workers?.node.postMessage({ wake: true });
-    }
-  });
+function withdrawBeforeStop() {
+  const call = { id: ++lastCall, method: "DELETE", path: "/v1/offer", headers: [], body: new Uint8Array() };
+  workers?.node.postMessage(call);
+  // The worker runs only until the page returns from this event, and no answer can arrive during it.
+  const end = performance.now() + WITHDRAWAL_TIME_MS;
+  while (performance.now() < end);
+}
+
+/** The page has slept: its time may be behind, and its connections dead. */
+function wake() {
+  if (!workers) return;
+  backend.clock = "checking";
+  workers.node.postMessage({ wake: true });
+  backend.onwake();
+}
+
+function watchNetwork() {
   // Without a network a socket may stay open, and the node would count a peer that hears nothing.
   for (const sign of ["online", "offline"])
     addEventListener(sign, () => workers?.node.postMessage({ reconnect: true }));
@@ -114,6 +128,7 @@ function watchMetering(map) {
 /** @param {MessageEvent} event */
 function onMessage({ data }) {
   if ("trouble" in data) report(data.trouble, data.detail);
+  else if (data.tick) for (const listener of tickListeners) listener();
   else if ("time" in data) {
     clockOrigin = data.time - performance.now();
     backend.clock = data.isTimeKnown ? "known" : "guessed";
@@ -153,7 +168,7 @@ async function start() {
   // The newest tab wins: on a phone the older one is asleep and could not hand over. `home.js` makes that safe.
   await navigator.locks.request(isDriver ? "hailmesh-driver" : "hailmesh-rider", { steal: true }, () => {
     onStarted((workers = startWorkers()));
-    watchSleep();
+    watchNetwork();
     return new Promise(() => {});
   });
 }

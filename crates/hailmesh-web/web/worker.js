@@ -82,6 +82,8 @@ async function start(isDriver, root) {
   /** @type {WebNode} */
   const node = await or("failed", glue.WebNode.start(isDriver, JSON.stringify(settings), secret, home, office));
   follow(node, town, !kept);
+  // Browsers slow the timers of a hidden page down to one a minute, but not those of its workers.
+  setInterval(() => postMessage({ tick: true }), 1_000);
   return { node, home };
 }
 

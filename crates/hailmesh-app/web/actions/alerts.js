@@ -1,4 +1,5 @@
-// Gets a person's attention: sound and vibration while the page is in front, a notification while it is hidden.
+// Gets a person's attention: sound, and vibration while the page is in front or a notification while it is hidden.
+import { isIos } from "../platform.js";
 import { redraw } from "../store.js";
 
 const VIBRATION_PATTERN_MS = [300, 200, 300];
@@ -23,6 +24,17 @@ for (const tap of ["click", "keydown"]) addEventListener(tap, allowSound, { capt
 
 /** Whether a chime would be played now. */
 export const canSound = () => audio?.state === "running";
+
+export const canNotify = () => globalThis.Notification?.permission === "granted";
+
+/** Whether an alert of a hidden page would be noticed. iOS silences such a page, and stops it without notice. */
+export const canAlertHidden = () => !isIos() && (canSound() || canNotify());
+
+/** @param {boolean} isOn whether sound plays in an iPhone's silent mode, too, which pauses other apps' music */
+export function overrideSilentMode(isOn) {
+  const session = Reflect.get(navigator, "audioSession");
+  if (session) session.type = isOn ? "playback" : "auto";
+}
 
 /** Android shows notifications only through a service worker that is active. */
 async function register() {
@@ -60,11 +72,14 @@ function chime() {
   }
 }
 
-/** @param {string} text */
-async function notify(text) {
-  if (Notification.permission !== "granted") return;
+/**
+ * @param {string} text
+ * @param {NotificationOptions} look
+ */
+async function notify(text, look = { icon: "/app/icon.svg" }) {
+  if (!canNotify()) return;
   const { lang } = document.documentElement;
-  const options = { tag: "hailmesh", renotify: true, vibrate: VIBRATION_PATTERN_MS, icon: "/app/icon.svg", lang };
+  const options = { tag: "hailmesh", renotify: true, vibrate: VIBRATION_PATTERN_MS, lang, ...look };
   await (await registered())?.showNotification(text, options);
 }
 
@@ -85,6 +100,9 @@ const vibrate = () => navigator.vibrate?.(VIBRATION_PATTERN_MS);
  */
 export const alertUser = text => give([chime, document.hidden ? () => notify(text) : vibrate]);
 
+/** @param {string} text shown without an icon, which a page that is about to stop could not load */
+export const notifyBeforeStop = text => give([() => notify(text, {})]);
+
 /** Repeats an alert, without another notification. */
 export const ring = () => give([chime, vibrate]);
 
@@ -98,6 +116,8 @@ export function endAlert(text) {
 
 /** A notification has done its work once the page is in front. */
 addEventListener("visibilitychange", async () => {
+  // A page that was loaded again has not registered yet, and cannot while it stops.
+  if (canNotify()) registered();
   if (document.hidden) return;
   if (audio) allowSound();
   for (const one of await notifications()) one.close();

@@ -1,15 +1,15 @@
 // The requests on which a driver decides: their ring, and the answer.
 import { act } from "../actions.js";
-import { now } from "../backend.js";
+import { backend, now } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
 import { t } from "../say.js";
 import { assign, isDriver, redraw, state, subscribe } from "../store.js";
-import { endAlert, ring } from "./alerts.js";
+import { endAlert, overrideSilentMode, ring } from "./alerts.js";
 import { noteLateYes } from "./notices.js";
 
 /** @import { RideJson } from "../schema.js" */
 
-const RING_INTERVAL_MS = 2_000;
+const RING_INTERVAL_S = 2;
 /** A driver who had decided on a request may tap so long after it has gone. */
 const LATE_TAP_MS = 1_500;
 
@@ -52,17 +52,19 @@ function isWaiting() {
   return isDriver() && isRequest(ride) && !busy && !gone && Date.parse(ride?.wanted?.until ?? "") > now();
 }
 
-/** @type {number | null} */
-let ringTimer = null;
+/** @type {number | null} seconds for which requests have rung */
+let rungFor = null;
 
 /** A request rings until it is answered or gone. Its first ring is the alert that announces it. */
 function followRequest() {
-  if (isWaiting()) {
-    ringTimer ??= setInterval(() => (isWaiting() ? ring() : followRequest()), RING_INTERVAL_MS);
-  } else if (ringTimer !== null) {
-    clearInterval(ringTimer);
-    ringTimer = null;
-    endAlert(t("Someone wants a ride"));
-  }
+  const rings = isWaiting();
+  if (rings === (rungFor !== null)) return;
+  rungFor = rings ? 0 : null;
+  overrideSilentMode(rings);
+  if (!rings) endAlert(t("Someone wants a ride"));
 }
 subscribe(followRequest);
+backend.everySecond(() => {
+  followRequest();
+  if (rungFor !== null && ++rungFor % RING_INTERVAL_S === 0) ring();
+});

@@ -2,17 +2,20 @@
 // goes offline when the reports end.
 import { backend, now } from "../backend.js";
 import { askNode } from "../client.js";
-import { isOpen } from "../ride-states.js";
+import { isOpen, isUnderWay } from "../ride-states.js";
+import { t } from "../say.js";
 import { remember, remembered } from "../settings.js";
 import { mayDrive, redraw, set, state } from "../store.js";
-import { prepareAlerts } from "./alerts.js";
+import { canAlertHidden, notifyBeforeStop, prepareAlerts } from "./alerts.js";
 import { fix, followPosition, stopFollowing } from "./position.js";
 import { readCoop } from "./refresh.js";
 
 /** Time between two reports. */
 const REPORT_INTERVAL_MS = 10_000;
-/** After so long without a report the node may have gone offline. */
-const REPORT_TIMEOUT_MS = 60_000;
+/** After so long without a report the node goes offline. */
+const REPORT_TIMEOUT_MS = 90_000;
+/** A page that opens so soon after the last report was only loaded again. */
+const MAX_RELOAD_MS = 30_000;
 /** A page that was away for longer, and has no ride, does not put its driver online unasked. */
 const MAX_BREAK_MS = 1_800_000;
 
@@ -21,6 +24,14 @@ let isOnDuty = false;
 let isOwn = false;
 /** Whether the node has to be told again that its driver is online. */
 let isInterrupted = false;
+/** Whether the offer is withdrawn until the page is in front again. */
+let isPaused = false;
+/** When the page last ran with the right time. */
+let ranAt = 0;
+/** Since when riders cannot reach this driver because of the page; 0 if they can. */
+let absentSince = 0;
+/** @type {{ since: number, until: number } | null} */
+let absence = null;
 /** When the node last had a report. */
 let reported = 0;
 /** The node's time since its start, as last seen, ms. */
@@ -36,6 +47,7 @@ let isClockApart = false;
 
 /** Call it in a tap: only then do browsers ask their user, keep the screen on and allow sound. */
 export async function goOnline() {
+  absence = null;
   prepare();
   await inTurn(async () => {
     // Before the screen can say so: the page may be closed at any moment.
@@ -53,6 +65,7 @@ export const goOffline = () =>
   inTurn(async () => {
     remember("shift", null);
     await offer(false);
+    absence = null;
     endDuty();
   });
 
@@ -68,6 +81,14 @@ export function prepare() {
 
 /** Whether the screen may lock during the shift, which a tap would prevent. */
 export const needsTap = () => isOnDuty && isLockDenied;
+
+/** The last time in which the page kept riders from reaching its driver, until the driver has read that. */
+export const lastAbsence = () => absence;
+
+export function dismissAbsence() {
+  absence = null;
+  redraw();
+}
 
 /**
  * Why no rider hears the offer of a driver who has gone online.
@@ -87,20 +108,45 @@ export function beginShift() {
   reported = remembered("shift") ?? 0;
   isOnDuty = isOwn = isInterrupted = reported > 0;
   addEventListener("click", () => isOnDuty && stayAwake());
-  addEventListener("visibilitychange", () => {
-    if (!isOnDuty) return;
-    // A hidden page soon sleeps, and its node with it: riders must not ask a car that cannot answer.
-    if (backend.isInBrowser && document.hidden) {
-      inTurn(async () => {
-        isInterrupted = true;
-        await offer(false);
-      }).catch(() => {});
-    }
-    if (!document.hidden) stayAwake();
-    attend();
-  });
-  setInterval(attend, 1_000);
+  addEventListener("visibilitychange", onVisibilityChange);
+  if (backend.isInBrowser) {
+    if (isOnDuty && now() - reported > MAX_RELOAD_MS) absentSince = reported;
+    backend.onwake = () => interrupt(ranAt);
+    document.addEventListener("freeze", beforeStop);
+    addEventListener("pagehide", beforeStop);
+  }
+  backend.everySecond(attend);
   attend();
+}
+
+/** @param {number} since */
+function interrupt(since) {
+  if (!isOnDuty) return;
+  isInterrupted = true;
+  if (!isUnderWay(state.ride)) absentSince ||= since;
+}
+
+function onVisibilityChange() {
+  if (!isOnDuty) return;
+  if (!document.hidden) {
+    isPaused = false;
+    stayAwake();
+    if (backend.isInBrowser) renewPosition();
+  } else if (backend.isInBrowser && !canAlertHidden()) {
+    // Riders must not wait for a driver who cannot notice them.
+    isPaused = true;
+    inTurn(() => (interrupt(now()), offer(false))).catch(() => {});
+  }
+  attend();
+}
+
+/** @param {Event} event the browser freezes or closes the page, and the node with it */
+function beforeStop({ type }) {
+  if (!isOnDuty || isPaused || isUnderWay(state.ride)) return;
+  isPaused = true;
+  interrupt(now());
+  if (type === "freeze") notifyBeforeStop(t("You are offline. Open Hailmesh to get requests again."));
+  backend.withdrawBeforeStop?.();
 }
 
 function attend() {
@@ -108,18 +154,21 @@ function attend() {
   if (!node) return;
   if (gone || node.uptime_ms < uptime) isInterrupted = isOnDuty;
   uptime = node.uptime_ms;
-  if (gone || !market || turns > 0 || backend.trouble || (backend.isInBrowser && document.hidden)) return;
   // How long the page has slept is not known yet.
   if (backend.clock === "checking") return;
-  // In a browser a page that stays in front has no break, whatever a correction of its time says.
+  ranAt = now();
+  if (isUnderWay(ride)) absence = null;
+  if (gone || !market || turns > 0 || backend.trouble || (isPaused && document.hidden)) return;
+  // In a browser a page that goes on running has no break, whatever a correction of its time says.
   const mayHaveLeft = isInterrupted || !backend.isInBrowser;
   const away = now() - reported;
+  if (isOwn && away > REPORT_TIMEOUT_MS && !backend.isInBrowser && !isInterrupted) interrupt(reported);
   if (!isOnDuty) {
     // It was started online, or put online elsewhere.
     if (market.state === "free") inTurn(adopt).catch(() => {});
   } else if (away > MAX_BREAK_MS && mayHaveLeft && !isOpen(ride)) {
-    endDuty();
-  } else if (isInterrupted || away > REPORT_TIMEOUT_MS) {
+    inTurn(endAfterBreak).catch(() => {});
+  } else if (isInterrupted || away > REPORT_TIMEOUT_MS - REPORT_INTERVAL_MS) {
     inTurn(resume).catch(() => {});
   } else if (away >= REPORT_INTERVAL_MS || away < 0 || market.state === "offline") {
     inTurn(carryOn).catch(() => {});
@@ -146,17 +195,28 @@ async function carryOn() {
   return since < now() - reported ? resume() : endDuty();
 }
 
+async function endAfterBreak() {
+  // A node that has slept with its page has not noticed how long that was.
+  if (backend.isInBrowser) await offer(false);
+  if (isOwn) absence = { since: absentSince || reported, until: now() };
+  endDuty();
+}
+
 async function resume() {
   if (!mayDrive()) return endDuty();
-  // A new node knows no position, and a phone that stands still reports none to an old watch.
-  if (fix.quality !== "unasked" || !state.market?.cell) {
-    stopFollowing();
-    followPosition();
-  }
+  renewPosition();
   stayAwake();
+  if (absentSince) absence = { since: absentSince, until: now() };
   await offer(true);
-  isInterrupted = false;
+  [isInterrupted, absentSince] = [false, 0];
   await report();
+}
+
+/** A new node knows no position, a hidden page gets none, and a phone that stands still reports none to an old watch. */
+function renewPosition() {
+  if (fix.quality === "unasked" && state.market?.cell) return;
+  stopFollowing();
+  followPosition();
 }
 
 async function report() {
@@ -172,7 +232,8 @@ async function readClockCheck() {
 }
 
 function endDuty() {
-  isOnDuty = isOwn = isInterrupted = false;
+  isOnDuty = isOwn = isInterrupted = isPaused = false;
+  absentSince = 0;
   remember("shift", null);
   lock?.release().catch(() => {});
   if (!isOpen(state.ride)) stopFollowing();

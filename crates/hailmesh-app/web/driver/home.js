@@ -19,7 +19,7 @@ import { h } from "../view.js";
 import { besides, earned, earnedBy } from "./earned.js";
 import { around } from "./on-map.js";
 import { complaints, fact } from "./pieces.js";
-import { shiftWarning, warnings } from "./warnings.js";
+import { absenceNote, hiddenPageNote, shiftWarning, warnings } from "./warnings.js";
 
 /** @import { PriceName } from "../money.js" */
 /** @import { AdviceJson, RideJson } from "../schema.js" */
@@ -40,14 +40,13 @@ export function homeScreen() {
         "div",
         { key: "home", class: "stack" },
         today(),
+        absenceNote(),
         memberWarnings(),
         isOn ? [shiftWarning(), warnings()] : inAppWarning(),
         ride && lastRide(ride),
         ride && state.messages && unread(ride, state.messages) > 0 && contactRow(ride),
         market?.busy_area ? busyArea(market.busy_area) : market?.advice && advice(market.advice),
-        isOn &&
-          backend.isInBrowser &&
-          h("p", { class: "soft" }, t("Keep this page in front. Riders do not see you while it is hidden.")),
+        isOn && backend.isInBrowser && h("p", { class: "soft" }, hiddenPageNote()),
       ),
       h("div", null, prices(), toggle(t("Ask me before each ride"), profile?.accept === "ask", ask)),
       h(

@@ -1,15 +1,18 @@
 // What keeps a phone from doing a driver's work, each with its way out.
-import { canSound } from "../actions/alerts.js";
+import { canAlertHidden, canNotify, canSound } from "../actions/alerts.js";
 import { fix } from "../actions/position.js";
-import { needsTap, prepare, whyUnheard } from "../actions/shift.js";
+import { dismissAbsence, lastAbsence, needsTap, prepare, whyUnheard } from "../actions/shift.js";
 import { backend } from "../backend.js";
 import { isIos } from "../platform.js";
-import { t, way } from "../say.js";
+import { isUnderWay } from "../ride-states.js";
+import { hour, span, t, way } from "../say.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
 
 /** For a driver who is online or has a ride. */
 export const warnings = () => [
   position(),
+  isUnderWay(state.ride) && !canSound() && h("button", { onclick: prepare }, t("Tap for sound")),
   needsTap() && h("button", { class: "quiet", onclick: prepare }, t("Tap to keep the screen on")),
 ];
 
@@ -28,6 +31,24 @@ export function shiftWarning() {
   if (!canSound()) return warning(t("A request would make no sound."), "", t("Tap for sound"));
   // No page can tell where that switch stands.
   return isIos() && h("p", { class: "soft" }, t("Switch silent mode off, or a request makes no sound."));
+}
+
+/** What becomes of a node in this browser when its driver opens another app. */
+export function hiddenPageNote() {
+  if (!canAlertHidden()) return t("Keep this page in front. Riders do not see you while it is hidden.");
+  const note = t("Requests reach you in another app, too, until the phone stops this page: often after a minute.");
+  return canNotify() ? note : `${note} ${t("Allow notifications to be told of that.")}`;
+}
+
+export function absenceNote() {
+  const absence = lastAbsence();
+  if (!absence) return null;
+  const length = absence.until - absence.since;
+  const what =
+    length < 60_000
+      ? t("Riders could not reach you for a moment.")
+      : t("Riders could not reach you for {length}, from {time}.", { length: span(length), time: hour(absence.since) });
+  return warning(what, t("This page was not running."), t("Close"), dismissAbsence);
 }
 
 function position() {
@@ -58,12 +79,13 @@ const wayOut = () =>
 /**
  * @param {string} what
  * @param {string} remedy
- * @param {string} [button] the name of the button that asks the browser
+ * @param {string} [button]
+ * @param {() => void} onclick by default it asks the browser
  */
-const warning = (what, remedy, button) =>
+const warning = (what, remedy, button, onclick = prepare) =>
   h(
     "div",
     { class: "drive-warning", role: "status" },
     h("p", null, h("b", { class: "drive-line" }, what), " ", remedy),
-    button && h("button", { onclick: prepare }, button),
+    button && h("button", { onclick }, button),
   );

@@ -1,6 +1,8 @@
 // The map: streets that the node has on its disk, and the cars and places of a screen on top. Without a
 // map of the town the ground is plain, and all else works.
 import { call } from "./api.js";
+import { Glide } from "./map/glide.js";
+import { Viewport, rotated } from "./map/viewport.js";
 
 /** Levels of the squares that a node has, and units across a square. */
 const [FAR, CLOSE] = [11, 14];
@@ -17,6 +19,13 @@ const AGAIN = 5_000;
 /** Units of the whole map in which a made-up city is drawn: pixels at zoom 14. */
 const CITY = 256 * 2 ** 14;
 const ZOOM = [10, 18.5];
+const FOLLOW_ZOOM = 17;
+/** How far down the free space a followed car is. */
+const FOLLOW_HEIGHT = 0.75;
+/** A map that a person has moved follows the car again after this time. */
+const FOLLOW_PAUSE_MS = 5_000;
+/** Between the frames of a movement the page rests so many times as long as a frame took, and at least so long. */
+const [REST_FACTOR, MIN_REST_MS] = [3, 20];
 /** Width of each class of road at zoom 16, pixels: paths, service, streets, … motorways, railways. */
 const WIDTH = [1.5, 4, 7, 8.5, 10, 11, 12, 1.5];
 
@@ -40,8 +49,14 @@ export class TownMap {
   wasMoved = false;
   /** Free space at the edges that a sheet does not cover, pixels. A negative `left` is at the right edge. */
   free = { top: 0, left: 0, bottom: 0 };
+  /** What the last frame showed. */
+  view = null;
   #at = [0.5, 0.4];
   #zoom = 15;
+  #bearing = 0;
+  #followed = null;
+  #followPause = null;
+  #nextFrame = null;
   #squares = new Map();
   #tiles = new Map();
   #ground = { seen: "", canvas: document.createElement("canvas") };
@@ -75,9 +90,31 @@ export class TownMap {
     return { lat: (Math.atan(Math.sinh(Math.PI * (1 - 2 * y))) * 180) / Math.PI, lon: x * 360 - 180 };
   }
 
+  /**
+   * Keeps a car in view, heading up. `null` ends that.
+   * @param {{ lat: number, lon: number, heading?: number | null } | null} position degrees clockwise from north
+   */
+  follow(position) {
+    if (position) {
+      const [x, y] = spot(position);
+      const heading = Number.isFinite(position.heading) ? (position.heading * Math.PI) / 180 : (this.#followed?.target.heading ?? 0);
+      (this.#followed ??= new Glide({ x, y, heading })).moveTo({ x, y, heading });
+    } else if (this.#followed) {
+      [this.#followed, this.#bearing] = [null, 0];
+      this.#endFollowPause();
+    }
+    this.draw();
+  }
+
+  #endFollowPause() {
+    clearTimeout(this.#followPause);
+    [this.#followPause, this.wasMoved] = [null, false];
+    this.draw();
+  }
+
   /** Shows all these points beside the sheet. */
   show(points) {
-    if (!points.length) return;
+    if (!points.length || this.#followed) return;
     const all = points.map(spot);
     const [xs, ys] = [all.map(one => one[0]), all.map(one => one[1])];
     const [wide, high] = [Math.max(...xs) - Math.min(...xs), Math.max(...ys) - Math.min(...ys)];
@@ -104,6 +141,7 @@ export class TownMap {
   }
 
   #move(dx, dy) {
+    [dx, dy] = rotated([dx, dy], this.#bearing);
     this.#look([this.#at[0] + dx / this.#scale, this.#at[1] + dy / this.#scale], this.#zoom);
   }
 
@@ -113,6 +151,8 @@ export class TownMap {
 
   #look(at, zoom) {
     this.wasMoved = true;
+    clearTimeout(this.#followPause);
+    if (this.#followed) this.#followPause = setTimeout(() => this.#endFollowPause(), FOLLOW_PAUSE_MS);
     for (const map of [this, ...this.twins]) {
       [map.#at, map.#zoom] = [at, zoom];
       map.draw();
@@ -166,16 +206,29 @@ export class TownMap {
     const css = getComputedStyle(document.documentElement);
     const colour = name => css.getPropertyValue(`--${name}`).trim();
     const centre = [(width + free.left) / 2, (height + free.top - free.bottom) / 2];
-    const place = point => {
-      const [x, y] = spot(point);
-      return [centre[0] + (x - this.#at[0]) * this.#scale, centre[1] + (y - this.#at[1]) * this.#scale];
-    };
+    const now = performance.now();
+    const followed = this.#followed?.poseAt(now);
+    if (followed) centre[1] = free.top + (height - free.top - free.bottom) * FOLLOW_HEIGHT;
+    if (followed && !this.#followPause) [this.#at, this.#zoom, this.#bearing] = [[followed.x, followed.y], FOLLOW_ZOOM, followed.heading];
+    const seenHeight = height - Math.max(0, free.bottom - SHEET_CORNER_PX);
+    const view = new Viewport({ at: this.#at, centre, zoom: this.#zoom, bearing: this.#bearing, width, height: seenHeight });
+    this.view = view;
+    const place = point => view.pixelOf(spot(point));
     pen.setTransform(ratio, 0, 0, ratio, 0, 0);
     pen.fillStyle = colour("map-land");
     pen.fillRect(0, 0, width, height);
-    if (this.hasTown) this.#town(pen, { width, height, centre, ratio, colour });
+    if (this.hasTown) this.#town(pen, view, ratio, colour);
     if (this.streets) pen.drawImage(this.#painted(width, height, centre, ratio, colour), 0, 0, width, height);
-    this.#things(pen, place, colour);
+    this.#things(pen, place, colour, followed);
+    if (this.#followed?.isMovingAt(now)) this.#animate(now);
+  }
+
+  /** The first timer runs once the browser has rendered the frame, which takes longer than the calls to the pen. */
+  #animate(began) {
+    clearTimeout(this.#nextFrame);
+    this.#nextFrame = setTimeout(() => {
+      this.#nextFrame = setTimeout(() => this.draw(), Math.max(MIN_REST_MS, (performance.now() - began) * REST_FACTOR));
+    });
   }
 
   /** The streets of a made-up city. They are painted again only if something else is seen of them. */
@@ -200,15 +253,17 @@ export class TownMap {
   }
 
   /** The painted tiles that can be seen, and the names of their streets. */
-  #town(pen, { width, height, centre, ratio, colour }) {
+  #town(pen, view, ratio, colour) {
     const level = Math.max(FAR, Math.min(17, Math.round(this.#zoom) - 1));
     const size = this.#scale / 2 ** level;
-    const origin = [centre[0] - this.#at[0] * this.#scale, centre[1] - this.#at[1] * this.#scale];
-    const [began, seenHeight] = [performance.now(), height - Math.max(0, this.free.bottom - SHEET_CORNER_PX)];
-    const range = (from, to) => [Math.floor(-from / size), Math.floor((to - from) / size)];
-    const [[west, east], [north, south]] = [range(origin[0], width), range(origin[1], seenHeight)];
+    const origin = [-this.#at[0] * this.#scale, -this.#at[1] * this.#scale];
+    const began = performance.now();
+    const [west, north, east, south] = view.bounds().map(edge => Math.floor(edge * 2 ** level));
     const names = new Map();
     if (this.isInPieces) this.#refocus();
+    pen.save();
+    pen.translate(...view.centre);
+    pen.rotate(-view.bearing);
     for (let x = west; x <= east; x++) {
       for (let y = north; y <= south; y++) {
         const squares = this.#under(level, x, y);
@@ -221,7 +276,8 @@ export class TownMap {
         for (const one of squares) for (const name of one.data?.names ?? []) names.set(name, one);
       }
     }
-    if (this.#zoom >= 14.3) this.#names(pen, names, origin, { width, height }, colour);
+    pen.restore();
+    if (this.#zoom >= 14.3) this.#names(pen, names, view, colour);
   }
 
   /** @param {number} spentMs */
@@ -317,18 +373,15 @@ export class TownMap {
     return tile;
   }
 
-  #names(pen, names, origin, { width, height }, colour) {
+  #names(pen, names, view, colour) {
+    const { width, height } = view;
     const taken = [];
     pen.font = "500 12px system-ui, sans-serif";
     pen.textAlign = "center";
     pen.textBaseline = "middle";
     pen.lineWidth = 3;
     for (const [{ text, a, b }, square] of names) {
-      const unit = this.#scale / 2 ** square.level / UNITS;
-      const at = ([x, y]) => [
-        origin[0] + (square.x * UNITS + x) * unit,
-        origin[1] + (square.y * UNITS + y) * unit,
-      ];
+      const at = ([x, y]) => view.pixelOf([square.x + x / UNITS, square.y + y / UNITS].map(n => n / 2 ** square.level));
       const [from, to] = [at(a), at(b)];
       const [x, y] = [(from[0] + to[0]) / 2, (from[1] + to[1]) / 2];
       if (x < 0 || y < 0 || x > width || y > height) continue;
@@ -350,7 +403,7 @@ export class TownMap {
     }
   }
 
-  #things(pen, place, colour) {
+  #things(pen, place, colour, followed) {
     const { cars, pins, areas, line, cells = [] } = this.things;
     pen.lineJoin = "round";
     if (line.length > 1) {
@@ -418,11 +471,12 @@ export class TownMap {
       pen.fill();
     }
     for (const car of isFar ? cars.filter(one => one.mine) : cars) {
-      const [x, y] = place(car);
+      const [x, y] = car.mine && followed ? this.view.pixelOf([followed.x, followed.y]) : place(car);
       const big = car.mine ? 1.4 : size;
       pen.save();
       pen.translate(x, y);
-      if (car.turn) pen.rotate(car.turn);
+      if (car.mine && followed) pen.rotate(followed.heading - this.#bearing - Math.PI / 2);
+      else if (car.turn) pen.rotate(car.turn);
       pen.scale(big, big);
       if (car.isRough) pen.globalAlpha = 0.6;
       pen.lineWidth = 2;

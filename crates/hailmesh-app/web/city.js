@@ -20,22 +20,7 @@ const town = await fetch("/town.json").then(answer => answer.json()).catch(() =>
 if (town) map.renew(true);
 else map.streets = streets(each.flatMap(n => [[corner(n, -far), corner(n, far)], [corner(-far, n), corner(far, n)]]));
 
-/** Cars glide from where they were seen to where they are now. */
-let [before, now, at] = [null, null, 0];
-
-function glide() {
-  if (now) {
-    const part = Math.min(1, (performance.now() - at) / LOOK);
-    const cars = now.cars.map((car, n) => {
-      const from = before?.cars[n] ?? car;
-      const between = key => from[key] + (car[key] - from[key]) * part;
-      return { ...car, lat: between("lat"), lon: between("lon") };
-    });
-    map.things = { cars, pins: now.waiting.map(one => ({ ...one, small: true })), areas: [], line: [] };
-    map.draw();
-  }
-  requestAnimationFrame(glide);
-}
+let now = null;
 
 function panel() {
   const { agreed, completed, settle_ms: settle, cars, riders, news } = now;
@@ -62,7 +47,9 @@ async function look() {
     draw(screen, h("main", { class: "sheet" }, h("h1", null, t("The demo has ended")), h("p", null, t("Run `hailmesh app` for a node of your own."))));
     return;
   }
-  [before, now, at] = [now, seen, performance.now()];
+  now = seen;
+  map.things = { cars: now.cars.map((car, id) => ({ ...car, id })), pins: now.waiting.map(one => ({ ...one, small: true })), areas: [], line: [] };
+  map.draw();
   draw(screen, panel());
   const box = screen.querySelector(".sheet").getBoundingClientRect();
   const isWide = innerWidth >= 760;
@@ -74,4 +61,3 @@ async function look() {
 }
 
 look();
-glide();

@@ -1,19 +1,24 @@
 // The map: streets that the node has on its disk, and the cars and places of a screen on top. Without a
 // map of the town the ground is plain, and all else works.
 import { call } from "./api.js";
+import { STREET_NAMES_ZOOM, candidatesIn } from "./map/candidates.js";
+import { Features, UNITS, pointsOf } from "./map/features.js";
 import { Glide } from "./map/glide.js";
+import { Box, drawLabels, placeLabels } from "./map/labels.js";
+import { Fleet, drawVehicle } from "./map/vehicles.js";
 import { Viewport, rotated } from "./map/viewport.js";
 
-/** Levels of the squares that a node has, and units across a square. */
+/** Levels of the squares that a node has. */
 const [FAR, CLOSE] = [11, 14];
-const UNITS = 4096;
-/** Width of a painted tile, CSS pixels at its own zoom, and how many are kept. */
+/** Width of a painted tile, CSS pixels at its own zoom, and how many are kept beside those that are seen. */
 const TILE = 512;
-const TILES = 96;
+const TILES = 12;
 /** After painting tiles for so long, the page gets as much time for its user, ms. */
 const PAINT_BUDGET_MS = 20;
 /** How far the map shows behind the round corners of a sheet, pixels. */
 const SHEET_CORNER_PX = 32;
+/** The height of the credit at the foot of the map, and the space that labels leave for a pin or a vehicle. */
+const [CREDIT_PX, MARKER_PX] = [16, 28];
 /** After this time a square that did not come is asked for again, ms. */
 const AGAIN = 5_000;
 /** Units of the whole map in which a made-up city is drawn: pixels at zoom 14. */
@@ -51,6 +56,9 @@ export class TownMap {
   free = { top: 0, left: 0, bottom: 0 };
   /** What the last frame showed. */
   view = null;
+  labels = [];
+  vehicles = [];
+  #fleet = new Fleet();
   #at = [0.5, 0.4];
   #zoom = 15;
   #bearing = 0;
@@ -204,7 +212,8 @@ export class TownMap {
     }
     const pen = canvas.getContext("2d");
     const css = getComputedStyle(document.documentElement);
-    const colour = name => css.getPropertyValue(`--${name}`).trim();
+    const colours = {};
+    const colour = name => (colours[name] ??= css.getPropertyValue(`--${name}`).trim());
     const centre = [(width + free.left) / 2, (height + free.top - free.bottom) / 2];
     const now = performance.now();
     const followed = this.#followed?.poseAt(now);
@@ -217,10 +226,38 @@ export class TownMap {
     pen.setTransform(ratio, 0, 0, ratio, 0, 0);
     pen.fillStyle = colour("map-land");
     pen.fillRect(0, 0, width, height);
-    if (this.hasTown) this.#town(pen, view, ratio, colour);
+    const candidates = this.hasTown ? this.#town(pen, view, ratio, colour) : [];
     if (this.streets) pen.drawImage(this.#painted(width, height, centre, ratio, colour), 0, 0, width, height);
-    this.#things(pen, place, colour, followed);
-    if (this.#followed?.isMovingAt(now)) this.#animate(now);
+    const tiles = [...this.#squares.values()].flatMap(one => one.data?.features ?? []);
+    const cars = this.things.cars.map(car => ({ ...car, at: spot(car) }));
+    this.vehicles = this.#fleet.place(cars, { now, tiles, followed, isWater: at => this.#isWater(pen, at) });
+    const captions = this.#things(pen, place, colour);
+    this.#placeLabels(candidates, captions, place, height);
+    drawLabels(pen, this.labels, ratio, colour);
+    this.#markers(pen, place, colour);
+    if (this.#followed?.isMovingAt(now) || this.#fleet.isMovingAt(now)) this.#animate(now);
+  }
+
+  #isWater(pen, at) {
+    return [CLOSE, FAR].some(level => {
+      const [x, y] = at.map(share => share * 2 ** level);
+      const water = this.#squares.get(`${level}/${Math.floor(x)}/${Math.floor(y)}`)?.data?.areas.water;
+      const point = pen.getTransform().transformPoint({ x: (x % 1) * UNITS, y: (y % 1) * UNITS });
+      return water && pen.isPointInPath(water, point.x, point.y, "evenodd");
+    });
+  }
+
+  /** Labels make no room for the traffic of a simulated city, or they would flicker. */
+  #placeLabels(candidates, captions, place, height) {
+    const { view, free, things } = this;
+    const vehicles = this.vehicles.filter(car => car.mine || car.isRough).map(car => view.pixelOf([car.x, car.y]));
+    const pins = things.pins.filter(pin => !pin.small).map(place);
+    this.labels = placeLabels(candidates, view, {
+      room: [Math.max(0, free.left), free.top, view.width + Math.min(0, free.left), height - free.bottom - CREDIT_PX],
+      markers: [...captions, ...[...vehicles, ...pins].map(at => new Box(at, MARKER_PX, MARKER_PX))],
+      route: things.isRoute ? things.line.map(place) : [],
+      before: this.labels,
+    });
   }
 
   /** The first timer runs once the browser has rendered the frame, which takes longer than the calls to the pen. */
@@ -252,14 +289,14 @@ export class TownMap {
     return canvas;
   }
 
-  /** The painted tiles that can be seen, and the names of their streets. */
+  /** The painted tiles that can be seen. Returns the labels that they may have. */
   #town(pen, view, ratio, colour) {
     const level = Math.max(FAR, Math.min(17, Math.round(this.#zoom) - 1));
     const size = this.#scale / 2 ** level;
     const origin = [-this.#at[0] * this.#scale, -this.#at[1] * this.#scale];
     const began = performance.now();
     const [west, north, east, south] = view.bounds().map(edge => Math.floor(edge * 2 ** level));
-    const names = new Map();
+    const [seen, overview] = [new Set(), new Set()];
     if (this.isInPieces) this.#refocus();
     pen.save();
     pen.translate(...view.centre);
@@ -273,11 +310,15 @@ export class TownMap {
           pen.drawImage(tile, origin[0] + x * size, origin[1] + y * size, size + 0.5, size + 0.5);
           if (isNew) this.#pauseAfter(performance.now() - began);
         }
-        for (const one of squares) for (const name of one.data?.names ?? []) names.set(name, one);
+        for (const one of squares) seen.add(one);
+        if (this.#zoom < STREET_NAMES_ZOOM) overview.add(this.#square(FAR, x >> (level - FAR), y >> (level - FAR)));
       }
     }
     pen.restore();
-    if (this.#zoom >= 14.3) this.#names(pen, names, view, colour);
+    const kept = (east - west + 1) * (south - north + 1) + TILES;
+    for (const key of [...this.#tiles.keys()].slice(0, -kept)) this.#tiles.delete(key);
+    const features = squares => [...squares].flatMap(one => one.data?.features ?? []);
+    return candidatesIn(view, features(seen), features(overview.size ? overview : seen));
   }
 
   /** @param {number} spentMs */
@@ -329,7 +370,7 @@ export class TownMap {
         .then(found => {
           if (square.isDeferred && !found?.deferred) this.#tiles.clear();
           square.isDeferred = found?.deferred;
-          square.data = prepared(found ?? { roads: [], areas: [] });
+          square.data = prepared(found ?? { roads: [], areas: [] }, square);
           settle();
         })
         .catch(() => setTimeout(settle, AGAIN));
@@ -340,7 +381,8 @@ export class TownMap {
   #tile(level, x, y, squares, ratio, colour) {
     const key = `${level}/${x}/${y}`;
     const known = this.#tiles.get(key);
-    if (known) return known;
+    // The tile that was seen last is dropped last.
+    if (this.#tiles.delete(key)) return this.#tiles.set(key, known).get(key);
     const tile = document.createElement("canvas");
     tile.width = tile.height = TILE * ratio;
     const pen = tile.getContext("2d");
@@ -365,53 +407,23 @@ export class TownMap {
       };
       if (roads[7]) stroke(7, "map-rail", 0);
       if (roads[0] && zoom > 15) stroke(0, "map-edge", 0);
-      for (let kind = 1; kind < 7; kind++) if (roads[kind]) stroke(kind, "map-edge", 2);
-      for (let kind = 1; kind < 7; kind++) if (roads[kind]) stroke(kind, kind > 3 ? "map-major" : "map-road", 0);
+      const kinds = [1, 2, 3, 4, 5, 6].filter(kind => roads[kind] && (kind > 1 || zoom > 14));
+      for (const kind of kinds) if (kind > 2 || zoom > 14) stroke(kind, kind > 3 ? "map-major-edge" : "map-edge", kind > 5 ? 2.5 : 1.5);
+      for (const kind of kinds) stroke(kind, kind > 5 ? "map-motorway" : kind > 3 ? "map-major" : "map-road", kind > 5 ? 1 : 0);
     }
-    if (this.#tiles.size >= TILES) this.#tiles.delete(this.#tiles.keys().next().value);
     this.#tiles.set(key, tile);
     return tile;
   }
 
-  #names(pen, names, view, colour) {
-    const { width, height } = view;
-    const taken = [];
-    pen.font = "500 12px system-ui, sans-serif";
-    pen.textAlign = "center";
-    pen.textBaseline = "middle";
-    pen.lineWidth = 3;
-    for (const [{ text, a, b }, square] of names) {
-      const at = ([x, y]) => view.pixelOf([square.x + x / UNITS, square.y + y / UNITS].map(n => n / 2 ** square.level));
-      const [from, to] = [at(a), at(b)];
-      const [x, y] = [(from[0] + to[0]) / 2, (from[1] + to[1]) / 2];
-      if (x < 0 || y < 0 || x > width || y > height) continue;
-      const long = pen.measureText(text).width;
-      if (long > Math.hypot(to[0] - from[0], to[1] - from[1])) continue;
-      const near = one => Math.hypot(one.x - x, one.y - y) < (one.text === text ? 400 : (one.long + long) * 0.6);
-      if (taken.some(near)) continue;
-      taken.push({ x, y, long, text });
-      let turn = Math.atan2(to[1] - from[1], to[0] - from[0]);
-      if (Math.abs(turn) > Math.PI / 2) turn += Math.PI;
-      pen.save();
-      pen.translate(x, y);
-      pen.rotate(turn);
-      pen.strokeStyle = colour("map-land");
-      pen.strokeText(text, 0, 0);
-      pen.fillStyle = colour("map-text");
-      pen.fillText(text, 0, 0);
-      pen.restore();
-    }
-  }
-
-  #things(pen, place, colour, followed) {
-    const { cars, pins, areas, line, cells = [] } = this.things;
+  #things(pen, place, colour) {
+    const { areas, line, cells = [] } = this.things;
     pen.lineJoin = "round";
     if (line.length > 1) {
       pen.beginPath();
       line.forEach((point, at) => pen[at ? "lineTo" : "moveTo"](...place(point)));
       pen.setLineDash(this.things.isRoute ? [] : [2, 9]);
       pen.lineCap = "round";
-      pen.lineWidth = 5;
+      pen.lineWidth = this.#followed && this.things.isRoute ? 9 : 5;
       pen.strokeStyle = colour("act");
       pen.stroke();
       pen.setLineDash([]);
@@ -439,25 +451,30 @@ export class TownMap {
       pen.lineWidth = 2;
       pen.stroke();
     }
-    for (const cell of cells) this.#label(pen, cell, place, colour);
+    return cells.map(cell => this.#label(pen, cell, place, colour));
+  }
+
+  #markers(pen, place, colour) {
+    const { pins } = this.things;
+    const cars = this.vehicles;
+    const placeCar = car => this.view.pixelOf([car.x, car.y]);
     // From afar, whole cars would hide the town.
     const size = Math.min(1, 2 ** ((this.#zoom - 15) / 2));
     const isFar = size < 0.5;
     const dots = (points, name, far) => {
       pen.fillStyle = colour(name);
       pen.beginPath();
-      for (const point of points) {
-        const [x, y] = place(point);
+      for (const [x, y] of points) {
         pen.moveTo(x + far, y);
         pen.arc(x, y, far, 0, 7);
       }
       pen.fill();
     };
     if (isFar) {
-      dots(cars.filter(car => !car.busy), "signal", 5 * size);
-      dots(cars.filter(car => car.busy), "act", 5 * size);
+      dots(cars.filter(car => !car.busy).map(placeCar), "signal", 5 * size);
+      dots(cars.filter(car => car.busy).map(placeCar), "act", 5 * size);
     }
-    dots(pins.filter(pin => pin.small), "ink", 6 * size);
+    dots(pins.filter(pin => pin.small).map(place), "ink", 6 * size);
     for (const pin of pins) {
       if (pin.small) continue;
       const [x, y] = place(pin);
@@ -471,24 +488,14 @@ export class TownMap {
       pen.fill();
     }
     for (const car of isFar ? cars.filter(one => one.mine) : cars) {
-      const [x, y] = car.mine && followed ? this.view.pixelOf([followed.x, followed.y]) : place(car);
-      const big = car.mine ? 1.4 : size;
+      const [x, y] = placeCar(car);
+      const big = car.mine ? 1.25 : size;
       pen.save();
       pen.translate(x, y);
-      if (car.mine && followed) pen.rotate(followed.heading - this.#bearing - Math.PI / 2);
-      else if (car.turn) pen.rotate(car.turn);
+      pen.rotate(car.heading - this.#bearing);
       pen.scale(big, big);
-      if (car.isRough) pen.globalAlpha = 0.6;
-      pen.lineWidth = 2;
-      pen.strokeStyle = colour("on-signal");
-      pen.fillStyle = colour(car.busy ? "act" : "signal");
-      pen.beginPath();
-      pen.roundRect(-12, -7, 24, 14, 5);
-      pen.fill();
-      pen.stroke();
-      pen.fillStyle = colour("on-signal");
-      pen.fillRect(-6, -5, 3, 10);
-      pen.fillRect(3, -5, 4, 10);
+      if (car.mine && car.isRough) pen.globalAlpha = 0.6;
+      drawVehicle(pen, car, colour);
       pen.restore();
     }
   }
@@ -508,6 +515,7 @@ export class TownMap {
     pen.fill();
     pen.fillStyle = colour("sheet");
     pen.fillText(label, x, y, wide - 16);
+    return new Box([x, y], wide, 24);
   }
 }
 
@@ -523,32 +531,18 @@ export function streets(lines) {
   return { path, from };
 }
 
-/** A square as paths, one for each class, and the longest piece of each named street. */
-function prepared({ roads, areas }) {
-  const found = { roads: {}, areas: {}, names: [] };
-  const points = line => {
-    let [x, y] = [0, 0];
-    const all = [];
-    for (let at = 0; at < line.length; at += 2) all.push([(x += line[at]), (y += line[at + 1])]);
-    return all;
-  };
+/** A square as paths, one for each class, and its features. */
+function prepared(tile, square) {
+  const { roads, areas } = tile;
+  const found = { roads: {}, areas: {}, features: new Features({ ...tile, areas: [] }, square) };
   const trace = (path, all) => all.forEach((point, at) => path[at ? "lineTo" : "moveTo"](...point));
-  const longest = new Map();
-  for (const [kind, name, line] of roads) {
-    const all = points(line);
-    trace((found.roads[kind] ??= new Path2D()), all);
-    if (!name || kind === 0) continue;
-    const [a, b] = [all[0], all.at(-1)];
-    const long = Math.hypot(b[0] - a[0], b[1] - a[1]);
-    if (long > (longest.get(name)?.long ?? 0)) longest.set(name, { text: name, a, b, long, kind });
-  }
+  for (const [kind, , line] of roads) trace((found.roads[kind] ??= new Path2D()), pointsOf(line));
   for (const [kind, rings] of areas) {
     const path = (found.areas[kind] ??= new Path2D());
     for (const ring of rings) {
-      trace(path, points(ring));
+      trace(path, pointsOf(ring));
       path.closePath();
     }
   }
-  found.names = [...longest.values()].sort((a, b) => b.kind - a.kind || b.long - a.long);
   return found;
 }

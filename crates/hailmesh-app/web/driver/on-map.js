@@ -9,7 +9,7 @@ import { state } from "../store.js";
 
 function ownCar() {
   const { from } = state;
-  return from ? [{ ...from, mine: true }] : [];
+  return from ? [{ ...from, mine: true, kind: state.profile?.class }] : [];
 }
 
 /** The car, the riders who wait, and the place that the node advises. */

@@ -13,7 +13,10 @@ import { h } from "../view.js";
 /** The free cars and the pickup, for the map. */
 export function carsAround() {
   const { offers, from } = state;
-  return { cars: offers.items.map(one => one.centre), pins: from ? [from] : [] };
+  return {
+    cars: offers.items.map(one => ({ ...one.centre, kind: one.class, isRough: true })),
+    pins: from ? [from] : [],
+  };
 }
 
 /** @param {PlacePurpose} what */

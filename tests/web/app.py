@@ -19,6 +19,7 @@ import subprocess
 import sys
 import tempfile
 
+from large_text import cut_off
 from platforms import imitate
 from playwright.sync_api import expect, sync_playwright
 
@@ -163,6 +164,7 @@ class Person:
             self.page.evaluate(SPEAK, code)
             faults += [f"{code}: {fault}" for fault in self.page.evaluate(FAULTS)]
             self.page.screenshot(path=str(self.folder / f"{screen}-phone-{code}.png"))
+        faults += [f"200 %: {fault}" for fault in cut_off(self.page)]
         self.page.evaluate(SPEAK, "")
         assert not faults, f"{screen}: {faults}"
         assert not self.wrong, f"{screen}: {self.wrong}"

@@ -379,7 +379,7 @@ def claims_on_android(town):
     phone.press("End without the other side")
     phone.press("Yes, end the ride")
     phone.sees("heading", "Collect the fare")
-    phone.reads("not signed by the rider")
+    phone.reads("not agreed by the rider")
     phone.sees("button", "Received in cash")
     expect(phone.page.get_by_text("disputes this ride")).to_be_hidden()
     phone.look("driver-collect-claim")
@@ -388,16 +388,16 @@ def claims_on_android(town):
     expect(phone.find("heading", "^Today")).to_contain_text("$0.00")
     phone.look("driver-claim")
     phone.press("Earnings")
-    phone.reads(r"\$[\d.]+, not signed")
+    phone.reads(r"\$[\d.]+, not agreed")
 
     claimed = rider.json("ride", "show")["claimed"]
     passenger = town.app(rider)
-    passenger.reads("ended the ride without your signature")
+    passenger.reads("ended the ride before you agreed")
     passenger.look("rider-claim")
     passenger.press(rf"^Agree to \${claimed['amount'] / 100:.2f}")
     passenger.sees("heading", "Pay the driver")
     passenger.reads("In cash")
-    expect(phone.page.get_by_text(re.compile(r"\$[\d.]+, not signed"))).to_be_hidden()
+    expect(phone.page.get_by_text(re.compile(r"\$[\d.]+, not agreed"))).to_be_hidden()
     assert node.json("ride", "show")["cost"] == claimed
     phone.press("End the shift")
     phone.reads("You are offline")

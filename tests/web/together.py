@@ -160,7 +160,7 @@ def pay(rider, driver, way):
 
     driver.press(f"Received {way}")
     rider.reads(f"The driver has confirmed {paid} {way}")
-    rider.reads("the driver's signed word")
+    expect(rider.page.get_by_text("not the bank's")).to_have_count(int(way == "by transfer"))
     rider.look("paid")
     driver.reads(f"You earned ₹{total // 100} and a tip of ₹25")
     driver.reads("Plus ₹25 in tips")
@@ -282,7 +282,7 @@ def answers_of_other_rides(rider):
     rider.page.route(re.compile("/v1/rides/OLD"), one)
     rider.press("Back")
     rider.press("Back")
-    rider.sees("button", "^Stop 19 .*Claimed, not signed")
+    rider.sees("button", "^Stop 19 .*Claimed, not agreed")
     rider.press("Older rides")
     expect(rider.page.get_by_role("listitem")).to_have_count(5)
     rider.look("history-older")

@@ -15,6 +15,7 @@ import tempfile
 import threading
 
 from app import FAULTS, HERE, SIZES, Node, free_port
+from large_text import cut_off
 from platforms import imitate
 from playwright.sync_api import expect, sync_playwright
 
@@ -208,6 +209,7 @@ class Phone:
     def look(self, screen):
         self.page.screenshot(path=str(self.town.pictures / f"{screen}.png"))
         assert not self.page.evaluate(FAULTS), screen
+        assert not (faults := cut_off(self.page)), f"{screen} at 200 %: {faults}"
 
     def locate(self):
         """A rider lets the app find the pickup, unless it has."""

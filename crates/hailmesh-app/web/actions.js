@@ -1,5 +1,6 @@
 // What every screen may do. The actions of one subject are in actions/.
 import { Refused, file, signOut } from "./api.js";
+import { backend } from "./backend.js";
 import { askNode, isRefusal } from "./client.js";
 import { fromNode, t } from "./say.js";
 import { assign, set, state } from "./store.js";
@@ -9,6 +10,10 @@ import { assign, set, state } from "./store.js";
 
 /** A browser may read a file that it saves some time after the tap. */
 const DOWNLOAD_LIFETIME_MS = 60_000;
+
+/** Only a person who has started a node knows that word. */
+export const noAnswer = () =>
+  backend.isInBrowser ? t("The app does not answer. Load this page again.") : t("Your node does not answer");
 
 /**
  * Does what a person has asked for, and says what went wrong.
@@ -21,7 +26,7 @@ export async function act(work) {
     await work();
   } catch (error) {
     if (isRefusal(error, "unauthorised")) endSession();
-    else assign({ error: error instanceof Refused ? error : t("Your node does not answer") });
+    else assign({ error: error instanceof Refused ? error : noAnswer() });
   }
   set({ busy: false });
 }

@@ -1,5 +1,5 @@
 // Starts the app, and draws it after each change of the store. Only `show` touches the page. Nothing imports this.
-import { pause, readMe } from "./actions.js";
+import { noAnswer, pause, readMe } from "./actions.js";
 import { watchConnection } from "./actions/connection.js";
 import { followCoop } from "./actions/coop.js";
 import { followEvents } from "./actions/events.js";
@@ -15,6 +15,7 @@ import { isOpen, isUnderWay } from "./ride-states.js";
 import { emergencyButton } from "./safety/emergency.js";
 import { fromNode, t } from "./say.js";
 import { currentScreen, isPage } from "./screens.js";
+import { followBack, guardHistory } from "./shell/back-button.js";
 import { menuButton } from "./shell/bar.js";
 import { troubleSheet } from "./shell/device.js";
 import { menu } from "./shell/menu.js";
@@ -29,32 +30,37 @@ let view = "";
 let isPlaced = false;
 
 /** The middle of a town and its streets around. */
-function middleOf([south, west, north, east]) {
-  const [lat, lon] = [(south + north) / 2, (west + east) / 2];
+function middleOf({ centre, bounds: [south, west, north, east] }) {
+  const { lat, lon } = centre ?? { lat: (south + north) / 2, lon: (west + east) / 2 };
   return [-0.01, 0.01].map(away => ({ lat: lat + away, lon: lon + away }));
 }
 
 function show() {
   const screen = document.getElementById("screen");
-  const { sheet, things = {}, scene = "", points = [] } = content();
+  const { sheet, onback, follow = null, things = {}, scene = "", points = [] } = content();
   draw(screen, sheet);
+  guardHistory(onback);
   document.getElementById("map").setAttribute("aria-label", t("Map"));
   useTownMap(state.town);
   map.things = { cars: [], pins: [], areas: [], line: [], ...things };
+  const top = screen.querySelector(".directions")?.getBoundingClientRect().bottom ?? 64;
+  screen.style.setProperty("--map-top", `${top}px`);
   const box = screen.querySelector(".sheet")?.getBoundingClientRect();
   const isWide = innerWidth >= 760;
   const left = box && (document.dir === "rtl" ? box.left - innerWidth : box.right);
-  map.free = { top: 64, left: (isWide && left) || 0, bottom: (!isWide && box && innerHeight - box.top) || 0 };
+  map.free = { top, left: (isWide && left) || 0, bottom: (!isWide && box && innerHeight - box.top) || 0 };
+  screen.querySelector(".credit")?.style.setProperty("bottom", `${map.free.bottom}px`);
   const pin = screen.querySelector(".pin");
   if (pin) {
     pin.style.left = `${(innerWidth + map.free.left) / 2}px`;
     pin.style.top = `${(innerHeight + map.free.top - map.free.bottom) / 2}px`;
   }
+  map.follow(follow);
   if (scene !== view) map.wasMoved = false;
   view = scene;
   // The sheet may grow while a screen fills, until a person moves the map.
   if (!map.wasMoved && points.length) map.show(points);
-  else if (!isPlaced && state.town) map.show(middleOf(state.town.bounds));
+  else if (!isPlaced && state.town) map.show(middleOf(state.town));
   isPlaced ||= points.length > 0 || state.town !== null;
   map.draw();
 }
@@ -76,7 +82,7 @@ function content() {
         bar ?? menuButton(),
         h("span", { class: "end" }, rest.chip && h("span", { class: "chip" }, rest.chip), isUnderWay(state.ride) && !isUrgent && emergencyButton()),
       ),
-      rest.overlay,
+      rest.overlay ?? h("section", { key: "directions", hidden: true }),
       page && h("main", { key: state.page, class: "page", "data-page": state.page }, h("div", null, news(), page)),
       sheet && h("main", { class: "sheet", ...rest.role }, news(), sheet),
       state.town && !page && h("span", { key: "credit", class: "credit" }, h("bdi", null, state.town.attribution)),
@@ -91,11 +97,12 @@ function withoutNode() {
   if (!state.node && (backend.isInBrowser || !state.gone)) return { bar: [], sheet: h("p", { role: "status" }, t("Starting…")) };
   if (!state.gone) return null;
   const how = t("It may have been stopped. This page goes on as soon as it is back.");
-  return { bar: [], sheet: [heading("gone", t("Your node does not answer")), h("p", { role: "status" }, how)] };
+  return { bar: [], sheet: [heading("gone", noAnswer()), h("p", { role: "status" }, how)] };
 }
 
 const pageOf = () => (isPage(location.hash.slice(1)) ? location.hash.slice(1) : "");
 addEventListener("popstate", () => {
+  followBack();
   Object.assign(state, { page: pageOf(), menu: false, error: "" });
   show();
 });
@@ -112,7 +119,7 @@ async function start() {
   try {
     state.signedIn = await signIn();
   } catch (error) {
-    state.error = error instanceof Refused ? error : t("Your node does not answer");
+    state.error = error instanceof Refused ? error : noAnswer();
   }
   state.page = pageOf();
   watchStickers();

@@ -108,7 +108,7 @@ function row({ key, choice, name, plate }) {
     h(
       "span",
       { class: "wide" },
-      h("b", { class: "below" }, h("bdi", null, name || plate || key.slice(0, 8))),
+      h("b", { class: "below" }, h("bdi", null, name || plate || t("A driver"))),
       name && h("small", null, h("bdi", null, plate)),
     ),
     h(

@@ -52,7 +52,7 @@ export function membershipScreen() {
         t("Your papers"),
         end && h("p", null, t("Licence and insurance count until {date}.", { date: lastDay(end) })),
         until &&
-          h("small", null, t("Your credential lasts until {date}, {time}. The app renews it daily.", moment(until))),
+          h("small", null, t("Your member pass lasts until {date}, {time}. The app renews it daily.", moment(until))),
         !application && problemNote(),
         checkButton(),
       ),
@@ -96,7 +96,7 @@ export function memberWarnings() {
       !lastsToEnd &&
       Date.parse(until) - now() < CREDENTIAL_WARNING_MS &&
       warning(
-        t("Your credential ends on {date} at {time}.", moment(until)),
+        t("Your member pass ends on {date} at {time}.", moment(until)),
         t("The app gets no new one from the co-op. Check your internet, or tell the staff."),
       ),
   ];

@@ -28,7 +28,7 @@ export function earned() {
 export const besides = ({ tips, claimed }) =>
   [
     tips.amount && t("Plus {tips} in tips.", { tips: money(tips) }),
-    claimed.amount && t("Not counted: {price} that riders have not signed.", { price: money(claimed) }),
+    claimed.amount && t("Not counted: {price} that riders have not agreed to.", { price: money(claimed) }),
   ]
     .filter(Boolean)
     .join(" ");
@@ -46,7 +46,7 @@ export function earnedBy(rideId) {
     ride.tip.amount
       ? t("You earned {price} and a tip of {tip}.", { price, tip })
       : ride.total.amount && t("You earned {price}.", { price }),
-    ride.claimed.amount && t("You claim {price}, not signed by the rider.", { price: money(ride.claimed) }),
+    ride.claimed.amount && t("You claim {price}, not agreed by the rider.", { price: money(ride.claimed) }),
   ];
   return sentences.filter(Boolean).join(" ");
 }

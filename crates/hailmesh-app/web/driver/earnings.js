@@ -90,7 +90,7 @@ const apart = sum => Boolean(besides(sum)) && h("small", null, besides(sum));
 /** @param {EarnedRideJson} ride */
 function line(ride) {
   const { total: sum, tip, claimed, state: stage } = ride;
-  const ending = stage === "completed" ? ride.name : stage === "no_show" ? t("Did not meet") : t("Cancelled");
+  const ending = stage === "completed" ? t("Fare") : stage === "no_show" ? t("Did not meet") : t("Cancelled");
   return h(
     "li",
     null,
@@ -104,7 +104,7 @@ function line(ride) {
         { class: "drive-sum" },
         (sum.amount > 0 || !claimed.amount) && h("b", null, money(sum)),
         tip.amount > 0 && h("small", null, t("and a tip of {tip}", { tip: money(tip) })),
-        claimed.amount > 0 && h("small", null, t("{price}, not signed", { price: money(claimed) })),
+        claimed.amount > 0 && h("small", null, t("{price}, not agreed", { price: money(claimed) })),
       ),
     ),
   );

@@ -114,7 +114,7 @@ function advice(place) {
   const sentences = n
     ? [
         t("{n, plural, one {A rider waits} other {# riders wait}} {time} away.", { n, time }),
-        t("Your node knows of no nearer free car."),
+        t("The app knows of no nearer free car."),
       ]
     : [t("No rider has taken your car here. Drive back: {time}.", { time })];
   return suggestion(place, sentences.join(" "));

@@ -39,13 +39,7 @@ export const topLine = (ride, end) =>
   h(
     "div",
     { class: "row ends drive-top" },
-    h(
-      "small",
-      null,
-      h("b", { class: "drive-line" }, ride.name),
-      " ",
-      t("{price}, agreed and signed", { price: money(ride.fare) }),
-    ),
+    h("small", null, t("Agreed price: {price}", { price: money(ride.fare) })),
     end,
   );
 

@@ -46,6 +46,7 @@ export function questionScreen(ride) {
   };
   return {
     ...onTheWay(ride),
+    onback: close,
     role: { role: "alertdialog", "aria-label": title },
     sheet: [
       heading(`ask ${ending}`, title),
@@ -66,12 +67,12 @@ function wordsOf(ending) {
     return [t("Cancel this ride?"), outcome, t("Yes, cancel"), t("Keep the ride")];
   }
   if (ending === "end") {
-    const outcome = t("You claim the agreed fare and the waiting, without tolls. The rider has not signed that.");
-    return [t("End without the rider’s signature?"), outcome, t("Yes, end the ride"), t("Keep the ride")];
+    const outcome = t("You claim the agreed fare and the waiting, without tolls. The rider has not agreed to that.");
+    return [t("End without the rider’s answer?"), outcome, t("Yes, end the ride"), t("Keep the ride")];
   }
   const fee = state.details?.no_show_fee;
   const outcome = fee?.amount
-    ? t("The ride ends, and you claim {price}. It counts only if the rider signs it.", { price: money(fee) })
+    ? t("The ride ends, and you claim {price}. It counts only if the rider agrees.", { price: money(fee) })
     : t("The ride ends, and you earn nothing.");
   return [t("Leave without the rider?"), outcome, t("Yes, leave"), t("Keep waiting")];
 }

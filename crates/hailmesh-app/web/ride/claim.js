@@ -25,8 +25,8 @@ export function claimPanel(ride, payment, details) {
     "div",
     { key: "claim", class: "stack" },
     isNoShow && h("p", null, t("The driver says that you did not come.")),
-    ride.state === "completed" && h("p", null, t("The driver ended the ride without your signature.")),
-    h("p", null, h("b", null, t("The driver claims {price}. You have not signed that.", { price: money(claimed) }))),
+    ride.state === "completed" && h("p", null, t("The driver ended the ride before you agreed to a bill.")),
+    h("p", null, h("b", null, t("The driver claims {price}. You have not agreed to that.", { price: money(claimed) }))),
     claimed.amount > agreed &&
       h("p", { class: "caution" }, t("That is {more} more than the {price} that you agreed on.", more)),
     details?.objections.map(objection => h("p", { class: "said caution" }, fromNode(objection))),

@@ -57,9 +57,9 @@ export function collectPanel(ride, { total, tip, due, cash, payee, paid }) {
     h(
       "p",
       { role: "status" },
-      h("b", null, total ? parts : t("You claim {price}, not signed by the rider.", { price: money(due) })),
+      h("b", null, total ? parts : t("You claim {price}, not agreed by the rider.", { price: money(due) })),
     ),
-    h("small", null, t("Received signs your word for the rider, and cannot be taken back.")),
+    h("small", null, t("Confirm only once you have the money. You cannot undo it.")),
     h(
       "section",
       { class: "card", "aria-label": t("In cash") },

@@ -77,7 +77,7 @@ function row({ ride, messages, payment, from, to }) {
   const onclick = () => (isOpen(ride) ? openPage("") : openReceipt(ride.ride_id));
   const isClaim = !ride.cost?.amount && Boolean(ride.claimed?.amount);
   const sum = isClaim ? ride.claimed : (payment.paid?.amount ?? payment.due ?? ride.cost);
-  const note = isClaim ? t("Claimed, not signed") : payment.paid && t("Paid");
+  const note = isClaim ? t("Claimed, not agreed") : payment.paid && t("Paid");
   return h(
     "li",
     { key: ride.ride_id },

@@ -31,9 +31,8 @@ function confirmation({ amount, method }) {
     method === "cash"
       ? t("The driver has confirmed {sum} in cash.", { sum })
       : t("The driver has confirmed {sum} by transfer.", { sum });
-  const whose =
-    method === "cash" ? t("That is the driver's signed word.") : t("That is the driver's signed word, not the bank's.");
-  return h("p", { class: "confirmed", role: "status" }, h("b", null, text), " ", h("small", null, whose));
+  const whose = method !== "cash" && h("small", null, t("That is the driver's word, not the bank's."));
+  return h("p", { class: "confirmed", role: "status" }, h("b", null, text), " ", whose);
 }
 
 /** @type {(ride: RideJson, payment: PaymentJson) => unknown} */

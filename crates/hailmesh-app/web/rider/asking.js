@@ -56,14 +56,14 @@ function progress(ride, isAsking) {
   const isHail = Boolean(bookedAs(ride)?.hailedAt);
   if (isAsking) {
     const title = isHail ? t("Asking the driver…") : t("Asking drivers…");
-    return [title, t("A driver has some seconds to answer. You are not bound yet.")];
+    return [title, t("A driver has some seconds to answer. You can stop at no cost.")];
   }
   if (!state.details?.declined) {
-    return [t("Looking for cars…"), t("No car fits yet. The app goes on looking, and you are not bound.")];
+    return [t("Looking for cars…"), t("No car fits yet. The app goes on looking, and you can stop at no cost.")];
   }
   const note = isHail
     ? t("Its driver did not take the ride.")
-    : t("You can wait: the app asks every car that becomes free, and you are not bound.");
+    : t("You can wait at no cost: the app asks every car that becomes free.");
   return [t("No driver has taken the ride yet"), note];
 }
 

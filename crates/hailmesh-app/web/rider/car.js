@@ -1,5 +1,5 @@
 // What the screens of an agreed ride say about its car.
-import { isBike } from "../actions/booking.js";
+import { bookedAs, isBike } from "../actions/booking.js";
 import { isCutOff } from "../actions/connection.js";
 import { now } from "../backend.js";
 import { driverCard } from "../coop/driver.js";
@@ -60,7 +60,7 @@ export function positionNote(ride) {
  */
 export function vehicleRow(ride) {
   const { vehicle } = ride;
-  const price = h("small", null, t("{price}, agreed and signed", { price: money(ride.fare) }));
+  const price = h("small", null, t("Agreed price: {price}", { price: money(ride.fare) }));
   if (state.coop) return h("div", { class: "lines" }, driverCard(ride), price);
   const looks = looksOf(vehicle) || (vehicle?.plate ? "" : t("The driver has not said which car it is"));
   const bike = h(
@@ -82,8 +82,9 @@ export function vehicleRow(ride) {
  * The car for the map, in a circle if its place is rough.
  * @param {RideJson} ride
  */
-export function carOnMap({ seen_at: car }) {
+export function carOnMap(ride) {
   const area = state.details?.car_area;
-  if (!area) return { cars: car ? [{ ...car, mine: true }] : [], areas: [] };
-  return { cars: [{ ...area.centre, mine: true, isRough: true }], areas: [{ ...area.centre, metres: area.radius_m }] };
+  const car = { mine: true, kind: bookedAs(ride)?.kind };
+  if (!area) return { cars: ride.seen_at ? [{ ...ride.seen_at, ...car }] : [], areas: [] };
+  return { cars: [{ ...area.centre, ...car, isRough: true }], areas: [{ ...area.centre, metres: area.radius_m }] };
 }

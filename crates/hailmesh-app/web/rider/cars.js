@@ -26,8 +26,10 @@ export function carsScreen(from, to) {
   const course = route(from, to, { moving: false });
   const first = trip.quotes?.items[0] ?? trip.quotes?.coop_fare;
   const size = first && t("{way} · about {time}", { way: way(first.dist_m), time: span(first.ride_time_ms) });
+  const onback = () => set({ to: null, error: "" });
   return {
-    bar: back(() => set({ to: null, error: "" })),
+    bar: back(onback),
+    onback,
     chip: carsNear(),
     things: { ...carsAround(), pins: [from, { ...to, square: true }], ...course },
     scene: `cars ${to.lat} ${to.lon}`,

@@ -154,14 +154,9 @@ function code(ride) {
       h("span", null, h("b", null, t("Boarding code")), h("small", null, how)),
       h("output", { "aria-label": t("Boarding code"), dir: "ltr" }, shown),
     ),
-    h(
-      "div",
-      { class: "row ends" },
-      h("small", null, t("Both of you see the name {name}: ask the driver for it.", { name: ride.name })),
-      Boolean(short && long) &&
-        (ride.state === "arrived" || ride.silent || isLong) &&
-        h("button", { class: "quiet", onclick: flip }, isLong ? t("Use the six digits") : t("Use the long code")),
-    ),
+    Boolean(short && long) &&
+      (ride.state === "arrived" || ride.silent || isLong) &&
+      h("button", { class: "quiet", onclick: flip }, isLong ? t("Use the six digits") : t("Use the long code")),
   );
 }
 

@@ -89,9 +89,9 @@ export function finishedScreen(ride) {
  * @param {Money} shown with a tip, or rounded for cash
  */
 function signed(cost, shown) {
-  if (!cost) return t("The driver has not signed yet");
-  if (cost.amount === shown.amount) return t("Signed by both of you");
-  return t("{price}, agreed and signed", { price: money(cost) });
+  if (!cost) return t("The driver has not confirmed it yet");
+  if (cost.amount === shown.amount) return t("Agreed by both of you");
+  return t("Agreed price: {price}", { price: money(cost) });
 }
 
 /** @param {number} n */

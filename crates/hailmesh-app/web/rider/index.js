@@ -1,5 +1,5 @@
 // The rider's side, from a typed street to the receipt: which screen is shown.
-import { asideOf, repeatLabels } from "../actions/booking.js";
+import { asideOf, openAside, repeatLabels } from "../actions/booking.js";
 import { compareScreen } from "../coop/hail.js";
 import { hasFare, isOpen, isSearching } from "../ride-states.js";
 import { state, trip } from "../store.js";
@@ -30,8 +30,9 @@ export function rideScreen() {
   const screen = ofRide(ride);
   const aside = asideOf(ride);
   if (!aside) return screen;
+  const onback = () => openAside(ride, "");
   // The map stays as it is.
-  return { ...screen, ...{ cancel: cancelScreen, share: sharingScreen, problem: problemScreen }[aside](ride) };
+  return { ...screen, onback, ...{ cancel: cancelScreen, share: sharingScreen, problem: problemScreen }[aside](ride) };
 }
 
 /** @param {RideJson} ride */

@@ -21,8 +21,10 @@ export function pickScreen(what) {
     act(async () => {
       await settle(what, await placeAt(map.middle(), t("Point on the map")));
     });
+  const onback = () => pick("");
   return {
-    bar: back(() => pick("")),
+    bar: back(onback),
+    onback,
     things: carsAround(),
     overlay: h("span", { key: "pin", class: "pin", "aria-hidden": "true" }, icon("pin")),
     sheet: [

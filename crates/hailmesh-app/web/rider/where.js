@@ -26,6 +26,7 @@ export function whereScreen() {
   const others = () => [onMap(what), what === "from" && here()];
   return {
     bar: what === "to" ? undefined : back(leave),
+    onback: what !== "to" || trip.query ? leave : undefined,
     chip: from && carsNear(),
     things: carsAround(),
     scene: `where ${from?.lat} ${from?.lon}`,

@@ -130,7 +130,7 @@ impl RemoteTravel {
         for _ in 0..REPEATS_MAX {
             let (before, (done, flushed)) = (self.guesses(), oneshot::channel());
             drop(self.jobs.send(Job::Flush { _done: done }).await);
-            let _dropped = flushed.await;
+            hailmesh_rt::reply(&self.jobs, flushed).await;
             let result = read().await;
             if self.guesses() == before {
                 return result;

@@ -4,6 +4,8 @@
 //! loop. Portable code takes them from here; tokio's channels and `select!` work on both.
 #![forbid(unsafe_code)]
 
+mod reply;
+
 // The one place of this crate that knows the platform.
 #[cfg(target_family = "wasm")]
 mod browser;
@@ -15,6 +17,8 @@ use browser as platform;
 use native as platform;
 
 pub use platform::{JoinHandle, JoinSet, fd_limit, spawn, spawn_blocking};
+#[doc(hidden)]
+pub use reply::reply;
 
 /// Timers.
 pub mod time {

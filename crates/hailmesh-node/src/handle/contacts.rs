@@ -2,7 +2,6 @@
 
 use hailmesh_market::CommandError;
 use hailmesh_wire::RideState;
-use tokio::sync::oneshot;
 
 use super::NodeHandle;
 use crate::contacts::{EndedRides, Retention};
@@ -30,9 +29,7 @@ impl NodeHandle {
         } else {
             self.rides().await?;
         }
-        let (reply, answer) = oneshot::channel();
-        self.send(Request::EraseContacts(rides, reply)).await?;
-        answer.await.unwrap_or(Err(NodeError::Stopped))
+        self.ask(|reply| Request::EraseContacts(rides, reply)).await?
     }
 
     /// The retention period in force: the one that the node was started with, or else the

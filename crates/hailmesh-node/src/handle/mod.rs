@@ -64,9 +64,7 @@ impl NodeHandle {
     /// # Errors
     /// Why it is refused; [`NodeError::Store`] when its effects may not be durable.
     pub async fn execute(&self, action: impl Into<Action>) -> Result<Response, ActionError> {
-        let (reply, answer) = oneshot::channel();
-        self.send(Request::Execute(Box::new(action.into()), reply)).await?;
-        answer.await.unwrap_or(Err(NodeError::Stopped.into()))
+        self.ask(|reply| Request::Execute(Box::new(action.into()), reply)).await?
     }
 
     /// As [`NodeHandle::execute`], without the code of a refusal.
@@ -166,9 +164,7 @@ impl NodeHandle {
     /// # Errors
     /// [`NodeError::Stopped`].
     pub async fn status(&self) -> Result<NodeStatus, NodeError> {
-        let (reply, answer) = oneshot::channel();
-        self.send(Request::Read(Lookup::Core(reply))).await?;
-        let core = answer.await.map_err(|_| NodeError::Stopped)?;
+        let core = self.ask(|reply| Request::Read(Lookup::Core(reply))).await?;
         let peers = self.peers().await;
         let mesh_peers = peers.iter().filter(|peer| peer.mesh_topics > 0).count();
         Ok(self.complete(core, &peers, mesh_peers))
@@ -314,9 +310,13 @@ impl NodeHandle {
         &self,
         reading: impl FnOnce(oneshot::Sender<Result<T, NodeError>>) -> Lookup,
     ) -> Result<T, NodeError> {
+        self.ask(|reply| Request::Read(reading(reply))).await?
+    }
+
+    async fn ask<T>(&self, request: impl FnOnce(oneshot::Sender<T>) -> Request) -> Result<T, NodeError> {
         let (reply, answer) = oneshot::channel();
-        self.send(Request::Read(reading(reply))).await?;
-        answer.await.unwrap_or(Err(NodeError::Stopped))
+        self.send(request(reply)).await?;
+        hailmesh_rt::reply(&self.requests, answer).await.ok_or(NodeError::Stopped)
     }
 }
 

@@ -2,12 +2,13 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use hailmesh_roads::{ByRoad, Estimate, MissingSector, NoRoute, Route, Trip};
+use hailmesh_roads::{ByRoad, Directions, Estimate, MissingSector, NoRoute, Step, Trip};
 
 use crate::grid::Area;
 use crate::indexed::IndexedMap;
 use crate::pieces::{Layer, MissingRoads};
 use crate::region::compute;
+use crate::text::inert;
 
 /// With more links than this in memory, a phone drops them all and reads anew what it needs.
 const PHONE_LINKS_MAX: usize = 200_000;
@@ -46,15 +47,23 @@ impl TownRoads {
         Arc::clone(&by_road)
     }
 
-    /// The route of a trip.
+    /// The route of a trip with its steps. A `heading` is that of the vehicle, in degrees.
     ///
     /// # Errors
     /// When a piece cannot be read.
-    pub async fn route(&self, trip: Trip) -> Result<Result<Route, NoRoute>, MissingRoads> {
-        self.search(trip, |roads, Trip { from, to, vehicle, is_ride }| {
-            roads.router().route(from.centre(), to.centre(), vehicle, is_ride)
-        })
-        .await
+    pub async fn route(
+        &self,
+        trip: Trip,
+        heading: Option<f64>,
+    ) -> Result<Result<Directions, NoRoute>, MissingRoads> {
+        let search = move |roads: &ByRoad, Trip { from, to, vehicle, is_ride }| {
+            roads.router().directions([from.centre(), to.centre()], vehicle, is_ride, heading)
+        };
+        let mut found = self.search(trip, search).await?;
+        for Step { name, reference, destinations, .. } in found.iter_mut().flat_map(|it| &mut it.steps) {
+            [name, reference, destinations].into_iter().for_each(|text| *text = inert(text));
+        }
+        Ok(found)
     }
 
     /// [`ByRoad::estimate`].
@@ -68,7 +77,7 @@ impl TownRoads {
     async fn search<T: Send + 'static>(
         &self,
         trip: Trip,
-        search: fn(&ByRoad, Trip) -> Result<T, MissingSector>,
+        search: impl Fn(&ByRoad, Trip) -> Result<T, MissingSector> + Copy + Send + 'static,
     ) -> Result<T, MissingRoads> {
         let (by_road, mut area) = (self.by_road(), self.map.grid().around(trip.origins()));
         loop {

@@ -7,6 +7,7 @@ use hailmesh_osm::{Members, Tags, tag};
 use hailmesh_types::GeoPoint;
 
 use crate::access::Rights;
+use crate::label::{Label, LabelTable};
 use crate::network::{Edge, LINKS_MAX, Link, Network, NetworkError, POINTS_MAX, Restriction, number};
 use crate::profile::{Profile, has_car_class, whole_kmh};
 use crate::{Speeds, Vehicle, Vehicles};
@@ -21,6 +22,7 @@ const RESTRICTION_EDGES_MAX: usize = 32;
 pub struct Builder {
     rights: Rights,
     ways: Vec<Way>,
+    labels: LabelTable,
     barriers: BTreeMap<i64, Vehicles>,
     signs: Vec<OsmRestriction>,
 }
@@ -41,6 +43,8 @@ struct Way {
     id: i64,
     refs: Vec<i64>,
     profile: Profile,
+    /// In the table of the builder.
+    label: u32,
 }
 
 /// A turn restriction, by the ids of OpenStreetMap.
@@ -73,9 +77,14 @@ impl Builder {
 
     /// Takes a way, and says whether it is a road.
     pub fn way(&mut self, id: i64, refs: &[i64], tags: Tags<'_>) -> bool {
-        let profile = Profile::of(tags, self.rights);
-        self.ways.extend(profile.map(|profile| Way { id, refs: refs.to_vec(), profile }));
-        profile.is_some()
+        let Some(profile) = Profile::of(tags, self.rights) else { return false };
+        self.ways.push(Way {
+            id,
+            refs: refs.to_vec(),
+            profile,
+            label: self.labels.number_of(&Label::of(tags)),
+        });
+        true
     }
 
     /// Takes a way only if cars may use it, and says whether they may; none if its class is not one for cars.
@@ -140,7 +149,7 @@ impl Builder {
         speeds: &Speeds,
     ) -> Result<Built, NetworkError> {
         self.ways.sort_unstable();
-        self.ways.dedup();
+        self.ways.dedup_by(|a, b| (a.id, &a.refs, a.profile) == (b.id, &b.refs, b.profile));
         let mut all: Vec<i64> = self.ways.iter().flat_map(|way| &way.refs).copied().collect();
         all.sort_unstable();
         let shared: Vec<i64> = all.chunk_by(i64::eq).filter_map(|same| same.get(1).copied()).collect();
@@ -150,6 +159,7 @@ impl Builder {
             speeds,
             is_used: vec![false; speeds.len()],
             network: Network::default(),
+            labels: LabelTable::default(),
             junctions: BTreeMap::new(),
             links_of: BTreeMap::new(),
         };
@@ -164,7 +174,8 @@ impl Builder {
         restrictions.sort_unstable();
         restrictions.dedup();
         let known_speeds = cutter.is_used.iter().filter(|is_used| **is_used).count();
-        let network = Network { restrictions, ..cutter.network }.within_limits()?;
+        let network =
+            Network { restrictions, labels: cutter.labels.labels, ..cutter.network }.within_limits()?;
         Ok(Built { network, known_speeds, unknown_speeds: speeds.len() - known_speeds })
     }
 }
@@ -183,6 +194,8 @@ struct LinkBuilder<'a> {
     /// For each of the speeds.
     is_used: Vec<bool>,
     network: Network,
+    /// Numbered anew, so that the order of the extract does not matter.
+    labels: LabelTable,
     /// By the ids of points and ways.
     junctions: BTreeMap<i64, u32>,
     links_of: BTreeMap<i64, Range<u32>>,
@@ -199,21 +212,21 @@ impl LinkBuilder<'_> {
                 piece.last().is_none_or(|last| last.1.distance_m(point) < SEGMENT_M_MAX)
             });
             if !goes_on {
-                self.link(&std::mem::take(&mut piece), way.profile);
+                self.link(&std::mem::take(&mut piece), way);
             }
             piece.extend(point.map(|point| (id, point)));
             if shared.binary_search(&id).is_ok() || self.builder.barriers.contains_key(&id) {
-                self.link(&piece, way.profile);
+                self.link(&piece, way);
                 piece.drain(..piece.len().saturating_sub(1));
             }
         }
-        self.link(&piece, way.profile);
+        self.link(&piece, way);
         self.links_of.insert(way.id, first..number(self.network.links.len()));
     }
 
-    fn link(&mut self, piece: &[(i64, GeoPoint)], mut profile: Profile) {
+    fn link(&mut self, piece: &[(i64, GeoPoint)], way: &Way) {
         let [(first, _), .., (last, _)] = *piece else { return };
-        let ends = [self.junction(first), self.junction(last)];
+        let (ends, mut profile) = ([self.junction(first), self.junction(last)], way.profile);
         let start = number(self.network.points.len());
         self.network.points.extend(piece.iter().map(|(_, point)| *point));
         let typical = [0, 1].map(|direction| self.typical_kmh(piece, direction));
@@ -225,6 +238,9 @@ impl LinkBuilder<'_> {
         let (shape, typical_kmh) =
             (start..start + number(piece.len()), typical.map(|kmh| kmh.map_or(0, whole_kmh)));
         self.network.links.push(Link { ends, shape, profile, typical_kmh });
+        self.network
+            .label_numbers
+            .push(self.labels.number_of(&self.builder.labels.labels[way.label as usize]));
     }
 
     fn junction(&mut self, id: i64) -> u32 {

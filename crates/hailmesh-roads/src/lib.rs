@@ -5,14 +5,17 @@
 //! of many cars to one pickup. [`ByRoad`] answers the questions of a marketplace with them.
 //!
 //! Searches run on sectors, which `partition.rs` makes once and `router.rs` reads as they are reached.
+//! `steps.rs` turns a route into manoeuvres.
 //!
 //! The crate uses no files, threads or database.
 #![forbid(unsafe_code)]
 
 pub mod access;
 mod builder;
+mod intersection;
 mod junctions;
 mod kerbs;
+mod label;
 mod network;
 mod packed;
 mod partition;
@@ -24,6 +27,7 @@ mod search;
 mod sector;
 mod snap;
 mod speeds;
+mod steps;
 mod travel;
 mod turns;
 
@@ -31,6 +35,8 @@ use hailmesh_types::{Class, Duration, GeoPoint};
 
 pub use access::Rights;
 pub use builder::{Builder, Built};
+#[doc(hidden)]
+pub use intersection::Manoeuvre;
 pub use junctions::{JunctionGraph, Street};
 #[doc(hidden)]
 pub use kerbs::Kerbs;
@@ -40,6 +46,8 @@ pub use roads::{Approaches, Roads};
 pub use router::{Directory, MissingSector, Router, SectorKey};
 pub use snap::SNAP_M;
 pub use speeds::{SPEEDS_LIMIT, Speeds, SpeedsError};
+#[doc(hidden)]
+pub use steps::{Directions, Step};
 pub use travel::ByRoad;
 #[doc(hidden)]
 pub use travel::{Estimate, Trip};

@@ -5,6 +5,8 @@ use std::ops::Range;
 use hailmesh_types::GeoPoint;
 
 use crate::Vehicles;
+use crate::label::{Label, UNLABELLED};
+use crate::plane::{bearing_along, turn_angle};
 use crate::profile::Profile;
 
 /// Most links of a network. A town of a million people has about 100,000.
@@ -92,6 +94,9 @@ pub struct Network {
     /// For each junction, who cannot pass it.
     pub(crate) barriers: Vec<Vehicles>,
     pub(crate) restrictions: Vec<Restriction>,
+    pub(crate) labels: Vec<Label>,
+    /// For each link; empty in a network without labels.
+    pub(crate) label_numbers: Vec<u32>,
 }
 
 impl Network {
@@ -122,6 +127,21 @@ impl Network {
 
     pub(crate) fn link(&self, link: u32) -> &Link {
         &self.links[link as usize]
+    }
+
+    pub(crate) fn label(&self, link: u32) -> &Label {
+        self.label_numbers
+            .get(link as usize)
+            .and_then(|at| self.labels.get(*at as usize))
+            .unwrap_or(&UNLABELLED)
+    }
+
+    /// Whether its roundabouts run clockwise. Extracts rarely name the side of traffic.
+    pub(crate) fn is_left_hand(&self) -> bool {
+        let bearing = |ends: &[GeoPoint]| bearing_along(ends.iter().copied(), 1.0);
+        let circles = (0..number(self.links.len())).filter(|link| self.label(*link).is_roundabout);
+        let bends = circles.flat_map(|link| self.shape(link).windows(3));
+        bends.map(|bend| turn_angle(bearing(bend), bearing(&bend[1..]))).sum::<f64>() > 0.0
     }
 
     pub(crate) fn shape(&self, link: u32) -> &[GeoPoint] {

@@ -1,6 +1,7 @@
 //! The bytes of a network: a version, then columns of numbers as CBOR, packed with zlib.
 //!
-//! Positions and junctions are differences from the one before, which are small and pack well.
+//! Positions and junctions are differences from the one before, which are small and pack well. The labels follow the
+//! columns in the format of `postcard`; release 063f4c3 neither writes nor reads them.
 
 use hailmesh_types::GeoPoint;
 use miniz_oxide::deflate::compress_to_vec_zlib;
@@ -41,7 +42,13 @@ impl Network {
             self.restrictions.iter().map(restriction).collect(),
         );
         // Writing to memory cannot fail.
-        let columns = minicbor::to_vec(columns).unwrap_or_default();
+        let mut columns = minicbor::to_vec(columns).unwrap_or_default();
+        let labels = (&self.labels, differences(self.label_numbers.iter().map(|at| at.cast_signed())));
+        let labels = postcard::to_allocvec(&labels).unwrap_or_default();
+        // Routes matter more than names.
+        if !self.labels.is_empty() && columns.len() + labels.len() <= UNPACKED_BYTES_MAX {
+            columns.extend(labels);
+        }
         [vec![VERSION], compress_to_vec_zlib(&columns, 6)].concat()
     }
 
@@ -58,8 +65,14 @@ impl Network {
 fn read(bytes: &[u8]) -> Option<Network> {
     let columns =
         decompress_to_vec_zlib_with_limit(bytes.strip_prefix(&[VERSION])?, UNPACKED_BYTES_MAX).ok()?;
-    let (ends, sizes, properties, lats, lons, barriers, restrictions): Columns =
-        minicbor::decode(&columns).ok()?;
+    let mut decoder = minicbor::Decoder::new(&columns);
+    let (ends, sizes, properties, lats, lons, barriers, restrictions): Columns = decoder.decode().ok()?;
+    let (labels, label_numbers) = match &columns[decoder.position()..] {
+        [] => (Vec::new(), Vec::new()),
+        // Their number comes first. A label takes far more memory than bytes.
+        rest if postcard::from_bytes::<usize>(rest).ok()? > sizes.len().min(LINKS_MAX) => return None,
+        rest => postcard::from_bytes(rest).ok()?,
+    };
     if sizes.len() > LINKS_MAX || lats.len() > POINTS_MAX || barriers.len() > 2 * sizes.len() {
         return None;
     }
@@ -84,7 +97,8 @@ fn read(bytes: &[u8]) -> Option<Network> {
         is_valid.then(|| Restriction { edges: edges.into_iter().map(Edge).collect(), is_only, vehicles })
     };
     let restrictions = restrictions.into_iter().map(restriction).collect::<Option<_>>()?;
-    Some(Network { links, points, barriers, restrictions })
+    let label_numbers = sums(label_numbers).map(i32::cast_unsigned).collect();
+    Some(Network { links, points, barriers, restrictions, labels, label_numbers })
 }
 
 fn differences(values: impl Iterator<Item = i32>) -> Vec<i32> {

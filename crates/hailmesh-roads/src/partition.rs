@@ -6,6 +6,7 @@
 use hailmesh_types::GeoPoint;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 
+use crate::label::LabelTable;
 use crate::network::{Edge, Network, length_m, number, whole};
 use crate::packed::STEP_E7;
 use crate::plane::BoundingBox;
@@ -59,6 +60,7 @@ impl Network {
         drop(partition);
         directory.free_kmh_max = self.links.iter().map(|link| link.profile.free_kmh).max().unwrap_or(1);
         directory.typical_kmh_max = self.links.iter().flat_map(|link| link.typical_kmh).max().unwrap_or(0);
+        directory.is_left_hand = self.is_left_hand();
         let empty = Router::new(directory, None);
         sectors.iter().for_each(|(key, bytes)| empty.add(*key, bytes.clone()));
         let free_kmh_mean = self.mean_kmh(&empty).unwrap_or(FALLBACK_FREE_FLOW_KMH);
@@ -167,7 +169,10 @@ impl<'n> Partition<'n> {
         }
         let firsts: Vec<u32> = arms.iter().copied().filter(|arm| self.add_link(*arm, &mut columns)).collect();
         columns.boxes = firsts.chunks(LINKS_PER_BOX).map(|arms| self.bounds(arms)).collect();
-        columns
+        let mut table = LabelTable::default();
+        let label_numbers =
+            firsts.iter().map(|arm| table.number_of(self.network.label(self.edge(*arm).link()))).collect();
+        Columns { label_numbers, labels: table.labels, ..columns }
     }
 
     /// Adds the link of an arm, and returns true, unless its twin has come before.

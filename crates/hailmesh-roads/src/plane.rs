@@ -104,3 +104,23 @@ impl Plane {
         Some(Projection { point, away_m: most_m, points_before })
     }
 }
+
+/// The direction from the start of a line to its point after so many metres, or to its end: degrees clockwise from
+/// north.
+pub(crate) fn bearing_along(mut line: impl Iterator<Item = GeoPoint>, mut metres: f64) -> f64 {
+    let Some(mut from) = line.next() else { return 0.0 };
+    let (plane, mut sum) = (Plane::at(from.lat()), [0.0; 2]);
+    while metres > 0.0
+        && let Some(to) = line.next()
+    {
+        let along = offset(coordinates(from), coordinates(to));
+        let share = (metres / plane.length_m(along)).min(1.0);
+        (from, metres, sum) = (to, metres - plane.length_m(along), [0, 1].map(|n| sum[n] + share * along[n]));
+    }
+    (sum[1] * plane.east_scale).atan2(sum[0]).to_degrees().rem_euclid(360.0)
+}
+
+/// From one bearing to another, between −180 and 180 degrees; positive to the right.
+pub(crate) fn turn_angle(from: f64, to: f64) -> f64 {
+    (to - from + 180.0).rem_euclid(360.0) - 180.0
+}

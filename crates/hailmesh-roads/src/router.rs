@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::network::{LINKS_MAX, length_m, number, whole};
 use crate::plane::{BoundingBox, Plane};
+use crate::search::Path;
 use crate::sector::{ArmRef, Sector};
 use crate::snap::LinkFilter;
 use crate::{NoRoute, Route, Vehicle};
@@ -28,6 +29,7 @@ pub struct Directory {
     pub(crate) free_kmh_mean: f64,
     pub(crate) free_kmh_max: u8,
     pub(crate) typical_kmh_max: u8,
+    pub(crate) is_left_hand: bool,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -148,18 +150,37 @@ impl Router {
         vehicle: Vehicle,
         is_ride: bool,
     ) -> Result<Result<Route, NoRoute>, MissingSector> {
+        Ok(self.path_between([from, to], vehicle, is_ride, None)?.map(|path| self.route_of(path, [from, to])))
+    }
+
+    pub(crate) fn route_of(&self, path: Path, [from, to]: [GeoPoint; 2]) -> Route {
+        let dist_m = whole(length_m(&path.line).max(from.distance_m(to)).ceil());
+        Route { dist_m, time: self.time(path.ms), line: path.line }
+    }
+
+    pub(crate) fn path_between(
+        &self,
+        [from, to]: [GeoPoint; 2],
+        vehicle: Vehicle,
+        is_ride: bool,
+        heading: Option<f64>,
+    ) -> Result<Result<Path, NoRoute>, MissingSector> {
         let mut tried = None;
         // The nearest road may be a fragment.
         for is_connected in [false, true] {
             let snap =
                 |place, can_stop| self.snap(place, LinkFilter { vehicle, can_stop, is_connected }, !is_ride);
-            let ends = snap(from, is_ride)?.zip(snap(to, true)?);
+            let wanted = LinkFilter { vehicle, can_stop: is_ride, is_connected };
+            let ahead = heading.and_then(|heading| self.snap_heading(from, heading, wanted).transpose());
+            let ends = ahead.or_else(|| snap(from, is_ride).transpose()).transpose()?.zip(snap(to, true)?);
             let Some((start, end)) = ends.as_ref().filter(|_| ends != tried) else { break };
             if let Some(path) = self.path(start, end, vehicle)? {
-                let dist_m = whole(length_m(&path.line).max(from.distance_m(to)).ceil());
-                return Ok(Ok(Route { dist_m, time: self.time(path.ms), line: path.line }));
+                return Ok(Ok(path));
             }
             tried = ends;
+        }
+        if heading.is_some() {
+            return self.path_between([from, to], vehicle, is_ride, None);
         }
         Ok(Err(if tried.is_some() { NoRoute::NoConnection } else { NoRoute::OffRoad }))
     }

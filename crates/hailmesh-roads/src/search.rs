@@ -59,6 +59,8 @@ impl Queue {
 pub(crate) struct Path {
     pub(crate) ms: u32,
     pub(crate) line: Vec<GeoPoint>,
+    /// The tail of each edge, and its last point in the line.
+    pub(crate) edges: Vec<(u32, usize)>,
 }
 
 /// The time of the quickest path that stays on one edge or needs none, and the tail of that edge.
@@ -107,18 +109,23 @@ impl Router {
             None => self.search(from, to, vehicle)?,
         };
         let Some((ms, tails)) = found else { return Ok(None) };
-        let mut line = vec![from.point];
+        let (mut line, mut edges) = (vec![from.point], Vec::with_capacity(tails.len()));
         for (at, tail) in tails.iter().enumerate() {
             let cut = |ends: &[EdgePoint], is_end: bool| {
                 ends.iter().find(|end| is_end && end.tail == *tail).map(|end| end.points_before)
             };
-            let shape =
-                self.arm(*tail)?.shape().take(cut(&to.arrivals, at + 1 == tails.len()).unwrap_or(usize::MAX));
-            line.extend(shape.skip(cut(&from.departures, at == 0).unwrap_or(0)));
+            let is_last = at + 1 == tails.len();
+            let shape = self.arm(*tail)?.shape().take(cut(&to.arrivals, is_last).unwrap_or(usize::MAX));
+            for point in
+                shape.skip(cut(&from.departures, at == 0).unwrap_or(0)).chain(is_last.then_some(to.point))
+            {
+                if line.last() != Some(&point) {
+                    line.push(point);
+                }
+            }
+            edges.push((*tail, line.len() - 1));
         }
-        line.push(to.point);
-        line.dedup();
-        Ok(Some(Path { ms, line }))
+        Ok(Some(Path { ms, line, edges }))
     }
 
     /// The time of the quickest path over a junction, and the tails of its edges. The search ends when either half

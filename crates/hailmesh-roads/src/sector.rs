@@ -10,6 +10,7 @@ use hailmesh_types::GeoPoint;
 use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
 use serde::{Deserialize, Serialize};
 
+use crate::label::{Label, UNLABELLED};
 use crate::network::{number, whole};
 use crate::packed::UNPACKED_BYTES_MAX;
 use crate::plane::BoundingBox;
@@ -73,6 +74,9 @@ pub(crate) struct Columns {
     /// Those points, each from the point of its link before it.
     pub(crate) points: Vec<[i32; 2]>,
     pub(crate) boxes: Vec<BoundingBox>,
+    pub(crate) labels: Vec<Label>,
+    /// Of each link.
+    pub(crate) label_numbers: Vec<u32>,
 }
 
 #[derive(Debug)]
@@ -115,6 +119,8 @@ pub(crate) struct Sector {
     pub(crate) links: Vec<SectorLink>,
     pub(crate) boxes: Vec<BoundingBox>,
     points: Vec<GeoPoint>,
+    labels: Vec<Label>,
+    label_numbers: Vec<u32>,
 }
 
 impl Sector {
@@ -163,8 +169,18 @@ impl Sector {
                 properties,
             });
         }
-        let Columns { turns, boxes, .. } = stored;
-        Some(Self { first_arm: own.start, junctions, arms, turns, links, boxes, points })
+        let Columns { turns, boxes, labels, label_numbers, .. } = stored;
+        Some(Self {
+            first_arm: own.start,
+            junctions,
+            arms,
+            turns,
+            links,
+            boxes,
+            points,
+            labels,
+            label_numbers,
+        })
     }
 
     pub(crate) fn shape(&self, link: &SectorLink) -> &[GeoPoint] {
@@ -221,6 +237,11 @@ impl<'s> ArmRef<'s> {
 
     pub(crate) fn link(self) -> &'s SectorLink {
         &self.sector.links[self.arm().link as usize]
+    }
+
+    pub(crate) fn label(self) -> &'s Label {
+        let number = self.sector.label_numbers.get(self.arm().link as usize);
+        number.and_then(|at| self.sector.labels.get(*at as usize)).unwrap_or(&UNLABELLED)
     }
 
     /// The points from here to the twin.

@@ -4,7 +4,7 @@ use hailmesh_types::{Cell, GeoPoint};
 
 use crate::Vehicle;
 use crate::network::{length_m, whole};
-use crate::plane::{Plane, Projection};
+use crate::plane::{Plane, Projection, bearing_along, turn_angle};
 use crate::router::{MissingSector, Router};
 use crate::sector::{ArmRef, LINKS_PER_BOX, Properties, Sector, SectorLink};
 
@@ -12,6 +12,11 @@ use crate::sector::{ArmRef, LINKS_PER_BOX, Properties, Sector, SectorLink};
 pub const SNAP_M: f64 = 300.0;
 /// A drive that begins or ends so near to a junction may use any of its roads, metres.
 const JUNCTION_RADIUS_M: f64 = 10.0;
+/// A moving vehicle is on a road within this distance, metres, that leads its way within this angle.
+const HEADING_RADIUS_M: f64 = 30.0;
+const HEADING_DEGREES_MAX: f64 = 60.0;
+/// In the choice among such roads, a degree weighs as much as this distance.
+const METRES_PER_DEGREE_OFF: f64 = 0.3;
 
 /// The links that an end of a route may lie on.
 #[derive(Clone, Copy)]
@@ -96,6 +101,11 @@ impl Endpoint {
     }
 }
 
+fn share_before(shape: &[GeoPoint], on: &Projection) -> f64 {
+    let before_m = length_m(&shape[..on.points_before]) + shape[on.points_before - 1].distance_m(on.point);
+    (before_m / length_m(shape).max(1e-3)).min(1.0)
+}
+
 /// The links of a bounding box, and its distance in metres.
 type NearLinks<'r> = (&'r Sector, &'r [SectorLink], f64);
 
@@ -139,9 +149,7 @@ impl Router {
             }
         }
         let Some((link, shape, on)) = nearest else { return Ok(None) };
-        let before_m =
-            length_m(&shape[..on.points_before]) + shape[on.points_before - 1].distance_m(on.point);
-        let share = (before_m / length_m(shape).max(1e-3)).min(1.0);
+        let share = share_before(shape, &on);
         let arms = [self.arm(link.arms[0])?, self.arm(link.arms[1])?];
         let nearer = arms[usize::from(share > 0.5)];
         let is_beside = nearer.junction().at.distance_m(on.point) <= JUNCTION_RADIUS_M;
@@ -150,6 +158,41 @@ impl Router {
         } else {
             Endpoint::on_link(arms, &on, share, wanted.vehicle)
         }))
+    }
+
+    /// The point of the road that best fits a vehicle's place and heading. It can be left only forwards.
+    pub(crate) fn snap_heading(
+        &self,
+        place: GeoPoint,
+        heading: f64,
+        wanted: LinkFilter,
+    ) -> Result<Option<Endpoint>, MissingSector> {
+        let (plane, mut fits) = (Plane::at(place.lat()), Vec::new());
+        for (sector, links, _) in self.links_near(place, HEADING_RADIUS_M)? {
+            for link in links.iter().filter(|link| wanted.admits(link)) {
+                let shape = sector.shape(link);
+                let Some(on) = plane.project(place, shape, HEADING_RADIUS_M) else { continue };
+                let bearing = bearing_along(shape[on.points_before - 1..].iter().copied(), 1.0);
+                let angle = turn_angle(heading, bearing).abs();
+                let (direction, off) = (usize::from(angle > 90.0), angle.min(180.0 - angle));
+                if off <= HEADING_DEGREES_MAX && link.properties.open[direction] & wanted.vehicle.bit() != 0 {
+                    fits.push((
+                        on.away_m + off * METRES_PER_DEGREE_OFF,
+                        link.arms,
+                        direction,
+                        share_before(shape, &on),
+                        on,
+                    ));
+                }
+            }
+        }
+        let Some((_, arms, direction, share, on)) = fits.iter().min_by(|a, b| a.0.total_cmp(&b.0)) else {
+            return Ok(None);
+        };
+        let mut start =
+            Endpoint::on_link([self.arm(arms[0])?, self.arm(arms[1])?], on, *share, wanted.vehicle);
+        start.departures.retain(|edge| edge.tail == arms[*direction]);
+        Ok(Some(start))
     }
 
     /// Where a vehicle stops for a place.

@@ -11,23 +11,23 @@ use crate::http::error::ApiError;
 use crate::http::extract::Params;
 use crate::http::problem::Problem;
 use crate::json::from_json::class;
-use crate::types::{Extended, Fallback, Point, RouteEstimate, RouteJson, RouteQuery};
+use crate::types::{DirectionsQuery, Extended, Fallback, Point, RouteEstimate, RouteJson, RouteStep};
 
 /// The quickest way between two places, by the map of this node. Nobody else learns of it.
-#[utoipa::path(get, path = "/v1/route", tag = "places", params(RouteQuery), responses(
+#[utoipa::path(get, path = "/v1/route", tag = "places", params(DirectionsQuery), responses(
     (status = 200, body = RouteJson),
     (status = 422, description = "No such class", body = Problem)
 ))]
 pub(crate) async fn route(
     CurrentMap(map): CurrentMap,
-    Params(query): Params<RouteQuery>,
+    Params(query): Params<DirectionsQuery>,
 ) -> Result<Json<Extended<RouteJson, RouteEstimate>>, ApiError> {
     let (from, to) = (point(&query.from)?, point(&query.to)?);
     let trip =
         Trip { is_ride: query.moving != Some(true), ..Trip::ride(from, to, class(query.class.as_deref())?) };
-    let route = or_fallback(async { map.roads?.route(trip).await }.await);
+    let route = or_fallback(async { map.roads?.route(trip, query.heading.map(f64::from)).await }.await);
     let json = |point: &GeoPoint| Point { lat: point.lat(), lon: point.lon(), sure: false };
-    let found = route.as_ref().ok();
+    let found = route.as_ref().ok().map(|directions| &directions.route);
     // The straight line stops at two hours, and a ride may take longer.
     let line_ms =
         (f64::from(map.line.over(1_000.0).as_millis()) * from.distance_m(to) / 1_000.0).ceil() as u32;
@@ -38,7 +38,8 @@ pub(crate) async fn route(
         time_ms: found.map(|route| route.time.as_millis()),
         fallback: route.as_ref().err().copied(),
     };
-    Ok(Json(Extended(released, RouteEstimate { estimate_ms })))
+    let steps = (query.steps == Some(true)).then(|| route.as_ref().map(RouteStep::all).unwrap_or_default());
+    Ok(Json(Extended(released, RouteEstimate { estimate_ms, steps })))
 }
 
 pub(super) fn or_fallback<T>(found: Result<Result<T, NoRoute>, MissingRoads>) -> Result<T, Fallback> {

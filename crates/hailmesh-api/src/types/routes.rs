@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::Point;
+use super::directions::RouteStep;
 
 /// Why the straight line stands in for a route.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -37,6 +38,26 @@ pub struct RouteQuery {
     pub moving: Option<bool>,
 }
 
+/// A [`RouteQuery`] with its later fields.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct DirectionsQuery {
+    /// `LAT,LON`.
+    pub(crate) from: String,
+    /// `LAT,LON`.
+    pub(crate) to: String,
+    /// Class of vehicle; the default is standard.
+    pub(crate) class: Option<String>,
+    /// Whether the vehicle is under way, so that the route may begin on a motorway or in a tunnel.
+    pub(crate) moving: Option<bool>,
+    /// Where it heads, degrees clockwise from north, modulo 360. The route sets off that way if a road within 30 m does.
+    #[param(maximum = 65535)]
+    pub(crate) heading: Option<u16>,
+    /// Whether the answer has `steps`.
+    pub(crate) steps: Option<bool>,
+}
+
 /// The quickest way between two places.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct RouteJson {
@@ -55,4 +76,8 @@ pub struct RouteJson {
 pub(crate) struct RouteEstimate {
     /// `time_ms`, or with a `fallback` the time that the node assumes without a route.
     pub(crate) estimate_ms: u32,
+    /// With `steps=true`: the manoeuvres from departure to arrival; empty with a `fallback`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(inline)]
+    pub(crate) steps: Option<Vec<RouteStep>>,
 }

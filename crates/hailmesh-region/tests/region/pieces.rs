@@ -118,7 +118,8 @@ async fn a_phone_finds_the_routes_of_the_whole_map() {
     let mut longest_m = 0;
     for (from, to) in (0..60).map(|n| (place(n), place(n * n + 61))) {
         let (_, roads, _) = new_phone(&pieces).await;
-        let route = roads.route(Trip::ride(from, to, Class::STANDARD)).await.unwrap();
+        let route =
+            roads.route(Trip::ride(from, to, Class::STANDARD), None).await.unwrap().map(|it| it.route);
         assert_eq!(route, whole.ride(from, to, Vehicle::Car));
         let Ok(route) = route else { continue };
         let mut all = whole.approaches(to, Vehicle::Car, Duration::from_secs(86_400)).unwrap();
@@ -164,7 +165,7 @@ async fn requests_are_the_same_all_over_25_square_kilometres_whatever_is_typed()
         map.street(here).await.unwrap();
         map.district(here).await.unwrap();
         map.search(&format!("{}th", 104 + north + east), here, 8, Some(0)).await.unwrap();
-        let _near_a_road = roads.route(Trip::ride(here, here, Class::STANDARD)).await.unwrap();
+        let _near_a_road = roads.route(Trip::ride(here, here, Class::STANDARD), None).await.unwrap();
         assert_eq!(map.tile((14, 4_824, 6_196), Some([here; 2])).await.unwrap(), Drawing::Deferred);
         assert!(relay.requests().len() * 8 < pieces.bytes.len());
         counts.entry(relay.requests()).or_default().push((north, east));
@@ -198,7 +199,7 @@ async fn a_missing_or_changed_piece_gives_an_error_or_an_answer() {
             changed[index] = value;
             pieces.bytes.insert(hash, miniz_oxide::deflate::compress_to_vec_zlib(&changed, 0));
             let (map, roads, _) = new_phone(&pieces).await;
-            let (found, _route) = (map.search("12 elm", near, 8, None).await, roads.route(trip).await);
+            let (found, _route) = (map.search("12 elm", near, 8, None).await, roads.route(trip, None).await);
             // Both ran on another thread, whose panic is an error.
             assert!(!format!("{found:?}").contains("panicked"));
             let is_read = roads.by_road().estimate(trip).is_ok() && found.is_ok();
@@ -208,5 +209,5 @@ async fn a_missing_or_changed_piece_gives_an_error_or_an_answer() {
     }
     assert!(outcomes.iter().all(|count| *count > 100), "{outcomes:?}");
     pieces.bytes.clear();
-    assert_eq!(new_phone(&pieces).await.1.route(trip).await, Err(MissingRoads::NoMap));
+    assert_eq!(new_phone(&pieces).await.1.route(trip, None).await, Err(MissingRoads::NoMap));
 }

@@ -1,5 +1,7 @@
 //! Routes in small towns, made from the elements that an extract would give.
 
+mod steps;
+
 use std::sync::Arc;
 
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime as _};

@@ -68,6 +68,14 @@ impl IndexedMap {
         &self.manifest.about
     }
 
+    /// Where its places are densest; without places the middle of its bounds.
+    #[must_use]
+    pub fn centre(&self) -> Option<GeoPoint> {
+        self.manifest
+            .centre
+            .map_or_else(|| self.about().middle(), |(lat, lon)| GeoPoint::from_e7(lat, lon).ok())
+    }
+
     /// The pieces that can be downloaded, in an order that is the same on every phone.
     pub fn downloads(&self) -> impl Iterator<Item = PieceHash> {
         self.manifest.pieces.values().copied().filter(|_| self.local.is_none())

@@ -6,6 +6,7 @@
 //! Searches and routes read the map's pieces (`pieces.rs`), which a phone downloads as it needs them.
 #![forbid(unsafe_code)]
 
+mod centre;
 mod corners;
 mod districts;
 mod grid;

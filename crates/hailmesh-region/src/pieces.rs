@@ -14,6 +14,7 @@ use miniz_oxide::deflate::compress_to_vec_zlib;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
+use crate::centre::centre;
 use crate::grid::Grid;
 use crate::pack::TileKey;
 use crate::region::Reply;
@@ -21,7 +22,7 @@ use crate::text::inert;
 use crate::{About, LEVELS, RegionError};
 
 /// The first bytes of a manifest; the last of them is the version.
-const MAGIC: &[u8; 16] = b"hailmesh pieces\x01";
+const MAGIC: &[u8; 16] = b"hailmesh pieces\x02";
 const COMPRESSION_LEVEL: u8 = 6;
 
 /// The SHA-256 of a piece.
@@ -60,6 +61,8 @@ pub(crate) struct Manifest {
     pub(crate) grid: Grid,
     pub(crate) roads: Result<Directory, MissingRoads>,
     pub(crate) pieces: BTreeMap<(Layer, SectorKey), PieceHash>,
+    /// Latitude and longitude, 1e-7 degrees.
+    pub(crate) centre: Option<(i32, i32)>,
 }
 
 impl Manifest {
@@ -107,7 +110,8 @@ impl Pieces {
     pub(crate) fn new(about: About, roads: Result<Option<Network>, NetworkError>, places: &[Entry]) -> Self {
         let grid = Grid::of(&about);
         let missing = if roads.is_ok() { MissingRoads::OldMap } else { MissingRoads::NoRoads };
-        let manifest = Manifest { about, grid, roads: Err(missing), pieces: BTreeMap::new() };
+        let centre = centre(places).map(|at| (at.lat_e7(), at.lon_e7()));
+        let manifest = Manifest { about, grid, roads: Err(missing), pieces: BTreeMap::new(), centre };
         let mut pieces = Self { manifest, bytes: BTreeMap::new() };
         if let Ok(Some(network)) = roads {
             let (directory, sectors) = network.partition(&|place| grid.sector_of(place), COMPRESSION_LEVEL);

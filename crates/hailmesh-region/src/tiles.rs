@@ -61,13 +61,22 @@ pub(crate) type Line = Vec<i32>;
 /// Units from the corner of a tile.
 pub(crate) type Point = (f64, f64);
 
-/// The content of a tile, as the page draws it.
+/// The content of a tile, as the page draws it. Maps of release 063f4c3 have only roads and areas.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Tile {
     /// Class, name and line: 0 paths, 1 service roads, 2 streets, 3 to 6 larger ones, 7 railways.
     pub(crate) roads: Vec<(u8, String, Line)>,
     /// `green`, `water` or `building`, and its outlines; a second one in the first is a hole.
     pub(crate) areas: Vec<(String, Vec<Line>)>,
+    /// The indexes of the roads that are driven only in the direction of their line; none in the overview.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) one_way: Vec<usize>,
+    /// The index of a main road, and the number on its signs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) numbers: Vec<(usize, String)>,
+    /// The least zoom, the style, the name, x and y of a place.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) labels: Vec<(u8, String, String, i32, i32)>,
 }
 
 /// The nearest street with a name, and how far it is from a place, metres.

@@ -1,5 +1,6 @@
 //! A small town, from its extract to streets and names.
 
+mod drawing;
 mod pieces;
 mod search;
 

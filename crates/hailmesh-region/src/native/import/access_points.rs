@@ -30,7 +30,7 @@ fn bounds(points: &[GeoPoint]) -> Option<[GeoPoint; 2]> {
 }
 
 /// The middle of an area, and the length of its diagonal in metres.
-fn extent(outline: &[GeoPoint]) -> Option<(GeoPoint, f64)> {
+pub(crate) fn extent(outline: &[GeoPoint]) -> Option<(GeoPoint, f64)> {
     let [low, high] = bounds(outline)?;
     let middle =
         GeoPoint::from_e7(low.lat_e7().midpoint(high.lat_e7()), low.lon_e7().midpoint(high.lon_e7()));

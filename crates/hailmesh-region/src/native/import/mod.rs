@@ -4,6 +4,7 @@ mod access_points;
 mod budget;
 mod districts;
 mod houses;
+mod labels;
 mod names;
 mod sea;
 mod tiles;

@@ -1,9 +1,10 @@
-//! Cuts roads and areas into tiles.
+//! Cuts roads, areas and labels into tiles.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use super::budget::{Budget, POINT_STEPS, SHAPE_STEPS, TILE_STEPS};
+use super::labels::Label;
 use crate::tiles::{LEVELS, Line, MapPoint, Tile, UNITS};
 
 /// Lines and areas go on so far beyond the edge of a tile, so that no seam shows.
@@ -12,6 +13,8 @@ const MARGIN_UNITS: i32 = 64;
 const OVERVIEW_CLASS_MIN: u8 = 4;
 /// The least width of an area in the overview, units.
 const OVERVIEW_WIDTH_MIN: i32 = 24;
+/// The overview has the labels that are shown at this zoom.
+const OVERVIEW_ZOOM_MAX: u8 = 12;
 /// An area that spans more tiles than this, such as an ocean, is drawn only near its own points and
 /// near roads.
 const AREA_TILES_MAX: i64 = 128 * 128;
@@ -35,6 +38,16 @@ type Ring = Vec<(i32, i32)>;
 #[derive(Debug, Default)]
 pub(crate) struct Tiles(pub(crate) BTreeMap<(u8, i32, i32), Tile>);
 
+/// What is drawn of a road or a railway, beside its line.
+#[derive(Clone, Copy)]
+pub(crate) struct Road<'t> {
+    pub(crate) class: u8,
+    pub(crate) name: &'t str,
+    /// Empty if it has none.
+    pub(crate) number: &'t str,
+    pub(crate) is_one_way: bool,
+}
+
 /// An area that is being cut into the tiles of a level.
 struct AreaClipper<'a> {
     level: u8,
@@ -46,20 +59,41 @@ impl Tiles {
     /// Adds a road or a railway.
     pub(crate) fn road(
         &mut self,
-        class: u8,
-        name: &str,
+        Road { class, name, number, is_one_way }: Road<'_>,
         line: &[MapPoint],
         budget: &mut Budget,
     ) -> io::Result<()> {
+        let is_main = (OVERVIEW_CLASS_MIN..7).contains(&class);
         for level in LEVELS {
-            if level < LEVELS[1] && !(OVERVIEW_CLASS_MIN..7).contains(&class) {
+            if level < LEVELS[1] && !is_main {
                 continue;
             }
             for ((x, y), pieces) in pieces(&thinned(line, level), budget)? {
-                budget.spend(pieces.len() * name.len())?;
-                let roads = pieces.iter().map(|piece| (class, name.to_owned(), differences(piece, x, y)));
-                self.tile((level, x, y), budget)?.roads.extend(roads);
+                budget.spend(pieces.len() * (name.len() + number.len()))?;
+                let tile = self.tile((level, x, y), budget)?;
+                for piece in pieces {
+                    if is_one_way && level == LEVELS[1] {
+                        tile.one_way.push(tile.roads.len());
+                    }
+                    if is_main && !number.is_empty() {
+                        tile.numbers.push((tile.roads.len(), number.to_owned()));
+                    }
+                    tile.roads.push((class, name.to_owned(), differences(&piece, x, y)));
+                }
             }
+        }
+        Ok(())
+    }
+
+    /// Adds the name of a place.
+    pub(crate) fn label(&mut self, label: &Label<'_>, budget: &mut Budget) -> io::Result<()> {
+        let Label { zoom_min, style, name, at } = *label;
+        for level in LEVELS.into_iter().filter(|level| *level == LEVELS[1] || zoom_min <= OVERVIEW_ZOOM_MAX) {
+            budget.spend(SHAPE_STEPS + name.len())?;
+            let (x, y) = at.units(level);
+            let label =
+                (zoom_min, style.to_owned(), name.to_owned(), x.rem_euclid(UNITS), y.rem_euclid(UNITS));
+            self.tile((level, tile_of(x), tile_of(y)), budget)?.labels.push(label);
         }
         Ok(())
     }

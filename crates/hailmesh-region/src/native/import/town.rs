@@ -14,9 +14,10 @@ use super::access_points::{move_to_roads, move_to_terminals, point_of};
 use super::budget::{Budget, DISTANCE_STEPS, PLACE_STEPS, POINT_STEPS, SHAPE_STEPS};
 use super::districts::{Boundary, admin_level, describe, find_towns};
 use super::houses::{Houses, Id};
+use super::labels::Label;
 use super::names::{PlaceDraft, kind, merged, named, street};
 use super::sea::{sea, shores};
-use super::tiles::{SEGMENT_DEGREES_MAX, Tiles};
+use super::tiles::{Road, SEGMENT_DEGREES_MAX, Tiles};
 use crate::text::inert;
 use crate::tiles::MapPoint;
 use crate::{EXTRACT_LIMIT, POINTS_MAX, RegionError};
@@ -179,7 +180,7 @@ impl Town {
 impl TownBuilder {
     fn finish(mut self, roads: Option<&Network>) -> io::Result<Town> {
         self.sea()?;
-        let Self { town, mut budget, places: Drafts(mut places), boundaries, .. } = self;
+        let Self { mut town, mut budget, places: Drafts(mut places), boundaries, .. } = self;
         move_to_terminals(&mut places, &mut budget)?;
         if let Some(roads) = roads {
             move_to_roads(&mut places, &Kerbs::of(roads), &mut budget)?;
@@ -187,6 +188,9 @@ impl TownBuilder {
         find_towns(&mut places, boundaries, &mut budget)?;
         places = merged(places, &mut budget)?;
         describe(&mut places, &mut budget)?;
+        for label in places.iter().filter_map(Label::of) {
+            town.tiles.label(&label, &mut budget)?;
+        }
         Ok(Town { places: places.into_iter().map(|place| place.entry).collect(), ..town })
     }
 
@@ -268,9 +272,16 @@ impl TownBuilder {
         let is_closed = refs.len() > 3 && refs.first() == refs.last();
         if let Some(class) = road(tags).filter(|_| line.len() > 1) {
             let name = inert(tag(tags, "name").unwrap_or_default());
-            for stretch in spots().chunk_by(MapPoint::reaches) {
+            let number = inert(tag(tags, "ref").and_then(|all| all.split(';').next()).unwrap_or_default());
+            let is_forward = one_way(tags).filter(|_| (1..7).contains(&class));
+            let road = Road { class, name: &name, number: &number, is_one_way: is_forward.is_some() };
+            let mut spots = spots();
+            if is_forward == Some(false) {
+                spots.reverse();
+            }
+            for stretch in spots.chunk_by(MapPoint::reaches) {
                 self.has_leaps |= stretch.len() < line.len();
-                self.town.tiles.road(class, &name, stretch, &mut self.budget)?;
+                self.town.tiles.road(road, stretch, &mut self.budget)?;
             }
             if !name.is_empty() && (1..7).contains(&class) {
                 self.places.keep([street(&name, tags, middle)], &mut self.budget)?;
@@ -436,6 +447,18 @@ fn road(tags: Tags<'_>) -> Option<u8> {
         "footway" | "path" | "cycleway" | "steps" | "track" | "bridleway" => 0,
         _ => return None,
     })
+}
+
+/// Of a one-way street, whether it is driven in the order of its points. Exemptions are not drawn.
+fn one_way(tags: Tags<'_>) -> Option<bool> {
+    let is_implied = matches!(tag(tags, "junction"), Some("roundabout" | "circular"))
+        || matches!(tag(tags, "highway"), Some("motorway" | "motorway_link"));
+    match tag(tags, "oneway") {
+        Some("yes" | "true" | "1") => Some(true),
+        Some("-1" | "reverse") => Some(false),
+        Some(_) => None,
+        None => is_implied.then_some(true),
+    }
 }
 
 fn area(tags: Tags<'_>) -> Option<&'static str> {

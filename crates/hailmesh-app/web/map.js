@@ -24,6 +24,8 @@ const AGAIN = 5_000;
 /** Units of the whole map in which a made-up city is drawn: pixels at zoom 14. */
 const CITY = 256 * 2 ** 14;
 const ZOOM = [10, 18.5];
+/** Below this zoom the cars of others are dots. */
+const DOTS_ZOOM = 13;
 const FOLLOW_ZOOM = 17;
 /** How far down the free space a followed car is. */
 const FOLLOW_HEIGHT = 0.75;
@@ -250,7 +252,7 @@ export class TownMap {
   /** Labels make no room for the traffic of a simulated city, or they would flicker. */
   #placeLabels(candidates, captions, place, height) {
     const { view, free, things } = this;
-    const vehicles = this.vehicles.filter(car => car.mine || car.isRough).map(car => view.pixelOf([car.x, car.y]));
+    const vehicles = this.vehicles.filter(car => car.mine || (car.isRough && view.zoom >= DOTS_ZOOM)).map(car => view.pixelOf([car.x, car.y]));
     const pins = things.pins.filter(pin => !pin.small).map(place);
     this.labels = placeLabels(candidates, view, {
       room: [Math.max(0, free.left), free.top, view.width + Math.min(0, free.left), height - free.bottom - CREDIT_PX],
@@ -291,7 +293,7 @@ export class TownMap {
 
   /** The painted tiles that can be seen. Returns the labels that they may have. */
   #town(pen, view, ratio, colour) {
-    const level = Math.max(FAR, Math.min(17, Math.round(this.#zoom) - 1));
+    const level = Math.min(17, Math.round(this.#zoom) - 1);
     const size = this.#scale / 2 ** level;
     const origin = [-this.#at[0] * this.#scale, -this.#at[1] * this.#scale];
     const began = performance.now();
@@ -311,7 +313,7 @@ export class TownMap {
           if (isNew) this.#pauseAfter(performance.now() - began);
         }
         for (const one of squares) seen.add(one);
-        if (this.#zoom < STREET_NAMES_ZOOM) overview.add(this.#square(FAR, x >> (level - FAR), y >> (level - FAR)));
+        if (level > FAR && this.#zoom < STREET_NAMES_ZOOM) overview.add(this.#square(FAR, x >> (level - FAR), y >> (level - FAR)));
       }
     }
     pen.restore();
@@ -460,7 +462,7 @@ export class TownMap {
     const placeCar = car => this.view.pixelOf([car.x, car.y]);
     // From afar, whole cars would hide the town.
     const size = Math.min(1, 2 ** ((this.#zoom - 15) / 2));
-    const isFar = size < 0.5;
+    const isFar = this.#zoom < DOTS_ZOOM;
     const dots = (points, name, far) => {
       pen.fillStyle = colour(name);
       pen.beginPath();
@@ -468,6 +470,8 @@ export class TownMap {
         pen.moveTo(x + far, y);
         pen.arc(x, y, far, 0, 7);
       }
+      [pen.strokeStyle, pen.lineWidth] = [colour("on-signal"), 1.5];
+      if (name === "signal") pen.stroke();
       pen.fill();
     };
     if (isFar) {

@@ -23,9 +23,9 @@ const MIN_ZOOMS = {
   arrow: [Infinity, 17, 16, 16, 15.5, 15.5, 15.5],
 };
 /** The distance of candidates along a road. */
-const STEPS_PX = { street: 24, number: 60, arrow: 90 };
+const STEPS_PX = { street: 24, number: 60, arrow: 70 };
 /** Added to the least zoom. Arrows yield to all names. */
-const RANKS = { street: 0.5, number: 1.5, arrow: 10 };
+const RANKS = { street: 1.5, number: 4.5, arrow: 10 };
 /** How much of a name must lie along its road, and how far that may bend away. */
 const [MIN_COVERED_SHARE, MAX_BEND_PX] = [0.6, 5];
 const MIN_ROAD_PX = 28;

@@ -12,9 +12,9 @@ const MARGINS_PX = { arrow: 2, street: 4, other: 9 };
 /** The least distance of two labels that say the same. */
 const REPEAT_PX = { arrow: 30, other: 240 };
 /** A label of the last frame ranks higher by so much, so that labels do not flicker while the map moves. */
-const SHOWN_RANK_BONUS = 1.25;
+const SHOWN_RANK_BONUS = 0.9;
 /** A town's name may move up or down so far, to make room for a pin or a vehicle. */
-const SHIFTS_PX = [0, -36, 36];
+const SHIFTS_PX = [0, -24, 24, -36, 36];
 const SETTLEMENTS = ["city", "town", "village", "district"];
 const [ROUTE_STEP_PX, ROUTE_WIDTH_PX] = [8, 4];
 

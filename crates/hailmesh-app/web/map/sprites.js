@@ -15,7 +15,7 @@ const STYLES = new Map([
   ["city", { font: "700 17px", colour: "ink", lineHeight: 19, wraps: true }],
   ["town", { font: "600 13px", colour: "ink", lineHeight: 15, wraps: true }],
   ["village", { font: "500 12px", colour: "ink", wraps: true }],
-  ["district", { font: "600 11px", colour: "map-text", wraps: true }],
+  ["district", { font: "600 10px", colour: "map-text", wraps: true }],
   ["street", { font: "500 11px", colour: "map-text" }],
   ["number", { font: "600 10px", colour: "map-text", lineHeight: 12 }],
   ["airport", landmark("map-transport", "M9 4v9M4.5 10 9 7.5l4.5 2.5M7 13.5h4")],

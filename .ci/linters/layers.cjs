@@ -3,8 +3,8 @@
 const APP = "^crates/hailmesh-app/web/";
 const MAIN = `${APP}main\\.js$`;
 const ACTIONS = `${APP}actions(\\.js$|/)`;
-/** Each other folder but that of the map holds screens. */
-const SCREENS = `${APP}(screens\\.js$|node\\.js$|(?!actions/|map/)[^/]+/)`;
+/** Each other folder but those of the map and the guidance holds screens. */
+const SCREENS = `${APP}(screens\\.js$|node\\.js$|(?!actions/|guidance/|map/)[^/]+/)`;
 const STORE = `${APP}store\\.js$`;
 
 const rule = (name, from, to) => ({ name, severity: "error", from, to });

@@ -26,7 +26,9 @@ scenarios! {
     an_emergency_needs_no_node_and_tells_the_other_side_nothing: "rider.py" "emergency";
     a_rider_sees_how_old_the_cars_position_is: "rider.py" "a_car_that_comes";
     a_rider_chooses_vehicle_seats_and_payment: "rider.py" "wishes";
+    the_map_names_places_turns_vehicles_and_follows_a_car: "map_view.py" "labels_vehicles_and_following";
     going_online_asks_for_the_position_and_the_best_fix_wins: "driver.py" "position_on_android";
+    a_driver_is_guided_through_noise_gaps_and_wrong_turns: "guidance.py" "a_guided_drive";
     a_shift_outlasts_its_node: "driver.py" "shift_on_ios";
     a_slow_answer_does_not_take_the_screen_back: "driver.py" "slow_answers";
     a_driver_decides_on_one_request_at_a_time: "driver.py" "requests_on_android";

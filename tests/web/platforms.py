@@ -8,6 +8,7 @@ Nothing is granted beforehand. A page finds `window.device`, which lists what it
     notified   [title, options] of each notification
     vibrated   the patterns
     sounds     how many tones were heard
+    spoken     [language, text] of all that a voice has said
     isAwake    whether the screen is kept on
     persisted  how often the page has asked for persistent storage
 """
@@ -131,6 +132,8 @@ DEVICE = """({ isIos, allows, fix, wrongMs }) => {
         },
     });
 
+    // No test subscribes at a real push service.
+    if (window.PushManager) PushManager.prototype.subscribe = () => Promise.reject(refusal());
     const registration = window.ServiceWorkerRegistration?.prototype ?? {};
     if (isIos) {
         delete Navigator.prototype.vibrate;
@@ -176,6 +179,20 @@ DEVICE = """({ isIos, allows, fix, wrongMs }) => {
         if (isIos ? unlocked.has(this.context) && !hidden : wasTapped) device.sounds += 1;
         return start.apply(this, when);
     };
+
+    // The voices without `localService` run on a server. Safari speaks once it has spoken in a tap.
+    const voices = { 'en-US': false, 'es-ES': false, en_US: true, in_ID: true, pt_PT: true };
+    let hasSpoken = false;
+    device.spoken = [];
+    window.SpeechSynthesisUtterance = function (text) { this.text = text; };
+    define(window, 'speechSynthesis', {
+        getVoices: () => Object.entries(voices).map(([lang, localService]) => ({ lang, localService, default: false })),
+        speak({ text, voice }) {
+            hasSpoken ||= isIos ? isInTap : wasTapped;
+            if (hasSpoken && text) device.spoken.push([voice.lang, text]);
+        },
+        cancel() {},
+    });
 
     define(navigator, 'share', async what => {
         if (!isInTap) throw refusal();

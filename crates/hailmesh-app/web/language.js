@@ -26,7 +26,7 @@ const CODES = new Map(Object.entries(englishOfCodes ?? {}));
 export const isKnownCode = code => CODES.has(code);
 
 /** @param {string} tag */
-function baseOf(tag) {
+export function baseOf(tag) {
   const [base] = tag.split("-");
   return OLD_CODES.get(base) ?? base;
 }

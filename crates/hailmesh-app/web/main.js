@@ -2,10 +2,12 @@
 import { noAnswer, pause, readMe } from "./actions.js";
 import { watchConnection } from "./actions/connection.js";
 import { followCoop } from "./actions/coop.js";
+import { watchDriverPush } from "./actions/driver-push.js";
 import { followEvents } from "./actions/events.js";
 import { watchStickers } from "./actions/hail.js";
 import { followPosition, locate, mayLocate } from "./actions/position.js";
 import { refreshSoon } from "./actions/refresh.js";
+import { watchRiderAlerts } from "./actions/rider-alerts.js";
 import { beginShift } from "./actions/shift.js";
 import { OFFER_POLL_INTERVAL_MS, awaitTown, placeAt, readOffers, startAt } from "./actions/town.js";
 import { Refused, signIn } from "./api.js";
@@ -130,6 +132,8 @@ async function start() {
   while (!state.node) await pause(100);
   if (backend.isInBrowser) awaitTown();
   if (isDriver()) beginShift();
+  if (isDriver()) watchDriverPush();
+  else watchRiderAlerts();
   followCoop();
   watchConnection();
   if (await mayLocate()) {

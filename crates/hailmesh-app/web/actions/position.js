@@ -24,6 +24,8 @@ export const fix = {
   accuracy: 0,
   /** In m/s, if the phone knows it. */
   speed: /** @type {number | null} */ (null),
+  /** Degrees clockwise from north, if it knows that. */
+  heading: /** @type {number | null} */ (null),
 };
 
 /** Whether this page has had a fix, and no refusal since. */
@@ -124,9 +126,9 @@ async function send() {
  * @param {GeolocationCoordinates} coords
  * @returns {boolean} whether the fix is good
  */
-function judge({ accuracy, speed }) {
+function judge({ accuracy, speed, heading }) {
   noteAnswer(true);
-  Object.assign(fix, { quality: accuracy <= MAX_FIX_ERROR_M ? "good" : "poor", accuracy, speed });
+  Object.assign(fix, { quality: accuracy <= MAX_FIX_ERROR_M ? "good" : "poor", accuracy, speed, heading });
   return accuracy <= MAX_FIX_ERROR_M;
 }
 

@@ -16,11 +16,11 @@ let last = { from: "", to: "", found: null };
  * @param {Point | null | undefined} from
  * @param {Point | null | undefined} to
  * @param {{ moving: boolean }} how whether a car is under way
- * @returns {{ line: Point[], isRoute: boolean, timeMs: number | null, distM: number | null }} the route or the straight
- * line; no time until the node has answered, and no length without a route
+ * @returns {{ line: Point[], isRoute: boolean, timeMs: number | null }} the route or the straight
+ * line; no time until the node has answered
  */
 export function route(from, to, { moving }) {
-  if (!from || !to) return { line: [], isRoute: false, timeMs: null, distM: null };
+  if (!from || !to) return { line: [], isRoute: false, timeMs: null };
   const ends = { from: rounded(from), to: rounded(to) };
   if (ends.from !== last.from || ends.to !== last.to) {
     const asked = { ...ends, found: moving && ends.to === last.to ? last.found : null };
@@ -42,7 +42,6 @@ export function route(from, to, { moving }) {
     line: line ?? [from, to],
     isRoute: line !== null,
     timeMs: found?.estimate_ms ?? null,
-    distM: found?.dist_m ?? null,
   };
 }
 

@@ -1,8 +1,9 @@
 // What a driver's map shows.
-import { route } from "../actions/route.js";
+import { guidance } from "../actions/guidance.js";
 import { districtAt, districtOrStreetAt } from "../actions/town.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
+import { directions } from "./directions.js";
 
 /** @import { AreaJson, RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
@@ -64,12 +65,15 @@ export function onTheWay(ride) {
   const { from } = state;
   const isAboard = ride.state === "in_progress";
   const goal = isAboard ? ride.drop : ride.pickup;
+  const guided = guidance();
   return {
+    ...directions(),
     things: {
       cars: ownCar(),
       pins: goal ? [{ ...goal, square: isAboard }] : [],
       areas: ride.seen_at && !isAboard ? [{ ...ride.seen_at, metres: 15 }] : [],
-      ...route(from, goal, { moving: true }),
+      line: guided?.line ?? [],
+      isRoute: Boolean(guided?.outlook),
     },
     scene: `${ride.ride_id} ${ride.state}`,
     points: [from, goal].filter(one => one !== null && one !== undefined),

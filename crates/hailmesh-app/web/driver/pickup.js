@@ -3,7 +3,7 @@ import { stepRide } from "../actions.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
-import { arrival } from "./arrival.js";
+import { arrival } from "./directions.js";
 import { onTheWay } from "./on-map.js";
 import { passenger } from "./pieces.js";
 import { isOff } from "./tap-guard.js";
@@ -18,7 +18,7 @@ import { isOff } from "./tap-guard.js";
 export const pickupScreen = ride => ({
   ...onTheWay(ride),
   sheet: [
-    passenger(ride, arrival(ride.pickup)),
+    passenger(ride, arrival()),
     h(
       "div",
       { class: "drive-foot" },

@@ -6,7 +6,7 @@ import { heading } from "../parts.js";
 import { contactRow } from "../ride/messages.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
-import { arrival } from "./arrival.js";
+import { arrival } from "./directions.js";
 import { onTheWay } from "./on-map.js";
 import { endAlone, place, topLine, troubles } from "./pieces.js";
 import { isOff } from "./tap-guard.js";
@@ -54,5 +54,4 @@ export function tripScreen(ride) {
 }
 
 /** @param {PricedRide} ride */
-const destination = ride =>
-  ride.drop ? place(ride, "drop", arrival(ride.drop)) : h("p", null, t("Ask the rider where to."));
+const destination = ride => (ride.drop ? place(ride, "drop", arrival()) : h("p", null, t("Ask the rider where to.")));

@@ -1,0 +1,99 @@
+// Guides a driver to the pickup and to the destination. It goes on behind every page of the app.
+import { askNode, pointParameter } from "../client.js";
+import { metres } from "../distance.js";
+import { Guide, MIN_MOVING_M_PER_S } from "../guidance/guide.js";
+import { sentence } from "../guidance/instructions.js";
+import { ownVoice, speak, stopSpeaking, unlockVoice } from "../guidance/voice.js";
+import { isDriver, redraw, state, subscribe } from "../store.js";
+import { fix } from "./position.js";
+
+/** @import { Point } from "../schema.js" */
+
+const RETRY_DELAY_MS = 3_000;
+/** After so long without a fix, a moving vehicle is no longer where it was. */
+const MAX_FIX_AGE_MS = 10_000;
+/** A shorter stop is part of driving. */
+const MIN_STOP_MS = 5_000;
+
+const guide = new Guide();
+
+/** @param {string} goal as a parameter; empty for none */
+const legTo = goal => ({
+  goal,
+  town: state.town,
+  isAsking: false,
+  /** When to ask, even if the vehicle has not moved. */
+  dueAt: 0,
+  /** The node's estimate, for where there is no route. */
+  timeMs: /** @type {number | null} */ (null),
+});
+let leg = legTo("");
+/** @type {Point | null} */
+let lastPlace = null;
+let movedAt = -Infinity;
+
+const isToPickup = () => state.ride?.state !== "in_progress";
+
+function currentGoal() {
+  const { ride } = state;
+  if (ride?.state === "in_progress") return ride.total ? null : ride.drop;
+  return ride?.state === "firm" || ride?.state === "en_route" ? ride.pickup : null;
+}
+
+function update() {
+  if (!isDriver()) return;
+  const [goal, now, { from }] = [currentGoal(), performance.now(), state];
+  const parameter = goal ? pointParameter(goal) : "";
+  if (parameter !== leg.goal || state.town !== leg.town) {
+    if (leg.goal) stopSpeaking();
+    leg = legTo(parameter);
+    guide.setRoute([]);
+  }
+  if (from && from !== lastPlace) {
+    lastPlace = from;
+    guide.move({ ...from, ...fix, at: now });
+    if ((fix.speed ?? 0) >= MIN_MOVING_M_PER_S) movedAt = now;
+  }
+  if (!goal || !from || leg.isAsking) return;
+  if (leg.dueAt === Infinity ? guide.needsRoute(now) : now >= leg.dueAt) return void findRoute(from);
+  const due = ownVoice() && guide.takeAnnouncement();
+  // In a small roundabout the announcement of its entry is still being said.
+  if (due) speak(sentence(due, isToPickup()), due.isNow && due.next.maneuver.type !== "exit roundabout");
+}
+
+/** @param {Point} from */
+async function findRoute(from) {
+  const asked = leg;
+  const vehicle = { class: state.profile?.class, heading: guide.heading && Math.round(guide.heading), moving: true };
+  const query = { from: pointParameter(from), to: asked.goal, ...vehicle, steps: true };
+  asked.isAsking = true;
+  const found = await askNode("GET /v1/route", { query }).catch(() => null);
+  if (asked !== leg) return;
+  // Its roads could not be downloaded. The old route still shows the way back.
+  const hasFailed = !found || (state.town !== null && found.fallback === "no_map");
+  [leg.isAsking, leg.dueAt] = [false, hasFailed ? performance.now() + RETRY_DELAY_MS : Infinity];
+  leg.timeMs = found?.estimate_ms ?? null;
+  if (!hasFailed) guide.setRoute(found.steps ?? []);
+  redraw();
+}
+
+/** What the driver's screens show; null without a goal or a position. Without a route it has no `outlook`. */
+export function guidance() {
+  update();
+  const [goal, now, { course, doneM, position, outlook }] = [currentGoal(), performance.now(), guide];
+  if (!goal || !position) return null;
+  return {
+    position,
+    outlook,
+    line: course?.lineFrom(doneM) ?? [position, goal],
+    leftM: course ? course.lengthM - doneM : metres(position, goal),
+    leftMs: course?.msFrom(doneM) ?? leg.timeMs,
+    isToPickup: isToPickup(),
+    isOffRoute: guide.needsRoute(now),
+    isFixOld: guide.fix?.at === movedAt && now - movedAt > MAX_FIX_AGE_MS,
+    isDriving: now - movedAt < MIN_STOP_MS,
+  };
+}
+
+subscribe(update);
+addEventListener("click", () => isDriver() && unlockVoice());

@@ -1,0 +1,68 @@
+// The next manoeuvre, above a map that follows the car.
+import { guidance } from "../actions/guidance.js";
+import { now } from "../backend.js";
+import { action, street } from "../guidance/instructions.js";
+import { isMuted, ownVoice, setMuted } from "../guidance/voice.js";
+import { icon } from "../parts.js";
+import { hour, span, t, way } from "../say.js";
+import { redraw } from "../store.js";
+import { h } from "../view.js";
+import { arrow } from "./arrow.js";
+
+/** @import { Outlook } from "../guidance/guide.js" */
+/** @import { Screen } from "../screen.js" */
+
+/** A car this near has no way left to tell of. */
+const ARRIVAL_RADIUS_M = 25;
+/** A nearer manoeuvre has no distance. */
+const NOW_M = 15;
+
+/** @returns {Screen} */
+export function directions() {
+  const guided = guidance();
+  if (!guided?.outlook || guided.leftM < ARRIVAL_RADIUS_M) return {};
+  const trouble = guided.isFixOld ? t("Finding your position…") : guided.isOffRoute && t("Finding a new route…");
+  return {
+    follow: guided.position,
+    role: { "data-driving": guided.isDriving },
+    overlay: h(
+      "section",
+      { key: "directions", class: "directions", "aria-label": t("Directions") },
+      voiceButton(),
+      trouble ? h("p", { class: "directions-trouble" }, trouble) : manoeuvre(guided.outlook, guided.isToPickup),
+      !isMuted() &&
+        !ownVoice() &&
+        !guided.isDriving &&
+        h("small", null, t("This phone has no voice for your language.")),
+    ),
+  };
+}
+
+/** @type {(outlook: Outlook, isToPickup: boolean) => unknown} */
+const manoeuvre = ({ next, inM, following }, isToPickup) => [
+  arrow(next),
+  h(
+    "div",
+    null,
+    h("b", null, inM < NOW_M ? t("Now") : way(inM)),
+    h("p", { class: "said" }, action(next, isToPickup)),
+    h("p", { class: "directions-street" }, h("bdi", null, street(next))),
+  ),
+  following && h("small", { class: "said" }, t("then {action}", { action: action(following, isToPickup) })),
+];
+
+function voiceButton() {
+  const onclick = () => {
+    setMuted(!isMuted());
+    redraw();
+  };
+  const label = { "aria-label": t("Mute the voice"), "aria-pressed": String(isMuted()) };
+  return h("button", { ...label, onclick }, icon(isMuted() ? "muted" : "voice"));
+}
+
+/** @returns {string} how far it still is; empty without a position. The minutes go down only when the car moves. */
+export function arrival() {
+  const { leftM = 0, leftMs = null } = guidance() ?? {};
+  if (leftM < ARRIVAL_RADIUS_M || leftMs === null) return "";
+  return t("{way} · {time} · there at {hour}", { way: way(leftM), time: span(leftMs), hour: hour(now() + leftMs) });
+}

@@ -1,0 +1,53 @@
+// Manoeuvres in the driver's language.
+import { language } from "../language.js";
+import { t } from "../say.js";
+
+/** @import { Step } from "./course.js" */
+/** @import { Outlook } from "./guide.js" */
+
+/**
+ * What to do, as a clause that may stand within a sentence.
+ * @param {Step} step
+ * @param {boolean} isToPickup
+ */
+export function action({ maneuver: { type, modifier, exit } }, isToPickup) {
+  const side = modifier?.endsWith("left") ? "left" : "right";
+  if (type === "arrive") return isToPickup ? t("you reach the pickup") : t("you reach the destination");
+  if (type === "roundabout")
+    return exit ? t("at the roundabout, take exit {exit}", { exit }) : t("enter the roundabout");
+  if (type === "exit roundabout") return exit ? t("take exit {exit}", { exit }) : t("leave the roundabout");
+  if (modifier === "uturn") return t("make a U-turn");
+  if (modifier === "straight") return t("go straight on");
+  if (type === "fork") return t("keep {side, select, left {left} other {right}}", { side });
+  if (type === "merge") return t("merge {side, select, left {left} other {right}}", { side });
+  if (type === "off ramp") return t("take the exit on the {side, select, left {left} other {right}}", { side });
+  if (modifier?.startsWith("slight")) return t("bear {side, select, left {left} other {right}}", { side });
+  if (modifier?.startsWith("sharp")) return t("turn sharp {side, select, left {left} other {right}}", { side });
+  return t("turn {side, select, left {left} other {right}}", { side });
+}
+
+/**
+ * What a driver can read on a sign; may be empty.
+ * @param {Step} step
+ */
+export const street = step => step.destinations || step.name || step.ref?.replaceAll(";", ", ") || "";
+
+/**
+ * @param {Outlook & { isNow: boolean }} announcement
+ * @param {boolean} isToPickup
+ */
+export function sentence({ next, inM, following, isNow }, isToPickup) {
+  let text = action(next, isToPickup);
+  if (street(next) && next.maneuver.type !== "arrive") {
+    const values = { action: text, street: street(next) };
+    text = next.destinations ? t("{action} towards {street}", values) : t("{action} onto {street}", values);
+  }
+  if (!isNow) return t("In {way}, {action}", { way: spokenWay(inM), action: text });
+  return following ? `${text}, ${t("then {action}", { action: action(following, isToPickup) })}` : text;
+}
+
+/** @param {number} metres */
+function spokenWay(metres) {
+  const [value, unit] = metres < 975 ? [Math.round(metres / 50) * 50, "meter"] : [metres / 1_000, "kilometer"];
+  return value.toLocaleString(language.locale, { style: "unit", unit, unitDisplay: "long", maximumFractionDigits: 1 });
+}

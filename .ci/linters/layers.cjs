@@ -4,7 +4,7 @@ const APP = "^crates/hailmesh-app/web/";
 const MAIN = `${APP}main\\.js$`;
 const ACTIONS = `${APP}actions(\\.js$|/)`;
 /** Each other folder but those of the map and the guidance holds screens. */
-const SCREENS = `${APP}(screens\\.js$|node\\.js$|(?!actions/|guidance/|map/)[^/]+/)`;
+const SCREENS = `${APP}(screens\\.js$|node\\.js$|(?!actions/|guidance/|drawing/)[^/]+/)`;
 const STORE = `${APP}store\\.js$`;
 
 const rule = (name, from, to) => ({ name, severity: "error", from, to });

@@ -1,12 +1,12 @@
 // The map: streets that the node has on its disk, and the cars and places of a screen on top. Without a
 // map of the town the ground is plain, and all else works.
 import { call } from "./api.js";
-import { STREET_NAMES_ZOOM, candidatesIn } from "./map/candidates.js";
-import { Features, UNITS, pointsOf } from "./map/features.js";
-import { Glide } from "./map/glide.js";
-import { Box, drawLabels, placeLabels } from "./map/labels.js";
-import { Fleet, drawVehicle } from "./map/vehicles.js";
-import { Viewport, rotated } from "./map/viewport.js";
+import { STREET_NAMES_ZOOM, candidatesIn } from "./drawing/candidates.js";
+import { Features, UNITS, pointsOf } from "./drawing/features.js";
+import { Glide } from "./drawing/glide.js";
+import { Box, drawLabels, placeLabels } from "./drawing/labels.js";
+import { Fleet, drawVehicle } from "./drawing/vehicles.js";
+import { Viewport, rotated } from "./drawing/viewport.js";
 
 /** Levels of the squares that a node has. */
 const [FAR, CLOSE] = [11, 14];

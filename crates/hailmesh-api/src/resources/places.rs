@@ -18,8 +18,8 @@ use crate::http::extract::{Params, PathParams};
 use crate::http::problem::{Code, Problem};
 use crate::map_import::{EXTRACT_BYTES_MAX, too_large};
 use crate::types::{
-    DistrictJson, Extended, HoursJson, MapJson, NextRound, PlaceJson, PlacesJson, PointQuery, SearchQuery,
-    StreetJson, TileQuery,
+    DistrictJson, Extended, HoursJson, MapCentre, MapJson, NextRound, PlaceJson, PlacesJson, Point,
+    PointQuery, SearchQuery, StreetJson, TileQuery,
 };
 
 /// Default and greatest number of places in an answer.
@@ -40,9 +40,10 @@ pub(crate) async fn map(CurrentMap(open): CurrentMap) -> Response {
     }
 }
 
-fn map_json(region: &IndexedMap) -> MapJson {
+fn map_json(region: &IndexedMap) -> Extended<MapJson, MapCentre> {
     let About { attribution, bounds, places } = region.about().clone();
-    MapJson { attribution, bounds: bounds.into(), places }
+    let centre = region.centre().map(|at| Point { lat: at.lat(), lon: at.lon(), sure: false });
+    Extended(MapJson { attribution, bounds: bounds.into(), places }, MapCentre { centre })
 }
 
 /// Makes the map of a town from an extract of OpenStreetMap (.osm.pbf), in place of an earlier one. The
@@ -55,7 +56,10 @@ fn map_json(region: &IndexedMap) -> MapJson {
         (status = 413, description = "The extract is too large", body = Problem),
         (status = 422, description = "The extract is damaged, or is something else", body = Problem)
     ))]
-pub(crate) async fn set_map(State(app): State<App>, request: Request) -> Result<Json<MapJson>, ApiError> {
+pub(crate) async fn set_map(
+    State(app): State<App>,
+    request: Request,
+) -> Result<Json<Extended<MapJson, MapCentre>>, ApiError> {
     // A browser that is refused first need not send it all.
     if request.body().size_hint().lower() > EXTRACT_BYTES_MAX {
         return Err(too_large());
@@ -72,7 +76,7 @@ pub(crate) async fn set_map(State(app): State<App>, request: Request) -> Result<
 #[utoipa::path(get, path = "/v1/map/squares/{level}/{x}/{y}", tag = "places",
     params(("level" = u8, Path, description = "11 or 14"), ("x" = u32, Path, description = "Column"), ("y" = u32, Path, description = "Row"), TileQuery),
     responses(
-        (status = 200, description = "`roads`: class, name and line of each; `areas`: kind and outlines; `deferred` is true if both are empty because of `from` and `to`", body = serde_json::Value),
+        (status = 200, description = "`roads`: class, name and line of each; `areas`: kind and outlines; if there are any, `one_way`: indexes of roads, `numbers`: index and number of main roads, and `labels`: least zoom, style, name, x and y of places; `deferred` is true if all are empty because of `from` and `to`", body = serde_json::Value),
         (status = 204, description = "Nothing is there"),
         (status = 404, description = "There is no map", body = Problem)
     ))]

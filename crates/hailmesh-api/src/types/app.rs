@@ -216,6 +216,13 @@ pub(crate) struct SearchQuery {
     pub(crate) round: Option<u8>,
 }
 
+/// The later fields of a [`MapJson`].
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct MapCentre {
+    /// Where the places of the map are densest; without places the middle of `bounds`.
+    pub(crate) centre: Option<super::Point>,
+}
+
 /// The later fields of a [`PlacesJson`].
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct NextRound {

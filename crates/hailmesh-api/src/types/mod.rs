@@ -9,6 +9,7 @@ mod advice;
 mod app;
 mod coop;
 mod details;
+mod directions;
 mod extended;
 mod history;
 mod message;
@@ -35,9 +36,10 @@ pub use app::{
     DistrictJson, HoursJson, JoinJson, JoinedJson, LinkJson, LinkRequestJson, MapJson, MeJson, OnlineJson,
     PlaceJson, PlacesJson, PlacesQuery, PointQuery, SavedPlaceJson, SessionJson, SessionsJson, StreetJson,
 };
-pub(crate) use app::{NextRound, SearchQuery, TileQuery};
+pub(crate) use app::{MapCentre, NextRound, SearchQuery, TileQuery};
 pub use coop::*;
 pub use details::{AreaJson, BillJson, CarAreaJson, RideDetailsJson};
+pub(crate) use directions::RouteStep;
 pub(crate) use extended::Extended;
 pub use history::{EraseQuery, ErasedJson, ExportJson, ExportQuery};
 pub(crate) use message::*;
@@ -47,7 +49,7 @@ pub use notes::{
     PlaceLabelsJson, ReceivedJson, SayJson, TipJson,
 };
 pub use offer::{OfferQuery, OwnOfferJson, ProfileJson, TariffChangeJson, TariffJson, VehicleJson};
-pub(crate) use routes::RouteEstimate;
+pub(crate) use routes::{DirectionsQuery, RouteEstimate};
 pub use routes::{Fallback, RouteJson, RouteQuery};
 pub use steps::{NextJson, WantedJson};
 

@@ -170,7 +170,7 @@ class Car:
 
 
 def a_shift(town, at):
-    """Five rides with the node in the page and no timer changed. It takes about 25 minutes."""
+    """Five rides with the node in the page and no timer changed. It takes about 20 minutes."""
     relay, (lat, lon) = town.relay(), map(float, at.split(","))
     phone = town.phone_driver(relay, at={"latitude": lat, "longitude": lon})
     phone.until("document.querySelector('.credit')")

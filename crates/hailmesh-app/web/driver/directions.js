@@ -20,7 +20,8 @@ const NOW_M = 15;
 /** @returns {Screen} */
 export function directions() {
   const guided = guidance();
-  if (!guided?.outlook || guided.leftM < ARRIVAL_RADIUS_M) return {};
+  if (!guided?.outlook) return {};
+  if (guided.leftM < ARRIVAL_RADIUS_M) return { follow: guided.position };
   const trouble = guided.isFixOld ? t("Finding your position…") : guided.isOffRoute && t("Finding a new route…");
   return {
     follow: guided.position,

@@ -24,6 +24,7 @@ const NEEDS: &[(&str, &[Thing])] = &[
     ("containers", &[ContainerEngine]),
     ("decoder", &[Module("cbor2"), Module("cryptography"), Module("blake3")]),
     ("faketime", &[Program("faketime")]),
+    ("firefox", &[Program("firefox-esr"), Module("cryptography"), Module("websockets")]),
     ("initdb", &[PostgresPrograms]),
     ("mmdebstrap", &[Program("dpkg-deb"), Program("mmdebstrap"), Program("unshare"), Namespaces]),
     ("namespaces", &[Program("unshare"), Program("nsenter"), Program("ip"), Namespaces]),

@@ -21,6 +21,7 @@ mod payment_codes;
 mod people;
 mod phones;
 mod process;
+mod push;
 mod releases;
 mod restart;
 mod routers;

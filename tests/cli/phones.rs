@@ -148,7 +148,7 @@ async fn a_relay_learns_no_typed_text_and_no_exact_place() {
     assert!(requests.iter().any(|(_, url, _)| url.contains("/map/")), "those of the worker are among them");
     for (method, url, body) in &requests {
         let path = url.strip_prefix(&link).unwrap_or_else(|| panic!("{url} is another site"));
-        let is_known = ["/", "/town.json", "/app/currency-digits.json"].contains(&path)
+        let is_known = ["/", "/town.json", "/push", "/app/currency-digits.json"].contains(&path)
             || Path::new(env!("BUNDLE")).join(&path[1..]).is_file()
             || path.strip_prefix("/map/").is_some_and(|hash| hash.len() == 64);
         assert!(method == "GET" && body.is_none() && is_known, "{method} {url}");

@@ -17,6 +17,11 @@ def amount(content):
     return int.from_bytes(content)
 
 
+def site(content):
+    need(re.fullmatch(rb"[!-~]{1,270}", content), "P26.2", "not a site")
+    return content.decode()
+
+
 def says(note):
     """P26.2; nothing for what only a later release knows."""
     kind, content = note["type"], note["content"]
@@ -44,7 +49,11 @@ def says(note):
         return {"phone": content.decode()}
     if kind == 9:
         return {"agreed": amount(content)}
-    return None
+    if kind == 10:
+        return {"push": content[:16].hex(), "site": site(content[16:])}
+    if kind == 11 and content:
+        return {"live": content[16:32].hex(), "key": content[:16].hex(), "site": site(content[32:])}
+    return {"live": None} if kind == 11 else None
 
 
 def read_note(envelope):

@@ -81,6 +81,7 @@ class Node:
             "HAILMESH_NETWORK__NAME": "web-test",
             "HAILMESH_NETWORK__LISTEN": "/ip4/127.0.0.1/tcp/0",
             "HAILMESH_NETWORK__MDNS": "false",
+            "HAILMESH_WEB_PUSH": "none",
             **env,
         }
         self.start()

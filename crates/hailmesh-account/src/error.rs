@@ -53,6 +53,8 @@ messages! {
         TooManyDrivers { max: usize } = "too_many_drivers" => format!("at most {max} drivers can be kept"),
         TooManyComplaints = "too_many_complaints" => "too many complaints wait for the co-op",
         CoopUnreachable = "coop_unreachable" => "the co-op cannot be reached",
+        NoLiveSite = "no_live_site" => "no relay's site takes a live link now",
+        LiveLinkNotEnded = "live_link_not_ended" => "the site cannot be reached: the link ends as soon as it can",
         NoCredential = "offer_without_credential" => Ineligibility::NoCredential,
         CredentialEnded = "offer_credential_ended" => Ineligibility::Ended,
         CredentialRevoked = "offer_credential_revoked" => Ineligibility::Revoked,

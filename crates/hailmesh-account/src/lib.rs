@@ -18,6 +18,7 @@ mod error;
 mod map;
 mod remote_travel;
 mod setup;
+mod site;
 mod storage;
 mod user;
 
@@ -38,6 +39,7 @@ pub use error::{AccountRefusal, Error};
 pub use map::{Map, MapSource, OpenMap};
 pub use remote_travel::{RemoteTravel, TripAnswer};
 pub use setup::AccountSetup;
+pub use site::Sites;
 pub use storage::{Document, Storage};
 pub use user::choices::{Choice, ChosenDriver};
 pub use user::details::{SavedPlace, UserDetails};

@@ -7,6 +7,7 @@ use hailmesh_node::config::Settings;
 use hailmesh_node::market::{DriverProfile, Role};
 
 use crate::coop::Coop;
+use crate::coop::office::OfficeTransport;
 use crate::map::MapSource;
 use crate::storage::Storage;
 use crate::user::saved_offer::SavedOffer;
@@ -24,6 +25,8 @@ pub struct AccountSetup {
     pub coop: Option<Arc<Coop>>,
     /// Where the map comes from.
     pub map: Arc<dyn MapSource>,
+    /// How the sites of relays are asked. Without it there are no pushes and no live links.
+    pub transport: Option<Box<dyn OfficeTransport>>,
 }
 
 impl AccountSetup {
@@ -49,13 +52,27 @@ impl AccountSetup {
             // With a wrong value the node does not start, and names it.
             offer = settings.driver.profile().ok();
         }
-        Ok(Self { storage: Some(storage), offer, saved_offer, coop: coop.map(Arc::new), map })
+        Ok(Self {
+            storage: Some(storage),
+            offer,
+            saved_offer,
+            coop: coop.map(Arc::new),
+            map,
+            transport: None,
+        })
     }
 }
 
 impl Default for AccountSetup {
     fn default() -> Self {
-        Self { storage: None, offer: None, saved_offer: None, coop: None, map: Arc::new(OnceLock::new()) }
+        Self {
+            storage: None,
+            offer: None,
+            saved_offer: None,
+            coop: None,
+            map: Arc::new(OnceLock::new()),
+            transport: None,
+        }
     }
 }
 

@@ -138,12 +138,16 @@ export interface Answers {
   "GET /v1/rides/{id}/driver": VouchedJson;
   "POST /v1/rides/{id}/en-route": RideJson;
   "POST /v1/rides/{id}/end": RideJson;
+  "GET /v1/rides/{id}/live-link": LiveLinkJson;
+  "PUT /v1/rides/{id}/live-link": LiveLinkJson;
+  "DELETE /v1/rides/{id}/live-link": DoneJson;
   "GET /v1/rides/{id}/messages": MessagesJson;
   "POST /v1/rides/{id}/messages": MessagesJson;
   "POST /v1/rides/{id}/no-show": RideJson;
   "POST /v1/rides/{id}/paid": PaymentJson;
   "GET /v1/rides/{id}/payment": PaymentJson;
   "PUT /v1/rides/{id}/places": DoneJson;
+  "PUT /v1/rides/{id}/push-token": DoneJson;
   "POST /v1/rides/{id}/rate": RideJson;
   "GET /v1/rides/{id}/receipt": ReceiptJson;
   "POST /v1/rides/{id}/tip": PaymentJson;
@@ -168,6 +172,9 @@ export interface CoopJson {
   member?: MemberJson | null;
   name: string;
   number: number;
+  office_address?: string | null;
+  office_hours?: string | null;
+  office_number?: string | null;
   passed_over: {
     [k: string]: number;
   };
@@ -379,6 +386,7 @@ export interface LinkJson {
 export interface MapJson {
   attribution: string;
   bounds: number[];
+  centre?: Point | null;
   places: number;
 }
 export interface MeJson {
@@ -564,7 +572,9 @@ export interface RideDetailsJson {
   cancel_free_until?: string | null;
   car_area?: CarAreaJson | null;
   declined: boolean;
+  dist_m?: number | null;
   drop_area?: AreaJson | null;
+  duration_ms?: number | null;
   no_show_fee?: Money | null;
   objections: Message[];
   out_of_reach: boolean;
@@ -588,6 +598,9 @@ export interface CarAreaJson {
 export interface AreaJson {
   centre: Point;
   outline: Point[];
+}
+export interface LiveLinkJson {
+  url?: string | null;
 }
 export interface MessagesJson {
   drop?: string | null;
@@ -633,6 +646,29 @@ export interface RouteJson {
   estimate_ms: number;
   fallback?: Fallback | null;
   line: Point[];
+  steps?:
+    | {
+        destinations?: string;
+        distance: number;
+        driving_side: string;
+        duration: number;
+        geometry: {
+          coordinates: number[][];
+          type: string;
+        };
+        maneuver: {
+          bearing_after: number;
+          bearing_before: number;
+          exit?: number | null;
+          location: number[];
+          modifier?: string | null;
+          type: string;
+        };
+        mode: string;
+        name: string;
+        ref?: string;
+      }[]
+    | null;
   time_ms?: number | null;
 }
 export interface SessionsJson {
@@ -847,6 +883,9 @@ export interface LinkRequestJson {
   phone?: boolean;
   scope?: string | null;
 }
+export interface LiveSiteJson {
+  site?: string | null;
+}
 export interface PlaceLabelsJson {
   drop?: string;
   pickup?: string;
@@ -866,6 +905,10 @@ export interface Problem {
   status: number;
   title: string;
   type: string;
+}
+export interface PushTokenJson {
+  site: string;
+  token: string;
 }
 export interface QuoteRequestJson {
   class?: string | null;

@@ -41,6 +41,19 @@ impl UserNames {
     pub(crate) const fn add(&self, _addr: &Multiaddr) {}
 }
 
+impl crate::Handle {
+    /// The origins of the sites whose WebSockets this node is connected to.
+    #[doc(hidden)]
+    pub async fn sites(&self) -> Vec<String> {
+        self.peers()
+            .await
+            .iter()
+            .flat_map(|peer| &peer.addrs)
+            .filter_map(crate::address::web::origin)
+            .collect()
+    }
+}
+
 impl From<io::Error> for ListenReason {
     fn from(error: io::Error) -> Self {
         Self::Other(error.to_string())

@@ -1,25 +1,31 @@
 //! What a relay serves to browsers, on one port: the app with the node as WebAssembly, the map of the town,
 //! and libp2p over WebSocket (P15.13).
 //!
-//! The site stores nothing of its visitors, and has no API but that of a co-op's office. [`Site::open`] finds every fault of the
-//! configuration before a node starts; [`Site::serve`] then answers for that node.
+//! The site writes nothing of its visitors to disk; subscriptions and live links (P29) are in memory.
+//! [`Site::open`] finds every fault of the configuration before a node starts; [`Site::serve`] then answers
+//! for that node.
 #![forbid(unsafe_code)]
 
 mod acme;
 mod bundle;
 mod certificate;
 mod health;
+mod https;
 mod limiter;
 mod link;
+mod live;
 mod map;
+mod push;
 mod redirect;
 mod routes;
 mod server;
 mod socket;
+mod table;
 mod tls;
 mod town;
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use axum::Router;
 use futures::future::OptionFuture;
@@ -27,6 +33,7 @@ use hailmesh_coop::{Profile, Sealed};
 use hailmesh_net::Multiaddr;
 use hailmesh_node::NodeHandle;
 use hailmesh_node::config::Settings;
+use hailmesh_node::keys::IdentityKey;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
@@ -36,6 +43,8 @@ pub use certificate::{CertificateState, Validity};
 pub use link::Link;
 #[doc(hidden)]
 pub use map::MapCertifier;
+#[doc(hidden)]
+pub use push::PushServices;
 #[expect(deprecated, reason = "a released name")]
 pub use server::GREETING;
 pub use server::{CONNECTIONS_MAX, HANDSHAKE_TIMEOUT};
@@ -77,6 +86,7 @@ pub struct Site {
     profile: Option<watch::Receiver<Sealed<Profile>>>,
     office: Router,
     certifier: Option<MapCertifier>,
+    push: Option<Arc<push::Push>>,
     /// Port 80.
     redirect: Option<TcpListener>,
     is_ready: watch::Receiver<bool>,
@@ -99,6 +109,7 @@ impl Site {
             profile: None,
             office,
             certifier: None,
+            push: None,
             redirect: None,
             is_ready,
         })
@@ -108,6 +119,16 @@ impl Site {
     #[must_use]
     pub async fn with_redirect(self) -> Self {
         if tls::has_usual_port(&self.link) { Self { redirect: redirect::bind().await, ..self } } else { self }
+    }
+
+    /// Notifies phones through these services, with a key that follows from the relay's identity.
+    ///
+    /// # Errors
+    /// When that key or the client cannot be made.
+    #[doc(hidden)]
+    pub fn with_push(self, identity: &IdentityKey, services: PushServices) -> Result<Self, SiteError> {
+        let push = push::Push::new(self.link.to_string(), identity.signing_key().as_bytes(), services);
+        Ok(Self { push: push.map_err(SiteError::Config)?, ..self })
     }
 
     /// Sets what `/readyz` answers.
@@ -169,13 +190,16 @@ impl Site {
             self.profile,
             self.certifier,
         );
-        let office = self.office.merge(health::routes(self.is_ready));
+        let of_rides = live::routes().merge(self.push.clone().map(push::routes).unwrap_or_default());
+        let office = self.office.merge(health::routes(self.is_ready)).merge(routes::for_any_origin(of_rides));
+        let pushing = OptionFuture::from(self.push.map(|push| push.run(node.clone())));
         let router = routes::router(&self.link, self.bundle, town, node, office);
         let router = if self.link.is_tls { redirect::require_tls(router) } else { router };
         tokio::join!(
             server::serve(self.listener, self.tls.acceptor, router),
             redirect::answer(self.redirect, &self.link),
             OptionFuture::from(self.tls.renewal.map(acme::Renewal::run)),
+            pushing,
         );
     }
 }

@@ -30,17 +30,21 @@ pub(crate) struct Permit {
     evicted: CancellationToken,
 }
 
+/// What counts as one address: one person has a whole /48 at no cost.
+pub(crate) fn household(from: IpAddr) -> IpAddr {
+    match from.to_canonical() {
+        IpAddr::V6(v6) => Ipv6Addr::from_bits(v6.to_bits() >> 80 << 80).into(),
+        v4 => v4,
+    }
+}
+
 impl ConnectionLimiter {
     pub(crate) fn new(limit: usize) -> Self {
         Self { limit, permits: Arc::default() }
     }
 
     pub(crate) fn acquire(&self, from: IpAddr) -> Permit {
-        // One person has a whole /48 at no cost.
-        let address = match from.to_canonical() {
-            IpAddr::V6(v6) => Ipv6Addr::from_bits(v6.to_bits() >> 80 << 80).into(),
-            v4 => v4,
-        };
+        let address = household(from);
         let mut permits = self.locked();
         if permits.taken.len() >= self.limit {
             let oldest = permits
@@ -74,6 +78,10 @@ impl Permits {
 }
 
 impl Permit {
+    pub(crate) fn is_evicted(&self) -> bool {
+        self.evicted.is_cancelled()
+    }
+
     /// Runs `work` until it ends or the permit is evicted.
     pub(crate) async fn run(&self, work: impl Future) {
         self.evicted.run_until_cancelled(work).await;

@@ -22,6 +22,9 @@ use crate::socket::{self, BRIDGES_MAX};
 use crate::town::Town;
 use crate::{Bundle, Link};
 
+const FOR_ANY_ORIGIN: [(header::HeaderName, &str); 2] =
+    [(header::CACHE_CONTROL, "no-store"), (header::ACCESS_CONTROL_ALLOW_ORIGIN, "*")];
+
 struct RouterState {
     bundle: Bundle,
     town: Town,
@@ -56,6 +59,8 @@ pub(crate) fn router(link: &Link, bundle: Bundle, town: Town, node: NodeHandle, 
     Router::new()
         .route("/", get(root))
         .route("/drive", get(page))
+        .route("/live", get(viewer))
+        .route("/viewer/{*name}", get(viewer_file))
         .route(
             "/ride.webmanifest",
             get(async |State(parts): SharedState| manifest(&parts, "app/manifest.webmanifest")),
@@ -74,6 +79,11 @@ pub(crate) fn router(link: &Link, bundle: Bundle, town: Town, node: NodeHandle, 
         .layer(map_response(finish))
 }
 
+/// Lets pages of other relays read the answers, and no cache keep them.
+pub(crate) fn for_any_origin(routes: Router) -> Router {
+    routes.layer(map_response(async |response: Response| (FOR_ANY_ORIGIN, response)))
+}
+
 /// The page, and the WebSocket of its node.
 async fn root(
     State(parts): SharedState,
@@ -89,6 +99,15 @@ async fn root(
 
 async fn page(State(parts): SharedState, headers: HeaderMap) -> Response {
     parts.bundle.answer("index.html", &headers).unwrap_or_else(missing)
+}
+
+async fn viewer(State(parts): SharedState, headers: HeaderMap) -> Response {
+    parts.bundle.answer("node/live.html", &headers).unwrap_or_else(missing)
+}
+
+/// Under the usual paths a service worker would mix in the files of an earlier bundle.
+async fn viewer_file(State(parts): SharedState, Path(name): Path<String>, headers: HeaderMap) -> Response {
+    parts.bundle.answer(&name, &headers).unwrap_or_else(missing)
 }
 
 async fn file(State(parts): SharedState, url: Uri, headers: HeaderMap) -> Response {
@@ -127,8 +146,7 @@ async fn describe(State(parts): SharedState) -> Response {
     let mut town = parts.town.describe().await;
     let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     town["now_ms"] = u64::try_from(since.as_millis()).unwrap_or(u64::MAX).into();
-    let headers = [(header::CACHE_CONTROL, "no-store"), (header::ACCESS_CONTROL_ALLOW_ORIGIN, "*")];
-    (headers, Json(town)).into_response()
+    (FOR_ANY_ORIGIN, Json(town)).into_response()
 }
 
 async fn map(State(parts): SharedState, Path(hash): Path<String>, headers: HeaderMap) -> Response {

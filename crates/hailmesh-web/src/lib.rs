@@ -70,13 +70,14 @@ impl WebNode {
         let documents: Arc<dyn Storage> = Arc::new(Documents::of(home.clone()));
         let identity = IdentityKey::from_seed(secret.try_into()?);
         let joined = Joined::read(Arc::clone(&documents)).map_err(|error| JsError::new(&error))?;
-        let fetch = Box::new(Fetch(SendWrapper::new(office)));
+        let fetch = || Box::new(Fetch(SendWrapper::new(office.clone())));
         let coop = joined
-            .map(|joined| Coop::new(joined, identity.signing_key().clone(), Arc::clone(&documents), fetch));
+            .map(|joined| Coop::new(joined, identity.signing_key().clone(), Arc::clone(&documents), fetch()));
         let role = Some(if is_driver { Role::Driver } else { Role::Rider });
         let no_map = Arc::new(OnceLock::<Region>::new());
         let setup = AccountSetup::read(role, documents, coop, no_map, &mut settings, |_| false);
-        let setup = setup.map_err(|error| JsError::new(&error))?;
+        let mut setup = setup.map_err(|error| JsError::new(&error))?;
+        setup.transport = Some(fetch());
         let token = Token::random()?;
         let authorisation = format!("Bearer {}", token.expose()).try_into()?;
         let rider = settings.rider.clone();

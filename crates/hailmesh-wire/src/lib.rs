@@ -49,6 +49,8 @@ mod place;
 mod receipt;
 mod signatures;
 mod signed;
+#[doc(hidden)]
+pub mod site;
 mod statements;
 mod topic;
 

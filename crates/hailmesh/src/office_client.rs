@@ -1,4 +1,4 @@
-//! HTTPS to the office of a co-op.
+//! HTTPS to the office of a co-op, and to the sites of relays.
 
 use std::error::Error as _;
 use std::time::Duration;

@@ -20,6 +20,7 @@ use crate::coop::Coop;
 use crate::error::Error;
 use crate::map::Map;
 use crate::setup::AccountSetup;
+use crate::site::Sites;
 use crate::storage::{Document, Storage};
 use crate::user::choices::SavedChoices;
 use crate::user::details::{SavedDetails, UserDetails};
@@ -47,7 +48,8 @@ struct Shared {
     choices: SavedChoices,
     coop: Option<Arc<Coop>>,
     sync: sync::CoopSync,
-    map: Map,
+    map: Arc<Map>,
+    sites: Arc<Sites>,
     closing: CancellationToken,
 }
 
@@ -55,20 +57,25 @@ impl Account {
     /// Opens the documents and starts the background tasks, which run until `closing`.
     #[must_use]
     pub fn start(node: NodeHandle, setup: AccountSetup, closing: CancellationToken) -> Self {
-        let AccountSetup { storage, offer, saved_offer, coop, map } = setup;
+        let AccountSetup { storage, offer, saved_offer, coop, map, transport } = setup;
         if let (Some(saved), Some(offer)) = (&saved_offer, &offer)
             && let Err(error) = saved.renew(offer)
         {
             tracing::warn!(error, "storing the offer failed");
         }
         let document = |name: &str| Document::new(storage.clone(), name);
+        let map = Arc::new(Map::new(map, node.clone()));
+        let sites =
+            Arc::new(Sites { node: node.clone(), map: Arc::clone(&map), coop: coop.clone(), transport });
+        hailmesh_rt::spawn(Arc::clone(&sites).serve(closing.clone()));
         let account = Self(Arc::new(Shared {
             details: SavedDetails::open(document("me.json")),
             card: SavedCard::open(document("payee.json")),
             online_time: OnlineTime::open(document("hours.json")),
             choices: SavedChoices::open(document("drivers.json")),
             sync: sync::CoopSync::new(document("revocations.json")),
-            map: Map::new(map, node.clone()),
+            map,
+            sites,
             offer: Mutex::new(offer),
             offline_timer: Mutex::default(),
             node,
@@ -112,6 +119,12 @@ impl Account {
     #[must_use]
     pub fn map(&self) -> &Map {
         &self.0.map
+    }
+
+    /// Its live links and push tokens.
+    #[must_use]
+    pub fn sites(&self) -> &Sites {
+        &self.0.sites
     }
 
     /// The co-op that the node has joined.

@@ -109,6 +109,8 @@ const FORMATS: &[(&str, Format)] = &[
     ("SavedPlaceJson.name", Format::Longest(128)),
     ("scope", Format::OneOf(&["read", "ride", "drive", "admin"])),
     ("SessionJson.id", Format::Pattern("^[0-9a-f]{12}$")),
+    ("site", Format::Longest(270)),
+    ("PushTokenJson.token", Format::Longest(22)),
     ("token", KEY_FORMAT),
     ("TokensJson.read", KEY_FORMAT),
     ("TokensJson.ride", KEY_FORMAT),

@@ -19,5 +19,6 @@ pub(crate) mod places;
 pub(crate) mod rides;
 pub(crate) mod routes;
 pub(crate) mod sessions;
+pub(crate) mod sharing;
 pub(crate) mod statement;
 pub(crate) mod trips;

@@ -160,6 +160,8 @@ operations! {
         messages::list => RideOrDrive,
         messages::say => RideOrDrive,
         messages::name_places => Ride,
+        sharing::live_link => Ride,
+        sharing::give_push_token => Ride,
         payment::show => Read,
         payment::tip => Ride,
         payment::paid => Drive,
@@ -177,6 +179,8 @@ operations! {
     /// Operations that may wait on purpose, with timeouts of their own.
     long_running {
         trips::request => Ride,
+        sharing::start_sharing => Ride,
+        sharing::stop_sharing => Ride,
         events::events => Read,
         places::set_map => Admin,
         history::export => Read,

@@ -30,8 +30,10 @@ const FULL_REQUEST_COUNT: u64 = 30;
 const QUICK_REQUEST_COUNT: u64 = 6;
 
 /// Operations that never succeed in this test, with the reason.
-const NEVER_DONE: [(&str, &str); 1] =
-    [("POST /v1/rides/{id}/no-show", "P9.6: five minutes after the arrival at the earliest")];
+const NEVER_DONE: [(&str, &str); 2] = [
+    ("POST /v1/rides/{id}/no-show", "P9.6: five minutes after the arrival at the earliest"),
+    ("PUT /v1/rides/{id}/live-link", "it needs a relay with a site, as in tests/web/live.py"),
+];
 
 fn setting(name: &str, default: u64) -> u64 {
     std::env::var(name).map_or(default, |text| text.parse().unwrap_or_else(|_| panic!("{name} = {text:?}")))

@@ -333,6 +333,10 @@ async fn browser(node: &mut Party<'_>) {
     let route = node.call_with("GET", "/v1/route", "", ends, &[], None, 200).await.json();
     assert!(route["dist_m"].as_u64().is_some_and(|metres| metres.abs_diff(675) < 5), "{route}");
     assert_eq!(route["estimate_ms"], route["time_ms"]);
+    let query = format!("{ends}&steps=true&heading=270");
+    let guided = node.call_with("GET", "/v1/route", "", &query, &[], None, 200).await.json();
+    let kinds = [0, 1, 2].map(|step| guided["steps"][step]["maneuver"]["type"].clone());
+    assert!(route.get("steps").is_none() && kinds == ["depart", "continue", "arrive"], "{guided}");
     let far = node
         .call_with("GET", "/v1/route", "", "?from=40.8,-73.9&to=40.809,-73.9", &[], None, 200)
         .await
@@ -378,6 +382,14 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     driver.ride_in(&["en_route"]).await;
     driver.call("POST", "/v1/rides/{id}/en-route", &theirs, Some(json!({ "eta_ms": 60_000 })), 200).await;
     rider.call("PUT", "/v1/rides/{id}/places", &id, Some(json!({ "pickup": "Gate 4" })), 200).await;
+    // These nodes know no site.
+    rider.call("PUT", "/v1/rides/{id}/live-link", &id, Some(json!({})), 409).await;
+    rider.call("GET", "/v1/rides/{id}/live-link", &id, None, 200).await;
+    rider.call("DELETE", "/v1/rides/{id}/live-link", &id, None, 200).await;
+    for (token, status) in [("short", 422), ("AAAAAAAAAAAAAAAAAAAAAA", 200)] {
+        let body = json!({ "site": "https://ride.example.org", "token": token });
+        rider.call("PUT", "/v1/rides/{id}/push-token", &id, Some(body), status).await;
+    }
     rider.call("POST", "/v1/rides/{id}/messages", &id, Some(json!({ "text": "In a red coat" })), 200).await;
     driver.call("POST", "/v1/rides/{id}/arrive", &theirs, None, 200).await;
     driver

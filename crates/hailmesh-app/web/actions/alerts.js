@@ -36,9 +36,13 @@ export function overrideSilentMode(isOn) {
   if (session) session.type = isOn ? "playback" : "auto";
 }
 
-/** Android shows notifications only through a service worker that is active. */
-async function register() {
-  const made = await navigator.serviceWorker.register("/app/alerts-worker.js");
+/**
+ * Android shows notifications only through a service worker that is active.
+ * @param {string} script
+ * @param {RegistrationOptions} [options]
+ */
+export async function activeRegistration(script, options) {
+  const made = await navigator.serviceWorker.register(script, options);
   const worker = made.active ? null : (made.installing ?? made.waiting);
   while (worker && !["activated", "redundant"].includes(worker.state)) {
     await new Promise(done => worker.addEventListener("statechange", done, { once: true }));
@@ -46,7 +50,8 @@ async function register() {
   return made;
 }
 
-const registered = () => (registration ??= register().catch(() => (registration = null)));
+const registered = () =>
+  (registration ??= activeRegistration("/app/alerts-worker.js").catch(() => (registration = null)));
 
 /** Asks whether the app may notify. Call it in a tap; it never fails. */
 export async function prepareAlerts() {

@@ -70,6 +70,19 @@ export function whyLost(ride) {
 }
 
 /**
+ * A bill, or a driver who has left. A hidden page that still answers gets no push for them.
+ * @param {RideJson} ride
+ * @returns {[string, string] | null}
+ */
+function riderEnding({ total, state: stage, history, cancelled_by: by }) {
+  if (total) return [`bill ${total.amount}`, document.hidden ? t("Your bill is ready") : ""];
+  const isLeft = ["cancelled", "void", "no_show"].includes(stage) && by !== "rider";
+  const at = isLeft ? history.length : history.findLastIndex(one => one.state === "requested");
+  const cars = history.slice(0, Math.max(at, 0)).filter(one => one.state === "firm").length;
+  return cars ? [`left ${cars}`, document.hidden ? t("Your driver has cancelled. Open Hailmesh.") : ""] : null;
+}
+
+/**
  * What in a ride needs its user's attention, by a name and in words.
  * @param {RideJson} ride
  * @returns {[string, string] | null}
@@ -78,7 +91,7 @@ function attention(ride) {
   const isAtPickup = isUnderWay(ride) && state.details?.at_pickup;
   if (isUnderWay(ride) && driverOf(ride)?.revoked) return ["revoked", t("Your driver is no longer a member.")];
   if (!isDriver() && ride.state === "arrived") return ["arrived", t("Your car is here")];
-  if (!isDriver()) return isAtPickup ? ["pickup", t("Your car is at the pickup")] : null;
+  if (!isDriver()) return isAtPickup ? ["pickup", t("Your car is at the pickup")] : riderEnding(ride);
   if (ride.state === "requested" && ride.wanted) return ["called", t("Someone wants a ride")];
   if (isAtPickup && last.told.has("called")) return ["pickup", t("You are at the pickup.")];
   // A driver who is not asked first learns of a ride when it is agreed.

@@ -16,6 +16,7 @@ import { span, t } from "../say.js";
 import { inAppWarning } from "../shell/storage.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
+import { demandSwitch } from "./demand.js";
 import { besides, earned, earnedBy } from "./earned.js";
 import { around } from "./on-map.js";
 import { complaints, fact } from "./pieces.js";
@@ -48,7 +49,13 @@ export function homeScreen() {
         market?.busy_area ? busyArea(market.busy_area) : market?.advice && advice(market.advice),
         isOn && backend.isInBrowser && h("p", { class: "soft" }, hiddenPageNote()),
       ),
-      h("div", null, prices(), toggle(t("Ask me before each ride"), profile?.accept === "ask", ask)),
+      h(
+        "div",
+        null,
+        prices(),
+        toggle(t("Ask me before each ride"), profile?.accept === "ask", ask),
+        !isOn && demandSwitch(),
+      ),
       h(
         "div",
         { class: "drive-foot" },

@@ -1,6 +1,7 @@
 // Which car, and at what price.
 import { act } from "../actions.js";
 import { prepareAlerts } from "../actions/alerts.js";
+import { keepScreenOn } from "../actions/rider-alerts.js";
 import { SEARCH_MS, requestRide } from "../actions/rider.js";
 import { route } from "../actions/route.js";
 import { hailed } from "../actions/sticker.js";
@@ -174,5 +175,6 @@ const coopPrice = ({ usual, most }) =>
 /** @param {{ fare: Money | null, driver?: string }} car */
 function ask({ fare, driver }) {
   prepareAlerts();
+  keepScreenOn();
   return act(() => requestRide(fare, driver));
 }

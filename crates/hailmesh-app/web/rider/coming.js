@@ -13,6 +13,8 @@ import { set, setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
 import { terms } from "./cancel.js";
 import { carOnMap, isRough, positionNote, staleFor, vehicleRow } from "./car.js";
+import { lockNote } from "./lock-note.js";
+import { shareButton } from "./sharing.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
 /** @import { CarAreaJson, RideJson } from "../schema.js" */
@@ -47,6 +49,7 @@ export function comingScreen(ride) {
         agreements(ride).length > 1 && h("p", { class: "caution", role: "status" }, nearer()),
         positionNote(ride),
         isHere && waiting(ride),
+        ride.state === "en_route" && lockNote(),
       ),
       vehicleRow(ride),
       code(ride),
@@ -58,7 +61,7 @@ export function comingScreen(ride) {
         h(
           "div",
           { class: "row ends wrap" },
-          h("button", { class: "quiet", onclick: () => openAside(ride, "share") }, t("Share my ride")),
+          shareButton(ride),
           isHere && h("button", { class: "quiet", onclick: () => openAside(ride, "problem") }, t("Something is wrong")),
         ),
         h(

@@ -1,6 +1,6 @@
 // The rider is in the car.
 import { stepRide } from "../actions.js";
-import { labelsOf, openAside } from "../actions/booking.js";
+import { labelsOf } from "../actions/booking.js";
 import { route } from "../actions/route.js";
 import { now } from "../backend.js";
 import { heading } from "../parts.js";
@@ -10,6 +10,7 @@ import { state } from "../store.js";
 import { h } from "../view.js";
 import { carOnMap, positionNote, staleFor, vehicleRow } from "./car.js";
 import { problemButton } from "./problem.js";
+import { shareButton } from "./sharing.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
 /** @import { Screen } from "../screen.js" */
@@ -45,12 +46,7 @@ export function ridingScreen(ride) {
         h("button", { disabled: state.busy, onclick: () => stepRide("end") }, t("End without the other side")),
       vehicleRow(ride),
       h("div", { class: "stack" }, contactRow(ride)),
-      h(
-        "div",
-        { class: "row ends wrap" },
-        h("button", { class: "quiet", onclick: () => openAside(ride, "share") }, t("Share my ride")),
-        problemButton(ride),
-      ),
+      h("div", { class: "row ends wrap" }, shareButton(ride), problemButton(ride)),
     ],
   };
 }

@@ -14,7 +14,10 @@ impl Marketplace {
     #[must_use]
     pub fn notes(&self, ride: RideId, now: Timestamp) -> Option<RideNotes> {
         let one = self.shared.agreements.get(&self.shared.rides.get(&ride)?.slot?)?;
-        Some(notes_of(one, self.shared.may_sign_notes(one, now)))
+        let book = one.notebook();
+        let push = book.push_view(one, |id| self.shared.outbox.contains(id));
+        let live = book.live_view(one, self.shared.shown_car(one));
+        Some(RideNotes { push, live, ..notes_of(one, self.shared.may_sign_notes(one, now)) })
     }
 }
 
@@ -25,6 +28,8 @@ impl Shared {
             NoteCommand::Text(ride, Private(text)) => (ride, NoteContent::Text(text)),
             NoteCommand::Phone(ride, number) => (ride, NoteContent::Phone(number)),
             NoteCommand::Tip(ride, amount) => (ride, NoteContent::Tip(amount)),
+            NoteCommand::PushToken(ride, token) => (ride, NoteContent::PushToken(token)),
+            NoteCommand::LiveLink(ride, link) => (ride, NoteContent::LiveLink(link)),
             NoteCommand::Paid(ride, amount, method) => {
                 (ride, NoteContent::Paid { amount, method, payee: None })
             }

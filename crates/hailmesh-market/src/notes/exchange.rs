@@ -18,21 +18,33 @@ use crate::shared::Shared;
 /// Most phrases and texts of one side. The other notes of a ride must find room beside them.
 const MESSAGES_MAX: usize = 22;
 
+/// How much of the room for messages a note takes. A live link takes that of its end, too.
+const fn weight(content: &NoteContent) -> usize {
+    match content {
+        NoteContent::Phrase(_) | NoteContent::Text(_) | NoteContent::PushToken(_) => 1,
+        NoteContent::LiveLink(Some(_)) => 2,
+        _ => 0,
+    }
+}
+
 impl Notebook {
     /// How many more notes like this one this side may send.
     pub(super) fn room_for(&self, content: &NoteContent) -> usize {
-        let most: usize = match content {
-            NoteContent::Phrase(_) | NoteContent::Text(_) => MESSAGES_MAX,
-            NoteContent::Tip(_) => 3,
-            NoteContent::Phone(_) => 2,
+        let own = || self.entries.iter().filter(|entry| entry.is_own).map(|entry| &entry.content);
+        let left_of = |most: usize| {
+            most.saturating_sub(own().filter(|other| other.content_type() == content.content_type()).count())
+        };
+        let room = match content {
+            _ if weight(content) > 0 => {
+                MESSAGES_MAX.saturating_sub(own().map(weight).sum()) / weight(content)
+            }
+            NoteContent::LiveLink(_) => matches!(self.live_link(), Some((_, false))).into(),
+            NoteContent::Tip(_) => left_of(3),
+            NoteContent::Phone(_) => left_of(2),
             NoteContent::Payee(_) if self.has_payee => 0,
-            _ => 1,
+            _ => left_of(1),
         };
-        let is_alike = |other: &NoteContent| {
-            other.content_type() == content.content_type() || other.is_message() && content.is_message()
-        };
-        let used = self.entries.iter().filter(|entry| entry.is_own && is_alike(&entry.content)).count();
-        most.saturating_sub(used).min(NOTES_MAX.saturating_sub(self.sent).into())
+        room.min(NOTES_MAX.saturating_sub(self.sent).into())
     }
 }
 
@@ -50,8 +62,17 @@ fn hurdle(one: &Agreement, book: &Notebook, content: &NoteContent) -> Option<Ref
         NoteContent::Paid { .. } if one.ended.is_none() => Refusal::PaymentTooEarly,
         NoteContent::Tip(_) if one.state() != RideState::Completed => Refusal::TipTooEarly,
         _ if is_payment && book.paid().is_some() => Refusal::AlreadyPaid,
+        NoteContent::PushToken(_) | NoteContent::LiveLink(Some(_))
+            if !one.is_firm() || one.complete.is_some() =>
+        {
+            Refusal::MessagesClosed
+        }
         // Each side's own records need its word, whether or not the other's node takes it.
-        NoteContent::Paid { .. } | NoteContent::Agreed(_) if book.room_for(content) > 0 => return None,
+        NoteContent::Paid { .. } | NoteContent::Agreed(_) | NoteContent::LiveLink(_)
+            if book.room_for(content) > 0 =>
+        {
+            return None;
+        }
         _ if book.is_refused => Refusal::MessagesUnsupported,
         NoteContent::Tip(_) if book.room_for(content) == 0 => Refusal::TooManyTips,
         _ if book.room_for(content) == 0 => Refusal::TooManyMessages,
@@ -211,6 +232,7 @@ impl Shared {
                 NoteContent::Payee(_) => !book.has_payee && book.paid().is_none(),
                 NoteContent::Paid { .. } | NoteContent::Tip(_) => book.paid().is_none(),
                 NoteContent::Agreed(sum) => one.open_claim() == Some(*sum),
+                NoteContent::PushToken(_) | NoteContent::LiveLink(_) => one.is_firm(),
                 _ => true,
             });
         let is_message = content.as_ref().is_some_and(NoteContent::is_message);

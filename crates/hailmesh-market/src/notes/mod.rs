@@ -4,17 +4,22 @@
 //! * `notebook`: how the notes of a slot are stored.
 //! * `exchange`: how they are sent and taken, one at a time and in order.
 //! * `view`: what the user sees of them.
+//! * `site`: what follows from a push token and a live link.
 
 mod commands;
 mod exchange;
 mod notebook;
+mod site;
 mod view;
 
 use hailmesh_types::{Amount, Private, Text};
+use hailmesh_wire::site::{LiveLink, SiteToken};
 use hailmesh_wire::{PaymentMethod, PhoneNumber, Phrase, limits::NOTE_BYTES_MAX};
 
 use crate::journal::RideId;
 
+#[doc(hidden)]
+pub use site::{LiveView, PushView};
 pub(crate) use view::notes_of;
 pub use view::{Message, Paid, RideNotes};
 
@@ -54,6 +59,12 @@ pub enum NoteCommand {
     Card(DriverCard),
     /// A rider's names for the places of a ride. The journal keeps each from when it is sent.
     Places(RideId, PlaceLabels),
+    /// A rider's push token, for the driver of this ride.
+    #[doc(hidden)]
+    PushToken(RideId, SiteToken),
+    /// A rider starts a live link, or stops it.
+    #[doc(hidden)]
+    LiveLink(RideId, Option<LiveLink>),
 }
 
 /// What the node sends by itself, each at its moment of the ride.

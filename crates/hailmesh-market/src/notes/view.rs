@@ -6,6 +6,7 @@ use hailmesh_types::{Amount, Money, Private, Role, Timestamp};
 use hailmesh_wire::{NoteContent, Payment, PaymentMethod, PhoneNumber, Phrase};
 
 use super::notebook::Entry;
+use super::site::{LiveView, PushView};
 use crate::ride::Agreement;
 
 /// A phrase or a text.
@@ -72,6 +73,12 @@ pub struct RideNotes {
     pub payee: Option<Private<String>>,
     /// The driver's word that it is paid.
     pub paid: Option<Paid>,
+    /// How a driver has its rider notified.
+    #[doc(hidden)]
+    pub push: Option<PushView>,
+    /// How others follow the ride.
+    #[doc(hidden)]
+    pub live: Option<LiveView>,
 }
 
 /// The notes of an agreement; `may_send` says whether this side can still sign one.
@@ -133,5 +140,7 @@ pub(crate) fn notes_of(one: &Agreement, may_send: bool) -> RideNotes {
             let proof = Payment { paid: envelope(entry), payee: book.payee().map(envelope) };
             Some(Paid { amount: money(amount), method, at: entry.note.body().issued, proof })
         }),
+        push: None,
+        live: None,
     }
 }

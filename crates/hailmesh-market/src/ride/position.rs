@@ -193,6 +193,12 @@ impl Shared {
         one.role() == Role::Rider || !is_start || one.pickup().is_some_and(is_near)
     }
 
+    /// Where the car was last and when, if its rider may see it there.
+    pub(crate) fn shown_car(&self, one: &Agreement) -> Option<(Private<GeoPoint>, Timestamp)> {
+        let car = if one.role() == Role::Driver { self.here } else { one.seen };
+        car.filter(|car| self.is_shown(one, car.point.0)).map(|car| (car.point, car.at))
+    }
+
     /// Whether the car is at the pickup, and its driver has not said so yet.
     pub(super) fn is_at_pickup(&self, one: &Agreement) -> bool {
         let is_coming = one.is_firm() && matches!(one.phase, RideState::Firm | RideState::EnRoute);

@@ -3,6 +3,7 @@
 use hailmesh_market::notes::{DriverCard, PlaceLabels};
 use hailmesh_market::{Command, CommandError, Completion, Input, NoteCommand, RideNotes, Role};
 use hailmesh_types::{Amount, Private, Text};
+use hailmesh_wire::site::{LiveLink, PushReason, SiteToken};
 use hailmesh_wire::{
     FrameContent, Kind, Note, NoteContent, PaymentMethod, PhoneNumber, Phrase, Receipt, RejectReason,
     RideState, Verified,
@@ -195,4 +196,46 @@ fn erasing_contacts_forgets_messages_and_keeps_the_payment() {
     let notes = pair.notes(Role::Rider);
     assert_eq!((notes.messages.len(), notes.phone, notes.payee), (0, None, None));
     assert_eq!(notes.paid.unwrap().amount.amount, sum(500));
+}
+
+fn site_token() -> SiteToken {
+    SiteToken::new("https://ride.example.org".to_owned(), [1; 16])
+}
+
+#[test]
+fn only_what_a_rider_does_not_answer_is_due_for_a_push_also_after_a_restart() {
+    let mut pair = Pair::under_way(920);
+    let due = |pair: &mut Pair| {
+        pair.world.run(3_000);
+        Vec::from_iter(
+            pair.notes(Role::Driver).push.unwrap().unanswered.into_iter().map(|(reason, _)| reason),
+        )
+    };
+    pair.order(Role::Rider, NoteCommand::PushToken(pair.ride, site_token())).unwrap();
+    pair.write(Role::Driver, "heard").unwrap();
+    pair.drive(Command::Arrive).unwrap();
+    assert_eq!(due(&mut pair), []);
+    pair.world.freeze(pair.rider);
+    pair.write(Role::Driver, "not heard").unwrap();
+    pair.world.run(1_000);
+    pair.world.crash(pair.driver);
+    pair.world.start(pair.driver);
+    assert!(due(&mut pair).contains(&PushReason::Message));
+    pair.drive(Command::Cancel).unwrap();
+    assert_eq!(due(&mut pair), [PushReason::Cancelled, PushReason::Message]);
+}
+
+#[test]
+fn a_live_link_can_be_stopped_when_no_message_has_room() {
+    let mut pair = Pair::under_way(921);
+    let start = NoteCommand::LiveLink(pair.ride, Some(LiveLink::new([2; 16], site_token())));
+    pair.order(Role::Rider, start.clone()).unwrap();
+    assert_eq!((0..30).filter(|_| pair.write(Role::Rider, "hello").is_ok()).count(), 20);
+    pair.world.run(10_000);
+    assert!(!pair.notes(Role::Driver).live.unwrap().is_ended);
+    pair.order(Role::Rider, NoteCommand::LiveLink(pair.ride, None)).unwrap();
+    pair.world.run(1_000);
+    let live = pair.notes(Role::Driver).live.unwrap();
+    assert!(live.is_ended && live.car.is_none());
+    assert!(pair.order(Role::Rider, start).is_err());
 }

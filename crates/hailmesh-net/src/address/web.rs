@@ -21,6 +21,24 @@ pub(crate) fn is_socket(addr: &Multiaddr) -> bool {
     path(addr).is_some_and(|path| path == "/")
 }
 
+/// The origin of the site with this WebSocket, if browsers trust it.
+pub(crate) fn origin(socket: &Multiaddr) -> Option<String> {
+    let is_name = |name: &str| name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte));
+    let mut parts = socket.iter();
+    let host = match parts.next().filter(|_| is_socket(socket))? {
+        Protocol::Dns(name) if is_name(&name) => name.into_owned(),
+        Protocol::Ip4(ip) => ip.to_string(),
+        Protocol::Ip6(ip) => format!("[{ip}]"),
+        _ => return None,
+    };
+    match (parts.next()?, parts.next()? == Protocol::Tls) {
+        (Protocol::Tcp(443), true) => Some(format!("https://{host}")),
+        (Protocol::Tcp(port), true) => Some(format!("https://{host}:{port}")),
+        (Protocol::Tcp(port), false) if host == "localhost" => Some(format!("http://{host}:{port}")),
+        _ => None,
+    }
+}
+
 /// Whether this leads over a relay's bridge.
 pub(crate) fn is_bridge(addr: &Multiaddr) -> bool {
     path(addr).is_some_and(|path| path.starts_with(BRIDGE_PATH))
@@ -64,6 +82,20 @@ impl BridgeTarget {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_socket_names_its_site() {
+        for (socket, site) in [
+            ("/dns/a.example/tcp/443/tls/ws", Some("https://a.example")),
+            ("/ip6/2001:db8::1/tcp/8443/tls/ws", Some("https://[2001:db8::1]:8443")),
+            ("/dns/localhost/tcp/8080/ws", Some("http://localhost:8080")),
+            ("/dns/a.example/tcp/80/ws", None),
+            ("/dns/b.example#.a.example/tcp/443/tls/ws", None),
+            ("/dns/a.example/tcp/443", None),
+        ] {
+            assert_eq!(origin(&socket.parse().unwrap()).as_deref(), site, "{socket}");
+        }
+    }
 
     #[test]
     fn a_bridge_names_its_target() {

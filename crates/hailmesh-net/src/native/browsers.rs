@@ -168,6 +168,13 @@ impl Handle {
         });
         join_all(checks).await.into_iter().flatten().collect()
     }
+
+    /// The origins of the sites of those relays.
+    #[doc(hidden)]
+    pub async fn sites(&self) -> Vec<String> {
+        const SITES_MAX: usize = 8;
+        self.web_relays(SITES_MAX).await.iter().filter_map(crate::address::web::origin).collect()
+    }
 }
 
 /// Copies one direction. Each piece goes out at once: a handshake waits for it.

@@ -75,6 +75,17 @@ impl Handle {
         Self { shared: Arc::new(Shared { local, external, tell_listeners, orders, reach, browsers }) }
     }
 
+    /// The origins of the sites of connected bootstrap peers.
+    #[doc(hidden)]
+    pub async fn bootstrap_sites(&self) -> Vec<String> {
+        let relays = self.ask(Order::WebRelays).await.unwrap_or_default();
+        relays
+            .iter()
+            .filter(|(_, doubted)| doubted.is_none())
+            .filter_map(|(socket, _)| address::web::origin(socket))
+            .collect()
+    }
+
     pub(crate) fn browsers(&self) -> &Browsers {
         &self.shared.browsers
     }
@@ -184,7 +195,7 @@ impl Handle {
     pub(crate) async fn ask<T>(&self, order: impl FnOnce(oneshot::Sender<T>) -> Order) -> Option<T> {
         let (reply, answer) = oneshot::channel();
         self.shared.orders.send(order(reply)).await.ok()?;
-        answer.await.ok()
+        hailmesh_rt::reply(&self.shared.orders, answer).await
     }
 }
 

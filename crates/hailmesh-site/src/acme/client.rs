@@ -12,8 +12,6 @@ use hailmesh_api::certificates;
 use instant_acme::{BodyWrapper, BytesResponse, Error, HttpClient, Problem};
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimeParser;
-use tokio_rustls::rustls::crypto::aws_lc_rs::default_provider;
-use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// The longest `Retry-After` that is followed: no limit of Let's Encrypt lasts longer.
@@ -30,22 +28,8 @@ pub(super) struct Client {
 impl Client {
     /// Trusts the certificates of a file, or else the public authorities.
     pub(super) fn new(root: Option<&Path>) -> Result<Self, String> {
-        let mut roots = RootCertStore::empty();
-        match root {
-            Some(root) => {
-                roots.add_parsable_certificates(certificates(root)?);
-            }
-            None => roots.roots = webpki_roots::TLS_SERVER_ROOTS.to_vec(),
-        }
-        let tls = ClientConfig::builder_with_provider(Arc::new(default_provider()))
-            .with_safe_default_protocol_versions()
-            .map_err(|error| error.to_string())?;
-        let http = reqwest::Client::builder()
-            .tls_backend_preconfigured(tls.with_root_certificates(roots).with_no_client_auth())
-            .no_proxy()
-            .redirect(reqwest::redirect::Policy::none())
-            .timeout(REQUEST_TIMEOUT);
-        Ok(Self { http: http.build().map_err(|error| error.to_string())?, retry_after: Arc::default() })
+        let http = crate::https::client(root.map(certificates).transpose()?, REQUEST_TIMEOUT)?;
+        Ok(Self { http, retry_after: Arc::default() })
     }
 
     /// How long the authority has asked to be left alone; zero if it has not.

@@ -8,6 +8,7 @@ use super::{Extensions, body};
 use crate::DecodeError;
 use crate::codec::{Bytes, U8, codes, record};
 use crate::limits::{NOTE_BYTES_MAX, NOTES_MAX};
+use crate::site::{LiveLink, SiteToken};
 
 record! {
     /// A message, a number, the name of a place, or a step of the payment (P26).
@@ -173,6 +174,12 @@ pub enum NoteContent {
     DropLabel(Text<200>),
     /// The rider's word that it owes what the driver's VOID claims. The first one counts.
     Agreed(Amount),
+    /// By this the driver has a site notify the rider. The last one counts.
+    #[doc(hidden)]
+    PushToken(SiteToken),
+    /// Where the driver reports the ride to; none stops that. The last one counts.
+    #[doc(hidden)]
+    LiveLink(Option<LiveLink>),
 }
 
 impl NoteContent {
@@ -189,6 +196,8 @@ impl NoteContent {
             Self::PickupLabel(_) => 7,
             Self::DropLabel(_) => 8,
             Self::Agreed(_) => 9,
+            Self::PushToken(_) => 10,
+            Self::LiveLink(_) => 11,
         }
     }
 
@@ -204,7 +213,12 @@ impl NoteContent {
         match self {
             Self::Phrase(_) | Self::Text(_) | Self::Phone(_) => true,
             Self::Payee(_) | Self::Paid { .. } => side == Role::Driver,
-            Self::Tip(_) | Self::PickupLabel(_) | Self::DropLabel(_) | Self::Agreed(_) => side == Role::Rider,
+            Self::Tip(_)
+            | Self::PickupLabel(_)
+            | Self::DropLabel(_)
+            | Self::Agreed(_)
+            | Self::PushToken(_)
+            | Self::LiveLink(_) => side == Role::Rider,
         }
     }
 
@@ -227,6 +241,8 @@ impl NoteContent {
             Self::Tip(amount) | Self::Agreed(amount) => amount.minor().to_be_bytes().into(),
             Self::Phone(number) => number.as_str().into(),
             Self::PickupLabel(label) | Self::DropLabel(label) => label.as_str().into(),
+            Self::PushToken(token) => token.encode(),
+            Self::LiveLink(link) => link.as_ref().map(LiveLink::encode).unwrap_or_default(),
         };
         (self.content_type(), bytes)
     }
@@ -252,6 +268,9 @@ impl NoteContent {
             (7, _) => text(bytes).map(Self::PickupLabel),
             (8, _) => text(bytes).map(Self::DropLabel),
             (9, _) => amount(bytes).map(Self::Agreed),
+            (10, _) => SiteToken::decode(bytes).map(Self::PushToken),
+            (11, []) => Some(Self::LiveLink(None)),
+            (11, _) => LiveLink::decode(bytes).map(|link| Self::LiveLink(Some(link))),
             _ => return Ok(None),
         };
         let malformed = || DecodeError::new("P26.2", format!("a malformed note of type {content_type}"));

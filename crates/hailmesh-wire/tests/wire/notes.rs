@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use hailmesh_types::{AMOUNT_MAX, AgreementId, Amount, Role, Text};
 use hailmesh_wire::limits::{NOTE_BYTES_MAX, NOTES_MAX};
+use hailmesh_wire::site::{LiveLink, SiteToken};
 use hailmesh_wire::{
     AnyStatement, Body, DecodeError, Kind, NetworkId, Note, NoteContent, Payment, PaymentFacts,
     PaymentMethod, PhoneNumber, Phrase, Receipt, Verified,
@@ -87,6 +88,9 @@ fn malformed() -> Vec<(&'static str, Note, &'static str)> {
         ("a number with a space", raw(6, "+1 2125550100")),
         ("an empty label", raw(7, "")),
         ("too long a label", raw(8, "x".repeat(201))),
+        ("a push token without a site", raw(10, [b'x'; 16])),
+        ("a site with a space", raw(10, [b' '; 17])),
+        ("a live link at too long a site", raw(11, [b'x'; 32 + 271])),
     ];
     let mut all: Vec<_> = content.into_iter().map(|(name, note)| (name, note, "P26.2")).collect();
     all.push(("a note too many", Note { counter: NOTES_MAX, ..raw(2, "a") }, "P26.1"));
@@ -221,6 +225,11 @@ fn meaning(content: &NoteContent) -> Value {
         NoteContent::PickupLabel(label) => json!({ "pickup": label.as_str() }),
         NoteContent::DropLabel(label) => json!({ "drop": label.as_str() }),
         NoteContent::Agreed(amount) => json!({ "agreed": amount.minor() }),
+        NoteContent::PushToken(push) => json!({ "push": hex(push.token.0), "site": push.site }),
+        NoteContent::LiveLink(None) => json!({ "live": null }),
+        NoteContent::LiveLink(Some(LiveLink { key, writer, .. })) => {
+            json!({ "live": hex(writer.token.0), "key": hex(key.0), "site": writer.site })
+        }
         other => panic!("{other:?} has no vector"),
     }
 }
@@ -228,8 +237,15 @@ fn meaning(content: &NoteContent) -> Value {
 #[test]
 fn vectors() {
     let known = contents().into_iter().zip(0..).map(|(content, counter)| note(counter, &content));
-    let agreed = note(0, &NoteContent::Agreed(amount(500)));
-    let valid = known.chain(unknown().into_iter().map(|(_, note)| note)).chain([agreed]).map(|note| {
+    let token = SiteToken::new("https://ride.example.org".to_owned(), [1; 16]);
+    let later = [
+        NoteContent::Agreed(amount(500)),
+        NoteContent::PushToken(token.clone()),
+        NoteContent::LiveLink(Some(LiveLink::new([2; 16], token))),
+        NoteContent::LiveLink(None),
+    ]
+    .map(|content| note(0, &content));
+    let valid = known.chain(unknown().into_iter().map(|(_, note)| note)).chain(later).map(|note| {
         let (counter, says) = (note.counter, note.read().as_ref().map(meaning));
         json!({ "counter": counter, "says": says, "envelope": hex(sign(DRIVER, note).bytes()) })
     });

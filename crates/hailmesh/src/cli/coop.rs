@@ -185,6 +185,15 @@ pub struct InitArgs {
     /// Where riders call to complain.
     #[arg(long, value_name = "NUMBER", env = "HAILMESH_COOP_COMPLAINTS")]
     pub complaints: Option<String>,
+    /// Where drivers show their papers to a clerk.
+    #[arg(long, value_name = "TEXT", env = "HAILMESH_COOP_OFFICE_ADDRESS")]
+    pub office_address: Option<String>,
+    /// When a clerk is there.
+    #[arg(long, value_name = "TEXT", env = "HAILMESH_COOP_OFFICE_HOURS")]
+    pub office_hours: Option<String>,
+    /// What applicants dial, and riders who find no car.
+    #[arg(long, value_name = "NUMBER", env = "HAILMESH_COOP_OFFICE_NUMBER")]
+    pub office_number: Option<String>,
     /// An address at which nodes connect, beside the site's WebSocket; repeatable, this machine's first
     /// [default: HOST at TCP and QUIC port 4001].
     #[arg(long, value_name = "MULTIADDR", env = "HAILMESH_COOP_RELAYS", value_delimiter = ',')]
@@ -233,6 +242,10 @@ pub struct ServeArgs {
     /// Leave port 80 to another program. Without this a site on port 443 redirects it.
     #[arg(long, env = "HAILMESH_WEB_NO_REDIRECT", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub web_no_redirect: bool,
+    /// The push services by which phones are notified: origins with commas between them, or `none` [default:
+    /// those of Google, Mozilla, Apple and Microsoft].
+    #[arg(long, value_name = "ORIGINS", env = "HAILMESH_WEB_PUSH")]
+    pub(crate) web_push: Option<hailmesh_site::PushServices>,
 }
 
 /// The papers of a member.

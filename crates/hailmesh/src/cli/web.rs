@@ -38,4 +38,8 @@ pub(crate) struct WebArgs {
     /// Leave port 80 to another program. Without this a site on port 443 redirects it.
     #[arg(long, env = "HAILMESH_WEB_NO_REDIRECT", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub(crate) web_no_redirect: bool,
+    /// The push services by which phones are notified: origins with commas between them, or `none` [default:
+    /// those of Google, Mozilla, Apple and Microsoft].
+    #[arg(long, value_name = "ORIGINS", env = "HAILMESH_WEB_PUSH")]
+    pub(crate) web_push: Option<hailmesh_site::PushServices>,
 }

@@ -33,6 +33,7 @@ use crate::cli::{DriverArgs, Global, RiderArgs, RoleArg};
 use crate::client::ApiFile;
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
+use crate::office_client::OfficeClient;
 use crate::output::{self, Output};
 use crate::signals::Signals;
 use crate::telemetry;
@@ -175,7 +176,7 @@ impl NodeLaunch<'_> {
         let home = Home::open(dir).map_err(|error| self.refused(&StartError::from(error)))?;
         let identity = self.identity(&home)?;
         let coop = joined.map(|joined| joined::client(joined, &identity, &home));
-        let site = site::open(web, home.dir()).await?;
+        let site = site::open(web, home.dir(), &identity).await?;
         self.settings.network.external.extend(site.iter().map(|site| site.socket().to_string()));
         let role = match self.role {
             RoleArg::Driver => Some(Role::Driver),
@@ -184,8 +185,9 @@ impl NodeLaunch<'_> {
         };
         let map = Arc::new(MapFiles::new(self.maps(&home)));
         let is_said = |key: &str| self.loaded.is_said(key);
-        let setup = AccountSetup::read(role, folder(home.dir()), coop, map, &mut self.settings, is_said)
+        let mut setup = AccountSetup::read(role, folder(home.dir()), coop, map, &mut self.settings, is_said)
             .map_err(|error| Failure::new(Exit::BadConfig, error))?;
+        setup.transport = Some(Box::new(OfficeClient));
         if let Some(saved) = &setup.saved_offer {
             self.warn(&self.settings.driver.tariff.warnings());
             self.keeps_offer = !saved.changed().is_empty();

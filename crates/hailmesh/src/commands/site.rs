@@ -4,6 +4,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use hailmesh_api::qr_rows;
+use hailmesh_node::keys::IdentityKey;
 use hailmesh_office::Office;
 use hailmesh_site::{Acme, Bundle, CertificateSource, MapCertifier, Site, SiteError};
 use hailmesh_types::PublicKey;
@@ -21,7 +22,11 @@ const BUNDLE_HINT: &str =
     "the package has one; in the source, `deploy/bundle` makes one, and --web-bundle DIR names it";
 
 /// The site that the flags ask for, if any.
-pub(super) async fn open(args: WebArgs, home: &Path) -> Result<Option<Site>, Failure> {
+pub(super) async fn open(
+    args: WebArgs,
+    home: &Path,
+    identity: &IdentityKey,
+) -> Result<Option<Site>, Failure> {
     let Some(link) = args.web else { return Ok(None) };
     let lacking =
         || Failure::new(Exit::BadConfig, "--web needs the bundle, the node for browsers").hint(BUNDLE_HINT);
@@ -35,6 +40,7 @@ pub(super) async fn open(args: WebArgs, home: &Path) -> Result<Option<Site>, Fai
         }
     };
     let site = Site::open(link, certificate, bundle).await.map_err(refused)?;
+    let site = site.with_push(identity, args.web_push.unwrap_or_default()).map_err(refused)?;
     Ok(Some(if args.web_no_redirect { site } else { site.with_redirect().await }))
 }
 

@@ -34,9 +34,18 @@ pub(super) async fn run(
     let map = maps.keep(&profile).await?;
     check_pack(&profile, &map).await?;
     let link = site_of(&profile.url).map_err(|why| Failure::new(Exit::BadConfig, format!("url: {why}")))?;
-    let ServeArgs { web_cert, web_key, web_acme, web_acme_root, web_bundle, web_no_redirect } = args;
-    let web =
-        WebArgs { web: Some(link), web_cert, web_key, web_acme, web_acme_root, web_bundle, web_no_redirect };
+    let ServeArgs { web_cert, web_key, web_acme, web_acme_root, web_bundle, web_no_redirect, web_push } =
+        args;
+    let web = WebArgs {
+        web: Some(link),
+        web_cert,
+        web_key,
+        web_acme,
+        web_acme_root,
+        web_bundle,
+        web_no_redirect,
+        web_push,
+    };
     let (newest, receiver) = watch::channel(sealed);
     let (url, maps) = (profile.url.clone(), vec![map.clone()]);
     // A log in JSON takes no other lines.

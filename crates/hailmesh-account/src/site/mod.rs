@@ -1,0 +1,99 @@
+//! What a node tells the site of a relay during a ride (P29).
+//!
+//! * `client`: which sites it asks, and how.
+//! * `push`: a driver has its sleeping rider notified.
+//! * `live`: both sides report the ride to the viewers of a link.
+
+mod client;
+mod live;
+mod push;
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use hailmesh_node::market::RideId;
+use hailmesh_node::wire::site::SiteToken;
+use hailmesh_node::{EventItem, NodeEvent, NodeHandle};
+use tokio_util::sync::{CancellationToken, DropGuard};
+
+use crate::coop::Coop;
+use crate::coop::office::OfficeTransport;
+use crate::map::Map;
+
+/// Most push tokens and live links that a node serves at a time. The oldest gives way.
+const TASKS_MAX: usize = 16;
+/// So many of the latest rides are taken up again after a start.
+const RESUMED_RIDES: usize = 4;
+
+/// A node as a client of sites.
+#[non_exhaustive]
+pub struct Sites {
+    pub(crate) node: NodeHandle,
+    pub(crate) map: Arc<Map>,
+    pub(crate) coop: Option<Arc<Coop>>,
+    pub(crate) transport: Option<Box<dyn OfficeTransport>>,
+}
+
+/// The task of each token; dropping this ends them.
+#[derive(Default)]
+struct Tasks(VecDeque<(RideId, SiteToken, DropGuard)>);
+
+impl Tasks {
+    fn start_once(&mut self, ride: RideId, token: SiteToken, work: impl Future + Send + 'static) {
+        if self.0.iter().any(|(known_ride, known, _)| (*known_ride, known) == (ride, &token)) {
+            return;
+        }
+        let stop = CancellationToken::new();
+        self.0.push_front((ride, token, stop.clone().drop_guard()));
+        self.0.truncate(TASKS_MAX);
+        hailmesh_rt::spawn(async move { drop(stop.run_until_cancelled(work).await) });
+    }
+}
+
+impl Sites {
+    /// Serves every push token and live link in the notes of a ride.
+    pub(crate) async fn serve(self: Arc<Self>, closing: CancellationToken) {
+        let (mut events, mut tasks) = (self.node.events(Some(self.node.last_event_id())), Tasks::default());
+        let mut changed = self.latest_rides().await;
+        loop {
+            for ride in changed {
+                let Ok(notes) = self.node.notes(ride).await else { continue };
+                if let Some(push) = notes.push {
+                    tasks.start_once(
+                        ride,
+                        push.token.clone(),
+                        Arc::clone(&self).serve_token(ride, push.token),
+                    );
+                }
+                if let Some(live) = notes.live {
+                    tasks.start_once(
+                        ride,
+                        live.link.writer.clone(),
+                        Arc::clone(&self).serve_link(ride, live.link),
+                    );
+                }
+            }
+            changed = match closing.run_until_cancelled(events.next()).await.flatten() {
+                Some(EventItem::Lagged { .. }) => self.latest_rides().await,
+                Some(item) => ride_of(&item).into_iter().collect(),
+                None => return,
+            };
+        }
+    }
+
+    async fn latest_rides(&self) -> Vec<RideId> {
+        let rides = self.node.rides().await.unwrap_or_default();
+        rides
+            .iter()
+            .filter(|view| view.agreement.is_some())
+            .take(RESUMED_RIDES)
+            .map(|view| view.ride)
+            .collect()
+    }
+}
+
+fn ride_of(item: &EventItem) -> Option<RideId> {
+    let EventItem::Numbered(numbered) = item else { return None };
+    let NodeEvent::Market(event) = &numbered.event else { return None };
+    event.ride()
+}

@@ -1,0 +1,194 @@
+//! Web Push (P29.3 to P29.5): the site holds the subscriptions of its pages in memory, and notifies them.
+
+mod demand;
+mod message;
+mod routes;
+mod sender;
+mod services;
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::http::StatusCode;
+use futures::{StreamExt as _, stream};
+use hailmesh_node::NodeHandle;
+use hailmesh_node::wire::site::{PushReason, Token};
+use tokio::sync::Mutex;
+use tokio::time::{Instant, sleep};
+
+use crate::table::{Refusal, Table};
+use demand::Area;
+pub(crate) use routes::routes;
+use sender::{Recipient, Sender};
+pub use services::PushServices;
+
+/// Most subscriptions.
+const SUBSCRIPTIONS_MAX: usize = 4_096;
+/// A subscription is forgotten so long after its page has last sent it.
+const SUBSCRIPTION_LIFETIME: Duration = Duration::from_secs(12 * 3_600);
+/// Most pushes that a driver causes with one token and one reason, and the least time between two.
+const PUSHES_PER_REASON_MAX: u32 = 24;
+const REASON_INTERVAL: Duration = Duration::from_secs(10);
+/// Least time between two pushes about waiting riders to one driver.
+const DEMAND_INTERVAL: Duration = Duration::from_secs(900);
+/// How often timers and waiting riders are looked at, and how many of their pushes are sent at a time.
+const ROUND_INTERVAL: Duration = Duration::from_secs(2);
+const PARALLEL_PUSHES: usize = 16;
+
+const GONE: Refusal = (StatusCode::GONE, "This site has no such subscription.\n");
+
+struct Subscription {
+    recipient: Recipient,
+    /// Whether a driver's node has said that it will use the token.
+    is_ready: bool,
+    /// When the page wants a push, unless it says otherwise before.
+    timer: Option<Instant>,
+    /// Where a driver wants to hear of waiting riders, while no timer runs.
+    area: Option<Area>,
+    told_of_demand: Option<Instant>,
+    /// For each reason: how many pushes there were, and from when the next is allowed.
+    used: BTreeMap<PushReason, (u32, Instant)>,
+}
+
+impl Subscription {
+    const fn new(recipient: Recipient) -> Self {
+        Self {
+            recipient,
+            is_ready: false,
+            timer: None,
+            area: None,
+            told_of_demand: None,
+            used: BTreeMap::new(),
+        }
+    }
+
+    /// Counts a driver's push, if it is within the bounds.
+    fn allows(&mut self, reason: PushReason, now: Instant) -> bool {
+        let (count, next) = self.used.entry(reason).or_insert((0, now));
+        let is_allowed = *count < PUSHES_PER_REASON_MAX && now >= *next;
+        if is_allowed {
+            (*count, *next) = (*count + 1, now + REASON_INTERVAL);
+        }
+        is_allowed
+    }
+
+    fn watched_area(&self, now: Instant) -> Option<Area> {
+        self.area.filter(|_| {
+            self.timer.is_none() && self.told_of_demand.is_none_or(|at| now >= at + DEMAND_INTERVAL)
+        })
+    }
+
+    /// What the site has to push by itself now.
+    fn take_due(&mut self, unserved: &[Area], now: Instant) -> Option<&'static str> {
+        if self.timer.take_if(|at| now >= *at).is_some() {
+            return Some("timer");
+        }
+        self.watched_area(now).filter(|area| unserved.iter().any(|rider| area.serves(rider)))?;
+        self.told_of_demand = Some(now);
+        Some("demand")
+    }
+}
+
+pub(crate) struct Push {
+    services: PushServices,
+    sender: Sender,
+    subscriptions: Mutex<Table<Subscription>>,
+}
+
+impl Push {
+    /// None without services.
+    pub(crate) fn new(
+        site: String,
+        secret: &[u8],
+        services: PushServices,
+    ) -> Result<Option<Arc<Self>>, String> {
+        if services.is_empty() {
+            return Ok(None);
+        }
+        let subscriptions = Mutex::new(Table::new(SUBSCRIPTIONS_MAX, SUBSCRIPTION_LIFETIME));
+        Ok(Some(Arc::new(Self { services, sender: Sender::new(site, secret)?, subscriptions })))
+    }
+
+    /// Sends the pushes for timers and for waiting riders.
+    pub(crate) async fn run(self: Arc<Self>, node: NodeHandle) {
+        for round in 0_usize.. {
+            sleep(ROUND_INTERVAL).await;
+            let now = Instant::now();
+            let areas: Vec<Area> = self
+                .subscriptions
+                .lock()
+                .await
+                .all(now)
+                .filter_map(|(_, one)| one.watched_area(now))
+                .collect();
+            // A search finds only so many riders, so the drivers take turns as its centre.
+            let unserved = match round.checked_rem(areas.len()) {
+                Some(turn) => demand::unserved(&node, areas[turn].centre).await,
+                None => Vec::new(),
+            };
+            let mut due = Vec::new();
+            for (token, one) in self.subscriptions.lock().await.all(now) {
+                due.extend(
+                    one.take_due(&unserved, now).map(|text| self.deliver(token, one.recipient.clone(), text)),
+                );
+            }
+            stream::iter(due).buffer_unordered(PARALLEL_PUSHES).count().await;
+        }
+    }
+
+    async fn deliver(&self, token: Token, recipient: Recipient, text: &'static str) -> Result<(), Refusal> {
+        match self.sender.send(&recipient, text).await {
+            Some(status) if status.is_success() => Ok(()),
+            Some(StatusCode::NOT_FOUND | StatusCode::GONE) => {
+                self.subscriptions.lock().await.remove(&token);
+                Err(GONE)
+            }
+            _ => Err((StatusCode::BAD_GATEWAY, "The notification was not sent.\n")),
+        }
+    }
+}
+
+impl fmt::Debug for Push {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Push").finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hailmesh_types::{Class, GeoPoint};
+
+    use super::*;
+
+    fn subscription() -> Subscription {
+        let keys = message::BrowserKeys { public: [0; 65], auth: [0; 16] };
+        Subscription::new(Recipient {
+            endpoint: "https://a.example".parse().unwrap(),
+            keys,
+            from: [0; 4].into(),
+        })
+    }
+
+    #[test]
+    fn messages_end_at_their_bound_and_leave_room_for_the_bill() {
+        let (mut one, now) = (subscription(), Instant::now());
+        let allowed = (0..100).filter(|n| one.allows(PushReason::Message, now + REASON_INTERVAL / 2 * *n));
+        assert!(allowed.eq((0..PUSHES_PER_REASON_MAX).map(|n| 2 * n)));
+        assert!(one.allows(PushReason::Bill, now));
+    }
+
+    #[test]
+    fn an_offline_driver_hears_of_near_riders_of_its_class_now_and_then() {
+        let area = |lat, class| Area { centre: GeoPoint::from_degrees(lat, 0.0).unwrap(), class };
+        let (near, start) = ([area(0.02, Class::STANDARD)], Instant::now());
+        let now = start + ROUND_INTERVAL;
+        let mut one =
+            Subscription { area: Some(area(0.0, Class::STANDARD)), timer: Some(now), ..subscription() };
+        assert_eq!([start, now].map(|at| one.take_due(&near, at)), [None, Some("timer")]);
+        assert_eq!(one.take_due(&[area(0.1, Class::STANDARD), area(0.0, Class::LARGE)], now), None);
+        let times = [now, now + DEMAND_INTERVAL / 2, now + DEMAND_INTERVAL];
+        assert_eq!(times.map(|at| one.take_due(&near, at)), [Some("demand"), None, Some("demand")]);
+    }
+}

@@ -1,0 +1,125 @@
+//! Requests to push services, within bounds.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::time::Duration;
+
+use reqwest::{StatusCode, Url};
+use tokio::sync::Mutex;
+use tokio::time::Instant;
+
+use super::message::{BrowserKeys, VapidKey};
+use crate::limiter::{ConnectionLimiter, household};
+
+/// Most requests at a time.
+const REQUESTS_MAX: usize = 64;
+/// How long a push service may take.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
+/// Most pushes in one period for the subscriptions of one address, and most such addresses.
+const PUSHES_PER_ADDRESS_MAX: u32 = 120;
+const ADDRESSES_MAX: usize = 4_096;
+const BUDGET_PERIOD: Duration = Duration::from_secs(60);
+/// How long a push service keeps a push for a phone that is offline, seconds.
+const TTL_S: u32 = 300;
+
+/// A browser's subscription.
+#[derive(Clone)]
+pub(super) struct Recipient {
+    pub(super) endpoint: Url,
+    pub(super) keys: BrowserKeys,
+    /// Who has brought it.
+    pub(super) from: IpAddr,
+}
+
+#[derive(Debug)]
+struct Budget {
+    since: Instant,
+    used: BTreeMap<IpAddr, u32>,
+    has_warned: bool,
+}
+
+impl Budget {
+    const fn new(since: Instant) -> Self {
+        Self { since, used: BTreeMap::new(), has_warned: false }
+    }
+
+    fn take(&mut self, address: IpAddr, now: Instant) -> bool {
+        if now >= self.since + BUDGET_PERIOD {
+            *self = Self::new(now);
+        }
+        if self.used.len() >= ADDRESSES_MAX && !self.used.contains_key(&address) {
+            return false;
+        }
+        let used = self.used.entry(address).or_default();
+        *used = used.saturating_add(1);
+        *used <= PUSHES_PER_ADDRESS_MAX
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Sender {
+    pub(super) key: VapidKey,
+    site: String,
+    http: reqwest::Client,
+    requests: ConnectionLimiter,
+    budget: Mutex<Budget>,
+}
+
+impl Sender {
+    pub(super) fn new(site: String, secret: &[u8]) -> Result<Self, String> {
+        Ok(Self {
+            key: VapidKey::derive(secret).map_err(|_| "the identity key gives no key for Web Push")?,
+            site,
+            http: crate::https::client(None, REQUEST_TIMEOUT)?,
+            requests: ConnectionLimiter::new(REQUESTS_MAX),
+            budget: Mutex::new(Budget::new(Instant::now())),
+        })
+    }
+
+    /// What the push service has answered, if it was asked and has.
+    pub(super) async fn send(&self, to: &Recipient, text: &str) -> Option<StatusCode> {
+        if !self.budget.lock().await.take(household(to.from), Instant::now()) {
+            return None;
+        }
+        let proof = self.key.authorisation(&self.site, &to.endpoint.origin().ascii_serialization()).ok()?;
+        let request = self
+            .http
+            .post(to.endpoint.clone())
+            .header("authorization", proof)
+            .header("content-encoding", "aes128gcm")
+            .header("content-type", "application/octet-stream")
+            .header("ttl", TTL_S)
+            .header("urgency", "high")
+            .body(to.keys.encrypt(text).ok()?);
+        let mut status = None;
+        // An error would name the endpoint.
+        let sending = async { status = request.send().await.ok().map(|answer| answer.status()) };
+        self.requests.acquire(to.from).run(sending).await;
+        let code = status.map(|status| status.as_u16());
+        if !matches!(code, Some(200..300 | 404 | 410))
+            && !std::mem::replace(&mut self.budget.lock().await.has_warned, true)
+        {
+            tracing::warn!(status = code, "a push service has not taken a notification");
+        }
+        status
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::Ipv4Addr;
+
+    use super::*;
+
+    #[test]
+    fn each_address_has_its_own_budget_for_a_period() {
+        let now = Instant::now();
+        let (mut budget, address) = (Budget::new(now), |n| Ipv4Addr::from_bits(n).into());
+        assert_eq!(
+            (0..500).filter(|_| budget.take(address(0), now)).count(),
+            PUSHES_PER_ADDRESS_MAX as usize
+        );
+        assert_eq!((1..9_000).filter(|n| budget.take(address(*n), now)).count(), ADDRESSES_MAX - 1);
+        assert!(budget.take(address(0), now + BUDGET_PERIOD));
+    }
+}

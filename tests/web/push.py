@@ -1,0 +1,147 @@
+"""Web Push, from a driver's node through the relay and a mock push service to Firefox.
+
+python3 tests/web/push.py PROGRAM FOLDER BUNDLE PICTURES [SCENARIO]
+"""
+
+import http.client
+import json
+import os
+
+from app import free_port
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
+from firefox import firefox
+from push_service import PushService, encode
+from town import AT, DEADLINE_S, main
+
+
+def relay_for(town, service):
+    link = f"http://localhost:{free_port()}"
+    relay = town.node("relay", "--web", link, "--web-bundle", town.bundle, "--web-push", service.origin)
+    relay.link = link
+    return relay
+
+
+def book(browser):
+    browser.until("/Birch|Fourth/.test(document.body.innerText)")
+    browser.search("elm str")
+    browser.press("Elm Street")
+    browser.press("Ask for this ride")
+
+
+def rider(town):
+    """One ride with a native driver, and one that a driver on a phone cancels."""
+    service = PushService()
+    relay = relay_for(town, service)
+    car = town.driver(relay)
+    with firefox(town, service) as browser:
+        browser.open(relay.link)
+        book(browser)
+        browser.reads("You can lock your phone")
+        browser.look("push-rider")
+        code = browser.until("import('/app/store.js').then(({ state }) => state.ride.boarding_secret)")
+        car.run("ride", "say", "An open page needs no push")
+        browser.reads("An open page needs no push")
+        browser.close()
+
+        car.run("ride", "arrive")
+        assert browser.notification(relay.link) == "Your car is here"
+        car.run("ride", "say", "At the red door")
+        assert browser.notification(relay.link) == "You have a new message"
+        car.run("ride", "board", "--code", code)
+        car.begin("ride", "complete")
+        assert browser.notification(relay.link) == "Your bill is ready"
+        assert service.requests == service.requests[:1] * 3, "the push service cannot tell the three apart"
+
+        browser.open(relay.link)
+        browser.press("Agree")
+        service.wait("unregister")
+        browser.press("Done")
+        car.run("offer", "--off")
+        phone = town.phone_driver(relay)
+        book(browser)
+        phone.press("Take this ride")
+        browser.reads("You can lock your phone")
+        browser.close()
+        ride = phone.ask("GET", "/v1/state")["rides"][0]["ride_id"]
+        phone.ask("POST", f"/v1/rides/{ride}/cancel")
+        assert browser.notification(relay.link) == "Your driver has cancelled. Open Hailmesh."
+        assert service.requests[-1] != service.requests[0], "each ride has its own endpoint"
+
+
+def driver(town):
+    service = PushService()
+    relay = relay_for(town, service)
+    with firefox(town, service) as browser:
+        browser.open(f"{relay.link}/drive")
+        browser.press("Notify me when riders wait")
+        browser.reads("For 12 hours")
+        browser.look("push-driver")
+        # The page's timer is cut short, and nothing moves it afterwards.
+        browser.until("""window.fetch = (real => async (path, request) => {
+            if (!request?.body?.includes?.('timer_ms')) return real(path, request);
+            await real(path, { ...request, body: request.body.replace('"timer_ms":40000', '"timer_ms":4000') });
+            return new Promise(() => (window.hasTimer = true));
+        })(fetch.bind(window))""")
+        browser.press("Go online")
+        browser.until("window.hasTimer")
+        browser.close()
+        assert browser.notification(relay.link).startswith("You are offline")
+
+        waiting = town.node("rider", "--bootstrap", relay.run("invite"))
+        waiting.begin("ride", "request", "--from", AT, "--to", "40.78,-73.98")
+        assert browser.notification(relay.link) == "Riders are waiting near you, and no car is free."
+
+
+def ask(relay, method, path, body=None):
+    connection = http.client.HTTPConnection(relay.link.removeprefix("http://"), timeout=DEADLINE_S)
+    connection.request(method, path, body and json.dumps(body), {"content-type": "application/json"})
+    answer = connection.getresponse()
+    return answer.status, answer.read()
+
+
+def refusals(town):
+    """Push services that fail, and a server that neither the relay nor the driver knows."""
+    service, unknown = PushService(), PushService()
+    relay = relay_for(town, service)
+    point = ec.generate_private_key(ec.SECP256R1()).public_key()
+    keys = {"p256dh": encode(point.public_bytes(Encoding.X962, PublicFormat.UncompressedPoint)), "auth": "A" * 22}
+
+    def subscribe(endpoint, **more):
+        return ask(relay, "PUT", f"/push/{encode(os.urandom(16))}", {"endpoint": endpoint, "keys": keys, **more})
+
+    car = town.driver(relay)
+    phone = town.app(town.node("rider", "--bootstrap", relay.run("invite")))
+    phone.book()
+    ride = phone.ask("GET", "/v1/state")["rides"][0]["ride_id"]
+    assert phone.ask("PUT", f"/v1/rides/{ride}/push-token", {"site": unknown.origin, "token": "A" * 22}) == {}
+    assert phone.ask("PUT", f"/v1/rides/{ride}/live-link", {"site": unknown.origin})["status"] == 409
+    # Notes arrive in order, so the driver then has the token.
+    phone.ask("POST", f"/v1/rides/{ride}/messages", {"phrase": "ok"})
+    car.watch(lambda event: "new_message" in json.dumps(event), "events", "--after", "0")
+
+    assert subscribe(f"{unknown.origin}/status/201")[0] == 422
+    assert subscribe(service.origin, keys={**keys, "auth": "short"})[0] == 422
+    assert subscribe(service.origin, area={"lat": 91, "lon": 0, "class": "standard"})[0] == 422
+    assert subscribe(f"{service.origin}/{'a' * 4096}")[0] == 413
+    assert ask(relay, "POST", "/push/short/arrived")[0] == 400
+    answers = {
+        "/status/201": [204, 429],
+        "/status/410": [410, 410],
+        "/status/429": [502, 429],
+        "/status/307": [502, 429],
+        "/silent": [502],
+    }
+    for path, statuses in answers.items():
+        token = json.loads(subscribe(service.origin + path)[1])["token"]
+        # A driver has only the token, which removes nothing and sends no text.
+        ask(relay, "DELETE", f"/push/{token}")
+        assert ask(relay, "POST", f"/push/{token}/hello")[0] == 400
+        assert [ask(relay, "POST", f"/push/{token}/arrived")[0] for _ in statuses] == statuses, path
+    assert [path for path, _ in service.requests] == list(answers)
+    assert service.origin not in relay.wait("a push service has not taken")
+    assert unknown.requests == []
+
+
+if __name__ == "__main__":
+    main([rider, driver, refusals], __doc__)

@@ -12,9 +12,23 @@ from playwright.sync_api import expect
 from town import main
 
 NAME, PLATE, COOP = "Driver One", "AB 123 CD", "Harbour Taxi Co-op"
+ADDRESS, HOURS = "12 <b>Harbour</b> Road", "Weekdays, 9 to 17"
 COMPLAINT = "The driver was <b>rude</b>."
 # A valid key, that of the first test vector of RFC 8032.
 OTHER_KEY = "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a"
+
+
+def back(phone, is_guarded=True):
+    """The browser's own button."""
+    phone.page.evaluate("history.back(); new Promise(done => addEventListener('popstate', () => done()))")
+    phone.until(f"history.state.{'isGuard' if is_guarded else 'isBelowGuard'}")
+
+
+def speak_plainly(*phones):
+    for phone in phones:
+        name = phone.ask("GET", "/v1/rides")["items"][0]["name"]
+        jargon = rf"(?i){name}|[0-9a-f]{{16}}|\b(?:key|node|relay|credential|sign(?:s|ed|ature))\b"
+        assert re.findall(jargon, phone.page.inner_text("#screen")) == []
 
 
 def enrol(town, coop):
@@ -25,9 +39,13 @@ def enrol(town, coop):
     expect(driver.find("button", "Go online")).to_be_hidden()
     for field, text in {"Full name": NAME, "driving licence": "L-4711", "Plate": PLATE, "Colour": "White"}.items():
         driver.find("textbox", field).fill(text)
+    driver.find("textbox", "phone number").fill("+1 (212) 555-0142")
     driver.look("coop-enrol")
     driver.press("Send and get my code")
     code = driver.find("status", "Your code").inner_text()
+    driver.reads(ADDRESS)
+    driver.reads(HOURS)
+    expect(driver.find("link", f"^Call {COOP}")).to_have_attribute("href", "tel:5550100")
     driver.look("coop-code")
     coop.approve(code)
     driver.press("Go online")
@@ -43,6 +61,15 @@ def hail(rider, driver):
     rider.page.goto(driver.ask("GET", "/v1/coop")["member"]["sticker"]["link"])
     rider.reads("only the car whose sticker you scanned")
     rider.locate()
+    rider.page.get_by_role("searchbox").fill("elm str")
+    rider.press("^Elm Street")
+    rider.sees("heading", "^Elm Street")
+    back(rider, is_guarded=False)
+    rider.press("^From")
+    rider.press("Choose on the map")
+    back(rider)
+    rider.sees("button", "Choose on the map")
+    back(rider, is_guarded=False)
     rider.page.get_by_role("searchbox").fill("elm str")
     rider.press("^Elm Street")
     rider.sees("radio", "^This car the driver must agree")
@@ -62,6 +89,13 @@ def hail(rider, driver):
 def ride(rider, driver, coop):
     driver.press("I am here")
     rider.sees("heading", "^Your car is here")
+    expect(rider.find("link", "^Call")).to_have_attribute("href", "tel:+12125550142")
+    rider.page.reload()
+    rider.press("Cancel ride")
+    for phone in (rider, rider, rider, driver, driver):
+        back(phone)
+    rider.sees("heading", "^Your car is here")
+    speak_plainly(rider, driver)
     rider.look("coop-here")
     code = rider.boarding_code()
     rider.press("^Emergency")
@@ -73,9 +107,16 @@ def ride(rider, driver, coop):
     driver.press("Start the ride")
     driver.press("Finish the ride")
     rider.press("^Agree")
+    driver.sees("heading", "Collect the fare")
+    speak_plainly(rider, driver)
     driver.press("Received in cash")
     rider.sees("heading", "^Paid")
+    speak_plainly(rider, driver)
+    rider.press("^Receipt")
+    expect(rider.find("article", "Receipt")).to_contain_text(re.compile(rf"{COOP}.*Distance [\d.]+ km.*Duration 1 min"))
+    rider.look("coop-receipt")
     assert "valid receipt" in rider.saved_receipt(coop)
+    back(rider)
 
 
 def afterwards(rider, driver, coop):
@@ -123,7 +164,7 @@ def no_car(rider, driver):
     driver.reads("Pickup near Midtown")
     driver.press("Decline")
     rider.sees("heading", "^No driver has taken the ride yet")
-    expect(rider.find("link", f"^Call {COOP}")).to_have_attribute("href", "tel:5550199")
+    expect(rider.find("link", f"^Call {COOP}")).to_have_attribute("href", "tel:5550100")
     rider.look("coop-declined")
     rider.press("Stop asking")
     rider.press("Look again")
@@ -144,7 +185,8 @@ def revoked_on_the_way(rider, driver, coop):
 
 
 def from_the_link_to_a_revocation(town):
-    coop = town.coop("--emergency", "5550112", "--complaints", "5550199", name=COOP)
+    office = ["--office-address", ADDRESS, "--office-hours", HOURS, "--office-number", "555-0100"]
+    coop = town.coop("--emergency", "5550112", "--complaints", "5550199", *office, name=COOP)
     driver = enrol(town, coop)
     rider = town.phone(coop.link)
     hail(rider, driver)

@@ -135,6 +135,14 @@ def shift_on_ios(town):
     assert phone.ask("GET", "/v1/state")["state"] == "offline"
 
 
+def reload_and_tap(phone):
+    phone.page.reload()
+    phone.sees("button", "Tap for sound")
+    # Any tap counts, and the button moves while the screen fills.
+    phone.page.mouse.click(100, 5)
+    expect(phone.find("button", "Tap for sound")).to_be_hidden()
+
+
 def rings_while_hidden(phone, rider):
     reported = phone.page.evaluate("localStorage['hailmesh.shift']")
     phone.hide()
@@ -148,8 +156,7 @@ def rings_while_hidden(phone, rider):
     phone.press("Take this ride")
     phone.sees("button", "I am here")
     assert not sockets, "a page that has not slept keeps its connections"
-    phone.page.reload()
-    phone.press("Tap for sound")
+    reload_and_tap(phone)
     rider.run("ride", "cancel")
     phone.reads("You are online")
     expect(phone.page.get_by_text("could not reach you")).to_be_hidden()
@@ -193,8 +200,7 @@ def shift_in_a_browser(town):
     relay = town.relay()
     phone = town.phone_driver(relay)
     phone.context.add_init_script(THROTTLE)
-    phone.page.reload()
-    phone.press("Tap for sound")
+    reload_and_tap(phone)
     phone.reads("You are online")
     rings_while_hidden(phone, town.node("rider", "--at", AT, "--bootstrap", relay.run("invite")))
     stops(town, relay, phone)
@@ -203,6 +209,10 @@ def shift_in_a_browser(town):
     phone.page.reload()
     phone.reads("You are offline")
     assert phone.page.evaluate("JSON.parse(localStorage['hailmesh.shift'])") is None
+    phone.page.evaluate("localStorage['hailmesh.shift'] = Date.now() - 3600000")
+    phone.page.reload()
+    phone.reads("could not reach you for 6[01] min")
+    phone.sees("button", "Go online")
 
 
 def ride_on_ios(town):

@@ -8,6 +8,7 @@
 //! * A driver writes its statement with [`write_statement`], and the co-op checks it as a [`StatementReading`].
 #![forbid(unsafe_code)]
 
+mod contact;
 mod issuer;
 mod link;
 mod map_certificate;
@@ -21,6 +22,7 @@ mod statement_reader;
 mod text;
 mod waiting;
 
+pub use contact::OfficeContact;
 pub use issuer::{
     CREDENTIAL_LIFE, Grant, Issuer, RENEW_AFTER, REVOCATION_EARLY, REVOCATION_LIFE, REVOKED_MAX,
 };

@@ -142,15 +142,8 @@ impl Profile {
             holds((100..=500).contains(&fares.high_percent), "high_percent", "expected 100 to 500")?;
             fares.tariff(self.currency).check().map_err(|error| FieldError::new("fares", error))?;
         }
-        let numbers =
-            [("emergency_number", &self.emergency_number), ("complaint_number", &self.complaint_number)];
-        numbers.into_iter().try_for_each(|(field, number)| {
-            holds(
-                number.as_deref().is_none_or(is_dialable),
-                field,
-                "expected 2 to 15 digits, perhaps after a +",
-            )
-        })
+        check_number("emergency_number", self.emergency_number.as_deref())?;
+        check_number("complaint_number", self.complaint_number.as_deref())
     }
 
     /// The prices of a class; none if members do not drive it.
@@ -177,6 +170,14 @@ impl Profile {
     #[must_use]
     pub fn link(&self, root: PublicKey) -> Link {
         Link { url: self.url.clone(), root, hail: None }
+    }
+}
+
+pub(crate) fn check_number(field: &'static str, number: Option<&str>) -> Result<(), FieldError> {
+    if number.is_none_or(is_dialable) {
+        Ok(())
+    } else {
+        Err(FieldError::new(field, "expected 2 to 15 digits, perhaps after a +"))
     }
 }
 

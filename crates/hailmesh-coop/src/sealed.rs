@@ -37,6 +37,11 @@ impl<T: Sealable> Sealed<T> {
     /// Never: the documents are plain data.
     #[must_use]
     pub fn new(key: &SigningKey, document: &T) -> Self {
+        Self::of_extended(key, document)
+    }
+
+    /// Signs a document that has the fields of `T`, and perhaps more.
+    pub(crate) fn of_extended(key: &SigningKey, document: &impl Serialize) -> Self {
         let text = serde_json::to_string(document).expect("a document is plain data");
         let signature = Base64(Ed25519.sign(key, &prefixed(T::PREFIX, &[text.as_bytes()])).into());
         Self { signer: key.verifying_key().into(), text, signature, kind: PhantomData }

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::net::IpAddr;
 use std::path::Path;
 
-use hailmesh_coop::{Fares, MapHashes, Profile};
+use hailmesh_coop::{Fares, MapHashes, OfficeContact, Profile};
 use hailmesh_node::Multiaddr;
 use hailmesh_node::config::price;
 use hailmesh_node::home::{SMALL_FILE_LIMIT, read_within};
@@ -52,6 +52,9 @@ struct DraftToml {
     cash_step: Option<Value>,
     emergency_number: Option<String>,
     complaint_number: Option<String>,
+    office_address: Option<String>,
+    office_hours: Option<String>,
+    office_number: Option<String>,
     street_hails: bool,
     fares: Vec<FaresToml>,
 }
@@ -94,13 +97,13 @@ fn host_and_port(url: &str) -> (String, Option<&str>) {
 }
 
 impl Draft {
-    pub(crate) fn read(path: &Path) -> Result<Self, OfficeError> {
+    pub(crate) fn read(path: &Path) -> Result<(Self, OfficeContact), OfficeError> {
         let bytes = read_within(path, SMALL_FILE_LIMIT).map_err(|error| error.to_string());
         let draft = bytes.and_then(|bytes| Self::from_toml(&plain_text(&bytes)));
         draft.map_err(|why| OfficeError::Draft { path: path.to_owned(), why })
     }
 
-    fn from_toml(text: &str) -> Result<Self, String> {
+    fn from_toml(text: &str) -> Result<(Self, OfficeContact), String> {
         let written: DraftToml =
             toml::from_str(text).map_err(|error| error.to_string().trim_end().to_owned())?;
         let currency = written.currency.parse().map_err(|error| format!("currency: {error}"))?;
@@ -110,7 +113,10 @@ impl Draft {
             let minor = u32::try_from(step.amount.minor()).ok().filter(|_| step.currency == currency);
             minor.ok_or_else(|| format!("cash_step = {value}: expected a coin or a note of {currency}"))
         };
-        Ok(Self {
+        let mut contact = OfficeContact::default();
+        (contact.address, contact.hours, contact.number) =
+            (written.office_address, written.office_hours, written.office_number);
+        let draft = Self {
             cash_step: written.cash_step.as_ref().map(step).transpose()?,
             fares: written.fares.iter().map(|fares| fares.read(currency)).collect::<Result<_, _>>()?,
             name: written.name,
@@ -120,7 +126,8 @@ impl Draft {
             emergency_number: written.emergency_number,
             complaint_number: written.complaint_number,
             street_hails: written.street_hails,
-        })
+        };
+        Ok((draft, contact.cleaned().map_err(|error| error.to_string())?))
     }
 
     pub(crate) fn profile(
@@ -159,7 +166,7 @@ impl Draft {
         Ok(profile)
     }
 
-    pub(crate) fn to_toml(&self) -> String {
+    pub(crate) fn to_toml(&self, contact: &OfficeContact) -> String {
         let Self { currency, street_hails, .. } = *self;
         let quoted = |text: &str| Value::from(text).to_string();
         let money = |minor: u32| {
@@ -175,6 +182,9 @@ impl Draft {
         let cash_step = optional("cash_step", self.cash_step.map(money).as_deref(), step_example);
         let emergency = optional("emergency_number", self.emergency_number.as_deref(), "112");
         let complaint = optional("complaint_number", self.complaint_number.as_deref(), "+12125550100");
+        let address = optional("office_address", contact.address.as_deref(), "12 Harbour Road");
+        let hours = optional("office_hours", contact.hours.as_deref(), "Monday to Friday, 9 to 17");
+        let number = optional("office_number", contact.number.as_deref(), "+12125550101");
         let mut text = format!(
             "\
 # The profile of the co-op. A change counts once it is signed: hailmesh coop sign --root-key FILE
@@ -201,6 +211,11 @@ currency = \"{currency}\"
 
 # Where riders call to complain. The app and the poster show it.
 {complaint}
+
+# Where and when drivers show their papers to a clerk. Riders who find no car are offered the number, too.
+{address}
+{hours}
+{number}
 
 # Whether a rider may hail one car by its sticker.
 street_hails = {street_hails}

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use hailmesh_coop::{Profile, Sealed};
+use hailmesh_coop::{OfficeContact, Profile, Sealed};
 use hailmesh_node::home::check_private;
 use sqlx::sqlite::{SqliteConnectOptions, SqliteConnection, SqliteRow};
 use sqlx::{ConnectOptions as _, Connection as _, Row as _};
@@ -26,6 +26,7 @@ pub struct Inspection {
     pub last_approval: jiff::Timestamp,
     /// When it was copied, if it is a backup that has had no new issuer since.
     pub copied_at: Option<jiff::Timestamp>,
+    contact: OfficeContact,
 }
 
 impl Inspection {
@@ -52,7 +53,12 @@ impl Inspection {
             serde_json::from_str(row.try_get("profile")?).map_err(OfficeError::damaged)?;
         let profile = sealed.accept(&sealed.signer, None).map_err(OfficeError::damaged)?;
         let copied_at = row.try_get::<Option<i64>, _>("copied_at").ok().flatten().map(shown);
-        Ok(Self { profile, last_approval: shown(row.try_get("last_approval")?), copied_at })
+        Ok(Self {
+            profile,
+            last_approval: shown(row.try_get("last_approval")?),
+            copied_at,
+            contact: sealed.contact(),
+        })
     }
 
     /// Whether `coop.toml` in that home says something else than the profile.
@@ -62,9 +68,10 @@ impl Inspection {
     pub fn has_unsigned_changes(&self, dir: &Path) -> Result<bool> {
         let (path, signed) = (dir.join(DRAFT_FILE), &self.profile);
         let issuer = *signed.issuers.first().ok_or_else(|| OfficeError::damaged("it has no issuer"))?;
-        let next = Draft::read(&path)?.profile(signed.number, signed.network.clone(), issuer, signed.map);
+        let (draft, contact) = Draft::read(&path)?;
+        let next = draft.profile(signed.number, signed.network.clone(), issuer, signed.map);
         let next = next.map_err(|why| OfficeError::Draft { path, why })?;
-        Ok(Profile { issuers: signed.issuers.clone(), ..next } != *signed)
+        Ok(Profile { issuers: signed.issuers.clone(), ..next } != *signed || contact != self.contact)
     }
 }
 

@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use hailmesh_coop::{Issuer, Link, MapHashes, Profile, Sealed};
+use hailmesh_coop::{Issuer, Link, MapHashes, OfficeContact, Profile, Sealed};
 use hailmesh_node::home::{Existing, Home, write_private};
 use hailmesh_types::{NetworkName, PublicKey};
 use hailmesh_wire::SigningKey;
@@ -49,10 +49,26 @@ impl Office {
         draft: &Draft,
         map: Option<MapHashes>,
     ) -> Result<Self> {
+        Self::create_with_contact(home, root, network, draft, &OfficeContact::default(), map).await
+    }
+
+    /// As [`Office::create`], with a profile that says where the staff are.
+    ///
+    /// # Errors
+    /// The same, and when the contact is not allowed.
+    pub async fn create_with_contact(
+        home: &Home,
+        root: &SigningKey,
+        network: NetworkName,
+        draft: &Draft,
+        contact: &OfficeContact,
+        map: Option<MapHashes>,
+    ) -> Result<Self> {
+        let contact = contact.cleaned().map_err(|error| OfficeError::Invalid(error.to_string()))?;
         let secret = random::bytes()?;
         let issuer = Issuer::new(SigningKey::from_bytes(&secret), &network).public();
-        let sealed =
-            Sealed::new(root, &draft.profile(1, network, issuer, map).map_err(OfficeError::Invalid)?);
+        let profile = draft.profile(1, network, issuer, map).map_err(OfficeError::Invalid)?;
+        let sealed = Sealed::with_contact(root, &profile, &contact);
         let (draft_path, store_path) = (home.dir().join(DRAFT_FILE), home.dir().join(STORE_FILE));
         if let Some(taken) = [&store_path, &draft_path].into_iter().find(|path| path.exists()) {
             return Err(OfficeError::Conflict(format!("this home has a co-op already: {}", taken.display())));
@@ -67,7 +83,7 @@ impl Office {
                 .execute(&pool)
                 .await?;
             let office = Self::of(home.dir(), pool).await?;
-            write_private(&draft_path, draft.to_toml().as_bytes(), Existing::Keep)
+            write_private(&draft_path, draft.to_toml(&contact).as_bytes(), Existing::Keep)
                 .map_err(OfficeError::io(&draft_path))?;
             Ok(office)
         };
@@ -119,10 +135,11 @@ impl Office {
     /// # Errors
     /// The first thing that is wrong in it.
     pub fn draft(&self) -> Result<Draft> {
-        Draft::read(&self.dir.join(DRAFT_FILE))
+        Ok(Draft::read(&self.dir.join(DRAFT_FILE))?.0)
     }
 
     /// Signs the next profile. With a new issuer, every member gets a new pass at its next question.
+    /// The [`OfficeContact`] is that of `coop.toml`; if that cannot be read, it stays as it is.
     ///
     /// # Errors
     /// When the key is not the root key, the draft is not allowed, or the number is not higher.
@@ -147,7 +164,9 @@ impl Office {
         }
         let profile = draft.profile(number, network, tx.issuer.public(), signing.map);
         let profile = profile.map_err(|why| OfficeError::Draft { path: self.dir.join(DRAFT_FILE), why })?;
-        let sealed = store::json(&Sealed::new(root, &profile))?;
+        let written = Draft::read(&self.dir.join(DRAFT_FILE));
+        let contact = written.map_or_else(|_| tx.sealed.contact(), |(_, contact)| contact);
+        let sealed = store::json(&Sealed::with_contact(root, &profile, &contact))?;
         sqlx::query("UPDATE office SET profile = ?").bind(sealed).execute(&mut *tx.sql).await?;
         let detail = AuditDetail::Profile { number, has_new_issuer: signing.new_issuer };
         tx.log(crate::now(), Action::SignedProfile, Some(detail)).await?;

@@ -4,3 +4,4 @@ pub(crate) mod event;
 pub(crate) mod from_json;
 pub(crate) mod next;
 pub(crate) mod to_json;
+pub(crate) mod trip;

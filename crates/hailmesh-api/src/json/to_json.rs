@@ -12,6 +12,7 @@ use hailmesh_node::wire::{RideState, VehicleCard};
 use hailmesh_node::{NodeStatus, PeerInfo, Problem, QuoteAnswer, SearchAnswer, SearchItem};
 use hailmesh_types::{Amount, Cell, Currency, GeoPoint, Place, Private, Tariff, Timestamp};
 
+use super::trip::Trip;
 use crate::json::next::next_step;
 use crate::types::{
     AdviceJson, AreaJson, BillJson, CarAreaJson, ContactJson, DisputedJson, ErrorJson, ExplainJson,
@@ -355,7 +356,7 @@ pub fn ride_json(ride: &RideView, reveal: bool) -> RideJson {
 }
 
 /// Without `reveal` they have no places.
-pub(crate) fn details_json(details: &RideDetails, reveal: bool) -> RideDetailsJson {
+pub(crate) fn details_json(details: &RideDetails, trip: Trip, reveal: bool) -> RideDetailsJson {
     let area = |Private(cell): Private<Cell>| AreaJson {
         centre: point(cell.centre()),
         outline: cell.vertices().map(point).collect(),
@@ -386,6 +387,8 @@ pub(crate) fn details_json(details: &RideDetails, reveal: bool) -> RideDetailsJs
             until: time(car.until),
         }),
         at_pickup: details.is_at_pickup,
+        dist_m: trip.dist_m,
+        duration_ms: trip.duration.map(|time| time.as_millis().into()),
     }
 }
 

@@ -4,7 +4,8 @@ use utoipa::PartialSchema;
 use utoipa::openapi::{Components, Object, RefOr, Schema};
 
 use crate::types::{
-    BusyAreaField, CoopQuote, MessageField, NextRound, NoticeFields, RideMessages, RouteEstimate,
+    BusyAreaField, CoopFields, CoopQuote, MapCentre, MessageField, NextRound, NoticeFields, RideMessages,
+    RouteEstimate,
 };
 
 /// Adds the later fields to each schema.
@@ -22,7 +23,9 @@ pub(super) fn describe(components: &mut Components) {
         ("StepJson", MessageField::schema()),
         ("DisputedJson", MessageField::schema()),
         ("NamedJson", MessageField::schema()),
+        ("CoopJson", CoopFields::schema()),
         ("QuotesJson", CoopQuote::schema()),
+        ("MapJson", MapCentre::schema()),
         ("PlacesJson", NextRound::schema()),
         ("RouteJson", RouteEstimate::schema()),
         ("StateJson", BusyAreaField::schema()),

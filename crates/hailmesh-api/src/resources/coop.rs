@@ -16,8 +16,8 @@ use crate::http::problem::Problem;
 use crate::json::to_json::time;
 use crate::qr::qr_rows;
 use crate::types::{
-    ApplicationJson, CoopJson, CoopMessages, EnrolmentJson, Extended, FaresJson, MemberJson,
-    MemberVehicleJson, MessageField, NamedJson, PricesJson, StickerJson,
+    ApplicationJson, CoopFields, CoopJson, EnrolmentJson, Extended, FaresJson, MemberJson, MemberVehicleJson,
+    MessageField, NamedJson, PricesJson, StickerJson,
 };
 
 pub(super) fn photo_url(card: &MemberCard) -> Option<String> {
@@ -32,7 +32,7 @@ pub(super) fn photo_url(card: &MemberCard) -> Option<String> {
 pub(crate) async fn show(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
-) -> Result<Json<Extended<CoopJson, CoopMessages>>, ApiError> {
+) -> Result<Json<Extended<CoopJson, CoopFields>>, ApiError> {
     let coop = app.account.restored_coop().await?;
     let (profile, view) = (coop.profile(), app.node.coop_view().await?);
     let member = app.account.offer().map(|offer| {
@@ -58,8 +58,13 @@ pub(crate) async fn show(
         }
     });
     let problem = coop.problem();
-    let messages =
-        CoopMessages { problem: problem.as_ref().map(|error| MessageField::of(Some(error.message()))) };
+    let contact = coop.watch().borrow().contact();
+    let later = CoopFields {
+        office_address: contact.address,
+        office_hours: contact.hours,
+        office_number: contact.number,
+        problem: problem.as_ref().map(|error| MessageField::of(Some(error.message()))),
+    };
     let released = CoopJson {
         link: profile.link(coop.root()).to_string(),
         fares: fares.collect(),
@@ -78,7 +83,7 @@ pub(crate) async fn show(
             .collect(),
         member: member.map(|all| if scope == Scope::Read { hidden(all) } else { all }),
     };
-    Ok(Json(Extended(released, messages)))
+    Ok(Json(Extended(released, later)))
 }
 
 fn member_json(coop: &Coop, profile: &Profile, flaw: Option<Ineligibility>) -> Result<MemberJson, ApiError> {
@@ -132,7 +137,7 @@ pub(crate) async fn enrol(
     State(app): State<App>,
     caller: Extension<Caller>,
     Body(body, _): Body<EnrolmentJson>,
-) -> Result<Json<Extended<CoopJson, CoopMessages>>, ApiError> {
+) -> Result<Json<Extended<CoopJson, CoopFields>>, ApiError> {
     let coop = app.account.restored_coop().await?;
     app.account.require_driver()?;
     let EnrolmentJson { name, licence, class, plate, model, colour } = body;
@@ -149,7 +154,7 @@ pub(crate) async fn enrol(
 pub(crate) async fn refresh(
     State(app): State<App>,
     caller: Extension<Caller>,
-) -> Result<Json<Extended<CoopJson, CoopMessages>>, ApiError> {
+) -> Result<Json<Extended<CoopJson, CoopFields>>, ApiError> {
     app.account.refresh_coop().await;
     show(State(app), caller).await
 }

@@ -19,6 +19,7 @@ use crate::http::problem::{Code, Problem};
 use crate::http::refusal::ApiRefusal;
 use crate::json::from_json::{completion_from_json, dispute_text, fare, rating_text, total_from_query};
 use crate::json::to_json::{base64, details_json, ride_json, ride_messages, summary_json};
+use crate::json::trip::Trip;
 use crate::types::{
     AcceptQuery, BoardJson, CancelQuery, CompleteJson, CounterJson, DisputeJson, EnRouteJson, Extended,
     RateJson, ReceiptJson, RideDetailsJson, RideJson, RideMessages, RidesJson,
@@ -66,7 +67,10 @@ pub(crate) async fn details(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
 ) -> Result<Json<RideDetailsJson>, ApiError> {
-    Ok(Json(details_json(&app.node.details(ride).await?, scope != Scope::Read)))
+    let is_billed = app.node.ride(ride).await?.is_some_and(|view| view.total.is_some());
+    let receipt = if is_billed { app.node.receipt(ride).await? } else { None };
+    let trip = receipt.as_deref().map(Trip::of).unwrap_or_default();
+    Ok(Json(details_json(&app.node.details(ride).await?, trip, scope != Scope::Read)))
 }
 
 /// The receipt, a file that can be checked offline. The answer is JSON with the file in

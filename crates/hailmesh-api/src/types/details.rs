@@ -39,6 +39,10 @@ pub struct RideDetailsJson {
     pub car_area: Option<CarAreaJson>,
     /// Whether the car is at the pickup, and its driver has not said so yet.
     pub at_pickup: bool,
+    /// The distance that the bill names, metres. With a fixed fare it is that of the agreed route.
+    pub dist_m: Option<u32>,
+    /// The time from boarding to the bill, by the driver's clock.
+    pub duration_ms: Option<u64>,
 }
 
 /// A cell in which a place is.

@@ -85,9 +85,18 @@ pub(crate) struct RideMessages {
     pub(crate) disputes: Vec<MessageField>,
 }
 
-/// For a co-op.
-#[derive(Debug, Serialize)]
-pub(crate) struct CoopMessages {
+/// The later fields of a co-op.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct CoopFields {
+    /// Where applicants show their papers to a clerk.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) office_address: Option<String>,
+    /// When a clerk is there.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) office_hours: Option<String>,
+    /// What applicants dial, and riders who find no car.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) office_number: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) problem: Option<MessageField>,
 }

@@ -1,26 +1,38 @@
 // The form by which a driver asks to be a member, or a member to drive another vehicle.
 import { act, openPage } from "../actions.js";
 import { askCoop } from "../actions/coop.js";
+import { readPayee, savePayee } from "../actions/driver.js";
 import { keepStorage } from "../actions/shift.js";
 import { LIMITS } from "../limits.js";
 import { back, card, heading } from "../parts.js";
+import { numberField } from "../ride/phone.js";
 import { t } from "../say.js";
 import { enrolmentAdvice } from "../shell/storage.js";
 import { redraw, state } from "../store.js";
 import { h } from "../view.js";
-import { className, declinedNote } from "./pieces.js";
+import { className, declinedNote, officeCard } from "./pieces.js";
 
 /** @import { ApplicationJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
 /** @type {string | null} the class that is ticked and not sent yet */
 let ticked = null;
+/** The driver's phone number, as the node has it. */
+let keptNumber = "";
+
+async function readNumber() {
+  keptNumber = (await readPayee().catch(() => null))?.phone ?? "";
+  redraw();
+}
 
 export const openEnrolment = () => openPage("enrol");
 
 /** @returns {Screen} */
 export function enrolScreen() {
-  if (!document.getElementById("enrolment")) ticked = null;
+  if (!document.getElementById("enrolment")) {
+    ticked = null;
+    readNumber();
+  }
   const { name = "", fares = [], member } = state.coop ?? {};
   const isMember = member?.state === "member";
   /** @type {Partial<ApplicationJson>} */
@@ -64,6 +76,13 @@ export function enrolScreen() {
             { class: "form single drive-form" },
             field("name", t("Full name, as on your licence"), { required: true, autocomplete: "name" }),
             field("licence", t("Number of your driving licence"), capitals),
+            h(
+              "label",
+              null,
+              t("Your phone number"),
+              h("input", { ...numberField(), name: "phone", value: keptNumber }),
+              h("small", null, t("Only your riders get it, to call you. You can leave it out.")),
+            ),
           ),
         ),
         card(
@@ -75,6 +94,7 @@ export function enrolScreen() {
         h("p", null, privacy()),
         h("button", { class: "main", disabled: state.busy }, t("Send and get my code")),
       ),
+      officeCard(),
     ],
   };
 }
@@ -84,7 +104,7 @@ const steps = () => t("Only members drive here. Fill this in, then show your cod
 const privacy = () => [
   t("The co-op stores these details, and your riders see your name, photograph and vehicle."),
   " ",
-  t("A member keeps one key, so anyone who listens to the network can link your shifts and where you wait."),
+  t("Strangers can recognise a member's car from shift to shift, and see where it waits."),
 ];
 
 /**
@@ -108,8 +128,11 @@ function kinds(classes, chosen) {
 async function send(event) {
   event.preventDefault();
   keepStorage();
-  const application = Object.fromEntries(new FormData(event.target));
-  await act(() => askCoop("enrolment", application));
+  const { phone, ...application } = Object.fromEntries(new FormData(event.target));
+  await act(async () => {
+    if (phone !== keptNumber) await savePayee({ phone: String(phone).trim() });
+    await askCoop("enrolment", application);
+  });
   if (!state.error) openPage(state.coop?.member?.state === "member" ? "member" : "");
   document.querySelector(".page")?.scrollTo(0, 0);
 }

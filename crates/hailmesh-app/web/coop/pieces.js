@@ -3,7 +3,7 @@ import { act } from "../actions.js";
 import { askCoop } from "../actions/coop.js";
 import { now } from "../backend.js";
 import { language } from "../language.js";
-import { icon } from "../parts.js";
+import { card, icon } from "../parts.js";
 import { dialled } from "../safety/number.js";
 import { looksOf } from "../safety/share.js";
 import { fromNode, hour, t } from "../say.js";
@@ -55,12 +55,24 @@ export function complaintNumber() {
   return h("a", { class: "button coop-call", href: `tel:${dialled(number)}` }, text);
 }
 
-/** The same number for a rider who finds no car: it is the only one of the co-op's office. */
+/** The number of the co-op's office, to dial. */
 export function callCoop() {
-  const { complaint_number: number, name } = state.coop ?? {};
+  const { office_number: number, name } = state.coop ?? {};
   if (!number || !dialled(number)) return null;
   const text = t("Call {coop}: {number}", { coop: name ?? "", number: `\u2066${number}\u2069` });
   return h("a", { class: "button coop-call", href: `tel:${dialled(number)}` }, text);
+}
+
+/** Where and when a driver shows papers. */
+export function officeCard() {
+  const { office_address: address, office_hours: hours, office_number: number, name = "" } = state.coop ?? {};
+  const unknown = t("{coop} has given no address. Ask the person who gave you this link.", { coop: name });
+  return card(
+    t("Where to find a clerk"),
+    address ? h("b", { dir: "auto" }, address) : !number && h("p", null, unknown),
+    hours && h("p", { dir: "auto" }, hours),
+    callCoop(),
+  );
 }
 
 /** Why the node has no news of the co-op. */

@@ -5,7 +5,7 @@ import { t } from "../say.js";
 import { mayDrive, state, wasDeclined } from "../store.js";
 import { h } from "../view.js";
 import { enrolScreen, openEnrolment } from "./enrol.js";
-import { checkButton, declinedNote, lastDay, problemNote, vehicleLine } from "./pieces.js";
+import { checkButton, declinedNote, lastDay, officeCard, problemNote, vehicleLine } from "./pieces.js";
 
 /** @import { ApplicationJson, MemberJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
@@ -46,6 +46,7 @@ export function waiting(application) {
         ]
       : h("p", { role: "status" }, t("It is kept. Your code appears here as soon as the co-op has it.")),
     problemNote(),
+    officeCard(),
     h(
       "section",
       { class: "card" },
@@ -70,6 +71,7 @@ const revoked = ({ reason }, name) => [
     h("p", null, t("Talk to the staff. If they take you back, enrol again. Your rides and receipts stay yours.")),
   ),
   problemNote(),
+  officeCard(),
   h("button", { onclick: openEnrolment }, t("Enrol again")),
 ];
 
@@ -83,12 +85,13 @@ const ended = (end, name) => [
     h("p", null, t("Show the new papers to a clerk of {coop}. Then you can go online again.", { coop: name })),
   ),
   problemNote(),
+  officeCard(),
   checkButton("main"),
 ];
 
 /** @param {string} name */
 const lapsed = name => [
-  heading("lapsed", t("You need a new credential")),
+  heading("lapsed", t("You need a new member pass")),
   h(
     "section",
     { class: "card" },
@@ -96,5 +99,6 @@ const lapsed = name => [
     h("p", null, t("Check your internet. If that does not help, tell the staff of {coop}.", { coop: name })),
   ),
   problemNote(),
+  officeCard(),
   checkButton("main"),
 ];

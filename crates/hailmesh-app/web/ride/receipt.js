@@ -5,7 +5,8 @@ import { afterRide } from "../coop/choices.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isOpen } from "../ride-states.js";
-import { date, fromNode, hour, t } from "../say.js";
+import { looksOf } from "../safety/share.js";
+import { date, fromNode, hour, span, t, way } from "../say.js";
 import { leavePage } from "../shell/bar.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
@@ -93,15 +94,18 @@ function paper({ ride, payment, details, from, to }) {
   return h(
     "article",
     { class: "card paper", "aria-label": t("Receipt") },
-    h("div", null, h("h2", null, `Hailmesh · ${ride.name ?? ""}`), h("p", null, outcome(ride))),
+    h("div", null, h("h2", null, h("bdi", null, state.coop?.name ?? "Hailmesh")), h("p", null, outcome(ride))),
     h(
       "dl",
       null,
       line(t("Date"), `${date(ride.created_ms)}, ${hour(ride.created_ms)}`),
       line(t("From"), from),
       line(t("To"), to),
-      line(t("Vehicle"), [vehicle?.colour, vehicle?.model].filter(Boolean).join(" ")),
+      line(t("Distance"), details.dist_m && way(details.dist_m)),
+      line(t("Duration"), typeof details.duration_ms === "number" && span(details.duration_ms)),
+      line(t("Vehicle"), looksOf(vehicle)),
       line(t("Plate"), vehicle?.plate),
+      line(t("Reference"), ride.name),
     ),
     h("dl", null, sums(ride, payment, details)),
     h("p", { class: "soft" }, signers(ride), " ", howPaid(payment)),
@@ -127,7 +131,7 @@ function sums({ state: stage, fare, cost, claimed }, { tip, due, paid, payee }, 
     line(stage === "completed" ? t("Fare") : t("Fee"), cost?.amount && money(cost)),
     line(t("Tip"), tip?.amount && money(tip)),
     line(t("Total"), total && money(total), "total"),
-    line(t("Claimed, not signed"), claimed?.amount && money(claimed)),
+    line(t("Claimed, not agreed"), claimed?.amount && money(claimed)),
     paid && line(paid.method === "cash" ? t("Paid in cash") : t("Paid by transfer"), money(paid.amount)),
     paid?.method === "transfer" && line(t("Payee"), [payee?.name, payee?.account].filter(Boolean).join(" · ")),
   ];

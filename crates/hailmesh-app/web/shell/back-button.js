@@ -27,7 +27,7 @@ export function followBack() {
   isReturning = false;
   if (!isOnGuard || !history.state?.isBelowGuard) return;
   // The guard is left over from an earlier booking.
-  if (!needsGuard() && !state.menu) return history.back();
+  if (state.node && !needsGuard() && !state.menu) return history.back();
   isReturning = true;
   if (!state.menu) stepBack?.();
   isReturning = needsGuard();

@@ -3,7 +3,7 @@
 use std::fs;
 
 use hailmesh_node::home::{Home, check_private};
-use hailmesh_office::{DRAFT_FILE, Office, OfficeError, STORE_FILE, Signing};
+use hailmesh_office::{DRAFT_FILE, Inspection, Office, OfficeError, STORE_FILE, Signing};
 use sqlx::ConnectOptions as _;
 use sqlx::sqlite::SqliteConnectOptions;
 
@@ -25,6 +25,8 @@ async fn the_draft_is_read_as_people_edit_it() {
         ("street_hails", "street_hail", "street_hail"),
         ("= 120", "= 99", "high_percent"),
         ("/tcp/4001", "/tcp", "relays"),
+        ("# office_number = \"", "office_number = \"*21*", "office_number"),
+        ("# office_hours = \"", &format!("office_hours = \"{}", "x".repeat(128)), "office_hours"),
     ] {
         let error = sign(old, new).await.unwrap_err();
         assert!(matches!(&error, OfficeError::Draft { why, .. } if why.contains(named)), "{error}");
@@ -38,6 +40,19 @@ async fn the_draft_is_read_as_people_edit_it() {
         Err(OfficeError::Conflict(_))
     ));
     assert_eq!(Office::open(dir.path()).await.unwrap().profile(), profile);
+}
+
+#[tokio::test]
+async fn an_address_that_is_added_later_counts_once_it_is_signed() {
+    let (dir, office) = founded().await;
+    let path = dir.path().join(DRAFT_FILE);
+    let is_unsigned =
+        async || Inspection::of(dir.path()).await.unwrap().has_unsigned_changes(dir.path()).unwrap();
+    assert!(!is_unsigned().await);
+    fs::write(&path, fs::read_to_string(&path).unwrap().replace("# office_", "office_")).unwrap();
+    assert!(is_unsigned().await);
+    office.sign(&key(ROOT), &office.draft().unwrap(), Signing::default()).await.unwrap();
+    assert!(!is_unsigned().await);
 }
 
 #[tokio::test]

@@ -4,7 +4,7 @@ use std::io;
 use std::path::Path;
 
 use figment::value::Dict;
-use hailmesh_coop::{Fares, Profile};
+use hailmesh_coop::{Fares, OfficeContact, Profile};
 use hailmesh_node::home::{Existing, Home, write_private};
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_office::{DRAFT_FILE, Draft, Office, STORE_FILE, Signing, native_relays, site_relay};
@@ -52,6 +52,9 @@ pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Ou
         complaint_number: args.complaints,
         street_hails: true,
     };
+    let mut contact = OfficeContact::default();
+    (contact.address, contact.hours, contact.number) =
+        (args.office_address, args.office_hours, args.office_number);
     let root = IdentityKey::ephemeral().map_err(Failure::failed)?;
     let network =
         global.network.clone().unwrap_or_else(|| format!("coop-{}", &root.public().to_string()[..10]));
@@ -64,7 +67,8 @@ pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Ou
     let exported = root.export(passphrase::given(global)?).map_err(Failure::failed)?;
     write_key(&key_file, &exported)
         .map_err(|error| Failure::failed(format!("--root-key {}: {error}", key_file.display())))?;
-    let office = Office::create(&home, root.signing_key(), network, &draft, map).await.inspect_err(|_| {
+    let office = Office::create_with_contact(&home, root.signing_key(), network, &draft, &contact, map).await;
+    let office = office.inspect_err(|_| {
         let _ = std::fs::remove_file(&key_file);
     })?;
     let map = staged.map(|staged| maps.publish(staged)).transpose()?;

@@ -1,0 +1,65 @@
+//! Where people find a co-op's staff: later fields of the signed profile (P28.3).
+
+use hailmesh_wire::SigningKey;
+use serde::{Deserialize, Serialize};
+
+use crate::profile::check_number;
+use crate::text::{FieldError, required};
+use crate::{Profile, Sealed};
+
+/// The fields of a profile that [`Profile`] lacks, and that earlier releases skip.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct OfficeContact {
+    /// Where applicants show their papers, at most 128 characters.
+    #[serde(rename = "office_address", skip_serializing_if = "Option::is_none")]
+    pub address: Option<String>,
+    /// When a clerk is there, at most 128 characters.
+    #[serde(rename = "office_hours", skip_serializing_if = "Option::is_none")]
+    pub hours: Option<String>,
+    /// What applicants dial, and riders who find no car.
+    #[serde(rename = "office_number", skip_serializing_if = "Option::is_none")]
+    pub number: Option<String>,
+}
+
+impl OfficeContact {
+    /// The contact without empty fields, and without the signs that group digits.
+    ///
+    /// # Errors
+    /// The first field that breaks a bound.
+    pub fn cleaned(&self) -> Result<Self, FieldError> {
+        let line = |field, text: &Option<String>| {
+            let given = text.as_deref().filter(|text| !text.trim().is_empty());
+            given.map(|text| required::<128>(field, text).map(|text| text.as_str().to_owned())).transpose()
+        };
+        let number =
+            self.number.as_ref().map(|it| it.replace([' ', '-', '(', ')'], "")).filter(|it| !it.is_empty());
+        check_number("office_number", number.as_deref())?;
+        let (address, hours) = (line("office_address", &self.address)?, line("office_hours", &self.hours)?);
+        Ok(Self { address, hours, number })
+    }
+}
+
+#[derive(Serialize)]
+struct WholeProfile<'a> {
+    #[serde(flatten)]
+    profile: &'a Profile,
+    #[serde(flatten)]
+    contact: &'a OfficeContact,
+}
+
+impl Sealed<Profile> {
+    /// Signs both as one document.
+    #[must_use]
+    pub fn with_contact(key: &SigningKey, profile: &Profile, contact: &OfficeContact) -> Self {
+        Self::of_extended(key, &WholeProfile { profile, contact })
+    }
+
+    /// The contact of a profile that was accepted. One out of bounds is empty, so that all releases accept the
+    /// same profiles.
+    #[must_use]
+    pub fn contact(&self) -> OfficeContact {
+        let read = serde_json::from_str::<OfficeContact>(&self.text).ok();
+        read.and_then(|contact| contact.cleaned().ok()).unwrap_or_default()
+    }
+}

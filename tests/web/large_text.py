@@ -4,7 +4,7 @@ ZOOMED = {"width": 180, "height": 370}
 
 CUT_OFF = """() => {
     const screen = document.getElementById('screen');
-    if (!screen) return [];
+    if (!screen || matchMedia('print').matches) return [];
     const [faults, range] = [[], document.createRange()];
     const texts = document.createTreeWalker(screen, NodeFilter.SHOW_TEXT);
     while (texts.nextNode()) {

@@ -7,7 +7,6 @@ import json
 import os
 import pathlib
 import re
-import signal
 import subprocess
 import tempfile
 import threading
@@ -64,7 +63,7 @@ def firefox(town, service):
     command = ["firefox-esr", "--headless", "--no-remote", "--profile", profile, "--remote-debugging-port", "0"]
     env = {**os.environ, "HOME": str(profile)}
     output = {"stdout": subprocess.DEVNULL, "stderr": subprocess.PIPE, "text": True}
-    process = subprocess.Popen(command, env=env, **output, start_new_session=True)
+    process = subprocess.Popen(command, env=env, **output)
     try:
         address = next(found[1] for line in process.stderr if (found := re.search(r"listening on (ws://\S+)", line)))
         threading.Thread(target=process.stderr.read, daemon=True).start()
@@ -73,7 +72,7 @@ def firefox(town, service):
         with connect(f"{address}/session", max_size=None, proxy=None, ping_interval=None) as socket:
             yield Firefox(town, socket, service)
     finally:
-        os.killpg(process.pid, signal.SIGKILL)
+        process.kill()
         process.wait()
 
 

@@ -77,6 +77,13 @@ def driver(town):
         browser.press("Notify me when riders wait")
         browser.reads("For 12 hours")
         browser.look("push-driver")
+        browser.close()
+        waiting = town.node("rider", "--bootstrap", relay.run("invite"))
+        waiting.begin("ride", "request", "--from", AT, "--to", "40.78,-73.98")
+        assert browser.notification(relay.link) == "Riders are waiting near you, and no car is free."
+        waiting.stop()
+
+        browser.open(f"{relay.link}/drive")
         # The page's timer is cut short, and nothing moves it afterwards.
         browser.until("""window.fetch = (real => async (path, request) => {
             if (!request?.body?.includes?.('timer_ms')) return real(path, request);
@@ -87,10 +94,6 @@ def driver(town):
         browser.until("window.hasTimer")
         browser.close()
         assert browser.notification(relay.link).startswith("You are offline")
-
-        waiting = town.node("rider", "--bootstrap", relay.run("invite"))
-        waiting.begin("ride", "request", "--from", AT, "--to", "40.78,-73.98")
-        assert browser.notification(relay.link) == "Riders are waiting near you, and no car is free."
 
 
 def ask(relay, method, path, body=None):

@@ -66,6 +66,9 @@ def a_guided_drive(town):
             phone.move(*moved((LAT, LON), east, north), speed=10, heading=heading)
 
     expect(banner).to_have_text(re.compile(r"^1.5 km\s*turn right\s*Cedar Street$"))
+    # Through a yard beside the street: the new route is the old one, and is not said again.
+    with phone.page.expect_response(re.compile("steps=true")):
+        drive(42, 43, 44, east=-28)
     drive(*range(250, 1_300, 250), BLOCK_M - 190, BLOCK_M - 180, BLOCK_M - 70, BLOCK_M - 50)
     expect(banner).to_contain_text("50 m")
     phone.look("guidance-turn")

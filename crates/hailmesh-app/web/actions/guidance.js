@@ -22,6 +22,7 @@ const legTo = goal => ({
   goal,
   town: state.town,
   isAsking: false,
+  lastSaid: "",
   /** When to ask, even if the vehicle has not moved. */
   dueAt: 0,
   /** The node's estimate, for where there is no route. */
@@ -57,8 +58,13 @@ function update() {
   if (!goal || !from || leg.isAsking) return;
   if (leg.dueAt === Infinity ? guide.needsRoute(now) : now >= leg.dueAt) return void findRoute(from);
   const due = ownVoice() && guide.takeAnnouncement();
+  if (!due) return;
+  const text = sentence(due, isToPickup());
+  // A new route may begin like the one before.
+  if (text === leg.lastSaid && !due.isNow) return;
+  leg.lastSaid = text;
   // In a small roundabout the announcement of its entry is still being said.
-  if (due) speak(sentence(due, isToPickup()), due.isNow && due.next.maneuver.type !== "exit roundabout");
+  speak(text, due.isNow && due.next.maneuver.type !== "exit roundabout");
 }
 
 /** @param {Point} from */

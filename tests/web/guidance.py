@@ -53,6 +53,16 @@ def noisy_drives(town, at):
     drives(offline_driver(town, "android")[1], at, 200)
 
 
+def shows_car(phone, name):
+    """On a small phone, upright and on its side."""
+    phone.page.evaluate("async () => void (window.town = await import('/app/shell/town-map.js'))")
+    for width, height in ((640, 360), (360, 640)):
+        phone.page.set_viewport_size({"width": width, "height": height})
+        phone.until(f"Boolean(town.map.free.left) === {width} > {height}")
+        phone.until("innerHeight - town.map.free.top - town.map.free.bottom > 120")
+        phone.look(f"guidance-{name}-{width}")
+
+
 def a_guided_drive(town):
     """North to a turn, which the driver misses."""
     node, phone = offline_driver(town, "ios")
@@ -62,16 +72,27 @@ def a_guided_drive(town):
     banner = phone.find("region", "Directions")
 
     def drive(*norths, east=0, heading=0):
-        for north in norths:
-            phone.move(*moved((LAT, LON), east, north), speed=10, heading=heading)
+        """At once, so that the speed of this machine does not matter."""
+        places = [moved((LAT, LON), east, north) for north in norths]
+        motion = {"accuracy": 5, "speed": 10, "heading": heading}
+        fixes = [{"latitude": lat, "longitude": lon, **motion} for lat, lon in places]
+        phone.page.evaluate("fixes => fixes.forEach(device.move)", fixes)
 
     expect(banner).to_have_text(re.compile(r"^1.5 km\s*turn right\s*Cedar Street$"))
+    shows_car(phone, "start")
     # Through a yard beside the street: the new route is the old one, and is not said again.
-    with phone.page.expect_response(re.compile("steps=true")):
-        drive(42, 43, 44, east=-28)
+    drive(42, 43, 44, east=-28)
+    phone.until(f"town.map.things.line[0].lat > {LAT + 40 / METRES_PER_DEGREE}")
     drive(*range(250, 1_300, 250), BLOCK_M - 190, BLOCK_M - 180, BLOCK_M - 70, BLOCK_M - 50)
     expect(banner).to_contain_text("50 m")
-    phone.look("guidance-turn")
+    shows_car(phone, "turn")
+    expect(phone.find("button", "I am here")).to_be_hidden()
+    phone.press("^Message")
+    phone.sees("heading", "^Messages")
+    drive(BLOCK_M - 50)
+    expect(banner).to_contain_text("50 m")
+    phone.look("guidance-messages")
+    phone.press("^Back")
     turn = "turn right onto Cedar Street"
     said = [f"In 1.5 kilometers, {turn}", f"In 200 meters, {turn}", turn]
     assert phone.noticed("spoken") == [["en_US", one] for one in said]
@@ -80,6 +101,7 @@ def a_guided_drive(town):
     drive(BLOCK_M + 40, BLOCK_M + 50, BLOCK_M + 60)
     phone.reads("putar balik")
     assert phone.noticed("spoken")[3:] == [["in_ID", "Dalam 1,4 kilometer, putar balik ke Fourth Avenue"]]
+    phone.press("^Rincian")
     phone.page.evaluate(SPEAK, "es")
     phone.reads("no tiene una voz")
     phone.page.evaluate(SPEAK, "")
@@ -91,6 +113,14 @@ def a_guided_drive(town):
     expect(banner).to_have_text(re.compile(r"^200 m\s*you reach the pickup"))
     drive(BLOCK_M, east=295, heading=90)
     expect(banner).to_be_hidden()
+
+    phone.press("I am here")
+    board(phone, rider)
+    expect(banner).to_be_visible()
+    phone.find("textbox", "Toll or extra").fill("3")
+    drive(BLOCK_M, east=305, heading=90)
+    phone.press("^Details")
+    expect(phone.find("textbox", "Toll or extra")).to_have_value("3")
     assert len(phone.noticed("spoken")) == 4
     assert all(one.url.startswith(phone.page.evaluate("location.origin")) for one in phone.requests)
     drives(phone, AT, 10)

@@ -52,7 +52,7 @@ async function look() {
   map.draw();
   draw(screen, panel());
   const box = screen.querySelector(".sheet").getBoundingClientRect();
-  const isWide = innerWidth >= 760;
+  const isWide = box.width < innerWidth - 1;
   map.free = { top: 0, left: isWide ? (document.dir === "rtl" ? box.left - innerWidth : box.right) : 0, bottom: isWide ? 0 : innerHeight - box.top };
   if (!map.wasMoved) {
     map.show(town?.corners ?? [corner(-COUNT, -COUNT), corner(COUNT, COUNT)]);

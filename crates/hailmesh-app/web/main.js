@@ -45,10 +45,12 @@ function show() {
   document.getElementById("map").setAttribute("aria-label", t("Map"));
   useTownMap(state.town);
   map.things = { cars: [], pins: [], areas: [], line: [], ...things };
-  const top = screen.querySelector(".directions")?.getBoundingClientRect().bottom ?? 64;
-  screen.style.setProperty("--map-top", `${top}px`);
+  const banner = screen.querySelector(".directions")?.getBoundingClientRect();
+  if (banner) screen.style.setProperty("--directions-bottom", `${banner.bottom}px`);
   const box = screen.querySelector(".sheet")?.getBoundingClientRect();
-  const isWide = innerWidth >= 760;
+  const isWide = box?.width < innerWidth - 1;
+  const isOverSheet = isWide && banner?.left < box.right && banner.right > box.left;
+  const top = banner && !isOverSheet ? banner.bottom : 64;
   const left = box && (document.dir === "rtl" ? box.left - innerWidth : box.right);
   map.free = { top, left: (isWide && left) || 0, bottom: (!isWide && box && innerHeight - box.top) || 0 };
   screen.querySelector(".credit")?.style.setProperty("bottom", `${map.free.bottom}px`);

@@ -130,7 +130,7 @@ export class TownMap {
     const [wide, high] = [Math.max(...xs) - Math.min(...xs), Math.max(...ys) - Math.min(...ys)];
     const { width, height } = this.canvas.getBoundingClientRect();
     const room = [width - Math.abs(this.free.left) - 80, height - this.free.top - this.free.bottom - 80];
-    const scale = Math.min(Math.max(room[0], 80) / wide, Math.max(room[1], 80) / high);
+    const scale = Math.min(Math.max(room[0], 80) / wide, Math.max(room[1], 30) / high);
     this.#at = [(Math.max(...xs) + Math.min(...xs)) / 2, (Math.max(...ys) + Math.min(...ys)) / 2];
     this.#zoom = Math.min(16, Math.max(ZOOM[0], Math.log2(scale / 256)));
     this.draw();

@@ -5,6 +5,7 @@ import { complaintScreen } from "./coop/complaint.js";
 import { enrolScreen } from "./coop/enrol.js";
 import { membershipScreen } from "./coop/membership.js";
 import { pricesScreen } from "./coop/prices.js";
+import { directions } from "./driver/directions.js";
 import { earningsScreen } from "./driver/earnings.js";
 import { driveScreen } from "./driver/index.js";
 import { vehicleScreen } from "./driver/vehicle.js";
@@ -53,7 +54,7 @@ function pages() {
     node: backend.isInBrowser
       ? { screen: deviceScreen, menu: { icon: "signal", label: t("This phone") } }
       : { screen: nodeScreen, menu: { icon: "signal", label: t("Connection and devices") } },
-    messages: { screen: messagesScreen },
+    messages: { screen: () => ({ ...messagesScreen(), overlay: directions().overlay }) },
     receipt: { screen: receiptScreen },
     emergency: { screen: emergencyScreen },
     enrol: { screen: enrolScreen, isOffered: hasCoop && drives },

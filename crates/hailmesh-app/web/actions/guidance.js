@@ -12,8 +12,13 @@ import { fix } from "./position.js";
 const RETRY_DELAY_MS = 3_000;
 /** After so long without a fix, a moving vehicle is no longer where it was. */
 const MAX_FIX_AGE_MS = 10_000;
-/** A shorter stop is part of driving. */
-const MIN_STOP_MS = 5_000;
+/** A car with less to drive has arrived. */
+const ARRIVAL_RADIUS_M = 25;
+/** One that stands this near to its goal, for this long, may have come as near as it can. */
+const PARKING_RADIUS_M = 150;
+const MIN_STOP_MS = 3_000;
+/** For so long the details of a ride stay open although the car moves. */
+const DETAILS_MS = 10_000;
 
 const guide = new Guide();
 
@@ -23,6 +28,8 @@ const legTo = goal => ({
   town: state.town,
   isAsking: false,
   lastSaid: "",
+  /** A move after this time counts as driving. */
+  detailsUntil: performance.now(),
   /** When to ask, even if the vehicle has not moved. */
   dueAt: 0,
   /** The node's estimate, for where there is no route. */
@@ -36,7 +43,10 @@ let movedAt = -Infinity;
 const isToPickup = () => state.ride?.state !== "in_progress";
 
 function currentGoal() {
-  const { ride } = state;
+  const { ride, from } = state;
+  // "I am here" cannot be taken back.
+  if (ride?.state === "arrived" && ride.pickup && from && metres(from, ride.pickup) > PARKING_RADIUS_M)
+    return ride.pickup;
   if (ride?.state === "in_progress") return ride.total ? null : ride.drop;
   return ride?.state === "firm" || ride?.state === "en_route" ? ride.pickup : null;
 }
@@ -88,17 +98,26 @@ export function guidance() {
   update();
   const [goal, now, { course, doneM, position, outlook }] = [currentGoal(), performance.now(), guide];
   if (!goal || !position) return null;
+  const leftM = course ? course.lengthM - doneM : metres(position, goal);
+  const isParked = now - movedAt > MIN_STOP_MS && metres(position, goal) < PARKING_RADIUS_M;
+  const hasArrived = leftM < ARRIVAL_RADIUS_M;
   return {
     position,
     outlook,
     line: course?.lineFrom(doneM) ?? [position, goal],
-    leftM: course ? course.lengthM - doneM : metres(position, goal),
+    leftM,
+    hasArrived,
     leftMs: course?.msFrom(doneM) ?? leg.timeMs,
     isToPickup: isToPickup(),
     isOffRoute: guide.needsRoute(now),
     isFixOld: guide.fix?.at === movedAt && now - movedAt > MAX_FIX_AGE_MS,
-    isDriving: now - movedAt < MIN_STOP_MS,
+    isDriving: course !== null && movedAt > leg.detailsUntil && !hasArrived && !isParked,
   };
+}
+
+export function showDetails() {
+  leg.detailsUntil = performance.now() + DETAILS_MS;
+  redraw();
 }
 
 subscribe(update);

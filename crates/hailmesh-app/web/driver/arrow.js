@@ -11,21 +11,22 @@ const ARROWS = new Map([
   ["uturn", "M19 22V9a5.500 5.500 0 0 0-11 0v9M3 13l5 5 5-5"],
 ]);
 const TURN = "M6 22V13a4 4 0 0 1 4-4h11M15 3l6 6-6 6";
+const ROUNDABOUT = "M12 23v-4a8.500 8.500 0 1 0-8.300-6.500M1 9.500l2.700 3.500 3-3";
 /** The types that have a sign of their own. */
 const SIGNS = new Map([
-  ["roundabout", "M12 23v-4a8.500 8.500 0 1 0-8.300-6.500M1 9.500l2.700 3.500 3-3"],
-  ["exit roundabout", "M9 9a6 6 0 1 0 0 12A6 6 0 0 0 9 9M13.500 10.500L21 3M14 3h7v7"],
+  ["roundabout", ROUNDABOUT],
+  ["exit roundabout", ARROWS.get("slight")],
   ["arrive", "M6 22V3h13l-3 5 3 5H6"],
 ]);
 
 /** @param {Step} step */
 export function arrow({ maneuver: { type, modifier, exit }, driving_side: side }) {
   const isMirrored = (type.endsWith("roundabout") || modifier === "uturn" ? side : modifier)?.endsWith("left");
-  const d = SIGNS.get(type) ?? ARROWS.get(modifier?.split(" ")[0] ?? "") ?? TURN;
+  const d = exit ? ROUNDABOUT : (SIGNS.get(type) ?? ARROWS.get(modifier?.split(" ")[0] ?? "") ?? TURN);
   return h(
     "svg",
     { class: "icon", viewBox: "0 0 24 24", "aria-hidden": "true" },
     h("path", { d, transform: isMirrored && "matrix(-1 0 0 1 24 0)" }),
-    type === "roundabout" && h("text", { x: 12, y: 14.5 }, exit),
+    exit && h("text", { x: 12, y: 14.5 }, exit),
   );
 }

@@ -12,8 +12,6 @@ import { arrow } from "./arrow.js";
 /** @import { Outlook } from "../guidance/guide.js" */
 /** @import { Screen } from "../screen.js" */
 
-/** A car this near has no way left to tell of. */
-const ARRIVAL_RADIUS_M = 25;
 /** A nearer manoeuvre has no distance. */
 const NOW_M = 15;
 
@@ -21,11 +19,10 @@ const NOW_M = 15;
 export function directions() {
   const guided = guidance();
   if (!guided?.outlook) return {};
-  if (guided.leftM < ARRIVAL_RADIUS_M) return { follow: guided.position };
+  if (guided.hasArrived) return { follow: guided.position };
   const trouble = guided.isFixOld ? t("Finding your position…") : guided.isOffRoute && t("Finding a new route…");
   return {
     follow: guided.position,
-    role: { "data-driving": guided.isDriving },
     overlay: h(
       "section",
       { key: "directions", class: "directions", "aria-label": t("Directions") },
@@ -58,12 +55,12 @@ function voiceButton() {
     redraw();
   };
   const label = { "aria-label": t("Mute the voice"), "aria-pressed": String(isMuted()) };
-  return h("button", { ...label, onclick }, icon(isMuted() ? "muted" : "voice"));
+  return h("button", { ...label, onclick }, icon(isMuted() || !ownVoice() ? "muted" : "voice"));
 }
 
 /** @returns {string} how far it still is; empty without a position. The minutes go down only when the car moves. */
 export function arrival() {
-  const { leftM = 0, leftMs = null } = guidance() ?? {};
-  if (leftM < ARRIVAL_RADIUS_M || leftMs === null) return "";
+  const { leftM = 0, leftMs = null, hasArrived } = guidance() ?? {};
+  if (hasArrived || leftMs === null) return "";
   return t("{way} · {time} · there at {hour}", { way: way(leftM), time: span(leftMs), hour: hour(now() + leftMs) });
 }

@@ -7,6 +7,7 @@ import { t } from "../say.js";
 import { state } from "../store.js";
 import { billScreen } from "./bill.js";
 import { boardingScreen } from "./boarding.js";
+import { drivingScreen } from "./driving.js";
 import { homeScreen } from "./home.js";
 import { around } from "./on-map.js";
 import { pickupScreen } from "./pickup.js";
@@ -36,7 +37,7 @@ function screenOf(ride) {
   if (!isUnderWay(ride) || !hasFare(ride)) {
     return { things: around(), sheet: heading("held", t("Waiting for the rider to confirm…")) };
   }
-  return questionScreen(ride) ?? agreedScreen(ride);
+  return questionScreen(ride) ?? drivingScreen(ride) ?? agreedScreen(ride);
 }
 
 /** @param {PricedRide} ride one that is under way */

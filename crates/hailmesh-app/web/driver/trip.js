@@ -1,6 +1,7 @@
 // With the rider on board, and again after a bill that the rider has declined.
 import { act } from "../actions.js";
 import { sendBill } from "../actions/driver.js";
+import { guidance } from "../actions/guidance.js";
 import { readMoney } from "../money.js";
 import { heading } from "../parts.js";
 import { contactRow } from "../ride/messages.js";
@@ -14,12 +15,18 @@ import { isOff } from "./tap-guard.js";
 /** @import { PricedRide } from "../ride-states.js" */
 /** @import { Screen } from "../screen.js" */
 
+/** A toll that is typed at the booth outlasts the rest of the drive. */
+let draft = { rideId: "", text: "" };
+
 /**
  * @param {PricedRide} ride
  * @returns {Screen}
  */
 export function tripScreen(ride) {
   const isDeclined = Boolean(ride.total);
+  const task = guidance()?.hasArrived ? t("You are at the destination") : t("Drive to the destination");
+  /** @param {Event & { target: HTMLInputElement }} event */
+  const oninput = event => (draft = { rideId: ride.ride_id, text: event.target.value });
   /** @param {SubmitEvent & { target: HTMLFormElement }} event */
   const finish = event => {
     event.preventDefault();
@@ -33,7 +40,7 @@ export function tripScreen(ride) {
         "div",
         { key: "trip", class: "stack drive-ride" },
         topLine(ride, isDeclined && endAlone(ride)),
-        heading("driving", isDeclined ? t("The rider did not agree to your bill") : t("Drive to the destination")),
+        heading("driving", isDeclined ? t("The rider did not agree to your bill") : task),
         isDeclined ? h("p", null, t("Talk it over, and send another one.")) : destination(ride),
         contactRow(ride),
         troubles(ride),
@@ -45,7 +52,14 @@ export function tripScreen(ride) {
           "label",
           { class: "drive-toll" },
           t("Toll or extra"),
-          h("input", { name: "extra", inputmode: "decimal", autocomplete: "off", placeholder: ride.fare.currency }),
+          h("input", {
+            name: "extra",
+            inputmode: "decimal",
+            autocomplete: "off",
+            placeholder: ride.fare.currency,
+            value: draft.rideId === ride.ride_id && !isDeclined ? draft.text : "",
+            oninput,
+          }),
         ),
         h("button", { class: "main", disabled: isOff(`trip ${ride.ride_id}`) }, t("Finish the ride")),
       ),

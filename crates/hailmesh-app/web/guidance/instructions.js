@@ -27,10 +27,11 @@ export function action({ maneuver: { type, modifier, exit } }, isToPickup) {
 }
 
 /**
- * What a driver can read on a sign; may be empty.
+ * What a driver can read on a sign; may be empty. The goal has its name from the rider.
  * @param {Step} step
  */
-export const street = step => step.destinations || step.name || step.ref?.replaceAll(";", ", ") || "";
+export const street = step =>
+  step.maneuver.type === "arrive" ? "" : step.destinations || step.name || step.ref?.replaceAll(";", ", ") || "";
 
 /**
  * @param {Outlook & { isNow: boolean }} announcement
@@ -38,7 +39,7 @@ export const street = step => step.destinations || step.name || step.ref?.replac
  */
 export function sentence({ next, inM, following, isNow }, isToPickup) {
   let text = action(next, isToPickup);
-  if (street(next) && next.maneuver.type !== "arrive") {
+  if (street(next)) {
     const values = { action: text, street: street(next) };
     text = next.destinations ? t("{action} towards {street}", values) : t("{action} onto {street}", values);
   }

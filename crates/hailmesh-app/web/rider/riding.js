@@ -31,7 +31,7 @@ export function ridingScreen(ride) {
   return {
     things: { ...carOnMap(ride), pins: drop ? [{ ...drop, square: true }] : [], ...course },
     scene: "riding",
-    points: [pickup ?? [], drop ?? []].flat(),
+    points: [car ?? pickup ?? [], drop ?? []].flat(),
     sheet: [
       h(
         "div",

@@ -15,6 +15,8 @@ pub enum Action {
     Note(NoteCommand),
     /// Something about issuers and their members.
     Coop(CoopCommand),
+    /// Whether a driver's node runs in the background, where it may be stopped without notice (P5.19).
+    Background(bool),
     /// Sign a rider's complaint with the key of its ride (P28.6).
     #[doc(hidden)]
     SignComplaint {

@@ -185,6 +185,11 @@ impl Marketplace {
                 result.map(|()| Response::Done)
             }
             Action::Coop(command) => self.on_coop_command(command).map(|()| Response::Done),
+            Action::Background(is_background) => {
+                let Side::Driver(driver) = &mut self.side else { return Err(Refusal::RiderCannotDrive) };
+                driver.set_background(&mut self.shared, is_background);
+                Ok(Response::Done)
+            }
             Action::SignComplaint { ride, content } => {
                 self.complaint_signature(ride, &content).map(Response::Signature).ok_or(Refusal::KeyErased)
             }

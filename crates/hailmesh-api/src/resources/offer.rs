@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderName};
-use hailmesh_node::market::Command;
+use hailmesh_node::market::{Action, Command};
 
 use crate::app::App;
 use crate::http::error::ApiError;
@@ -11,7 +11,7 @@ use crate::http::extract::{Body, Params};
 use crate::http::problem::{Code, Problem};
 use crate::json::from_json::profile_from_json;
 use crate::json::to_json::{own_offer_json, profile_json};
-use crate::types::{AttendedQuery, DoneJson, OfferQuery, OwnOfferJson, ProfileJson};
+use crate::types::{DoneJson, OfferQuery, OwnOfferJson, ProfileJson};
 
 const WARNING_HEADER: HeaderName = HeaderName::from_static("hailmesh-warning");
 /// The answer takes no later field, since clients send it back as a request.
@@ -69,15 +69,27 @@ pub(crate) async fn delete(State(app): State<App>) -> Result<Json<DoneJson>, Api
     Ok(Json(DoneJson {}))
 }
 
+/// The state of a driver's device.
+#[derive(Default, serde::Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct AttendedParams {
+    /// Milliseconds; the default is 90 s, since a hidden page may run only once a minute.
+    #[param(minimum = 1, maximum = 3600000)]
+    within_ms: Option<u32>,
+    /// Whether the node itself may be stopped without notice, as in a hidden page (P5.19).
+    background: Option<bool>,
+}
+
 /// Says that the driver still has its device at hand. From the first call on, the node stops offering rides
 /// when no further call comes in time. `DELETE /v1/offer` ends that watch.
-#[utoipa::path(post, path = "/v1/offer/attended", tag = "offers", params(AttendedQuery), responses(
+#[utoipa::path(post, path = "/v1/offer/attended", tag = "offers", params(AttendedParams), responses(
     (status = 200, body = DoneJson),
     (status = 409, description = "Not a driver", body = Problem)
 ))]
 pub(crate) async fn attended(
     State(app): State<App>,
-    Params(query): Params<AttendedQuery>,
+    Params(query): Params<AttendedParams>,
 ) -> Result<Json<DoneJson>, ApiError> {
     app.account.require_driver()?;
     let within_ms = query.within_ms.unwrap_or(90_000);
@@ -85,5 +97,8 @@ pub(crate) async fn attended(
         return Err(ApiError::new(Code::BadParameter, "within_ms: expected 1 to 3600000"));
     }
     app.account.go_offline_after(Some(std::time::Duration::from_millis(within_ms.into())));
+    if let Some(is_background) = query.background {
+        app.node.execute(Action::Background(is_background)).await?;
+    }
     Ok(Json(DoneJson {}))
 }

@@ -137,6 +137,7 @@ function onVisibilityChange() {
     isPaused = true;
     inTurn(() => (interrupt(now()), offer(false))).catch(() => {});
   }
+  if (backend.isInBrowser && !isPaused) tellAttended().catch(() => {});
   attend();
 }
 
@@ -219,8 +220,14 @@ function renewPosition() {
   followPosition();
 }
 
+/** The browser may stop a hidden page without notice, and its node with it. Riders then must not wait for it. */
+async function tellAttended() {
+  const query = backend.isInBrowser ? { background: document.hidden } : {};
+  if (isOwn) await askNode("POST /v1/offer/attended", { query });
+}
+
 async function report() {
-  if (isOwn) await askNode("POST /v1/offer/attended");
+  await tellAttended();
   reported = now();
   if (isOwn) remember("shift", reported);
   if (!backend.isInBrowser) readClockCheck().catch(() => {});

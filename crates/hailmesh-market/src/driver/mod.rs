@@ -67,6 +67,8 @@ pub(crate) struct Driver {
     retired: BTreeMap<PublicKey, DriverLane>,
     profile: Option<DriverProfile>,
     pub(crate) online: bool,
+    /// Whether the node may be stopped without notice (P5.19).
+    is_background: bool,
     /// When the user last went offline.
     offline_since: Option<Timestamp>,
     position: Option<PublishedPosition>,
@@ -141,6 +143,7 @@ impl Driver {
             retired: BTreeMap::new(),
             profile: None,
             online: false,
+            is_background: false,
             offline_since: None,
             position: None,
             free_since: Timestamp::MIN,

@@ -24,6 +24,9 @@ const ADDRESS_DEBOUNCE: Duration = Duration::from_millis(100);
 /// Number of offers after a start that are refreshed early. Peers may have used up this author's rate limit
 /// just before its restart, and then they pass nothing on (P13.9).
 const EARLY_REFRESH_COUNT: u64 = 2;
+/// Life and refresh of an offer from the background. One refresh may be lost (P5.19).
+const BACKGROUND_TTL: Duration = Duration::from_secs(30);
+const BACKGROUND_REFRESH: Duration = Duration::from_secs(13);
 /// After a longer break a new shift begins (P14.9).
 const BREAK_MAX: Duration = Duration::from_secs(3_600);
 
@@ -108,6 +111,17 @@ impl Driver {
         self.withdraw(shared);
         self.refuse_pending(shared);
         shared.timers.clear(Timer::Invite);
+    }
+
+    /// P5.19. The return to the front waits for the next refresh, which spares the author's rate limit.
+    pub(crate) fn set_background(&mut self, shared: &mut Shared, is_background: bool) {
+        self.is_background = is_background;
+        let is_unmarked =
+            |own: &Verified<DriverOffer>| TimeExtension::Background.read(&own.body().ext).is_none();
+        if is_background && self.offer.live_offer().is_some_and(is_unmarked) {
+            self.offer.drafted = false;
+            self.publish(shared);
+        }
     }
 
     /// The node has moved.
@@ -199,6 +213,8 @@ impl Driver {
         let now = shared.now;
         let refresh = if self.offer.published < EARLY_REFRESH_COUNT {
             now + OFFER_INTERVAL_MIN.saturating_add(shared.jitter(Duration::from_secs(2)))
+        } else if self.is_background {
+            shared.refresh_after().min(now + BACKGROUND_REFRESH)
         } else {
             shared.refresh_after()
         };
@@ -299,10 +315,12 @@ impl Driver {
         let certs = cert.iter().map(|cert| cert.bytes()).chain(credential).filter(|_| live && cert.is_some());
         let step = shared.coop.cash_step(profile.tariff.currency);
         let ext = TimeExtension::Pace.append(Extensions::of_cash_step(step), shared.pace.to_tell(shared.now));
+        let ext = TimeExtension::Background.append(ext, self.is_background.then_some(BACKGROUND_REFRESH));
+        let ttl = shared.config.timers.offer_ttl;
         let mut body = DriverOffer {
             seq,
             issued: shared.now,
-            ttl: shared.config.timers.offer_ttl,
+            ttl: if live && self.is_background { ttl.min(BACKGROUND_TTL) } else { ttl },
             cell,
             slot,
             live: live.then_some(DriverTerms {

@@ -12,6 +12,8 @@ pub(crate) enum TimeExtension {
     WeightedDrive = 0x0052,
     /// In a driver's offer: how long a minute of its map has taken (P14.10).
     Pace = 0x0053,
+    /// In the offer of a driver in the background: the time until its next one (P5.19).
+    Background = 0x0054,
 }
 
 impl TimeExtension {

@@ -60,6 +60,11 @@ impl Asked {
     pub(super) fn is_silent(&self, now: Timestamp) -> bool {
         self.silent_at().is_some_and(|at| now >= at)
     }
+
+    /// Whether the rider counts on an answer, and so holds back other REQUESTs.
+    pub(super) fn is_awaited(&self, now: Timestamp) -> bool {
+        self.waits || !(self.is_silent(now) || self.offer.is_background())
+    }
 }
 
 /// Why a driver that was asked does not come.
@@ -177,7 +182,9 @@ impl Rider {
         }
         self.lately.push_back(asked.clone());
         search.first_request.get_or_insert(now);
-        search.last_request = Some(now);
+        if asked.is_awaited(now) {
+            search.last_request = Some(now);
+        }
         search.asks.insert(id, asked);
         if let Some(entry) = shared.rides.get_mut(&search.ride) {
             entry.asked += 1;

@@ -15,7 +15,7 @@ use crate::book::BookedDriver;
 use crate::command::RideRequest;
 use crate::matching::{
     COMPARED_CARS_MIN, DECISION_PERIOD, DRIVE_MAX, DriverWant, Exclusion, Explain, GoingRate, Query, Spot,
-    fare_as_time, inflated, is_high, ride_length, search_drivers, usual_ms,
+    TimeExtension, fare_as_time, inflated, is_high, ride_length, search_drivers, usual_ms,
 };
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -106,6 +106,11 @@ impl BookedDriver {
     /// Whether its user decides on each REQUEST (P5.9).
     pub(super) fn decides(&self) -> bool {
         self.offer.body().live.as_ref().is_some_and(|terms| terms.accept_mode == AcceptMode::Ask)
+    }
+
+    /// Whether its node may have been stopped without notice (P5.19).
+    pub(super) fn is_background(&self) -> bool {
+        TimeExtension::Background.read(&self.offer.body().ext).is_some()
     }
 }
 

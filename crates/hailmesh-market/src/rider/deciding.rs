@@ -50,7 +50,7 @@ fn is_clearly_better(cost: u64, than: u64) -> bool {
 impl Search {
     /// The open REQUESTs that are, or will soon be, on a driver's screen.
     pub(super) fn deciding(&self, now: Timestamp) -> impl Iterator<Item = &Asked> + Clone {
-        self.asks.values().filter(move |asked| asked.human && !asked.is_queued && !asked.is_silent(now))
+        self.asks.values().filter(move |asked| asked.human && !asked.is_queued && asked.is_awaited(now))
     }
 
     /// How many open REQUESTs count against K: not those that wait for a person.
@@ -68,7 +68,7 @@ impl Search {
     /// Whether the drivers who are deciding leave room for this one.
     pub(super) fn has_room_for(&self, one: &Ranked, now: Timestamp) -> bool {
         // A node answers within a moment, so no phone rings meanwhile.
-        if one.is_human() && self.asks.values().any(|asked| !asked.human && !asked.is_silent(now)) {
+        if one.is_human() && self.asks.values().any(|asked| !asked.human && asked.is_awaited(now)) {
             return false;
         }
         let Some([second, all]) = self.widens_at(now) else { return true };

@@ -404,10 +404,13 @@ impl Rider {
                 shared.timers.set(Timer::Hedge, due);
             }
             (Some(chosen), _) if room => {
+                let open = search.asks.len();
                 search.warn_of_fare(shared, chosen, &survey);
                 search.note_choice(shared, chosen, &survey);
                 self.ask(shared, (chosen.booked.clone(), chosen.preference()), None, None);
-                shared.timers.set(Timer::Hedge, now + pause);
+                let is_sent = self.search.as_ref().is_some_and(|search| search.asks.len() > open);
+                let is_awaited = !(is_sent && chosen.booked.is_background());
+                shared.timers.set(Timer::Hedge, if is_awaited { now + pause } else { now });
             }
             _ => {
                 let silent = search.asks.values().filter_map(Asked::silent_at);

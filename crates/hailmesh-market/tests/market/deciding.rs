@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_market::matching::StraightLine;
-use hailmesh_market::{Command, Event, RideId, RideRequest, Role};
+use hailmesh_market::{Action, Command, Event, RideId, RideRequest, Role};
 use hailmesh_types::Duration;
 use hailmesh_wire::{AcceptMode, Kind, RideState};
 
@@ -84,6 +84,52 @@ pub(crate) fn shown(world: &World, driver: Name) -> Option<RideId> {
 
 pub(crate) fn rings(world: &World, driver: Name) -> usize {
     world.hosts[driver].events.iter().filter(|event| matches!(event, Event::Asked { .. })).count()
+}
+
+/// The time until the second car rings or agrees, after this has happened to the first.
+fn time_to_second_car(mode: AcceptMode, leave: fn(&mut World, Name)) -> u64 {
+    let mut world = World::of(48);
+    world.network.latency_ms = (80, 80);
+    let [first, second] =
+        [0, 1].map(|car| world.driver_with(PLACES[car], |_| {}, |profile| profile.accept_mode = mode));
+    let rider = world.rider();
+    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.run(60_000);
+    leave(&mut world, first);
+    world.run(5_000);
+    world.freeze(first);
+    let start = world.clock();
+    world.request(rider, NEAR, THERE);
+    assert!(world.run_until(30_000, |world| world.last_ride(second).is_some()));
+    world.clock().millis_since(start)
+}
+
+#[test]
+fn a_hidden_page_that_stops_without_notice_costs_a_rider_no_time() {
+    for mode in [AcceptMode::Ask, AcceptMode::Auto] {
+        let offline =
+            time_to_second_car(mode, |world, car| _ = world.command(car, Command::GoOffline).unwrap());
+        let hidden =
+            time_to_second_car(mode, |world, car| _ = world.execute(car, Action::Background(true)).unwrap());
+        let in_front = time_to_second_car(mode, |_, _| {});
+        println!("{mode:?}: {offline} ms if offline, {hidden} ms if hidden, {in_front} ms if in front");
+        assert!(hidden <= offline && hidden < in_front);
+    }
+}
+
+#[test]
+fn a_hidden_page_is_listed_while_it_runs_and_for_30_s_more() {
+    let mut world = World::of(48);
+    let (driver, rider) = (person(&mut world, PLACES[0]), world.rider());
+    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.run(60_000);
+    let is_gone =
+        |world: &World| world.hosts[rider].market.as_ref().unwrap().snapshot(world.time(rider)).drivers == 0;
+    world.execute(driver, Action::Background(true)).unwrap();
+    assert!(!world.run_until(45_000, is_gone));
+    world.freeze(driver);
+    world.run(30_000);
+    assert!(is_gone(&world));
 }
 
 #[test]

@@ -49,10 +49,11 @@ mod storage;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use hailmesh_market::codes::Refusal;
 use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::{
     Answer, Command, CommandError, Event, InboundId, Input, MessageRef, NoteCommand, OutboundId, Output,
-    RideId, RideNotes, RideView, Role,
+    Response, RideId, RideNotes, RideView, Role,
 };
 use hailmesh_types::{PeerKey, Timestamp};
 use hailmesh_wire::{
@@ -242,15 +243,27 @@ impl Cluster {
         answer
     }
 
+    /// As [`Cluster::command`], for every action.
+    ///
+    /// # Errors
+    /// As [`Cluster::command`].
+    pub fn execute(
+        &mut self,
+        name: Name,
+        action: impl Into<hailmesh_market::Action>,
+    ) -> Result<Response, Refusal> {
+        let now = self.time(name);
+        let answer = self.hosts[name].market.as_mut().ok_or(Refusal::ShuttingDown)?.execute(now, action);
+        self.drain(name);
+        answer
+    }
+
     /// The person at this host tells the other side of a ride something.
     ///
     /// # Errors
     /// As [`Cluster::command`].
     pub fn say_note(&mut self, name: Name, command: NoteCommand) -> Result<(), CommandError> {
-        let now = self.time(name);
-        let answer = self.hosts[name].market.as_mut().ok_or(CommandError::ShuttingDown)?.note(now, command);
-        self.drain(name);
-        answer
+        Ok(self.execute(name, command).map(drop)?)
     }
 
     /// The notes of a ride that a node shows. None while the host is down.

@@ -4,6 +4,7 @@ use crate::command::{Answer, Command};
 use crate::coop::CoopCommand;
 use crate::journal::RideId;
 use crate::notes::NoteCommand;
+use crate::order::RideOrder;
 
 /// What the local user asks of [`Marketplace::execute`](crate::Marketplace::execute).
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -11,6 +12,8 @@ use crate::notes::NoteCommand;
 pub enum Action {
     /// An offer, a request, or a step of a ride.
     Command(Command),
+    /// Look for a ride, which may have stops (riders).
+    Order(Box<RideOrder>),
     /// Something for the other side of a ride.
     Note(NoteCommand),
     /// Something about issuers and their members.
@@ -30,6 +33,12 @@ pub enum Action {
 impl From<Command> for Action {
     fn from(command: Command) -> Self {
         Self::Command(command)
+    }
+}
+
+impl From<RideOrder> for Action {
+    fn from(order: RideOrder) -> Self {
+        Self::Order(Box::new(order))
     }
 }
 

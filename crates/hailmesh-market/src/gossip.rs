@@ -104,7 +104,7 @@ impl Rider {
             if let News::Driver(booked) = one {
                 shared.note_pace(booked);
                 shared.watch_counterparty(booked);
-                self.on_driver_heard(shared, booked);
+                self.for_each_search(shared, |rider, shared| rider.on_driver_heard(shared, booked));
             }
         });
         if shared.knows_more() {

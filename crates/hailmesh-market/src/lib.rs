@@ -51,6 +51,7 @@ pub mod limits;
 mod marketplace;
 pub mod matching;
 pub mod notes;
+mod order;
 pub mod output;
 mod presence;
 mod proof_of_work;
@@ -74,6 +75,9 @@ pub use input::{InboundId, Input, MessageRef, Origin, OutboundId, WorkOrder};
 pub use journal::{Record, RecoverError, RideId, SlotRef};
 pub use marketplace::Marketplace;
 pub use notes::{NoteCommand, RideNotes};
+#[doc(hidden)]
+pub use order::DeskTerms;
+pub use order::{RideOrder, STOPS_MAX, Waypoint};
 pub use output::{Event, Output, Verdict};
 pub use ride::details::{BillParts, RideDetails};
 pub use ride::history::StoredRide;

@@ -159,7 +159,7 @@ impl Marketplace {
             _ => {}
         }
         if let Side::Rider(rider) = &self.side {
-            rider.warn_if_revoked(&mut self.shared);
+            Rider::warn_if_revoked(&mut self.shared);
             rider.prepare_work(&mut self.shared);
         }
         if may_open && self.shared.halted.is_none() {
@@ -178,6 +178,15 @@ impl Marketplace {
         self.shared.advance_to(now);
         match action.into() {
             Action::Command(command) => self.on_command(command).map(Response::from),
+            Action::Order(order) => {
+                let Side::Rider(rider) = &mut self.side else {
+                    return self.execute(now, Command::RequestRide(Box::new(order.request)));
+                };
+                self.shared.is_running()?;
+                let answer = rider.request_ride(&mut self.shared, *order);
+                self.run_timers();
+                answer.map(Response::from)
+            }
             Action::Note(command) => {
                 self.shared.is_running()?;
                 let result = self.shared.on_note_command(command);
@@ -351,7 +360,7 @@ impl Marketplace {
         if let Side::Rider(rider) = &mut self.side
             && shared.presence.is_cut_off()
         {
-            rider.on_reconnected(shared);
+            rider.for_each_search(shared, Rider::on_reconnected);
         }
         shared.connected(peer, origin);
         shared.outbox.wake(&peer, shared.now);
@@ -408,15 +417,16 @@ impl Marketplace {
     /// wait, too, because it needs new work every hour.
     fn on_worked(&mut self) {
         let now = self.shared.now;
-        let timers = &mut self.shared.timers;
-        match &self.side {
-            Side::Driver(driver) if driver.online => timers.set_by(Timer::Publish, now),
-            Side::Rider(rider) if rider.is_shopping() => {
+        match &mut self.side {
+            Side::Driver(driver) if driver.online => self.shared.timers.set_by(Timer::Publish, now),
+            Side::Rider(rider) => rider.for_each_search(&mut self.shared, |rider, shared| {
                 if rider.is_open() {
-                    timers.set_by(Timer::Publish, now);
+                    shared.timers.set_by(Timer::Publish, now);
                 }
-                timers.set_by(Timer::Decide, now);
-            }
+                if rider.is_shopping() {
+                    shared.timers.set_by(Timer::Decide, now);
+                }
+            }),
             _ => {}
         }
     }
@@ -426,7 +436,9 @@ impl Marketplace {
         let shared = &mut self.shared;
         match &mut self.side {
             Side::Driver(driver) => driver.withdraw(shared),
-            Side::Rider(rider) => rider.stop_search(shared, RideState::Cancelled, Some(Reason::NodeStopped)),
+            Side::Rider(rider) => rider.for_each_search(shared, |rider, shared| {
+                rider.stop_search(shared, RideState::Cancelled, Some(Reason::NodeStopped));
+            }),
             Side::Relay => {}
         }
         shared.flush();
@@ -599,6 +611,9 @@ impl Marketplace {
 
     fn dispatch(&mut self, to: &mut Responder, statement: AnyVerified) {
         let shared = &mut self.shared;
+        if let (Side::Rider(rider), Some(key)) = (&mut self.side, statement.to()) {
+            rider.select_key(shared, key);
+        }
         match (&mut self.side, statement) {
             (_, AnyVerified::Status(status)) => shared.on_status(to, &status),
             (_, AnyVerified::NoShow(said)) => shared.on_opinion(to, &said.body().agreement_id, &said),

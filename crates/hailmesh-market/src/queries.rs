@@ -11,6 +11,7 @@ use crate::handshake::LaneState;
 use crate::journal::RideId;
 use crate::marketplace::{Marketplace, Side};
 use crate::matching::{DriverWant, Explain, Query, RiderWant, SearchReport, search_drivers, search_riders};
+use crate::order::RideOrder;
 use crate::ride::view::receipt_of;
 use crate::rider::{Experience, quotes};
 use crate::shared::Halt;
@@ -61,12 +62,17 @@ impl Marketplace {
     /// The fare of a ride with each car that this node would ask, in that order, and why it would
     /// not ask the others. A rider remembers the going rate for its next searches.
     pub fn quotes(&mut self, now: Timestamp, ride_request: &RideRequest) -> (Vec<Quote>, Explain) {
+        self.quote_order(now, &ride_request.clone().into())
+    }
+
+    /// As [`Marketplace::quotes`], with stops.
+    pub fn quote_order(&mut self, now: Timestamp, order: &RideOrder) -> (Vec<Quote>, Explain) {
         let mut none = Experience::default();
         let experience = match &mut self.side {
             Side::Rider(rider) => &mut rider.experience,
             _ => &mut none,
         };
-        quotes(&self.shared, experience, now, ride_request)
+        quotes(&self.shared, experience, now, order)
     }
 
     /// Drivers around a place, and why others are excluded.

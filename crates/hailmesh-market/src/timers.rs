@@ -35,7 +35,7 @@ pub enum Timer {
     Patience,
     /// The driver answers the best of the REQUESTs it collected (P6.22).
     Collect,
-    /// A ride that waits for its user's answer is too old (P5.9).
+    /// A ride that waits for its user's answer is too old (P5.9). At a desk, the search of this ride goes on.
     Pending(RideId),
     /// The driver looks for waiting riders (P5.11).
     Invite,
@@ -119,10 +119,14 @@ impl Timers {
 
     /// Clears a timer.
     pub(crate) fn clear(&mut self, timer: Timer) {
-        if let Some(position) = self.set.iter().position(|(_, set)| *set == timer) {
-            self.set.remove(position);
-            self.note(timer, false);
-        }
+        self.take(timer);
+    }
+
+    /// Clears a timer. Returns when it was due.
+    pub(crate) fn take(&mut self, timer: Timer) -> Option<Timestamp> {
+        let (at, _) = self.set.remove(self.set.iter().position(|(_, set)| *set == timer)?);
+        self.note(timer, false);
+        Some(at)
     }
 
     /// The next timer.

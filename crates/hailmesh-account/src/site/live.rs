@@ -132,7 +132,7 @@ impl Sites {
             return Some(view.eta.filter(|_| live.car.is_some() || view.role == Role::Rider)?.as_millis());
         }
         let ((car, _), drop) = (live.car?, view.drop?);
-        let estimate = self.map.exactly(|| self.node.estimate_ride(car.0, drop.0, live.class));
+        let estimate = self.map.exactly(|| self.node.estimate_ride(vec![car.0, drop.0], live.class));
         let (_, time) = timeout(ROUTE_TIMEOUT, estimate).await.ok()?.ok()?;
         Some(time.as_millis())
     }

@@ -85,7 +85,7 @@ async fn coop_fare(app: &App, trip: &RideRequest) -> Result<Option<CoopFareJson>
         return Ok(None);
     };
     let Some(fares) = profile.fares.iter().find(|fares| fares.class == trip.class) else { return Ok(None) };
-    let (dist_m, time) = app.node.estimate_ride(*trip.from.expose(), *to.expose(), trip.class).await?;
+    let (dist_m, time) = app.node.estimate_ride(vec![trip.from.0, to.0], trip.class).await?;
     let by = |tariff: Tariff| {
         let fare = tariff.fare(dist_m, time, hailmesh_types::Duration::ZERO).ok()?;
         Some(money(app.account.cash_step(tariff.currency).round(fare.total), tariff.currency))

@@ -48,6 +48,7 @@ messages_as! {
             bad("patience", format!("{} ms", time_ms.as_millis()), "at least 1 s"),
         RideTooLong = "ride_too_long" =>
             bad("destination", "more than 500 km away by road", "a ride of at most 500 km"),
+        BadStops { count: usize } = "bad_stops" => bad("stops", count, "at most three, and a destination"),
         FareAboveTariff = "fare_above_tariff" => bad(
             "fare",
             "above your tariff",

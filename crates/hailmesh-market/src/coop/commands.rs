@@ -12,6 +12,7 @@ use crate::codes::Refusal;
 use crate::journal::RideId;
 use crate::marketplace::{Marketplace, Side};
 use crate::output::Output;
+use crate::rider::Rider;
 use crate::shared::Shared;
 
 impl Marketplace {
@@ -42,6 +43,7 @@ impl Marketplace {
                 }
             }
             CoopCommand::Choices(choices) => shared.coop.choices = choices,
+            CoopCommand::Reservations(reservations) => shared.coop.reservations = reservations,
             CoopCommand::Hail(identity) => shared.coop.hail(identity),
             CoopCommand::CashStep(currency, minor) => {
                 let step = minor.and_then(CashStep::from_minor).map(|step| (currency, step));
@@ -52,8 +54,8 @@ impl Marketplace {
                 }
             }
         }
-        if let Side::Rider(rider) = &self.side {
-            rider.warn_if_revoked(shared);
+        if let Side::Rider(_) = &self.side {
+            Rider::warn_if_revoked(shared);
         }
         self.run_timers();
         Ok(())
@@ -63,7 +65,7 @@ impl Marketplace {
     /// store has failed.
     #[must_use]
     pub fn coop_commands(&self) -> Vec<CoopCommand> {
-        let Coop { rules, cash_step, member, choices, hailed, .. } = &*self.shared.coop;
+        let Coop { rules, cash_step, member, choices, hailed, reservations, .. } = &*self.shared.coop;
         let revocations = self.shared.admission.certificates().revocations();
         (rules.clone().map(CoopCommand::Rules).into_iter())
             .chain(cash_step.map(|(currency, step)| CoopCommand::CashStep(currency, Some(step.minor()))))
@@ -71,6 +73,7 @@ impl Marketplace {
             .chain(member.is_some().then(|| CoopCommand::Member(member.clone())))
             .chain([CoopCommand::Choices(choices.clone())])
             .chain(hailed.iter().copied().map(CoopCommand::Hail))
+            .chain((!reservations.is_empty()).then(|| CoopCommand::Reservations(reservations.clone())))
             .collect()
     }
 

@@ -2,6 +2,7 @@
 //!
 //! * `commands`: how a marketplace is told of it.
 //! * `ineligibility`: why riders do not take a driver; `checks`: how a node finds that out.
+//! * `reservation`: bookings in the handshake.
 //! * `vehicle`: the check of the car that comes, and the card with its driver's name and photograph.
 //!
 //! The journal keeps none of this. The caller gives it again after each start.
@@ -10,6 +11,7 @@ mod checks;
 mod commands;
 pub(crate) mod credential;
 mod ineligibility;
+pub(crate) mod reservation;
 pub(crate) mod vehicle;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -18,11 +20,13 @@ use std::sync::Arc;
 use hailmesh_types::{Amount, CashStep, Class, Currency, Duration, PublicKey, Tariff, Timestamp};
 use hailmesh_wire::{Credential, MemberCard, Request, VehicleCard, Verified};
 
-use crate::command::RideRequest;
+use crate::order::RideOrder;
 
 pub use ineligibility::Ineligibility;
 // Its former name. A type alias would break `use Flaw::Revoked`.
 pub use ineligibility::Ineligibility as Flaw;
+#[doc(hidden)]
+pub use reservation::Reservation;
 
 /// Keeps the signature of a complaint from counting for anything else (P28.6).
 #[doc(hidden)]
@@ -97,10 +101,13 @@ pub enum CoopCommand {
     Revocation(Arc<[u8]>),
     /// A rider's favourite and blocked drivers from now on.
     Choices(Choices),
-    /// A street hail: a [`RideRequest`] whose `first` is this identity key asks that driver alone.
+    /// A street hail: a [`RideRequest`](crate::RideRequest) whose `first` is this identity key asks that driver alone.
     Hail(PublicKey),
     /// The co-op's cash step in this currency from now on, minor units; none for that of the currency (P9.9).
     CashStep(Currency, Option<u32>),
+    /// The times that a driver keeps free from now on.
+    #[doc(hidden)]
+    Reservations(Vec<Reservation>),
 }
 
 /// What a node knows of its issuers and their members.
@@ -143,6 +150,7 @@ pub(crate) struct Coop {
     cash_step: Option<(Currency, CashStep)>,
     pub(crate) member: Option<Membership>,
     choices: Choices,
+    reservations: Vec<Reservation>,
     /// The last identities that the user has hailed: a quote for one must not widen the search for another.
     hailed: VecDeque<PublicKey>,
     /// Drivers that have shown this rider another vehicle than that of their credential, and when.
@@ -194,7 +202,8 @@ impl Coop {
     }
 
     /// The identity of the only driver that this request is for.
-    pub(crate) fn hailed_by(&self, ride_request: &RideRequest) -> Option<PublicKey> {
-        ride_request.first.filter(|first| self.hailed.contains(first))
+    pub(crate) fn hailed_by(&self, order: &RideOrder) -> Option<PublicKey> {
+        let promised = order.desk.as_ref().and_then(|desk| desk.member);
+        promised.or(order.request.first.filter(|first| self.hailed.contains(first)))
     }
 }

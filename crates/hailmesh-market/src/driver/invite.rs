@@ -55,6 +55,9 @@ impl Driver {
         if !self.online || !self.is_free() || self.away || shared.halted.is_some() {
             return; // looked at again when that changes
         }
+        if self.cell().is_some_and(|here| shared.runs_into_promise(now, here)) {
+            return shared.timers.set(Timer::Invite, later);
+        }
         let slot = self.lane.slot;
         self.requests.invites.retain(|invite| invite.until > now || invite.slot == slot);
         let is_open = |invite: &&OpenInvite| invite.until > now && invite.slot == slot;

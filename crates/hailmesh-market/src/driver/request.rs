@@ -11,11 +11,14 @@ use hailmesh_wire::{
 
 use super::Driver;
 use super::invite::is_near;
+use crate::coop::reservation::desk_pickup_at;
 use crate::exchange::Responder;
 use crate::exchange::frames::Rejection;
 use crate::handshake::{DriverEvent, DriverWrite, Guard};
 use crate::journal::{Bound, Record, SecretPurpose};
-use crate::matching::{StraightLine, TimeExtension, TravelTime, least_ride_time, may_offer};
+use crate::matching::{
+    DRIVE_MAX, StraightLine, TimeExtension, TravelTime, least_ride_time, may_offer, rounded_up,
+};
 use crate::ride::Agreement;
 use crate::ride::agreement::opening_bytes;
 use crate::shared::Shared;
@@ -159,13 +162,14 @@ impl Driver {
         shared.book.live_count(Role::Rider, shared.now) > drivers * topics
     }
 
-    /// P6.20: whether this REQUEST gets an ACCEPT, and on which terms.
-    pub(super) fn plan(&mut self, shared: &mut Shared, request: &Verified<Request>) -> Result<Plan, Guard> {
+    /// Whether this rider may ask (P16.5, P20). Returns its hold, and its identity if an issuer vouches for it.
+    fn check_rider(
+        &mut self,
+        shared: &mut Shared,
+        request: &Verified<Request>,
+    ) -> Result<(Duration, Option<PublicKey>), Guard> {
         let refuse = |reason| Err(Guard::Refuse(reason));
         let (now, body) = (shared.now, request.body());
-        if !shared.has_room() {
-            return refuse(RejectReason::Busy);
-        }
         let standing = shared.admission.verify_certificates(
             now,
             request.signer(),
@@ -178,13 +182,33 @@ impl Driver {
         if shared.admission.is_banned(request.signer(), standing.identity.as_ref(), now) {
             return refuse(RejectReason::Policy);
         }
-        let is_vouched = standing.level.is_credentialed() || has_worked(shared, body, request.signer());
+        let is_desk = desk_pickup_at(body).is_some();
+        let is_vouched =
+            standing.level.is_credentialed() || !is_desk && has_worked(shared, body, request.signer());
         if standing.level < rider_level(shared) || !is_vouched {
             return refuse(RejectReason::Credential);
         }
-        self.abuse.note_level(now, standing.level);
+        // A desk's credential is no sign that other riders can get one (P20.1).
+        if !is_desk {
+            self.abuse.note_level(now, standing.level);
+        }
         let hold = self.abuse.hold_for(shared, standing.level, standing.identity)?;
-        if self.cell().is_some_and(|here| !is_near(shared, here, body.pickup_cell)) {
+        Ok((hold, standing.identity.filter(|_| standing.level.is_credentialed())))
+    }
+
+    /// P6.20: whether this REQUEST gets an ACCEPT, and on which terms.
+    pub(super) fn plan(&mut self, shared: &mut Shared, request: &Verified<Request>) -> Result<Plan, Guard> {
+        let refuse = |reason| Err(Guard::Refuse(reason));
+        let (now, body) = (shared.now, request.body());
+        if !shared.has_room() {
+            return refuse(RejectReason::Busy);
+        }
+        let (hold, identity) = self.check_rider(shared, request)?;
+        if self.cell().is_some_and(|here| shared.is_reserved_against(here, body)) {
+            return refuse(RejectReason::Policy);
+        }
+        let promise = shared.promise_of(body);
+        if promise.is_none() && self.cell().is_some_and(|here| !is_near(shared, here, body.pickup_cell)) {
             return refuse(RejectReason::TooFar);
         }
         let drive = |here| shared.unless_guessed(|| shared.drive(here, body.pickup_cell));
@@ -259,10 +283,10 @@ impl Driver {
             });
         }
         let limit = fare_limit(&terms.tariff, body, counter.as_ref().map(|counter| counter.body()));
+        let limit = limit.map(|limit| promise.map_or(limit, |promise| limit.min(promise.fare)));
         let mut fares = limit.into_iter().flat_map(|limit| [step.round(limit), limit]);
         match fares.find(|fare| shared.coop.allows_fare(body, *fare)) {
             Some(fare) => {
-                let identity = standing.identity.filter(|_| standing.level.is_credentialed());
                 Ok(Plan { offer, counter, fare, by_tariff: step.round(ask).max(fare), hold, identity })
             }
             None => refuse(RejectReason::Tariff),
@@ -344,6 +368,9 @@ impl Driver {
         let eta = shared.eta(self.cell()?, request.body().pickup_cell);
         let fixed = request.body().drop_cell.is_some();
         let slack = eta.half().max(PICKUP_SLACK);
+        // Waiting and lateness count from this time, so it is not before that of a booking.
+        let delay = desk_pickup_at(request.body()).map(|at| Duration::between(shared.now, at).min(DRIVE_MAX));
+        let eta = delay.map_or(eta, |delay| eta.max(rounded_up(delay)));
         let body = Accept {
             to: *request.signer(),
             issued: shared.now,

@@ -6,6 +6,7 @@ use hailmesh_wire::{EndReason, Extensions, Kind, Outcome, RejectReason, Void};
 
 use super::Driver;
 use crate::codes::Notice;
+use crate::coop::reservation::desk_pickup_at;
 use crate::exchange::frames::Rejection;
 use crate::exchange::{Responder, outlives_end};
 use crate::handshake::{DriverEvent, DriverSend, DriverWrite};
@@ -142,7 +143,9 @@ impl Driver {
         // Both sides of a ride on one machine belong to one person, who tries things out.
         let is_silent = terms.reason == EndReason::Unreachable;
         let is_wasted = is_silent || is_misstated || is_left(&one, outcome, shared.now);
-        if !firm || is_wasted && origin != Some(Origin::Loopback) {
+        // A desk's address does not answer for its callers (P31.8).
+        let is_desk = desk_pickup_at(one.request.body()).is_some();
+        if !is_desk && (!firm || is_wasted && origin != Some(Origin::Loopback)) {
             let kept = Duration::between(one.bound.at, shared.now);
             let browser = one.is_from_browser.then(|| one.peer());
             let refused = self.abuse.hold_budget.note(shared.now, origin, browser, kept);

@@ -14,6 +14,8 @@ use crate::shared::Shared;
 
 /// The greatest time that a REQUEST can state (P4.5).
 const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
+/// The time at a stop that the fare includes.
+const STOP_TIME: Duration = Duration::from_secs(180);
 /// A node that starts, or gets a new map, learns from so many of its last rides. Each costs a route.
 const RELEARNED_RIDES_MAX: usize = 64;
 
@@ -63,6 +65,18 @@ impl Shared {
         }
         // The travel time stops at the longest drive to a pickup, so a longer ride is estimated here.
         (dist_m, ride_length(dist_m, Duration::ZERO, speed_kmh).min(RIDE_MAX))
+    }
+
+    /// The same for a ride from the first of these places to the last, with a stop at each of the others.
+    pub(crate) fn estimate_route(&self, points: &[GeoPoint], class: Class) -> (u32, Duration) {
+        let legs = points.windows(2).map(|leg| self.estimate_ride(leg[0], leg[1], class));
+        let whole = legs.reduce(|(dist_m, time), (leg_m, leg_time)| {
+            (
+                (dist_m + leg_m).min(RIDE_MAX_M),
+                time.saturating_add(STOP_TIME).saturating_add(leg_time).min(RIDE_MAX),
+            )
+        });
+        whole.unwrap_or_default()
     }
 
     /// Learns from a ride that has ended, if both sides have signed it as agreed.

@@ -14,6 +14,10 @@ pub(crate) enum TimeExtension {
     Pace = 0x0053,
     /// In the offer of a driver in the background: the time until its next one (P5.19).
     Background = 0x0054,
+    /// In each REQUEST of a desk: how long after `issued` the passenger is ready (P31.8).
+    PickupDelay = 0x0055,
+    /// In a desk's REQUEST to the member who has promised the ride: how long ago its pickup was due, or zero.
+    PromiseOverdue = 0x0056,
 }
 
 impl TimeExtension {

@@ -47,7 +47,10 @@ impl Shared {
             }
             NoteCommand::Places(ride, labels) => {
                 self.rides.get(&ride).ok_or(Refusal::UnknownRide { ride })?;
-                self.prepared.places = Some((ride, labels));
+                self.prepared
+                    .places
+                    .retain(|ride, _| self.rides.get(ride).is_some_and(|it| !it.state.is_over()));
+                self.prepared.places.insert(ride, labels);
                 self.send_prepared_notes();
                 return Ok(());
             }

@@ -120,15 +120,20 @@ impl Shared {
 
     /// Sends what the user has prepared for the ride under way, as far as its moment has come.
     pub(crate) fn send_prepared_notes(&mut self) {
-        if self.prepared.places.is_none() && self.prepared.card == super::DriverCard::default() {
+        if self.prepared.places.is_empty() && self.prepared.card == super::DriverCard::default() {
             return;
         }
-        let is_on_its_way = |one: &&Agreement| one.is_firm() && one.phase != RideState::Firm;
-        let Some(one) = self.agreements.values().find(is_on_its_way) else { return };
-        let (slot, book) = (one.slot(), one.notebook());
+        for slot in self.firm_slots() {
+            self.send_prepared_notes_of(slot);
+        }
+    }
+
+    fn send_prepared_notes_of(&mut self, slot: SlotRef) {
+        let Some(one) = self.agreements.get(&slot).filter(|one| one.phase != RideState::Firm) else { return };
+        let book = one.notebook();
         let mut due: Vec<NoteContent> =
             self.prepared.card.phone.clone().map(NoteContent::Phone).into_iter().collect();
-        if let Some((_, labels)) = self.prepared.places.as_ref().filter(|(ride, _)| *ride == one.bound.ride) {
+        if let Some(labels) = self.prepared.places.get(&one.bound.ride) {
             due.push(NoteContent::PickupLabel(labels.pickup.expose().clone()));
             due.extend(one.is_boarded().then(|| NoteContent::DropLabel(labels.drop.expose().clone())));
         }

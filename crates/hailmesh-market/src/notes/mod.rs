@@ -12,6 +12,8 @@ mod notebook;
 mod site;
 mod view;
 
+use std::collections::BTreeMap;
+
 use hailmesh_types::{Amount, Private, Text};
 use hailmesh_wire::site::{LiveLink, SiteToken};
 use hailmesh_wire::{PaymentMethod, PhoneNumber, Phrase, limits::NOTE_BYTES_MAX};
@@ -71,5 +73,5 @@ pub enum NoteCommand {
 #[derive(Debug, Default)]
 pub(crate) struct PreparedNotes {
     card: DriverCard,
-    places: Option<(RideId, PlaceLabels)>,
+    places: BTreeMap<RideId, PlaceLabels>,
 }

@@ -11,6 +11,7 @@ use hailmesh_wire::{
     Signed, Verified, final_fare, tariff_of,
 };
 
+use crate::coop::reservation::desk_pickup_at;
 use crate::input::Origin;
 use crate::journal::{Bound, Record, SecretPurpose, SlotRef};
 use crate::tables::rates::Bucket;
@@ -342,6 +343,8 @@ impl Agreement {
     /// before the time that the driver has promised. The rider need not be at the kerb earlier.
     pub(crate) fn waits_since(&self) -> Option<Timestamp> {
         let promised = self.firm_at.map(|at| at + self.accept.body().eta);
+        // A driver of an earlier release does not know the time of a booking.
+        let promised = promised.max(desk_pickup_at(self.request.body()));
         self.arrived_at.map(|arrived| arrived.max(promised.unwrap_or(arrived)))
     }
 

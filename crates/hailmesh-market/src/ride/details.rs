@@ -8,6 +8,7 @@ use super::agreement::{Agreement, decoded};
 use super::position::CarArea;
 use super::view::disputes;
 use crate::codes::{Objection, Reason};
+use crate::coop::reservation::desk_pickup_at;
 use crate::journal::RideId;
 use crate::marketplace::{Marketplace, Side};
 
@@ -47,6 +48,8 @@ pub struct RideDetails {
     pub car_area: Option<CarArea>,
     /// Whether the car is at the pickup, and its driver has not said so yet.
     pub is_at_pickup: bool,
+    /// When the passenger is ready, if a desk has booked the ride (P31.8).
+    pub pickup_at: Option<Timestamp>,
 }
 
 /// A bill as people read it: `ride` + `waiting` + `extra` − `discount` is its total.
@@ -85,6 +88,7 @@ impl Marketplace {
         {
             details.pickup_cell = Some(Private(request.pickup_cell));
             details.drop_cell = request.drop_cell.map(Private);
+            details.pickup_at = desk_pickup_at(request);
         }
         let Some(one) = one else { return Some(details) };
         (details.car_area, details.is_at_pickup) = (one.car_area(), shared.is_at_pickup(one));
@@ -104,11 +108,11 @@ impl Marketplace {
         Some(details)
     }
 
-    /// The length in metres and the time that a REQUEST for this ride would state (P4.5).
+    /// The length in metres and the time that a REQUEST with this pickup, stops and destination would state (P4.5).
     #[doc(hidden)]
     #[must_use]
-    pub fn estimate_ride(&self, from: GeoPoint, to: GeoPoint, class: Class) -> (u32, Duration) {
-        self.shared.estimate_ride(from, to, class)
+    pub fn estimate_ride(&self, points: &[GeoPoint], class: Class) -> (u32, Duration) {
+        self.shared.estimate_route(points, class)
     }
 }
 
@@ -129,6 +133,7 @@ impl Agreement {
         RideDetails {
             bill: bill.map(|bill| self.parts(bill.body())),
             settled,
+            pickup_at: desk_pickup_at(self.request.body()),
             dispute_reasons: disputes(self).iter().map(|(_, dispute)| Reason::of_dispute(dispute)).collect(),
             no_show_fee: self.no_show_fee().map(money),
             cancel_free_until: self.firm_at.zip(tariff).map(|(at, tariff)| at + tariff.cancel_free),

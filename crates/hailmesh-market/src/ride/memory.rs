@@ -30,7 +30,10 @@ impl Shared {
 
     pub(crate) fn new_ride(&mut self, role: Role) -> RideId {
         let random = u128::from_le_bytes(self.random());
-        let ride = RideId::new(self.now, random);
+        self.begin_ride(RideId::new(self.now, random), role)
+    }
+
+    pub(crate) fn begin_ride(&mut self, ride: RideId, role: Role) -> RideId {
         self.add_ride(ride, role, self.now);
         self.tell(Update::Ride { ride, role, state: RideState::Requested, reason: None });
         ride
@@ -55,6 +58,11 @@ impl Shared {
             let Some((_, slot)) = ended.min() else { return };
             self.agreements.remove(&slot);
         }
+    }
+
+    /// The slots of all firm rides. Only a desk has more than one.
+    pub(crate) fn firm_slots(&self) -> Vec<SlotRef> {
+        self.agreements.values().filter(|one| one.is_firm()).map(Agreement::slot).collect()
     }
 
     pub(crate) fn slot_by_accept(&self, accept: &StatementId) -> Option<SlotRef> {

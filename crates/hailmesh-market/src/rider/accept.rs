@@ -74,7 +74,8 @@ impl Search {
         }
         let counter = asked.counter.as_ref().map(|counter| counter.body());
         match fare_limit(&terms.tariff, request, counter) {
-            Ok(limit) if body.fare <= limit => {}
+            Ok(limit)
+                if body.fare <= self.order.desk.as_ref().map_or(limit, |desk| limit.min(desk.fare_max)) => {}
             _ => return Err("a fare above the limit"),
         }
         if !shared.coop.allows_fare(request, body.fare) {
@@ -93,7 +94,7 @@ impl Search {
         if asked.offer.level.is_credentialed() && is_unprovable {
             return Err("no valid receipt");
         }
-        let most = longest_drive(shared, shared.now, &self.ride_request, Some(self));
+        let most = longest_drive(shared, shared.now, &self.order.request, Some(self));
         // Times are rounded up on the wire, so the least possible time counts.
         if body.eta.saturating_sub(ETA_STEP) > most {
             return Err("a pickup too late");
@@ -187,6 +188,7 @@ impl Rider {
         let (pickup_salt, drop_salt, contact_salt) = (shared.random(), shared.random(), shared.random());
         let secret: [u8; 16] = shared.random();
         let fresh = u64::from_le_bytes(shared.random()) % 1_000_000;
+        let fresh = search.order.desk.as_ref().map_or(fresh, |desk| desk.code.0.into());
         // The user of a ride that goes on with another car may have the code in mind.
         let before =
             self.bound().and_then(|slot| shared.agreements.get(&slot)?.secrets.get(&SecretPurpose::Code));
@@ -195,7 +197,7 @@ impl Rider {
             |code| String::from_utf8_lossy(code.expose()).into_owned(),
         );
         let chain = self.chains.get(asked.request.signer())?;
-        let ride_request = &search.ride_request;
+        let ride_request = &search.order.request;
         let slot = chain.chain.next_slot();
         let before = match (chain.chain.binding(), slot.checked_sub(1)) {
             // P7.24: the same write ends the slot before.
@@ -420,11 +422,9 @@ impl Rider {
     }
 
     /// P27.6: a revocation may have come with any input.
-    pub(crate) fn warn_if_revoked(&self, shared: &mut Shared) {
-        if !shared.config.issuers.is_empty()
-            && let Some(slot) = self.bound()
-        {
-            shared.warn_if_revoked(slot);
+    pub(crate) fn warn_if_revoked(shared: &mut Shared) {
+        if !shared.config.issuers.is_empty() {
+            shared.firm_slots().into_iter().for_each(|slot| shared.warn_if_revoked(slot));
         }
     }
 
@@ -433,7 +433,9 @@ impl Rider {
         if shared.config.issuers.is_empty() || shared.halted.is_some() {
             return;
         }
-        let Some(slot) = self.bound().filter(|slot| shared.is_other_vehicle(*slot)) else { return };
+        let Some(slot) = shared.firm_slots().into_iter().find(|slot| shared.is_other_vehicle(*slot)) else {
+            return;
+        };
         let Some(ride) = shared.agreements.get(&slot).map(|one| one.bound.ride) else { return };
         let name = shared.name_of(ride);
         let terms = EndingTerms { reason: EndReason::VehicleMismatch, ..EndingTerms::default() };
@@ -445,13 +447,14 @@ impl Rider {
 
     /// P7.6, P7.12: ends a ride before boarding, or a search.
     pub(super) fn cancel(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
+        self.select_ride(shared, ride);
         match shared.slot_to_cancel(ride)? {
             None => self.stop_search(shared, RideState::Cancelled, None),
             Some(slot) => {
                 let (now, one) = (shared.now, shared.agreements.get(&slot));
                 if let Some((one, search)) = one.zip(self.search.as_mut())
                     && shared.eta_left(now, one)
-                        > Some(longest_drive(shared, now, &search.ride_request, Some(search)))
+                        > Some(longest_drive(shared, now, &search.order.request, Some(search)))
                 {
                     search.wait.note_late(one.offer.body().cell);
                 }

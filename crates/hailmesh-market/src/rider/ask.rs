@@ -126,14 +126,14 @@ impl Rider {
         let nonce = shared.random();
         let Some(search) = self.search.as_mut().filter(|_| shared.halted.is_none()) else { return };
         let Some(chain) = self.chains.get(&search.key) else { return };
-        if !shared.has_worked_for_request(&search.key) {
+        if search.order.desk.is_none() && !shared.has_worked_for_request(&search.key) {
             return;
         }
         let now = shared.now;
         let offer = driver.offer.body();
         let Some(terms) = offer.live.as_ref() else { return };
-        let ride_request = &search.ride_request;
-        let Some((dist, ride_time)) = shared.unless_guessed(|| estimate_trip(shared, ride_request)) else {
+        let ride_request = &search.order.request;
+        let Some((dist, ride_time)) = shared.unless_guessed(|| estimate_trip(shared, &search.order)) else {
             return;
         };
         let Ok(fare) = terms.tariff.fare(dist, ride_time, Duration::ZERO) else { return };
@@ -147,6 +147,13 @@ impl Rider {
         let limit =
             ride_request.pickup_within.map(|_| longest_drive(shared, now, ride_request, Some(search)));
         let ext = TimeExtension::PickupLimit.append(Extensions::of_cash_step(step), limit);
+        let mut ext =
+            TimeExtension::WeightedDrive.append(ext, search.weighted_drive_to_tell(shared, &driver));
+        if let Some(desk) = &search.order.desk {
+            ext = TimeExtension::PickupDelay.append(ext, Some(Duration::between(now, desk.pickup_at)));
+            ext = TimeExtension::PromiseOverdue
+                .append(ext, desk.member.map(|_| Duration::between(desk.pickup_at, now)));
+        }
         let body = Request {
             to: *driver.key(),
             issued: now,
@@ -166,10 +173,10 @@ impl Rider {
             ttl,
             counter_id: counter.as_ref().map(|counter| counter.id()),
             invite_id: invite,
-            cert_id: None,
-            certs: Vec::new(),
+            cert_id: search.certificates.leaf,
+            certs: search.certificates.bytes.clone(),
             pow: shared.work_for_request(&search.key),
-            ext: TimeExtension::WeightedDrive.append(ext, search.weighted_drive_to_tell(shared, &driver)),
+            ext,
         };
         let request = shared.sign(&chain.signer, body);
         let id = request.id();
@@ -206,6 +213,7 @@ impl Rider {
     /// WAIT says that the driver's user decides; it never extends the time that the rider gave
     /// (P5.9).
     pub(crate) fn on_wait(&mut self, shared: &mut Shared, request: StatementId, ms: u32) {
+        self.select_request(shared, &request);
         let asked = self.search.as_mut().and_then(|search| search.asks.get_mut(&request));
         if let Some(asked) = asked {
             (asked.human, asked.waits) = (true, true);
@@ -226,6 +234,7 @@ impl Rider {
     }
 
     pub(super) fn on_ask_overdue(&mut self, shared: &mut Shared, request: StatementId) {
+        self.select_request(shared, &request);
         let asks = self.search.as_ref().map(|search| &search.asks);
         let human = asks.and_then(|asks| asks.get(&request)).is_some_and(|asked| asked.human);
         self.drop_ask(
@@ -245,6 +254,7 @@ impl Rider {
     /// P25.3: the driver is incompatible, so the REQUEST has not left this node. That is neither silence
     /// nor a refusal.
     pub(crate) fn on_request_withheld(&mut self, shared: &mut Shared, request: StatementId) {
+        self.select_request(shared, &request);
         let Some(search) = self.search.as_mut() else { return };
         let Some(asked) = search.close_ask(shared, &request) else { return };
         shared.book.remove(asked.offer.key());
@@ -280,8 +290,7 @@ impl Rider {
 
     /// P20.2: the user learns that a driver refuses it. Of several refusals, the one that ends first counts.
     fn note_rate_refusal(&self, shared: &mut Shared, request: &StatementId, retry: Duration) {
-        let search =
-            self.search.as_ref().filter(|search| !search.paused && search.asks.contains_key(request));
+        let search = self.searches().find(|search| !search.paused && search.asks.contains_key(request));
         let Some(entry) = search.and_then(|search| shared.rides.get_mut(&search.ride)) else { return };
         let (now, is_told) = (shared.now, retry > Duration::ZERO);
         // Without a time it counts until the driver has been asked again.
@@ -303,6 +312,7 @@ impl Rider {
         pause: Duration,
         is_over: bool,
     ) {
+        self.select_request(shared, request);
         let Some(search) = self.search.as_mut() else { return };
         let Some(asked) = search.close_ask(shared, request) else { return };
         let (driver, now) = (*asked.offer.key(), shared.now);
@@ -363,7 +373,7 @@ impl Rider {
         let Some(search) = self.search.as_mut() else { return };
         let asked = search.take_ask(shared, &counter.body().to, &counter.body().request_id, &driver);
         let Some(asked) = asked else { return };
-        let limit = search.ride_request.max_fare;
+        let limit = search.order.request.max_fare;
         let (fare, request) = (counter.body().fare, asked.request.body());
         let tariff = tariff_of(asked.offer.offer.body());
         // Never above the signed tariff: the REQUEST shows the driver how far the limit goes.

@@ -62,7 +62,7 @@ impl Rider {
         let search = self
             .search
             .as_ref()
-            .filter(|search| search.ride_request.change_car && search.changes < CHANGES_MAX)?;
+            .filter(|search| search.order.request.change_car && search.changes < CHANGES_MAX)?;
         let one = shared.agreements.get(&self.bound()?).filter(|one| one.is_firm() && !one.is_boarded())?;
         if shared.coop.is_favourite(credential_of(&one.offer).map(|credential| &credential.body().subject)) {
             return None;
@@ -152,8 +152,8 @@ impl Rider {
             search.changes += 1;
             search.attempt = search.attempt.saturating_add(1);
             // If the nearer car fails, the rider asks the first one again before any other.
-            search.ride_request.first.get_or_insert(driver);
-            search.deadline = now + search.ride_request.patience;
+            search.order.request.first.get_or_insert(driver);
+            search.deadline = now + search.order.request.patience;
         }
         let terms = EndingTerms { reason: EndReason::NearerCar, ..EndingTerms::default() };
         self.end_slot(shared, slot, Outcome::RiderCancelled, false, terms)

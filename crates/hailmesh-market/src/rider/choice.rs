@@ -17,6 +17,7 @@ use crate::matching::{
     COMPARED_CARS_MIN, DECISION_PERIOD, DRIVE_MAX, DriverWant, Exclusion, Explain, GoingRate, Query, Spot,
     TimeExtension, fare_as_time, inflated, is_high, ride_length, search_drivers, usual_ms,
 };
+use crate::order::RideOrder;
 use crate::shared::Shared;
 use crate::timers::Timer;
 use crate::topics::published_cell::START_RESOLUTION;
@@ -131,10 +132,10 @@ pub(crate) fn quotes(
     shared: &Shared,
     experience: &mut Experience,
     now: Timestamp,
-    ride_request: &RideRequest,
+    order: &RideOrder,
 ) -> (Vec<Quote>, Explain) {
-    let (dist_m, ride_time) = estimate_trip(shared, ride_request);
-    let survey = rank(shared, experience, now, ride_request, None);
+    let (dist_m, ride_time) = estimate_trip(shared, order);
+    let survey = rank(shared, experience, now, order, None);
     experience.note_rate(now, survey.rate, survey.length);
     let quote = |one: &Ranked| {
         let terms = one.booked.offer.body().live.as_ref()?;
@@ -155,10 +156,11 @@ fn rank(
     shared: &Shared,
     experience: &Experience,
     now: Timestamp,
-    ride_request: &RideRequest,
+    order: &RideOrder,
     search: Option<&Search>,
 ) -> Survey {
-    let (dist_m, ride_time) = estimate_trip(shared, ride_request);
+    let ride_request = &order.request;
+    let (dist_m, ride_time) = estimate_trip(shared, order);
     let config = &shared.config;
     let length = ride_length(dist_m, ride_time, config.speed_kmh);
     let want = DriverWant {
@@ -174,7 +176,7 @@ fn rank(
     };
     let newest = |key: &PublicKey| shared.book.driver(key).map_or(0, |booked| booked.offer.body().seq);
     let most = longest_asked(shared, now, ride_request, search);
-    let hailed = shared.coop.hailed_by(ride_request);
+    let hailed = shared.coop.hailed_by(order);
     let shuns = Cell::new(search.is_some_and(Search::shuns));
     // The drive is computed once for each car, before other reasons exclude it.
     let drives = RefCell::new(Vec::new());
@@ -316,9 +318,12 @@ fn view_size(shared: &Shared, now: Timestamp, ride_request: &RideRequest) -> usi
 }
 
 /// The rider's own estimate of the ride, metres and time (P4.5).
-pub(super) fn estimate_trip(shared: &Shared, ride_request: &RideRequest) -> (u32, Duration) {
-    let Some(to) = &ride_request.to else { return (OPEN_RIDE_M, OPEN_RIDE_TIME) };
-    shared.estimate_ride(*ride_request.from.expose(), *to.expose(), ride_request.class)
+pub(super) fn estimate_trip(shared: &Shared, order: &RideOrder) -> (u32, Duration) {
+    match (&order.desk, order.points()) {
+        (Some(desk), _) => desk.estimate,
+        (None, Some(points)) => shared.estimate_route(&points, order.request.class),
+        (None, None) => (OPEN_RIDE_M, OPEN_RIDE_TIME),
+    }
 }
 
 /// The longest drive to the pickup that still helps.
@@ -378,7 +383,7 @@ fn aged(shared: &Shared, near: Option<Duration>, search: &Search, car: &BookedDr
 impl Search {
     /// The drivers that could be asked, in order, and why the others are not.
     pub(super) fn rank_drivers(&self, shared: &Shared, experience: &Experience) -> Survey {
-        rank(shared, experience, shared.now, &self.ride_request, Some(self))
+        rank(shared, experience, shared.now, &self.order, Some(self))
     }
 
     /// Remembers why this driver is asked.
@@ -404,11 +409,11 @@ impl Rider {
     pub(crate) fn on_driver_heard(&self, shared: &mut Shared, booked: &BookedDriver) {
         let now = shared.now;
         let Some(search) = self.search.as_ref() else { return };
-        let drive = drive_to(shared, booked, &search.ride_request);
+        let drive = drive_to(shared, booked, &search.order.request);
         if !self.is_shopping() {
             return self.on_nearer_heard(shared, booked, drive);
         }
-        if drive > longest_asked(shared, now, &search.ride_request, Some(search)) {
+        if drive > longest_asked(shared, now, &search.order.request, Some(search)) {
             return;
         }
         let due = due_at(shared, now, shared.near(now, Role::Driver), drive, search, booked);

@@ -103,7 +103,7 @@ impl Search {
                 .min(self.started + STANDING_CAR_DELAY_MAX)
         };
         // A short search leaves the driver time to answer.
-        let delay = priority::far_car_delay(drive, shared.book.len()).min(self.ride_request.patience.half());
+        let delay = priority::far_car_delay(drive, shared.book.len()).min(self.order.request.patience.half());
         if self.paused || self.other_riders == 0 { turn } else { turn.max(self.wait.since + delay) }
     }
 
@@ -111,7 +111,7 @@ impl Search {
     pub(super) fn weighted_drive_to_tell(&self, shared: &Shared, car: &BookedDriver) -> Option<Duration> {
         let competes = self.other_riders > 0 || shared.now > self.wait.since + shared.config.timers.ask_human;
         (car.decides() && competes).then(|| {
-            let drive = drive_to(shared, car, &self.ride_request);
+            let drive = drive_to(shared, car, &self.order.request);
             priority::rounded(self.weighted_drive(shared, drive, shared.now))
         })
     }
@@ -121,7 +121,7 @@ impl Search {
             return priority::weighted_change(drive);
         }
         let waited = Duration::between(self.wait.since, at);
-        priority::weighted_drive(drive, waited, longest_drive(shared, at, &self.ride_request, Some(self)))
+        priority::weighted_drive(drive, waited, longest_drive(shared, at, &self.order.request, Some(self)))
     }
 
     /// Until when a better car than this one may still say yes.

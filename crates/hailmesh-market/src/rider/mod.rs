@@ -3,6 +3,7 @@
 //! * `search`: when to ask and when to give up; `choice`: which driver; `ask`: the REQUEST and
 //!   its answers; `standing`: what is known of drivers; `offer`: how drivers hear of a rider who waits.
 //! * `deciding`: drivers who decide by hand.
+//! * `desk`: many rides at once.
 //! * `accept`: from an ACCEPT to the end of the ride. `ride`: what the driver says on the way.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
 //! * `change`: a nearer car while the first one is on its way.
@@ -14,6 +15,7 @@ mod bill;
 mod change;
 mod choice;
 mod deciding;
+mod desk;
 mod offer;
 mod ride;
 mod ride_key;
@@ -51,6 +53,7 @@ pub(crate) struct Rider {
     spare: Option<(Signer, Timestamp)>,
     chains: SortedMap<PublicKey, Chain>,
     pub(crate) search: Option<Search>,
+    desk: Option<desk::Desk>,
     pub(crate) experience: Experience,
     /// The last REQUESTs of this node, the oldest first. An answer that comes after the search may
     /// still contradict the offer, and the witness keeps it longer than statements of strangers.
@@ -78,6 +81,7 @@ impl Rider {
             spare: None,
             chains: SortedMap::new(),
             search: None,
+            desk: None,
             experience: Experience::default(),
             lately: VecDeque::new(),
             here: None,
@@ -87,12 +91,17 @@ impl Rider {
         }
     }
 
-    /// The slot that is bound now, if one is (P3.4).
+    /// The slot that is bound now, if one is (P3.4). At a desk, that of the selected search.
     fn bound(&self) -> Option<SlotRef> {
-        self.chains.iter().find_map(|(key, chain)| {
+        let slot = |(key, chain): (&PublicKey, &Chain)| {
             chain.chain.binding()?;
             Some(SlotRef { key: *key, lane: 0, slot: chain.chain.slot })
-        })
+        };
+        if self.desk.is_none() {
+            return self.chains.iter().find_map(slot);
+        }
+        let key = &self.search.as_ref()?.key;
+        slot((key, self.chains.get(key)?))
     }
 
     /// Whether a chain of this rider is looking for a driver.
@@ -117,7 +126,7 @@ impl Rider {
     /// Carries out a command of the user that is not the same for both sides.
     pub(crate) fn command(&mut self, shared: &mut Shared, command: Command) -> Result<Answer, Refusal> {
         match command {
-            Command::RequestRide(ride_request) => self.request_ride(shared, *ride_request),
+            Command::RequestRide(ride_request) => self.request_ride(shared, (*ride_request).into()),
             Command::Accept(ride) => self.agree_to_fare(shared, ride, None),
             Command::AcceptFare(ride, total) => self.agree_to_fare(shared, ride, Some(total)),
             Command::Decline(ride) => self.dispute_fare(shared, ride),
@@ -154,6 +163,7 @@ impl Rider {
         match timer {
             Timer::Doubt(slot) => self.on_ack_timeout(shared, slot),
             Timer::Ask(request) => self.on_ask_overdue(shared, request),
+            Timer::Pending(ride) => self.on_suspended_due(shared, ride),
             Timer::Hedge | Timer::Decide => self.continue_search(shared),
             Timer::OpenAfter => self.open_search(shared),
             Timer::Patience => self.on_patience_over(shared),
@@ -167,6 +177,9 @@ impl Rider {
 
     /// Joins and leaves topics by place and search.
     pub(crate) fn listen(&mut self, shared: &mut Shared) {
+        if self.desk.is_some() {
+            return self.listen_for_all(shared);
+        }
         let Some(here) = self.here else { return };
         self.away &= self.bound().is_some();
         if !self.away {
@@ -200,7 +213,7 @@ impl Rider {
             return shared.timers.set_by(Timer::Listen, shared.now + LISTEN_PERIOD);
         }
         let crowded = shared.book.len() >= shared.config.listen_crowd;
-        if shared.config.timers.listen_ahead != Duration::ZERO && crowded {
+        if shared.config.timers.listen_ahead != Duration::ZERO && crowded && self.desk.is_none() {
             self.away = true;
             shared.leave_topics();
         }

@@ -16,7 +16,8 @@ impl Rider {
             return;
         }
         shared.timers.clear(Timer::OpenAfter);
-        if let Some(search) = self.search.as_mut().filter(|search| search.ride_request.open && !search.opened)
+        if let Some(search) =
+            self.search.as_mut().filter(|search| search.order.request.open && !search.opened)
         {
             search.opened = true;
             self.publish(shared);
@@ -38,7 +39,7 @@ impl Rider {
     pub(crate) fn publish(&mut self, shared: &mut Shared) {
         let Some(search) = self.search.as_mut().filter(|_| shared.halted.is_none()) else { return };
         let Some(chain) = self.chains.get_mut(&search.key) else { return };
-        let ride_request = &search.ride_request;
+        let ride_request = &search.order.request;
         let cell = Cell::at(*ride_request.from.expose(), shared.config.rider_precision);
         if !shared.has_worked_for_offer(&search.key, cell) {
             return;

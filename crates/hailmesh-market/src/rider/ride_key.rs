@@ -8,6 +8,7 @@ use hailmesh_wire::RideState;
 
 use super::{Chain, Rider};
 use crate::codes::Reason;
+use crate::coop::reservation::desk_pickup_at;
 use crate::handshake::{Binding, RiderChain, RiderSlot};
 use crate::journal::{KeyRecord, Record, SecretSeed};
 use crate::ride::Agreement;
@@ -21,6 +22,9 @@ impl Rider {
     pub(crate) fn start(&mut self, shared: &mut Shared, keys: &Keys) {
         if keys.lost {
             self.replace_keys(shared);
+        }
+        if shared.agreements.values().any(|one| desk_pickup_at(one.request.body()).is_some()) {
+            self.desk.get_or_insert_default();
         }
         self.prepare_ride_key(shared);
         // People mostly want a car where they were: the node hears those around before it is asked.
@@ -87,7 +91,11 @@ impl Rider {
 
     /// Orders the proofs of work that a ride from here would need now, or early in the next hour.
     pub(crate) fn prepare_work(&self, shared: &mut Shared) {
-        let Some((signer, _)) = self.spare.as_ref().filter(|_| shared.config.pow_bits > 0) else { return };
+        let Some((signer, _)) =
+            self.spare.as_ref().filter(|_| shared.config.pow_bits > 0 && self.desk.is_none())
+        else {
+            return;
+        };
         let key = PublicKey::from(signer.verifying_key());
         shared.has_worked_for_request(&key);
         // During a ride the place changes, and no search is near.
@@ -106,9 +114,9 @@ impl Rider {
             shared.agreements.values().any(|one| one.slot().key == *key && needs_key(one))
                 || shared.outbox.has_key(key)
         };
-        let current = self.search.as_ref().map(|search| search.key);
+        let is_searching = |key: &PublicKey| self.searches().any(|search| search.key == *key);
         let is_dead =
-            |key: &PublicKey, chain: &Chain| shared.now > chain.until && Some(*key) != current && !open(key);
+            |key: &PublicKey, chain: &Chain| shared.now > chain.until && !is_searching(key) && !open(key);
         let dead: Vec<PublicKey> =
             self.chains.iter().filter(|(key, chain)| is_dead(key, chain)).map(|(key, _)| *key).collect();
         for key in &dead {

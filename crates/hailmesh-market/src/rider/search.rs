@@ -7,14 +7,16 @@ use hailmesh_wire::{Address, RideState, RiderOffer, Verified};
 
 use super::choice::{Ranked, Survey};
 use super::deciding::WaitingAccept;
+use super::desk::Certificates;
 use super::wait::Wait;
 use super::{AskFailure, Asked, Chain, Rider};
 use crate::book::BookedDriver;
 use crate::codes::{Notice, Reason, Refusal};
-use crate::command::{Answer, RideRequest};
+use crate::command::Answer;
 use crate::handshake::{RiderChain, RiderEvent};
 use crate::journal::RideId;
-use crate::matching::{DECISION_PERIOD, DETOUR_FACTOR, GoingRate};
+use crate::matching::{DECISION_PERIOD, GoingRate};
+use crate::order::RideOrder;
 use crate::shared::Shared;
 use crate::timers::Timer;
 use crate::view::NoMatch;
@@ -51,7 +53,8 @@ const HIGH_FARE_DELAY: Duration = Duration::from_secs(10);
 pub(crate) struct Search {
     pub(super) ride: RideId,
     pub(crate) key: PublicKey,
-    pub(super) ride_request: RideRequest,
+    pub(super) order: RideOrder,
+    pub(super) certificates: Certificates,
     /// When the user asked for the ride.
     pub(super) started: Timestamp,
     pub(super) wait: Wait,
@@ -119,15 +122,16 @@ struct Backoff {
 }
 
 impl Search {
-    fn new(ride: RideId, key: PublicKey, ride_request: RideRequest, wait: Wait, now: Timestamp) -> Self {
+    fn new(ride: RideId, key: PublicKey, order: RideOrder, wait: Wait, now: Timestamp) -> Self {
         Self {
             ride,
             key,
             started: now,
             wait,
             attempt: 1,
-            deadline: now + ride_request.patience,
-            ride_request,
+            deadline: now + order.request.patience,
+            order,
+            certificates: Certificates::default(),
             first_request: None,
             last_request: None,
             asks: BTreeMap::new(),
@@ -162,16 +166,21 @@ impl Search {
     /// P8.16: whether the user would have to be asked about this car, since it knows of a better one: it costs
     /// more, or waiting and cancelling cost more than there and than usual.
     pub(super) fn is_worse(&self, fare: Option<Money>, tariff: &Tariff) -> bool {
+        // A member keeps a promised fare, whatever its tariff has become.
+        let desk = self.order.desk.as_ref().filter(|desk| desk.member.is_none());
+        if desk.zip(fare).is_some_and(|(desk, fare)| fare.amount > desk.fare_max) {
+            return true;
+        }
         let Some((agreed, known)) = &self.agreed else { return false };
         // An explicit maximum fare is consent.
-        let is_dearer = self.ride_request.max_fare.is_none()
+        let is_dearer = self.order.request.max_fare.is_none()
             && fare.is_none_or(|fare| fare.currency != agreed.currency || fare.amount > agreed.amount);
         is_dearer || !tariff.has_known_fees(known)
     }
 
     /// From when on the rider knows the cars around it: after [`HIGH_FARE_DELAY`], or half its patience.
     pub(super) fn has_looked_around(&self) -> Timestamp {
-        self.started + self.ride_request.patience.half().min(HIGH_FARE_DELAY)
+        self.started + self.order.request.patience.half().min(HIGH_FARE_DELAY)
     }
 
     /// Whether the rider does not ask a driver, whose newest offer has this number, for now.
@@ -309,12 +318,16 @@ impl Search {
 }
 
 impl Rider {
-    /// P7.1: the user wants a ride. It gets one at a time (P3.4).
-    pub(super) fn request_ride(
-        &mut self,
-        shared: &mut Shared,
-        ride_request: RideRequest,
-    ) -> Result<Answer, Refusal> {
+    /// P7.1: the user wants a ride. It gets one at a time (P3.4), unless it is a desk.
+    pub(crate) fn request_ride(&mut self, shared: &mut Shared, order: RideOrder) -> Result<Answer, Refusal> {
+        let ride_request = &order.request;
+        if let Some(desk) = &order.desk {
+            if shared.rides.contains_key(&desk.ride) {
+                return Ok(Answer::Ride(desk.ride));
+            }
+            self.desk.get_or_insert_default();
+            self.select_ride(shared, desk.ride);
+        }
         if let Some(search) = &self.search {
             return Err(Refusal::Busy { ride: search.ride });
         }
@@ -325,21 +338,22 @@ impl Rider {
         if ride_request.patience.as_millis() < 1_000 {
             return Err(Refusal::PatienceTooShort { time_ms: ride_request.patience });
         }
-        if let Some(to) = &ride_request.to
-            && to.expose().distance_m(*ride_request.from.expose()) * DETOUR_FACTOR > 500_000.0
-        {
-            return Err(Refusal::RideTooLong);
-        }
+        order.check()?;
         let (signer, until) = self.take_ride_key(shared);
         let key = PublicKey::from(signer.verifying_key());
-        let ride = shared.new_ride(Role::Rider);
+        let (ride, certificates) = match &order.desk {
+            Some(desk) => {
+                (shared.begin_ride(desk.ride, Role::Rider), Certificates::issue(shared, &desk.issuer, key))
+            }
+            None => (shared.new_ride(Role::Rider), Certificates::default()),
+        };
         let mut chain = Chain { signer, until, chain: RiderChain::default(), seq: 0, seq_limit: 0 };
         chain.chain.transition(RiderEvent::Want);
         shared.keys.add(key, &chain.signer);
         self.chains.insert(key, chain);
         self.here = Some(ride_request.from);
         let wait = Wait::after(self.experience.last_wait.take(), ride_request.from, shared.now);
-        let search = Search::new(ride, key, ride_request, wait, shared.now);
+        let search = Search { certificates, ..Search::new(ride, key, order, wait, shared.now) };
         let deadline = search.deadline;
         self.search = Some(search);
         shared.timers.set(Timer::Patience, deadline);
@@ -452,14 +466,13 @@ impl Rider {
 
     /// Whether a REQUEST for this ride waits for its answer.
     pub(crate) fn is_asking(&self, ride: RideId) -> bool {
-        self.search.as_ref().is_some_and(|search| {
-            search.ride == ride && (!search.asks.is_empty() || search.waiting.is_some())
-        })
+        self.searches()
+            .any(|search| search.ride == ride && (!search.asks.is_empty() || search.waiting.is_some()))
     }
 
     /// Whether every driver that could be asked for this ride has declined or not answered.
     pub(crate) fn is_declined(&self, ride: RideId) -> bool {
-        let search = self.search.as_ref().filter(|search| search.ride == ride && self.is_shopping());
+        let search = self.searches().find(|search| search.ride == ride && !search.paused);
         search.is_some_and(|search| search.declined == Declined::All) && !self.is_asking(ride)
     }
 

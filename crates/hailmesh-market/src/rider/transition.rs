@@ -25,6 +25,7 @@ impl Rider {
         record: Option<Record>,
         terms: EndingTerms,
     ) {
+        self.select_key(shared, &slot.key);
         let Some(chain) = self.chains.get_mut(&slot.key) else { return };
         let was_firm = shared.agreements.get(&slot).is_some_and(|one| one.firm_at.is_some());
         let step = chain.chain.transition(event);
@@ -188,7 +189,7 @@ impl Rider {
             }
         }
         if let Some(search) = self.search.as_mut().filter(|_| was_left) {
-            search.deadline = shared.now + search.ride_request.patience;
+            search.deadline = shared.now + search.order.request.patience;
         }
         let was_alone = was_firm && outcome == Outcome::RiderCancelled && why == EndReason::Unreachable;
         if outcome == Outcome::NoAck || was_alone {

@@ -55,6 +55,17 @@ impl Shared {
         self.catch_up_around(cell, is_new_place);
     }
 
+    /// Listens to the other side around all these places, of which the first is the newest.
+    pub(crate) fn hear_partners_around_all(&mut self, places: &[Cell]) {
+        let change = self.listening.partners.follow_all(self.now, places);
+        let newest = places.first().filter(|_| !change.join.is_empty());
+        self.join_and_leave(change);
+        self.timers.set_or_clear(Timer::Ring, self.listening.partners.next_deadline());
+        if let Some(place) = newest {
+            self.catch_up_around(*place, true);
+        }
+    }
+
     /// Listens to its own side in this cell only, or nowhere. The offers there show how many
     /// compete with this node, and by listening it passes them on.
     pub(crate) fn hear_own_side(&mut self, cell: Option<Cell>) {

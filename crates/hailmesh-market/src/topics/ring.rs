@@ -3,15 +3,19 @@
 //! A mesh does not take a node back within a minute, so topics far behind it are left late.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use hailmesh_types::{Cell, Duration, Resolution, Timestamp};
+use itertools::Itertools as _;
 
 /// How far around its cell a node listens in a crowd, metres.
 const NEAR_M: f64 = 600.0;
 /// How long a topic is kept after the ring has moved on (P13.2).
 const LINGER_TIME: Duration = Duration::from_secs(120);
+/// The same at a desk, whose next call may come from there.
+const DESK_LINGER_TIME: Duration = Duration::from_secs(3_600);
+
 /// Topics to join and to leave, each as its resolution-7 cell, in order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RingChange {
@@ -95,11 +99,10 @@ impl TopicRing {
     /// every change and at [`TopicRing::next_deadline`].
     pub fn follow(&mut self, now: Timestamp, cell: Cell, width: Width) -> RingChange {
         let wanted = around(cell, width);
-        let mut change = RingChange::default();
         self.width = width;
         let is_settled = self.wanted.as_ref().is_some_and(|before| Arc::ptr_eq(before, &wanted));
         if is_settled && self.next_deadline().is_none_or(|due| due > now) {
-            return change;
+            return RingChange::default();
         }
         // A moving node may come back, and a mesh does not take it back for a minute (P13.2). So
         // it leaves the topics behind it late, and those that it no longer needs where it is at
@@ -114,6 +117,28 @@ impl TopicRing {
                 leave_at.get_or_insert(now + LINGER_TIME);
             }
         }
+        self.join(now, wanted)
+    }
+
+    /// As [`TopicRing::follow`], for two rings around each of several places. The limit cuts the outer ones.
+    pub(crate) fn follow_all(&mut self, now: Timestamp, places: &[Cell]) -> RingChange {
+        let widths = [Width::Near, Width::Usual, Width::Wide].into_iter();
+        let cells =
+            widths.cartesian_product(places).flat_map(|(width, place)| around(*place, width).to_vec());
+        let mut wanted = BTreeSet::new();
+        for cell in cells {
+            if wanted.len() < self.limit {
+                wanted.insert(cell);
+            }
+        }
+        for (joined, leave_at) in &mut self.joined {
+            *leave_at = (!wanted.contains(joined)).then(|| leave_at.unwrap_or(now + DESK_LINGER_TIME));
+        }
+        self.join(now, wanted.into_iter().collect())
+    }
+
+    fn join(&mut self, now: Timestamp, wanted: Arc<[Cell]>) -> RingChange {
+        let mut change = RingChange::default();
         for cell in wanted.iter() {
             self.joined.entry(*cell).or_insert_with(|| {
                 change.join.push(*cell);

@@ -25,7 +25,7 @@ pub(crate) enum Lookup {
     Search(Box<SearchRequest>, Reply<SearchAnswer>),
     Quote(Box<RideRequest>, Reply<QuoteAnswer>),
     BusyArea(Reply<Option<Repositioning>>),
-    Estimate(GeoPoint, GeoPoint, Class, Reply<(u32, Duration)>),
+    Estimate(Vec<GeoPoint>, Class, Reply<(u32, Duration)>),
     Rides(Reply<Vec<RideView>>),
     Ride(RideId, Reply<Option<RideView>>),
     Notes(RideId, Reply<Option<hailmesh_market::RideNotes>>),
@@ -57,8 +57,8 @@ impl Engine {
             Lookup::Core(reply) => drop(reply.send(self.core())),
             Lookup::Search(request, reply) => drop(reply.send(self.search(&request))),
             Lookup::Quote(request, reply) => drop(reply.send(Ok(self.quote(&request)))),
-            Lookup::Estimate(from, to, class, reply) => {
-                drop(reply.send(Ok(self.market.estimate_ride(from, to, class))))
+            Lookup::Estimate(points, class, reply) => {
+                drop(reply.send(Ok(self.market.estimate_ride(&points, class))))
             }
             Lookup::BusyArea(reply) => drop(reply.send(Ok(self.market.busy_area(self.clock.now())))),
             Lookup::Coop(reply) => drop(reply.send(Ok(self.market.coop_view(self.clock.now())))),

@@ -53,11 +53,10 @@ impl NodeHandle {
     #[doc(hidden)]
     pub async fn estimate_ride(
         &self,
-        from: GeoPoint,
-        to: GeoPoint,
+        points: Vec<GeoPoint>,
         class: Class,
     ) -> Result<(u32, Duration), NodeError> {
-        self.read(|reply| Lookup::Estimate(from, to, class, reply)).await
+        self.read(|reply| Lookup::Estimate(points, class, reply)).await
     }
 
     /// See [`Marketplace::busy_area`](hailmesh_market::Marketplace::busy_area).

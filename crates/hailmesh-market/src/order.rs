@@ -1,0 +1,92 @@
+//! A ride request with what [`RideRequest`] has no room for: stops (P30), and the terms of a desk (P31).
+
+use hailmesh_types::{Amount, Cell, Duration, GeoPoint, Private, PublicKey, Text, Timestamp};
+
+use crate::codes::Refusal;
+use crate::command::RideRequest;
+use crate::journal::{RideId, SecretSeed};
+use crate::matching::{DETOUR_FACTOR, RIDE_MAX_M};
+
+/// Most stops of a ride.
+pub const STOPS_MAX: usize = 3;
+
+/// All that a rider's user asks for.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RideOrder {
+    /// The ride.
+    pub request: RideRequest,
+    /// Its stops in their order, at most [`STOPS_MAX`]. They need a destination.
+    pub via: Vec<Waypoint>,
+    /// With these, the ride runs beside the node's other rides.
+    #[doc(hidden)]
+    pub desk: Option<Box<DeskTerms>>,
+}
+
+impl From<RideRequest> for RideOrder {
+    fn from(request: RideRequest) -> Self {
+        Self { request, via: Vec::new(), desk: None }
+    }
+}
+
+impl RideOrder {
+    /// Checks the route.
+    ///
+    /// # Errors
+    /// When it has too many stops, or is too long.
+    pub fn check(&self) -> Result<(), Refusal> {
+        if self.via.len() > STOPS_MAX || !self.via.is_empty() && self.request.to.is_none() {
+            return Err(Refusal::BadStops { count: self.via.len() });
+        }
+        let points = self.points().unwrap_or_default();
+        let line_m: f64 = points.windows(2).map(|leg| leg[0].distance_m(leg[1])).sum();
+        if line_m * DETOUR_FACTOR > RIDE_MAX_M.into() { Err(Refusal::RideTooLong) } else { Ok(()) }
+    }
+
+    /// Pickup, stops and destination; none without a destination.
+    #[must_use]
+    pub fn points(&self) -> Option<Vec<GeoPoint>> {
+        let stops = self.via.iter().map(|stop| stop.point.0);
+        Some([self.request.from.0].into_iter().chain(stops).chain([self.request.to?.0]).collect())
+    }
+}
+
+/// A stop or a destination.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Waypoint {
+    /// Where it is.
+    pub point: Private<GeoPoint>,
+    /// The rider's name for it; may be empty.
+    pub label: Private<Text<200>>,
+}
+
+impl Waypoint {
+    /// A place with its name.
+    #[must_use]
+    pub const fn new(point: GeoPoint, label: Text<200>) -> Self {
+        Self { point: Private(point), label: Private(label) }
+    }
+}
+
+/// What a desk has settled before it looks for a car.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct DeskTerms {
+    /// The desk has stored this id, so it finds the ride after a crash. A second order with it does nothing.
+    pub ride: RideId,
+    /// The key that vouches for the ride.
+    pub issuer: SecretSeed,
+    /// The boarding code that the passenger has been told, below 1,000,000.
+    pub code: Private<u32>,
+    /// Metres and time, as they were quoted.
+    pub estimate: (u32, Duration),
+    /// The highest fare without waiting.
+    pub fare_max: Amount,
+    /// The passenger is not ready before.
+    pub pickup_at: Timestamp,
+    /// The identity of the member who has promised the ride. No other is asked.
+    pub member: Option<PublicKey>,
+    /// Where that member's offer is heard.
+    pub member_area: Option<Private<Cell>>,
+}

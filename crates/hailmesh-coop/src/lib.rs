@@ -5,9 +5,12 @@
 //! * A driver sends a [`Question`] with its [`Application`], and gets its [`MemberStatus`].
 //! * The [`Issuer`] signs the [`Pass`] of a member, and revocations.
 //! * A rider sends a [`Complaint`].
+//! * The desk keeps bookings, and members promise them: `booking`.
 //! * A driver writes its statement with [`write_statement`], and the co-op checks it as a [`StatementReading`].
 #![forbid(unsafe_code)]
 
+#[doc(hidden)]
+pub mod booking;
 mod contact;
 mod issuer;
 mod link;

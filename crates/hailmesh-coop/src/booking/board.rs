@@ -1,0 +1,115 @@
+//! The desk's answer to a member: the first promise wins, and the desk chooses nobody (P31.3, P31.4).
+
+use hailmesh_types::{Class, PublicKey, Resolution, Timestamp};
+
+use super::desk::{Desk, FIRST_ID};
+use super::order::Place;
+use super::promise::{Board, BoardQuestion, OpenBooking, PROMISES_MAX, Promise, PromiseState, Verdict};
+use super::record::{Booking, MemberPromise};
+use super::status::{BookedCar, BookingNews, BookingState};
+use crate::sealed::Sealed;
+
+/// Most open bookings in one answer.
+const PAGE_SIZE: usize = 40;
+/// The longest text of a promise. The desk stores it.
+const PROMISE_BYTES_MAX: usize = 512;
+
+/// A member in good standing, by the co-op's own records.
+#[derive(Clone)]
+pub struct Member {
+    /// The key that has signed the question.
+    pub identity: PublicKey,
+    /// The class of its vehicle.
+    pub class: Class,
+    /// The vehicle.
+    pub car: BookedCar,
+}
+
+impl Desk {
+    /// Takes a member's promises and withdrawals, and lists what is open.
+    pub fn answer(&mut self, now: Timestamp, member: &Member, question: &BoardQuestion) -> Board {
+        let area = question.area.as_ref().and_then(|area| area.cell(Resolution::TOPIC));
+        let mut verdicts = Vec::new();
+        let is_own =
+            |one: &&Sealed<Promise>| one.signer == member.identity && one.text.len() <= PROMISE_BYTES_MAX;
+        for sealed in question.promises.iter().take(PROMISES_MAX).filter(is_own) {
+            let Some(Ok(promise)) = sealed.open() else { continue };
+            let has_time = self.has_time_for(member.identity, &promise);
+            let state = self.change(promise.booking, |booking| {
+                let state = booking.take_promise(now, member, sealed, promise, has_time);
+                if state == PromiseState::Promised && booking.is_reminded {
+                    booking.member_area = area.or(booking.member_area);
+                }
+                state
+            });
+            verdicts
+                .push(Verdict { number: promise.number, state: state.unwrap_or(PromiseState::Cancelled) });
+        }
+        let of_class =
+            self.open.range((member.class, now, FIRST_ID)..).take_while(|(class, ..)| *class == member.class);
+        let mut open = of_class.skip(question.skip).filter_map(|(.., id)| self.get(*id)?.listing());
+        Board { verdicts, open: open.by_ref().take(PAGE_SIZE).collect(), has_more: open.next().is_some() }
+    }
+
+    fn has_time_for(&self, member: PublicKey, new: &Promise) -> bool {
+        let mut others =
+            self.promised_by(member).filter(|one| one.status.id != new.booking).filter_map(Booking::promised);
+        others.clone().count() < PROMISES_MAX && !others.any(|other| other.promise.overlaps(new))
+    }
+}
+
+impl Booking {
+    fn take_promise(
+        &mut self,
+        now: Timestamp,
+        member: &Member,
+        sealed: &Sealed<Promise>,
+        promise: Promise,
+        has_time: bool,
+    ) -> PromiseState {
+        let before = self.promises.iter().find(|one| one.sealed.signer == member.identity);
+        match before {
+            Some(before) if before.promise == promise || before.state == PromiseState::Kept => {
+                return before.state;
+            }
+            // It was overtaken on its way, or is replayed.
+            Some(before) if before.promise.number >= promise.number => return PromiseState::Refused,
+            Some(before) if before.state.is_open() => self.lose_driver(now, BookingNews::DriverWithdrew),
+            _ => {}
+        }
+        let quote = &self.status.quote;
+        let fits = member.class == self.order.class
+            && (promise.from, promise.until) == Promise::window(self.status.pickup_at, quote)
+            && (quote.min_fare..=quote.max_fare).contains(&promise.fare);
+        let state = match self.status.state {
+            _ if promise.withdrawn => PromiseState::Withdrawn,
+            BookingState::Noted if fits && has_time => PromiseState::Promised,
+            BookingState::Noted => PromiseState::Refused,
+            BookingState::Cancelled => PromiseState::Cancelled,
+            _ => PromiseState::Taken,
+        };
+        self.promises.retain(|one| one.sealed.signer != member.identity);
+        self.promises.push(MemberPromise { sealed: sealed.clone(), promise, state });
+        if state == PromiseState::Promised {
+            self.status.state = BookingState::Promised;
+            (self.status.car, self.status.fare) = (Some(member.car.clone()), Some(promise.fare));
+            self.tell(now, BookingNews::Promised);
+        }
+        state
+    }
+
+    fn listing(&self) -> Option<OpenBooking> {
+        let (order, quote) = (&self.order, &self.status.quote);
+        Some(OpenBooking {
+            id: self.status.id,
+            pickup_at: self.status.pickup_at,
+            from: Place::middle_of(order.from.cell(Resolution::RIDER)?, &quote.districts[0]),
+            to: Place::middle_of(order.to.cell(Resolution::TOPIC)?, &quote.districts[1]),
+            stops: order.via.len(),
+            class: order.class,
+            seats: order.seats,
+            features: order.features,
+            quote: quote.clone(),
+        })
+    }
+}

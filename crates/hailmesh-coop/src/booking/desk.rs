@@ -1,0 +1,225 @@
+//! All bookings of a co-op. They are indexed, so a step costs no more for those that are not due.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hailmesh_market::journal::SecretSeed;
+use hailmesh_market::{Action, RideId};
+use hailmesh_types::{Class, Hash, Message, PublicKey, Timestamp};
+
+use super::handover::RideReport;
+use super::order::{BookingId, Order, Quote};
+use super::record::{Booking, Source};
+use super::refusal::BookingRefusal;
+use super::status::{BookingNews, BookingState};
+
+/// Most open bookings of all riders' nodes together. Those of clerks do not count.
+const RIDER_BOOKINGS_MAX: usize = 5_000;
+/// The same from one network address, which many phones may share.
+const ADDRESS_BOOKINGS_MAX: usize = 20;
+/// Most ended bookings of riders' nodes that had no car. The oldest is erased early.
+const UNSERVED_BOOKINGS_MAX: usize = 5_000;
+
+pub(super) const FIRST_ID: BookingId = BookingId(Hash::from_bytes([0; 32]));
+
+/// The bookings of a co-op.
+///
+/// After each call that takes `&mut self`, the caller makes [`Desk::take_writes`] durable before it answers anybody or
+/// gives the node an action. If that fails, it drops the desk and restores it from the store.
+#[derive(Default)]
+pub struct Desk {
+    bookings: BTreeMap<BookingId, Booking>,
+    due: BTreeSet<(Timestamp, BookingId)>,
+    /// Those that a member can promise.
+    pub(super) open: BTreeSet<(Class, Timestamp, BookingId)>,
+    promised: BTreeSet<(PublicKey, BookingId)>,
+    by_rider: BTreeSet<(Source, BookingId)>,
+    unserved: BTreeSet<(Timestamp, BookingId)>,
+    unwritten: BTreeSet<BookingId>,
+}
+
+/// A change for the store.
+pub enum Write {
+    /// Insert or replace it.
+    Put(Box<Booking>),
+    /// Erase it.
+    Erase(BookingId),
+}
+
+impl Desk {
+    /// A desk that goes on with what it has stored.
+    pub fn restore(bookings: impl IntoIterator<Item = Booking>) -> Self {
+        let mut desk = Self::default();
+        bookings.into_iter().for_each(|booking| desk.insert(booking));
+        desk
+    }
+
+    /// One booking.
+    #[must_use]
+    pub fn get(&self, id: BookingId) -> Option<&Booking> {
+        self.bookings.get(&id)
+    }
+
+    /// All bookings.
+    pub fn bookings(&self) -> impl Iterator<Item = &Booking> {
+        self.bookings.values()
+    }
+
+    /// Takes a booking, unless it has it already. Its boarding code follows from `random`.
+    ///
+    /// # Errors
+    /// Why it is refused.
+    pub fn book(
+        &mut self,
+        now: Timestamp,
+        id: BookingId,
+        order: Order,
+        quote: Quote,
+        source: Source,
+        random: u64,
+    ) -> Result<(), Message> {
+        if self.bookings.contains_key(&id) {
+            return Ok(());
+        }
+        order.ride_order()?;
+        let pickup_at = order.pickup_time(now)?;
+        if source != Source::Clerk {
+            order.pickup_at.ok_or(BookingRefusal::TooSoon)?;
+            let from_there =
+                self.by_rider.range((source.clone(), FIRST_ID)..).take_while(|(from, _)| *from == source);
+            if self.by_rider.len() >= RIDER_BOOKINGS_MAX || from_there.count() >= ADDRESS_BOOKINGS_MAX {
+                return Err(BookingRefusal::Full.into());
+            }
+        }
+        self.insert(Booking::new(now, id, (order, quote), source, pickup_at, random));
+        self.unwritten.insert(id);
+        Ok(())
+    }
+
+    /// Rider or clerk cancels. A booking with a ride ends when that has.
+    ///
+    /// # Errors
+    /// When it is unknown, or it is too late.
+    pub fn cancel(&mut self, now: Timestamp, id: BookingId) -> Result<(), BookingRefusal> {
+        self.change(id, |booking| {
+            match booking.status.state {
+                BookingState::Cancelled => {}
+                state if state >= BookingState::InProgress => return Err(BookingRefusal::Over),
+                _ if booking.live_attempt().is_some() => booking.status.is_cancelling = true,
+                _ => booking.end(now, BookingNews::Cancelled, None),
+            }
+            Ok(())
+        })?
+    }
+
+    /// A clerk has dealt with so many news of a booking.
+    ///
+    /// # Errors
+    /// When it is unknown.
+    pub fn acknowledge(&mut self, id: BookingId, news_count: u32) -> Result<(), BookingRefusal> {
+        self.change(id, |booking| booking.needs_clerk &= news_count < booking.status.news_count)
+    }
+
+    /// Gives up the promises of drivers who are members no more.
+    pub fn retain_members(&mut self, now: Timestamp, is_member: impl Fn(&PublicKey) -> bool) {
+        let lost: Vec<_> = self.promised.iter().filter(|(member, _)| !is_member(member)).copied().collect();
+        for (_, id) in lost {
+            let _ = self.change(id, |booking| booking.lose_driver(now, BookingNews::DriverWithdrew));
+        }
+    }
+
+    /// The rides that [`Desk::advance`] will ask about.
+    pub fn live_rides(&self) -> impl Iterator<Item = RideId> {
+        self.due_by(Timestamp::MIN).filter_map(|id| self.get(id)?.ride())
+    }
+
+    /// Does what is due, and returns what the desk's node has to do. Call it every second or so.
+    ///
+    /// `report` gives none only if the node works and knows no such ride, after it has taken all earlier actions.
+    pub fn advance(
+        &mut self,
+        now: Timestamp,
+        issuer: &SecretSeed,
+        mut report: impl FnMut(RideId) -> Option<RideReport>,
+    ) -> Vec<Action> {
+        let mut actions = Vec::new();
+        for id in self.due_by(now).collect::<Vec<_>>() {
+            let Some(booking) = self.get(id).filter(|booking| !booking.status.state.is_over()) else {
+                self.erase(id);
+                continue;
+            };
+            let report = booking.live_attempt().and_then(|attempt| report(attempt.ride));
+            actions.extend(
+                self.change(id, |booking| booking.advance(now, report.as_ref(), issuer)).ok().flatten(),
+            );
+        }
+        actions
+    }
+
+    /// What has changed since the last call.
+    pub fn take_writes(&mut self) -> Vec<Write> {
+        let changed = std::mem::take(&mut self.unwritten).into_iter();
+        changed
+            .map(|id| self.get(id).map_or(Write::Erase(id), |one| Write::Put(Box::new(one.clone()))))
+            .collect()
+    }
+
+    pub(super) fn promised_by(&self, member: PublicKey) -> impl Iterator<Item = &Booking> + Clone {
+        let own = self.promised.range((member, FIRST_ID)..).take_while(move |(by, _)| *by == member);
+        own.filter_map(|(_, id)| self.get(*id))
+    }
+
+    fn due_by(&self, time: Timestamp) -> impl Iterator<Item = BookingId> {
+        self.due.iter().take_while(move |(at, _)| *at <= time).map(|(_, id)| *id)
+    }
+
+    pub(super) fn change<T>(
+        &mut self,
+        id: BookingId,
+        change: impl FnOnce(&mut Booking) -> T,
+    ) -> Result<T, BookingRefusal> {
+        let mut booking = self.get(id).ok_or(BookingRefusal::Unknown)?.clone();
+        let result = change(&mut booking);
+        if self.get(id) != Some(&booking) {
+            self.erase(id);
+            self.insert(booking);
+        }
+        Ok(result)
+    }
+
+    fn insert(&mut self, booking: Booking) {
+        self.index(&booking, true);
+        self.bookings.insert(booking.status.id, booking);
+        if let Some((_, oldest)) =
+            self.unserved.first().filter(|_| self.unserved.len() > UNSERVED_BOOKINGS_MAX)
+        {
+            self.erase(*oldest);
+        }
+    }
+
+    fn erase(&mut self, id: BookingId) {
+        if let Some(booking) = self.bookings.remove(&id) {
+            self.index(&booking, false);
+            self.unwritten.insert(id);
+        }
+    }
+
+    /// Adds a booking to the indexes that it belongs in, or takes it out of all.
+    fn index(&mut self, booking: &Booking, is_added: bool) {
+        fn set<T: Ord>(index: &mut BTreeSet<T>, entry: T, is_in: bool) {
+            _ = if is_in { index.insert(entry) } else { index.remove(&entry) };
+        }
+        let (status, id) = (&booking.status, booking.status.id);
+        let (is_riders, is_over) = (is_added && booking.source != Source::Clerk, status.state.is_over());
+        set(&mut self.due, (booking.due(), id), is_added);
+        set(
+            &mut self.open,
+            (booking.order.class, status.pickup_at, id),
+            is_added && status.state == BookingState::Noted,
+        );
+        set(&mut self.by_rider, (booking.source.clone(), id), is_riders && !is_over);
+        set(&mut self.unserved, (booking.updated_at, id), is_riders && is_over && status.car.is_none());
+        if let Some(member) = booking.member() {
+            set(&mut self.promised, (member, id), is_added);
+        }
+    }
+}

@@ -1,0 +1,265 @@
+//! How a booking becomes a ride of the desk's node, and follows it (P31.6).
+//!
+//! Each step compares the booking with what the node shows, and says what the node still has to do. So a lost command
+//! or a crash of either needs no rule of its own.
+
+use hailmesh_market::journal::SecretSeed;
+use hailmesh_market::notes::PlaceLabels;
+use hailmesh_market::{Action, Command, DeskTerms, NoteCommand, RideId, RideOrder, RideView, Role};
+use hailmesh_types::{Amount, Duration, Money, Private, Resolution, Timestamp};
+use hailmesh_wire::{RejectReason, RideState};
+
+use super::promise::PromiseState;
+use super::record::{Attempt, AttemptPhase, Booking};
+use super::status::{BookedCar, BookingNews, BookingState};
+use super::times::{
+    HAIL_LEAD_TIME, ON_TIME_TOLERANCE, REMINDER_LEAD_TIME, RETENTION_TIME, SEARCH_LEAD_TIME, SEARCH_TIME,
+    drive_between, minutes,
+};
+
+/// How long one hail lasts. The next one listens where the member is by then.
+const HAIL_TIME: Duration = minutes(1);
+/// The least time between two searches for a booking.
+const ATTEMPT_INTERVAL_MIN: Duration = Duration::from_secs(10);
+/// What a member who is far away gets beyond its drive.
+const DRIVE_MARGIN: Duration = minutes(10);
+/// A car that would come later than this after the passenger is ready is not asked.
+const DELAY_MAX: Duration = minutes(30);
+/// A firm car that is out of reach for so long is replaced, but not earlier before the pickup than the second time:
+/// its driver may be waiting with a locked phone.
+const SILENCE_MAX: Duration = minutes(3);
+const REPLACEMENT_LEAD_TIME: Duration = minutes(8);
+/// So is one that is not there so long after it became late (P9.5).
+const OVERDUE_MAX: Duration = minutes(10);
+/// A ride whose car is out of reach from the pickup on ends so long after it should have.
+const ABANDONED_TIME: Duration = minutes(60);
+/// Most firm cars that are replaced. Each has learned the pickup.
+const REPLACEMENTS_MAX: u32 = 3;
+
+/// What the desk's node shows of a ride.
+#[derive(Debug, Clone)]
+pub struct RideReport {
+    /// The ride.
+    pub view: RideView,
+    /// See [`RideDetails::is_out_of_reach`](hailmesh_market::RideDetails::is_out_of_reach).
+    pub is_out_of_reach: bool,
+}
+
+impl Booking {
+    /// When the desk has to look at it next. For one that is over, that is its erasure.
+    pub(super) fn due(&self) -> Timestamp {
+        if self.status.state.is_over() {
+            self.updated_at + RETENTION_TIME
+        } else if self.live_attempt().is_some() {
+            Timestamp::MIN
+        } else if self.is_reminded {
+            self.next_attempt_at()
+        } else {
+            self.status.pickup_at - REMINDER_LEAD_TIME
+        }
+    }
+
+    fn next_attempt_at(&self) -> Timestamp {
+        let ends = self.member_area.zip(self.order.from.cell(Resolution::RIDER));
+        let drive = ends.map_or(Duration::ZERO, |(from, to)| drive_between(from, to));
+        let lead = match self.status.state {
+            BookingState::Promised => {
+                drive.saturating_add(DRIVE_MARGIN).clamp(HAIL_LEAD_TIME, REMINDER_LEAD_TIME)
+            }
+            BookingState::Noted => SEARCH_LEAD_TIME,
+            _ => REMINDER_LEAD_TIME,
+        };
+        (self.status.pickup_at - lead)
+            .max(self.attempt.map_or(Timestamp::MIN, |last| last.started + ATTEMPT_INTERVAL_MIN))
+    }
+
+    /// One step. `report` is that of its live ride, if the node knows it.
+    pub(super) fn advance(
+        &mut self,
+        now: Timestamp,
+        report: Option<&RideReport>,
+        issuer: &SecretSeed,
+    ) -> Option<Action> {
+        if let Some(attempt) = self.live_attempt() {
+            match report {
+                Some(report) if report.view.state.is_over() => self.conclude(now, attempt, &report.view),
+                Some(report) => return self.follow(now, report),
+                // A search does not outlast a restart.
+                None if self.status.state < BookingState::Firm => {}
+                None if self.status.state == BookingState::Firm => {
+                    self.lose_driver(now, BookingNews::DriverSilent)
+                }
+                None => self.end(now, BookingNews::ContactLost, None),
+            }
+            self.set_phase(AttemptPhase::Over);
+        }
+        if self.status.state.is_over() {
+            return None;
+        }
+        if self.status.is_cancelling {
+            self.end(now, BookingNews::Cancelled, None);
+        } else if now >= self.deadline || self.replacements > REPLACEMENTS_MAX {
+            let has_searched = report.is_some() || now < self.deadline + HAIL_TIME;
+            self.end(now, if has_searched { BookingNews::NoCar } else { BookingNews::DeskOff }, None);
+        } else {
+            if !std::mem::replace(&mut self.is_reminded, true) {
+                self.tell(now, self.promised().map_or(BookingNews::Unpromised, |_| BookingNews::Reminder));
+            }
+            if now >= self.next_attempt_at() {
+                return self.begin_attempt(now, issuer).map(Action::from);
+            }
+        }
+        None
+    }
+
+    fn begin_attempt(&mut self, now: Timestamp, issuer: &SecretSeed) -> Option<RideOrder> {
+        let (member, status) = (self.member(), &mut self.status);
+        let ride = RideId::new(now, u128::from_le_bytes(*status.id.0.as_bytes().first_chunk()?));
+        let (is_hail, phase) = (member.is_some(), AttemptPhase::Running);
+        self.attempt =
+            Some(Attempt { ride, started: now, is_hail, phase, is_labelled: false, silent_since: None });
+        let fare = status.fare.unwrap_or(status.quote.max_fare);
+        let mut order = self.order.ride_order().ok()?;
+        let request = &mut order.request;
+        // As for any rider, a quarter more pays for waiting unless the user has named a limit (P9.4).
+        let limit = (fare + fare / 4).min(self.order.max_fare.unwrap_or(u64::MAX));
+        request.max_fare =
+            Some(Money { amount: Amount::from_minor(limit).ok()?, currency: status.quote.currency });
+        request.pickup_within = Some(Duration::between(now, status.pickup_at).saturating_add(DELAY_MAX));
+        request.open = !is_hail;
+        if is_hail {
+            request.patience = HAIL_TIME;
+        } else {
+            request.patience = Duration::between(now, self.deadline).clamp(ATTEMPT_INTERVAL_MIN, SEARCH_TIME);
+            status.state = BookingState::Searching;
+        }
+        order.desk = Some(Box::new(DeskTerms {
+            ride,
+            issuer: issuer.clone(),
+            code: Private(status.boarding_code.parse().ok()?),
+            estimate: (status.quote.figures.dist_m, status.quote.figures.ride_time()),
+            fare_max: Amount::from_minor(fare).ok()?,
+            pickup_at: status.pickup_at,
+            member,
+            member_area: self.member_area.map(Private),
+        }));
+        Some(order)
+    }
+
+    /// The ride goes on.
+    fn follow(
+        &mut self,
+        now: Timestamp,
+        RideReport { view, is_out_of_reach }: &RideReport,
+    ) -> Option<Action> {
+        if view.state == RideState::InProgress {
+            self.status.is_cancelling = false;
+            self.set_phase(AttemptPhase::Running);
+        }
+        let attempt = self.attempt.as_mut()?;
+        if self.status.is_cancelling || attempt.phase == AttemptPhase::Ending {
+            return Some(Command::Cancel(view.ride).into());
+        }
+        attempt.silent_since = is_out_of_reach.then(|| attempt.silent_since.unwrap_or(now));
+        let silence = attempt.silent_since.map_or(Duration::ZERO, |since| Duration::between(since, now));
+        let was_labelled = std::mem::replace(&mut attempt.is_labelled, true);
+        self.take_state(now, view);
+        self.warn_if_late(now, view);
+        let is_silent = silence >= SILENCE_MAX && now + REPLACEMENT_LEAD_TIME >= self.status.pickup_at;
+        let is_overdue = view.late_at.is_some_and(|at| now > at.max(self.status.pickup_at) + OVERDUE_MAX);
+        let is_abandoned = silence > self.status.quote.figures.ride_time().saturating_add(ABANDONED_TIME);
+        match self.status.state {
+            BookingState::Firm if is_silent || is_overdue => self.lose_driver(now, BookingNews::DriverSilent),
+            BookingState::Arrived if is_abandoned => return Some(Command::Cancel(view.ride).into()),
+            BookingState::InProgress if is_abandoned => return Some(Command::EndAlone(view.ride).into()),
+            _ => {}
+        }
+        let [pickup, drop] = (!was_labelled).then(|| self.order.labels())??;
+        Some(NoteCommand::Places(view.ride, PlaceLabels { pickup, drop }).into())
+    }
+
+    fn take_state(&mut self, now: Timestamp, view: &RideView) {
+        let was_firm = self.status.state >= BookingState::Firm;
+        let (state, news) = match view.state {
+            RideState::Firm | RideState::EnRoute => (BookingState::Firm, Some(BookingNews::Firm)),
+            RideState::Arrived => (BookingState::Arrived, Some(BookingNews::Arrived)),
+            RideState::InProgress => (BookingState::InProgress, None),
+            _ if was_firm => return self.lose_firm_driver(now),
+            _ => return,
+        };
+        let Some(car) = car_of(view) else { return };
+        if was_firm && self.status.car.as_ref() != Some(&car) {
+            self.lose_firm_driver(now);
+        }
+        self.settle_promise(PromiseState::Kept);
+        (self.status.car, self.status.fare) = (Some(car), view.fare.map(|(fare, _)| fare.minor()));
+        if let Some(news) = news.filter(|_| self.status.state != state) {
+            self.tell(now, news);
+        }
+        self.status.state = state;
+    }
+
+    /// The node searches on by itself (P8.16), which is of no use in a hail.
+    fn lose_firm_driver(&mut self, now: Timestamp) {
+        self.lose_driver(now, BookingNews::DriverWithdrew);
+        if self.attempt.is_some_and(|attempt| !attempt.is_hail) {
+            self.set_phase(AttemptPhase::Running);
+        }
+    }
+
+    fn warn_if_late(&mut self, now: Timestamp, view: &RideView) {
+        let late_at = match (self.status.state, self.order.pickup_at) {
+            (BookingState::Firm, Some(_)) => Some(self.status.pickup_at + ON_TIME_TOLERANCE),
+            (BookingState::Firm, None) => view.late_at,
+            (BookingState::Promised | BookingState::Searching, Some(_)) => Some(self.status.pickup_at),
+            _ => None,
+        };
+        if late_at.is_some_and(|at| now >= at) && !self.status.news.contains(&BookingNews::Late) {
+            self.tell(now, BookingNews::Late);
+        }
+    }
+
+    /// The ride is over.
+    fn conclude(&mut self, now: Timestamp, attempt: Attempt, view: &RideView) {
+        let owed = view.total.filter(|_| view.signed).or(view.claimed).or(view.conceded);
+        let owed = owed.map(Amount::minor).filter(|sum| *sum > 0);
+        let has_left = view.cancelled_by == Some(Role::Rider);
+        let has_declined = view
+            .no_match
+            .as_ref()
+            .is_some_and(|it| it.answers.contains_key(&RejectReason::Policy.to_string()));
+        match (view.state, self.status.state) {
+            (RideState::Completed, _) => {
+                self.status.car = car_of(view);
+                self.end(
+                    now,
+                    BookingNews::Completed,
+                    owed.or(view.total.map(Amount::minor)).or(self.status.fare),
+                );
+            }
+            _ if self.status.is_cancelling => self.end(now, BookingNews::Cancelled, owed),
+            _ if attempt.phase == AttemptPhase::Ending => {}
+            // A driver of an earlier release may have come and gone before the booked time.
+            (RideState::NoShow, _) if now > self.status.pickup_at => self.end(now, BookingNews::NoShow, owed),
+            (_, BookingState::Arrived) if has_left => self.end(now, BookingNews::ContactLost, None),
+            (_, BookingState::InProgress) => self.end(now, BookingNews::ContactLost, owed),
+            (_, BookingState::Firm | BookingState::Arrived) => {
+                self.lose_driver(now, BookingNews::DriverWithdrew)
+            }
+            (_, BookingState::Promised) if has_declined => self.lose_driver(now, BookingNews::DriverWithdrew),
+            (_, BookingState::Promised) if now + SEARCH_LEAD_TIME >= self.status.pickup_at => {
+                self.lose_driver(now, BookingNews::DriverSilent);
+            }
+            _ => {}
+        }
+    }
+}
+
+fn car_of(view: &RideView) -> Option<BookedCar> {
+    let Private(card) = view.vehicle.as_ref()?;
+    Some(BookedCar {
+        plate: card.plate.to_string(),
+        model: card.model.to_string(),
+        colour: card.colour.to_string(),
+    })
+}

@@ -1,0 +1,33 @@
+//! Rides that are booked through a co-op's desk, ahead or by telephone (P31).
+//!
+//! * `order`, `status`, `answer`: what a rider sends, and gets back.
+//! * `promise`: what a member sends, and gets back; `schedule`: what its node keeps.
+//! * `desk`: all bookings of a co-op; `record`: one of them; `board`: the desk's answer to a member.
+//! * `handover`: how a booking becomes a ride of the desk's node.
+
+mod answer;
+mod board;
+mod desk;
+mod handover;
+mod order;
+mod promise;
+mod record;
+mod refusal;
+mod schedule;
+mod status;
+mod times;
+
+pub use answer::{BookedRide, BookingAnswer, DESK_PATH, DeskInfo};
+pub use board::Member;
+pub use desk::{Desk, Write};
+pub use handover::RideReport;
+pub use order::{BOOKINGS_PATH, BookingId, BookingQuestion, Order, Place, Quote, RideFigures};
+pub use promise::{Board, BoardQuestion, OpenBooking, PROMISES_PATH, Promise, PromiseState, Verdict};
+pub use record::{Booking, Source};
+pub use refusal::BookingRefusal;
+pub use schedule::{OwnPromise, Schedule};
+pub use status::{BookedCar, BookingNews, BookingState, BookingStatus};
+pub use times::{
+    HAIL_LEAD_TIME, LATE_MAX, LEAD_TIME_MAX, LEAD_TIME_MIN, ON_TIME_TOLERANCE, REMINDER_LEAD_TIME,
+    RETENTION_TIME,
+};

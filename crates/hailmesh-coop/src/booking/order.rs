@@ -1,0 +1,241 @@
+//! What a rider or a clerk books (P31.1), and what it costs.
+
+use hailmesh_market::{RideOrder, RideRequest, Waypoint};
+use hailmesh_types::{
+    Amount, CashStep, Cell, Class, Currency, Duration, Features, GeoPoint, Hash, Message, Private,
+    Resolution, Seats, Tariff, Text, Timestamp,
+};
+use hailmesh_wire::prefixed;
+use serde::{Deserialize, Serialize};
+
+use super::refusal::BookingRefusal;
+use super::times::{LEAD_TIME_MAX, LEAD_TIME_MIN, SEARCH_TIME};
+use crate::profile::Profile;
+use crate::text;
+
+/// Where a rider posts a [`BookingQuestion`].
+pub const BOOKINGS_PATH: &str = "/coop/bookings";
+/// People name whole minutes, and an order takes a moment to arrive.
+const LEAD_TIME_TOLERANCE: Duration = Duration::from_secs(59);
+
+/// Names a booking to members and clerks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct BookingId(#[serde(with = "text")] pub Hash);
+
+impl BookingId {
+    /// The booking that the holder of this secret may read and cancel.
+    #[must_use]
+    pub fn of(secret: &Hash) -> Self {
+        Self(Hash::from_bytes(prefixed("hailmesh-booking-v1", &[secret.as_bytes()])))
+    }
+}
+
+/// Books a ride, asks how it stands, or cancels it. It can be repeated.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub struct BookingQuestion {
+    /// Random, and the same in all questions about a booking.
+    #[serde(with = "text")]
+    pub secret: Hash,
+    /// Read only if the desk does not know the booking.
+    pub order: Order,
+    /// Whether the rider cancels.
+    #[serde(default)]
+    pub cancel: bool,
+    /// A push subscription as in P29.3, for the news.
+    pub push: Option<serde_json::Value>,
+}
+
+/// A pickup, a stop or a destination.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub struct Place {
+    /// Degrees north.
+    pub lat: f64,
+    /// Degrees east.
+    pub lon: f64,
+    /// Its name.
+    #[serde(default)]
+    pub label: String,
+}
+
+impl Place {
+    /// The same for a marketplace.
+    ///
+    /// # Errors
+    /// When it is not on the globe, or its name is too long.
+    pub fn waypoint(&self) -> Result<Waypoint, Message> {
+        Ok(Waypoint::new(
+            GeoPoint::from_degrees(self.lat, self.lon)?,
+            Text::typed(&self.label)?.beginning(200),
+        ))
+    }
+
+    pub(super) fn middle_of(cell: Cell, label: &str) -> Self {
+        Self { lat: cell.centre().lat(), lon: cell.centre().lon(), label: label.to_owned() }
+    }
+
+    pub(super) fn cell(&self, resolution: Resolution) -> Option<Cell> {
+        Some(Cell::at(GeoPoint::from_degrees(self.lat, self.lon).ok()?, resolution))
+    }
+}
+
+/// The ride that is wanted.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub struct Order {
+    /// Milliseconds since 1970; none for a caller who wants a car now.
+    pub pickup_at: Option<u64>,
+    /// The pickup.
+    pub from: Place,
+    /// The stops.
+    #[serde(default)]
+    pub via: Vec<Place>,
+    /// The destination.
+    pub to: Place,
+    /// The class of vehicle.
+    #[serde(with = "text")]
+    pub class: Class,
+    /// The seats needed.
+    pub seats: u8,
+    /// The bits of P4.3.
+    #[serde(default)]
+    pub features: u32,
+    /// The highest fare, minor units; none: the top of the band.
+    pub max_fare: Option<u64>,
+    /// The passenger's name.
+    #[serde(default)]
+    pub name: String,
+    /// The passenger's number.
+    #[serde(default)]
+    pub phone: String,
+    /// For the driver.
+    #[serde(default)]
+    pub note: String,
+}
+
+impl Order {
+    /// The same for a marketplace.
+    ///
+    /// # Errors
+    /// The first value that is not allowed.
+    pub fn ride_order(&self) -> Result<RideOrder, Message> {
+        fn field<T>(name: &'static str, read: Result<T, impl Into<Message>>) -> Result<T, Message> {
+            read.map_err(|error| error.into().in_field(name))
+        }
+        let mut order = RideOrder::from(RideRequest {
+            from: field("from", self.from.waypoint())?.point,
+            to: Some(field("to", self.to.waypoint())?.point),
+            max_fare: None,
+            class: self.class,
+            party: field("seats", Seats::new(self.seats))?,
+            features: Features::from_bits(self.features),
+            first: None,
+            patience: SEARCH_TIME,
+            pickup_within: None,
+            open: true,
+            // The passenger has been told a plate.
+            change_car: false,
+            name: field("name", Text::typed(&self.name))?,
+            phone: field("phone", Text::phone(&self.phone))?,
+            note: field("note", Text::typed(&self.note))?,
+        });
+        order.via = field("via", self.via.iter().map(Place::waypoint).collect::<Result<_, _>>())?;
+        order.check()?;
+        Ok(order)
+    }
+
+    /// When the passenger is ready.
+    ///
+    /// # Errors
+    /// When that is too soon or too far ahead.
+    pub fn pickup_time(&self, now: Timestamp) -> Result<Timestamp, BookingRefusal> {
+        match self.pickup_at {
+            None => Ok(now),
+            Some(at) if at < (now + LEAD_TIME_MIN - LEAD_TIME_TOLERANCE).as_millis() => {
+                Err(BookingRefusal::TooSoon)
+            }
+            Some(at) => Timestamp::from_millis(at)
+                .ok()
+                .filter(|at| *at <= now + LEAD_TIME_MAX + LEAD_TIME_TOLERANCE)
+                .ok_or(BookingRefusal::TooFarAhead),
+        }
+    }
+
+    pub(super) fn labels(&self) -> Option<[Private<Text<200>>; 2]> {
+        Some([self.from.waypoint().ok()?.label, self.to.waypoint().ok()?.label])
+    }
+}
+
+/// The length of a ride, stops included.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RideFigures {
+    /// Metres.
+    pub dist_m: u32,
+    /// Milliseconds.
+    pub ride_time_ms: u32,
+}
+
+impl RideFigures {
+    pub(super) const fn ride_time(self) -> Duration {
+        Duration::from_millis(self.ride_time_ms)
+    }
+
+    /// Its fare without waiting, minor units.
+    #[must_use]
+    pub fn fare(self, tariff: &Tariff, step: CashStep) -> u64 {
+        let fare = tariff.fare(self.dist_m, self.ride_time(), Duration::ZERO);
+        fare.map_or(Amount::MAX, |fare| step.round(fare.total)).minor()
+    }
+}
+
+/// What the desk has worked out for an order. It holds until the ride.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Quote {
+    /// What each fare follows from.
+    #[serde(flatten)]
+    pub figures: RideFigures,
+    /// The currency of all sums, which are minor units.
+    #[serde(with = "text")]
+    pub currency: Currency,
+    /// The fare at the co-op's default prices.
+    pub usual_fare: u64,
+    /// The bottom of the band.
+    pub min_fare: u64,
+    /// The top of the band, or the rider's limit.
+    pub max_fare: u64,
+    /// The districts of pickup and destination; empty where the map names none.
+    pub districts: [String; 2],
+}
+
+impl Quote {
+    /// The prices of an order by a co-op's profile, without districts.
+    ///
+    /// # Errors
+    /// When no member could drive it.
+    pub fn new(
+        profile: &Profile,
+        order: &Order,
+        (dist_m, time): (u32, Duration),
+    ) -> Result<Self, BookingRefusal> {
+        let (figures, currency) = (RideFigures { dist_m, ride_time_ms: time.as_millis() }, profile.currency);
+        let fares = profile
+            .fares
+            .iter()
+            .find(|fares| fares.class == order.class)
+            .ok_or(BookingRefusal::ClassMissing)?;
+        let step = profile.cash_step.and_then(CashStep::from_minor).unwrap_or_else(|| CashStep::of(currency));
+        let band = fares.band(currency);
+        let [min_fare, usual, most] =
+            [band.least, fares.tariff(currency), band.most].map(|it| figures.fare(&it, step));
+        let max_fare = order.max_fare.map_or(most, |limit| limit.min(most));
+        if max_fare < min_fare {
+            return Err(BookingRefusal::FareTooLow);
+        }
+        Ok(Self {
+            figures,
+            currency,
+            usual_fare: usual.min(max_fare),
+            min_fare,
+            max_fare,
+            districts: Default::default(),
+        })
+    }
+}

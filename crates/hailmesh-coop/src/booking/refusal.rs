@@ -1,0 +1,20 @@
+//! Why a booking or a promise is refused.
+
+use hailmesh_types::messages;
+
+messages! {
+    /// Why a desk, or a node by the desk's rules, refuses.
+    pub enum BookingRefusal {
+        TooSoon = "booking_too_soon" => "a booking must be at least 30 minutes ahead",
+        TooFarAhead = "booking_too_far_ahead" => "a booking can be at most 30 days ahead",
+        ClassMissing = "booking_class_missing" => "the co-op has no vehicle of this class",
+        FareTooLow = "booking_fare_too_low" => "no member may drive this ride for so little",
+        Full = "bookings_full" => "the desk takes no more bookings from here: telephone the co-op",
+        Unknown = "booking_unknown" => "there is no such booking",
+        Over = "booking_over" => "this booking has ended, or its ride has begun",
+        Overlap = "promise_overlaps" => "you have promised another ride at that time",
+        FareTooHigh = "promise_fare_too_high" => "your fare is above the limit of this booking",
+        VehicleUnfit = "promise_vehicle_unfit" => "your vehicle does not fit this booking",
+        TooManyPromises { max: usize } = "too_many_promises" => format!("you can promise at most {max} rides"),
+    }
+}

@@ -99,7 +99,14 @@ const DIRECTION: [(&str, &[&str]); 23] = [
     ),
     (
         "hailmesh-sim",
-        &["hailmesh-market", "hailmesh-osm", "hailmesh-roads", "hailmesh-wire", "hailmesh-types"],
+        &[
+            "hailmesh-coop",
+            "hailmesh-market",
+            "hailmesh-osm",
+            "hailmesh-roads",
+            "hailmesh-wire",
+            "hailmesh-types",
+        ],
     ),
     ("hailmesh-model", &["hailmesh-market", "hailmesh-wire", "hailmesh-types"]),
     (

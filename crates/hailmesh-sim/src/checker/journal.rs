@@ -177,16 +177,18 @@ impl Checker {
         if drivers.iter().chain(riders).any(|journal| !journal.double.is_empty()) {
             self.violation("S1", "two live slots, or one that was bound twice");
         }
+        let driving: Vec<&Slot> = drivers.iter().flat_map(|driver| driver.live()).collect();
         for live in riders.iter().flat_map(|rider| rider.live()) {
-            let on_it = drivers.iter().flat_map(|driver| driver.live());
-            let firm = on_it
+            let firm = driving
+                .iter()
                 .filter(|slot| slot.firm && slot.bound.counterparty == live.bound.slot.key)
                 .filter(|slot| self.slot_confirmed(slot.confirm) == Some(live.bound.slot.slot));
             if firm.count() > 1 {
                 self.violation("S4", "two drivers are firm on one slot of a rider");
             }
             if live.firm {
-                let mut theirs = drivers.iter().flat_map(|driver| driver.slots.values());
+                let all = drivers.iter().flat_map(|driver| driver.slots.values());
+                let mut theirs = driving.iter().copied().chain(all);
                 let theirs = theirs.find(|slot| slot.bound.accept == live.bound.accept);
                 let stands = theirs.is_some_and(|slot| match slot.ended {
                     None => slot.firm && slot.confirm == live.confirm,

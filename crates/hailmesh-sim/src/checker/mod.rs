@@ -28,7 +28,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use hailmesh_market::Role;
-use hailmesh_types::{AgreementId, StatementId};
+use hailmesh_types::{AgreementId, PublicKey, StatementId};
 use hailmesh_wire::{AnyVerified, Signatures};
 
 pub use attacks::{AttackTally, Attacks, EXPOSED_WITHIN_MS};
@@ -80,9 +80,11 @@ pub struct Checker {
     /// Every statement of an honest host that was sent or written.
     said: BTreeMap<StatementId, AnyVerified>,
     statements: Statements,
-    /// By host: ACCEPTs that it has confirmed, and those of them that it has ended (S3).
-    confirmed: BTreeMap<usize, BTreeSet<StatementId>>,
-    ended: BTreeMap<usize, BTreeSet<StatementId>>,
+    /// By host, and at a desk by ride key: the ACCEPTs that it has confirmed and not ended (S3).
+    confirmed: BTreeMap<(usize, Option<PublicKey>), BTreeSet<StatementId>>,
+    ended: BTreeSet<(usize, StatementId)>,
+    /// The hosts that may have many rides at once (P31.7).
+    pub(crate) desks: BTreeSet<usize>,
 }
 
 impl Checker {
@@ -98,7 +100,8 @@ impl Checker {
             said: BTreeMap::new(),
             statements: Statements::default(),
             confirmed: BTreeMap::new(),
-            ended: BTreeMap::new(),
+            ended: BTreeSet::new(),
+            desks: BTreeSet::new(),
         }
     }
 

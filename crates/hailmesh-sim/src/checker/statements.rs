@@ -203,17 +203,19 @@ impl Checker {
     fn check_open_confirms(&mut self, host: usize, statement: &AnyVerified) {
         match statement {
             AnyVerified::Confirm(confirm) => {
-                let confirmed = self.confirmed.entry(host).or_default();
+                let key = self.desks.contains(&host).then(|| *confirm.signer());
+                let confirmed = self.confirmed.entry((host, key)).or_default();
                 confirmed.insert(confirm.body().accept_id);
-                if confirmed.difference(self.ended.entry(host).or_default()).count() > 1 {
+                confirmed.retain(|accept| !self.ended.contains(&(host, *accept)));
+                if confirmed.len() > 1 {
                     self.violation("S3", format!("host {host} confirms before the last one has ended"));
                 }
             }
             AnyVerified::Release(release) => {
-                self.ended.entry(host).or_default().insert(release.body().accept_id);
+                self.ended.insert((host, release.body().accept_id));
             }
             AnyVerified::Cosign(cosign) => {
-                self.ended.entry(host).or_default().insert(cosign.body().accept_id);
+                self.ended.insert((host, cosign.body().accept_id));
             }
             _ => {}
         }

@@ -131,8 +131,8 @@ impl Cluster {
         for other in self.others(name) {
             if self.hosts[other].is_up() {
                 let peer = self.hosts[other].peer;
-                self.input(name, Input::PeerConnected { peer, origin: Origin::Loopback });
-                self.input(other, Input::PeerConnected { peer: own, origin: Origin::Loopback });
+                self.input(name, Input::PeerConnected { peer, origin: self.origin(other) });
+                self.input(other, Input::PeerConnected { peer: own, origin: self.origin(name) });
                 for topic in self.hosts[other].topics.clone() {
                     self.input(name, Input::PeerSubscribed { peer, topic });
                 }
@@ -147,8 +147,12 @@ impl Cluster {
         let peer = self.hosts[name].peer;
         for other in self.others(name) {
             self.input(other, Input::PeerGone { peer: before });
-            self.input(other, Input::PeerConnected { peer, origin: Origin::Loopback });
+            self.input(other, Input::PeerConnected { peer, origin: self.origin(name) });
         }
+    }
+
+    const fn origin(&self, name: Name) -> Origin {
+        if self.has_addresses { Origin::Prefix((name as u64).to_le_bytes()) } else { Origin::Loopback }
     }
 
     fn learn_identity(&mut self, name: Name) {

@@ -111,6 +111,8 @@ pub struct Cluster {
     pub sent: Vec<(Name, PeerKey, Vec<u8>)>,
     /// What happened, line by line, if the test wants to know.
     pub log: Option<Vec<String>>,
+    /// Whether each host has an address of its own, so that the limits of P20 apply. Otherwise all are on one machine.
+    pub has_addresses: bool,
     seed: u64,
     exchanges: BTreeMap<u64, Exchange>,
     next_exchange: u64,
@@ -135,6 +137,7 @@ impl Cluster {
             points: Vec::new(),
             sent: Vec::new(),
             log: None,
+            has_addresses: false,
             seed,
             exchanges: BTreeMap::new(),
             next_exchange: 0,

@@ -13,6 +13,7 @@ use serde::Deserialize;
 use toml::Value;
 
 use crate::error::OfficeError;
+use crate::time_zone::read_time_zone;
 
 /// Name of the draft in the home.
 pub const DRAFT_FILE: &str = "coop.toml";
@@ -55,6 +56,7 @@ struct DraftToml {
     office_address: Option<String>,
     office_hours: Option<String>,
     office_number: Option<String>,
+    time_zone: Option<String>,
     street_hails: bool,
     fares: Vec<FaresToml>,
 }
@@ -107,6 +109,12 @@ impl Draft {
         let written: DraftToml =
             toml::from_str(text).map_err(|error| error.to_string().trim_end().to_owned())?;
         let currency = written.currency.parse().map_err(|error| format!("currency: {error}"))?;
+        written
+            .time_zone
+            .as_deref()
+            .map(read_time_zone)
+            .transpose()
+            .map_err(|why| format!("time_zone: {why}"))?;
         let step = |value: &Value| {
             let step = Money::read(&as_written(value), Some(currency));
             let step = step.map_err(|error| format!("cash_step: {error}"))?;
@@ -166,7 +174,7 @@ impl Draft {
         Ok(profile)
     }
 
-    pub(crate) fn to_toml(&self, contact: &OfficeContact) -> String {
+    pub(crate) fn to_toml(&self, contact: &OfficeContact, time_zone: &str) -> String {
         let Self { currency, street_hails, .. } = *self;
         let quoted = |text: &str| Value::from(text).to_string();
         let money = |minor: u32| {
@@ -202,6 +210,9 @@ relays = [
 
 # The currency of every fare (ISO 4217).
 currency = \"{currency}\"
+
+# Rides are booked in this time zone. Without it, in that of this machine. A change counts at once, unsigned.
+time_zone = \"{time_zone}\"
 
 # Cash is rounded to this sum. Without it, to the usual coin of the currency.
 {cash_step}

@@ -47,6 +47,7 @@ impl Office {
         for statement in [
             "DELETE FROM application WHERE identity = ?",
             "DELETE FROM complaint WHERE member = ? AND closed",
+            "DELETE FROM subscription WHERE owner = ?",
             "UPDATE audit SET detail = '', message = NULL WHERE member = ?",
         ] {
             sqlx::query(statement).bind(&key).execute(&mut *tx.sql).await?;

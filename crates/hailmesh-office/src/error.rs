@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use hailmesh_coop::FieldError;
+use hailmesh_coop::booking::BookingRefusal;
 use hailmesh_types::Message;
 
 /// Why the office cannot do something. Nothing has changed then.
@@ -45,6 +46,10 @@ pub enum OfficeError {
 impl OfficeError {
     pub(crate) fn io(path: &Path) -> impl FnOnce(io::Error) -> Self {
         move |error| Self::Machine(format!("{}: {error}", path.display()))
+    }
+
+    pub(crate) fn node(error: impl Display) -> Self {
+        Self::Machine(format!("the desk's node: {error}"))
     }
 
     pub(crate) fn damaged(what: impl Display) -> Self {
@@ -99,6 +104,16 @@ impl From<CodedError> for OfficeError {
 impl From<OfficeError> for CodedError {
     fn from(error: OfficeError) -> Self {
         Self { message: Message::plain(&error), error }
+    }
+}
+
+impl From<BookingRefusal> for CodedError {
+    fn from(why: BookingRefusal) -> Self {
+        match why {
+            BookingRefusal::Unknown => Self::new(OfficeError::Unknown, why),
+            BookingRefusal::Over => Self::new(OfficeError::Conflict, why),
+            _ => Self::invalid(why),
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 //! An [`Office`] is two files in a relay's home. `coop.toml` is the [`Draft`] of the next profile.
 //! `office.sqlite` holds the signed profile, the issuer's key, the staff's token and sessions, the audit log, and all
 //! applications, members and complaints. Each method is one transaction on it, so the server and terminal commands
-//! can run at once.
+//! can run at once. Bookings are there too, but only the server's `desk` changes them.
 //!
 //! Time is an argument of the methods. [`routes`] serves them over HTTP with the machine's clock.
 #![forbid(unsafe_code)]
@@ -12,6 +12,7 @@ mod applications;
 mod audit;
 mod backup;
 mod complaints;
+mod desk;
 mod draft;
 mod erasure;
 mod error;
@@ -32,6 +33,7 @@ mod routes;
 mod sessions;
 mod store;
 mod time;
+mod time_zone;
 mod warnings;
 mod web_files;
 
@@ -40,6 +42,8 @@ pub use audit::AuditEntry;
 #[doc(hidden)]
 pub use backup::{BackupRecipient, PARTIAL_FILE, last_backup};
 pub use complaints::{COMPLAINTS_MAX, Filed, OPEN_COMPLAINTS_MAX};
+#[doc(hidden)]
+pub use desk::{ClerkBooking, DeskService, WaitingBill};
 pub use draft::{DRAFT_FILE, Draft, native_relays, site_relay};
 pub use error::OfficeError;
 #[doc(hidden)]
@@ -56,4 +60,6 @@ pub use routes::routes;
 pub use sessions::Session;
 pub use store::STORE_FILE;
 pub use time::{now, read_day};
+#[doc(hidden)]
+pub use time_zone::read_time_zone;
 pub use warnings::Warning;

@@ -510,7 +510,7 @@ impl MemberRecord {
         end_of(self.licence_ends.min(self.insurance_ends))
     }
 
-    fn state(&self, now: Timestamp) -> MemberState {
+    pub(crate) fn state(&self, now: Timestamp) -> MemberState {
         match self.revoked_for {
             Some(_) => MemberState::Revoked,
             None if self.papers_end() <= now => MemberState::Ended,

@@ -58,6 +58,20 @@ messages! {
 }
 
 messages! {
+    /// Why the desk refuses a clerk.
+    pub(crate) enum DeskRefusal {
+        FeeRisen = "cancel_fee_risen" => "cancelling costs more by now: tell the caller, and cancel again",
+    }
+}
+
+messages! {
+    /// Why the desk refuses a driver.
+    pub(crate) enum MemberRefusal {
+        NotAMember = "not_a_member" => "only members with valid papers see bookings",
+    }
+}
+
+messages! {
     /// What staff must know before they act.
     pub(crate) enum StaffWarning {
         Restored { backup_utc: String } = "office_restored" => format!(

@@ -4,17 +4,20 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use hailmesh_coop::{Issuer, Link, MapHashes, OfficeContact, Profile, Sealed};
+use hailmesh_coop::{Base64, Issuer, Link, MapHashes, News, OfficeContact, Profile, Sealed};
 use hailmesh_node::home::{Existing, Home, write_private};
+use hailmesh_node::market::coop::CoopCommand;
+use hailmesh_node::{NodeError, NodeHandle};
 use hailmesh_types::{NetworkName, PublicKey};
 use hailmesh_wire::SigningKey;
+use jiff::tz::TimeZone;
 use sqlx::SqlitePool;
 
 use crate::draft::{DRAFT_FILE, Draft};
 use crate::error::{OfficeError, Result};
 use crate::messages::{Action, AuditDetail};
-use crate::random;
 use crate::store::{self, OfficeTransaction, STORE_FILE};
+use crate::{random, time_zone};
 
 /// The office of a co-op. Clones share the store.
 #[derive(Clone)]
@@ -64,6 +67,24 @@ impl Office {
         contact: &OfficeContact,
         map: Option<MapHashes>,
     ) -> Result<Self> {
+        Self::create_in_zone(home, root, network, draft, contact, map, None).await
+    }
+
+    /// As [`Office::create_with_contact`], in a time zone; none: that of the machine.
+    ///
+    /// # Errors
+    /// The same.
+    #[doc(hidden)]
+    pub async fn create_in_zone(
+        home: &Home,
+        root: &SigningKey,
+        network: NetworkName,
+        draft: &Draft,
+        contact: &OfficeContact,
+        map: Option<MapHashes>,
+        zone: Option<TimeZone>,
+    ) -> Result<Self> {
+        let zone = zone.unwrap_or_else(time_zone::of_machine);
         let contact = contact.cleaned().map_err(|error| OfficeError::Invalid(error.to_string()))?;
         let secret = random::bytes()?;
         let issuer = Issuer::new(SigningKey::from_bytes(&secret), &network).public();
@@ -83,8 +104,12 @@ impl Office {
                 .execute(&pool)
                 .await?;
             let office = Self::of(home.dir(), pool).await?;
-            write_private(&draft_path, draft.to_toml(&contact).as_bytes(), Existing::Keep)
-                .map_err(OfficeError::io(&draft_path))?;
+            write_private(
+                &draft_path,
+                draft.to_toml(&contact, time_zone::name_of(&zone)).as_bytes(),
+                Existing::Keep,
+            )
+            .map_err(OfficeError::io(&draft_path))?;
             Ok(office)
         };
         fill.await.inspect_err(|_: &OfficeError| {
@@ -173,6 +198,21 @@ impl Office {
         tx.commit().await?;
         self.remember(&profile);
         Ok(profile)
+    }
+
+    /// Gives a node of this process the co-op's rules, and the revocations of these news.
+    ///
+    /// # Errors
+    /// When the node has ended, or its store fails.
+    #[doc(hidden)]
+    pub async fn inform(&self, node: &NodeHandle, news: &News) -> std::result::Result<(), NodeError> {
+        let profile = self.profile();
+        node.coop(CoopCommand::Rules(profile.rules())).await?;
+        node.coop(CoopCommand::CashStep(profile.currency, profile.cash_step)).await?;
+        for Base64(revocation) in &news.revocations {
+            node.coop(CoopCommand::Revocation(revocation[..].into())).await?;
+        }
+        Ok(())
     }
 
     /// A transaction that holds the write lock. One that took it later would fail at once if another process had it.

@@ -20,10 +20,11 @@ use crate::time::{column, now};
 /// Name of the store in the home.
 pub const STORE_FILE: &str = "office.sqlite";
 /// The files of `migrations/office`. The macro of sqlx would compile SQLite a second time.
-pub(crate) const MIGRATIONS: [(i64, &str, &str); 3] = [
+pub(crate) const MIGRATIONS: [(i64, &str, &str); 4] = [
     (1, "members", include_str!("../../../migrations/office/0001_members.sql")),
     (2, "staff", include_str!("../../../migrations/office/0002_staff.sql")),
     (3, "audit_codes", include_str!("../../../migrations/office/0003_audit_codes.sql")),
+    (4, "bookings", include_str!("../../../migrations/office/0004_bookings.sql")),
 ];
 /// How long a process waits for the transaction of another.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(20);

@@ -14,6 +14,7 @@ mod https;
 mod limiter;
 mod link;
 mod live;
+mod local;
 mod map;
 mod push;
 mod redirect;
@@ -41,6 +42,8 @@ pub use bundle::Bundle;
 #[doc(hidden)]
 pub use certificate::{CertificateState, Validity};
 pub use link::Link;
+#[doc(hidden)]
+pub use local::LocalSite;
 #[doc(hidden)]
 pub use map::MapCertifier;
 #[doc(hidden)]
@@ -85,6 +88,7 @@ pub struct Site {
     bundle: Bundle,
     profile: Option<watch::Receiver<Sealed<Profile>>>,
     office: Router,
+    live: Router,
     certifier: Option<MapCertifier>,
     push: Option<Arc<push::Push>>,
     /// Port 80.
@@ -108,6 +112,7 @@ impl Site {
             bundle,
             profile: None,
             office,
+            live: live::routes(),
             certifier: None,
             push: None,
             redirect: None,
@@ -160,6 +165,13 @@ impl Site {
         Self { certifier, ..self }
     }
 
+    /// Its live links and its push sender, for the desk of a co-op.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn local(&self) -> LocalSite {
+        LocalSite { url: self.link.to_string(), live: self.live.clone(), push: self.push.clone() }
+    }
+
     /// The link, with the real port.
     #[must_use]
     pub const fn link(&self) -> &Link {
@@ -190,7 +202,7 @@ impl Site {
             self.profile,
             self.certifier,
         );
-        let of_rides = live::routes().merge(self.push.clone().map(push::routes).unwrap_or_default());
+        let of_rides = self.live.merge(self.push.clone().map(push::routes).unwrap_or_default());
         let office = self.office.merge(health::routes(self.is_ready)).merge(routes::for_any_origin(of_rides));
         let pushing = OptionFuture::from(self.push.map(|push| push.run(node.clone())));
         let router = routes::router(&self.link, self.bundle, town, node, office);

@@ -6,6 +6,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use hailmesh_account::{HttpAnswer, OfficeTransport};
 use hailmesh_coop::ANSWER_BYTES_MAX;
+use hailmesh_site::LocalSite;
 
 /// How long a connection may take to open, or stay silent.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
@@ -44,6 +45,23 @@ impl OfficeTransport for OfficeClient {
                 }
             }
             Ok((answer.status().as_u16(), bytes))
+        })
+    }
+
+    fn is_browser(&self) -> bool {
+        false
+    }
+}
+
+/// The live links of the site in this process.
+#[derive(Debug)]
+pub(crate) struct OwnSite(pub(crate) LocalSite);
+
+impl OfficeTransport for OwnSite {
+    fn call(&self, url: String, body: Option<String>) -> BoxFuture<'static, HttpAnswer> {
+        let site = self.0.clone();
+        Box::pin(async move {
+            Ok((site.post(&url, body.unwrap_or_default()).await.ok_or("another site")?, Vec::new()))
         })
     }
 

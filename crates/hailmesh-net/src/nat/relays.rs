@@ -32,7 +32,8 @@ pub(crate) fn behaviour(local: PeerId, limits: &Limits) -> relay::Behaviour {
         reservation_duration: Duration::from_secs(3_600),
         reservation_rate_limiters: Vec::new(),
         max_circuits: limits.circuits,
-        max_circuits_per_peer: 16,
+        // A desk has one for each of its rides.
+        max_circuits_per_peer: (limits.circuits / 4).max(16),
         max_circuit_duration: platform::circuit_life_of_test().unwrap_or(CIRCUIT_DURATION_MAX),
         max_circuit_bytes: CIRCUIT_BYTES_MAX,
         circuit_src_rate_limiters: Vec::new(),

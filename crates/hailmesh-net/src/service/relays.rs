@@ -22,11 +22,14 @@ impl EventLoop {
     /// Whether a node that is behind NAT can use this peer as a relay: it says that it is one, and
     /// this node has dialled it at a public address. What a relay says about its own addresses does
     /// not count, since it could name those of a third party. A browser has to take its word: others
-    /// cannot dial the WebSocket.
+    /// cannot dial the WebSocket. So does a node without a port of its own at a relay that its user has named.
     fn candidate(&self, peer: &PeerId, state: &Peer) -> Option<Candidate> {
         let is_dialled = state.is_relay && !state.inbound;
         let addr = match state.socket() {
             Some(_) => state.announced.native.as_ref(),
+            None if self.config.listen.is_empty() && self.discovery.is_bootstrap(peer) => {
+                state.announced.native.as_ref()
+            }
             None => state.links.values().find(|addr| address::is_public(addr)),
         };
         let addr = addr.filter(|_| is_dialled)?;

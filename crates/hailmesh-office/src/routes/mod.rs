@@ -1,5 +1,6 @@
-//! The office over HTTP: `public` for nodes, `staff` for clerks, who come in by `sign_in`.
+//! The office over HTTP: `public` for nodes, `staff` for clerks, who come in by `sign_in`; `desk` for both.
 
+mod desk;
 mod public;
 mod sign_in;
 mod staff;
@@ -30,7 +31,7 @@ const ANONYMOUS_REQUESTS_MAX: usize = 2;
 /// The routes of an office. The first of `maps` that exists is its map. Requests must carry
 /// `ConnectInfo<SocketAddr>`.
 pub fn routes(office: Office, maps: Vec<PathBuf>) -> Router {
-    let state = Arc::new(RouterState { office, maps, permits: Semaphore::new(ANONYMOUS_REQUESTS_MAX) });
+    let state = RouterState::new(office, maps);
     public::routes().merge(staff::routes(&state)).with_state(state)
 }
 
@@ -41,6 +42,10 @@ struct RouterState {
 }
 
 impl RouterState {
+    fn new(office: Office, maps: Vec<PathBuf>) -> Arc<Self> {
+        Arc::new(Self { office, maps, permits: Semaphore::new(ANONYMOUS_REQUESTS_MAX) })
+    }
+
     async fn permit(&self) -> RouteResult<SemaphorePermit<'_>> {
         let permit = timeout(REQUEST_TIMEOUT, self.permits.acquire()).await.ok().and_then(Result::ok);
         permit.ok_or_else(|| ErrorResponse::new(StatusCode::SERVICE_UNAVAILABLE, OfficeRefusal::Busy))

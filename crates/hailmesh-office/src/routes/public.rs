@@ -21,13 +21,16 @@ const QUESTION_BYTES_MAX: usize = 8 << 10;
 const COMPLAINT_BYTES_MAX: usize = 64 << 10;
 
 pub(super) fn routes() -> Router<Arc<RouterState>> {
-    let to_all = async |response: Response| ([(header::ACCESS_CONTROL_ALLOW_ORIGIN, "*")], response);
     Router::new()
         .route(NEWS_PATH, get(news))
         .route(MEMBER_PATH, post(member))
         .route(COMPLAINTS_PATH, post(complain))
-        .route_layer(map_response(to_all))
+        .route_layer(map_response(for_any_origin))
         .route(MAP_PATH, get(map))
+}
+
+pub(super) async fn for_any_origin(response: Response) -> Response {
+    ([(header::ACCESS_CONTROL_ALLOW_ORIGIN, "*")], response).into_response()
 }
 
 async fn news(State(state): State<Arc<RouterState>>) -> RouteResult<Json<News>> {

@@ -35,15 +35,15 @@ const REASON_BYTES_MAX: usize = 8 << 10;
 
 /// The office, acting under the name of whoever has signed in.
 type ActingOffice = Extension<Office>;
-type ListQueryResult = Result<Query<ListQuery>, QueryRejection>;
+pub(super) type ListQueryResult = Result<Query<ListQuery>, QueryRejection>;
 
 /// Which part of a list is wanted.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct ListQuery {
-    page: u32,
+pub(super) struct ListQuery {
+    pub(super) page: u32,
     code: Option<String>,
-    search: String,
+    pub(super) search: String,
     closed: bool,
     member: Option<String>,
 }
@@ -96,7 +96,7 @@ pub(super) fn routes(state: &Arc<RouterState>) -> Router<Arc<RouterState>> {
 }
 
 /// Gives a document an `ETag`, and answers 304 to one who has it already.
-async fn unless_unchanged(request: Request, next: Next) -> RouteResult<Response> {
+pub(super) async fn unless_unchanged(request: Request, next: Next) -> RouteResult<Response> {
     let (is_get, known) =
         (request.method() == Method::GET, request.headers().get(header::IF_NONE_MATCH).cloned());
     let response = next.run(request).await;
@@ -232,7 +232,7 @@ async fn receipt(Extension(office): ActingOffice, Path(id): Path<String>) -> Rou
     Ok(office.receipt_coded(number(&id)?).await?)
 }
 
-fn query(asked: ListQueryResult) -> RouteResult<ListQuery> {
+pub(super) fn query(asked: ListQueryResult) -> RouteResult<ListQuery> {
     asked
         .map(|Query(query)| query)
         .map_err(|why| ErrorResponse::plain(StatusCode::BAD_REQUEST, why.body_text()))

@@ -8,6 +8,7 @@ mod services;
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,11 +16,14 @@ use axum::http::StatusCode;
 use futures::{StreamExt as _, stream};
 use hailmesh_node::NodeHandle;
 use hailmesh_node::wire::site::{PushReason, Token};
+use serde::Deserialize as _;
+use serde_json::Value;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
 use crate::table::{Refusal, Table};
 use demand::Area;
+use routes::SubscriptionJson;
 pub(crate) use routes::routes;
 use sender::{Recipient, Sender};
 pub use services::PushServices;
@@ -36,6 +40,8 @@ const DEMAND_INTERVAL: Duration = Duration::from_secs(900);
 /// How often timers and waiting riders are looked at, and how many of their pushes are sent at a time.
 const ROUND_INTERVAL: Duration = Duration::from_secs(2);
 const PARALLEL_PUSHES: usize = 16;
+/// How long a push service keeps a push for a phone that is offline, seconds.
+const TTL_S: u32 = 300;
 
 const GONE: Refusal = (StatusCode::GONE, "This site has no such subscription.\n");
 
@@ -138,8 +144,27 @@ impl Push {
         }
     }
 
+    pub(crate) fn admits(&self, subscription: &Value) -> bool {
+        self.recipient(subscription, Ipv4Addr::LOCALHOST.into()).is_some()
+    }
+
+    /// Pushes to a subscription that the caller keeps.
+    pub(crate) async fn send_to(
+        &self,
+        subscription: &Value,
+        from: IpAddr,
+        text: &str,
+        ttl_s: u32,
+    ) -> Option<u16> {
+        Some(self.sender.send(&self.recipient(subscription, from)?, text, ttl_s).await?.as_u16())
+    }
+
+    fn recipient(&self, subscription: &Value, from: IpAddr) -> Option<Recipient> {
+        SubscriptionJson::deserialize(subscription).ok()?.recipient(&self.services, from).ok()
+    }
+
     async fn deliver(&self, token: Token, recipient: Recipient, text: &'static str) -> Result<(), Refusal> {
-        match self.sender.send(&recipient, text).await {
+        match self.sender.send(&recipient, text, TTL_S).await {
             Some(status) if status.is_success() => Ok(()),
             Some(StatusCode::NOT_FOUND | StatusCode::GONE) => {
                 self.subscriptions.lock().await.remove(&token);

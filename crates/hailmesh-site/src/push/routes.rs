@@ -1,6 +1,6 @@
 //! What pages and drivers ask about pushes (P29.3, P29.4).
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,14 +19,14 @@ use tokio::time::Instant;
 use super::demand::Area;
 use super::message::BrowserKeys;
 use super::sender::Recipient;
-use super::{GONE, Push, Subscription};
+use super::{GONE, Push, PushServices, Subscription};
 use crate::table::{Refusal, decode, token};
 
 /// Most bytes of a subscription.
 const BODY_BYTES_MAX: usize = 4_096;
 
 #[derive(Deserialize)]
-struct SubscriptionJson {
+pub(super) struct SubscriptionJson {
     endpoint: String,
     keys: KeysJson,
     timer_ms: Option<u32>,
@@ -44,6 +44,15 @@ struct AreaJson {
     lat: f64,
     lon: f64,
     class: String,
+}
+
+impl SubscriptionJson {
+    pub(super) fn recipient(&self, services: &PushServices, from: IpAddr) -> Result<Recipient, &'static str> {
+        let endpoint = services.admit(&self.endpoint).ok_or("This site does not use that push service.\n")?;
+        let keys = decode(&self.keys.p256dh).zip(decode(&self.keys.auth));
+        let (public, auth) = keys.ok_or("The keys are 65 and 16 bytes in base64url.\n")?;
+        Ok(Recipient { endpoint, keys: BrowserKeys { public, auth }, from })
+    }
 }
 
 impl AreaJson {
@@ -74,13 +83,9 @@ async fn subscribe(
     Json(body): Json<SubscriptionJson>,
 ) -> Result<Json<Value>, Refusal> {
     let bad = |why| (StatusCode::UNPROCESSABLE_ENTITY, why);
-    let endpoint =
-        push.services.admit(&body.endpoint).ok_or(bad("This site does not use that push service.\n"))?;
-    let keys = decode(&body.keys.p256dh).zip(decode(&body.keys.auth));
-    let (public, auth) = keys.ok_or(bad("The keys are 65 and 16 bytes in base64url.\n"))?;
+    let recipient = body.recipient(&push.services, from.ip()).map_err(bad)?;
     let area =
         body.area.map(|area| area.read().ok_or(bad("The area needs a place and a class.\n"))).transpose()?;
-    let recipient = Recipient { endpoint, keys: BrowserKeys { public, auth }, from: from.ip() };
     let (token, now) = (public_token(&token(&secret)?), Instant::now());
     let mut all = push.subscriptions.lock().await;
     let known = all.renew(token, from.ip(), now, || Subscription::new(recipient.clone()));

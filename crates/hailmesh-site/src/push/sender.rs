@@ -19,8 +19,6 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
 const PUSHES_PER_ADDRESS_MAX: u32 = 120;
 const ADDRESSES_MAX: usize = 4_096;
 const BUDGET_PERIOD: Duration = Duration::from_secs(60);
-/// How long a push service keeps a push for a phone that is offline, seconds.
-const TTL_S: u32 = 300;
 
 /// A browser's subscription.
 #[derive(Clone)]
@@ -77,7 +75,7 @@ impl Sender {
     }
 
     /// What the push service has answered, if it was asked and has.
-    pub(super) async fn send(&self, to: &Recipient, text: &str) -> Option<StatusCode> {
+    pub(super) async fn send(&self, to: &Recipient, text: &str, ttl_s: u32) -> Option<StatusCode> {
         if !self.budget.lock().await.take(household(to.from), Instant::now()) {
             return None;
         }
@@ -88,7 +86,7 @@ impl Sender {
             .header("authorization", proof)
             .header("content-encoding", "aes128gcm")
             .header("content-type", "application/octet-stream")
-            .header("ttl", TTL_S)
+            .header("ttl", ttl_s)
             .header("urgency", "high")
             .body(to.keys.encrypt(text).ok()?);
         let mut status = None;

@@ -28,7 +28,7 @@ pub enum CoopAction {
     Init(InitArgs),
     /// Sign the next profile from coop.toml and the present map.
     Sign(SignArgs),
-    /// Run the co-op's relay with the app, the issuer and the staff page.
+    /// Run the co-op's relay with the app, the issuer, the desk and the staff page.
     Serve(ServeArgs),
     /// Print the token with which programs use the staff API, as the end of a link.
     Staff {
@@ -179,6 +179,9 @@ pub struct InitArgs {
     /// The default prices: base=2.50,km=1.20,min=0.30,minimum=5.00. Members may ask 80 to 120 % of each.
     #[arg(long, env = "HAILMESH_COOP_TARIFF")]
     pub tariff: Option<String>,
+    /// The town's time zone, in which rides are booked, such as Europe/Lisbon [default: that of this machine].
+    #[arg(long, value_name = "NAME", env = "HAILMESH_COOP_TIME_ZONE", value_parser = hailmesh_office::read_time_zone)]
+    pub(crate) time_zone: Option<jiff::tz::TimeZone>,
     /// What the emergency screen dials [default: the number of the country].
     #[arg(long, value_name = "NUMBER", env = "HAILMESH_COOP_EMERGENCY")]
     pub emergency: Option<String>,

@@ -1,5 +1,7 @@
 //! `hailmesh driver`, `rider` and `relay`: run a node until a signal comes.
 
+mod desk;
+
 use std::io::IsTerminal as _;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -18,12 +20,15 @@ use hailmesh_node::home::{
 };
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::{EventItem, Finding, Node, NodeConfig, NodeHandle, NodeUpdate, StartError};
+use hailmesh_office::DeskService;
 use hailmesh_site::Site;
 use hailmesh_types::{Place, Private, plain_text};
 use hailmesh_wire::RideState;
 use prometheus_client::registry::Registry;
 use tokio_util::sync::CancellationToken;
 
+pub(super) use self::desk::DESK_FOLDER;
+use self::desk::DeskLaunch;
 use super::health::{Monitor, Subjects};
 pub(super) use super::joined::Hosted;
 use super::ride::{called, next_step_of, state};
@@ -192,6 +197,8 @@ impl NodeLaunch<'_> {
             self.warn(&self.settings.driver.tariff.warnings());
             self.keeps_offer = !saved.changed().is_empty();
         }
+        let desk = hosted.as_ref().zip(site.as_ref());
+        let desk = desk.map(|(it, site)| DeskService::new(it.office.clone(), site.local())).transpose()?;
         let mut registry = Registry::default();
         let mut monitor = (self.role == RoleArg::Relay).then(|| {
             let profile =
@@ -199,6 +206,7 @@ impl NodeLaunch<'_> {
             let subjects = Subjects {
                 home: home.dir().to_owned(),
                 office: hosted.as_ref().map(|hosted| hosted.office.clone()),
+                desk: desk.clone(),
                 certificate: site.as_ref().and_then(Site::certificate),
                 profile: profile.filter(|_| site.is_some()),
                 maps: self.maps(&home),
@@ -229,6 +237,12 @@ impl NodeLaunch<'_> {
                 return Err(failure);
             }
         };
+        let desk_routes = desk.as_ref().map(DeskService::routes).unwrap_or_default();
+        let starting = desk.map(|desk| {
+            let (settings, home) = (self.settings.clone(), home.dir().join(DESK_FOLDER));
+            DeskLaunch { desk, relay: node.clone(), settings, home }.start()
+        });
+        let stop_desk = OptionFuture::from(OptionFuture::from(starting).await);
         if let Some(monitor) = &mut monitor {
             monitor.check(&node, server.as_ref()).await;
         }
@@ -242,7 +256,7 @@ impl NodeLaunch<'_> {
             let root = of_coop.as_ref().map(|(profile, _)| profile.borrow().signer);
             site::banner(&site, root, maps.iter().any(|map| map.exists()), self.out);
             let site = match of_coop {
-                Some((profile, office)) => site.of_coop(profile, office),
+                Some((profile, office)) => site.of_coop(profile, office.merge(desk_routes)),
                 None => site,
             };
             let site = match &monitor {
@@ -273,7 +287,7 @@ impl NodeLaunch<'_> {
                 warn_of_rides(&node, self.out).await;
                 self.out.remark("stopping; press Ctrl-C again to stop at once");
                 tokio::select! {
-                    result = async { node.shutdown().await; task.await } => result,
+                    result = async { stop_desk.await; node.shutdown().await; task.await } => result,
                     () = signals.next() => {
                         remove_api_file(&home);
                         std::process::exit(Exit::Interrupted as i32);

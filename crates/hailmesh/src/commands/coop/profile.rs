@@ -67,7 +67,9 @@ pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Ou
     let exported = root.export(passphrase::given(global)?).map_err(Failure::failed)?;
     write_key(&key_file, &exported)
         .map_err(|error| Failure::failed(format!("--root-key {}: {error}", key_file.display())))?;
-    let office = Office::create_with_contact(&home, root.signing_key(), network, &draft, &contact, map).await;
+    let office =
+        Office::create_in_zone(&home, root.signing_key(), network, &draft, &contact, map, args.time_zone)
+            .await;
     let office = office.inspect_err(|_| {
         let _ = std::fs::remove_file(&key_file);
     })?;
@@ -160,8 +162,11 @@ pub(super) async fn sign(
 
 fn print(office: &Office, home: &Path, map: Option<&Path>, out: Output) -> Result<(), Failure> {
     let (profile, link, draft) = (office.profile(), office.link().to_string(), home.join(DRAFT_FILE));
+    let zone = office.time_zone_name()?;
     if out.json {
-        return out.document(&json!({ "link": link, "file": draft.to_string_lossy(), "profile": profile }));
+        return out.document(
+            &json!({ "link": link, "file": draft.to_string_lossy(), "profile": profile, "time_zone": zone }),
+        );
     }
     let no_map = "none: run `hailmesh map import TOWN.osm.pbf`, then `hailmesh coop sign`";
     let fields = vec![
@@ -169,6 +174,7 @@ fn print(office: &Office, home: &Path, map: Option<&Path>, out: Output) -> Resul
         ("link", link),
         ("profile", format!("{}, from {}", profile.number, draft.display())),
         ("fares", in_words(&profile)),
+        ("time zone", format!("{zone}, for bookings; time_zone in {DRAFT_FILE} sets it")),
         ("relays", profile.relays.join("\n")),
         ("map", map.map_or_else(|| no_map.to_owned(), |map| map.display().to_string())),
     ];

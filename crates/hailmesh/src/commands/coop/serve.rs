@@ -1,10 +1,9 @@
-//! `hailmesh coop serve`: a relay with the site and the office.
+//! `hailmesh coop serve`: a relay with the site, the office and its desk.
 
 use std::path::Path;
 use std::time::Duration;
 
-use hailmesh_coop::{Base64, News, Profile, Sealed};
-use hailmesh_market::coop::CoopCommand;
+use hailmesh_coop::{Profile, Sealed};
 use hailmesh_node::{NodeError, NodeHandle};
 use hailmesh_office::{Office, now, site_relay};
 use hailmesh_site::Link;
@@ -55,6 +54,11 @@ pub(super) async fn run(
         if has_banner {
             out.remark(format!("poster     {url}/poster"));
             out.remark(format!("staff      {url}/staff; `hailmesh coop clerk link NAME` signs a clerk in"));
+            if let Ok(zone) = office.time_zone_name() {
+                out.remark(format!(
+                    "desk       books in the time zone {zone}; time_zone in coop.toml sets it"
+                ));
+            }
         }
         tokio::spawn(follow(office.clone(), node, newest));
         hailmesh_office::routes(office, maps)
@@ -122,7 +126,7 @@ async fn follow(office: Office, node: NodeHandle, newest: watch::Sender<Sealed<P
             Ok(news) => {
                 newest
                     .send_if_modified(|known| std::mem::replace(known, news.profile.clone()) != news.profile);
-                match tell(&node, &office.profile(), &news).await {
+                match office.inform(&node, &news).await {
                     Ok(()) => told = Some(news),
                     Err(NodeError::Stopped) => return,
                     // The node's own store has failed, which it reports itself.
@@ -136,12 +140,4 @@ async fn follow(office: Office, node: NodeHandle, newest: watch::Sender<Sealed<P
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
-}
-
-async fn tell(node: &NodeHandle, profile: &Profile, news: &News) -> Result<(), NodeError> {
-    node.coop(CoopCommand::Rules(profile.rules())).await?;
-    for Base64(revocation) in &news.revocations {
-        node.coop(CoopCommand::Revocation(revocation[..].into())).await?;
-    }
-    Ok(())
 }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use hailmesh_coop::Profile;
 use hailmesh_node::NodeStatus;
-use hailmesh_office::{DRAFT_FILE, Inspection, Office, OfficeError, STORE_FILE, last_backup};
+use hailmesh_office::{DRAFT_FILE, DeskService, Inspection, Office, OfficeError, STORE_FILE, last_backup};
 use hailmesh_site::{CertificateState, Validity};
 use jiff::{SignedDuration, Timestamp};
 
@@ -32,6 +32,12 @@ pub(super) fn office(home: &Path, inspection: Result<&Inspection, &OfficeError>)
             "check the disk and the file's owner; if it is damaged, keep a copy and restore a backup",
         ),
     }
+}
+
+pub(super) fn desk(desk: &DeskService) -> Check {
+    let hint = "booked rides may get no car; the desk goes on by itself once the cause is gone";
+    desk.problem()
+        .map_or_else(|| Check::ok("desk", "it takes bookings"), |why| Check::failed("desk", why, hint))
 }
 
 pub(super) fn restore(inspection: &Inspection) -> Option<Check> {

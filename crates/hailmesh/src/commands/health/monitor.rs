@@ -1,12 +1,13 @@
 //! Repeats the checks while a relay runs, so that no request causes any work.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use hailmesh_api::Server;
 use hailmesh_coop::{Profile, Sealed};
 use hailmesh_node::NodeHandle;
-use hailmesh_office::{Inspection, Office};
+use hailmesh_office::{DeskService, Inspection, Office};
 use hailmesh_site::CertificateState;
 use prometheus_client::registry::Registry;
 use tokio::sync::watch;
@@ -23,6 +24,7 @@ const SCAN_INTERVAL_MAX: Duration = Duration::from_secs(60);
 pub(in crate::commands) struct Subjects {
     pub(in crate::commands) home: PathBuf,
     pub(in crate::commands) office: Option<Office>,
+    pub(in crate::commands) desk: Option<Arc<DeskService>>,
     pub(in crate::commands) certificate: Option<Box<dyn Fn() -> CertificateState + Send + Sync>>,
     /// The profile that its site serves.
     pub(in crate::commands) profile: Option<watch::Receiver<Sealed<Profile>>>,
@@ -76,6 +78,7 @@ impl Monitor {
         found.push(Check::ok("clock", "no other node disagrees with it"));
         found.extend(certificate.iter().map(|state| checks::certificate(&state())));
         found.extend(office.iter().flat_map(|_| [checks::disk(home), checks::backup(home)]));
+        found.extend(self.subjects.desk.as_deref().map(checks::desk));
         found.sort_by_key(|check| check.name);
         found.dedup_by_key(|check| check.name);
 

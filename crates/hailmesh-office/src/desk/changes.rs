@@ -1,0 +1,98 @@
+//! Nobody learns of a change to a booking before the store has it.
+
+use std::sync::Arc;
+
+use hailmesh_coop::booking::{Booking, BookingId, BookingNews, BookingRefusal, BookingState, Desk, Write};
+use serde_json::json;
+
+use super::DeskService;
+use crate::error::{CodedResult, OfficeError, Result};
+use crate::store::{self, OfficeTransaction};
+
+impl DeskService {
+    /// Reads or changes the bookings. After a failure the next call loads them from the store.
+    pub(super) async fn with_desk<T>(&self, act: impl FnOnce(&mut Desk) -> T) -> Result<T> {
+        let mut held = Arc::clone(&self.desk).lock_owned().await;
+        let mut desk = match held.take() {
+            Some(desk) => desk,
+            None => self.load().await?,
+        };
+        let result = act(&mut desk);
+        let writes = desk.take_writes();
+        if writes.is_empty() {
+            *held = Some(desk);
+            return Ok(result);
+        }
+        let (office, push_due) = (self.office.clone(), Arc::clone(&self.push_due));
+        // In a task, which a caller who hangs up does not interrupt.
+        let writing = tokio::spawn(async move {
+            let mut tx = office.begin_write().await?;
+            for write in writes {
+                match write {
+                    Write::Put(booking) => tx.put_booking(&booking).await?,
+                    Write::Erase(id) => tx.erase_booking(id).await?,
+                }
+            }
+            tx.commit().await?;
+            *held = Some(desk);
+            push_due.notify_one();
+            Ok(())
+        });
+        writing.await.map_err(|error| OfficeError::Machine(error.to_string()))?.map(|()| result)
+    }
+
+    pub(super) async fn booking(&self, id: BookingId) -> CodedResult<Booking> {
+        Ok(self.with_desk(|desk| desk.get(id).cloned()).await?.ok_or(BookingRefusal::Unknown)?)
+    }
+
+    async fn load(&self) -> Result<Desk> {
+        let records: Vec<String> =
+            sqlx::query_scalar("SELECT record FROM booking").fetch_all(&self.office.pool).await?;
+        Ok(Desk::restore(records.iter().map(|record| read(record)).collect::<Result<Vec<_>>>()?))
+    }
+}
+
+impl OfficeTransaction {
+    /// Stores a booking, with the pushes that its change calls for.
+    async fn put_booking(&mut self, booking: &Booking) -> Result<()> {
+        let (status, id) = (&booking.status, booking.status.id.0.to_string());
+        let row = sqlx::query_as("SELECT record, hailed FROM booking WHERE id = ?").bind(&id);
+        let row: Option<(String, Option<String>)> = row.fetch_optional(&mut *self.sql).await?;
+        let (member, mut hailed) = (booking.member().map(|key| key.to_string()), None);
+        if let Some((record, was_hailed)) = row {
+            let before = read(&record)?;
+            let count = status.news_count.saturating_sub(before.status.news_count) as usize;
+            let news = &status.news[status.news.len().saturating_sub(count)..];
+            if let Some(name) = json!(news.last()).as_str() {
+                self.queue_push(&id, &format!("booking_{name}")).await?;
+            }
+            hailed = was_hailed.filter(|key| Some(key) == member.as_ref());
+            let reason = if member.is_some() && hailed.is_none() && booking.ride() != before.ride() {
+                hailed = member;
+                Some("promise_due")
+            } else if status.state == BookingState::Cancelled {
+                Some("promise_cancelled")
+            } else {
+                news.contains(&BookingNews::Reminder).then_some("promise_reminder")
+            };
+            if let Some((member, reason)) = before.member().zip(reason) {
+                self.queue_push(&member.to_string(), reason).await?;
+            }
+        }
+        let put = sqlx::query("INSERT OR REPLACE INTO booking (id, hailed, record) VALUES (?, ?, ?)");
+        put.bind(id).bind(hailed).bind(store::json(booking)?).execute(&mut *self.sql).await?;
+        Ok(())
+    }
+
+    async fn erase_booking(&mut self, id: BookingId) -> Result<()> {
+        for statement in ["DELETE FROM booking WHERE id = ?", "DELETE FROM subscription WHERE owner = ?"] {
+            sqlx::query(statement).bind(id.0.to_string()).execute(&mut *self.sql).await?;
+        }
+        Ok(())
+    }
+}
+
+/// The error of serde would quote a name.
+fn read(record: &str) -> Result<Booking> {
+    serde_json::from_str(record).map_err(|_| OfficeError::damaged("a booking"))
+}

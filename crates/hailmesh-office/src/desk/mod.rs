@@ -1,0 +1,93 @@
+//! The running desk (P31): the pure [`Desk`], its rows in the store, and the node that has its rides.
+//!
+//! * `changes`: makes each change durable; `questions`: what riders, members and clerks ask for.
+//! * `rides`: drives the node; `pushes`: notifies riders and members; `views`: what people see.
+
+mod changes;
+mod pushes;
+mod questions;
+mod rides;
+mod views;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use hailmesh_account::Account;
+use hailmesh_coop::booking::{BookingId, Desk};
+use hailmesh_site::LocalSite;
+use tokio::sync::{Mutex, Notify, watch};
+
+use crate::error::{OfficeError, Result};
+use crate::{Office, random};
+pub use views::{ClerkBooking, WaitingBill};
+
+/// The desk of a served office. Only one process may have it.
+pub struct DeskService {
+    pub(crate) office: Office,
+    site: LocalSite,
+    /// None while the store may differ from it.
+    desk: Arc<Mutex<Option<Desk>>>,
+    /// That of its node, while that runs.
+    account: watch::Sender<Option<Account>>,
+    problem: watch::Sender<Option<String>>,
+    /// How many messages of each ride a clerk has read.
+    messages_read: Mutex<BTreeMap<BookingId, usize>>,
+    /// Makes the pseudonyms of addresses. It is not stored, so the store gives no address away.
+    salt: [u8; 32],
+    step_due: Notify,
+    push_due: Arc<Notify>,
+}
+
+impl DeskService {
+    /// A desk without a node yet.
+    ///
+    /// # Errors
+    /// When the system gives no random numbers.
+    pub fn new(office: Office, site: LocalSite) -> Result<Arc<Self>> {
+        Ok(Arc::new(Self {
+            office,
+            site,
+            desk: Arc::default(),
+            account: watch::Sender::default(),
+            problem: watch::Sender::default(),
+            messages_read: Mutex::default(),
+            salt: random::bytes()?,
+            step_due: Notify::new(),
+            push_due: Arc::default(),
+        }))
+    }
+
+    /// The site that it uses.
+    #[must_use]
+    pub const fn site(&self) -> &LocalSite {
+        &self.site
+    }
+
+    /// Gives the desk its node, or the reason why it has none.
+    pub fn set_node(&self, started: std::result::Result<Account, String>) {
+        self.problem.send_replace(started.as_ref().err().cloned());
+        self.account.send_replace(started.ok());
+        self.step_due.notify_one();
+    }
+
+    /// Why it does not work, if so.
+    #[must_use]
+    pub fn problem(&self) -> Option<String> {
+        self.problem.borrow().clone().or_else(|| Some(self.office.time_zone().err()?.to_string()))
+    }
+
+    /// Hands bookings over to the node, and sends pushes. It never returns.
+    pub async fn run(&self) {
+        tokio::join!(self.run_rides(), self.run_pushes());
+    }
+
+    pub(crate) fn account(&self) -> Result<Account> {
+        self.account.borrow().clone().ok_or_else(|| OfficeError::node("it does not run"))
+    }
+}
+
+impl std::fmt::Debug for DeskService {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("DeskService").finish_non_exhaustive()
+    }
+}

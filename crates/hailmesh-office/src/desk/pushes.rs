@@ -1,0 +1,111 @@
+//! Web Push for riders and members. A push is stored with its cause, and tried until it is sent or outdated.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use hailmesh_coop::booking::{BookingId, LEAD_TIME_MAX};
+use hailmesh_types::PublicKey;
+use serde_json::{Value, json};
+use tokio::time::timeout;
+
+use super::DeskService;
+use crate::error::Result;
+use crate::now;
+use crate::store::OfficeTransaction;
+use crate::time::{DAY_MS, column};
+
+/// Most bytes of a stored subscription.
+const SUBSCRIPTION_BYTES_MAX: usize = 4_096;
+/// How long the desk tries to send a push, and how long a push service then keeps it, seconds.
+const PUSH_LIFETIME_S: u32 = 3_600;
+const RETRY_DELAY_MS: u32 = 30_000;
+const PARALLEL_PUSHES: u32 = 16;
+
+impl DeskService {
+    /// Stores the subscription of a booking, and returns whether it has one.
+    pub(super) async fn subscribe_rider(
+        &self,
+        id: BookingId,
+        push: Option<&Value>,
+        budget: u32,
+    ) -> Result<bool> {
+        self.subscribe(id.0.to_string(), push, budget, None).await;
+        let stored = sqlx::query("SELECT 1 FROM subscription WHERE owner = ?").bind(id.0.to_string());
+        Ok(stored.fetch_optional(&self.office.pool).await?.is_some())
+    }
+
+    /// It outlasts every booking that the member can promise today.
+    pub(super) async fn subscribe_member(&self, member: PublicKey, push: Option<&Value>) {
+        let until = (column(now() + LEAD_TIME_MAX) / DAY_MS + 2) * DAY_MS;
+        self.subscribe(member.to_string(), push, self.pseudonym(&member), Some(until)).await;
+    }
+
+    /// A failure spoils no answer: the next question brings the subscription again.
+    async fn subscribe(&self, owner: String, push: Option<&Value>, budget: u32, until: Option<i64>) {
+        let push = push.filter(|push| self.site.admits(push));
+        let push = push.map(|push| json!({ "endpoint": push["endpoint"], "keys": push["keys"] }).to_string());
+        let put = sqlx::query(
+            "INSERT INTO subscription (owner, push, budget, until) SELECT ?1, ?2, ?3, ?4 \
+             WHERE ?4 IS NOT NULL OR EXISTS (SELECT 1 FROM booking WHERE id = ?1) \
+             ON CONFLICT (owner) DO UPDATE SET push = ?2, budget = ?3, until = ?4 WHERE push != ?2 OR until != ?4",
+        );
+        let Some(push) = push.filter(|push| push.len() <= SUBSCRIPTION_BYTES_MAX) else { return };
+        if let Err(error) =
+            put.bind(owner).bind(push).bind(budget).bind(until).execute(&self.office.pool).await
+        {
+            tracing::debug!(%error, "a subscription is not stored");
+        }
+    }
+
+    pub(super) async fn run_pushes(&self) {
+        loop {
+            let tried =
+                self.send_due().await.inspect_err(|error| tracing::debug!(%error, "pushes have to wait"));
+            if tried.unwrap_or(0) == 0 {
+                let _elapsed =
+                    timeout(Duration::from_millis(RETRY_DELAY_MS.into()), self.push_due.notified()).await;
+            }
+        }
+    }
+
+    /// Returns how many it has tried. The next try is stored first, so a full disk repeats no push.
+    async fn send_due(&self) -> Result<usize> {
+        let (mut tx, now) = (self.office.begin_write().await?, column(now()));
+        sqlx::query("DELETE FROM subscription WHERE until < ?").bind(now).execute(&mut *tx.sql).await?;
+        let outdated =
+            sqlx::query("UPDATE subscription SET reason = NULL WHERE reason IS NOT NULL AND made_at < ?");
+        outdated.bind(now - i64::from(PUSH_LIFETIME_S) * 1_000).execute(&mut *tx.sql).await?;
+        let due = sqlx::query_as(
+            "UPDATE subscription SET due_at = ?1 + ?2 WHERE owner IN (SELECT owner FROM subscription \
+                 WHERE reason IS NOT NULL AND due_at <= ?1 ORDER BY due_at LIMIT ?3) \
+             RETURNING owner, push, budget, reason",
+        );
+        let due: Vec<(String, String, u32, String)> =
+            due.bind(now).bind(RETRY_DELAY_MS).bind(PARALLEL_PUSHES).fetch_all(&mut *tx.sql).await?;
+        tx.commit().await?;
+        let sending: Vec<_> = due.into_iter().map(|one| self.send(one)).collect();
+        Ok(join_all(sending).await.into_iter().collect::<Result<Vec<()>>>()?.len())
+    }
+
+    async fn send(&self, (owner, push, budget, reason): (String, String, u32, String)) -> Result<()> {
+        let subscription = serde_json::from_str(&push).unwrap_or_default();
+        let statement = match self.site.push(&subscription, budget, &reason, PUSH_LIFETIME_S).await {
+            None | Some(429 | 500..) => return Ok(()),
+            Some(404 | 410) => "DELETE FROM subscription WHERE owner = ? AND push = ?",
+            // A newer push has set `due_at` to 0.
+            Some(_) => "UPDATE subscription SET reason = NULL WHERE owner = ? AND push = ? AND due_at > 0",
+        };
+        sqlx::query(statement).bind(owner).bind(push).execute(&self.office.pool).await?;
+        Ok(())
+    }
+}
+
+impl OfficeTransaction {
+    /// It takes the place of a push that is not sent yet.
+    pub(super) async fn queue_push(&mut self, owner: &str, reason: &str) -> Result<()> {
+        let queue =
+            sqlx::query("UPDATE subscription SET reason = ?, made_at = ?, due_at = 0 WHERE owner = ?");
+        queue.bind(reason).bind(column(now())).bind(owner).execute(&mut *self.sql).await?;
+        Ok(())
+    }
+}

@@ -1,0 +1,175 @@
+//! What riders and clerks see of bookings. While the node is off, they see what the desk has stored.
+
+use std::collections::BTreeSet;
+
+use hailmesh_coop::Base64;
+use hailmesh_coop::booking::{BookedRide, Booking, BookingId, BookingStatus, Order, Place, Source};
+use hailmesh_types::{Amount, Message};
+use serde::{Deserialize, Serialize};
+
+use super::DeskService;
+use super::rides::has_car;
+use crate::Page;
+use crate::error::{CodedResult, Result};
+use crate::plain::plain;
+use crate::time::column;
+
+/// A longer receipt would not fit an answer.
+const RECEIPT_BYTES_MAX: usize = 40 << 10;
+/// A search for fewer characters does not mean the start of an id.
+const ID_CHARACTERS_MIN: usize = 6;
+
+/// A booking as a clerk sees it.
+#[derive(Serialize, Deserialize)]
+pub struct ClerkBooking {
+    /// How it stands.
+    #[serde(flatten)]
+    pub status: BookingStatus,
+    /// What was booked.
+    pub order: Order,
+    /// Whether a clerk has booked it, so that its passenger learns news only by telephone.
+    pub is_call: bool,
+    /// Whether it has a warning, a message or a bill that waits for a clerk.
+    pub needs_clerk: bool,
+    /// Its ride. A list leaves out that of an ended booking.
+    pub ride: BookedRide,
+    /// A bill that the node does not sign by itself.
+    pub bill: Option<WaitingBill>,
+    /// Those of driver and desk, the oldest first.
+    pub messages: Vec<RideMessage>,
+}
+
+/// A bill on which a clerk decides (P9.4).
+#[derive(Serialize, Deserialize)]
+pub struct WaitingBill {
+    /// Minor units.
+    pub total: u64,
+    /// Why the node has not signed it.
+    pub objections: Vec<Message>,
+}
+
+/// A message in a ride.
+#[derive(Serialize, Deserialize)]
+pub struct RideMessage {
+    /// Whether the desk has sent it.
+    pub own: bool,
+    /// The name of a fixed phrase.
+    pub phrase: Option<String>,
+    /// Its words.
+    pub text: String,
+}
+
+impl DeskService {
+    pub(super) async fn booked_ride(&self, booking: &Booking) -> Option<BookedRide> {
+        let is_over = booking.status.state.is_over();
+        let (account, ride) = (self.account().ok()?, booking.ride().filter(|_| is_over || has_car(booking))?);
+        let node = account.node();
+        let (view, notes) = (node.ride(ride).await.ok()??, node.notes(ride).await.ok()?);
+        let mut shown = BookedRide::default();
+        if booking.status.car.is_some() {
+            shown.driver_name = node.vouched(ride).await.ok()?.and_then(|it| Some(it.card?.name.to_string()));
+            shown.driver_phone = notes.phone.map(|number| number.as_str().to_owned());
+        }
+        if is_over {
+            let receipt = node.receipt(ride).await.ok()?.filter(|bytes| bytes.len() <= RECEIPT_BYTES_MAX);
+            return Some(BookedRide { receipt: receipt.map(Base64), ..shown });
+        }
+        let area = node.details(ride).await.ok()?.car_area.map(|area| area.centre.0);
+        let car_at = view.seen_at.map(|(at, _)| at.0).or(area);
+        Some(BookedRide {
+            eta_ms: view.eta.map(|eta| eta.as_millis()),
+            car_at: car_at.map(|at| Place { lat: at.lat(), lon: at.lon(), label: String::new() }),
+            cancel_fee: view.cancel_fee.map(Amount::minor),
+            boarding_secret: view.boarding_secret.map(|secret| secret.0),
+            live_link: account.sites().live_link(ride).await.ok()?,
+            ..shown
+        })
+    }
+
+    pub(crate) async fn show(&self, id: BookingId) -> CodedResult<ClerkBooking> {
+        Ok(self.for_clerk(self.booking(id).await?, true).await)
+    }
+
+    /// The bookings with this in an id, a name, a number, a place or a plate. Those that wait for a clerk come first,
+    /// then the open ones by their time, then the ended ones, the latest first.
+    pub(crate) async fn list(&self, search: &str, page: u32) -> Result<Page<ClerkBooking>> {
+        let (waiting, wanted) = (self.waiting().await?, plain(search));
+        let found = self.with_desk(|desk| {
+            let mut found: Vec<_> =
+                desk.bookings().filter(|one| wanted.is_empty() || is_found(one, &wanted)).collect();
+            found.sort_by_key(|one| {
+                let is_over = one.status.state.is_over();
+                let time = if is_over { -column(one.updated_at) } else { column(one.status.pickup_at) };
+                (!waiting.contains(&one.status.id), is_over, time)
+            });
+            let page = Page::of(page, found);
+            page.with(page.items.iter().copied().cloned().collect())
+        });
+        let (mut page, mut items) = (found.await?, Vec::new());
+        for booking in std::mem::take(&mut page.items) {
+            let with_ride = has_car(&booking);
+            items.push(self.for_clerk(booking, with_ride).await);
+        }
+        Ok(page.with(items))
+    }
+
+    /// The bookings that wait for a clerk.
+    pub(crate) async fn waiting(&self) -> Result<BTreeSet<BookingId>> {
+        let candidates: Vec<Booking> = self
+            .with_desk(|desk| {
+                desk.bookings().filter(|one| one.needs_clerk || has_car(one)).cloned().collect()
+            })
+            .await?;
+        let mut waiting = BTreeSet::new();
+        for booking in candidates {
+            let id = booking.status.id;
+            if booking.needs_clerk || self.for_clerk(booking, true).await.needs_clerk {
+                waiting.insert(id);
+            }
+        }
+        Ok(waiting)
+    }
+
+    async fn for_clerk(&self, booking: Booking, with_ride: bool) -> ClerkBooking {
+        let (ride, from_driver) = if with_ride {
+            (self.booked_ride(&booking).await, self.bill_and_messages(&booking).await)
+        } else {
+            (None, None)
+        };
+        let (bill, messages) = from_driver.unwrap_or_default();
+        let read = self.messages_read.lock().await.get(&booking.status.id).copied();
+        let is_unread = has_car(&booking)
+            && messages.last().is_some_and(|last| !last.own)
+            && read != Some(messages.len());
+        ClerkBooking {
+            needs_clerk: booking.needs_clerk || bill.is_some() || is_unread,
+            is_call: booking.source == Source::Clerk,
+            status: booking.status,
+            order: booking.order,
+            ride: ride.unwrap_or_default(),
+            bill,
+            messages,
+        }
+    }
+
+    async fn bill_and_messages(&self, booking: &Booking) -> Option<(Option<WaitingBill>, Vec<RideMessage>)> {
+        let (account, ride) = (self.account().ok()?, booking.ride()?);
+        let node = account.node();
+        let (view, notes) = (node.ride(ride).await.ok()??, node.notes(ride).await.ok()?);
+        let objections = node.details(ride).await.ok()?.objections.into_iter().map(Message::from).collect();
+        let is_waiting = view.doubt.is_some() && !view.declined && !view.signed && !view.state.is_over();
+        let total = view.total.filter(|_| is_waiting).or(view.claimed.filter(|_| notes.may_agree));
+        let messages = notes.messages.into_iter().map(|one| RideMessage {
+            own: one.is_own,
+            phrase: one.phrase.map(|phrase| phrase.name().to_owned()),
+            text: one.text.0,
+        });
+        Some((total.map(|total| WaitingBill { total: total.minor(), objections }), messages.collect()))
+    }
+}
+
+fn is_found(Booking { order, status, .. }: &Booking, wanted: &str) -> bool {
+    let texts = [&order.name, &order.phone, &order.from.label, &order.to.label];
+    texts.into_iter().chain(status.car.iter().map(|car| &car.plate)).any(|text| plain(text).contains(wanted))
+        || wanted.len() >= ID_CHARACTERS_MIN && plain(&status.id.0.to_string()).starts_with(wanted)
+}

@@ -1,0 +1,48 @@
+//! The site as its own process uses it. A machine often cannot reach its own public name.
+
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+
+use axum::Router;
+use axum::body::Body;
+use axum::extract::{ConnectInfo, Request};
+use serde_json::Value;
+use tower::ServiceExt as _;
+
+use crate::push::Push;
+
+/// The live links and the push sender of a site.
+#[derive(Debug, Clone)]
+pub struct LocalSite {
+    pub(crate) url: String,
+    pub(crate) live: Router,
+    pub(crate) push: Option<Arc<Push>>,
+}
+
+impl LocalSite {
+    /// Its origin.
+    #[must_use]
+    pub fn url(&self) -> &str {
+        &self.url
+    }
+
+    /// Posts to a live link of this site (P29.7), and returns the status.
+    pub async fn post(&self, url: &str, body: String) -> Option<u16> {
+        let from = ConnectInfo(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
+        let request =
+            Request::post(url.strip_prefix(&self.url)?).extension(from).body(Body::from(body)).ok()?;
+        Some(self.live.clone().oneshot(request).await.ok()?.status().as_u16())
+    }
+
+    /// Whether the site would push to this subscription.
+    #[must_use]
+    pub fn admits(&self, subscription: &Value) -> bool {
+        self.push.as_ref().is_some_and(|push| push.admits(subscription))
+    }
+
+    /// Pushes a text that the service keeps for so many seconds, and returns the service's status. Subscriptions
+    /// with the same `budget` share a rate limit.
+    pub async fn push(&self, subscription: &Value, budget: u32, text: &str, ttl_s: u32) -> Option<u16> {
+        self.push.as_ref()?.send_to(subscription, Ipv4Addr::from_bits(budget).into(), text, ttl_s).await
+    }
+}

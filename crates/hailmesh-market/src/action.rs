@@ -5,6 +5,7 @@ use crate::coop::CoopCommand;
 use crate::journal::RideId;
 use crate::notes::NoteCommand;
 use crate::order::RideOrder;
+use crate::route::RouteCommand;
 
 /// What the local user asks of [`Marketplace::execute`](crate::Marketplace::execute).
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -16,6 +17,8 @@ pub enum Action {
     Order(Box<RideOrder>),
     /// Something for the other side of a ride.
     Note(NoteCommand),
+    /// Something about the stops or a change of a ride.
+    Route(RouteCommand),
     /// Something about issuers and their members.
     Coop(CoopCommand),
     /// Whether a driver's node runs in the background, where it may be stopped without notice (P5.19).
@@ -45,6 +48,12 @@ impl From<RideOrder> for Action {
 impl From<NoteCommand> for Action {
     fn from(command: NoteCommand) -> Self {
         Self::Note(command)
+    }
+}
+
+impl From<RouteCommand> for Action {
+    fn from(command: RouteCommand) -> Self {
+        Self::Route(command)
     }
 }
 

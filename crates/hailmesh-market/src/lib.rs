@@ -24,6 +24,7 @@
 //!   the two sides, which do not know each other.
 //! * `ride`: an agreement from its first signature to its receipt; `exchange`: frames to and from
 //!   one peer; `gossip`: what is heard; [`topics`]: how far around.
+//! * [`notes`]: what the two people of a ride tell each other; [`route`]: its stops and changes.
 //! * [`admission`] lets an offer into the [`book`] in the order of P13.7; [`trust`] knows
 //!   certificates, contradictions and bans; [`coop`]: what an issuer adds.
 //! * [`matching`]: which partner to ask and when, and why the others were passed over.
@@ -59,6 +60,7 @@ mod queries;
 mod recover;
 mod ride;
 mod rider;
+pub mod route;
 mod shared;
 pub mod tables;
 pub mod timers;

@@ -116,7 +116,7 @@ impl Marketplace {
         // These may have waited for a route.
         if self.shared.travel.guesses() > 0 {
             match &mut self.side {
-                Side::Driver(driver) => _ = driver.end_if_misstated(&mut self.shared),
+                Side::Driver(driver) => driver.check_route(&mut self.shared),
                 Side::Rider(rider) if rider.is_shopping() => {
                     self.shared.timers.set_by(Timer::Decide, self.shared.now);
                 }
@@ -154,7 +154,7 @@ impl Marketplace {
             Input::Timeout => {}
         }
         match (&mut self.side, may_open) {
-            (Side::Driver(driver), true) => _ = driver.end_if_misstated(&mut self.shared),
+            (Side::Driver(driver), true) => driver.check_route(&mut self.shared),
             (Side::Rider(rider), true) => rider.leave_if_other_vehicle(&mut self.shared),
             _ => {}
         }
@@ -192,6 +192,15 @@ impl Marketplace {
                 let result = self.shared.on_note_command(command);
                 self.run_timers();
                 result.map(|()| Response::Done)
+            }
+            Action::Route(command) => {
+                self.shared.is_running()?;
+                self.shared.on_route_command(command)?;
+                if let Side::Driver(driver) = &mut self.side {
+                    driver.follow_change(&mut self.shared);
+                }
+                self.run_timers();
+                Ok(Response::Done)
             }
             Action::Coop(command) => self.on_coop_command(command).map(|()| Response::Done),
             Action::Background(is_background) => {

@@ -1,6 +1,7 @@
 //! A ride request with what [`RideRequest`] has no room for: stops (P30), and the terms of a desk (P31).
 
-use hailmesh_types::{Amount, Cell, Duration, GeoPoint, Private, PublicKey, Text, Timestamp};
+use hailmesh_types::{Amount, Cell, Duration, GeoPoint, Private, PublicKey, Timestamp};
+pub use hailmesh_wire::Waypoint;
 
 use crate::codes::Refusal;
 use crate::command::RideRequest;
@@ -8,7 +9,7 @@ use crate::journal::{RideId, SecretSeed};
 use crate::matching::{DETOUR_FACTOR, RIDE_MAX_M};
 
 /// Most stops of a ride.
-pub const STOPS_MAX: usize = 3;
+pub const STOPS_MAX: usize = hailmesh_wire::route::STOPS_MAX;
 
 /// All that a rider's user asks for.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -18,6 +19,8 @@ pub struct RideOrder {
     pub request: RideRequest,
     /// Its stops in their order, at most [`STOPS_MAX`]. They need a destination.
     pub via: Vec<Waypoint>,
+    /// Whether someone else rides. The driver then gets name and number with the pickup (P30.12).
+    pub is_for_passenger: bool,
     /// With these, the ride runs beside the node's other rides.
     #[doc(hidden)]
     pub desk: Option<Box<DeskTerms>>,
@@ -25,7 +28,7 @@ pub struct RideOrder {
 
 impl From<RideRequest> for RideOrder {
     fn from(request: RideRequest) -> Self {
-        Self { request, via: Vec::new(), desk: None }
+        Self { request, via: Vec::new(), is_for_passenger: false, desk: None }
     }
 }
 
@@ -48,24 +51,6 @@ impl RideOrder {
     pub fn points(&self) -> Option<Vec<GeoPoint>> {
         let stops = self.via.iter().map(|stop| stop.point.0);
         Some([self.request.from.0].into_iter().chain(stops).chain([self.request.to?.0]).collect())
-    }
-}
-
-/// A stop or a destination.
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Waypoint {
-    /// Where it is.
-    pub point: Private<GeoPoint>,
-    /// The rider's name for it; may be empty.
-    pub label: Private<Text<200>>,
-}
-
-impl Waypoint {
-    /// A place with its name.
-    #[must_use]
-    pub const fn new(point: GeoPoint, label: Text<200>) -> Self {
-        Self { point: Private(point), label: Private(label) }
     }
 }
 

@@ -226,6 +226,7 @@ impl Shared {
             self.out(dial);
         }
         for slot in self.agreements.keys().copied().collect::<Vec<_>>() {
+            self.send_stops(slot);
             self.queue_note(slot);
         }
         self.arm_outbox();

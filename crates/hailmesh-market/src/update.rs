@@ -62,6 +62,9 @@ pub enum Update {
     Notice(Notice),
     /// An event that holds no English.
     Event(Event),
+    /// A notice of a layer above the marketplace.
+    #[doc(hidden)]
+    Message(Message),
 }
 
 impl Update {
@@ -73,6 +76,7 @@ impl Update {
             Self::FareDisputed { objection, .. } => Some(objection.message()),
             Self::BoardingRefused { refusal, .. } => Some(refusal.message()),
             Self::Notice(notice) => Some(notice.message()),
+            Self::Message(message) => Some(message.clone()),
             Self::Event(_) => None,
         }
     }
@@ -97,6 +101,7 @@ impl From<Update> for Event {
                 Self::BoardingRefused { ride, reason: refusal.into() }
             }
             Update::Notice(notice) => Self::Notice(notice.to_string()),
+            Update::Message(message) => Self::Notice(message.text),
             Update::Event(event) => event,
         }
     }

@@ -18,21 +18,31 @@ pub enum EndedRides {
     Before(Timestamp),
     /// This one.
     One(RideId),
+    /// As `Before`, for a desk: a rider's slots lose every secret, since their places and names are those of callers.
+    #[doc(hidden)]
+    AllSecretsBefore(Timestamp),
 }
 
 impl EndedRides {
+    /// Whether a rider's slots lose every secret.
+    pub(crate) const fn takes_all_secrets(self) -> bool {
+        matches!(self, Self::AllSecretsBefore(_))
+    }
+
     /// The first and the last id that a chosen ride can have.
     pub(crate) fn ids(self) -> [RideId; 2] {
         match self {
             Self::One(ride) => [ride, ride],
-            Self::All | Self::Before(_) => [[0; 16], [0xff; 16]].map(RideId::from_bytes),
+            Self::All | Self::Before(_) | Self::AllSecretsBefore(_) => {
+                [[0; 16], [0xff; 16]].map(RideId::from_bytes)
+            }
         }
     }
 
     /// Every slot of a chosen ride ended before this time, in milliseconds.
     pub(crate) const fn before_ms(self) -> u64 {
         match self {
-            Self::Before(time) => time.as_millis(),
+            Self::Before(time) | Self::AllSecretsBefore(time) => time.as_millis(),
             Self::All | Self::One(_) => Timestamp::MAX.as_millis() + 1,
         }
     }

@@ -33,6 +33,7 @@ mod added;
 mod any;
 mod card;
 mod chain;
+mod change_proof;
 mod claim;
 mod codec;
 mod envelope;
@@ -47,6 +48,8 @@ pub mod limits;
 mod payment;
 mod place;
 mod receipt;
+#[doc(hidden)]
+pub mod route;
 mod signatures;
 mod signed;
 #[doc(hidden)]
@@ -57,6 +60,7 @@ mod topic;
 pub use added::AddedStatement;
 pub use any::{AnyStatement, AnyVerified};
 pub use card::{CardFrame, MemberCard};
+pub use change_proof::{ChangeFacts, ChangeProof};
 pub use claim::SlotClaim;
 pub use ed25519_dalek::SigningKey;
 pub use envelope::{Header, NetworkId, VERSION};
@@ -77,6 +81,7 @@ pub use kind::Kind;
 pub use payment::{Payment, PaymentFacts};
 pub use place::{ContactCard, DropPlace, PickupPlace, VehicleCard};
 pub use receipt::{ClaimGrade, Receipt, ReceiptFacts};
+pub use route::Waypoint;
 pub use signatures::{Ed25519, SignatureTag, Signatures, SimulatedSignatures};
 pub use signed::{Body, Signed, Verified};
 pub use statements::{

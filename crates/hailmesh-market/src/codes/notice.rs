@@ -41,6 +41,10 @@ messages! {
              goes out in at most {} s, or as soon as you offer rides again",
             time_ms.as_millis() / 1_000
         ),
+        ChangeAsked { ride: String, sum: Money } = "change_asked" =>
+            format!("{ride}: the rider asks for another route, for {sum} in all: accept or decline the change"),
+        ChangeRunsIntoPromise { ride: String } = "change_runs_into_promise" =>
+            format!("{ride}: with this change you would be late for a booking that you have promised"),
 
         // ---- for a rider ----
         AllDeclined = "all_declined" =>
@@ -85,8 +89,15 @@ messages! {
             "{ride}: completed {} s after you boarded; if you are not where you wanted to go, dispute the ride",
             time_ms.as_millis() / 1_000
         ),
+        StopsUnsupported { ride: String } = "stops_unsupported" => format!(
+            "{ride}: the driver's app is too old to show stops; they are in the fare, so tell the driver where to stop"
+        ),
+        ChangeDeclined { ride: String, sum: Money } = "change_declined" =>
+            format!("{ride}: the driver has declined the change; the fare stays {sum}"),
 
         // ---- for both ----
+        ChangeAccepted { ride: String, sum: Money } = "change_accepted" =>
+            format!("{ride}: the route has changed; the fare is now {sum}"),
         Disputed { ride: String, by: Role } = "disputed" => format!("{ride}: the {} disputes this ride", by.name()),
         OutOfReach { ride: String, time_ms: Duration } = "out_of_reach" => format!(
             "{ride}: the other side has been out of reach for {} s; before boarding you can cancel without blame",

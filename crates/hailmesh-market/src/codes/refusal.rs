@@ -64,6 +64,19 @@ messages_as! {
             "the six digits that the rider says, or the 26 characters of the QR code",
         ),
 
+        // ---- stops and changes ----
+        ChangeUnsupported = "change_unsupported" =>
+            Boarding("the driver's app is too old to take a change: tell the driver, and agree on an extra"),
+        ChangeMetered = "change_metered" => Boarding("this ride goes by the meter: tell the driver where to go"),
+        ChangeAfterBill = "change_after_bill" => Boarding("the driver has sent the bill: it is too late for a change"),
+        TooManyChanges = "too_many_changes" =>
+            Boarding("this ride cannot be changed again: tell the driver, and agree on an extra"),
+        ChangeTotalDiffers { sum: Money } = "change_total_differs" =>
+            bad("total", format!("other than {sum}"), "that of the present quote"),
+        ChangeNotPending = "change_not_pending" =>
+            Boarding("this change does not wait for an answer: look at the ride again"),
+        NoSuchStop = "no_such_stop" => Boarding("this ride has no such stop"),
+
         // ---- bills ----
         TooManyBills = "too_many_bills" =>
             Boarding("no more final fares can be proposed: wait for the rider, or end the ride alone"),

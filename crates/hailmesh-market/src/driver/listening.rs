@@ -78,7 +78,7 @@ impl Driver {
         let Some(firm) = one.firm_at else { return };
         let boarded = one.is_boarded();
         let starts = one.boarded_at.unwrap_or_else(|| firm + one.accept.body().eta);
-        let ends = starts + one.request.body().ride_time;
+        let ends = starts + one.ride_time();
         self.ride_ends = Some(ends);
         if self.away {
             let ahead = shared.config.timers.listen_ahead;

@@ -12,7 +12,7 @@ use crate::codes::Notice;
 use crate::command::Completion;
 use crate::exchange::Responder;
 use crate::handshake::DriverEvent;
-use crate::matching::RIDE_MAX_M;
+use crate::matching::is_understated;
 use crate::ride::Agreement;
 use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
@@ -20,10 +20,8 @@ use crate::shared::Shared;
 /// How far a pickup and a destination may lie outside their cells, metres.
 const PICKUP_OUTSIDE_M: f64 = 100.0;
 const DROP_OUTSIDE_M: f64 = 1_000.0;
-/// How far `dist` may be below the great circle, for rounding, metres.
-const ROUNDING_M: f64 = 10.0;
 /// How far a car may stand from a destination that it was never shown, metres.
-const PARKED_M: f64 = 500.0;
+const PARKED_M: u32 = 500;
 /// For so long after boarding the car is still at the pickup. Ending later would give a rider who holds back its
 /// destination a free ride.
 const END_AFTER_BOARDING_MAX: Duration = Duration::from_secs(30);
@@ -35,7 +33,8 @@ impl Driver {
     pub(crate) fn end_if_misstated(&mut self, shared: &mut Shared) -> bool {
         let slot = self.slot_ref(self.lane.slot);
         let Some(one) = shared.agreements.get_mut(&slot).filter(|one| one.is_firm()) else { return false };
-        if !std::mem::take(&mut one.has_new_place) {
+        // A change has figures of its own, and they were checked.
+        if !std::mem::take(&mut one.has_new_place) || one.change_id().is_some() {
             return false;
         }
         let one = one.clone();
@@ -70,19 +69,22 @@ fn is_misstated(one: &Agreement) -> bool {
     let is_outside = |cell: Cell, place: GeoPoint, by_m: f64| cell.bounds(place).lower_m > by_m;
     let Some(pickup) = one.pickup().map(|pickup| pickup.point) else { return false };
     is_outside(request.pickup_cell, pickup, PICKUP_OUTSIDE_M)
-        || request.drop_cell.zip(one.destination()).is_some_and(|(cell, drop)| {
-            is_outside(cell, drop, DROP_OUTSIDE_M) || is_beyond(one, pickup.distance_m(drop) - ROUNDING_M)
+        || request.drop_cell.is_some_and(|cell| {
+            one.destination().is_some_and(|drop| is_outside(cell, drop, DROP_OUTSIDE_M))
+                || is_understated(request.dist, &points(one, one.destination()))
         })
 }
 
-fn is_beyond(one: &Agreement, metres: f64) -> bool {
-    f64::from(one.request.body().dist) < metres.min(f64::from(RIDE_MAX_M))
+/// The pickup, the stops that are known, and this end.
+fn points(one: &Agreement, to: Option<GeoPoint>) -> Vec<GeoPoint> {
+    let stops = one.stops().iter().map(|stop| stop.point.0);
+    one.pickup().map(|pickup| pickup.point).into_iter().chain(stops).chain(to).collect()
 }
 
 /// The fare of the ride to a place by this node's estimate and by the rider's figures, and this node's metres.
 fn fares(shared: &Shared, one: &Agreement, to: GeoPoint) -> Option<(Amount, Amount, u32)> {
     let (request, tariff) = (one.request.body(), tariff_of(one.offer.body())?);
-    let (dist_m, time) = shared.estimate_ride(one.pickup()?.point, to, request.class);
+    let (dist_m, time) = shared.estimate_route(&points(one, Some(to)), request.class);
     let step = request.ext.cash_step();
     let fare =
         |dist_m, time| tariff.fare(dist_m, time, Duration::ZERO).ok().map(|fare| step.round(fare.total));
@@ -103,13 +105,15 @@ fn warning(shared: &Shared, one: &Agreement, is_misstated: bool) -> Option<Notic
 
 /// What a fixed fare lacks, if the ride was misstated. Without an opened destination, the car's place counts.
 pub(super) fn shortfall(shared: &Shared, one: &Agreement) -> Option<Amount> {
-    let pickup = one.pickup().filter(|_| one.accept.body().fare_kind == FareKind::Fixed)?.point;
+    if one.accept.body().fare_kind != FareKind::Fixed || one.change_id().is_some() {
+        return None;
+    }
     let to = match one.destination() {
         Some(drop) => Some(drop).filter(|_| is_misstated(one)),
         None => {
             let here = shared.here.filter(|here| one.boarded_at.is_some_and(|at| here.at > at));
             here.map(|here| *here.point.expose())
-                .filter(|to| is_beyond(one, pickup.distance_m(*to) - PARKED_M))
+                .filter(|to| is_understated(one.request.body().dist + PARKED_M, &points(one, Some(*to))))
         }
     };
     fares(shared, one, to?).map(|(own, stated, _)| own.saturating_sub(stated))

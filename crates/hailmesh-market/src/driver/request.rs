@@ -386,7 +386,7 @@ impl Driver {
             hold: plan.hold,
             pickup_by: shared.now + eta.saturating_add(slack),
             vehicle_commit: commit(Purpose::Vehicle, &vehicle),
-            ext: Extensions::NONE,
+            ext: Extensions::of_route_support(),
         };
         Some((shared.sign(&self.shift.signer, body), vehicle))
     }

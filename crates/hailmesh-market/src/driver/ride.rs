@@ -68,6 +68,22 @@ impl Driver {
         Ok(Answer::Ride(ride))
     }
 
+    /// Checks the places and the change that the rider has newly sent (P9.8, P30.6).
+    pub(crate) fn check_route(&mut self, shared: &mut Shared) {
+        let (slot, auto_accepts) = (self.slot_ref(self.lane.slot), self.profile.is_some() && !self.decides());
+        if !self.end_if_misstated(shared)
+            && shared.halted.is_none()
+            && shared.consider_change(slot, auto_accepts)
+        {
+            self.follow_change(shared);
+        }
+    }
+
+    /// The ride under way may end at another time now.
+    pub(crate) fn follow_change(&mut self, shared: &mut Shared) {
+        self.expect_end(shared, self.slot_ref(self.lane.slot));
+    }
+
     /// P9.3: proposes the final fare.
     pub(super) fn complete(
         &mut self,
@@ -85,7 +101,7 @@ impl Driver {
         if figures == Completion::default() && one.complete.is_some() && !one.is_declined() {
             return Ok(Answer::Ride(ride));
         }
-        let (request, accept) = (one.request.body(), one.accept.body());
+        let (request, accept) = &one.terms();
         // Another bill for the same drive needs no figures again.
         let last = one.complete.as_ref().map(|complete| complete.body());
         let dist = figures.dist_m.or(last.map(|last| last.dist));
@@ -127,8 +143,8 @@ impl Driver {
             wait: measured.wait,
             items: fare.items,
             total: fare.total,
-            amended: fare.amended,
-            ext: Extensions::NONE,
+            amended: fare.amended || one.change_id().is_some(),
+            ext: Extensions::of_billed_change(one.change_id()),
         };
         let complete = shared.sign_and_send(slot, body, []).ok_or_else(unknown)?;
         let id: StatementId = complete.id();
@@ -216,7 +232,7 @@ impl Driver {
 /// What the user has taken off a bill. Item 8 also holds what rounding and a lower agreed fare take off.
 fn discount_given(one: &Agreement, bill: &Complete, extra: Amount) -> Option<Amount> {
     let figures = Figures { dist: bill.dist, ride_time: bill.ride_time, wait: bill.wait };
-    let (tariff, request, accept) = (tariff_of(one.offer.body())?, one.request.body(), one.accept.body());
+    let (tariff, (request, accept)) = (tariff_of(one.offer.body())?, &one.terms());
     let full = final_fare(tariff, request, accept, one.counter.is_some(), figures, extra).ok()?;
     Some(full.total.saturating_sub(bill.total))
 }

@@ -18,6 +18,14 @@ const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
 const STOP_TIME: Duration = Duration::from_secs(180);
 /// A node that starts, or gets a new map, learns from so many of its last rides. Each costs a route.
 const RELEARNED_RIDES_MAX: usize = 64;
+/// How far a stated distance may be below the great circle, for rounding, metres.
+const ROUNDING_M: f64 = 10.0;
+
+/// Whether a ride over these places is longer than `dist_m` by every map (P9.8).
+pub(crate) fn is_understated(dist_m: u32, points: &[GeoPoint]) -> bool {
+    let least_m: f64 = points.windows(2).map(|leg| leg[0].distance_m(leg[1]) - ROUNDING_M).sum();
+    f64::from(dist_m) < least_m.min(f64::from(RIDE_MAX_M))
+}
 
 impl Shared {
     /// An estimate, unless it rests on a route that is still being searched.
@@ -69,19 +77,23 @@ impl Shared {
 
     /// The same for a ride from the first of these places to the last, with a stop at each of the others.
     pub(crate) fn estimate_route(&self, points: &[GeoPoint], class: Class) -> (u32, Duration) {
-        let legs = points.windows(2).map(|leg| self.estimate_ride(leg[0], leg[1], class));
-        let whole = legs.reduce(|(dist_m, time), (leg_m, leg_time)| {
-            (
-                (dist_m + leg_m).min(RIDE_MAX_M),
-                time.saturating_add(STOP_TIME).saturating_add(leg_time).min(RIDE_MAX),
-            )
-        });
-        whole.unwrap_or_default()
+        self.estimate_path(points, u32::try_from(points.len().saturating_sub(2)).unwrap_or(u32::MAX), class)
     }
 
-    /// Learns from a ride that has ended, if both sides have signed it as agreed.
+    /// The same with a stop at only so many of them.
+    pub(crate) fn estimate_path(&self, points: &[GeoPoint], stops: u32, class: Class) -> (u32, Duration) {
+        let legs = points.windows(2).map(|leg| self.estimate_ride(leg[0], leg[1], class));
+        legs.fold((0, STOP_TIME.saturating_mul(stops)), |(dist_m, time), (leg_m, leg_time)| {
+            ((dist_m + leg_m).min(RIDE_MAX_M), time.saturating_add(leg_time).min(RIDE_MAX))
+        })
+    }
+
+    /// Learns from a ride without stops that has ended, if both sides have signed it as agreed.
     pub(crate) fn learn_from(&mut self, slot: SlotRef) -> Option<()> {
-        let one = self.agreements.get(&slot).filter(|_| self.travel.learns())?;
+        let one = self
+            .agreements
+            .get(&slot)
+            .filter(|one| self.travel.learns() && one.request.body().ext.stop_count() == 0)?;
         let ended = one.ended.filter(|ended| ended.outcome == Outcome::Completed)?;
         let bill = one.complete.as_ref().map(|bill| bill.body()).filter(|bill| !bill.amended)?;
         let (from, to) = (one.pickup()?.point, one.destination()?);

@@ -20,6 +20,7 @@ use hailmesh_types::{Amount, Duration};
 pub use candidates::{
     Candidate, DriverWant, Exclusion, Explain, Query, RiderWant, SearchReport, search_drivers, search_riders,
 };
+pub(crate) use estimate::is_understated;
 pub(crate) use extensions::TimeExtension;
 pub(crate) use pace::{Pace, TownPace};
 pub(crate) use price::{

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use hailmesh_types::{Role, StatementId, Timestamp};
 use hailmesh_wire::limits::NOTES_MAX;
+use hailmesh_wire::route::{CHANGES_MAX, RouteNote};
 use hailmesh_wire::{Kind, Note, NoteContent, RejectReason, RideState, Verified};
 
 use super::notebook::Notebook;
@@ -18,11 +19,13 @@ use crate::shared::Shared;
 /// Most phrases and texts of one side. The other notes of a ride must find room beside them.
 const MESSAGES_MAX: usize = 22;
 
-/// How much of the room for messages a note takes. A live link takes that of its end, too.
+/// How much of the room for messages a note takes. A live link takes that of its end, too, and places that of
+/// their change.
 const fn weight(content: &NoteContent) -> usize {
     match content {
         NoteContent::Phrase(_) | NoteContent::Text(_) | NoteContent::PushToken(_) => 1,
-        NoteContent::LiveLink(Some(_)) => 2,
+        NoteContent::Route(RouteNote::Stops(_) | RouteNote::Progress(_)) => 1,
+        NoteContent::LiveLink(Some(_)) | NoteContent::Route(RouteNote::Places(_)) => 2,
         _ => 0,
     }
 }
@@ -36,9 +39,11 @@ impl Notebook {
         };
         let room = match content {
             _ if weight(content) > 0 => {
-                MESSAGES_MAX.saturating_sub(own().map(weight).sum()) / weight(content)
+                let used = own().map(weight).sum::<usize>() + usize::from(self.owes_stops);
+                MESSAGES_MAX.saturating_sub(used) / weight(content)
             }
             NoteContent::LiveLink(_) => matches!(self.live_link(), Some((_, false))).into(),
+            NoteContent::Route(_) => left_of(CHANGES_MAX.into()),
             NoteContent::Tip(_) => left_of(3),
             NoteContent::Phone(_) => left_of(2),
             NoteContent::Payee(_) if self.has_payee => 0,
@@ -87,7 +92,20 @@ impl Shared {
     }
 
     /// Signs a note, stores it, and sends it in its turn.
-    pub(crate) fn send_note(&mut self, slot: SlotRef, mut content: NoteContent) -> Result<(), Refusal> {
+    pub(crate) fn send_note(&mut self, slot: SlotRef, content: NoteContent) -> Result<(), Refusal> {
+        let mut book = self.agreements.get(&slot).ok_or(Refusal::MessagesClosed)?.notebook();
+        self.sign_note(slot, &mut book, content)?;
+        self.keep_notes(slot, &book);
+        Ok(())
+    }
+
+    /// Signs a note into a notebook. Nothing has changed before [`Shared::keep_notes`].
+    pub(crate) fn sign_note(
+        &self,
+        slot: SlotRef,
+        book: &mut Notebook,
+        mut content: NoteContent,
+    ) -> Result<StatementId, Refusal> {
         let too_late = || Refusal::MessagesClosed;
         let one = self.agreements.get(&slot).ok_or_else(too_late)?;
         if one.firm_at.is_none() {
@@ -104,8 +122,7 @@ impl Shared {
         }
         let signer =
             self.keys.signer(&slot.key).filter(|_| one.takes_notes(self.now)).ok_or_else(too_late)?;
-        let mut book = one.notebook();
-        if let Some(why) = hurdle(one, &book, &content) {
+        if let Some(why) = hurdle(one, book, &content) {
             return Err(why);
         }
         if let NoteContent::Paid { payee, .. } = &mut content {
@@ -113,9 +130,10 @@ impl Shared {
         }
         let body = Note::new(one.counterparty(), self.now, one.bound.agreement, book.sent, &content);
         book.sent += 1;
-        book.add(self.sign(&signer, body).into_signed(), content, true);
-        self.keep_notes(slot, &book);
-        Ok(())
+        let note = self.sign(&signer, body).into_signed();
+        let id = note.id();
+        book.add(note, content, true);
+        Ok(id)
     }
 
     /// Sends what the user has prepared for the ride under way, as far as its moment has come.
@@ -158,7 +176,7 @@ impl Shared {
     }
 
     /// Makes a notebook durable, and then sends its next note.
-    fn keep_notes(&mut self, slot: SlotRef, book: &Notebook) {
+    pub(crate) fn keep_notes(&mut self, slot: SlotRef, book: &Notebook) {
         let Some(one) = self.agreements.get_mut(&slot) else { return };
         let (records, ride) = (one.keep_notebook(book), one.bound.ride);
         self.persist(records);
@@ -238,16 +256,29 @@ impl Shared {
                 NoteContent::Paid { .. } | NoteContent::Tip(_) => book.paid().is_none(),
                 NoteContent::Agreed(sum) => one.open_claim() == Some(*sum),
                 NoteContent::PushToken(_) | NoteContent::LiveLink(_) => one.is_firm(),
+                NoteContent::Route(note) => one.takes_route_note(note),
                 _ => true,
             });
         let is_message = content.as_ref().is_some_and(NoteContent::is_message);
         book.heard += 1;
+        let mut answer = None;
+        match &content {
+            Some(NoteContent::Route(RouteNote::Progress(progress))) => book.progress = *progress,
+            Some(NoteContent::Route(RouteNote::Answer(_, is_accepted))) => answer = Some(*is_accepted),
+            Some(NoteContent::Route(RouteNote::Stops(_))) => {
+                self.agreements.get_mut(&slot).into_iter().for_each(|one| one.has_new_place = true);
+            }
+            _ => {}
+        }
         if let Some(content) = content {
             book.add(note.into_signed(), content, false);
         }
         self.follow_peer(slot, peer);
         self.keep_notes(slot, &book);
         to.nothing();
+        if let Some(is_accepted) = answer {
+            self.tell_answer(slot, is_accepted);
+        }
         if is_message {
             self.tell(Notice::NewMessage { ride: self.name_of(ride), from: sender });
         }

@@ -75,3 +75,9 @@ pub(crate) struct PreparedNotes {
     card: DriverCard,
     places: BTreeMap<RideId, PlaceLabels>,
 }
+
+impl PreparedNotes {
+    pub(crate) fn drop_label(&self, ride: RideId) -> Option<Text<200>> {
+        self.places.get(&ride).map(|labels| labels.drop.0.clone())
+    }
+}

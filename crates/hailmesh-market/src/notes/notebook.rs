@@ -1,18 +1,27 @@
 //! The notes of one slot as the journal keeps them (P26.6).
 //!
 //! They are two secrets of the slot and not among its statements, so that STATUS and the receipt never name
-//! them, and so that those with personal details can be erased.
+//! them, and so that those with personal details can be erased. Beside envelopes they hold what this side keeps
+//! unsigned, as type and content of a note; earlier releases skip that.
 
 use std::sync::Arc;
 
-use hailmesh_types::{Amount, Duration, Timestamp};
+use hailmesh_types::{Amount, Duration, Text, Timestamp};
+use hailmesh_wire::route::{Progress, RouteNote};
 use hailmesh_wire::{Note, NoteContent, Signed};
 
 use crate::journal::{Record, SecretPurpose};
+use crate::order::{RideOrder, Waypoint};
 use crate::ride::Agreement;
 
 /// How long after the end of a ride notes still pass (P26.3).
 const WINDOW_AFTER_END: Duration = Duration::from_secs(24 * 3_600);
+
+/// The bits of a notebook's flags.
+const REFUSED: u8 = 1;
+const HAS_PAYEE: u8 = 2;
+const OWES_STOPS: u8 = 4;
+const FOR_PASSENGER: u8 = 8;
 
 /// A note, and what it says.
 pub(super) struct Entry {
@@ -22,7 +31,7 @@ pub(super) struct Entry {
 }
 
 #[derive(Default)]
-pub(super) struct Notebook {
+pub(crate) struct Notebook {
     /// How many notes this side has signed, and how many of them have arrived.
     pub(super) sent: u8,
     pub(super) delivered: u8,
@@ -32,6 +41,11 @@ pub(super) struct Notebook {
     pub(super) is_refused: bool,
     /// There has been a payee note, even if it is erased.
     pub(super) has_payee: bool,
+    /// The stops of a rider's order, and whether it has yet to send them.
+    pub(crate) stops: Vec<Waypoint>,
+    pub(crate) owes_stops: bool,
+    pub(crate) progress: Progress,
+    is_for_passenger: bool,
     /// Messages are in the order in which this node got them.
     pub(super) entries: Vec<Entry>,
 }
@@ -43,6 +57,13 @@ impl Notebook {
 
     pub(super) fn last<T>(&self, find: impl Fn(&Entry) -> Option<T>) -> Option<T> {
         self.entries.iter().rev().find_map(find)
+    }
+
+    pub(crate) fn drop_label(&self) -> Option<Text<200>> {
+        self.first(|entry| match &entry.content {
+            NoteContent::DropLabel(label) => Some(label.clone()),
+            _ => None,
+        })
     }
 
     pub(super) fn payee(&self) -> Option<&Entry> {
@@ -67,12 +88,23 @@ impl Notebook {
     /// The envelopes that outlast an erasure, or the others, each behind its length.
     fn envelopes(&self, are_lasting: bool) -> Vec<u8> {
         let lasts = |entry: &Entry| {
-            matches!(entry.content, NoteContent::Tip(_) | NoteContent::Paid { .. } | NoteContent::Agreed(_))
+            matches!(
+                entry.content,
+                NoteContent::Tip(_)
+                    | NoteContent::Paid { .. }
+                    | NoteContent::Agreed(_)
+                    | NoteContent::Route(RouteNote::Change(_) | RouteNote::Answer(..))
+            )
         };
+        let unsigned = if are_lasting {
+            (self.progress != Progress::default()).then_some(RouteNote::Progress(self.progress))
+        } else {
+            (!self.stops.is_empty()).then(|| RouteNote::Stops(self.stops.clone()))
+        };
+        let unsigned = unsigned.map(|note| [vec![note.content_type()], note.encode()].concat());
+        let entries = self.entries.iter().filter(|entry| lasts(entry) == are_lasting);
         let mut bytes = Vec::new();
-        for envelope in
-            self.entries.iter().filter(|entry| lasts(entry) == are_lasting).map(|it| it.note.bytes())
-        {
+        for envelope in entries.map(|entry| &entry.note.bytes()[..]).chain(unsigned.as_deref()) {
             bytes.extend(u16::try_from(envelope.len()).unwrap_or(u16::MAX).to_be_bytes());
             bytes.extend_from_slice(envelope);
         }
@@ -97,14 +129,53 @@ impl Agreement {
         self.secrets.get(&purpose).map_or(&[], |bytes| bytes.expose())
     }
 
-    pub(super) fn notebook(&self) -> Notebook {
+    /// Whether this rider has asked for the ride for someone else (P30.12).
+    pub(crate) fn is_for_passenger(&self) -> bool {
+        matches!(self.secret(SecretPurpose::Notes), [_, _, _, flags, ..] if flags & FOR_PASSENGER != 0)
+    }
+
+    /// Keeps what the CONFIRM does not hold of a rider's order, and returns its records.
+    pub(crate) fn keep_order(&mut self, order: &RideOrder) -> Vec<Record> {
+        let (owes_stops, is_for_passenger) = (!order.via.is_empty(), order.is_for_passenger);
+        if !owes_stops && !is_for_passenger {
+            return Vec::new();
+        }
+        let stops = order.via.iter().map(Waypoint::shortened).collect();
+        self.keep_notebook(&Notebook { stops, owes_stops, is_for_passenger, ..Notebook::default() })
+    }
+
+    /// Reads the route anew from the secrets.
+    pub(crate) fn restore_route(&mut self) {
+        self.route = Default::default();
+        self.read_route(&self.notebook());
+    }
+
+    fn read_route(&mut self, book: &Notebook) {
+        let notes = book.entries.iter().filter_map(|entry| match &entry.content {
+            NoteContent::Route(content) => Some((&entry.note, content)),
+            _ => None,
+        });
+        self.route.read(&book.stops, book.progress, notes);
+    }
+
+    pub(crate) fn notebook(&self) -> Notebook {
         let Some((&[sent, delivered, heard, flags], lasting)) =
             self.secret(SecretPurpose::Notes).split_first_chunk()
         else {
             return Notebook::default();
         };
-        let (is_refused, has_payee) = (flags & 1 != 0, flags & 2 != 0);
-        let mut book = Notebook { sent, delivered, heard, is_refused, has_payee, entries: Vec::new() };
+        let [is_refused, has_payee, owes_stops, is_for_passenger] =
+            [REFUSED, HAS_PAYEE, OWES_STOPS, FOR_PASSENGER].map(|bit| flags & bit != 0);
+        let mut book = Notebook {
+            sent,
+            delivered,
+            heard,
+            is_refused,
+            has_payee,
+            owes_stops,
+            is_for_passenger,
+            ..Notebook::default()
+        };
         for mut rest in [self.secret(SecretPurpose::PersonalNotes), lasting] {
             while let Some((length, after)) = rest.split_first_chunk()
                 && let Some((envelope, after)) = after.split_at_checked(u16::from_be_bytes(*length).into())
@@ -115,6 +186,13 @@ impl Agreement {
                 {
                     let is_own = *note.signer() == self.slot().key;
                     book.add(note, content, is_own);
+                } else {
+                    match envelope.split_first().and_then(|(kind, content)| RouteNote::decode(*kind, content))
+                    {
+                        Some(RouteNote::Stops(stops)) => book.stops = stops,
+                        Some(RouteNote::Progress(progress)) => book.progress = progress,
+                        _ => {}
+                    }
                 }
             }
         }
@@ -123,7 +201,11 @@ impl Agreement {
 
     /// Keeps a notebook, and returns the records of what has changed.
     pub(super) fn keep_notebook(&mut self, book: &Notebook) -> Vec<Record> {
-        let flags = u8::from(book.is_refused) | u8::from(book.has_payee) << 1;
+        self.read_route(book);
+        let flags = u8::from(book.is_refused) * REFUSED
+            + u8::from(book.has_payee) * HAS_PAYEE
+            + u8::from(book.owes_stops) * OWES_STOPS
+            + u8::from(book.is_for_passenger) * FOR_PASSENGER;
         let lasting = [vec![book.sent, book.delivered, book.heard, flags], book.envelopes(true)].concat();
         let mut records = Vec::new();
         for (purpose, bytes) in

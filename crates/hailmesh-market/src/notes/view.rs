@@ -109,6 +109,7 @@ pub(crate) fn notes_of(one: &Agreement, may_send: bool) -> RideNotes {
     let is_waiting = one.is_firm() && !one.is_boarded() && one.is_car_there();
     let waits_since = one.waits_since().filter(|_| is_waiting);
     let has_room = may_send && !book.is_refused;
+    let drop = one.changed_destination().map(|to| to.label.0.clone()).or_else(|| book.drop_label());
     let claimed = one.open_claim().map(money);
     RideNotes {
         messages: book.entries.iter().filter_map(message).collect(),
@@ -119,10 +120,7 @@ pub(crate) fn notes_of(one: &Agreement, may_send: bool) -> RideNotes {
             NoteContent::PickupLabel(label) => Some(Private(label.to_string())),
             _ => None,
         }),
-        drop: book.first(|entry| match &entry.content {
-            NoteContent::DropLabel(label) => Some(Private(label.to_string())),
-            _ => None,
-        }),
+        drop: drop.filter(|label| !label.is_empty()).map(|label| Private(label.to_string())),
         waiting: waits_since.map(|since| (since, since + one.no_show_wait())),
         waiting_free_until: waits_since.map(|since| since + one.free_wait()),
         total: one.signed_cost().map(money),

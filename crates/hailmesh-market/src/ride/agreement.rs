@@ -14,6 +14,7 @@ use hailmesh_wire::{
 use crate::coop::reservation::desk_pickup_at;
 use crate::input::Origin;
 use crate::journal::{Bound, Record, SecretPurpose, SlotRef};
+use crate::route::Route;
 use crate::tables::rates::Bucket;
 use crate::tables::sorted::SortedMap;
 
@@ -109,6 +110,7 @@ pub(crate) struct Agreement {
     /// A place was opened that the driver has not compared with the REQUEST yet (P9.8).
     pub(crate) has_new_place: bool,
     pub(crate) card: CardState,
+    pub(crate) route: Route,
     /// The rider's user has been told that the driver is revoked (P27.6).
     pub(crate) was_told_revoked: bool,
 }
@@ -168,6 +170,7 @@ impl Agreement {
             en_route_at: None,
             has_new_place: false,
             card: CardState::Unasked,
+            route: Route::default(),
             was_told_revoked: false,
         }
     }
@@ -334,8 +337,11 @@ impl Agreement {
         ContactCard::from_opening(&self.opening(SecretPurpose::Contact)?).ok()
     }
 
-    /// The exact destination as opened to, or by, this node.
+    /// The exact destination in force: that of a change, or as opened to, or by, this node.
     pub(crate) fn destination(&self) -> Option<GeoPoint> {
+        if self.change_id().is_some() {
+            return self.changed_destination().map(|to| to.point.0);
+        }
         Some(DropPlace::from_opening(&self.opening(SecretPurpose::Drop)?).ok()?.point)
     }
 
@@ -379,7 +385,7 @@ impl Agreement {
             ride_time: bill.map_or_else(on_board, |bill| bill.ride_time),
             wait: self.waited(),
         };
-        let (request, accept) = (self.request.body(), self.accept.body());
+        let (request, accept) = &self.terms();
         let fare = tariff_of(self.offer.body()).and_then(|tariff| {
             final_fare(tariff, request, accept, self.counter.is_some(), figures, Amount::ZERO).ok()
         });

@@ -157,7 +157,7 @@ impl Agreement {
         ]);
         let accept = self.accept.body();
         let is_fixed = accept.fare_kind == FareKind::Fixed || self.counter.is_some();
-        let ride = if is_fixed { accept.fare } else { metered.min(accept.fare) };
+        let ride = if is_fixed { self.fare() } else { metered.min(accept.fare) };
         let waiting = sum(&[ItemCode::Waiting]);
         let plain = ride.checked_add(waiting).unwrap_or(ride);
         let extra = sum(&[ItemCode::Extra]).saturating_sub(ride.saturating_sub(metered));

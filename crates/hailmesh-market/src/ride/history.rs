@@ -16,6 +16,7 @@ use crate::coop::vehicle::vouched;
 use crate::journal::{Bound, Record, RecoverError, RideId, SecretPurpose, SlotRef};
 use crate::marketplace::Marketplace;
 use crate::notes::{RideNotes, notes_of};
+use crate::route::Itinerary;
 use crate::view::RideView;
 
 /// A ride that is in the store, read back from the records of all its slots.
@@ -76,6 +77,12 @@ impl StoredRide {
         notes_of(&self.agreement, false)
     }
 
+    /// Its stops and its last change.
+    #[must_use]
+    pub fn itinerary(&self) -> Itinerary {
+        self.agreement.itinerary()
+    }
+
     /// Who stood behind its driver.
     #[must_use]
     pub fn vouched(&self) -> Option<Vouched> {
@@ -101,6 +108,7 @@ impl Marketplace {
                 one.secrets.remove(&SecretPurpose::of_counterparty(one.role()));
                 one.secrets.remove(&SecretPurpose::PersonalNotes);
                 one.card = CardState::Unasked;
+                one.restore_route();
             }
         }
     }
@@ -226,6 +234,7 @@ pub(crate) fn restore_agreement(
         }
     }
     one.restore_arrival();
+    one.restore_route();
     one.wrong_codes = draft.wrong_codes;
     one.ended = draft.ended;
     if one.role() == Role::Driver

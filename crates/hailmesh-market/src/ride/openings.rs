@@ -29,7 +29,9 @@ impl Agreement {
     /// What a rider shows its driver at this stage.
     pub(crate) fn shown(&self, stage: Stage) -> impl Iterator<Item = Attachment> {
         let pickup = self.opening(SecretPurpose::Pickup).map(Attachment::PickupOpening);
-        let contact = self.opening(SecretPurpose::Contact).filter(|_| stage >= Stage::There);
+        // Who asks for someone else may be asleep when the car arrives (P30.12).
+        let contact =
+            self.opening(SecretPurpose::Contact).filter(|_| stage >= Stage::There || self.is_for_passenger());
         let contact = both_forms(Purpose::Contact, contact).map(Attachment::ContactOpening);
         let drop = self.opening(SecretPurpose::Drop).map(Attachment::DropOpening);
         pickup.into_iter().chain(contact).chain(drop.filter(|_| stage == Stage::OnBoard))

@@ -71,7 +71,11 @@ impl Agreement {
     /// was there, too, or the ride leads there: then the last that counted was the wrong one.
     fn believes(&mut self, next: Seen) -> bool {
         let follows = |before: Seen| next.is_reachable_from(&before);
-        let goal = if self.is_boarded() { self.destination() } else { self.pickup().map(|it| it.point) };
+        let goal = if self.is_boarded() {
+            self.next_stop().or_else(|| self.destination())
+        } else {
+            self.pickup().map(|it| it.point)
+        };
         let is_at_goal = goal.is_some_and(|goal| goal.distance_m(*next.point.expose()) < IN_SIGHT_M);
         let is_possible = self.seen.is_none_or(follows) || self.jump.is_some_and(follows) || is_at_goal;
         self.jump = (!is_possible).then_some(next);
@@ -146,13 +150,17 @@ impl Shared {
         // The first position after a start is where the last shift began, even in the middle of a
         // ride. So it counts as older than the places of the ride.
         let is_under_way = |one: &&Agreement| one.role() == Role::Driver && one.ended.is_none();
-        let boarded = self.agreements.values().find(is_under_way).and_then(|one| one.boarded_at);
+        let under_way = self.agreements.values().find(is_under_way);
+        let (slot, boarded) = (under_way.map(Agreement::slot), under_way.and_then(|one| one.boarded_at));
         let at = boarded.filter(|_| self.here.is_none()).unwrap_or(self.now);
         self.here = Some(Seen { point, at });
         if self.starts.is_empty() {
             self.begin_shift();
         }
         self.share_position();
+        if let Some(slot) = slot {
+            self.follow_stops(slot, point.0);
+        }
     }
 
     /// The driver may live where the car is now (P14.9).
@@ -181,7 +189,7 @@ impl Shared {
 
     /// Whether this node sends its position to the other side of an agreement.
     pub(crate) fn shares_with(&self, one: &Agreement) -> bool {
-        let willing = one.role() == Role::Driver || self.shares_position;
+        let willing = one.role() == Role::Driver || self.shares_position && !one.is_for_passenger();
         willing && one.is_firm()
     }
 
@@ -274,7 +282,10 @@ impl Shared {
                 one.moved = Some(Seen { point: Private(position.point), at: self.now });
             }
             let arrival = has_come.then(|| one.note_arrival(self.now)).flatten();
-            let ride = one.bound.ride;
+            let (ride, slot) = (one.bound.ride, one.slot());
+            if one.role() == Role::Rider {
+                self.follow_stops(slot, position.point);
+            }
             if arrival.is_some() {
                 self.persist(arrival);
             }

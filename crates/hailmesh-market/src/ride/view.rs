@@ -109,7 +109,7 @@ pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>)
         cancelled_by: (entry.state == RideState::Cancelled).then(|| cancelled_by(entry.role, agreement)),
         counterparty: agreement.map(Agreement::counterparty),
         agreement: agreement.map(|one| one.bound.agreement),
-        fare: agreement.map(|one| (one.bound.fare, one.bound.currency)),
+        fare: agreement.map(|one| (one.fare(), one.bound.currency)),
         tariff: agreement.and_then(|one| tariff_of(one.offer.body()).copied()),
         total: agreed_fare.or(agreement.and_then(Agreement::total)),
         doubt: None,

@@ -298,6 +298,7 @@ impl Rider {
         records.extend(draft.drop.map(|drop| one.keep(SecretPurpose::Drop, opening_bytes(&drop))));
         records.push(one.keep(SecretPurpose::Boarding, draft.secret.to_vec()));
         records.push(one.keep(SecretPurpose::Code, draft.code.into_bytes()));
+        records.extend(one.keep_order(&search.order));
         shared.book.pin(&driver);
         // The witness compares a false boarding with this node's CONFIRM (E4c).
         shared.witness.observe_confirm(now, &draft.confirm, true);
@@ -370,6 +371,7 @@ impl Rider {
         self.end_asking(shared);
         let news = before.map(|_| Reason::OtherCar { sum: agreed });
         shared.set_ride(ride, RideState::Firm, news);
+        shared.warn_of_unseen_stops(slot);
         self.experience.standings.answered(ack.signer());
         self.leave_if_firm(shared);
     }

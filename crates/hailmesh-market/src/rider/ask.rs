@@ -176,7 +176,7 @@ impl Rider {
             cert_id: search.certificates.leaf,
             certs: search.certificates.bytes.clone(),
             pow: shared.work_for_request(&search.key),
-            ext,
+            ext: ext.with_stop_count(search.order.via.len()),
         };
         let request = shared.sign(&chain.signer, body);
         let id = request.id();

@@ -6,8 +6,8 @@
 
 use hailmesh_types::{Amount, Duration, Money, StatementId, Text, Timestamp};
 use hailmesh_wire::{
-    Complete, Dispute, FareKind, ItemCode, Kind, RejectReason, RideState, Signed, Verified, check_complete,
-    tariff_of,
+    Complete, Dispute, FareKind, Figures, ItemCode, Kind, RejectReason, RideState, Signed, Verified,
+    check_complete, final_fare, tariff_of,
 };
 
 use crate::codes::{Objection, Refusal};
@@ -53,6 +53,7 @@ impl Agreement {
         let money = |amount| Money { amount, currency };
         let agreed = match check_complete(tariff, request, accept, self.counter.is_some(), bill) {
             Err(_) => return vec![Objection::Sum],
+            Ok(_) if self.change_id().is_some() => self.is_billed_as_changed(bill),
             Ok(agreed) => agreed,
         };
         let waiting = bill.items.iter().find(|item| item.code == ItemCode::Waiting);
@@ -61,7 +62,7 @@ impl Agreement {
         // A discount needs no question.
         let extra = bill.items.iter().find(|item| item.code == ItemCode::Extra);
         let extra = extra.map_or(Amount::ZERO, |item| item.amount);
-        let more = if agreed { Amount::ZERO } else { extra.max(bill.total.saturating_sub(accept.fare)) };
+        let more = if agreed { Amount::ZERO } else { extra.max(bill.total.saturating_sub(self.fare())) };
         let counted = self.waited();
         let fair = tariff.fare(0, Duration::ZERO, counted.saturating_add(WAIT_TOLERANCE));
         let is_overcharged = !has_not_arrived && fair.is_ok_and(|fair| waiting > fair.waiting);
@@ -75,7 +76,8 @@ impl Agreement {
         let least = declined.filter(fits).map(|earlier| earlier.body().total).min();
         let is_disputed = self.declined().any(|id| self.bills().all(|earlier| earlier.id() != id));
         // Extras have an objection of their own.
-        let is_above_limit = bill.total.saturating_sub(more) > request.max_fare;
+        let max_fare = self.terms().0.max_fare;
+        let is_above_limit = bill.total.saturating_sub(more) > max_fare;
         let on_board = self.on_board_until(bill.issued);
         let metered =
             Objection::Metered { dist_m: bill.dist, billed_ms: bill.ride_time, on_board_ms: on_board };
@@ -88,15 +90,23 @@ impl Agreement {
             self.ended_early(bill.issued, from),
             least.filter(|least| bill.total >= *least).map(|least| Objection::Declined { sum: money(least) }),
             is_disputed.then_some(Objection::Disputed),
-            is_above_limit.then(|| Objection::AboveLimit { sum: money(request.max_fare) }),
+            is_above_limit.then(|| Objection::AboveLimit { sum: money(max_fare) }),
             (accept.fare_kind == FareKind::Metered).then_some(metered),
         ];
         objections.into_iter().flatten().collect()
     }
 
+    /// Whether a bill is what P9.3 gives for the change in force (P30.8).
+    fn is_billed_as_changed(&self, bill: &Complete) -> bool {
+        let (request, accept) = &self.terms();
+        let figures = Figures { dist: bill.dist, ride_time: bill.ride_time, wait: bill.wait };
+        let fare = |tariff| final_fare(tariff, request, accept, false, figures, Amount::ZERO).ok();
+        tariff_of(self.offer.body()).and_then(fare).is_some_and(|fare| fare.items == bill.items)
+    }
+
     /// The objection to a fixed fare for a ride that its driver has ended at this time, long before it should.
     pub(crate) fn ended_early(&self, at: Timestamp, from: Option<Origin>) -> Option<Objection> {
-        let (on_board, planned) = (self.on_board_until(at), self.request.body().ride_time);
+        let (on_board, planned) = (self.on_board_until(at), self.ride_time());
         let early =
             if from == Some(Origin::Loopback) { LOOPBACK_EARLY_END_TOLERANCE } else { EARLY_END_TOLERANCE };
         let is_early = self.is_early(on_board) && on_board.saturating_add(early) < planned;
@@ -111,7 +121,7 @@ impl Agreement {
 
     /// Whether so much time on board is far below the time that both sides expected.
     pub(super) fn is_early(&self, on_board: Duration) -> bool {
-        on_board.saturating_mul(EARLY_END_DIVISOR) < self.request.body().ride_time
+        on_board.saturating_mul(EARLY_END_DIVISOR) < self.ride_time()
     }
 
     /// The bills that the driver has sent.

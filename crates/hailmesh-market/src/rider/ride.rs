@@ -182,5 +182,6 @@ impl Rider {
         shared.persist(record.into_iter().chain(progress));
         self.apply(shared, to, slot, RiderEvent::Boarded { accept }, None, EndingTerms::default());
         shared.set_ride(ride, RideState::InProgress, None);
+        shared.send_stops(slot);
     }
 }

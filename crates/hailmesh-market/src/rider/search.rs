@@ -470,6 +470,11 @@ impl Rider {
             .any(|search| search.ride == ride && (!search.asks.is_empty() || search.waiting.is_some()))
     }
 
+    /// What the user has asked for, while the search lasts.
+    pub(crate) fn order_of(&self, ride: RideId) -> Option<&RideOrder> {
+        self.searches().find(|search| search.ride == ride).map(|search| &search.order)
+    }
+
     /// Whether every driver that could be asked for this ride has declined or not answered.
     pub(crate) fn is_declined(&self, ride: RideId) -> bool {
         let search = self.searches().find(|search| search.ride == ride && !search.paused);

@@ -1,9 +1,11 @@
 //! Queries to the marketplace, which change nothing.
 
 use hailmesh_market::Role;
+use hailmesh_market::codes::Refusal;
 use hailmesh_market::coop::{CoopView, Ineligibility, Vouched};
 use hailmesh_market::matching::{Candidate, DRIVE_MAX, DriverWant, Query, RiderWant};
-use hailmesh_market::{Repositioning, RideId, RideRequest, RideView, Snapshot};
+use hailmesh_market::route::{ChangeQuote, Itinerary, NewRoute};
+use hailmesh_market::{Repositioning, RideId, RideOrder, RideView, Snapshot};
 use hailmesh_types::{Class, Duration, GeoPoint, SEATS_MAX, Seats, Timestamp};
 use hailmesh_wire::{DriverOffer, RiderOffer};
 use tokio::sync::oneshot;
@@ -23,7 +25,9 @@ type Reply<T> = oneshot::Sender<Result<T, NodeError>>;
 pub(crate) enum Lookup {
     Core(oneshot::Sender<EngineStatus>),
     Search(Box<SearchRequest>, Reply<SearchAnswer>),
-    Quote(Box<RideRequest>, Reply<QuoteAnswer>),
+    Quote(Box<RideOrder>, Reply<QuoteAnswer>),
+    ChangeQuote(RideId, Box<NewRoute>, Reply<Result<ChangeQuote, Refusal>>),
+    Itinerary(RideId, Reply<Option<Itinerary>>),
     BusyArea(Reply<Option<Repositioning>>),
     Estimate(Vec<GeoPoint>, Class, Reply<(u32, Duration)>),
     Rides(Reply<Vec<RideView>>),
@@ -59,6 +63,12 @@ impl Engine {
             Lookup::Quote(request, reply) => drop(reply.send(Ok(self.quote(&request)))),
             Lookup::Estimate(points, class, reply) => {
                 drop(reply.send(Ok(self.market.estimate_ride(&points, class))))
+            }
+            Lookup::ChangeQuote(ride, route, reply) => {
+                drop(reply.send(Ok(self.market.quote_change(self.clock.now(), ride, &route))))
+            }
+            Lookup::Itinerary(ride, reply) => {
+                self.when_durable(reply, |engine, now| engine.market.itinerary(ride, now)).await
             }
             Lookup::BusyArea(reply) => drop(reply.send(Ok(self.market.busy_area(self.clock.now())))),
             Lookup::Coop(reply) => drop(reply.send(Ok(self.market.coop_view(self.clock.now())))),
@@ -164,9 +174,9 @@ impl Engine {
         Ok(SearchAnswer { items, explain, peers: self.peers.len(), now, hint: None })
     }
 
-    fn quote(&mut self, request: &RideRequest) -> QuoteAnswer {
+    fn quote(&mut self, order: &RideOrder) -> QuoteAnswer {
         let now = self.clock.now();
-        let (items, explain) = self.market.quotes(now, request);
+        let (items, explain) = self.market.quote_order(now, order);
         QuoteAnswer { items, explain, peers: self.peers.len(), now }
     }
 }

@@ -1,11 +1,14 @@
 //! Issuers and their members.
 
-use hailmesh_market::RideId;
 use hailmesh_market::coop::{CoopCommand, CoopView, Vouched};
+use hailmesh_market::{RideId, Update};
+use hailmesh_types::Message;
 
 use super::NodeHandle;
+use crate::clock::Clock;
 use crate::engine::Lookup;
 use crate::error::NodeError;
+use crate::events::{NodeEvent, RideTag};
 
 impl NodeHandle {
     /// As [`NodeHandle::command`], for issuers and their members. The node forgets it when it stops.
@@ -14,6 +17,14 @@ impl NodeHandle {
     /// Why it is refused; [`NodeError::Store`] when its effects may not be durable.
     pub async fn coop(&self, command: CoopCommand) -> Result<(), NodeError> {
         Ok(self.execute(command).await.map(drop)?)
+    }
+
+    /// Puts a notice into the stream of events, with the machine's time.
+    #[doc(hidden)]
+    pub fn tell(&self, message: Message) {
+        let update = Update::Message(message);
+        let event = NodeEvent::Market(update.clone().into());
+        self.shared.log.push_of(Clock::start().now(), event, Some(update), RideTag::default());
     }
 
     /// What this node knows of its issuers and their members.

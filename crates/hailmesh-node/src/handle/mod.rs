@@ -4,6 +4,7 @@ mod contacts;
 mod coop;
 pub(crate) mod history;
 mod notes;
+mod route;
 mod travel;
 
 use std::sync::Arc;
@@ -93,7 +94,7 @@ impl NodeHandle {
     /// # Errors
     /// [`NodeError::Stopped`].
     pub async fn quote(&self, request: RideRequest) -> Result<QuoteAnswer, NodeError> {
-        self.read(|reply| Lookup::Quote(Box::new(request), reply)).await
+        self.quote_order(request.into()).await
     }
 
     /// Every ride that this node has in memory, newest first: all that are not over, and

@@ -459,12 +459,12 @@ impl Memory {
             .collect();
         let mut erased = Vec::new();
         for slot in chosen {
-            if let Some((_, row)) = self.slots.get_mut(&slot)
-                && [SecretPurpose::of_counterparty(row.bound.role), SecretPurpose::PersonalNotes]
-                    .map(|purpose| row.secrets.remove(&purpose))
-                    .iter()
-                    .any(Option::is_some)
-            {
+            let Some((_, row)) = self.slots.get_mut(&slot) else { continue };
+            let (role, before) = (row.bound.role, row.secrets.len());
+            let personal = [SecretPurpose::of_counterparty(role), SecretPurpose::PersonalNotes];
+            let takes_all = rides.takes_all_secrets() && role == hailmesh_types::Role::Rider;
+            row.secrets.retain(|purpose, _| !takes_all && !personal.contains(purpose));
+            if row.secrets.len() < before {
                 erased.push(row.bound.ride);
                 self.touch(Row::Slot(slot));
             }

@@ -8,6 +8,7 @@ use super::{Extensions, body};
 use crate::DecodeError;
 use crate::codec::{Bytes, U8, codes, record};
 use crate::limits::{NOTE_BYTES_MAX, NOTES_MAX};
+use crate::route::RouteNote;
 use crate::site::{LiveLink, SiteToken};
 
 record! {
@@ -180,6 +181,9 @@ pub enum NoteContent {
     /// Where the driver reports the ride to; none stops that. The last one counts.
     #[doc(hidden)]
     LiveLink(Option<LiveLink>),
+    /// Stops, a change, or the answer to one.
+    #[doc(hidden)]
+    Route(RouteNote),
 }
 
 impl NoteContent {
@@ -198,6 +202,7 @@ impl NoteContent {
             Self::Agreed(_) => 9,
             Self::PushToken(_) => 10,
             Self::LiveLink(_) => 11,
+            Self::Route(note) => note.content_type(),
         }
     }
 
@@ -212,13 +217,16 @@ impl NoteContent {
     pub fn may_come_from(&self, side: Role) -> bool {
         match self {
             Self::Phrase(_) | Self::Text(_) | Self::Phone(_) => true,
-            Self::Payee(_) | Self::Paid { .. } => side == Role::Driver,
+            Self::Payee(_)
+            | Self::Paid { .. }
+            | Self::Route(RouteNote::Answer(..) | RouteNote::Progress(_)) => side == Role::Driver,
             Self::Tip(_)
             | Self::PickupLabel(_)
             | Self::DropLabel(_)
             | Self::Agreed(_)
             | Self::PushToken(_)
-            | Self::LiveLink(_) => side == Role::Rider,
+            | Self::LiveLink(_)
+            | Self::Route(_) => side == Role::Rider,
         }
     }
 
@@ -241,6 +249,7 @@ impl NoteContent {
             Self::Tip(amount) | Self::Agreed(amount) => amount.minor().to_be_bytes().into(),
             Self::Phone(number) => number.as_str().into(),
             Self::PickupLabel(label) | Self::DropLabel(label) => label.as_str().into(),
+            Self::Route(note) => note.encode(),
             Self::PushToken(token) => token.encode(),
             Self::LiveLink(link) => link.as_ref().map(LiveLink::encode).unwrap_or_default(),
         };
@@ -271,6 +280,7 @@ impl NoteContent {
             (10, _) => SiteToken::decode(bytes).map(Self::PushToken),
             (11, []) => Some(Self::LiveLink(None)),
             (11, _) => LiveLink::decode(bytes).map(|link| Self::LiveLink(Some(link))),
+            (12..=16, _) => RouteNote::decode(content_type, bytes).map(Self::Route),
             _ => return Ok(None),
         };
         let malformed = || DecodeError::new("P26.2", format!("a malformed note of type {content_type}"));

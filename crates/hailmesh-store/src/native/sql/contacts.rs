@@ -11,10 +11,12 @@ use crate::rows::int;
 use crate::{EndedRides, Error};
 
 /// The contact details in rides from $3 to $4 all of whose slots ended before $5. $1 is
-/// their purpose in a driver's slots, $2 in a rider's, $6 that of personal notes.
+/// their purpose in a driver's slots, $2 in a rider's, $6 that of personal notes. Slots of the role $7
+/// lose every secret.
 const CONTACTS_QUERY: &str = "SELECT s.ride, s.key, s.lane, s.slot, t.purpose FROM slots AS s JOIN secrets AS t \
      ON t.key = s.key AND t.lane = s.lane AND t.slot = s.slot \
-     WHERE t.purpose IN (CASE s.role WHEN 1 THEN $1 ELSE $2 END, $6) AND s.ride BETWEEN $3 AND $4 \
+     WHERE (t.purpose IN (CASE s.role WHEN 1 THEN $1 ELSE $2 END, $6) OR s.role = $7) \
+     AND s.ride BETWEEN $3 AND $4 \
      AND NOT EXISTS (SELECT 1 FROM slots AS other WHERE other.ride = s.ride \
      AND (other.ended_at IS NULL OR other.ended_at >= $5))";
 
@@ -29,8 +31,16 @@ pub(super) async fn erase<C: Connection>(
     let notes = Value::from(i64::from(SecretPurpose::PersonalNotes as u8));
     let [first, last] = rides.ids().map(RideId::to_bytes);
     let before = int(rides.before_ms())?;
-    let values =
-        [purpose(Role::Driver), purpose(Role::Rider), (&first).into(), (&last).into(), before.into(), notes];
+    let emptied: i64 = if rides.takes_all_secrets() { 2 } else { 0 };
+    let values = [
+        purpose(Role::Driver),
+        purpose(Role::Rider),
+        (&first).into(),
+        (&last).into(),
+        before.into(),
+        notes,
+        emptied.into(),
+    ];
     let mut erased = BTreeSet::new();
     for row in c.fetch(CONTACTS_QUERY, &values).await? {
         let mut columns = Columns::new(what, "secrets", row);

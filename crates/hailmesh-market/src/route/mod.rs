@@ -1,0 +1,89 @@
+//! Stops, and changes on the way (P30).
+//!
+//! * `state`: what the notes of a slot say of its route, and the terms in force.
+//! * `stops`: how the stops reach the driver, and which are passed.
+//! * `change`: the rider's quote and signature; `answer`: the driver's check and answer.
+//! * `view`: what the user sees.
+
+mod answer;
+mod change;
+mod state;
+mod stops;
+mod view;
+
+use hailmesh_types::{Amount, Duration, Money, Role};
+
+use crate::codes::Refusal;
+use crate::journal::RideId;
+use crate::order::Waypoint;
+use crate::shared::Shared;
+
+pub(crate) use state::Route;
+pub use view::{ChangeState, ChangeView, Itinerary};
+
+/// Where a ride shall go from now on.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct NewRoute {
+    /// All stops that are still ahead.
+    pub via: Vec<Waypoint>,
+    /// The destination; none keeps the one in force.
+    pub to: Option<Waypoint>,
+}
+
+impl NewRoute {
+    /// A route over these stops.
+    #[must_use]
+    pub const fn new(via: Vec<Waypoint>, to: Option<Waypoint>) -> Self {
+        Self { via, to }
+    }
+}
+
+/// What a ride would cost after a change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ChangeQuote {
+    /// The fare of the whole ride, without waiting.
+    pub total: Money,
+    /// The fare in force.
+    pub before: Money,
+    /// The length of the whole ride, metres.
+    pub dist_m: u32,
+    /// Its expected time.
+    pub ride_time: Duration,
+    /// Whether the driver's node takes changes.
+    pub is_supported: bool,
+}
+
+/// What the local user does about the route of a ride.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum RouteCommand {
+    /// A rider signs a change with the total that it has seen. It replaces one that is pending.
+    Change(RideId, NewRoute, Amount),
+    /// A rider sends places and total as a message, to a driver whose node takes no changes.
+    SendAsText(RideId, NewRoute),
+    /// A driver accepts the change with this number.
+    Accept(RideId, u8),
+    /// A driver declines it.
+    Decline(RideId, u8),
+    /// So many of the stops in force are behind the car. A rider says it only if its driver's node cannot.
+    Passed(RideId, usize),
+}
+
+impl Shared {
+    pub(crate) fn on_route_command(&mut self, command: RouteCommand) -> Result<(), Refusal> {
+        match command {
+            RouteCommand::Change(ride, route, total) => self.sign_change(ride, &route, total),
+            RouteCommand::SendAsText(ride, route) => self.send_change_as_text(ride, &route),
+            RouteCommand::Accept(..) | RouteCommand::Decline(..) if self.role != Some(Role::Driver) => {
+                Err(Refusal::DriversOnly)
+            }
+            RouteCommand::Accept(ride, number) => self.answer_change(self.slot_of_ride(ride)?, number, true),
+            RouteCommand::Decline(ride, number) => {
+                self.answer_change(self.slot_of_ride(ride)?, number, false)
+            }
+            RouteCommand::Passed(ride, count) => self.pass_stops(ride, count),
+        }
+    }
+}

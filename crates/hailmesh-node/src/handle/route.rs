@@ -1,0 +1,42 @@
+//! Stops and changes. [`NodeHandle::execute`] takes their commands.
+
+use hailmesh_market::route::{ChangeQuote, Itinerary, NewRoute};
+use hailmesh_market::{CommandError, RideId, RideOrder};
+
+use super::NodeHandle;
+use crate::engine::Lookup;
+use crate::error::{ActionError, NodeError};
+use crate::search::QuoteAnswer;
+
+impl NodeHandle {
+    /// As [`NodeHandle::quote`], with stops.
+    ///
+    /// # Errors
+    /// [`NodeError::Stopped`].
+    pub async fn quote_order(&self, order: RideOrder) -> Result<QuoteAnswer, NodeError> {
+        self.read(|reply| Lookup::Quote(Box::new(order), reply)).await
+    }
+
+    /// What a ride would cost with another route from here on. The last quote can be signed for two minutes.
+    ///
+    /// # Errors
+    /// Why the ride cannot be changed so.
+    pub async fn quote_change(&self, ride: RideId, route: NewRoute) -> Result<ChangeQuote, ActionError> {
+        Ok(self.read(|reply| Lookup::ChangeQuote(ride, Box::new(route), reply)).await??)
+    }
+
+    /// Where a ride goes, and its last change.
+    ///
+    /// # Errors
+    /// As [`NodeHandle::notes`].
+    pub async fn itinerary(&self, ride: RideId) -> Result<Itinerary, NodeError> {
+        if let Some(itinerary) = self.read(|reply| Lookup::Itinerary(ride, reply)).await? {
+            return Ok(itinerary);
+        }
+        if let Some(stored) = self.stored_ride(ride).await? {
+            return Ok(stored.itinerary());
+        }
+        self.ride(ride).await?.ok_or(CommandError::UnknownRide(ride))?;
+        Ok(Itinerary::default())
+    }
+}

@@ -9,6 +9,7 @@ mod containers;
 mod coop;
 mod exits;
 mod files;
+mod itinerary;
 mod logs;
 mod machine;
 mod maps;

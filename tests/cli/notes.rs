@@ -8,7 +8,7 @@ use crate::process::{FROM, Node, Place, TO, text, texts};
 
 impl Place {
     /// What a command prints for one home.
-    fn says(&self, home: &Path, args: &[&str]) -> String {
+    pub(crate) fn says(&self, home: &Path, args: &[&str]) -> String {
         let output = self.run(&[&["--home", &text(home)], args].concat());
         let (out, err) = texts(&output);
         assert!(output.status.success(), "{args:?}: {err}");

@@ -12,6 +12,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
+use crate::itinerary::{FARTHER, STOP};
 use crate::one_price::RUPIAH;
 use crate::process::{AT, FROM, Node, Place, TO, text, texts};
 
@@ -101,6 +102,65 @@ fn release_063f4c3_rides_in_rupiah_with_this_program_in_both_roles() {
             assert_eq!(reader.json(0, &["verify", &receipt])["total"], firm["fare"]);
         }
     }
+}
+
+#[test]
+#[ignore = "builds release 063f4c3; run it with --ignored"]
+fn a_driver_of_063f4c3_gets_stops_and_a_change_as_messages() {
+    let (driver, rider) = users(&release("063f4c3"));
+    let _nodes = [driver.driver(&[]), joins(&rider, "rider", &driver)];
+    rider.wait_offer(&rider.home("rider"));
+    let said =
+        rider.says(&rider.home("rider"), &["ride", "request", "--from", FROM, "--via", STOP, "--to", TO]);
+    assert!(said.contains("too old to show stops"), "{said}");
+    let fare = driver.board(&rider)["fare"]["amount"].as_u64().expect("a fare");
+    driver.wait_shown(&driver.home("driver"), "40.765");
+
+    let total = rider.json(2, &["ride", "change", "--to", FARTHER])["total"].take();
+    let told = rider.refused(4, &["ride", "change", "--to", FARTHER, "--total", "99"]);
+    assert!(told.contains("too old") && told.contains("--extra"), "{told}");
+    driver.wait_shown(&driver.home("driver"), "40.73");
+    let extra = total["amount"].as_u64().expect("a total") - fare;
+    let bill =
+        driver.json(0, &["ride", "complete", "--extra", &format!("{}.{:02}", extra / 100, extra % 100)]);
+    assert_eq!(bill["state"], "in_progress", "the rider's node pays no unsigned sum by itself");
+    rider.accept_bill();
+    rider.json(0, &["ride", "receipt", "--out", "receipt"]);
+    for reader in [&driver, &rider] {
+        assert_eq!(reader.json(0, &["verify", &text(&rider.path("receipt"))])["total"], total);
+    }
+}
+
+#[test]
+#[ignore = "builds release 063f4c3; run it with --ignored"]
+fn a_rider_of_063f4c3_pays_a_longer_way_as_an_extra() {
+    let (rider, driver) = users(&release("063f4c3"));
+    let _nodes = [driver.driver(&[]), joins(&rider, "rider", &driver)];
+    rider.wait_offer(&rider.home("rider"));
+    // This program as the client of a node that has not been restarted since an update.
+    let home = text(&rider.home("rider"));
+    let request = ["--home", &home, "ride", "request", "--from", FROM, "--to", TO];
+    driver.refused(2, &[&request[..], &["--via", STOP]].concat());
+    driver.json(0, &request);
+    let fare = driver.board(&rider)["fare"]["amount"].as_u64().expect("a fare");
+    driver.refused_by_any(&["ride", "continue"]);
+    driver.json(0, &["ride", "complete", "--extra", "2.00"]);
+    assert_eq!(rider.accept_bill()["total"]["amount"], fare + 200);
+}
+
+#[test]
+#[ignore = "builds release 063f4c3; run it with --ignored"]
+fn release_063f4c3_verifies_the_receipt_of_a_changed_ride() {
+    let (theirs, ours) = users(&release("063f4c3"));
+    let _nodes = [ours.driver(&[]), ours.rider(&[])];
+    ours.wait_offer(&ours.home("rider"));
+    ours.json(0, &["ride", "request", "--from", FROM, "--via", STOP, "--to", TO]);
+    ours.board(&ours);
+    let total = ours.json(0, &["ride", "change", "--to", FARTHER, "--total", "99"])["total"].take();
+    ours.json(0, &["ride", "complete"]);
+    ours.accept_bill();
+    ours.json(0, &["ride", "receipt", "--out", "receipt"]);
+    assert_eq!(theirs.json(0, &["verify", &text(&ours.path("receipt"))])["total"], total);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Why an account refuses something, or fails.
 
+use hailmesh_coop::booking::BookingRefusal;
 use hailmesh_node::market::coop::Ineligibility;
 use hailmesh_node::{ActionError, NodeError};
 use hailmesh_types::{Message, messages};
@@ -23,6 +24,9 @@ pub enum Error {
     /// A value is not allowed.
     #[error(transparent)]
     BadValue(Message),
+    /// There is no such thing.
+    #[error(transparent)]
+    NotFound(Message),
     /// That is not possible now.
     #[error(transparent)]
     WrongState(Message),
@@ -34,12 +38,22 @@ impl From<NodeError> for Error {
     }
 }
 
+impl From<BookingRefusal> for Error {
+    fn from(refusal: BookingRefusal) -> Self {
+        if refusal == BookingRefusal::Unknown {
+            Self::NotFound(refusal.into())
+        } else {
+            Self::WrongState(refusal.into())
+        }
+    }
+}
+
 impl Error {
     /// Its code, its arguments and its English.
     #[must_use]
     pub fn message(&self) -> Message {
         match self {
-            Self::BadValue(message) | Self::WrongState(message) => message.clone(),
+            Self::BadValue(message) | Self::NotFound(message) | Self::WrongState(message) => message.clone(),
             Self::Node(ActionError::Refused(refusal)) => refusal.message(),
             Self::Node(_) | Self::Storage(_) | Self::NoCoop | Self::WrongRole(_) => Message::plain(self),
         }
@@ -53,6 +67,11 @@ messages! {
         TooManyDrivers { max: usize } = "too_many_drivers" => format!("at most {max} drivers can be kept"),
         TooManyComplaints = "too_many_complaints" => "too many complaints wait for the co-op",
         CoopUnreachable = "coop_unreachable" => "the co-op cannot be reached",
+        BookingNeedsCoop = "booking_needs_coop" =>
+            "booking ahead needs the desk of a co-op, and this node has joined none; rides for now work without one",
+        NoDesk = "coop_takes_no_bookings" =>
+            "the co-op's office runs an earlier release, which takes no bookings: telephone it; rides for now work",
+        TooManyBookings { max: usize } = "too_many_bookings" => format!("at most {max} bookings can be open"),
         NoLiveSite = "no_live_site" => "no relay's site takes a live link now",
         LiveLinkNotEnded = "live_link_not_ended" => "the site cannot be reached: the link ends as soon as it can",
         NoCredential = "offer_without_credential" => Ineligibility::NoCredential,

@@ -4,6 +4,7 @@ use std::fmt::Debug;
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use futures::future::BoxFuture;
 use hailmesh_types::plain_text;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -23,6 +24,11 @@ pub trait Storage: Debug + Send + Sync {
     /// # Errors
     /// When they are not stored.
     fn write(&self, name: &str, bytes: &[u8]) -> io::Result<()>;
+
+    /// Ends when what was just written is durable, where [`Self::write`] returns earlier.
+    fn flush(&self) -> BoxFuture<'_, io::Result<()>> {
+        Box::pin(async { Ok(()) })
+    }
 
     /// Where a name is, for messages.
     fn describe(&self, name: &str) -> String;
@@ -76,6 +82,13 @@ impl Document {
         let Some(storage) = &self.storage else { return Ok(()) };
         let text = serde_json::to_string(content).map_err(|error| self.explain(error))? + "\n";
         storage.write(&self.name, text.as_bytes()).map_err(|error| self.explain(error))
+    }
+
+    /// The same, and waits until it would outlast a crash.
+    pub(crate) async fn write_durably(&self, content: &(impl Serialize + Sync)) -> Result<(), String> {
+        self.write(content)?;
+        let Some(storage) = &self.storage else { return Ok(()) };
+        storage.flush().await.map_err(|error| self.explain(error))
     }
 }
 

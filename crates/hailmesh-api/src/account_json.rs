@@ -14,7 +14,7 @@ impl From<account::Error> for ApiError {
     fn from(error: account::Error) -> Self {
         let code = match error {
             account::Error::Node(error) => return error.into(),
-            account::Error::NoCoop => Code::NotFound,
+            account::Error::NoCoop | account::Error::NotFound(_) => Code::NotFound,
             account::Error::WrongRole(_) => Code::WrongRole,
             account::Error::BadValue(_) => Code::BadValue,
             account::Error::WrongState(_) => Code::WrongState,

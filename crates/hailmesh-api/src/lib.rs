@@ -59,6 +59,7 @@ pub use auth::{Scope, Token, TokenError, Tokens};
 pub use embedded::Embedded;
 pub use http::problem::{Code, Problem};
 pub use json::event::{numbered_event, update_event};
+pub use json::itinerary::itinerary_json;
 pub use json::next::NAMED_ON_THE_WAY;
 pub use json::to_json::{profile_json, ride_json};
 #[doc(hidden)]

@@ -39,6 +39,10 @@ export type NoMatchJson = ExplainJson & {
   asked: number;
   countered?: Money | null;
 };
+export type PromiseJson = OpenBookingJson & {
+  online_by: string;
+  state: string;
+};
 export type Fallback = "no_map" | "old_map" | "no_roads" | "off_road" | "no_connection";
 export type Code =
   | "unauthorised"
@@ -87,10 +91,16 @@ export type EventJson =
   | ProblemEvent;
 
 export interface Answers {
+  "GET /v1/bookings": BookingsJson;
+  "POST /v1/bookings": BookingJson;
+  "GET /v1/bookings/{booking_id}": BookingJson;
+  "POST /v1/bookings/{booking_id}/cancel": BookingJson;
   "DELETE /v1/contacts": ErasedJson;
   "GET /v1/coop": CoopJson;
   "POST /v1/coop/enrolment": CoopJson;
   "POST /v1/coop/refresh": CoopJson;
+  "GET /v1/desk": DeskJson;
+  "PUT /v1/desk/push": DoneJson;
   "GET /v1/diagnostics": DiagnosticsJson;
   "GET /v1/drivers": DriversJson;
   "PUT /v1/drivers/{key}": DriversJson;
@@ -112,6 +122,7 @@ export interface Answers {
   "DELETE /v1/offer": DoneJson;
   "POST /v1/offer/attended": DoneJson;
   "GET /v1/offers": OffersJson;
+  "GET /v1/open-bookings": OpenBookingsJson;
   "GET /v1/payee": OwnPayeeJson;
   "PUT /v1/payee": OwnPayeeJson;
   "GET /v1/peers": PeersJson;
@@ -121,6 +132,9 @@ export interface Answers {
   "GET /v1/places/street": StreetJson;
   "PUT /v1/position": DoneJson;
   "DELETE /v1/position": DoneJson;
+  "GET /v1/promises": PromisesJson;
+  "PUT /v1/promises/{booking_id}": PromiseJson;
+  "DELETE /v1/promises/{booking_id}": PromiseJson;
   "POST /v1/quotes": QuotesJson;
   "GET /v1/rides": RidesJson;
   "POST /v1/rides": RideJson;
@@ -129,6 +143,11 @@ export interface Answers {
   "POST /v1/rides/{id}/arrive": RideJson;
   "POST /v1/rides/{id}/board": RideJson;
   "POST /v1/rides/{id}/cancel": RideJson;
+  "POST /v1/rides/{id}/change": ItineraryJson;
+  "POST /v1/rides/{id}/change-message": ItineraryJson;
+  "POST /v1/rides/{id}/change-quote": ChangeQuoteJson;
+  "POST /v1/rides/{id}/changes/{number}/accept": ItineraryJson;
+  "POST /v1/rides/{id}/changes/{number}/decline": ItineraryJson;
   "POST /v1/rides/{id}/complaint": VouchedJson;
   "POST /v1/rides/{id}/complete": RideJson;
   "POST /v1/rides/{id}/counter": RideJson;
@@ -138,6 +157,7 @@ export interface Answers {
   "GET /v1/rides/{id}/driver": VouchedJson;
   "POST /v1/rides/{id}/en-route": RideJson;
   "POST /v1/rides/{id}/end": RideJson;
+  "GET /v1/rides/{id}/itinerary": ItineraryJson;
   "GET /v1/rides/{id}/live-link": LiveLinkJson;
   "PUT /v1/rides/{id}/live-link": LiveLinkJson;
   "DELETE /v1/rides/{id}/live-link": DoneJson;
@@ -145,6 +165,8 @@ export interface Answers {
   "POST /v1/rides/{id}/messages": MessagesJson;
   "POST /v1/rides/{id}/no-show": RideJson;
   "POST /v1/rides/{id}/paid": PaymentJson;
+  "PUT /v1/rides/{id}/passed": ItineraryJson;
+  "POST /v1/rides/{id}/passenger-text": PassengerTextJson;
   "GET /v1/rides/{id}/payment": PaymentJson;
   "PUT /v1/rides/{id}/places": DoneJson;
   "PUT /v1/rides/{id}/push-token": DoneJson;
@@ -157,6 +179,81 @@ export interface Answers {
   "DELETE /v1/sessions/{id}": DoneJson;
   "GET /v1/state": StateJson;
   "GET /v1/tokens": TokensJson;
+}
+export interface BookingsJson {
+  items: BookingJson[];
+  time_zone?: string | null;
+}
+export interface BookingJson {
+  boarding_code?: string | null;
+  boarding_secret?: string | null;
+  booking_id: string;
+  cancel_fee?: Money | null;
+  cancelling: boolean;
+  car_at?: Point | null;
+  class: string;
+  desk_silent_since?: string | null;
+  dist_m?: number | null;
+  driver_name?: string | null;
+  driver_phone?: string | null;
+  eta_ms?: number | null;
+  fare?: Money | null;
+  for_passenger: boolean;
+  from: WaypointJson;
+  has_receipt: boolean;
+  live_link?: string | null;
+  max_fare?: Money | null;
+  name: string;
+  news: Message[];
+  note: string;
+  over: boolean;
+  passenger_text?: PassengerTextJson | null;
+  phone: string;
+  pickup_at: string;
+  pushes: boolean;
+  refusal?: Message | null;
+  ride_time_ms?: number | null;
+  seats: number;
+  state: string;
+  to: WaypointJson;
+  usual_fare?: Money | null;
+  vehicle?: VehicleJson | null;
+  via: WaypointJson[];
+}
+export interface Money {
+  amount: number;
+  currency: string;
+}
+export interface Point {
+  lat: number;
+  lon: number;
+  sure?: boolean;
+}
+export interface WaypointJson {
+  label?: string;
+  lat: number;
+  lon: number;
+  sure?: boolean;
+}
+export interface Message {
+  args: {
+    [k: string]: MessageArg;
+  };
+  code: string;
+  text: string;
+}
+export interface PassengerTextJson {
+  boarding_code: string;
+  boarding_secret?: string | null;
+  fare?: Money | null;
+  live_link?: string | null;
+  text: string;
+  vehicle?: VehicleJson | null;
+}
+export interface VehicleJson {
+  colour?: string;
+  model?: string;
+  plate?: string;
 }
 export interface ErasedJson {
   forget_contacts_after: string;
@@ -221,17 +318,6 @@ export interface NamedJson {
   name: string;
   text: string;
 }
-export interface Message {
-  args: {
-    [k: string]: MessageArg;
-  };
-  code: string;
-  text: string;
-}
-export interface Money {
-  amount: number;
-  currency: string;
-}
 export interface StickerJson {
   link: string;
   qr: string[];
@@ -242,6 +328,13 @@ export interface MemberVehicleJson {
   model: string;
   plate: string;
 }
+export interface DeskJson {
+  lead_max_ms: number;
+  lead_min_ms: number;
+  retention_days: number;
+  time_zone: string;
+}
+export interface DoneJson {}
 export interface DiagnosticsJson {
   checks: CheckJson[];
   ok: boolean;
@@ -313,11 +406,6 @@ export interface DisputedJson {
   message?: Message;
   text: string;
 }
-export interface Point {
-  lat: number;
-  lon: number;
-  sure?: boolean;
-}
 export interface StepJson {
   at: string;
   message?: Message;
@@ -351,11 +439,6 @@ export interface TariffJson {
   surge: number;
   wait_free_ms: number;
   wait_per_min: number;
-}
-export interface VehicleJson {
-  colour?: string;
-  model?: string;
-  plate?: string;
 }
 export interface WantedJson {
   away_m?: number | null;
@@ -403,7 +486,6 @@ export interface SavedPlaceJson {
   lon: number;
   name: string;
 }
-export interface DoneJson {}
 export interface ReadMoneyJson {
   amount: number;
   currency: string;
@@ -485,6 +567,25 @@ export interface OfferJson {
   side: "driver" | "rider";
   tariff?: TariffJson | null;
 }
+export interface OpenBookingsJson {
+  has_more: boolean;
+  items: OpenBookingJson[];
+  time_zone?: string | null;
+}
+export interface OpenBookingJson {
+  booking_id: string;
+  class: string;
+  dist_m: number;
+  fare: Money;
+  features: string[];
+  from: WaypointJson;
+  obstacle?: Message | null;
+  pickup_at: string;
+  ride_time_ms: number;
+  seats: number;
+  stops: number;
+  to: WaypointJson;
+}
 export interface OwnPayeeJson {
   code: string;
   payee?: PayeeJson | null;
@@ -530,6 +631,12 @@ export interface DistrictJson {
 export interface StreetJson {
   street?: string | null;
 }
+export interface PromisesJson {
+  desk_silent_since?: string | null;
+  items: PromiseJson[];
+  problem?: Message | null;
+  time_zone?: string | null;
+}
 export interface QuotesJson {
   coop_fare?: {
     dist_m: number;
@@ -554,6 +661,39 @@ export interface QuoteJson {
 export interface RidesJson {
   items: RideSummary[];
   next?: string | null;
+}
+export interface ItineraryJson {
+  at_stop: boolean;
+  can_change: boolean;
+  change?: ChangeJson | null;
+  for_passenger: boolean;
+  has_proof: boolean;
+  passed: number;
+  pickup_at?: string | null;
+  stops: number;
+  supported: boolean;
+  to?: WaypointJson | null;
+  total?: Money | null;
+  via: WaypointJson[];
+}
+export interface ChangeJson {
+  before: Money;
+  dist_m: number;
+  number: number;
+  own_total?: Money | null;
+  ride_time_ms: number;
+  runs_into_promise: boolean;
+  state: string;
+  to?: WaypointJson | null;
+  total: Money;
+  via: WaypointJson[];
+}
+export interface ChangeQuoteJson {
+  before: Money;
+  dist_m: number;
+  ride_time_ms: number;
+  supported: boolean;
+  total: Money;
 }
 export interface VouchedJson {
   checked: boolean;
@@ -751,6 +891,25 @@ export interface BoardingRefusedEvent {
   ride_id: string;
   type: "boarding_refused";
 }
+export interface BookingRequestJson {
+  class?: string | null;
+  features?: string[];
+  for_passenger?: boolean;
+  from: WaypointJson;
+  max_fare?: number | null;
+  name?: string;
+  note?: string;
+  phone?: string;
+  pickup_at: string;
+  seats?: number | null;
+  to: WaypointJson;
+  via?: WaypointJson[];
+}
+export interface ChangeRequestJson {
+  to?: WaypointJson | null;
+  total: number;
+  via?: WaypointJson[] | null;
+}
 export interface ChoiceJson {
   choice: Choice;
   name?: string | null;
@@ -774,6 +933,16 @@ export interface CompleteJson {
 }
 export interface CounterJson {
   fare: number;
+}
+export interface DeskPushJson {
+  subscription?: SubscriptionJson | null;
+}
+export interface SubscriptionJson {
+  endpoint: string;
+  keys: {
+    auth: string;
+    p256dh: string;
+  };
 }
 export interface DisputeJson {
   text: string;
@@ -886,6 +1055,13 @@ export interface LinkRequestJson {
 export interface LiveSiteJson {
   site?: string | null;
 }
+export interface NewRouteJson {
+  to?: WaypointJson | null;
+  via?: WaypointJson[] | null;
+}
+export interface PassedJson {
+  count: number;
+}
 export interface PlaceLabelsJson {
   drop?: string;
   pickup?: string;
@@ -917,6 +1093,7 @@ export interface QuoteRequestJson {
   pickup_within_ms?: number | null;
   seats?: number | null;
   to?: Point | null;
+  via?: WaypointJson[];
 }
 export interface RateJson {
   stars: number;
@@ -932,6 +1109,7 @@ export interface RideRequestJson {
   currency?: string | null;
   driver?: string | null;
   features?: string[];
+  for_passenger?: boolean;
   from: Point;
   max_fare?: number | null;
   name?: string;
@@ -942,6 +1120,7 @@ export interface RideRequestJson {
   pickup_within_ms?: number | null;
   seats?: number | null;
   to?: Point | null;
+  via?: WaypointJson[];
 }
 export interface SayJson {
   phone?: string | null;

@@ -4,6 +4,7 @@
 use std::io;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use hailmesh_account::Storage;
 use hailmesh_store::{Change, Error, KeyValue, Reply};
 use js_sys::{Array, Promise, Uint8Array};
@@ -27,6 +28,8 @@ extern "C" {
     fn read_document(this: &Home, name: &str) -> Option<Vec<u8>>;
     #[wasm_bindgen(method, js_name = writeDocument)]
     fn write_document(this: &Home, name: &str, bytes: Uint8Array);
+    #[wasm_bindgen(method, catch, js_name = documentsWritten)]
+    async fn documents_written(this: &Home) -> Result<JsValue, JsValue>;
 
     /// Takes the answer to one request.
     #[derive(Debug)]
@@ -104,6 +107,16 @@ impl Storage for Documents {
     fn write(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
         self.0.write_document(name, Uint8Array::from(bytes));
         Ok(())
+    }
+
+    fn flush(&self) -> BoxFuture<'_, io::Result<()>> {
+        Box::pin(SendWrapper::new(async move {
+            self.0
+                .documents_written()
+                .await
+                .map(drop)
+                .map_err(|error| io::Error::other(failure(error).to_string()))
+        }))
     }
 
     fn describe(&self, name: &str) -> String {

@@ -3,10 +3,12 @@
 
 pub mod app;
 pub(crate) mod backup;
+pub(crate) mod booking;
 mod command_line;
 pub mod coop;
 pub(crate) mod extensions;
 pub mod history;
+pub(crate) mod itinerary;
 pub mod member;
 pub mod notes;
 pub mod offer;
@@ -14,6 +16,7 @@ mod paths;
 pub mod place;
 mod ride;
 pub mod sim;
+pub(crate) mod sim_day;
 pub(crate) mod sim_drivers;
 pub mod statement;
 pub mod trip;
@@ -41,7 +44,8 @@ RUN A NODE
   app          open the node in a browser: hailmesh app, or hailmesh app --drive
 USE A RUNNING NODE
   here         tell the node its position: hailmesh here 40.7580,-73.9855
-  ride         request, show, watch, list, cancel, receipt, arrive, board, complete …
+  ride         request, show, watch, list, change, cancel, receipt, arrive, board, complete …
+  booking      rides for later: list, show, cancel, receipt, promise, withdraw
   quote        what a ride would cost: hailmesh quote --from home --to work
   offer        show or change the driver's offer: price, seats, who decides
   payee        the driver's payment code and number

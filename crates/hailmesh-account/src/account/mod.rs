@@ -17,7 +17,8 @@ use hailmesh_types::{CashStep, Class, Currency};
 use tokio_util::sync::CancellationToken;
 
 use crate::coop::Coop;
-use crate::error::Error;
+use crate::desk::DeskClient;
+use crate::error::{AccountRefusal, Error};
 use crate::map::Map;
 use crate::setup::AccountSetup;
 use crate::site::Sites;
@@ -47,6 +48,7 @@ struct Shared {
     offline_timer: Mutex<CancellationToken>,
     choices: SavedChoices,
     coop: Option<Arc<Coop>>,
+    desk: Option<Arc<DeskClient>>,
     sync: sync::CoopSync,
     map: Arc<Map>,
     sites: Arc<Sites>,
@@ -64,6 +66,9 @@ impl Account {
             tracing::warn!(error, "storing the offer failed");
         }
         let document = |name: &str| Document::new(storage.clone(), name);
+        let desk = coop
+            .clone()
+            .map(|coop| DeskClient::start(node.clone(), coop, document("bookings.json"), closing.clone()));
         let map = Arc::new(Map::new(map, node.clone()));
         let sites =
             Arc::new(Sites { node: node.clone(), map: Arc::clone(&map), coop: coop.clone(), transport });
@@ -82,6 +87,7 @@ impl Account {
             storage,
             saved_offer,
             coop,
+            desk,
             closing,
         }));
         if account.offer().is_some() {
@@ -131,6 +137,14 @@ impl Account {
     #[must_use]
     pub fn coop(&self) -> Option<&Coop> {
         self.0.coop.as_deref()
+    }
+
+    /// Its bookings or promises.
+    ///
+    /// # Errors
+    /// Without a co-op.
+    pub fn desk(&self) -> Result<&Arc<DeskClient>, Error> {
+        self.0.desk.as_ref().ok_or_else(|| Error::WrongState(AccountRefusal::BookingNeedsCoop.into()))
     }
 
     /// The class that a co-op's riders get unless they name one.

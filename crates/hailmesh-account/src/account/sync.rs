@@ -148,6 +148,10 @@ impl Account {
     pub async fn restore_coop(&self) {
         let Some(coop) = self.coop() else { return };
         let restore = async {
+            if let Ok(desk) = self.desk() {
+                // Before the credential, and before a page can go online. A failure must not end the membership.
+                let _repeated = desk.reserve().await;
+            }
             let before = self.offer();
             coop.report(self.apply_to_node(coop).await.map_err(SyncError::from));
             if self.offer() != before {

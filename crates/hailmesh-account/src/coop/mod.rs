@@ -113,6 +113,10 @@ impl Coop {
         self.identity.verifying_key().into()
     }
 
+    pub(crate) const fn signing_key(&self) -> &SigningKey {
+        &self.identity
+    }
+
     /// What went wrong in the last sync.
     #[must_use]
     pub fn problem(&self) -> Option<SyncError> {

@@ -4,6 +4,7 @@ use std::fmt::Debug;
 
 use futures::future::BoxFuture;
 use hailmesh_coop::CodedRefusal;
+use hailmesh_coop::booking::BookingRefusal;
 use hailmesh_rt::time::{Duration, timeout};
 use hailmesh_types::{Message, visible};
 use serde::Serialize;
@@ -73,35 +74,42 @@ impl From<Error> for SyncError {
 
 impl Coop {
     pub(crate) async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, SyncError> {
-        serde_json::from_slice(&self.call(path, None).await?).map_err(|_| unreadable())
+        read(self.call(path, None).await?)
     }
 
-    pub(super) async fn post<T: DeserializeOwned>(
+    /// None if the office has no such path.
+    pub(crate) async fn get_optional<T: DeserializeOwned>(&self, path: &str) -> Result<Option<T>, SyncError> {
+        Some(self.call(path, None).await?).filter(|(status, _)| *status != 404).map(read).transpose()
+    }
+
+    pub(crate) async fn post<T: DeserializeOwned>(
         &self,
         path: &str,
         body: &impl Serialize,
     ) -> Result<T, SyncError> {
         let body = serde_json::to_string(body).map_err(|error| SyncError::Refused(Message::plain(error)))?;
-        serde_json::from_slice(&self.call(path, Some(body)).await?).map_err(|_| unreadable())
+        read(self.call(path, Some(body)).await?)
     }
 
-    async fn call(&self, path: &str, body: Option<String>) -> Result<Vec<u8>, SyncError> {
+    async fn call(&self, path: &str, body: Option<String>) -> Result<(u16, Vec<u8>), SyncError> {
         let answer = timeout(OFFICE_TIMEOUT, self.transport.call(self.profile().url + path, body)).await;
-        let answer = answer.unwrap_or_else(|_| Err("no answer".to_owned()));
-        let (status, bytes) = answer.map_err(SyncError::Unreachable)?;
-        if status < 300 {
-            return Ok(bytes);
-        }
-        // Without its words it is a proxy or a portal that answers, not the office.
-        let Ok(CodedRefusal { detail, message, .. }) = serde_json::from_slice(&bytes) else {
-            return Err(unreadable());
-        };
-        let detail: String = visible(&detail).chars().take(DETAIL_CHARACTERS_MAX).collect();
-        if status >= 429 {
-            return Err(SyncError::Unreachable(detail));
-        }
-        Err(SyncError::Refused(message.map_or_else(|| Message::plain(&detail), |it| it.with_text(&detail))))
+        answer.unwrap_or_else(|_| Err("no answer".to_owned())).map_err(SyncError::Unreachable)
     }
+}
+
+fn read<T: DeserializeOwned>((status, bytes): (u16, Vec<u8>)) -> Result<T, SyncError> {
+    if status < 300 {
+        return serde_json::from_slice(&bytes).map_err(|_| unreadable());
+    }
+    // Without its words it is a proxy or a portal that answers, not the office.
+    let Ok(CodedRefusal { detail, message, .. }) = serde_json::from_slice(&bytes) else {
+        return Err(unreadable());
+    };
+    let detail: String = visible(&detail).chars().take(DETAIL_CHARACTERS_MAX).collect();
+    let message = message.map_or_else(|| Message::plain(&detail), |it| it.with_text(&detail));
+    // A rider must learn at once that the desk is full.
+    let is_temporary = status >= 429 && message.code != BookingRefusal::Full.message().code;
+    Err(if is_temporary { SyncError::Unreachable(detail) } else { SyncError::Refused(message) })
 }
 
 fn unreadable() -> SyncError {

@@ -8,13 +8,14 @@ use hailmesh_node::market::{NoteCommand, RideId, RideView, Role};
 use hailmesh_node::wire::RideState;
 use hailmesh_node::wire::site::{LiveLink, SiteToken, public_token};
 use hailmesh_rt::time::{Duration, sleep, timeout};
-use hailmesh_types::{GeoPoint, Message};
+use hailmesh_types::GeoPoint;
 use serde_json::{Value, json};
 
 use super::Sites;
 use super::client::{Client, Outcome, base64};
 use crate::clock::now;
 use crate::error::{AccountRefusal, Error};
+use crate::random::random;
 
 /// Time between two reports.
 const REPORT_INTERVAL: Duration = Duration::from_secs(4);
@@ -26,12 +27,6 @@ const ROUTE_TIMEOUT: Duration = Duration::from_secs(2);
 const END_TRIES_MAX: usize = 150;
 /// A site has forgotten the link of a ride that ended so long ago, milliseconds.
 const FORGOTTEN_AFTER_MS: u64 = 3_600_000;
-
-fn random<const N: usize>() -> Result<[u8; N], Error> {
-    let mut bytes = [0; N];
-    getrandom::fill(&mut bytes).map_err(|error| Error::WrongState(Message::plain(error)))?;
-    Ok(bytes)
-}
 
 /// The nonce, and the encrypted report with its tag.
 fn encrypt(link: &LiveLink, report: &Value) -> Option<String> {
@@ -126,13 +121,15 @@ impl Sites {
         None
     }
 
-    /// Milliseconds to the pickup, or from boarding on to the destination.
+    /// Milliseconds to the pickup, or from boarding on to the destination by way of the stops.
     async fn time_left(&self, view: &RideView, live: &LiveView) -> Option<u32> {
         if view.state != RideState::InProgress {
             return Some(view.eta.filter(|_| live.car.is_some() || view.role == Role::Rider)?.as_millis());
         }
-        let ((car, _), drop) = (live.car?, view.drop?);
-        let estimate = self.map.exactly(|| self.node.estimate_ride(vec![car.0, drop.0], live.class));
+        let ((car, _), drop, route) = (live.car?, view.drop?, self.node.itinerary(view.ride).await.ok()?);
+        let stops = route.via.iter().skip(route.passed).map(|stop| stop.point.0);
+        let points: Vec<_> = [car.0].into_iter().chain(stops).chain([drop.0]).collect();
+        let estimate = self.map.exactly(|| self.node.estimate_ride(points.clone(), live.class));
         let (_, time) = timeout(ROUTE_TIMEOUT, estimate).await.ok()?.ok()?;
         Some(time.as_millis())
     }

@@ -20,9 +20,9 @@ use crate::coop::Coop;
 use crate::coop::office::OfficeTransport;
 use crate::map::Map;
 
-/// Most push tokens and live links that a node serves at a time. The oldest gives way.
-const TASKS_MAX: usize = 16;
-/// So many of the latest rides are taken up again after a start.
+/// Most push tokens and live links that a node serves at a time; a desk has many. The oldest is dropped.
+const TASKS_MAX: usize = 128;
+/// So many of the latest rides are taken up again after a start, beside those under way.
 const RESUMED_RIDES: usize = 4;
 
 /// A node as a client of sites.
@@ -86,8 +86,9 @@ impl Sites {
         rides
             .iter()
             .filter(|view| view.agreement.is_some())
-            .take(RESUMED_RIDES)
-            .map(|view| view.ride)
+            .enumerate()
+            .filter(|(at, view)| *at < RESUMED_RIDES || !view.state.is_over())
+            .map(|(_, view)| view.ride)
             .collect()
     }
 }

@@ -29,6 +29,12 @@ impl ApiError {
         Self { problem, message: (message.code != Message::OTHER).then(|| Box::new(message)) }
     }
 
+    /// A note or a change that cannot be sent is a matter of the ride's state.
+    pub(crate) fn of_note(error: impl Into<Self>) -> Self {
+        let error = error.into();
+        if error.problem.code == Code::Boarding { error.into_kind(Code::WrongState) } else { error }
+    }
+
     /// The same words as another kind of problem.
     pub(crate) fn into_kind(self, code: Code) -> Self {
         Self { problem: Problem::new(code, self.problem.detail), ..self }

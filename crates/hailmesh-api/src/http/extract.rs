@@ -1,10 +1,12 @@
 //! Reads requests, and answers invalid ones with problem documents.
 
+use std::str::FromStr;
 use std::time::Duration;
 
 use axum::body::Bytes;
 use axum::extract::{FromRequest, FromRequestParts, Path, Query, Request};
 use axum::http::{self, header};
+use hailmesh_coop::booking::BookingId;
 use hailmesh_node::RIDES_MAX;
 use hailmesh_node::market::RideId;
 use serde::de::DeserializeOwned;
@@ -95,6 +97,9 @@ fn refuse_lists(read: &impl Serialize, bytes: &[u8]) -> Result<(), ApiError> {
 fn listed(said: &Value, read: &Value) -> Option<String> {
     match (said, read) {
         (Value::Array(_), Value::Object(_)) => Some(String::new()),
+        (Value::Array(said), Value::Array(read)) => {
+            said.iter().zip(read).find_map(|(said, read)| listed(said, read))
+        }
         (Value::Object(said), Value::Object(read)) => said
             .iter()
             .find_map(|(name, said)| listed(said, read.get(name)?).map(|path| format!(": {name}{path}"))),
@@ -149,8 +154,29 @@ impl<S: Send + Sync> FromRequestParts<S> for RidePath {
 
     async fn from_request_parts(parts: &mut http::request::Parts, state: &S) -> Result<Self, ApiError> {
         let PathParams(text) = PathParams::<String>::from_request_parts(parts, state).await?;
+        text.parse()
+    }
+}
+
+impl FromStr for RidePath {
+    type Err = ApiError;
+
+    fn from_str(text: &str) -> Result<Self, ApiError> {
         let ride = text.parse().map_err(|error| ApiError::new(Code::BadParameter, format!("{error}")))?;
         Ok(Self(ride))
+    }
+}
+
+/// The booking named by the path.
+pub(crate) struct BookingPath(pub(crate) BookingId);
+
+impl<S: Send + Sync> FromRequestParts<S> for BookingPath {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut http::request::Parts, state: &S) -> Result<Self, ApiError> {
+        let PathParams(text) = PathParams::<String>::from_request_parts(parts, state).await?;
+        let bad = |_| ApiError::new(Code::BadParameter, "booking id: expected 64 hexadecimal digits");
+        Ok(Self(BookingId(text.parse().map_err(bad)?)))
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use axum::http::HeaderMap;
 use hailmesh_node::market::RideId;
 use sha2::{Digest, Sha256};
 use tokio::sync::OnceCell;
@@ -14,6 +15,28 @@ use crate::http::problem::Code;
 const KEYS_MAX: usize = 1_024;
 /// Longest key.
 const KEY_BYTES_MAX: usize = 128;
+
+/// The key of a request.
+pub(crate) fn key_of(headers: &HeaderMap) -> Result<&str, ApiError> {
+    let key = headers.get("idempotency-key").map(|value| value.to_str().unwrap_or_default());
+    let key = key.ok_or_else(|| {
+        ApiError::new(Code::IdempotencyKeyMissing, "send a new random Idempotency-Key with every new request")
+    })?;
+    if key.is_empty() || key.len() > KEY_BYTES_MAX || !key.bytes().all(|byte| byte.is_ascii_graphic()) {
+        return Err(ApiError::new(
+            Code::BadParameter,
+            format!("Idempotency-Key {key:?}: expected 1 to {KEY_BYTES_MAX} visible ASCII characters"),
+        ));
+    }
+    Ok(key)
+}
+
+pub(crate) fn reused(key: &str) -> ApiError {
+    ApiError::new(
+        Code::IdempotencyKeyReused,
+        format!("Idempotency-Key {key:?} came with another body before: use a new key"),
+    )
+}
 
 /// The keys seen since the node started.
 #[derive(Debug, Default)]
@@ -38,25 +61,12 @@ impl IdempotencyKeys {
     /// The entry of a key, made if it is new.
     ///
     /// # Errors
-    /// When the key has the wrong form, or came with another body before.
+    /// When the key came with another body before.
     pub(crate) fn entry(&self, key: &str, body: &[u8]) -> Result<Arc<Entry>, ApiError> {
-        if key.is_empty() || key.len() > KEY_BYTES_MAX || !key.bytes().all(|byte| byte.is_ascii_graphic()) {
-            return Err(ApiError::new(
-                Code::BadParameter,
-                format!("Idempotency-Key {key:?}: expected 1 to {KEY_BYTES_MAX} visible ASCII characters"),
-            ));
-        }
         let body: [u8; 32] = Sha256::digest(body).into();
         let mut inner = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(entry) = inner.entries.get(key) {
-            return if entry.body == body {
-                Ok(Arc::clone(entry))
-            } else {
-                Err(ApiError::new(
-                    Code::IdempotencyKeyReused,
-                    format!("Idempotency-Key {key:?} came with another body before: use a new key"),
-                ))
-            };
+            return if entry.body == body { Ok(Arc::clone(entry)) } else { Err(reused(key)) };
         }
         if inner.entries.len() >= KEYS_MAX
             && let Some(oldest) = inner.oldest_first.pop_front()
@@ -80,8 +90,10 @@ mod tests {
         let first = table.entry("a", b"{}").unwrap();
         assert!(Arc::ptr_eq(&first, &table.entry("a", b"{}").unwrap()));
         assert_eq!(table.entry("a", b"{ }").unwrap_err().problem.code, Code::IdempotencyKeyReused);
-        assert_eq!(table.entry("", b"").unwrap_err().problem.code, Code::BadParameter);
-        assert_eq!(table.entry("a b", b"").unwrap_err().problem.code, Code::BadParameter);
+        for key in ["", "a b"] {
+            let headers = HeaderMap::from_iter([("idempotency-key".parse().unwrap(), key.parse().unwrap())]);
+            assert_eq!(key_of(&headers).unwrap_err().problem.code, Code::BadParameter);
+        }
     }
 
     #[test]

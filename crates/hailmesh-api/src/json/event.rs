@@ -15,7 +15,7 @@ use crate::types::{EventJson, MessageField, Money, NoticeFields};
 #[must_use]
 pub fn update_event(numbered: &Numbered, update: Option<&Update>) -> EventJson {
     let added = match (update, update.and_then(Update::message)) {
-        (Some(Update::Notice(_)), Some(notice)) => {
+        (Some(Update::Notice(_) | Update::Message(_)), Some(notice)) => {
             serde_json::to_value(NoticeFields { code: notice.code, args: notice.args })
         }
         (_, message) => serde_json::to_value(MessageField::of(message)),

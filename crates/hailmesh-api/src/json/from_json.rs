@@ -6,7 +6,7 @@ use hailmesh_node::SearchRequest;
 use hailmesh_node::config::{RiderSettings, fit_tariff_messages};
 use hailmesh_node::market::Role;
 use hailmesh_node::market::codes::Refusal;
-use hailmesh_node::market::{Completion, DriverProfile, RideRequest};
+use hailmesh_node::market::{Completion, DriverProfile, RideOrder, RideRequest, Waypoint};
 use hailmesh_node::wire::{AcceptMode, VehicleCard};
 use hailmesh_types::{
     Amount, Class, Currency, Duration, Features, GeoError, GeoPoint, Message, Money, Place, Private,
@@ -17,8 +17,8 @@ use crate::http::error::ApiError;
 use crate::http::problem::Code;
 use crate::http::refusal::ApiRefusal;
 use crate::types::{
-    CompleteJson, DisputeJson, OffersQuery, Point, ProfileJson, QuoteRequestJson, RateJson, RideRequestJson,
-    TariffChangeJson, VehicleJson,
+    CompleteJson, DisputeJson, OffersQuery, Point, ProfileJson, QuoteRequestJson, RateJson, RequestFields,
+    RideRequestJson, TariffChangeJson, VehicleJson, WaypointJson,
 };
 
 /// Default duration of a search.
@@ -78,7 +78,7 @@ fn features(names: &[String]) -> Result<Features, ApiError> {
     })
 }
 
-fn amount(what: &str, minor: u64) -> Result<Amount, ApiError> {
+pub(crate) fn amount(what: &str, minor: u64) -> Result<Amount, ApiError> {
     Amount::from_minor(minor).map_err(|error| bad(what, error))
 }
 
@@ -132,15 +132,9 @@ fn in_query(error: ApiError) -> ApiError {
 }
 
 /// The ride whose fare is asked for.
-pub(crate) fn quote_from_json(
-    json: QuoteRequestJson,
-    rider: &RiderSettings,
-    known: Option<GeoPoint>,
-) -> Result<RideRequest, ApiError> {
+pub(crate) fn quoted_request(json: QuoteRequestJson) -> RideRequestJson {
     let QuoteRequestJson { from, to, class, seats, features, pickup_within_ms } = json;
-    let request =
-        RideRequestJson { to, class, seats, features, pickup_within_ms, ..RideRequestJson::at(from) };
-    request_from_json(&request, rider, known)
+    RideRequestJson { to, class, seats, features, pickup_within_ms, ..RideRequestJson::at(from) }
 }
 
 /// The rider's limit. It always has a currency, because each driver would read a number
@@ -160,8 +154,34 @@ fn limit(json: &RideRequestJson) -> Result<Option<Money>, ApiError> {
     }
 }
 
+/// The requested ride with its stops.
+pub(crate) fn order_from_json(
+    json: &RideRequestJson,
+    added: &RequestFields,
+    rider: &RiderSettings,
+    known: Option<GeoPoint>,
+) -> Result<RideOrder, ApiError> {
+    let mut rider = rider.clone();
+    if added.for_passenger {
+        (rider.name, rider.phone, rider.change_car) = Default::default();
+    }
+    let mut order = RideOrder::from(request_from_json(json, &rider, known)?);
+    order.is_for_passenger = added.for_passenger;
+    let from = order.request.from.0;
+    order.via = added.via.iter().map(|stop| waypoint(stop, Some(from))).collect::<Result<_, _>>()?;
+    if let Some(points) = order.points() {
+        check_trip(points.windows(2).map(|leg| leg[0].distance_m(leg[1])).sum())?;
+    }
+    order.check().map_err(bad_value)?;
+    Ok(order)
+}
+
+pub(crate) fn waypoint(json: &WaypointJson, known: Option<GeoPoint>) -> Result<Waypoint, ApiError> {
+    Ok(Waypoint::new(point(json.point(), known)?, text::<200>("label", &json.label)?.beginning(200)))
+}
+
 /// The requested ride; missing fields come from the settings of the rider.
-pub(crate) fn request_from_json(
+fn request_from_json(
     json: &RideRequestJson,
     rider: &RiderSettings,
     known: Option<GeoPoint>,
@@ -176,9 +196,6 @@ pub(crate) fn request_from_json(
     let or = |given: &str, set: &str| if given.is_empty() { set.to_owned() } else { given.to_owned() };
     let from = point(json.from, known)?;
     let to = json.to.map(|to| point(to, Some(from))).transpose()?;
-    if let Some(to) = to {
-        check_trip(from.distance_m(to))?;
-    }
     Ok(RideRequest {
         from: Private(from),
         to: to.map(Private),
@@ -215,10 +232,10 @@ fn check_trip(metres: f64) -> Result<(), ApiError> {
 }
 
 /// A long ride is dear, and a place far away is often a slip, so the user names a limit.
-pub(crate) fn check_long(trip: &RideRequest) -> Result<(), ApiError> {
-    let Some(to) = &trip.to else { return Ok(()) };
-    let metres = trip.from.expose().distance_m(*to.expose());
-    if trip.max_fare.is_none() && metres > TRIP_WITHOUT_LIMIT_MAX_M {
+pub(crate) fn check_long(order: &RideOrder) -> Result<(), ApiError> {
+    let Some(points) = order.points() else { return Ok(()) };
+    let metres = points.iter().map(|point| order.request.from.0.distance_m(*point)).fold(0.0, f64::max);
+    if order.request.max_fare.is_none() && metres > TRIP_WITHOUT_LIMIT_MAX_M {
         return Err(bad_value(ApiRefusal::LimitMissing { dist_m: metres as u64 }));
     }
     Ok(())
@@ -385,7 +402,7 @@ mod tests {
             serde_json::from_str(r#"{"from":{"lat":40.758,"lon":-73.9855},"to":{"lat":40.7,"lon":-74.0}}"#)
                 .unwrap();
         change(&mut json);
-        request_from_json(&json, &RiderSettings::default(), None)
+        Ok(order_from_json(&json, &RequestFields::default(), &RiderSettings::default(), None)?.request)
     }
 
     #[test]

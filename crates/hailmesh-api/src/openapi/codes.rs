@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use hailmesh_account::AccountRefusal;
+use hailmesh_account::{AccountRefusal, BookingNotice};
 use hailmesh_coop::OfficeRefusal;
+use hailmesh_coop::booking::BookingRefusal;
 use hailmesh_node::config::TariffNotice;
 use hailmesh_node::market::codes::{BoardingRefusal, Notice, Objection, Reason, Refusal};
 use hailmesh_pay::PayeeRefusal;
@@ -17,9 +18,10 @@ use crate::http::refusal::ApiRefusal;
 type Codes = &'static [(&'static str, &'static [&'static str])];
 
 /// Every enum of messages that reaches a client, by the kind of its messages.
-const CODES: [(&str, Codes); 11] = [
+const CODES: [(&str, Codes); 13] = [
     ("notice", Notice::CODES),
     ("notice", TariffNotice::CODES),
+    ("notice", BookingNotice::CODES),
     ("reason", Reason::CODES),
     ("objection", Objection::CODES),
     ("refusal", Refusal::CODES),
@@ -27,6 +29,7 @@ const CODES: [(&str, Codes); 11] = [
     ("refusal", InputRefusal::CODES),
     ("refusal", PayeeRefusal::CODES),
     ("refusal", OfficeRefusal::CODES),
+    ("refusal", BookingRefusal::CODES),
     ("refusal", AccountRefusal::CODES),
     ("refusal", ApiRefusal::CODES),
 ];

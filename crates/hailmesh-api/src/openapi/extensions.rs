@@ -1,11 +1,11 @@
-//! Describes what an [`Extended`](crate::types::Extended) answer adds as fields of the released schema.
+//! Describes what an [`Extended`](crate::types::Extended) value adds as fields of the released schema.
 
 use utoipa::PartialSchema;
 use utoipa::openapi::{Components, Object, RefOr, Schema};
 
 use crate::types::{
-    BusyAreaField, CoopFields, CoopQuote, MapCentre, MessageField, NextRound, NoticeFields, RideMessages,
-    RouteEstimate,
+    BusyAreaField, CoopFields, CoopQuote, MapCentre, MessageField, NextRound, NoticeFields, RequestFields,
+    RideMessages, RouteEstimate, ViaField,
 };
 
 /// Adds the later fields to each schema.
@@ -25,6 +25,8 @@ pub(super) fn describe(components: &mut Components) {
         ("NamedJson", MessageField::schema()),
         ("CoopJson", CoopFields::schema()),
         ("QuotesJson", CoopQuote::schema()),
+        ("QuoteRequestJson", ViaField::schema()),
+        ("RideRequestJson", RequestFields::schema()),
         ("MapJson", MapCentre::schema()),
         ("PlacesJson", NextRound::schema()),
         ("RouteJson", RouteEstimate::schema()),

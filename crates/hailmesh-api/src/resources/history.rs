@@ -95,7 +95,15 @@ pub(crate) async fn erase(
         ),
         (None, None) => EndedRides::All,
     };
+    let before = match rides {
+        EndedRides::All => Some(Timestamp::MAX),
+        EndedRides::Before(time) => Some(time),
+        _ => None,
+    };
     let rides = app.node.erase_contacts(rides).await? as u64;
+    if let (Ok(desk), Some(before)) = (app.account.desk(), before) {
+        desk.erase_contacts(before).await?;
+    }
     Ok(Json(ErasedJson { rides, forget_contacts_after: app.node.retention().to_string() }))
 }
 

@@ -78,12 +78,9 @@ fn command(ride: RideId, said: SayJson) -> Result<NoteCommand, ApiError> {
     }
 }
 
-/// Carries out a command. A note that cannot be sent is a matter of the ride's state.
+/// Carries out a command.
 pub(super) async fn send(app: &App, command: NoteCommand) -> Result<(), ApiError> {
-    app.node.execute(command).await.map(drop).map_err(|error| {
-        let error = ApiError::from(error);
-        if error.problem.code == Code::Boarding { error.into_kind(Code::WrongState) } else { error }
-    })
+    app.node.execute(command).await.map(drop).map_err(ApiError::of_note)
 }
 
 /// Names the places of a ride in the rider's words. The driver gets the pickup's name once it is on its way,

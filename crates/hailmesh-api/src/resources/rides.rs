@@ -26,7 +26,7 @@ use crate::types::{
 };
 
 /// How long an action waits for an automatic answer of the other side's node.
-const ANSWER_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(5);
+pub(super) const ANSWER_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(5);
 /// How long boarding waits: the node repeats the code for 10 s (P8.6).
 const BOARDING_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(12);
 

@@ -1,6 +1,8 @@
 //! Routes on the map of the town.
 
 use axum::Json;
+use hailmesh_node::market::STOPS_MAX;
+use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::roads::{NoRoute, Trip};
 use hailmesh_region::MissingRoads;
 use hailmesh_types::GeoPoint;
@@ -9,7 +11,7 @@ use super::places::point;
 use crate::current_map::CurrentMap;
 use crate::http::error::ApiError;
 use crate::http::extract::Params;
-use crate::http::problem::Problem;
+use crate::http::problem::{Code, Problem};
 use crate::json::from_json::class;
 use crate::types::{DirectionsQuery, Extended, Fallback, Point, RouteEstimate, RouteJson, RouteStep};
 
@@ -22,23 +24,39 @@ pub(crate) async fn route(
     CurrentMap(map): CurrentMap,
     Params(query): Params<DirectionsQuery>,
 ) -> Result<Json<Extended<RouteJson, RouteEstimate>>, ApiError> {
-    let (from, to) = (point(&query.from)?, point(&query.to)?);
-    let trip =
-        Trip { is_ride: query.moving != Some(true), ..Trip::ride(from, to, class(query.class.as_deref())?) };
-    let route = or_fallback(async { map.roads?.route(trip, query.heading.map(f64::from)).await }.await);
-    let json = |point: &GeoPoint| Point { lat: point.lat(), lon: point.lon(), sure: false };
-    let found = route.as_ref().ok().map(|directions| &directions.route);
+    let via: Vec<&str> = query.via.iter().flat_map(|via| via.split(';')).collect();
+    if via.len() > STOPS_MAX {
+        return Err(ApiError::with_message(Code::BadParameter, Refusal::BadStops { count: via.len() }));
+    }
+    let places = [&*query.from]
+        .into_iter()
+        .chain(via)
+        .chain([&*query.to])
+        .map(point)
+        .collect::<Result<Vec<_>, _>>()?;
+    let (class, mut legs) = (class(query.class.as_deref())?, Vec::new());
+    for ends in places.windows(2) {
+        // The vehicle stands at a stop.
+        let (moving, heading) = if legs.is_empty() { (query.moving, query.heading) } else { (None, None) };
+        let trip = Trip { is_ride: moving != Some(true), ..Trip::ride(ends[0], ends[1], class) };
+        legs.push(or_fallback(async { map.roads.clone()?.route(trip, heading.map(f64::from)).await }.await));
+    }
+    let legs: Result<Vec<_>, _> = legs.into_iter().collect();
+    let routes = || legs.as_ref().ok().map(|legs| legs.iter().map(|leg| &leg.route));
+    let time_ms = routes().map(|all| all.map(|route| route.time.as_millis()).fold(0, u32::saturating_add));
+    let line_m: f64 = places.windows(2).map(|ends| ends[0].distance_m(ends[1])).sum();
     // The straight line stops at two hours, and a ride may take longer.
-    let line_ms =
-        (f64::from(map.line.over(1_000.0).as_millis()) * from.distance_m(to) / 1_000.0).ceil() as u32;
-    let estimate_ms = found.map_or(line_ms, |route| route.time.as_millis());
+    let line_ms = (f64::from(map.line.over(1_000.0).as_millis()) * line_m / 1_000.0).ceil() as u32;
+    let estimate_ms = time_ms.unwrap_or(line_ms);
+    let line = routes().map_or(places, |all| all.flat_map(|route| &route.line).copied().collect());
+    let json = |point: GeoPoint| Point { lat: point.lat(), lon: point.lon(), sure: false };
     let released = RouteJson {
-        line: found.map_or(&[from, to][..], |route| &route.line).iter().map(json).collect(),
-        dist_m: found.map(|route| route.dist_m),
-        time_ms: found.map(|route| route.time.as_millis()),
-        fallback: route.as_ref().err().copied(),
+        line: line.into_iter().map(json).collect(),
+        dist_m: routes().map(|all| all.map(|route| route.dist_m).sum()),
+        time_ms,
+        fallback: legs.as_ref().err().copied(),
     };
-    let steps = (query.steps == Some(true)).then(|| route.as_ref().map(RouteStep::all).unwrap_or_default());
+    let steps = (query.steps == Some(true)).then(|| legs.iter().flatten().flat_map(RouteStep::all).collect());
     Ok(Json(Extended(released, RouteEstimate { estimate_ms, steps })))
 }
 

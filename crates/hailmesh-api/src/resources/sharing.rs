@@ -2,16 +2,20 @@
 
 use axum::Json;
 use axum::extract::State;
-use hailmesh_node::wire::NoteContent;
+use hailmesh_node::market::RideView;
+use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::wire::site::SiteToken;
+use hailmesh_node::wire::{NoteContent, RideState};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::rides::ANSWER_TIMEOUT;
 use crate::app::App;
 use crate::http::error::ApiError;
 use crate::http::extract::{Body, RidePath};
 use crate::http::problem::{Code, Problem};
-use crate::types::DoneJson;
+use crate::json::to_json::ride_json;
+use crate::types::{DoneJson, PassengerTextJson};
 
 /// The live link of a ride.
 #[derive(Serialize, ToSchema)]
@@ -45,12 +49,6 @@ fn checked(site: String) -> Result<String, ApiError> {
         .ok_or_else(bad)
 }
 
-/// A note that cannot be sent is a matter of the ride's state.
-fn refused(error: hailmesh_account::Error) -> ApiError {
-    let error = ApiError::from(error);
-    if error.problem.code == Code::Boarding { error.into_kind(Code::WrongState) } else { error }
-}
-
 /// The link by which others follow a ride.
 #[utoipa::path(get, path = "/v1/rides/{id}/live-link", tag = "rides", params(("id" = String, Path, description = "Ride id")),
     responses((status = 200, body = LiveLinkJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not a rider")))]
@@ -74,8 +72,41 @@ pub(crate) async fn start_sharing(
     let site = body.site.map(checked).transpose()?;
     app.account.require_rider()?;
     Ok(Json(LiveLinkJson {
-        url: Some(app.account.sites().start_sharing(ride, site).await.map_err(refused)?),
+        url: Some(app.account.sites().start_sharing(ride, site).await.map_err(ApiError::of_note)?),
     }))
+}
+
+/// What to pass on to the passenger of a firm ride. It makes the live link, if a site takes one.
+#[utoipa::path(post, path = "/v1/rides/{id}/passenger-text", tag = "rides", params(("id" = String, Path, description = "Ride id")),
+    responses((status = 200, body = PassengerTextJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not a rider, or no car is coming")))]
+pub(crate) async fn passenger_text(
+    State(app): State<App>,
+    RidePath(ride): RidePath,
+) -> Result<Json<PassengerTextJson>, ApiError> {
+    app.account.require_rider()?;
+    let is_coming =
+        |view: &RideView| matches!(view.state, RideState::Firm | RideState::EnRoute | RideState::Arrived);
+    // The vehicle is told a moment after the ride is firm.
+    let view =
+        app.node.wait_ride(ride, |view| view.vehicle.is_some() || !is_coming(view), ANSWER_TIMEOUT).await?;
+    let view = view.ok_or(Refusal::UnknownRide { ride })?;
+    let json = ride_json(&view, true);
+    let boarding_code = json.boarding_code.filter(|_| is_coming(&view)).ok_or_else(|| {
+        ApiError::new(
+            Code::WrongState,
+            format!("ride {ride} is {}: no car is coming for a passenger", view.state),
+        )
+    })?;
+    let live_link = app.account.sites().start_sharing(ride, None).await.ok();
+    let fields = PassengerTextJson {
+        text: String::new(),
+        vehicle: json.vehicle,
+        fare: json.summary.fare,
+        boarding_code,
+        boarding_secret: json.boarding_secret,
+        live_link,
+    };
+    Ok(Json(fields.with_text(true, view.drop.is_none())))
 }
 
 /// Ends the link of a ride.
@@ -86,7 +117,7 @@ pub(crate) async fn stop_sharing(
     RidePath(ride): RidePath,
 ) -> Result<Json<DoneJson>, ApiError> {
     app.account.require_rider()?;
-    app.account.sites().stop_sharing(ride).await.map_err(refused)?;
+    app.account.sites().stop_sharing(ride).await.map_err(ApiError::of_note)?;
     Ok(Json(DoneJson {}))
 }
 
@@ -98,6 +129,10 @@ pub(crate) async fn give_push_token(
     RidePath(ride): RidePath,
     Body(body, _): Body<PushTokenJson>,
 ) -> Result<Json<DoneJson>, ApiError> {
-    app.account.sites().give_push_token(ride, checked(body.site)?, &body.token).await.map_err(refused)?;
+    app.account
+        .sites()
+        .give_push_token(ride, checked(body.site)?, &body.token)
+        .await
+        .map_err(ApiError::of_note)?;
     Ok(Json(DoneJson {}))
 }

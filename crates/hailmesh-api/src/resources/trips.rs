@@ -6,7 +6,7 @@ use axum::Json;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
 use hailmesh_node::market::codes::Refusal;
-use hailmesh_node::market::{Command, Response, RideRequest, Role};
+use hailmesh_node::market::{Command, Response, RideOrder, Role};
 use hailmesh_node::roads::Trip;
 use hailmesh_types::{Private, Tariff};
 
@@ -18,12 +18,13 @@ use crate::app::App;
 use crate::auth::Caller;
 use crate::http::error::ApiError;
 use crate::http::extract::{Body, HailQuery, Params, WaitQuery};
+use crate::http::idempotency;
 use crate::http::problem::{Code, Problem};
-use crate::json::from_json::{check_long, point, quote_from_json, request_from_json};
+use crate::json::from_json::{check_long, order_from_json, point, quoted_request};
 use crate::json::to_json::{money, over_or_firm, quotes_json};
 use crate::types::{
-    CoopFareJson, CoopQuote, DoneJson, Extended, Point, PositionJson, QuoteRequestJson, QuotesJson, RideJson,
-    RideRequestJson,
+    CoopFareJson, CoopQuote, DoneJson, Extended, Point, PositionJson, QuoteRequestJson, QuotesJson,
+    RequestFields, RideJson, RideRequestJson, ViaField,
 };
 
 /// Sets the position of this node. `share` says whether the driver of a rider's firm ride
@@ -71,21 +72,25 @@ pub(crate) async fn hide(State(app): State<App>) -> Result<Json<DoneJson>, ApiEr
 pub(crate) async fn quotes(
     State(app): State<App>,
     Params(query): Params<HailQuery>,
-    Body(mut body, _): Body<QuoteRequestJson>,
+    Body(Extended(mut body, ViaField { via }), _): Body<Extended<QuoteRequestJson, ViaField>>,
 ) -> Result<Json<Extended<QuotesJson, CoopQuote>>, ApiError> {
     body.class = body.class.or_else(|| app.usual_class());
     let known = app.known_near(body.from).await?;
-    let trip = hail(&app, query.hail.as_deref(), quote_from_json(body, &app.rider, known)?).await?;
+    let added = RequestFields { via, for_passenger: false };
+    let mut trip = order_from_json(&quoted_request(body), &added, &app.rider, known)?;
+    trip.request = hail(&app, query.hail.as_deref(), trip.request).await?;
     let quotes = quoted(&app, trip.clone()).await?;
     Ok(Json(Extended(quotes, CoopQuote { coop_fare: coop_fare(&app, &trip).await? })))
 }
 
-async fn coop_fare(app: &App, trip: &RideRequest) -> Result<Option<CoopFareJson>, ApiError> {
-    let (Some(profile), Some(to)) = (app.account.coop().map(|coop| coop.profile()), &trip.to) else {
+async fn coop_fare(app: &App, order: &RideOrder) -> Result<Option<CoopFareJson>, ApiError> {
+    let class = order.request.class;
+    let (Some(profile), Some(points)) = (app.account.coop().map(|coop| coop.profile()), order.points())
+    else {
         return Ok(None);
     };
-    let Some(fares) = profile.fares.iter().find(|fares| fares.class == trip.class) else { return Ok(None) };
-    let (dist_m, time) = app.node.estimate_ride(vec![trip.from.0, to.0], trip.class).await?;
+    let Some(fares) = profile.fares.iter().find(|fares| fares.class == class) else { return Ok(None) };
+    let (dist_m, time) = app.node.estimate_ride(points, class).await?;
     let by = |tariff: Tariff| {
         let fare = tariff.fare(dist_m, time, hailmesh_types::Duration::ZERO).ok()?;
         Some(money(app.account.cash_step(tariff.currency).round(fare.total), tariff.currency))
@@ -94,13 +99,13 @@ async fn coop_fare(app: &App, trip: &RideRequest) -> Result<Option<CoopFareJson>
     Ok(prices.map(|(usual, most)| CoopFareJson { usual, most, dist_m, ride_time_ms: time.as_millis() }))
 }
 
-async fn quoted(app: &App, trip: RideRequest) -> Result<QuotesJson, ApiError> {
-    let (from, map) = (*trip.from.expose(), app.account.map());
-    let fallback = match trip.to.as_ref().map(|to| *to.expose()) {
-        Some(to) => or_fallback(map.estimate(Trip::ride(from, to, trip.class)).await).err(),
-        None => None,
-    };
-    let answer = map.exactly(|| app.node.quote(trip.clone())).await?;
+async fn quoted(app: &App, trip: RideOrder) -> Result<QuotesJson, ApiError> {
+    let (map, mut fallback) = (app.account.map(), None);
+    for leg in trip.points().unwrap_or_default().windows(2) {
+        fallback = fallback
+            .or(or_fallback(map.estimate(Trip::ride(leg[0], leg[1], trip.request.class)).await).err());
+    }
+    let answer = map.exactly(|| app.node.quote_order(trip.clone())).await?;
     let own = app.rider.hour_value().ok().flatten();
     Ok(QuotesJson { fallback, ..quotes_json(&answer, own.map(|hour| hour.currency)) })
 }
@@ -121,21 +126,19 @@ pub(crate) async fn request(
     Extension(Caller(scope)): Extension<Caller>,
     headers: HeaderMap,
     Params(wait): Params<WaitQuery>,
-    Body(mut body, bytes): Body<RideRequestJson>,
+    Body(Extended(mut body, added), bytes): Body<Extended<RideRequestJson, RequestFields>>,
 ) -> Result<(StatusCode, RideAnswer), ApiError> {
     let (wait, hailed) = (wait.duration()?, wait.hail);
     body.class = body.class.or_else(|| app.usual_class());
-    let key = headers.get("idempotency-key").map(|value| value.to_str().unwrap_or_default());
-    let key = key.ok_or_else(|| {
-        ApiError::new(Code::IdempotencyKeyMissing, "send a new random Idempotency-Key with every new request")
-    })?;
+    let key = idempotency::key_of(&headers)?;
     fit_saved(&mut body, &app.account.details());
     let known = app.known_near(body.from).await?;
     if body.max_fare.is_some() && body.currency.is_none() {
         let any_fare = RideRequestJson { max_fare: None, ..body.clone() };
-        body.currency = quoted(&app, request_from_json(&any_fare, &app.rider, known)?).await?.currency;
+        body.currency = quoted(&app, order_from_json(&any_fare, &added, &app.rider, known)?).await?.currency;
     }
-    let trip = hail(&app, hailed.as_deref(), request_from_json(&body, &app.rider, known)?).await?;
+    let mut trip = order_from_json(&body, &added, &app.rider, known)?;
+    trip.request = hail(&app, hailed.as_deref(), trip.request).await?;
     check_long(&trip)?;
     // A map that was just imported counts for this ride.
     app.account.map().open().await;
@@ -143,7 +146,7 @@ pub(crate) async fn request(
     let ride = *entry
         .ride
         .get_or_try_init(|| async {
-            match app.node.execute(Command::RequestRide(Box::new(trip))).await? {
+            match app.node.execute(trip).await? {
                 Response::Ride(ride) => Ok(ride),
                 _ => Err(ApiError::new(Code::Internal, "the node has returned no ride")),
             }

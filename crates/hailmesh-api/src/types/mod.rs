@@ -7,11 +7,13 @@ mod accessors;
 mod actions;
 mod advice;
 mod app;
+mod bookings;
 mod coop;
 mod details;
 mod directions;
 mod extended;
 mod history;
+mod itinerary;
 mod message;
 mod money;
 mod notes;
@@ -37,11 +39,13 @@ pub use app::{
     PlaceJson, PlacesJson, PlacesQuery, PointQuery, SavedPlaceJson, SessionJson, SessionsJson, StreetJson,
 };
 pub(crate) use app::{MapCentre, NextRound, SearchQuery, TileQuery};
+pub use bookings::*;
 pub use coop::*;
 pub use details::{AreaJson, BillJson, CarAreaJson, RideDetailsJson};
 pub(crate) use directions::RouteStep;
 pub(crate) use extended::Extended;
 pub use history::{EraseQuery, ErasedJson, ExportJson, ExportQuery};
+pub use itinerary::*;
 pub(crate) use message::*;
 pub use money::*;
 pub use notes::{

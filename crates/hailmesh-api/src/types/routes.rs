@@ -47,6 +47,8 @@ pub(crate) struct DirectionsQuery {
     pub(crate) from: String,
     /// `LAT,LON`.
     pub(crate) to: String,
+    /// Up to three stops: `LAT,LON;LAT,LON`. The steps have an `arrive` at each.
+    pub(crate) via: Option<String>,
     /// Class of vehicle; the default is standard.
     pub(crate) class: Option<String>,
     /// Whether the vehicle is under way, so that the route may begin on a motorway or in a tunnel.
@@ -61,7 +63,7 @@ pub(crate) struct DirectionsQuery {
 /// The quickest way between two places.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct RouteJson {
-    /// Its course; with a `fallback`, only the two places.
+    /// Its course; with a `fallback`, only the places.
     pub line: Vec<Point>,
     /// Its length; null with a `fallback`.
     pub dist_m: Option<u32>,

@@ -6,14 +6,15 @@ use std::sync::{Arc, Mutex};
 use futures::future::BoxFuture;
 use hailmesh_api::{Coop, Http, HttpAnswer, Joined, folder};
 use hailmesh_coop::{
-    Complaint, Fares, Grant, Issuer, MEMBER_PATH, MemberState, MemberStatus, NEWS_PATH, News, Profile,
-    Question, Sealed,
+    COMPLAINTS_PATH, Complaint, Fares, Grant, Issuer, MEMBER_PATH, MemberState, MemberStatus, NEWS_PATH,
+    News, Profile, Question, Sealed,
 };
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::wire::{MemberCard, Receipt, SigningKey};
 use hailmesh_types::{Class, Currency, Text, Timestamp};
 use serde_json::json;
 
+use crate::bookings::TestDesk;
 use crate::story::Party;
 
 const URL: &str = "https://coop.example";
@@ -22,6 +23,7 @@ const URL: &str = "https://coop.example";
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Office {
     member: Arc<Mutex<MemberStatus>>,
+    pub(crate) desk: Arc<Mutex<TestDesk>>,
     complaints: Arc<Mutex<Vec<Complaint>>>,
 }
 
@@ -93,9 +95,16 @@ impl Http for Office {
         let answer = match url.strip_prefix(URL).expect("the profile's origin") {
             NEWS_PATH => json!(News { profile: self.sealed(), revocations: Vec::new() }),
             MEMBER_PATH => json!(self.status(&serde_json::from_str(&body.unwrap()).unwrap())),
-            _ => {
+            COMPLAINTS_PATH => {
                 self.complaints.lock().unwrap().push(serde_json::from_str(&body.unwrap()).unwrap());
                 json!({})
+            }
+            path => {
+                return Box::pin(std::future::ready(self.desk.lock().unwrap().answer(
+                    &self.profile(),
+                    path,
+                    body,
+                )));
             }
         };
         Box::pin(std::future::ready(Ok((200, answer.to_string().into_bytes()))))

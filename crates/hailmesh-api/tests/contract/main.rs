@@ -3,12 +3,14 @@
 //!
 //! `HAILMESH_API_SEED` and `HAILMESH_API_REQUESTS` set the seed and the number of requests.
 
+mod bookings;
 mod check;
 mod codes;
 mod coop;
 mod document;
 mod embedded;
 mod generate;
+mod itinerary;
 mod openapi;
 mod server;
 mod story;
@@ -30,7 +32,8 @@ const FULL_REQUEST_COUNT: u64 = 30;
 const QUICK_REQUEST_COUNT: u64 = 6;
 
 /// Operations that never succeed in this test, with the reason.
-const NEVER_DONE: [(&str, &str); 2] = [
+const NEVER_DONE: [(&str, &str); 3] = [
+    ("GET /v1/bookings/{booking_id}/receipt", "it needs the node of a desk, as in tests/cli/bookings.rs"),
     ("POST /v1/rides/{id}/no-show", "P9.6: five minutes after the arrival at the earliest"),
     ("PUT /v1/rides/{id}/live-link", "it needs a relay with a site, as in tests/web/live.py"),
 ];
@@ -53,6 +56,7 @@ async fn every_answer_is_one_that_the_document_promises() {
     let mut driver = Party::start(&document, Role::Driver, &[]).await;
     let mut rider = Party::start(&document, Role::Rider, &[]).await;
     story::rides(&mut driver, &mut rider).await;
+    itinerary::story(&mut driver, &mut rider).await;
 
     let mut broken: BTreeMap<String, String> = BTreeMap::new();
     let mut statuses: BTreeMap<u16, u64> = BTreeMap::new();
@@ -79,6 +83,7 @@ async fn every_answer_is_one_that_the_document_promises() {
     let mut member = Party::start_in(Some(&office), &document, Role::Driver, &[]).await;
     let mut guest = Party::start_in(Some(&office), &document, Role::Rider, &[]).await;
     coop::ride(&office, &mut member, &mut guest).await;
+    bookings::story(&office.desk, &mut member, &mut guest).await;
     let mut reached: BTreeMap<String, Reached> = BTreeMap::new();
     for (name, more) in [&driver, &rider, &member, &guest].into_iter().flat_map(|party| &party.reached) {
         let sum = reached.entry(name.clone()).or_default();

@@ -180,7 +180,11 @@ impl<'d> Party<'d> {
         let request = Request {
             target: format!(
                 "{}{query}",
-                path.replace("{id}", id).replace("{key}", id).replace("{level}/{x}/{y}", id)
+                path.replace("{id}/changes/{number}", id)
+                    .replace("{id}", id)
+                    .replace("{key}", id)
+                    .replace("{booking_id}", id)
+                    .replace("{level}/{x}/{y}", id)
             ),
             headers: headers.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect(),
             content_type: body.as_ref().map(|_| "application/json"),
@@ -223,13 +227,24 @@ impl<'d> Party<'d> {
 
     /// Waits until a ride is as wanted.
     async fn ride_until(&mut self, id: &str, what: &str, wanted: impl Fn(&Value) -> bool) -> Value {
+        self.until("/v1/rides/{id}", id, what, wanted).await
+    }
+
+    /// The same for any resource.
+    pub(crate) async fn until(
+        &mut self,
+        path: &str,
+        id: &str,
+        what: &str,
+        wanted: impl Fn(&Value) -> bool,
+    ) -> Value {
         let looking = async {
             let mut looks = tokio::time::interval(Duration::from_millis(20));
             loop {
                 looks.tick().await;
-                let ride = self.call("GET", "/v1/rides/{id}", id, None, 200).await.json();
-                if wanted(&ride) {
-                    return ride;
+                let found = self.call("GET", path, id, None, 200).await.json();
+                if wanted(&found) {
+                    return found;
                 }
             }
         };
@@ -237,7 +252,7 @@ impl<'d> Party<'d> {
     }
 
     /// Waits for a notice with this code.
-    async fn notice(&self, code: &str) -> Value {
+    pub(crate) async fn notice(&self, code: &str) -> Value {
         let stream = self.http.get(format!("{}/v1/events?after=0", self.server.url()));
         let mut stream = stream.bearer_auth(self.token.expose()).timeout(STEP_TIMEOUT).send().await.unwrap();
         let mut text = String::new();
@@ -337,6 +352,14 @@ async fn browser(node: &mut Party<'_>) {
     let guided = node.call_with("GET", "/v1/route", "", &query, &[], None, 200).await.json();
     let kinds = [0, 1, 2].map(|step| guided["steps"][step]["maneuver"]["type"].clone());
     assert!(route.get("steps").is_none() && kinds == ["depart", "continue", "arrive"], "{guided}");
+    let back = "?from=40.7581,-73.989&via=40.7581,-73.981&to=40.7581,-73.989&steps=true";
+    let back = node.call_with("GET", "/v1/route", "", back, &[], None, 200).await.json();
+    let arrivals =
+        back["steps"].as_array().unwrap().iter().filter(|step| step["maneuver"]["type"] == "arrive");
+    assert_eq!(
+        (arrivals.count(), back["dist_m"].as_u64()),
+        (2, route["dist_m"].as_u64().map(|metres| 2 * metres))
+    );
     let far = node
         .call_with("GET", "/v1/route", "", "?from=40.8,-73.9&to=40.809,-73.9", &[], None, 200)
         .await

@@ -8,6 +8,9 @@ use clap::{ArgMatches, Args, Command, Error, FromArgMatches};
 
 use super::app::RightsArgs;
 use super::backup::BackupArgs;
+use super::booking::BookingArgs;
+use super::itinerary::{ChangeArgs, ChangeFileArg, ContinueArgs, OrderArgs, PassengerTextArgs, StopArgs};
+use super::sim_day::SimDayArgs;
 use super::sim_drivers::SimDriverArgs;
 use super::web::WebArgs;
 
@@ -38,8 +41,18 @@ macro_rules! extensions {
 // doc comment of the struct.
 extensions! {
     web: WebArgs = ["relay"],
+    booking: BookingArgs = ["booking"],
+    order: OrderArgs = ["ride", "request"],
+    hail_stops: StopArgs = ["ride", "hail"],
+    quote_stops: StopArgs = ["quote"],
+    ride_quote_stops: StopArgs = ["ride", "quote"],
+    change: ChangeArgs = ["ride", "change"],
+    pass_stop: ContinueArgs = ["ride", "continue"],
+    passenger_text: PassengerTextArgs = ["ride", "passenger-text"],
+    change_file: ChangeFileArg = ["verify"],
     rights: RightsArgs = ["map", "import"],
     backup: BackupArgs = ["coop", "backup"],
+    sim_day: SimDayArgs = ["sim", "day"],
     sim_drivers: SimDriverArgs = ["sim", "run"],
 }
 

@@ -13,7 +13,7 @@ use super::{member, notes, position, radius, ride_id, trip};
 /// What to do with a ride.
 #[derive(Debug, Subcommand)]
 pub enum RideAction {
-    /// Request a ride and wait until it is firm.
+    /// Request a ride and wait until it is firm, or book one for later.
     Request(trip::RequestArgs),
     /// The same as `hailmesh quote`.
     #[command(hide = true)]
@@ -38,21 +38,21 @@ pub enum RideAction {
         /// The ride.
         #[command(flatten)]
         ride: RideIdArg,
-        /// File to write it to; without it, to stdout.
+        /// File to write it to; without it, to stdout. A change of the ride goes to FILE.change.
         #[arg(long, value_name = "FILE", env = "HAILMESH_RECEIPT_OUT")]
         out: Option<PathBuf>,
     },
-    /// Accept a request (driver) or a final fare or the driver's claim (rider).
+    /// Accept a request or a change (driver), or a final fare or the driver's claim (rider).
     Accept {
         /// The ride.
         #[command(flatten)]
         ride: RideIdArg,
-        /// The final fare that you accept, as the ride shows it: 9.20USD (rider). Needed for a claim,
-        /// and after more than one bill.
+        /// The total that you accept, as the ride shows it: 9.20USD. Needed for a claim, and after more
+        /// than one bill or change.
         #[arg(long, value_name = "MONEY", env = "HAILMESH_TOTAL")]
         total: Option<String>,
     },
-    /// Decline a request (driver) or a final fare (rider).
+    /// Decline a request or a change (driver), or a final fare (rider).
     Decline(RideIdArg),
     /// Propose another fare for a request (driver).
     #[command(allow_missing_positional = true)]

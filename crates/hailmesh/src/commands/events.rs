@@ -3,6 +3,7 @@
 use hailmesh_api::types::{EventJson, WantedJson};
 use serde_json::Value;
 
+use super::booking;
 use super::ride::{state_in_words, wanted};
 use crate::cli::EventsArgs;
 use crate::client::{self, Pick, StreamItem};
@@ -65,7 +66,10 @@ pub(super) fn in_words(event: &EventJson) -> String {
         "key_replaced" => "the shift key was replaced".to_owned(),
         "peers" => format!("connected peers: {}", number("peers")),
         "problem" => format!("problem: {} ({})", text("what"), text("hint")),
-        "notice" => text("text"),
+        "notice" => match event.fields.get("args").and_then(|args| args["booking"].as_str()) {
+            Some(id) => format!("booking {}: {}", booking::short(id), text("text")),
+            None => text("text"),
+        },
         other => format!("{other} {}", serde_json::to_string(&event.fields).unwrap_or_default()),
     };
     format!("{} {words}", output::clock(&event.at))

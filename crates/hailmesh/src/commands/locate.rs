@@ -2,7 +2,7 @@
 
 use std::io::{self, IsTerminal as _};
 
-use hailmesh_api::types::{MeJson, PlaceJson, PlacesJson};
+use hailmesh_api::types::{MeJson, PlaceJson, PlacesJson, WaypointJson};
 use hailmesh_types::{GeoPoint, Place};
 
 use super::ride::ask;
@@ -11,6 +11,9 @@ use crate::client::Client;
 use crate::exit::Failure;
 use crate::output::Output;
 
+/// The longest name of a place that the API takes.
+const LABEL_CHARACTERS_MAX: usize = 200;
+
 /// The place that a user means. An ambiguous name is not guessed: the ride would go to a wrong place.
 pub(super) async fn locate(
     node: &Client,
@@ -18,17 +21,55 @@ pub(super) async fn locate(
     near: Option<Place>,
     out: Output,
 ) -> Result<Place, Failure> {
+    Ok(resolve(node, spot, near, out).await?.0)
+}
+
+/// The same with its name on the map.
+pub(super) async fn waypoint(
+    node: &Client,
+    spot: &Spot,
+    near: Option<Place>,
+    out: Output,
+) -> Result<WaypointJson, Failure> {
+    let (place, name) = resolve(node, spot, near, out).await?;
+    Ok(WaypointJson::new(place.into(), &name.chars().take(LABEL_CHARACTERS_MAX).collect::<String>()))
+}
+
+pub(super) async fn waypoints(
+    node: &Client,
+    spots: &[Spot],
+    near: Option<Place>,
+    out: Output,
+) -> Result<Vec<WaypointJson>, Failure> {
+    let mut all = Vec::new();
+    for spot in spots {
+        all.push(waypoint(node, spot, near, out).await?);
+    }
+    Ok(all)
+}
+
+/// A place to search around.
+pub(super) fn near(known: &WaypointJson) -> Option<Place> {
+    Some(Place { point: GeoPoint::from_degrees(known.lat, known.lon).ok()?, sure: known.sure })
+}
+
+async fn resolve(
+    node: &Client,
+    spot: &Spot,
+    near: Option<Place>,
+    out: Output,
+) -> Result<(Place, String), Failure> {
     let name = match spot {
-        Spot::Point(place) => return Ok(*place),
+        Spot::Point(place) => return Ok((*place, String::new())),
         Spot::Named(name) => name,
     };
-    let place = |lat, lon| {
+    let place = |lat, lon, name: &str| {
         let point = GeoPoint::from_degrees(lat, lon).map_err(Failure::failed)?;
-        Ok(Place { point, sure: true })
+        Ok((Place { point, sure: true }, name.to_owned()))
     };
     let me: MeJson = node.get("/v1/me").await?;
     if let Some(saved) = me.places.iter().find(|saved| saved.label.eq_ignore_ascii_case(name)) {
-        return place(saved.lat, saved.lon);
+        return place(saved.lat, saved.lon, &saved.name);
     }
     let mut query = vec![("q", name.clone())];
     query.extend(near.map(|near| ("near", near.to_string())));
@@ -39,7 +80,7 @@ pub(super) async fn locate(
         all => return Err(unresolved(name, all)),
     };
     out.remark(line(one));
-    place(one.lat, one.lon)
+    place(one.lat, one.lon, &one.name)
 }
 
 fn line(one: &PlaceJson) -> String {

@@ -1,6 +1,8 @@
 //! The commands.
 
 mod app;
+mod booking;
+mod change;
 mod config;
 mod coop;
 mod demo;
@@ -12,6 +14,7 @@ mod generate;
 mod health;
 mod here;
 mod history;
+mod itinerary;
 mod join;
 mod joined;
 mod key;
@@ -24,6 +27,7 @@ mod offer;
 mod offers;
 mod passphrase;
 mod quote;
+mod receipt;
 mod request;
 mod ride;
 mod select_ride;
@@ -56,7 +60,21 @@ pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
     let CommandLine { global, command, extensions } = line;
     let out = Output { json: global.json, quiet: global.quiet };
     let homes = || Homes::new(&global);
-    // A subcommand of `extensions` runs here: `if let Some(args) = extensions.NAME { return … }`.
+    if let Some(args) = extensions.booking {
+        return booking::run(&homes()?, args.action, out).await;
+    }
+    if let Some(args) = extensions.change {
+        return change::run(&homes()?, &args, out).await;
+    }
+    if let Some(args) = extensions.pass_stop {
+        return itinerary::pass_stop(&homes()?, &args, out).await;
+    }
+    if let Some(args) = extensions.passenger_text {
+        return itinerary::passenger_text(&homes()?, &args, out).await;
+    }
+    if let Some(args) = extensions.sim_day {
+        return sim::day::run(&args, out);
+    }
     match command.ok_or_else(|| Failure::usage("this subcommand cannot be run"))? {
         Command::Driver(args) => node::driver(&global, &homes()?, &args, false, out).await,
         Command::Rider(args) => node::rider(&global, &homes()?, &args, false, out).await,
@@ -64,8 +82,10 @@ pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
         Command::App(args) => app::run(&global, &homes()?, &args, out).await,
         Command::Map(args) => app::map(&global, &homes()?, &args.action, extensions, out).await,
         Command::Here { place } => here::run(&homes()?, &place, out).await,
-        Command::Ride(args) => ride::run(&homes()?, args.action, out).await,
-        Command::Quote(trip) => quote::run(&homes()?, &trip, out).await,
+        Command::Ride(args) => ride::run(&homes()?, args.action, extensions, out).await,
+        Command::Quote(trip) => {
+            quote::run(&homes()?, &trip, &extensions.quote_stops.unwrap_or_default(), out).await
+        }
         Command::Payee(args) => notes::payee(&homes()?, args, out).await,
         Command::Offer(args) => offer::run(&homes()?, &args, out).await,
         Command::Earnings { days } => earnings::run(&homes()?, days, out).await,
@@ -78,7 +98,7 @@ pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
         Command::Doctor => doctor::run(&global, &homes()?, out).await,
         Command::Demo(args) => demo::run(&global, &args, out).await,
         Command::Sim(args) => sim::run(args.action, extensions, out).await,
-        Command::Verify(args) => verify::run(&args, out),
+        Command::Verify(args) => verify::run(&args, extensions.change_file.and_then(|it| it.change), out),
         Command::Key(args) => key::run(&global, &homes()?, &args, out),
         Command::Config(args) => config::run(&global, &homes()?, &args, out),
         Command::Export(args) => history::export(&homes()?, &args, out).await,

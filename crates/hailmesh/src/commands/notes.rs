@@ -15,14 +15,10 @@ use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
-fn path(found: &SelectedRide, part: &str) -> String {
-    format!("/v1/rides/{}/{part}", found.ride.ride_id)
-}
-
 /// The messages and the payment of a ride; none from a node of an earlier release.
 pub(super) async fn of(found: &SelectedRide) -> Option<(MessagesJson, PaymentJson)> {
-    let messages = found.node.get(&path(found, "messages")).await.ok()?;
-    Some((messages, found.node.get(&path(found, "payment")).await.ok()?))
+    let messages = found.node.get(&found.path("messages")).await.ok()?;
+    Some((messages, found.node.get(&found.path("payment")).await.ok()?))
 }
 
 pub(super) fn message_line(message: &MessageJson) -> String {
@@ -38,7 +34,7 @@ pub(super) async fn say(homes: &Homes, args: SayArgs, out: Output) -> Result<(),
         Some(phrase) => SayJson { phrase: Some(phrase.name().to_owned()), ..SayJson::default() },
         None => SayJson { text: Some(args.text), ..SayJson::default() },
     };
-    let messages: MessagesJson = found.node.post(&path(&found, "messages"), &said).await?;
+    let messages: MessagesJson = found.node.post(&found.path("messages"), &said).await?;
     if out.json {
         return out.document(&messages);
     }
@@ -51,12 +47,12 @@ pub(super) async fn pay(homes: &Homes, args: &PayArgs, out: Output) -> Result<()
     let payment: PaymentJson = match &args.tip {
         Some(tip) => {
             let amount = sum_for("--tip", tip, &found.ride)?;
-            found.node.post(&path(&found, "tip"), &TipJson { amount }).await?
+            found.node.post(&found.path("tip"), &TipJson { amount }).await?
         }
-        None => found.node.get(&path(&found, "payment")).await?,
+        None => found.node.get(&found.path("payment")).await?,
     };
     if let Some(file) = &args.out {
-        let proof = path(&found, "payment-proof");
+        let proof = found.path("payment-proof");
         let bytes = found.node.file_at(&proof, "application/octet-stream", client::REQUEST_TIMEOUT).await?;
         std::fs::write(file, bytes)
             .map_err(|error| Failure::failed(format!("{}: {error}", file.display())))?;
@@ -70,7 +66,7 @@ pub(super) async fn paid(homes: &Homes, args: &PaidArgs, out: Output) -> Result<
     let amount = args.amount.as_ref().map(|text| sum_for("--amount", text, &found.ride)).transpose()?;
     let method = if args.transfer { PaymentMethod::Transfer } else { PaymentMethod::Cash };
     let received = ReceivedJson { method: method.name().to_owned(), amount };
-    print(&found.node.post(&path(&found, "paid"), &received).await?, out)
+    print(&found.node.post(&found.path("paid"), &received).await?, out)
 }
 
 /// The driver's word that a ride is paid, if it has given it.

@@ -4,16 +4,22 @@ use hailmesh_api::types::{Fallback, Money, QuoteJson};
 
 use super::request::{asked, find, quotes};
 use super::ride::eta;
+use crate::cli::itinerary::StopArgs;
 use crate::cli::trip::TripArgs;
 use crate::client::{self, Pick};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
-pub(super) async fn run(homes: &Homes, trip: &TripArgs, out: Output) -> Result<Exit, Failure> {
+pub(super) async fn run(
+    homes: &Homes,
+    trip: &TripArgs,
+    stops: &StopArgs,
+    out: Output,
+) -> Result<Exit, Failure> {
     let trip = &asked(trip)?;
     let node = client::find(homes, Pick::Rider, out).await?;
-    let found = find(&node, trip.clone(), out).await?;
+    let found = find(&node, trip.clone(), stops, out).await?;
     let quotes =
         quotes(&node, &found, super::request::QUOTE_TIMEOUT, |quotes| !quotes.items.is_empty()).await?;
     let exit = if quotes.items.is_empty() { Exit::NoMatch } else { Exit::Ok };
@@ -49,7 +55,7 @@ pub(super) async fn run(homes: &Homes, trip: &TripArgs, out: Output) -> Result<E
     };
     let most = quotes.items.iter().map(|quote| &quote.fare).filter(near).max_by_key(|fare| fare.amount);
     let most = output::money(most.unwrap_or(&first.fare)).replace(' ', "");
-    out.remark(format!("next: hailmesh ride request {trip} --max-fare {most}"));
+    out.remark(format!("next: hailmesh ride request {trip}{stops} --max-fare {most}"));
     if quotes.items.len() > 1 {
         out.remark("      with --driver KEY, that driver is asked first");
     }

@@ -5,16 +5,20 @@ use std::time::{Duration, Instant};
 
 use base64::Engine as _;
 use hailmesh_api::types::{
-    CheckJson, DoneJson, ExplainJson, NoMatchJson, QuoteRequestJson, QuotesJson, RideJson, RideRequestJson,
-    RideSummary, StateJson,
+    CheckJson, DoneJson, ExplainJson, NoMatchJson, PassengerTextJson, QuoteRequestJson, QuotesJson, RideJson,
+    RideRequestJson, RideSummary, StateJson, WaypointJson,
 };
-use hailmesh_types::{Money, MoneyError, Place, PublicKey, Role};
+use hailmesh_market::STOPS_MAX;
+use hailmesh_types::{Money, MoneyError, PublicKey, Role};
 use hailmesh_wire::RideState;
+use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::here::position;
-use super::locate::locate;
+use super::itinerary;
+use super::locate::{near, waypoint, waypoints};
 use super::ride::{ask, called, confirm, details, eta, is_firm, next_step, refusal, vehicle};
+use super::select_ride::SelectedRide;
+use crate::cli::itinerary::{OrderArgs, StopArgs};
 use crate::cli::place;
 use crate::cli::trip::{RequestArgs, TripArgs};
 use crate::client::{self, Client, Pick};
@@ -36,21 +40,19 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 pub(super) async fn run(
     homes: &Homes,
     args: &RequestArgs,
+    order: &OrderArgs,
     hail: Option<PublicKey>,
     out: Output,
 ) -> Result<Exit, Failure> {
     let path = &hail.map_or_else(|| "/v1/rides".to_owned(), |key| format!("/v1/rides?hail={key}"));
     let trip = asked(&args.trip)?;
     let node = client::find(homes, Pick::Rider, out).await?;
-    let trip = &find(&node, trip, out).await?;
-    let key = match &args.idempotency_key {
-        Some(key) => key.clone(),
-        None => random_key()?,
-    };
+    let trip = &find(&node, trip, &order.stops, out).await?;
+    let key = idempotency_key(args)?;
     let limit = limit(&node, trip, args, out).await?;
     let driver = driver(&node, trip, args.driver.as_deref(), limit).await?;
     let body = RideRequestJson {
-        to: trip.to.map(Into::into),
+        to: trip.to.as_ref().map(WaypointJson::point),
         driver: driver.clone(),
         max_fare: limit.map(|limit| limit.amount.minor()),
         currency: limit.map(|limit| limit.currency.to_string()),
@@ -59,8 +61,14 @@ pub(super) async fn run(
         seats: args.trip.seats,
         patience_ms: u32::try_from(args.wait.as_millis()).ok(),
         note: args.note.clone(),
-        ..RideRequestJson::at(trip.from.into())
+        name: order.passenger.clone().unwrap_or_default(),
+        phone: order.passenger_phone.clone().unwrap_or_default(),
+        ..RideRequestJson::at(trip.from.point())
     };
+    let mut body = trip.with_stops(&body);
+    if order.passenger.is_some() {
+        body["for_passenger"] = true.into();
+    }
     // Signals are caught before the search begins: a user who stops this process must not
     // leave a search behind.
     let mut stop = Signals::new()?;
@@ -110,7 +118,7 @@ pub(super) async fn run(
         }
         if hail.is_some() {
             out.remark("stickers can be swapped: check the plate before you give the boarding code");
-        } else if driver.is_none() {
+        } else if driver.is_none() && order.passenger.is_none() {
             out.remark(
                 "a nearer car may still come instead, for no more money: `hailmesh ride show` says which",
             );
@@ -129,8 +137,20 @@ pub(super) async fn run(
 /// A trip whose places are known.
 pub(super) struct Trip {
     args: TripArgs,
-    from: Place,
-    pub(super) to: Option<Place>,
+    pub(super) from: WaypointJson,
+    pub(super) via: Vec<WaypointJson>,
+    pub(super) to: Option<WaypointJson>,
+}
+
+impl Trip {
+    /// Without stops the body stays one that a node of an earlier release takes.
+    fn with_stops(&self, body: &impl Serialize) -> Value {
+        let mut body = json!(body);
+        if !self.via.is_empty() {
+            body["via"] = json!(self.via);
+        }
+        body
+    }
 }
 
 /// The places that the user names. If the pickup is missing, the user is asked for them.
@@ -153,15 +173,34 @@ pub(super) fn asked(args: &TripArgs) -> Result<TripArgs, Failure> {
     Ok(args)
 }
 
-/// Finds both places of a trip.
-pub(super) async fn find(node: &Client, args: TripArgs, out: Output) -> Result<Trip, Failure> {
+/// Finds the places of a trip.
+pub(super) async fn find(
+    node: &Client,
+    args: TripArgs,
+    stops: &StopArgs,
+    out: Output,
+) -> Result<Trip, Failure> {
+    match stops.via.len() + usize::from(stops.returns) {
+        1.. if args.to.is_none() => {
+            return Err(Failure::usage("--via and --return need a destination: add --to PLACE"));
+        }
+        0..=STOPS_MAX => {}
+        count => {
+            let more = if stops.returns { ", and with --return the destination is one" } else { "" };
+            return Err(Failure::usage(format!("{count} stops: a ride has at most {STOPS_MAX}{more}")));
+        }
+    }
     let from = args.from.as_ref().ok_or_else(|| Failure::usage("the pickup is missing"))?;
-    let from = locate(node, from, None, out).await?;
-    let to = match &args.to {
-        Some(to) => Some(locate(node, to, Some(from), out).await?),
+    let from = waypoint(node, from, None, out).await?;
+    let mut via = waypoints(node, &stops.via, near(&from), out).await?;
+    let mut to = match &args.to {
+        Some(to) => Some(waypoint(node, to, near(&from), out).await?),
         None => None,
     };
-    Ok(Trip { args, from, to })
+    if stops.returns {
+        via.extend(to.replace(from.clone()));
+    }
+    Ok(Trip { args, from, via, to })
 }
 
 /// The whole key of the driver to ask first.
@@ -199,16 +238,17 @@ pub(super) async fn quotes(
     is_enough: impl Fn(&QuotesJson) -> bool,
 ) -> Result<QuotesJson, Failure> {
     let body = QuoteRequestJson {
-        from: trip.from.into(),
-        to: trip.to.map(Into::into),
+        from: trip.from.point(),
+        to: trip.to.as_ref().map(WaypointJson::point),
         class: trip.args.class.map(|class| class.to_string()),
         seats: trip.args.seats,
         features: Vec::new(),
         pickup_within_ms: pickup_within_ms(&trip.args),
     };
+    let body = trip.with_stops(&body);
     let mut quotes: QuotesJson = node.post("/v1/quotes", &body).await?;
     if !is_enough(&quotes) {
-        let _: DoneJson = node.put("/v1/position", &position(trip.from, None)).await?;
+        let _: DoneJson = node.put("/v1/position", &trip.from.point()).await?;
         let until = Instant::now() + QUOTE_TIMEOUT.min(patience);
         while Instant::now() < until && !is_enough(&quotes) {
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -272,9 +312,17 @@ async fn call_off(node: &Client, ride: &str) -> Result<RideJson, Failure> {
 
 async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure> {
     let summary = &ride.summary;
+    let found = SelectedRide { node: node.clone(), ride: summary.clone() };
+    let route = itinerary::of(&found).await;
+    // The ride is firm all the same if this fails.
+    let text: Option<PassengerTextJson> = if route.for_passenger {
+        node.post(&found.path("passenger-text"), &json!({})).await.ok()
+    } else {
+        None
+    };
     if out.json {
         let receipt = node.receipt(&summary.ride_id).await?;
-        return out.document(&json!({
+        let mut document = json!({
             "ride_id": summary.ride_id,
             "name": summary.name,
             "state": RideState::Firm.name(),
@@ -284,7 +332,11 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
             "settle_ms": ride.settle_ms,
             "asked": ride.asked,
             "receipt": base64::engine::general_purpose::STANDARD.encode(receipt),
-        }));
+        });
+        if let Some(text) = text {
+            document["passenger_text"] = json!(text);
+        }
+        return out.document(&document);
     }
     let most = if ride.drop.is_none() { "by the meter, at most " } else { "" };
     let fare = summary.fare.as_ref().map_or_else(|| "metered".to_owned(), output::money);
@@ -303,7 +355,16 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
     if let Some(line) = ride.tariff.as_ref().and_then(output::terms) {
         out.line(line)?;
     }
-    if let Some(next) = next_step(ride) {
+    for (name, value) in itinerary::fields(&route) {
+        out.line(format!("{name}: {value}"))?;
+    }
+    if let Some(text) = text {
+        out.line(format!("pass this on to the passenger:\n{}", text.text))?;
+        itinerary::remark_on_link(&text, out);
+        out.remark(
+            "if the driver cancels and another comes, `hailmesh ride passenger-text` has the new text",
+        );
+    } else if let Some(next) = next_step(ride) {
         out.line(format!("next: {next}"))?;
     }
     Ok(())
@@ -413,7 +474,10 @@ fn document(
     })
 }
 
-fn random_key() -> Result<String, Failure> {
+pub(super) fn idempotency_key(args: &RequestArgs) -> Result<String, Failure> {
+    if let Some(key) = &args.idempotency_key {
+        return Ok(key.clone());
+    }
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes).map_err(|error| Failure::failed(format!("no random numbers: {error}")))?;
     Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, IsTerminal as _};
-use std::path::Path;
 
 use hailmesh_api::types::{
-    BoardJson, CompleteJson, CounterJson, DisputeJson, DoneJson, EnRouteJson, NextJson, RateJson,
-    RideDetailsJson, RideJson, RideSummary, RidesJson, VehicleJson, WantedJson,
+    self, BoardJson, CompleteJson, CounterJson, DisputeJson, DoneJson, EnRouteJson, ItineraryJson, NextJson,
+    RateJson, RideDetailsJson, RideJson, RideSummary, RidesJson, VehicleJson, WantedJson,
 };
 use hailmesh_types::{Money, Place, Role};
 use hailmesh_wire::RideState;
@@ -15,21 +14,38 @@ use serde_json::json;
 
 use super::here::position;
 use super::select_ride::{self, SelectedRide};
-use super::{notes, quote, request, show, verify};
+use super::{booking, change, itinerary, notes, quote, receipt, request, show};
+use crate::cli::extensions::Extensions;
+use crate::cli::itinerary::OrderArgs;
 use crate::cli::{ListArgs, RideAction, RideIdArg};
 use crate::client::{self, Client, CodedFailure};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
-use crate::receipt_report;
 
-pub(super) async fn run(homes: &Homes, action: RideAction, out: Output) -> Result<Exit, Failure> {
+pub(super) async fn run(
+    homes: &Homes,
+    action: RideAction,
+    flags: Extensions,
+    out: Output,
+) -> Result<Exit, Failure> {
     let nothing = json!({});
     match action {
-        RideAction::Request(args) => return request::run(homes, &args, None, out).await,
-        RideAction::Hail(args) => return request::run(homes, &args.request, Some(args.sticker), out).await,
+        RideAction::Request(args) => {
+            let order = flags.order.unwrap_or_default();
+            return match order.pickup_at {
+                Some(time) => booking::rider::book(homes, &args, &order, time, out).await,
+                None => request::run(homes, &args, &order, None, out).await,
+            };
+        }
+        RideAction::Hail(args) => {
+            let order = OrderArgs { stops: flags.hail_stops.unwrap_or_default(), ..OrderArgs::default() };
+            return request::run(homes, &args.request, &order, Some(args.sticker), out).await;
+        }
         RideAction::Complain(args) => super::drivers::complain(homes, args, out).await?,
-        RideAction::Quote(trip) => return quote::run(homes, &trip, out).await,
+        RideAction::Quote(trip) => {
+            return quote::run(homes, &trip, &flags.ride_quote_stops.unwrap_or_default(), out).await;
+        }
         RideAction::List(args) => list(homes, &args, out).await?,
         RideAction::Show(ride) => {
             show::run(&select_ride::find(homes, ride.ride.as_deref(), "show").await?, out).await?
@@ -37,11 +53,14 @@ pub(super) async fn run(homes: &Homes, action: RideAction, out: Output) -> Resul
         RideAction::Watch(ride) => {
             return show::watch(&select_ride::find(homes, ride.ride.as_deref(), "show").await?, out).await;
         }
-        RideAction::Receipt { ride, out: file } => receipt(homes, &ride, file.as_deref(), out).await?,
+        RideAction::Receipt { ride, out: file } => receipt::run(homes, &ride, file.as_deref(), out).await?,
         RideAction::Cancel { ride, fee } => cancel(homes, &ride, fee.as_deref(), out).await?,
         RideAction::Accept { ride, total } => accept(homes, &ride, total.as_deref(), out).await?,
         RideAction::Decline(ride) => {
             let found = select_ride::find(homes, ride.ride.as_deref(), "decline").await?;
+            if let Some((found, change)) = change::waiting(homes, &found).await {
+                return change::answer(&found, &change, "decline", out).await.map(|()| Exit::Ok);
+            }
             act_on(&found, "decline", &nothing, out).await?;
             if found.ride.role() == Some(Role::Rider) {
                 out.remark("the driver may send another bill; `hailmesh ride end` ends the ride without it");
@@ -205,7 +224,7 @@ async fn act_on(
     }
     out.line(format!("ride {} is {}", called(&after.summary), state(&after.summary)))?;
     unanswered(action, &after.summary)?;
-    if let Some(next) = next_step(&after) {
+    if let Some(next) = next_step_on(&after, &itinerary::of(found).await) {
         out.remark(format!("next: {next}"));
     }
     Ok(())
@@ -231,10 +250,13 @@ fn unanswered(action: &str, after: &RideSummary) -> Result<(), Failure> {
     }
 }
 
-/// Accepts a request, a final fare or a claim. For a claim, and after more than one bill, the rider names the
+/// Accepts a request, a change, a final fare or a claim. For a claim, and after more than one bill, the rider names the
 /// amount that it has seen.
 async fn accept(homes: &Homes, ride: &RideIdArg, total: Option<&str>, out: Output) -> Result<(), Failure> {
     let found = select_ride::find(homes, ride.ride.as_deref(), "accept").await?;
+    if let Some((found, change)) = change::waiting(homes, &found).await {
+        return change::accept(&found, &change, total, out).await;
+    }
     let before: RideJson = found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
     let mut action = "accept".to_owned();
     let claim = before.summary.claimed.as_ref();
@@ -367,7 +389,25 @@ pub(super) fn sum_for(flag: &str, text: &str, ride: &RideSummary) -> Result<u64,
     Ok(sum.amount.minor())
 }
 
-/// Cancels a ride. The user must have seen the fee before paying it.
+/// The fee of a cancellation in minor units. The user must have seen it before paying it.
+pub(super) fn agree_to_fee(fee: Option<&types::Money>, agreed: Option<&str>) -> Result<u64, Failure> {
+    let Some(fee) = fee.filter(|fee| fee.amount > 0) else { return Ok(0) };
+    let sum = output::money(fee);
+    let agreed = match agreed {
+        Some(text) => {
+            Money::read(text, fee.currency.parse().ok()).is_ok_and(|agreed| agreed.to_string() == sum)
+        }
+        None if io::stdin().is_terminal() => {
+            confirm(&format!("cancelling now costs {sum}; cancel all the same?"))?
+        }
+        None => false,
+    };
+    let sum = sum.replace(' ', "");
+    agreed
+        .then_some(fee.amount)
+        .ok_or_else(|| Failure::usage(format!("cancelling now costs {sum}: to accept it, add --fee {sum}")))
+}
+
 async fn cancel(homes: &Homes, ride: &RideIdArg, agreed: Option<&str>, out: Output) -> Result<(), Failure> {
     let found = select_ride::find(homes, ride.ride.as_deref(), "cancel").await?;
     let before: RideJson = found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
@@ -378,32 +418,16 @@ async fn cancel(homes: &Homes, ride: &RideIdArg, agreed: Option<&str>, out: Outp
              and the driver still claims the fare",
         ));
     }
-    if let Some(fee) = before.cancel_fee.as_ref().filter(|fee| fee.amount > 0) {
-        let sum = output::money(fee);
-        let agreed = match agreed {
-            Some(text) => {
-                Money::read(text, fee.currency.parse().ok()).is_ok_and(|agreed| agreed.to_string() == sum)
-            }
-            None if io::stdin().is_terminal() => {
-                confirm(&format!("cancelling now costs {sum}; cancel all the same?"))?
-            }
-            None => false,
-        };
-        if !agreed {
-            let sum = sum.replace(' ', "");
-            let failure =
-                Failure::usage(format!("cancelling now costs {sum}: to accept it, add --fee {sum}"));
-            return Err(if before.summary.state() == Some(RideState::Arrived) {
-                failure.hint(
-                    "if no car is there, say so first, and cancelling is free: \
-                     `hailmesh ride dispute --text \"no car is here\"`",
-                )
-            } else {
-                failure
-            });
+    let fee = agree_to_fee(before.cancel_fee.as_ref(), agreed).map_err(|failure| {
+        if before.summary.state() == Some(RideState::Arrived) {
+            failure.hint(
+                "if no car is there, say so first, and cancelling is free: \
+                 `hailmesh ride dispute --text \"no car is here\"`",
+            )
+        } else {
+            failure
         }
-    }
-    let fee = before.cancel_fee.map_or(0, |fee| fee.amount);
+    })?;
     let after: RideJson = post(&found, &format!("cancel?fee={fee}"), &json!({})).await?;
     if out.json {
         return out.document(&after);
@@ -438,35 +462,6 @@ async fn share(homes: &Homes, ride: &RideIdArg, at: Option<Place>, out: Output) 
             (None, _) => "gets no further positions",
         }
     ))
-}
-
-async fn receipt(homes: &Homes, ride: &RideIdArg, file: Option<&Path>, out: Output) -> Result<(), Failure> {
-    let SelectedRide { node, ride } = select_ride::find(homes, ride.ride.as_deref(), "receipt").await?;
-    let bytes = node.receipt(&ride.ride_id).await?;
-    if let Some(path) = file {
-        std::fs::write(path, &bytes)
-            .map_err(|error| Failure::failed(format!("{}: {error}", path.display())))?;
-        out.remark(format!(
-            "wrote the receipt of {} to {}: `hailmesh verify {}` checks it anywhere",
-            called(&ride),
-            path.display(),
-            path.display()
-        ));
-    }
-    if out.json {
-        // The node has checked the receipt; this checks it again.
-        return match receipt_report::check(&bytes, &[]) {
-            Ok(proof) => out.document(&receipt_report::document(&proof)),
-            Err(refuted) => Err(verify::refusal(&refuted)),
-        };
-    }
-    if file.is_some() {
-        return Ok(());
-    }
-    if io::stdout().is_terminal() {
-        return Err(Failure::usage("a receipt is binary: write it with --out FILE, or print it with --json"));
-    }
-    out.raw(&bytes)
 }
 
 /// The description of a car, in the words of its driver.
@@ -507,6 +502,12 @@ pub(super) fn wanted(wanted: &WantedJson) -> String {
 /// The next step of the user, with its command.
 pub(super) fn next_step(ride: &RideJson) -> Option<String> {
     next_step_of(ride, ride.drop.is_some())
+}
+
+/// The same with its stops and changes.
+pub(super) fn next_step_on(ride: &RideJson, route: &ItineraryJson) -> Option<String> {
+    let is_driving = ride.total.is_none() && ride.next.as_ref()?.action.as_deref() == Some("complete");
+    itinerary::drivers_step(route, called(&ride.summary)).filter(|_| is_driving).or_else(|| next_step(ride))
 }
 
 /// The same for a ride whose places may be hidden.

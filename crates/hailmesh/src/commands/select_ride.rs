@@ -25,6 +25,18 @@ pub(super) struct SelectedRide<N = Client> {
     pub(super) ride: RideSummary,
 }
 
+impl SelectedRide {
+    /// The path of one of its resources.
+    pub(super) fn path(&self, part: &str) -> String {
+        format!("/v1/rides/{}/{part}", self.ride.ride_id)
+    }
+
+    /// The same failure with the name of the ride instead of its id.
+    pub(super) fn named(&self, failure: Failure) -> Failure {
+        Failure { message: failure.message.replace(&self.ride.ride_id, called(&self.ride)), ..failure }
+    }
+}
+
 /// Finds the ride that `given` names for this action, the last part of its path in the API.
 ///
 /// # Errors
@@ -140,8 +152,8 @@ fn is_meant(ride: &RideSummary, given: &str) -> bool {
 /// The side that an action belongs to; none if both have it.
 fn side(action: &str) -> Option<Role> {
     match action {
-        "counter" | "en-route" | "arrive" | "board" | "complete" | "paid" => Some(Role::Driver),
-        "share" | "tip" => Some(Role::Rider),
+        "counter" | "en-route" | "arrive" | "board" | "continue" | "complete" | "paid" => Some(Role::Driver),
+        "change" | "share" | "tip" => Some(Role::Rider),
         _ => None,
     }
 }
@@ -157,7 +169,7 @@ pub(super) fn fits(action: &str, ride: &RideSummary) -> bool {
         "counter" => is(RideState::Requested),
         "en-route" | "arrive" => coming,
         "board" => coming || is(RideState::Arrived),
-        "complete" | "end" => is(RideState::InProgress),
+        "change" | "continue" | "complete" | "end" => is(RideState::InProgress),
         "cancel" => ride.is_open() && !is(RideState::InProgress),
         "share" => ride.is_open(),
         "no-show" if driver => is(RideState::Arrived),

@@ -7,10 +7,11 @@ use hailmesh_types::Role;
 use hailmesh_wire::RideState;
 
 use super::ride::{
-    called, cost, details, eta, next_step, objections, refusal, state, state_in_words, vehicle, wanted,
+    called, cost, details, eta, next_step, next_step_on, objections, refusal, state, state_in_words, vehicle,
+    wanted,
 };
 use super::select_ride::SelectedRide;
-use super::{drivers, notes};
+use super::{drivers, itinerary, notes};
 use crate::exit::{Exit, Failure};
 use crate::output::{self, Output};
 use crate::signals::Signals;
@@ -26,8 +27,12 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
         Some(Role::Rider) => drivers::of_ride(&found.node, &ride.summary.ride_id).await,
         _ => None,
     };
+    let route = itinerary::of(found).await;
     if out.json {
         let mut document = serde_json::json!(ride);
+        if !itinerary::fields(&route).is_empty() {
+            document["itinerary"] = serde_json::json!(route);
+        }
         if let Some(driver) = &driver {
             document["driver"] = serde_json::json!(driver);
         }
@@ -91,6 +96,9 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
     add("pickup name", messages.as_ref().and_then(|messages| messages.pickup.as_deref()).map(output::theirs));
     add("seen at", seen_at(ride));
     add("shared", ride.sharing.then(|| "the other side sees the position of this node".to_owned()));
+    for (name, value) in itinerary::fields(&route) {
+        add(name, Some(value));
+    }
     add("destination", ride.drop.map(|point| format!("{},{}", point.lat, point.lon)));
     add("going to", messages.as_ref().and_then(|messages| messages.drop.as_deref()).map(output::theirs));
     add("paid", payment.as_ref().and_then(notes::paid_in_words));
@@ -127,7 +135,7 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
         }
         let next = next_step(ride).unwrap_or_else(|| output::no_match_hint(&no_match.explain));
         out.remark(format!("next: {next}"));
-    } else if let Some(next) = next_step(ride) {
+    } else if let Some(next) = next_step_on(ride, &route) {
         out.remark(format!("next: {next}"));
     }
     Ok(())
@@ -220,7 +228,9 @@ pub(super) async fn watch(found: &SelectedRide, out: Output) -> Result<Exit, Fai
         );
         line.extend(warning(found, &ride).await.map(|warning| format!("\n{warning}")));
         line.extend(silence(&ride).map(|silence| format!("\n{silence}")));
-        line.extend(next_step(&ride).map(|next| format!("\nnext: {next}")));
+        let route = itinerary::of(found).await;
+        line.extend(itinerary::fields(&route).iter().map(|(name, value)| format!("\n{name}: {value}")));
+        line.extend(next_step_on(&ride, &route).map(|next| format!("\nnext: {next}")));
         if line != before {
             if out.json {
                 out.document(&ride)?;

@@ -1,13 +1,13 @@
 //! `hailmesh verify`.
 
 use std::io::ErrorKind;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use hailmesh_node::home::read_within;
 use hailmesh_pay::Payee;
-use hailmesh_types::{FileLimit, visible};
-use hailmesh_wire::{DecodeError, Payment, PaymentFacts};
-use serde_json::json;
+use hailmesh_types::{FileLimit, Money, PublicKey, visible};
+use hailmesh_wire::{ChangeFacts, ChangeProof, DecodeError, Payment, PaymentFacts, Receipt};
+use serde_json::{Value, json};
 
 use crate::cli::VerifyArgs;
 use crate::exit::{Exit, Failure};
@@ -17,7 +17,7 @@ use crate::receipt_report::{self, Proof, Refuted};
 /// The longest file that can be a receipt or evidence.
 const FILE_LIMIT: FileLimit = FileLimit::kib(64);
 
-fn read(path: &Path) -> Result<Vec<u8>, Failure> {
+pub(super) fn read(path: &Path) -> Result<Vec<u8>, Failure> {
     read_within(path, FILE_LIMIT).map_err(|error| match error.kind() {
         ErrorKind::FileTooLarge => Failure::new(
             Exit::VerifyFailed,
@@ -36,35 +36,98 @@ fn check_payment(bytes: &[u8], proof: &Proof) -> Result<PaymentFacts, Refuted> {
     checked.map_err(|error| Refuted { kind: "payment file", error })
 }
 
-fn print(proof: &Proof, payment: Option<&PaymentFacts>, out: Output) -> Result<(), Failure> {
-    let payee = payment.and_then(|payment| payment.payee.as_ref()).map(|code| code.expose().as_str());
-    let is_damaged = payee.is_some_and(|code| Payee::parse(code).is_err());
-    if out.json {
-        let mut document = receipt_report::document(proof);
-        if let Some(PaymentFacts { amount, method, .. }) = payment {
-            let amount = json!({ "amount": amount.amount.minor(), "currency": amount.currency.as_str() });
-            document["payment"] = json!({ "amount": amount, "method": method.name(), "payee": payee, "payee_damaged": is_damaged });
-        }
-        return out.document(&document);
-    }
-    let paid = payment.map(|paid| {
-        format!("The driver has signed that it has received {} by {}.", paid.amount, paid.method)
-    });
-    let payee = payee.map(|code| {
-        let code = if is_damaged { "a damaged one".to_owned() } else { output::theirs(&visible(code)) };
-        format!("Its code for transfers: {code}")
-    });
-    receipt_report::in_words(proof).into_iter().chain(paid).chain(payee).try_for_each(|line| out.line(line))
+/// The same for a change file.
+fn check_change(bytes: &[u8], receipt: &[u8]) -> Result<ChangeFacts, Refuted> {
+    let checked = ChangeProof::decode(bytes).and_then(|change| change.verify(&Receipt::decode(receipt)?));
+    checked.map_err(|error| Refuted { kind: "change file", error })
 }
 
-pub(super) fn run(args: &VerifyArgs, out: Output) -> Result<Exit, Failure> {
+/// Where the change file of a receipt is.
+pub(super) fn change_path(receipt: &Path) -> PathBuf {
+    receipt.with_added_extension("change")
+}
+
+/// What a file and those that go with it prove.
+pub(super) struct Checked {
+    proof: Proof,
+    payment: Option<PaymentFacts>,
+    change: Option<ChangeFacts>,
+}
+
+impl Checked {
+    pub(super) fn new(
+        bytes: &[u8],
+        issuers: &[PublicKey],
+        payment: Option<&[u8]>,
+        change: Option<&[u8]>,
+    ) -> Result<Self, Refuted> {
+        let proof = receipt_report::check(bytes, issuers)?;
+        Ok(Self {
+            payment: payment.map(|bytes| check_payment(bytes, &proof)).transpose()?,
+            change: change.map(|change| check_change(change, bytes)).transpose()?,
+            proof,
+        })
+    }
+
+    /// The driver's code, and whether it is damaged.
+    fn payee(&self) -> (Option<&str>, bool) {
+        let payee = self
+            .payment
+            .as_ref()
+            .and_then(|payment| payment.payee.as_ref())
+            .map(|code| code.expose().as_str());
+        (payee, payee.is_some_and(|code| Payee::parse(code).is_err()))
+    }
+
+    pub(super) fn document(&self) -> Value {
+        let (mut document, (payee, is_damaged)) = (receipt_report::document(&self.proof), self.payee());
+        let money = |sum: &Money| json!({ "amount": sum.amount.minor(), "currency": sum.currency.as_str() });
+        if let Some(PaymentFacts { amount, method, .. }) = &self.payment {
+            document["payment"] = json!({ "amount": money(amount), "method": method.name(), "payee": payee, "payee_damaged": is_damaged });
+        }
+        if let Some(change) = &self.change {
+            document["change"] = json!({
+                "number": change.number,
+                "total": money(&change.total),
+                "before": money(&change.before),
+                "dist_m": change.dist_m,
+                "ride_time_ms": change.ride_time.as_millis(),
+            });
+        }
+        document
+    }
+
+    fn print(&self, out: Output) -> Result<(), Failure> {
+        if out.json {
+            return out.document(&self.document());
+        }
+        let changed = self.change.as_ref().map(|ChangeFacts { total, before, dist_m, .. }| {
+            let length = output::distance((*dist_m).into());
+            format!("Both have signed a change on the way: {length} for {total} instead of {before}.")
+        });
+        let paid = self.payment.as_ref().map(|paid| {
+            format!("The driver has signed that it has received {} by {}.", paid.amount, paid.method)
+        });
+        let (payee, is_damaged) = self.payee();
+        let payee = payee.map(|code| {
+            let code = if is_damaged { "a damaged one".to_owned() } else { output::theirs(&visible(code)) };
+            format!("Its code for transfers: {code}")
+        });
+        receipt_report::in_words(&self.proof)
+            .into_iter()
+            .chain(changed)
+            .chain(paid)
+            .chain(payee)
+            .try_for_each(|line| out.line(line))
+    }
+}
+
+pub(super) fn run(args: &VerifyArgs, change: Option<PathBuf>, out: Output) -> Result<Exit, Failure> {
     let (bytes, payment) = (read(&args.file)?, args.payment.as_deref().map(read).transpose()?);
-    let checked = receipt_report::check(&bytes, &args.issuer).and_then(|proof| {
-        let payment = payment.map(|bytes| check_payment(&bytes, &proof)).transpose()?;
-        Ok((proof, payment))
-    });
-    match checked {
-        Ok((proof, payment)) => print(&proof, payment.as_ref(), out).map(|()| Exit::Ok),
+    let change = change.or_else(|| Some(change_path(&args.file)).filter(|path| path.is_file()));
+    let change = change.as_deref().map(read).transpose()?;
+    match Checked::new(&bytes, &args.issuer, payment.as_deref(), change.as_deref()) {
+        Ok(checked) => checked.print(out).map(|()| Exit::Ok),
         Err(refuted) => {
             if out.json {
                 out.document(&receipt_report::refutation(&refuted))?;
@@ -83,6 +146,9 @@ pub(super) fn refusal(refuted: &Refuted) -> Failure {
     .hint(match refuted.kind {
         "payment file" => {
             "only an unchanged file of `hailmesh ride pay --out FILE` of the same ride is valid"
+        }
+        "change file" => {
+            "only the FILE.change that `hailmesh ride receipt --out FILE` wrote for the same ride is valid"
         }
         _ => "only an unchanged file of `hailmesh ride receipt --out FILE` is valid",
     })

@@ -1,6 +1,7 @@
 //! `hailmesh sim`: files, progress, time and memory, which the simulator itself does not
 //! handle.
 
+pub(super) mod day;
 mod import;
 mod live;
 mod machine;

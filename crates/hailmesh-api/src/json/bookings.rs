@@ -1,0 +1,109 @@
+//! Converts bookings and promises.
+
+use hailmesh_account::{BookingNotice, OwnBooking, feature_names};
+use hailmesh_coop::booking::{BookedCar, BookingState, OpenBooking, OwnPromise, Place, PromiseState};
+use hailmesh_types::Features;
+use serde::Serialize;
+
+use super::to_json::time;
+use crate::types::{
+    BookingJson, Money, OpenBookingJson, PassengerTextJson, PromiseJson, VehicleJson, WaypointJson,
+};
+
+fn place_json(place: &Place) -> WaypointJson {
+    WaypointJson { lat: place.lat, lon: place.lon, sure: false, label: place.label.clone() }
+}
+
+/// A state has the same name here as at the desk.
+fn name(state: impl Serialize) -> String {
+    serde_json::to_value(state).ok().and_then(|name| Some(name.as_str()?.to_owned())).unwrap_or_default()
+}
+
+pub(crate) fn booking_json(own: &OwnBooking) -> BookingJson {
+    let (order, answer) = (&own.question.order, own.answer.as_ref().filter(|_| own.refusal.is_none()));
+    let (status, ride) = (answer.map(|it| &it.status), answer.map(|it| it.ride.clone()).unwrap_or_default());
+    let (quote, waiting) =
+        (status.map(|it| &it.quote), status.filter(|it| it.state < BookingState::InProgress));
+    let sum = |amount: Option<u64>| Some(Money { amount: amount?, currency: quote?.currency.to_string() });
+    let car = status.and_then(|it| it.car.clone());
+    let vehicle = car.map(|BookedCar { plate, model, colour }| VehicleJson { plate, model, colour });
+    let passenger_text = waiting.filter(|_| !own.is_cancelling()).map(|status| {
+        let fields = PassengerTextJson {
+            text: String::new(),
+            vehicle: vehicle.clone(),
+            fare: sum(status.fare),
+            boarding_code: status.boarding_code.clone(),
+            boarding_secret: ride.boarding_secret.clone(),
+            live_link: ride.live_link.clone(),
+        };
+        fields.with_text(status.state >= BookingState::Firm, false)
+    });
+    let news =
+        status.iter().flat_map(|it| &it.news).map(|news| BookingNotice::of_news(own.id(), *news).message());
+    BookingJson {
+        booking_id: own.id().0.to_string(),
+        state: match status {
+            Some(status) => name(status.state),
+            None if own.is_over() => "refused".to_owned(),
+            None => "unsent".to_owned(),
+        },
+        over: own.is_over(),
+        cancelling: own.is_cancelling(),
+        pickup_at: time(own.pickup_at()),
+        from: place_json(&order.from),
+        via: order.via.iter().map(place_json).collect(),
+        to: place_json(&order.to),
+        class: order.class.to_string(),
+        seats: order.seats,
+        name: order.name.clone(),
+        phone: order.phone.clone(),
+        for_passenger: own.is_for_passenger,
+        note: order.note.clone(),
+        usual_fare: sum(quote.map(|it| it.usual_fare)),
+        max_fare: sum(quote.map(|it| it.max_fare)),
+        fare: sum(status.and_then(|it| it.fare)),
+        dist_m: quote.map(|it| it.figures.dist_m),
+        ride_time_ms: quote.map(|it| it.figures.ride_time_ms),
+        boarding_code: waiting.map(|it| it.boarding_code.clone()),
+        boarding_secret: waiting.and(ride.boarding_secret),
+        vehicle,
+        driver_name: ride.driver_name,
+        driver_phone: ride.driver_phone,
+        eta_ms: own.live.eta_ms,
+        car_at: own.live.car_at.as_ref().map(|place| place_json(place).point()),
+        cancel_fee: waiting.and(sum(ride.cancel_fee)),
+        live_link: ride.live_link,
+        has_receipt: ride.receipt.is_some(),
+        pushes: answer.is_some_and(|it| it.pushes),
+        news: news.collect(),
+        refusal: own.refusal.clone(),
+        desk_silent_since: own.live.silent_since.map(time),
+        passenger_text,
+    }
+}
+
+pub(crate) fn open_booking_json(booking: &OpenBooking, fare: u64) -> OpenBookingJson {
+    OpenBookingJson {
+        booking_id: booking.id.0.to_string(),
+        pickup_at: time(booking.pickup_at),
+        from: place_json(&booking.from),
+        to: place_json(&booking.to),
+        stops: booking.stops,
+        class: booking.class.to_string(),
+        seats: booking.seats,
+        features: feature_names(Features::from_bits(booking.features)),
+        dist_m: booking.quote.figures.dist_m,
+        ride_time_ms: booking.quote.figures.ride_time_ms,
+        fare: Money { amount: fare, currency: booking.quote.currency.to_string() },
+        obstacle: None,
+    }
+}
+
+pub(crate) fn promise_json(own: &OwnPromise) -> PromiseJson {
+    let is_withdrawing = own.promise.withdrawn && own.state == PromiseState::Pending;
+    PromiseJson {
+        booking: open_booking_json(&own.booking, own.promise.fare),
+        state: if is_withdrawing { "withdrawing".to_owned() } else { name(own.state) },
+        online_by: time(own.promise.from),
+    }
+}

@@ -1,0 +1,211 @@
+//! The desk of the co-op, and a rider's bookings.
+
+use std::sync::Arc;
+
+use axum::Json;
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse as _, Response};
+use hailmesh_account::DeskClient;
+use hailmesh_coop::booking::{LEAD_TIME_MAX, LEAD_TIME_MIN, Order, Place, Quote, RETENTION_TIME};
+use hailmesh_types::Duration;
+
+use super::me::fit_saved;
+use crate::app::App;
+use crate::http::error::ApiError;
+use crate::http::extract::{Body, BookingPath, Params};
+use crate::http::idempotency;
+use crate::http::problem::{Code, Problem};
+use crate::http::refusal::ApiRefusal;
+use crate::json::bookings::booking_json;
+use crate::json::from_json::{amount, check_long, order_from_json};
+use crate::json::itinerary::sum;
+use crate::types::{
+    BookingJson, BookingRequestJson, BookingsJson, CancelQuery, DeskJson, DeskPushJson, DoneJson,
+    RefreshQuery, RequestFields, RideRequestJson, WaypointJson,
+};
+
+/// The desk of the co-op, as it answers now or has answered last.
+#[utoipa::path(get, path = "/v1/desk", tag = "bookings", responses(
+    (status = 200, body = DeskJson),
+    (status = 409, description = "There is no co-op, it takes no bookings, or it has never answered", body = Problem)
+))]
+pub(crate) async fn desk(State(app): State<App>) -> Result<Json<DeskJson>, ApiError> {
+    Ok(Json(DeskJson {
+        time_zone: app.account.desk()?.info().await?.time_zone,
+        lead_min_ms: LEAD_TIME_MIN.as_millis(),
+        lead_max_ms: LEAD_TIME_MAX.as_millis(),
+        retention_days: RETENTION_TIME.as_millis() / 86_400_000,
+    }))
+}
+
+/// Sets where the desk pushes the news of this node's bookings or promises.
+#[utoipa::path(put, path = "/v1/desk/push", tag = "bookings", request_body = DeskPushJson,
+    responses((status = 200, body = DoneJson), (status = 409, description = "There is no co-op", body = Problem)))]
+pub(crate) async fn set_push(
+    State(app): State<App>,
+    Body(body, _): Body<DeskPushJson>,
+) -> Result<Json<DoneJson>, ApiError> {
+    app.account.desk()?.set_push(body.subscription.map(|it| serde_json::json!(it))).await?;
+    Ok(Json(DoneJson {}))
+}
+
+/// Books a ride for later at the co-op's desk, which reads all of it. The node stores it, waits up to 8 s for the
+/// desk, and then keeps trying: see `state`. Each piece of news comes as a notice.
+#[utoipa::path(post, path = "/v1/bookings", tag = "bookings", request_body = BookingRequestJson,
+    params(("Idempotency-Key" = String, Header, description = "The same key and body again give the same booking, also after a restart")),
+    responses(
+        (status = 201, body = BookingJson),
+        (status = 409, description = "Not a rider, no desk, too many bookings, or the key belongs to another body", body = Problem)
+    ))]
+pub(crate) async fn book(
+    State(app): State<App>,
+    headers: HeaderMap,
+    Body(body, _): Body<BookingRequestJson>,
+) -> Result<(StatusCode, Json<BookingJson>), ApiError> {
+    let key = idempotency::key_of(&headers)?;
+    let (is_for_passenger, order) = (body.for_passenger, order(&app, body).await?);
+    let own = riders_desk(&app)?.book(key, order.clone(), is_for_passenger).await?;
+    if own.question.order != order {
+        return Err(idempotency::reused(key));
+    }
+    Ok((StatusCode::CREATED, Json(booking_json(&own))))
+}
+
+/// Checks a booking as a request for now is checked.
+async fn order(app: &App, body: BookingRequestJson) -> Result<Order, ApiError> {
+    let BookingRequestJson {
+        pickup_at,
+        from,
+        via,
+        to,
+        class,
+        seats,
+        features,
+        max_fare,
+        name,
+        phone,
+        note,
+        for_passenger,
+    } = body;
+    let pickup_at: jiff::Timestamp = pickup_at.parse().map_err(|_| {
+        ApiError::new(
+            Code::BadValue,
+            "pickup_at: expected a time with an offset, such as 2027-03-28T05:00:00+01:00",
+        )
+    })?;
+    let (class, added) = (class.or_else(|| app.usual_class()), RequestFields { via, for_passenger });
+    let mut json = RideRequestJson {
+        to: Some(to.point()),
+        class,
+        seats,
+        features,
+        name,
+        phone,
+        note,
+        ..RideRequestJson::at(from.point())
+    };
+    fit_saved(&mut json, &app.account.details());
+    let checked = order_from_json(&json, &added, &app.rider, app.known_near(json.from).await?)?;
+    match max_fare {
+        Some(minor) => _ = amount("max_fare", minor)?,
+        None => check_long(&checked)?,
+    }
+    let (place, request) =
+        (|WaypointJson { lat, lon, label, .. }| Place { lat, lon, label }, checked.request);
+    let order = Order {
+        pickup_at: Some(pickup_at.as_millisecond().try_into().unwrap_or(0)),
+        from: place(from),
+        via: added.via.into_iter().map(place).collect(),
+        to: place(to),
+        class: request.class,
+        seats: request.party.get(),
+        features: request.features.bits(),
+        max_fare,
+        name: request.name.to_string(),
+        phone: request.phone.to_string(),
+        note: request.note.to_string(),
+    };
+    order.ride_order().map_err(|error| ApiError::with_message(Code::BadValue, error))?;
+    if let Some(coop) = app.account.coop() {
+        // What the desk would refuse at any length is not sent.
+        Quote::new(&coop.profile(), &order, (0, Duration::ZERO))
+            .map_err(|refusal| ApiError::with_message(Code::BadValue, refusal))?;
+    }
+    Ok(order)
+}
+
+/// The bookings of this rider. For 30 s after each look, the node asks the desk every 3 s.
+#[utoipa::path(get, path = "/v1/bookings", tag = "bookings", params(RefreshQuery), responses((status = 200, body = BookingsJson)))]
+pub(crate) async fn list(
+    State(app): State<App>,
+    Params(query): Params<RefreshQuery>,
+) -> Result<Json<BookingsJson>, ApiError> {
+    let Ok(desk) = riders_desk(&app) else { return Ok(Json(BookingsJson::default())) };
+    look(desk, &query).await;
+    Ok(Json(BookingsJson {
+        items: desk.bookings()?.iter().map(booking_json).collect(),
+        time_zone: desk.time_zone(),
+    }))
+}
+
+/// One booking.
+#[utoipa::path(get, path = "/v1/bookings/{booking_id}", tag = "bookings", params(("booking_id" = String, Path, description = "Booking id"), RefreshQuery),
+    responses((status = 200, body = BookingJson), (status = 404, body = Problem, description = "No such booking"), (status = 409, body = Problem, description = "Not a rider of a co-op")))]
+pub(crate) async fn show(
+    State(app): State<App>,
+    BookingPath(id): BookingPath,
+    Params(query): Params<RefreshQuery>,
+) -> Result<Json<BookingJson>, ApiError> {
+    let desk = riders_desk(&app)?;
+    look(desk, &query).await;
+    Ok(Json(booking_json(&desk.booking(id)?)))
+}
+
+/// Cancels a booking before boarding. If that costs a fee, the request names it. It is `cancelling` until the desk
+/// has confirmed.
+#[utoipa::path(post, path = "/v1/bookings/{booking_id}/cancel", tag = "bookings", params(("booking_id" = String, Path, description = "Booking id"), CancelQuery),
+    responses((status = 200, body = BookingJson), (status = 404, body = Problem, description = "No such booking"), (status = 409, body = Problem, description = "Too late, or `fee_due`")))]
+pub(crate) async fn cancel(
+    State(app): State<App>,
+    BookingPath(id): BookingPath,
+    Params(query): Params<CancelQuery>,
+) -> Result<Json<BookingJson>, ApiError> {
+    let desk = riders_desk(&app)?;
+    if desk.booking(id)?.live.silent_since.is_none() {
+        // The ride may have become firm while the device slept.
+        desk.refresh().await;
+    }
+    let due = booking_json(&desk.booking(id)?).cancel_fee.filter(|due| due.amount > query.fee.unwrap_or(0));
+    if let Some(sum) = due.as_ref().and_then(sum) {
+        return Err(ApiError::with_message(Code::FeeDue, ApiRefusal::FeeDue { sum }));
+    }
+    Ok(Json(booking_json(&desk.cancel(id).await?)))
+}
+
+/// The receipt of a booked ride that has ended. The desk has signed it as the rider.
+#[utoipa::path(get, path = "/v1/bookings/{booking_id}/receipt", tag = "bookings", params(("booking_id" = String, Path, description = "Booking id")),
+    responses(
+        (status = 200, content((Vec<u8> = "application/octet-stream"))),
+        (status = 404, description = "No such booking, or no receipt", body = Problem),
+        (status = 409, description = "Not a rider of a co-op", body = Problem)
+    ))]
+pub(crate) async fn receipt(
+    State(app): State<App>,
+    BookingPath(id): BookingPath,
+) -> Result<Response, ApiError> {
+    let receipt = riders_desk(&app)?.booking(id)?.answer.and_then(|answer| answer.ride.receipt);
+    let receipt = receipt
+        .ok_or_else(|| ApiError::new(Code::NoReceipt, "a booking has a receipt only after its ride"))?;
+    let name = format!("attachment; filename=\"{:.8}.receipt\"", id.0.to_string());
+    Ok(([(header::CONTENT_DISPOSITION, name)], receipt.0).into_response())
+}
+
+fn riders_desk(app: &App) -> Result<&Arc<DeskClient>, ApiError> {
+    app.account.require_rider()?;
+    Ok(app.account.desk()?)
+}
+
+pub(super) async fn look(desk: &Arc<DeskClient>, query: &RefreshQuery) {
+    if query.refresh == Some(true) { desk.refresh().await } else { desk.watch() }
+}

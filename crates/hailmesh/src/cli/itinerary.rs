@@ -1,0 +1,98 @@
+//! Stops, changes on the way, and rides for later or for someone else.
+
+use std::fmt;
+use std::path::PathBuf;
+
+use clap::builder::FalseyValueParser;
+use clap::{ArgAction, Args};
+
+use super::RideIdArg;
+use super::place::{Spot, spot};
+use crate::pickup_time::PickupTime;
+
+/// The stops of a quote or a request.
+#[derive(Debug, Clone, Default, Args)]
+pub(crate) struct StopArgs {
+    /// A stop on the way; up to three, in their order.
+    #[arg(long, value_name = "PLACE", env = "HAILMESH_VIA", hide_env_values = true, allow_hyphen_values = true, value_parser = spot)]
+    pub(crate) via: Vec<Spot>,
+    /// Go back to the pickup afterwards. The destination counts as a stop then.
+    #[arg(long = "return", env = "HAILMESH_RETURN", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub(crate) returns: bool,
+}
+
+/// The flags as a user types them, each after a space.
+impl fmt::Display for StopArgs {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.via.iter().try_for_each(|stop| write!(f, " --via {stop}"))?;
+        f.write_str(if self.returns { " --return" } else { "" })
+    }
+}
+
+/// The later flags of `hailmesh ride request`.
+#[derive(Debug, Clone, Default, Args)]
+pub(crate) struct OrderArgs {
+    #[command(flatten)]
+    pub(crate) stops: StopArgs,
+    /// Book at your co-op's desk, 30 minutes to 30 days ahead, by the town's clocks: 05:00, "tomorrow 05:00",
+    /// "2027-03-28 05:00", 2027-03-28T05:00+01:00 or +45m. The co-op reads the booking, and erases it 30 days after
+    /// its end.
+    #[arg(long, value_name = "TIME", env = "HAILMESH_PICKUP_AT", conflicts_with_all = ["driver", "pickup_within"])]
+    pub(crate) pickup_at: Option<PickupTime>,
+    /// The ride is for this person. The driver gets that name instead of yours, and you a text to pass on.
+    #[arg(long, value_name = "NAME", env = "HAILMESH_PASSENGER", hide_env_values = true)]
+    pub(crate) passenger: Option<String>,
+    /// That person's number, for the driver.
+    #[arg(
+        long,
+        value_name = "NUMBER",
+        env = "HAILMESH_PASSENGER_PHONE",
+        hide_env_values = true,
+        requires = "passenger"
+    )]
+    pub(crate) passenger_phone: Option<String>,
+}
+
+/// Change the destination or the stops after boarding. You sign the new total, and the driver accepts or declines.
+#[derive(Debug, Args)]
+pub(crate) struct ChangeArgs {
+    #[command(flatten)]
+    pub(crate) ride: RideIdArg,
+    /// The new destination.
+    #[arg(long, value_name = "PLACE", env = "HAILMESH_CHANGE_TO", hide_env_values = true, allow_hyphen_values = true, value_parser = spot)]
+    pub(crate) to: Option<Spot>,
+    /// A stop; up to three, in their order. They replace the stops that are still ahead.
+    #[arg(long, value_name = "PLACE", env = "HAILMESH_CHANGE_VIA", hide_env_values = true, allow_hyphen_values = true, value_parser = spot)]
+    pub(crate) via: Vec<Spot>,
+    /// Leave out the stops that are still ahead.
+    #[arg(long, env = "HAILMESH_CHANGE_DIRECT", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new(), conflicts_with = "via")]
+    pub(crate) direct: bool,
+    /// The highest new total that you sign: 12.40USD. Without it you are asked.
+    #[arg(long, value_name = "MONEY", env = "HAILMESH_CHANGE_TOTAL")]
+    pub(crate) total: Option<String>,
+}
+
+/// Say that the next stop is passed. A node that knows the car's position sees that by itself.
+#[derive(Debug, Args)]
+pub(crate) struct ContinueArgs {
+    #[command(flatten)]
+    pub(crate) ride: RideIdArg,
+    /// How many stops are passed, to correct a mistake.
+    #[arg(long, value_name = "N", env = "HAILMESH_PASSED")]
+    pub(crate) passed: Option<u8>,
+}
+
+/// Print the text for a passenger: plate, fare, boarding code and live link.
+#[derive(Debug, Args)]
+pub(crate) struct PassengerTextArgs {
+    #[command(flatten)]
+    pub(crate) ride: RideIdArg,
+}
+
+/// The later flag of `hailmesh verify`.
+#[derive(Debug, Args)]
+pub(crate) struct ChangeFileArg {
+    /// The change file of the same ride [default: the receipt's name with .change added, if that exists].
+    #[arg(long, value_name = "FILE", env = "HAILMESH_VERIFY_CHANGE")]
+    pub(crate) change: Option<PathBuf>,
+}

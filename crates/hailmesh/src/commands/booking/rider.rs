@@ -1,0 +1,241 @@
+//! A rider books, follows and cancels.
+
+use std::path::Path;
+use std::time::Duration;
+
+use hailmesh_api::types::{BookingJson, BookingRequestJson, BookingsJson, CoopJson, DeskJson};
+use hailmesh_types::Money;
+use jiff::tz::TimeZone;
+use serde_json::json;
+
+use super::{select, short, silence, town_time};
+use crate::cli::itinerary::OrderArgs;
+use crate::cli::trip::RequestArgs;
+use crate::client::{self, Client, CodedFailure, Pick};
+use crate::commands::itinerary::{place, place_name};
+use crate::commands::receipt;
+use crate::commands::request::{asked, find, idempotency_key};
+use crate::commands::ride::{agree_to_fee, eta, vehicle};
+use crate::exit::{Exit, Failure};
+use crate::homes::Homes;
+use crate::output::{self, Output};
+use crate::pickup_time::PickupTime;
+
+/// How often, and at which interval, `cancel` asks whether the desk has finished.
+const CANCEL_POLLS_MAX: usize = 10;
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+pub(in crate::commands) async fn book(
+    homes: &Homes,
+    args: &RequestArgs,
+    order: &OrderArgs,
+    time: PickupTime,
+    out: Output,
+) -> Result<Exit, Failure> {
+    let node = client::find(homes, Pick::Rider, out).await?;
+    let desk = desk(&node).await?;
+    let trip = find(&node, asked(&args.trip)?, &order.stops, out).await?;
+    let currency = node.get::<CoopJson>("/v1/coop").await?.currency;
+    let limit = args.max_fare.as_deref().map(|text| Money::read(text, currency.parse().ok())).transpose();
+    let limit = limit.map_err(|error| Failure::usage(format!("--max-fare: {error}")))?;
+    if limit.is_some_and(|limit| limit.currency.as_str() != currency) {
+        return Err(Failure::usage(format!("--max-fare: the co-op's fares are in {currency}")));
+    }
+    let body = BookingRequestJson {
+        pickup_at: instant(time, &desk).map_err(|error| Failure::usage(format!("--pickup-at: {error}")))?,
+        from: trip.from,
+        via: trip.via,
+        to: trip.to.ok_or_else(|| Failure::usage("a booking needs a destination: add --to PLACE"))?,
+        class: args.trip.class.map(|class| class.to_string()),
+        seats: args.trip.seats,
+        features: Vec::new(),
+        max_fare: limit.map(|limit| limit.amount.minor()),
+        name: order.passenger.clone().unwrap_or_default(),
+        phone: order.passenger_phone.clone().unwrap_or_default(),
+        note: args.note.clone(),
+        for_passenger: order.passenger.is_some(),
+    };
+    let booking: BookingJson =
+        node.post_once("/v1/bookings", &body, &idempotency_key(args)?, Duration::ZERO).await?;
+    print(&booking, Some(&desk.time_zone), out)?;
+    if let Some(refusal) = booking.refusal {
+        return Err(Failure::failed(format!("nothing is booked: {refusal}")));
+    }
+    let (id, days) = (short(&booking.booking_id), desk.retention_days);
+    out.remark(format!("the co-op reads this booking, and erases it {days} days after its end"));
+    if booking.state == "unsent" {
+        return Err(Failure::failed("the desk does not answer: do not count on this ride yet")
+            .hint(format!("your node keeps trying while it runs, until `hailmesh booking cancel {id}`")));
+    }
+    out.remark(format!("next: `hailmesh booking show {id}` says how it stands; your node need not stay on"));
+    Ok(Exit::Ok)
+}
+
+async fn desk(node: &Client) -> Result<DeskJson, Failure> {
+    node.coded_answer(node.request(reqwest::Method::GET, "/v1/desk")).await.map_err(
+        |CodedFailure { failure, code }| match code.as_str() {
+            "booking_needs_coop" => {
+                failure.hint("`hailmesh join LINK` joins one; without --pickup-at a car comes now")
+            }
+            _ => failure.hint("nothing is booked; without --pickup-at a car comes now"),
+        },
+    )
+}
+
+fn instant(time: PickupTime, desk: &DeskJson) -> Result<String, String> {
+    let zone = match (time, TimeZone::get(&desk.time_zone)) {
+        (_, Ok(zone)) => zone,
+        (PickupTime::Exact(_) | PickupTime::After(_), _) => TimeZone::UTC,
+        _ => {
+            let zone = output::theirs(&desk.time_zone);
+            return Err(format!(
+                "this machine does not know the time zone {zone}: install tzdata, or give an offset"
+            ));
+        }
+    };
+    Ok(time.instant(jiff::Timestamp::now(), &zone)?.to_string())
+}
+
+pub(super) async fn bookings(node: &Client) -> Result<BookingsJson, Failure> {
+    node.get("/v1/bookings?refresh=true").await
+}
+
+pub(super) async fn show(node: &Client, given: Option<&str>, out: Output) -> Result<(), Failure> {
+    let all = bookings(node).await?;
+    print(select(&all.items, |one| &one.booking_id, given, |one| !one.over)?, all.time_zone.as_deref(), out)
+}
+
+pub(super) async fn cancel(
+    node: &Client,
+    given: Option<&str>,
+    agreed: Option<&str>,
+    out: Output,
+) -> Result<(), Failure> {
+    let all = bookings(node).await?;
+    let before = select(&all.items, |one| &one.booking_id, given, |one| !one.over)?;
+    let fee = agree_to_fee(before.cancel_fee.as_ref(), agreed)?;
+    let mut after: BookingJson =
+        node.post(&format!("/v1/bookings/{}/cancel?fee={fee}", before.booking_id), &json!({})).await?;
+    // The desk has to end the ride first, if there is one.
+    for _ in 0..CANCEL_POLLS_MAX {
+        if !after.cancelling || after.desk_silent_since.is_some() {
+            break;
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+        after = node.get(&format!("/v1/bookings/{}?refresh=true", before.booking_id)).await?;
+    }
+    if out.json {
+        out.document(&after)?;
+    } else {
+        let owed = after
+            .fare
+            .as_ref()
+            .filter(|_| after.over)
+            .map(|owed| format!(", and costs {}", output::money(owed)));
+        out.line(format!(
+            "booking {} is {}{}",
+            short(&after.booking_id),
+            state(&after),
+            owed.unwrap_or_default()
+        ))?;
+    }
+    match after.state.as_str() {
+        "cancelled" | "refused" | "failed" => Ok(()),
+        _ if after.cancelling => {
+            Err(Failure::failed("the desk has not confirmed the cancellation: a car may still come")
+                .hint("your node keeps trying while it runs; or telephone the co-op"))
+        }
+        _ => Err(Failure::failed("it is too late to cancel")),
+    }
+}
+
+pub(super) async fn receipt(
+    node: &Client,
+    given: Option<&str>,
+    file: Option<&Path>,
+    out: Output,
+) -> Result<(), Failure> {
+    let all = bookings(node).await?;
+    let id = &select(&all.items, |one| &one.booking_id, given, |one| one.has_receipt)?.booking_id;
+    let bytes = receipt::fetch(node, &format!("/v1/bookings/{id}/receipt")).await?;
+    receipt::deliver(&format!("booking {}", short(id)), &bytes, None, file, out)
+}
+
+pub(super) fn print_list(all: &BookingsJson, out: Output) -> Result<(), Failure> {
+    if all.items.is_empty() {
+        out.remark("you have booked nothing; `hailmesh ride request --pickup-at TIME` books a ride");
+        return Ok(());
+    }
+    let zone = all.time_zone.as_deref();
+    let row = |one: &BookingJson| {
+        let fare = one.fare.as_ref().map(output::money).unwrap_or_default();
+        vec![
+            short(&one.booking_id),
+            town_time(&one.pickup_at, zone),
+            place_name(&one.from),
+            place_name(&one.to),
+            fare,
+            state(one),
+        ]
+    };
+    out.table(&["BOOKING", "PICKUP AT", "FROM", "TO", "FARE", "STATE"], all.items.iter().map(row).collect())?;
+    if let Some(warning) = silence(all.items.iter().find_map(|one| one.desk_silent_since.as_deref()), zone) {
+        output::say(format!("warning: {warning}"));
+    }
+    Ok(())
+}
+
+fn state(booking: &BookingJson) -> String {
+    match booking.state.as_str() {
+        _ if booking.cancelling => "not cancelled yet",
+        "unsent" => "not confirmed by the desk",
+        "noted" => "noted, no driver yet",
+        "promised" => "promised, not firm yet",
+        "searching" => "looking for a car",
+        "in_progress" => "in progress",
+        other => other,
+    }
+    .to_owned()
+}
+
+fn print(booking: &BookingJson, zone: Option<&str>, out: Output) -> Result<(), Failure> {
+    if out.json {
+        return out.document(booking);
+    }
+    let (mut lines, pickup_at) = (Vec::new(), town_time(&booking.pickup_at, zone));
+    let mut add = |name, value: Option<String>| lines.extend(value.map(|value| (name, value)));
+    add("booking", Some(short(&booking.booking_id)));
+    add("state", Some(state(booking)));
+    add("reason", booking.refusal.as_ref().map(ToString::to_string));
+    add("warning", silence(booking.desk_silent_since.as_deref(), zone));
+    add("pickup at", Some(pickup_at.clone()));
+    add("pickup", Some(place(&booking.from)));
+    booking.via.iter().for_each(|stop| add("stop", Some(place(stop))));
+    add("destination", Some(place(&booking.to)));
+    add("passenger", Some(output::theirs(&format!("{} {}", booking.name, booking.phone))));
+    let range = booking.usual_fare.as_ref().zip(booking.max_fare.as_ref()).filter(|_| !booking.over);
+    let range = range
+        .map(|(usual, most)| format!("usually {}, at most {}", output::money(usual), output::money(most)));
+    add(if booking.over { "cost" } else { "fare" }, booking.fare.as_ref().map(output::money).or(range));
+    add("vehicle", booking.vehicle.as_ref().map(vehicle));
+    add("driver", booking.driver_name.as_deref().map(output::theirs));
+    add("call", booking.driver_phone.as_deref().map(output::theirs));
+    add("eta", booking.eta_ms.map(|ms| eta(ms.into())));
+    add(
+        "boarding code",
+        booking.boarding_code.as_ref().map(|code| format!("{code} (tell it only to your driver)")),
+    );
+    add("long code", booking.boarding_secret.clone());
+    add("live link", booking.live_link.clone());
+    let fee = booking.cancel_fee.as_ref().filter(|fee| fee.amount > 0);
+    add("cancelling", fee.map(|fee| format!("costs {} now", output::money(fee))));
+    let news = booking.news.iter().filter(|news| news.code != "booking_noted");
+    add("news", Some(news.map(|news| format!("{news}\n")).collect()));
+    let text = booking.passenger_text.as_ref().filter(|_| booking.for_passenger);
+    add("to pass on", text.map(|it| format!("Pickup: {pickup_at}. {}", it.text)));
+    output::fields(out, lines)?;
+    if booking.has_receipt {
+        out.remark(format!("next: `hailmesh booking receipt {} --out FILE`", short(&booking.booking_id)));
+    }
+    Ok(())
+}

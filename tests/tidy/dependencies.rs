@@ -17,11 +17,13 @@ const DIRECTION: [(&str, &[&str]); 23] = [
     (
         "hailmesh-office",
         &[
+            "hailmesh-account",
             "hailmesh-api",
             "hailmesh-app",
             "hailmesh-coop",
             "hailmesh-node",
             "hailmesh-region",
+            "hailmesh-site",
             "hailmesh-wire",
             "hailmesh-types",
         ],

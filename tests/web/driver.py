@@ -183,6 +183,11 @@ def stops(town, relay, phone):
     town.node("driver", "--at", f"{LAT + 0.006},{LON}", "--bootstrap", relay.run("invite"))
     until_cars(rider, 2)
 
+    # Browsers let a hidden page run for a moment.
+    phone.hide()
+    deadline = time.monotonic() + DEADLINE_S
+    while not any(offer["age_ms"] + offer["expires_ms"] <= 60_000 for offer in rider.json("offers")["items"]):
+        assert time.monotonic() < deadline, "the offer does not come from the background"
     with town.asleep(phone, "renderer"):
         end = time.monotonic() + MIN_SLEEP_S
         request(rider)

@@ -2,7 +2,7 @@
 //!
 //! Begin with [`cluster`]: a few marketplaces, the people at them, a network and journals. The
 //! crash tests, the fuzzer and the market's own tests run in it. [`city`] is a whole city of
-//! them. [`checker`] is the rulebook of both.
+//! them. [`day`] is a co-op's cluster with stops, bookings and calls. [`checker`] is the rulebook of all.
 //!
 //! # What is real and what is modelled
 //!
@@ -40,6 +40,7 @@ pub mod baseline;
 pub mod checker;
 pub mod city;
 pub mod cluster;
+pub mod day;
 pub mod driver_model;
 pub mod import;
 #[deprecated(note = "use `checker`")]

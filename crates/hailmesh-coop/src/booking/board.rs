@@ -35,9 +35,11 @@ impl Desk {
         for sealed in question.promises.iter().take(PROMISES_MAX).filter(is_own) {
             let Some(Ok(promise)) = sealed.open() else { continue };
             let has_time = self.has_time_for(member.identity, &promise);
+            // A hail that begins early for the drive must not keep the member from an earlier promise.
+            let is_next = self.promised_by(member.identity).all(|one| one.status.pickup_at >= promise.from);
             let state = self.change(promise.booking, |booking| {
                 let state = booking.take_promise(now, member, sealed, promise, has_time);
-                if state == PromiseState::Promised && booking.is_reminded {
+                if state == PromiseState::Promised && booking.is_reminded && is_next {
                     booking.member_area = area.or(booking.member_area);
                 }
                 state

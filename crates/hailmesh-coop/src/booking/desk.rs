@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hailmesh_market::journal::SecretSeed;
 use hailmesh_market::{Action, RideId};
-use hailmesh_types::{Class, Hash, Message, PublicKey, Timestamp};
+use hailmesh_types::{Class, Duration, Hash, Message, PublicKey, Timestamp};
 
 use super::handover::RideReport;
 use super::order::{BookingId, Order, Quote};
@@ -16,8 +16,13 @@ use super::status::{BookingNews, BookingState};
 const RIDER_BOOKINGS_MAX: usize = 5_000;
 /// The same from one network address, which many phones may share.
 const ADDRESS_BOOKINGS_MAX: usize = 20;
+/// Most of those within so long of a new one. Each sends a car, also if it is a prank.
+const SIMULTANEOUS_BOOKINGS_MAX: usize = 5;
+const SIMULTANEOUS_SPAN: Duration = Duration::from_secs(3_600);
 /// Most ended bookings of riders' nodes that had no car. The oldest is erased early.
 const UNSERVED_BOOKINGS_MAX: usize = 5_000;
+/// A desk that has not advanced for so long was off.
+const PAUSE_MAX: Duration = Duration::from_secs(60);
 
 pub(super) const FIRST_ID: BookingId = BookingId(Hash::from_bytes([0; 32]));
 
@@ -35,6 +40,8 @@ pub struct Desk {
     by_rider: BTreeSet<(Source, BookingId)>,
     unserved: BTreeSet<(Timestamp, BookingId)>,
     unwritten: BTreeSet<BookingId>,
+    /// From when to when it has advanced without a pause.
+    running: Option<(Timestamp, Timestamp)>,
 }
 
 /// A change for the store.
@@ -80,13 +87,20 @@ impl Desk {
         if self.bookings.contains_key(&id) {
             return Ok(());
         }
-        order.ride_order()?;
+        let order = order.cleaned()?;
         let pickup_at = order.pickup_time(now)?;
         if source != Source::Clerk {
             order.pickup_at.ok_or(BookingRefusal::TooSoon)?;
             let from_there =
                 self.by_rider.range((source.clone(), FIRST_ID)..).take_while(|(from, _)| *from == source);
-            if self.by_rider.len() >= RIDER_BOOKINGS_MAX || from_there.count() >= ADDRESS_BOOKINGS_MAX {
+            let around = pickup_at - SIMULTANEOUS_SPAN..pickup_at + SIMULTANEOUS_SPAN;
+            let is_then = |(_, id): &&(Source, BookingId)| {
+                self.get(*id).is_some_and(|one| around.contains(&one.status.pickup_at))
+            };
+            if self.by_rider.len() >= RIDER_BOOKINGS_MAX
+                || from_there.clone().filter(is_then).count() >= SIMULTANEOUS_BOOKINGS_MAX
+                || from_there.count() >= ADDRESS_BOOKINGS_MAX
+            {
                 return Err(BookingRefusal::Full.into());
             }
         }
@@ -141,6 +155,9 @@ impl Desk {
         issuer: &SecretSeed,
         mut report: impl FnMut(RideId) -> Option<RideReport>,
     ) -> Vec<Action> {
+        let since =
+            self.running.filter(|(_, last)| now < *last + PAUSE_MAX).map_or(now, |(since, _)| since.min(now));
+        self.running = Some((since, now));
         let mut actions = Vec::new();
         for id in self.due_by(now).collect::<Vec<_>>() {
             let Some(booking) = self.get(id).filter(|booking| !booking.status.state.is_over()) else {
@@ -149,7 +166,9 @@ impl Desk {
             };
             let report = booking.live_attempt().and_then(|attempt| report(attempt.ride));
             actions.extend(
-                self.change(id, |booking| booking.advance(now, report.as_ref(), issuer)).ok().flatten(),
+                self.change(id, |booking| booking.advance(now, since, report.as_ref(), issuer))
+                    .ok()
+                    .flatten(),
             );
         }
         actions

@@ -13,8 +13,8 @@ use super::promise::PromiseState;
 use super::record::{Attempt, AttemptPhase, Booking};
 use super::status::{BookedCar, BookingNews, BookingState};
 use super::times::{
-    HAIL_LEAD_TIME, ON_TIME_TOLERANCE, REMINDER_LEAD_TIME, RETENTION_TIME, SEARCH_LEAD_TIME, SEARCH_TIME,
-    drive_between, minutes,
+    HAIL_LEAD_TIME, LATE_MAX, ON_TIME_TOLERANCE, REMINDER_LEAD_TIME, RETENTION_TIME, SEARCH_LEAD_TIME,
+    SEARCH_TIME, drive_between, minutes,
 };
 
 /// How long one hail lasts. The next one listens where the member is by then.
@@ -22,7 +22,7 @@ const HAIL_TIME: Duration = minutes(1);
 /// The least time between two searches for a booking.
 const ATTEMPT_INTERVAL_MIN: Duration = Duration::from_secs(10);
 /// What a member who is far away gets beyond its drive.
-const DRIVE_MARGIN: Duration = minutes(10);
+const DRIVE_MARGIN: Duration = minutes(12);
 /// A car that would come later than this after the passenger is ready is not asked.
 const DELAY_MAX: Duration = minutes(30);
 /// A firm car that is out of reach for so long is replaced, but not earlier before the pickup than the second time:
@@ -77,6 +77,7 @@ impl Booking {
     pub(super) fn advance(
         &mut self,
         now: Timestamp,
+        running_since: Timestamp,
         report: Option<&RideReport>,
         issuer: &SecretSeed,
     ) -> Option<Action> {
@@ -98,9 +99,10 @@ impl Booking {
         }
         if self.status.is_cancelling {
             self.end(now, BookingNews::Cancelled, None);
+        } else if running_since >= self.deadline.min(self.status.pickup_at + LATE_MAX) {
+            self.end(now, BookingNews::DeskOff, None);
         } else if now >= self.deadline || self.replacements > REPLACEMENTS_MAX {
-            let has_searched = report.is_some() || now < self.deadline + HAIL_TIME;
-            self.end(now, if has_searched { BookingNews::NoCar } else { BookingNews::DeskOff }, None);
+            self.end(now, BookingNews::NoCar, None);
         } else {
             if !std::mem::replace(&mut self.is_reminded, true) {
                 self.tell(now, self.promised().map_or(BookingNews::Unpromised, |_| BookingNews::Reminder));

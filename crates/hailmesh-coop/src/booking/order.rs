@@ -138,8 +138,19 @@ impl Order {
             note: field("note", Text::typed(&self.note))?,
         });
         order.via = field("via", self.via.iter().map(Place::waypoint).collect::<Result<_, _>>())?;
+        order.is_for_passenger = true;
         order.check()?;
         Ok(order)
+    }
+
+    /// The same with its texts as a driver will get them.
+    pub(super) fn cleaned(mut self) -> Result<Self, Message> {
+        let RideRequest { name, phone, note, .. } = self.ride_order()?.request;
+        (self.name, self.phone, self.note) = (name.to_string(), phone.to_string(), note.to_string());
+        for place in [&mut self.from, &mut self.to].into_iter().chain(&mut self.via) {
+            place.label = place.waypoint()?.label.0.to_string();
+        }
+        Ok(self)
     }
 
     /// When the passenger is ready.

@@ -28,10 +28,12 @@ pub(super) const SEARCH_TIME: Duration = minutes(5);
 pub const RETENTION_TIME: Duration = minutes(30 * 24 * 60);
 
 /// The speed that plans assume: nobody knows tomorrow's traffic.
-const PLANNING_SPEED: StraightLine = StraightLine { speed_kmh: 35 };
+const PLANNING_SPEED: StraightLine = StraightLine { speed_kmh: 20 };
+/// Longer drives are on faster roads.
+const PLANNED_DRIVE_MAX: Duration = minutes(60);
 
 pub(super) fn drive_between(from: Cell, to: Cell) -> Duration {
-    PLANNING_SPEED.drive(Spot::Cell(from), Spot::Cell(to))
+    PLANNING_SPEED.drive(Spot::Cell(from), Spot::Cell(to)).min(PLANNED_DRIVE_MAX)
 }
 
 pub(super) fn serialize<S: Serializer>(time: &Timestamp, out: S) -> Result<S::Ok, S::Error> {

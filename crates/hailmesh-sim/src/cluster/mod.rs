@@ -282,6 +282,12 @@ impl Cluster {
         self.answer.take()
     }
 
+    /// One ride that a node shows. None while the host is down.
+    #[must_use]
+    pub fn ride(&self, name: Name, ride: RideId) -> Option<RideView> {
+        self.hosts[name].market.as_ref()?.ride(ride, self.time(name))
+    }
+
     /// The rides that a node shows, newest first. None while the host is down.
     #[must_use]
     pub fn rides(&self, name: Name) -> Vec<RideView> {

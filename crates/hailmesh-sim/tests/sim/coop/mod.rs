@@ -1,5 +1,7 @@
 //! A town whose co-op vouches for its drivers (P27, P28): production marketplaces, and what the co-op really signs.
 
 mod attackers;
+mod bookings;
+mod promises;
 mod service;
 mod town;

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use hailmesh_coop::{Fares, Grant, Issuer, Pass, Profile, ProfileError, Sealed, Vehicle};
+use hailmesh_coop::{Grant, Issuer, Pass, Profile, ProfileError, Sealed, Vehicle};
 use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::{Command, Config, RideView, Role};
 use hailmesh_sim::cluster::people::{NEAR, THERE, place, profile, ride_request, was_firm};
 use hailmesh_sim::cluster::{Cluster, Name};
-use hailmesh_types::{Class, Currency, Duration, NetworkName, PublicKey, Text};
+use hailmesh_types::{Duration, NetworkName, PublicKey, Text};
 use hailmesh_wire::{
     AcceptMode, Frame, FrameContent, MemberCard, Request, RideState, Signed, SigningKey, SimulatedSignatures,
 };
@@ -27,30 +27,7 @@ pub(crate) fn public(number: u8) -> PublicKey {
 
 /// The co-op's profile of this number, with this issuer.
 pub(crate) fn coop_profile(number: u64, issuer: u8) -> Profile {
-    let (class, low_percent, high_percent) = (Class::STANDARD, 80, 120);
-    Profile {
-        number,
-        name: "Town Taxis".to_owned(),
-        url: "https://ride.example.org".to_owned(),
-        network: NetworkName::default(),
-        relays: Vec::new(),
-        issuers: vec![public(issuer)],
-        currency: Currency::USD,
-        cash_step: None,
-        fares: vec![Fares {
-            class,
-            base: 250,
-            per_km: 120,
-            per_min: 30,
-            minimum: 500,
-            low_percent,
-            high_percent,
-        }],
-        map: None,
-        emergency_number: None,
-        complaint_number: None,
-        street_hails: true,
-    }
+    Profile { number, issuers: vec![public(issuer)], ..hailmesh_sim::day::profile() }
 }
 
 pub(crate) struct Town {

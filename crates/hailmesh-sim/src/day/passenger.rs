@@ -1,0 +1,227 @@
+//! The people who ride: what they want, what they do, and what they have been told.
+
+use hailmesh_coop::booking::{BookingId, BookingState, BookingStatus, Order, Place, REMINDER_LEAD_TIME};
+use hailmesh_market::route::{NewRoute, RouteCommand};
+use hailmesh_market::{Command, RideId, RideOrder, RideRequest, RideView, Waypoint};
+use hailmesh_types::{Class, Duration, GeoPoint, Private, Text, Timestamp};
+use hailmesh_wire::RideState;
+
+use super::office::Office;
+use crate::city::Draws;
+use crate::cluster::people::{NEAR, THERE, ride_request};
+use crate::cluster::{Cluster, Name};
+
+/// How long a rider in the street waits for a yes.
+const PATIENCE: Duration = Duration::from_secs(300);
+/// A rider's phone is off until so long before a booked pickup.
+const WAKE_LEAD_TIME: Duration = Duration::from_secs(300);
+/// A rider changes the destination so long after boarding.
+const CHANGE_DELAY: Duration = Duration::from_secs(60);
+
+/// A ride that a person wants.
+#[derive(Debug, Clone)]
+#[must_use]
+pub struct Trip {
+    pub(super) from: GeoPoint,
+    via: Vec<GeoPoint>,
+    to: GeoPoint,
+    pub(super) lead: Option<Duration>,
+    new_destination: Option<GeoPoint>,
+    cancel_after: Option<Duration>,
+}
+
+impl Trip {
+    /// A direct ride, now.
+    pub const fn new(from: GeoPoint, to: GeoPoint) -> Self {
+        Self { from, via: Vec::new(), to, lead: None, new_destination: None, cancel_after: None }
+    }
+
+    /// With one more stop.
+    pub fn via(mut self, stop: GeoPoint) -> Self {
+        self.via.push(stop);
+        self
+    }
+
+    /// So far ahead. Only the desk takes that.
+    pub const fn in_minutes(mut self, minutes: u32) -> Self {
+        self.lead = Some(Duration::from_secs(minutes.saturating_mul(60)));
+        self
+    }
+
+    /// A minute after boarding, a rider with a node wants to go there instead.
+    pub const fn changed_to(mut self, to: GeoPoint) -> Self {
+        self.new_destination = Some(to);
+        self
+    }
+
+    /// The person cancels so many seconds after asking, unless on board by then.
+    pub const fn cancelled_after_s(mut self, seconds: u32) -> Self {
+        self.cancel_after = Some(Duration::from_secs(seconds));
+        self
+    }
+
+    pub(super) fn goals(&self) -> Vec<GeoPoint> {
+        self.via.iter().copied().chain([self.to]).collect()
+    }
+
+    pub(super) fn ride_order(&self) -> RideOrder {
+        let (from, to) = (Private(self.from), Some(Private(self.to)));
+        let mut order =
+            RideOrder::from(RideRequest { from, to, patience: PATIENCE, ..ride_request(NEAR, THERE) });
+        order.via = self.via.iter().map(|stop| Waypoint::new(*stop, Text::default())).collect();
+        order
+    }
+
+    /// The same for a desk.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn order(&self, now: Timestamp) -> Order {
+        let place = |at: &GeoPoint| Place { lat: at.lat(), lon: at.lon(), label: String::new() };
+        Order {
+            pickup_at: self.lead.map(|lead| (now + lead).as_millis()),
+            from: place(&self.from),
+            via: self.via.iter().map(place).collect(),
+            to: place(&self.to),
+            class: Class::STANDARD,
+            seats: 1,
+            features: 0,
+            max_fare: None,
+            name: String::new(),
+            phone: String::new(),
+            note: String::new(),
+        }
+    }
+}
+
+/// How a person has asked.
+#[derive(Clone, Copy)]
+pub(super) enum Channel {
+    Street(Name, RideId),
+    App(BookingId),
+    Telephone(BookingId),
+}
+
+pub(super) struct Passenger {
+    pub(super) trip: Trip,
+    pub(super) channel: Channel,
+    pub(super) asked_at: Timestamp,
+    /// What the desk or the clerk has told last, and when.
+    pub(super) told: Option<(BookingStatus, Timestamp)>,
+    /// What the person says to the driver.
+    pub(super) code: Option<String>,
+    /// The name of the ride, by which a driver finds this person among others.
+    pub(super) ride_name: Option<String>,
+    pub(super) boarded_at: Option<Timestamp>,
+    pub(super) has_cancelled: bool,
+    /// Whether the person waits for nothing more.
+    pub(super) is_done: bool,
+}
+
+impl Passenger {
+    pub(super) fn new(trip: Trip, channel: Channel, now: Timestamp, status: Option<BookingStatus>) -> Self {
+        let code = status.as_ref().map(|status| status.boarding_code.clone());
+        let told = status.map(|status| (status, now));
+        Self {
+            trip,
+            channel,
+            asked_at: now,
+            told,
+            code,
+            ride_name: None,
+            boarded_at: None,
+            has_cancelled: false,
+            is_done: false,
+        }
+    }
+
+    pub(super) fn ready_at(&self) -> Timestamp {
+        self.asked_at + self.trip.lead.unwrap_or_default()
+    }
+
+    /// Looks at the phone, and does what is next.
+    pub(super) fn act(&mut self, cluster: &mut Cluster, office: &mut Office, draws: &mut Draws) {
+        let now = cluster.clock();
+        let is_due = self.trip.cancel_after.is_some_and(|after| now >= self.asked_at + after);
+        self.has_cancelled |= is_due && self.boarded_at.is_none();
+        match self.channel {
+            Channel::Street(host, ride) => self.follow_ride(cluster, host, ride),
+            Channel::App(id) | Channel::Telephone(id) => {
+                if self.has_cancelled || now + REMINDER_LEAD_TIME >= self.ready_at() {
+                    self.follow_booking(cluster, office, id, draws);
+                }
+            }
+        }
+    }
+
+    fn follow_ride(&mut self, cluster: &mut Cluster, host: Name, ride: RideId) {
+        let Some(view) = cluster.ride(host, ride).filter(|view| !view.state.is_over()) else {
+            self.is_done = cluster.hosts[host].is_up();
+            return;
+        };
+        (self.code, self.ride_name) = (view.boarding_code.clone().map(|code| code.0), view.name.clone());
+        let now = cluster.time(host);
+        if self.has_cancelled {
+            cluster.command(host, Command::Cancel(ride)).ok();
+        }
+        let is_time =
+            view.state == RideState::InProgress && self.boarded_at.is_some_and(|at| now >= at + CHANGE_DELAY);
+        if let Some(to) = self.trip.new_destination.take_if(|_| is_time) {
+            let route = NewRoute::new(Vec::new(), Some(Waypoint::new(to, Text::default())));
+            let market = cluster.hosts[host].market.as_mut();
+            if let Some(Ok(quote)) = market.map(|market| market.quote_change(now, ride, &route)) {
+                cluster.execute(host, RouteCommand::Change(ride, route, quote.total.amount)).ok();
+            }
+        }
+        agree_to_bill(cluster, host, &view);
+    }
+
+    fn follow_booking(
+        &mut self,
+        cluster: &mut Cluster,
+        office: &mut Office,
+        id: BookingId,
+        draws: &mut Draws,
+    ) -> Option<()> {
+        let now = cluster.clock();
+        let is_heard = !draws.chance(cluster.network.loss);
+        let booking = office.with_desk(cluster, |desk, _| {
+            if self.has_cancelled && is_heard {
+                desk.cancel(now, id).ok();
+            }
+            let booking = desk.get(id)?.clone();
+            if booking.needs_clerk {
+                desk.acknowledge(id, booking.status.news_count).ok();
+            }
+            Some(booking)
+        })??;
+        let view = booking.ride().and_then(|ride| cluster.ride(office.host, ride));
+        view.iter().for_each(|view| agree_to_bill(cluster, office.host, view));
+        let (name, secret) = view.map(|view| (view.name, view.boarding_secret)).unwrap_or_default();
+        self.ride_name = name;
+        let state = booking.status.state;
+        let is_told = if let Channel::App(_) = self.channel {
+            let reads = is_heard && (self.has_cancelled || now + WAKE_LEAD_TIME >= self.ready_at());
+            self.code = Some(
+                secret.filter(|_| reads).map_or_else(|| booking.status.boarding_code.clone(), |it| it.0),
+            );
+            reads
+        } else {
+            // A caller hears only what makes the clerk call back.
+            booking.needs_clerk || self.has_cancelled
+        };
+        let has_ridden = self.boarded_at.is_some();
+        let is_true = state != BookingState::Completed || has_ridden;
+        self.is_done = state.is_over() && is_true && (is_told || has_ridden);
+        if is_told {
+            self.told = Some((booking.status, now));
+        }
+        Some(())
+    }
+}
+
+/// Rider or clerk agrees to a bill that the node has not signed by itself.
+fn agree_to_bill(cluster: &mut Cluster, host: Name, view: &RideView) {
+    if let Some(total) = view.total.filter(|_| view.doubt.is_some() && !view.state.is_over()) {
+        cluster.command(host, Command::AcceptFare(view.ride, total)).ok();
+    }
+}

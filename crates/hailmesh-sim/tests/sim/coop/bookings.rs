@@ -1,0 +1,248 @@
+//! Bookings and calls, from the desk to the end of their rides (P31).
+
+use hailmesh_market::journal::SecretSeed;
+use hailmesh_market::{Command, DeskTerms, RideId, RideOrder, Role};
+use hailmesh_sim::cluster::people::{HERE, NEAR, THERE, place, profile, ride_request};
+use hailmesh_sim::cluster::{Name, StoreFault};
+use hailmesh_sim::day::BookingNews::{
+    Arrived, Cancelled, Completed, DeskOff, DriverSilent, DriverWithdrew, Firm, Late, NoCar, Noted, Promised,
+    Reminder, Unpromised,
+};
+use hailmesh_sim::day::{BookingId, BookingNews, BookingState, Day, DayReport, Habits, Town, Trip};
+use hailmesh_types::{Amount, Duration, Private, Text};
+use hailmesh_wire::{AcceptMode, RideState};
+
+pub(super) fn trip() -> Trip {
+    Trip::new(place(NEAR).0, place(THERE).0)
+}
+
+fn add_car(town: &mut Town, change: impl FnOnce(&mut Habits)) -> Name {
+    let mut habits = Habits::RELIABLE;
+    change(&mut habits);
+    town.add_car(place(HERE).0, habits)
+}
+
+/// A town whose one car has promised a ride in 90 minutes.
+fn promised(change: impl FnOnce(&mut Habits)) -> (Town, Name, BookingId) {
+    let mut town = Town::new(49);
+    let car = add_car(&mut town, change);
+    let id = town.book(trip().in_minutes(100)).unwrap();
+    town.run_minutes(10);
+    assert_eq!(state(&mut town, id), BookingState::Promised);
+    (town, car, id)
+}
+
+fn state(town: &mut Town, id: BookingId) -> BookingState {
+    town.status(id).unwrap().state
+}
+
+fn news(town: &mut Town, id: BookingId) -> Vec<BookingNews> {
+    town.status(id).unwrap().news
+}
+
+#[track_caller]
+fn settle(town: &mut Town) -> DayReport {
+    for _ in 0..240 {
+        town.run_minutes(u32::from(!town.is_settled()));
+    }
+    let report = town.report();
+    assert!(report.unsettled == 0 && report.violations.is_empty(), "{report}");
+    report
+}
+
+#[test]
+fn a_promise_becomes_a_ride_at_its_fare_and_an_early_car_charges_no_waiting() {
+    let (mut town, car, id) = promised(|_| {});
+    town.add_car(place(NEAR).0, Habits::RELIABLE);
+    let before = town.status(id).unwrap();
+    let mut dearer = profile(AcceptMode::Ask);
+    dearer.vehicle.plate = Text::new(format!("HM {car}")).unwrap();
+    dearer.tariff.per_km += 20;
+    town.cluster.command(car, Command::GoOnline(dearer)).unwrap();
+    town.run_minutes(85);
+    let ride = town.cluster.rides(car)[0].clone();
+    assert_eq!(ride.state, RideState::Arrived);
+    assert!(town.cluster.command(car, Command::NoShow(ride.ride)).is_err());
+    assert_eq!(settle(&mut town).on_time, 1);
+    let after = town.status(id).unwrap();
+    assert_eq!(after.news, [Noted, Promised, Reminder, Firm, Arrived, Completed]);
+    assert_eq!((after.fare, after.car.unwrap().plate), (before.fare, format!("HM {car}")));
+}
+
+#[test]
+fn a_promise_keeps_its_driver_only_from_rides_that_would_run_into_it() {
+    let (mut town, car, _) = promised(|_| {});
+    town.request(trip()).unwrap();
+    town.run_minutes(64);
+    town.switch_off(car, 1);
+    town.run_minutes(2);
+    town.request(trip()).unwrap();
+    let report = settle(&mut town);
+    assert_eq!((report.street.served, report.street.unserved, report.on_time), (1, 1, 1));
+}
+
+#[test]
+fn a_member_beyond_the_topics_of_the_pickup_is_asked_in_time_for_the_drive() {
+    let mut town = Town::new(49);
+    town.add_car(place("40.845,-73.98").0, Habits::RELIABLE);
+    let id = town.book(trip().in_minutes(120)).unwrap();
+    assert_eq!(settle(&mut town).on_time, 1, "{:?}", news(&mut town, id));
+}
+
+#[test]
+fn another_car_comes_if_the_promised_one_fails() {
+    type Failure = (fn(&mut Habits), fn(&mut Town, Name), BookingNews);
+    let failures: [Failure; 4] = [
+        (|habits| habits.withdraws = 1.0, |_, _| {}, DriverWithdrew),
+        (|habits| habits.oversleeps = 1.0, |_, _| {}, DriverSilent),
+        (|_| {}, |town, car| town.switch_off(car, 600), DriverSilent),
+        (
+            |_| {},
+            |town, car| {
+                _ = town.cluster.command(car, Command::Cancel(town.cluster.rides(car)[0].ride)).unwrap()
+            },
+            DriverWithdrew,
+        ),
+    ];
+    for (habits, when_firm, told) in failures {
+        let (mut town, car, id) = promised(habits);
+        town.run_minutes(70);
+        (0..20).for_each(|_| town.tick());
+        when_firm(&mut town, car);
+        let other = town.add_car(place(THERE).0, Habits::RELIABLE);
+        assert_eq!(settle(&mut town).bookings.served, 1);
+        let status = town.status(id).unwrap();
+        assert!(status.news.contains(&told), "{:?}", status.news);
+        assert_eq!(status.car.unwrap().plate, format!("HM {other}"), "{:?}", status.news);
+    }
+}
+
+#[test]
+fn a_caller_without_a_car_is_warned_an_hour_before_and_told_in_the_end() {
+    let mut town = Town::new(49);
+    let id = town.call(trip().in_minutes(70)).unwrap();
+    assert_eq!(settle(&mut town).bookings.unserved, 1);
+    assert_eq!(news(&mut town, id), [Noted, Unpromised, Late, NoCar]);
+}
+
+#[test]
+fn a_desk_that_was_off_sends_no_car_hours_late() {
+    for minutes_on in [60, 75] {
+        let (mut town, car, id) = promised(|_| {});
+        town.run_minutes(minutes_on);
+        town.switch_off(town.desk(), 180);
+        settle(&mut town);
+        assert_eq!(news(&mut town, id).last(), Some(&DeskOff));
+        assert!(town.cluster.rides(car).len() <= 1);
+    }
+}
+
+#[test]
+fn a_cancelled_booking_frees_its_driver() {
+    for cancelled_after_min in [20, 45] {
+        let mut town = Town::new(49);
+        add_car(&mut town, |_| {});
+        let id = town.book(trip().in_minutes(60).cancelled_after_s(cancelled_after_min * 60)).unwrap();
+        town.run_minutes(47);
+        assert_eq!(news(&mut town, id).last(), Some(&Cancelled));
+        town.request(trip()).unwrap();
+        assert_eq!(settle(&mut town).street.served, 1);
+    }
+}
+
+#[test]
+fn a_desk_serves_many_callers_at_once_each_under_its_own_key() {
+    let mut town = Town::new(49);
+    let cars: Vec<_> = (0..12).map(|_| add_car(&mut town, |_| {})).collect();
+    town.run_minutes(1);
+    // No car is there, and its search must not hold up the others.
+    town.call(Trip::new(place("41.2,-73.9").0, place(THERE).0)).unwrap();
+    let calls: Vec<_> = cars.iter().map(|_| town.call(trip()).unwrap()).collect();
+    town.run_minutes(1);
+    assert!(calls.iter().all(|id| state(&mut town, *id) >= BookingState::Firm));
+    let live = town.cluster.hosts[town.desk()].journal.live();
+    assert_eq!(live.map(|slot| slot.bound.slot.key).collect::<std::collections::BTreeSet<_>>().len(), 12);
+    town.switch_off(town.desk(), 1);
+    assert_eq!(settle(&mut town).calls.served, 12);
+}
+
+#[test]
+fn no_call_is_lost_at_whichever_write_the_desk_fails() {
+    for fault in
+        [StoreFault::Fails, StoreFault::FailsAndKeeps, StoreFault::CrashAfter, StoreFault::CrashAfterSends]
+    {
+        for write in 0..20 {
+            let mut town = Town::new(49);
+            let desk = town.desk();
+            town.cluster.hosts[desk].storage.fail(write, fault);
+            for _ in 0..2 {
+                add_car(&mut town, |_| {});
+                town.call(trip()).unwrap();
+            }
+            assert_eq!(settle(&mut town).calls.served, 2, "{fault:?} at write {write}");
+        }
+    }
+}
+
+#[test]
+fn cancellations_shut_out_a_rider_and_not_the_desk() {
+    let firm_rides = |ask: fn(&mut Town, Trip)| {
+        let mut town = Town::new(49);
+        let car = town.add_car(place("40.79,-73.98").0, Habits::RELIABLE);
+        for _ in 0..8 {
+            ask(&mut town, trip().cancelled_after_s(40));
+            town.run_minutes(1);
+        }
+        town.cluster.hosts[car].journal.slots.values().filter(|slot| slot.firm).count()
+    };
+    assert_eq!(firm_rides(|town, trip| _ = town.call(trip).unwrap()), 8);
+    assert!(firm_rides(|town, trip| _ = town.request(trip).unwrap()) < 8);
+}
+
+#[test]
+fn a_stranger_cannot_pass_for_the_desk() {
+    let (mut town, car, id) = promised(|_| {});
+    town.run_minutes(65);
+    let pickup_at = town.status(id).unwrap().pickup_at;
+    let stranger = town.cluster.add(Some(Role::Rider), hailmesh_market::Config::default());
+    town.cluster.start(stranger);
+    let ride = RideId::new(town.cluster.clock(), 1);
+    let mut order = RideOrder::from(ride_request(NEAR, THERE));
+    order.desk = Some(Box::new(DeskTerms {
+        ride,
+        issuer: SecretSeed([66; 32]),
+        code: Private(0),
+        estimate: (9_000, Duration::from_secs(1_200)),
+        fare_max: Amount::MAX,
+        pickup_at,
+        member: Some(town.cluster.identity(car)),
+        member_area: None,
+    }));
+    town.cluster.execute(stranger, order).unwrap();
+    assert_eq!(settle(&mut town).on_time, 1);
+    let answers = town.cluster.ride(stranger, ride).unwrap().no_match.unwrap().answers;
+    assert_eq!(answers.keys().collect::<Vec<_>>(), ["credential"]);
+}
+
+/// The default day, or a quarter of it.
+fn day() -> Day {
+    let mut day = Day::default();
+    if !crate::is_full_run() {
+        for count in
+            [&mut day.hours, &mut day.street_rides, &mut day.calls, &mut day.bookings, &mut day.crashes]
+        {
+            *count /= 4;
+        }
+    }
+    day
+}
+
+#[test]
+fn in_a_day_with_faults_nobody_is_bound_twice_or_dropped_untold() {
+    let report = day().run();
+    println!("{report}");
+    assert!(report.violations.is_empty() && report.unsettled == 0);
+    assert!(report.with_stops > 0 && report.changed > 0 && report.restarts > 10 && report.missed_by_desk > 0);
+    let reachable = report.bookings.served + report.bookings.unserved - report.missed_by_desk;
+    assert!(report.on_time * 10 >= reachable * 8);
+}

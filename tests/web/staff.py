@@ -50,17 +50,18 @@ OPEN_AND_READ = """() => {
 
 
 class Joined(Program):
-    """A native driver that has joined a co-op by its link."""
+    """A native node that has joined a co-op by its link."""
 
-    def __init__(self, town, coop):
+    def __init__(self, town, coop, role="driver"):
         self.link = coop.link
         home = pathlib.Path(tempfile.mkdtemp(prefix="n", dir=town.root))
-        super().__init__(town.program, home, "driver", "--at", AT, SSL_CERT_FILE=str(town.root / "cert.pem"))
+        super().__init__(town.program, home, role, "--at", AT, SSL_CERT_FILE=str(town.root / "cert.pem"))
         town.nodes.append(self)
 
     def start(self):
-        del self.env["HAILMESH_NETWORK__NAME"], self.env["HAILMESH_APP__MAP"]
-        self.run("join", self.link)
+        if "HAILMESH_NETWORK__NAME" in self.env:
+            del self.env["HAILMESH_NETWORK__NAME"], self.env["HAILMESH_APP__MAP"]
+            self.run("join", self.link)
         super().start()
 
     def standing(self):

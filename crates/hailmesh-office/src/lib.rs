@@ -43,7 +43,7 @@ pub use audit::AuditEntry;
 pub use backup::{BackupRecipient, PARTIAL_FILE, last_backup};
 pub use complaints::{COMPLAINTS_MAX, Filed, OPEN_COMPLAINTS_MAX};
 #[doc(hidden)]
-pub use desk::{ClerkBooking, DeskService, WaitingBill};
+pub use desk::{ClerkAction, ClerkBooking, DeskService};
 pub use draft::{DRAFT_FILE, Draft, native_relays, site_relay};
 pub use error::OfficeError;
 #[doc(hidden)]

@@ -2,13 +2,28 @@
 //! language. Days are `YYYY-MM-DD`.
 
 use hailmesh_coop::{OfficeRefusal, REVOKED_MAX};
+use hailmesh_node::market::codes::Objection;
 use hailmesh_types::{Message, messages};
+
+/// The refusals of other crates that a clerk can meet at the desk.
+const DESK_CODES: &[(&str, &[&str])] = &[
+    ("booking_too_soon", &[]),
+    ("booking_too_far_ahead", &[]),
+    ("booking_over", &[]),
+    ("ride_too_long", &[]),
+    ("text_too_long", &[]),
+    ("bad_phone", &[]),
+    ("change_total_differs", &["sum"]),
+];
 
 /// Every code that the staff page, the poster and the sticker translate, with the names of its arguments.
 #[must_use]
 pub fn codes() -> Vec<(&'static str, &'static [&'static str])> {
     let own = [
         StaffRefusal::CODES,
+        DeskRefusal::CODES,
+        Objection::CODES,
+        DESK_CODES,
         StaffWarning::CODES,
         MemberDescription::CODES,
         Action::CODES,
@@ -60,6 +75,7 @@ messages! {
 messages! {
     /// Why the desk refuses a clerk.
     pub(crate) enum DeskRefusal {
+        Failed { why: String } = "desk_failed" => format!("the desk could not do this: {why}"),
         FeeRisen = "cancel_fee_risen" => "cancelling costs more by now: tell the caller, and cancel again",
     }
 }

@@ -1,12 +1,12 @@
 //! A part of a long list.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// Most items of a page.
 const PAGE_SIZE: u32 = 50;
 
 /// At most 50 items of a list.
-#[derive(Clone, Serialize)]
+#[derive(Clone, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Page<T> {
     /// The items.

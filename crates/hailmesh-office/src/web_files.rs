@@ -8,18 +8,19 @@ use rust_embed::RustEmbed;
 #[folder = "web/"]
 struct Files;
 
-/// The scripts with which the app translates. The staff page must not load them from `/app/`, which the service
-/// worker answers from caches that the app can write.
-const APP_SCRIPTS: [&str; 3] = ["language.js", "message-format.js", "settings.js"];
+/// The scripts with which the app translates and, with `drawing/`, draws its map. The staff page must not load them
+/// from `/app/`, which the service worker answers from caches that the app can write.
+const APP_SCRIPTS: [&str; 4] = ["language.js", "map.js", "message-format.js", "settings.js"];
 
 /// A file of `web/` by its bare name, a catalogue as `words/CODE.json`, or one of the app's scripts.
 pub(crate) fn file(name: &str) -> Option<Cow<'static, [u8]>> {
-    if APP_SCRIPTS.contains(&name) {
+    let bare = name.strip_prefix("words/").or(name.strip_prefix("drawing/")).unwrap_or(name);
+    let is_bare = bare.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
+    let name = Some(name).filter(|_| is_bare)?;
+    if APP_SCRIPTS.contains(&name) || name.starts_with("drawing/") {
         return hailmesh_app::file(name);
     }
-    let bare = name.strip_prefix("words/").unwrap_or(name);
-    let is_bare = bare.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
-    Files::get(Some(name).filter(|_| is_bare)?).map(|file| file.data)
+    Files::get(name).map(|file| file.data)
 }
 
 /// The codes of the languages that have a catalogue: English, then the others in order.

@@ -130,6 +130,12 @@ export async function signInWith(code) {
  */
 export const ask = (method, path, body) => send(method, urlOf(path), { authorization: `Bearer ${token}` }, body);
 
+/** Reads a resource of the map. The app's map.js imports this. @param {"GET"} method @param {string} path */
+export async function call(method, path) {
+  const answer = await send(method, `/staff/api/desk${path}`, { authorization: `Bearer ${token}` });
+  return answer.status === 204 ? null : answer.json();
+}
+
 /**
  * Makes a function that reads a document again and again. It is sent only when it has changed, and a late answer
  * gives way to a newer one. The function throws a Refusal.

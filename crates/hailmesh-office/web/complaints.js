@@ -1,14 +1,11 @@
 // Riders' complaints, each with the receipt of its ride.
 
 import { ask, reader } from "./api.js";
-import { action, alertLine, box, button, draw, el, facts, pager, typed } from "./parts.js";
+import { action, alertLine, box, button, draw, el, facts, pager, save, typed } from "./parts.js";
 import { moment, t } from "./words.js";
 
 /** @typedef {import("./api.js").Complaint} Complaint */
 /** @typedef {import("./parts.js").Shell} Shell */
-
-/** How long the browser may take to begin a download. */
-const DOWNLOAD_TIMEOUT_MS = 60_000;
 
 /** @param {Shell} shell @returns {import("./parts.js").Screen} */
 export function complaints(shell) {
@@ -83,7 +80,5 @@ function card(complaint, shell) {
 
 /** @param {Complaint} complaint */
 async function saveReceipt({ id }) {
-  const href = URL.createObjectURL(await (await ask("GET", ["complaints", id, "receipt"])).blob());
-  el("a", { href, download: `complaint-${id}.receipt` }).click();
-  setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_TIMEOUT_MS);
+  save(`complaint-${id}.receipt`, await (await ask("GET", ["complaints", id, "receipt"])).blob());
 }

@@ -6,6 +6,8 @@ import { signedInPage } from "./shell.js";
 import { t } from "./words.js";
 
 const POLL_INTERVAL_MS = 3_000;
+/** While the desk is shown, a caller may be waiting for a plate. */
+const DESK_POLL_INTERVAL_MS = 1_000;
 
 /** Each sign-in has its own, so that a late answer changes no later one. @type {ReturnType<typeof signedInPage> | undefined} */
 let shell;
@@ -111,11 +113,13 @@ async function begin() {
   if (!hasToken() && (failure || !signInPage.isConnected)) showSignIn(failure);
 }
 
+/** A hidden page asks too, for the warnings of the desk. */
 async function keepFresh() {
-  if (!document.hidden) await refresh();
-  setTimeout(keepFresh, POLL_INTERVAL_MS);
+  await refresh();
+  setTimeout(keepFresh, shell?.isAtDesk() && !document.hidden ? DESK_POLL_INTERVAL_MS : POLL_INTERVAL_MS);
 }
 
+addEventListener("keydown", event => event.key === "F2" && shell?.beginCall());
 addEventListener("hashchange", begin);
 drawSignIn();
 begin();

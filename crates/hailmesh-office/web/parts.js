@@ -40,7 +40,7 @@ export const box = (style, ...children) => el("div", { class: style }, ...childr
 /** A user's text, which may run in either direction. @param {string} text */
 export const typed = text => el("bdi", { dir: "auto" }, text);
 
-/** @param {import("./api.js").Vehicle} vehicle */
+/** @param {{ plate: string }} vehicle */
 export const plate = vehicle => el("span", { class: "plate", dir: "auto" }, vehicle.plate);
 
 /** @param {import("./api.js").Vehicle} vehicle */
@@ -195,3 +195,13 @@ export const folded = text =>
     .normalize("NFKD")
     .toLowerCase()
     .replace(/[^\p{L}\p{N}]/gu, "");
+
+/** How long the browser may take to begin a download. */
+const DOWNLOAD_TIMEOUT_MS = 60_000;
+
+/** Has the browser download a file. @param {string} name @param {Blob} content */
+export function save(name, content) {
+  const href = URL.createObjectURL(content);
+  el("a", { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_TIMEOUT_MS);
+}

@@ -4,8 +4,11 @@ import { reader } from "./api.js";
 import { applications } from "./applications.js";
 import { auditList } from "./audit.js";
 import { complaints } from "./complaints.js";
+import { deskAlerts } from "./desk-alerts.js";
+import { desk } from "./desk.js";
 import { members } from "./members.js";
 import { action, alertLine, box, button, draw, el, languageField, warningLine } from "./parts.js";
+import { useTown } from "./town-time.js";
 import { t } from "./words.js";
 
 /** @typedef {import("./api.js").Summary} Summary */
@@ -21,6 +24,9 @@ export function signedInPage({ refresh, signOut, redraw }) {
   ];
   /** @type {ReturnType<typeof reader<Summary>>} */
   const readSummary = reader();
+  /** @type {ReturnType<typeof reader<import("./desk-api.js").DeskSummary>>} */
+  const readDesk = reader();
+  let bookingsWaiting = 0;
 
   /** @type {import("./parts.js").Shell} */
   const shell = {
@@ -39,9 +45,14 @@ export function signedInPage({ refresh, signOut, redraw }) {
     },
   };
 
-  const memberScreen = members(shell);
+  const [memberScreen, deskScreen] = [members(shell), desk(shell)];
+  const alerts = deskAlerts(() => {
+    choose(deskScreen);
+    deskScreen.openFirst();
+  });
   const tabs = [
     tab(t("Enrol"), applications(shell), summary => summary.waiting),
+    tab(t("Desk"), deskScreen, () => bookingsWaiting),
     tab(t("Members"), memberScreen, summary => summary.ending_soon),
     tab(t("Complaints"), complaints(shell), summary => summary.open_complaints),
     tab(t("Log"), auditList(t("Audit log"), shell), () => 0),
@@ -54,6 +65,7 @@ export function signedInPage({ refresh, signOut, redraw }) {
       // A second press leads from a member back to the list.
       if (screen === memberScreen && !screen.element.hidden) memberScreen.open();
       choose(screen);
+      if (screen === deskScreen) deskScreen.beginCall();
       refresh();
     });
     handle.append(count);
@@ -84,12 +96,15 @@ export function signedInPage({ refresh, signOut, redraw }) {
       el("nav", {}, ...tabs.map(({ handle }) => handle)),
       leaving,
       trouble,
+      alerts.element,
       officeWarnings,
       report,
       actWarnings,
       screens,
       languageField(redraw),
     ),
+    isAtDesk: () => !deskScreen.element.hidden,
+    beginCall: () => tabs.find(({ screen }) => screen === deskScreen)?.handle.click(),
     /** @param {string} why */
     failed(why) {
       const text = t("{why} This page may be out of date, and keeps trying.", { why });
@@ -97,7 +112,11 @@ export function signedInPage({ refresh, signOut, redraw }) {
     },
     /** Loads the counts, and what the open screen shows. */
     async load() {
-      const summary = await readSummary(["summary"]);
+      const [summary, ofDesk] = await Promise.all([readSummary(["summary"]), readDesk(["desk", "summary"])]);
+      bookingsWaiting = ofDesk.waiting;
+      useTown(ofDesk);
+      alerts.show(ofDesk);
+      deskScreen.prepare(ofDesk);
       const { clerk, warnings } = summary;
       name.textContent = summary.name;
       who.textContent = clerk ? t("Staff · {clerk}", { clerk }) : t("Staff");

@@ -1,4 +1,4 @@
-// Texts, the office's codes and dates in the clerk's language.
+// Texts, the office's codes, dates and sums in the clerk's language.
 
 // The office serves the app's script beside this one, where it finds the staff page's catalogues.
 /** @type {typeof import("../../hailmesh-app/web/language.js")} */
@@ -9,8 +9,12 @@ export const { t, language, languages, ownName, chosenLanguage, chooseLanguage }
 /**
  * What the office says: a code with arguments, and the same in English.
  * @typedef {{ code: string, args: Record<string, Argument>, text: string }} Message
- * @typedef {string | number | boolean | Message | Message[]} Argument
+ * @typedef {{ amount: number, currency: string }} Money
+ * @typedef {string | number | boolean | Money | Message | Message[]} Argument
  */
+
+/** The digits of each currency that has not two. @type {Record<string, number> & { whole_units: string[] }} */
+const CURRENCIES = await (await fetch("/staff/currency-digits.json")).json();
 
 const DAY_ARGUMENTS = ["day", "licence_ends", "insurance_ends"];
 
@@ -37,7 +41,8 @@ export function fromOffice({ code, args, text }) {
 /** @param {string} name @param {Argument} value */
 function shown(name, value) {
   if (Array.isArray(value)) return value.map(fromOffice).join(", ");
-  if (typeof value === "object") return fromOffice(value);
+  if (typeof value === "object") return "currency" in value ? money(value) : fromOffice(value);
+  if (name.endsWith("_m")) return distance(Number(value));
   if (DAY_ARGUMENTS.includes(name)) return day(String(value));
   if (name.endsWith("_ms")) return span(Number(value));
   // A serial is searched for as it is shown, so its digits are not grouped.
@@ -45,9 +50,26 @@ function shown(name, value) {
 }
 
 /** @param {number} ms */
-function span(ms) {
+export function span(ms) {
   const minutes = ms / 60_000;
   const [unit, count] =
     minutes < 120 ? ["minute", minutes] : minutes < 2_880 ? ["hour", minutes / 60] : ["day", minutes / 1_440];
   return new Intl.NumberFormat(language.locale, { style: "unit", unit, unitDisplay: "long" }).format(Math.round(count));
+}
+
+/** @param {number} metres */
+export const distance = metres =>
+  (metres / 1_000).toLocaleString(language.locale, { style: "unit", unit: "kilometer", maximumFractionDigits: 1 });
+
+/** @param {Money} sum */
+export function money({ amount, currency }) {
+  const digits = CURRENCIES[currency] ?? 2;
+  const units = amount / 10 ** digits;
+  const decimals = Number.isInteger(units) && CURRENCIES.whole_units.includes(currency) ? 0 : digits;
+  return units.toLocaleString(language.moneyLocale, {
+    style: "currency",
+    currency,
+    minimumFractionDigits: decimals,
+    maximumFractionDigits: decimals,
+  });
 }

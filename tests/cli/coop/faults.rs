@@ -2,30 +2,22 @@
 
 use std::fs;
 use std::io::Write as _;
-use std::path::Path;
 
 use serde_json::Value;
 
 use super::office::Office;
 use super::people::{PLATE, Person};
-use crate::process::{text, texts};
+use crate::process::texts;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[cfg_attr(lacks = "namespaces", ignore = "needs unshare, nsenter and user namespaces")]
 async fn a_revocation_reaches_riders_after_the_disk_was_full() {
     let mut office = Office::init("full-office");
-    let home = office.place.home("relay");
-    let mount = "cp -a \"$0\" \"$0.copy\" && mount -t tmpfs -o size=4m,mode=700 tmpfs \"$0\" \
-                 && cp -a \"$0.copy/.\" \"$0\" && exec \"$@\"";
-    office.place.go_through(&["unshare", "-rm", "sh", "-c", mount, &text(&home)]);
-    let serving = office.serve();
-    office.place.go_through(&["nsenter", "-t", serving.id(), "-U", "-m", "-w", "--preserve-credentials"]);
+    let (_serving, home) = office.serve_on_small_disk();
     let (driver, rider) = (Person::joined(&office.link, "driver"), Person::joined(&office.link, "rider"));
     driver.enrol(&office);
     rider.sees(&[driver.shift_key()]).await;
 
-    // The home as the co-op's process sees it.
-    let home = Path::new("/proc").join(serving.id()).join("root").join(home.strip_prefix("/").unwrap());
     let mut filler = fs::File::create(home.join("filler")).unwrap();
     while filler.write_all(&[7; 4096]).is_ok() {}
     drop(filler);

@@ -4,6 +4,7 @@
 //! * `fleet`: fifty drivers enrol (1), and two are revoked (2).
 //! * `refusals`: each wrong profile, credential, vehicle and price has its own error (3).
 //! * `outage`: rides go on without the co-op's machine (4); its sign-in and its logs (6).
+//! * `desk`: calls and bookings.
 //! * `headless`: a member's node without its API.
 //! * `maps`: a new map waits for the next profile.
 //! * `faults`: a revocation under a full disk, a wrong clock and a restore.
@@ -11,13 +12,14 @@
 //! * `statements`: a driver's statement, and the co-op's report.
 
 mod backups;
+mod desk;
 mod faults;
 mod fleet;
 mod headless;
 mod health;
 mod maps;
-mod office;
+pub(crate) mod office;
 mod outage;
-mod people;
+pub(crate) mod people;
 mod refusals;
 mod statements;

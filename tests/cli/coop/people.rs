@@ -10,14 +10,14 @@ use tokio::time::{MissedTickBehavior, interval, timeout};
 use super::office::{Office, TRACE};
 use crate::process::{AT, DEADLINE, FROM, Node, Place, TO};
 
-pub(super) const DRIVER: &str = "Driver One";
-pub(super) const LICENCE: &str = "LIC-QX-4711";
-pub(super) const PLATE: &str = "HM 1";
+pub(crate) const DRIVER: &str = "Driver One";
+pub(crate) const LICENCE: &str = "LIC-QX-4711";
+pub(crate) const PLATE: &str = "HM 1";
 
 /// A user with one node.
-pub(super) struct Person {
-    pub(super) place: Place,
-    pub(super) node: Node,
+pub(crate) struct Person {
+    pub(crate) place: Place,
+    pub(crate) node: Node,
     role: &'static str,
     /// What its earlier runs have logged.
     earlier: String,
@@ -25,47 +25,54 @@ pub(super) struct Person {
 
 impl Person {
     /// Joins by the link, and starts a driver or a rider.
-    pub(super) fn joined(link: &Link, role: &'static str) -> Self {
-        let place = Place::new("unused");
+    pub(crate) fn joined(link: &Link, role: &'static str) -> Self {
+        Self::joined_at(Place::new("unused"), link, role)
+    }
+
+    pub(crate) fn joined_at(place: Place, link: &Link, role: &'static str) -> Self {
         place.json(0, &["join", &link.to_string()]);
         Self { node: start(&place, role), place, role, earlier: String::new() }
     }
 
     /// Starts its node again after it has ended.
-    pub(super) fn resume(&mut self) {
+    pub(crate) fn resume(&mut self) {
         self.earlier = self.log();
         self.node = start(&self.place, self.role);
     }
 
-    pub(super) fn log(&self) -> String {
+    pub(crate) fn log(&self) -> String {
         format!("{}{}", self.earlier, self.node.stderr())
     }
 
     /// Runs a command, which must succeed.
-    pub(super) fn run(&self, args: &[&str]) -> Value {
+    pub(crate) fn run(&self, args: &[&str]) -> Value {
         self.place.json(0, args)
     }
 
     /// Enrols this driver, and has it approved on the terminal.
-    pub(super) fn enrol(&self, office: &Office) {
-        let asked = self.run(&["enrol", "--name", DRIVER, "--licence", LICENCE, "--plate", PLATE]);
+    pub(crate) fn enrol(&self, office: &Office) {
+        self.enrol_with(office, PLATE);
+    }
+
+    pub(crate) fn enrol_with(&self, office: &Office, plate: &str) {
+        let asked = self.run(&["enrol", "--name", DRIVER, "--licence", LICENCE, "--plate", plate]);
         office.approve(asked["member"]["application"]["code"].as_str().unwrap_or_else(|| panic!("{asked}")));
         let member = &self.run(&["member", "--refresh"])["member"];
         assert_eq!((&member["state"], &member["flaw"]), (&json!("member"), &Value::Null), "{member}");
     }
 
-    pub(super) async fn api(&self) -> Client {
+    pub(crate) async fn api(&self) -> Client {
         Client::open(&self.place.home(self.role)).await.expect("the node runs").0
     }
 
     /// Waits until a resource of its API is as wanted, for states without an event.
-    pub(super) async fn until(&self, path: &str, wanted: impl Fn(&Value) -> bool) -> Value {
+    pub(crate) async fn until(&self, path: &str, wanted: impl Fn(&Value) -> bool) -> Value {
         let api = self.api().await;
         until(async || api.get(path).await.expect("an answer"), wanted).await
     }
 
     /// Waits until this rider has offers of exactly these keys.
-    pub(super) async fn sees(&self, keys: &[String]) {
+    pub(crate) async fn sees(&self, keys: &[String]) {
         self.until("/v1/offers?limit=500", |offers| {
             let items = offers["items"].as_array().expect("a list");
             items.len() == keys.len()
@@ -75,17 +82,17 @@ impl Person {
     }
 
     /// The key that signs this driver's offers.
-    pub(super) fn shift_key(&self) -> String {
+    pub(crate) fn shift_key(&self) -> String {
         self.run(&["status"])["key"].as_str().expect("a key").to_owned()
     }
 
     /// Orders a ride, and returns it once a driver has agreed.
-    pub(super) fn order(&self) -> Value {
+    pub(crate) fn order(&self) -> Value {
         self.run(&["ride", "request", "--from", FROM, "--to", TO])
     }
 
     /// Drives a rider's ride to its end, and returns it as this driver sees it.
-    pub(super) async fn drive(&self, rider: &Self, ride: &Value) -> Value {
+    pub(crate) async fn drive(&self, rider: &Self, ride: &Value) -> Value {
         let (own, theirs) = (self.place.newest(&self.place.home(self.role)), path_of(ride));
         self.until(&path_of(&own), |ride| ride["state"] == "en_route").await;
         let code =
@@ -110,12 +117,12 @@ fn start(place: &Place, role: &str) -> Node {
     node
 }
 
-pub(super) fn path_of(ride: &Value) -> String {
+pub(crate) fn path_of(ride: &Value) -> String {
     format!("/v1/rides/{}", ride["ride_id"].as_str().expect("an id"))
 }
 
 /// Waits for a state without an event.
-pub(super) async fn until(look: impl AsyncFn() -> Value, wanted: impl Fn(&Value) -> bool) -> Value {
+pub(crate) async fn until(look: impl AsyncFn() -> Value, wanted: impl Fn(&Value) -> bool) -> Value {
     let (mut looks, mut seen) = (interval(Duration::from_millis(50)), Value::Null);
     looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let looking = async {

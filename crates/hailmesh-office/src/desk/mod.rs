@@ -1,9 +1,10 @@
 //! The running desk (P31): the pure [`Desk`], its rows in the store, and the node that has its rides.
 //!
-//! * `changes`: makes each change durable; `questions`: what riders, members and clerks ask for.
+//! * `changes`: makes each change durable; `questions`: books and takes promises; `clerk`: all else that clerks do.
 //! * `rides`: drives the node; `pushes`: notifies riders and members; `views`: what people see.
 
 mod changes;
+mod clerk;
 mod pushes;
 mod questions;
 mod rides;
@@ -19,7 +20,8 @@ use tokio::sync::{Mutex, Notify, watch};
 
 use crate::error::{OfficeError, Result};
 use crate::{Office, random};
-pub use views::{ClerkBooking, WaitingBill};
+pub use clerk::ClerkAction;
+pub use views::ClerkBooking;
 
 /// The desk of a served office. Only one process may have it.
 pub struct DeskService {

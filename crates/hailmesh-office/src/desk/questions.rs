@@ -1,15 +1,13 @@
-//! What riders, members and clerks ask the desk to do.
+//! Bookings, quotes and promises.
 
 use std::fmt::Display;
 use std::net::IpAddr;
 
 use hailmesh_coop::booking::{
-    Board, BoardQuestion, BookedCar, BookingAnswer, BookingId, BookingQuestion, BookingRefusal, Member,
-    Order, Quote, Source,
+    Board, BoardQuestion, BookedCar, BookingAnswer, BookingId, BookingQuestion, BookingRefusal, BookingState,
+    Member, Order, Quote, REMINDER_LEAD_TIME, Source,
 };
 use hailmesh_coop::{MemberState, Sealed, Vehicle};
-use hailmesh_node::ActionError;
-use hailmesh_node::market::{Action, RideId};
 use hailmesh_types::Message;
 use sha2::{Digest as _, Sha256};
 
@@ -28,18 +26,24 @@ impl DeskService {
         question: BookingQuestion,
     ) -> CodedResult<BookingAnswer> {
         let (id, pseudonym) = (BookingId::of(&question.secret), self.pseudonym(&source(from)));
-        self.book(id, question.order, Source::Rider(pseudonym.to_string())).await?;
+        // As in P20, loopback is not one sender.
+        let sender = if from.to_canonical().is_loopback() { self.pseudonym(&id.0) } else { pseudonym };
+        self.book(id, question.order, Source::Rider(sender.to_string())).await?;
         if question.cancel {
             // If it is too late, the answer shows that.
             let _refused = self.with_desk(|desk| desk.cancel(now(), id)).await?;
         }
         let pushes = self.subscribe_rider(id, question.push.as_ref(), pseudonym).await?;
         let booking = self.booking(id).await?;
-        Ok(BookingAnswer {
-            ride: self.booked_ride(&booking).await.unwrap_or_default(),
-            status: booking.status,
-            pushes,
-        })
+        // A desk that cannot fetch a car or a receipt does not answer. The rider's node then warns, and asks again.
+        let is_near =
+            !booking.status.state.is_over() && now() + REMINDER_LEAD_TIME >= booking.status.pickup_at;
+        let problem = self.problem.borrow().clone();
+        if let Some(why) = problem.filter(|_| is_near || booking.status.state == BookingState::Completed) {
+            return Err(OfficeError::Machine(why).into());
+        }
+        let ride = self.booked_ride(&booking).await.unwrap_or_default();
+        Ok(BookingAnswer { status: booking.status, pushes, ride })
     }
 
     /// None unless a member in good standing asks.
@@ -89,35 +93,6 @@ impl DeskService {
             }
         }
         Ok(quote)
-    }
-
-    pub(crate) async fn cancel(&self, id: BookingId) -> CodedResult<()> {
-        self.with_desk(|desk| desk.cancel(now(), id)).await??;
-        self.step_due.notify_one();
-        Ok(())
-    }
-
-    /// A clerk has dealt with so many news and messages.
-    pub(crate) async fn acknowledge(
-        &self,
-        id: BookingId,
-        news_count: u32,
-        messages: usize,
-    ) -> CodedResult<()> {
-        self.with_desk(|desk| desk.acknowledge(id, news_count)).await??;
-        self.messages_read.lock().await.insert(id, messages);
-        Ok(())
-    }
-
-    /// Has the node do something in the ride of a booking.
-    pub(crate) async fn act(&self, id: BookingId, action: impl FnOnce(RideId) -> Action) -> CodedResult<()> {
-        let ride = self.booking(id).await?.ride().ok_or(BookingRefusal::Unknown)?;
-        self.account()?.node().execute(action(ride)).await.map_err(|error| match error {
-            ActionError::Refused(why) => CodedError::new(OfficeError::Conflict, why),
-            error => OfficeError::node(error).into(),
-        })?;
-        self.step_due.notify_one();
-        Ok(())
     }
 
     pub(super) fn pseudonym(&self, of: &impl Display) -> u32 {

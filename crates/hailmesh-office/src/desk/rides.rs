@@ -18,6 +18,7 @@ use crate::error::{OfficeError, Result};
 use crate::now;
 use crate::time::{column, day_of, shown};
 
+const BOOKED_FOR: &str = "Booked for";
 const STEP_INTERVAL: Duration = Duration::from_secs(1);
 /// How often the node's journal is searched for details that are too old.
 const ERASE_INTERVAL: Duration = Duration::from_secs(3_600);
@@ -74,7 +75,7 @@ impl DeskService {
             self.send_notes(account, booking).await;
         }
         if progress.erased_at.is_none_or(|at| at.elapsed() >= ERASE_INTERVAL) {
-            node.erase_contacts(EndedRides::Before(now() - RETENTION_TIME))
+            node.erase_contacts(EndedRides::AllSecretsBefore(now() - RETENTION_TIME))
                 .await
                 .map_err(OfficeError::node)?;
             progress.erased_at = Some(Instant::now());
@@ -91,10 +92,11 @@ impl DeskService {
         }
         if booking.order.pickup_at.is_some()
             && !notes.is_refused
-            && !notes.messages.iter().any(|one| one.is_own)
+            && !notes.messages.iter().any(|one| one.is_own && one.text.0.starts_with(BOOKED_FOR))
+            && !account.node().itinerary(ride).await.ok()?.is_supported
         {
             let time = shown(column(booking.status.pickup_at)).to_zoned(self.office.time_zone().ok()?);
-            let text = Text::new(time.strftime("⏰ Booked for %H:%M").to_string()).ok()?;
+            let text = Text::new(format!("{BOOKED_FOR} {}", time.strftime("%H:%M"))).ok()?;
             account.node().note(NoteCommand::Text(ride, Private(text))).await.ok()?;
         }
         Some(())

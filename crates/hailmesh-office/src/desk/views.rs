@@ -25,7 +25,7 @@ pub struct ClerkBooking {
     /// How it stands.
     #[serde(flatten)]
     pub status: BookingStatus,
-    /// What was booked.
+    /// What was booked, with the destination that is in force.
     pub order: Order,
     /// Whether a clerk has booked it, so that its passenger learns news only by telephone.
     pub is_call: bool,
@@ -33,6 +33,20 @@ pub struct ClerkBooking {
     pub needs_clerk: bool,
     /// Its ride. A list leaves out that of an ended booking.
     pub ride: BookedRide,
+    /// Bill, messages and changes of that ride.
+    #[serde(flatten)]
+    pub exchange: DriverExchange,
+}
+
+/// What driver and desk have told each other.
+#[derive(Default, Serialize, Deserialize)]
+pub struct DriverExchange {
+    /// Whether the ride has stops, and a driver of a release that does not show them.
+    pub stops_unsupported: bool,
+    /// Whether the destination can be changed now.
+    pub can_change: bool,
+    /// The state of the last change.
+    pub change: Option<String>,
     /// A bill that the node does not sign by itself.
     pub bill: Option<WaitingBill>,
     /// Those of driver and desk, the oldest first.
@@ -130,29 +144,30 @@ impl DeskService {
         Ok(waiting)
     }
 
-    async fn for_clerk(&self, booking: Booking, with_ride: bool) -> ClerkBooking {
+    async fn for_clerk(&self, mut booking: Booking, with_ride: bool) -> ClerkBooking {
         let (ride, from_driver) = if with_ride {
-            (self.booked_ride(&booking).await, self.bill_and_messages(&booking).await)
+            (self.booked_ride(&booking).await, self.exchange(&mut booking).await)
         } else {
             (None, None)
         };
-        let (bill, messages) = from_driver.unwrap_or_default();
+        let exchange = from_driver.unwrap_or_default();
+        let DriverExchange { bill, messages, .. } = &exchange;
         let read = self.messages_read.lock().await.get(&booking.status.id).copied();
         let is_unread = has_car(&booking)
             && messages.last().is_some_and(|last| !last.own)
             && read != Some(messages.len());
         ClerkBooking {
-            needs_clerk: booking.needs_clerk || bill.is_some() || is_unread,
+            needs_clerk: booking.needs_clerk || bill.is_some() && has_car(&booking) || is_unread,
             is_call: booking.source == Source::Clerk,
             status: booking.status,
             order: booking.order,
             ride: ride.unwrap_or_default(),
-            bill,
-            messages,
+            exchange,
         }
     }
 
-    async fn bill_and_messages(&self, booking: &Booking) -> Option<(Option<WaitingBill>, Vec<RideMessage>)> {
+    /// It also puts a changed destination into the order.
+    async fn exchange(&self, booking: &mut Booking) -> Option<DriverExchange> {
         let (account, ride) = (self.account().ok()?, booking.ride()?);
         let node = account.node();
         let (view, notes) = (node.ride(ride).await.ok()??, node.notes(ride).await.ok()?);
@@ -164,7 +179,18 @@ impl DeskService {
             phrase: one.phrase.map(|phrase| phrase.name().to_owned()),
             text: one.text.0,
         });
-        Some((total.map(|total| WaitingBill { total: total.minor(), objections }), messages.collect()))
+        let route = node.itinerary(ride).await.ok()?;
+        if let Some(to) = route.to.filter(|_| route.proof.is_some()) {
+            booking.order.to =
+                Place { lat: to.point.0.lat(), lon: to.point.0.lon(), label: to.label.0.to_string() };
+        }
+        Some(DriverExchange {
+            stops_unsupported: has_car(booking) && !route.is_supported && !booking.order.via.is_empty(),
+            can_change: route.can_change,
+            change: route.change.map(|change| change.state.name().to_owned()),
+            bill: total.map(|total| WaitingBill { total: total.minor(), objections }),
+            messages: messages.collect(),
+        })
     }
 }
 

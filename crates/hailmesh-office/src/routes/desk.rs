@@ -15,9 +15,6 @@ use hailmesh_coop::booking::{
     BOOKINGS_PATH, Board, BookingAnswer, BookingId, BookingQuestion, BookingRefusal, DESK_PATH, DeskInfo,
     PROMISES_PATH, Quote, Source,
 };
-use hailmesh_node::market::{Command, NoteCommand};
-use hailmesh_types::{Amount, Private, Text, visible};
-use serde::Deserialize;
 use serde_json::{Value, json};
 use tower::ServiceExt as _;
 
@@ -26,24 +23,13 @@ use super::staff::{ListQueryResult, query, unless_unchanged};
 use super::{ErrorResponse, RouteResult, RouterState, read, sign_in};
 use crate::error::{CodedError, CodedResult};
 use crate::messages::{DeskRefusal, MemberRefusal};
-use crate::{ClerkBooking, DeskService, Page, now};
+use crate::{ClerkBooking, DeskService, OfficeError, Page, now};
 
 const ORDER_BYTES_MAX: usize = 16 << 10;
 const PROMISES_BYTES_MAX: usize = 48 << 10;
 
 type DeskState = State<Arc<DeskService>>;
 type Permits = Extension<Arc<RouterState>>;
-
-/// What a clerk does with a booking. Sums and counts are those that the clerk has seen.
-#[derive(Deserialize)]
-#[serde(tag = "action", rename_all = "snake_case")]
-enum ClerkAction {
-    Cancel { fee: u64 },
-    Acknowledge { news_count: u32, messages: usize },
-    AcceptBill { total: u64 },
-    DeclineBill,
-    Say { text: String },
-}
 
 impl DeskService {
     /// Its routes on the site. Requests must carry `ConnectInfo<SocketAddr>`.
@@ -69,6 +55,7 @@ impl DeskService {
             .route("/quote", post(quote))
             .route("/bookings", get(list).post(book))
             .route("/bookings/{id}", get(show).post(act))
+            .route("/bookings/{id}/quote", post(quote_change))
             .route_layer(from_fn(unless_unchanged))
             .route("/v1/{*resource}", get(map))
             .with_state(Arc::clone(self))
@@ -122,7 +109,7 @@ async fn list(State(desk): DeskState, asked: ListQueryResult) -> RouteResult<Jso
 async fn book(State(desk): DeskState, body: Body) -> RouteResult<Json<ClerkBooking>> {
     let BookingQuestion { secret, order, .. } = read(body, ORDER_BYTES_MAX).await?;
     let id = BookingId::of(&secret);
-    desk.book(id, order, Source::Clerk).await?;
+    desk.book(id, order, Source::Clerk).await.map_err(with_cause)?;
     Ok(Json(desk.show(id).await?))
 }
 
@@ -132,27 +119,17 @@ async fn show(State(desk): DeskState, Path(id): Path<String>) -> RouteResult<Jso
 
 async fn act(State(desk): DeskState, Path(id): Path<String>, body: Body) -> RouteResult<Json<ClerkBooking>> {
     let id = booking_id(&id)?;
-    match read(body, ORDER_BYTES_MAX).await? {
-        ClerkAction::Cancel { fee } => {
-            if desk.show(id).await?.ride.cancel_fee > Some(fee) {
-                return Err(ErrorResponse::new(StatusCode::CONFLICT, DeskRefusal::FeeRisen));
-            }
-            desk.cancel(id).await?;
-        }
-        ClerkAction::Acknowledge { news_count, messages } => {
-            desk.acknowledge(id, news_count, messages).await?
-        }
-        ClerkAction::AcceptBill { total } => {
-            let total = Amount::from_minor(total).map_err(CodedError::invalid)?;
-            desk.act(id, |ride| Command::AcceptFare(ride, total).into()).await?;
-        }
-        ClerkAction::DeclineBill => desk.act(id, |ride| Command::Decline(ride).into()).await?,
-        ClerkAction::Say { text } => {
-            let text = Text::new(visible(&text)).map_err(CodedError::invalid)?;
-            desk.act(id, |ride| NoteCommand::Text(ride, Private(text)).into()).await?;
-        }
-    }
+    desk.act(id, read(body, ORDER_BYTES_MAX).await?).await.map_err(with_cause)?;
     Ok(Json(desk.show(id).await?))
+}
+
+async fn quote_change(
+    State(desk): DeskState,
+    Path(id): Path<String>,
+    body: Body,
+) -> RouteResult<Json<Value>> {
+    let to = read(body, ORDER_BYTES_MAX).await?;
+    Ok(Json(json!({ "total": desk.quote_change(booking_id(&id)?, &to).await? })))
 }
 
 /// The resources of a node's API that read only the map.
@@ -160,6 +137,16 @@ async fn map(State(desk): DeskState, mut request: Request) -> RouteResult<Respon
     // The parameter of this route would count as one of theirs.
     request.extensions_mut().clear();
     Ok(map_router(desk.account()?.map().open().await).oneshot(request).await.into_response())
+}
+
+/// Unlike a stranger, a clerk is told what has failed.
+fn with_cause(coded: CodedError) -> ErrorResponse {
+    match coded.error {
+        OfficeError::Machine(why) => {
+            ErrorResponse::new(StatusCode::SERVICE_UNAVAILABLE, DeskRefusal::Failed { why })
+        }
+        _ => coded.into(),
+    }
 }
 
 fn booking_id(text: &str) -> CodedResult<BookingId> {

@@ -11,7 +11,7 @@ use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::{Html, IntoResponse, Response};
 use axum::routing::{delete, get, post};
 use axum::{Extension, Json, Router};
-use hailmesh_api::qr_rows;
+use hailmesh_api::{app_file, qr_rows};
 use hailmesh_coop::Base64;
 use hailmesh_types::PublicKey;
 use serde::Deserialize;
@@ -87,6 +87,11 @@ pub(super) fn routes(state: &Arc<RouterState>) -> Router<Arc<RouterState>> {
         .route("/staff/sign-in", post(sign_in::sign_in))
         .route("/staff", get(sign_in::page))
         .route("/staff/languages.json", get(async || Json(web_files::languages())))
+        .route("/staff/currency-digits.json", get(async || app_file("currency-digits.json")))
+        .route(
+            "/staff/drawing/{file}",
+            get(async |Path(name): Path<String>| file(&format!("drawing/{name}"))),
+        )
         .route("/staff/{file}", get(async |Path(name): Path<String>| file(&name)))
         .route("/staff/words/{file}", get(async |Path(name): Path<String>| file(&format!("words/{name}"))))
         .route(

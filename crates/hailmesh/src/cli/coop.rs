@@ -1,5 +1,7 @@
 //! The flags of `hailmesh coop`.
 
+mod desk;
+
 use std::path::PathBuf;
 
 use clap::builder::FalseyValueParser;
@@ -8,6 +10,8 @@ use hailmesh_site::Link;
 use hailmesh_types::{Class, Currency};
 use jiff::civil::Date;
 
+pub use self::desk::DeskArgs;
+pub(crate) use self::desk::{BookArgs, DeskAction};
 use super::class;
 
 const ROOT_KEY_FILE: &str = "hailmesh-root.key";
@@ -109,6 +113,8 @@ pub enum CoopAction {
     Erase(EraseArgs),
     /// List the complaints that were dealt with, the newest first.
     ClosedComplaints(PageArgs),
+    /// Book rides for callers, and follow all bookings, while the co-op is served.
+    Desk(DeskArgs),
 }
 
 /// `hailmesh coop clerk`.

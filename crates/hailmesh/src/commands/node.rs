@@ -625,6 +625,9 @@ async fn tell(
             )
         {
             out.remark(events::in_words(&event));
+            if let Some(more) = super::itinerary::of_event(&node, &event).await {
+                out.remark(format!("         {more}"));
+            }
             if let Some(next) = next(&node, &event).await {
                 out.remark(format!("         next: {next}"));
             }

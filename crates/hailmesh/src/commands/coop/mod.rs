@@ -2,6 +2,7 @@
 
 mod backup;
 mod complaints;
+mod desk;
 mod maps;
 mod members;
 mod profile;
@@ -55,6 +56,9 @@ pub(super) async fn run(
         CoopAction::Backup { dir } => {
             let args = extensions.backup.unwrap_or_default();
             backup::run(&office.await?, &dir, &Maps::of(global, homes)?, &args, out).await?;
+        }
+        CoopAction::Desk(args) => {
+            return desk::run(&office.await?, &homes.of(RoleArg::Relay), args.action, out).await;
         }
         CoopAction::Report { files } => return report::run(&office.await?, &files, out).await,
     }

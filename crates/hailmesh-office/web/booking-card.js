@@ -1,0 +1,158 @@
+// One booking: what a clerk reads out, and what a clerk can do with it.
+
+import { cancelDialog, changeDialog, messageDialog, textDialog } from "./booking-dialogs.js";
+import { act, estimate, isFirm, isOver, lastWarning, route, stateName, sumOf, wording } from "./desk-api.js";
+import { action, alertLine, box, button, draw, el, facts, plate, save, typed } from "./parts.js";
+import { townTime } from "./town-time.js";
+import { fromOffice, span, t } from "./words.js";
+
+/** @import { Booking } from "./desk-api.js" */
+/** @import { Child, Shell } from "./parts.js" */
+
+/** Each part is drawn by itself, so that a car that moves takes the focus from no button. @param {Booking} booking @param {Shell} shell */
+export function bookingCard(booking, shell) {
+  const heading = el("h2", { tabindex: "-1", "aria-live": "polite" });
+  const [warning, large, details, arrival, talk, alert] = [
+    box("warning stack"),
+    box("read-out"),
+    box("stack"),
+    el("p"),
+    box("stack"),
+    alertLine(),
+  ];
+  /** @type {[HTMLElement, () => unknown][]} */
+  const buttons = [
+    [button(t("Text to pass on"), "", () => textDialog(booking, shell)), () => !isOver(booking)],
+    [button(t("Write to the driver"), "", () => messageDialog(booking, shell)), () => isFirm(booking)],
+    [button(t("Change destination"), "", () => changeDialog(booking, shell)), () => booking.can_change],
+    [button(t("Save receipt"), "", () => saveReceipt(booking)), () => booking.ride.receipt],
+    [
+      button(t("Cancel booking"), "stop", () => cancelDialog(() => booking, shell)),
+      () => !isOver(booking) && booking.state !== "in_progress" && !booking.is_cancelling,
+    ],
+  ];
+
+  /** @param {string} label @param {string} name @param {object} [more] */
+  const deciding = (label, name, more) =>
+    action(label, "", alert, async () => {
+      await act(booking, name, more);
+      heading.focus();
+      await shell.refresh();
+    });
+
+  /** @param {Booking} newest */
+  function show(newest) {
+    booking = newest;
+    const { state, ride, messages, bill, car, fare } = booking;
+    draw(heading, stateName(booking), () => [stateName(booking)]);
+    draw(warning, [booking.needs_clerk, booking.news_count, bill, messages], () => attention(booking, deciding));
+    draw(large, [state, car, fare], () => [readOut(booking)]);
+    draw(
+      details,
+      [state, car, booking.order, booking.change, booking.needs_clerk, ride.driver_name, ride.driver_phone],
+      () => particulars(booking),
+    );
+    draw(talk, messages, () =>
+      messages.map(one => el("p", {}, el("b", {}, one.own ? t("Desk") : t("Driver"), ": "), typed(wording(one)))),
+    );
+    arrival.hidden = state !== "firm" || ride.eta_ms === null;
+    arrival.textContent = t("The car is about {time} away.", { time: span(Math.max(ride.eta_ms ?? 0, 60_000)) });
+    for (const [one, isShown] of buttons) one.hidden = !isShown();
+  }
+
+  show(booking);
+  const element = el(
+    "article",
+    { class: "card" },
+    heading,
+    warning,
+    alert,
+    large,
+    arrival,
+    details,
+    talk,
+    box("row", ...buttons.map(([one]) => one)),
+  );
+  return { element, id: booking.id, show, focus: () => heading.focus() };
+}
+
+/** @param {Booking} booking @param {(label: string, name: string, more?: object) => HTMLElement} deciding @returns {Child[]} */
+function attention(booking, deciding) {
+  const { bill, messages, news_count } = booking;
+  const [warning, last] = [lastWarning(booking), messages.at(-1)];
+  const sum = sumOf(booking, bill?.total ?? 0);
+  const lines = [
+    booking.needs_clerk && warning && `${warning} ${t("Tell the passenger how the booking stands now.")}`,
+    booking.needs_clerk && last?.own === false && `${t("Driver")}: ${wording(last)}`,
+    bill && t("The driver asks for {sum}. Ask the passenger before you agree.", { sum }),
+    ...(bill?.objections.map(fromOffice) ?? []),
+  ];
+  const isWaiting = bill && !isOver(booking);
+  if (!booking.needs_clerk && !bill) return [];
+  return [
+    ...lines.map(line => line && el("p", {}, line)),
+    box(
+      "row",
+      bill && deciding(t("Agree to {sum}", { sum }), "accept_bill", { total: bill.total }),
+      isWaiting
+        ? deciding(t("Decline the bill"), "decline_bill")
+        : booking.needs_clerk && deciding(t("Acknowledge"), "acknowledge", { news_count, messages: messages.length }),
+    ),
+  ];
+}
+
+/** @param {Booking} booking */
+function readOut(booking) {
+  const { car, fare, quote, state, boarding_code: code } = booking;
+  const open = isOver(booking) ? t("Nothing to pay") : estimate(quote);
+  return knownFacts([
+    [t("Plate"), car && plate(car)],
+    [
+      isOver(booking) && state !== "completed" && fare ? t("Fee") : t("Fare"),
+      fare === null ? el("small", {}, open) : sumOf(booking, fare),
+    ],
+    [t("Boarding code"), !isOver(booking) && state !== "in_progress" && `${code.slice(0, 3)} ${code.slice(3)}`],
+  ]);
+}
+
+/** @param {Booking} booking @returns {Child[]} */
+function particulars(booking) {
+  const { order, ride, car } = booking;
+  const change = {
+    pending: t("The driver has not answered the change yet."),
+    accepted: t("The driver has accepted the change."),
+    declined: t("The driver has declined the change."),
+  }[booking.change ?? ""];
+  return [
+    booking.state === "failed" && !booking.needs_clerk && el("p", {}, lastWarning(booking)),
+    el("p", {}, el("b", {}, townTime(booking.pickup_at)), " · ", typed(route(order))),
+    booking.stops_unsupported &&
+      el(
+        "p",
+        { class: "warning" },
+        t("The driver's app is too old to show stops. They are in the fare: the passenger must name them."),
+      ),
+    change && el("p", { class: "done" }, change),
+    knownFacts([
+      [t("Passenger"), joined(order.name, order.phone)],
+      [t("Driver"), joined(ride.driver_name, ride.driver_phone)],
+      [t("Vehicle"), joined(car?.colour, car?.model)],
+      [t("Note for the driver"), joined(order.note)],
+      [t("Booked"), booking.is_call ? t("By telephone") : t("In the app")],
+    ]),
+  ];
+}
+
+/** @param {[string, Child][]} pairs */
+const knownFacts = pairs => facts(pairs.filter(([, value]) => value));
+
+/** @param {(string | null | undefined)[]} texts */
+const joined = (...texts) => texts.some(Boolean) && typed(texts.filter(Boolean).join(", "));
+
+/** @param {Booking} booking */
+function saveReceipt({ id, ride }) {
+  save(
+    `booking-${id.slice(0, 8)}.receipt`,
+    new Blob([Uint8Array.from(atob(ride.receipt ?? ""), one => one.charCodeAt(0))]),
+  );
+}

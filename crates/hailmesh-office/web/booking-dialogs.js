@@ -1,0 +1,104 @@
+// What a clerk confirms or types for one booking. A refresh leaves a dialog alone.
+
+import { ask } from "./api.js";
+import { act, estimate, route, stateName, sumOf } from "./desk-api.js";
+import { button, dialog, el, field, form, sentence, typed } from "./parts.js";
+import { placeField } from "./place-field.js";
+import { townTime } from "./town-time.js";
+import { t } from "./words.js";
+
+/** @import { Booking } from "./desk-api.js" */
+/** @import { Child, Shell } from "./parts.js" */
+
+/** @param {Shell} shell @param {{ title: string, label: string, style?: string, work: () => Promise<unknown> }} what @param {Child[]} children */
+function formDialog(shell, { title, work, ...submit }, ...children) {
+  dialog(title, close => {
+    const send = () => work().then(close).then(shell.refresh);
+    return form({ ...submit, beside: button(t("Close"), "quiet", close), send }, el("h2", {}, title), ...children);
+  });
+}
+
+/** The desk refuses if the fee is higher than the one shown. @param {() => Booking} newest @param {Shell} shell */
+export function cancelDialog(newest, shell) {
+  const cost = el("p", { class: "done", tabindex: "-1", autofocus: "" });
+  let fee = 0;
+  function showFee() {
+    fee = newest().ride.cancel_fee ?? 0;
+    cost.textContent = fee
+      ? t("The passenger will owe a fee of {sum}.", { sum: sumOf(newest(), fee) })
+      : t("Cancelling is free.");
+  }
+  showFee();
+  const work = () => act(newest(), "cancel", { fee }).finally(() => shell.refresh().then(showFee));
+  formDialog(
+    shell,
+    { title: t("Cancel this booking?"), label: t("Cancel booking"), style: "grave", work },
+    typed(route(newest().order)),
+    cost,
+  );
+}
+
+/** @param {Booking} booking @param {Shell} shell */
+export function messageDialog(booking, shell) {
+  const text = el("input", { required: "", autocomplete: "off" });
+  const work = () => act(booking, "say", { text: text.value });
+  formDialog(shell, { title: t("Write to the driver"), label: t("Send"), work }, field(t("Message"), text));
+}
+
+/** @param {Booking} booking @param {Shell} shell */
+export function textDialog(booking, shell) {
+  const { car, fare, order, ride } = booking;
+  const lines = [
+    `${shell.name()}: ${stateName(booking)}`,
+    `${townTime(booking.pickup_at)} · ${route(order)}`,
+    car && `${t("Vehicle")}: ${[car.plate, car.colour, car.model].filter(Boolean).join(", ")}`,
+    `${t("Fare")}: ${fare === null ? estimate(booking.quote) : sumOf(booking, fare)}`,
+    `${t("Boarding code")}: ${booking.boarding_code}`,
+    ride.live_link,
+  ];
+  const text = lines.filter(Boolean).join("\n");
+  const work = () => navigator.clipboard.writeText(text);
+  const sms =
+    order.phone &&
+    el(
+      "a",
+      { class: "button", href: `sms:${order.phone.replace(/[^+\d]/g, "")}?body=${encodeURIComponent(text)}` },
+      t("Send as SMS"),
+    );
+  formDialog(
+    shell,
+    { title: t("Text to pass on"), label: t("Copy"), work },
+    el("p", { class: "words", dir: "auto" }, text),
+    sms,
+  );
+}
+
+/** The desk signs only the total that is shown. @param {Booking} booking @param {Shell} shell */
+export function changeDialog(booking, shell) {
+  const [to, quoted] = [
+    placeField(t("Destination"), quote, () => booking.order.to),
+    el("p", { class: "done", role: "status" }),
+  ];
+  /** @type {number | undefined} */
+  let total;
+  async function quote() {
+    const place = to.place();
+    [total, quoted.textContent] = [undefined, ""];
+    try {
+      const sum = place && (await (await ask("POST", ["desk", "bookings", booking.id, "quote"], place)).json()).total;
+      if (place && place === to.place())
+        [total, quoted.textContent] = [sum, t("The whole ride then costs {sum}.", { sum: sumOf(booking, sum) })];
+    } catch (error) {
+      quoted.textContent = sentence(error);
+    }
+  }
+  async function work() {
+    if (total === undefined) throw new Error(t("Choose a place from the list."));
+    await act(booking, "change", { to: to.place(), total }).catch(async error => {
+      await quote();
+      throw error;
+    });
+  }
+  to.input.addEventListener("keydown", event => event.key === "Enter" && total === undefined && event.preventDefault());
+  formDialog(shell, { title: t("Change destination"), label: t("Ask the driver"), work }, to.element, quoted);
+}

@@ -1,0 +1,134 @@
+// What the desk tells the staff page, and the words for it. Times are milliseconds, sums are minor units.
+
+import { ask } from "./api.js";
+import { money, t } from "./words.js";
+
+/** @typedef {{ lat: number, lon: number, label: string }} Place */
+/** @typedef {{ currency: string, usual_fare: number, max_fare: number, dist_m: number }} Quote */
+
+/**
+ * @typedef {object} DeskSummary
+ * @property {number} now
+ * @property {string | null} time_zone None if coop.toml names no valid one.
+ * @property {string[]} classes
+ * @property {number} waiting Bookings that need a clerk.
+ * @property {string | null} problem
+ */
+
+/**
+ * @typedef {object} Order
+ * @property {number | null} pickup_at
+ * @property {Place} from
+ * @property {Place[]} via
+ * @property {Place} to
+ * @property {string} class
+ * @property {number} seats
+ * @property {string} name
+ * @property {string} phone
+ * @property {string} note
+ */
+
+/**
+ * @typedef {object} Ride
+ * @property {string | null} driver_name
+ * @property {string | null} driver_phone
+ * @property {number | null} eta_ms
+ * @property {Place | null} car_at
+ * @property {number | null} cancel_fee
+ * @property {string | null} live_link
+ * @property {string | null} receipt Base64.
+ */
+
+/**
+ * @typedef {object} Booking
+ * @property {string} id
+ * @property {string} state
+ * @property {number} pickup_at
+ * @property {Quote} quote
+ * @property {string} boarding_code
+ * @property {{ plate: string, model: string, colour: string } | null} car
+ * @property {number | null} fare
+ * @property {string[]} news
+ * @property {number} news_count
+ * @property {boolean} is_cancelling
+ * @property {Order} order
+ * @property {boolean} is_call
+ * @property {boolean} needs_clerk
+ * @property {Ride} ride
+ * @property {{ total: number, objections: import("./words.js").Message[] } | null} bill
+ * @property {{ own: boolean, phrase: string | null, text: string }[]} messages
+ * @property {boolean} stops_unsupported
+ * @property {boolean} can_change
+ * @property {string | null} change The state of the last change of destination.
+ */
+
+/** @param {Booking} booking @param {string} action @param {object} [more] */
+export const act = ({ id }, action, more) => ask("POST", ["desk", "bookings", id], { action, ...more });
+
+/** @param {Booking} booking */
+export const isOver = ({ state }) => ["completed", "cancelled", "failed"].includes(state);
+
+/** Whether a driver is bound to it. @param {Booking} booking */
+export const isFirm = ({ state }) => ["firm", "arrived", "in_progress"].includes(state);
+
+/** @param {Booking} booking @param {number} amount */
+export const sumOf = ({ quote }, amount) => money({ amount, currency: quote.currency });
+
+/** @param {Quote} quote */
+export const estimate = ({ usual_fare: usual, max_fare: most, currency }) =>
+  t("About {usual}, at most {most}", {
+    usual: money({ amount: usual, currency }),
+    most: money({ amount: most, currency }),
+  });
+
+/** @param {Order} order */
+export const route = ({ from, via, to }) =>
+  [from, ...via, to].map(({ label, lat, lon }) => label || `${lat.toFixed(4)}, ${lon.toFixed(4)}`).join(" → ");
+
+/** @param {Booking} booking */
+export const stateName = ({ state, is_cancelling: isCancelling }) =>
+  ({
+    cancelling: t("Cancelling"),
+    noted: t("Noted, no driver yet"),
+    promised: t("Promised, not firm yet"),
+    searching: t("Looking for a car"),
+    firm: t("Firm, the car is coming"),
+    arrived: t("The car is there"),
+    in_progress: t("On board"),
+    completed: t("Completed"),
+    cancelled: t("Cancelled"),
+    failed: t("Failed"),
+  })[isCancelling ? "cancelling" : state] ?? state;
+
+/** The last thing that has gone wrong, if any. @param {Booking} booking */
+export function lastWarning({ news }) {
+  /** @type {Record<string, string | undefined>} */
+  const warnings = {
+    unpromised: t("An hour before the pickup, no member had promised this ride."),
+    driver_withdrew: t("A driver has withdrawn."),
+    driver_silent: t("A driver has not answered, or has not come."),
+    late: t("No car was there on time."),
+    no_car: t("No car was found, and the search has ended."),
+    desk_off: t("The desk was off when this ride was due."),
+    no_show: t("The driver says that the passenger did not come."),
+    contact_lost: t("Contact with the car is lost. Ask the driver what happened."),
+  };
+  return news
+    .map(one => warnings[one])
+    .filter(Boolean)
+    .at(-1);
+}
+
+/** @param {Booking["messages"][number]} message */
+export const wording = ({ phrase, text }) =>
+  ({
+    "on-my-way": t("I am on my way"),
+    "i-am-here": t("I am here"),
+    "where-are-you": t("Where are you?"),
+    "two-minutes": t("Two minutes, please"),
+    "running-late": t("I am running late"),
+    "cannot-find-you": t("I cannot find you"),
+    "please-call": t("Please call me"),
+    "thank-you": t("Thank you"),
+    "left-something": t("Something was left in the vehicle"),
+  })[phrase ?? ""] ?? text;

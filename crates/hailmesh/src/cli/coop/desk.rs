@@ -1,0 +1,103 @@
+//! The flags of `hailmesh coop desk`.
+
+use std::path::PathBuf;
+
+use clap::builder::FalseyValueParser;
+use clap::{ArgAction, Args, Subcommand};
+use hailmesh_types::Class;
+
+use super::PageArgs;
+use crate::cli::class;
+use crate::cli::place::{Spot, spot};
+use crate::pickup_time::PickupTime;
+
+/// `hailmesh coop desk`.
+#[derive(Debug, Args)]
+#[non_exhaustive]
+pub struct DeskArgs {
+    #[command(subcommand)]
+    pub(crate) action: DeskAction,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum DeskAction {
+    /// Book a ride for a caller. One for now waits for its car; without one the exit code is 4.
+    Book(Box<BookArgs>),
+    /// List the bookings: those that need a clerk, the open ones, then the ended ones.
+    List {
+        /// Only those with this in a name, a number, a place or a plate.
+        search: Option<String>,
+        #[command(flatten)]
+        list: PageArgs,
+    },
+    /// Show a booking with plate, fare and boarding code.
+    Show {
+        /// Its id in the list.
+        booking: String,
+        /// Write its receipt to this new file.
+        #[arg(long, value_name = "FILE", env = "HAILMESH_COOP_RECEIPT")]
+        receipt: Option<PathBuf>,
+    },
+    /// Cancel a booking.
+    Cancel {
+        /// Its id in the list.
+        booking: String,
+        /// The cancellation fee that the caller agrees to, if there is one.
+        #[arg(long, value_name = "MONEY", env = "HAILMESH_FEE")]
+        fee: Option<String>,
+    },
+    /// Mark the warnings and messages of a booking as dealt with.
+    Acknowledge {
+        /// Its id in the list.
+        booking: String,
+    },
+    /// Agree to a bill that the desk does not sign by itself.
+    Accept {
+        /// Its id in the list.
+        booking: String,
+        /// The total that the passenger agrees to.
+        total: String,
+    },
+    /// Decline such a bill.
+    Decline {
+        /// Its id in the list.
+        booking: String,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct BookArgs {
+    /// The pickup: a name on the co-op's map, or a position in degrees.
+    #[arg(long, value_name = "PLACE", env = "HAILMESH_FROM", hide_env_values = true, allow_hyphen_values = true, value_parser = spot)]
+    pub(crate) from: Spot,
+    /// The destination.
+    #[arg(long, value_name = "PLACE", env = "HAILMESH_TO", hide_env_values = true, allow_hyphen_values = true, value_parser = spot)]
+    pub(crate) to: Spot,
+    /// A stop on the way; up to three times.
+    #[arg(long, value_name = "PLACE", env = "HAILMESH_VIA", hide_env_values = true, allow_hyphen_values = true, value_parser = spot)]
+    pub(crate) via: Vec<Spot>,
+    /// Go back to the pickup; the destination counts as a stop.
+    #[arg(long = "return", env = "HAILMESH_RETURN", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub(crate) returns: bool,
+    /// The town's time, 30 minutes to 30 days ahead: 05:00, "tomorrow 05:00" or "YYYY-MM-DD 05:00" [default: now].
+    #[arg(long, value_name = "TIME", env = "HAILMESH_PICKUP_AT")]
+    pub(crate) pickup_at: Option<PickupTime>,
+    /// The passenger's name.
+    #[arg(long, env = "HAILMESH_COOP_CALLER_NAME", hide_env_values = true)]
+    pub(crate) name: Option<String>,
+    /// The passenger's number.
+    #[arg(long, value_name = "NUMBER", env = "HAILMESH_COOP_CALLER_PHONE", hide_env_values = true)]
+    pub(crate) phone: Option<String>,
+    /// A note for the driver.
+    #[arg(long, env = "HAILMESH_NOTE", hide_env_values = true)]
+    pub(crate) note: Option<String>,
+    /// Class of vehicle [default: the co-op's first].
+    #[arg(long, env = "HAILMESH_CLASS", value_parser = class)]
+    pub(crate) class: Option<Class>,
+    /// Seats needed, 1 to 16.
+    #[arg(long, env = "HAILMESH_SEATS", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=16))]
+    pub(crate) seats: u8,
+    /// Do not wait for the car.
+    #[arg(long, env = "HAILMESH_COOP_NO_WAIT", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub(crate) no_wait: bool,
+}

@@ -1,0 +1,206 @@
+//! `hailmesh coop desk`: a client of the desk in the running `hailmesh coop serve`.
+
+mod print;
+
+use std::path::Path;
+use std::time::Duration;
+
+use hailmesh_coop::CodedRefusal;
+use hailmesh_coop::booking::{BookingQuestion, BookingState, Order, Place};
+use hailmesh_node::home::{Existing, write_private};
+use hailmesh_office::{ClerkAction, ClerkBooking, Office, Page};
+use hailmesh_types::{Class, Hash, Money};
+use reqwest::{Method, RequestBuilder, StatusCode};
+use serde::de::DeserializeOwned;
+
+use crate::cli::coop::{BookArgs, DeskAction};
+use crate::client::Client;
+use crate::commands::locate;
+use crate::commands::node::DESK_FOLDER;
+use crate::exit::{Exit, Failure};
+use crate::office_client::cause;
+use crate::output::Output;
+
+const BOOKINGS_PATH: &str = "/desk/bookings";
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// How long a command waits for a cancellation or a signature to take effect.
+const EFFECT_TIMEOUT: Duration = Duration::from_secs(10);
+/// The desk gives up a search earlier.
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(600);
+
+pub(super) async fn run(
+    office: &Office,
+    home: &Path,
+    action: DeskAction,
+    out: Output,
+) -> Result<Exit, Failure> {
+    let opened = Client::open(&home.join(DESK_FOLDER)).await.map_err(|failure| {
+        Failure::new(failure.exit, "the desk does not answer").hint(
+            "it needs `hailmesh coop serve`, with api.enabled; if that runs, `hailmesh doctor` says more",
+        )
+    });
+    let (desk, zone, mut exit) = (DeskClient(opened?.0), office.time_zone()?, Exit::Ok);
+    let booking = match action {
+        DeskAction::List { search, list } => {
+            return print::list(&desk.list(search.unwrap_or_default(), list.page).await?, &zone, out)
+                .map(|()| exit);
+        }
+        DeskAction::Book(args) => {
+            let booking = desk.book(office, *args, out).await?;
+            if booking.status.state == BookingState::Failed {
+                exit = Exit::NoMatch;
+            }
+            booking
+        }
+        DeskAction::Show { booking, receipt } => {
+            let booking = desk.find(&booking).await?;
+            receipt.map_or(Ok(()), |file| save_receipt(&booking, &file, out))?;
+            booking
+        }
+        DeskAction::Cancel { booking, fee } => desk.cancel(&desk.find(&booking).await?, fee).await?,
+        DeskAction::Acknowledge { booking } => {
+            let booking = desk.find(&booking).await?;
+            let (news_count, messages) = (booking.status.news_count, booking.exchange.messages.len());
+            desk.act(&booking, ClerkAction::Acknowledge { news_count, messages }).await?
+        }
+        DeskAction::Accept { booking, total } => {
+            let booking = desk.find(&booking).await?;
+            let signed =
+                desk.act(&booking, ClerkAction::AcceptBill { total: minor(&booking, &total)? }).await?;
+            desk.wait(signed, EFFECT_TIMEOUT, |one| one.status.state.is_over()).await?
+        }
+        DeskAction::Decline { booking } => {
+            desk.act(&desk.find(&booking).await?, ClerkAction::DeclineBill).await?
+        }
+    };
+    print::booking(&booking, &zone, out).map(|()| exit)
+}
+
+struct DeskClient(Client);
+
+impl DeskClient {
+    async fn book(&self, office: &Office, args: BookArgs, out: Output) -> Result<ClerkBooking, Failure> {
+        let zone = office.time_zone()?;
+        let pickup_at = args.pickup_at.map(|time| time.instant(jiff::Timestamp::now(), &zone)).transpose();
+        let pickup_at = pickup_at.map_err(|why| Failure::usage(format!("--pickup-at: {why}")))?;
+        let (mut via, mut near) = (Vec::new(), None);
+        for spot in [&args.from].into_iter().chain(&args.via).chain([&args.to]) {
+            let place = locate::waypoint(&self.0, spot, near, out).await?;
+            near = locate::near(&place);
+            via.push(Place { lat: place.lat, lon: place.lon, label: place.label });
+        }
+        let from = via.remove(0);
+        let order = Order {
+            pickup_at: pickup_at.map(|at| at.as_millisecond().try_into().unwrap_or(0)),
+            to: via.pop_if(|_| !args.returns).unwrap_or_else(|| from.clone()),
+            from,
+            via,
+            class: args
+                .class
+                .or(office.profile().fares.first().map(|it| it.class))
+                .unwrap_or(Class::STANDARD),
+            seats: args.seats,
+            features: 0,
+            max_fare: None,
+            name: args.name.unwrap_or_default(),
+            phone: args.phone.unwrap_or_default(),
+            note: args.note.unwrap_or_default(),
+        };
+        let mut secret = [0; 32];
+        getrandom::fill(&mut secret).map_err(Failure::failed)?;
+        let question = BookingQuestion { secret: Hash::from_bytes(secret), order, cancel: false, push: None };
+        let booking = answer(self.0.request(Method::POST, BOOKINGS_PATH).json(&question)).await?;
+        if args.no_wait || pickup_at.is_some() {
+            return Ok(booking);
+        }
+        out.remark(format!(
+            "looking for a car for booking {}; the desk goes on if you leave",
+            print::id(&booking)
+        ));
+        self.wait(booking, SEARCH_TIMEOUT, |one| one.status.state != BookingState::Searching).await
+    }
+
+    async fn cancel(&self, booking: &ClerkBooking, fee: Option<String>) -> Result<ClerkBooking, Failure> {
+        let fee = fee.map_or(Ok(0), |fee| minor(booking, &fee))?;
+        if let Some(due) =
+            booking.ride.cancel_fee.filter(|due| *due > fee).map(|due| print::money(booking, due))
+        {
+            let hint = format!("if the caller agrees, add --fee {}", due.number());
+            return Err(Failure::failed(format!("cancelling costs {due}")).hint(hint));
+        }
+        self.wait(self.act(booking, ClerkAction::Cancel { fee }).await?, EFFECT_TIMEOUT, |one| {
+            !one.status.is_cancelling
+        })
+        .await
+    }
+
+    async fn list(&self, search: String, page: u32) -> Result<Page<ClerkBooking>, Failure> {
+        answer(self.0.query_request(BOOKINGS_PATH, &[("search", search), ("page", page.to_string())])?).await
+    }
+
+    /// By the start of its id.
+    async fn find(&self, id: &str) -> Result<ClerkBooking, Failure> {
+        let id = id.trim().to_ascii_lowercase();
+        let mut found = self.list(id.clone(), 1).await?.items;
+        found.retain(|one| id.starts_with(&print::id(one)));
+        let [one] = &found[..] else {
+            return Err(Failure::failed(format!("{id:?} is not the id of one booking"))
+                .hint("`hailmesh coop desk list` shows them"));
+        };
+        answer(self.about(Method::GET, one)).await
+    }
+
+    async fn act(&self, booking: &ClerkBooking, action: ClerkAction) -> Result<ClerkBooking, Failure> {
+        answer(self.about(Method::POST, booking).json(&action)).await
+    }
+
+    /// The booking once it is as wanted, or as it is when the time is over.
+    async fn wait(
+        &self,
+        mut booking: ClerkBooking,
+        most: Duration,
+        is_wanted: fn(&ClerkBooking) -> bool,
+    ) -> Result<ClerkBooking, Failure> {
+        let began = std::time::Instant::now();
+        while !is_wanted(&booking) && began.elapsed() < most {
+            tokio::time::sleep(POLL_INTERVAL).await;
+            booking = answer(self.about(Method::GET, &booking)).await?;
+        }
+        Ok(booking)
+    }
+
+    fn about(&self, method: Method, booking: &ClerkBooking) -> RequestBuilder {
+        self.0.request(method, &format!("{BOOKINGS_PATH}/{}", booking.status.id.0))
+    }
+}
+
+async fn answer<T: DeserializeOwned>(request: RequestBuilder) -> Result<T, Failure> {
+    let lost = |error| {
+        Failure::new(Exit::Unreachable, format!("the desk does not answer: {}", cause(error)))
+            .hint("once it runs again, `hailmesh coop desk list` shows what it has stored")
+    };
+    let response = request.send().await.map_err(lost)?;
+    let exit = match response.status() {
+        StatusCode::OK => return response.json().await.map_err(lost),
+        StatusCode::UNPROCESSABLE_ENTITY => Exit::Usage,
+        _ => Exit::Failed,
+    };
+    Err(Failure::new(exit, response.json::<CodedRefusal>().await.map_err(lost)?.detail))
+}
+
+fn minor(booking: &ClerkBooking, text: &str) -> Result<u64, Failure> {
+    let currency = booking.status.quote.currency;
+    let sum = Money::read(text, Some(currency)).map_err(Failure::usage)?;
+    (sum.currency == currency)
+        .then_some(sum.amount.minor())
+        .ok_or_else(|| Failure::usage(format!("expected a sum in {currency}")))
+}
+
+fn save_receipt(booking: &ClerkBooking, file: &Path, out: Output) -> Result<(), Failure> {
+    let receipt =
+        booking.ride.receipt.as_ref().ok_or_else(|| Failure::failed("this booking has no receipt"))?;
+    write_private(file, &receipt.0, Existing::Keep)
+        .map_err(|error| Failure::failed(format!("{}: {error}", file.display())))?;
+    out.remark(format!("wrote {}; `hailmesh verify` checks it", file.display()));
+    Ok(())
+}

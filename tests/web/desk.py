@@ -1,0 +1,281 @@
+"""The desk of a co-op: a clerk on the staff page, a driver in a browser, and a rider whose node is off.
+
+    python3 tests/web/desk.py PROGRAM FOLDER BUNDLE PICTURES [SCENARIO]
+
+FOLDER holds town.map, and cert.pem with key.pem. Exits with 1 at the first thing that is wrong.
+"""
+
+import contextlib
+import datetime
+import http.server
+import json
+import os
+import pathlib
+import queue
+import re
+import socket
+import sqlite3
+import threading
+import urllib.request
+import zoneinfo
+
+from app import HERE, SIZES, free_port
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+from cryptography.hazmat.primitives.kdf.hkdf import HKDF
+from playwright.sync_api import expect
+from push_service import encode
+from staff import Joined, look
+from town import DEADLINE_S, main
+
+ZONE, CALLER, PLATE = "America/New_York", "<b>Caller</b> One", "AB 123 CD"
+# What the field for the time makes of a text, on the evening before a change of the clocks.
+READ_TIME = """async ([zone, now, text, which]) => {
+    const [{ useTown }, { timeField }] = [await import('/staff/town-time.js'), await import('/staff/time-field.js')];
+    useTown({ time_zone: zone, now: Date.parse(now) });
+    const field = timeField();
+    field.input.value = text;
+    field.element.dispatchEvent(new Event('input'));
+    field.element.querySelectorAll('select')[1].value = which;
+    try { return new Date(field.read()).toISOString(); } catch (error) { return error.message; }
+}"""
+
+
+class Subscriber(http.server.HTTPServer):
+    """A push service with one subscription, which decrypts what it gets (RFC 8291)."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            body = self.rfile.read(int(self.headers["content-length"]))
+            self.send_response(201)
+            self.end_headers()
+            self.server.bodies.put(body)
+
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), self.Handler)
+        self.key, self.auth, self.bodies = ec.generate_private_key(ec.SECP256R1()), os.urandom(16), queue.Queue()
+        form = (serialization.Encoding.X962, serialization.PublicFormat.UncompressedPoint)
+        self.public, self.origin = self.key.public_key().public_bytes(*form), f"http://localhost:{self.server_port}"
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def subscribe(self, node):
+        keys = {"p256dh": encode(self.public), "auth": encode(self.auth)}
+        ask(node, "PUT", "/v1/desk/push", {"subscription": {"endpoint": f"{self.origin}/one", "keys": keys}})
+
+    def decrypt(self, body):
+        salt, sender = body[:16], body[21:86]
+        shared = self.key.exchange(ec.ECDH(), ec.EllipticCurvePublicKey.from_encoded_point(ec.SECP256R1(), sender))
+        secret = HKDF(hashes.SHA256(), 32, self.auth, b"WebPush: info\0" + self.public + sender).derive(shared)
+        key = HKDF(hashes.SHA256(), 16, salt, b"Content-Encoding: aes128gcm\0").derive(secret)
+        nonce = HKDF(hashes.SHA256(), 12, salt, b"Content-Encoding: nonce\0").derive(secret)
+        return AESGCM(key).decrypt(nonce, body[86:], None).rstrip(b"\0\2").decode()
+
+    def wait(self, reason):
+        while self.decrypt(self.bodies.get(timeout=DEADLINE_S)) != reason:
+            pass
+
+
+def ask(node, method, path, body=None):
+    home = pathlib.Path(node.env["HAILMESH_HOME"])
+    url, token = json.loads((home / "api.json").read_text())["url"], (home / "api-token").read_text().strip()
+    headers = {"authorization": f"Bearer {token}", "content-type": "application/json"}
+    headers["idempotency-key"] = os.urandom(16).hex()
+    request = urllib.request.Request(url + path, body and json.dumps(body).encode(), headers, method=method)
+    return json.load(urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=DEADLINE_S))
+
+
+def found(town, **env):
+    """A co-op, and a clerk whose device is in another time zone."""
+    relay = f"/ip4/127.0.0.1/tcp/{free_port()}"
+    coop = town.coop("--time-zone", ZONE, "--relay", relay, HAILMESH_NETWORK__LISTEN=relay, **env)
+    clerk = town.phone(coop.run("coop", "clerk", "link", "One"), viewport=SIZES["desktop"], timezone_id="Asia/Tokyo")
+    clerk.sees("button", "^Desk")
+    return coop, clerk
+
+
+def store_of(coop):
+    return contextlib.closing(sqlite3.connect(f"{coop.env['HAILMESH_HOME']}/office.sqlite"))
+
+
+def restart(coop, minutes=0):
+    """Kills the office, and starts it with its bookings so much earlier."""
+    coop.stop()
+    shift = "UPDATE booking SET record = json_set(record, :field, json_extract(record, :field) - :ms)"
+    with store_of(coop) as store, store:
+        for field in ("$.order.pickup_at", "$.status.pickup_at", "$.deadline", "$.updated_at"):
+            store.execute(shift, {"field": field, "ms": minutes * 60_000})
+    coop.start()
+
+
+def choose(clerk, text, name):
+    clerk.page.keyboard.type(text)
+    expect(clerk.page.get_by_role("option", name=name, selected=True)).to_be_visible()
+    clerk.page.keyboard.press("Enter")
+
+
+def a_call(town):
+    # The relay announces an address at which its own machine does not reach it.
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        coop, clerk = found(town, HAILMESH_NETWORK__EXTERNAL=f"/dns4/localhost/tcp/{closed.getsockname()[1]}")
+        driver = town.phone(coop.link.replace("/#", "/drive#"))
+        for field, text in {"Full name": "Driver One", "driving licence": "L-1", "Plate": PLATE}.items():
+            driver.find("textbox", field).fill(text)
+        driver.press("Send and get my code")
+        coop.approve(driver.find("status", "Your code").inner_text())
+        driver.press("Go online")
+        driver.reads("You are online")
+        ride_now(coop, clerk, driver)
+        book_ahead(coop, clerk)
+
+
+def ride_now(coop, clerk, driver):
+    keys, card = clerk.page.keyboard, clerk.page.get_by_role("article")
+    keys.press("F2")
+    choose(clerk, "birch", "Birch Street")
+    choose(clerk, "elm", "Elm Street")
+    keys.type(f"\n{CALLER}\n2125550177\n\n\n")
+    clerk.sees("heading", "^Looking for a car")
+    clerk.page.get_by_label("Passenger").press_sequentially("Caller T")
+    driver.press("Take this ride")
+    expect(card).to_contain_text(re.compile(rf"^Firm.*{PLATE}.*\$\d.*{CALLER}"))
+    keys.type("wo")
+    expect(clerk.page.get_by_label("Passenger")).to_have_value("Caller Two")
+    assert coop.json("coop", "desk", "list")["total"] == 1
+    code = re.search(r"\d{3} \d{3}", card.inner_text())[0].replace(" ", "")
+    clerk.look("desk-firm")
+
+    restart(coop)
+    clerk.press("^Log")
+    ride = f"/v1/rides/{driver.ask('GET', '/v1/rides')['items'][0]['ride_id']}"
+    driver.ask("POST", f"{ride}/messages", {"text": "Which <i>door</i>?"})
+    expect(clerk.page).to_have_title("(1) Staff")
+    clerk.press("^Show booking")
+    clerk.reads("Driver: Which <i>door</i>")
+    clerk.press("^Write to the driver")
+    keys.type("The green one\n")
+    expect(clerk.page).to_have_title("Staff")
+    driver.reads("The green one")
+    clerk.press("^Text to pass on")
+    text = clerk.page.get_by_role("dialog").inner_text()
+    clerk.town.phone(re.search(rf"(?s){PLATE}.*{code}\n(\S+)", text)[1]).reads(PLATE)
+    keys.press("Escape")
+
+    driver.ask("POST", f"{ride}/board", {"code": code})
+    clerk.press("^Change destination")
+    choose(clerk, "oak", "Oak Street")
+    total = re.search(r"\$\d+\.\d+", clerk.page.get_by_text("The whole ride then costs").inner_text())[0]
+    keys.press("Enter")
+    driver.press("^Accept")
+    expect(card).to_contain_text(re.compile(f"{re.escape(total)}.*Oak Street.*has accepted the change"))
+    driver.ask("POST", f"{ride}/complete", {"extra": 200})
+    clerk.reads(r"extras of \$2.00")
+    clerk.look("desk-bill")
+    clerk.press("^Agree to")
+    clerk.sees("heading", "^Completed")
+    clerk.saved_receipt(coop)
+
+
+def book_ahead(coop, clerk):
+    keys = clerk.page.keyboard
+    keys.press("F2")
+    keys.type("zzzz\n\n\n\n\n\n")
+    clerk.reads("Pickup: Choose a place")
+    keys.press("Control+a")
+    choose(clerk, "birch", "Birch Street")
+    choose(clerk, "pine", "Pine Street")
+    clerk.page.get_by_label("Return trip").check()
+    clerk.press("^Add a stop")
+    choose(clerk, "maple", "Maple Street")
+    keys.type("\n530\t")
+    for _ in range(3):
+        keys.press("ArrowDown")
+    clerk.reads("5:30.*km · About")
+    clerk.look("desk-form")
+    keys.type("\n\n\n\n")
+    clerk.sees("heading", "^Noted")
+    clerk.reads("Birch Street → Maple Street → Pine Street → Birch Street")
+    pickup_ms = coop.json("coop", "desk", "list")["items"][0]["pickup_at"]
+    assert f"{datetime.datetime.fromtimestamp(pickup_ms / 1000, zoneinfo.ZoneInfo(ZONE)):%H:%M}" == "05:30"
+    clerk.page.set_viewport_size(SIZES["phone"])
+    look(clerk, "desk")
+    clerk.press("^Cancel booking")
+    clerk.reads("Cancelling is free")
+    keys.type("\t\n")
+    clerk.sees("heading", "^Cancelled")
+    for day, text, which, wanted in [
+        ("2027-03-14", "5", "", "2027-03-14T09:00"),
+        ("2027-03-14", "2:30", "", "The clocks go forward"),
+        ("2027-11-07", "130", "", "The clocks go back"),
+        ("2027-11-07", "1.30 am", "0", "2027-11-07T05:30"),
+        ("2027-11-07", "1h30", "1", "2027-11-07T06:30"),
+        ("2027-11-07", "2460", "", "Type a time"),
+    ]:
+        assert (read := clerk.page.evaluate(READ_TIME, [ZONE, day, text, which])).startswith(wanted), (text, read)
+
+
+def book(rider, minutes):
+    at = datetime.datetime.now(datetime.UTC) + datetime.timedelta(minutes=minutes)
+    start = {"lat": HERE["latitude"], "lon": HERE["longitude"], "label": "Birch Street 5"}
+    order = {"pickup_at": at.isoformat(), "from": start, "to": {"lat": 40.7175, "lon": HERE["longitude"]}}
+    return ask(rider, "POST", "/v1/bookings", order)
+
+
+def promise(driver, booking):
+    (listed,) = ask(driver, "GET", "/v1/open-bookings")["items"]
+    assert (listed["from"]["label"], listed["to"]["label"]) == ("Midtown", "Riverside"), listed
+    ask(driver, "PUT", f"/v1/promises/{booking['booking_id']}")
+
+
+def a_promise(town):
+    riders, drivers = Subscriber(), Subscriber()
+    coop, clerk = found(town, HAILMESH_WEB_PUSH=f"{riders.origin},{drivers.origin}")
+    driver, rider = Joined(town, coop), Joined(town, coop, "rider")
+    asked = driver.json("enrol", "--name", "Driver One", "--licence", "L-1", "--plate", PLATE)
+    coop.approve(asked["member"]["application"]["code"])
+    driver.standing()
+    riders.subscribe(rider)
+    drivers.subscribe(driver)
+
+    first = book(rider, 300)
+    promise(driver, first)
+    riders.wait("booking_promised")
+    restart(coop, 241)
+    riders.wait("booking_reminder")
+    drivers.wait("promise_reminder")
+    coop.run("coop", "desk", "cancel", first["booking_id"])
+    drivers.wait("promise_cancelled")
+
+    second = book(rider, 90)
+    rider.stop()
+    restart(coop, 71)
+    riders.wait("booking_unpromised")
+    clerk.press("^Show booking")
+    clerk.reads("no member had promised")
+    clerk.look("desk-warning")
+    clerk.press("^Acknowledge")
+    expect(clerk.find("button", "^Show booking")).to_be_hidden()
+    promise(driver, second)
+    drivers.wait("promise_due")
+    riders.wait("booking_firm")
+    clerk.sees("heading", "^Firm")
+    driver.run("ride", "board", "--code", second["boarding_code"])
+    driver.run("ride", "complete")
+    clerk.press("^Agree to")
+    riders.wait("booking_completed")
+    rider.start()
+    assert ask(rider, "GET", f"/v1/bookings/{second['booking_id']}?refresh=true")["has_receipt"]
+
+    promise(driver, book(rider, 600))
+    coop.revoke(PLATE, "")
+    riders.wait("booking_driver_withdrew")
+
+    restart(coop, 31 * 24 * 60)
+    riders.wait("booking_desk_off")
+    with store_of(coop) as store:
+        assert not any(one["booking_id"] in line for line in store.iterdump() for one in (first, second))
+
+
+if __name__ == "__main__":
+    main([a_call, a_promise], __doc__)

@@ -34,6 +34,7 @@ scenarios! {
     a_driver_decides_on_one_request_at_a_time: "driver.py" "requests_on_android";
     unsigned_claims_are_no_earnings: "driver.py" "claims_on_android";
     two_people_write_and_pay: "together.py" "on_native_nodes";
+    a_return_trip_goes_stop_by_stop_and_is_changed: "stops.py" "on_native_nodes";
     a_ride_in_indonesian: "language_ride.py" "a_ride_in_indonesian";
     the_language_can_be_chosen_and_may_run_right_to_left: "language_ride.py" "a_choice_of_language";
     a_notification_that_throws_leaks_no_stream: "language_ride.py" "a_throw_leaks_no_stream";
@@ -44,6 +45,10 @@ scenarios! {
     "slow; set HAILMESH_TEST_ALL=1; needs chromium, playwright, deploy/bundle";
     phones_with_wrong_clocks_ride: "devices.py" "wrong_clocks";
     links_survive_messengers_and_drivers_learn_of_separate_storages: "devices.py" "links_and_browsers";
+    stops_and_changes_with_nodes_in_browsers: "stops.py" "in_browsers";
+    a_booker_tells_the_passenger_of_each_car: "stops.py" "for_someone_else";
+    a_booking_is_promised_and_ridden_while_the_riders_page_is_closed: "bookings.py" "promised_and_ridden";
+    a_booking_says_truthfully_how_it_stands: "bookings.py" "setbacks";
     a_shift_in_a_browser: "driver.py" "shift_in_a_browser";
     two_people_write_and_pay_with_nodes_in_their_browsers: "together.py" "in_browsers";
     a_clerk_approves_renews_and_revokes: "staff.py" "a_clerks_day";

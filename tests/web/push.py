@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from firefox import firefox
 from push_service import PushService, encode
-from town import AT, DEADLINE_S, main
+from town import ASK, AT, DEADLINE_S, main
 
 
 def relay_for(town, service):
@@ -22,11 +22,11 @@ def relay_for(town, service):
     return relay
 
 
-def book(browser):
+def book(browser, button="Ask for this ride"):
     browser.until("/Birch|Fourth/.test(document.body.innerText)")
     browser.search("elm str")
     browser.press("Elm Street")
-    browser.press("Ask for this ride")
+    browser.press(button)
 
 
 def rider(town):
@@ -96,6 +96,41 @@ def driver(town):
         assert browser.notification(relay.link).startswith("You are offline")
 
 
+def bookings(town):
+    """A rider's subscription outlasts that of a search, and a member in the same browser has its own."""
+    service = PushService()
+    coop = town.coop("--time-zone", "UTC", scheme="http", HAILMESH_WEB_PUSH=service.origin)
+    with firefox(town, service) as browser:
+        browser.open(coop.link)
+        book(browser, "Later")
+        browser.press("Book this ride")
+        browser.reads("This phone notifies you")
+        service.wait("register")
+        browser.until("!history.back()")
+        book(browser, "Wait for a car")
+        service.wait("register")
+        browser.press("Stop asking")
+        service.wait("unregister")
+        browser.close()
+
+        browser.open(coop.link.replace("/#", "/drive#"))
+        browser.reads("Send and get my code")
+        body = json.dumps({"name": "Driver One", "licence": "L-4711", "plate": "AB 123 CD"})
+        browser.until(f"({ASK})(['POST', '/v1/coop/enrolment', {body}])")
+        coop.approve(browser.until("document.querySelector('.coop-code')?.innerText"))
+        browser.press("1 open booking")
+        browser.until("[...document.querySelectorAll('.rides button')].some(one => !one.click())")
+        browser.press("Promise this ride")
+        browser.reads("This phone notifies you")
+        booking = browser.until("history.state.bookingId")
+        browser.close()
+        assert browser.notification(coop.url) == "A driver has promised your booked ride."
+        coop.run("coop", "desk", "cancel", booking)
+        service.wait_for_delivery()
+        told = sorted(browser.notification(coop.url).split("|"))
+        assert told == ["A booking that you have promised is cancelled.", "Your booking is cancelled."], told
+
+
 def ask(relay, method, path, body=None):
     connection = http.client.HTTPConnection(relay.link.removeprefix("http://"), timeout=DEADLINE_S)
     connection.request(method, path, body and json.dumps(body), {"content-type": "application/json"})
@@ -147,4 +182,4 @@ def refusals(town):
 
 
 if __name__ == "__main__":
-    main([rider, driver, refusals], __doc__)
+    main([rider, driver, bookings, refusals], __doc__)

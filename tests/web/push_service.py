@@ -48,7 +48,7 @@ class Endpoints(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers["content-length"] or 0))
         service.requests.append((self.path, len(body)))
         key = vapid_key(self.headers["authorization"], service.origin)
-        assert (self.headers["urgency"], self.headers["ttl"]) == ("high", "300")
+        assert self.headers["urgency"] == "high" and self.headers["ttl"] in ("300", "3600")
         if name == "silent":
             return self.rfile.read()
         if name in service.keys:

@@ -93,13 +93,13 @@ class Program(Node):
 class Coop(Program):
     """`hailmesh coop serve` with a profile of its own. `link` is that of its poster, and `url` its site."""
 
-    def __init__(self, town, name, terms, **env):
-        self.town, self.url = town, f"https://localhost:{free_port()}"
+    def __init__(self, town, name, terms, scheme="https", **env):
+        self.town, self.url = town, f"{scheme}://localhost:{free_port()}"
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="c", dir=town.root))
         self.root_key, self.link = self.home / "root.key", None
         self.founding = ["--name", name, "--url", self.url, "--root-key", str(self.root_key), *terms]
         files = ["--web-cert", str(town.root / "cert.pem"), "--web-key", str(town.root / "key.pem")]
-        serve = ["coop", "serve", *files, "--web-bundle", town.bundle]
+        serve = ["coop", "serve", *(files if scheme == "https" else []), "--web-bundle", town.bundle]
         super().__init__(town.program, self.home, *serve, HAILMESH_APP__MAP=str(town.root / "town.map"), **env)
 
     def start(self):
@@ -283,6 +283,16 @@ class Town:
         driver = self.phone(f"{relay.link}/drive", **context)
         driver.press("Go online")
         driver.reads("You are online")
+        return driver
+
+    def member(self, coop, **context):
+        """A driver on a phone whom the co-op has approved, and who is offline."""
+        driver = self.phone(coop.link.replace("/#", "/drive#"), **context)
+        for field, text in {"Full name": "Driver One", "driving licence": "L-4711", "Plate": "AB 123 CD"}.items():
+            driver.find("textbox", field).fill(text)
+        driver.press("Send and get my code")
+        coop.approve(driver.find("status", "Your code").inner_text())
+        driver.sees("button", "Go online")
         return driver
 
     def own_bundle(self):

@@ -43,6 +43,17 @@ export function openPage(page, error = "") {
 }
 
 /**
+ * Opens a page about one ride or booking. The browser's history keeps which one, for Back and for a reload.
+ * @param {string} page
+ * @param {{ rideId?: string, bookingId?: string, step?: string }} subject
+ */
+export function openSubpage(page, subject) {
+  history.pushState(subject, "", `#${page}`);
+  assign({ page });
+  set({ error: "" });
+}
+
+/**
  * Calls an operation of the present ride; its answer is the ride as it is then.
  * @param {"accept" | "arrive" | "board" | "cancel" | "decline" | "dispute" | "end" | "no-show"} operation
  * @param {Pick<Arguments, "query" | "body">} [given]

@@ -5,7 +5,8 @@ import { Refused, call } from "./api.js";
 
 /**
  * @typedef {object} Arguments
- * @property {string} [id] what stands for the `{…}` of the path
+ * @property {string} [id] what stands for the first `{…}` of the path
+ * @property {number} [number] and for its `{number}`
  * @property {Record<string, string | number | boolean | null | undefined>} [query] without those that have no value
  * @property {object} [body]
  * @property {Record<string, string>} [headers]
@@ -18,8 +19,11 @@ import { Refused, call } from "./api.js";
  * @returns {Promise<Answers[Operation]>}
  * @throws {Refused} with the problem that the node names
  */
-export function askNode(operation, { id = "", query = {}, body, headers } = {}) {
-  const [method, path] = operation.replace(/\{\w+\}/, encodeURIComponent(id)).split(" ");
+export function askNode(operation, { id = "", number, query = {}, body, headers } = {}) {
+  const [method, path] = operation
+    .replace(/\{\w+\}/, encodeURIComponent(id))
+    .replace("{number}", String(number))
+    .split(" ");
   const pairs = Object.entries(query).flatMap(([name, value]) => (value == null ? [] : [[name, String(value)]]));
   return call(method, pairs.length ? `${path}?${new URLSearchParams(pairs)}` : path, body, headers);
 }

@@ -25,6 +25,8 @@ const CODES = new Map(Object.entries(englishOfCodes ?? {}));
 /** @param {string} code of a message */
 export const isKnownCode = code => CODES.has(code);
 
+export const knownCodes = () => [...CODES.keys()];
+
 /** @param {string} tag */
 export function baseOf(tag) {
   const [base] = tag.split("-");

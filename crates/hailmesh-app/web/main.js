@@ -2,6 +2,7 @@
 import { noAnswer, pause, readMe } from "./actions.js";
 import { watchConnection } from "./actions/connection.js";
 import { followCoop } from "./actions/coop.js";
+import { followDesk } from "./actions/desk.js";
 import { watchDriverPush } from "./actions/driver-push.js";
 import { followEvents } from "./actions/events.js";
 import { watchStickers } from "./actions/hail.js";
@@ -137,6 +138,7 @@ async function start() {
   if (isDriver()) watchDriverPush();
   else watchRiderAlerts();
   followCoop();
+  followDesk();
   watchConnection();
   if (await mayLocate()) {
     if (isDriver()) followPosition();

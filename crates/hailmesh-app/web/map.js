@@ -484,12 +484,15 @@ export class TownMap {
       const [x, y] = place(pin);
       pen.beginPath();
       if (pin.square) pen.rect(x - 8, y - 8, 16, 16);
-      else pen.arc(x, y, 9, 0, 7);
+      else pen.arc(x, y, pin.number ? 11 : 9, 0, 7);
       pen.fillStyle = colour("ink");
       pen.strokeStyle = colour("sheet");
       pen.lineWidth = 4;
       pen.stroke();
       pen.fill();
+      if (!pin.number) continue;
+      Object.assign(pen, { font: "700 14px system-ui, sans-serif", textAlign: "center", textBaseline: "middle", fillStyle: colour("sheet") });
+      pen.fillText(pin.number, x, y + 1);
     }
     for (const car of isFar ? cars.filter(one => one.mine) : cars) {
       const [x, y] = placeCar(car);

@@ -1,5 +1,6 @@
 // Words, times and distances in the user's language.
 import { language } from "./language.js";
+import { instantsOf, wallTime } from "./town-time.js";
 
 export { t } from "./language.js";
 export { fromNode } from "./from-node.js";
@@ -50,3 +51,30 @@ export const day = when({ day: "numeric", month: "short" });
 export const weekday = when({ weekday: "short" });
 /** A day with its year. */
 export const date = when({ dateStyle: "long" });
+
+/** @type {Map<string, string>} a list of bookings is drawn often, and formats are slow to make */
+const townTimes = new Map();
+const MAX_CACHED_TIMES = 200;
+
+/**
+ * A time by the town's clocks. It names their zone where this device shows another time, or they show this one twice.
+ * @param {number} at
+ * @param {string | undefined} timeZone
+ */
+export function townTime(at, timeZone, hasDay = false) {
+  const key = [at, timeZone, hasDay, language.locale].join();
+  const known = townTimes.get(key);
+  if (known) return known;
+  const wall = wallTime(at, timeZone);
+  const isPlain = timeZone && wall === wallTime(at) && instantsOf(wall, timeZone).length === 1;
+  const text = when({
+    ...(hasDay && { weekday: "short", day: "numeric", month: "short" }),
+    hour: "numeric",
+    minute: "2-digit",
+    timeZone,
+    timeZoneName: isPlain ? undefined : "short",
+  })(at);
+  if (townTimes.size >= MAX_CACHED_TIMES) townTimes.clear();
+  townTimes.set(key, text);
+  return text;
+}

@@ -1,5 +1,6 @@
 // Which screen draws each page. To add one, write its function in a folder of screens and give it a row below.
 import { backend } from "./backend.js";
+import { bookingPage } from "./booking/index.js";
 import { choicesScreen } from "./coop/choices.js";
 import { complaintScreen } from "./coop/complaint.js";
 import { enrolScreen } from "./coop/enrol.js";
@@ -20,7 +21,7 @@ import { emergencyScreen } from "./safety/emergency.js";
 import { t } from "./say.js";
 import { deviceScreen } from "./shell/device.js";
 import { preferencesScreen } from "./shell/preferences.js";
-import { isDriver, state } from "./store.js";
+import { isDriver, mayDrive, state } from "./store.js";
 
 /** @import { Screen } from "./screen.js" */
 
@@ -37,6 +38,11 @@ function pages() {
   return {
     "": { screen: drives ? driveScreen : rideScreen, menu: { icon: "go", label: drives ? t("Drive") : t("Ride") } },
     history: { screen: historyScreen, menu: { icon: "clock", label: t("My rides") } },
+    bookings: {
+      screen: bookingPage(drives ? "boardScreen" : "bookingsScreen"),
+      isOffered: !drives || (hasCoop && mayDrive()),
+      menu: { icon: "calendar", label: t("Bookings") },
+    },
     money: { screen: unlessDriving(earningsScreen), isOffered: drives, menu: { icon: "chart", label: t("Earnings") } },
     car: {
       screen: unlessDriving(hasCoop ? pricesScreen : vehicleScreen),
@@ -55,6 +61,7 @@ function pages() {
       ? { screen: deviceScreen, menu: { icon: "signal", label: t("This phone") } }
       : { screen: nodeScreen, menu: { icon: "signal", label: t("Connection and devices") } },
     messages: { screen: () => ({ ...messagesScreen(), overlay: directions().overlay }) },
+    booking: { screen: bookingPage(drives ? "promiseScreen" : "bookingScreen"), isOffered: hasCoop },
     receipt: { screen: receiptScreen },
     emergency: { screen: emergencyScreen },
     enrol: { screen: enrolScreen, isOffered: hasCoop && drives },

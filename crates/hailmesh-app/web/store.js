@@ -3,11 +3,12 @@ import { backend } from "./backend.js";
 import { remembered } from "./settings.js";
 
 /** @import { Refusal } from "./from-node.js" */
-/** @import { ApplicationJson, CoopJson, EarningsJson, ExplainJson, MapJson, MeJson, Message, MessagesJson, Money, NodeJson, OfferJson, OnlineJson, PaymentJson, PlaceJson, Point, ProfileJson, QuotesJson, RideDetailsJson, RideJson, StateJson } from "./schema.js" */
+/** @import { Answers, ApplicationJson, BookingJson, CoopJson, EarningsJson, ExplainJson, ItineraryJson, MapJson, MeJson, Message, MessagesJson, Money, NodeJson, OfferJson, OnlineJson, PaymentJson, PlaceJson, Point, ProfileJson, PromiseJson, QuotesJson, RideDetailsJson, RideJson, StateJson } from "./schema.js" */
 
 /**
  * @typedef {Point & { name: string, isUnnamed?: boolean }} Place an unnamed one has a name of the app's, such as "here"
- * @typedef {"to" | "from" | "home" | "work"} PlacePurpose
+ * @typedef {"to" | "from" | "home" | "work" | "stop" | "destination"} PlacePurpose the last is that of a change
+ * @typedef {{ name: string, phone: string }} Person
  *
  * @typedef {object} State
  * @property {boolean} signedIn
@@ -26,6 +27,7 @@ import { remembered } from "./settings.js";
  * @property {MessagesJson | null} messages of that ride, once it has an agreement
  * @property {PaymentJson | null} payment of that ride, once it has an agreement
  * @property {RideDetailsJson | null} details of that ride
+ * @property {ItineraryJson | null} itinerary of that ride
  * @property {MapJson | null} town the town's map, if there is one
  * @property {boolean} isTownComing whether a node in this browser still downloads that map
  * @property {Place | null} from a rider's pickup, or a driver's position
@@ -54,6 +56,7 @@ export const state = {
   messages: null,
   payment: null,
   details: null,
+  itinerary: null,
   town: null,
   isTownComing: backend.isInBrowser,
   from: null,
@@ -83,11 +86,37 @@ export const trip = {
   seats: 1,
   hasNoCash: remembered("no-cash") === true,
   note: "",
+  stops: /** @type {Place[]} */ ([]),
+  isReturn: false,
+  /** Who rides, if it is not the user. */
+  passenger: /** @type {Person | null} */ (null),
+  /** Whether the ride is booked ahead. */
+  isLater: false,
+  /** By the town's clocks. `chosen` is the instant that is meant where they show that time twice. */
+  when: /** @type {{ day: string, time: string, chosen?: number } | null} */ (null),
+  /** The user's name and number for this booking, if they are not the saved ones. */
+  booker: /** @type {Person | null} */ (null),
   stars: 0,
   /** What covers the screen of a ride, and in which ride and state it was opened. */
-  aside: { name: /** @type {"" | "cancel" | "share" | "problem"} */ (""), during: "" },
+  aside: { name: /** @type {"" | "cancel" | "share" | "problem" | "change" | "passenger"} */ (""), during: "" },
   /** The ride whose long boarding code is shown. */
   longFor: "",
+};
+
+/** What this node has at the desk of its co-op. */
+export const desk = {
+  isRead: false,
+  bookings: /** @type {BookingJson[]} */ ([]),
+  promises: /** @type {PromiseJson[]} */ ([]),
+  /** Whether the promises may be out of date. */
+  isSilent: false,
+  /** A page of the open bookings, and why it could not be read. */
+  board: /** @type {Answers["GET /v1/open-bookings"] | null} */ (null),
+  problem: "",
+  /** How many bookings lie before each later page that leads to it. */
+  skips: /** @type {number[]} */ ([]),
+  /** The town's, if this browser knows it. */
+  timeZone: /** @type {string | undefined} */ (undefined),
 };
 
 /** @type {(() => void)[]} */
@@ -120,6 +149,12 @@ export function setTrip(change) {
 }
 
 export const isDriver = () => state.node?.role === "driver";
+
+/** The change of the route that waits for the driver's answer. */
+export function pendingChange() {
+  const change = state.ride?.state === "in_progress" ? state.itinerary?.change : null;
+  return change?.state === "pending" ? change : null;
+}
 
 export const wasDeclined = () => state.coop?.member?.declined ?? false;
 

@@ -71,7 +71,9 @@ function update(node, one) {
       for (const [key, set] of Object.entries(value ?? {})) node.style.setProperty(key, set);
     } else if (LIVE.includes(name)) {
       // What a person types stays, until the screen says something new.
-      if (value !== before[name] || name === "checked") node[name] = value ?? "";
+      // A date that is half typed reads as empty, and setting that would clear it.
+      const isTyped = node === document.activeElement && value === node[name];
+      if ((value !== before[name] && !isTyped) || name === "checked") node[name] = value ?? "";
     } else if (value == null || value === false) {
       node.removeAttribute(name);
     } else if (node.getAttribute(name) !== String(value)) {

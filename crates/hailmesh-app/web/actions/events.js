@@ -5,6 +5,7 @@ import { isRefusal } from "../client.js";
 import { isOpen } from "../ride-states.js";
 import { assign, isDriver, set, state } from "../store.js";
 import { rereadCoop } from "./coop.js";
+import { awaitsDesk, readOwnBookings } from "./desk.js";
 import { hearNotice } from "./notices.js";
 import { refresh, refreshSoon } from "./refresh.js";
 
@@ -39,6 +40,7 @@ function handle(event, asOf) {
   if (!("type" in event)) return refreshSoon();
   lastEventId = event.id;
   if (event.type === "notice") hearNotice(event);
+  if (event.type === "notice" && "booking" in event.args) readOwnBookings();
   if (event.id <= asOf) return;
   if (COOP_EVENTS.includes(event.type)) rereadCoop();
   if (REFRESH_EVENTS.includes(event.type)) refreshSoon();
@@ -48,7 +50,7 @@ function handle(event, asOf) {
 }
 
 /** A browser has six connections to a node, so that a hidden tab with nothing to tell keeps none. */
-const isIdle = () => document.hidden && state.node && !isDriver() && !isOpen(state.ride);
+const isIdle = () => document.hidden && state.node && !isDriver() && !isOpen(state.ride) && !awaitsDesk();
 const visibilityChange = () => new Promise(done => addEventListener("visibilitychange", done, { once: true }));
 
 /** It ends when this browser is signed out. */
@@ -60,6 +62,7 @@ export async function followEvents() {
     try {
       await refresh();
       set({ gone: false });
+      readOwnBookings();
       const asOf = state.market?.as_of_event ?? 0;
       lastEventId = Math.min(lastEventId ?? asOf, asOf);
       await events(lastEventId, stream.signal, event => handle(event, asOf));

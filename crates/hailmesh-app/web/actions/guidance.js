@@ -1,4 +1,4 @@
-// Guides a driver to the pickup and to the destination. It goes on behind every page of the app.
+// Guides a driver to the pickup, to each stop and to the destination. It goes on behind every page of the app.
 import { askNode, pointParameter } from "../client.js";
 import { metres } from "../distance.js";
 import { Guide, MIN_MOVING_M_PER_S } from "../guidance/guide.js";
@@ -6,6 +6,7 @@ import { sentence } from "../guidance/instructions.js";
 import { ownVoice, speak, stopSpeaking, unlockVoice } from "../guidance/voice.js";
 import { isDriver, redraw, state, subscribe } from "../store.js";
 import { fix } from "./position.js";
+import { nextPlace, passStops, stopsAhead } from "./stops.js";
 
 /** @import { Point } from "../schema.js" */
 
@@ -17,6 +18,8 @@ const ARRIVAL_RADIUS_M = 25;
 /** One that stands this near to its goal, for this long, may have come as near as it can. */
 const PARKING_RADIUS_M = 150;
 const MIN_STOP_MS = 3_000;
+/** A car that drives on so far from where it reached a stop has left it. */
+const DEPARTURE_RADIUS_M = 50;
 /** For so long the details of a ride stay open although the car moves. */
 const DETAILS_MS = 10_000;
 
@@ -28,6 +31,8 @@ const legTo = goal => ({
   town: state.town,
   isAsking: false,
   lastSaid: "",
+  /** Where the car was when it reached a stop. */
+  reachedAt: /** @type {Point | null} */ (null),
   /** A move after this time counts as driving. */
   detailsUntil: performance.now(),
   /** When to ask, even if the vehicle has not moved. */
@@ -40,14 +45,18 @@ let leg = legTo("");
 let lastPlace = null;
 let movedAt = -Infinity;
 
-const isToPickup = () => state.ride?.state !== "in_progress";
+/** @returns {import("../guidance/instructions.js").GoalKind} */
+function goalKind() {
+  if (state.ride?.state !== "in_progress") return "pickup";
+  return stopsAhead().length ? "stop" : "destination";
+}
 
 function currentGoal() {
   const { ride, from } = state;
   // "I am here" cannot be taken back.
   if (ride?.state === "arrived" && ride.pickup && from && metres(from, ride.pickup) > PARKING_RADIUS_M)
     return ride.pickup;
-  if (ride?.state === "in_progress") return ride.total ? null : ride.drop;
+  if (ride?.state === "in_progress") return ride.total ? null : nextPlace();
   return ride?.state === "firm" || ride?.state === "en_route" ? ride.pickup : null;
 }
 
@@ -66,15 +75,33 @@ function update() {
     if ((fix.speed ?? 0) >= MIN_MOVING_M_PER_S) movedAt = now;
   }
   if (!goal || !from || leg.isAsking) return;
+  if (goalKind() === "stop") watchDeparture(from, goal);
+  if (leg.reachedAt) return;
   if (leg.dueAt === Infinity ? guide.needsRoute(now) : now >= leg.dueAt) return void findRoute(from);
   const due = ownVoice() && guide.takeAnnouncement();
   if (!due) return;
-  const text = sentence(due, isToPickup());
+  const text = sentence(due, goalKind());
   // A new route may begin like the one before.
   if (text === leg.lastSaid && !due.isNow) return;
   leg.lastSaid = text;
   // In a small roundabout the announcement of its entry is still being said.
   speak(text, due.isNow && due.next.maneuver.type !== "exit roundabout");
+}
+
+/** @type {(from: Point, goal: Point) => number} */
+const metresLeft = (from, goal) => (guide.course ? guide.course.lengthM - guide.doneM : metres(from, goal));
+
+/**
+ * The node notices later that a stop is behind the car, and until then the route would lead back to it.
+ * @type {(from: Point, stop: Point) => void}
+ */
+function watchDeparture(from, stop) {
+  if (metresLeft(from, stop) < ARRIVAL_RADIUS_M) leg.reachedAt ??= from;
+  if (!leg.reachedAt || metres(leg.reachedAt, from) < DEPARTURE_RADIUS_M + 2 * fix.accuracy) return;
+  const left = Object.assign(leg, { isAsking: true });
+  passStops((state.itinerary?.passed ?? 0) + 1)
+    .catch(() => {})
+    .then(() => Object.assign(left, { isAsking: false, reachedAt: null }));
 }
 
 /** @param {Point} from */
@@ -98,9 +125,9 @@ export function guidance() {
   update();
   const [goal, now, { course, doneM, position, outlook }] = [currentGoal(), performance.now(), guide];
   if (!goal || !position) return null;
-  const leftM = course ? course.lengthM - doneM : metres(position, goal);
+  const leftM = metresLeft(position, goal);
   const isParked = now - movedAt > MIN_STOP_MS && metres(position, goal) < PARKING_RADIUS_M;
-  const hasArrived = leftM < ARRIVAL_RADIUS_M;
+  const hasArrived = leftM < ARRIVAL_RADIUS_M || leg.reachedAt !== null;
   return {
     position,
     outlook,
@@ -108,7 +135,7 @@ export function guidance() {
     leftM,
     hasArrived,
     leftMs: course?.msFrom(doneM) ?? leg.timeMs,
-    isToPickup: isToPickup(),
+    goalKind: goalKind(),
     isOffRoute: guide.needsRoute(now),
     isFixOld: guide.fix?.at === movedAt && now - movedAt > MAX_FIX_AGE_MS,
     isDriving: course !== null && movedAt > leg.detailsUntil && !hasArrived && !isParked,

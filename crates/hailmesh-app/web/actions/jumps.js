@@ -2,6 +2,7 @@
 import { now } from "../backend.js";
 import { metres } from "../distance.js";
 import { state } from "../store.js";
+import { nextPlace } from "./stops.js";
 
 /** @import { Point } from "../schema.js" */
 
@@ -29,7 +30,7 @@ export function isPlausible(point) {
   const next = { ...point, at: now() };
   const first = fixes.beyond && follows(fixes.beyond[1], next) ? fixes.beyond[0] : next;
   // A wrong fix hardly lands where the ride leads.
-  const goal = state.ride?.state === "in_progress" ? state.ride.drop : state.ride?.pickup;
+  const goal = state.ride?.state === "in_progress" ? nextPlace() : state.ride?.pickup;
   const isAtGoal = goal ? metres(goal, next) <= FIX_TOLERANCE_M : false;
   const counts = !fixes.good || isAtGoal || follows(fixes.good, next) || next.at - first.at >= JUMP_CONFIRMATION_MS;
   Object.assign(fixes, counts ? { good: next, beyond: null } : { beyond: [first, next] });

@@ -3,7 +3,7 @@ import { act } from "../actions.js";
 import { backend } from "../backend.js";
 import { askNode } from "../client.js";
 import { redraw } from "../store.js";
-import { openAside } from "./booking.js";
+import { openAside } from "./own-ride.js";
 
 /** @import { RideJson } from "../schema.js" */
 
@@ -31,10 +31,11 @@ export function liveLink(ride) {
 /**
  * Opens the screen for sharing. Where no link can be made, that offers a text with a fixed place.
  * @param {RideJson} ride
+ * @param {"share" | "passenger"} aside
  */
-export const startSharing = ride =>
+export const startSharing = (ride, aside = "share") =>
   act(async () => {
-    openAside(ride, "share");
+    openAside(ride, aside);
     const body = backend.isInBrowser ? { site: location.origin } : {};
     const made = await askNode("PUT /v1/rides/{id}/live-link", { id: ride.ride_id, body }).catch(() => null);
     if (made?.url) known = { stage: stageOf(ride), url: made.url };

@@ -1,11 +1,12 @@
 // A notice of the node is shown only while its cause lasts.
 import { isOpen, isSearching, isUnderWay, objections } from "../ride-states.js";
-import { state } from "../store.js";
+import { isDriver, state } from "../store.js";
 
 /** @import { Message } from "../schema.js" */
 
 /** @typedef {Record<string, ((ageMs: number, args: Message["args"]) => unknown) | undefined>} Causes by code */
 
+const CHANGE_NOTICE_DISPLAY_MS = 8_000;
 const DEMAND_NOTICE_DISPLAY_MS = 3_600_000;
 
 const never = () => false;
@@ -24,9 +25,14 @@ const RIDE_NOTICE_CAUSES = {
   all_declined: never,
   out_of_reach: never,
   requests_refused: never,
+  change_asked: never,
+  change_declined: never,
+  change_runs_into_promise: never,
   driver_revoked: never,
   driver_revoked_on_board: never,
 
+  change_accepted: ageMs => isDriver() && duringRide() && ageMs < CHANGE_NOTICE_DISPLAY_MS,
+  stops_unsupported: () => duringRide() && state.itinerary?.passed !== state.itinerary?.stops,
   cars_silent: duringSearch,
   left_silent_driver_searching: duringSearch,
   fare_high: beforeBoarding,
@@ -44,10 +50,24 @@ const RIDE_NOTICE_CAUSES = {
 
 /** @type {Causes} */
 const OTHER_NOTICE_CAUSES = {
+  // They answer a step of the user.
+  booking_noted: never,
+  promise_confirmed: never,
+  promise_kept: never,
+  promise_withdrawn: never,
+
+  promise_due: () => state.market?.state === "offline",
   riders_refused: forItsTime,
   at_home: () => state.market?.state === "free" && !state.market.offer,
   demand_suspect: ageMs => ageMs < DEMAND_NOTICE_DISPLAY_MS && !isOpen(state.ride),
 };
+
+/** @param {Message} notice */
+export const isDeskNews = ({ code, args }) => "booking" in args && OTHER_NOTICE_CAUSES[code] !== never;
+
+/** @param {Message} notice one that the page of its booking says itself */
+export const isBookingShown = ({ code, args }) =>
+  "booking" in args && args.booking === history.state?.bookingId && !/_(reminder|due|too_late)$/.test(code);
 
 /**
  * Whether a notice is about the ride on the screen. That of a search has no name, and a ride changes its name
@@ -62,6 +82,7 @@ export const isAboutRide = ({ code, args }) =>
  * @param {number} ageMs
  */
 export function holds(notice, ageMs) {
+  if (isBookingShown(notice)) return false;
   const cause = (isAboutRide(notice) ? RIDE_NOTICE_CAUSES : OTHER_NOTICE_CAUSES)[notice.code];
   return !cause || Boolean(cause(ageMs, notice.args));
 }

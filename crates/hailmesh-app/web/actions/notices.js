@@ -1,11 +1,11 @@
 // What the node tells its user: notices, and turns of a ride that need attention.
 import { now } from "../backend.js";
 import { isOpen, isUnderWay } from "../ride-states.js";
-import { t } from "../say.js";
+import { fromNode, t } from "../say.js";
 import { isDriver, set, state } from "../store.js";
 import { alertUser } from "./alerts.js";
 import { driverOf } from "./drivers.js";
-import { holds, isAboutRide } from "./notice-causes.js";
+import { holds, isAboutRide, isBookingShown, isDeskNews } from "./notice-causes.js";
 
 /** @import { Message, RideJson } from "../schema.js" */
 
@@ -23,16 +23,22 @@ export function hearNotice(notice) {
   const isMessage = notice.code === "new_message";
   if (isMessage) alertUser(t("You have a new message"));
   else if (notice.code === "all_declined") alertUser(t("No driver has taken the ride yet"));
+  else if (notice.code === "change_asked") alertUser(t("The rider asks for a change"));
+  else if (isDeskNews(notice) || /^change_(accepted|declined)/.test(notice.code)) alertUser(fromNode(notice));
   else if (document.hidden) alertUser(t("Hailmesh has news for you"));
   // The screens of a ride show its messages. One about an earlier ride has only this notice.
   if (isMessage && notice.args.ride === state.ride?.name) return;
   const earlier = shownNotices().filter(one => identity(one) !== identity(notice));
+  const isOnItsPage = isBookingShown(notice) && !document.hidden;
   heardAt.set(notice, now());
-  set({ notices: [...earlier, notice].slice(-MAX_NOTICES) });
+  set({ notices: (isOnItsPage ? earlier : [...earlier, notice]).slice(-MAX_NOTICES) });
 }
 
-/** @param {Message} notice */
-const identity = ({ code, args }) => JSON.stringify([code, args]);
+/**
+ * News of a booking replaces its earlier news.
+ * @param {Message} notice
+ */
+const identity = ({ code, args }) => args.booking ?? JSON.stringify([code, args]);
 
 export const shownNotices = () => state.notices.filter(notice => holds(notice, now() - (heardAt.get(notice) ?? now())));
 

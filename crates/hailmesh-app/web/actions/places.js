@@ -1,12 +1,14 @@
-// How a place becomes the pickup, the destination, home or work.
+// How a place becomes the pickup, a stop, the destination, home or work.
 import { act, pause, saveMe } from "../actions.js";
 import { backend } from "../backend.js";
 import { askNode, isRefusal, pointParameter } from "../client.js";
 import { metres } from "../distance.js";
 import { t } from "../say.js";
 import { assign, redraw, set, state, trip } from "../store.js";
+import { changeDraft, editChange } from "./change.js";
 import { fix, locate } from "./position.js";
-import { quote } from "./quotes.js";
+import { quote, requote } from "./quotes.js";
+import { waypoint } from "./stops.js";
 import { placeAt, savedPlace, startAt } from "./town.js";
 
 /** @import { Place, PlacePurpose } from "../store.js" */
@@ -45,6 +47,9 @@ export async function settle(what, { name, lat, lon, isUnnamed }, roughBy = 0) {
   Object.assign(trip, { seeks: "to", picking: "", query: "", found: [] });
   const place = { name, lat, lon, isUnnamed };
   if (what === "to") return goTo(place);
+  if (what === "destination") return editChange({ to: waypoint(place) });
+  if (what === "stop" && state.ride) return editChange({ via: [...changeDraft().via, waypoint(place)] });
+  if (what === "stop") return addStop(place);
   if (what === "from") return startFrom(place, roughBy);
   await saveMe({ places: [...state.me.places.filter(one => one.label !== what), savedPlace(place, what)] });
 }
@@ -71,6 +76,14 @@ export function goTo({ name, lat, lon, isUnnamed }) {
   if (!from) return seek("from");
   set({ error: "" });
   quote();
+}
+
+/** @param {Place} stop */
+function addStop(stop) {
+  const neighbours = [trip.stops.at(-1) ?? state.from, state.to];
+  if (neighbours.some(one => one && metres(one, stop) < MIN_TRIP_LENGTH_M))
+    set({ error: t("This place is on your route already.") });
+  else requote({ stops: [...trip.stops, stop] });
 }
 
 /** Why the phone has given no position, and the way out. */

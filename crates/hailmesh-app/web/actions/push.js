@@ -28,7 +28,8 @@ export const pushStatus = () => status;
 export const hasPush = () =>
   backend.isInBrowser && "PushManager" in window && "Notification" in window && siteKey !== null;
 
-const scope = () => new URL(`/app/push/${state.node?.role}`, location.href).href;
+/** @param {string} [name] of a subscription; by default that of rides and shifts */
+const scope = name => new URL(`/app/push/${name ?? state.node?.role}`, location.href).href;
 const setting = () => `push-${state.node?.role}`;
 
 /** @param {Uint8Array} bytes */
@@ -38,16 +39,30 @@ const base64url = bytes =>
     .replace(/\//g, "_")
     .replace(/=/g, "");
 
-const registration = async () => (await navigator.serviceWorker.getRegistrations()).find(one => one.scope === scope());
+/** @param {string} [name] */
+const registration = async name =>
+  (await navigator.serviceWorker.getRegistrations()).find(one => one.scope === scope(name));
 
-async function subscription() {
+/** @param {string} [name] */
+export const existingSubscription = async name => (await registration(name))?.pushManager.getSubscription();
+
+/** @type {(name: string | undefined, texts: Wish["texts"]) => Promise<void>} */
+export async function keepPushTexts(name, texts) {
+  const { lang } = document.documentElement;
+  await (await caches.open("push")).put(scope(name), new Response(JSON.stringify({ texts, lang })));
+}
+
+/** @param {string} [name] */
+export async function pushSubscription(name) {
   if (!siteKey) {
     const answer = await fetch("/push");
     siteKey = answer.status === 404 ? null : (await answer.json()).key;
   }
   if (!siteKey) throw new Error("the site sends no pushes");
-  const found = await registration();
-  const { pushManager } = found?.active ? found : await activeRegistration("/app/push-worker.js", { scope: scope() });
+  const found = await registration(name);
+  const { pushManager } = found?.active
+    ? found
+    : await activeRegistration("/app/push-worker.js", { scope: scope(name) });
   const known = await pushManager.getSubscription();
   const knownKey = known?.options.applicationServerKey;
   if (knownKey && base64url(new Uint8Array(knownKey)) === siteKey) return known;
@@ -70,9 +85,8 @@ async function subscribe({ purpose, texts, timerMs, area, handOver }) {
     remember(setting(), { purpose, secret: base64url(crypto.getRandomValues(new Uint8Array(16))) });
   }
   const kept = remembered(setting());
-  const body = JSON.stringify({ ...(await subscription()).toJSON(), timer_ms: timerMs, area });
-  const { lang } = document.documentElement;
-  await (await caches.open("push")).put(scope(), new Response(JSON.stringify({ texts, lang })));
+  const body = JSON.stringify({ ...(await pushSubscription()).toJSON(), timer_ms: timerMs, area });
+  await keepPushTexts(undefined, texts);
   // An attempt that has timed out may go on after its wish has ended.
   const isCurrent = () => remembered(setting())?.secret === kept.secret;
   if (!isCurrent()) return;
@@ -90,7 +104,7 @@ async function subscribe({ purpose, texts, timerMs, area, handOver }) {
 async function unsubscribe() {
   if (!remembered(setting())) return;
   forgetToken();
-  await (await (await registration())?.pushManager.getSubscription())?.unsubscribe();
+  await (await existingSubscription())?.unsubscribe();
 }
 
 async function closeNotifications() {

@@ -3,11 +3,13 @@ import { pause } from "../actions.js";
 import { Refused } from "../api.js";
 import { now } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
-import { redraw, set, state, trip } from "../store.js";
+import { redraw, set, setTrip, state, trip } from "../store.js";
 import { readCoop } from "./refresh.js";
 import { hailed } from "./sticker.js";
+import { plannedRoute } from "./stops.js";
 
 /** @import { Point } from "../schema.js" */
+/** @import { Place } from "../store.js" */
 
 /** Right after a start the node has heard few cars, so that "none" is said only after this time. */
 const OFFER_WAIT_MS = 5_000;
@@ -26,21 +28,28 @@ export const needs = (kind = trip.kind) => ({
 
 /**
  * The prices for the chosen class. A sticker does not say the class of its vehicle, so each of the co-op's is tried.
- * @param {Point} from
- * @param {Point} to
+ * @param {Place} from
+ * @param {Place} to
  */
 async function prices(from, to) {
   const classes = state.coop?.fares.map(one => one.class) ?? [trip.kind];
   const chosen = classes.includes(trip.kind) ? trip.kind : classes[0];
   const answers = [];
+  const planned = plannedRoute(from, to);
   for (const kind of hailed() ? new Set([chosen, ...classes]) : [chosen]) {
-    const body = { from: sure(from), to: sure(to), ...needs(kind) };
+    const body = { from: sure(from), to: sure(planned.to), via: planned.via, ...needs(kind) };
     const answer = await askNode("POST /v1/quotes", { query: { hail: hailed()?.key }, body });
     if (answer.items.length || answer.explain.passed_over) return { kind, answer };
     answers.push(answer);
   }
   if (state.coop && answers[0].explain.excluded.level) await readCoop();
   return { kind: chosen, answer: answers[0] };
+}
+
+/** @param {Partial<typeof trip>} change of something that the price depends on */
+export function requote(change) {
+  setTrip({ ...change, quotes: null, choice: "", showsAll: false });
+  quote();
 }
 
 /** Counts the calls of `quote`: a later one ends the earlier. */
@@ -57,11 +66,15 @@ export async function quote() {
       error instanceof Refused && !isRefusal(error, "timeout") ? error : null,
     );
     if (!isWanted()) return;
-    if (found instanceof Refused) return set({ to: null, error: found });
+    if (found instanceof Refused) {
+      Object.assign(trip, { stops: [], isReturn: false });
+      return set({ to: null, error: found });
+    }
     // A node that does not answer may come back.
     if (found) {
       const { items, explain } = found.answer;
-      if (items.length || explain.passed_over || now() - began > OFFER_WAIT_MS) trip.quotes = found.answer;
+      if (items.length || explain.passed_over || trip.isLater || now() - began > OFFER_WAIT_MS)
+        trip.quotes = found.answer;
       trip.kind = found.kind;
     }
     redraw();

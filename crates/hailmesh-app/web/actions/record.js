@@ -1,13 +1,13 @@
 // What the node knows of one ride, also of an old one.
-import { act, download, problemOf } from "../actions.js";
+import { act, download, openSubpage, problemOf } from "../actions.js";
 import { now } from "../backend.js";
 import { askNode } from "../client.js";
 import { isOpen } from "../ride-states.js";
-import { assign, redraw, set, state } from "../store.js";
+import { assign, redraw, state } from "../store.js";
 import { refreshSoon } from "./refresh.js";
 import { positionText, readStreet } from "./town.js";
 
-/** @import { MessagesJson, Money, PaymentJson, Point, ReceivedJson, RideDetailsJson, RideJson, RideSummary, SayJson } from "../schema.js" */
+/** @import { ItineraryJson, MessagesJson, Money, PaymentJson, Point, ReceivedJson, RideDetailsJson, RideJson, RideSummary, SayJson } from "../schema.js" */
 
 /**
  * @typedef {object} RideRecord
@@ -15,6 +15,7 @@ import { positionText, readStreet } from "./town.js";
  * @property {MessagesJson} messages
  * @property {PaymentJson} payment
  * @property {RideDetailsJson} details
+ * @property {ItineraryJson} itinerary
  * @property {string} from
  * @property {string} to
  */
@@ -28,15 +29,12 @@ const SETTLED_RIDE_AGE_MS = 48 * 3_600_000;
 export const opened = { id: "", asOf: "", turn: 0, record: /** @type {RideRecord | null} */ (null), problem: "" };
 
 /**
- * Opens a page about one ride. The browser's history keeps which one, for Back and for a reload.
  * @param {string} page
  * @param {string} rideId
  */
 export function openRidePage(page, rideId) {
-  history.pushState({ rideId }, "", `#${page}`);
   opened.asOf = "";
-  assign({ page });
-  set({ error: "" });
+  openSubpage(page, { rideId });
 }
 
 /** @returns {RideRecord | null} the ride of the open page; null until it is read */
@@ -68,14 +66,15 @@ async function readOpened(id) {
  * @returns {Promise<RideRecord>}
  */
 async function readRecord(id) {
-  const [ride, messages, payment, details] = await Promise.all([
+  const [ride, messages, payment, details, itinerary] = await Promise.all([
     askNode("GET /v1/rides/{id}", { id }),
     askNode("GET /v1/rides/{id}/messages", { id }),
     askNode("GET /v1/rides/{id}/payment", { id }),
     askNode("GET /v1/rides/{id}/details", { id }),
+    askNode("GET /v1/rides/{id}/itinerary", { id }),
   ]);
   const [from, to] = await Promise.all([placeName(messages.pickup, ride.pickup), placeName(messages.drop, ride.drop)]);
-  return { ride, messages, payment, details, from, to };
+  return { ride, messages, payment, details, itinerary, from, to };
 }
 
 /**

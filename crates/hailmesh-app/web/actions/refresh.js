@@ -3,7 +3,7 @@ import { openPage } from "../actions.js";
 import { backend, now } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
 import { isOpen } from "../ride-states.js";
-import { assign, isDriver, redraw, state } from "../store.js";
+import { assign, isDriver, pendingChange, redraw, state } from "../store.js";
 import { readDriver } from "./drivers.js";
 import { announce, laterNotices } from "./notices.js";
 import { isRequest, noteRequestGone } from "./requests.js";
@@ -12,13 +12,17 @@ import { useTown } from "./town.js";
 /** @import { CoopJson, RideJson } from "../schema.js" */
 /** @import { State } from "../store.js" */
 
+/** @typedef {Pick<State, "messages" | "payment" | "details" | "itinerary">} RideParts */
+
+export const NO_RIDE_PARTS = { messages: null, payment: null, details: null, itinerary: null };
+
 /** An ended ride is shown until its user has seen it, at most this long. */
 const ENDED_RIDE_DISPLAY_MS = 600_000;
 /** A page that opens looks for an unseen end among rides that began within this time. */
 const RECENT_RIDE_AGE_MS = 12 * 3_600_000;
 
 export async function refresh() {
-  const before = state.ride;
+  const { ride: before, itinerary } = state;
   const node = await askNode("GET /v1/node");
   // It may have been made since.
   if (!state.town && !backend.isInBrowser) useTown(await askNode("GET /v1/map"));
@@ -34,7 +38,7 @@ export async function refresh() {
   const shown = ride && (isOpen(ride) || endOf(ride) > now() - ENDED_RIDE_DISPLAY_MS) ? ride : null;
   const [parts] = await Promise.all([readParts(shown), readDriver(shown)]);
   // What was read may be older than a press of the user, and must not take the screen back.
-  if (state.ride === before) {
+  if (state.ride === before && state.itinerary === itinerary) {
     announce(former, wasKnown);
     showRide(shown, parts, wasKnown);
   } else refreshSoon();
@@ -66,23 +70,24 @@ const endOf = ride => Date.parse(ride.history.at(-1)?.at ?? ride.created);
 /**
  * What cannot be read now stays as it was.
  * @param {RideJson | null} ride
- * @returns {Promise<Pick<State, "messages" | "payment" | "details">>}
+ * @returns {Promise<RideParts>}
  */
 async function readParts(ride) {
-  if (!ride) return { messages: null, payment: null, details: null };
+  if (!ride) return NO_RIDE_PARTS;
   const id = ride.ride_id;
-  const last = () => (state.ride?.ride_id === id ? state : { messages: null, payment: null, details: null });
-  const [messages, payment, details] = await Promise.all([
+  const last = () => (state.ride?.ride_id === id ? state : NO_RIDE_PARTS);
+  const [messages, payment, details, itinerary] = await Promise.all([
     ride.agreement ? askNode("GET /v1/rides/{id}/messages", { id }).catch(() => last().messages) : null,
     ride.agreement ? askNode("GET /v1/rides/{id}/payment", { id }).catch(() => last().payment) : null,
     askNode("GET /v1/rides/{id}/details", { id }).catch(() => last().details),
+    askNode("GET /v1/rides/{id}/itinerary", { id }).catch(() => last().itinerary),
   ]);
-  return { messages, payment, details };
+  return { messages, payment, details, itinerary };
 }
 
 /**
  * @param {RideJson | null} ride
- * @param {Pick<State, "messages" | "payment" | "details">} parts
+ * @param {RideParts} parts
  * @param {boolean} isNews false for what a page finds when it opens
  */
 function showRide(ride, parts, isNews) {
@@ -90,10 +95,13 @@ function showRide(ride, parts, isNews) {
   const wasRequest = isRequest(state.ride);
   if (wasRequest && (isAnother || ride?.state === "expired")) noteRequestGone();
   if (state.ride && isAnother) assign({ notices: laterNotices() });
+  const asked = pendingChange()?.number;
   assign({ ride, ...parts });
+  const isNewChange = (pendingChange()?.number ?? asked) !== asked;
   announce(ride, isNews);
-  // A driver must not miss a ride behind another page.
-  if (isNews && isDriver() && isOpen(ride) && isAnother && state.page !== "emergency") openPage("", state.error);
+  // A driver must not miss a ride or a change behind another page.
+  if (isNews && isDriver() && isOpen(ride) && (isAnother || isNewChange) && state.page !== "emergency")
+    openPage("", state.error);
   else if (wasRequest) redraw();
 }
 

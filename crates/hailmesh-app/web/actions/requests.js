@@ -3,13 +3,15 @@ import { act } from "../actions.js";
 import { backend, now } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
 import { t } from "../say.js";
-import { assign, isDriver, redraw, state, subscribe } from "../store.js";
+import { assign, isDriver, pendingChange, redraw, state, subscribe } from "../store.js";
 import { endAlert, overrideSilentMode, ring } from "./alerts.js";
 import { noteLateYes } from "./notices.js";
 
 /** @import { RideJson } from "../schema.js" */
 
 const RING_INTERVAL_S = 2;
+/** A change waits in silence after this time: its driver may have no hand free. */
+const CHANGE_RING_S = 10;
 /** A driver who had decided on a request may tap so long after it has gone. */
 const LATE_TAP_MS = 1_500;
 
@@ -49,22 +51,23 @@ export const answerRequest = ({ ride_id: id }, answer) =>
 
 function isWaiting() {
   const { ride, busy, gone } = state;
-  return isDriver() && isRequest(ride) && !busy && !gone && Date.parse(ride?.wanted?.until ?? "") > now();
+  if (!isDriver() || busy || gone) return false;
+  return Boolean(pendingChange()) || (isRequest(ride) && Date.parse(ride?.wanted?.until ?? "") > now());
 }
 
 /** @type {number | null} seconds for which requests have rung */
 let rungFor = null;
 
-/** A request rings until it is answered or gone. Its first ring is the alert that announces it. */
+/** A request or a change rings until it is answered or gone. Its first ring is the alert that announces it. */
 function followRequest() {
   const rings = isWaiting();
   if (rings === (rungFor !== null)) return;
   rungFor = rings ? 0 : null;
   overrideSilentMode(rings);
-  if (!rings) endAlert(t("Someone wants a ride"));
+  if (!rings) [t("Someone wants a ride"), t("The rider asks for a change")].forEach(endAlert);
 }
 subscribe(followRequest);
 backend.everySecond(() => {
   followRequest();
-  if (rungFor !== null && ++rungFor % RING_INTERVAL_S === 0) ring();
+  if (rungFor !== null && ++rungFor % RING_INTERVAL_S === 0 && (!pendingChange() || rungFor < CHANGE_RING_S)) ring();
 });

@@ -3,7 +3,7 @@ import { askNode } from "../client.js";
 import { isOpen, isUnderWay } from "../ride-states.js";
 import { t } from "../say.js";
 import { redraw, state, subscribe } from "../store.js";
-import { isBike } from "./booking.js";
+import { isBike } from "./own-ride.js";
 import { followWish, pushStatus } from "./push.js";
 
 /** How often the site is asked whether the driver has confirmed the token, and how often after that. */
@@ -58,7 +58,9 @@ export async function keepScreenOn() {
 
 function adjustScreen() {
   const { ride, busy } = state;
-  if (isOpen(ride) && ride?.state !== "in_progress" && !mayLockPhone()) {
+  // The booker of a passenger is not there to wake its phone for the code and the bill.
+  const isNeeded = state.itinerary?.for_passenger || (ride?.state !== "in_progress" && !mayLockPhone());
+  if (isOpen(ride) && isNeeded) {
     if (!isDenied) keepScreenOn();
   } else if (!busy && isScreenKeptOn()) lock?.release().catch(() => {});
 }

@@ -3,10 +3,12 @@ import { act, saveMe } from "../actions.js";
 import { backend } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
 import { assign, set, state, trip } from "../store.js";
-import { keepBooked, openAside, sendLabels } from "./booking.js";
 import { laterNotices } from "./notices.js";
+import { keepRequested, openAside, sendLabels } from "./own-ride.js";
 import { needs, sure } from "./quotes.js";
+import { NO_RIDE_PARTS } from "./refresh.js";
 import { endHail, hailed } from "./sticker.js";
+import { plannedRoute, waypoint } from "./stops.js";
 import { savedPlace } from "./town.js";
 
 /** @import { Money, Point, RideJson, RideRequestJson } from "../schema.js" */
@@ -25,33 +27,41 @@ const MAX_RECENT_PLACES = 8;
  * @param {string} [driver] the one to ask first
  */
 export async function requestRide(fare, driver) {
-  const [{ from, to, me }, hail] = [state, hailed()];
+  const [{ from, to }, hail] = [state, hailed()];
   if (!from || !to) return;
   if (backend.isInBrowser) navigator.storage?.persist?.();
+  const [{ via, to: end }, { passenger }] = [plannedRoute(from, to), trip];
   /** @type {RideRequestJson} */
   const body = {
-    ...{ from: sure(from), to: sure(to), ...needs(), name: me.name, phone: me.phone, note: trip.note.trim() },
+    ...{ from: sure(from), to: sure(end), via, ...needs(), ...contact() },
     ...{ max_fare: fare?.amount, currency: fare?.currency, driver: hail ? undefined : driver },
     patience_ms: hail ? HAIL_SEARCH_MS : SEARCH_MS,
-    change_car: !hail && !["favourite", driver].includes(trip.choice),
+    // A passenger is told a plate.
+    change_car: !hail && !passenger && !["favourite", driver].includes(trip.choice),
   };
   const headers = { "idempotency-key": crypto.randomUUID() };
   const ride = await askNode("POST /v1/rides", { query: { hail: hail?.key }, body, headers });
-  keepBooked({ id: ride.ride_id, pickup: labelOf(from), drop: labelOf(to), kind: trip.kind, hailedAt: hail?.at });
+  const labels = { pickup: waypoint(from).label, drop: end.label };
+  keepRequested({ id: ride.ride_id, ...labels, passengerPhone: passenger?.phone, kind: trip.kind, hailedAt: hail?.at });
   Object.assign(trip, { limit: fare, stars: 0, showsOptions: false });
   // An event may have brought a later state of it already.
   if (state.ride?.ride_id !== ride.ride_id) assign({ ride });
   await sendLabels(ride);
+  await keepRecent(to);
+}
+
+/** @param {Place} to */
+export async function keepRecent(to) {
   const latest = savedPlace(to, "");
-  const recent = [latest, ...me.recent.filter(one => one.name !== latest.name)];
+  const recent = [latest, ...state.me.recent.filter(one => one.name !== latest.name)];
   await saveMe({ recent: recent.slice(0, MAX_RECENT_PLACES) });
 }
 
-/**
- * @param {Place} place
- * @returns {string} its name, unless that says nothing to another person
- */
-const labelOf = ({ name, isUnnamed }) => (isUnnamed ? "" : name);
+/** What the driver learns of the person who rides. */
+export function contact() {
+  const { name, phone } = trip.passenger ?? state.me;
+  return { name: name.trim(), phone, note: trip.note.trim(), for_passenger: Boolean(trip.passenger) };
+}
 
 /**
  * Cancels for no more than the fee that the screen has shown.
@@ -84,14 +94,16 @@ export const rateRide = ({ ride_id: id }, stars) => askNode("POST /v1/rides/{id}
 
 /** The rider has seen how the ride ended. */
 export function closeRide() {
-  keepBooked(null);
+  keepRequested(null);
+  Object.assign(trip, { seeks: "to", picking: "", query: "", found: [] });
   if (state.ride) saveMe({ seen: state.ride.ride_id }).catch(() => {});
-  set({ notices: laterNotices(), ride: null, messages: null, payment: null, details: null, to: null, error: "" });
+  set({ notices: laterNotices(), ride: null, ...NO_RIDE_PARTS, to: null, error: "" });
 }
 
 /** As {@link closeRide}; the next ride begins with no options of this one. */
 export function endTrip() {
   endHail(state.ride);
-  Object.assign(trip, { note: "", seats: 1, stars: 0, limit: null });
+  Object.assign(trip, { note: "", seats: 1, stars: 0, limit: null, stops: [], isReturn: false, passenger: null });
+  Object.assign(trip, { isLater: false, when: null, booker: null, showsOptions: false });
   closeRide();
 }

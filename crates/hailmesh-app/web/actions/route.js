@@ -8,22 +8,23 @@ const RETRY_DELAY_MS = 3_000;
 
 /**
  * The last route that was asked for. While the car moves on, it stands until the next one comes.
- * @type {{ from: string, to: string, found: Answers["GET /v1/route"] | null }}
+ * @type {{ from: string, to: string, via?: string, found: Answers["GET /v1/route"] | null }}
  */
 let last = { from: "", to: "", found: null };
 
 /**
  * @param {Point | null | undefined} from
  * @param {Point | null | undefined} to
- * @param {{ moving: boolean }} how whether a car is under way
+ * @param {{ moving: boolean, via?: Point[] }} how whether a car is under way, and its stops
  * @returns {{ line: Point[], isRoute: boolean, timeMs: number | null }} the route or the straight
  * line; no time until the node has answered
  */
-export function route(from, to, { moving }) {
+export function route(from, to, { moving, via = [] }) {
   if (!from || !to) return { line: [], isRoute: false, timeMs: null };
-  const ends = { from: rounded(from), to: rounded(to) };
-  if (ends.from !== last.from || ends.to !== last.to) {
-    const asked = { ...ends, found: moving && ends.to === last.to ? last.found : null };
+  const ends = { from: rounded(from), to: rounded(to), via: via.map(rounded).join(";") || undefined };
+  const isSameGoal = ends.to === last.to && ends.via === last.via;
+  if (ends.from !== last.from || !isSameGoal) {
+    const asked = { ...ends, found: moving && isSameGoal ? last.found : null };
     last = asked;
     askNode("GET /v1/route", { query: { ...ends, moving } }).then(
       found => {
@@ -39,7 +40,7 @@ export function route(from, to, { moving }) {
   const { found } = last;
   const line = found && !found.fallback ? found.line : null;
   return {
-    line: line ?? [from, to],
+    line: line ?? [from, ...via, to],
     isRoute: line !== null,
     timeMs: found?.estimate_ms ?? null,
   };

@@ -3,7 +3,7 @@ import { keysOf } from "../link.js";
 import { t } from "../say.js";
 import { remember, remembered } from "../settings.js";
 import { isDriver, rootHash, state } from "../store.js";
-import { bookedAs } from "./booking.js";
+import { requestedAs } from "./own-ride.js";
 
 /** @import { RideJson } from "../schema.js" */
 
@@ -50,5 +50,5 @@ export function hailed() {
  * @param {RideJson | null} ride one that has ended
  */
 export function endHail(ride) {
-  if (ride && bookedAs(ride)?.hailedAt === sticker()?.at) remember("sticker", null);
+  if (ride && requestedAs(ride)?.hailedAt === sticker()?.at) remember("sticker", null);
 }

@@ -1,9 +1,9 @@
 // A street hail: the sticker in a car names the only driver to ask. Stickers can be swapped, so the rider compares
 // plate and photograph before the boarding code is shown.
 import { act } from "../actions.js";
-import { bookedAs, keepBooked } from "../actions/booking.js";
 import { driverOf } from "../actions/drivers.js";
 import { forgetSticker, refuseCar } from "../actions/hail.js";
+import { keepRequested, requestedAs } from "../actions/own-ride.js";
 import { sticker, stickerFault } from "../actions/sticker.js";
 import { heading } from "../parts.js";
 import { t } from "../say.js";
@@ -39,12 +39,12 @@ export const notFree = why => [
  * @returns {Screen | null} none once it is answered, and for a ride that was not hailed
  */
 export function compareScreen(ride) {
-  const booked = bookedAs(ride);
-  if (!booked?.hailedAt || booked.compared === ride.agreement) return null;
+  const requested = requestedAs(ride);
+  if (!requested?.hailedAt || requested.compared === ride.agreement) return null;
   const { busy } = state;
   const points = ride.pickup ? [ride.pickup] : [];
   const confirm = () => {
-    keepBooked({ ...booked, compared: ride.agreement });
+    keepRequested({ ...requested, compared: ride.agreement });
     redraw();
   };
   return {

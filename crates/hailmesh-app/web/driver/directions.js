@@ -10,6 +10,7 @@ import { h } from "../view.js";
 import { arrow } from "./arrow.js";
 
 /** @import { Outlook } from "../guidance/guide.js" */
+/** @import { GoalKind } from "../guidance/instructions.js" */
 /** @import { Screen } from "../screen.js" */
 
 /** A nearer manoeuvre has no distance. */
@@ -27,7 +28,7 @@ export function directions() {
       "section",
       { key: "directions", class: "directions", "aria-label": t("Directions") },
       voiceButton(),
-      trouble ? h("p", { class: "directions-trouble" }, trouble) : manoeuvre(guided.outlook, guided.isToPickup),
+      trouble ? h("p", { class: "directions-trouble" }, trouble) : manoeuvre(guided.outlook, guided.goalKind),
       !isMuted() &&
         !ownVoice() &&
         !guided.isDriving &&
@@ -36,17 +37,17 @@ export function directions() {
   };
 }
 
-/** @type {(outlook: Outlook, isToPickup: boolean) => unknown} */
-const manoeuvre = ({ next, inM, following }, isToPickup) => [
+/** @type {(outlook: Outlook, goalKind: GoalKind) => unknown} */
+const manoeuvre = ({ next, inM, following }, goalKind) => [
   arrow(next),
   h(
     "div",
     null,
     h("b", null, inM < NOW_M ? t("Now") : way(inM)),
-    h("p", { class: "said" }, action(next, isToPickup)),
+    h("p", { class: "said" }, action(next, goalKind)),
     h("p", { class: "directions-street" }, h("bdi", null, street(next))),
   ),
-  following && h("small", { class: "said" }, t("then {action}", { action: action(following, isToPickup) })),
+  following && h("small", { class: "said" }, t("then {action}", { action: action(following, goalKind) })),
 ];
 
 function voiceButton() {

@@ -7,6 +7,7 @@ import { mayBeLateTap } from "../actions/requests.js";
 import { goOffline, goOnline, whyUnheard } from "../actions/shift.js";
 import { streetAt } from "../actions/town.js";
 import { backend } from "../backend.js";
+import { boardItem, upcoming } from "../booking/index.js";
 import { memberWarnings, membershipItem } from "../coop/membership.js";
 import { money } from "../money.js";
 import { navigate } from "../navigate.js";
@@ -41,6 +42,7 @@ export function homeScreen() {
         "div",
         { key: "home", class: "stack" },
         today(),
+        upcoming(),
         absenceNote(),
         memberWarnings(),
         isOn ? [shiftWarning(), warnings()] : inAppWarning(),
@@ -106,6 +108,7 @@ function prices() {
     h(
       "ul",
       { class: "list" },
+      boardItem(),
       item("car", rates, t("You charge"), () => openPage("car"), change),
       membershipItem(),
     ),

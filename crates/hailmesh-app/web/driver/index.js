@@ -7,12 +7,14 @@ import { t } from "../say.js";
 import { state } from "../store.js";
 import { billScreen } from "./bill.js";
 import { boardingScreen } from "./boarding.js";
+import { changeRequestScreen } from "./change.js";
 import { drivingScreen } from "./driving.js";
 import { homeScreen } from "./home.js";
 import { around } from "./on-map.js";
 import { pickupScreen } from "./pickup.js";
 import { questionScreen } from "./question.js";
 import { requestScreen } from "./request.js";
+import { stopScreen } from "./stop.js";
 import { tripScreen } from "./trip.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
@@ -37,12 +39,14 @@ function screenOf(ride) {
   if (!isUnderWay(ride) || !hasFare(ride)) {
     return { things: around(), sheet: heading("held", t("Waiting for the rider to confirm…")) };
   }
-  return questionScreen(ride) ?? drivingScreen(ride) ?? agreedScreen(ride);
+  return questionScreen(ride) ?? changeRequestScreen(ride) ?? drivingScreen(ride) ?? agreedScreen(ride);
 }
 
 /** @param {PricedRide} ride one that is under way */
 function agreedScreen(ride) {
   if (ride.state === "arrived") return boardingScreen(ride);
   if (ride.state !== "in_progress") return pickupScreen(ride);
-  return ride.total && ride.next?.action !== "complete" ? billScreen(ride, ride.total) : tripScreen(ride);
+  return ride.total && ride.next?.action !== "complete"
+    ? billScreen(ride, ride.total)
+    : (stopScreen(ride) ?? tripScreen(ride));
 }

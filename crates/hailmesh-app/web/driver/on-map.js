@@ -1,6 +1,8 @@
 // What a driver's map shows.
 import { guidance } from "../actions/guidance.js";
+import { nextPlace, stopsAhead } from "../actions/stops.js";
 import { districtAt, districtOrStreetAt } from "../actions/town.js";
+import { routePins } from "../ride/stops.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
 import { directions } from "./directions.js";
@@ -8,7 +10,7 @@ import { directions } from "./directions.js";
 /** @import { AreaJson, RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
-function ownCar() {
+export function ownCar() {
   const { from } = state;
   return from ? [{ ...from, mine: true, kind: state.profile?.class }] : [];
 }
@@ -57,20 +59,20 @@ export function requestedAreas(ride) {
 }
 
 /**
- * The way to the pickup, or with the rider on board to the destination.
+ * The way to the pickup, or with the rider on board to the next stop or the destination.
  * @param {RideJson} ride
  * @returns {Screen}
  */
 export function onTheWay(ride) {
   const { from } = state;
   const isAboard = ride.state === "in_progress";
-  const goal = isAboard ? ride.drop : ride.pickup;
+  const goal = isAboard ? nextPlace() : ride.pickup;
   const guided = guidance();
   return {
     ...directions(),
     things: {
       cars: ownCar(),
-      pins: goal ? [{ ...goal, square: isAboard }] : [],
+      pins: isAboard ? routePins(stopsAhead(), ride.drop, state.itinerary?.passed) : goal ? [goal] : [],
       areas: ride.seen_at && !isAboard ? [{ ...ride.seen_at, metres: 15 }] : [],
       line: guided?.line ?? [],
       isRoute: Boolean(guided?.outlook),

@@ -1,19 +1,22 @@
 // Pieces that several of a driver's screens share.
+import { act } from "../actions.js";
 import { isCutOff } from "../actions/connection.js";
+import { passStops } from "../actions/stops.js";
 import { streetAt } from "../actions/town.js";
 import { money } from "../money.js";
 import { navigate } from "../navigate.js";
 import { heading } from "../parts.js";
 import { objections } from "../ride-states.js";
 import { contactRow } from "../ride/messages.js";
-import { t } from "../say.js";
-import { state } from "../store.js";
+import { stopCount } from "../ride/stops.js";
+import { t, townTime } from "../say.js";
+import { desk, state } from "../store.js";
 import { h } from "../view.js";
 import { askFirst } from "./question.js";
 import { warnings } from "./warnings.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
-/** @import { RideJson } from "../schema.js" */
+/** @import { Point, RideJson } from "../schema.js" */
 
 /**
  * @param {string | number} figure
@@ -49,12 +52,12 @@ export const endAlone = ride =>
 
 /**
  * A place in the rider's own words, with the street of the map if they leave it out.
- * @param {RideJson} ride
- * @param {"pickup" | "drop"} which
+ * @param {Point | null | undefined} point
+ * @param {string | null | undefined} label
  * @param {string} [when] the time to it
  */
-export function place(ride, which, when) {
-  const [label, street] = [state.messages?.[which], streetAt(ride[which])];
+export function place(point, label, when) {
+  const street = streetAt(point);
   return h(
     "div",
     { class: "drive-place" },
@@ -64,10 +67,10 @@ export function place(ride, which, when) {
       h(
         "div",
         { class: "wide" },
-        h("b", { dir: "auto" }, label || street || (ride[which] && t("Point on the map"))),
+        h("b", { dir: "auto" }, label || street || (point && t("Point on the map"))),
         label && !label.includes(street) && h("small", { dir: "auto" }, street),
       ),
-      navigate(ride[which]),
+      navigate(point),
     ),
     when && h("p", null, when),
   );
@@ -87,7 +90,8 @@ export function passenger(ride, when) {
     { key, class: "stack drive-ride" },
     topLine(ride, cancel),
     heading(key, name ? t("Pick up {name}", { name }) : t("Pick up your rider")),
-    place(ride, "pickup", when),
+    bookedTimeAndStops(),
+    place(ride.pickup, state.messages?.pickup, when),
     note && h("p", { class: "drive-note", dir: "auto" }, note),
     contactRow(ride),
     troubles(ride),
@@ -102,3 +106,19 @@ export const troubles = ride => [
     h("p", { role: "status" }, t("The other side does not answer now. It may be in a tunnel.")),
   warnings(),
 ];
+
+export function bookedTimeAndStops() {
+  const { pickup_at: at, stops } = state.itinerary ?? {};
+  const facts = [
+    at && t("Booked for {time}", { time: townTime(Date.parse(at), desk.timeZone) }),
+    stops && stopCount(stops),
+  ].filter(Boolean);
+  return facts.length > 0 && h("b", { class: "drive-note" }, facts.join(" · "));
+}
+
+/** For a stop that was counted as passed by mistake. */
+export function previousStop() {
+  const n = state.itinerary?.passed ?? 0;
+  const onclick = () => act(() => passStops(n - 1));
+  return n > 0 && h("button", { class: "quiet", disabled: state.busy, onclick }, t("Back to stop {n}", { n }));
+}

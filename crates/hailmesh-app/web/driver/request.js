@@ -4,9 +4,10 @@ import { now } from "../backend.js";
 import { money, roughly } from "../money.js";
 import { heading } from "../parts.js";
 import { span, t, way } from "../say.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
 import { areaNames, requestedAreas } from "./on-map.js";
-import { fact } from "./pieces.js";
+import { bookedTimeAndStops, fact } from "./pieces.js";
 import { isOff } from "./tap-guard.js";
 
 /** @import { RideJson, WantedJson } from "../schema.js" */
@@ -46,6 +47,7 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
           ),
       ),
       h("p", { class: "drive-districts" }, districts),
+      bookedTimeAndStops(),
       h(
         "div",
         { class: "facts" },
@@ -76,4 +78,4 @@ const direction = towards =>
     "south-west": t("south-west"),
     west: t("west"),
     "north-west": t("north-west"),
-  })[towards ?? ""] ?? t("Stays near by");
+  })[towards ?? ""] ?? (state.itinerary?.stops ? t("Ends near by") : t("Stays near by"));

@@ -2,14 +2,16 @@
 import { act } from "../actions.js";
 import { sendBill } from "../actions/driver.js";
 import { guidance } from "../actions/guidance.js";
+import { lacksStops, stopsAhead } from "../actions/stops.js";
 import { readMoney } from "../money.js";
 import { heading } from "../parts.js";
 import { contactRow } from "../ride/messages.js";
 import { t } from "../say.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
 import { arrival } from "./directions.js";
 import { onTheWay } from "./on-map.js";
-import { endAlone, place, topLine, troubles } from "./pieces.js";
+import { endAlone, place, previousStop, topLine, troubles } from "./pieces.js";
 import { isOff } from "./tap-guard.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
@@ -24,7 +26,6 @@ let draft = { rideId: "", text: "" };
  */
 export function tripScreen(ride) {
   const isDeclined = Boolean(ride.total);
-  const task = guidance()?.hasArrived ? t("You are at the destination") : t("Drive to the destination");
   /** @param {Event & { target: HTMLInputElement }} event */
   const oninput = event => (draft = { rideId: ride.ride_id, text: event.target.value });
   /** @param {SubmitEvent & { target: HTMLFormElement }} event */
@@ -40,10 +41,11 @@ export function tripScreen(ride) {
         "div",
         { key: "trip", class: "stack drive-ride" },
         topLine(ride, isDeclined && endAlone(ride)),
-        heading("driving", isDeclined ? t("The rider did not agree to your bill") : task),
+        heading("driving", isDeclined ? t("The rider did not agree to your bill") : task()),
         isDeclined ? h("p", null, t("Talk it over, and send another one.")) : destination(ride),
         contactRow(ride),
         troubles(ride),
+        !isDeclined && previousStop(),
       ),
       h(
         "form",
@@ -68,4 +70,15 @@ export function tripScreen(ride) {
 }
 
 /** @param {PricedRide} ride */
-const destination = ride => (ride.drop ? place(ride, "drop", arrival()) : h("p", null, t("Ask the rider where to.")));
+function destination({ drop }) {
+  if (stopsAhead().length)
+    return h("p", null, t("The bill is for the agreed route, unless the rider changes it first."));
+  if (lacksStops())
+    return h("p", null, t("The stops have not come from the rider's phone yet."), " ", t("Ask the rider where to."));
+  return drop ? place(drop, state.messages?.drop, arrival()) : h("p", null, t("Ask the rider where to."));
+}
+
+function task() {
+  if (stopsAhead().length) return t("Finish early");
+  return guidance()?.hasArrived ? t("You are at the destination") : t("Drive to the destination");
+}

@@ -5,14 +5,17 @@ import { t } from "../say.js";
 /** @import { Step } from "./course.js" */
 /** @import { Outlook } from "./guide.js" */
 
+/** @typedef {"pickup" | "stop" | "destination"} GoalKind */
+
 /**
  * What to do, as a clause that may stand within a sentence.
  * @param {Step} step
- * @param {boolean} isToPickup
+ * @param {GoalKind} goalKind
  */
-export function action({ maneuver: { type, modifier, exit } }, isToPickup) {
+export function action({ maneuver: { type, modifier, exit } }, goalKind) {
   const side = modifier?.endsWith("left") ? "left" : "right";
-  if (type === "arrive") return isToPickup ? t("you reach the pickup") : t("you reach the destination");
+  if (type === "arrive" && goalKind === "stop") return t("you reach the stop");
+  if (type === "arrive") return goalKind === "pickup" ? t("you reach the pickup") : t("you reach the destination");
   if (type === "roundabout")
     return exit ? t("at the roundabout, take exit {exit}", { exit }) : t("enter the roundabout");
   if (type === "exit roundabout") return exit ? t("take exit {exit}", { exit }) : t("leave the roundabout");
@@ -35,16 +38,16 @@ export const street = step =>
 
 /**
  * @param {Outlook & { isNow: boolean }} announcement
- * @param {boolean} isToPickup
+ * @param {GoalKind} goalKind
  */
-export function sentence({ next, inM, following, isNow }, isToPickup) {
-  let text = action(next, isToPickup);
+export function sentence({ next, inM, following, isNow }, goalKind) {
+  let text = action(next, goalKind);
   if (street(next)) {
     const values = { action: text, street: street(next) };
     text = next.destinations ? t("{action} towards {street}", values) : t("{action} onto {street}", values);
   }
   if (!isNow) return t("In {way}, {action}", { way: spokenWay(inM), action: text });
-  return following ? `${text}, ${t("then {action}", { action: action(following, isToPickup) })}` : text;
+  return following ? `${text}, ${t("then {action}", { action: action(following, goalKind) })}` : text;
 }
 
 /** @param {number} metres */

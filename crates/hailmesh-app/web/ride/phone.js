@@ -13,7 +13,7 @@ const own = { rideId: "", typed: /** @type {string | null} */ (null), given: "" 
 
 /**
  * Other signs than `+` and digits would make codes that change a phone's settings.
- * @param {MessagesJson | null} messages
+ * @param {Pick<MessagesJson, "phone"> | null} messages
  */
 export function callLink(messages) {
   const phone = messages?.phone ?? "";

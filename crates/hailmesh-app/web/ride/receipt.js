@@ -15,6 +15,7 @@ import { collectPanel } from "./collect.js";
 import { contactRow } from "./messages.js";
 import { payPanel } from "./pay.js";
 import { noRecord } from "./record.js";
+import { waypointName } from "./stops.js";
 
 /** @import { RideRecord } from "../actions/record.js" */
 /** @import { PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
@@ -35,7 +36,7 @@ export function receiptScreen() {
   const record = openRecord();
   const title = heading("receipt", t("Receipt"));
   if (!record) return { bar: leavePage(), page: [title, noRecord()] };
-  const { ride, messages, payment, details } = record;
+  const { ride, messages, payment, details, itinerary } = record;
   const isUnpaid = !payment.paid && Boolean(payment.due?.amount);
   const settle = ride.role === "driver" ? collectPanel(ride, payment) : payPanel(ride, payment);
   const settling = ride.role === "driver" ? t("Collect the fare") : t("How to pay");
@@ -62,6 +63,7 @@ export function receiptScreen() {
           "div",
           { class: "buttons" },
           ride.has_receipt && saveButton(ride, "receipt", "receipt", t("Save receipt")),
+          itinerary.has_proof && saveButton(ride, "change-proof", "receipt.change", t("Save change file")),
           payment.paid && saveButton(ride, "payment-proof", "payment", t("Save payment file")),
         ),
         h("small", null, t("The saved files hold the signatures, and are your proof. A printout is not.")),
@@ -70,10 +72,10 @@ export function receiptScreen() {
   };
 }
 
-/** @type {(ride: RideJson, path: string, ending: string, text: string) => unknown} */
-function saveButton(ride, path, ending, text) {
+/** @type {(ride: RideJson, path: string, ending: string, text: string, look?: string) => unknown} */
+export function saveButton(ride, path, ending, text, look) {
   const save = () => download(`/v1/rides/${ride.ride_id}/${path}`, `${ride.name ?? "ride"}.${ending}`);
-  return h("button", { disabled: state.busy, onclick: () => act(save) }, text);
+  return h("button", { class: look, disabled: state.busy, onclick: () => act(save) }, text);
 }
 
 /** @type {(name: string, value: unknown, kind?: string) => unknown} */
@@ -81,7 +83,7 @@ const line = (name, value, kind) =>
   value ? h("div", { class: kind }, h("dt", null, name), " ", h("dd", null, h("bdi", null, value))) : null;
 
 /** @param {RideRecord} record */
-function paper({ ride, payment, details, from, to }) {
+function paper({ ride, payment, details, itinerary, from, to }) {
   const { vehicle } = ride;
   const objections = (ride.disputes ?? [])
     .filter(one => one.text)
@@ -100,6 +102,7 @@ function paper({ ride, payment, details, from, to }) {
       null,
       line(t("Date"), `${date(ride.created_ms)}, ${hour(ride.created_ms)}`),
       line(t("From"), from),
+      line(t("Stops"), itinerary.via.map(waypointName).join(" · ") || itinerary.stops),
       line(t("To"), to),
       line(t("Distance"), details.dist_m && way(details.dist_m)),
       line(t("Duration"), typeof details.duration_ms === "number" && span(details.duration_ms)),
@@ -109,6 +112,7 @@ function paper({ ride, payment, details, from, to }) {
     ),
     h("dl", null, sums(ride, payment, details)),
     h("p", { class: "soft" }, signers(ride), " ", howPaid(payment)),
+    itinerary.has_proof && h("p", { class: "soft" }, t("Both agreed to a change of the route on the way.")),
     settled.length > 0 && h("p", { class: "soft" }, settled.join(" ")),
     objections.length > 0 && h("dl", null, objections),
     h(

@@ -1,11 +1,12 @@
 // The node looks for a driver; the rider is not bound yet.
-import { bookedAs, labelsOf } from "../actions/booking.js";
 import { isCutOff } from "../actions/connection.js";
+import { labelsOf, requestedAs } from "../actions/own-ride.js";
 import { cancelRide } from "../actions/rider.js";
 import { backend } from "../backend.js";
 import { callCoop } from "../coop/pieces.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
+import { stopCount } from "../ride/stops.js";
 import { hour, t } from "../say.js";
 import { state, trip } from "../store.js";
 import { h } from "../view.js";
@@ -26,6 +27,7 @@ export function askingScreen(ride) {
   const { drop } = labelsOf(ride);
   const requested = [
     drop && t("To {name}", { name: drop }),
+    state.itinerary?.stops && stopCount(state.itinerary.stops),
     trip.limit && t("at most {price}", { price: money(trip.limit) }),
   ];
   return {
@@ -53,7 +55,7 @@ export function askingScreen(ride) {
  * @param {boolean} isAsking
  */
 function progress(ride, isAsking) {
-  const isHail = Boolean(bookedAs(ride)?.hailedAt);
+  const isHail = Boolean(requestedAs(ride)?.hailedAt);
   if (isAsking) {
     const title = isHail ? t("Asking the driver…") : t("Asking drivers…");
     return [title, t("A driver has some seconds to answer. You can stop at no cost.")];

@@ -1,5 +1,5 @@
 // The question before a ride is cancelled, with what that costs.
-import { openAside } from "../actions/booking.js";
+import { openAside } from "../actions/own-ride.js";
 import { cancelRide } from "../actions/rider.js";
 import { now } from "../backend.js";
 import { money } from "../money.js";

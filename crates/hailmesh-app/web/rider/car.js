@@ -1,6 +1,6 @@
 // What the screens of an agreed ride say about its car.
-import { bookedAs, isBike } from "../actions/booking.js";
 import { isCutOff } from "../actions/connection.js";
+import { isBike, requestedAs } from "../actions/own-ride.js";
 import { now } from "../backend.js";
 import { driverCard } from "../coop/driver.js";
 import { money } from "../money.js";
@@ -84,7 +84,7 @@ export function vehicleRow(ride) {
  */
 export function carOnMap(ride) {
   const area = state.details?.car_area;
-  const car = { mine: true, kind: bookedAs(ride)?.kind };
+  const car = { mine: true, kind: requestedAs(ride)?.kind };
   if (!area) return { cars: ride.seen_at ? [{ ...ride.seen_at, ...car }] : [], areas: [] };
   return { cars: [{ ...area.centre, ...car, isRough: true }], areas: [{ ...area.centre, metres: area.radius_m }] };
 }

@@ -1,19 +1,24 @@
 // Which car, and at what price.
 import { act } from "../actions.js";
 import { prepareAlerts } from "../actions/alerts.js";
+import { seek } from "../actions/places.js";
+import { requote } from "../actions/quotes.js";
 import { keepScreenOn } from "../actions/rider-alerts.js";
 import { SEARCH_MS, requestRide } from "../actions/rider.js";
 import { route } from "../actions/route.js";
 import { hailed } from "../actions/sticker.js";
+import { hasRoomForStop, plannedRoute, waypoint } from "../actions/stops.js";
+import { bookingScreens, notLoaded } from "../booking/index.js";
 import { hasFavourites } from "../coop/choices.js";
 import { hailNote, notFree } from "../coop/hail.js";
 import { money } from "../money.js";
 import { back, heading } from "../parts.js";
+import { routePins, stopList } from "../ride/stops.js";
 import { span, t, way } from "../say.js";
-import { set, setTrip, state, trip } from "../store.js";
+import { assign, set, setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
 import { kinds, options } from "./options.js";
-import { carsAround, reason, roughWarning } from "./pieces.js";
+import { carsAround, coopPrice, reason, roughWarning } from "./pieces.js";
 import { carsNear } from "./where.js";
 
 /** @import { ExplainJson, Money, QuoteJson, QuotesJson } from "../schema.js" */
@@ -24,28 +29,40 @@ import { carsNear } from "./where.js";
 
 /** @type {(from: Place, to: Place) => Screen} */
 export function carsScreen(from, to) {
-  const course = route(from, to, { moving: false });
-  const first = trip.quotes?.items[0] ?? trip.quotes?.coop_fare;
+  const { via, to: end } = plannedRoute(from, to);
+  const course = route(from, end, { moving: false, via });
+  const first = (trip.isLater ? null : trip.quotes?.items[0]) ?? trip.quotes?.coop_fare;
   const size = first && t("{way} · about {time}", { way: way(first.dist_m), time: span(first.ride_time_ms) });
-  const onback = () => set({ to: null, error: "" });
+  const onback = () => {
+    if (!trip.isLater) assign({ to: null });
+    Object.assign(trip, trip.isLater ? { isLater: false } : { stops: [], isReturn: false });
+    set({ error: "" });
+  };
+  const onremove = (/** @type {number} */ at) => requote({ stops: trip.stops.filter((_, other) => other !== at) });
   return {
     bar: back(onback),
     onback,
-    chip: carsNear(),
-    things: { ...carsAround(), pins: [from, { ...to, square: true }], ...course },
-    scene: `cars ${to.lat} ${to.lon}`,
+    chip: trip.isLater ? t("Book a ride for later") : carsNear(),
+    things: { ...carsAround(), pins: [from, ...routePins(via, end)], ...course },
+    scene: `cars ${to.lat} ${to.lon} ${via.length}`,
     points: [from, to, ...course.line],
     sheet: [
       h(
         "div",
         null,
-        heading("cars", h("bdi", null, to.name)),
+        h(
+          "div",
+          { class: "row ends titled" },
+          heading("cars", trip.isReturn ? t("{name} and back", { name: to.name }) : h("bdi", null, to.name)),
+          hasRoomForStop() && h("button", { class: "quiet", onclick: () => seek("stop") }, t("Add a stop")),
+        ),
         h("p", { class: "soft" }, t("From {name}", { name: from.name }), size && ` · ${size}`),
+        stopList(trip.stops.map(waypoint), { onremove }),
         first && trip.quotes?.fallback && h("small", null, byLine(trip.quotes.fallback)),
       ),
       h("div", { class: "stack" }, roughWarning(), hailNote(), kinds()),
       options(),
-      h("div", { class: "stack" }, offer()),
+      h("div", { class: "stack" }, trip.isLater ? (bookingScreens()?.bookingForm() ?? notLoaded()) : offer()),
     ],
   };
 }
@@ -57,7 +74,13 @@ const byLine = fallback =>
     : t("Estimated by the straight line.");
 
 function offer() {
-  if (!trip.quotes) return h("p", { class: "looking", role: "status" }, t("Looking for cars…"));
+  if (!trip.quotes)
+    return h(
+      "div",
+      { key: "looking", class: "looking" },
+      h("p", { role: "status" }, t("Looking for cars…")),
+      nowOrLater(),
+    );
   const { items, explain } = trip.quotes;
   if (!items.length && !explain.passed_over && hailed()) return notFree(reason(explain));
   if (!items.length) return explain.passed_over ? expensive(explain.passed_over, explain) : noCars(trip.quotes);
@@ -78,7 +101,9 @@ function offer() {
     group(all.map(line)),
     items.length > all.length &&
       h("button", { class: "quiet", onclick: showAll }, t("All {n} cars", { n: items.length })),
-    h("button", { class: "main", disabled: state.busy, onclick: () => ask(chosen.car) }, t("Ask for this ride")),
+    nowOrLater(
+      h("button", { class: "main", disabled: state.busy, onclick: () => ask(chosen.car) }, t("Ask for this ride")),
+    ),
     h("small", null, t("Never more than the price shown, unless you agree. You pay the driver.")),
   ];
 }
@@ -129,7 +154,7 @@ function expensive(fare, { excluded }) {
   const take = t("Pay up to {price}", { price: money(fare) });
   return [
     group(card(mark, when, fare, { checked: true })),
-    h("button", { class: "main", disabled: state.busy, onclick: () => ask({ fare }) }, take),
+    nowOrLater(h("button", { class: "main", disabled: state.busy, onclick: () => ask({ fare }) }, take)),
     h("small", null, t("That is more than the app expects. You decide whether it is a fair price here.")),
   ];
 }
@@ -147,30 +172,27 @@ function noCars({ explain, coop_fare: price }) {
   return [
     h("p", { role: "status" }, h("b", null, none), h("br"), reason(explain)),
     price && coopPrice(price),
-    h(
-      "button",
-      { class: "main", disabled: state.busy, onclick: () => ask({ fare: price?.most ?? null }) },
-      t("Wait for a car"),
+    nowOrLater(
+      h(
+        "button",
+        { class: "main", disabled: state.busy, onclick: () => ask({ fare: price?.most ?? null }) },
+        t("Wait for a car"),
+      ),
     ),
     h("small", null, terms),
   ];
 }
 
-/** @param {{ usual: Money, most: Money }} price */
-const coopPrice = ({ usual, most }) =>
-  h(
-    "p",
-    { class: "row ends" },
-    h(
-      "span",
-      { class: "wide" },
-      h("b", { class: "below" }, t("The co-op's price")),
-      " ",
-      most.amount > usual.amount && h("small", null, t("A driver may ask up to {price}.", { price: money(most) })),
-    ),
-    " ",
-    h("span", { class: "price" }, money(usual)),
+/** @param {unknown} [button] the one that asks for a ride now */
+function nowOrLater(button) {
+  if (hailed()) return button;
+  return h(
+    "div",
+    { class: "row when" },
+    h("button", { onclick: () => setTrip({ isLater: true }) }, t("Later")),
+    button,
   );
+}
 
 /** @param {{ fare: Money | null, driver?: string }} car */
 function ask({ fare, driver }) {

@@ -1,6 +1,7 @@
 // The car is on its way, or waits at the pickup.
 import { act } from "../actions.js";
-import { isBike, labelsOf, openAside } from "../actions/booking.js";
+import { startSharing } from "../actions/live-link.js";
+import { isBike, labelsOf, openAside, requestedAs } from "../actions/own-ride.js";
 import { fix, locate } from "../actions/position.js";
 import { rereadRide, sharePosition } from "../actions/rider.js";
 import { route } from "../actions/route.js";
@@ -14,6 +15,7 @@ import { h } from "../view.js";
 import { terms } from "./cancel.js";
 import { carOnMap, isRough, positionNote, staleFor, vehicleRow } from "./car.js";
 import { lockNote } from "./lock-note.js";
+import { passOnButton } from "./passenger.js";
 import { shareButton } from "./sharing.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
@@ -30,8 +32,9 @@ const METRES_PER_DEGREE = 111_195;
 export function comingScreen(ride) {
   const isHere = ride.state === "arrived";
   const { seen_at: car, pickup } = ride;
+  const isForPassenger = state.itinerary?.for_passenger;
   const name = labelsOf(ride).pickup;
-  const where = name ? t("Pickup: {name}", { name }) : t("It comes to where you are");
+  const where = name ? t("Pickup: {name}", { name }) : !isForPassenger && t("It comes to where you are");
   const { car_area: area, at_pickup: isAtPickup } = state.details ?? {};
   const course = route(isHere || isAtPickup || area ? null : car, pickup, { moving: true });
   return {
@@ -49,15 +52,23 @@ export function comingScreen(ride) {
         agreements(ride).length > 1 && h("p", { class: "caution", role: "status" }, nearer()),
         positionNote(ride),
         isHere && waiting(ride),
-        ride.state === "en_route" && lockNote(),
+        isForPassenger
+          ? h("small", null, t("Keep this page open during the ride: it sends the destination and agrees to the bill."))
+          : ride.state === "en_route" && lockNote(),
       ),
       vehicleRow(ride),
-      code(ride),
+      h(
+        "div",
+        { class: "stack" },
+        isForPassenger && passOnButton(requestedAs(ride)?.told, ride.agreement, () => startSharing(ride, "passenger")),
+      ),
+      boardingCode(ride.ride_id, ride, isHere || Boolean(ride.silent)),
       h("div", { class: "stack" }, contactRow(ride)),
       h(
         "div",
         { class: "rest" },
-        toggle(t("Show the driver where I am"), ride.sharing, (/** @type {boolean} */ isOn) => showMe(ride, isOn)),
+        !isForPassenger &&
+          toggle(t("Show the driver where I am"), ride.sharing, (/** @type {boolean} */ isOn) => showMe(ride, isOn)),
         h(
           "div",
           { class: "row ends wrap" },
@@ -137,17 +148,20 @@ function waiting({ history, tariff, fare }) {
   );
 }
 
-/** @param {PricedRide} ride */
-function code(ride) {
-  const { boarding_code: short, boarding_secret: long } = ride;
+/**
+ * @param {string} id of a ride or a booking
+ * @param {Pick<RideJson, "boarding_code" | "boarding_secret">} codes
+ * @param {boolean} offersLong
+ */
+export function boardingCode(id, { boarding_code: short, boarding_secret: long }, offersLong) {
   // After wrong codes only the long one counts.
-  const isLong = Boolean(long) && (!short || trip.longFor === ride.ride_id);
+  const isLong = Boolean(long) && (!short || trip.longFor === id);
   const whyLong = short
     ? t("The long code works without a connection.")
     : t("Wrong codes were typed. Now the driver needs this one.");
   const shown = (isLong ? long?.match(/.{1,4}/g) : short?.match(/.../g))?.join(" ") ?? "…";
   const how = isLong ? whyLong : t("Say it when you get in");
-  const flip = () => setTrip({ longFor: isLong ? "" : ride.ride_id });
+  const flip = () => setTrip({ longFor: isLong ? "" : id });
   return h(
     "div",
     { class: "lines" },
@@ -158,7 +172,7 @@ function code(ride) {
       h("output", { "aria-label": t("Boarding code"), dir: "ltr" }, shown),
     ),
     Boolean(short && long) &&
-      (ride.state === "arrived" || ride.silent || isLong) &&
+      (offersLong || isLong) &&
       h("button", { class: "quiet", onclick: flip }, isLong ? t("Use the six digits") : t("Use the long code")),
   );
 }

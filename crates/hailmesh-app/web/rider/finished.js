@@ -8,6 +8,7 @@ import { money } from "../money.js";
 import { heading, icon, toggle } from "../parts.js";
 import { contactRow } from "../ride/messages.js";
 import { payPanel } from "../ride/pay.js";
+import { saveButton } from "../ride/receipt.js";
 import { openReceipt } from "../ride/record.js";
 import { t } from "../say.js";
 import { setTrip, state, trip } from "../store.js";
@@ -78,6 +79,8 @@ export function finishedScreen(ride) {
         { class: "row ends wrap tight" },
         h("button", { class: "quiet", onclick: () => openReceipt(ride.ride_id) }, t("Receipt")),
         h("button", { class: "quiet", onclick: () => saveReceipt(ride) }, t("Save receipt")),
+        state.itinerary?.has_proof &&
+          saveButton(ride, "change-proof", "receipt.change", t("Save change file"), "quiet"),
         problemButton(ride),
       ),
     ],

@@ -1,5 +1,5 @@
 // The rider's side, from a typed street to the receipt: which screen is shown.
-import { asideOf, openAside, repeatLabels } from "../actions/booking.js";
+import { asideOf, openAside, repeatLabels } from "../actions/own-ride.js";
 import { compareScreen } from "../coop/hail.js";
 import { hasFare, isOpen, isSearching } from "../ride-states.js";
 import { state, trip } from "../store.js";
@@ -7,9 +7,11 @@ import { askingScreen } from "./asking.js";
 import { billScreen, isBillOpen } from "./bill.js";
 import { cancelScreen } from "./cancel.js";
 import { carsScreen } from "./cars.js";
+import { changeScreen } from "./change.js";
 import { comingScreen } from "./coming.js";
 import { endedScreen } from "./ended.js";
 import { finishedScreen } from "./finished.js";
+import { passengerScreen } from "./passenger.js";
 import { pickScreen } from "./pick.js";
 import { problemScreen } from "./problem.js";
 import { ridingScreen } from "./riding.js";
@@ -27,12 +29,14 @@ export function rideScreen() {
   if (isSearching(ride)) return askingScreen(ride);
   if (hasFare(ride) && isBillOpen(ride)) return billScreen(ride);
   if (isOpen(ride)) repeatLabels(ride);
-  const screen = ofRide(ride);
   const aside = asideOf(ride);
+  if (aside === "change") return changeScreen(ride);
+  const screen = ofRide(ride);
   if (!aside) return screen;
   const onback = () => openAside(ride, "");
+  const asides = { cancel: cancelScreen, share: sharingScreen, problem: problemScreen, passenger: passengerScreen };
   // The map stays as it is.
-  return { ...screen, onback, ...{ cancel: cancelScreen, share: sharingScreen, problem: problemScreen }[aside](ride) };
+  return { ...screen, onback, ...asides[aside](ride) };
 }
 
 /** @param {RideJson} ride */

@@ -7,11 +7,14 @@ import { isIos } from "../platform.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
 
-function cause() {
+export function whyNoNotifications() {
   if (backend.isInBrowser && isIos() && !("Notification" in window))
     return t("An iPhone notifies only for apps on its home screen.");
-  if (!hasPush() || pushStatus() === "failed") return "";
-  if (!canNotify()) return t("Allow notifications for this site in your browser's settings.");
+  return hasPush() && !canNotify() ? t("Allow notifications for this site in your browser's settings.") : "";
+}
+
+function cause() {
+  if (!hasPush() || !canNotify() || pushStatus() === "failed") return whyNoNotifications();
   return t("The driver's app has not confirmed notifications yet.");
 }
 

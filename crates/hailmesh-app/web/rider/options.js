@@ -1,21 +1,24 @@
-// What a rider may choose before asking: the kind of vehicle, seats, a transfer instead of cash, a note.
-import { needs, quote } from "../actions/quotes.js";
+// What a rider may choose before asking: the kind of vehicle, seats, a transfer instead of cash, a return trip,
+// a passenger, a note.
+import { seek } from "../actions/places.js";
+import { needs, requote } from "../actions/quotes.js";
 import { hailed } from "../actions/sticker.js";
+import { hasRoomForStop } from "../actions/stops.js";
 import { classNames } from "../coop/pieces.js";
 import { toggle } from "../parts.js";
 import { t } from "../say.js";
 import { remember } from "../settings.js";
 import { setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
+import { contactFields } from "./pieces.js";
 
 const MAX_SEATS = 8;
 
 /** @param {Partial<typeof trip>} option */
 function want(option) {
-  setTrip({ ...option, quotes: null, choice: "", showsAll: false });
+  requote(option);
   remember("kind", trip.kind);
   remember("no-cash", trip.hasNoCash);
-  quote();
 }
 
 /** The classes of the co-op; without one, car and motorbike, and each other kind that is near. */
@@ -37,7 +40,9 @@ export function kinds() {
 
 /** One line that says what is chosen, and opens the fields. */
 export function options() {
+  const { passenger, isReturn } = trip;
   const chosen = [
+    passenger && (passenger.name.trim() ? t("For {name}", { name: passenger.name }) : t("For someone else")),
     t("{n, plural, one {# seat} other {# seats}}", { n: needs().seats }),
     trip.hasNoCash ? t("no cash") : t("cash"),
     trip.note.trim() ? t("with a note") : t("no note"),
@@ -49,11 +54,25 @@ export function options() {
     h(
       "button",
       { class: "row ends", "aria-expanded": String(trip.showsOptions), onclick: flip },
-      h("span", null, chosen.join(" · ")),
+      h("span", null, chosen.filter(Boolean).join(" · ")),
       " ",
       h("b", null, trip.showsOptions ? t("Hide") : t("Options")),
     ),
     trip.showsOptions && [
+      toggle(t("Return trip"), isReturn, () => requote({ isReturn: !isReturn }), !isReturn && !hasRoomForStop()),
+      toggle(t("For someone else"), Boolean(passenger), () =>
+        setTrip({ passenger: passenger ? null : { name: "", phone: "" } }),
+      ),
+      h(
+        "div",
+        null,
+        passenger && [
+          contactFields([t("Passenger's name"), t("Passenger's number")], passenger, passenger =>
+            setTrip({ passenger }),
+          ),
+          h("button", { class: "quiet", onclick: () => seek("from") }, t("Choose their pickup")),
+        ],
+      ),
       trip.kind !== "two-wheeler" && seats(),
       toggle(t("I have no cash"), trip.hasNoCash, (/** @type {boolean} */ hasNoCash) => want({ hasNoCash })),
       note(),
@@ -86,7 +105,7 @@ const note = () =>
       "label",
       null,
       t("Note for the pickup"),
-      h("small", null, t("Only your driver reads it, on reaching the pickup.")),
+      !trip.isLater && !trip.passenger && h("small", null, t("Only your driver reads it, on reaching the pickup.")),
       h("input", {
         dir: "auto",
         maxlength: "100",

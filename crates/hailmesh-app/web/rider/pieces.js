@@ -2,13 +2,14 @@
 import { pick, pickupErrorM } from "../actions/places.js";
 import { hailed } from "../actions/sticker.js";
 import { refusal } from "../coop/welcome.js";
+import { LIMITS } from "../limits.js";
 import { money } from "../money.js";
 import { t, way } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
 
-/** @import { ExplainJson, NoMatchJson } from "../schema.js" */
-/** @import { PlacePurpose } from "../store.js" */
+/** @import { ExplainJson, Money, NoMatchJson } from "../schema.js" */
+/** @import { Person, PlacePurpose } from "../store.js" */
 
 /** The free cars and the pickup, for the map. */
 export function carsAround() {
@@ -22,6 +23,8 @@ export function carsAround() {
 /** @param {PlacePurpose} what */
 export function question(what) {
   if (what === "to") return t("Where to?");
+  if (what === "stop") return t("Add a stop");
+  if (what === "destination") return t("New destination");
   if (what === "from") return t("From: choose a place");
   return t("Save as {name}", { name: what === "home" ? t("Home") : t("Work") });
 }
@@ -56,3 +59,36 @@ export function reason({ peers, passed_over: dear, heard, in_range: near, asked,
   if (excluded.class) return t("Only other kinds of vehicle are near.");
   return t("Cars are near, but none of them takes such a ride now.");
 }
+
+/** @type {(name: string, detail: string, price: string) => unknown} */
+export const priceRow = (name, detail, price) =>
+  h(
+    "p",
+    { class: "row ends" },
+    h("span", { class: "wide" }, h("b", { class: "below" }, name), " ", h("small", null, detail)),
+    " ",
+    h("span", { class: "price" }, price),
+  );
+
+/** @param {{ usual: Money, most: Money }} price */
+export const coopPrice = ({ usual, most }) =>
+  priceRow(
+    t("The co-op's price"),
+    most.amount > usual.amount ? t("A driver may ask up to {price}.", { price: money(most) }) : "",
+    money(usual),
+  );
+
+/** @type {(label: string, value: string, onedit: (value: string) => void, attributes: object) => unknown} */
+export function textField(label, value, onedit, attributes) {
+  const oninput = (/** @type {{ target: HTMLInputElement }} */ event) => onedit(event.target.value);
+  return h("label", null, label, h("input", { value, oninput, autocomplete: "off", ...attributes }));
+}
+
+/** @type {(labels: string[], person: Person, onedit: (person: Person) => void) => unknown} */
+export const contactFields = (labels, { name, phone }, onedit) =>
+  h(
+    "div",
+    { class: "form even" },
+    textField(labels[0], name, name => onedit({ name, phone }), { dir: "auto", maxlength: LIMITS.MeJson.name }),
+    textField(labels[1], phone, phone => onedit({ name, phone }), { type: "tel", maxlength: LIMITS.MeJson.phone }),
+  );

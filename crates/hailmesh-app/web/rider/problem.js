@@ -1,6 +1,6 @@
 // What the rider has to say against the ride. The driver reads it, and the form says so first.
 import { stepRide } from "../actions.js";
-import { openAside } from "../actions/booking.js";
+import { openAside } from "../actions/own-ride.js";
 import { heading } from "../parts.js";
 import { objections } from "../ride-states.js";
 import { openEmergency } from "../safety/emergency.js";

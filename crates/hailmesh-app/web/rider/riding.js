@@ -1,14 +1,18 @@
 // The rider is in the car.
-import { stepRide } from "../actions.js";
-import { labelsOf } from "../actions/booking.js";
+import { act, stepRide } from "../actions.js";
+import { beginChange } from "../actions/change.js";
+import { labelsOf } from "../actions/own-ride.js";
 import { route } from "../actions/route.js";
+import { passStops, stopsAhead } from "../actions/stops.js";
 import { now } from "../backend.js";
 import { heading } from "../parts.js";
 import { contactRow } from "../ride/messages.js";
+import { routePins, stopList } from "../ride/stops.js";
 import { hour, span, t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
 import { carOnMap, positionNote, staleFor, vehicleRow } from "./car.js";
+import { changeNote } from "./change.js";
 import { problemButton } from "./problem.js";
 import { shareButton } from "./sharing.js";
 
@@ -24,21 +28,37 @@ const ABANDONED_RIDE_AGE_MS = 1_800_000;
  */
 export function ridingScreen(ride) {
   const { drop, seen_at: car, pickup } = ride;
-  const course = route(car ?? pickup, drop, { moving: true });
+  const [via, { passed = 0, can_change: canChange, supported } = {}] = [stopsAhead(), state.itinerary ?? undefined];
+  const course = route(car ?? pickup, drop, { moving: true, via });
+  const mayChange = canChange || (supported === false && !ride.total);
   const name = labelsOf(ride).drop;
   const isRefused = Boolean(ride.total && ride.doubt);
   const isLeft = ride.silent && now() - Date.parse(ride.history.at(-1)?.at ?? "") > ABANDONED_RIDE_AGE_MS;
   return {
-    things: { ...carOnMap(ride), pins: drop ? [{ ...drop, square: true }] : [], ...course },
+    things: { ...carOnMap(ride), pins: routePins(via, drop, passed), ...course },
     scene: "riding",
-    points: [car ?? pickup ?? [], drop ?? []].flat(),
+    points: [car ?? pickup ?? [], via, drop ?? []].flat(),
     sheet: [
       h(
         "div",
         { class: "lines" },
-        heading("riding", t("On the way")),
+        h(
+          "div",
+          { class: "row ends titled" },
+          heading("riding", t("On the way")),
+          mayChange && h("button", { class: "quiet", onclick: () => beginChange(ride) }, t("Change the route")),
+        ),
+        stopList(via, { passed }),
+        // The node of an earlier release does not tell which stops it has passed.
+        !supported &&
+          via.length > 0 &&
+          h(
+            "button",
+            { disabled: state.busy, onclick: () => act(() => passStops(passed + 1)) },
+            t("We have been at stop {n}", { n: passed + 1 }),
+          ),
         name && h("p", { class: "soft" }, t("To {name}", { name })),
-        !isRefused && [arrival(ride, course.timeMs), positionNote(ride)],
+        !isRefused && [arrival(ride, course.timeMs), changeNote(ride), positionNote(ride)],
       ),
       isRefused &&
         h("p", { class: "caution", role: "status" }, t("You did not agree. The driver can send another bill.")),

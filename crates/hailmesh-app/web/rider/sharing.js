@@ -1,6 +1,6 @@
 // Tells a friend about the ride, in a text with a live link.
-import { labelsOf, openAside } from "../actions/booking.js";
 import { liveLink, startSharing, stopSharing } from "../actions/live-link.js";
+import { labelsOf, openAside } from "../actions/own-ride.js";
 import { driverLines } from "../coop/driver.js";
 import { heading } from "../parts.js";
 import { dialled } from "../safety/number.js";

@@ -2,6 +2,7 @@
 import { act, openPage } from "../actions.js";
 import { goTo, pick, searchPlaces, seek, settle, useHere } from "../actions/places.js";
 import { backend } from "../backend.js";
+import { upcoming } from "../booking/index.js";
 import { welcome } from "../coop/welcome.js";
 import { metres } from "../distance.js";
 import { back, heading, icon, item } from "../parts.js";
@@ -23,16 +24,21 @@ export const carsNear = () =>
 export function whereScreen() {
   const what = trip.seeks;
   const { from } = state;
-  const others = () => [onMap(what), what === "from" && here()];
+  const others = () => [
+    onMap(what),
+    what === "from" && here(),
+    ["stop", "destination"].includes(what) && knownPlaces(what),
+  ];
+  const isHome = what === "to" && !trip.isLater;
   return {
-    bar: what === "to" ? undefined : back(leave),
-    onback: what !== "to" || trip.query ? leave : undefined,
-    chip: from && carsNear(),
+    bar: isHome ? undefined : back(leave),
+    onback: !isHome || trip.query ? leave : undefined,
+    chip: trip.isLater ? t("Book a ride for later") : from && carsNear(),
     things: carsAround(),
     scene: `where ${from?.lat} ${from?.lon}`,
     points: from ? [0, 0.008, -0.008].map(north => ({ lat: from.lat + north, lon: from.lon })) : [],
     sheet: [
-      what === "to" && welcome(),
+      what === "to" && [welcome(), upcoming(isHome && !trip.query)],
       heading(`where ${what}`, question(what)),
       field(what),
       trip.query.trim() ? results(what) : what === "to" ? shortcuts() : others(),
@@ -43,8 +49,19 @@ export function whereScreen() {
 function leave() {
   // Without a pickup there are no cars to go back to.
   if (!state.from) assign({ to: null });
+  if (trip.seeks === "to" && !trip.query) trip.isLater = false;
   seek("to");
 }
+
+/** @param {PlacePurpose} what */
+const knownPlaces = what =>
+  h(
+    "ul",
+    { class: "list", "aria-label": t("Recent places") },
+    [...state.me.places, ...state.me.recent].map(one =>
+      item(one.label || "clock", one.name, "", () => act(() => settle(what, one)), null),
+    ),
+  );
 
 /** @param {PlacePurpose} what */
 const field = what =>

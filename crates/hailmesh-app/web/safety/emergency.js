@@ -1,8 +1,9 @@
 // Help for a rider or a driver in danger. It asks the node nothing, so that it works without one and the other
 // side cannot learn of it.
 import { openPage } from "../actions.js";
-import { labelsOf } from "../actions/booking.js";
+import { hasCar } from "../actions/desk.js";
 import { driverOf } from "../actions/drivers.js";
+import { labelsOf } from "../actions/own-ride.js";
 import { fix, locate, mayLocate } from "../actions/position.js";
 import { now } from "../backend.js";
 import { driverCard, driverLines } from "../coop/driver.js";
@@ -10,7 +11,7 @@ import { complaintNumber } from "../coop/pieces.js";
 import { back, heading } from "../parts.js";
 import { hour, t, way } from "../say.js";
 import { remember, remembered } from "../settings.js";
-import { isDriver, redraw, state } from "../store.js";
+import { desk, isDriver, redraw, state } from "../store.js";
 import { h } from "../view.js";
 import { correctNumber, dialled, emergencyNumber } from "./number.js";
 import { coordinates, looksOf, placeLine, preview, sendButtons, vehicleLines } from "./share.js";
@@ -52,7 +53,7 @@ export const emergencyButton = () =>
 export function emergencyScreen() {
   const { ride, profile } = state;
   const currency = ride?.fare?.currency ?? profile?.tariff?.currency ?? undefined;
-  const vehicle = isDriver() ? profile?.vehicle : ride?.vehicle;
+  const vehicle = isDriver() ? profile?.vehicle : (ride ?? desk.bookings.find(hasCar))?.vehicle;
   const [number, contact] = [emergencyNumber(currency, given()), dialled(remembered("emergency-contact"))];
   keepLocating();
   const where = whereabouts(ride);

@@ -1,4 +1,4 @@
-// The browser's Back undoes a step of a booking, and does not leave a ride or a shift: that would end a node that runs
+// The browser's Back undoes a step of a request, and does not leave a ride or a shift: that would end a node that runs
 // in this page. For that the main screen gets a second entry in the history, the guard.
 import { isOpen } from "../ride-states.js";
 import { isDriver, state } from "../store.js";
@@ -26,7 +26,7 @@ export function guardHistory(onback) {
 export function followBack() {
   isReturning = false;
   if (!isOnGuard || !history.state?.isBelowGuard) return;
-  // The guard is left over from an earlier booking.
+  // The guard is left over from an earlier request.
   if (state.node && !needsGuard() && !state.menu) return history.back();
   isReturning = true;
   if (!state.menu) stepBack?.();

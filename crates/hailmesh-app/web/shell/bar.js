@@ -7,8 +7,9 @@ import { h } from "../view.js";
 
 export const toStart = () => back(() => openPage(""));
 
-/** Leads from a page about one ride to where it was opened. */
-export const leavePage = () => back(() => (history.state?.rideId ? history.back() : openPage("")));
+/** Leads from a page about one ride or booking to where it was opened. */
+export const leavePage = () =>
+  back(() => (history.state?.rideId || history.state?.bookingId ? history.back() : openPage("")));
 
 export const menuButton = () =>
   h(

@@ -1,4 +1,4 @@
-// What a rider has booked: the labels of its places, and what covers its screen.
+// What a rider has requested: the labels of its places, and what covers its screen.
 import { askNode } from "../client.js";
 import { remember, remembered } from "../settings.js";
 import { setTrip, state, trip } from "../store.js";
@@ -21,37 +21,40 @@ export const openAside = (ride, name) => setTrip({ aside: { name, during: moment
 export const asideOf = ride => (trip.aside.during === moment(ride) ? trip.aside.name : "");
 
 /**
- * @typedef {object} Booked what outlasts a reload
+ * @typedef {object} Requested what outlasts a reload
  * @property {string} id
  * @property {string} pickup
  * @property {string} drop
  * @property {string} kind
  * @property {number} [hailedAt] when the sticker of a street hail was scanned
  * @property {string | null} [compared] the agreement whose car and driver the rider has recognised
+ * @property {string} [passengerPhone]
+ * @property {string | null} [told] the agreement whose details were passed on to the passenger
  */
 
-/** @param {Booked | null} booked */
-export const keepBooked = booked => remember("booked", booked);
+/** @param {Requested | null} requested */
+export const keepRequested = requested => remember("booked", requested);
 
 /**
  * @param {RideJson} ride
- * @returns {Booked | null}
+ * @returns {Requested | null}
  */
-export function bookedAs(ride) {
-  const booked = remembered("booked");
-  return booked?.id === ride.ride_id ? booked : null;
+export function requestedAs(ride) {
+  const requested = remembered("booked");
+  return requested?.id === ride.ride_id ? requested : null;
 }
 
 /** @param {RideJson} ride */
-export const isBike = ride => bookedAs(ride)?.kind === "two-wheeler";
+export const isBike = ride => requestedAs(ride)?.kind === "two-wheeler";
 
 /**
  * The rider's names of both places; empty where there is none.
  * @param {RideJson} ride
  */
 export function labelsOf(ride) {
-  const [booked, { messages }] = [bookedAs(ride), state];
-  return { pickup: booked?.pickup || messages?.pickup || "", drop: booked?.drop || messages?.drop || "" };
+  const [requested, { messages, itinerary }] = [requestedAs(ride), state];
+  const drop = itinerary?.has_proof ? itinerary.to?.label : requested?.drop || messages?.drop;
+  return { pickup: requested?.pickup || messages?.pickup || "", drop: drop || "" };
 }
 
 /** The agreement and the state in which this page has repeated the labels last. */
@@ -59,10 +62,10 @@ let repeatedFor = "";
 
 /** @param {RideJson} ride */
 export async function sendLabels(ride) {
-  const booked = bookedAs(ride);
-  if (!booked) return;
+  const requested = requestedAs(ride);
+  if (!requested) return;
   // The ride goes on without them, and `repeatLabels` tries again.
-  const body = { pickup: booked.pickup, drop: booked.drop };
+  const body = { pickup: requested.pickup, drop: requested.drop };
   await askNode("PUT /v1/rides/{id}/places", { id: ride.ride_id, body }).catch(() => {});
 }
 
@@ -74,7 +77,7 @@ export async function sendLabels(ride) {
 export function repeatLabels(ride) {
   const { messages } = state;
   const now = `${ride.agreement} ${ride.state}`;
-  if (!messages || messages.drop || repeatedFor === now) return;
+  if (!messages || messages.drop || state.itinerary?.has_proof || repeatedFor === now) return;
   repeatedFor = now;
   sendLabels(ride);
 }

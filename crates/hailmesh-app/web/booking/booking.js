@@ -1,0 +1,136 @@
+// One booking of a rider, from the order to the receipt.
+import { cancelBooking, saveBookingReceipt } from "../actions/bookings.js";
+import { hasCar, markBooking, marksOf } from "../actions/desk.js";
+import { route } from "../actions/route.js";
+import { callCoop, plateOf } from "../coop/pieces.js";
+import { money } from "../money.js";
+import { heading } from "../parts.js";
+import { isUnderWay } from "../ride-states.js";
+import { callLink } from "../ride/phone.js";
+import { routePins, stopList, waypointName } from "../ride/stops.js";
+import { boardingCode } from "../rider/coming.js";
+import { passOnButton, passOnSheet, passengerText } from "../rider/passenger.js";
+import { coopPrice, priceRow } from "../rider/pieces.js";
+import { emergencyButton } from "../safety/emergency.js";
+import { looksOf } from "../safety/share.js";
+import { fromNode, span, t } from "../say.js";
+import { leavePage } from "../shell/bar.js";
+import { desk, state } from "../store.js";
+import { h } from "../view.js";
+import { bookingStanding, needsAttention } from "./list.js";
+import { confirmation, noBooking, openStep, openedAmong, pickupTime, reminderNote, silentNote } from "./pieces.js";
+
+/** @import { BookingJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
+
+/** News that the state of a booking does not tell. */
+const SETBACKS = ["booking_unpromised", "booking_driver_withdrew", "booking_driver_silent", "booking_late"];
+
+/** @returns {Screen} */
+export function bookingScreen() {
+  const booking = openedAmong(desk.bookings);
+  if (!booking) return noBooking();
+  const { booking_id: id, from, via, to, over } = booking;
+  if (over && !document.hidden && !marksOf(id).isSeen) markBooking(id, { isSeen: true });
+  const cars = hasCar(booking) && booking.car_at ? [{ ...booking.car_at, mine: true, kind: booking.class }] : [];
+  const pins = [from, ...routePins(via, to)];
+  const step = isBeforeBoarding(booking) && history.state.step;
+  return {
+    bar: [leavePage(), hasCar(booking) && !isUnderWay(state.ride) && emergencyButton()],
+    things: { cars, pins, ...route(from, to, { moving: false, via }) },
+    scene: `booking ${id} ${booking.state}`,
+    points: [...cars, ...(cars.length && isBeforeBoarding(booking) ? [from] : pins)],
+    sheet: step === "cancel" ? cancelling(booking) : step ? passingOn(booking) : overview(booking),
+  };
+}
+
+/** @param {BookingJson} booking */
+const isBeforeBoarding = booking => !booking.over && booking.state !== "in_progress";
+
+/** @param {BookingJson} booking */
+function overview(booking) {
+  const { booking_id: id, state: stage, vehicle, eta_ms: eta, over } = booking;
+  const [[title, meaning], last, marks] = [bookingStanding(booking), booking.news.at(-1), marksOf(id)];
+  const isAwaited = isBeforeBoarding(booking) && !booking.cancelling;
+  const hasCode = isAwaited && Boolean(booking.boarding_code);
+  const isSilent = !over && Boolean(booking.desk_silent_since);
+  const driver = [booking.driver_name, looksOf(vehicle)].filter(Boolean).join(" · ");
+  return [
+    h(
+      "div",
+      { class: "lines" },
+      heading(`booking ${stage}`, h("span", { class: "lead" }, pickupTime(booking.pickup_at), " "), title),
+      meaning && h("p", { class: needsAttention(booking) ? "caution" : "soft" }, meaning),
+      isSilent && !needsAttention(booking) && silentNote(),
+      isAwaited && last && SETBACKS.includes(last.code) && h("p", { class: "caution", role: "status" }, fromNode(last)),
+      stage === "firm" && !isSilent && eta ? h("p", null, t("There in {time}", { time: span(eta) })) : null,
+    ),
+    h(
+      "div",
+      { class: "stack" },
+      vehicle && h("div", { class: "vehicle" }, h("b", null, h("bdi", null, driver)), plateOf(vehicle.plate)),
+      price(booking),
+      hasCode && boardingCode(id, booking, stage === "arrived" || isSilent),
+      hasCode && booking.for_passenger && passOnButton(marks.told, detailsOf(booking), () => openStep("passenger")),
+    ),
+    places(booking),
+    h(
+      "div",
+      { class: "stack" },
+      hasCar(booking) && callLink({ phone: booking.driver_phone }),
+      booking.has_receipt &&
+        h("button", { disabled: state.busy, onclick: () => saveBookingReceipt(booking) }, t("Save receipt")),
+      callCoop(),
+      hasCode && reminderNote(booking.pushes),
+      isAwaited && h("button", { class: "stop", onclick: () => openStep("cancel") }, t("Cancel booking")),
+    ),
+  ];
+}
+
+/** @param {BookingJson} booking */
+function price({ state: stage, over, fare, usual_fare: usual, max_fare: most }) {
+  if (fare)
+    return priceRow(over && stage !== "completed" ? t("Fee") : t("Fare"), t("You pay the driver."), money(fare));
+  if (over) return stage === "cancelled" && h("p", null, t("It costs nothing."));
+  return usual && most && coopPrice({ usual, most });
+}
+
+/** @param {BookingJson} booking */
+const places = ({ from, via, to, name, phone, note }) =>
+  h(
+    "div",
+    { class: "drive-ride" },
+    h("p", null, t("From {name}", { name: waypointName(from) })),
+    stopList(via),
+    h("p", null, t("To {name}", { name: waypointName(to) })),
+    h("small", { dir: "auto" }, [name, phone, note].filter(Boolean).join(" · ")),
+  );
+
+/** @param {BookingJson} booking */
+function cancelling(booking) {
+  const price = booking.cancel_fee?.amount && money(booking.cancel_fee);
+  const [cost, yes] = price
+    ? [t("Cancelling now costs {price}", { price }), t("Cancel and pay {price}", { price })]
+    : [t("Cancelling is free now"), t("Yes, cancel")];
+  const outcome = booking.desk_silent_since
+    ? t("The co-op does not answer now. The booking stands until it does.")
+    : cost;
+  return confirmation([t("Cancel this booking?"), outcome, yes, t("Keep the booking")], () => cancelBooking(booking));
+}
+
+/**
+ * What a passenger must be told again when it changes.
+ * @param {BookingJson} booking
+ */
+const detailsOf = booking => JSON.stringify([booking.vehicle?.plate, booking.fare?.amount, Boolean(booking.live_link)]);
+
+/** @param {BookingJson} booking */
+function passingOn(booking) {
+  const opening = [
+    t("Your ride: {time}", { time: pickupTime(booking.pickup_at) }),
+    bookingStanding(booking)[0],
+    t("Pickup: {name}", { name: waypointName(booking.from) }),
+  ];
+  const onsend = () => markBooking(booking.booking_id, { told: detailsOf(booking) });
+  return passOnSheet(passengerText(booking, opening, booking.live_link), booking.phone, onsend);
+}

@@ -1,0 +1,68 @@
+// With the rider on board, while a stop lies ahead.
+import { act } from "../actions.js";
+import { guidance } from "../actions/guidance.js";
+import { passStops, stopsAhead } from "../actions/stops.js";
+import { back, heading } from "../parts.js";
+import { contactRow } from "../ride/messages.js";
+import { waypointName } from "../ride/stops.js";
+import { t } from "../say.js";
+import { redraw, state } from "../store.js";
+import { h } from "../view.js";
+import { arrival } from "./directions.js";
+import { onTheWay } from "./on-map.js";
+import { place, previousStop, topLine, troubles } from "./pieces.js";
+import { isOff } from "./tap-guard.js";
+import { tripScreen } from "./trip.js";
+
+/** @import { PricedRide } from "../ride-states.js" */
+/** @import { Screen } from "../screen.js" */
+
+/** The ride that its driver is about to finish before its last stop. */
+let endsEarly = "";
+
+/** @param {string} rideId */
+function setEndsEarly(rideId) {
+  endsEarly = rideId;
+  redraw();
+}
+
+/**
+ * @param {PricedRide} ride
+ * @returns {Screen | null}
+ */
+export function stopScreen(ride) {
+  const [[stop, following], { itinerary }] = [stopsAhead(), state];
+  if (!stop || !itinerary || ride.total) return null;
+  if (endsEarly === ride.ride_id) {
+    const onback = () => setEndsEarly("");
+    return { ...tripScreen(ride), bar: back(onback), onback };
+  }
+  const which = { n: itinerary.passed + 1, all: itinerary.via.length };
+  const isThere = itinerary.at_stop || guidance()?.hasArrived;
+  const then = following ?? itinerary.to;
+  const go = {
+    class: isThere && "main",
+    disabled: isOff(`stop ${ride.ride_id} ${which.n}`),
+    onclick: () => act(() => passStops(which.n)),
+  };
+  return {
+    ...onTheWay(ride),
+    sheet: [
+      h(
+        "div",
+        { key: "stop", class: "stack drive-ride" },
+        topLine(ride, h("button", { class: "stop", onclick: () => setEndsEarly(ride.ride_id) }, t("Finish early"))),
+        heading(
+          `stop ${which.n}`,
+          isThere ? t("You are at stop {n} of {all}", which) : t("Drive to stop {n} of {all}", which),
+        ),
+        place(stop, stop.label, arrival()),
+        then && h("small", null, t("Then: {name}", { name: waypointName(then) })),
+        contactRow(ride),
+        troubles(ride),
+        previousStop(),
+      ),
+      h("div", { class: "drive-foot" }, h("button", go, isThere ? t("Continue") : t("Skip this stop"))),
+    ],
+  };
+}

@@ -1,0 +1,224 @@
+"""Booking ahead at a co-op, with the nodes in the browsers.
+
+    python3 -B tests/web/bookings.py PROGRAM FOLDER BUNDLE PICTURES [SCENARIO]
+
+FOLDER holds town.map, and cert.pem with key.pem.
+"""
+
+import contextlib
+import datetime
+import re
+import sqlite3
+import time
+import zoneinfo
+
+from coop import back
+from devices import DAY_MS, with_wrong_clocks
+from playwright.sync_api import expect
+from rider import look_for, sms
+from stops import SMALL, add_stop, for_passenger, look, price, start_ride
+from town import main
+
+ZONE = "America/New_York"
+TERMS = ("--time-zone", ZONE, "--office-number", "555-0100")
+INSTANTS = """async given => (await import('/app/town-time.js')).instantsOf(...given)
+    .map(at => new Date(at).toISOString().slice(11, 16))"""
+MOVE = """UPDATE booking SET record = json_set(record, '$.order.pickup_at', :at, '$.status.pickup_at', :at,
+    '$.deadline', :at + 900000)"""
+
+
+def move_pickups(coop, minutes):
+    """Restarts the co-op with its bookings so many minutes ahead."""
+    coop.stop()
+    with contextlib.closing(sqlite3.connect(next(coop.home.rglob("office.sqlite")))) as office, office:
+        office.execute(MOVE, {"at": int(time.time() + minutes * 60) * 1000})
+    coop.start()
+
+
+def day_in(days):
+    return datetime.datetime.now(zoneinfo.ZoneInfo(ZONE)).date() + datetime.timedelta(days)
+
+
+def choose_time(rider, day, hour):
+    rider.page.get_by_label("Date").fill(str(day))
+    rider.page.get_by_label("Time").first.fill(hour)
+
+
+def open_form(rider):
+    rider.locate()
+    look_for(rider, "Elm Street")
+    rider.press("^Later")
+
+
+def open_list(phone):
+    phone.press("Menu")
+    phone.press("^Bookings", "link")
+
+
+def bad_times(rider):
+    for day, hour, fault in (
+        (day_in(0), "00:00", "at least 30 minutes"),
+        (day_in(32), "05:00", "at most 30 days"),
+        ("", "05:00", "Choose a date"),
+        ("2026-03-08", "02:30", "skip this time"),
+        ("2026-11-01", "01:30", "comes twice"),
+    ):
+        choose_time(rider, day, hour)
+        rider.reads(fault)
+        expect(rider.find("button", "Book this ride")).to_be_disabled()
+    look(rider, "booking-twice")
+    rider.press("^After the clocks", "radio")
+    rider.reads("at least 30 minutes")
+    for wall, zone, in_utc in (
+        ("2026-11-01T01:30", ZONE, ["05:30", "06:30"]),
+        ("2026-03-08T03:00", ZONE, ["07:00"]),
+        ("2026-04-05T01:45", "Australia/Lord_Howe", ["14:45", "15:15"]),
+        ("2026-09-06T00:00", "America/Santiago", []),
+        ("2026-01-01T00:00", "Asia/Kathmandu", ["18:15"]),
+        ("2026-02-30T05:00", ZONE, []),
+        ("0002-01-01T05:00", ZONE, []),
+    ):
+        assert rider.page.evaluate(INSTANTS, [wall, zone]) == in_utc, wall
+
+
+def promised_and_ridden(town):
+    """No car is online at the booking, and the rider's phone has a wrong zone and a wrong clock."""
+    with_wrong_clocks(town)
+    coop = town.coop(*TERMS)
+    rider = town.phone(coop.link, viewport=SMALL, timezone_id="Asia/Tokyo", wrong_ms=-3 * DAY_MS)
+    open_form(rider)
+    rider.reads("reads this booking, and erases it 30 days")
+    bad_times(rider)
+    day = day_in(2)
+    choose_time(rider, day, "05:00")
+    look(rider, "booking-form")
+    add_stop(rider, "Cedar Street")
+    for_passenger(rider)
+    rider.find("button", "Book this ride").dblclick()
+    rider.sees("heading", r"5:00\sAM E[SD]T Noted, no driver yet")
+    (booking,) = rider.ask("GET", "/v1/bookings")["items"]
+    wanted = datetime.datetime.combine(day, datetime.time(5), zoneinfo.ZoneInfo(ZONE))
+    assert datetime.datetime.fromisoformat(booking["pickup_at"]) == wanted
+    look(rider, "booking-noted")
+    rider.press("Tell the passenger")
+    code = re.search(r"code: (\d{6})", sms(rider, "android")[1])[1]
+    rider.page.close()
+
+    driver = town.member(coop, viewport=SMALL, timezone_id=ZONE)
+    move_pickups(coop, 19)
+    open_list(driver)
+    driver.press(r"From Midtown to Riverside.*1 stop.*\$")
+    fare = price(driver)
+    driver.press("Promise this ride")
+    driver.sees("heading", "Promised: be online by")
+    driver.page.go_back()
+    driver.press("^Back")
+    driver.reads("Be online now")
+    driver.look("promise-due")
+    driver.press("Go online")
+    driver.reads(r"^Booked for \d.* 1 stop")
+    driver.look("promise-request")
+    driver.press("Take this ride")
+    driver.sees("button", "I am here")
+
+    rider.open()
+    rider.press("Firm: your driver is coming")
+    rider.reads("AB 123 CD")
+    rider.reads("Tell the passenger again")
+    assert (price(rider), rider.boarding_code()) == (fare, code)
+    driver.press("I am here")
+    rider.sees("heading", "Your driver is here")
+    rider.page.evaluate("async () => void (window.town = await import('/app/shell/town-map.js'))")
+    rider.until("town.map.things.cars.length")
+    look(rider, "booking-arrived")
+    driver.sees("heading", "^Pick up Passenger")
+    look(driver, "promise-pickup")
+    start_ride(driver, code)
+    rider.sees("heading", "On the way")
+    rider.press("^Emergency")
+    rider.reads("AB 123 CD")
+    rider.page.go_back()
+    driver.press("Skip this stop")
+    driver.press("Finish the ride")
+    assert "valid receipt" in rider.saved_receipt(coop)
+    look(rider, "booking-completed")
+
+
+def promises(rider, driver):
+    """Of two bookings at nearly the same time, one is promised, withdrawn, and promised again."""
+    driver.press("2 open bookings")
+    driver.press(r"5:00\sAM")
+    look(driver, "promise-open")
+    driver.press("Promise this ride")
+    driver.sees("heading", r"Promised: be online by 4:\d\d")
+    look(driver, "promise-made")
+    rider.sees("heading", "A driver has promised")
+    look(rider, "booking-promised")
+    driver.page.go_back()
+    driver.sees("button", "5:10.*promised another ride")
+    look(driver, "promise-board")
+    driver.press("Promised: be online")
+    driver.press("Withdraw my promise")
+    driver.press("Yes, withdraw")
+    rider.reads("has withdrawn")
+    rider.sees("heading", "Noted, no driver yet")
+    driver.press("Promise this ride")
+    rider.sees("heading", "A driver has promised")
+
+
+def setbacks(town):
+    """A desk that is off at the booking, at a cancellation and at the time; and a driver who withdraws."""
+    coop = town.coop(*TERMS)
+    rider = town.phone(coop.link, viewport=SMALL, timezone_id=ZONE)
+    open_form(rider)
+    back(rider)
+    rider.press("^Later")
+    choose_time(rider, day_in(2), "05:10")
+    rider.press("Book this ride")
+    rider.sees("heading", "Noted")
+    rider.page.go_back()
+    rider.sees("button", "5:10.*Noted, no driver yet")
+    look(rider, "booking-home")
+    open_list(rider)
+    rider.press("Book a ride for later")
+    rider.press("^Elm Street")
+    choose_time(rider, day_in(2), "05:00")
+    price(rider)
+    coop.stop()
+    rider.press("Book this ride")
+    rider.sees("heading", "Not sent yet")
+    look(rider, "booking-unsent")
+    coop.start()
+    rider.page.reload()
+    rider.sees("heading", "Noted")
+
+    driver = town.member(coop, viewport=SMALL, timezone_id=ZONE)
+    promises(rider, driver)
+    coop.stop()
+    rider.reads("does not answer now, so this may be out of date")
+    rider.press("Cancel booking")
+    rider.page.go_back()
+    rider.press("Cancel booking")
+    look(rider, "booking-cancel")
+    rider.press("Yes, cancel")
+    rider.sees("heading", "Not cancelled yet")
+    coop.start()
+    rider.reads("It costs nothing")
+    driver.reads("that you have promised is cancelled")
+
+    rider.page.close()
+    move_pickups(coop, -60)
+    rider.open()
+    rider.press("The booking has failed")
+    rider.reads("No car is coming")
+    rider.sees("link", "^Call")
+    look(rider, "booking-failed")
+    rider.press("^Back")
+    rider.sees("heading", "^Where to")
+    expect(rider.find("list", "Bookings")).to_be_hidden()
+    open_list(rider)
+    look(rider, "booking-list")
+
+
+if __name__ == "__main__":
+    main([promised_and_ridden, setbacks], __doc__)

@@ -1,0 +1,262 @@
+"""Stops, a change on the way, and a ride for someone else.
+
+    python3 -B tests/web/stops.py PROGRAM FOLDER BUNDLE PICTURES SCENARIO [RELEASED_PROGRAM]
+
+FOLDER holds town.map, and cert.pem with key.pem. `an_earlier_driver` takes the program of release 063f4c3.
+"""
+
+import re
+
+from app import SPEAK
+from coop import back
+from playwright.sync_api import expect
+from rider import CAR, look_for, rider_of, sms
+from town import AT, main
+
+SMALL = {"width": 360, "height": 640}
+
+
+def look(phone, screen):
+    for language in ("es", "id", "pt", ""):
+        phone.page.evaluate(SPEAK, language)
+        phone.look(f"{screen}-{language or 'en'}")
+
+
+def price(phone):
+    return phone.page.locator(".sheet span.price").first.inner_text()
+
+
+def amount(text):
+    return float(text.removeprefix("$"))
+
+
+def add_stop(rider, street):
+    rider.press("^Add a stop")
+    look_for(rider, street)
+    rider.sees("button", f"^Remove {street}")
+
+
+def navigates_to(driver, place):
+    link = re.compile(re.escape(f"geo:{place['lat']:.6f},{place['lon']:.6f}"))
+    expect(driver.find("link", "Navigate")).to_have_attribute("href", link)
+
+
+def start_ride(driver, code):
+    driver.find("textbox", "^Boarding code").fill(code)
+    driver.press("Start the ride")
+
+
+def plan(rider):
+    """Two stops and a return. Returns the pins of the map."""
+    rider.choose()
+    expect(rider.find("button", "Ask for this ride")).to_be_in_viewport(ratio=1)
+    look(rider, "stops-none")
+    plain = price(rider)
+    rider.press("^Add a stop")
+    back(rider)
+    for street in ("Cedar Street", "Pine Street", "Ash Street"):
+        add_stop(rider, street)
+    expect(rider.find("button", "^Add a stop")).to_be_hidden()
+    rider.press("Options")
+    expect(rider.find("switch", "Return trip")).to_be_disabled()
+    rider.press("^Remove Pine Street")
+    one_way = price(rider)
+    rider.press("Return trip", "switch")
+    rider.press("Hide")
+    rider.sees("heading", "^Elm Street and back")
+    assert amount(plain) < amount(one_way) < amount(price(rider))
+    look(rider, "stops-three")
+    pins = rider.drawn()["pins"]
+    assert [pin.get("number") for pin in pins] == [None, 1, 2, 3, None], pins
+    return pins
+
+
+def stop_by_stop(rider, driver, pins):
+    home, first, second, third, _ = pins
+    driver.sees("heading", "^Drive to stop 1 of 3")
+    navigates_to(driver, first)
+    look(driver, "stops-driver")
+    look(rider, "stops-riding")
+    driver.move(first["lat"], first["lon"])
+    driver.sees("heading", "^You are at stop 1 of 3")
+    look(driver, "stops-at-stop")
+    # Driving on needs no tap. A change that is being edited loses that stop.
+    rider.press("Change the route")
+    rider.sees("button", "^Remove Cedar")
+    driver.move(first["lat"] - 0.001, first["lon"])
+    driver.sees("heading", "^Drive to stop 2 of 3")
+    expect(rider.find("button", "^Remove Cedar")).to_be_hidden()
+    back(rider)
+    driver.page.reload()
+    navigates_to(driver, second)
+    driver.press("Finish early")
+    driver.sees("button", "Finish the ride")
+    back(driver)
+    driver.move(second["lat"], second["lon"])
+    driver.find("button", "^Continue").dblclick()
+    navigates_to(driver, third)
+    driver.press("Skip this stop")
+    navigates_to(driver, home)
+    driver.press("Back to stop 3")
+    rider.reads("Stop 3: Elm Street")
+
+
+def change_to(rider, street):
+    rider.press("Change the route")
+    rider.press("New destination")
+    look_for(rider, street)
+    return price(rider)
+
+
+def changes(rider, driver, agreed):
+    """One is declined, and one accepted. Returns the new total."""
+    total = change_to(rider, "Pine Street")
+    rider.reads(f"Agreed so far: {re.escape(agreed)}")
+    look(rider, "change-price")
+    driver.press("^Message")
+    sounds = driver.noticed("sounds")
+    rider.press(f"^Agree to {re.escape(total)}")
+    rider.reads("Waiting for the driver to accept")
+    driver.sees("heading", f"asks for a change {re.escape(total)}")
+    driver.until(f"device.sounds > {sounds}")
+    look(driver, "change-asked")
+    look(rider, "change-waiting")
+    driver.press("^Decline")
+    rider.reads(f"declined your change.*{re.escape(agreed)}")
+
+    change_to(rider, "Maple Street")
+    rider.press("^Remove Elm Street")
+    total, goal = price(rider), rider.drawn()["pins"][-1]
+    rider.press("^Agree to")
+    driver.sees("button", "^Accept")
+    for phone in (rider, driver):
+        phone.page.reload()
+    driver.find("button", "^Accept").dblclick()
+    rider.reads("has accepted your change")
+    rider.reads("To Maple Street")
+    navigates_to(driver, goal)
+    for phone in (rider, driver):
+        phone.reads(f"Agreed price: {re.escape(total)}")
+    look(driver, "change-accepted")
+    return total
+
+
+def whole_ride(town, rider, driver, verifier):
+    pins, agreed = plan(rider), price(rider)
+    rider.press("Ask for this ride")
+    driver.reads("^3 stops")
+    driver.look("stops-request")
+    driver.press("Take this ride")
+    driver.press("I am here")
+    driver.reads("^3 stops")
+    start_ride(driver, rider.boarding_code())
+    stop_by_stop(rider, driver, pins)
+    total = changes(rider, driver, agreed)
+    driver.press("Finish the ride")
+    rider.press("^Agree$")
+    rider.sees("heading", f"Pay the driver {re.escape(total)}")
+    rider.press("^Receipt")
+    rider.reads("Both agreed to a change")
+    look(rider, "change-receipt")
+    files = []
+    for button in ("Save receipt", "Save change file"):
+        with rider.page.expect_download() as saved:
+            rider.press(button)
+        files.append(str(town.root / saved.value.suggested_filename))
+        saved.value.save_as(files[-1])
+    proven = verifier.run("verify", files[0])
+    assert "change" in proven and total[1:] in proven, proven
+
+
+def on_native_nodes(town):
+    car = town.node("driver", "--at", AT, "--accept", "ask", **CAR)
+    _, rider = rider_of(town, car, viewport=SMALL)
+    driver = town.app(car, viewport=SMALL)
+    driver.press("Use my position")
+    whole_ride(town, rider, driver, car)
+
+
+def in_browsers(town):
+    coop = town.coop()
+    driver = town.member(coop, viewport=SMALL)
+    driver.press("Go online")
+    whole_ride(town, town.phone(coop.link, viewport=SMALL), driver, coop)
+
+
+def for_passenger(rider):
+    rider.press("Options")
+    rider.press("For someone else", "switch")
+    rider.find("textbox", "Passenger's name").fill("Passenger <b>")
+    rider.find("textbox", "Passenger's number").fill("+1 212 555 0177")
+
+
+def for_someone_else(town):
+    """The first car cancels, and the passenger boards the second while the booker's page is closed."""
+    relay = town.relay()
+    first = town.driver(relay, **CAR)
+    rider = town.phone(relay.link, viewport=SMALL)
+    rider.locate()
+    rider.ask("PUT", "/v1/me", {"name": "Booker", "phone": "5550100"})
+    rider.page.reload()
+    rider.choose()
+    rider.press("^Later")
+    rider.reads("Booking ahead needs a co-op")
+    look(rider, "booking-no-coop")
+    back(rider)
+    for_passenger(rider)
+    look(rider, "passenger-options")
+    fare = price(rider)
+    rider.press("Ask for this ride")
+    rider.sees("heading", "^Your car is")
+    expect(rider.find("switch", "where I am")).to_be_hidden()
+    look(rider, "passenger-coming")
+    code = rider.boarding_code()
+    rider.press("Tell the passenger")
+    number, text = sms(rider, "android")
+    assert number == "+12125550177"
+    assert all(part in text for part in ("B 1234 XY", fare, code, f"live: {relay.link}/")), text
+    look(rider, "passenger-text")
+    back(rider)
+
+    second = town.driver(relay, HAILMESH_DRIVER__VEHICLE__PLATE="C 77 Z")
+    first.run("ride", "cancel")
+    rider.reads("Tell the passenger again")
+    driver = town.app(second, viewport=SMALL)
+    driver.sees("heading", "^Pick up Passenger <b>")
+    expect(driver.find("link", "^Call")).to_have_attribute("href", "tel:+12125550177")
+    rider.page.reload()
+    rider.press("Tell the passenger")
+    number, text = sms(rider, "android")
+    assert number == "+12125550177" and "C 77 Z" in text, text
+    me = rider.ask("GET", "/v1/me")
+    assert (me["name"], me["phone"]) == ("Booker", "5550100")
+    rider.page.close()
+    driver.press("I am here")
+    driver.press("Use the long code")
+    start_ride(driver, re.search("asks: (.*)", text)[1])
+    driver.sees("button", "Finish the ride")
+
+
+def an_earlier_driver(town, released):
+    program, town.program = town.program, released
+    car = town.node("driver", "--at", AT, **CAR)
+    town.program = program
+    _, rider = rider_of(town, car, viewport=SMALL)
+    rider.choose()
+    add_stop(rider, "Cedar Street")
+    rider.press("Ask for this ride")
+    rider.reads("too old to show stops")
+    rider.sees("heading", "^Your car is")
+    car.run("ride", "arrive")
+    car.run("ride", "board", "--code", rider.boarding_code())
+    rider.press("We have been at stop 1")
+    expect(rider.find("list", "Stops")).to_be_hidden()
+    change_to(rider, "Pine Street")
+    rider.reads("too old for a change")
+    look(rider, "change-earlier-driver")
+    rider.press("Send as a message")
+    town.app(car).reads("Pine Street")
+
+
+if __name__ == "__main__":
+    main([on_native_nodes, in_browsers, for_someone_else, an_earlier_driver], __doc__)

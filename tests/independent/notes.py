@@ -1,7 +1,8 @@
-"""The content of a NOTE and the payment file, read without any code of Hailmesh, by P26 of docs/protocol.md."""
+"""Notes, the payment file and the change file, read without any code of Hailmesh, by P26 and P30 of docs/protocol.md."""
 
 import re
 
+from routes import route_note
 from statements import AMOUNT, Refused, Statement, canonical, f, need, network_id, one_of, opt, record, text, upto
 
 PHRASES = "on-my-way i-am-here where-are-you two-minutes running-late cannot-find-you please-call ok thank-you"
@@ -9,6 +10,7 @@ PHRASE_NAMES = dict(enumerate([*PHRASES.split(), "left-something"], 1))
 METHODS = {1: "cash", 2: "transfer"}
 TEXTS = {2: ("text", 600), 7: ("pickup", 200), 8: ("drop", 200)}
 PAYMENT = record([f("version", one_of(1)), f("paid", upto(1_024)), opt("payee", upto(1_024))], "P26.7")
+CHANGE = record([f("format", one_of(2)), f("change", upto(1_024)), f("answer", upto(1_024))], "P30.10")
 
 
 def amount(content):
@@ -51,6 +53,8 @@ def says(note):
         return {"agreed": amount(content)}
     if kind == 10:
         return {"push": content[:16].hex(), "site": site(content[16:])}
+    if 12 <= kind <= 16:
+        return route_note(kind, content)
     if kind == 11 and content:
         return {"live": content[16:32].hex(), "key": content[:16].hex(), "site": site(content[32:])}
     return {"live": None} if kind == 11 else None
@@ -82,3 +86,22 @@ def check_payment(encoded, receipt):
         code = content["payee"]
     facts = {"amount": paid["paid"], "currency": receipt["currency"], "method": paid["method"]}
     return facts | {"at": note["issued"], "payee": code}
+
+
+def check_change(encoded, receipt, statements):
+    """P30.10, against the facts and the statements of a receipt; returns the facts."""
+
+    def said(envelope, by, to):
+        note, content = read_note(envelope)
+        about = [part.hex() for part in (note.network, note.signer, note["to"], note["agreement_id"])]
+        ride = [network_id(receipt["network"]).hex(), receipt[by], receipt[to], receipt["agreement"]]
+        need(about == ride, "P30.10", f"not the {by}'s about this ride")
+        return note.id, content or {}
+
+    file = CHANGE(canonical(encoded))
+    asked, change = said(file["change"], "rider", "driver")
+    _, answer = said(file["answer"], "driver", "rider")
+    need("change" in change and answer == {"answer": asked.hex(), "accepted": True}, "P30.10", "no accepted change")
+    for bill in (one for one in map(Statement, statements) if one.name == "COMPLETE"):
+        need(dict(bill["ext"] or []).get(0x59, asked) == asked, "P30.10", "the bill names another change")
+    return {"number": change["change"], "total": change["total"], "dist": change["dist"]}

@@ -17,7 +17,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 sys.dont_write_bytecode = True
 from cards import card_case, who_case  # noqa: E402
-from notes import check_payment, read_note  # noqa: E402
+from notes import check_change, check_payment, read_note  # noqa: E402
 from statements import (  # noqa: E402
     KINDS, PREV, REPLACES, TARIFF, Refused, Statement, canonical, cell, f, listed, need, network_id, one_of,
     opt, prefixed, raw, record, uint, upto,
@@ -640,6 +640,12 @@ def payment_of(case):
     return check_payment(bytes.fromhex(case["payment"]), check_receipt(bytes.fromhex(case["receipt"]), []))
 
 
+def change_of(case):
+    receipt = bytes.fromhex(case["receipt"])
+    statements = RECEIPT(canonical(receipt))["statements"]
+    return check_change(bytes.fromhex(case["change"]), check_receipt(receipt, []), statements)
+
+
 FILES = [
     ("statements.json", "statements", statement_case),
     ("hashes.json", "hashes", hash_case),
@@ -655,6 +661,10 @@ FILES = [
     ("cards.json", "who", who_case),
     ("notes.json", "valid", note_case),
     ("notes.json", "refused", refused_note_case),
+    ("routes.json", "notes", note_case),
+    ("routes.json", "refused", refused_note_case),
+    ("routes.json", "valid", lambda case: expect(change_of(case), case["facts"], "facts")),
+    ("routes.json", "invalid", lambda case: refused(lambda: change_of(case), case["clause"], str)),
     ("payments.json", "valid", lambda case: expect(payment_of(case), case["facts"], "facts")),
     ("payments.json", "invalid", lambda case: refused(lambda: payment_of(case), case["clause"], str)),
 ]

@@ -1,16 +1,18 @@
-//! What the other side of a ride can say in a NOTE (P26): its content, a payment code in it, and the payment file.
+//! What the other side of a ride can say in a NOTE (P26): its content, a payment code in it, the payment file
+//! and the change file.
 
 use ed25519_dalek::SigningKey;
 use hailmesh_pay::{CODE_BYTES_MAX, Payee};
 use hailmesh_types::{Amount, Money, Private, Text};
 use hailmesh_wire::limits::{NOTE_BYTES_MAX, NOTES_MAX};
+use hailmesh_wire::route::RouteNote;
 use hailmesh_wire::{
-    Body as _, DecodeError, Note, NoteContent, Payment, PaymentFacts, PaymentMethod, ReceiptFacts, Signed,
-    Verified,
+    Body as _, ChangeProof, DecodeError, Note, NoteContent, Payment, PaymentFacts, PaymentMethod, Receipt,
+    ReceiptFacts, Signed, Verified,
 };
 
 use crate::statement::names_a_clause;
-use crate::vectors::{RIDE, network};
+use crate::vectors::{RIDE, VECTORS, network};
 use crate::{Checked, Finding, Input, ensure, mutated, seal};
 
 /// The bytes that the keys of the golden vectors consist of: the driver's, the rider's and a stranger's.
@@ -28,8 +30,11 @@ const CODES: [&str; 7] = [
     "DE89 3704 0044 0532 0130 00 João",
 ];
 
+const CHANGE: &[u8] =
+    b"\x02\x01\x01\0\0\x24\xb8\0\x16\xe3\x60\0\0\0\0\0\0\x0a\xbe0123456789abcdef0123456789abcdef";
+
 /// The content of each type, from 1 on.
-const CONTENTS: [&[u8]; 8] = [
+const CONTENTS: [&[u8]; 16] = [
     &[2],
     "Di depan pintu 東".as_bytes(),
     b"asha@okbank",
@@ -38,6 +43,14 @@ const CONTENTS: [&[u8]; 8] = [
     b"+12125550100",
     b"Hotel",
     b"Station",
+    &[0, 0, 0, 0, 0, 0, 1, 244],
+    b"0123456789abcdefhttps://example.org",
+    b"0123456789abcdef0123456789abcdefhttps://example.org",
+    b"\x18lat\xfalon\x05Hotel\x18lat\xfalon\0",
+    b"0123456789abcdef\x18lat\xfalon\x18lat\xfalon\x07Station",
+    CHANGE,
+    &[1; 33],
+    &[1, 2],
 ];
 
 /// Checks a payment file against the receipt of its ride.
@@ -57,7 +70,7 @@ pub fn run(bytes: &[u8]) -> Checked {
 /// What did not hold.
 pub fn run_with(bytes: &[u8], verify: Verifier<'_>) -> Checked {
     let mut input = Input::new(bytes);
-    match input.below(4) {
+    match input.below(5) {
         0 => code(&String::from_utf8_lossy(input.rest()), 1_414),
         1 => {
             let minor = input.long();
@@ -65,7 +78,8 @@ pub fn run_with(bytes: &[u8], verify: Verifier<'_>) -> Checked {
             code(&String::from_utf8_lossy(&mutated(base.as_bytes(), donor.as_bytes(), &mut input)), minor)
         }
         2 => content(&mut input),
-        _ => payment(&mut input, verify),
+        3 => payment(&mut input, verify),
+        _ => change(&mut input),
     }
 }
 
@@ -162,11 +176,29 @@ fn payment(input: &mut Input<'_>, verify: Verifier<'_>) -> Checked {
     })
 }
 
-/// Inputs to begin with: every code, every type of content, and a payment file that holds.
+/// A change file holds only with the rider's change and the driver's yes, byte for byte.
+fn change(input: &mut Input<'_>) -> Checked {
+    let blank = about_the_ride(0, &NoteContent::Tip(Amount::ZERO));
+    let asked = Note { to: RIDE.driver, content_type: 14, content: CHANGE.to_vec(), ..blank };
+    let signer = SIGNERS[if input.chance(32) { input.below(SIGNERS.len()) } else { 1 }];
+    let asked = Verified::sign(&SigningKey::from_bytes(&[signer; 32]), network(), asked);
+    let is_accepted = !input.chance(32);
+    let answer = signed(input, 0, &NoteContent::Route(RouteNote::Answer(asked.id(), is_accepted)));
+    let file = ChangeProof::new(asked.bytes(), answer.bytes()).encode();
+    let bytes = if input.chance(128) { mutated(&file, answer.bytes(), input) } else { file.clone() };
+    let parties = (*asked.signer(), *answer.signer(), answer.body().agreement_id);
+    let is_true = is_accepted && bytes == file && parties == (RIDE.rider, RIDE.driver, RIDE.agreement);
+    let facts =
+        ChangeProof::decode(&bytes).and_then(|file| file.verify(&Receipt::decode(&VECTORS.receipts[0])?));
+    ensure(facts.is_ok() == is_true, || format!("a change file gives {facts:?}"))?;
+    facts.map(drop).or_else(|error| names_a_clause(&error))
+}
+
+/// Inputs to begin with: every code, every type of content, and the two files.
 #[must_use]
 pub fn seeds() -> Vec<(String, Vec<u8>)> {
     let codes =
         CODES.iter().zip(0..).map(|(code, at)| (format!("code-{at}"), [&[0], code.as_bytes()].concat()));
     let contents = (0..CONTENTS.len() as u8).map(|at| (format!("content-{at}"), vec![2, at]));
-    codes.chain(contents).chain([("payment".to_owned(), vec![3])]).collect()
+    codes.chain(contents).chain([("payment".to_owned(), vec![3]), ("change".to_owned(), vec![4])]).collect()
 }

@@ -1,10 +1,10 @@
 //! A driver checks a change, and answers it (P30.6).
 
-use hailmesh_types::{Amount, Cell, Resolution};
+use hailmesh_types::{Amount, Cell, Duration, Resolution};
 use hailmesh_wire::route::{Progress, RouteNote};
 use hailmesh_wire::{FareKind, NoteContent};
 
-use super::state::Proposal;
+use super::state::{Path, Proposal};
 use crate::codes::{Notice, Refusal};
 use crate::journal::SlotRef;
 use crate::matching::is_understated;
@@ -23,16 +23,19 @@ pub(super) struct Review {
 }
 
 impl Agreement {
+    /// The whole ride, as a change has it.
+    fn stated_path(&self, change: &Proposal) -> Option<Path> {
+        let places = change.places.as_ref()?;
+        Some(self.path_to(change.terms.after)?.then(places.from.0, places))
+    }
+
     /// Whether an honest rider can have signed this change, by any map.
     fn is_sound(&self, change: &Proposal) -> bool {
         let terms = change.terms;
-        let path = self.path_to(terms.after).zip(change.places.as_ref());
         self.is_boarded()
             && self.accept.body().fare_kind == FareKind::Fixed
             && self.total_for(terms.dist, terms.ride_time) == Some(terms.total)
-            && path.is_some_and(|(path, places)| {
-                !is_understated(terms.dist, &path.then(places.from.0, places).points)
-            })
+            && self.stated_path(change).is_some_and(|path| !is_understated(terms.dist, &path.points))
     }
 
     /// How many of the first stops of a change the car has passed since the rider's quote.
@@ -46,6 +49,15 @@ impl Agreement {
 }
 
 impl Shared {
+    /// What the figures of the change in force have beyond its places. Without it a rider could leave out the way so
+    /// far in one change, and take it off the total in the next.
+    fn unexplained(&self, one: &Agreement) -> Option<(u32, Duration)> {
+        let change = one.change_in_force()?;
+        let path = one.stated_path(change)?;
+        let (dist, ride_time) = self.estimate_path(&path.points, path.stops, one.request.body().class);
+        Some((change.terms.dist.saturating_sub(dist), change.terms.ride_time.saturating_sub(ride_time)))
+    }
+
     pub(super) fn review(&self, one: &Agreement, change: &Proposal) -> Option<Review> {
         let (mut places, class) = (change.places.clone()?, one.request.body().class);
         places.via.drain(..usize::from(one.passed_since(change)));
@@ -53,7 +65,8 @@ impl Shared {
         let here = here.map_or(places.from.0, |here| here.point.0);
         let path = one.path_to(one.progress())?.then(here, &places);
         let (dist, ride_time) = self.estimate_path(&path.points, path.stops, class);
-        let own_total = one.total_for(dist, ride_time)?;
+        let (more_m, more_time) = self.unexplained(one).unwrap_or_default();
+        let own_total = one.total_for(dist + more_m, ride_time.saturating_add(more_time))?;
         let ahead = path.points.get(path.points.len().checked_sub(places.via.len() + 2)?..)?;
         let end = self.now + self.estimate_route(ahead, class).1;
         Some(Review {

@@ -7,6 +7,7 @@ use hailmesh_wire::{NoteContent, RideState};
 use crate::codes::{Notice, Refusal};
 use crate::journal::{RideId, SlotRef};
 use crate::order::Waypoint;
+use crate::output::Event;
 use crate::ride::Agreement;
 use crate::shared::Shared;
 
@@ -75,7 +76,7 @@ impl Shared {
         if away_m <= AT_STOP_M {
             if one.route.reached.replace(progress) != Some(progress) {
                 let ride = one.bound.ride;
-                self.notify(crate::output::Event::Seen { ride });
+                self.notify(Event::Seen { ride });
             }
         } else if away_m > PAST_STOP_M && one.route.reached.take() == Some(progress) && one.counts_stops() {
             self.keep_progress(slot, Progress { passed: progress.passed + 1, ..progress });

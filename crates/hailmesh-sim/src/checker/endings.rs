@@ -62,6 +62,7 @@ fn was_firm(driver: Option<&Slot>, rider: &Slot) -> bool {
 impl Checker {
     /// L1 and S5 for a run in which every ride has ended.
     pub fn check_endings(&mut self, drivers: &[&Journal], riders: &[&Journal]) {
+        self.check_changes();
         let (drivers, riders) = (by_accept(drivers), by_accept(riders));
         for accept in drivers.keys().chain(riders.keys()).collect::<BTreeSet<_>>() {
             let (driver, rider) = (drivers.get(accept).copied(), riders.get(accept).copied());

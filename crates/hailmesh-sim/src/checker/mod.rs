@@ -12,11 +12,13 @@
 //! | `endings` | that both sides agree about the end of every ride | L1 |
 //! | `receipts` | what both sides signed, read by a stranger | S7 |
 //! | `bookings` | what nodes tell their users: one agreement at a time | S1, S3 |
+//! | `changes` | that changes, answers and bills give one total | P30.7 |
 //! | `attacks` | that attackers are exposed, and honest people are not accused | S6 |
 //! | `points` | which clause asks for a batch of records | P11.1 |
 
 mod attacks;
 mod bookings;
+mod changes;
 mod endings;
 mod journal;
 mod points;

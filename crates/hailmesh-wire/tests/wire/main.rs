@@ -13,6 +13,7 @@ mod notes;
 mod prev;
 mod receipt;
 mod ride;
+mod route;
 mod samples;
 mod signatures;
 mod sizes;

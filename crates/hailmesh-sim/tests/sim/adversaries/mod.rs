@@ -4,4 +4,5 @@
 mod alone;
 mod fake_demand;
 mod notes;
+mod route;
 mod together;

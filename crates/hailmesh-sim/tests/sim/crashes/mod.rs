@@ -7,6 +7,7 @@
 mod notes;
 mod person;
 mod plan;
+mod route;
 mod run;
 mod scenario;
 mod search;
@@ -63,7 +64,8 @@ fn every_persistence_point_of_the_protocol_occurs() {
 }
 
 /// All single crashes and a sample of the pairs. On request it runs all pairs of the scenarios that
-/// `HAILMESH_CRASH_SCENARIOS` names, with commas between, or of `all`, which takes a quarter of an hour.
+/// `HAILMESH_CRASH_SCENARIOS` names, with commas between, or of `all`, which is slow.
+/// `HAILMESH_CRASH_PAIRS` makes that a sample of so many.
 #[test]
 fn no_pair_of_crashes_books_a_person_twice() {
     let Some(wanted) = setting("HAILMESH_CRASH_SCENARIOS") else {
@@ -75,7 +77,8 @@ fn no_pair_of_crashes_books_a_person_twice() {
     let is_wanted = |name: &str| wanted == "all" || wanted.split(',').any(|one| one == name);
     let scenarios: Vec<_> = scenarios().into_iter().filter(|one| is_wanted(one.name)).collect();
     assert!(!scenarios.is_empty(), "HAILMESH_CRASH_SCENARIOS={wanted} names no scenario");
-    report(search(&scenarios, None, SEED));
+    let pairs = setting("HAILMESH_CRASH_PAIRS").map(|count| count.parse().expect("a number of pairs"));
+    report(search(&scenarios, pairs, SEED));
 }
 
 fn basic_scenarios() -> Vec<Scenario> {

@@ -8,10 +8,10 @@ use hailmesh_sim::checker::{Point, Violation};
 use hailmesh_sim::cluster::{Cluster, SeededBug};
 use hailmesh_wire::{Kind, SimulatedSignatures};
 
-use super::notes;
 use super::person::{POLL_INTERVAL_MS, Person};
 use super::plan::Plan;
 use super::scenario::Scenario;
+use super::{notes, route};
 
 /// How long a host is down after a crash.
 const DOWNTIME_MS: u64 = 1_000;
@@ -62,10 +62,13 @@ pub(crate) fn run(
             if scenario.writes {
                 notes::write(cluster, name);
             }
-            person.act(cluster, name, &scenario);
+            if !scenario.changes.is_some_and(|awaited| route::act(cluster, name, awaited)) {
+                person.act(cluster, name, &scenario);
+            }
         }
         let waits = people.iter().position(|person| !person.is_done);
         let waits = waits.map(|name| format!("the person at host {name} waits")).or_else(|| owed(cluster));
+        let waits = waits.or_else(|| route::unsettled(cluster, scenario.changes?));
         waits.or_else(|| scenario.writes.then(|| notes::unsettled(cluster)).flatten())
     });
     let restarts = people.iter().filter(|person| person.started_again).count();

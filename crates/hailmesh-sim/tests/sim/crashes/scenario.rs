@@ -28,6 +28,8 @@ pub(crate) struct Scenario {
     pub(crate) rates: bool,
     /// Whether both write notes, and the rider tips and pays.
     pub(crate) writes: bool,
+    /// The ride has a stop and two changes, and the driver bills once it has seen so many of them.
+    pub(crate) changes: Option<u8>,
     /// What the network loses in every schedule of this scenario.
     pub(crate) drops: Option<Drops>,
     tune: fn(&mut Config),
@@ -47,6 +49,7 @@ impl Scenario {
             again: false,
             rates: false,
             writes: false,
+            changes: None,
             drops: None,
             tune: |_| {},
         }
@@ -115,5 +118,11 @@ pub(crate) fn scenarios() -> Vec<Scenario> {
         Scenario { drivers: 2, nearer_ms: Some(3_000), ..plain("nearer-car") },
         Scenario { riders: 2, ..plain("two-riders") },
         Scenario { writes: true, ..plain("notes") },
+        Scenario { changes: Some(2), ..plain("changes") },
+        Scenario {
+            changes: Some(0),
+            drops: Some(|kind, at_ms| at_ms < 15_000 && kind == Kind::Note),
+            ..plain("change-crosses-bill")
+        },
     ]
 }

@@ -1,4 +1,4 @@
-"""Notes, the payment file and the change file, read without any code of Hailmesh, by P26 and P30 of docs/protocol.md."""
+"""Notes, and the payment and change files, read without any code of Hailmesh, by P26 and P30 of docs/protocol.md."""
 
 import re
 

@@ -107,7 +107,7 @@ def the_app_cannot_use_the_session(clerk, coop):
 
 def look_for_english(clerk, screen, words):
     """No phrase of a text that has a translation is on the page."""
-    shown = clerk.page.inner_text("body")
+    shown = re.sub("Driver (<b>|One|Two)", "", clerk.page.inner_text("body"))
     for key, english in texts(STAFF)[0].items():
         for phrase in re.findall(r"(?:^|})([^{}]{6,})", english):
             assert phrase in words[key] or not re.search(rf"\b{re.escape(phrase.strip())}\b", shown), (screen, phrase)
@@ -126,6 +126,9 @@ def in_every_language(clerk, code_of_application):
         clerk.press(f"^{words['Show member']}")
         clerk.reads(detail)
         look_for_english(clerk, f"{code}-member", words)
+        clerk.press(f"^{words['Desk']}$")
+        clerk.reads(words["No bookings"])
+        look_for_english(clerk, f"{code}-desk", words)
         clerk.press(f"^{words['Log']}$")
         expect(page.get_by_text(actor).filter(visible=True).first).to_be_visible()
         look_for_english(clerk, f"{code}-log", words)

@@ -12,7 +12,6 @@ const DESK_CODES: &[(&str, &[&str])] = &[
     ("booking_over", &[]),
     ("ride_too_long", &[]),
     ("text_too_long", &[]),
-    ("bad_phone", &[]),
     ("change_total_differs", &["sum"]),
 ];
 

@@ -24,7 +24,7 @@ export function deskMap() {
     if (!town) return;
     credit.textContent = town.attribution;
     map.renew(true);
-    if (town.centre && framed === "[]") map.show([town.centre]);
+    if (town.centre && !framed) map.show([town.centre]);
   }
 
   return {
@@ -42,8 +42,9 @@ export function deskMap() {
         line: places,
       });
       const wanted = places.length > 0 ? places : pickups;
-      if (framed !== JSON.stringify(wanted)) map.show(wanted);
-      framed = JSON.stringify(wanted);
+      const frame = wanted.length > 0 ? JSON.stringify([wanted, canvas.clientHeight]) : "";
+      if (framed !== frame) map.show(wanted);
+      framed = frame;
       map.draw();
     },
   };

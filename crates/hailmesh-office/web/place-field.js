@@ -49,7 +49,8 @@ export function placeField(label, changed, near) {
   /** @param {Found} one */
   function take(one) {
     place = placeOf(one, input.value.trim());
-    [input.value, remark.textContent, found, searched] = [place.label, one.detail, [], ""];
+    [input.value, found, searched] = [place.label, [], ""];
+    remark.replaceChildren(...detailOf(one));
     show();
     changed();
   }
@@ -95,6 +96,9 @@ export function placeField(label, changed, near) {
   };
 }
 
+/** @param {Found} one */
+const detailOf = one => [one.detail, one.fits ? "" : el("span", { class: "tag soon" }, t("No exact match"))];
+
 /** @param {Found} one @param {string} id @param {boolean} isMarked @param {(one: Found) => void} take */
 function option(one, id, isMarked, take) {
   const element = el(
@@ -102,7 +106,7 @@ function option(one, id, isMarked, take) {
     { id, role: "option", "aria-selected": String(isMarked) },
     typed(one.name),
     " ",
-    el("small", {}, one.detail),
+    el("small", {}, ...detailOf(one)),
   );
   element.addEventListener("mousedown", event => {
     event.preventDefault();

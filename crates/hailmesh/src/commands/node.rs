@@ -637,6 +637,9 @@ async fn tell(
 
 /// The next step for the user of this node after a change of a ride.
 async fn next(node: &NodeHandle, event: &hailmesh_api::types::EventJson) -> Option<String> {
+    if let Some(step) = super::itinerary::step_after(node, event).await {
+        return Some(step);
+    }
     let ride = event.fields.get("ride_id")?.as_str()?.parse().ok()?;
     if !matches!(event.kind.as_str(), "ride" | "asked") {
         return None;

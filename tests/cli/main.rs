@@ -3,6 +3,7 @@
 
 mod app;
 mod bad_input;
+mod bookings;
 mod certificates;
 mod client;
 mod containers;

@@ -14,6 +14,7 @@ use serde_json::Value;
 
 use crate::itinerary::{FARTHER, STOP};
 use crate::one_price::RUPIAH;
+use crate::phones;
 use crate::process::{AT, FROM, Node, Place, TO, text, texts};
 
 #[test]
@@ -164,6 +165,12 @@ fn release_063f4c3_verifies_the_receipt_of_a_changed_ride() {
 }
 
 #[test]
+#[ignore = "builds release 063f4c3; run it with --ignored"]
+fn the_app_offers_what_works_with_a_driver_of_063f4c3() {
+    phones::play_from("stops.py", &phones::place(), &[], &["an_earlier_driver", &text(&release("063f4c3"))]);
+}
+
+#[test]
 #[ignore = "builds release 3337542; run it with --ignored"]
 fn release_3337542_is_kept_apart_in_both_roles() {
     let release = release("3337542");
@@ -209,7 +216,7 @@ fn id(ride: &Value) -> String {
 }
 
 /// The program of a released commit: the one that the environment names, or one built under `target/tmp`.
-fn release(commit: &str) -> PathBuf {
+pub(crate) fn release(commit: &str) -> PathBuf {
     let variable = format!("RELEASE_{}", commit.to_uppercase());
     if let Some(program) = std::env::var_os(&variable) {
         let program = PathBuf::from(program);

@@ -63,7 +63,11 @@ impl SavedRecords {
         let mut stored = self.stored.lock().await;
         let mut records = self.read(Records::clone)?;
         let result = change(&mut records)?;
-        self.store(&mut stored, &records).await.map_err(Error::Storage)?;
+        if let Err(error) = self.store(&mut stored, &records).await {
+            // The bytes may be in place all the same, and the next start must not send what has failed.
+            let _failed_too = self.document.write(&*stored);
+            return Err(Error::Storage(error));
+        }
         *self.records() = Ok(records);
         Ok(result)
     }

@@ -64,7 +64,7 @@ pub(crate) async fn quote(
 
 /// Signs a change with its quoted total. It is `pending` until the driver answers; another one replaces it.
 #[utoipa::path(post, path = "/v1/rides/{id}/change", tag = "rides", params(("id" = String, Path, description = "Ride id")), request_body = ChangeRequestJson,
-    responses((status = 200, body = ItineraryJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "This ride cannot change now, or the total is another")))]
+    responses((status = 200, body = ItineraryJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "This ride cannot change now"), (status = 422, body = Problem, description = "The total is not that of the quote, or a place is not allowed")))]
 pub(crate) async fn change(
     State(app): State<App>,
     RidePath(ride): RidePath,

@@ -387,8 +387,8 @@ fn place(operation: &Operation, values: &[(Parameter, String)], request: &mut Re
             Place::Header => request.headers.push((parameter.name.to_lowercase(), value.clone())),
         }
     }
-    // Other parameters of the path are the id of an unknown ride.
-    path = path.replace("{id}", "01J00000000000000000000000");
+    // Other parameters of the path are the id of an unknown ride or booking.
+    path = path.replace("{id}", "01J00000000000000000000000").replace("{booking_id}", &"0".repeat(64));
     request.target = if query.is_empty() { path } else { format!("{path}?{}", query.join("&")) };
 }
 

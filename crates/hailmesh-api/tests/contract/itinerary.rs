@@ -28,7 +28,7 @@ pub(crate) async fn story<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
         rider.call("GET", "/v1/rides/{id}/change-proof", id, None, 404).await;
         let quote =
             rider.call("POST", "/v1/rides/{id}/change-quote", id, Some(route.clone()), 200).await.json();
-        for (seen, status) in [("before", 409), ("total", 200)] {
+        for (seen, status) in [("before", 422), ("total", 200)] {
             let change = json!({ "via": [stop], "total": quote[seen]["amount"] });
             rider.call("POST", "/v1/rides/{id}/change", id, Some(change), status).await;
         }

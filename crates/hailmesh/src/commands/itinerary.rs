@@ -2,8 +2,10 @@
 
 use hailmesh_api::itinerary_json;
 use hailmesh_api::types::{ChangeJson, EventJson, ItineraryJson, PassengerTextJson, WaypointJson};
+use hailmesh_market::RideView;
 use hailmesh_node::NodeHandle;
 use hailmesh_types::Role;
+use hailmesh_wire::RideState;
 use jiff::tz::TimeZone;
 use serde_json::json;
 
@@ -131,26 +133,36 @@ pub(super) fn drivers_step(route: &ItineraryJson, name: &str) -> Option<String> 
 
 /// What a running driver's node prints below an event.
 pub(super) async fn of_event(node: &NodeHandle, event: &EventJson) -> Option<String> {
-    let is = |field: &str, value: &str| event.fields.get(field).is_some_and(|it| it == value);
-    let is_change = is("code", "change_asked") || is("code", "change_accepted");
-    if node.role() != Some(Role::Driver)
-        || !(is_change || event.kind == "asked" || is("state", "firm") || is("state", "in_progress"))
-    {
-        return None;
-    }
-    let ride = event
-        .fields
-        .get("ride_id")
-        .or_else(|| event.fields.get("args")?.get("ride"))?
-        .as_str()?
-        .parse()
-        .ok()?;
-    let route = itinerary_json(&node.itinerary(ride).await.ok()?, node.details(ride).await.ok()?.pickup_at);
-    let mut lines: Vec<_> = fields(&route).iter().map(|(name, value)| format!("{name}: {value}")).collect();
-    if is_change {
-        lines.extend(
-            drivers_step(&route, &node.ride(ride).await.ok()??.name?).map(|step| format!("next: {step}")),
-        );
-    }
+    let (_, route) = drivers_ride(node, event).await?;
+    let lines: Vec<_> = fields(&route).iter().map(|(name, value)| format!("{name}: {value}")).collect();
     (!lines.is_empty()).then(|| lines.join("\n         "))
+}
+
+/// The [`drivers_step`] after an event.
+pub(super) async fn step_after(node: &NodeHandle, event: &EventJson) -> Option<String> {
+    let (view, route) = drivers_ride(node, event).await?;
+    drivers_step(&route, &view.name?).filter(|_| view.state == RideState::InProgress)
+}
+
+/// The ride of an event at which its route matters to the driver.
+async fn drivers_ride(node: &NodeHandle, event: &EventJson) -> Option<(RideView, ItineraryJson)> {
+    node.role().filter(|role| *role == Role::Driver)?;
+    let text = |field: &str| event.fields.get(field)?.as_str();
+    let view = match text("state").or(text("code")).unwrap_or(&event.kind) {
+        "asked" | "firm" | "in_progress" => node.ride(text("ride_id")?.parse().ok()?).await.ok()??,
+        // A notice has only the name of its ride.
+        "change_asked" | "change_accepted" => {
+            let name = event.fields.get("args")?["ride"].as_str();
+            node.rides_page(None, 1)
+                .await
+                .ok()?
+                .items
+                .into_iter()
+                .find(|view| view.name.as_deref() == name)?
+        }
+        _ => return None,
+    };
+    let route =
+        itinerary_json(&node.itinerary(view.ride).await.ok()?, node.details(view.ride).await.ok()?.pickup_at);
+    Some((view, route))
 }

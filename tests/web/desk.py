@@ -188,9 +188,9 @@ def book_ahead(coop, clerk):
     clerk.page.get_by_label("Return trip").check()
     clerk.press("^Add a stop")
     choose(clerk, "maple", "Maple Street")
-    keys.type("\n530\t")
-    for _ in range(3):
-        keys.press("ArrowDown")
+    keys.type("\n530")
+    for key in ("Tab", "ArrowDown", "ArrowDown", "ArrowDown"):
+        keys.press(key)
     clerk.reads("5:30.*km · About")
     clerk.look("desk-form")
     keys.type("\n\n\n\n")
@@ -202,7 +202,8 @@ def book_ahead(coop, clerk):
     look(clerk, "desk")
     clerk.press("^Cancel booking")
     clerk.reads("Cancelling is free")
-    keys.type("\t\n")
+    keys.press("Tab")
+    keys.press("Enter")
     clerk.sees("heading", "^Cancelled")
     for day, text, which, wanted in [
         ("2027-03-14", "5", "", "2027-03-14T09:00"),

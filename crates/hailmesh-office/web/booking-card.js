@@ -73,7 +73,8 @@ export function bookingCard(booking, shell) {
     talk,
     box("row", ...buttons.map(([one]) => one)),
   );
-  return { element, id: booking.id, show, focus: () => heading.focus() };
+  const places = () => [booking.order.from, ...booking.order.via, booking.order.to];
+  return { element, id: booking.id, show, places, focus: () => heading.focus() };
 }
 
 /** @param {Booking} booking @param {(label: string, name: string, more?: object) => HTMLElement} deciding @returns {Child[]} */

@@ -66,6 +66,7 @@ export function callForm({ classes, time_zone: zone }, { booked, clear, showPlac
     quoted,
   );
   for (const part of [time.element, kind]) part.addEventListener("input", preview);
+  element.addEventListener("input", () => element.querySelector(".alert")?.replaceChildren());
   leadByEnter(element, () => [...places.inputs(), time.input, name, phone]);
   return element;
 }

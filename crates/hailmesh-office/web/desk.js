@@ -25,7 +25,7 @@ export function desk(shell) {
   const readBooking = reader();
   /** @type {ReturnType<typeof bookingCard> | undefined} */
   let card;
-  /** @type {Place[]} */
+  /** Those of the form, while it is being filled in. @type {Place[]} */
   let places = [];
   /** @type {DeskSummary} */
   let summary;
@@ -34,7 +34,7 @@ export function desk(shell) {
   /** @param {Place[]} chosen */
   function showPlaces(chosen) {
     places = chosen;
-    map.show(list.items(), places);
+    map.show(list.items(), places.length > 0 ? places : (card?.places() ?? []));
   }
 
   /** @param {Booking} booking */
@@ -42,7 +42,7 @@ export function desk(shell) {
     card = bookingCard(booking, shell);
     current.replaceChildren(card.element);
     card.focus();
-    showPlaces([booking.order.from, ...booking.order.via, booking.order.to]);
+    showPlaces([]);
     shell.refresh();
   }
 

@@ -10,7 +10,7 @@ const today = () => Math.floor(wallClock(now()) / DAY_MS) * DAY_MS;
 
 export function timeField() {
   const input = el("input", { placeholder: t("Now"), autocomplete: "off", maxlength: "10" });
-  const [day, repeat] = [el("select", {}, el("option", { value: "" }, t("Within 24 hours"))), el("select")];
+  const [day, repeat] = [el("select", {}, el("option", { value: "" }, t("Within 24 h"))), el("select")];
   const repeatField = field(t("The clocks go back, so this time comes twice."), repeat);
   const element = box("stack", box("pair", field(t("Time"), input), field(t("Day"), day)), repeatField);
   repeatField.hidden = true;

@@ -8,7 +8,6 @@ use hailmesh_coop::booking::{
     Member, Order, Quote, REMINDER_LEAD_TIME, Source,
 };
 use hailmesh_coop::{MemberState, Sealed, Vehicle};
-use hailmesh_types::Message;
 use sha2::{Digest as _, Sha256};
 
 use super::DeskService;
@@ -66,7 +65,7 @@ impl DeskService {
         if self.with_desk(|desk| desk.get(id).is_some()).await? {
             return Ok(());
         }
-        let (order, is_now) = (cleaned(&order).map_err(CodedError::invalid)?, order.pickup_at.is_none());
+        let is_now = order.pickup_at.is_none();
         let (quote, code) = (self.quote(&order).await?, u64::from_le_bytes(random::bytes()?));
         self.with_desk(|desk| desk.book(now(), id, order, quote, source, code)).await?.map_err(|why| {
             let is_full = why.code == BookingRefusal::Full.message().code;
@@ -99,18 +98,4 @@ impl DeskService {
         let digest = Sha256::new().chain_update(self.salt).chain_update(of.to_string()).finalize();
         u32::from_le_bytes([digest[0], digest[1], digest[2], digest[3]])
     }
-}
-
-/// An order with its texts as the driver gets them: bounded, and without hidden characters.
-fn cleaned(order: &Order) -> Result<Order, Message> {
-    let (request, mut order) = (order.ride_order()?.request, order.clone());
-    for place in order.via.iter_mut().chain([&mut order.from, &mut order.to]) {
-        place.label = place.waypoint()?.label.0.to_string();
-    }
-    Ok(Order {
-        name: request.name.to_string(),
-        phone: request.phone.to_string(),
-        note: request.note.to_string(),
-        ..order
-    })
 }

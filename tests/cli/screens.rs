@@ -49,6 +49,7 @@ scenarios! {
     a_booker_tells_the_passenger_of_each_car: "stops.py" "for_someone_else";
     a_booking_is_promised_and_ridden_while_the_riders_page_is_closed: "bookings.py" "promised_and_ridden";
     a_booking_says_truthfully_how_it_stands: "bookings.py" "setbacks";
+    a_booking_is_cancelled_for_a_fee: "bookings.py" "reminded_and_cancelled_for_a_fee";
     a_shift_in_a_browser: "driver.py" "shift_in_a_browser";
     two_people_write_and_pay_with_nodes_in_their_browsers: "together.py" "in_browsers";
     a_clerk_approves_renews_and_revokes: "staff.py" "a_clerks_day";

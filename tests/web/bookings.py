@@ -17,9 +17,11 @@ from devices import DAY_MS, with_wrong_clocks
 from playwright.sync_api import expect
 from rider import look_for, sms
 from stops import SMALL, add_stop, for_passenger, look, price, start_ride
-from town import main
+from town import DEADLINE_S, main
 
 ZONE = "America/New_York"
+# The least that a tariff allows.
+CANCEL_FREE_S = 30
 TERMS = ("--time-zone", ZONE, "--office-number", "555-0100")
 INSTANTS = """async given => (await import('/app/town-time.js')).instantsOf(...given)
     .map(at => new Date(at).toISOString().slice(11, 16))"""
@@ -33,6 +35,14 @@ def move_pickups(coop, minutes):
     with contextlib.closing(sqlite3.connect(next(coop.home.rglob("office.sqlite")))) as office, office:
         office.execute(MOVE, {"at": int(time.time() + minutes * 60) * 1000})
     coop.start()
+
+
+def accept_bill(coop, booking, fare):
+    """The ride has taken seconds, so a clerk decides."""
+    deadline = time.monotonic() + DEADLINE_S
+    while "objection" not in coop.run("coop", "desk", "show", booking):
+        assert time.monotonic() < deadline, "no bill has come"
+    coop.run("coop", "desk", "accept", booking, f"{fare[1:]}USD")
 
 
 def day_in(days):
@@ -93,6 +103,12 @@ def promised_and_ridden(town):
     choose_time(rider, day, "05:00")
     look(rider, "booking-form")
     add_stop(rider, "Cedar Street")
+    rider.press("Options")
+    rider.find("textbox", "Your phone number").fill("call me")
+    rider.press("Book this ride")
+    expect(rider.page.get_by_role("alert")).to_be_in_viewport()
+    rider.look("booking-bad-number")
+    rider.press("Hide")
     for_passenger(rider)
     rider.find("button", "Book this ride").dblclick()
     rider.sees("heading", r"5:00\sAM E[SD]T Noted, no driver yet")
@@ -117,6 +133,7 @@ def promised_and_ridden(town):
     driver.look("promise-due")
     driver.press("Go online")
     driver.reads(r"^Booked for \d.* 1 stop")
+    driver.reads("You have promised this ride")
     driver.look("promise-request")
     driver.press("Take this ride")
     driver.sees("button", "I am here")
@@ -135,11 +152,15 @@ def promised_and_ridden(town):
     look(driver, "promise-pickup")
     start_ride(driver, code)
     rider.sees("heading", "On the way")
+    rider.press("Share my ride")
+    assert f"live: {coop.url}/" in sms(rider, "android")[1]
+    rider.page.go_back()
     rider.press("^Emergency")
     rider.reads("AB 123 CD")
     rider.page.go_back()
     driver.press("Skip this stop")
     driver.press("Finish the ride")
+    accept_bill(coop, booking["booking_id"], fare)
     assert "valid receipt" in rider.saved_receipt(coop)
     look(rider, "booking-completed")
 
@@ -220,5 +241,45 @@ def setbacks(town):
     look(rider, "booking-list")
 
 
+def reminded_and_cancelled_for_a_fee(town):
+    coop = town.coop(*TERMS)
+    rider = town.phone(coop.link, viewport=SMALL, timezone_id=ZONE)
+    open_form(rider)
+    rider.press("Book this ride")
+    rider.sees("heading", "Noted")
+    move_pickups(coop, 50)
+    rider.reads("within the hour, and has no driver yet")
+    rider.notices("sounds")
+
+    driver = town.member(coop, viewport=SMALL, timezone_id=ZONE)
+    driver.ask("PUT", "/v1/offer?online=false", {"tariff": {"cancel_free_ms": CANCEL_FREE_S * 1000}})
+    driver.press("Go online")
+    driver.press("1 open booking")
+    driver.press("From Midtown")
+    driver.press("Promise this ride")
+    driver.sees("heading", "Promised")
+    driver.page.go_back()
+    driver.press("^Back")
+    driver.reads("You get no requests that would make you late")
+    look(driver, "promise-home")
+    driver.press("Promised: be online")
+    driver.press("Withdraw my promise")
+    driver.press("Yes, withdraw")
+    rider.reads("has withdrawn")
+
+    # The desk asks every car, and the request takes the place of the page.
+    move_pickups(coop, 10)
+    driver.press("Take this ride")
+    rider.sees("heading", "Firm")
+    look(rider, "booking-firm")
+    driver.press("I am here")
+    rider.press("Cancel booking")
+    rider.find("button", r"Cancel and pay \$3.00").click(timeout=(CANCEL_FREE_S + DEADLINE_S) * 1000)
+    rider.sees("heading", "Cancelled")
+    assert price(rider) == "$3.00"
+    look(rider, "booking-fee")
+    driver.reads("The rider has cancelled")
+
+
 if __name__ == "__main__":
-    main([promised_and_ridden, setbacks], __doc__)
+    main([promised_and_ridden, setbacks, reminded_and_cancelled_for_a_fee], __doc__)

@@ -17,7 +17,8 @@ SMALL = {"width": 360, "height": 640}
 
 
 def look(phone, screen):
-    for language in ("es", "id", "pt", ""):
+    """In English, and in the language with the longest words."""
+    for language in ("id", ""):
         phone.page.evaluate(SPEAK, language)
         phone.look(f"{screen}-{language or 'en'}")
 

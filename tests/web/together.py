@@ -276,6 +276,7 @@ def answers_of_other_rides(rider):
         number, part = re.search(r"OLD(\d+)(.*)", request.url).groups()
         parts = {"/messages": {**messages, "items": [], "drop": f"Stop {number}"}, "/payment": dict.fromkeys(payment)}
         parts["/details"] = {"objections": [], "settled": [], "bill": None}
+        parts["/itinerary"] = {"stops": 0, "via": [], "has_proof": False}
         route.fulfill(json=parts.get(part, rides[int(number)]))
 
     rider.page.route(re.compile(r"/v1/rides\?limit=20"), page)

@@ -29,6 +29,7 @@ import { draw, h } from "./view.js";
 
 /** What is shown, for a change of it. */
 let view = "";
+let shownError = "";
 /** Whether the map shows a part of the town yet. */
 let isPlaced = false;
 
@@ -42,6 +43,9 @@ function show() {
   const screen = document.getElementById("screen");
   const { sheet, onback, follow = null, things = {}, scene = "", points = [] } = content();
   draw(screen, sheet);
+  // Its cause may be a button at the end of a long sheet.
+  if (state.error !== shownError) screen.querySelector(".alerts .alert")?.scrollIntoView({ block: "center" });
+  shownError = state.error;
   guardHistory(onback);
   document.getElementById("map").setAttribute("aria-label", t("Map"));
   useTownMap(state.town);

@@ -30,7 +30,8 @@ export async function refresh() {
   const wasKnown = state.node !== null;
   // A node joins a co-op only at its start.
   if (!wasKnown || state.gone) await readCoop();
-  assign({ node, market });
+  // The event of a first peer that came between the two answers counts as known.
+  assign({ node: { ...node, peers: market.peers }, market });
   const open = market.rides.at(0)?.ride_id;
   const id = open ?? state.ride?.ride_id ?? (isDriver() ? null : await unseenRideId());
   const ride = id ? await readRide(id) : null;

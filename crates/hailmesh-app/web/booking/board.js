@@ -37,7 +37,7 @@ export function promiseStanding({ state: stage, online_by: by }) {
 }
 
 /** @param {WaypointJson} area */
-const areaName = area => area.label || districtOrStreetAt(area) || t("Point on the map");
+const areaName = area => area.label || districtOrStreetAt(area) || "…";
 
 /** @param {OpenBookingJson} booking */
 export const bookingLines = ({ from, to, stops, seats, dist_m: dist, ride_time_ms: time }) => [
@@ -82,7 +82,9 @@ export function nextPromises() {
   return [
     shown.length > 0 && h("ul", { class: "list upcoming", "aria-label": t("My promises") }, shown.map(promiseRow)),
     state.market?.state === "offline"
-      ? leftMs <= 0 && h("p", { class: "drive-warning", role: "status" }, translate("promise_due"))
+      ? leftMs <= 0 &&
+        !state.notices.some(notice => notice.code === "promise_due") &&
+        h("p", { class: "drive-warning", role: "status" }, translate("promise_due"))
       : leftMs < EXPLANATION_LEAD_TIME_MS && keptFreeNote(),
   ];
 }

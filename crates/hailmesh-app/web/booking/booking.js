@@ -12,8 +12,10 @@ import { boardingCode } from "../rider/coming.js";
 import { passOnButton, passOnSheet, passengerText } from "../rider/passenger.js";
 import { coopPrice, priceRow } from "../rider/pieces.js";
 import { emergencyButton } from "../safety/emergency.js";
-import { looksOf } from "../safety/share.js";
+import { dialled } from "../safety/number.js";
+import { looksOf, preview, sendButtons, vehicleLines } from "../safety/share.js";
 import { fromNode, span, t } from "../say.js";
+import { remembered } from "../settings.js";
 import { leavePage } from "../shell/bar.js";
 import { desk, state } from "../store.js";
 import { h } from "../view.js";
@@ -34,18 +36,26 @@ export function bookingScreen() {
   if (over && !document.hidden && !marksOf(id).isSeen) markBooking(id, { isSeen: true });
   const cars = hasCar(booking) && booking.car_at ? [{ ...booking.car_at, mine: true, kind: booking.class }] : [];
   const pins = [from, ...routePins(via, to)];
-  const step = isBeforeBoarding(booking) && history.state.step;
   return {
     bar: [leavePage(), hasCar(booking) && !isUnderWay(state.ride) && emergencyButton()],
     things: { cars, pins, ...route(from, to, { moving: false, via }) },
     scene: `booking ${id} ${booking.state}`,
     points: [...cars, ...(cars.length && isBeforeBoarding(booking) ? [from] : pins)],
-    sheet: step === "cancel" ? cancelling(booking) : step ? passingOn(booking) : overview(booking),
+    role: { class: cars.length && !history.state.step ? "sheet low" : "sheet" },
+    sheet: sheetOf(booking),
   };
 }
 
 /** @param {BookingJson} booking */
 const isBeforeBoarding = booking => !booking.over && booking.state !== "in_progress";
+
+/** @param {BookingJson} booking */
+function sheetOf(booking) {
+  const { step } = history.state;
+  if (step === "share" && hasCar(booking) && booking.live_link) return sharing(booking, booking.live_link);
+  if (step === "cancel" && isBeforeBoarding(booking)) return cancelling(booking);
+  return step === "passenger" && isBeforeBoarding(booking) ? passingOn(booking) : overview(booking);
+}
 
 /** @param {BookingJson} booking */
 function overview(booking) {
@@ -68,7 +78,8 @@ function overview(booking) {
     h(
       "div",
       { class: "stack" },
-      vehicle && h("div", { class: "vehicle" }, h("b", null, h("bdi", null, driver)), plateOf(vehicle.plate)),
+      vehicle &&
+        h("div", { class: "vehicle" }, h("b", null, h("bdi", null, driver || t("Plate"))), plateOf(vehicle.plate)),
       price(booking),
       hasCode && boardingCode(id, booking, stage === "arrived" || isSilent),
       hasCode && booking.for_passenger && passOnButton(marks.told, detailsOf(booking), () => openStep("passenger")),
@@ -80,6 +91,8 @@ function overview(booking) {
       hasCar(booking) && callLink({ phone: booking.driver_phone }),
       booking.has_receipt &&
         h("button", { disabled: state.busy, onclick: () => saveBookingReceipt(booking) }, t("Save receipt")),
+      hasCar(booking) && booking.live_link && h("button", { onclick: () => openStep("share") }, t("Share my ride")),
+      stage === "in_progress" && h("small", null, t("To change the route, telephone the co-op.")),
       callCoop(),
       hasCode && reminderNote(booking.pushes),
       isAwaited && h("button", { class: "stop", onclick: () => openStep("cancel") }, t("Cancel booking")),
@@ -133,4 +146,14 @@ function passingOn(booking) {
   ];
   const onsend = () => markBooking(booking.booking_id, { told: detailsOf(booking) });
   return passOnSheet(passengerText(booking, opening, booking.live_link), booking.phone, onsend);
+}
+
+/** @type {(booking: BookingJson, link: string) => unknown} */
+function sharing({ vehicle }, link) {
+  const text = [...vehicleLines(vehicle), t("Follow it live: {link}", { link })].filter(Boolean).join("\n");
+  return [
+    heading("share", t("Share my ride")),
+    preview(text),
+    sendButtons(text, dialled(remembered("emergency-contact"))),
+  ];
 }

@@ -5,7 +5,7 @@ import { book, deskTerms } from "../actions/bookings.js";
 import { now } from "../backend.js";
 import { callCoop } from "../coop/pieces.js";
 import { translate } from "../language.js";
-import { contactFields, coopPrice, textField } from "../rider/pieces.js";
+import { checkNumber, contactFields, coopPrice, textField } from "../rider/pieces.js";
 import { t, townTime } from "../say.js";
 import { desk, setTrip, state, trip } from "../store.js";
 import { instantsOf, wallTime } from "../town-time.js";
@@ -37,8 +37,9 @@ export function bookingForm() {
   const price = trip.quotes?.coop_fare;
   const days = { type: "date", min: inTown(now())[0], max: inTown(now() + terms.lead_max_ms)[0] };
   const onclick = () => {
+    if (!at || !checkNumber(trip.passenger ?? trip.booker)) return;
     prepareAlerts();
-    if (at) act(() => book(at));
+    act(() => book(at));
   };
   const readers = { coop: state.coop?.name ?? "", days: terms.retention_days };
   return [

@@ -8,17 +8,20 @@ import { heading } from "../parts.js";
 import { whyNoNotifications } from "../rider/lock-note.js";
 import { t, townTime } from "../say.js";
 import { leavePage } from "../shell/bar.js";
-import { desk } from "../store.js";
+import { assign, desk, state } from "../store.js";
 import { h } from "../view.js";
 
 /** @import { Screen } from "../screen.js" */
 
 /** @param {string} bookingId */
-export const openBooking = bookingId => openSubpage("booking", { bookingId });
+function openBooking(bookingId) {
+  assign({ notices: state.notices.filter(notice => notice.args.booking !== bookingId) });
+  openSubpage("booking", { bookingId });
+}
 
 /**
  * A step has its own entry in the browser's history, so that Back leaves it.
- * @param {"cancel" | "passenger"} step
+ * @param {"cancel" | "passenger" | "share"} step
  */
 export const openStep = step => openSubpage("booking", { ...history.state, step });
 

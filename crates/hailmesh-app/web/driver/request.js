@@ -4,7 +4,7 @@ import { now } from "../backend.js";
 import { money, roughly } from "../money.js";
 import { heading } from "../parts.js";
 import { span, t, way } from "../say.js";
-import { state } from "../store.js";
+import { desk, state } from "../store.js";
 import { h } from "../view.js";
 import { areaNames, requestedAreas } from "./on-map.js";
 import { bookedTimeAndStops, fact } from "./pieces.js";
@@ -56,7 +56,7 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
         fact(dist ? direction(wanted.towards) : "–", t("direction")),
       ),
       wanted.seats > 1 && h("b", null, t("{n, plural, one {# person} other {# people}}", { n: wanted.seats })),
-      h("small", null, hurry),
+      isPromised() ? h("b", null, t("You have promised this ride.")) : h("small", null, hurry),
       h(
         "div",
         { class: "pair second" },
@@ -65,6 +65,12 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
       ),
     ],
   };
+}
+
+/** A request names no booking. But a node rings for no other ride at the time of a promise. */
+function isPromised() {
+  const at = Date.parse(state.itinerary?.pickup_at ?? "");
+  return desk.promises.some(one => one.state === "promised" && Date.parse(one.pickup_at) === at);
 }
 
 /** @param {WantedJson["towards"]} towards */

@@ -18,7 +18,7 @@ import { span, t, way } from "../say.js";
 import { assign, set, setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
 import { kinds, options } from "./options.js";
-import { carsAround, coopPrice, reason, roughWarning } from "./pieces.js";
+import { carsAround, checkNumber, coopPrice, reason, roughWarning } from "./pieces.js";
 import { carsNear } from "./where.js";
 
 /** @import { ExplainJson, Money, QuoteJson, QuotesJson } from "../schema.js" */
@@ -196,6 +196,7 @@ function nowOrLater(button) {
 
 /** @param {{ fare: Money | null, driver?: string }} car */
 function ask({ fare, driver }) {
+  if (!checkNumber(trip.passenger)) return;
   prepareAlerts();
   keepScreenOn();
   return act(() => requestRide(fare, driver));

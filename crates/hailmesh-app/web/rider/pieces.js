@@ -4,8 +4,9 @@ import { hailed } from "../actions/sticker.js";
 import { refusal } from "../coop/welcome.js";
 import { LIMITS } from "../limits.js";
 import { money } from "../money.js";
+import { dialled } from "../safety/number.js";
 import { t, way } from "../say.js";
-import { state } from "../store.js";
+import { set, state } from "../store.js";
 import { h } from "../view.js";
 
 /** @import { ExplainJson, Money, NoMatchJson } from "../schema.js" */
@@ -92,3 +93,13 @@ export const contactFields = (labels, { name, phone }, onedit) =>
     textField(labels[0], name, name => onedit({ name, phone }), { dir: "auto", maxlength: LIMITS.MeJson.name }),
     textField(labels[1], phone, phone => onedit({ name, phone }), { type: "tel", maxlength: LIMITS.MeJson.phone }),
   );
+
+/**
+ * Says so if a driver could not dial what was typed.
+ * @param {Person | null} person
+ */
+export function checkNumber(person) {
+  const isGood = !person?.phone.trim() || Boolean(dialled(person.phone));
+  if (!isGood) set({ error: t("This phone number cannot be dialled. Correct it, or leave it out.") });
+  return isGood;
+}

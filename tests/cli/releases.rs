@@ -170,6 +170,12 @@ fn the_app_offers_what_works_with_a_driver_of_063f4c3() {
     phones::play_from("stops.py", &phones::place(), &[], &["an_earlier_driver", &text(&release("063f4c3"))]);
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "builds release 063f4c3; run it with --ignored"]
+async fn release_063f4c3_serves_the_desk() {
+    crate::coop::desk::serves_a_call_and_is_told_a_booked_time(&release("063f4c3")).await;
+}
+
 #[test]
 #[ignore = "builds release 3337542; run it with --ignored"]
 fn release_3337542_is_kept_apart_in_both_roles() {

@@ -215,16 +215,9 @@ async fn a_full_disk_refuses_a_change_and_loses_no_booking() {
     assert_eq!(post(&office, BOOKINGS_PATH, &question(1, 600)).await, "200 noted");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "builds release 063f4c3; run it with --ignored"]
-async fn release_063f4c3_serves_a_call_and_is_told_a_booked_time() {
+pub(crate) async fn serves_a_call_and_is_told_a_booked_time(release: &Path) {
     let (office, mut theirs) = (Office::init("released"), Place::new("unused"));
-    theirs.go_through(&[
-        "sh",
-        "-c",
-        "shift; exec \"$0\" \"$@\"",
-        &text(&crate::releases::release("063f4c3")),
-    ]);
+    theirs.go_through(&["sh", "-c", "shift; exec \"$0\" \"$@\"", &text(release)]);
     let serving = office.serve();
     let driver = Person::joined_at(theirs, &office.link, "driver");
     driver.enrol(&office);

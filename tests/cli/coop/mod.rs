@@ -12,7 +12,7 @@
 //! * `statements`: a driver's statement, and the co-op's report.
 
 mod backups;
-mod desk;
+pub(crate) mod desk;
 mod faults;
 mod fleet;
 mod headless;

@@ -15,7 +15,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use futures::future::join;
 use hailmesh_coop::booking::{DESK_PATH, DeskInfo, OpenBooking};
 use hailmesh_node::NodeHandle;
-use hailmesh_node::market::coop::Reservation;
+use hailmesh_node::market::coop::PromisedTime;
 use hailmesh_rt::time::{Duration, Instant, timeout};
 use hailmesh_types::{Message, Timestamp};
 use serde_json::Value;
@@ -44,7 +44,7 @@ pub struct DeskClient {
     /// Held during a question, so that answers are taken in their order.
     asking: tokio::sync::Mutex<()>,
     /// The times that the node is known to keep free.
-    reserved: tokio::sync::Mutex<Option<Vec<Reservation>>>,
+    reserved: tokio::sync::Mutex<Option<Vec<PromisedTime>>>,
     /// The time of the next question may have changed.
     changed: Notify,
 }

@@ -97,9 +97,9 @@ impl DeskClient {
     pub(crate) async fn reserve(&self) -> Result<Schedule, Error> {
         let mut reserved = self.reserved.lock().await;
         let schedule = self.schedule()?;
-        let wanted = schedule.reservations();
+        let wanted = schedule.promised_times();
         if reserved.take().is_none_or(|reserved| reserved != wanted) {
-            self.node.execute(CoopCommand::Reservations(wanted.clone())).await?;
+            self.node.execute(CoopCommand::PromisedTimes(wanted.clone())).await?;
         }
         *reserved = Some(wanted);
         Ok(schedule)

@@ -1,7 +1,7 @@
 //! The promises of one member, as its node keeps them (P31.4, P31.5).
 
 use hailmesh_market::DriverProfile;
-use hailmesh_market::coop::Reservation;
+use hailmesh_market::coop::PromisedTime;
 use hailmesh_types::{Amount, CashStep, Cell, Duration, Features, Private, PublicKey, Resolution, Timestamp};
 use hailmesh_wire::SigningKey;
 use serde::{Deserialize, Serialize};
@@ -16,7 +16,7 @@ use crate::sealed::Sealed;
 const LISTED_TIME: Duration = minutes(24 * 60);
 
 /// A member's promises. After each change, the caller makes it durable and gives the node its
-/// [`reservations`](Self::reservations), before it sends the next [`question`](Self::question).
+/// [`promised_times`](Self::promised_times), before it sends the next [`question`](Self::question).
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Schedule {
     /// By their numbers.
@@ -165,9 +165,9 @@ impl Schedule {
 
     /// The times that the node has to keep free.
     #[must_use]
-    pub fn reservations(&self) -> Vec<Reservation> {
-        let reservation = |one: &OwnPromise| {
-            Some(Reservation {
+    pub fn promised_times(&self) -> Vec<PromisedTime> {
+        let time = |one: &OwnPromise| {
+            Some(PromisedTime {
                 from: one.promise.from,
                 pickup_at: one.booking.pickup_at,
                 until: one.booking.pickup_at + LATE_MAX,
@@ -175,7 +175,7 @@ impl Schedule {
                 fare: Amount::from_minor(one.promise.fare).ok()?,
             })
         };
-        self.promises.iter().filter(|one| one.is_binding()).filter_map(reservation).collect()
+        self.promises.iter().filter(|one| one.is_binding()).filter_map(time).collect()
     }
 
     /// With the time in it, numbers rise even after the schedule was lost.

@@ -43,7 +43,7 @@ impl Marketplace {
                 }
             }
             CoopCommand::Choices(choices) => shared.coop.choices = choices,
-            CoopCommand::Reservations(reservations) => shared.coop.reservations = reservations,
+            CoopCommand::PromisedTimes(promised_times) => shared.coop.promised_times = promised_times,
             CoopCommand::Hail(identity) => shared.coop.hail(identity),
             CoopCommand::CashStep(currency, minor) => {
                 let step = minor.and_then(CashStep::from_minor).map(|step| (currency, step));
@@ -65,7 +65,7 @@ impl Marketplace {
     /// store has failed.
     #[must_use]
     pub fn coop_commands(&self) -> Vec<CoopCommand> {
-        let Coop { rules, cash_step, member, choices, hailed, reservations, .. } = &*self.shared.coop;
+        let Coop { rules, cash_step, member, choices, hailed, promised_times, .. } = &*self.shared.coop;
         let revocations = self.shared.admission.certificates().revocations();
         (rules.clone().map(CoopCommand::Rules).into_iter())
             .chain(cash_step.map(|(currency, step)| CoopCommand::CashStep(currency, Some(step.minor()))))
@@ -73,7 +73,7 @@ impl Marketplace {
             .chain(member.is_some().then(|| CoopCommand::Member(member.clone())))
             .chain([CoopCommand::Choices(choices.clone())])
             .chain(hailed.iter().copied().map(CoopCommand::Hail))
-            .chain((!reservations.is_empty()).then(|| CoopCommand::Reservations(reservations.clone())))
+            .chain((!promised_times.is_empty()).then(|| CoopCommand::PromisedTimes(promised_times.clone())))
             .collect()
     }
 

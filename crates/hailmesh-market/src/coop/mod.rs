@@ -2,22 +2,24 @@
 //!
 //! * `commands`: how a marketplace is told of it.
 //! * `ineligibility`: why riders do not take a driver; `checks`: how a node finds that out.
-//! * `reservation`: bookings in the handshake.
+//! * `booking`: the times that a driver keeps free.
 //! * `vehicle`: the check of the car that comes, and the card with its driver's name and photograph.
 //!
 //! The journal keeps none of this. The caller gives it again after each start.
 
+mod booking;
 mod checks;
 mod commands;
 pub(crate) mod credential;
 mod ineligibility;
-pub(crate) mod reservation;
 pub(crate) mod vehicle;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use hailmesh_types::{Amount, CashStep, Class, Currency, Duration, PublicKey, Tariff, Timestamp};
+use hailmesh_types::{
+    Amount, CashStep, Cell, Class, Currency, Duration, Private, PublicKey, Tariff, Timestamp,
+};
 use hailmesh_wire::{Credential, MemberCard, Request, VehicleCard, Verified};
 
 use crate::order::RideOrder;
@@ -25,8 +27,6 @@ use crate::order::RideOrder;
 pub use ineligibility::Ineligibility;
 // Its former name. A type alias would break `use Flaw::Revoked`.
 pub use ineligibility::Ineligibility as Flaw;
-#[doc(hidden)]
-pub use reservation::Reservation;
 
 /// Keeps the signature of a complaint from counting for anything else (P28.6).
 #[doc(hidden)]
@@ -75,7 +75,7 @@ pub struct Membership {
     /// The credential of this node's identity.
     pub credential: Verified<Credential>,
     /// The salt of its `vehicle_commit`.
-    pub salt: hailmesh_types::Private<[u8; 32]>,
+    pub salt: Private<[u8; 32]>,
     /// What riders see of the driver.
     pub card: MemberCard,
 }
@@ -87,6 +87,22 @@ pub struct Choices {
     pub favourites: BTreeSet<PublicKey>,
     /// Never asked.
     pub blocked: BTreeSet<PublicKey>,
+}
+
+/// The time that a driver keeps free for a booking that it has promised (P31.5).
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct PromisedTime {
+    /// Other rides must have ended by then.
+    pub from: Timestamp,
+    /// The time of the pickup.
+    pub pickup_at: Timestamp,
+    /// The desk asks no later.
+    pub until: Timestamp,
+    /// The cell of the pickup.
+    pub pickup: Private<Cell>,
+    /// The promised fare.
+    pub fare: Amount,
 }
 
 /// What a node is told of its issuer and its members.
@@ -107,7 +123,7 @@ pub enum CoopCommand {
     CashStep(Currency, Option<u32>),
     /// The times that a driver keeps free from now on.
     #[doc(hidden)]
-    Reservations(Vec<Reservation>),
+    PromisedTimes(Vec<PromisedTime>),
 }
 
 /// What a node knows of its issuers and their members.
@@ -150,7 +166,7 @@ pub(crate) struct Coop {
     cash_step: Option<(Currency, CashStep)>,
     pub(crate) member: Option<Membership>,
     choices: Choices,
-    reservations: Vec<Reservation>,
+    promised_times: Vec<PromisedTime>,
     /// The last identities that the user has hailed: a quote for one must not widen the search for another.
     hailed: VecDeque<PublicKey>,
     /// Drivers that have shown this rider another vehicle than that of their credential, and when.

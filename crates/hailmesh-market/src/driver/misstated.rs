@@ -12,7 +12,7 @@ use crate::codes::Notice;
 use crate::command::Completion;
 use crate::exchange::Responder;
 use crate::handshake::DriverEvent;
-use crate::matching::is_understated;
+use crate::matching::estimate::is_understated;
 use crate::ride::Agreement;
 use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;

@@ -11,13 +11,13 @@ use hailmesh_wire::{
 
 use super::Driver;
 use super::invite::is_near;
-use crate::coop::reservation::desk_pickup_at;
 use crate::exchange::Responder;
 use crate::exchange::frames::Rejection;
 use crate::handshake::{DriverEvent, DriverWrite, Guard};
 use crate::journal::{Bound, Record, SecretPurpose};
 use crate::matching::{
-    DRIVE_MAX, StraightLine, TimeExtension, TravelTime, least_ride_time, may_offer, rounded_up,
+    DRIVE_MAX, StraightLine, TimeExtension, TravelTime, desk_pickup_at, least_ride_time, may_offer,
+    rounded_up,
 };
 use crate::ride::Agreement;
 use crate::ride::agreement::opening_bytes;

@@ -6,12 +6,12 @@ use hailmesh_wire::{EndReason, Extensions, Kind, Outcome, RejectReason, Void};
 
 use super::Driver;
 use crate::codes::Notice;
-use crate::coop::reservation::desk_pickup_at;
 use crate::exchange::frames::Rejection;
 use crate::exchange::{Responder, outlives_end};
 use crate::handshake::{DriverEvent, DriverSend, DriverWrite};
 use crate::input::Origin;
 use crate::journal::{Record, SlotRef};
+use crate::matching::desk_pickup_at;
 use crate::ride::Agreement;
 use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;

@@ -1,7 +1,7 @@
 //! What nodes tell each other about drives, in extensions that earlier releases ignore (P2.11).
 
-use hailmesh_types::Duration;
-use hailmesh_wire::Extensions;
+use hailmesh_types::{Duration, Timestamp};
+use hailmesh_wire::{Extensions, Request};
 
 /// An extension whose value is a time.
 #[derive(Clone, Copy)]
@@ -32,4 +32,9 @@ impl TimeExtension {
     pub(crate) fn read(self, extensions: &Extensions) -> Option<Duration> {
         Some(Duration::from_millis(u32::from_be_bytes(extensions.get(self as u16)?.try_into().ok()?)))
     }
+}
+
+/// When the passenger of a desk is ready; none for the REQUEST of any other rider (P31.8).
+pub(crate) fn desk_pickup_at(request: &Request) -> Option<Timestamp> {
+    Some(request.issued + TimeExtension::PickupDelay.read(&request.ext)?)
 }

@@ -7,7 +7,7 @@
 //! lost, never a booking.
 
 mod candidates;
-mod estimate;
+pub(crate) mod estimate;
 mod extensions;
 mod pace;
 mod price;
@@ -20,8 +20,7 @@ use hailmesh_types::{Amount, Duration};
 pub use candidates::{
     Candidate, DriverWant, Exclusion, Explain, Query, RiderWant, SearchReport, search_drivers, search_riders,
 };
-pub(crate) use estimate::is_understated;
-pub(crate) use extensions::TimeExtension;
+pub(crate) use extensions::{TimeExtension, desk_pickup_at};
 pub(crate) use pace::{Pace, TownPace};
 pub(crate) use price::{
     COMPARED_CARS_MIN, GoingRate, inflated, is_high, ride_length, usual_ms, with_headroom,

@@ -11,9 +11,9 @@ use hailmesh_wire::{
     Signed, Verified, final_fare, tariff_of,
 };
 
-use crate::coop::reservation::desk_pickup_at;
 use crate::input::Origin;
 use crate::journal::{Bound, Record, SecretPurpose, SlotRef};
+use crate::matching::desk_pickup_at;
 use crate::route::Route;
 use crate::tables::rates::Bucket;
 use crate::tables::sorted::SortedMap;

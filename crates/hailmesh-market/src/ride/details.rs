@@ -8,9 +8,9 @@ use super::agreement::{Agreement, decoded};
 use super::position::CarArea;
 use super::view::disputes;
 use crate::codes::{Objection, Reason};
-use crate::coop::reservation::desk_pickup_at;
 use crate::journal::RideId;
 use crate::marketplace::{Marketplace, Side};
+use crate::matching::desk_pickup_at;
 
 /// The warnings about a ride, and what its bill is made of. The default is that of a ride without either.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

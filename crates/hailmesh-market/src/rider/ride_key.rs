@@ -8,9 +8,9 @@ use hailmesh_wire::RideState;
 
 use super::{Chain, Rider};
 use crate::codes::Reason;
-use crate::coop::reservation::desk_pickup_at;
 use crate::handshake::{Binding, RiderChain, RiderSlot};
 use crate::journal::{KeyRecord, Record, SecretSeed};
+use crate::matching::desk_pickup_at;
 use crate::ride::Agreement;
 use crate::shared::{Keys, Shared, Signer};
 

@@ -7,7 +7,7 @@ use hailmesh_wire::{FareKind, NoteContent};
 use super::state::{Path, Proposal};
 use crate::codes::{Notice, Refusal};
 use crate::journal::SlotRef;
-use crate::matching::is_understated;
+use crate::matching::estimate::is_understated;
 use crate::ride::Agreement;
 use crate::shared::Shared;
 

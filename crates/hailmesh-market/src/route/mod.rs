@@ -1,22 +1,23 @@
 //! Stops, and changes on the way (P30).
 //!
-//! * `state`: what the notes of a slot say of its route, and the terms in force.
+//! * `state`: what the notes of a slot say of its route; `terms`: what is in force.
 //! * `stops`: how the stops reach the driver, and which are passed.
 //! * `change`: the rider's quote and signature; `answer`: the driver's check and answer.
-//! * `view`: what the user sees.
+//! * `commands`: what the user does; `view`: what the user sees, made by `itinerary`.
 
 mod answer;
 mod change;
+mod commands;
+mod itinerary;
 mod state;
 mod stops;
+mod terms;
 mod view;
 
-use hailmesh_types::{Amount, Duration, Money, Role};
+use hailmesh_types::{Amount, Duration, Money};
 
-use crate::codes::Refusal;
 use crate::journal::RideId;
 use crate::order::Waypoint;
-use crate::shared::Shared;
 
 pub(crate) use state::Route;
 pub use view::{ChangeState, ChangeView, Itinerary};
@@ -69,21 +70,4 @@ pub enum RouteCommand {
     Decline(RideId, u8),
     /// So many of the stops in force are behind the car. A rider says it only if its driver's node cannot.
     Passed(RideId, usize),
-}
-
-impl Shared {
-    pub(crate) fn on_route_command(&mut self, command: RouteCommand) -> Result<(), Refusal> {
-        match command {
-            RouteCommand::Change(ride, route, total) => self.sign_change(ride, &route, total),
-            RouteCommand::SendAsText(ride, route) => self.send_change_as_text(ride, &route),
-            RouteCommand::Accept(..) | RouteCommand::Decline(..) if self.role != Some(Role::Driver) => {
-                Err(Refusal::DriversOnly)
-            }
-            RouteCommand::Accept(ride, number) => self.answer_change(self.slot_of_ride(ride)?, number, true),
-            RouteCommand::Decline(ride, number) => {
-                self.answer_change(self.slot_of_ride(ride)?, number, false)
-            }
-            RouteCommand::Passed(ride, count) => self.pass_stops(ride, count),
-        }
-    }
 }

@@ -1,7 +1,7 @@
 //! A change on the way: its total, the driver's answer, and the bill (P30).
 
 use hailmesh_market::codes::Refusal;
-use hailmesh_market::coop::{CoopCommand, Reservation};
+use hailmesh_market::coop::{CoopCommand, PromisedTime};
 use hailmesh_market::route::{ChangeQuote, ChangeState, NewRoute, RouteCommand};
 use hailmesh_market::{Command, Completion, RideId, StoredRide};
 use hailmesh_types::{Cell, Duration, Money, Private, Resolution, Tariff};
@@ -194,8 +194,8 @@ fn a_node_that_accepts_by_itself_asks_its_user_when_a_promise_is_in_the_way() {
     let mut pair = on_board(&[], THERE, AcceptMode::Auto);
     let at = pair.world.time(pair.driver) + Duration::from_secs(1_500);
     let pickup = Private(Cell::at(place(HERE).0, Resolution::PICKUP));
-    let promise = Reservation { from: at, pickup_at: at, until: at, pickup, fare: usd(900).amount };
-    pair.world.coop(pair.driver, CoopCommand::Reservations(vec![promise])).unwrap();
+    let promise = PromisedTime { from: at, pickup_at: at, until: at, pickup, fare: usd(900).amount };
+    pair.world.coop(pair.driver, CoopCommand::PromisedTimes(vec![promise])).unwrap();
     pair.change(to(PHARMACY));
     assert_eq!(pair.change_states(), [ChangeState::Accepted; 2]);
     pair.change(to(AIRPORT));

@@ -167,7 +167,7 @@ impl Car {
                 new.any(|open| self.schedule.promise(now, open, &self.offer, CashStep::ONE).is_ok());
             }
         }
-        cluster.coop(self.host, CoopCommand::Reservations(self.schedule.reservations())).ok();
+        cluster.coop(self.host, CoopCommand::PromisedTimes(self.schedule.promised_times())).ok();
         let is_urgent =
             self.schedule.promises().iter().any(|own| is_near(own) || own.state == PromiseState::Pending);
         self.next_question_ms = if is_urgent { cluster.now_ms + NEAR_INTERVAL_MS } else { u64::MAX };

@@ -7,6 +7,7 @@ use super::sim::share;
 
 /// Simulate a co-op's day: street rides with stops, bookings and calls, under loss, crashes and a desk that is off.
 ///
+/// The default day takes about a minute and 0.5 GB, and both grow with hours, cars and rides.
 /// The exit code is 10 if somebody is bound twice, or is left without a car and not told.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct SimDayArgs {
@@ -17,7 +18,7 @@ pub(crate) struct SimDayArgs {
     #[arg(long, value_name = "N", default_value_t = Day::default().hours, value_parser = value_parser!(u32).range(1..=144))]
     pub(crate) hours: u32,
     /// Members, who decide by hand.
-    #[arg(long, value_name = "N", default_value_t = Day::default().cars, value_parser = value_parser!(u32).range(..=500))]
+    #[arg(long, value_name = "N", default_value_t = Day::default().cars, value_parser = value_parser!(u32).range(..=200))]
     pub(crate) cars: u32,
     /// Rides that need no desk.
     #[arg(long, value_name = "N", default_value_t = Day::default().street_rides, value_parser = value_parser!(u32).range(..=20_000))]

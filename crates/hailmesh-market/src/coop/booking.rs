@@ -1,0 +1,39 @@
+//! A driver keeps the times of its promises free (P31.5).
+
+use hailmesh_types::{Cell, Duration, Timestamp};
+use hailmesh_wire::Request;
+
+use super::PromisedTime;
+use crate::matching::{TimeExtension, desk_pickup_at};
+use crate::shared::Shared;
+
+/// The time for boarding and paying.
+const BOARDING_TIME: Duration = Duration::from_secs(120);
+
+impl Shared {
+    /// The promise that a desk's REQUEST calls on. Promises do not overlap, so the time names it.
+    pub(crate) fn promise_of(&self, request: &Request) -> Option<PromisedTime> {
+        let pickup_at = desk_pickup_at(request)? - TimeExtension::PromiseOverdue.read(&request.ext)?;
+        self.coop.promised_times.iter().find(|one| one.pickup_at == pickup_at).copied()
+    }
+
+    /// Whether a car that is busy until then, and there, would miss a promise.
+    pub(crate) fn runs_into_promise(&self, end: Timestamp, place: Cell) -> bool {
+        let next =
+            self.coop.promised_times.iter().filter(|one| self.now < one.until).min_by_key(|one| one.from);
+        next.is_some_and(|one| end > one.from || end + self.drive(place, one.pickup.0) > one.pickup_at)
+    }
+
+    /// Whether a car that is here would miss a promise by the ride of this REQUEST.
+    pub(crate) fn is_reserved_against(&self, here: Cell, request: &Request) -> bool {
+        if self.coop.promised_times.is_empty() || self.promise_of(request).is_some() {
+            return false;
+        }
+        let there = self.now + self.drive(here, request.pickup_cell);
+        let start = desk_pickup_at(request).map_or(there, |at| at.max(there));
+        self.runs_into_promise(
+            start + BOARDING_TIME + request.ride_time,
+            request.drop_cell.unwrap_or(request.pickup_cell),
+        )
+    }
+}

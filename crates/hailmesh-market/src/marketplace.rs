@@ -136,7 +136,10 @@ impl Marketplace {
     /// Handles one input. Never fails: bad bytes from a stranger become a verdict and a count.
     pub fn handle_input(&mut self, now: Timestamp, input: Input) {
         self.shared.advance_to(now);
-        let may_open = matches!(input, Input::Request { .. } | Input::Response { .. });
+        let sender = match input {
+            Input::Request { peer, .. } | Input::Response { peer, .. } => Some(peer),
+            _ => None,
+        };
         match input {
             Input::Gossip { message, topic, heard } => self.on_gossip(message, &topic, &heard),
             Input::Request { exchange, peer, frame } => self.on_request(exchange, peer, &frame),
@@ -153,17 +156,17 @@ impl Marketplace {
             }
             Input::Timeout => {}
         }
-        match (&mut self.side, may_open) {
+        match (&mut self.side, sender.is_some()) {
             (Side::Driver(driver), true) => driver.check_route(&mut self.shared),
-            (Side::Rider(rider), true) => rider.leave_if_other_vehicle(&mut self.shared),
+            (Side::Rider(rider), true) => rider.leave_if_other_vehicle(&mut self.shared, sender),
             _ => {}
         }
         if let Side::Rider(rider) = &self.side {
             Rider::warn_if_revoked(&mut self.shared);
             rider.prepare_work(&mut self.shared);
         }
-        if may_open && self.shared.halted.is_none() {
-            self.shared.send_prepared_notes();
+        if sender.is_some() && self.shared.halted.is_none() {
+            self.shared.send_prepared_notes(sender);
         }
         self.run_timers();
     }

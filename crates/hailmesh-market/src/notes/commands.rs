@@ -42,7 +42,7 @@ impl Shared {
                 {
                     self.send_payee(slot);
                 }
-                self.send_prepared_notes();
+                self.send_prepared_notes(None);
                 return Ok(());
             }
             NoteCommand::Places(ride, labels) => {
@@ -51,7 +51,7 @@ impl Shared {
                     .places
                     .retain(|ride, _| self.rides.get(ride).is_some_and(|it| !it.state.is_over()));
                 self.prepared.places.insert(ride, labels);
-                self.send_prepared_notes();
+                self.send_prepared_notes(None);
                 return Ok(());
             }
         };

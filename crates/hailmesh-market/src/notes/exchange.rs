@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Role, StatementId, Timestamp};
+use hailmesh_types::{PeerKey, Role, StatementId, Timestamp};
 use hailmesh_wire::limits::NOTES_MAX;
 use hailmesh_wire::route::{CHANGES_MAX, RouteNote};
 use hailmesh_wire::{Kind, Note, NoteContent, RejectReason, RideState, Verified};
@@ -137,11 +137,11 @@ impl Shared {
     }
 
     /// Sends what the user has prepared for the ride under way, as far as its moment has come.
-    pub(crate) fn send_prepared_notes(&mut self) {
+    pub(crate) fn send_prepared_notes(&mut self, sender: Option<PeerKey>) {
         if self.prepared.places.is_empty() && self.prepared.card == super::DriverCard::default() {
             return;
         }
-        for slot in self.firm_slots() {
+        for slot in self.firm_slots(sender) {
             self.send_prepared_notes_of(slot);
         }
     }

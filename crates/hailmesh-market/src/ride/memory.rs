@@ -1,11 +1,12 @@
 //! The rides and agreements that a node keeps in memory, and how they are found.
 
-use hailmesh_types::{AgreementId, Role, StatementId, Timestamp};
+use hailmesh_types::{AgreementId, PeerKey, Role, StatementId, Timestamp};
 use hailmesh_wire::RideState;
 
 use super::{Agreement, Ride, StateChange};
 use crate::codes::{Reason, Refusal};
 use crate::journal::{RideId, SlotRef};
+use crate::matching::desk_pickup_at;
 use crate::shared::Shared;
 use crate::update::Update;
 
@@ -60,9 +61,13 @@ impl Shared {
         }
     }
 
-    /// The slots of all firm rides. Only a desk has more than one.
-    pub(crate) fn firm_slots(&self) -> Vec<SlotRef> {
-        self.agreements.values().filter(|one| one.is_firm()).map(Agreement::slot).collect()
+    /// The slots of the firm rides. After a frame a desk looks only at those with its sender, or each frame would cost
+    /// as much as all its rides.
+    pub(crate) fn firm_slots(&self, sender: Option<PeerKey>) -> Vec<SlotRef> {
+        let is_apart = |one: &Agreement| {
+            sender.is_some_and(|peer| peer != one.peer()) && desk_pickup_at(one.request.body()).is_some()
+        };
+        self.agreements.values().filter(|one| one.is_firm() && !is_apart(one)).map(Agreement::slot).collect()
     }
 
     pub(crate) fn slot_by_accept(&self, accept: &StatementId) -> Option<SlotRef> {

@@ -1,6 +1,6 @@
 //! From an ACCEPT to the end of a slot on the rider's side (P7).
 
-use hailmesh_types::{Money, PublicKey, Role, Tariff, Text};
+use hailmesh_types::{Money, PeerKey, PublicKey, Role, Tariff, Text};
 use hailmesh_wire::{
     Accept, Ack, Attachment, Confirm, ContactCard, DropPlace, EndReason, Extensions, FareKind, Kind, Opening,
     Outcome, PickupPlace, Prev, Purpose, RejectReason, RideState, Verified, Void, agreement_id, board_hash,
@@ -425,17 +425,18 @@ impl Rider {
 
     /// P27.6: a revocation may have come with any input.
     pub(crate) fn warn_if_revoked(shared: &mut Shared) {
-        if !shared.config.issuers.is_empty() {
-            shared.firm_slots().into_iter().for_each(|slot| shared.warn_if_revoked(slot));
+        if shared.admission.certificates().revocations().any(|list| !list.body().serials.is_empty()) {
+            shared.firm_slots(None).into_iter().for_each(|slot| shared.warn_if_revoked(slot));
         }
     }
 
     /// P27.3: leaves a car that is not that of its driver's credential.
-    pub(crate) fn leave_if_other_vehicle(&mut self, shared: &mut Shared) {
+    pub(crate) fn leave_if_other_vehicle(&mut self, shared: &mut Shared, sender: Option<PeerKey>) {
         if shared.config.issuers.is_empty() || shared.halted.is_some() {
             return;
         }
-        let Some(slot) = shared.firm_slots().into_iter().find(|slot| shared.is_other_vehicle(*slot)) else {
+        let Some(slot) = shared.firm_slots(sender).into_iter().find(|slot| shared.is_other_vehicle(*slot))
+        else {
             return;
         };
         let Some(ride) = shared.agreements.get(&slot).map(|one| one.bound.ride) else { return };

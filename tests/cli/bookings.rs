@@ -30,6 +30,12 @@ async fn a_booking_is_promised_and_ridden_while_its_rider_is_off() {
     driver.enrol(&office);
     driver.run(&["offer", "--accept", "ask"]);
     assert!(rider.place.refused(2, &request("+10m", &[])).contains("30 minutes"));
+    assert!(
+        rider
+            .place
+            .refused(2, &request("+31m", &["--passenger", "P", "--passenger-phone", "abc"]))
+            .contains("digits")
+    );
     let passenger = ["--via", STOP, "--passenger", "Passenger One", "--passenger-phone", "5550123"];
     let told = rider.place.refused(0, &request("+31m", &passenger));
     assert!(told.contains("the co-op reads") && told.contains("30 days"), "{told}");
@@ -50,7 +56,7 @@ async fn a_booking_is_promised_and_ridden_while_its_rider_is_off() {
     wait_event(&driver, "promise_kept");
     assert!(driver.place.refused(1, &["booking", "withdraw"]).contains("ride cancel"));
     let shown = driver.place.wait_shown(&driver.place.home("driver"), "Passenger One");
-    assert!(shown.contains("booked for") && shown.contains("5550123"), "{shown}");
+    assert!(shown.contains("min from now") && shown.contains("5550123"), "{shown}");
     driver.run(&["ride", "board", "--code", booking["boarding_code"].as_str().expect("six digits")]);
     driver.run(&["ride", "complete"]);
     // The ride has ended long before its time, so a clerk decides on its bill.
@@ -65,6 +71,10 @@ async fn a_booking_is_promised_and_ridden_while_its_rider_is_off() {
     assert_eq!((&ended["fare"], &ended["vehicle"]["plate"]), (&open["fare"], &json!(PLATE)));
     rider.run(&["booking", "receipt", "--out", "receipt"]);
     assert_eq!(rider.run(&["verify", "receipt"])["total"], open["fare"]);
+    let time = (jiff::Timestamp::now() + jiff::SignedDuration::from_hours(9)).to_string();
+    let warned =
+        [(); 2].map(|()| rider.place.refused(0, &request(&time, &[])).contains("another car for that time"));
+    assert_eq!(warned, [false, true]);
     for log in [rider.log(), driver.log()] {
         assert!(["Passenger One", "5550123", "40.765"].iter().all(|private| !log.contains(private)));
     }

@@ -86,6 +86,7 @@ fn a_ride_for_a_passenger_has_a_stop_and_a_change_that_verifies() {
     place.json(0, &["ride", "receipt", "--out", "ride.receipt"]);
     let facts = place.json(0, &["verify", "ride.receipt"]);
     assert_eq!([&facts["total"], &facts["change"]["total"]], [&total; 2]);
+    assert!(place.refused(8, &["verify", "ride.receipt.change"]).contains("without its receipt"));
     let mut bytes = std::fs::read(place.path("ride.receipt.change")).expect("the change file");
     *bytes.last_mut().expect("a signature") ^= 1;
     std::fs::write(place.path("altered"), bytes).expect("written");

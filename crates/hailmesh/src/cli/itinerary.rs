@@ -48,7 +48,8 @@ pub(crate) struct OrderArgs {
         value_name = "NUMBER",
         env = "HAILMESH_PASSENGER_PHONE",
         hide_env_values = true,
-        requires = "passenger"
+        requires = "passenger",
+        value_parser = phone_number
     )]
     pub(crate) passenger_phone: Option<String>,
 }
@@ -95,4 +96,10 @@ pub(crate) struct ChangeFileArg {
     /// The change file of the same ride [default: the receipt's name with .change added, if that exists].
     #[arg(long, value_name = "FILE", env = "HAILMESH_VERIFY_CHANGE")]
     pub(crate) change: Option<PathBuf>,
+}
+
+fn phone_number(text: &str) -> Result<String, &'static str> {
+    hailmesh_wire::PhoneNumber::from_text(text)
+        .map(|_| text.to_owned())
+        .ok_or("expected 6 to 15 digits, perhaps after +")
 }

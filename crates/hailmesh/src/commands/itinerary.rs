@@ -6,7 +6,7 @@ use hailmesh_market::RideView;
 use hailmesh_node::NodeHandle;
 use hailmesh_types::Role;
 use hailmesh_wire::RideState;
-use jiff::tz::TimeZone;
+use jiff::Timestamp;
 use serde_json::json;
 
 use super::select_ride::{self, SelectedRide};
@@ -14,7 +14,6 @@ use crate::cli::itinerary::{ContinueArgs, PassengerTextArgs};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
-use crate::pickup_time;
 
 /// That of a ride. A node of an earlier release has none.
 pub(super) async fn of(found: &SelectedRide) -> ItineraryJson {
@@ -94,11 +93,19 @@ pub(super) fn change_in_words(change: &ChangeJson) -> String {
     words
 }
 
+/// A booked time that is near. It needs no time zone, and this machine's may not be the town's.
+fn from_now(at: Timestamp) -> String {
+    match at.duration_since(Timestamp::now()).as_mins() {
+        0 => "now".to_owned(),
+        minutes @ 1.. => format!("{minutes} min from now"),
+        minutes => format!("{} ago", output::span(minutes.unsigned_abs() * 60_000)),
+    }
+}
+
 /// What `ride show` lists.
 pub(super) fn fields(route: &ItineraryJson) -> Vec<(&'static str, String)> {
     let booked = route.pickup_at.as_ref().and_then(|at| at.parse().ok());
-    let mut lines =
-        Vec::from_iter(booked.map(|at| ("booked for", pickup_time::shown(at, &TimeZone::system()))));
+    let mut lines = Vec::from_iter(booked.map(|at| ("booked for", from_now(at))));
     lines.extend(stop_count(route.stops).filter(|_| route.via.is_empty()).map(|count| ("on the way", count)));
     for (at, stop) in route.via.iter().enumerate() {
         lines.push((if at < route.passed { "passed stop" } else { "stop" }, place(stop)));

@@ -362,7 +362,7 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
         out.line(format!("pass this on to the passenger:\n{}", text.text))?;
         itinerary::remark_on_link(&text, out);
         out.remark(
-            "if the driver cancels and another comes, `hailmesh ride passenger-text` has the new text",
+            "leave your node running until the ride ends; if another car comes, `hailmesh ride passenger-text` has the new text",
         );
     } else if let Some(next) = next_step(ride) {
         out.line(format!("next: {next}"))?;

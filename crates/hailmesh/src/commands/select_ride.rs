@@ -183,7 +183,7 @@ pub(super) fn fits(action: &str, ride: &RideSummary) -> bool {
 
 fn unknown(given: &str) -> Failure {
     Failure::failed(format!("no ride {given} on the nodes that run here")).hint(
-        "`hailmesh ride list` shows all rides; for one on another node, add --home with that node's home",
+        "`hailmesh ride list` shows all rides, and `hailmesh booking list` booked ones; for one on another node, add --home with that node's home",
     )
 }
 

@@ -124,6 +124,13 @@ impl Checked {
 
 pub(super) fn run(args: &VerifyArgs, change: Option<PathBuf>, out: Output) -> Result<Exit, Failure> {
     let (bytes, payment) = (read(&args.file)?, args.payment.as_deref().map(read).transpose()?);
+    if ChangeProof::decode(&bytes).is_ok() {
+        return Err(Failure::new(
+            Exit::VerifyFailed,
+            "this is a change file, which proves nothing without its receipt",
+        )
+        .hint("`hailmesh verify RECEIPT --change FILE` checks both"));
+    }
     let change = change.or_else(|| Some(change_path(&args.file)).filter(|path| path.is_file()));
     let change = change.as_deref().map(read).transpose()?;
     match Checked::new(&bytes, &args.issuer, payment.as_deref(), change.as_deref()) {

@@ -39,6 +39,8 @@ pub(super) async fn run(homes: &Homes, action: BookingAction, out: Output) -> Re
             }
         }
         BookingAction::Cancel { booking, fee } => {
+            let rider =
+                rider.map_err(|it| it.hint("a driver takes a promise back with `hailmesh booking withdraw`"));
             rider::cancel(rider?, booking.id.as_deref(), fee.as_deref(), out).await
         }
         BookingAction::Receipt { booking, out: file } => {

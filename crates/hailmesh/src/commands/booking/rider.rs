@@ -63,12 +63,33 @@ pub(in crate::commands) async fn book(
     }
     let (id, days) = (short(&booking.booking_id), desk.retention_days);
     out.remark(format!("the co-op reads this booking, and erases it {days} days after its end"));
+    warn_of_duplicates(&node, &booking).await;
+    if booking.phone.is_empty() {
+        out.remark(
+            "nobody can call you about it: --passenger NAME --passenger-phone NUMBER books with a number",
+        );
+    }
     if booking.state == "unsent" {
         return Err(Failure::failed("the desk does not answer: do not count on this ride yet")
             .hint(format!("your node keeps trying while it runs, until `hailmesh booking cancel {id}`")));
     }
     out.remark(format!("next: `hailmesh booking show {id}` says how it stands; your node need not stay on"));
     Ok(Exit::Ok)
+}
+
+/// A party may want two cars, so the second booking stands.
+async fn warn_of_duplicates(node: &Client, new: &BookingJson) {
+    let Ok(all) = node.get::<BookingsJson>("/v1/bookings").await else { return };
+    for other in all
+        .items
+        .iter()
+        .filter(|it| !it.over && it.booking_id != new.booking_id && it.pickup_at == new.pickup_at)
+    {
+        let id = short(&other.booking_id);
+        output::say(format!(
+            "warning: you have booked another car for that time; `hailmesh booking cancel {id}` cancels it"
+        ));
+    }
 }
 
 async fn desk(node: &Client) -> Result<DeskJson, Failure> {
@@ -219,6 +240,7 @@ fn print(booking: &BookingJson, zone: Option<&str>, out: Output) -> Result<(), F
     add(if booking.over { "cost" } else { "fare" }, booking.fare.as_ref().map(output::money).or(range));
     add("vehicle", booking.vehicle.as_ref().map(vehicle));
     add("driver", booking.driver_name.as_deref().map(output::theirs));
+    add("seats", (booking.seats > 1).then(|| booking.seats.to_string()));
     add("call", booking.driver_phone.as_deref().map(output::theirs));
     add("eta", booking.eta_ms.map(|ms| eta(ms.into())));
     add(

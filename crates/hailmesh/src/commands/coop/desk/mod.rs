@@ -110,6 +110,9 @@ impl DeskClient {
         getrandom::fill(&mut secret).map_err(Failure::failed)?;
         let question = BookingQuestion { secret: Hash::from_bytes(secret), order, cancel: false, push: None };
         let booking = answer(self.0.request(Method::POST, BOOKINGS_PATH).json(&question)).await?;
+        if question.order.phone.is_empty() {
+            out.remark("without --phone nobody can tell this caller if the car does not come");
+        }
         if args.no_wait || pickup_at.is_some() {
             return Ok(booking);
         }
@@ -145,7 +148,7 @@ impl DeskClient {
         found.retain(|one| id.starts_with(&print::id(one)));
         let [one] = &found[..] else {
             return Err(Failure::failed(format!("{id:?} is not the id of one booking"))
-                .hint("`hailmesh coop desk list` shows them"));
+                .hint("`hailmesh coop desk list` shows them; give all eight characters"));
         };
         answer(self.about(Method::GET, one)).await
     }

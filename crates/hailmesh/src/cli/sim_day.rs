@@ -12,30 +12,30 @@ use super::sim::share;
 #[derive(Debug, Clone, Args)]
 pub(crate) struct SimDayArgs {
     /// The same seed gives the same day.
-    #[arg(long, value_name = "N", default_value_t = 0)]
+    #[arg(long, env = "HAILMESH_SIM_DAY_SEED", value_name = "N", default_value_t = 0)]
     pub(crate) seed: u64,
     /// Its length.
-    #[arg(long, value_name = "N", default_value_t = Day::default().hours, value_parser = value_parser!(u32).range(1..=144))]
+    #[arg(long, env = "HAILMESH_SIM_DAY_HOURS", value_name = "N", default_value_t = Day::default().hours, value_parser = value_parser!(u32).range(1..=144))]
     pub(crate) hours: u32,
     /// Members, who decide by hand.
-    #[arg(long, value_name = "N", default_value_t = Day::default().cars, value_parser = value_parser!(u32).range(..=200))]
+    #[arg(long, env = "HAILMESH_SIM_DAY_CARS", value_name = "N", default_value_t = Day::default().cars, value_parser = value_parser!(u32).range(..=200))]
     pub(crate) cars: u32,
     /// Rides that need no desk.
-    #[arg(long, value_name = "N", default_value_t = Day::default().street_rides, value_parser = value_parser!(u32).range(..=20_000))]
+    #[arg(long, env = "HAILMESH_SIM_DAY_STREET_RIDES", value_name = "N", default_value_t = Day::default().street_rides, value_parser = value_parser!(u32).range(..=20_000))]
     pub(crate) street_rides: u32,
     /// Calls for a car at once.
-    #[arg(long, value_name = "N", default_value_t = Day::default().calls, value_parser = value_parser!(u32).range(..=20_000))]
+    #[arg(long, env = "HAILMESH_SIM_DAY_CALLS", value_name = "N", default_value_t = Day::default().calls, value_parser = value_parser!(u32).range(..=20_000))]
     pub(crate) calls: u32,
     /// Bookings ahead.
-    #[arg(long, value_name = "N", default_value_t = Day::default().bookings, value_parser = value_parser!(u32).range(..=20_000))]
+    #[arg(long, env = "HAILMESH_SIM_DAY_BOOKINGS", value_name = "N", default_value_t = Day::default().bookings, value_parser = value_parser!(u32).range(..=20_000))]
     pub(crate) bookings: u32,
     /// Share of the messages that are lost, 0 to 1.
-    #[arg(long, value_name = "SHARE", default_value_t = Day::default().loss, value_parser = share)]
+    #[arg(long, env = "HAILMESH_SIM_DAY_LOSS", value_name = "SHARE", default_value_t = Day::default().loss, value_parser = share)]
     pub(crate) loss: f64,
     /// Crashes and failed writes. Every fifth is the desk's.
-    #[arg(long, value_name = "N", default_value_t = Day::default().crashes, value_parser = value_parser!(u32).range(..=20_000))]
+    #[arg(long, env = "HAILMESH_SIM_DAY_CRASHES", value_name = "N", default_value_t = Day::default().crashes, value_parser = value_parser!(u32).range(..=20_000))]
     pub(crate) crashes: u32,
     /// For how long the desk is off, from the middle of the day.
-    #[arg(long, value_name = "MINUTES", default_value_t = Day::default().desk_off_minutes, value_parser = value_parser!(u32).range(..=1_440))]
+    #[arg(long, env = "HAILMESH_SIM_DAY_DESK_OFF", value_name = "MINUTES", default_value_t = Day::default().desk_off_minutes, value_parser = value_parser!(u32).range(..=1_440))]
     pub(crate) desk_off: u32,
 }

@@ -51,7 +51,8 @@ fn a_run_prints_the_document_of_the_contract_and_writes_its_report() {
     let document = place.json(0, &line);
     let fields =
         |value: &Value| value.as_object().expect("an object").keys().cloned().collect::<Vec<_>>().join(" ");
-    assert_eq!(fields(&document), "knowledge peak_rss_mib requests runs scenario wall_s");
+    assert_eq!(fields(&document), "knowledge peak_rss_mib real_node_settings requests runs scenario wall_s");
+    assert_eq!(document["real_node_settings"], false);
     assert_eq!(document["scenario"], "town");
     let runs = document["runs"].as_array().expect("runs");
     let named: Vec<(&str, u64)> = runs
@@ -417,4 +418,34 @@ fn riders_who_keep_their_car_never_change() {
     };
     assert!(changes(&[]) > Some(0.0));
     assert_eq!(changes(&["--keep-car"]), Some(0.0));
+}
+
+#[test]
+fn a_row_of_the_comparison_is_the_mean_of_runs_on_different_demands() {
+    let place = Place::new("sim-compare");
+    let town = town(&place);
+    let run = |more: &[&str]| {
+        place.json(
+            0,
+            &[&["sim", "run", &town, "--preset", "co-op", "--policy", "p2p,batched:5"], more].concat(),
+        )
+    };
+    let runs = ["1", "2"].map(|seed| run(&["--demand-seed", seed]));
+    assert_eq!(runs[0]["runs"][0]["trace_hash"], run(&[])["runs"][0]["trace_hash"], "1 is the default");
+    assert_ne!(runs[0]["requests"], runs[1]["requests"]);
+    assert_eq!(runs[0]["real_node_settings"], true);
+
+    let line = ["sim", "compare", &town, "--preset", "co-op", "--fleet", "12", "--demand-seed", "1,2"];
+    let table = place.json(0, &line);
+    for (policy, side) in ["nodes", "dispatcher"].into_iter().enumerate() {
+        let waits = runs.iter().filter_map(|run| run["runs"][policy]["wait_s"]["all_mean"].as_f64());
+        let mean = table["rows"][0][side]["wait_s"].as_f64().expect("a wait");
+        assert!((mean - waits.sum::<f64>() / 2.0).abs() < 1e-6, "{side}: {table}");
+    }
+    let (text, _) = texts(&place.run(&line));
+    assert!(text.contains("in vain") && text.contains("node settings: those of a real node"), "{text}");
+    let recorded = crate::process::text(&folder(&place, "recorded"));
+    assert!(
+        place.refused(2, &["sim", "run", &recorded, "--demand-seed", "2"]).contains("no seed changes them")
+    );
 }

@@ -16,6 +16,7 @@ mod paths;
 pub mod place;
 mod ride;
 pub mod sim;
+pub(crate) mod sim_compare;
 pub(crate) mod sim_day;
 pub(crate) mod sim_drivers;
 pub mod statement;

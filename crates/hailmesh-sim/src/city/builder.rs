@@ -243,7 +243,7 @@ impl City {
     /// When a setting is outside its bounds.
     #[must_use]
     pub fn run(&self) -> Report {
-        println!("city: seed {}", self.seed);
+        println!("city: seed {}; node settings: {}", self.seed, self.settings.node_settings_in_words());
         match self.try_run() {
             Ok(report) => report,
             Err(error) => panic!("{error}"),

@@ -9,6 +9,12 @@ use crate::adversary::Behaviour;
 use crate::driver_model::DriverModel;
 use crate::scenario::ScenarioError;
 
+/// What the output of a run says of nodes that have a real node's settings, and of other nodes.
+#[doc(hidden)]
+pub const REAL_NODE_SETTINGS: &str = "those of a real node";
+#[doc(hidden)]
+pub const OTHER_NODE_SETTINGS: &str = "not those of a real node";
+
 /// The network is in two parts for a while.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Partition {
@@ -71,7 +77,7 @@ pub struct Settings {
     /// Share of the requests that a driver agrees to, 0 to 1. Below 1 drivers decide
     /// themselves, within seconds; otherwise their nodes answer for them.
     pub acceptance: f64,
-    /// Share of the suggestions to reposition toward waiting riders that free drivers follow, 0 to 1.
+    /// Share of a `+move` dispatcher's advice to reposition that free drivers follow, 0 to 1. Nodes give no advice.
     pub follow: f64,
     /// Whether riders take a nearer car while leaving is free (P7.24).
     pub change_car: bool,
@@ -156,6 +162,22 @@ pub struct SettingsError {
 }
 
 impl Settings {
+    /// Whether nodes have the settings that a real node starts with, apart from its proof of work. By default they do
+    /// not: their cars show where their shifts begin, and they send STATUS less often.
+    #[must_use]
+    pub fn has_real_node_settings(&self) -> bool {
+        let real = Config { hide_start: true, ..Config::default() };
+        let precisions = (self.driver_precision, self.rider_precision);
+        self.node == real && self.change_car && precisions == (Resolution::DRIVER, real.rider_precision)
+    }
+
+    /// [`Settings::has_real_node_settings`] in words, for the output of a run.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn node_settings_in_words(&self) -> &'static str {
+        if self.has_real_node_settings() { REAL_NODE_SETTINGS } else { OTHER_NODE_SETTINGS }
+    }
+
     /// Whether a node can fail and come back from its journal.
     pub(super) const fn has_restarts(&self) -> bool {
         self.churn_per_min > 0.0 || self.restart_all_ms.is_some() || self.faults.is_some()

@@ -10,6 +10,7 @@ use super::app::RightsArgs;
 use super::backup::BackupArgs;
 use super::booking::BookingArgs;
 use super::itinerary::{ChangeArgs, ChangeFileArg, ContinueArgs, OrderArgs, PassengerTextArgs, StopArgs};
+use super::sim_compare::{DemandArg, SimCompareArgs};
 use super::sim_day::SimDayArgs;
 use super::sim_drivers::SimDriverArgs;
 use super::web::WebArgs;
@@ -52,6 +53,8 @@ extensions! {
     change_file: ChangeFileArg = ["verify"],
     rights: RightsArgs = ["map", "import"],
     backup: BackupArgs = ["coop", "backup"],
+    sim_compare: SimCompareArgs = ["sim", "compare"],
+    sim_demand: DemandArg = ["sim", "run"],
     sim_day: SimDayArgs = ["sim", "day"],
     sim_drivers: SimDriverArgs = ["sim", "run"],
 }

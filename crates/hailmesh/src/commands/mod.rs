@@ -72,6 +72,9 @@ pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
     if let Some(args) = extensions.passenger_text {
         return itinerary::passenger_text(&homes()?, &args, out).await;
     }
+    if let Some(args) = extensions.sim_compare {
+        return tokio::task::block_in_place(|| sim::compare::run(&args, out));
+    }
     if let Some(args) = extensions.sim_day {
         return sim::day::run(&args, out);
     }

@@ -1,8 +1,10 @@
 //! `hailmesh sim day`.
 
+use hailmesh_sim::city::settings::OTHER_NODE_SETTINGS;
 use hailmesh_sim::day::Day;
 use serde_json::json;
 
+use super::preset::NODE_SETTINGS_LABEL;
 use crate::cli::sim_day::SimDayArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::Output;
@@ -17,9 +19,12 @@ pub(crate) fn run(args: &SimDayArgs, out: Output) -> Result<Exit, Failure> {
     if out.json {
         let mut document = json!(report);
         document["on_time_share"] = json!(report.on_time_share());
+        document["real_node_settings"] = json!(false);
         out.document(&document)?;
     } else {
         report.to_string().lines().try_for_each(|line| out.line(line))?;
+        // The cars of a day show where their shifts begin.
+        out.line(format!("{NODE_SETTINGS_LABEL}: {OTHER_NODE_SETTINGS}"))?;
     }
     Ok(if report.violations.is_empty() && report.unsettled == 0 { Exit::Ok } else { Exit::AssertionFailed })
 }

@@ -34,7 +34,7 @@ pub(super) fn run(args: &SimImportArgs, out: Output) -> Result<Exit, Failure> {
     if missing.is_empty() {
         // Roads and demand come from two sources: a mismatch must show now, not at the
         // first run.
-        scenario::load(&folder.display().to_string(), None, out)?;
+        scenario::load(&folder.display().to_string(), None, None, out)?;
         out.remark(format!("{} is complete; run it with: hailmesh sim run {0}", folder.display()));
     } else {
         out.remark(format!("{} still lacks {}", folder.display(), missing.join(", ")));

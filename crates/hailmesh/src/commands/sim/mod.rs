@@ -1,6 +1,7 @@
 //! `hailmesh sim`: files, progress, time and memory, which the simulator itself does not
 //! handle.
 
+pub(super) mod compare;
 pub(super) mod day;
 mod import;
 mod live;
@@ -28,7 +29,8 @@ pub(super) async fn run(action: SimAction, extensions: Extensions, out: Output) 
     // A run uses all cores for minutes, so the async runtime must not wait for it.
     match action {
         SimAction::Run(args) => {
-            let setup = preset::Setup::new(*args, &extensions.sim_drivers.unwrap_or_default())?;
+            let mut setup = preset::Setup::new(*args, &extensions.sim_drivers.unwrap_or_default())?;
+            setup.demand_seed = extensions.sim_demand.and_then(|flag| flag.demand_seed);
             tokio::task::block_in_place(|| run::run(&setup, out))
         }
         SimAction::Scale(args) => tokio::task::block_in_place(|| scale::run(&args, out)),

@@ -12,6 +12,8 @@ use crate::exit::Failure;
 /// The names of the settings in a report that say what the preset is, and how drivers decide.
 pub(super) const PRESET_LABEL: &str = "preset";
 pub(super) const DRIVERS_LABEL: &str = "drivers";
+/// The name of the setting in a report that says whether nodes had a real node's settings.
+pub(super) const NODE_SETTINGS_LABEL: &str = "node settings";
 /// Links that a message passes between two phones: to the relay, and from it.
 const RELAY_HOPS: u32 = 2;
 
@@ -24,6 +26,7 @@ pub(super) struct Setup {
     pub(super) options: Options,
     pub(super) preset: Option<Preset>,
     pub(super) offer_to: Option<u8>,
+    pub(super) demand_seed: Option<u64>,
 }
 
 impl Setup {
@@ -48,7 +51,7 @@ impl Setup {
             return Err(Failure::usage("--offer-to needs drivers who decide")
                 .hint("add --preset co-op, --decision-time, --declined or --unanswered"));
         }
-        Ok(Self { args, settings, options, preset, offer_to })
+        Ok(Self { args, settings, options, preset, offer_to, demand_seed: None })
     }
 
     /// What nodes know of a scenario that has so much, if that is set.
@@ -56,7 +59,7 @@ impl Setup {
         self.args.knowledge.map(Knowledge::from).or_else(|| self.preset.map(|_| most.min(Knowledge::Map)))
     }
 
-    /// The preset and the drivers in words, each with its label.
+    /// The preset, the drivers and the demand in words, each with its label.
     pub(super) fn described(&self) -> Vec<(String, String)> {
         let (least, most) = self.settings.latency_ms;
         let preset = self.preset.map(|Preset::CoOp| {
@@ -71,7 +74,8 @@ impl Setup {
                  {follow} % of advice"
             )
         });
-        let rows = [(PRESET_LABEL, preset), (DRIVERS_LABEL, drivers)];
+        let demand = self.demand_seed.map(|seed| seed.to_string());
+        let rows = [(PRESET_LABEL, preset), (DRIVERS_LABEL, drivers), ("seed of the demand", demand)];
         rows.into_iter().filter_map(|(label, text)| Some((label.to_owned(), text?))).collect()
     }
 
@@ -84,6 +88,9 @@ impl Setup {
         }
         let mut line = super::replay::command(&args, fleets, seeds, policies);
         // Writing to a String cannot fail.
+        if let Some(seed) = self.demand_seed {
+            let _ = write!(line, " --demand-seed {seed}");
+        }
         if self.preset.is_some() {
             line += " --preset co-op";
             if !line.contains(" --follow ") {

@@ -18,7 +18,7 @@ use hailmesh_sim::report::{
 use hailmesh_sim::{Policy, RunOutcome, Scenario};
 use serde::Serialize;
 
-use super::preset::Setup;
+use super::preset::{NODE_SETTINGS_LABEL, Setup};
 use super::table::{DriverRuns, KNOWLEDGE_LABEL, show};
 use super::{machine, progress, replay, scenario};
 use crate::cli::Cli;
@@ -49,15 +49,15 @@ struct SavedReport<'a> {
 }
 
 /// What came of one run.
-struct Ran {
+pub(super) struct Ran {
     outcome: RunOutcome,
-    figures: Figures,
-    drivers: Option<DriverFigures>,
-    violations: Vec<Violation>,
+    pub(super) figures: Figures,
+    pub(super) drivers: Option<DriverFigures>,
+    pub(super) violations: Vec<Violation>,
 }
 
 /// The common parts of all runs of a command.
-struct Runner<'a> {
+pub(super) struct Runner<'a> {
     setup: &'a Setup,
     scenario: Arc<Scenario>,
     out: Output,
@@ -77,29 +77,12 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<Exit, Failure> {
         check(&args.fleet).map_err(Failure::usage)?;
     }
     let mut files = args.out.as_deref().map(Files::create).transpose()?;
-    let mut scenario = scenario::load(&args.scenario, args.uniform_speed, out)?;
-    if let Some(knowledge) = setup.knowledge(scenario.roads.knowledge()) {
-        scenario = scenario.with_knowledge(knowledge).map_err(|error| {
-            Failure::usage(error)
-                .hint("a grid has a map with one_way = true; `map import --speeds` adds speeds")
-        })?;
-    }
-    let knowledge = policies.contains(&Policy::PeerToPeer).then(|| scenario.roads.knowledge());
-    let all = u32::try_from(scenario.vehicles.len()).unwrap_or(u32::MAX);
-    // A synthetic city has as many cars as you want: further ones start where the others do.
-    // Whole copies of the list keep the cars of smaller fleets the same.
-    let most = args.fleet.iter().copied().max().unwrap_or_default();
-    if scenario::is_synthetic(&args.scenario) && (all..=FLEET_MAX).contains(&most) {
-        scenario.vehicles = scenario.vehicles.repeat(most.div_ceil(all) as usize);
-    }
-    let scenario = Arc::new(scenario);
+    let bench = Runner::new(setup, out)?;
+    let knowledge = policies.contains(&Policy::PeerToPeer).then(|| bench.scenario.roads.knowledge());
+    let all = u32::try_from(bench.scenario.vehicles.len()).unwrap_or(u32::MAX);
     let fleets = if args.fleet.is_empty() { vec![all] } else { unique(&args.fleet) };
     let seeds = unique(&args.seed);
     check(&fleets).map_err(Failure::usage)?;
-    for fleet in &fleets {
-        scenario.fleet(*fleet, 0).map_err(scenario::bad)?;
-    }
-    let bench = Runner { setup, scenario, out };
     let mut cases = Vec::new();
     for fleet in &fleets {
         for seed in &seeds {
@@ -145,6 +128,8 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<Exit, Failure> {
     let command = setup.command(&fleets, &seeds, &names);
     let mut settings = [setup.described(), described(args)].concat();
     settings.extend(knowledge.map(|knowledge| (KNOWLEDGE_LABEL.to_owned(), knowledge.to_string())));
+    let node_settings = setup.settings.node_settings_in_words();
+    settings.extend(knowledge.map(|_| (NODE_SETTINGS_LABEL.to_owned(), node_settings.to_owned())));
     let report = Report { summary, command, settings, curves, map };
     show(&report, &asked, out)?;
     if let (Some(files), Some(replay)) = (files, replay) {
@@ -161,9 +146,32 @@ fn aliases() -> Vec<&'static str> {
     P2P_ALIASES.into_iter().filter(|alias| given.iter().any(|name| name == alias)).collect()
 }
 
-impl Runner<'_> {
+impl<'a> Runner<'a> {
+    /// Loads the scenario, and checks that it has the cars of every fleet.
+    pub(super) fn new(setup: &'a Setup, out: Output) -> Result<Self, Failure> {
+        let args = &setup.args;
+        let mut scenario = scenario::load(&args.scenario, args.uniform_speed, setup.demand_seed, out)?;
+        if let Some(knowledge) = setup.knowledge(scenario.roads.knowledge()) {
+            scenario = scenario.with_knowledge(knowledge).map_err(|error| {
+                Failure::usage(error)
+                    .hint("a grid has a map with one_way = true; `map import --speeds` adds speeds")
+            })?;
+        }
+        let all = u32::try_from(scenario.vehicles.len()).unwrap_or(u32::MAX);
+        // A synthetic city has as many cars as you want: further ones start where the others do.
+        // Whole copies of the list keep the cars of smaller fleets the same.
+        let most = args.fleet.iter().copied().max().unwrap_or_default();
+        if scenario::is_synthetic(&args.scenario) && (all..=FLEET_MAX).contains(&most) {
+            scenario.vehicles = scenario.vehicles.repeat(most.div_ceil(all) as usize);
+        }
+        for fleet in if args.fleet.is_empty() { std::slice::from_ref(&all) } else { &args.fleet } {
+            scenario.fleet(*fleet, 0).map_err(scenario::bad)?;
+        }
+        Ok(Self { setup, scenario: Arc::new(scenario), out })
+    }
+
     /// One run.
-    fn run(&self, case: Case, outlook: progress::TimeEstimate) -> Result<Ran, Failure> {
+    pub(super) fn run(&self, case: Case, outlook: progress::TimeEstimate) -> Result<Ran, Failure> {
         let Case { policy, fleet, seed } = case;
         let bar = progress::bar(self.out, case, outlook);
         let begun = Instant::now();
@@ -206,7 +214,7 @@ impl Runner<'_> {
         Ok(Ran { outcome, figures, drivers, violations })
     }
 
-    fn replay(&self, case: Case) -> String {
+    pub(super) fn replay(&self, case: Case) -> String {
         let command = self.setup.command(&[case.fleet], &[case.seed], &[case.policy.to_string()]);
         format!("repeat it with: {command}")
     }
@@ -270,7 +278,7 @@ fn described(args: &SimRunArgs) -> Vec<(String, String)> {
     let drivers = level(conditions.precision, defaults.driver_precision.get());
     let riders = level(conditions.rider_precision, defaults.rider_precision.get());
     let follow = format!("{} %", super::rounded(conditions.follow * 100.0, 3));
-    settings.push(("repositioning that free drivers follow".to_owned(), follow));
+    settings.push(("advice of +move dispatchers that drivers follow".to_owned(), follow));
     if conditions.keep_car {
         settings.push(("riders take a nearer car".to_owned(), "no".to_owned()));
     }
@@ -353,7 +361,7 @@ pub(super) fn unwritable(path: &Path, error: &std::io::Error) -> Failure {
 }
 
 /// Removes duplicates and keeps the order.
-fn unique<T: Clone + PartialEq>(items: &[T]) -> Vec<T> {
+pub(super) fn unique<T: Clone + PartialEq>(items: &[T]) -> Vec<T> {
     let mut unique: Vec<T> = Vec::new();
     for item in items {
         if !unique.contains(item) {

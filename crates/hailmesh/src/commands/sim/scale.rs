@@ -9,6 +9,7 @@ use hailmesh_sim::scenario::GridCity;
 use hailmesh_sim::{Policy, Scenario};
 use serde::Serialize;
 
+use super::preset::NODE_SETTINGS_LABEL;
 use super::{machine, replay, scenario};
 use crate::cli::sim::SimScaleArgs;
 use crate::exit::{Exit, Failure};
@@ -32,6 +33,8 @@ struct Size {
     rss_mib: Option<f64>,
     wall_s: f64,
     matched_share: f64,
+    /// Whether nodes had a real node's settings.
+    real_node_settings: bool,
 }
 
 pub(super) fn run(args: &SimScaleArgs, out: Output) -> Result<Exit, Failure> {
@@ -63,6 +66,7 @@ pub(super) fn run(args: &SimScaleArgs, out: Output) -> Result<Exit, Failure> {
             rss_mib: machine::peak_rss_mib(),
             wall_s: super::rounded(wall_s, 3),
             matched_share: super::rounded(matched as f64 / outcome.rides.len().max(1) as f64, 4),
+            real_node_settings: settings.has_real_node_settings(),
         };
         if let Some(violation) = run.violations.first() {
             let at_s = violation.at_ms as f64 / 1_000.0;
@@ -80,6 +84,7 @@ pub(super) fn run(args: &SimScaleArgs, out: Output) -> Result<Exit, Failure> {
         let columns =
             ["nodes", "simulated", "events", "events/s", "B/node/s", "memory", "wall", "rides matched"];
         out.table(&columns, rows)?;
+        out.line(format!("{NODE_SETTINGS_LABEL}: {}", settings.node_settings_in_words()))?;
     }
     broken.map_or(Ok(Exit::Ok), |(what, nodes)| {
         let replay = replay::scale(args, nodes);

@@ -22,32 +22,39 @@ use crate::output::{Output, one_line};
 pub(super) const GRID: &str = "grid";
 
 /// Loads a scenario from a folder, a TOML file or by the name of the built-in city, and
-/// reports what it leaves out.
+/// reports what it leaves out. A `demand_seed` takes the place of a made-up city's seed.
 ///
 /// # Errors
 /// Code 7 with file, line, column and the wrong value.
-pub(super) fn load(name: &str, uniform_speed_kmh: Option<f64>, out: Output) -> Result<Scenario, Failure> {
-    let scenario = find(name, uniform_speed_kmh)?;
+pub(super) fn load(
+    name: &str,
+    uniform_speed_kmh: Option<f64>,
+    demand_seed: Option<u64>,
+    out: Output,
+) -> Result<Scenario, Failure> {
+    let scenario = find(name, uniform_speed_kmh, demand_seed)?;
     for rows in &scenario.left_out {
         out.remark(rows.to_string());
     }
     Ok(scenario)
 }
 
-fn find(name: &str, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Failure> {
+fn find(name: &str, uniform_speed_kmh: Option<f64>, demand_seed: Option<u64>) -> Result<Scenario, Failure> {
     let path = &expand_home(Path::new(name));
+    let city = seeded(&GridCity::default(), demand_seed);
     if name == GRID {
-        return grid(&GridCity::default(), uniform_speed_kmh);
+        return grid(&city, uniform_speed_kmh);
     }
     if path.is_dir() {
+        refuse_demand_seed(name, demand_seed)?;
         return folder(path, name, uniform_speed_kmh);
     }
     let is_toml = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("toml"));
     if is_toml {
-        return described(path, name, uniform_speed_kmh);
+        return described(path, name, uniform_speed_kmh, demand_seed);
     }
     if is_synthetic(name) && path.exists() {
-        let scenario = grid_on(&GridCity::default(), path, uniform_speed_kmh)?;
+        let scenario = grid_on(&city, path, uniform_speed_kmh)?;
         return Ok(Scenario { name: name.to_owned(), ..scenario });
     }
     let found =
@@ -57,6 +64,19 @@ fn find(name: &str, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Failure>
         format!("scenario \"{name}\" {found}: expected a scenario folder, a .toml file, a .map or {GRID}"),
     )
     .hint("`hailmesh sim run grid` needs no data; `hailmesh sim run --help` says what a folder holds"))
+}
+
+fn seeded(city: &GridCity, demand_seed: Option<u64>) -> GridCity {
+    GridCity { seed: demand_seed.unwrap_or(city.seed), ..city.clone() }
+}
+
+fn refuse_demand_seed(name: &str, demand_seed: Option<u64>) -> Result<(), Failure> {
+    demand_seed.map_or(Ok(()), |_| {
+        Err(Failure::usage(format!(
+            "--demand-seed: the trips of \"{name}\" come from a file, so no seed changes them"
+        ))
+        .hint("it is for `grid`, a .map, or a .toml file with [grid]"))
+    })
 }
 
 /// Whether the cars and riders of a scenario are made up.
@@ -134,7 +154,12 @@ fn folder(path: &Path, shown: &str, uniform_speed_kmh: Option<f64>) -> Result<Sc
     Scenario::from_files(&name, &one_line(shown), files, uniform_speed_kmh).map_err(bad)
 }
 
-fn described(path: &Path, shown: &str, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Failure> {
+fn described(
+    path: &Path,
+    shown: &str,
+    uniform_speed_kmh: Option<f64>,
+    demand_seed: Option<u64>,
+) -> Result<Scenario, Failure> {
     let bytes = read_within(path, DESCRIPTION_LIMIT)
         .map_err(|error| Failure::new(Exit::BadConfig, format!("{shown}: {error}")))?;
     let description = Description::from_toml(shown, &plain_text(&bytes)).map_err(bad)?;
@@ -142,10 +167,13 @@ fn described(path: &Path, shown: &str, uniform_speed_kmh: Option<f64>) -> Result
     let beside = |name: &str| path.parent().unwrap_or(Path::new("")).join(expand_home(Path::new(name)));
     let scenario = match &description.source {
         Source::Grid(city) => match &description.roads {
-            Some(name) => Scenario { name: name.clone(), ..grid_on(city, &beside(name), speed)? },
-            None => grid(city, speed)?,
+            Some(name) => {
+                Scenario { name: name.clone(), ..grid_on(&seeded(city, demand_seed), &beside(name), speed)? }
+            }
+            None => grid(&seeded(city, demand_seed), speed)?,
         },
         Source::Folder(name) => {
+            refuse_demand_seed(shown, demand_seed)?;
             let place = beside(name);
             folder(&place, &place.display().to_string(), speed)?
         }

@@ -1,11 +1,12 @@
 //! Prints the figures of runs, as tables or as JSON.
 
 use hailmesh_sim::Knowledge;
+use hailmesh_sim::city::settings::REAL_NODE_SETTINGS;
 use hailmesh_sim::report::{self, Column, DriverFigures, DriverTable, Figures, Group, Report, Summary};
 use hailmesh_sim::scenario::LeftOut;
 use serde::{Deserialize, Serialize};
 
-use super::preset::{DRIVERS_LABEL, PRESET_LABEL};
+use super::preset::{DRIVERS_LABEL, NODE_SETTINGS_LABEL, PRESET_LABEL};
 use crate::exit::Failure;
 use crate::output::{Output, one_line};
 
@@ -33,6 +34,9 @@ struct JsonOutput<'a> {
     /// What nodes knew of the roads; missing if only dispatchers ran.
     #[serde(skip_serializing_if = "Option::is_none")]
     knowledge: Option<Knowledge>,
+    /// Whether nodes had a real node's settings; missing if only dispatchers ran.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    real_node_settings: Option<bool>,
     /// The preset in words.
     #[serde(skip_serializing_if = "Option::is_none")]
     preset: Option<&'a str>,
@@ -55,7 +59,7 @@ pub(super) fn show(report: &Report, asked: &DriverRuns, out: Output) -> Result<(
         |label: &str| report.settings.iter().find(|(name, _)| name == label).map(|(_, value)| value.as_str());
     let is_named = |one: &Knowledge| setting(KNOWLEDGE_LABEL) == Some(&one.to_string());
     let knowledge = [Knowledge::NoMap, Knowledge::Map, Knowledge::MapWithSpeeds].into_iter().find(is_named);
-    let (preset, drivers) = (setting(PRESET_LABEL), setting(DRIVERS_LABEL));
+    let [preset, drivers, node_settings] = [PRESET_LABEL, DRIVERS_LABEL, NODE_SETTINGS_LABEL].map(setting);
     let Summary { scenario, requests, left_out, wall_s, peak_rss_mib, runs } = &report.summary;
     if out.json {
         let asked = asked.drivers.iter().copied().chain(std::iter::repeat(None));
@@ -69,6 +73,7 @@ pub(super) fn show(report: &Report, asked: &DriverRuns, out: Output) -> Result<(
             peak_rss_mib,
             runs,
             knowledge,
+            real_node_settings: node_settings.map(|words| words == REAL_NODE_SETTINGS),
             preset,
             drivers,
         };
@@ -78,6 +83,7 @@ pub(super) fn show(report: &Report, asked: &DriverRuns, out: Output) -> Result<(
     let lines = [
         preset.map(|text| format!("{PRESET_LABEL} {}", one_line(text))),
         drivers.map(|text| format!("{DRIVERS_LABEL} {}", one_line(text))),
+        node_settings.map(|text| format!("{NODE_SETTINGS_LABEL}: {}", one_line(text))),
         knowledge.map(|knowledge| format!("{KNOWLEDGE_LABEL} {knowledge}")),
     ];
     lines.into_iter().flatten().try_for_each(|line| out.line(line))

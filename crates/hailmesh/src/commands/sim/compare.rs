@@ -1,0 +1,122 @@
+//! `hailmesh sim compare`: nodes against a dispatcher, in a table of towns and fleets.
+
+use hailmesh_sim::Policy;
+use serde::Serialize;
+use serde_json::json;
+
+use super::preset::{NODE_SETTINGS_LABEL, Setup};
+use super::progress::PastRuns;
+use super::run::{Case, Ran, Runner, unique};
+use crate::cli::sim::SimRunArgs;
+use crate::cli::sim_compare::SimCompareArgs;
+use crate::exit::{Exit, Failure};
+use crate::output::{Output, one_line};
+
+/// The dispatcher with which nodes are compared.
+const DISPATCHER: &str = "batched:5";
+
+/// One town with one fleet.
+#[derive(Serialize)]
+struct Row<'a> {
+    town: &'a str,
+    fleet: u32,
+    nodes: Means,
+    dispatcher: Means,
+}
+
+/// The figures of one policy, as means over the demands.
+#[derive(Default, Serialize)]
+struct Means {
+    wait_s: f64,
+    served_share: f64,
+    empty_km_share: f64,
+    yeses_in_vain_per_ride: f64,
+}
+
+impl Means {
+    /// Adds one of so many runs.
+    fn add(&mut self, Ran { figures, drivers, .. }: &Ran, runs: usize) {
+        let part = |figure: Option<f64>| figure.unwrap_or_default() / runs as f64;
+        self.wait_s += part(figures.wait_s.all_mean);
+        self.served_share += part(figures.served_share);
+        self.empty_km_share += part(figures.empty_km_share);
+        self.yeses_in_vain_per_ride += part(drivers.and_then(|drivers| drivers.yeses_in_vain_per_ride));
+    }
+}
+
+pub(crate) fn run(args: &SimCompareArgs, out: Output) -> Result<Exit, Failure> {
+    let (fleets, demands) = (unique(&args.fleet), unique(&args.demand_seed));
+    let policies = [Policy::PeerToPeer, DISPATCHER.parse().map_err(Failure::failed)?];
+    let setup_of = |town: &String, demand: u64| {
+        let flags = SimRunArgs {
+            scenario: town.clone(),
+            fleet: fleets.clone(),
+            seed: vec![0],
+            policy: policies.to_vec(),
+            uniform_speed: None,
+            knowledge: None,
+            conditions: args.conditions.clone(),
+            assertions: Vec::new(),
+            out: None,
+        };
+        Setup::new(flags, &args.drivers).map(|setup| Setup { demand_seed: Some(demand), ..setup })
+    };
+    // A misspelt last town shows before the first one has run for minutes.
+    for town in args.towns.iter().skip(1) {
+        Runner::new(&setup_of(town, demands[0])?, out)?;
+    }
+    let of_demand: Vec<_> =
+        fleets.iter().flat_map(|&fleet| policies.map(|policy| Case { policy, fleet, seed: 0 })).collect();
+    let cases = of_demand.repeat(args.towns.len() * demands.len());
+    let (mut rows, mut past, mut places) = (Vec::new(), PastRuns::default(), 0..);
+    for town in &args.towns {
+        let mut means: Vec<_> = of_demand.iter().map(|_| Means::default()).collect();
+        for demand in &demands {
+            let setup = setup_of(town, *demand)?;
+            let runner = Runner::new(&setup, out)?;
+            for ((case, means), place) in of_demand.iter().zip(&mut means).zip(&mut places) {
+                let ran = runner.run(*case, past.outlook(&cases, place))?;
+                if let Some(violation) = ran.violations.first() {
+                    return Err(Failure::failed(format!("{}: {}", violation.property, violation.what))
+                        .hint(runner.replay(*case)));
+                }
+                past.add(*case, ran.figures.wall_s);
+                means.add(&ran, demands.len());
+            }
+        }
+        for (fleet, [nodes, dispatcher]) in fleets.iter().zip(means.as_chunks_mut().0) {
+            rows.push(Row {
+                town,
+                fleet: *fleet,
+                nodes: std::mem::take(nodes),
+                dispatcher: std::mem::take(dispatcher),
+            });
+        }
+    }
+    show(&rows, &demands, &setup_of(&args.towns[0], demands[0])?, out)?;
+    Ok(Exit::Ok)
+}
+
+fn show(rows: &[Row<'_>], demands: &[u64], setup: &Setup, out: Output) -> Result<(), Failure> {
+    if out.json {
+        let is_real = setup.settings.has_real_node_settings();
+        let document = json!({ "dispatcher": DISPATCHER, "demand_seeds": demands, "real_node_settings": is_real, "rows": rows });
+        return out.document(&document);
+    }
+    let cells = |Row { town, fleet, nodes, dispatcher }: &Row<'_>| {
+        let shares = |share: fn(&Means) -> f64| {
+            let [own, other] = [nodes, dispatcher].map(|means| 100.0 * share(means));
+            [format!("{own:.1}, {other:.1} %"), format!("{:+.1}", own - other)]
+        };
+        let wait = format!("{:.0}, {:.0} s", nodes.wait_s, dispatcher.wait_s);
+        let ratio = format!("{:.3}", nodes.wait_s / dispatcher.wait_s);
+        let first = [one_line(town).into_owned(), fleet.to_string(), wait, ratio];
+        let last = [format!("{:.2}", nodes.yeses_in_vain_per_ride)];
+        [&first[..], &shares(|it| it.served_share), &shares(|it| it.empty_km_share), &last].concat()
+    };
+    let heads = ["town", "fleet", "wait", "ratio", "served", "points", "empty", "points", "in vain"];
+    out.table(&heads, rows.iter().map(cells).collect())?;
+    let demands = demands.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+    out.line(format!("\nfirst nodes, then {DISPATCHER}; means over the demand seeds {demands}"))?;
+    out.line(format!("{NODE_SETTINGS_LABEL}: {}", setup.settings.node_settings_in_words()))
+}

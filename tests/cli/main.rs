@@ -29,6 +29,7 @@ mod restart;
 mod routers;
 mod screens;
 mod settings;
+mod shift_start;
 mod sim;
 mod site;
 mod strangers;

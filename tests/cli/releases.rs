@@ -5,7 +5,7 @@
 //! cargo test --workspace --test program --test cli releases:: -- --ignored
 //! ```
 //!
-//! `RELEASE_063F4C3`, `RELEASE_9CEFEB8` and `RELEASE_3337542` name programs that are built already.
+//! `RELEASE_396FBE8`, and such a variable for each other commit, names a program that is built already.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -27,6 +27,29 @@ fn release_9cefeb8_rides_with_this_program_in_both_roles() {
 #[ignore = "builds release 063f4c3; run it with --ignored"]
 fn release_063f4c3_rides_with_this_program_in_both_roles() {
     rides_in_both_roles("063f4c3");
+}
+
+#[test]
+#[ignore = "builds release 396fbe8; run it with --ignored"]
+fn release_396fbe8_rides_with_this_program_in_both_roles() {
+    rides_in_both_roles("396fbe8");
+}
+
+/// That release neither probes nor tells its drive (P5.20).
+#[test]
+#[ignore = "builds release 396fbe8; run it with --ignored"]
+fn release_396fbe8_agrees_with_this_program_where_the_driver_decides() {
+    let release = release("396fbe8");
+    for is_driver in [true, false] {
+        let (theirs, ours) = users(&release);
+        let (driver, rider) = if is_driver { (&theirs, &ours) } else { (&ours, &theirs) };
+        let nodes = [driver.driver(&["--accept", "ask", "--json"]), joins(rider, "rider", driver)];
+        rider.wait_offer(&rider.home("rider"));
+        let request = Node::spawn(rider.command(&["ride", "request", "--from", FROM, "--to", TO]));
+        nodes[0].wait_stdout(|line| line.contains("\"asked\""));
+        driver.json(0, &["ride", "accept"]);
+        assert_eq!(request.ended(), Some(0));
+    }
 }
 
 fn rides_in_both_roles(commit: &str) {

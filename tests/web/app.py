@@ -304,7 +304,6 @@ def ride(browser, driver, rider, folder, town):
     d.key("button", "You charge")
     d.look("car")
     d.key("button", "Back")
-    advised(d)
     d.key("button", "Go offline")
     no_car(r)
 
@@ -341,20 +340,6 @@ def left(d, r):
     r.look("left-ended")
     r.key("button", "Look again")
     r.sees("radio", "^Soonest")
-
-
-def advised(d):
-    """Advice takes a town and minutes, so it is put into the answers of the node."""
-    advice = {"lat": 40.7715, "lon": -73.9855, "drive_ms": 360_000}
-    d.page.route("**/v1/state", lambda route: route.fulfill(json={**route.fetch().json(), "advice": advice}))
-    for riders, text, screen in ((4, "4 riders wait 6 min away", "advice"), (0, "your car here. Drive back", "way-back")):
-        advice["riders"] = riders
-        expect(d.page.get_by_text(text)).to_be_visible(timeout=20_000)
-        d.look(screen)
-    d.page.route("**/v1/state", lambda route: route.fulfill(json={**route.fetch().json(), "busy_area": advice}))
-    expect(d.page.get_by_text("lately looked for a car 6 min away")).to_be_visible(timeout=20_000)
-    d.look("busy-area")
-    d.page.unroute_all(behavior="wait")
 
 
 def no_car(r):

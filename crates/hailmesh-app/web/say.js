@@ -1,5 +1,5 @@
 // Words, times and distances in the user's language.
-import { language } from "./language.js";
+import { language, t } from "./language.js";
 import { instantsOf, wallTime } from "./town-time.js";
 
 export { t } from "./language.js";
@@ -26,6 +26,16 @@ export const span = ms => {
   if (minutes < 90) return unit(minutes, "minute");
   return `${unit(Math.floor(minutes / 60), "hour")} ${unit(minutes % 60, "minute")}`;
 };
+
+/**
+ * Times from one to another, in minutes.
+ * @param {number} leastMs
+ * @param {number} mostMs
+ */
+export const spanRange = (leastMs, mostMs) =>
+  span(leastMs) === span(mostMs) || mostMs >= 89 * 60_000
+    ? span(mostMs)
+    : t("{least} to {most}", { least: Math.max(1, Math.round(leastMs / 60_000)), most: span(mostMs) });
 
 /** @param {number} metres */
 export const way = metres =>

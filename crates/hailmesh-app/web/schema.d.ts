@@ -121,6 +121,8 @@ export interface Answers {
   "PUT /v1/offer": ProfileJson;
   "DELETE /v1/offer": DoneJson;
   "POST /v1/offer/attended": DoneJson;
+  "GET /v1/offer/start": ShiftStartJson;
+  "PUT /v1/offer/start": ShiftStartJson;
   "GET /v1/offers": OffersJson;
   "GET /v1/open-bookings": OpenBookingsJson;
   "GET /v1/payee": OwnPayeeJson;
@@ -545,6 +547,9 @@ export interface TariffChangeJson {
   wait_free_ms?: number | null;
   wait_per_min?: number | null;
 }
+export interface ShiftStartJson {
+  hidden: boolean;
+}
 export interface OffersJson {
   explain: ExplainJson;
   hint?: string | null;
@@ -654,6 +659,8 @@ export interface QuoteJson {
   dist_m: number;
   driver: string;
   eta_ms: number;
+  eta_ms_max?: number | null;
+  eta_ms_min?: number | null;
   fare: Money;
   ride_time_ms: number;
   tariff: TariffJson;
@@ -838,6 +845,7 @@ export interface StateJson {
   last_offer_ms?: number | null;
   offer?: OwnOfferJson | null;
   outbox: number;
+  pace: number;
   peers: number;
   riders: number;
   rides: RideSummary[];

@@ -34,6 +34,7 @@ import { remembered } from "./settings.js";
  * @property {Place | null} to a rider's destination
  * @property {{ items: OfferJson[], explain: ExplainJson | null }} offers those of the other side nearby
  * @property {ProfileJson | null} profile what a driver offers
+ * @property {boolean} hidesStart whether a driver shows only a coarse cell where the shift begins
  * @property {EarningsJson | null} earnings a driver's, of the last seven days
  * @property {OnlineJson[]} hours when a driver was online
  */
@@ -63,6 +64,7 @@ export const state = {
   to: null,
   offers: { items: [], explain: null },
   profile: null,
+  hidesStart: true,
   earnings: null,
   hours: [],
 };

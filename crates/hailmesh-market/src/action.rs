@@ -23,6 +23,9 @@ pub enum Action {
     Coop(CoopCommand),
     /// Whether a driver's node runs in the background, where it may be stopped without notice (P5.19).
     Background(bool),
+    /// Whether a driver shows the places where its shifts began only coarsely (P14.9). At first that is
+    /// [`Config::hide_start`](crate::Config::hide_start).
+    HideStart(bool),
     /// Sign a rider's complaint with the key of its ride (P28.6).
     #[doc(hidden)]
     SignComplaint {

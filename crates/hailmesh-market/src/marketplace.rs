@@ -211,6 +211,11 @@ impl Marketplace {
                 driver.set_background(&mut self.shared, is_background);
                 Ok(Response::Done)
             }
+            Action::HideStart(hides) => {
+                let Side::Driver(driver) = &mut self.side else { return Err(Refusal::RiderCannotDrive) };
+                driver.set_hides_start(&mut self.shared, hides);
+                Ok(Response::Done)
+            }
             Action::SignComplaint { ride, content } => {
                 self.complaint_signature(ride, &content).map(Response::Signature).ok_or(Refusal::KeyErased)
             }

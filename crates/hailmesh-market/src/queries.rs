@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{PeerKey, Private, PublicKey, Role, Text, Timestamp};
+use hailmesh_types::{Duration, PeerKey, Private, PublicKey, Role, Text, Timestamp};
 use hailmesh_wire::{Address, DriverOffer, RiderOffer};
 
 use crate::admission::AdmissionStats;
@@ -75,6 +75,27 @@ impl Marketplace {
         quotes(&self.shared, experience, now, order)
     }
 
+    /// The shortest and the longest likely drive to a pickup, for each quoted car that shows only a coarse cell.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn drive_ranges(
+        &self,
+        drivers: &[PublicKey],
+        ride_request: &RideRequest,
+    ) -> Vec<Option<[Duration; 2]>> {
+        let (shared, pickup) = (&self.shared, *ride_request.from.expose());
+        let range = |key| shared.drive_range(ride_request.class, shared.book.driver(key)?.cell(), pickup);
+        drivers.iter().map(range).collect()
+    }
+
+    /// How many times as long as by its map this node expects a drive to take (P14.10).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn pace(&self) -> f64 {
+        let by_map = Duration::from_secs(300);
+        f64::from(self.shared.at_pace(by_map).as_millis()) / f64::from(by_map.as_millis())
+    }
+
     /// Drivers around a place, and why others are excluded.
     #[must_use]
     pub fn search_drivers(&self, now: Timestamp, query: Query<'_, DriverWant>) -> SearchReport<DriverOffer> {
@@ -91,27 +112,25 @@ impl Marketplace {
         search_riders(&self.shared.book, now, &Query { exclude: &exclude, speed_kmh, ..query })
     }
 
-    /// Where riders wait who are too far away for this driver to be asked: it is free, and of more use there.
-    /// None for most drivers at most times, and for riders.
+    /// Always none. Nodes give no advice to reposition: it earned drivers nothing.
+    #[deprecated(note = "always none")]
     #[must_use]
-    pub fn repositioning(&self, now: Timestamp) -> Option<Repositioning> {
-        let Side::Driver(driver) = &self.side else { return None };
-        driver.repositioning(&self.shared, now)
+    pub fn repositioning(&self, _now: Timestamp) -> Option<Repositioning> {
+        None
     }
 
-    /// Where a free driver who decides is likely to get a ride sooner; `riders` have looked for a car there in the
-    /// last five minutes. It comes before [`Marketplace::repositioning`].
+    /// Always none, as [`Marketplace::repositioning`].
+    #[deprecated(note = "always none")]
     #[must_use]
-    pub fn busy_area(&self, now: Timestamp) -> Option<Repositioning> {
-        let Side::Driver(driver) = &self.side else { return None };
-        driver.busy_area(&self.shared, now)
+    pub fn busy_area(&self, _now: Timestamp) -> Option<Repositioning> {
+        None
     }
 
-    /// [`Marketplace::repositioning`].
-    #[deprecated(note = "use `repositioning`")]
+    /// Always none, as [`Marketplace::repositioning`].
+    #[deprecated(note = "always none")]
     #[must_use]
-    pub fn advice(&self, now: Timestamp) -> Option<Repositioning> {
-        self.repositioning(now)
+    pub fn advice(&self, _now: Timestamp) -> Option<Repositioning> {
+        None
     }
 
     /// Where some drivers can be dialled, as they say: for a node that needs more peers.
@@ -158,7 +177,7 @@ impl Marketplace {
             role: shared.role,
             key,
             peer: shared.keys.transport,
-            advice: self.repositioning(now),
+            advice: None,
             cell: cell.map(Private),
             state: state.name(),
             slot,

@@ -152,6 +152,8 @@ pub(crate) struct Shared {
     pub(crate) here: Option<Seen>,
     /// The cells in which shifts began, if others learn no more of them (P14.9).
     pub(crate) starts: Vec<Cell>,
+    /// Whether the driver shows those places only coarsely.
+    pub(crate) hides_start: bool,
     /// Whether the driver of a firm ride may see where this rider is (P8.10).
     pub(crate) shares_position: bool,
     pub(crate) agreements: SortedMap<SlotRef, Agreement>,
@@ -187,6 +189,7 @@ impl Shared {
         secrets.set_stream(1);
         let hash_key = HashKey::new([secrets.next_u64(), secrets.next_u64()]);
         Ok(Self {
+            hides_start: config.hide_start,
             now,
             network: NetworkId::of(&config.network),
             role: keys.role,

@@ -56,7 +56,7 @@ impl Trip {
     }
 }
 
-/// The length of a trip in metres, 0 from a cell, and its time.
+/// The length of a trip in metres, 0 from or to a cell, and its time.
 pub type Estimate = Result<(u32, Duration), NoRoute>;
 
 /// By road where there is a route, and otherwise by the straight line.
@@ -118,7 +118,7 @@ impl ByRoad {
         self.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The estimate for a trip. From a cell, it is the mean time from its junctions.
+    /// The estimate for a trip. From or to a cell, it is the mean time over the junctions of that cell.
     ///
     /// # Errors
     /// The sector that it needs.
@@ -127,8 +127,8 @@ impl ByRoad {
         let (router, Trip { from, to, vehicle, is_ride }) = (self.router(), trip);
         let Cache { estimates, kerbs, searches } = &mut *self.cache();
         let find = || {
-            if let Spot::Point(from) = from {
-                return Ok(router.route(from, to.centre(), vehicle, is_ride)?.map(|it| (it.dist_m, it.time)));
+            if let (Spot::Point(from), Spot::Point(to)) = (from, to) {
+                return Ok(router.route(from, to, vehicle, is_ride)?.map(|it| (it.dist_m, it.time)));
             }
             let mut kerbs_of = |spot| {
                 let find = || match spot {

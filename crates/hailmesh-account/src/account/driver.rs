@@ -3,16 +3,23 @@
 use std::sync::PoisonError;
 
 use hailmesh_node::market::coop::Ineligibility;
-use hailmesh_node::market::{Command, DriverProfile, NoteCommand, Role, SideState};
+use hailmesh_node::market::{Action, Command, DriverProfile, NoteCommand, Role, SideState};
 use hailmesh_pay::PayeeError;
 use hailmesh_rt::time::{Duration, sleep};
 use hailmesh_types::Features;
+use serde::{Deserialize, Serialize};
 
 use super::Account;
 use crate::clock::now;
 use crate::error::{AccountRefusal, Error};
 use crate::user::driver_card::PayeeCard;
 use crate::user::online_time::{OnlinePeriod, SAMPLE_INTERVAL};
+
+/// What `start.json` holds: how a driver shows the place where a shift begins (P14.9).
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct ShiftStart {
+    is_shown: bool,
+}
 
 impl Account {
     /// Checks that the node is a driver.
@@ -62,6 +69,33 @@ impl Account {
         let saved = self.0.saved_offer.as_ref().map_or(Ok(()), |saved| saved.save(&offer));
         *self.0.offer.lock().unwrap_or_else(PoisonError::into_inner) = Some(offer);
         saved.map_err(|error| Error::Storage(format!("changed now, but not for the next start: {error}")))
+    }
+
+    /// Whether this driver shows the place where a shift begins only coarsely. With a damaged file it does.
+    #[must_use]
+    pub fn hides_start(&self) -> bool {
+        !self.0.start.get().is_ok_and(|start| start.is_shown)
+    }
+
+    /// Switches the hiding of the place where a shift begins on or off, also for the next start of the node.
+    ///
+    /// # Errors
+    /// When the node is no driver, or the choice is not stored.
+    pub async fn set_hides_start(&self, hides: bool) -> Result<(), Error> {
+        self.require_driver()?;
+        self.0.start.change(|start| {
+            start.is_shown = !hides;
+            Ok(())
+        })?;
+        self.node().execute(Action::HideStart(hides)).await?;
+        Ok(())
+    }
+
+    /// Gives the node the saved choice at its start. Until then the node hides the place.
+    pub(super) async fn restore_start(self) {
+        if !self.hides_start() && self.node().execute(Action::HideStart(false)).await.is_err() {
+            tracing::warn!("the start of this shift stays hidden");
+        }
     }
 
     /// Takes the driver offline after this time, unless this is called again; with none, never.

@@ -22,7 +22,7 @@ use crate::error::{AccountRefusal, Error};
 use crate::map::Map;
 use crate::setup::AccountSetup;
 use crate::site::Sites;
-use crate::storage::{Document, Storage};
+use crate::storage::{Document, Saved, Storage};
 use crate::user::choices::SavedChoices;
 use crate::user::details::{SavedDetails, UserDetails};
 use crate::user::driver_card::SavedCard;
@@ -44,6 +44,7 @@ struct Shared {
     saved_offer: Option<SavedOffer>,
     card: SavedCard,
     online_time: OnlineTime,
+    start: Saved<driver::ShiftStart>,
     /// Cancels the timer that takes a driver with a silent device offline.
     offline_timer: Mutex<CancellationToken>,
     choices: SavedChoices,
@@ -77,6 +78,7 @@ impl Account {
             details: SavedDetails::open(document("me.json")),
             card: SavedCard::open(document("payee.json")),
             online_time: OnlineTime::open(document("hours.json")),
+            start: Saved::open(document("start.json")),
             choices: SavedChoices::open(document("drivers.json")),
             sync: sync::CoopSync::new(document("revocations.json")),
             map,
@@ -93,6 +95,7 @@ impl Account {
         if account.offer().is_some() {
             hailmesh_rt::spawn(account.clone().count_online_time());
             hailmesh_rt::spawn(account.clone().restore_card());
+            hailmesh_rt::spawn(account.clone().restore_start());
         }
         if account.node().role() == Some(Role::Rider) {
             hailmesh_rt::spawn(account.clone().restore_choices());

@@ -147,7 +147,8 @@ fn report(view: &RideView, live: &LiveView, left_ms: Option<u32>) -> Value {
         "class": live.class.to_string(),
         "vehicle": vehicle,
         "car": live.car.map(|(car, _)| point(car.0)),
-        "car_age_ms": live.car.map(|(_, at)| now().millis_since(at)),
+        "car_age_ms": live.car.filter(|_| !live.is_car_hidden).map(|(_, at)| now().millis_since(at)),
+        "is_rough": live.is_car_hidden,
         "goal": goal.map(|goal| point(goal.0)),
         "left_ms": left_ms,
     })

@@ -4,8 +4,8 @@ use utoipa::PartialSchema;
 use utoipa::openapi::{Components, Object, RefOr, Schema};
 
 use crate::types::{
-    BusyAreaField, CoopFields, CoopQuote, MapCentre, MessageField, NextRound, NoticeFields, RequestFields,
-    RideMessages, RouteEstimate, ViaField,
+    CoopFields, CoopQuote, EtaRange, MapCentre, MessageField, NextRound, NoticeFields, RequestFields,
+    RideMessages, RouteEstimate, StateFields, ViaField,
 };
 
 /// Adds the later fields to each schema.
@@ -25,12 +25,13 @@ pub(super) fn describe(components: &mut Components) {
         ("NamedJson", MessageField::schema()),
         ("CoopJson", CoopFields::schema()),
         ("QuotesJson", CoopQuote::schema()),
+        ("QuoteJson", EtaRange::schema()),
         ("QuoteRequestJson", ViaField::schema()),
         ("RideRequestJson", RequestFields::schema()),
         ("MapJson", MapCentre::schema()),
         ("PlacesJson", NextRound::schema()),
         ("RouteJson", RouteEstimate::schema()),
-        ("StateJson", BusyAreaField::schema()),
+        ("StateJson", StateFields::schema()),
     ];
     for (name, mut added) in extensions {
         let (Some(released), Some(added)) =

@@ -11,8 +11,8 @@ use crate::auth::Scope;
 use crate::clock::now;
 use crate::http::error::ApiError;
 use crate::http::problem::Problem;
-use crate::json::to_json::{advice_json, node_json, state_json};
-use crate::types::{BusyAreaField, Extended, NodeJson, StateJson, TokensJson};
+use crate::json::to_json::{node_json, state_json};
+use crate::types::{Extended, NodeJson, StateFields, StateJson, TokensJson};
 
 /// The identity and the connections of this node.
 #[utoipa::path(get, path = "/v1/node", tag = "node", responses((status = 200, body = NodeJson)))]
@@ -25,7 +25,7 @@ pub(crate) async fn node(State(app): State<App>) -> Result<Json<NodeJson>, ApiEr
 pub(crate) async fn state(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
-) -> Result<Json<Extended<StateJson, BusyAreaField>>, ApiError> {
+) -> Result<Json<Extended<StateJson, StateFields>>, ApiError> {
     // Read before the state: an event in between is then in both, and none is missing.
     let as_of_event = app.node.last_event_id();
     let status = app.node.status().await?;
@@ -36,9 +36,8 @@ pub(crate) async fn state(
     };
     let profile = app.account.offer();
     let reveal = scope != Scope::Read;
-    let busy_area = app.node.busy_area().await.unwrap_or_default().filter(|_| reveal).map(advice_json);
     let state = state_json(as_of_event, now(), &status, &rides, profile.as_ref(), reveal);
-    Ok(Json(Extended(state, BusyAreaField { busy_area })))
+    Ok(Json(Extended(state, StateFields { busy_area: None, pace: app.node.pace().await.unwrap_or(1.0) })))
 }
 
 /// Tokens of lesser scope for other programs. Only an administrator gets them.

@@ -102,3 +102,35 @@ pub(crate) async fn attended(
     }
     Ok(Json(DoneJson {}))
 }
+
+/// How a driver shows the place where a shift begins.
+#[derive(serde::Serialize, serde::Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ShiftStartJson {
+    /// Whether offers name only a cell of 0.7 km² there, because the driver may live there (P14.9).
+    hidden: bool,
+}
+
+/// Whether this driver hides the place where a shift begins.
+#[utoipa::path(get, path = "/v1/offer/start", tag = "offers", responses(
+    (status = 200, body = ShiftStartJson),
+    (status = 409, description = "Not a driver", body = Problem)
+))]
+pub(crate) async fn start(State(app): State<App>) -> Result<Json<ShiftStartJson>, ApiError> {
+    app.account.require_driver()?;
+    Ok(Json(ShiftStartJson { hidden: app.account.hides_start() }))
+}
+
+/// Switches the hiding of the place where a shift begins on or off. A driver who starts at a rank needs none. The
+/// choice outlasts a restart.
+#[utoipa::path(put, path = "/v1/offer/start", tag = "offers", request_body = ShiftStartJson, responses(
+    (status = 200, body = ShiftStartJson),
+    (status = 409, description = "Not a driver", body = Problem)
+))]
+pub(crate) async fn set_start(
+    State(app): State<App>,
+    Body(start, _): Body<ShiftStartJson>,
+) -> Result<Json<ShiftStartJson>, ApiError> {
+    app.account.set_hides_start(start.hidden).await?;
+    Ok(Json(start))
+}

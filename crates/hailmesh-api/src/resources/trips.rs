@@ -23,7 +23,7 @@ use crate::http::problem::{Code, Problem};
 use crate::json::from_json::{check_long, order_from_json, point, quoted_request};
 use crate::json::to_json::{money, over_or_firm, quotes_json};
 use crate::types::{
-    CoopFareJson, CoopQuote, DoneJson, Extended, Point, PositionJson, QuoteRequestJson, QuotesJson,
+    CoopFareJson, CoopQuote, DoneJson, EtaRange, Extended, Point, PositionJson, QuoteRequestJson, QuotesJson,
     RequestFields, RideJson, RideRequestJson, ViaField,
 };
 
@@ -80,7 +80,19 @@ pub(crate) async fn quotes(
     let mut trip = order_from_json(&quoted_request(body), &added, &app.rider, known)?;
     trip.request = hail(&app, query.hail.as_deref(), trip.request).await?;
     let quotes = quoted(&app, trip.clone()).await?;
-    Ok(Json(Extended(quotes, CoopQuote { coop_fare: coop_fare(&app, &trip).await? })))
+    let items = eta_ranges(&app, &quotes, &trip).await?;
+    Ok(Json(Extended(quotes, CoopQuote { coop_fare: coop_fare(&app, &trip).await?, items })))
+}
+
+async fn eta_ranges(app: &App, quotes: &QuotesJson, order: &RideOrder) -> Result<Vec<EtaRange>, ApiError> {
+    let drivers: Vec<_> = quotes.items.iter().filter_map(|quote| quote.driver.parse().ok()).collect();
+    let ranges =
+        app.account.map().exactly(|| app.node.drive_ranges(drivers.clone(), order.request.clone())).await?;
+    let json = |range: Option<[hailmesh_types::Duration; 2]>| {
+        let [eta_ms_min, eta_ms_max] = [0, 1].map(|end| Some(range?[end].as_millis()));
+        EtaRange { eta_ms_min, eta_ms_max }
+    };
+    Ok(ranges.into_iter().map(json).collect())
 }
 
 async fn coop_fare(app: &App, order: &RideOrder) -> Result<Option<CoopFareJson>, ApiError> {

@@ -136,6 +136,8 @@ operations! {
         offer::put => Drive,
         offer::delete => Drive,
         offer::attended => Drive,
+        offer::start => Read,
+        offer::set_start => Drive,
         payment::payee => Read,
         payment::set_payee => Drive,
         trips::position => RideOrDrive,

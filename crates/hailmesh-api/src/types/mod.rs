@@ -5,7 +5,6 @@
 
 mod accessors;
 mod actions;
-mod advice;
 mod app;
 mod bookings;
 mod coop;
@@ -19,6 +18,7 @@ mod money;
 mod notes;
 mod offer;
 mod routes;
+mod state;
 mod steps;
 
 use std::collections::BTreeMap;
@@ -32,8 +32,6 @@ pub use actions::{
     AcceptQuery, BoardJson, CancelQuery, CompleteJson, CounterJson, DisputeJson, DisputedJson, EnRouteJson,
     RateJson, ReceiptJson,
 };
-pub use advice::AdviceJson;
-pub(crate) use advice::BusyAreaField;
 pub use app::{
     DistrictJson, HoursJson, JoinJson, JoinedJson, LinkJson, LinkRequestJson, MapJson, MeJson, OnlineJson,
     PlaceJson, PlacesJson, PlacesQuery, PointQuery, SavedPlaceJson, SessionJson, SessionsJson, StreetJson,
@@ -55,6 +53,8 @@ pub use notes::{
 pub use offer::{OfferQuery, OwnOfferJson, ProfileJson, TariffChangeJson, TariffJson, VehicleJson};
 pub(crate) use routes::{DirectionsQuery, RouteEstimate};
 pub use routes::{Fallback, RouteJson, RouteQuery};
+pub use state::AdviceJson;
+pub(crate) use state::StateFields;
 pub use steps::{NextJson, WantedJson};
 
 /// A position in degrees.
@@ -189,8 +189,7 @@ pub struct StateJson {
     /// scope `read` does not get it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cell: Option<String>,
-    /// Where this car would be of more use, if it is free and riders wait elsewhere. A token with the
-    /// scope `read` does not get it.
+    /// Deprecated, and always absent: nodes give no advice to reposition.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub advice: Option<AdviceJson>,
     /// Live driver offers in the book.

@@ -19,6 +19,11 @@ export async function changeOffer(change) {
   await rereadCoop();
 }
 
+/** @param {boolean} hidden whether offers name only a coarse cell where the shift begins */
+export async function setHidesStart(hidden) {
+  assign({ hidesStart: (await askNode("PUT /v1/offer/start", { body: { hidden } })).hidden });
+}
+
 /**
  * @param {RideJson} ride
  * @param {number} extra tolls and agreed additions, minor units

@@ -128,13 +128,16 @@ export function guidance() {
   const leftM = metresLeft(position, goal);
   const isParked = now - movedAt > MIN_STOP_MS && metres(position, goal) < PARKING_RADIUS_M;
   const hasArrived = leftM < ARRIVAL_RADIUS_M || leg.reachedAt !== null;
+  const byMapMs = course?.msFrom(doneM) ?? leg.timeMs;
+  // The rider is told the time to the pickup at the node's pace, so the driver sees that time too.
+  const pace = goalKind() === "pickup" ? (state.market?.pace ?? 1) : 1;
   return {
     position,
     outlook,
     line: course?.lineFrom(doneM) ?? [position, goal],
     leftM,
     hasArrived,
-    leftMs: course?.msFrom(doneM) ?? leg.timeMs,
+    leftMs: byMapMs === null ? null : byMapMs * pace,
     goalKind: goalKind(),
     isOffRoute: guide.needsRoute(now),
     isFixOld: guide.fix?.at === movedAt && now - movedAt > MAX_FIX_AGE_MS,

@@ -11,6 +11,7 @@ import { askNode } from "../client.js";
  * @property {VehicleJson} vehicle
  * @property {Point | null} car
  * @property {number} seenAt when the car was there, by this browser's clock
+ * @property {boolean} isRough whether the car keeps its place to itself for now; `seenAt` is then that of the report
  * @property {Point | null} goal the pickup, and from boarding on the destination
  * @property {number | null} leftMs the drive there
  *
@@ -57,6 +58,7 @@ async function decrypt({ report, age_ms: ageMs }, secret) {
     vehicle: { plate: text(plate), model: text(model), colour: text(colour) },
     car: point(said.car),
     seenAt: now() - ageMs - (duration(said.car_age_ms) ?? 0),
+    isRough: said.is_rough === true,
     goal: point(said.goal),
     leftMs: duration(said.left_ms),
   };
@@ -88,7 +90,7 @@ export async function readReport(hash) {
   // A driver tells no time while its place is hidden (P8.10).
   const expected = rider.state === newer.state ? (rider.leftMs ?? 0) - rider.ageMs : 0;
   const leftMs = newer.leftMs ?? (expected > 0 ? expected : null);
-  return { ...newer, car, seenAt, goal, leftMs, vehicle: rider.vehicle };
+  return { ...newer, car, seenAt: newer.isRough ? newer.seenAt : seenAt, goal, leftMs, vehicle: rider.vehicle };
 }
 
 /** None where the site has no map, or the browser cannot read it. */

@@ -7,7 +7,6 @@ import { isDriver, state } from "../store.js";
 /** @typedef {Record<string, ((ageMs: number, args: Message["args"]) => unknown) | undefined>} Causes by code */
 
 const CHANGE_NOTICE_DISPLAY_MS = 8_000;
-const DEMAND_NOTICE_DISPLAY_MS = 3_600_000;
 
 const never = () => false;
 const duringSearch = () => isSearching(state.ride);
@@ -59,7 +58,7 @@ const OTHER_NOTICE_CAUSES = {
   promise_due: () => state.market?.state === "offline",
   riders_refused: forItsTime,
   at_home: () => state.market?.state === "free" && !state.market.offer,
-  demand_suspect: ageMs => ageMs < DEMAND_NOTICE_DISPLAY_MS && !isOpen(state.ride),
+  demand_suspect: never,
 };
 
 /** @param {Message} notice */

@@ -46,7 +46,8 @@ export async function refresh() {
   if (isDriver()) {
     assign({ earnings: await readEarnings() });
     assign({ hours: (await askNode("GET /v1/hours")).items });
-    assign({ profile: (await askNode("GET /v1/offer")).profile ?? null });
+    const [{ profile }, start] = await Promise.all([askNode("GET /v1/offer"), askNode("GET /v1/offer/start")]);
+    assign({ profile: profile ?? null, hidesStart: start.hidden });
   }
 }
 

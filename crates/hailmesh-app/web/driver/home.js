@@ -1,19 +1,17 @@
 // Between rides: the day so far, and going online and offline.
 import { act, openPage } from "../actions.js";
 import { canSound } from "../actions/alerts.js";
-import { changeOffer } from "../actions/driver.js";
+import { changeOffer, setHidesStart } from "../actions/driver.js";
 import { whyLost } from "../actions/notices.js";
 import { mayBeLateTap } from "../actions/requests.js";
 import { goOffline, goOnline, whyUnheard } from "../actions/shift.js";
-import { streetAt } from "../actions/town.js";
 import { backend } from "../backend.js";
 import { boardItem, upcoming } from "../booking/index.js";
 import { memberWarnings, membershipItem } from "../coop/membership.js";
 import { money } from "../money.js";
-import { navigate } from "../navigate.js";
 import { heading, item, toggle } from "../parts.js";
 import { contactRow, unread } from "../ride/messages.js";
-import { span, t } from "../say.js";
+import { t } from "../say.js";
 import { inAppWarning } from "../shell/storage.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
@@ -24,7 +22,7 @@ import { complaints, fact } from "./pieces.js";
 import { absenceNote, hiddenPageNote, shiftWarning, warnings } from "./warnings.js";
 
 /** @import { PriceName } from "../money.js" */
-/** @import { AdviceJson, RideJson } from "../schema.js" */
+/** @import { RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
 /** @returns {Screen} */
@@ -48,7 +46,6 @@ export function homeScreen() {
         isOn ? [shiftWarning(), warnings()] : inAppWarning(),
         ride && lastRide(ride),
         ride && state.messages && unread(ride, state.messages) > 0 && contactRow(ride),
-        market?.busy_area ? busyArea(market.busy_area) : market?.advice && advice(market.advice),
         isOn && backend.isInBrowser && h("p", { class: "soft" }, hiddenPageNote()),
       ),
       h(
@@ -56,6 +53,7 @@ export function homeScreen() {
         null,
         prices(),
         toggle(t("Ask me before each ride"), profile?.accept === "ask", ask),
+        (!isOn || !state.hidesStart) && startSwitch(),
         !isOn && demandSwitch(),
       ),
       h(
@@ -67,6 +65,16 @@ export function homeScreen() {
       ),
     ],
   };
+}
+
+/** A driver who has switched the hiding off sees that all the time, since the next shift may begin at home. */
+function startSwitch() {
+  const change = (/** @type {boolean} */ isAtRank) => act(() => setHidesStart(!isAtRank));
+  return [
+    toggle(t("I start at a rank"), !state.hidesStart, change),
+    !state.hidesStart &&
+      h("p", { class: "soft" }, t("Everyone can see where your shift begins. Switch this off at home.")),
+  ];
 }
 
 function standing() {
@@ -113,40 +121,6 @@ function prices() {
       membershipItem(),
     ),
   ];
-}
-
-/**
- * Where riders wait for whom this car is too far away, or the way back from riders who did not take it.
- * @param {AdviceJson} place
- */
-function advice(place) {
-  const [n, time] = [place.riders, span(place.drive_ms)];
-  const sentences = n
-    ? [
-        t("{n, plural, one {A rider waits} other {# riders wait}} {time} away.", { n, time }),
-        t("The app knows of no nearer free car."),
-      ]
-    : [t("No rider has taken your car here. Drive back: {time}.", { time })];
-  return suggestion(place, sentences.join(" "));
-}
-
-/** @param {AdviceJson} place */
-function busyArea(place) {
-  return suggestion(place, t("Riders have lately looked for a car {time} away.", { time: span(place.drive_ms) }));
-}
-
-/**
- * @param {AdviceJson} place
- * @param {string} why
- */
-function suggestion(place, why) {
-  const street = streetAt(place);
-  return h(
-    "div",
-    { class: "row ends", role: "status" },
-    h("p", null, why, street && h("b", { class: "drive-line", dir: "auto" }, street)),
-    navigate(place),
-  );
 }
 
 /**

@@ -15,12 +15,9 @@ export function ownCar() {
   return from ? [{ ...from, mine: true, kind: state.profile?.class }] : [];
 }
 
-/** The car, the riders who wait, and the place that the node advises. */
+/** The car and the riders who wait. */
 export function around() {
-  const { offers, market } = state;
-  const areas = offers.items.map(one => ({ ...one.centre, metres: 150 }));
-  const advised = market?.busy_area ?? market?.advice;
-  return { cars: ownCar(), areas: advised ? [...areas, { ...advised, metres: 460 }] : areas };
+  return { cars: ownCar(), areas: state.offers.items.map(one => ({ ...one.centre, metres: 150 })) };
 }
 
 /** What the areas of a request are called; the names of districts come from the map. */

@@ -46,7 +46,7 @@ function progress({ state, seenAt, leftMs }) {
 
 /** @param {Report} ride */
 function details(ride) {
-  const { state, vehicle, car } = ride;
+  const { state, vehicle, car, isRough } = ride;
   const beforeBoarding = state === "arrived" ? t("The driver is at the pickup") : t("The driver is coming");
   return [
     h(
@@ -55,7 +55,9 @@ function details(ride) {
       h("p", { class: "soft" }, t("A ride that is shared with you")),
       h("h1", { "aria-live": "polite" }, state === "in_progress" ? t("On the way") : beforeBoarding),
       progress(ride),
-      !car && h("p", null, t("The position of the vehicle is not known yet.")),
+      isRough
+        ? h("p", null, t("The exact position appears when the car leaves this area."))
+        : !car && h("p", null, t("The position of the vehicle is not known yet.")),
       status !== "live" && h("p", { class: "caution", role: "status" }, t("No connection. This page goes on trying.")),
     ),
     h(

@@ -14,7 +14,7 @@ import { hailNote, notFree } from "../coop/hail.js";
 import { money } from "../money.js";
 import { back, heading } from "../parts.js";
 import { routePins, stopList } from "../ride/stops.js";
-import { span, t, way } from "../say.js";
+import { span, spanRange, t, way } from "../say.js";
 import { assign, set, setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
 import { kinds, options } from "./options.js";
@@ -89,24 +89,33 @@ function offer() {
   /** @param {CarChoice} one */
   const line = one => {
     // An offer's place is rough, so it would put a car that stands in front of the rider minutes away.
-    const eta = !hailed() && t("There in {time}", { time: span(one.car.eta_ms) });
+    const eta = !hailed() && t("There in {time}", { time: timeToPickup(one.car) });
     const when = [eta, one.car.accept === "ask" && t("the driver must agree")].filter(Boolean).join(" · ");
     return card(one.name, when, one.car.fare, {
       checked: one === chosen,
       onchange: () => setTrip({ choice: one.key }),
     });
   };
+  // Where no car is cheaper, the node finds the soonest better than a quote can: it asks the cars how far they are.
+  const isAnyCar = chosen.key === "soonest" && all.every(({ car }) => car.fare.amount >= chosen.car.fare.amount);
+  const wanted = isAnyCar ? { fare: chosen.car.fare } : chosen.car;
   const showAll = () => setTrip({ showsAll: true });
   return [
     group(all.map(line)),
     items.length > all.length &&
       h("button", { class: "quiet", onclick: showAll }, t("All {n} cars", { n: items.length })),
     nowOrLater(
-      h("button", { class: "main", disabled: state.busy, onclick: () => ask(chosen.car) }, t("Ask for this ride")),
+      h("button", { class: "main", disabled: state.busy, onclick: () => ask(wanted) }, t("Ask for this ride")),
     ),
     h("small", null, t("Never more than the price shown, unless you agree. You pay the driver.")),
   ];
 }
+
+/**
+ * A car that shows only a coarse cell has a range of times.
+ * @param {QuoteJson} car
+ */
+const timeToPickup = ({ eta_ms: mean, eta_ms_min: least, eta_ms_max: most }) => spanRange(least ?? mean, most ?? mean);
 
 /**
  * @param {QuoteJson[]} cars at least one

@@ -9,6 +9,7 @@ messages! {
         // ---- for a driver ----
         AtHome = "at_home" =>
             "no offer goes out near the home that you have named (`driver.home`): drive on, and riders see you again",
+        // No node sends this notice. Programs may still name it.
         DemandSuspect = "demand_suspect" =>
             "riders seem to wait around you, but none has taken your car: they may not exist, so wait where you \
              usually find rides",

@@ -25,7 +25,7 @@ const INVITED_MAX: usize = 256;
 const VIEW_MAX: usize = 64;
 /// Without an event, the driver looks at the market again after this many decision periods.
 const IDLE_DECISION_PERIODS: u32 = 50;
-/// A driver who decides invites only when no rider has asked for so long, because an invited one skips its turn.
+/// A driver who decides invites only when no rider has asked for so long: most riders hear its offer anyway.
 const MANUAL_INVITE_DELAY: Duration = Duration::from_secs(6);
 /// Of such cars the nearer invite first: a second later for every so many seconds of the drive.
 const MANUAL_INVITE_DIVISOR: u32 = 100;
@@ -67,11 +67,8 @@ impl Driver {
         if engaged || open >= limit || now < self.quiet_until(shared) {
             return shared.timers.set(Timer::Invite, later.max(self.quiet_until(shared)));
         }
-        let waiting = self.cell().map_or_else(Vec::new, |here| {
-            let riders = self.suited(shared, here, now, VIEW_MAX);
-            self.check_demand(shared, here, &riders);
-            self.waiting(shared, here, &riders)
-        });
+        let waiting =
+            self.cell().map_or_else(Vec::new, |here| self.waiting(shared, here, &self.suited(shared, here)));
         let next = waiting.iter().map(|one| one.due).filter(|due| *due > now).min();
         for rider in waiting.iter().filter(|one| one.due <= now).take(limit - open) {
             self.send_invite(shared, &rider.key);
@@ -80,13 +77,8 @@ impl Driver {
     }
 
     /// The nearest waiting riders that this driver suits.
-    pub(super) fn suited(
-        &self,
-        shared: &Shared,
-        here: Cell,
-        now: Timestamp,
-        limit: usize,
-    ) -> Vec<Candidate<RiderOffer>> {
+    fn suited(&self, shared: &Shared, here: Cell) -> Vec<Candidate<RiderOffer>> {
+        let now = shared.now;
         let Some(profile) = self.profile.as_ref() else { return Vec::new() };
         let exclude = |key: &PublicKey| {
             if self.requests.declined.contains(key) { Some(Exclusion::Busy) } else { shared.never(key, now) }
@@ -94,7 +86,7 @@ impl Driver {
         let query = Query {
             near: here.centre(),
             radius_m: None,
-            limit,
+            limit: VIEW_MAX,
             want: RiderWant {
                 class: Some(profile.class),
                 seats: profile.seats,
@@ -168,7 +160,6 @@ impl Driver {
 
     /// A new rider waits: the driver invites it when its turn comes.
     pub(crate) fn on_rider_heard(&mut self, shared: &mut Shared, booked: &BookedRider) {
-        self.note_rider(shared, booked);
         let Some(here) = self.cell().filter(|_| self.online && self.is_free()) else { return };
         let near = shared.near(shared.now, Role::Rider);
         let (_, due) = self.turn_of(shared, here, near, booked);

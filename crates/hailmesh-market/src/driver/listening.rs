@@ -29,7 +29,7 @@ impl Driver {
     /// Joins and leaves topics by place and situation (P13.2).
     pub(crate) fn listen(&self, shared: &mut Shared) {
         if let Some(cell) = self.cell().filter(|_| !self.away) {
-            // A free driver hears riders who wait far away, and may drive toward them.
+            // A free driver hears riders who wait far away: they may not hear it, so it invites them.
             let is_free = self.online && self.is_free();
             let width = if is_free { Width::Wide } else { shared.width(cell) };
             shared.hear_partners(cell, width);
@@ -57,7 +57,7 @@ impl Driver {
     fn leave_if_crowded(&mut self, shared: &mut Shared) {
         let Some(cell) = self.cell().filter(|_| self.online && self.is_free()) else { return };
         let stays = shared.config.timers.listen_ahead == Duration::ZERO;
-        // Where riders wait, the cars need to know of each other to share them out (`repositioning`).
+        // Where riders wait, a car needs to know the others to choose among riders (P6.22).
         let crowd = shared.config.idle_crowd + shared.book.live_count(Role::Rider, shared.now);
         let few = || shared.count_near::<DriverOffer>(cell.centre()) < crowd;
         let pause = if stays || !self.offer.live || few() {

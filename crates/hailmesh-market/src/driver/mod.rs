@@ -2,16 +2,15 @@
 //!
 //! * `offer`, `own_offers`: what it publishes; `invite`: which waiting rider it invites to send a REQUEST.
 //! * `request`: what a REQUEST gets, `queue` and `pending` when not at once; `firm`: from there to the end.
+//! * `drives`: how far a pickup is, for the user and for an asking rider.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
 //! * `ride`, `boarding`: the user's commands on the way; `misstated`: a ride that is not the requested one.
 //! * `shift_key`: the key it signs with. `listening`: when it stops listening to offers.
-//! * `repositioning`, `busy_area`: where it would be of more use; `fake_demand`: whether riders really wait there.
 //! * `abuse_limits`, `hold_budget`: rate limits, and riders that hold the car without riding.
 
 mod abuse_limits;
 mod boarding;
-mod busy_area;
-mod fake_demand;
+mod drives;
 mod firm;
 mod hold_budget;
 mod invite;
@@ -21,7 +20,6 @@ mod offer;
 mod own_offers;
 mod pending;
 mod queue;
-mod repositioning;
 mod request;
 mod ride;
 mod shift_key;
@@ -47,8 +45,6 @@ use crate::view::Wanted;
 use abuse_limits::AbuseLimits;
 use boarding::PendingBoardAsk;
 pub(crate) use boarding::boarding_refused;
-use busy_area::RecentRiders;
-use fake_demand::DemandCheck;
 use offer::OwnOffer;
 use queue::Queued;
 use shift_key::Shift;
@@ -60,8 +56,6 @@ pub(crate) struct Driver {
     offer: OwnOffer,
     requests: Requests,
     abuse: AbuseLimits,
-    demand: DemandCheck,
-    recent: RecentRiders,
     pub(crate) lane: DriverLane,
     /// Lanes of earlier shift keys, which sign nothing new.
     retired: BTreeMap<PublicKey, DriverLane>,
@@ -94,8 +88,6 @@ pub(crate) struct Driver {
 struct Requests {
     /// The one that the user sees.
     pending: BTreeMap<RideId, Pending>,
-    /// Since when it has waited for the user.
-    pending_since: Option<Timestamp>,
     /// Those behind it, the best first.
     queue: Vec<Queued>,
     /// When all riders around last began to ask for this car (P5.17).
@@ -115,8 +107,9 @@ struct Pending {
     wanted: Wanted,
 }
 
-/// A REQUEST that waits for others to be compared with (P6.22).
+/// A REQUEST that waits for others to be compared with (P6.22), or for the route to its pickup.
 struct Collected {
+    since: Timestamp,
     exchange: Option<InboundId>,
     peer: PeerKey,
     request: Verified<Request>,
@@ -137,8 +130,6 @@ impl Driver {
             offer: OwnOffer::default(),
             requests: Requests::default(),
             abuse: AbuseLimits::new(limits, hash_key),
-            demand: DemandCheck::default(),
-            recent: RecentRiders::default(),
             lane: DriverLane::default(),
             retired: BTreeMap::new(),
             profile: None,

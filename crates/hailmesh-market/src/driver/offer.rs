@@ -8,7 +8,7 @@ use super::own_offers::OwnOffers;
 use crate::codes::{Notice, Refusal};
 use crate::command::{Answer, DriverProfile};
 use crate::journal::Record;
-use crate::matching::{DECISION_PERIOD, TimeExtension};
+use crate::matching::{DECISION_PERIOD, TimeExtension, with_drive_mark};
 use crate::output::{Event, Output};
 use crate::shared::{SEQ_BLOCK_SIZE, Shared, spare_seq};
 use crate::tables::rates::Bucket;
@@ -90,7 +90,6 @@ impl Driver {
                 shared.begin_shift();
             }
             self.free_since = shared.now;
-            self.demand.end_wait();
             self.position.iter_mut().for_each(PublishedPosition::forget_drop_off);
         }
         self.online = true;
@@ -124,11 +123,19 @@ impl Driver {
         }
     }
 
+    /// P14.9: switches the hiding of the places where shifts began on or off.
+    pub(crate) fn set_hides_start(&mut self, shared: &mut Shared, hides: bool) {
+        shared.hides_start = hides;
+        if let Some(point) = self.place() {
+            self.on_move(shared, point);
+        }
+    }
+
     /// The node has moved.
     pub(crate) fn on_move(&mut self, shared: &mut Shared, point: GeoPoint) {
         let precision = self.profile.as_ref().map_or(Resolution::DRIVER, |profile| profile.precision);
         let position = self.position.get_or_insert_with(|| PublishedPosition::new(precision));
-        position.hide_in(&shared.starts);
+        position.hide_in(shared.hidden_cells());
         let changed = position.update(shared.now, point).is_some();
         shared.timers.set_or_clear(Timer::Position, position.next_deadline());
         if changed {
@@ -316,6 +323,7 @@ impl Driver {
         let step = shared.coop.cash_step(profile.tariff.currency);
         let ext = TimeExtension::Pace.append(Extensions::of_cash_step(step), shared.pace.to_tell(shared.now));
         let ext = TimeExtension::Background.append(ext, self.is_background.then_some(BACKGROUND_REFRESH));
+        let ext = if self.tells_drive() { with_drive_mark(ext) } else { ext };
         let ttl = shared.config.timers.offer_ttl;
         let mut body = DriverOffer {
             seq,

@@ -23,6 +23,8 @@ const DECLINED_MAX: usize = 64;
 const COUNTER_TTL: Duration = Duration::from_secs(20);
 /// How long a driver collects REQUESTs when several riders may want it (P6.22).
 const COLLECT_WINDOW: Duration = Duration::from_millis(150);
+/// How long a REQUEST waits for the route to its pickup. A rider takes a longer wait for silence (P5.14).
+const ROUTE_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl Requests {
     /// COUNTERs to this rider that still stand.
@@ -49,7 +51,6 @@ impl Requests {
         let shown = self.pending.iter().find(|(_, pending)| pending.request.id() == *request);
         let Some(ride) = shown.map(|(ride, _)| *ride) else { return shared.new_ride(Role::Driver) };
         self.pending.remove(&ride);
-        self.pending_since = None;
         shared.timers.clear(Timer::Pending(ride));
         ride
     }
@@ -63,11 +64,7 @@ impl Driver {
         shared.timers.clear(Timer::Pending(ride));
         self.open_since = shared.now;
         self.requests.show_next_soon(shared);
-        if let Some(since) = self.requests.pending_since.take() {
-            // Riders have wanted the car meanwhile, so this time does not count against them (P20.5).
-            self.skip_booking(shared, Duration::between(since, shared.now));
-            shared.timers.set_by(Timer::Invite, shared.now);
-        }
+        shared.timers.set_by(Timer::Invite, shared.now);
         Ok(pending)
     }
 
@@ -96,7 +93,6 @@ impl Driver {
         for queued in std::mem::take(&mut self.requests.queue) {
             self.refuse(shared, &mut queued.responder(), queued.request.id(), RejectReason::Busy);
         }
-        self.requests.pending_since = None;
         for (ride, Pending { request, peer, .. }) in std::mem::take(&mut self.requests.pending) {
             shared.timers.clear(Timer::Pending(ride));
             self.refuse(
@@ -157,17 +153,13 @@ impl Driver {
 
     /// The ride on the screen that this REQUEST repeats. A rider that has missed the WAIT asks again, and the user
     /// decides once.
-    pub(super) fn shown_as(
-        &self,
-        shared: &Shared,
-        request: &Verified<Request>,
-        plan: &Plan,
-    ) -> Option<RideId> {
-        let (ride, pending) = self.requests.pending.first_key_value()?;
-        let is_repeated = pending.request.signer() == request.signer()
-            && pending.request.body().issued <= request.body().issued
-            && pending.wanted == self.what_is_wanted(shared, request.body(), plan, pending.wanted.until);
-        is_repeated.then_some(*ride)
+    pub(super) fn shown_as(&self, request: &Verified<Request>, plan: &Plan) -> Option<(RideId, Wanted)> {
+        let (ride, Pending { request: shown, wanted, .. }) = self.requests.pending.first_key_value()?;
+        let is_repeated = shown.signer() == request.signer()
+            && shown.body().issued <= request.body().issued
+            && shown.body().pickup_cell == request.body().pickup_cell
+            && *wanted == what_is_wanted(request.body(), plan, wanted.pickup, wanted.until);
+        is_repeated.then_some((*ride, *wanted))
     }
 
     /// P5.9: a human decides.
@@ -177,42 +169,18 @@ impl Driver {
         peer: PeerKey,
         request: Verified<Request>,
         plan: &Plan,
+        pickup: Duration,
         until: Timestamp,
     ) {
-        let wanted = self.what_is_wanted(shared, request.body(), plan, until);
-        let ride = self.shown_as(shared, &request, plan).unwrap_or_else(|| shared.new_ride(Role::Driver));
+        let wanted = what_is_wanted(request.body(), plan, pickup, until);
+        let ride =
+            self.shown_as(&request, plan).map_or_else(|| shared.new_ride(Role::Driver), |(ride, _)| ride);
         if let Some(entry) = shared.rides.get_mut(&ride) {
             entry.request = Some(request.id());
         }
         self.requests.pending.insert(ride, Pending { request, peer, wanted });
-        self.requests.pending_since.get_or_insert(shared.now);
         shared.timers.set(Timer::Pending(ride), until);
         shared.notify(Event::Asked { ride, wanted });
-    }
-
-    /// What the user sees of a REQUEST.
-    fn what_is_wanted(&self, shared: &Shared, request: &Request, plan: &Plan, until: Timestamp) -> Wanted {
-        let trip = request.drop_cell.map(|drop| {
-            let (from, to) = (request.pickup_cell.centre(), drop.centre());
-            #[expect(
-                clippy::cast_possible_truncation,
-                clippy::cast_sign_loss,
-                reason = "at most half the globe"
-            )]
-            let away_m = (from.distance_m(to) / 100.0).round() as u32 * 100;
-            // If the pickup is in the cell of the destination, the direction is unknown.
-            let towards = (from.distance_m(to) > drop.radius_m()).then(|| from.towards(to));
-            Trip { dist_m: request.dist, ride_time: request.ride_time, away_m, towards }
-        });
-        Wanted {
-            fare: plan.fare,
-            by_tariff: plan.by_tariff,
-            currency: plan.currency(),
-            seats: request.party,
-            pickup: self.cell().map_or(Duration::ZERO, |here| shared.eta(here, request.pickup_cell)),
-            trip,
-            until,
-        }
     }
 
     pub(super) fn on_pending_overdue(&mut self, shared: &mut Shared, ride: RideId) {
@@ -285,13 +253,13 @@ impl Driver {
         Ok(Answer::Ride(ride))
     }
 
-    /// P6.22: waits a little for other REQUESTs.
+    /// Waits a little: for other REQUESTs (P6.22), or for the route to this one's pickup.
     pub(super) fn collect(&mut self, shared: &mut Shared, to: &mut Responder, request: Verified<Request>) {
         let Some(peer) = to.peer else { return };
         if self.requests.collected.len() >= shared.config.limits.pending_asks.max(16) {
             return to.refuse(RejectReason::Busy);
         }
-        self.requests.collected.push(Collected { exchange: to.defer(), peer, request });
+        self.requests.collected.push(Collected { exchange: to.defer(), peer, request, since: shared.now });
         shared.timers.set_by(Timer::Collect, shared.now + COLLECT_WINDOW);
     }
 
@@ -305,7 +273,13 @@ impl Driver {
             .map(|one| (self.worth_of(shared, one.request.body().pickup_cell), one))
             .collect();
         ranked.sort_by(|a, b| b.0.cmp(&a.0).then(a.1.request.id().cmp(&b.1.request.id())));
-        for (_, Collected { exchange, peer, request }) in ranked {
+        for (_, one) in ranked {
+            if shared.now < one.since + ROUTE_TIMEOUT && self.lacks_route(shared, one.request.body()) {
+                self.requests.collected.push(one);
+                shared.timers.set_by(Timer::Collect, shared.now + COLLECT_WINDOW);
+                continue;
+            }
+            let Collected { exchange, peer, request, .. } = one;
             let (id, rider) = (request.id(), *request.signer());
             let mut to = match exchange {
                 Some(exchange) => Responder::asked_by(peer, exchange),
@@ -322,5 +296,26 @@ impl Driver {
             }
             shared.conclude(to);
         }
+    }
+}
+
+/// What the user sees of a REQUEST.
+fn what_is_wanted(request: &Request, plan: &Plan, pickup: Duration, until: Timestamp) -> Wanted {
+    let trip = request.drop_cell.map(|drop| {
+        let (from, to) = (request.pickup_cell.centre(), drop.centre());
+        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most half the globe")]
+        let away_m = (from.distance_m(to) / 100.0).round() as u32 * 100;
+        // If the pickup is in the cell of the destination, the direction is unknown.
+        let towards = (from.distance_m(to) > drop.radius_m()).then(|| from.towards(to));
+        Trip { dist_m: request.dist, ride_time: request.ride_time, away_m, towards }
+    });
+    Wanted {
+        fare: plan.fare,
+        by_tariff: plan.by_tariff,
+        currency: plan.currency(),
+        seats: request.party,
+        pickup,
+        trip,
+        until,
     }
 }

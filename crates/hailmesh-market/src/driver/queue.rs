@@ -5,10 +5,11 @@ use hailmesh_types::{Duration, PeerKey, Timestamp};
 use hailmesh_wire::{Frame, FrameContent, RejectReason, Request, Verified};
 
 use super::Driver;
+use super::drives::Drives;
 use super::request::Plan;
 use crate::exchange::Responder;
 use crate::exchange::frames::Rejection;
-use crate::matching::{TimeExtension, priority};
+use crate::matching::{TimeExtension, priority, rounded_up};
 use crate::shared::Shared;
 use crate::timers::Timer;
 
@@ -23,6 +24,8 @@ const RETRY_MIN: Duration = Duration::from_millis(1);
 pub(super) struct Queued {
     pub(super) request: Verified<Request>,
     peer: PeerKey,
+    /// From where the car was when the REQUEST came.
+    drive: Duration,
     weighted_drive: Duration,
     until: Timestamp,
 }
@@ -38,7 +41,7 @@ impl Queued {
 }
 
 impl Driver {
-    /// Gives a REQUEST its place. Without room, the last one is refused.
+    /// Gives a REQUEST its place, unless the car is beyond its pickup limit. Without room, the last one is refused.
     pub(super) fn enqueue(
         &mut self,
         shared: &mut Shared,
@@ -46,24 +49,32 @@ impl Driver {
         request: Verified<Request>,
         plan: &Plan,
     ) {
-        let (Some(peer), Some(here)) = (to.peer, self.cell()) else { return };
+        let Some((peer, Drives { exact: drive, told: told_drive })) =
+            to.peer.zip(self.drives_to(shared, request.body()))
+        else {
+            return;
+        };
         let (id, body) = (request.id(), request.body());
         let (ttl, until) = (body.ttl, shared.now + body.ttl);
         // A time below the `ttl` tells the rider that its REQUEST waits behind another.
         let wait = |is_behind| Frame::new(FrameContent::Wait { ms: ttl.as_millis() - u32::from(is_behind) });
-        if self.shown_as(shared, &request, plan).is_some() {
-            self.ask_user(shared, peer, request, plan, until);
+        let limit = TimeExtension::PickupLimit.read(&body.ext).filter(|_| self.tells_drive());
+        if limit.is_some_and(|limit| limit == Duration::ZERO || told_drive > limit) {
+            return self.tell_drive(shared, to, &request, told_drive);
+        }
+        if let Some((_, shown)) = self.shown_as(&request, plan) {
+            self.ask_user(shared, peer, request, plan, shown.pickup, until);
             return to.answer(wait(false));
         }
         let told = TimeExtension::WeightedDrive.read(&body.ext);
-        let weighted_drive = priority::credible(told, shared.drive(here, body.pickup_cell));
+        let weighted_drive = priority::credible(told, told_drive);
         let shown_until = self.requests.pending.values().map(|pending| pending.wanted.until).next();
         let room = shared.config.limits.pending_asks.saturating_sub(self.requests.pending.len());
         let queue = &mut self.requests.queue;
         // One of each rider: otherwise one could keep the others out.
         queue.retain(|one| one.request.signer() != request.signer());
         let place = queue.partition_point(|one| one.weighted_drive <= weighted_drive);
-        queue.insert(place, Queued { request, peer, weighted_drive, until });
+        queue.insert(place, Queued { request, peer, drive, weighted_drive, until });
         if queue.len() > room
             && let Some(last) = queue.pop()
         {
@@ -91,11 +102,18 @@ impl Driver {
                 priority::show_delay(first.weighted_drive).min(first.part_of_ttl(DELAY_TTL_PERCENT_MAX));
             let due = self.requests.contested_since.map_or(now, |since| since + delay);
             if now < due {
-                return shared.timers.set(Timer::Collect, due);
+                return shared.timers.set_by(Timer::Collect, due);
             }
             let first = self.requests.queue.remove(0);
             match self.plan(shared, &first.request) {
-                Ok(plan) => self.ask_user(shared, first.peer, first.request, &plan, first.until),
+                Ok(plan) => self.ask_user(
+                    shared,
+                    first.peer,
+                    first.request,
+                    &plan,
+                    rounded_up(first.drive),
+                    first.until,
+                ),
                 Err(_) => self.turn_down(shared, &mut first.responder(), &first.request, RejectReason::Busy),
             }
         }

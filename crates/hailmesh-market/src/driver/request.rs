@@ -92,7 +92,8 @@ impl Driver {
             return self.apply(shared, to, key, refused(Guard::Refuse(RejectReason::Unknown)));
         }
         // One of each rider is collected: otherwise one could keep the others out.
-        let is_collected = self.requests.collected.iter().any(|one| one.request.signer() == &rider);
+        let is_collected =
+            !self.decides() && self.requests.collected.iter().any(|one| one.request.signer() == &rider);
         if is_collected || self.requests.pending.values().any(|pending| pending.request.id() == id) {
             let ms = request.body().ttl.as_millis();
             return to.answer(Frame::new(FrameContent::Wait { ms }));
@@ -120,7 +121,7 @@ impl Driver {
         if !is_allowed {
             return self.apply(shared, to, key, refused(Guard::Refuse(RejectReason::Rate)));
         }
-        if !self.decides() && self.has_choice(shared) {
+        if !self.decides() && self.has_choice(shared) || self.lacks_route(shared, request.body()) {
             return self.collect(shared, to, request);
         }
         self.agree_or_ask(shared, to, request, plan);
@@ -212,8 +213,12 @@ impl Driver {
             return refuse(RejectReason::TooFar);
         }
         let drive = |here| shared.unless_guessed(|| shared.drive(here, body.pickup_cell));
-        let limit = TimeExtension::PickupLimit.read(&body.ext);
-        if limit.zip(self.cell()).is_some_and(|(limit, here)| drive(here) > Some(limit)) {
+        // A driver that tells its drive checks the limit from its exact place, in `enqueue`.
+        let limit = TimeExtension::PickupLimit.read(&body.ext).filter(|_| !self.tells_drive());
+        if limit
+            .zip(self.cell())
+            .is_some_and(|(limit, here)| limit == Duration::ZERO || drive(here) > Some(limit))
+        {
             return refuse(RejectReason::TooFar);
         }
         // P8.9: a signature outside the certificate's time proves nothing later.
@@ -365,7 +370,10 @@ impl Driver {
         let prev = self.prev(shared, slot)?;
         let terms = plan.offer.body().live.as_ref()?;
         let vehicle = shared.vehicle_to_show(&self.profile.as_ref()?.vehicle).to_opening(salt);
-        let eta = shared.eta(self.cell()?, request.body().pickup_cell);
+        // P14.6: an ACCEPT names the time that the user has seen. Without a user it follows from the published cell.
+        let (here, pickup) = (self.cell()?, request.body().pickup_cell);
+        let shown = self.requests.pending.values().find(|pending| pending.request.id() == request.id());
+        let eta = shown.map_or_else(|| shared.eta(here, pickup), |shown| shown.wanted.pickup);
         let fixed = request.body().drop_cell.is_some();
         let slack = eta.half().max(PICKUP_SLACK);
         // Waiting and lateness count from this time, so it is not before that of a booking.

@@ -12,7 +12,7 @@ use crate::command::{Answer, Completion};
 use crate::exchange::Responder;
 use crate::handshake::DriverEvent;
 use crate::journal::{RideId, SlotRef};
-use crate::matching::Spot;
+use crate::matching::{DECISION_PERIOD, Spot};
 use crate::ride::Agreement;
 use crate::ride::ending::{EndingTerms, NoShowTerms};
 use crate::shared::Shared;
@@ -20,6 +20,11 @@ use crate::timers::Timer;
 
 /// Least time between two EN_ROUTE (P8.2).
 const EN_ROUTE_EVERY_MS: u64 = 30_000;
+/// How long after the agreement the first EN_ROUTE waits for a route that is still being searched.
+const ROUTE_TIMEOUT: Duration = Duration::from_secs(2);
+/// How often a hidden car compares its drive with what its rider counts down, and how far the two may differ.
+const ETA_CHECK_INTERVAL: Duration = Duration::from_secs(10);
+const ETA_ERROR_MAX_MS: u32 = 20_000;
 /// Longest ride that a COMPLETE states without figures of the user.
 const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
 
@@ -36,14 +41,31 @@ impl Driver {
         Ok(Answer::Ride(ride))
     }
 
+    /// Tells the rider the drive between the exact places: once, and again whenever the rider counts down a wrong
+    /// time for a car that it cannot see (P8.10).
     pub(super) fn on_en_route_due(&mut self, shared: &mut Shared, slot: SlotRef) {
-        let Some(one) = shared.agreements.get(&slot).filter(|one| one.is_firm()) else { return };
-        if let (RideState::Firm, Some(pickup)) = (one.phase, one.pickup()) {
-            // Both places are known exactly now; the ACCEPT estimated from cells.
-            let (class, to) = (one.request.body().class, Spot::Point(pickup.point));
-            let drive = self.place().map(|here| shared.drive_by(class, Spot::Point(here), to));
-            let eta = drive.or(one.eta).unwrap_or_default();
-            say_en_route(shared, slot, eta);
+        let is_coming =
+            |one: &&Agreement| one.is_firm() && matches!(one.phase, RideState::Firm | RideState::EnRoute);
+        let Some(one) = shared.agreements.get(&slot).filter(is_coming) else { return };
+        let Some(pickup) = one.pickup().map(|pickup| Spot::Point(pickup.point)) else { return };
+        let (now, class, told) = (shared.now, one.request.body().class, one.eta.unwrap_or_default());
+        let drive = || self.place().map_or(told, |here| shared.drive_by(class, Spot::Point(here), pickup));
+        let eta = if one.phase == RideState::Firm {
+            let may_wait = one.firm_at.is_some_and(|at| now < at + ROUTE_TIMEOUT);
+            if may_wait && shared.unless_guessed(drive).is_none() {
+                return shared.timers.set(Timer::EnRoute(slot), now + DECISION_PERIOD);
+            }
+            Some(drive())
+        } else {
+            let counted = told.saturating_sub(Duration::between(one.en_route_at.unwrap_or(now), now));
+            let is_hidden = self.place().is_some_and(|here| !shared.is_shown(one, here));
+            is_hidden
+                .then(drive)
+                .filter(|drive| drive.as_millis().abs_diff(counted.as_millis()) >= ETA_ERROR_MAX_MS)
+        };
+        eta.into_iter().for_each(|eta| say_en_route(shared, slot, eta));
+        if !shared.hidden_cells().is_empty() {
+            shared.timers.set(Timer::EnRoute(slot), now + ETA_CHECK_INTERVAL);
         }
     }
 

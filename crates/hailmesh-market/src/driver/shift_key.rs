@@ -259,7 +259,6 @@ impl Driver {
         new.online = self.online;
         new.offline_since = self.offline_since;
         new.free_since = self.free_since;
-        new.demand = self.demand;
         new.position = self.position.take();
         new.retired = std::mem::take(&mut self.retired);
         shared.book.unpin(&self.shift.key);

@@ -180,15 +180,6 @@ impl Driver {
                 position.show_drop_off(destination);
             }
         }
-        if let Some(boarded) = one.boarded_at {
-            self.demand.end_wait();
-            self.recent.skip_ride(boarded, shared.now);
-            if self.decides() {
-                self.demand.trust_again();
-            }
-        } else if firm {
-            self.skip_booking(shared, Duration::between(one.bound.at, shared.now));
-        }
         if self.shift.key == slot.key {
             self.slot_opened(shared, firm);
         }

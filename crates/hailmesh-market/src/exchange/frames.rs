@@ -166,13 +166,19 @@ impl Shared {
         self.timers.set_by(Timer::Flush, self.now + self.config.timers.outbox_max);
     }
 
-    /// Signs and sends a refusal, and repeats the same one for ten minutes (P6.2).
+    /// Sends a refusal.
     pub(crate) fn reject(&mut self, responder: &mut Responder, signer: &Signer, refusal: &Rejection) {
         let Rejection { to, about, reason, slot, retry } = *refusal;
         let long =
             (retry > RETRY_MAX).then(|| (LONG_RETRY_EXTENSION, retry.as_millis().to_be_bytes().to_vec()));
         let ext = Extensions::new(long.into_iter().collect()).unwrap_or(Extensions::NONE);
         let body = Reject { to, issued: self.now, about, reason, slot, retry: retry.min(RETRY_MAX), ext };
+        self.send_reject(responder, signer, body);
+    }
+
+    /// Signs and sends a REJECT, and repeats the same one for ten minutes (P6.2).
+    pub(crate) fn send_reject(&mut self, responder: &mut Responder, signer: &Signer, body: Reject) {
+        let Reject { about, reason, .. } = body;
         let statement = self.sign(signer, body);
         let frame = Frame::statement(statement.bytes());
         // A wrong or early question gets a new check next time.

@@ -2,16 +2,21 @@
 //! [`Pace`].
 
 use hailmesh_types::{Cell, Class, Duration, GeoPoint, Resolution};
-use hailmesh_wire::Outcome;
+use hailmesh_wire::{Outcome, Request};
+use itertools::Itertools as _;
 
 use super::{
-    DETOUR_FACTOR, DRIVE_MAX, Pace, RIDE_MAX_M, Spot, StraightLine, TimeExtension, least_ride_time,
-    ride_length, rounded_up,
+    DETOUR_FACTOR, DRIVE_MAX, FinePickup, Pace, RIDE_MAX_M, Spot, StraightLine, TOLD_DRIVE_STEP,
+    TimeExtension, least_ride_time, ride_length, rounded_up,
 };
 use crate::book::BookedDriver;
 use crate::journal::SlotRef;
 use crate::shared::Shared;
+use crate::topics::published_cell::START_RESOLUTION;
 
+/// The longest drive that is expected of a car in the fine cell of its pickup. The junctions of a cell can be far
+/// apart by road, but such a car is most likely in the pickup's street.
+pub(crate) const BESIDE_DRIVE_MAX: Duration = Duration::from_secs(20);
 /// The greatest time that a REQUEST can state (P4.5).
 const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
 /// The time at a stop that the fare includes.
@@ -36,13 +41,52 @@ impl Shared {
 
     /// The expected drive of a vehicle.
     pub(crate) fn drive_by(&self, class: Class, from: Spot, to: Spot) -> Duration {
-        let time = self.travel.drive_by(class, from, to);
+        self.at_pace(self.travel.drive_by(class, from, to))
+    }
+
+    /// The time of a drive by the map, corrected by the pace of this node and its town (P14.10).
+    pub(crate) fn at_pace(&self, time: Duration) -> Duration {
         // The longest drive stands for all that are too long.
         if time < DRIVE_MAX && self.travel.learns() {
             self.pace.correct_with(&self.town_pace, self.now, time).min(DRIVE_MAX)
         } else {
             time
         }
+    }
+
+    /// The shortest and the longest drive that a car is likely to have, if it shows a cell that hides minutes.
+    pub(crate) fn drive_range(&self, class: Class, from: Cell, pickup: GeoPoint) -> Option<[Duration; 2]> {
+        let finer = Resolution::new(from.resolution().get() + 1)
+            .ok()
+            .filter(|_| from.resolution() <= START_RESOLUTION)?;
+        let parts = Cell::at(from.centre(), finer).disk(1).into_iter().chain([from]);
+        let drives = parts.map(|part| self.drive_by(class, Spot::Cell(part), Spot::Point(pickup)));
+        let (least, most) = drives.minmax().into_option()?;
+        let is_inside = from.centre().distance_m(pickup) <= from.radius_m();
+        Some([if is_inside { Duration::ZERO } else { least }, most])
+    }
+
+    /// A pickup as a rider describes it to the car that shows a cell (P5.20).
+    pub(crate) fn fine_pickup(&self, class: Class, from: Cell, pickup: GeoPoint) -> FinePickup {
+        let cell = Cell::at(pickup, Resolution::DRIVER);
+        let ms = |to| i64::from(self.drive_by(class, Spot::Cell(from), to).as_millis());
+        let farther_ms = self.unless_guessed(|| ms(Spot::Point(pickup)) - ms(Spot::Cell(cell))).unwrap_or(0);
+        let step_ms = i64::from(TOLD_DRIVE_STEP.as_millis());
+        let farther_s = (farther_ms + step_ms / 2).div_euclid(step_ms) * step_ms / 1_000;
+        FinePickup { cell, farther_s: i16::try_from(farther_s).unwrap_or(0) }
+    }
+
+    /// The expected drive of this node's vehicle to the pickup of a REQUEST.
+    pub(crate) fn drive_to_pickup(&self, from: Spot, request: &Request) -> Duration {
+        let FinePickup { cell, farther_s } = FinePickup::of(request);
+        let to_cell = self.drive_by(self.class, from, Spot::Cell(cell));
+        let drive =
+            Duration::from_millis(to_cell.as_millis().saturating_add_signed(i32::from(farther_s) * 1_000));
+        drive.min(if cell == Cell::at(from.centre(), Resolution::DRIVER) {
+            BESIDE_DRIVE_MAX
+        } else {
+            DRIVE_MAX
+        })
     }
 
     /// The expected drive of this node's vehicle from one cell to another.

@@ -1,7 +1,14 @@
 //! What nodes tell each other about drives, in extensions that earlier releases ignore (P2.11).
 
-use hailmesh_types::{Duration, Timestamp};
-use hailmesh_wire::{Extensions, Request};
+use hailmesh_types::{Cell, Duration, Resolution, Timestamp};
+use hailmesh_wire::{DriverOffer, Extensions, Request};
+
+/// In the offer of a driver who decides: its node tells the drive from where the car is (P5.20).
+const TELLS_DRIVE: u16 = 0x005a;
+/// In a REQUEST to such a driver: a [`FinePickup`].
+const FINE_PICKUP: u16 = 0x005c;
+/// A driver believes that a pickup is at most so much nearer than its cell, seconds.
+const NEARER_MAX_S: i16 = 120;
 
 /// An extension whose value is a time.
 #[derive(Clone, Copy)]
@@ -18,15 +25,15 @@ pub(crate) enum TimeExtension {
     PickupDelay = 0x0055,
     /// In a desk's REQUEST to the member who has promised the ride: how long ago its pickup was due, or zero.
     PromiseOverdue = 0x0056,
+    /// In a REJECT for a pickup limit: the drive from where the car is (P5.20).
+    Drive = 0x005b,
 }
 
 impl TimeExtension {
-    /// Those extensions, whose ids are lower, and this one if there is a time.
+    /// The other extensions, and this one if there is a time.
     pub(crate) fn append(self, others: Extensions, time: Option<Duration>) -> Extensions {
         let Some(time) = time else { return others };
-        let own = (self as u16, time.as_millis().to_be_bytes().to_vec());
-        Extensions::new(others.iter().map(|(id, value)| (id, value.to_vec())).chain([own]).collect())
-            .unwrap_or(others)
+        with(others, self as u16, &time.as_millis().to_be_bytes())
     }
 
     pub(crate) fn read(self, extensions: &Extensions) -> Option<Duration> {
@@ -37,4 +44,54 @@ impl TimeExtension {
 /// When the passenger of a desk is ready; none for the REQUEST of any other rider (P31.8).
 pub(crate) fn desk_pickup_at(request: &Request) -> Option<Timestamp> {
     Some(request.issued + TimeExtension::PickupDelay.read(&request.ext)?)
+}
+
+/// The other extensions of an offer, and the mark of a car that tells its drive.
+pub(crate) fn with_drive_mark(others: Extensions) -> Extensions {
+    with(others, TELLS_DRIVE, &[1])
+}
+
+/// Whether the author of an offer tells an asking rider the drive from where its car is (P5.20).
+pub(crate) fn tells_drive(offer: &DriverOffer) -> bool {
+    offer.ext.get(TELLS_DRIVE).is_some()
+}
+
+/// What a driver needs to know of a pickup to estimate its drive to about a minute (P5.20).
+#[derive(Clone, Copy)]
+pub(crate) struct FinePickup {
+    pub(crate) cell: Cell,
+    /// How much longer the drive to the pickup is than that to the cell, seconds.
+    pub(crate) farther_s: i16,
+}
+
+impl FinePickup {
+    /// The other extensions of a REQUEST, and this one.
+    pub(crate) fn append(self, others: Extensions) -> Extensions {
+        with(
+            others,
+            FINE_PICKUP,
+            &[&self.cell.index().to_be_bytes()[..], &self.farther_s.to_be_bytes()].concat(),
+        )
+    }
+
+    /// What a REQUEST says of its pickup. A fine cell counts only if it touches the `pickup_cell`, against which the
+    /// driver's node later checks the exact place (P9.8).
+    pub(crate) fn of(request: &Request) -> Self {
+        let (coarse, finest) = (request.pickup_cell, Resolution::DRIVER.get());
+        let read = || {
+            let (index, farther) = request.ext.get(FINE_PICKUP)?.split_first_chunk()?;
+            let cell = Cell::from_index(u64::from_be_bytes(*index), finest, finest).ok()?;
+            let farther_s = i16::from_be_bytes(farther.try_into().ok()?).max(-NEARER_MAX_S);
+            let touches = cell.centre().distance_m(coarse.centre()) <= cell.radius_m() + coarse.radius_m();
+            touches.then_some(Self { cell, farther_s })
+        };
+        read().unwrap_or(Self { cell: coarse, farther_s: 0 })
+    }
+}
+
+fn with(others: Extensions, id: u16, value: &[u8]) -> Extensions {
+    let mut all: Vec<_> =
+        others.iter().chain([(id, value)]).map(|(id, value)| (id, value.to_vec())).collect();
+    all.sort_by_key(|(id, _)| *id);
+    Extensions::new(all).unwrap_or(others)
 }

@@ -20,7 +20,7 @@ use hailmesh_types::{Amount, Duration};
 pub use candidates::{
     Candidate, DriverWant, Exclusion, Explain, Query, RiderWant, SearchReport, search_drivers, search_riders,
 };
-pub(crate) use extensions::{TimeExtension, desk_pickup_at};
+pub(crate) use extensions::{FinePickup, TimeExtension, desk_pickup_at, tells_drive, with_drive_mark};
 pub(crate) use pace::{Pace, TownPace};
 pub(crate) use price::{
     COMPARED_CARS_MIN, GoingRate, inflated, is_high, ride_length, usual_ms, with_headroom,
@@ -32,6 +32,8 @@ pub use travel::{DRIVE_MAX, Spot, StraightLine, TravelTime};
 
 /// Statements give times in steps of 30 s (P14.6).
 pub const ETA_STEP: Duration = Duration::from_secs(30);
+/// Nodes tell each other drives in these steps, because they follow from exact places (P5.17, P5.20).
+pub(crate) const TOLD_DRIVE_STEP: Duration = Duration::from_secs(10);
 /// The greatest length that a REQUEST can state (P4.5).
 pub(crate) const RIDE_MAX_M: u32 = 500_000;
 /// Shortest time between two decisions on the offers.

@@ -5,18 +5,16 @@
 
 use hailmesh_types::Duration;
 
+use super::TOLD_DRIVE_STEP;
+
 /// After so long a wait, a drive weighs half. A shorter time serves more riders and lengthens the mean wait.
-const HALF_WEIGHT_WAIT: Duration = Duration::from_secs(150);
-/// A drive may be in vain if it takes a fifth more than expected, and this much.
+const HALF_WEIGHT_WAIT: Duration = Duration::from_secs(90);
+/// A drive may be in vain if it takes a fifth more than expected, and this much. It then weighs twice as much.
 const SPARE_TIME_MIN: Duration = Duration::from_secs(20);
-/// It weighs twice as much if that is just within the limit, and at most so many times.
-const LATE_FACTOR_MAX: u64 = 8;
 /// The drive to a rider who has a car weighs this much more.
-const CHANGE_PENALTY: Duration = Duration::from_secs(20);
-/// A rider tells its weighted drive in these steps, because it follows from the exact pickup.
-const WEIGHTED_DRIVE_STEP: Duration = Duration::from_secs(10);
+const CHANGE_PENALTY: Duration = Duration::from_secs(60);
 /// A driver believes a weighted drive down to this part of its own estimate, less what a cell hides.
-const CREDIBLE_DIVISOR: u32 = 5;
+const CREDIBLE_DIVISOR: u32 = 3;
 const PICKUP_CELL_DRIVE: Duration = Duration::from_secs(120);
 /// A turn is the geometric mean of the weighted drive and this time: a second for 100 s, two for 400 s.
 const TURN_SCALE: Duration = Duration::from_millis(10);
@@ -28,18 +26,13 @@ const CROWD_DIVISOR: u64 = 2_000;
 const NEARBY_DRIVE_MAX: Duration = Duration::from_secs(50);
 /// Most riders that count for that: they may not exist.
 const COUNTED_RIDERS_MAX: usize = 100;
-/// Among so many offers a nearer car is soon free. So a new rider asks a car a second later for every so many
-/// seconds beyond the nearby drive, up to [`FAR_CAR_DELAY_MAX`].
-const BUSY_OFFERS_MIN: usize = 10;
-const FAR_CAR_DIVISOR: u64 = 10;
-const FAR_CAR_DELAY_MAX: Duration = Duration::from_secs(30);
 
 /// The weighted drive to a rider who has waited so long without a car, and needs one within `limit`.
 pub(crate) fn weighted_drive(drive: Duration, waited: Duration, limit: Duration) -> Duration {
     let aged = ms(drive) * ms(HALF_WEIGHT_WAIT) / (ms(HALF_WEIGHT_WAIT) + ms(waited));
-    let needed_percent = ((ms(drive) * 6 / 5 + ms(SPARE_TIME_MIN)) * 100 / ms(limit).max(1)).min(200);
+    let needed_percent = ((ms(drive) * 6 / 5 + ms(SPARE_TIME_MIN)) * 100 / ms(limit).max(1)).min(100);
     let late_percent = needed_percent.pow(6) / 100_u64.pow(5);
-    time(aged * (100 + late_percent).min(100 * LATE_FACTOR_MAX) / 100)
+    time(aged * (100 + late_percent) / 100)
 }
 
 /// The weighted drive to a rider who would leave another car for this one.
@@ -47,17 +40,9 @@ pub(crate) fn weighted_change(drive: Duration) -> Duration {
     drive.saturating_add(CHANGE_PENALTY)
 }
 
-/// How long a rider that knows so many offers waits for a nearer car than this one.
-pub(crate) fn far_car_delay(drive: Duration, offers: usize) -> Duration {
-    if offers < BUSY_OFFERS_MIN {
-        return Duration::ZERO;
-    }
-    time(ms(drive.saturating_sub(NEARBY_DRIVE_MAX)) / FAR_CAR_DIVISOR).min(FAR_CAR_DELAY_MAX)
-}
-
-/// A weighted drive as a REQUEST tells it.
-pub(crate) fn rounded(weighted: Duration) -> Duration {
-    time((ms(weighted) + ms(WEIGHTED_DRIVE_STEP.half())) / ms(WEIGHTED_DRIVE_STEP) * ms(WEIGHTED_DRIVE_STEP))
+/// A drive or a weighted drive as one node tells it to another.
+pub(crate) fn rounded(drive: Duration) -> Duration {
+    time((ms(drive) + ms(TOLD_DRIVE_STEP.half())) / ms(TOLD_DRIVE_STEP) * ms(TOLD_DRIVE_STEP))
 }
 
 /// The weighted drive that counts for a driver with this estimate of the drive.

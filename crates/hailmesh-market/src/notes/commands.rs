@@ -16,7 +16,7 @@ impl Marketplace {
         let one = self.shared.agreements.get(&self.shared.rides.get(&ride)?.slot?)?;
         let book = one.notebook();
         let push = book.push_view(one, |id| self.shared.outbox.contains(id));
-        let live = book.live_view(one, self.shared.shown_car(one));
+        let live = book.live_view(one, self.shared.shown_car(one), self.shared.is_car_hidden(now, one));
         Some(RideNotes { push, live, ..notes_of(one, self.shared.may_sign_notes(one, now)) })
     }
 }

@@ -29,6 +29,8 @@ pub struct LiveView {
     pub class: Class,
     /// Where the car was and when, if its rider may know that (P8.10).
     pub car: Option<(Private<GeoPoint>, Timestamp)>,
+    /// Whether the car keeps its place to itself for now (P14.9), so that an old position is no sign of a fault.
+    pub is_car_hidden: bool,
 }
 
 impl Notebook {
@@ -69,10 +71,11 @@ impl Notebook {
         &self,
         one: &Agreement,
         car: Option<(Private<GeoPoint>, Timestamp)>,
+        is_car_hidden: bool,
     ) -> Option<LiveView> {
         let (link, is_stopped) = self.live_link()?;
         let is_ended = is_stopped || !one.is_firm() || one.complete.is_some();
         let (class, car) = (one.request.body().class, car.filter(|_| !is_ended));
-        Some(LiveView { link: link.clone(), is_ended, class, car })
+        Some(LiveView { link: link.clone(), is_ended, class, car, is_car_hidden })
     }
 }

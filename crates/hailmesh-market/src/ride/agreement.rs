@@ -107,6 +107,8 @@ pub(crate) struct Agreement {
     pub(crate) positions: Bucket,
     /// When the last EN_ROUTE was signed, by this driver or that of this rider.
     pub(crate) en_route_at: Option<Timestamp>,
+    /// When a rider last heard an EN_ROUTE with a shorter time than the one before.
+    pub(crate) neared_at: Option<Timestamp>,
     /// A place was opened that the driver has not compared with the REQUEST yet (P9.8).
     pub(crate) has_new_place: bool,
     pub(crate) card: CardState,
@@ -168,6 +170,7 @@ impl Agreement {
             has_told_hidden: false,
             positions: Bucket::default(),
             en_route_at: None,
+            neared_at: None,
             has_new_place: false,
             card: CardState::Unasked,
             route: Route::default(),

@@ -54,7 +54,8 @@ pub struct CarArea {
     pub radius_m: u32,
     /// Since when the rider has known no more.
     pub since: Timestamp,
-    /// By then a car that moves has told its position. The time of arrival counts down until then.
+    /// By then a car that moves has told its position, or a shorter time of arrival. The time of arrival counts
+    /// down until then.
     pub until: Timestamp,
 }
 
@@ -112,7 +113,8 @@ impl Agreement {
                 (Private(cell.centre()), cell.radius_m().ceil() as u32, self.firm_at?)
             }
         };
-        Some(CarArea { centre, radius_m, since, until: since + STALL_TIMEOUT })
+        let until = self.neared_at.map_or(since, |at| at.max(since)) + STALL_TIMEOUT;
+        Some(CarArea { centre, radius_m, since, until })
     }
 
     /// Whether a rider has seen the car, and not seen it move for a long time.
@@ -165,12 +167,17 @@ impl Shared {
 
     /// The driver may live where the car is now (P14.9).
     pub(crate) fn begin_shift(&mut self) {
-        if let Some(here) = self.here.filter(|_| self.config.hide_start) {
+        if let Some(here) = self.here {
             let start = Cell::at(*here.point.expose(), START_RESOLUTION);
             self.starts.retain(|known| *known != start);
             self.starts.insert(0, start);
             self.starts.truncate(STARTS_MAX);
         }
+    }
+
+    /// The cells in which this driver shows no finer place (P14.9).
+    pub(crate) fn hidden_cells(&self) -> &[Cell] {
+        if self.hides_start { &self.starts } else { &[] }
     }
 
     /// A ride is firm: from now on this node may send its position to the other side.
@@ -195,9 +202,9 @@ impl Shared {
 
     /// Whether a rider may see the car there. Anybody can book it, and where its shift begins its driver
     /// may live (P14.9).
-    fn is_shown(&self, one: &Agreement, car: GeoPoint) -> bool {
+    pub(crate) fn is_shown(&self, one: &Agreement, car: GeoPoint) -> bool {
         let is_near = |place: PickupPlace| place.point.distance_m(car) < IN_SIGHT_M;
-        let is_start = self.starts.contains(&Cell::at(car, START_RESOLUTION));
+        let is_start = self.hidden_cells().contains(&Cell::at(car, START_RESOLUTION));
         one.role() == Role::Rider || !is_start || one.pickup().is_some_and(is_near)
     }
 
@@ -205,6 +212,16 @@ impl Shared {
     pub(crate) fn shown_car(&self, one: &Agreement) -> Option<(Private<GeoPoint>, Timestamp)> {
         let car = if one.role() == Role::Driver { self.here } else { one.seen };
         car.filter(|car| self.is_shown(one, car.point.0)).map(|car| (car.point, car.at))
+    }
+
+    /// Whether the car of a ride keeps its place from its rider, and is known to be under way all the same.
+    pub(crate) fn is_car_hidden(&self, now: Timestamp, one: &Agreement) -> bool {
+        match one.role() {
+            Role::Driver => {
+                self.here.is_some_and(|car| now < car.at + STALL_TIMEOUT && !self.is_shown(one, car.point.0))
+            }
+            Role::Rider => one.car_area().is_some_and(|area| now < area.until),
+        }
     }
 
     /// Whether the car is at the pickup, and its driver has not said so yet.

@@ -2,8 +2,7 @@
 
 use hailmesh_types::{Cell, Duration, Money, PublicKey, Resolution, StatementId, Timestamp};
 use hailmesh_wire::{
-    AcceptMode, Attachment, Counter, Extensions, Frame, Invite, Reject, RejectReason, Request, Verified,
-    tariff_of,
+    Attachment, Counter, Extensions, Frame, Invite, Reject, RejectReason, Request, Verified, tariff_of,
 };
 
 use super::Rider;
@@ -13,7 +12,7 @@ use crate::book::BookedDriver;
 use crate::codes::Notice;
 use crate::exchange::frames::retry_of;
 use crate::exchange::{About, Responder};
-use crate::matching::{TimeExtension, with_headroom};
+use crate::matching::{DECISION_PERIOD, TimeExtension, tells_drive, with_headroom};
 use crate::ride::RateRefusal;
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -115,40 +114,43 @@ impl Search {
 }
 
 impl Rider {
-    /// Signs and sends one REQUEST.
-    pub(super) fn ask(
-        &mut self,
+    /// Signs a REQUEST, unless its proof of work or its route is missing. A car that tells its drive (P5.20) is to
+    /// ring only within the `limit`.
+    pub(super) fn sign_request(
+        &self,
         shared: &mut Shared,
-        (driver, preference): (BookedDriver, u64),
-        counter: Option<Verified<Counter>>,
-        invite: Option<StatementId>,
-    ) {
+        driver: &BookedDriver,
+        limit: Option<Duration>,
+        counter_id: Option<StatementId>,
+        invite_id: Option<StatementId>,
+    ) -> Option<Verified<Request>> {
         let nonce = shared.random();
-        let Some(search) = self.search.as_mut().filter(|_| shared.halted.is_none()) else { return };
-        let Some(chain) = self.chains.get(&search.key) else { return };
+        let search = self.search.as_ref().filter(|_| shared.halted.is_none())?;
+        let chain = self.chains.get(&search.key)?;
         if search.order.desk.is_none() && !shared.has_worked_for_request(&search.key) {
-            return;
+            return None;
         }
         let now = shared.now;
         let offer = driver.offer.body();
-        let Some(terms) = offer.live.as_ref() else { return };
+        let terms = offer.live.as_ref()?;
         let ride_request = &search.order.request;
-        let Some((dist, ride_time)) = shared.unless_guessed(|| estimate_trip(shared, &search.order)) else {
-            return;
-        };
-        let Ok(fare) = terms.tariff.fare(dist, ride_time, Duration::ZERO) else { return };
+        let (dist, ride_time) = shared.unless_guessed(|| estimate_trip(shared, &search.order))?;
+        let fare = terms.tariff.fare(dist, ride_time, Duration::ZERO).ok()?;
         let step = offer.ext.cash_step();
         // What this node will auto-accept in the end, waiting included (P9.4).
         let max_fare =
             ride_request.max_fare.map_or_else(|| step.round(with_headroom(fare.total)), |most| most.amount);
-        let human = terms.accept_mode == AcceptMode::Ask;
         let timers = &shared.config.timers;
-        let ttl = if human { timers.ask_human } else { timers.ask_auto };
-        let limit =
+        let ttl = if driver.decides() { timers.ask_human } else { timers.ask_auto };
+        let longest =
             ride_request.pickup_within.map(|_| longest_drive(shared, now, ride_request, Some(search)));
-        let ext = TimeExtension::PickupLimit.append(Extensions::of_cash_step(step), limit);
-        let mut ext =
-            TimeExtension::WeightedDrive.append(ext, search.weighted_drive_to_tell(shared, &driver));
+        let limit = limit.filter(|_| tells_drive(offer)).into_iter().chain(longest).min();
+        let ext = Extensions::of_cash_step(step).with_stop_count(search.order.via.len());
+        let ext = TimeExtension::PickupLimit.append(ext, limit);
+        let mut ext = TimeExtension::WeightedDrive.append(ext, search.weighted_drive_to_tell(shared, driver));
+        if tells_drive(offer) {
+            ext = shared.fine_pickup(ride_request.class, offer.cell, *ride_request.from.expose()).append(ext);
+        }
         if let Some(desk) = &search.order.desk {
             ext = TimeExtension::PickupDelay.append(ext, Some(Duration::between(now, desk.pickup_at)));
             ext = TimeExtension::PromiseOverdue
@@ -171,16 +173,29 @@ impl Rider {
             features: ride_request.features,
             max_fare,
             ttl,
-            counter_id: counter.as_ref().map(|counter| counter.id()),
-            invite_id: invite,
+            counter_id,
+            invite_id,
             cert_id: search.certificates.leaf,
             certs: search.certificates.bytes.clone(),
             pow: shared.work_for_request(&search.key),
-            ext: ext.with_stop_count(search.order.via.len()),
+            ext,
         };
-        let request = shared.sign(&chain.signer, body);
-        let id = request.id();
-        let (peer, addrs) = (driver.key().to_peer_key(), offer.addrs.clone());
+        Some(shared.sign(&chain.signer, body))
+    }
+
+    /// Sends one REQUEST, and waits for its answer. `limit` is that of [`Rider::sign_request`].
+    pub(super) fn ask(
+        &mut self,
+        shared: &mut Shared,
+        (driver, preference): (BookedDriver, u64),
+        limit: Option<Duration>,
+        counter: Option<Verified<Counter>>,
+        invite: Option<StatementId>,
+    ) {
+        let request = self.sign_request(shared, &driver, limit, counter.as_ref().map(|it| it.id()), invite);
+        let Some((request, search)) = request.zip(self.search.as_mut()) else { return };
+        let (id, ttl, now, human) = (request.id(), request.body().ttl, shared.now, driver.decides());
+        let (peer, addrs) = (driver.key().to_peer_key(), driver.offer.body().addrs.clone());
         let frame = Frame::statement(request.bytes());
         let asked =
             Asked { offer: driver, request, counter, human, waits: false, is_queued: false, preference };
@@ -346,6 +361,9 @@ impl Rider {
     /// A refusal (P7.4).
     pub(crate) fn on_reject(&mut self, shared: &mut Shared, from: &mut Responder, reject: &Verified<Reject>) {
         let body = reject.body();
+        if self.note_drive(shared, reject) {
+            return from.nothing();
+        }
         match from.about {
             Some(About::Request(request)) if body.about == request => {}
             _ => {
@@ -382,7 +400,7 @@ impl Rider {
         let agreeable = limit.is_none_or(|limit| fare <= limit.amount)
             && by_tariff.is_some_and(|by_tariff| fare <= by_tariff.total);
         if agreeable && asked.counter.is_none() {
-            return self.ask(shared, (asked.offer, asked.preference), Some(counter), None);
+            return self.ask(shared, (asked.offer, asked.preference), None, Some(counter), None);
         }
         if let Some(tariff) = tariff {
             search.note_countered(Money { amount: fare, currency: tariff.currency });
@@ -415,18 +433,22 @@ impl Rider {
             self.on_news(shared, judged.news);
         }
         let Some(search) = self.search.as_ref() else { return };
+        // An inviting driver who decides is ranked like any other, so a street of them costs one look at the book.
+        if shared.book.driver(&driver).is_none_or(BookedDriver::decides) {
+            let soonest = search.looked.map_or(now, |looked| looked + DECISION_PERIOD);
+            return shared.timers.set_by(Timer::Decide, soonest.max(now));
+        }
         let survey = search.rank_drivers(shared, &self.experience);
         let is_it = |booked: &BookedDriver| *booked.key() == driver && booked.offer.id() == body.offer_id;
         let Some(one) = survey.ranked.iter().find(|one| is_it(&one.booked)) else { return };
-        // A driver who decides invites only when no rider whose turn it was has asked.
-        if one.due > now && (one.is_high || !one.is_human()) {
+        if one.due > now {
             shared.timers.set_by(Timer::Decide, one.due);
         } else if search.unanswered_count(now) < usize::from(shared.config.timers.hedge_max)
             && search.waiting.is_none()
             && search.has_room_for(one, now)
         {
             search.note_choice(shared, one, &survey);
-            self.ask(shared, (one.booked.clone(), one.preference()), None, Some(invite.id()));
+            self.ask(shared, (one.booked.clone(), one.preference()), None, None, Some(invite.id()));
             shared.timers.set_by(Timer::Hedge, now + shared.config.timers.hedge_step);
         }
     }

@@ -28,6 +28,8 @@ const DRIVE_MAX: Duration = Duration::from_secs(180);
 const NEARBY_DRIVE_MAX: Duration = Duration::from_secs(90);
 /// What the first change has to save; each later one as much more.
 const GAIN_MIN: Duration = Duration::from_secs(30);
+/// What the first change has to save where drivers decide, whose nodes check the drive from the exact place (P5.20).
+const MANUAL_GAIN_MIN: Duration = Duration::from_secs(20);
 /// Riders without a car come first: a car that none of them has taken for so long is left over. By then most
 /// cars that were taken have withdrawn their offers, too (P6.21).
 const UNTAKEN_TIME_MIN: Duration = Duration::from_secs(3);
@@ -69,17 +71,11 @@ impl Rider {
         }
         let is_free = shared.fee_to_cancel(shared.now, one) == Amount::ZERO;
         let left = shared.eta_left(shared.now, one).filter(|_| is_free)?;
-        let within = left.saturating_sub(GAIN_MIN.saturating_mul(search.changes + 1));
-        (within > Duration::ZERO).then(|| ReplaceableCar {
-            slot: one.slot(),
-            within,
-            is_manual: one
-                .offer
-                .body()
-                .live
-                .as_ref()
-                .is_some_and(|terms| terms.accept_mode == AcceptMode::Ask),
-        })
+        let is_manual =
+            one.offer.body().live.as_ref().is_some_and(|terms| terms.accept_mode == AcceptMode::Ask);
+        let gain = if is_manual { MANUAL_GAIN_MIN } else { GAIN_MIN };
+        let within = left.saturating_sub(gain.saturating_add(GAIN_MIN.saturating_mul(search.changes)));
+        (within > Duration::ZERO).then(|| ReplaceableCar { slot: one.slot(), within, is_manual })
     }
 
     /// A driver's offer came in while another car is on its way.
@@ -102,6 +98,8 @@ impl Rider {
         let Some(agreed) = shared.agreements.get(&car.slot) else { return };
         let now = shared.now;
         let level = shared.book.driver(&agreed.counterparty()).map_or(Level::L0, |booked| booked.level);
+        // A car that did not answer at first may be far nearer.
+        search.next_retry(now).into_iter().for_each(|at| shared.timers.set_by(Timer::Decide, at));
         let survey = search.rank_drivers(shared, &self.experience);
         // A driver who decides is asked only if leaving is still free when the answer comes.
         let has_time = shared.fee_to_cancel(now + ANSWER_TIME, agreed) == Amount::ZERO;
@@ -125,7 +123,7 @@ impl Rider {
         if at > now {
             return shared.timers.set_by(Timer::Decide, at);
         }
-        self.ask(shared, (chosen.booked.clone(), chosen.preference()), None, None);
+        self.ask(shared, (chosen.booked.clone(), chosen.preference()), Some(car.within), None, None);
     }
 
     /// Whether this ACCEPT is of a car that is worth the change.

@@ -8,13 +8,14 @@ use hailmesh_wire::AcceptMode;
 use itertools::Itertools as _;
 
 use super::Rider;
+use super::probe::Drives;
 use super::search::Search;
 use super::standing::Standings;
 use super::wait::Wait;
 use crate::book::BookedDriver;
 use crate::command::RideRequest;
 use crate::matching::{
-    COMPARED_CARS_MIN, DECISION_PERIOD, DRIVE_MAX, DriverWant, Exclusion, Explain, GoingRate, Query, Spot,
+    COMPARED_CARS_MIN, DECISION_PERIOD, DRIVE_MAX, DriverWant, Exclusion, Explain, GoingRate, Query,
     TimeExtension, fare_as_time, inflated, is_high, ride_length, search_drivers, usual_ms,
 };
 use crate::order::RideOrder;
@@ -75,6 +76,8 @@ pub(super) struct Ranked {
     pub(super) booked: BookedDriver,
     /// Expected drive to the pickup.
     pub(super) drive: Duration,
+    /// The shortest drive that the car may yet tell (P5.20). For a car that will tell none, the expected one.
+    pub(super) least_drive: Duration,
     /// What the ride costs.
     pub(super) fare: Option<Money>,
     /// The same as time, milliseconds.
@@ -82,7 +85,7 @@ pub(super) struct Ranked {
     /// From when on it is asked.
     pub(super) due: Timestamp,
     /// The user has named this driver, or likes it.
-    is_first: bool,
+    pub(super) is_first: bool,
     /// Its fare is so high that the rider first looks around.
     pub(super) is_high: bool,
 }
@@ -179,7 +182,8 @@ fn rank(
     let hailed = shared.coop.hailed_by(order);
     let shuns = Cell::new(search.is_some_and(Search::shuns));
     // The drive is computed once for each car, before other reasons exclude it.
-    let drives = RefCell::new(Vec::new());
+    let (drives, unasked) = (RefCell::new(Vec::new()), Drives::new(ride_request));
+    let estimates = search.map_or(&unasked, |search| &search.drives);
     let exclude = |key: &PublicKey| {
         if search.is_some_and(|search| search.leaves_alone(key, || newest(key), now)) {
             return Some(Exclusion::Busy);
@@ -191,11 +195,11 @@ fn rank(
         if shuns.get() && booked.zip(search).is_some_and(|(booked, search)| search.is_shunned(booked)) {
             return Some(Exclusion::Unreachable);
         }
-        let drive = booked.map_or(DRIVE_MAX, |booked| drive_to(shared, booked, ride_request));
-        drives.borrow_mut().push((*key, drive));
+        let [least, drive] = booked.map_or([DRIVE_MAX; 2], |booked| estimates.of(shared, booked));
+        drives.borrow_mut().push((*key, [least, drive]));
         let is_late =
             booked.zip(search).is_some_and(|(car, search)| search.wait.is_late(car.offer.body().cell));
-        let is_far = drive > most || drive >= DRIVE_MAX || is_late && ride_request.pickup_within.is_some();
+        let is_far = least > most || drive >= DRIVE_MAX || is_late && ride_request.pickup_within.is_some();
         shared.never(key, now).or(is_far.then_some(Exclusion::TooFar))
     };
     let query = Query {
@@ -244,8 +248,10 @@ fn rank(
     let mut drives = drives.into_inner().into_iter();
     let candidates = report.candidates.into_iter().map(|candidate| {
         let drive = drives.find(|(key, _)| key == candidate.booked.key());
+        let [least_drive, drive] = drive.map_or([DRIVE_MAX; 2], |(_, drives)| drives);
         Ranked {
-            drive: drive.map_or(DRIVE_MAX, |(_, drive)| drive),
+            drive,
+            least_drive,
             booked: candidate.booked,
             fare: candidate.fare,
             fare_ms: candidate.fare.and_then(worth).unwrap_or(0),
@@ -354,11 +360,6 @@ fn longest_asked(
     }
 }
 
-pub(super) fn drive_to(shared: &Shared, booked: &BookedDriver, ride_request: &RideRequest) -> Duration {
-    let from = Spot::Cell(booked.offer.body().cell);
-    shared.drive_by(ride_request.class, from, Spot::Point(*ride_request.from.expose()))
-}
-
 fn due_at(
     shared: &Shared,
     now: Timestamp,
@@ -409,11 +410,11 @@ impl Rider {
     pub(crate) fn on_driver_heard(&self, shared: &mut Shared, booked: &BookedDriver) {
         let now = shared.now;
         let Some(search) = self.search.as_ref() else { return };
-        let drive = drive_to(shared, booked, &search.order.request);
+        let [least, drive] = search.drives.of(shared, booked);
         if !self.is_shopping() {
             return self.on_nearer_heard(shared, booked, drive);
         }
-        if drive > longest_asked(shared, now, &search.order.request, Some(search)) {
+        if least > longest_asked(shared, now, &search.order.request, Some(search)) {
             return;
         }
         let due = due_at(shared, now, shared.near(now, Role::Driver), drive, search, booked);

@@ -1,14 +1,14 @@
 //! Drivers who decide by hand (P5.8, P5.15): how many phones ring at once, which yes counts, and when the others
 //! stop ringing.
 //!
-//! Most people answer within seconds, and most say yes. So the rider begins with one driver and asks more only as
+//! Most people answer within seconds, and most say yes. So the rider begins with the best driver and asks more only as
 //! time passes. A yes binds its driver, so the rider keeps it waiting only briefly, and only for a better car.
 
 use hailmesh_types::{Duration, Timestamp};
 use hailmesh_wire::{Accept, Extensions, Frame, Reject, RejectReason, Verified};
 
-use super::choice::{Ranked, drive_to, longest_drive};
-use super::search::{REFUSAL_BACKOFF, Search};
+use super::choice::{Ranked, longest_drive};
+use super::search::Search;
 use super::{Asked, Rider};
 use crate::book::BookedDriver;
 use crate::exchange::{About, Responder};
@@ -26,7 +26,7 @@ const WIDENED_CHOICE_TIME: Duration = Duration::from_secs(3);
 const DECIDING_MAX: usize = 4;
 /// So many REQUESTs can wait behind those of other riders, before they count against K.
 const QUEUED_MAX: usize = 12;
-/// A car that is better by this much is asked at once, and is worth keeping a yes waiting.
+/// A car that is better by this much is asked at once, and is worth keeping a yes waiting. Closer cars are equal.
 const BETTER_BY_MIN: Duration = Duration::from_secs(15);
 /// The rider passes over no car whose turn comes within this time.
 const AWAITED_TURN_MAX: Duration = Duration::from_secs(3);
@@ -77,7 +77,10 @@ impl Search {
         {
             return count < DECIDING_MAX || !one.is_human();
         }
-        now >= second && (count < 2 || !one.is_human())
+        // Two equal cars ring together: whichever driver is quicker, the rider loses nothing.
+        let is_equal =
+            |asked: &Asked| one.is_human() && !is_clearly_better(asked.preference, one.preference());
+        (now >= second || self.deciding(now).all(is_equal)) && (count < 2 || !one.is_human())
     }
 
     /// The first of these cars whose turn has come, unless that of a better driver who decides comes soon. A rider
@@ -92,26 +95,28 @@ impl Search {
         cars.find(|one| is_due(one) || one.is_human() && one.due <= now + AWAITED_TURN_MAX).filter(is_due)
     }
 
+    /// Whether a car was free before this search.
+    pub(super) fn was_standing(&self, car: &BookedDriver) -> bool {
+        car.since <= self.started + STANDING_CAR_TOLERANCE
+    }
+
     /// P5.17: from when on the rider asks a driver who decides, and is so far away.
     pub(super) fn turn_with(&self, shared: &Shared, car: &BookedDriver, drive: Duration) -> Timestamp {
         let since = self.askable_since(car);
         let weighted = self.weighted_drive(shared, drive, since);
-        let turn = if self.paused || since > self.started + STANDING_CAR_TOLERANCE {
+        if self.paused || since > self.started + STANDING_CAR_TOLERANCE {
             since + priority::ask_delay(weighted, self.other_riders)
         } else {
             (since.min(self.started) + priority::ask_delay(weighted, 0))
                 .min(self.started + STANDING_CAR_DELAY_MAX)
-        };
-        // A short search leaves the driver time to answer.
-        let delay = priority::far_car_delay(drive, shared.book.len()).min(self.order.request.patience.half());
-        if self.paused || self.other_riders == 0 { turn } else { turn.max(self.wait.since + delay) }
+        }
     }
 
     /// P5.17: the weighted drive for a REQUEST. A rider tells none while it has no sign of competition.
     pub(super) fn weighted_drive_to_tell(&self, shared: &Shared, car: &BookedDriver) -> Option<Duration> {
         let competes = self.other_riders > 0 || shared.now > self.wait.since + shared.config.timers.ask_human;
         (car.decides() && competes).then(|| {
-            let drive = drive_to(shared, car, &self.order.request);
+            let [_, drive] = self.drives.of(shared, car);
             priority::rounded(self.weighted_drive(shared, drive, shared.now))
         })
     }
@@ -188,9 +193,6 @@ impl Rider {
             // Without a WAIT the REQUEST may be on its way still: it is withdrawn when the WAIT comes.
             if asked.waits {
                 self.withdraw_request(shared, &asked);
-            }
-            if !asked.is_queued && shared.now >= asked.request.body().issued + ANSWER_TIME {
-                self.experience.standings.stayed_silent(shared.now, *asked.offer.key(), REFUSAL_BACKOFF);
             }
         }
         if let Some(waiting) = waiting {

@@ -2,7 +2,7 @@
 //!
 //! * `search`: when to ask and when to give up; `choice`: which driver; `ask`: the REQUEST and
 //!   its answers; `standing`: what is known of drivers; `offer`: how drivers hear of a rider who waits.
-//! * `deciding`: drivers who decide by hand.
+//! * `deciding`: drivers who decide by hand; `probe`: how far their cars really are.
 //! * `desk`: many rides at once.
 //! * `accept`: from an ACCEPT to the end of the ride. `ride`: what the driver says on the way.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
@@ -17,6 +17,7 @@ mod choice;
 mod deciding;
 mod desk;
 mod offer;
+mod probe;
 mod ride;
 mod ride_key;
 mod search;

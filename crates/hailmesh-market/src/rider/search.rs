@@ -8,6 +8,7 @@ use hailmesh_wire::{Address, RideState, RiderOffer, Verified};
 use super::choice::{Ranked, Survey};
 use super::deciding::WaitingAccept;
 use super::desk::Certificates;
+use super::probe::Drives;
 use super::wait::Wait;
 use super::{AskFailure, Asked, Chain, Rider};
 use crate::book::BookedDriver;
@@ -68,6 +69,7 @@ pub(crate) struct Search {
     declined: Declined,
     /// How many other riders it heard at its last look.
     pub(super) other_riders: usize,
+    pub(super) drives: Drives,
     /// When the rider last looked at the market.
     pub(super) looked: Option<Timestamp>,
     /// The lowest going rate so far. Cars that are busy, or have been asked, still show what is
@@ -130,6 +132,7 @@ impl Search {
             wait,
             attempt: 1,
             deadline: now + order.request.patience,
+            drives: Drives::new(&order.request),
             order,
             certificates: Certificates::default(),
             first_request: None,
@@ -188,6 +191,11 @@ impl Search {
         let refusal = self.refused.get(driver).filter(|refusal| refusal.until > now);
         self.asks.values().any(|asked| asked.offer.key() == driver)
             || refusal.is_some_and(|refusal| refusal.over.is_none_or(|over| newest() <= over))
+    }
+
+    /// When the rider may next ask a driver again that has refused or not answered.
+    pub(super) fn next_retry(&self, now: Timestamp) -> Option<Timestamp> {
+        self.refused.values().map(|refusal| refusal.until).filter(|until| *until > now).min()
     }
 
     /// Since when a car can be asked: it has become free, or has room for REQUESTs again.
@@ -378,6 +386,8 @@ impl Rider {
         let timers = shared.config.timers;
         let Some(search) = self.search.as_mut() else { return };
         let survey = search.rank_drivers(shared, &self.experience);
+        let answers_due = self.probe(shared, &survey);
+        let Some(search) = self.search.as_mut() else { return };
         search.looked = Some(now);
         search.rate = survey.rate;
         self.experience.note_rate(now, survey.rate, survey.length);
@@ -388,9 +398,12 @@ impl Rider {
         let is_nobody_left = survey.ranked.is_empty() && search.asks.is_empty();
         search.warn_if_declined(shared, is_nobody_left);
         let widens_at = search.widens_at(now);
-        let retry = search.refused.values().map(|refusal| refusal.until).filter(|until| *until > now).min();
+        let retry = search.next_retry(now);
         let could = survey.ranked.iter().filter(|one| search.has_room_for(one, now));
-        let pick = if escalation == 0 {
+        let pick = if let Some(due) = answers_due.filter(|_| escalation == 0) {
+            shared.timers.set_by(Timer::Decide, due);
+            None
+        } else if escalation == 0 {
             search.first_due(could, now)
         } else {
             // The cheapest may all be fakes. After so many, look farther and leave it to chance.
@@ -421,7 +434,8 @@ impl Rider {
                 let open = search.asks.len();
                 search.warn_of_fare(shared, chosen, &survey);
                 search.note_choice(shared, chosen, &survey);
-                self.ask(shared, (chosen.booked.clone(), chosen.preference()), None, None);
+                let limit = survey.limit_for(chosen);
+                self.ask(shared, (chosen.booked.clone(), chosen.preference()), limit, None, None);
                 let is_sent = self.search.as_ref().is_some_and(|search| search.asks.len() > open);
                 let is_awaited = !(is_sent && chosen.booked.is_background());
                 shared.timers.set(Timer::Hedge, if is_awaited { now + pause } else { now });

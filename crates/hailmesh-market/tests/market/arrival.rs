@@ -124,16 +124,14 @@ fn a_car_at_its_rank_is_shown_by_its_published_cell_and_its_time_counts_down() {
     assert!(area.centre.0.distance_m(HERE.parse().unwrap()) < f64::from(area.radius_m));
     pair.world.run(2_000);
     let first = pair.eta().unwrap();
-    pair.move_car(&off(10.0, 0.0), 100_000);
-    assert_eq!(pair.eta(), Some(first.saturating_sub(Duration::from_secs(100))));
+    pair.world.run(25_000);
+    assert_eq!(pair.eta(), Some(first.saturating_sub(Duration::from_secs(25))));
     assert_eq!(pair.whereabouts().map(|details| details.car_area), [None, Some(area)]);
     assert_eq!(pair.both(|view| view.seen_at)[1], None);
 
-    // A car that does not leave comes no nearer for ever.
-    pair.world.run(80_000);
-    let last = pair.eta();
-    pair.world.run(60_000);
-    assert!(last > Some(Duration::ZERO) && pair.eta() == last);
+    // A car that does not leave comes no nearer, and its rider learns that no position has come.
+    pair.world.run(215_000);
+    assert!(pair.eta() >= Some(first) && area.until < pair.world.time(pair.rider));
 
     pair.move_car(&off(1_200.0, 0.0), 1_000);
     assert_eq!(pair.whereabouts()[1].car_area, None);
@@ -151,9 +149,9 @@ fn a_car_that_passes_its_rank_repeats_its_last_position_as_a_rough_one() {
     // So a rider of a release that ignores the accuracy learns nothing new.
     assert_eq!(pair.both(|view| view.seen_at)[1], seen);
     assert_eq!(pair.whereabouts()[1].car_area.unwrap().centre, place(&outside));
-    let first = pair.eta().unwrap();
     pair.move_car(&off(-10.0, 0.0), 60_000);
-    assert_eq!(pair.eta(), Some(first.saturating_sub(Duration::from_secs(60))));
+    let left_s = pair.eta().unwrap().as_millis() / 1_000;
+    assert!(left_s.abs_diff(278) <= 30, "{left_s} s for a drive of 278 s");
 
     pair.move_car(&beyond, 1_000);
     assert_eq!(pair.whereabouts()[1].car_area, None);

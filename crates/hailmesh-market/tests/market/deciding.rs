@@ -172,7 +172,8 @@ fn a_yes_waits_briefly_for_a_better_car() {
         }
         street.world.run(if nearest.is_some() { 1_000 } else { 3_500 });
         assert_eq!(street.coming(), [winner], "{}", street.world.transcript());
-        assert_eq!(street.ringing(), [false; 2]);
+        // A better driver who has not answered yet can still be the nearer car.
+        assert_eq!(street.ringing(), [nearest.is_none(), false]);
         assert_eq!(street.world.statements::<hailmesh_wire::Confirm>(street.rider, Whose::Own).len(), 1);
     }
 }

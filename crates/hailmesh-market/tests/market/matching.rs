@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
 use hailmesh_market::{Command, Config, RideId, RideRequest, Role};
-use hailmesh_types::{Class, Duration, GeoPoint, Private, PublicKey, Resolution};
+use hailmesh_types::{Class, Duration, GeoPoint, PublicKey, Resolution};
 use hailmesh_wire::{Kind, RideState, Subject, Topic};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -373,44 +373,6 @@ fn in_a_small_network_every_node_listens() {
     let (driver, _, _) = firm_pair(&mut world);
     world.run(30_000);
     assert!(topics(&world, driver) > 7);
-}
-
-/// A rider at this place who does not wait for a car that is 15 minutes away.
-fn impatient(world: &mut World, from: &str) -> (Name, RideId) {
-    let (rider, minutes) = (world.rider(), Duration::from_secs(400));
-    (
-        rider,
-        world.ask(
-            rider,
-            RideRequest { patience: minutes, pickup_within: Some(minutes), ..ride_request(from, THERE) },
-        ),
-    )
-}
-
-#[test]
-fn free_cars_are_sent_toward_a_shortage_and_not_toward_a_few_places() {
-    let mut world = World::of(340);
-    // So many that they would not listen to each other if no rider waited.
-    let cars: Vec<Name> = (0..26).map(|_| world.driver(HERE)).collect();
-    let repositioning =
-        |world: &World, car: Name| world.hosts[car].market.as_ref().unwrap().repositioning(world.time(car));
-    let sent = |world: &World| -> Vec<_> {
-        cars.iter().filter_map(|car| Some((*car, repositioning(world, *car)?))).collect()
-    };
-    let places = [off(3_500.0, 0.0), off(-3_500.0, 0.0), off(0.0, 3_500.0), off(0.0, -3_500.0)];
-    let mut riders: Vec<_> = (0..12).map(|n| impatient(&mut world, &places[n % 3])).collect();
-    world.run(40_000);
-    assert_eq!(sent(&world), [], "fake riders at a few places must not empty a district");
-    riders.push(impatient(&mut world, &places[3]));
-    world.run(20_000);
-    let sent = sent(&world);
-    let mut waiting: Vec<u32> = sent.iter().map(|(_, told)| told.riders).collect();
-    waiting.sort_unstable();
-    assert_eq!(waiting, [1, 4, 4, 4], "each place draws one car");
-    let (car, told) = sent[0];
-    world.command(car, Command::Move(Private(told.cell.centre()))).unwrap();
-    assert!(world.run_until(90_000, |world| riders.iter().any(|rider| is_taken(world, *rider))));
-    assert_eq!(repositioning(&world, car), None, "it has a ride");
 }
 
 #[test]

@@ -161,20 +161,3 @@ fn a_rider_who_asks_again_within_a_minute_keeps_its_wait() {
         assert_eq!(party(&world, driver), Some(first), "after {pause_ms} ms");
     }
 }
-
-#[test]
-fn only_among_many_does_a_new_rider_wait_before_it_asks_a_far_car() {
-    for (others, asked) in [(0, 1), (10, 0)] {
-        let mut world = World::of(46);
-        person(&mut world, &off(1_500.0, 0.0));
-        let new = world.rider();
-        world.command(new, Command::Move(place(HERE))).unwrap();
-        // The car has too few seats for them.
-        (0..others).for_each(|_| _ = rider(&mut world, 0.0, 9));
-        world.run(15_000);
-        ask(&mut world, new, 0.0, 1);
-        world.run(5_000);
-        assert_eq!(world.last_ride(new).unwrap().asked, asked);
-        assert!(world.run_until(26_000, |world| world.last_ride(new).unwrap().asked == 1));
-    }
-}

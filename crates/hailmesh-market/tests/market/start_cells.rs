@@ -9,7 +9,7 @@ use crate::scenarios::{HERE, THERE, board, complete};
 use crate::world::*;
 
 /// A place so far north of the middle of a coarse cell.
-fn north(metres: f64) -> String {
+pub(crate) fn north(metres: f64) -> String {
     let middle = Cell::at(HERE.parse().unwrap(), Resolution::RIDER).centre();
     format!("{:.6},{:.6}", middle.lat() + metres / 111_200.0, middle.lon())
 }
@@ -78,5 +78,6 @@ fn a_crowd_in_one_coarse_cell_does_not_hide_the_other_cars() {
     world.run(15_000);
     let ride = world.request(rider, &north(0.0), THERE);
     world.run(2_000);
-    assert_eq!(world.view(rider, ride).choice.unwrap().candidates, 71);
+    // Two equal cars ring together, and the second is chosen from all but the first.
+    assert_eq!(world.view(rider, ride).choice.unwrap().candidates, 70);
 }

@@ -216,8 +216,12 @@ impl Engine {
         }
     }
 
-    /// Sets position, profile and prepared notes again.
+    /// Sets position, profile, prepared notes and the hiding of a shift's start again.
     pub(super) async fn reapply_settings(&mut self) {
+        if let Some(hides) = self.last.hides_start {
+            // Only a driver has set it, and a driver's marketplace takes it.
+            let _ = self.market.execute(self.clock.now(), hailmesh_market::Action::HideStart(hides));
+        }
         if let Some(notes) = self.last.notes.clone().filter(|_| self.halt.is_none()) {
             // The ride that they are for may be forgotten.
             let _ = self.market.note(self.clock.now(), notes);

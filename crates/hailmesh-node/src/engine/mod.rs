@@ -127,6 +127,8 @@ pub(crate) struct LastSettings {
     pub(crate) travel: Option<Arc<dyn TravelTime>>,
     /// The last [`NoteCommand::Card`] of a driver, or [`NoteCommand::Places`] of a rider.
     pub(crate) notes: Option<NoteCommand>,
+    /// The last [`Action::HideStart`].
+    pub(crate) hides_start: Option<bool>,
 }
 
 /// The state of the loop.
@@ -494,6 +496,7 @@ impl Engine {
             Action::Note(note @ (NoteCommand::Card(_) | NoteCommand::Places(..))) => {
                 self.last.notes = Some(note)
             }
+            Action::HideStart(hides) if result.is_ok() => self.last.hides_start = Some(hides),
             _ => {}
         }
         self.collect().await;

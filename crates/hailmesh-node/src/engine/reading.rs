@@ -5,8 +5,8 @@ use hailmesh_market::codes::Refusal;
 use hailmesh_market::coop::{CoopView, Ineligibility, Vouched};
 use hailmesh_market::matching::{Candidate, DRIVE_MAX, DriverWant, Query, RiderWant};
 use hailmesh_market::route::{ChangeQuote, Itinerary, NewRoute};
-use hailmesh_market::{Repositioning, RideId, RideOrder, RideView, Snapshot};
-use hailmesh_types::{Class, Duration, GeoPoint, SEATS_MAX, Seats, Timestamp};
+use hailmesh_market::{RideId, RideOrder, RideRequest, RideView, Snapshot};
+use hailmesh_types::{Class, Duration, GeoPoint, PublicKey, SEATS_MAX, Seats, Timestamp};
 use hailmesh_wire::{DriverOffer, RiderOffer};
 use tokio::sync::oneshot;
 
@@ -28,7 +28,8 @@ pub(crate) enum Lookup {
     Quote(Box<RideOrder>, Reply<QuoteAnswer>),
     ChangeQuote(RideId, Box<NewRoute>, Reply<Result<ChangeQuote, Refusal>>),
     Itinerary(RideId, Reply<Option<Itinerary>>),
-    BusyArea(Reply<Option<Repositioning>>),
+    DriveRanges(Vec<PublicKey>, Box<RideRequest>, Reply<Vec<Option<[Duration; 2]>>>),
+    Pace(Reply<f64>),
     Estimate(Vec<GeoPoint>, Class, Reply<(u32, Duration)>),
     Rides(Reply<Vec<RideView>>),
     Ride(RideId, Reply<Option<RideView>>),
@@ -70,7 +71,10 @@ impl Engine {
             Lookup::Itinerary(ride, reply) => {
                 self.when_durable(reply, |engine, now| engine.market.itinerary(ride, now)).await
             }
-            Lookup::BusyArea(reply) => drop(reply.send(Ok(self.market.busy_area(self.clock.now())))),
+            Lookup::DriveRanges(drivers, request, reply) => {
+                drop(reply.send(Ok(self.market.drive_ranges(&drivers, &request))))
+            }
+            Lookup::Pace(reply) => drop(reply.send(Ok(self.market.pace()))),
             Lookup::Coop(reply) => drop(reply.send(Ok(self.market.coop_view(self.clock.now())))),
             Lookup::Vouched(ride, reply) => {
                 self.when_durable(reply, |engine, _| engine.market.vouched(ride)).await

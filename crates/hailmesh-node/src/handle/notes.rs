@@ -1,7 +1,9 @@
 //! Messages, payment the details of a ride, and estimates.
 
-use hailmesh_market::{CommandError, NoteCommand, Repositioning, RideDetails, RideId, RideNotes};
-use hailmesh_types::{Class, Duration, GeoPoint};
+use hailmesh_market::{
+    CommandError, NoteCommand, Repositioning, RideDetails, RideId, RideNotes, RideRequest,
+};
+use hailmesh_types::{Class, Duration, GeoPoint, PublicKey};
 
 use super::NodeHandle;
 use crate::engine::Lookup;
@@ -59,12 +61,35 @@ impl NodeHandle {
         self.read(|reply| Lookup::Estimate(points, class, reply)).await
     }
 
-    /// See [`Marketplace::busy_area`](hailmesh_market::Marketplace::busy_area).
+    /// See [`Marketplace::drive_ranges`](hailmesh_market::Marketplace::drive_ranges).
     ///
     /// # Errors
     /// When the node has stopped.
     #[doc(hidden)]
+    pub async fn drive_ranges(
+        &self,
+        drivers: Vec<PublicKey>,
+        request: RideRequest,
+    ) -> Result<Vec<Option<[Duration; 2]>>, NodeError> {
+        self.read(|reply| Lookup::DriveRanges(drivers, Box::new(request), reply)).await
+    }
+
+    /// See [`Marketplace::pace`](hailmesh_market::Marketplace::pace).
+    ///
+    /// # Errors
+    /// When the node has stopped.
+    #[doc(hidden)]
+    pub async fn pace(&self) -> Result<f64, NodeError> {
+        self.read(Lookup::Pace).await
+    }
+
+    /// Always none: nodes give no advice to reposition.
+    ///
+    /// # Errors
+    /// Never.
+    #[doc(hidden)]
+    #[deprecated(note = "always none")]
     pub async fn busy_area(&self) -> Result<Option<Repositioning>, NodeError> {
-        self.read(Lookup::BusyArea).await
+        Ok(None)
     }
 }

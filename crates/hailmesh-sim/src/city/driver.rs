@@ -2,9 +2,7 @@
 //! the destination, and waits for the next ride.
 
 use hailmesh_market::{Command, Completion, DriverProfile, RideId};
-use hailmesh_types::{
-    AgreementId, Cell, Class, Features, GeoPoint, Private, Resolution, Seats, Tariff, Text,
-};
+use hailmesh_types::{AgreementId, Class, Features, GeoPoint, Private, Seats, Tariff, Text};
 use hailmesh_wire::{AcceptMode, RideState, VehicleCard};
 
 use super::host::{Host, OutgoingKind, Person};
@@ -12,17 +10,12 @@ use super::link::Draws;
 use super::people::{Arrival, REPEAT_DELAY_MS, Remark};
 use super::screen::Screen;
 use super::shared::Shared;
-use crate::roads::{Junction, Roads};
+use crate::roads::Junction;
 
 /// How often a moving car tells its node where it is, milliseconds.
 const POSITION_INTERVAL_MS: u64 = 15_000;
 /// How long a driver waits at a pickup for a rider whose node is silent, milliseconds.
 const PICKUP_TIMEOUT_MS: u64 = 300_000;
-/// How often a free driver looks whether it is of more use elsewhere, milliseconds.
-const REPOSITION_INTERVAL_MS: u64 = 20_000;
-/// It then chooses among so many places, within so many fine cells of the suggested one: about 400 m.
-const WAITING_PLACE_COUNT: usize = 5;
-const WAITING_PLACE_RINGS: u32 = 3;
 
 /// A person who drives.
 pub(super) struct DriverPerson {
@@ -38,7 +31,7 @@ pub(super) struct DriverPerson {
     turn_ms: u64,
     /// Breaks so far, and requests answered.
     draws: u64,
-    /// Road driven without and with a passenger, metres.
+    /// Road driven without and with a passenger, metres. A trip counts in full when it begins, as under a dispatcher.
     pub(super) empty_m: u64,
     pub(super) full_m: u64,
 }
@@ -53,8 +46,6 @@ pub(super) enum Task {
         at: Junction,
         until_ms: u64,
     },
-    /// On the way to where its node has seen riders wait.
-    Roaming(Leg),
     ToPickup(Trip),
     /// At the pickup, until the node has seen the boarding code.
     Boarding {
@@ -145,13 +136,9 @@ impl DriverPerson {
     /// drives on to the next junction.
     fn stop(&mut self, shared: &Shared, at_ms: u64) -> (Junction, u64) {
         let mut at = self.at(shared, at_ms);
-        match &self.task {
-            Task::Roaming(leg) | Task::ToPickup(Trip { leg, .. }) => {
-                (at, self.turn_ms) = leg.next_turn(shared, at_ms);
-                self.empty_m += leg.driven_m(self.turn_ms);
-            }
-            Task::ToDrop(trip) => self.full_m += u64::from(trip.leg.drive_m),
-            _ => {}
+        if let Task::ToPickup(Trip { leg, .. }) = &self.task {
+            (at, self.turn_ms) = leg.next_turn(shared, at_ms);
+            self.empty_m += leg.driven_m(self.turn_ms);
         }
         self.task = Task::Idle { at };
         (at, self.turn_ms.max(at_ms))
@@ -159,7 +146,7 @@ impl DriverPerson {
 
     fn ride(&self) -> Option<RideId> {
         match &self.task {
-            Task::Idle { .. } | Task::Break { .. } | Task::Roaming(_) => None,
+            Task::Idle { .. } | Task::Break { .. } => None,
             Task::ToPickup(trip) | Task::ToDrop(trip) | Task::Paying(trip) => Some(trip.ride),
             Task::Boarding { trip, .. } => Some(trip.ride),
         }
@@ -169,24 +156,10 @@ impl DriverPerson {
     fn at(&self, shared: &Shared, at_ms: u64) -> Junction {
         match &self.task {
             Task::Idle { at } | Task::Break { at, .. } => *at,
-            // Ahead by about as much as a position ages until the next one.
-            Task::Roaming(leg) => leg.next_turn(shared, at_ms).0,
             Task::ToPickup(trip) | Task::ToDrop(trip) => trip.leg.at(shared, at_ms),
             Task::Boarding { trip, .. } | Task::Paying(trip) => trip.leg.to,
         }
     }
-}
-
-/// Where a person who is sent to a cell waits: at the best connected of a few junctions. The one in the middle may
-/// be on a motorway or in a tunnel, ten minutes from the streets beside it.
-fn waiting_place(roads: &Roads, cell: Cell, mut draws: Draws) -> Junction {
-    let mut parts = Cell::at(cell.centre(), Resolution::DRIVER).disk(WAITING_PLACE_RINGS);
-    parts.sort_by_cached_key(|_| draws.next());
-    let places: Vec<_> =
-        parts.iter().take(WAITING_PLACE_COUNT).map(|part| roads.snap(part.centre())).collect();
-    let round_trip_ms = |a, b| u64::from(roads.drive(a, b).ms) + u64::from(roads.drive(b, a).ms);
-    let best = places.iter().min_by_key(|a| places.iter().map(|b| round_trip_ms(**a, *b)).sum::<u64>());
-    *best.expect("a disk has its centre")
 }
 
 /// What every simulated driver charges.
@@ -239,7 +212,7 @@ impl Host {
         self.go_online(shared, at_ms);
         // What the node knows of the ride may differ from what the person remembers.
         match self.driver().ride() {
-            None => self.rest_or_wait(shared, at_ms),
+            None => self.await_break(at_ms),
             Some(ride) => {
                 let state = self.ride(at_ms, ride).map(|view| view.state);
                 match state {
@@ -279,43 +252,17 @@ impl Host {
         self.driver().break_ms = at_ms + after;
     }
 
-    /// A free driver waits until it wants a break, or looks where it is of more use.
-    fn rest_or_wait(&mut self, shared: &Shared, at_ms: u64) {
+    /// A free driver waits until it wants a break.
+    fn await_break(&mut self, at_ms: u64) {
         let driver = self.driver();
-        let look = if shared.drivers.follow > 0.0 { at_ms + REPOSITION_INTERVAL_MS } else { u64::MAX };
-        let next = driver.break_ms.max(at_ms).min(look);
-        driver.next_ms = (next < u64::MAX).then_some(next);
-    }
-
-    /// A free driver wants a break, or repositions as its node suggests.
-    fn rest_or_reposition(&mut self, shared: &Shared, at_ms: u64) {
-        if self.driver().break_ms <= at_ms {
-            return self.take_break(shared, at_ms);
-        }
-        let now = self.clock.reads(at_ms);
-        let market = self.market.as_ref();
-        let area = market.and_then(|market| market.busy_area(now));
-        let target = area.or_else(|| market?.repositioning(now));
-        let Some(target) = target.filter(|_| shared.drivers.follows(self.driver_draws(shared))) else {
-            return self.rest_or_wait(shared, at_ms);
-        };
-        let (from, left_ms) = self.driver().stop(shared, at_ms);
-        let to = if shared.drivers_decide {
-            waiting_place(shared.roads(), target.cell, self.driver_draws(shared))
-        } else {
-            shared.roads().snap(target.cell.centre())
-        };
-        let leg = Leg::new(shared, from, to, left_ms);
-        let driver = self.driver();
-        driver.task = Task::Roaming(leg);
-        driver.next_ms = Some(leg.next_fix(at_ms));
+        driver.next_ms = (driver.break_ms < u64::MAX).then(|| driver.break_ms.max(at_ms));
     }
 
     /// The driver takes the break after a ride that was agreed on just before.
     fn return_online(&mut self, shared: &Shared, at_ms: u64) {
         if !self.driver().online {
             self.plan_break(shared, at_ms);
-            self.rest_or_wait(shared, at_ms);
+            self.await_break(at_ms);
             self.go_online(shared, at_ms);
         }
     }
@@ -335,7 +282,7 @@ impl Host {
         let at = self.driver().at(shared, at_ms);
         self.driver().task = Task::Idle { at };
         self.plan_break(shared, at_ms);
-        self.rest_or_wait(shared, at_ms);
+        self.await_break(at_ms);
         self.go_online(shared, at_ms);
     }
 
@@ -374,7 +321,7 @@ impl Host {
 
     fn become_idle(&mut self, shared: &Shared, at_ms: u64) {
         let (at, _) = self.driver().stop(shared, at_ms);
-        self.rest_or_wait(shared, at_ms);
+        self.await_break(at_ms);
         self.move_to(shared, at_ms, shared.roads().point(at));
         self.return_online(shared, at_ms);
     }
@@ -410,20 +357,11 @@ impl Host {
 
     fn proceed(&mut self, shared: &Shared, at_ms: u64) {
         let here = self.driver().at(shared, at_ms);
-        let place = shared.roads().point(here);
+        let (place, wants_break) = (shared.roads().point(here), self.driver().break_ms <= at_ms);
         match &mut self.driver().task {
-            Task::Idle { .. } => self.rest_or_reposition(shared, at_ms),
+            Task::Idle { .. } if wants_break => self.take_break(shared, at_ms),
+            Task::Idle { .. } => self.await_break(at_ms),
             Task::Break { .. } => self.end_break(shared, at_ms),
-            Task::Roaming(leg) => {
-                let leg = *leg;
-                if at_ms < leg.due_ms {
-                    self.driver().next_ms = Some(leg.next_fix(at_ms));
-                } else {
-                    self.driver().stop(shared, at_ms);
-                    self.rest_or_wait(shared, at_ms);
-                }
-                self.move_to(shared, at_ms, place);
-            }
             Task::ToPickup(trip) | Task::ToDrop(trip) if at_ms < trip.leg.due_ms => {
                 let next = trip.leg.next_fix(at_ms);
                 self.driver().next_ms = Some(next);
@@ -445,7 +383,6 @@ impl Host {
             Task::ToDrop(trip) => {
                 let trip = *trip;
                 let person = self.driver();
-                person.full_m += u64::from(trip.leg.drive_m);
                 person.task = Task::Paying(trip);
                 person.next_ms = Some(at_ms + REPEAT_DELAY_MS);
                 self.say(
@@ -539,6 +476,7 @@ impl Host {
         let to = shared.roads().snap(*drop.expose());
         let leg = Leg::new(shared, from, to, at_ms);
         let person = self.driver();
+        person.full_m += u64::from(leg.drive_m);
         person.task = Task::ToDrop(Trip { ride, agreement, leg });
         person.next_ms = Some(leg.next_fix(at_ms));
     }

@@ -67,8 +67,6 @@ impl Trial {
             down_ms: (500, 20_000),
             verify_receipts: true,
             node: node(),
-            // Some of these cities reproduce faults that were found without repositioning.
-            follow: 0.0,
             ..Settings::default()
         };
         if draws.chance(0.2) {

@@ -186,3 +186,32 @@ fn a_car_that_loses_its_rider_drives_on_to_the_next_junction() {
         assert_eq!((outcome.rides[1].changes, outcome.empty_m), (1, 1_000), "{policy}");
     }
 }
+
+#[test]
+fn a_trip_under_way_at_the_end_counts_in_full_on_both_sides() {
+    let mut scenario = street(14, &[0], &[(1, 1, 13)]);
+    (scenario.hour_ms, scenario.drain_ms) = (100_000, 100_000);
+    let [nodes, dispatcher] =
+        ["p2p", "batched:5"].map(|policy| run(&scenario, policy, drivers(2, 0.0, 0.0), None).0);
+    assert!(nodes.rides[0].dropped_ms.is_none() && nodes.full_m > 0);
+    assert_eq!((nodes.empty_m, nodes.full_m), (dispatcher.empty_m, dispatcher.full_m));
+}
+
+#[test]
+fn where_every_shift_begins_hidden_cars_drive_no_farther_to_pickups_than_a_dispatchers() {
+    let size = GridCity { blocks_x: 12, blocks_y: 8, hours: 0.25, ..GridCity::default() };
+    let scenario = Arc::new(GridCity { vehicles: 60, riders_per_hour: 160.0, ..size }.generate().unwrap());
+    let (mut options, mut settings) = (Options::default(), Settings::default());
+    let willing = drivers(3, 0.0, 0.0);
+    (options.drivers, settings.node) =
+        (Some(willing), hailmesh_market::Config { hide_start: true, ..Default::default() });
+    assert!(settings.has_real_node_settings() && !Settings::default().has_real_node_settings());
+    let nodes = city::run_with(&scenario, &settings, &options, 60, 0, &mut |_| {}).unwrap().0.outcome;
+    let dispatcher = run(&scenario, "batched:5", willing, None).0;
+    assert!(
+        nodes.empty_m * 100 <= dispatcher.empty_m * 115,
+        "{} m and {} m",
+        nodes.empty_m,
+        dispatcher.empty_m
+    );
+}

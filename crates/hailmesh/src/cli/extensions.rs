@@ -10,6 +10,7 @@ use super::app::RightsArgs;
 use super::backup::BackupArgs;
 use super::booking::BookingArgs;
 use super::itinerary::{ChangeArgs, ChangeFileArg, ContinueArgs, OrderArgs, PassengerTextArgs, StopArgs};
+use super::offer::StartArgs;
 use super::sim_compare::{DemandArg, SimCompareArgs};
 use super::sim_day::SimDayArgs;
 use super::sim_drivers::SimDriverArgs;
@@ -53,6 +54,7 @@ extensions! {
     change_file: ChangeFileArg = ["verify"],
     rights: RightsArgs = ["map", "import"],
     backup: BackupArgs = ["coop", "backup"],
+    start: StartArgs = ["offer"],
     sim_compare: SimCompareArgs = ["sim", "compare"],
     sim_demand: DemandArg = ["sim", "run"],
     sim_day: SimDayArgs = ["sim", "day"],

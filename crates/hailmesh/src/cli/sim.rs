@@ -26,11 +26,12 @@ Policies: p2p (every car and every rider is a node of its own) and dispatchers t
   rematch:SECONDS       as batched, and a rider may get another car until the pickup
 With +move, as in rematch:5+move, a dispatcher's idle cars drive toward people who wait.
 p2p:nearest, p2p:nearest-pair and p2p:assignment are other names of p2p.
-Every policy is run with every fleet and every seed.
+Every policy is run with every fleet and every seed. Seeds share their trips; --demand-seed makes other ones.
 
 Drivers accept at once, unless they decide by hand: with --preset co-op, --decision-time, --declined or
 --unanswered. Then nodes and dispatchers have the same drivers, who look at one request at a time. A
 dispatcher offers a ride to one driver, or to several with the first yes winning; the better run counts.
+Only --preset co-op gives nodes a real node's settings, and the output says which they had.
 
 In the table:
   p50, p95    half of the riders, and 95 of 100, waited at most this long
@@ -212,8 +213,8 @@ pub struct Conditions {
     /// decide, within 2 to 8 s. Without a preset only at nodes.
     #[arg(long, value_name = "SHARE", env = "HAILMESH_SIM_ACCEPTANCE", default_value = "1", value_parser = share)]
     pub acceptance: f64,
-    /// Share of repositioning suggestions that a free driver follows, 0 to 1: to drive toward riders who
-    /// wait too far away.
+    /// Share of a +move dispatcher's advice to reposition that a free driver follows, 0 to 1. Nodes give no
+    /// advice.
     #[arg(long, value_name = "SHARE", env = "HAILMESH_SIM_FOLLOW", default_value = "0.5", value_parser = share)]
     pub follow: f64,
     /// Riders keep their first car, also when a nearer one becomes free.

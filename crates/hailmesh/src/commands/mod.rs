@@ -90,7 +90,9 @@ pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
             quote::run(&homes()?, &trip, &extensions.quote_stops.unwrap_or_default(), out).await
         }
         Command::Payee(args) => notes::payee(&homes()?, args, out).await,
-        Command::Offer(args) => offer::run(&homes()?, &args, out).await,
+        Command::Offer(args) => {
+            offer::run(&homes()?, &args, extensions.start.unwrap_or_default().hide_start, out).await
+        }
         Command::Earnings { days } => earnings::run(&homes()?, days, out).await,
         Command::Statement(args) => statement::run(&homes()?, &args, out).await,
         Command::Offers(args) => offers::run(&homes()?, &args, out).await,

@@ -3,7 +3,7 @@
 use hailmesh_api::types::{DoneJson, Money, OwnOfferJson, ProfileJson, TariffChangeJson};
 use hailmesh_node::config;
 use hailmesh_types::MoneyError;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use crate::cli::offer::OfferArgs;
 use crate::client::{self, Client, Pick};
@@ -11,12 +11,29 @@ use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
-pub(super) async fn run(homes: &Homes, args: &OfferArgs, out: Output) -> Result<Exit, Failure> {
+pub(super) async fn run(
+    homes: &Homes,
+    args: &OfferArgs,
+    hide_start: Option<bool>,
+    out: Output,
+) -> Result<Exit, Failure> {
     let node = client::find(homes, Pick::Driver, out).await?;
     if args.off {
         let _: DoneJson = node.delete("/v1/offer").await?;
         out.remark("you offer no rides now; to offer again, run `hailmesh offer --accept auto` (or ask)");
         return Ok(Exit::Ok);
+    }
+    let start: Value = match hide_start {
+        Some(hidden) => node.put("/v1/offer/start", &json!({ "hidden": hidden })).await?,
+        // A node of an earlier release has no such choice.
+        None => node.get("/v1/offer/start").await.unwrap_or_default(),
+    };
+    if start["hidden"] == false {
+        out.remark(
+            "everyone can see where your shift begins; at home, run `hailmesh offer --hide-start true`",
+        );
+    } else if hide_start.is_some() {
+        out.remark("your offers show only a cell of 0.7 km² where your shift begins");
     }
     let change = ProfileJson {
         class: args.class.map(|class| class.to_string()),

@@ -1,6 +1,8 @@
 //! `hailmesh quote`: what a ride would cost.
 
-use hailmesh_api::types::{Fallback, Money, QuoteJson};
+use hailmesh_api::types::{Fallback, Money, QuoteJson, QuotesJson};
+use serde::Deserialize as _;
+use serde_json::Value;
 
 use super::request::{asked, find, quotes};
 use super::ride::eta;
@@ -20,11 +22,12 @@ pub(super) async fn run(
     let trip = &asked(trip)?;
     let node = client::find(homes, Pick::Rider, out).await?;
     let found = find(&node, trip.clone(), stops, out).await?;
-    let quotes =
-        quotes(&node, &found, super::request::QUOTE_TIMEOUT, |quotes| !quotes.items.is_empty()).await?;
+    let has_cars = |answer: &Value| answer["items"].get(0).is_some();
+    let answer: Value = quotes(&node, &found, super::request::QUOTE_TIMEOUT, has_cars).await?;
+    let quotes = QuotesJson::deserialize(&answer).map_err(Failure::failed)?;
     let exit = if quotes.items.is_empty() { Exit::NoMatch } else { Exit::Ok };
     if out.json {
-        out.document(&quotes)?;
+        out.document(&answer)?;
         return Ok(exit);
     }
     let Some(first) = quotes.items.first() else {
@@ -34,7 +37,8 @@ pub(super) async fn run(
         out.remark(format!("next: {}", output::no_match_hint(&quotes.explain)));
         return Ok(exit);
     };
-    out.table(&["FARE", "PICKUP IN", "WHO AGREES", "DRIVER"], quotes.items.iter().map(row).collect())?;
+    let rows = quotes.items.iter().enumerate().map(|(place, quote)| row(quote, &answer["items"][place]));
+    out.table(&["FARE", "PICKUP IN", "WHO AGREES", "DRIVER"], rows.collect())?;
     let way = (output::distance(first.dist_m.into()), output::span(first.ride_time_ms));
     out.remark(match found.to {
         Some(_) => format!("for about {} in {}; waiting is added", way.0, way.1),
@@ -72,10 +76,14 @@ const fn why(fallback: Fallback) -> &'static str {
     }
 }
 
-fn row(quote: &QuoteJson) -> Vec<String> {
+/// `whole` is the quote with its later fields.
+fn row(quote: &QuoteJson, whole: &Value) -> Vec<String> {
+    let range = whole["eta_ms_min"].as_u64().zip(whole["eta_ms_max"].as_u64());
+    let in_minutes =
+        |(least, most): (u64, u64)| format!("{} to {} min", least / 60_000, most.div_ceil(60_000));
     vec![
         output::money(&quote.fare),
-        eta(quote.eta_ms),
+        range.map_or_else(|| eta(quote.eta_ms), in_minutes),
         if quote.accept == "ask" { "the driver" } else { "the node, at once" }.to_owned(),
         output::short(&quote.driver),
     ]

@@ -12,6 +12,7 @@ use hailmesh_market::STOPS_MAX;
 use hailmesh_types::{Money, MoneyError, PublicKey, Role};
 use hailmesh_wire::RideState;
 use serde::Serialize;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::itinerary;
@@ -35,6 +36,8 @@ const PROGRESS_DELAY: Duration = Duration::from_secs(4);
 /// How long, and how often, the command looks for cars to learn the currency of an amount
 /// without one.
 pub(super) const QUOTE_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long after an agreement a driver's node may take to say that it is on its way.
+const EN_ROUTE_TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) async fn run(
@@ -231,12 +234,12 @@ fn pickup_within_ms(args: &TripArgs) -> Option<u32> {
 
 /// The fare with each car that the node would ask. If `is_enough` says no, the node listens
 /// around the pickup for a moment.
-pub(super) async fn quotes(
+pub(super) async fn quotes<Q: DeserializeOwned>(
     node: &Client,
     trip: &Trip,
     patience: Duration,
-    is_enough: impl Fn(&QuotesJson) -> bool,
-) -> Result<QuotesJson, Failure> {
+    is_enough: impl Fn(&Q) -> bool,
+) -> Result<Q, Failure> {
     let body = QuoteRequestJson {
         from: trip.from.point(),
         to: trip.to.as_ref().map(WaypointJson::point),
@@ -246,7 +249,7 @@ pub(super) async fn quotes(
         pickup_within_ms: pickup_within_ms(&trip.args),
     };
     let body = trip.with_stops(&body);
-    let mut quotes: QuotesJson = node.post("/v1/quotes", &body).await?;
+    let mut quotes: Q = node.post("/v1/quotes", &body).await?;
     if !is_enough(&quotes) {
         let _: DoneJson = node.put("/v1/position", &trip.from.point()).await?;
         let until = Instant::now() + QUOTE_TIMEOUT.min(patience);
@@ -310,8 +313,20 @@ async fn call_off(node: &Client, ride: &str) -> Result<RideJson, Failure> {
     node.get(&path).await
 }
 
+/// The time to the pickup of a ride that has just become firm. An agreement may know only the car's cell, so the
+/// command waits a moment for the driver's node to say the real drive.
+async fn pickup_eta_ms(node: &Client, ride: &RideJson) -> Option<u64> {
+    let (until, mut latest) = (Instant::now() + EN_ROUTE_TIMEOUT, ride.clone());
+    while latest.summary.state() == Some(RideState::Firm) && Instant::now() < until {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let Ok(next) = node.get(&format!("/v1/rides/{}", ride.summary.ride_id)).await else { break };
+        latest = next;
+    }
+    latest.eta_ms.or(ride.eta_ms)
+}
+
 async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure> {
-    let summary = &ride.summary;
+    let (summary, eta_ms) = (&ride.summary, pickup_eta_ms(node, ride).await);
     let found = SelectedRide { node: node.clone(), ride: summary.clone() };
     let route = itinerary::of(&found).await;
     // The ride is firm all the same if this fails.
@@ -328,7 +343,7 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
             "state": RideState::Firm.name(),
             "driver": summary.counterparty,
             "fare": summary.fare,
-            "eta_s": ride.eta_ms.map(|ms| ms / 1_000),
+            "eta_s": eta_ms.map(|ms| ms / 1_000),
             "settle_ms": ride.settle_ms,
             "asked": ride.asked,
             "receipt": base64::engine::general_purpose::STANDARD.encode(receipt),
@@ -340,7 +355,7 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
     }
     let most = if ride.drop.is_none() { "by the meter, at most " } else { "" };
     let fare = summary.fare.as_ref().map_or_else(|| "metered".to_owned(), output::money);
-    let eta = ride.eta_ms.map_or_else(String::new, |ms| format!(", there in {}", eta(ms)));
+    let eta = eta_ms.map_or_else(String::new, |ms| format!(", there in {}", eta(ms)));
     let settled = ride.settle_ms.map_or_else(String::new, |ms| format!(", settled in {ms} ms"));
     out.line(format!("ride {} is firm: {most}{fare}{eta}{settled}", called(summary)))?;
     if let Some(driver) = &summary.counterparty {

@@ -1,6 +1,6 @@
 //! `hailmesh status`.
 
-use hailmesh_api::types::{AdviceJson, NodeJson, RideJson, RideSummary, StateJson};
+use hailmesh_api::types::{NodeJson, RideJson, RideSummary, StateJson};
 use hailmesh_types::Cell;
 use serde_json::{Value, json};
 
@@ -11,20 +11,12 @@ use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
-/// The answer of `/v1/state`, with its later fields.
-#[derive(serde::Deserialize)]
-struct FullState {
-    #[serde(flatten)]
-    state: StateJson,
-    busy_area: Option<AdviceJson>,
-}
-
 pub(super) async fn run(homes: &Homes, out: Output) -> Result<Exit, Failure> {
     let client = client::find(homes, Pick::Rider, out).await?;
     let node: NodeJson = client.get("/v1/node").await?;
-    let FullState { state, busy_area } = client.get("/v1/state").await?;
+    let state: StateJson = client.get("/v1/state").await?;
     if out.json {
-        out.document(&document(&node, &state, busy_area.as_ref()))?;
+        out.document(&document(&node, &state))?;
         return Ok(Exit::Ok);
     }
     let mut lines = vec![
@@ -72,19 +64,6 @@ pub(super) async fn run(homes: &Homes, out: Output) -> Result<Exit, Failure> {
             format!("{terms} (published {})", output::clock(offer.issued.as_deref().unwrap_or_default())),
         ));
     }
-    if let Some(target) = busy_area.as_ref().or(state.advice.as_ref()) {
-        let who = match target.riders {
-            _ if busy_area.is_some() => "riders have lately looked for a car".to_owned(),
-            0 => "no rider has asked for you here, and you came from".to_owned(),
-            1 => "a rider waits".to_owned(),
-            riders => format!("{riders} riders wait"),
-        };
-        let drive = output::span(target.drive_ms.into());
-        lines.push((
-            "repositioning",
-            format!("{who} {drive} away, around {:.4},{:.4}: drive there", target.lat, target.lon),
-        ));
-    }
     if state.outbox > 0 {
         lines.push(("outbox", format!("{} statements wait for their answer", state.outbox)));
     }
@@ -120,7 +99,7 @@ fn ride_line(ride: &RideSummary) -> String {
     format!("{} is {}{fare}", called(ride), state(ride))
 }
 
-fn document(node: &NodeJson, state: &StateJson, busy_area: Option<&AdviceJson>) -> Value {
+fn document(node: &NodeJson, state: &StateJson) -> Value {
     json!({
         "version": node.version,
         "role": node.role,
@@ -145,8 +124,8 @@ fn document(node: &NodeJson, state: &StateJson, busy_area: Option<&AdviceJson>) 
             "last_offer_ms": state.last_offer_ms,
         },
         "offer": state.offer,
-        "advice": state.advice,
-        "busy_area": busy_area,
+        "advice": null,
+        "busy_area": null,
         "outbox": state.outbox,
         "halted": state.halted,
         "rides": state.rides,

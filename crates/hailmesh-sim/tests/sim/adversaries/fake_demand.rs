@@ -1,5 +1,4 @@
-//! Fake rider offers at many places, in a quiet town whose drivers follow half of the suggestions to
-//! reposition (P20.5). `examples/lures.rs` measures a whole hour, and fake offers in one corner.
+//! Fake rider offers at many places, in a quiet town.
 
 use hailmesh_sim::adversary::Behaviour;
 use hailmesh_sim::city::City;
@@ -13,5 +12,5 @@ fn fake_demand_all_over_a_town_hardly_delays_its_riders() {
     report.assert_sound();
     assert_eq!(report.served(), fair.served());
     // The few riders of the quick run make no statistic.
-    assert!(report.mean_wait_s() < 1.2 * fair.mean_wait_s() || !crate::is_full_run());
+    assert!(report.mean_wait_s() < 1.1 * fair.mean_wait_s() || !crate::is_full_run());
 }

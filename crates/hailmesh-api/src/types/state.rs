@@ -1,19 +1,20 @@
-//! Where a free driver would be of more use.
+//! Parts of the answer of `/v1/state`.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 /// The later fields of a [`StateJson`](super::StateJson).
 #[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct BusyAreaField {
-    /// Where a free driver who decides is likely to get a ride sooner. Here `riders` have looked for a car in the
-    /// last five minutes, and may have one by now. Show it in place of `advice`. A token with the scope `read` does
-    /// not get it.
+pub(crate) struct StateFields {
+    /// Deprecated, and always absent: nodes give no advice to reposition.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) busy_area: Option<AdviceJson>,
+    /// How many times as long as by its map this node expects a drive to take (P14.10). The times that a driver tells
+    /// its rider include this factor; those of `/v1/route` do not.
+    pub(crate) pace: f64,
 }
 
-/// Where to drive: to riders to whom this node knows no nearer free car. The place is the centre of a cell.
+/// Advice to reposition, which no node gives. The place is the centre of a cell.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct AdviceJson {
     /// Latitude.

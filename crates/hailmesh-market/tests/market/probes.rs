@@ -1,0 +1,276 @@
+//! Cars that tell an asking rider their drive (P5.20), and the one time to a pickup that both sides see.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
+use hailmesh_market::{Action, Command, RideRequest};
+use hailmesh_types::{Cell, Duration, GeoPoint, Resolution};
+use hailmesh_wire::{AcceptMode, AnyStatement, DriverOffer, EnRoute, Extensions, RideState, Signed};
+
+use crate::deciding::{agree, rings, shown};
+use crate::scenarios::{HERE, THERE};
+use crate::start_cells::north;
+use crate::world::*;
+
+const LINE: StraightLine = StraightLine { speed_kmh: 20 };
+
+/// A driver who decides, with a real node's settings, whose shift begins there.
+fn starting(world: &mut World, at: &str) -> Name {
+    world.driver_with(
+        at,
+        |config| config.hide_start = true,
+        |profile| (profile.accept_mode, profile.precision) = (AcceptMode::Ask, Resolution::DRIVER),
+    )
+}
+
+/// A rider who has heard the cars around that place.
+fn listening(world: &mut World, at: &str) -> Name {
+    let rider = world.rider();
+    world.command(rider, Command::Move(place(at))).unwrap();
+    world.run(15_000);
+    rider
+}
+
+fn drive(from: &str, to: &str) -> Duration {
+    LINE.drive(Spot::Point(from.parse().unwrap()), Spot::Point(to.parse().unwrap()))
+}
+
+fn is_within_s(time: Duration, of: Duration, seconds: u32) -> bool {
+    time.as_millis().abs_diff(of.as_millis()) <= seconds * 1_000
+}
+
+fn offer(world: &World, driver: Name) -> DriverOffer {
+    Signed::<DriverOffer>::decode(world.hosts[driver].offer.clone().unwrap()).unwrap().body().clone()
+}
+
+/// The drives that a driver has named in its REJECTs.
+fn told(world: &World, driver: Name) -> Vec<Vec<u8>> {
+    let drive = |frame: &[u8]| match statement(frame)? {
+        AnyStatement::Reject(reject) => reject.body().ext.get(0x005b).map(<[u8]>::to_vec),
+        _ => None,
+    };
+    world.sent.iter().filter(|(from, ..)| *from == driver).filter_map(|(.., frame)| drive(frame)).collect()
+}
+
+/// How many different REQUESTs with a pickup limit of zero a rider has sent.
+fn probe_count(world: &World, rider: Name) -> usize {
+    let probe = |frame: &[u8]| match statement(frame)? {
+        AnyStatement::Request(request) => (request.body().ext.get(0x0051)? == [0; 4]).then(|| request.id()),
+        _ => None,
+    };
+    let sent = world.sent.iter().filter(|(from, ..)| *from == rider);
+    sent.filter_map(|(.., frame)| probe(frame)).collect::<BTreeSet<_>>().len()
+}
+
+/// Asks for a car that must be there at once, so that a phone rings only at the very place.
+fn ask_from(world: &mut World, rider: Name, at: &str) {
+    let pickup_within = Some(Duration::from_secs(15));
+    let ride = world.ask(rider, RideRequest { pickup_within, ..ride_request(at, THERE) });
+    world.run(2_000);
+    world.command(rider, Command::Cancel(ride)).unwrap();
+}
+
+#[test]
+fn of_the_cars_in_one_coarse_cell_only_the_nearest_rings() {
+    for (pickup_m, nearest) in [(-380.0, 0), (10.0, 1), (350.0, 2)] {
+        let mut world = World::of(59);
+        let cars = [-400.0, 0.0, 400.0].map(|metres| starting(&mut world, &north(metres)));
+        let rider = listening(&mut world, &north(pickup_m));
+        assert!(cars.iter().all(|car| offer(&world, *car).cell.resolution() == Resolution::RIDER));
+        let ride = world.request(rider, &north(pickup_m), THERE);
+        world.run(3_000);
+        assert_eq!(cars.map(|car| rings(&world, car)), [0, 1, 2].map(|car| usize::from(car == nearest)));
+        assert_eq!(world.view(rider, ride).asked, 1, "probes are not shown as requests");
+    }
+}
+
+#[test]
+fn a_crowd_gets_a_bounded_number_of_probes_and_silence_costs_under_two_seconds() {
+    let mut world = World::of(59);
+    let cars: Vec<_> =
+        (0..60).map(|car| starting(&mut world, &north(f64::from(car) * 5.0 + 100.0))).collect();
+    let rider = listening(&mut world, &north(-400.0));
+    world.freeze(cars[0]);
+    world.request(rider, &north(-400.0), THERE);
+    assert_eq!(probe_count(&world, rider), 16);
+    assert!(world.run_until(1_800, |world| cars.iter().any(|car| rings(world, *car) > 0)));
+    world.run(1_000);
+    assert!((17..=48).contains(&probe_count(&world, rider)));
+}
+
+#[test]
+fn two_equal_cars_ring_together_and_a_third_waits() {
+    let mut world = World::of(59);
+    let cars = [0; 3].map(|_| starting(&mut world, &north(0.0)));
+    let rider = listening(&mut world, &north(300.0));
+    world.request(rider, &north(300.0), THERE);
+    world.run(4_000);
+    assert_eq!(cars.iter().map(|car| rings(&world, *car)).sum::<usize>(), 2);
+}
+
+#[test]
+fn quote_request_agreement_and_map_show_one_time_on_the_first_pickup_of_a_shift() {
+    // The middle of the cell is three minutes from the first pickup, and the car is beside it.
+    for (home_m, pickup_m) in [(430.0, 470.0), (-430.0, 900.0)] {
+        let (mut world, home, pickup) = (World::of(59), north(home_m), north(pickup_m));
+        let driver = starting(&mut world, &home);
+        let rider = listening(&mut world, &pickup);
+        let (request, now, real) = (ride_request(&pickup, THERE), world.time(rider), drive(&home, &pickup));
+        let market = world.hosts[rider].market.as_mut().unwrap();
+        let quote = market.quotes(now, &request).0.remove(0);
+        let [least, most] = market.drive_ranges(&[quote.driver], &request)[0].unwrap();
+        assert!(
+            !is_within_s(quote.drive, real, 60)
+                && least <= real
+                && real <= most.saturating_add(Duration::from_secs(60))
+        );
+
+        let ride = world.ask(rider, request);
+        assert!(world.run_until(5_000, |world| shown(world, driver).is_some()));
+        let asked = shown(&world, driver).unwrap();
+        let on_screen = world.view(driver, asked).wanted.unwrap().pickup;
+        assert!(is_within_s(on_screen, real, 45), "{on_screen:?} for {real:?}");
+        world.command(driver, Command::Accept(asked)).unwrap();
+        for (state, seconds) in [(RideState::Firm, 45), (RideState::EnRoute, 1)] {
+            assert!(world.run_until(2_000, |world| world.state(rider, ride) == Some(state)));
+            assert!(is_within_s(world.view(rider, ride).eta.unwrap(), real, seconds), "{state:?}");
+        }
+    }
+}
+
+#[test]
+fn a_rider_who_cannot_see_the_car_counts_down_its_real_drive() {
+    // Twice as quick as expected, and so slow that the car is hidden for seven minutes.
+    for step_m in [86.0, 20.0] {
+        let (mut world, pickup) = (World::of(59), north(2_000.0));
+        let driver = starting(&mut world, &north(-430.0));
+        let rider = listening(&mut world, &pickup);
+        let ride = world.request(rider, &pickup, THERE);
+        agree(&mut world, driver, rider);
+        for car_m in (1..).map(|step| f64::from(step) * step_m - 430.0).take_while(|metres| *metres < 400.0) {
+            world.command(driver, Command::Move(place(&north(car_m)))).unwrap();
+            world.run(10_000);
+            let eta = world.view(rider, ride).eta.unwrap();
+            assert!(is_within_s(eta, drive(&north(car_m), &pickup), 45), "{eta:?} at {car_m} m");
+            let now = world.time(rider);
+            let area = world.hosts[rider].market.as_ref().unwrap().details(ride, now).unwrap().car_area;
+            assert!(area.unwrap().until > now, "the app would warn of a missing position");
+        }
+    }
+}
+
+/// A map on another thread, whose roads are three times as long as it guesses at first.
+#[derive(Default)]
+struct Late(AtomicBool, AtomicU64);
+
+impl TravelTime for Late {
+    fn drive(&self, from: Spot, to: Spot) -> Duration {
+        let is_known = self.0.load(Ordering::Relaxed);
+        self.1.fetch_add((!is_known).into(), Ordering::Relaxed);
+        LINE.drive(from, to).saturating_mul(if is_known { 3 } else { 1 })
+    }
+
+    fn guesses(&self) -> u64 {
+        self.1.load(Ordering::Relaxed)
+    }
+}
+
+#[test]
+fn the_request_and_the_first_time_of_arrival_wait_for_their_routes() {
+    let (mut world, map) = (World::of(59), Arc::<Late>::default());
+    let (home, pickup) = (north(0.0), north(700.0));
+    let driver = starting(&mut world, &home);
+    world.hosts[driver].market.as_mut().unwrap().set_travel_time(map.clone());
+    let rider = listening(&mut world, &pickup);
+    let by_road = drive(&home, &pickup).saturating_mul(3);
+    world.request(rider, &pickup, THERE);
+    world.run(500);
+    map.0.store(true, Ordering::Relaxed);
+    assert!(world.run_until(2_000, |world| shown(world, driver).is_some()));
+    let asked = shown(&world, driver).unwrap();
+    assert!(is_within_s(world.view(driver, asked).wanted.unwrap().pickup, by_road, 60));
+
+    map.0.store(false, Ordering::Relaxed);
+    world.command(driver, Command::Accept(asked)).unwrap();
+    world.run(1_000);
+    map.0.store(true, Ordering::Relaxed);
+    world.run(1_000);
+    assert_eq!(world.statements::<EnRoute>(driver, Whose::Own)[0].body().eta, by_road);
+}
+
+/// What a listener hears of thirty shifts that begin and end at a home, and in which riders ask nearby.
+fn thirty_shifts(home: &str, hides: bool) -> Vec<(Cell, Extensions)> {
+    let mut world = World::of(59);
+    let driver = starting(&mut world, home);
+    world.execute(driver, Action::HideStart(hides)).unwrap();
+    let profile = hailmesh_market::DriverProfile {
+        accept_mode: AcceptMode::Ask,
+        precision: Resolution::DRIVER,
+        ..profile()
+    };
+    let rider = listening(&mut world, &north(0.0));
+    let mut heard = Vec::new();
+    for shift in 0..30 {
+        world.go_online_at(driver, home, profile.clone());
+        for at in [home, &north(2_000.0 + f64::from(shift) * 50.0), home] {
+            world.command(driver, Command::Move(place(at))).unwrap();
+            world.run(15_000);
+            ask_from(&mut world, rider, &north(f64::from(shift % 5) * 30.0 - 60.0));
+            let offer = offer(&world, driver);
+            heard.push((offer.cell, offer.ext));
+        }
+        world.command(driver, Command::GoOffline).unwrap();
+        world.run(3_600_000);
+    }
+    assert!(told(&world, driver).len() >= 30 || !hides, "the riders got answers");
+    heard
+}
+
+#[test]
+fn a_listener_to_thirty_shifts_cannot_tell_two_homes_of_one_coarse_cell_apart() {
+    let homes = [north(-400.0), north(400.0)];
+    let [one, other] = homes.each_ref().map(|home| thirty_shifts(home, true));
+    assert_eq!(one, other);
+    assert_eq!(one[0].0, Cell::at(HERE.parse().unwrap(), Resolution::RIDER));
+    let at_rank = thirty_shifts(&homes[0], false);
+    assert_eq!(
+        at_rank[0].0,
+        Cell::at(homes[0].parse().unwrap(), Resolution::DRIVER),
+        "the test finds what is shown"
+    );
+}
+
+#[test]
+fn a_stranger_who_asks_learns_at_most_the_block_of_a_home_and_nothing_of_a_coarse_or_automatic_car() {
+    let block = Cell::at(north(280.0).parse().unwrap(), Resolution::DRIVER).centre();
+    let door = |north_m: f64| GeoPoint::from_degrees(block.lat() + north_m / 111_200.0, block.lon()).unwrap();
+    let answers = |home: GeoPoint, accept_mode, precision| {
+        let (mut world, home) = (World::of(59), format!("{},{}", home.lat(), home.lon()));
+        let driver = world.driver_with(
+            &home,
+            |config| config.hide_start = true,
+            |profile| (profile.accept_mode, profile.precision) = (accept_mode, precision),
+        );
+        let rider = listening(&mut world, &north(0.0));
+        (-4..2).for_each(|step| ask_from(&mut world, rider, &north(f64::from(step) * 100.0)));
+        told(&world, driver)
+    };
+    let [one, other] =
+        [-45.0, 45.0].map(|north_m| answers(door(north_m), AcceptMode::Ask, Resolution::DRIVER));
+    assert!(one == other && one.len() >= 6 && one.first() != one.last(), "{one:?} {other:?}");
+    assert!(answers(block, AcceptMode::Ask, Resolution::RIDER).is_empty());
+    assert!(answers(block, AcceptMode::Auto, Resolution::DRIVER).is_empty());
+}
+
+#[test]
+fn a_driver_at_a_rank_shows_the_place_and_can_hide_it_again() {
+    let mut world = World::of(59);
+    let driver = starting(&mut world, HERE);
+    for (hides, resolution) in [(false, Resolution::DRIVER), (true, Resolution::RIDER)] {
+        world.execute(driver, Action::HideStart(hides)).unwrap();
+        world.run(15_000);
+        assert_eq!(offer(&world, driver).cell, Cell::at(HERE.parse().unwrap(), resolution));
+    }
+}

@@ -193,7 +193,8 @@ def stops(town, relay, phone):
         request(rider)
         ride = rider.json("ride", "show")
         # A driver whose page runs has 7 s before the next one is asked (P5.8).
-        assert ride["asked"] == 2 and ride["settle_ms"] < 7_000, ride
+        # The stopped phone may then be asked again, as the nearer car (P7.25).
+        assert ride["asked"] in (2, 3) and ride["settle_ms"] < 7_000, ride
         # The length of the stop is the input of this test.
         time.sleep(max(0, end - time.monotonic()))
     phone.reads("Riders could not reach you")

@@ -35,7 +35,7 @@ fn release_396fbe8_rides_with_this_program_in_both_roles() {
     rides_in_both_roles("396fbe8");
 }
 
-/// That release neither probes nor tells its drive (P5.20).
+/// Release 396fbe8 neither probes nor tells its drive (P5.20).
 #[test]
 #[ignore = "builds release 396fbe8; run it with --ignored"]
 fn release_396fbe8_agrees_with_this_program_where_the_driver_decides() {

@@ -588,7 +588,9 @@ impl Engine {
         for ride in &mut self.rides {
             ride.requested_ms -= WARM_UP_MS;
             for at in
-                [&mut ride.matched_ms, &mut ride.picked_up_ms, &mut ride.dropped_ms].into_iter().flatten()
+                [&mut ride.matched_ms, &mut ride.promised_ms, &mut ride.picked_up_ms, &mut ride.dropped_ms]
+                    .into_iter()
+                    .flatten()
             {
                 *at -= WARM_UP_MS;
             }

@@ -215,3 +215,15 @@ fn where_every_shift_begins_hidden_cars_drive_no_farther_to_pickups_than_a_dispa
         dispatcher.empty_m
     );
 }
+
+#[test]
+fn the_promised_time_counts_from_the_start_of_the_run_on_both_sides() {
+    let scenario = street(4, &[0], &[(1, 2, 3)]);
+    for policy in ["p2p", "batched:5"] {
+        let ride = run(&scenario, policy, drivers(2, 0.0, 0.0), None).0.rides[0];
+        assert!(
+            ride.promised_ms.unwrap().abs_diff(ride.picked_up_ms.unwrap()) <= 31_000,
+            "{policy}: {ride:?}"
+        );
+    }
+}

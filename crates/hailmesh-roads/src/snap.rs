@@ -197,8 +197,17 @@ impl Router {
 
     /// Where a vehicle stops for a place.
     pub(crate) fn kerb(&self, place: GeoPoint, vehicle: Vehicle) -> Result<Option<Endpoint>, MissingSector> {
-        let snap =
-            |is_connected| self.snap(place, LinkFilter { vehicle, can_stop: true, is_connected }, true);
+        self.nearest_road(place, vehicle, true)
+    }
+
+    /// The nearest point of a road that is no fragment, or else of any. With `can_stop`, only where stopping is allowed.
+    pub(crate) fn nearest_road(
+        &self,
+        place: GeoPoint,
+        vehicle: Vehicle,
+        can_stop: bool,
+    ) -> Result<Option<Endpoint>, MissingSector> {
+        let snap = |is_connected| self.snap(place, LinkFilter { vehicle, can_stop, is_connected }, true);
         snap(true).transpose().or_else(|| snap(false).transpose()).transpose()
     }
 

@@ -69,7 +69,8 @@ pub struct ByRoad {
 /// A marketplace asks the same again at each decision. No answer depends on what is cached.
 struct Cache {
     estimates: GenerationCache<Trip, Estimate>,
-    kerbs: GenerationCache<(Spot, Vehicle), Arc<[Endpoint]>>,
+    /// By place, vehicle, and whether the vehicle stops there.
+    kerbs: GenerationCache<(Spot, Vehicle, bool), Arc<[Endpoint]>>,
     searches: GenerationCache<(u32, GeoPoint, Vehicle), Tree>,
 }
 
@@ -130,14 +131,18 @@ impl ByRoad {
             if let (Spot::Point(from), Spot::Point(to)) = (from, to) {
                 return Ok(router.route(from, to, vehicle, is_ride)?.map(|it| (it.dist_m, it.time)));
             }
-            let mut kerbs_of = |spot| {
+            let mut kerbs_of = |spot, stops| {
                 let find = || match spot {
                     Spot::Cell(cell) => Ok(router.kerbs_in(cell, vehicle, JUNCTIONS_PER_CELL)?.into()),
-                    Spot::Point(point) => Ok(router.kerb(point, vehicle)?.into_iter().collect()),
+                    Spot::Point(point) => {
+                        Ok(router.nearest_road(point, vehicle, stops)?.into_iter().collect())
+                    }
                 };
-                kerbs.get((spot, vehicle), find).cloned()
+                kerbs.get((spot, vehicle, stops), find).cloned()
             };
-            let (starts, ends) = (kerbs_of(from)?, kerbs_of(to)?);
+            // As in a route, a vehicle that is under way may be on a motorway.
+            let stops_at_start = is_ride || matches!(from, Spot::Cell(_));
+            let (starts, ends) = (kerbs_of(from, stops_at_start)?, kerbs_of(to, true)?);
             let (mut sum, mut count) = (0_u32, 0);
             for end in &*ends {
                 let key = (end.arm, end.point, vehicle);

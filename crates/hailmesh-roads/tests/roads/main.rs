@@ -280,6 +280,15 @@ fn a_car_is_timed_by_its_own_roads_whatever_is_cached() {
 }
 
 #[test]
+fn a_car_on_a_motorway_is_timed_from_there_to_a_cell_as_to_a_point() {
+    let roads = Arc::new(roads(town(1020, &[("highway", "motorway")])));
+    let times = ByRoad::new(roads, StraightLine { speed_kmh: 20 });
+    let (car, goal) = (Spot::Point(at(1.4, 0.0)), at(1.0, 1.0));
+    let to_cell = times.drive(car, Spot::Cell(Cell::at(goal, Resolution::DRIVER)));
+    assert_eq!(to_cell, times.drive(car, Spot::Point(goal)));
+}
+
+#[test]
 fn simulated_cars_obey_restrictions_and_barriers_too() {
     let mut builder = town(0, &[]);
     let tags = [("type", "restriction"), ("restriction", "no_straight_on")];

@@ -156,6 +156,15 @@ impl Shared {
     ) {
         let Some(one) = self.agreements.get_mut(&slot) else { return };
         one.heard = self.now;
+        // One exchange shows both sides that the other is there, so a rider on board who lacks nothing only answers.
+        if one.role() == Role::Rider
+            && status.body().reply_to.is_none()
+            && [one.state(), entry.state] == [RideState::InProgress; 2]
+            && one.knows(&entry.own_last)
+        {
+            let period = self.config.timers.status;
+            self.timers.set(Timer::Status(slot), self.now + period + period.half());
+        }
         let own: Vec<(StatementId, Vec<u8>, Kind)> =
             one.own_statements().map(|stored| (stored.id, stored.bytes.to_vec(), stored.kind)).collect();
         let heard = entry.heard_last.and_then(|last| own.iter().position(|(id, _, _)| *id == last));

@@ -204,3 +204,17 @@ fn a_bill_is_signed_by_both_when_either_side_sleeps_through_its_deadline() {
         }
     }
 }
+
+#[test]
+fn on_board_one_status_exchange_serves_both_sides_until_the_driver_falls_silent() {
+    let mut world = World::of(59);
+    let (driver, rider, ride) = crate::scenarios::firm_pair(&mut world);
+    crate::scenarios::board(&mut world, driver, rider, ride);
+    world.run(15_000);
+    let sent = |world: &World| world.times_sent(rider, hailmesh_wire::Kind::Status);
+    let before = sent(&world);
+    world.run(100_000);
+    assert_eq!(sent(&world) - before, 10, "only answers");
+    world.network.cut.insert((driver, rider));
+    assert!(world.run_until(16_000, |world| sent(world) - before > 10), "the rider asks");
+}

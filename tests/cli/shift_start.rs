@@ -11,7 +11,7 @@ fn quote(place: &Place) -> Value {
 }
 
 #[test]
-fn a_hidden_car_is_quoted_with_a_range_and_agreed_with_its_real_time() {
+fn a_hidden_car_is_quoted_with_a_range_until_it_is_probed_or_agreed() {
     let place = Place::new("hidden-car");
     let _nodes = [place.driver(&[]), place.rider(&[])];
     place.json(0, &["--home", &text(&place.home("driver")), "here", FROM]);
@@ -19,6 +19,8 @@ fn a_hidden_car_is_quoted_with_a_range_and_agreed_with_its_real_time() {
     let quote = quote(&place);
     assert!(quote["eta_ms_min"] == 0 && quote["eta_ms_max"].as_u64() > quote["eta_ms"].as_u64(), "{quote}");
     assert!(texts(&place.run(&[&["quote"], &TRIP[..]].concat())).0.contains("0 to "));
+    let probed = place.json(0, &[&["quote", "--probe"], &TRIP[..]].concat())["items"][0].take();
+    assert!(probed["eta_ms_min"].is_null() && probed["eta_ms"].as_u64().unwrap() <= 30_000, "{probed}");
     assert_eq!(place.json(0, &[&["ride", "request"], &TRIP[..]].concat())["eta_s"], 0);
 }
 

@@ -304,6 +304,7 @@ def ride(browser, driver, rider, folder, town):
     d.key("button", "You charge")
     d.look("car")
     d.key("button", "Back")
+    advised(d)
     d.key("button", "Go offline")
     no_car(r)
 
@@ -340,6 +341,15 @@ def left(d, r):
     r.look("left-ended")
     r.key("button", "Look again")
     r.sees("radio", "^Soonest")
+
+
+def advised(d):
+    """Advice takes a hundred riders, so it is put into the answers of the node."""
+    advice = {"lat": 40.7715, "lon": -73.9855, "drive_ms": 360_000, "riders": 40}
+    d.page.route("**/v1/state", lambda route: route.fulfill(json={**route.fetch().json(), "advice": advice}))
+    expect(d.page.get_by_text("Many riders wait for a car 6 min away")).to_be_visible(timeout=20_000)
+    d.look("advice")
+    d.page.unroute_all(behavior="wait")
 
 
 def no_car(r):

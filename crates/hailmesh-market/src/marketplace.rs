@@ -211,6 +211,12 @@ impl Marketplace {
                 driver.set_background(&mut self.shared, is_background);
                 Ok(Response::Done)
             }
+            Action::Probe(order) => {
+                self.shared.is_running()?;
+                let Side::Rider(rider) = &mut self.side else { return Ok(Response::Done) };
+                let is_pending = rider.probe_for_quote(&mut self.shared, &order);
+                Ok(if is_pending { Response::Pending } else { Response::Done })
+            }
             Action::HideStart(hides) => {
                 let Side::Driver(driver) = &mut self.side else { return Err(Refusal::RiderCannotDrive) };
                 driver.set_hides_start(&mut self.shared, hides);

@@ -75,7 +75,8 @@ impl Marketplace {
         quotes(&self.shared, experience, now, order)
     }
 
-    /// The shortest and the longest likely drive to a pickup, for each quoted car that shows only a coarse cell.
+    /// The shortest and the longest likely drive to a pickup, for each quoted car that shows only a coarse cell
+    /// and has answered no probe.
     #[doc(hidden)]
     #[must_use]
     pub fn drive_ranges(
@@ -84,7 +85,14 @@ impl Marketplace {
         ride_request: &RideRequest,
     ) -> Vec<Option<[Duration; 2]>> {
         let (shared, pickup) = (&self.shared, *ride_request.from.expose());
-        let range = |key| shared.drive_range(ride_request.class, shared.book.driver(key)?.cell(), pickup);
+        let is_told = |car| match &self.side {
+            Side::Rider(rider) => rider.experience.is_quote_told(ride_request, car, shared.now),
+            _ => false,
+        };
+        let range = |key| {
+            let car = shared.book.driver(key).filter(|car| !is_told(car))?;
+            shared.drive_range(ride_request.class, car.cell(), pickup)
+        };
         drivers.iter().map(range).collect()
     }
 
@@ -112,25 +120,26 @@ impl Marketplace {
         search_riders(&self.shared.book, now, &Query { exclude: &exclude, speed_kmh, ..query })
     }
 
-    /// Always none. Nodes give no advice to reposition: it earned drivers nothing.
-    #[deprecated(note = "always none")]
+    /// Where many riders wait who are too far away to ask this free driver (P20.5). None for most drivers at most
+    /// times, and for riders.
     #[must_use]
-    pub fn repositioning(&self, _now: Timestamp) -> Option<Repositioning> {
-        None
+    pub fn repositioning(&self, now: Timestamp) -> Option<Repositioning> {
+        let Side::Driver(driver) = &self.side else { return None };
+        driver.repositioning(&self.shared, now)
     }
 
-    /// Always none, as [`Marketplace::repositioning`].
+    /// Always none: a drive to where riders have lately looked for a car costs more than it earns.
     #[deprecated(note = "always none")]
     #[must_use]
     pub fn busy_area(&self, _now: Timestamp) -> Option<Repositioning> {
         None
     }
 
-    /// Always none, as [`Marketplace::repositioning`].
-    #[deprecated(note = "always none")]
+    /// [`Marketplace::repositioning`].
+    #[deprecated(note = "use `repositioning`")]
     #[must_use]
-    pub fn advice(&self, _now: Timestamp) -> Option<Repositioning> {
-        None
+    pub fn advice(&self, now: Timestamp) -> Option<Repositioning> {
+        self.repositioning(now)
     }
 
     /// Where some drivers can be dialled, as they say: for a node that needs more peers.
@@ -177,7 +186,7 @@ impl Marketplace {
             role: shared.role,
             key,
             peer: shared.keys.transport,
-            advice: None,
+            advice: self.repositioning(now),
             cell: cell.map(Private),
             state: state.name(),
             slot,

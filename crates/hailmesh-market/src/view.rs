@@ -278,14 +278,14 @@ pub struct Choice {
     pub explain: Explain,
 }
 
-/// Advice to reposition. No node gives it; the type remains for programs that name it.
+/// Where a free driver would be of more use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Repositioning {
     /// The cell that riders who wait there have published, or the one that the car has left.
     pub cell: Cell,
     /// The drive there.
     pub drive: Duration,
-    /// How many riders wait there. Zero: this is the way back, because no rider has taken the car.
+    /// How many riders wait there.
     pub riders: u32,
 }
 
@@ -351,7 +351,7 @@ pub struct Snapshot {
     pub key: Option<PublicKey>,
     /// The transport identity.
     pub peer: PeerKey,
-    /// Always none: nodes give no advice to reposition.
+    /// Where a free driver would be of more use.
     pub advice: Option<Repositioning>,
     /// The published cell of a driver, the searched cell of a rider.
     pub cell: Option<Private<Cell>>,

@@ -19,7 +19,7 @@ pub struct DriverModel {
     pub declined: f64,
     /// Share of the requests shown that a driver does not answer, 0 to 1.
     pub unanswered: f64,
-    /// Share of a `+move` dispatcher's advice to reposition that a free driver follows, 0 to 1. Nodes give no advice.
+    /// Share of the suggestions to reposition that a free driver follows, 0 to 1.
     pub follow: f64,
 }
 

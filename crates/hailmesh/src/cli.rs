@@ -14,6 +14,7 @@ pub mod notes;
 pub mod offer;
 mod paths;
 pub mod place;
+pub(crate) mod quote;
 mod ride;
 pub mod sim;
 pub(crate) mod sim_compare;
@@ -192,7 +193,7 @@ pub enum Command {
     },
     /// Request a ride, and manage the rides of the node.
     Ride(RideArgs),
-    /// Show what a ride would cost now, and with which cars. Asks no driver.
+    /// Show what a ride would cost now, and with which cars. Asks no driver without --probe.
     Quote(trip::TripArgs),
     /// Show the driver's offer, or change it with flags; changes outlast a restart.
     Offer(offer::OfferArgs),

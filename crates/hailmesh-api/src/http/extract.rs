@@ -195,9 +195,12 @@ pub(crate) struct WaitQuery {
 /// `?hail=KEY`.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct HailQuery {
+pub(crate) struct QuoteQuery {
     /// A street hail: quote only the member with this identity key.
     pub(crate) hail: Option<String>,
+    /// Ask cars that show only a coarse cell how far they are, and wait up to 2 s for them. Their drivers learn the
+    /// block of the pickup; no phone rings. Needs the scope `ride`.
+    pub(crate) probe: Option<bool>,
 }
 
 impl WaitQuery {

@@ -5,7 +5,9 @@ use hailmesh_account::earnings::{signed_cost, unsigned_claim};
 use hailmesh_account::feature_names;
 use hailmesh_node::market::codes::{Objection, Reason};
 use hailmesh_node::market::matching::Explain;
-use hailmesh_node::market::{DriverProfile, Quote, RideDetails, RideView, Role, Snapshot, Wanted};
+use hailmesh_node::market::{
+    DriverProfile, Quote, Repositioning, RideDetails, RideView, Role, Snapshot, Wanted,
+};
 use hailmesh_node::wire::{RideState, VehicleCard};
 use hailmesh_node::{NodeStatus, PeerInfo, Problem, QuoteAnswer, SearchAnswer, SearchItem};
 use hailmesh_types::{Amount, Cell, Currency, GeoPoint, Place, Private, Tariff, Timestamp};
@@ -13,10 +15,10 @@ use hailmesh_types::{Amount, Cell, Currency, GeoPoint, Place, Private, Tariff, T
 use super::trip::Trip;
 use crate::json::next::next_step;
 use crate::types::{
-    AreaJson, BillJson, CarAreaJson, ContactJson, DisputedJson, ErrorJson, ExplainJson, MessageField, Money,
-    NoMatchJson, NodeJson, OfferJson, OffersJson, OwnOfferJson, PeerJson, Point, ProfileJson, QuoteJson,
-    QuotesJson, RideDetailsJson, RideJson, RideMessages, RideSummary, StateJson, StepJson, TariffChangeJson,
-    TariffJson, VehicleJson, WantedJson,
+    AdviceJson, AreaJson, BillJson, CarAreaJson, ContactJson, DisputedJson, ErrorJson, ExplainJson,
+    MessageField, Money, NoMatchJson, NodeJson, OfferJson, OffersJson, OwnOfferJson, PeerJson, Point,
+    ProfileJson, QuoteJson, QuotesJson, RideDetailsJson, RideJson, RideMessages, RideSummary, StateJson,
+    StepJson, TariffChangeJson, TariffJson, VehicleJson, WantedJson,
 };
 
 /// RFC 3339 UTC with milliseconds.
@@ -142,6 +144,16 @@ pub(crate) fn own_offer_json(snapshot: &Snapshot, offered: Option<&DriverProfile
     })
 }
 
+fn advice_json(target: Repositioning) -> AdviceJson {
+    let centre = target.cell.centre();
+    AdviceJson {
+        lat: centre.lat(),
+        lon: centre.lon(),
+        drive_ms: target.drive.as_millis(),
+        riders: target.riders,
+    }
+}
+
 pub(crate) fn state_json(
     as_of_event: u64,
     now: Timestamp,
@@ -160,7 +172,7 @@ pub(crate) fn state_json(
         slot: snapshot.slot,
         offer: own_offer_json(snapshot, offered).filter(|offer| offer.seq.is_some()),
         cell: snapshot.cell.filter(|_| reveal).map(|cell| format!("{:x}", cell.expose().index())),
-        advice: None,
+        advice: snapshot.advice.filter(|_| reveal).map(advice_json),
         drivers: count(snapshot.drivers),
         riders: count(snapshot.riders),
         heard: snapshot.heard,

@@ -6,7 +6,7 @@ use axum::Json;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
 use hailmesh_node::market::codes::Refusal;
-use hailmesh_node::market::{Command, Response, RideOrder, Role};
+use hailmesh_node::market::{Action, Command, Response, RideOrder, Role};
 use hailmesh_node::roads::Trip;
 use hailmesh_types::{Private, Tariff};
 
@@ -15,9 +15,9 @@ use super::me::fit_saved;
 use super::rides::{RideAnswer, ride_answer};
 use super::routes::or_fallback;
 use crate::app::App;
-use crate::auth::Caller;
+use crate::auth::{Caller, Scope};
 use crate::http::error::ApiError;
-use crate::http::extract::{Body, HailQuery, Params, WaitQuery};
+use crate::http::extract::{Body, Params, QuoteQuery, WaitQuery};
 use crate::http::idempotency;
 use crate::http::problem::{Code, Problem};
 use crate::json::from_json::{check_long, order_from_json, point, quoted_request};
@@ -26,6 +26,10 @@ use crate::types::{
     CoopFareJson, CoopQuote, DoneJson, EtaRange, Extended, Point, PositionJson, QuoteRequestJson, QuotesJson,
     RequestFields, RideJson, RideRequestJson, ViaField,
 };
+
+/// How often a quote looks for the answers to its probes, and how many times at most.
+const PROBE_POLL_INTERVAL: Duration = Duration::from_millis(50);
+const PROBE_POLLS_MAX: usize = 40;
 
 /// Sets the position of this node. `share` says whether the driver of a rider's firm ride
 /// sees it (P8.10), until that ride ends. Without `share` that stays unchanged; the default
@@ -63,15 +67,16 @@ pub(crate) async fn hide(State(app): State<App>) -> Result<Json<DoneJson>, ApiEr
     Ok(Json(DoneJson {}))
 }
 
-/// The fare of a ride with each car that this node would ask. The node sends no messages.
-#[utoipa::path(post, path = "/v1/quotes", tag = "rides", params(HailQuery), request_body = QuoteRequestJson, responses(
+/// The fare of a ride with each car that this node would ask. Without `probe` the node sends no messages.
+#[utoipa::path(post, path = "/v1/quotes", tag = "rides", params(QuoteQuery), request_body = QuoteRequestJson, responses(
     (status = 200, body = QuotesJson),
     (status = 409, description = "Street hails are not allowed", body = Problem),
     (status = 422, description = "A value is not allowed", body = Problem)
 ))]
 pub(crate) async fn quotes(
     State(app): State<App>,
-    Params(query): Params<HailQuery>,
+    Extension(Caller(scope)): Extension<Caller>,
+    Params(query): Params<QuoteQuery>,
     Body(Extended(mut body, ViaField { via }), _): Body<Extended<QuoteRequestJson, ViaField>>,
 ) -> Result<Json<Extended<QuotesJson, CoopQuote>>, ApiError> {
     body.class = body.class.or_else(|| app.usual_class());
@@ -79,9 +84,28 @@ pub(crate) async fn quotes(
     let added = RequestFields { via, for_passenger: false };
     let mut trip = order_from_json(&quoted_request(body), &added, &app.rider, known)?;
     trip.request = hail(&app, query.hail.as_deref(), trip.request).await?;
-    let quotes = quoted(&app, trip.clone()).await?;
+    let mut quotes = quoted(&app, trip.clone()).await?;
+    if query.probe == Some(true) {
+        probe(&app, scope, &trip).await?;
+        quotes = quoted(&app, trip.clone()).await?;
+    }
     let items = eta_ranges(&app, &quotes, &trip).await?;
     Ok(Json(Extended(quotes, CoopQuote { coop_fare: coop_fare(&app, &trip).await?, items })))
+}
+
+/// Asks the hidden cars of a quote how far they are, and waits for their answers.
+async fn probe(app: &App, scope: Scope, order: &RideOrder) -> Result<(), ApiError> {
+    if !scope.allows(&[Scope::Ride]) {
+        return Err(ApiError::new(Code::ScopeMissing, "`probe` asks drivers, so it needs the scope `ride`"));
+    }
+    for _ in 0..PROBE_POLLS_MAX {
+        // A node that has halted asks no driver, and still quotes.
+        let Ok(Response::Pending) = app.node.execute(Action::Probe(Box::new(order.clone()))).await else {
+            break;
+        };
+        hailmesh_rt::time::sleep(PROBE_POLL_INTERVAL).await;
+    }
+    Ok(())
 }
 
 async fn eta_ranges(app: &App, quotes: &QuotesJson, order: &RideOrder) -> Result<Vec<EtaRange>, ApiError> {

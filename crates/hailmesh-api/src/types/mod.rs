@@ -189,7 +189,8 @@ pub struct StateJson {
     /// scope `read` does not get it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cell: Option<String>,
-    /// Deprecated, and always absent: nodes give no advice to reposition.
+    /// Where many riders wait who are too far away to ask this free driver. A token with the scope `read` does not
+    /// get it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub advice: Option<AdviceJson>,
     /// Live driver offers in the book.

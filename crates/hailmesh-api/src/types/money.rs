@@ -115,8 +115,8 @@ pub(crate) struct CoopQuote {
 /// The later fields of a [`QuoteJson`](super::QuoteJson).
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct EtaRange {
-    /// The shortest likely time to the pickup, if the car shows only a coarse cell, as where its shift began.
-    /// `eta_ms` is then a mean over that cell, and may be off by minutes.
+    /// The shortest likely time to the pickup, if the car shows only a coarse cell, as where its shift began,
+    /// and has answered no `probe`. `eta_ms` is then a mean over that cell, and may be off by minutes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) eta_ms_min: Option<u32>,
     /// The longest likely time to the pickup; present with `eta_ms_min`.

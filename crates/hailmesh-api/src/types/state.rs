@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 /// The later fields of a [`StateJson`](super::StateJson).
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct StateFields {
-    /// Deprecated, and always absent: nodes give no advice to reposition.
+    /// Deprecated, and always absent: see `advice`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) busy_area: Option<AdviceJson>,
     /// How many times as long as by its map this node expects a drive to take (P14.10). The times that a driver tells
@@ -14,7 +14,7 @@ pub(crate) struct StateFields {
     pub(crate) pace: f64,
 }
 
-/// Advice to reposition, which no node gives. The place is the centre of a cell.
+/// Where to drive: toward a shortage of cars. The place is the centre of a cell.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct AdviceJson {
     /// Latitude.

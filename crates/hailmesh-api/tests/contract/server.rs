@@ -261,6 +261,10 @@ async fn a_ride_from_request_to_receipt() {
     let shown = rider.open(Method::GET, &path).bearer_auth(read.expose()).send().await.unwrap();
     let shown: Value = shown.json().await.unwrap();
     assert!(shown.get("boarding_code").is_none() && shown.get("pickup").is_none(), "{shown}");
+    // Nor can it make the node ask drivers.
+    let probing = rider.open(Method::POST, "/v1/quotes?probe=true").bearer_auth(read.expose());
+    let refused = probing.json(&json!({ "from": trip()["from"] })).send().await.unwrap();
+    assert_eq!(problem(refused).await.code, Code::ScopeMissing);
 
     let rides: RidesJson = driver.get("/v1/rides").await;
     let theirs = rides.items[0].ride_id.clone();

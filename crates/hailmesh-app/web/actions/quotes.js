@@ -30,15 +30,16 @@ export const needs = (kind = trip.kind) => ({
  * The prices for the chosen class. A sticker does not say the class of its vehicle, so each of the co-op's is tried.
  * @param {Place} from
  * @param {Place} to
+ * @param {boolean} probe whether the node asks hidden cars how far they are
  */
-async function prices(from, to) {
+async function prices(from, to, probe) {
   const classes = state.coop?.fares.map(one => one.class) ?? [trip.kind];
   const chosen = classes.includes(trip.kind) ? trip.kind : classes[0];
   const answers = [];
   const planned = plannedRoute(from, to);
   for (const kind of hailed() ? new Set([chosen, ...classes]) : [chosen]) {
     const body = { from: sure(from), to: sure(planned.to), via: planned.via, ...needs(kind) };
-    const answer = await askNode("POST /v1/quotes", { query: { hail: hailed()?.key }, body });
+    const answer = await askNode("POST /v1/quotes", { query: { hail: hailed()?.key, probe }, body });
     if (answer.items.length || answer.explain.passed_over) return { kind, answer };
     answers.push(answer);
   }
@@ -52,6 +53,9 @@ export function requote(change) {
   quote();
 }
 
+/** Whether the screen shows cars with their times to the pickup. A hail and a booking show no such time. */
+const canProbe = () => Boolean(trip.quotes?.items.length) && !hailed() && !trip.isLater;
+
 /** Counts the calls of `quote`: a later one ends the earlier. */
 let round = 0;
 
@@ -61,8 +65,10 @@ export async function quote() {
   const [own, began] = [(round += 1), now()];
   const isWanted = () => own === round && state.to === to && state.from === from && !state.ride;
   while (from && to && isWanted()) {
+    // The first price waits for no car's answer.
+    const probe = canProbe();
     // On a slow line, the roads of the ride may take longer than one request.
-    const found = await prices(from, to).catch(error =>
+    const found = await prices(from, to, probe).catch(error =>
       error instanceof Refused && !isRefusal(error, "timeout") ? error : null,
     );
     if (!isWanted()) return;
@@ -78,6 +84,7 @@ export async function quote() {
       trip.kind = found.kind;
     }
     redraw();
+    if (!probe && canProbe()) continue;
     await pause(found?.answer.items.length ? QUOTE_INTERVAL_MS : EMPTY_QUOTE_INTERVAL_MS);
   }
 }

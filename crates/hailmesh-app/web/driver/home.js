@@ -5,13 +5,15 @@ import { changeOffer, setHidesStart } from "../actions/driver.js";
 import { whyLost } from "../actions/notices.js";
 import { mayBeLateTap } from "../actions/requests.js";
 import { goOffline, goOnline, whyUnheard } from "../actions/shift.js";
+import { streetAt } from "../actions/town.js";
 import { backend } from "../backend.js";
 import { boardItem, upcoming } from "../booking/index.js";
 import { memberWarnings, membershipItem } from "../coop/membership.js";
 import { money } from "../money.js";
+import { navigate } from "../navigate.js";
 import { heading, item, toggle } from "../parts.js";
 import { contactRow, unread } from "../ride/messages.js";
-import { t } from "../say.js";
+import { span, t } from "../say.js";
 import { inAppWarning } from "../shell/storage.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
@@ -22,7 +24,7 @@ import { complaints, fact } from "./pieces.js";
 import { absenceNote, hiddenPageNote, shiftWarning, warnings } from "./warnings.js";
 
 /** @import { PriceName } from "../money.js" */
-/** @import { RideJson } from "../schema.js" */
+/** @import { AdviceJson, RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
 /** @returns {Screen} */
@@ -46,6 +48,7 @@ export function homeScreen() {
         isOn ? [shiftWarning(), warnings()] : inAppWarning(),
         ride && lastRide(ride),
         ride && state.messages && unread(ride, state.messages) > 0 && contactRow(ride),
+        market?.advice && advice(market.advice),
         isOn && backend.isInBrowser && h("p", { class: "soft" }, hiddenPageNote()),
       ),
       h(
@@ -121,6 +124,21 @@ function prices() {
       membershipItem(),
     ),
   ];
+}
+
+/**
+ * Where cars are short, for a car that is too far away to be asked from there.
+ * @param {AdviceJson} place
+ */
+function advice(place) {
+  const why = t("Many riders wait for a car {time} away.", { time: span(place.drive_ms) });
+  const street = streetAt(place);
+  return h(
+    "div",
+    { class: "row ends", role: "status" },
+    h("p", null, why, street && h("b", { class: "drive-line", dir: "auto" }, street)),
+    navigate(place),
+  );
 }
 
 /**

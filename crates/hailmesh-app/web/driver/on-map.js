@@ -15,9 +15,11 @@ export function ownCar() {
   return from ? [{ ...from, mine: true, kind: state.profile?.class }] : [];
 }
 
-/** The car and the riders who wait. */
+/** The car, the riders who wait, and the place that the node advises. */
 export function around() {
-  return { cars: ownCar(), areas: state.offers.items.map(one => ({ ...one.centre, metres: 150 })) };
+  const areas = state.offers.items.map(one => ({ ...one.centre, metres: 150 }));
+  const advised = state.market?.advice;
+  return { cars: ownCar(), areas: advised ? [...areas, { ...advised, metres: 460 }] : areas };
 }
 
 /** What the areas of a request are called; the names of districts come from the map. */

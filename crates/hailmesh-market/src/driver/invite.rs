@@ -58,6 +58,7 @@ impl Driver {
         if self.cell().is_some_and(|here| shared.runs_into_promise(now, here)) {
             return shared.timers.set(Timer::Invite, later);
         }
+        self.look_for_shortage(shared);
         let slot = self.lane.slot;
         self.requests.invites.retain(|invite| invite.until > now || invite.slot == slot);
         let is_open = |invite: &&OpenInvite| invite.until > now && invite.slot == slot;
@@ -67,8 +68,9 @@ impl Driver {
         if engaged || open >= limit || now < self.quiet_until(shared) {
             return shared.timers.set(Timer::Invite, later.max(self.quiet_until(shared)));
         }
-        let waiting =
-            self.cell().map_or_else(Vec::new, |here| self.waiting(shared, here, &self.suited(shared, here)));
+        let waiting = self
+            .cell()
+            .map_or_else(Vec::new, |here| self.waiting(shared, here, &self.suited(shared, here, VIEW_MAX)));
         let next = waiting.iter().map(|one| one.due).filter(|due| *due > now).min();
         for rider in waiting.iter().filter(|one| one.due <= now).take(limit - open) {
             self.send_invite(shared, &rider.key);
@@ -77,7 +79,7 @@ impl Driver {
     }
 
     /// The nearest waiting riders that this driver suits.
-    fn suited(&self, shared: &Shared, here: Cell) -> Vec<Candidate<RiderOffer>> {
+    pub(super) fn suited(&self, shared: &Shared, here: Cell, limit: usize) -> Vec<Candidate<RiderOffer>> {
         let now = shared.now;
         let Some(profile) = self.profile.as_ref() else { return Vec::new() };
         let exclude = |key: &PublicKey| {
@@ -86,7 +88,7 @@ impl Driver {
         let query = Query {
             near: here.centre(),
             radius_m: None,
-            limit: VIEW_MAX,
+            limit,
             want: RiderWant {
                 class: Some(profile.class),
                 seats: profile.seats,

@@ -6,6 +6,7 @@
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
 //! * `ride`, `boarding`: the user's commands on the way; `misstated`: a ride that is not the requested one.
 //! * `shift_key`: the key it signs with. `listening`: when it stops listening to offers.
+//! * `repositioning`: where a free car would be of more use.
 //! * `abuse_limits`, `hold_budget`: rate limits, and riders that hold the car without riding.
 
 mod abuse_limits;
@@ -20,6 +21,7 @@ mod offer;
 mod own_offers;
 mod pending;
 mod queue;
+mod repositioning;
 mod request;
 mod ride;
 mod shift_key;
@@ -56,6 +58,8 @@ pub(crate) struct Driver {
     offer: OwnOffer,
     requests: Requests,
     abuse: AbuseLimits,
+    /// The goal of the last advice to reposition, and when it was given.
+    advised: Option<(Cell, Timestamp)>,
     pub(crate) lane: DriverLane,
     /// Lanes of earlier shift keys, which sign nothing new.
     retired: BTreeMap<PublicKey, DriverLane>,
@@ -130,6 +134,7 @@ impl Driver {
             offer: OwnOffer::default(),
             requests: Requests::default(),
             abuse: AbuseLimits::new(limits, hash_key),
+            advised: None,
             lane: DriverLane::default(),
             retired: BTreeMap::new(),
             profile: None,

@@ -323,7 +323,7 @@ impl Driver {
         let step = shared.coop.cash_step(profile.tariff.currency);
         let ext = TimeExtension::Pace.append(Extensions::of_cash_step(step), shared.pace.to_tell(shared.now));
         let ext = TimeExtension::Background.append(ext, self.is_background.then_some(BACKGROUND_REFRESH));
-        let ext = if self.tells_drive() { with_drive_mark(ext) } else { ext };
+        let ext = if self.answers_probes() { with_drive_mark(ext) } else { ext };
         let ttl = shared.config.timers.offer_ttl;
         let mut body = DriverOffer {
             seq,

@@ -58,8 +58,8 @@ impl Driver {
         let (ttl, until) = (body.ttl, shared.now + body.ttl);
         // A time below the `ttl` tells the rider that its REQUEST waits behind another.
         let wait = |is_behind| Frame::new(FrameContent::Wait { ms: ttl.as_millis() - u32::from(is_behind) });
-        let limit = TimeExtension::PickupLimit.read(&body.ext).filter(|_| self.tells_drive());
-        if limit.is_some_and(|limit| limit == Duration::ZERO || told_drive > limit) {
+        let limit = TimeExtension::PickupLimit.read(&body.ext).filter(|_| self.tells_drive(body));
+        if limit.is_some_and(|limit| told_drive > limit) {
             return self.tell_drive(shared, to, &request, told_drive);
         }
         if let Some((_, shown)) = self.shown_as(&request, plan) {

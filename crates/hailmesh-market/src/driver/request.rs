@@ -16,7 +16,7 @@ use crate::exchange::frames::Rejection;
 use crate::handshake::{DriverEvent, DriverWrite, Guard};
 use crate::journal::{Bound, Record, SecretPurpose};
 use crate::matching::{
-    DRIVE_MAX, StraightLine, TimeExtension, TravelTime, desk_pickup_at, least_ride_time, may_offer,
+    DRIVE_MAX, StraightLine, TimeExtension, TravelTime, desk_pickup_at, is_probe, least_ride_time, may_offer,
     rounded_up,
 };
 use crate::ride::Agreement;
@@ -92,8 +92,10 @@ impl Driver {
             return self.apply(shared, to, key, refused(Guard::Refuse(RejectReason::Unknown)));
         }
         // One of each rider is collected: otherwise one could keep the others out.
-        let is_collected =
-            !self.decides() && self.requests.collected.iter().any(|one| one.request.signer() == &rider);
+        let is_collected = !self.decides()
+            && self.requests.collected.iter().any(|one| {
+                one.request.signer() == &rider && is_probe(one.request.body()) == is_probe(request.body())
+            });
         if is_collected || self.requests.pending.values().any(|pending| pending.request.id() == id) {
             let ms = request.body().ttl.as_millis();
             return to.answer(Frame::new(FrameContent::Wait { ms }));
@@ -140,6 +142,12 @@ impl Driver {
         request: Verified<Request>,
         plan: Plan,
     ) {
+        if is_probe(request.body()) {
+            return match self.drives_to(shared, request.body()) {
+                Some(drives) => self.tell_drive(shared, to, &request, drives.told),
+                None => to.refuse(RejectReason::TooFar),
+            };
+        }
         // If the fare is from a COUNTER of the user, the user has already agreed.
         if self.decides() && plan.counter.is_none() {
             self.enqueue(shared, to, request, &plan);
@@ -213,8 +221,8 @@ impl Driver {
             return refuse(RejectReason::TooFar);
         }
         let drive = |here| shared.unless_guessed(|| shared.drive(here, body.pickup_cell));
-        // A driver that tells its drive checks the limit from its exact place, in `enqueue`.
-        let limit = TimeExtension::PickupLimit.read(&body.ext).filter(|_| !self.tells_drive());
+        // A driver that tells its drive checks the limit later, from where the car is.
+        let limit = TimeExtension::PickupLimit.read(&body.ext).filter(|_| !self.tells_drive(body));
         if limit
             .zip(self.cell())
             .is_some_and(|(limit, here)| limit == Duration::ZERO || drive(here) > Some(limit))

@@ -66,9 +66,21 @@ impl Shared {
         Some([if is_inside { Duration::ZERO } else { least }, most])
     }
 
+    /// The block of a place: of its fine cell and the six around it, the one with the shortest drive there and back
+    /// (P5.20). The streets of its own cell may lie across a railway, or on the bridge above it.
+    pub(crate) fn block_of(&self, class: Class, place: GeoPoint) -> Cell {
+        let own = Cell::at(place, Resolution::DRIVER);
+        let round_trip = |cell: Cell| {
+            let (place, cell) = (Spot::Point(place), Spot::Cell(cell));
+            self.travel.drive_by(class, place, cell).saturating_add(self.travel.drive_by(class, cell, place))
+        };
+        let nearest = || own.disk(1).into_iter().min_by_key(|cell| (round_trip(*cell), *cell != own));
+        self.unless_guessed(nearest).flatten().unwrap_or(own)
+    }
+
     /// A pickup as a rider describes it to the car that shows a cell (P5.20).
     pub(crate) fn fine_pickup(&self, class: Class, from: Cell, pickup: GeoPoint) -> FinePickup {
-        let cell = Cell::at(pickup, Resolution::DRIVER);
+        let cell = self.block_of(class, pickup);
         let ms = |to| i64::from(self.drive_by(class, Spot::Cell(from), to).as_millis());
         let farther_ms = self.unless_guessed(|| ms(Spot::Point(pickup)) - ms(Spot::Cell(cell))).unwrap_or(0);
         let step_ms = i64::from(TOLD_DRIVE_STEP.as_millis());

@@ -1,10 +1,10 @@
 //! What nodes tell each other about drives, in extensions that earlier releases ignore (P2.11).
 
 use hailmesh_types::{Cell, Duration, Resolution, Timestamp};
-use hailmesh_wire::{DriverOffer, Extensions, Request};
+use hailmesh_wire::{AcceptMode, DriverOffer, Extensions, Request};
 
-/// In the offer of a driver who decides: its node tells the drive from where the car is (P5.20).
-const TELLS_DRIVE: u16 = 0x005a;
+/// In a driver's offer: its node answers a probe with the drive from where the car is (P5.20).
+const ANSWERS_PROBES: u16 = 0x005a;
 /// In a REQUEST to such a driver: a [`FinePickup`].
 const FINE_PICKUP: u16 = 0x005c;
 /// A driver believes that a pickup is at most so much nearer than its cell, seconds.
@@ -46,14 +46,24 @@ pub(crate) fn desk_pickup_at(request: &Request) -> Option<Timestamp> {
     Some(request.issued + TimeExtension::PickupDelay.read(&request.ext)?)
 }
 
-/// The other extensions of an offer, and the mark of a car that tells its drive.
+/// The other extensions of an offer, and the mark of a car that answers probes.
 pub(crate) fn with_drive_mark(others: Extensions) -> Extensions {
-    with(others, TELLS_DRIVE, &[1])
+    with(others, ANSWERS_PROBES, &[1])
 }
 
-/// Whether the author of an offer tells an asking rider the drive from where its car is (P5.20).
+/// Whether the author of an offer answers a probe with the drive from where its car is (P5.20).
+pub(crate) fn answers_probes(offer: &DriverOffer) -> bool {
+    offer.ext.get(ANSWERS_PROBES).is_some()
+}
+
+/// Whether the author of an offer also holds that drive against every pickup limit, before its phone rings.
 pub(crate) fn tells_drive(offer: &DriverOffer) -> bool {
-    offer.ext.get(TELLS_DRIVE).is_some()
+    answers_probes(offer) && offer.live.as_ref().is_some_and(|terms| terms.accept_mode == AcceptMode::Ask)
+}
+
+/// Whether a REQUEST asks only for the drive, and never leads to a ride (P5.20).
+pub(crate) fn is_probe(request: &Request) -> bool {
+    TimeExtension::PickupLimit.read(&request.ext) == Some(Duration::ZERO)
 }
 
 /// What a driver needs to know of a pickup to estimate its drive to about a minute (P5.20).
@@ -74,15 +84,16 @@ impl FinePickup {
         )
     }
 
-    /// What a REQUEST says of its pickup. A fine cell counts only if it touches the `pickup_cell`, against which the
-    /// driver's node later checks the exact place (P9.8).
+    /// What a REQUEST says of its pickup. A block counts only if it or a neighbour touches the `pickup_cell`, against
+    /// which the driver's node later checks the exact place (P9.8).
     pub(crate) fn of(request: &Request) -> Self {
         let (coarse, finest) = (request.pickup_cell, Resolution::DRIVER.get());
         let read = || {
             let (index, farther) = request.ext.get(FINE_PICKUP)?.split_first_chunk()?;
             let cell = Cell::from_index(u64::from_be_bytes(*index), finest, finest).ok()?;
             let farther_s = i16::from_be_bytes(farther.try_into().ok()?).max(-NEARER_MAX_S);
-            let touches = cell.centre().distance_m(coarse.centre()) <= cell.radius_m() + coarse.radius_m();
+            let touches =
+                cell.centre().distance_m(coarse.centre()) <= 3.0 * cell.radius_m() + coarse.radius_m();
             touches.then_some(Self { cell, farther_s })
         };
         read().unwrap_or(Self { cell: coarse, farther_s: 0 })

@@ -20,7 +20,9 @@ use hailmesh_types::{Amount, Duration};
 pub use candidates::{
     Candidate, DriverWant, Exclusion, Explain, Query, RiderWant, SearchReport, search_drivers, search_riders,
 };
-pub(crate) use extensions::{FinePickup, TimeExtension, desk_pickup_at, tells_drive, with_drive_mark};
+pub(crate) use extensions::{
+    FinePickup, TimeExtension, answers_probes, desk_pickup_at, is_probe, tells_drive, with_drive_mark,
+};
 pub(crate) use pace::{Pace, TownPace};
 pub(crate) use price::{
     COMPARED_CARS_MIN, GoingRate, inflated, is_high, ride_length, usual_ms, with_headroom,

@@ -8,11 +8,9 @@ use hailmesh_types::Duration;
 use super::TOLD_DRIVE_STEP;
 
 /// After so long a wait, a drive weighs half. A shorter time serves more riders and lengthens the mean wait.
-const HALF_WEIGHT_WAIT: Duration = Duration::from_secs(90);
-/// A drive may be in vain if it takes a fifth more than expected, and this much. It then weighs twice as much.
-const SPARE_TIME_MIN: Duration = Duration::from_secs(20);
-/// The drive to a rider who has a car weighs this much more.
-const CHANGE_PENALTY: Duration = Duration::from_secs(60);
+const HALF_WEIGHT_WAIT: Duration = Duration::from_secs(150);
+/// Every drive counts as this much longer, so that waiting also orders the riders who are beside the car.
+const BASE_DRIVE: Duration = Duration::from_secs(30);
 /// A driver believes a weighted drive down to this part of its own estimate, less what a cell hides.
 const CREDIBLE_DIVISOR: u32 = 3;
 const PICKUP_CELL_DRIVE: Duration = Duration::from_secs(120);
@@ -29,18 +27,19 @@ const COUNTED_RIDERS_MAX: usize = 100;
 
 /// The weighted drive to a rider who has waited so long without a car, and needs one within `limit`.
 pub(crate) fn weighted_drive(drive: Duration, waited: Duration, limit: Duration) -> Duration {
-    let aged = ms(drive) * ms(HALF_WEIGHT_WAIT) / (ms(HALF_WEIGHT_WAIT) + ms(waited));
-    let needed_percent = ((ms(drive) * 6 / 5 + ms(SPARE_TIME_MIN)) * 100 / ms(limit).max(1)).min(100);
+    let aged = ms(without_wait(drive)) * ms(HALF_WEIGHT_WAIT) / (ms(HALF_WEIGHT_WAIT) + ms(waited));
+    // A drive that only just fits may be in vain, so it weighs up to twice as much.
+    let needed_percent = (ms(without_wait(drive)) * 100 / ms(limit).max(1)).min(100);
     let late_percent = needed_percent.pow(6) / 100_u64.pow(5);
     time(aged * (100 + late_percent) / 100)
 }
 
-/// The weighted drive to a rider who would leave another car for this one.
-pub(crate) fn weighted_change(drive: Duration) -> Duration {
-    drive.saturating_add(CHANGE_PENALTY)
+/// The weighted drive to a rider who has not waited.
+fn without_wait(drive: Duration) -> Duration {
+    drive.saturating_add(BASE_DRIVE)
 }
 
-/// A drive or a weighted drive as one node tells it to another.
+/// A drive as one node tells it to another.
 pub(crate) fn rounded(drive: Duration) -> Duration {
     time((ms(drive) + ms(TOLD_DRIVE_STEP.half())) / ms(TOLD_DRIVE_STEP) * ms(TOLD_DRIVE_STEP))
 }
@@ -48,7 +47,7 @@ pub(crate) fn rounded(drive: Duration) -> Duration {
 /// The weighted drive that counts for a driver with this estimate of the drive.
 pub(crate) fn credible(told: Option<Duration>, drive: Duration) -> Duration {
     let least = drive.saturating_sub(PICKUP_CELL_DRIVE).as_millis() / CREDIBLE_DIVISOR;
-    told.map_or(drive, |told| told.max(Duration::from_millis(least)))
+    told.map_or(without_wait(drive), |told| told.max(Duration::from_millis(least)))
 }
 
 /// How long after a car has become free a rider asks it, among so many other riders.

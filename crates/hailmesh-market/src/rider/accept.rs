@@ -122,7 +122,10 @@ impl Rider {
             behind.and_then(|asked| asked.counter.as_ref()),
         );
         shared.accuse(found);
-        let Some(asked) = asked else { return self.take_accept(shared, to, None, accept) };
+        let Some(mut asked) = asked else { return self.take_accept(shared, to, None, accept) };
+        if let Some(search) = self.search.as_mut() {
+            search.note_accepted_drive(shared, &mut asked, body);
+        }
         let search = self.search.as_ref().filter(|_| self.is_shopping());
         if search.is_some_and(|search| search.check_accept(shared, &asked, accept).is_ok()) {
             self.weigh_accept(shared, to, asked, accept);

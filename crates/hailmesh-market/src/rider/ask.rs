@@ -1,18 +1,18 @@
 //! REQUESTs and what comes back for them, short of an ACCEPT (P5.8 to P5.11, P7.4).
 
-use hailmesh_types::{Cell, Duration, Money, PublicKey, Resolution, StatementId, Timestamp};
-use hailmesh_wire::{
-    Attachment, Counter, Extensions, Frame, Invite, Reject, RejectReason, Request, Verified, tariff_of,
-};
+use hailmesh_types::{Duration, Money, PublicKey, StatementId, Timestamp};
+use hailmesh_wire::{Attachment, Counter, Invite, Reject, RejectReason, Request, Verified, tariff_of};
 
 use super::Rider;
-use super::choice::{estimate_trip, longest_drive};
+use super::choice::longest_drive;
+use super::deciding::QUEUED_MAX;
+use super::request::{draft_request, send_request};
 use super::search::{REFUSAL_BACKOFF, Search};
 use crate::book::BookedDriver;
 use crate::codes::Notice;
 use crate::exchange::frames::retry_of;
 use crate::exchange::{About, Responder};
-use crate::matching::{DECISION_PERIOD, TimeExtension, tells_drive, with_headroom};
+use crate::matching::{DECISION_PERIOD, TimeExtension, tells_drive};
 use crate::ride::RateRefusal;
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -27,6 +27,8 @@ const SILENCE_THRESHOLD: Duration = Duration::from_millis(800);
 const MANUAL_SILENCE_THRESHOLD: Duration = Duration::from_secs(2);
 /// Longest pause that a driver can ask for: the life of an offer.
 const AWAY_MAX: Duration = Duration::from_secs(120);
+/// Longest pause that a driver with a full queue asks for: the longest life of a REQUEST (P5.9).
+const QUEUE_RETRY_MAX: Duration = Duration::from_secs(30);
 /// REQUESTs that the rider remembers after their search.
 const LATELY_MAX: usize = 64;
 
@@ -124,61 +126,23 @@ impl Rider {
         counter_id: Option<StatementId>,
         invite_id: Option<StatementId>,
     ) -> Option<Verified<Request>> {
-        let nonce = shared.random();
-        let search = self.search.as_ref().filter(|_| shared.halted.is_none())?;
+        let search = self.search.as_ref()?;
         let chain = self.chains.get(&search.key)?;
-        if search.order.desk.is_none() && !shared.has_worked_for_request(&search.key) {
-            return None;
-        }
-        let now = shared.now;
-        let offer = driver.offer.body();
-        let terms = offer.live.as_ref()?;
         let ride_request = &search.order.request;
-        let (dist, ride_time) = shared.unless_guessed(|| estimate_trip(shared, &search.order))?;
-        let fare = terms.tariff.fare(dist, ride_time, Duration::ZERO).ok()?;
-        let step = offer.ext.cash_step();
-        // What this node will auto-accept in the end, waiting included (P9.4).
-        let max_fare =
-            ride_request.max_fare.map_or_else(|| step.round(with_headroom(fare.total)), |most| most.amount);
-        let timers = &shared.config.timers;
-        let ttl = if driver.decides() { timers.ask_human } else { timers.ask_auto };
         let longest =
-            ride_request.pickup_within.map(|_| longest_drive(shared, now, ride_request, Some(search)));
-        let limit = limit.filter(|_| tells_drive(offer)).into_iter().chain(longest).min();
-        let ext = Extensions::of_cash_step(step).with_stop_count(search.order.via.len());
-        let ext = TimeExtension::PickupLimit.append(ext, limit);
-        let mut ext = TimeExtension::WeightedDrive.append(ext, search.weighted_drive_to_tell(shared, driver));
-        if tells_drive(offer) {
-            ext = shared.fine_pickup(ride_request.class, offer.cell, *ride_request.from.expose()).append(ext);
-        }
-        if let Some(desk) = &search.order.desk {
-            ext = TimeExtension::PickupDelay.append(ext, Some(Duration::between(now, desk.pickup_at)));
-            ext = TimeExtension::PromiseOverdue
-                .append(ext, desk.member.map(|_| Duration::between(desk.pickup_at, now)));
-        }
+            ride_request.pickup_within.map(|_| longest_drive(shared, shared.now, ride_request, Some(search)));
+        let limit = limit.filter(|_| tells_drive(driver.offer.body())).into_iter().chain(longest).min();
+        let draft = draft_request(shared, &search.key, &search.order, driver, limit)?;
         let body = Request {
-            to: *driver.key(),
-            issued: now,
-            offer_id: driver.offer.id(),
-            driver_slot: offer.slot,
             rider_slot: chain.chain.next_slot(),
             attempt: search.attempt,
-            nonce,
-            pickup_cell: Cell::at(*ride_request.from.expose(), Resolution::PICKUP),
-            drop_cell: ride_request.to.as_ref().map(|to| Cell::at(*to.expose(), Resolution::TOPIC)),
-            dist,
-            ride_time,
-            party: ride_request.party,
-            class: ride_request.class,
-            features: ride_request.features,
-            max_fare,
-            ttl,
             counter_id,
             invite_id,
             cert_id: search.certificates.leaf,
             certs: search.certificates.bytes.clone(),
-            pow: shared.work_for_request(&search.key),
-            ext,
+            ext: TimeExtension::WeightedDrive
+                .append(draft.ext, search.weighted_drive_to_tell(shared, driver)),
+            ..draft
         };
         Some(shared.sign(&chain.signer, body))
     }
@@ -195,8 +159,7 @@ impl Rider {
         let request = self.sign_request(shared, &driver, limit, counter.as_ref().map(|it| it.id()), invite);
         let Some((request, search)) = request.zip(self.search.as_mut()) else { return };
         let (id, ttl, now, human) = (request.id(), request.body().ttl, shared.now, driver.decides());
-        let (peer, addrs) = (driver.key().to_peer_key(), driver.offer.body().addrs.clone());
-        let frame = Frame::statement(request.bytes());
+        send_request(shared, &driver, &request);
         let asked =
             Asked { offer: driver, request, counter, human, waits: false, is_queued: false, preference };
         if self.lately.len() >= LATELY_MAX {
@@ -212,7 +175,6 @@ impl Rider {
             entry.asked += 1;
         }
         shared.timers.set(Timer::Ask(id), now + ttl);
-        shared.send(&mut Responder::none(), peer, addrs, frame, About::Request(id));
     }
 
     /// A REQUEST to this driver, open or not any more.
@@ -355,12 +317,23 @@ impl Rider {
         let pause = pause.max(Duration::between(now, asked.request.body().issued + ASK_INTERVAL_MIN));
         let over = is_over.then(|| asked.offer.offer.body().seq);
         search.refuse(now, driver, why, pause, over);
+        // In a shortage most queued REQUESTs end so. They have held back no other car, so no new look is needed.
+        if asked.is_queued && is_over && !search.paused && (1..QUEUED_MAX).contains(&search.asks.len()) {
+            return shared.timers.set_by(Timer::Decide, now + pause);
+        }
         self.continue_search(shared);
     }
 
     /// A refusal (P7.4).
     pub(crate) fn on_reject(&mut self, shared: &mut Shared, from: &mut Responder, reject: &Verified<Reject>) {
         let body = reject.body();
+        // P6.5: the offer is over. In the book, it would reach every newcomer who asks this node (P15.4).
+        let is_over = body.reason == RejectReason::Busy && retry_of(body) > QUEUE_RETRY_MAX;
+        if is_over
+            && shared.book.driver(reject.signer()).is_some_and(|car| car.offer.body().issued < body.issued)
+        {
+            shared.book.remove(reject.signer());
+        }
         if self.note_drive(shared, reject) {
             return from.nothing();
         }

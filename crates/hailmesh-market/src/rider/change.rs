@@ -143,10 +143,12 @@ impl Rider {
     pub(super) fn leave_for_nearer(&mut self, shared: &mut Shared) -> Vec<Record> {
         let now = shared.now;
         let left = shared.agreements.values().find(|one| one.ended.is_none() && one.is_firm());
-        let Some((slot, driver)) = left.map(|one| (one.slot(), one.counterparty())) else {
-            return Vec::new();
-        };
+        let Some(left) = left else { return Vec::new() };
+        let (slot, driver) = (left.slot(), left.counterparty());
         if let Some(search) = self.search.as_mut() {
+            if let Some(drive) = shared.eta_left(now, left) {
+                search.drives.note_told(driver, left.offer.body(), drive);
+            }
             search.changes += 1;
             search.attempt = search.attempt.saturating_add(1);
             // If the nearer car fails, the rider asks the first one again before any other.

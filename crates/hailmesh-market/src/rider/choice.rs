@@ -1,14 +1,15 @@
 //! Which driver a rider asks, and when (P14.7): what each car costs in time and money, and the longest
 //! drive to the pickup that is allowed so far.
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, LazyCell, RefCell};
 
 use hailmesh_types::{Duration, Money, PublicKey, Role, Timestamp};
 use hailmesh_wire::AcceptMode;
 use itertools::Itertools as _;
 
 use super::Rider;
-use super::probe::Drives;
+use super::drives::Drives;
+use super::request::estimate_trip;
 use super::search::Search;
 use super::standing::Standings;
 use super::wait::Wait;
@@ -30,10 +31,6 @@ const VIEW_MAX: usize = 64;
 /// It looks as far as the first number to find so many cars that show a fine cell.
 const COARSE_VIEW_MAX: usize = 384;
 const FINE_CARS_MIN: usize = 12;
-/// Distance assumed for a ride without a destination, metres: an hour in a city. It only caps the fare.
-const OPEN_RIDE_M: u32 = 20_000;
-/// Time assumed for a ride without a destination.
-const OPEN_RIDE_TIME: Duration = Duration::from_secs(3_600);
 
 /// How much more than the best car a favourite may cost, in time and money together, milliseconds (P27.5).
 const FAVOURITE_MS: u64 = 300_000;
@@ -54,9 +51,21 @@ pub(crate) struct Experience {
     pub(super) standings: Standings,
     /// The wait of the last search, and when that ended.
     pub(super) last_wait: Option<(Wait, Timestamp)>,
+    /// What cars have answered to the probes for the last quote.
+    pub(super) quoted: Option<Drives>,
 }
 
 impl Experience {
+    /// The answers to the probes for a quote, if they are recent and about this pickup.
+    pub(super) fn quoted_drives(&self, request: &RideRequest, now: Timestamp) -> Option<&Drives> {
+        self.quoted.as_ref().filter(|drives| drives.is_current(request, now))
+    }
+
+    /// Whether the quote for this car rests on its own answer.
+    pub(crate) fn is_quote_told(&self, request: &RideRequest, car: &BookedDriver, now: Timestamp) -> bool {
+        self.quoted_drives(request, now).is_some_and(|drives| drives.told(car).is_some())
+    }
+
     /// Remembers the going rate for a ride of this length.
     pub(super) fn note_rate(&mut self, now: Timestamp, rate: Option<GoingRate>, ride_time: Duration) {
         let Some(rate) = rate else { return };
@@ -155,7 +164,7 @@ pub(crate) fn quotes(
     (survey.ranked.iter().filter_map(quote).collect(), survey.explain)
 }
 
-fn rank(
+pub(super) fn rank(
     shared: &Shared,
     experience: &Experience,
     now: Timestamp,
@@ -182,8 +191,10 @@ fn rank(
     let hailed = shared.coop.hailed_by(order);
     let shuns = Cell::new(search.is_some_and(Search::shuns));
     // The drive is computed once for each car, before other reasons exclude it.
-    let (drives, unasked) = (RefCell::new(Vec::new()), Drives::new(ride_request));
-    let estimates = search.map_or(&unasked, |search| &search.drives);
+    let (drives, unasked) = (RefCell::new(Vec::new()), LazyCell::new(|| Drives::new(ride_request, now)));
+    let known = search.map(|search| &search.drives).or_else(|| experience.quoted_drives(ride_request, now));
+    let estimates = known.unwrap_or_else(|| &unasked);
+    let longest = longest_drive(shared, now, ride_request, search);
     let exclude = |key: &PublicKey| {
         if search.is_some_and(|search| search.leaves_alone(key, || newest(key), now)) {
             return Some(Exclusion::Busy);
@@ -199,7 +210,11 @@ fn rank(
         drives.borrow_mut().push((*key, [least, drive]));
         let is_late =
             booked.zip(search).is_some_and(|(car, search)| search.wait.is_late(car.offer.body().cell));
-        let is_far = least > most || drive >= DRIVE_MAX || is_late && ride_request.pickup_within.is_some();
+        let is_told_far = drive > longest && booked.is_some_and(|car| estimates.told(car).is_some());
+        let is_far = least > most
+            || is_told_far
+            || drive >= DRIVE_MAX
+            || is_late && ride_request.pickup_within.is_some();
         shared.never(key, now).or(is_far.then_some(Exclusion::TooFar))
     };
     let query = Query {
@@ -318,18 +333,12 @@ fn rank(
 /// How many of the nearest cars a rider compares. Those of a coarse cell all seem to stand in its middle, so they
 /// would hide cars that are surely near.
 fn view_size(shared: &Shared, now: Timestamp, ride_request: &RideRequest) -> usize {
+    if shared.book.live_count(Role::Driver, now) <= VIEW_MAX {
+        return VIEW_MAX;
+    }
     let nearest = shared.book.nearest_drivers(*ride_request.from.expose(), now).take(COARSE_VIEW_MAX);
     let is_fine = |car: &BookedDriver| !car.decides() || car.cell().resolution() > START_RESOLUTION;
     nearest.positions(|(car, _)| is_fine(car)).take(FINE_CARS_MIN).last().map_or(0, |last| last + 1)
-}
-
-/// The rider's own estimate of the ride, metres and time (P4.5).
-pub(super) fn estimate_trip(shared: &Shared, order: &RideOrder) -> (u32, Duration) {
-    match (&order.desk, order.points()) {
-        (Some(desk), _) => desk.estimate,
-        (None, Some(points)) => shared.estimate_route(&points, order.request.class),
-        (None, None) => (OPEN_RIDE_M, OPEN_RIDE_TIME),
-    }
 }
 
 /// The longest drive to the pickup that still helps.

@@ -25,7 +25,7 @@ const WIDENED_CHOICE_TIME: Duration = Duration::from_secs(3);
 /// Most drivers who decide at once.
 const DECIDING_MAX: usize = 4;
 /// So many REQUESTs can wait behind those of other riders, before they count against K.
-const QUEUED_MAX: usize = 12;
+pub(super) const QUEUED_MAX: usize = 12;
 /// A car that is better by this much is asked at once, and is worth keeping a yes waiting. Closer cars are equal.
 const BETTER_BY_MIN: Duration = Duration::from_secs(15);
 /// The rider passes over no car whose turn comes within this time.
@@ -117,13 +117,14 @@ impl Search {
         let competes = self.other_riders > 0 || shared.now > self.wait.since + shared.config.timers.ask_human;
         (car.decides() && competes).then(|| {
             let [_, drive] = self.drives.of(shared, car);
-            priority::rounded(self.weighted_drive(shared, drive, shared.now))
+            self.weighted_drive(shared, priority::rounded(drive), shared.now)
         })
     }
 
     fn weighted_drive(&self, shared: &Shared, drive: Duration, at: Timestamp) -> Duration {
         if self.paused {
-            return priority::weighted_change(drive);
+            // A change frees another car, so only the drive counts.
+            return drive;
         }
         let waited = Duration::between(self.wait.since, at);
         priority::weighted_drive(drive, waited, longest_drive(shared, at, &self.order.request, Some(self)))

@@ -1,8 +1,8 @@
 //! The rider's side: it looks for a car, agrees with one driver, and pays.
 //!
-//! * `search`: when to ask and when to give up; `choice`: which driver; `ask`: the REQUEST and
+//! * `search`: when to ask and when to give up; `choice`: which driver; `request`, `ask`: the REQUEST and
 //!   its answers; `standing`: what is known of drivers; `offer`: how drivers hear of a rider who waits.
-//! * `deciding`: drivers who decide by hand; `probe`: how far their cars really are.
+//! * `deciding`: drivers who decide by hand; `drives`: how far cars are; `probe`: asking them for that.
 //! * `desk`: many rides at once.
 //! * `accept`: from an ACCEPT to the end of the ride. `ride`: what the driver says on the way.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
@@ -16,8 +16,10 @@ mod change;
 mod choice;
 mod deciding;
 mod desk;
+mod drives;
 mod offer;
 mod probe;
+mod request;
 mod ride;
 mod ride_key;
 mod search;

@@ -1,119 +1,32 @@
-//! How far cars are from a rider's pickup: by their cells, and by what their nodes answer to a probe (P5.20).
+//! Which cars a rider asks how far they are, for a search or a quote (P5.20).
 //!
 //! A cell hides minutes of driving where a shift begins, on a hillside and among one-way streets. So before a phone
 //! rings, the rider sends a *probe* to each car that may be the best: a REQUEST with a pickup limit of zero. The
 //! driver's node refuses it, and names its drive.
 
-use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use hailmesh_types::{Duration, Resolution, Timestamp};
+use hailmesh_wire::{Accept, Reject, RejectReason, Verified};
 
-use hailmesh_types::{
-    Cell, Class, Duration, GeoPoint, Private, PublicKey, Resolution, StatementId, Timestamp,
-};
-use hailmesh_wire::{Frame, Reject, RejectReason, Verified};
-
-use super::Rider;
-use super::choice::{Ranked, Survey};
+use super::choice::{Ranked, Survey, rank};
+use super::drives::{Drives, OPEN_PROBES_MAX};
+use super::request::{draft_request, send_request};
 use super::search::Search;
+use super::{Asked, Rider};
 use crate::book::BookedDriver;
 use crate::command::RideRequest;
-use crate::exchange::{About, Responder};
-use crate::matching::estimate::BESIDE_DRIVE_MAX;
-use crate::matching::{Spot, StraightLine, TOLD_DRIVE_STEP, TimeExtension, tells_drive};
+use crate::matching::{ETA_STEP, TOLD_DRIVE_STEP, TimeExtension, answers_probes, tells_drive};
+use crate::order::RideOrder;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
-/// Most probes without an answer, and most cars whose drive one search remembers.
-const OPEN_PROBES_MAX: usize = 16;
-const PROBES_MAX: usize = 48;
-/// How long a search waits for the answers to its first probes. Later answers count when they come.
-const PROBE_TIMEOUT: Duration = Duration::from_millis(1_250);
 /// Answers that come within this time share one look at the book.
 const ANSWER_BATCH_TIME: Duration = Duration::from_millis(50);
 /// A car that is asked without a probe is to ring only if it is at most so much farther away than the next best.
 const RIVAL_MARGIN: Duration = Duration::from_secs(45);
-/// A car may be nearer than its cell by the drive over so many of the cell's margins, which are half an edge (P14.3).
-const NEARER_MARGINS_MAX: f64 = 5.0;
-/// A car in a cell so near to the pickup may stand at it, whatever the roads of that cell are like, metres.
-const ADJACENT_M: f64 = 75.0;
-/// Most cells for which the shortest drive is kept.
-const FLOORS_MAX: usize = 1_024;
 
-/// What a rider knows of the drives to one pickup.
-pub(super) struct Drives {
-    class: Class,
-    pickup: Private<GeoPoint>,
-    pickup_cell: Cell,
-    /// The shortest drive that any car in a cell can have. The geometry of cells is too slow for each look.
-    /// A mutex, because a marketplace is `Sync`.
-    floors: Mutex<BTreeMap<Cell, Duration>>,
-    probes: BTreeMap<PublicKey, Probe>,
-    /// Until when the search waits for answers; none before its first probe.
-    awaited_until: Option<Timestamp>,
-}
-
-/// A REQUEST whose answer names a drive.
-struct Probe {
-    request: StatementId,
-    /// The answer holds while the car shows this cell.
-    cell: Cell,
-    is_answered: bool,
-    drive: Option<Duration>,
-}
-
-impl Drives {
-    pub(super) fn new(request: &RideRequest) -> Self {
-        Self {
-            class: request.class,
-            pickup: request.from,
-            pickup_cell: Cell::at(*request.from.expose(), Resolution::DRIVER),
-            floors: Mutex::default(),
-            probes: BTreeMap::new(),
-            awaited_until: None,
-        }
-    }
-
-    /// The shortest drive that a car may yet name, and the expected one. They are equal if it will name none.
-    pub(super) fn of(&self, shared: &Shared, car: &BookedDriver) -> [Duration; 2] {
-        let (cell, line) = (car.cell(), StraightLine { speed_kmh: shared.config.speed_kmh });
-        if let Some(told) = self.probe_of(car).and_then(|probe| probe.drive) {
-            return [told.max(self.floor(line, cell)); 2];
-        }
-        let drive = shared.drive_by(self.class, Spot::Cell(cell), Spot::Point(*self.pickup.expose()));
-        let drive = if cell == self.pickup_cell { drive.min(BESIDE_DRIVE_MAX) } else { drive };
-        if !tells_drive(car.offer.body()) {
-            return [drive; 2];
-        }
-        // A pickup in the middle of a coarse cell is not beside the car for that.
-        let drive = if cell.resolution() < Resolution::DRIVER { drive.max(BESIDE_DRIVE_MAX) } else { drive };
-        let nearer = line.over(NEARER_MARGINS_MAX * cell.resolution().margin_m());
-        match self.floor(line, cell) {
-            Duration::ZERO => [Duration::ZERO, drive],
-            floor => [drive.saturating_sub(nearer).max(floor).min(drive), drive],
-        }
-    }
-
-    /// The drive from the edge of a cell at twice the usual speed.
-    fn floor(&self, line: StraightLine, cell: Cell) -> Duration {
-        let mut floors = self.floors.lock().unwrap_or_else(PoisonError::into_inner);
-        if floors.len() >= FLOORS_MAX {
-            floors.clear();
-        }
-        *floors.entry(cell).or_insert_with(|| {
-            let outside_m = cell.centre().distance_m(*self.pickup.expose()) - cell.radius_m();
-            if outside_m < ADJACENT_M { Duration::ZERO } else { line.over(outside_m).half() }
-        })
-    }
-
-    fn probe_of(&self, car: &BookedDriver) -> Option<&Probe> {
-        self.probes.get(car.key()).filter(|probe| probe.cell == car.cell())
-    }
-
-    /// How many more probes can be sent now.
-    fn room(&self) -> usize {
-        let open = self.probes.values().filter(|probe| !probe.is_answered).count();
-        OPEN_PROBES_MAX.saturating_sub(open).min(PROBES_MAX.saturating_sub(self.probes.len()))
-    }
+/// Whether a car's cell hides minutes of driving.
+fn is_coarse(car: &BookedDriver) -> bool {
+    car.cell().resolution() < Resolution::DRIVER
 }
 
 impl Survey {
@@ -126,7 +39,7 @@ impl Survey {
 }
 
 impl Search {
-    /// The cars whose answers may change which one is the best. There are none if the user has chosen a car.
+    /// The cars whose answers may change which one is the best, the likeliest first. None if the user has chosen a car.
     fn contenders<'s>(&self, survey: &'s Survey, now: Timestamp) -> Vec<&'s Ranked> {
         let Some(best) = survey.ranked.first().filter(|best| !best.is_first) else { return Vec::new() };
         let to_beat = self.deciding(now).map(|asked| asked.preference).fold(best.preference(), u64::min);
@@ -138,63 +51,107 @@ impl Search {
         if contenders.iter().all(|one| one.booked.key() == best.booked.key()) {
             contenders.clear();
         }
+        contenders.sort_by_key(|one| one.preference().saturating_add(one.least_drive.as_millis().into()));
         contenders
+    }
+
+    /// Corrects a car's drive by its ACCEPT, which counts from the exact position (P14.6). Otherwise a car that only
+    /// seems near would be preferred, and rung again.
+    pub(super) fn note_accepted_drive(&mut self, shared: &Shared, asked: &mut Asked, accept: &Accept) {
+        let offer = asked.offer.offer.body();
+        // The ACCEPT for a desk names no time before that of the booking.
+        if !tells_drive(offer) || self.order.desk.is_some() {
+            return;
+        }
+        let [_, expected] = self.drives.of(shared, &asked.offer);
+        let drive = expected.clamp(accept.eta.saturating_sub(ETA_STEP), accept.eta);
+        self.drives.note_told(*asked.offer.key(), offer, drive);
+        // A preference of zero marks the user's own choice.
+        if asked.preference > 0 {
+            let [_, believed] = self.drives.of(shared, &asked.offer);
+            let longer_ms = i64::from(believed.as_millis()) - i64::from(expected.as_millis());
+            asked.preference = asked.preference.saturating_add_signed(longer_ms);
+        }
     }
 }
 
 impl Rider {
-    /// Probes the cars that may be the best. Returns until when the search waits for their answers, if it does.
+    /// Probes the cars that may be the best. Returns until when the search waits for routes or answers, if it does.
     pub(super) fn probe(&mut self, shared: &mut Shared, survey: &Survey) -> Option<Timestamp> {
         let (now, search) = (shared.now, self.search.as_ref()?);
         let contenders = search.contenders(survey, now);
+        let cars = contenders.iter().map(|one| &one.booked);
         // Other riders ask a car that has just become free, so there is no time for a probe.
-        let stands =
-            |car: &BookedDriver| car.cell().resolution() < Resolution::DRIVER || search.was_standing(car);
-        let is_new = |car: &&BookedDriver| search.drives.probe_of(car).is_none() && stands(car);
-        let new: Vec<_> =
-            contenders.iter().map(|one| &one.booked).filter(is_new).take(search.drives.room()).collect();
+        let new =
+            search.drives.to_probe(cars.clone().filter(|car| is_coarse(car) || search.was_standing(car)));
+        let best = survey.ranked.first().map(|one| &one.booked).filter(|car| tells_drive(car.offer.body()));
+        if search.drives.awaits_routes(shared, new.iter().copied().chain(best)) {
+            return Some(now + ANSWER_BATCH_TIME);
+        }
         for car in new {
             let Some(request) = self.sign_request(shared, car, Some(Duration::ZERO), None, None) else {
                 break;
             };
-            let drives = &mut self.search.as_mut()?.drives;
-            drives.probes.insert(
-                *car.key(),
-                Probe { request: request.id(), cell: car.cell(), is_answered: false, drive: None },
-            );
-            drives.awaited_until.get_or_insert(now + PROBE_TIMEOUT);
-            let (addrs, frame) = (car.offer.body().addrs.clone(), Frame::statement(request.bytes()));
-            shared.send(
-                &mut Responder::none(),
-                car.key().to_peer_key(),
-                addrs,
-                frame,
-                About::Request(request.id()),
-            );
+            self.search.as_mut()?.drives.note_probe(car, request.id(), now);
+            send_request(shared, car, &request);
         }
-        let drives = &self.search.as_ref()?.drives;
-        let is_open = |one: &&Ranked| drives.probe_of(&one.booked).is_some_and(|probe| !probe.is_answered);
-        drives.awaited_until.filter(|until| now < *until && contenders.iter().any(is_open))
+        self.search.as_ref()?.drives.awaits_answers(cars, now)
     }
 
-    /// Takes a REJECT that answers a probe, or that is the first to name its car's drive. Returns false for any other.
-    pub(super) fn note_drive(&mut self, shared: &mut Shared, reject: &Verified<Reject>) -> bool {
-        let (body, driver) = (reject.body(), *reject.signer());
-        let Some(search) = self.search.as_mut().filter(|search| search.key == body.to) else { return false };
-        let drive = TimeExtension::Drive.read(&body.ext).filter(|_| body.reason == RejectReason::TooFar);
-        let known = search.drives.probes.get(&driver);
-        let cell = if let Some(probe) = known.filter(|probe| probe.request == body.about) {
-            probe.cell
-        } else if drive.is_some()
-            && known.map_or(search.drives.probes.len() < PROBES_MAX, |probe| probe.drive.is_none())
-            && let Some(asked) = search.take_ask(shared, &body.to, &body.about, &driver)
-        {
-            asked.offer.cell()
-        } else {
+    /// Probes the hidden cars among the first of a quote, under the key of the next ride. Returns whether routes or
+    /// answers are still worth waiting for.
+    pub(crate) fn probe_for_quote(&mut self, shared: &mut Shared, order: &RideOrder) -> bool {
+        let now = shared.now;
+        let survey = rank(shared, &self.experience, now, order, None);
+        let first = survey.ranked.iter().take(OPEN_PROBES_MAX).map(|one| &one.booked);
+        let cars = first.filter(|car| is_coarse(car) && answers_probes(car.offer.body()));
+        let Some((signer, _)) = self.spare.as_ref().filter(|_| cars.clone().next().is_some()) else {
             return false;
         };
-        search.drives.probes.insert(driver, Probe { request: body.about, cell, is_answered: true, drive });
-        shared.timers.set_by(Timer::Decide, shared.now + ANSWER_BATCH_TIME);
-        true
+        self.experience.quoted.take_if(|drives| !drives.is_current(&order.request, now));
+        let drives = self.experience.quoted.get_or_insert_with(|| Drives::new(&order.request, now));
+        let new = drives.to_probe(cars.clone());
+        if drives.awaits_routes(shared, new.iter().copied()) {
+            return true;
+        }
+        let key = signer.verifying_key().into();
+        shared.keys.add(key, signer);
+        // The user has asked for no ride yet, so drivers learn nothing of its destination.
+        let pickup_only = RideRequest { to: None, max_fare: None, ..order.request.clone() }.into();
+        for car in new {
+            let Some(body) = draft_request(shared, &key, &pickup_only, car, Some(Duration::ZERO)) else {
+                break;
+            };
+            let request = shared.sign(signer, body);
+            drives.note_probe(car, request.id(), now);
+            send_request(shared, car, &request);
+        }
+        drives.awaits_answers(cars, now).is_some()
+    }
+
+    /// Notes the drive that a REJECT names. Returns true if the REJECT is no refusal: it answers a probe, or is the
+    /// first to name its car's drive.
+    pub(super) fn note_drive(&mut self, shared: &mut Shared, reject: &Verified<Reject>) -> bool {
+        let (body, driver) = (reject.body(), *reject.signer());
+        let drive = TimeExtension::Drive.read(&body.ext).filter(|_| body.reason == RejectReason::TooFar);
+        if self
+            .experience
+            .quoted
+            .as_mut()
+            .is_some_and(|drives| drives.note_answer(&driver, body.about, drive))
+        {
+            return true;
+        }
+        let Some(search) = self.search.as_mut().filter(|search| search.key == body.to) else { return false };
+        let asked = search.asks.get(&body.about).filter(|asked| *asked.offer.key() == driver);
+        let is_taken = match asked.zip(drive) {
+            Some((asked, drive)) => search.drives.note_told(driver, asked.offer.offer.body(), drive),
+            None => search.drives.note_answer(&driver, body.about, drive),
+        };
+        if is_taken {
+            search.take_ask(shared, &body.to, &body.about, &driver);
+            shared.timers.set_by(Timer::Decide, shared.now + ANSWER_BATCH_TIME);
+        }
+        is_taken
     }
 }

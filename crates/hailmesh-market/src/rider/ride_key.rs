@@ -85,7 +85,10 @@ impl Rider {
             until,
             replaces_lost: false,
         })]);
-        self.spare = Some((signer, until));
+        if let Some((unused, _)) = self.spare.replace((signer, until)) {
+            // The probes of a quote may have made it known.
+            shared.keys.forget(&unused.verifying_key().into());
+        }
         self.prepare_work(shared);
     }
 

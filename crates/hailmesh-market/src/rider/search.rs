@@ -8,7 +8,7 @@ use hailmesh_wire::{Address, RideState, RiderOffer, Verified};
 use super::choice::{Ranked, Survey};
 use super::deciding::WaitingAccept;
 use super::desk::Certificates;
-use super::probe::Drives;
+use super::drives::Drives;
 use super::wait::Wait;
 use super::{AskFailure, Asked, Chain, Rider};
 use crate::book::BookedDriver;
@@ -132,7 +132,7 @@ impl Search {
             wait,
             attempt: 1,
             deadline: now + order.request.patience,
-            drives: Drives::new(&order.request),
+            drives: Drives::new(&order.request, now),
             order,
             certificates: Certificates::default(),
             first_request: None,

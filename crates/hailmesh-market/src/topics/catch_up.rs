@@ -32,6 +32,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(300);
 const OFFERS_MAX: u16 = 128;
 /// Further cars of one coarse cell come after all others.
 const COARSE_CELL_OFFERS_MAX: usize = 8;
+/// Among so many waiting riders, a node passes on only the cars whose withdrawals it would hear.
+const CONTESTED_RIDERS_MIN: usize = 8;
 /// Room that an answer leaves for the frame around its offers, bytes.
 const FRAME_OVERHEAD_BYTES: usize = 64;
 
@@ -150,7 +152,14 @@ impl Shared {
                 surplus == (is_coarse && row.1 > COARSE_CELL_OFFERS_MAX)
             })
         };
-        let known = [false, true].into_iter().flat_map(nearest).map(|(booked, _)| booked.offer.bytes());
+        // Where riders wait, cars are taken within seconds, and the node hears no withdrawal in a topic that it has left.
+        let is_contested =
+            O::SIDE == Role::Driver && self.book.live_count(Role::Rider, self.now) >= CONTESTED_RIDERS_MIN;
+        let known = [false, true]
+            .into_iter()
+            .flat_map(nearest)
+            .filter(|(booked, _)| !is_contested || self.listens_in(O::SIDE, booked.cell()))
+            .map(|(booked, _)| booked.offer.bytes());
         let mut room = FRAME_BYTES_MAX - FRAME_OVERHEAD_BYTES;
         let mut offers = Vec::new();
         // They come first, so that a newcomer takes no offer of a revoked driver from any peer (P27.6).
@@ -172,11 +181,15 @@ impl Shared {
 
     /// Whether an offer belongs to what this node listens to.
     fn listens_to(&self, offer: &AnyStatement) -> bool {
-        let (side, cell) = match offer {
-            AnyStatement::DriverOffer(offer) => (Role::Driver, offer.body().cell),
-            AnyStatement::RiderOffer(offer) => (Role::Rider, offer.body().cell),
-            _ => return false,
-        };
+        match offer {
+            AnyStatement::DriverOffer(offer) => self.listens_in(Role::Driver, offer.body().cell),
+            AnyStatement::RiderOffer(offer) => self.listens_in(Role::Rider, offer.body().cell),
+            _ => false,
+        }
+    }
+
+    /// Whether this node hears the offers of a side in a cell.
+    fn listens_in(&self, side: Role, cell: Cell) -> bool {
         let cell = cell.parent(Resolution::TOPIC);
         let is_near = if side == self.own_side() {
             self.listening.own == Some(cell)

@@ -13,8 +13,8 @@ use crate::output::Output;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
-/// With fewer live offers than this of each side, a node listens farther around (P13.2). With many
-/// of one side it does not: a car among cars gains nothing from more cars.
+/// With fewer live offers than this of each side, a node listens farther around (P13.2). A car among
+/// many cars does not: it gains nothing from more of them.
 const SPARSE_THRESHOLD: usize = 8;
 /// With this many live offers within the distance below, a node listens to near topics only.
 const DENSE_THRESHOLD: usize = 100;
@@ -151,14 +151,16 @@ impl Shared {
         let width = self.listening.partners.width();
         let slack = |now_less: bool| if now_less { HYSTERESIS_FACTOR } else { 1 };
         let (sparse, crowd) = (slack(width != Width::Wide), slack(width == Width::Near));
-        let is_sparse = Role::ALL
-            .into_iter()
-            .all(|side| self.book.live_count(side, self.now) < SPARSE_THRESHOLD / sparse);
+        // Other riders are no reason for a rider to listen less far: where many wait, the free cars are far away.
+        let counts_riders = self.role != Some(Role::Rider);
+        let has_few = |side| self.book.live_count(side, self.now) < SPARSE_THRESHOLD / sparse;
+        let is_sparse = has_few(Role::Driver) && (!counts_riders || has_few(Role::Rider));
         if is_sparse {
             return Width::Wide;
         }
         let here = cell.centre();
-        let near = || self.count_near::<DriverOffer>(here) + self.count_near::<RiderOffer>(here);
+        let riders = || if counts_riders { self.count_near::<RiderOffer>(here) } else { 0 };
+        let near = || self.count_near::<DriverOffer>(here) + riders();
         if self.book.len() >= DENSE_THRESHOLD / 2 && near() >= DENSE_THRESHOLD / crowd {
             Width::Near
         } else {

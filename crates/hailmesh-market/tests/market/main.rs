@@ -31,6 +31,7 @@ mod outbox;
 mod prices;
 mod probes;
 mod queue;
+mod repositioning;
 mod ride;
 mod scenarios;
 mod sharing;

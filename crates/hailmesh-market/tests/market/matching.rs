@@ -396,3 +396,59 @@ fn a_rider_that_has_waited_for_minutes_comes_before_a_somewhat_nearer_one() {
     world.driver(HERE);
     assert!(world.run_until(60_000, |world| is_taken(world, early)), "{}", world.transcript());
 }
+
+#[test]
+fn a_rider_among_many_riders_listens_as_far_as_one_who_is_alone() {
+    let mut world = World::of(59);
+    let (first, _) = waiting(&mut world, NEAR);
+    let alone = topics(&world, first);
+    (0..12).for_each(|_| _ = waiting(&mut world, NEAR));
+    world.run(25_000);
+    assert_eq!(world.hosts[first].market.as_ref().unwrap().snapshot(world.time(first)).riders, 12);
+    assert_eq!(topics(&world, first), alone);
+}
+
+fn cars_known(world: &World, name: Name) -> usize {
+    world.hosts[name].market.as_ref().unwrap().snapshot(world.time(name)).drivers
+}
+
+#[test]
+fn a_rider_that_has_missed_a_withdrawal_forgets_the_offer_at_its_drivers_refusal() {
+    let mut world = World::of(59);
+    let (driver, rider) = (world.driver(HERE), world.rider());
+    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.run(5_000);
+    world.network.cut.insert((driver, rider));
+    world.command(driver, Command::GoOffline).unwrap();
+    world.run(2_000);
+    world.network.cut.clear();
+    assert_eq!(cars_known(&world, rider), 1);
+    world.request(rider, NEAR, THERE);
+    assert!(world.run_until(5_000, |world| cars_known(world, rider) == 0));
+}
+
+#[test]
+fn among_waiting_riders_a_node_passes_on_no_car_of_a_topic_that_it_has_left() {
+    use hailmesh_types::{Cell, Resolution, Role};
+    use hailmesh_wire::{Frame, FrameContent, Near};
+
+    let cell = Cell::at(NEAR.parse().unwrap(), Resolution::TOPIC);
+    let far = cell.disk(2).into_iter().find(|other| !cell.disk(1).contains(other)).unwrap().centre();
+    for (riders, offers) in [(0, 10), (8, 9)] {
+        let mut world = World::of(59);
+        let (far_car, listener) = (world.driver(&format!("{},{}", far.lat(), far.lon())), world.rider());
+        world.command(listener, Command::Move(place(NEAR))).unwrap();
+        world.run(5_000);
+        (0..9).for_each(|_| _ = world.driver(&off(1_500.0, 0.0)));
+        for _ in 0..riders {
+            let (rider, pickup_within) = (world.rider(), Some(Duration::from_secs(1)));
+            world.ask(rider, RideRequest { pickup_within, ..ride_request(NEAR, THERE) });
+        }
+        world.run(15_000);
+        world.command(listener, Command::Move(place(NEAR))).unwrap();
+        assert!(cars_known(&world, listener) == 10 && topics(&world, listener) < 19);
+        let near = Frame::new(FrameContent::Near(Near { side: Role::Driver, cell, skip: 0 }));
+        let answer = world.say_frame(world.peer(far_car), listener, near.encode()).unwrap().content;
+        assert!(matches!(answer, FrameContent::Offers(told) if told.len() == offers), "{riders} riders");
+    }
+}

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
-use hailmesh_market::{Action, Command, RideRequest};
+use hailmesh_market::{Action, Command, Response, RideRequest};
 use hailmesh_types::{Cell, Duration, GeoPoint, Resolution};
 use hailmesh_wire::{AcceptMode, AnyStatement, DriverOffer, EnRoute, Extensions, RideState, Signed};
 
@@ -243,7 +243,7 @@ fn a_listener_to_thirty_shifts_cannot_tell_two_homes_of_one_coarse_cell_apart() 
 }
 
 #[test]
-fn a_stranger_who_asks_learns_at_most_the_block_of_a_home_and_nothing_of_a_coarse_or_automatic_car() {
+fn a_stranger_who_asks_learns_at_most_the_block_of_a_home_and_nothing_of_a_coarse_car() {
     let block = Cell::at(north(280.0).parse().unwrap(), Resolution::DRIVER).centre();
     let door = |north_m: f64| GeoPoint::from_degrees(block.lat() + north_m / 111_200.0, block.lon()).unwrap();
     let answers = |home: GeoPoint, accept_mode, precision| {
@@ -261,7 +261,7 @@ fn a_stranger_who_asks_learns_at_most_the_block_of_a_home_and_nothing_of_a_coars
         [-45.0, 45.0].map(|north_m| answers(door(north_m), AcceptMode::Ask, Resolution::DRIVER));
     assert!(one == other && one.len() >= 6 && one.first() != one.last(), "{one:?} {other:?}");
     assert!(answers(block, AcceptMode::Ask, Resolution::RIDER).is_empty());
-    assert!(answers(block, AcceptMode::Auto, Resolution::DRIVER).is_empty());
+    assert!(answers(block, AcceptMode::Auto, Resolution::DRIVER).is_empty(), "only a probe gets its drive");
 }
 
 #[test]
@@ -273,4 +273,136 @@ fn a_driver_at_a_rank_shows_the_place_and_can_hide_it_again() {
         world.run(15_000);
         assert_eq!(offer(&world, driver).cell, Cell::at(HERE.parse().unwrap(), resolution));
     }
+}
+
+/// The time and the range that a rider reads for a hidden car, once the probes of its quote have ended.
+fn probed_quote(world: &mut World, rider: Name, pickup: &str) -> (Duration, Option<[Duration; 2]>) {
+    let request = ride_request(pickup, THERE);
+    let has_ended = (0..20).any(|_| {
+        world.run(100);
+        world.execute(rider, Action::Probe(Box::new(request.clone().into()))).unwrap() == Response::Done
+    });
+    assert!(has_ended, "a quote waits for two seconds at most");
+    let now = world.time(rider);
+    let market = world.hosts[rider].market.as_mut().unwrap();
+    let quote = market.quotes(now, &request).0.remove(0);
+    (quote.drive, market.drive_ranges(&[quote.driver], &request)[0])
+}
+
+#[test]
+fn a_quote_that_probes_has_the_real_time_of_a_hidden_car_and_binds_neither_side() {
+    for mode in [AcceptMode::Ask, AcceptMode::Auto] {
+        let (mut world, home) = (World::of(59), north(430.0));
+        let driver = world.driver_with(
+            &home,
+            |config| config.hide_start = true,
+            |profile| (profile.accept_mode, profile.precision) = (mode, Resolution::DRIVER),
+        );
+        let rider = listening(&mut world, &home);
+        for pickup in [470.0, 470.0, -900.0].map(north) {
+            let (quoted, range) = probed_quote(&mut world, rider, &pickup);
+            assert!(range.is_none() && is_within_s(quoted, drive(&home, &pickup), 30), "{quoted:?}");
+        }
+        assert_eq!(probe_count(&world, rider), 2, "one for each pickup");
+        assert!(world.last_ride(driver).is_none() && world.last_ride(rider).is_none());
+        let names_destination = |frame| matches!(statement(frame), Some(AnyStatement::Request(request)) if request.body().drop_cell.is_some());
+        assert!(!world.sent.iter().any(|(.., frame)| names_destination(frame)));
+
+        // The car moves within its coarse cell, which no offer shows.
+        world.command(driver, Command::Move(place(&north(-400.0)))).unwrap();
+        world.run(60_000);
+        let (quoted, _) = probed_quote(&mut world, rider, &north(-900.0));
+        assert!(is_within_s(quoted, drive(&north(-400.0), &north(-900.0)), 30), "{quoted:?}");
+    }
+}
+
+#[test]
+fn a_silent_car_and_one_that_is_always_coarse_keep_their_range_in_a_quote() {
+    for (precision, probes) in [(Resolution::DRIVER, 1), (Resolution::RIDER, 0)] {
+        let mut world = World::of(59);
+        let driver =
+            world.driver_with(HERE, |config| config.hide_start = true, |car| car.precision = precision);
+        let rider = listening(&mut world, HERE);
+        world.freeze(driver);
+        assert!(probed_quote(&mut world, rider, HERE).1.is_some());
+        assert_eq!(probe_count(&world, rider), probes);
+    }
+}
+
+#[test]
+fn the_first_probes_wait_briefly_for_the_routes_that_describe_the_pickup() {
+    /// Knows the ride from a quote, but no drive.
+    struct Quoted(Late);
+    impl TravelTime for Quoted {
+        fn drive(&self, from: Spot, to: Spot) -> Duration {
+            if matches!(from, Spot::Cell(_)) { self.0.drive(from, to) } else { LINE.drive(from, to) }
+        }
+        fn guesses(&self) -> u64 {
+            self.0.guesses()
+        }
+    }
+    for (is_found, after_ms) in [(true, 100), (false, 400)] {
+        let (mut world, map) = (World::of(59), Arc::new(Quoted(Late::default())));
+        let _cars = [-400.0, 400.0].map(|metres| starting(&mut world, &north(metres)));
+        let rider = listening(&mut world, &north(300.0));
+        world.hosts[rider].market.as_mut().unwrap().set_travel_time(map.clone());
+        world.request(rider, &north(300.0), THERE);
+        world.run(200);
+        assert_eq!(probe_count(&world, rider), 0);
+        map.0.0.store(is_found, Ordering::Relaxed);
+        world.run(after_ms);
+        assert_eq!(probe_count(&world, rider), 2);
+    }
+}
+
+/// A town with a part that takes ten minutes to enter or to leave.
+struct Divided<F>(F);
+
+impl<F: Fn(GeoPoint) -> bool + Send + Sync> TravelTime for Divided<F> {
+    fn drive(&self, from: Spot, to: Spot) -> Duration {
+        let crosses = self.0(from.centre()) != self.0(to.centre());
+        LINE.drive(from, to).saturating_add(Duration::from_secs(if crosses { 600 } else { 0 }))
+    }
+}
+
+fn divide(world: &mut World, is_inside: impl Fn(GeoPoint) -> bool + Send + Sync + 'static) {
+    let map = Arc::new(Divided(is_inside));
+    for host in &mut world.hosts {
+        host.market.as_mut().unwrap().set_travel_time(map.clone());
+    }
+}
+
+#[test]
+fn a_car_or_a_pickup_beside_a_railway_counts_on_its_own_side() {
+    // The railway runs between the middle of a fine cell and the place 40 m north of it.
+    let middle = Cell::at(north(0.0).parse().unwrap(), Resolution::DRIVER).centre();
+    let at = |north_m: f64| format!("{},{}", middle.lat() + north_m / 111_200.0, middle.lon());
+    for (near_m, other_m, pickup_m) in [(40.0, -300.0, 300.0), (300.0, -200.0, 40.0)] {
+        let mut world = World::of(59);
+        let cars = [near_m, other_m].map(|metres| starting(&mut world, &at(metres)));
+        let rider = listening(&mut world, &at(pickup_m));
+        divide(&mut world, move |place| place.lat() > middle.lat() + 20.0 / 111_200.0);
+        let (quoted, _) = probed_quote(&mut world, rider, &at(pickup_m));
+        assert!(is_within_s(quoted, drive(&at(near_m), &at(pickup_m)), 60), "{quoted:?}");
+        world.request(rider, &at(pickup_m), THERE);
+        world.run(3_000);
+        assert_eq!(cars.map(|car| rings(&world, car)), [1, 0]);
+    }
+}
+
+#[test]
+fn a_driver_whose_yes_shows_that_the_car_is_too_far_is_not_rung_again() {
+    let (mut world, yard) = (World::of(59), north(30.0));
+    let driver = starting(&mut world, &yard);
+    let rider = listening(&mut world, &north(400.0));
+    divide(&mut world, move |place| place == yard.parse().unwrap());
+    let limit = Duration::from_secs(400);
+    world.ask(
+        rider,
+        RideRequest { pickup_within: Some(limit), patience: limit, ..ride_request(&north(400.0), THERE) },
+    );
+    assert!(world.run_until(5_000, |world| shown(world, driver).is_some()));
+    world.command(driver, Command::Accept(shown(&world, driver).unwrap())).unwrap();
+    world.run(90_000);
+    assert_eq!(rings(&world, driver), 1);
 }

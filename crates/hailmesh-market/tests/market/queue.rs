@@ -161,3 +161,18 @@ fn a_rider_who_asks_again_within_a_minute_keeps_its_wait() {
         assert_eq!(party(&world, driver), Some(first), "after {pause_ms} ms");
     }
 }
+
+#[test]
+fn a_long_wait_outweighs_a_new_rider_beside_the_car() {
+    let mut world = World::of(46);
+    rider(&mut world, 200.0, 2);
+    world.run(500_000);
+    let driver = person(&mut world, &off(20_000.0, 0.0));
+    rider(&mut world, 20_000.0, 4);
+    assert!(world.run_until(5_000, |world| party(world, driver) == Some(4)));
+    rider(&mut world, 0.0, 1);
+    world.command(driver, Command::Move(place(HERE))).unwrap();
+    world.run(7_000);
+    decline(&mut world, driver);
+    assert_eq!(party(&world, driver), Some(2));
+}

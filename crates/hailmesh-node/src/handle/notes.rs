@@ -83,7 +83,7 @@ impl NodeHandle {
         self.read(Lookup::Pace).await
     }
 
-    /// Always none: nodes give no advice to reposition.
+    /// Always none: nodes name no busy areas.
     ///
     /// # Errors
     /// Never.

@@ -16,6 +16,8 @@ use crate::roads::Junction;
 const POSITION_INTERVAL_MS: u64 = 15_000;
 /// How long a driver waits at a pickup for a rider whose node is silent, milliseconds.
 const PICKUP_TIMEOUT_MS: u64 = 300_000;
+/// How often a free driver looks whether it is of more use elsewhere, milliseconds.
+const REPOSITION_INTERVAL_MS: u64 = 20_000;
 
 /// A person who drives.
 pub(super) struct DriverPerson {
@@ -46,6 +48,8 @@ pub(super) enum Task {
         at: Junction,
         until_ms: u64,
     },
+    /// On the way to where its node has seen riders wait.
+    Roaming(Leg),
     ToPickup(Trip),
     /// At the pickup, until the node has seen the boarding code.
     Boarding {
@@ -136,7 +140,7 @@ impl DriverPerson {
     /// drives on to the next junction.
     fn stop(&mut self, shared: &Shared, at_ms: u64) -> (Junction, u64) {
         let mut at = self.at(shared, at_ms);
-        if let Task::ToPickup(Trip { leg, .. }) = &self.task {
+        if let Task::Roaming(leg) | Task::ToPickup(Trip { leg, .. }) = &self.task {
             (at, self.turn_ms) = leg.next_turn(shared, at_ms);
             self.empty_m += leg.driven_m(self.turn_ms);
         }
@@ -146,7 +150,7 @@ impl DriverPerson {
 
     fn ride(&self) -> Option<RideId> {
         match &self.task {
-            Task::Idle { .. } | Task::Break { .. } => None,
+            Task::Idle { .. } | Task::Break { .. } | Task::Roaming(_) => None,
             Task::ToPickup(trip) | Task::ToDrop(trip) | Task::Paying(trip) => Some(trip.ride),
             Task::Boarding { trip, .. } => Some(trip.ride),
         }
@@ -156,6 +160,8 @@ impl DriverPerson {
     fn at(&self, shared: &Shared, at_ms: u64) -> Junction {
         match &self.task {
             Task::Idle { at } | Task::Break { at, .. } => *at,
+            // Ahead by about as much as a position ages until the next one.
+            Task::Roaming(leg) => leg.next_turn(shared, at_ms).0,
             Task::ToPickup(trip) | Task::ToDrop(trip) => trip.leg.at(shared, at_ms),
             Task::Boarding { trip, .. } | Task::Paying(trip) => trip.leg.to,
         }
@@ -212,7 +218,7 @@ impl Host {
         self.go_online(shared, at_ms);
         // What the node knows of the ride may differ from what the person remembers.
         match self.driver().ride() {
-            None => self.await_break(at_ms),
+            None => self.rest_or_wait(shared, at_ms),
             Some(ride) => {
                 let state = self.ride(at_ms, ride).map(|view| view.state);
                 match state {
@@ -252,17 +258,37 @@ impl Host {
         self.driver().break_ms = at_ms + after;
     }
 
-    /// A free driver waits until it wants a break.
-    fn await_break(&mut self, at_ms: u64) {
+    /// A free driver waits until it wants a break, or looks where it is of more use.
+    fn rest_or_wait(&mut self, shared: &Shared, at_ms: u64) {
         let driver = self.driver();
-        driver.next_ms = (driver.break_ms < u64::MAX).then(|| driver.break_ms.max(at_ms));
+        let look = if shared.drivers.follow > 0.0 { at_ms + REPOSITION_INTERVAL_MS } else { u64::MAX };
+        let next = driver.break_ms.max(at_ms).min(look);
+        driver.next_ms = (next < u64::MAX).then_some(next);
+    }
+
+    /// A free driver wants a break, or repositions as its node suggests.
+    fn rest_or_reposition(&mut self, shared: &Shared, at_ms: u64) {
+        if self.driver().break_ms <= at_ms {
+            return self.take_break(shared, at_ms);
+        }
+        let now = self.clock.reads(at_ms);
+        let target = self.market.as_ref().and_then(|market| market.repositioning(now));
+        let Some(target) = target.filter(|_| shared.drivers.follows(self.driver_draws(shared))) else {
+            return self.rest_or_wait(shared, at_ms);
+        };
+        let (from, left_ms) = self.driver().stop(shared, at_ms);
+        let to = shared.roads().snap(target.cell.centre());
+        let leg = Leg::new(shared, from, to, left_ms);
+        let driver = self.driver();
+        driver.task = Task::Roaming(leg);
+        driver.next_ms = Some(leg.next_fix(at_ms));
     }
 
     /// The driver takes the break after a ride that was agreed on just before.
     fn return_online(&mut self, shared: &Shared, at_ms: u64) {
         if !self.driver().online {
             self.plan_break(shared, at_ms);
-            self.await_break(at_ms);
+            self.rest_or_wait(shared, at_ms);
             self.go_online(shared, at_ms);
         }
     }
@@ -282,7 +308,7 @@ impl Host {
         let at = self.driver().at(shared, at_ms);
         self.driver().task = Task::Idle { at };
         self.plan_break(shared, at_ms);
-        self.await_break(at_ms);
+        self.rest_or_wait(shared, at_ms);
         self.go_online(shared, at_ms);
     }
 
@@ -321,7 +347,7 @@ impl Host {
 
     fn become_idle(&mut self, shared: &Shared, at_ms: u64) {
         let (at, _) = self.driver().stop(shared, at_ms);
-        self.await_break(at_ms);
+        self.rest_or_wait(shared, at_ms);
         self.move_to(shared, at_ms, shared.roads().point(at));
         self.return_online(shared, at_ms);
     }
@@ -357,11 +383,20 @@ impl Host {
 
     fn proceed(&mut self, shared: &Shared, at_ms: u64) {
         let here = self.driver().at(shared, at_ms);
-        let (place, wants_break) = (shared.roads().point(here), self.driver().break_ms <= at_ms);
+        let place = shared.roads().point(here);
         match &mut self.driver().task {
-            Task::Idle { .. } if wants_break => self.take_break(shared, at_ms),
-            Task::Idle { .. } => self.await_break(at_ms),
+            Task::Idle { .. } => self.rest_or_reposition(shared, at_ms),
             Task::Break { .. } => self.end_break(shared, at_ms),
+            Task::Roaming(leg) => {
+                let leg = *leg;
+                if at_ms < leg.due_ms {
+                    self.driver().next_ms = Some(leg.next_fix(at_ms));
+                } else {
+                    self.driver().stop(shared, at_ms);
+                    self.rest_or_wait(shared, at_ms);
+                }
+                self.move_to(shared, at_ms, place);
+            }
             Task::ToPickup(trip) | Task::ToDrop(trip) if at_ms < trip.leg.due_ms => {
                 let next = trip.leg.next_fix(at_ms);
                 self.driver().next_ms = Some(next);

@@ -26,7 +26,7 @@ pub(super) struct Shared {
     calm: Option<Box<Settings>>,
     /// Share of the hosts that freeze now and then while there are faults, 0 to 1.
     pub(super) freezing: f64,
-    /// How drivers answer requests.
+    /// How drivers answer and follow advice.
     pub(super) drivers: DriverModel,
     /// Whether drivers answer requests themselves.
     pub(super) drivers_decide: bool,

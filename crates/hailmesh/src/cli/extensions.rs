@@ -11,6 +11,7 @@ use super::backup::BackupArgs;
 use super::booking::BookingArgs;
 use super::itinerary::{ChangeArgs, ChangeFileArg, ContinueArgs, OrderArgs, PassengerTextArgs, StopArgs};
 use super::offer::StartArgs;
+use super::quote::QuoteArgs;
 use super::sim_compare::{DemandArg, SimCompareArgs};
 use super::sim_day::SimDayArgs;
 use super::sim_drivers::SimDriverArgs;
@@ -46,8 +47,8 @@ extensions! {
     booking: BookingArgs = ["booking"],
     order: OrderArgs = ["ride", "request"],
     hail_stops: StopArgs = ["ride", "hail"],
-    quote_stops: StopArgs = ["quote"],
-    ride_quote_stops: StopArgs = ["ride", "quote"],
+    quote: QuoteArgs = ["quote"],
+    ride_quote: QuoteArgs = ["ride", "quote"],
     change: ChangeArgs = ["ride", "change"],
     pass_stop: ContinueArgs = ["ride", "continue"],
     passenger_text: PassengerTextArgs = ["ride", "passenger-text"],

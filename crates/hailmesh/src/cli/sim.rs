@@ -213,8 +213,8 @@ pub struct Conditions {
     /// decide, within 2 to 8 s. Without a preset only at nodes.
     #[arg(long, value_name = "SHARE", env = "HAILMESH_SIM_ACCEPTANCE", default_value = "1", value_parser = share)]
     pub acceptance: f64,
-    /// Share of a +move dispatcher's advice to reposition that a free driver follows, 0 to 1. Nodes give no
-    /// advice.
+    /// Share of the advice to reposition that a free driver follows, 0 to 1, at each look every 20 s. Nodes
+    /// and +move dispatchers give it.
     #[arg(long, value_name = "SHARE", env = "HAILMESH_SIM_FOLLOW", default_value = "0.5", value_parser = share)]
     pub follow: f64,
     /// Riders keep their first car, also when a nearer one becomes free.

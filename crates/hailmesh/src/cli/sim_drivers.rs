@@ -35,8 +35,8 @@ pub(crate) struct SimDriverArgs {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Preset {
     /// A co-op as it starts: a map without speeds, the settings of the browser's node, links through a relay
-    /// (100ms..400ms), and drivers who decide in 2s..8s, decline 20%, leave 10% unanswered and follow 20% of a
-    /// +move dispatcher's advice.
+    /// (100ms..400ms), and drivers who decide in 2s..8s, decline 20%, leave 10% unanswered and follow 20% of the
+    /// advice to reposition.
     CoOp,
 }
 

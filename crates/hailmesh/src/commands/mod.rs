@@ -87,7 +87,7 @@ pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
         Command::Here { place } => here::run(&homes()?, &place, out).await,
         Command::Ride(args) => ride::run(&homes()?, args.action, extensions, out).await,
         Command::Quote(trip) => {
-            quote::run(&homes()?, &trip, &extensions.quote_stops.unwrap_or_default(), out).await
+            quote::run(&homes()?, &trip, &extensions.quote.unwrap_or_default(), out).await
         }
         Command::Payee(args) => notes::payee(&homes()?, args, out).await,
         Command::Offer(args) => {

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::request::{asked, find, quotes};
 use super::ride::eta;
-use crate::cli::itinerary::StopArgs;
+use crate::cli::quote::QuoteArgs;
 use crate::cli::trip::TripArgs;
 use crate::client::{self, Pick};
 use crate::exit::{Exit, Failure};
@@ -16,14 +16,14 @@ use crate::output::{self, Output};
 pub(super) async fn run(
     homes: &Homes,
     trip: &TripArgs,
-    stops: &StopArgs,
+    QuoteArgs { stops, probe }: &QuoteArgs,
     out: Output,
 ) -> Result<Exit, Failure> {
     let trip = &asked(trip)?;
     let node = client::find(homes, Pick::Rider, out).await?;
     let found = find(&node, trip.clone(), stops, out).await?;
     let has_cars = |answer: &Value| answer["items"].get(0).is_some();
-    let answer: Value = quotes(&node, &found, super::request::QUOTE_TIMEOUT, has_cars).await?;
+    let answer: Value = quotes(&node, &found, *probe, super::request::QUOTE_TIMEOUT, has_cars).await?;
     let quotes = QuotesJson::deserialize(&answer).map_err(Failure::failed)?;
     let exit = if quotes.items.is_empty() { Exit::NoMatch } else { Exit::Ok };
     if out.json {
@@ -44,6 +44,9 @@ pub(super) async fn run(
         Some(_) => format!("for about {} in {}; waiting is added", way.0, way.1),
         None => "without a destination: the most that the measured ride costs; waiting is added".to_owned(),
     });
+    if !probe && (0..quotes.items.len()).any(|place| answer["items"][place]["eta_ms_min"].is_number()) {
+        out.remark("a car with a range of times hides its place; --probe asks it how far it is");
+    }
     if let Some(fallback) = quotes.fallback {
         out.remark(format!("estimated by the straight line: {}", why(fallback)));
     }

@@ -215,7 +215,7 @@ async fn driver(
 ) -> Result<Option<String>, Failure> {
     let Some(key) = key else { return Ok(None) };
     let of = |quotes: &QuotesJson| quotes.items.iter().find(|quote| quote.driver.starts_with(key)).cloned();
-    let quotes = quotes(node, trip, QUOTE_TIMEOUT, |quotes| of(quotes).is_some()).await?;
+    let quotes = quotes(node, trip, false, QUOTE_TIMEOUT, |quotes| of(quotes).is_some()).await?;
     let found = of(&quotes).ok_or_else(|| {
         Failure::usage(format!("--driver {key}: no such driver would come"))
             .hint("`hailmesh quote` lists them")
@@ -237,6 +237,7 @@ fn pickup_within_ms(args: &TripArgs) -> Option<u32> {
 pub(super) async fn quotes<Q: DeserializeOwned>(
     node: &Client,
     trip: &Trip,
+    probes: bool,
     patience: Duration,
     is_enough: impl Fn(&Q) -> bool,
 ) -> Result<Q, Failure> {
@@ -249,13 +250,14 @@ pub(super) async fn quotes<Q: DeserializeOwned>(
         pickup_within_ms: pickup_within_ms(&trip.args),
     };
     let body = trip.with_stops(&body);
-    let mut quotes: Q = node.post("/v1/quotes", &body).await?;
+    let path = if probes { "/v1/quotes?probe=true" } else { "/v1/quotes" };
+    let mut quotes: Q = node.post(path, &body).await?;
     if !is_enough(&quotes) {
         let _: DoneJson = node.put("/v1/position", &trip.from.point()).await?;
         let until = Instant::now() + QUOTE_TIMEOUT.min(patience);
         while Instant::now() < until && !is_enough(&quotes) {
             tokio::time::sleep(POLL_INTERVAL).await;
-            quotes = node.post("/v1/quotes", &body).await?;
+            quotes = node.post(path, &body).await?;
         }
     }
     Ok(quotes)
@@ -278,7 +280,7 @@ async fn limit(
         Err(MoneyError::NoCurrency(_)) => false,
         _ => !may_ask || !quotes.items.is_empty(),
     };
-    let quotes = quotes(node, trip, args.wait, is_enough).await?;
+    let quotes = quotes(node, trip, false, args.wait, is_enough).await?;
     if let Some(line) = quotes.items.first().and_then(|first| output::terms(&first.tariff)) {
         out.remark(line);
     }

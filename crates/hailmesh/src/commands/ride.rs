@@ -44,7 +44,7 @@ pub(super) async fn run(
         }
         RideAction::Complain(args) => super::drivers::complain(homes, args, out).await?,
         RideAction::Quote(trip) => {
-            return quote::run(homes, &trip, &flags.ride_quote_stops.unwrap_or_default(), out).await;
+            return quote::run(homes, &trip, &flags.ride_quote.unwrap_or_default(), out).await;
         }
         RideAction::List(args) => list(homes, &args, out).await?,
         RideAction::Show(ride) => {

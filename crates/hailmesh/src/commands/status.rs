@@ -64,6 +64,13 @@ pub(super) async fn run(homes: &Homes, out: Output) -> Result<Exit, Failure> {
             format!("{terms} (published {})", output::clock(offer.issued.as_deref().unwrap_or_default())),
         ));
     }
+    if let Some(target) = &state.advice {
+        let drive = output::span(target.drive_ms.into());
+        lines.push((
+            "repositioning",
+            format!("cars are short {drive} away, around {:.4},{:.4}: drive there", target.lat, target.lon),
+        ));
+    }
     if state.outbox > 0 {
         lines.push(("outbox", format!("{} statements wait for their answer", state.outbox)));
     }
@@ -124,7 +131,7 @@ fn document(node: &NodeJson, state: &StateJson) -> Value {
             "last_offer_ms": state.last_offer_ms,
         },
         "offer": state.offer,
-        "advice": null,
+        "advice": state.advice,
         "busy_area": null,
         "outbox": state.outbox,
         "halted": state.halted,

@@ -278,7 +278,7 @@ fn described(args: &SimRunArgs) -> Vec<(String, String)> {
     let drivers = level(conditions.precision, defaults.driver_precision.get());
     let riders = level(conditions.rider_precision, defaults.rider_precision.get());
     let follow = format!("{} %", super::rounded(conditions.follow * 100.0, 3));
-    settings.push(("advice of +move dispatchers that drivers follow".to_owned(), follow));
+    settings.push(("advice to reposition that drivers follow".to_owned(), follow));
     if conditions.keep_car {
         settings.push(("riders take a nearer car".to_owned(), "no".to_owned()));
     }

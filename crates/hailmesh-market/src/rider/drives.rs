@@ -1,0 +1,183 @@
+//! How far cars are from a rider's pickup: by their cells, and by what their nodes have told (P5.20).
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+
+use hailmesh_types::{
+    Cell, Class, Duration, GeoPoint, Private, PublicKey, Resolution, StatementId, Timestamp,
+};
+use hailmesh_wire::DriverOffer;
+
+use crate::book::BookedDriver;
+use crate::command::RideRequest;
+use crate::matching::estimate::BESIDE_DRIVE_MAX;
+use crate::matching::{Spot, StraightLine, tells_drive};
+use crate::shared::Shared;
+
+/// Most probes without an answer, and most cars that are probed for one pickup.
+pub(super) const OPEN_PROBES_MAX: usize = 16;
+const PROBES_MAX: usize = 48;
+/// Most cars whose drive is remembered.
+const TOLD_MAX: usize = 256;
+/// How long a rider waits for the answers to its first probes. Later answers count when they come.
+const PROBE_TIMEOUT: Duration = Duration::from_millis(1_250);
+/// How long the first probes wait for the routes with which they describe the pickup.
+const ROUTE_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long answers count for a quote: a hidden car moves without a new offer.
+const QUOTE_TTL: Duration = Duration::from_secs(60);
+/// A drive of more than so many times its cell's floor is a detour, which the car itself may not have to make.
+const DOUBTED_FLOOR_FACTOR: u32 = 3;
+/// A car may be nearer than its cell by the drive over so many of the cell's margins, which are half an edge (P14.3).
+const NEARER_MARGINS_MAX: f64 = 5.0;
+/// A car in a cell so near to the pickup may stand at it, whatever the roads of that cell are like, metres.
+const ADJACENT_M: f64 = 75.0;
+/// Most cells for which the shortest drive is kept.
+const FLOORS_MAX: usize = 1_024;
+
+/// What a rider knows of the drives to one pickup.
+pub(super) struct Drives {
+    class: Class,
+    pickup: Private<GeoPoint>,
+    pickup_cell: Cell,
+    since: Timestamp,
+    /// The shortest drive that any car in a cell can have. The geometry of cells is too slow for each look.
+    /// A mutex, because a marketplace is `Sync`.
+    floors: Mutex<BTreeMap<Cell, Duration>>,
+    probes: BTreeMap<PublicKey, Probe>,
+    /// Until when the rider waits for answers; none before its first probe.
+    awaited_until: Option<Timestamp>,
+}
+
+/// What one car has been asked, and has told.
+struct Probe {
+    /// The REQUEST whose answer is missing.
+    open: Option<StatementId>,
+    /// The answer holds while the car shows this cell.
+    cell: Cell,
+    drive: Option<Duration>,
+}
+
+impl Drives {
+    pub(super) fn new(request: &RideRequest, now: Timestamp) -> Self {
+        Self {
+            class: request.class,
+            pickup: request.from,
+            pickup_cell: Cell::at(*request.from.expose(), Resolution::DRIVER),
+            since: now,
+            floors: Mutex::default(),
+            probes: BTreeMap::new(),
+            awaited_until: None,
+        }
+    }
+
+    /// Whether the answers can serve a quote for this request.
+    pub(super) fn is_current(&self, request: &RideRequest, now: Timestamp) -> bool {
+        (self.class, self.pickup) == (request.class, request.from) && now < self.since + QUOTE_TTL
+    }
+
+    /// The shortest drive that a car may yet name, and the expected one. They are equal if it will name none.
+    pub(super) fn of(&self, shared: &Shared, car: &BookedDriver) -> [Duration; 2] {
+        let (cell, line) = (car.cell(), StraightLine { speed_kmh: shared.config.speed_kmh });
+        if let Some(told) = self.told(car) {
+            return [told.max(self.floor(line, cell)); 2];
+        }
+        let drive = shared.drive_by(self.class, Spot::Cell(cell), Spot::Point(*self.pickup.expose()));
+        let drive = if cell == self.pickup_cell { drive.min(BESIDE_DRIVE_MAX) } else { drive };
+        if !tells_drive(car.offer.body()) {
+            return [drive; 2];
+        }
+        // A pickup in the middle of a coarse cell is not beside the car for that.
+        let drive = if cell.resolution() < Resolution::DRIVER { drive.max(BESIDE_DRIVE_MAX) } else { drive };
+        let nearer = line.over(NEARER_MARGINS_MAX * cell.resolution().margin_m());
+        match self.floor(line, cell) {
+            Duration::ZERO => [Duration::ZERO, drive],
+            floor => [
+                drive
+                    .saturating_sub(nearer)
+                    .min(floor.saturating_mul(DOUBTED_FLOOR_FACTOR))
+                    .max(floor)
+                    .min(drive),
+                drive,
+            ],
+        }
+    }
+
+    /// The drive from the edge of a cell at twice the usual speed.
+    fn floor(&self, line: StraightLine, cell: Cell) -> Duration {
+        let mut floors = self.floors.lock().unwrap_or_else(PoisonError::into_inner);
+        if floors.len() >= FLOORS_MAX {
+            floors.clear();
+        }
+        *floors.entry(cell).or_insert_with(|| {
+            let outside_m = cell.centre().distance_m(*self.pickup.expose()) - cell.radius_m();
+            if outside_m < ADJACENT_M { Duration::ZERO } else { line.over(outside_m).half() }
+        })
+    }
+
+    fn probe_of(&self, car: &BookedDriver) -> Option<&Probe> {
+        self.probes.get(car.key()).filter(|probe| probe.cell == car.cell())
+    }
+
+    /// The drive that a car has named from its present cell.
+    pub(super) fn told(&self, car: &BookedDriver) -> Option<Duration> {
+        self.probe_of(car)?.drive
+    }
+
+    /// The first of these cars that have not been probed, as many as can be now.
+    pub(super) fn to_probe<'c>(&self, cars: impl Iterator<Item = &'c BookedDriver>) -> Vec<&'c BookedDriver> {
+        let open = self.probes.values().filter(|probe| probe.open.is_some()).count();
+        let room = OPEN_PROBES_MAX.saturating_sub(open).min(PROBES_MAX.saturating_sub(self.probes.len()));
+        cars.filter(|car| self.probe_of(car).is_none()).take(room).collect()
+    }
+
+    /// Whether REQUESTs to these cars should wait, because a map on another thread still searches the routes that
+    /// describe the pickup.
+    pub(super) fn awaits_routes<'c>(
+        &self,
+        shared: &Shared,
+        cars: impl Iterator<Item = &'c BookedDriver>,
+    ) -> bool {
+        let describe =
+            |car: &BookedDriver| _ = shared.fine_pickup(self.class, car.cell(), *self.pickup.expose());
+        shared.now < self.since + ROUTE_TIMEOUT && shared.unless_guessed(|| cars.for_each(describe)).is_none()
+    }
+
+    /// Until when the rider waits for the answers of these cars, if it does.
+    pub(super) fn awaits_answers<'c>(
+        &self,
+        mut cars: impl Iterator<Item = &'c BookedDriver>,
+        now: Timestamp,
+    ) -> Option<Timestamp> {
+        let is_open = |car| self.probe_of(car).is_some_and(|probe| probe.open.is_some());
+        self.awaited_until.filter(|until| now < *until && cars.any(is_open))
+    }
+
+    /// Notes a probe that has been sent.
+    pub(super) fn note_probe(&mut self, car: &BookedDriver, request: StatementId, now: Timestamp) {
+        self.probes.insert(*car.key(), Probe { open: Some(request), cell: car.cell(), drive: None });
+        self.awaited_until.get_or_insert(now + PROBE_TIMEOUT);
+    }
+
+    /// Takes a driver's answer to a REQUEST. Returns false unless that is an open probe.
+    pub(super) fn note_answer(
+        &mut self,
+        driver: &PublicKey,
+        request: StatementId,
+        drive: Option<Duration>,
+    ) -> bool {
+        let Some(probe) = self.probes.get_mut(driver).filter(|probe| probe.open == Some(request)) else {
+            return false;
+        };
+        (probe.open, probe.drive) = (None, drive);
+        true
+    }
+
+    /// Remembers a drive that a car has named in another way. Returns whether it is the first that counts of that car.
+    pub(super) fn note_told(&mut self, driver: PublicKey, offer: &DriverOffer, drive: Duration) -> bool {
+        let has_room = self.probes.len() < TOLD_MAX || self.probes.contains_key(&driver);
+        let probe = Probe { open: None, cell: offer.cell, drive: Some(drive) };
+        has_room
+            && tells_drive(offer)
+            && self.probes.insert(driver, probe).is_none_or(|before| before.drive.is_none())
+    }
+}

@@ -1,0 +1,89 @@
+//! What a rider writes into a REQUEST (P4.5).
+
+use hailmesh_types::{Cell, Duration, PublicKey, Resolution};
+use hailmesh_wire::{Extensions, Frame, Request, Verified};
+
+use crate::book::BookedDriver;
+use crate::exchange::{About, Responder};
+use crate::matching::{TimeExtension, tells_drive, with_headroom};
+use crate::order::RideOrder;
+use crate::shared::Shared;
+
+/// Distance assumed for a ride without a destination, metres: an hour in a city. It only caps the fare.
+const OPEN_RIDE_M: u32 = 20_000;
+/// Time assumed for a ride without a destination.
+const OPEN_RIDE_TIME: Duration = Duration::from_secs(3_600);
+
+/// The rider's own estimate of the ride, metres and time (P4.5).
+pub(super) fn estimate_trip(shared: &Shared, order: &RideOrder) -> (u32, Duration) {
+    match (&order.desk, order.points()) {
+        (Some(desk), _) => desk.estimate,
+        (None, Some(points)) => shared.estimate_route(&points, order.request.class),
+        (None, None) => (OPEN_RIDE_M, OPEN_RIDE_TIME),
+    }
+}
+
+/// The first REQUEST of a ride key to a driver, with a pickup limit if there is one. None while its proof of work or
+/// its route is missing.
+pub(super) fn draft_request(
+    shared: &mut Shared,
+    key: &PublicKey,
+    order: &RideOrder,
+    driver: &BookedDriver,
+    limit: Option<Duration>,
+) -> Option<Request> {
+    let nonce = shared.random();
+    if shared.halted.is_some() || order.desk.is_none() && !shared.has_worked_for_request(key) {
+        return None;
+    }
+    let (now, offer, ride_request) = (shared.now, driver.offer.body(), &order.request);
+    let terms = offer.live.as_ref()?;
+    let (dist, ride_time) = shared.unless_guessed(|| estimate_trip(shared, order))?;
+    let fare = terms.tariff.fare(dist, ride_time, Duration::ZERO).ok()?;
+    let step = offer.ext.cash_step();
+    // What this node will auto-accept in the end, waiting included (P9.4).
+    let max_fare =
+        ride_request.max_fare.map_or_else(|| step.round(with_headroom(fare.total)), |most| most.amount);
+    let timers = &shared.config.timers;
+    let ext = Extensions::of_cash_step(step).with_stop_count(order.via.len());
+    let mut ext = TimeExtension::PickupLimit.append(ext, limit);
+    if tells_drive(offer) || limit == Some(Duration::ZERO) {
+        ext = shared.fine_pickup(ride_request.class, offer.cell, *ride_request.from.expose()).append(ext);
+    }
+    if let Some(desk) = &order.desk {
+        ext = TimeExtension::PickupDelay.append(ext, Some(Duration::between(now, desk.pickup_at)));
+        ext = TimeExtension::PromiseOverdue
+            .append(ext, desk.member.map(|_| Duration::between(desk.pickup_at, now)));
+    }
+    Some(Request {
+        to: *driver.key(),
+        issued: now,
+        offer_id: driver.offer.id(),
+        driver_slot: offer.slot,
+        rider_slot: 0,
+        attempt: 1,
+        nonce,
+        pickup_cell: Cell::at(*ride_request.from.expose(), Resolution::PICKUP),
+        drop_cell: ride_request.to.as_ref().map(|to| Cell::at(*to.expose(), Resolution::TOPIC)),
+        dist,
+        ride_time,
+        party: ride_request.party,
+        class: ride_request.class,
+        features: ride_request.features,
+        max_fare,
+        ttl: if driver.decides() { timers.ask_human } else { timers.ask_auto },
+        counter_id: None,
+        invite_id: None,
+        cert_id: None,
+        certs: Vec::new(),
+        pow: shared.work_for_request(key),
+        ext,
+    })
+}
+
+/// Sends a REQUEST to the addresses of its driver's offer.
+pub(super) fn send_request(shared: &mut Shared, driver: &BookedDriver, request: &Verified<Request>) {
+    let (peer, addrs) = (driver.key().to_peer_key(), driver.offer.body().addrs.clone());
+    let frame = Frame::statement(request.bytes());
+    shared.send(&mut Responder::none(), peer, addrs, frame, About::Request(request.id()));
+}

@@ -1,0 +1,17 @@
+//! The later flags of `hailmesh quote`.
+
+use clap::builder::FalseyValueParser;
+use clap::{ArgAction, Args};
+
+use super::itinerary::StopArgs;
+
+/// The stops of a quoted ride, and whether cars are asked.
+#[derive(Debug, Default, Args)]
+pub(crate) struct QuoteArgs {
+    #[command(flatten)]
+    pub(crate) stops: StopArgs,
+    /// Ask cars that hide where their shift began how far they are. Their drivers learn the block of the pickup; no
+    /// phone rings.
+    #[arg(long, env = "HAILMESH_QUOTE_PROBE", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub(crate) probe: bool,
+}

@@ -18,6 +18,8 @@ const EDGE_RIDERS: usize = 32;
 /// Riders within this drive ask the car where it stands. If more than a few do not, their offers are fake.
 const ASKING_DRIVE_MAX: Duration = Duration::from_secs(240);
 const SILENT_RIDERS_MAX: usize = 3;
+/// Shortest advised drive. If the whole edge of a shortage were nearer, one of its riders would have asked the car.
+const GOAL_DRIVE_MIN: Duration = Duration::from_secs(480);
 /// Least time between two pieces of advice, which bounds what fake demand can cost a driver.
 const ADVICE_INTERVAL_MIN: Duration = Duration::from_secs(3_600);
 
@@ -38,7 +40,9 @@ impl Driver {
         let is_worthwhile = || {
             let silent =
                 cells[..EDGE_RIDERS].iter().filter(|cell| is_within(**cell, ASKING_DRIVE_MAX)).count();
-            silent <= SILENT_RIDERS_MAX && is_within(cells[EDGE_RIDERS], shared.config.pickup_max)
+            silent <= SILENT_RIDERS_MAX
+                && !is_within(cells[EDGE_RIDERS], GOAL_DRIVE_MIN)
+                && is_within(cells[EDGE_RIDERS], shared.config.pickup_max)
         };
         shared.unless_guessed(is_worthwhile)?.then(|| self.advised = Some((cells[EDGE_RIDERS], now)))
     }

@@ -34,18 +34,21 @@ fn a_car_that_stands_beyond_a_large_shortage_is_sent_there_once() {
         assert_eq!(advice(&world, driver).is_some(), is_advised, "at {north_m} m");
     }
     world.run(35_000);
-    crowd(&mut world, 100, -2_000.0);
+    crowd(&mut world, 100, -2_200.0);
     assert!(!world.run_until(20_000, |world| advice(world, driver).is_some()), "not twice in an hour");
 }
 
 #[test]
 fn a_small_shortage_moves_no_car_and_neither_do_riders_nearby_who_do_not_ask() {
-    for (far, near) in [(99, 0), (100, 4)] {
+    for (far, far_m, near) in [(99, 3_000.0, 0), (100, 3_000.0, 4), (100, 1_500.0, 0)] {
         let mut world = World::of(59);
         let driver = world.driver(HERE);
         world.run(60_000);
         crowd(&mut world, near, 300.0);
-        crowd(&mut world, far, 3_000.0);
-        assert!(!world.run_until(20_000, |world| advice(world, driver).is_some()), "{far} and {near}");
+        crowd(&mut world, far, far_m);
+        assert!(
+            !world.run_until(20_000, |world| advice(world, driver).is_some()),
+            "{far} at {far_m} m and {near}"
+        );
     }
 }

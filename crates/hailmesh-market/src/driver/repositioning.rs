@@ -11,7 +11,7 @@ use crate::view::Repositioning;
 
 /// How long a car has been free before it is sent elsewhere.
 const IDLE_TIME_MIN: Duration = Duration::from_secs(60);
-/// So many waiting riders are a shortage. It lasts while half as many wait.
+/// Fewest waiting riders that count as a shortage. The shortage lasts while half as many wait.
 const SHORTAGE_RIDERS_MIN: usize = 100;
 /// The advice leads past so many of the nearest riders, who are only the edge of the shortage.
 const EDGE_RIDERS: usize = 32;

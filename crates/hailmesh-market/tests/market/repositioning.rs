@@ -7,7 +7,7 @@ use crate::matching::off;
 use crate::scenarios::{HERE, THERE};
 use crate::world::*;
 
-/// So many riders wait for 100 s, and ask no car: none is within their pickup limit.
+/// Adds riders who wait for 100 s and ask no car: none is within their pickup limit.
 fn crowd(world: &mut World, count: usize, north_m: f64) {
     let (patience, pickup_within) = (Duration::from_secs(100), Some(Duration::from_secs(1)));
     for _ in 0..count {

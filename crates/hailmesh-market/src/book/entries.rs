@@ -72,8 +72,8 @@ pub(super) struct Entry {
     id: [u8; 8],
     keep_until: Timestamp,
     bucket: Bucket,
-    /// One more than the slot whose withdrawal was free of charge; 0: none yet.
-    freed: u64,
+    /// Whether a withdrawal costs no token: none has come since the last live offer.
+    has_free_withdrawal: bool,
     pub(super) posted: Posted,
     /// When the queue of ends looks at it next; [`NEVER`] when it is not in the queue.
     pub(super) queued: Timestamp,
@@ -147,13 +147,13 @@ impl Entries {
     }
 
     /// How an offer relates to the last one of its author, and whether the author's rate limit allows it
-    /// now. One withdrawal per slot is free (P20). Changes nothing.
+    /// now. The withdrawal of a live offer is free (P20). Changes nothing.
     pub(super) fn look(
         &self,
         known: Option<EntryId>,
         seq: u64,
         id: &StatementId,
-        withdrawn: Option<u64>,
+        is_live: bool,
         now: Timestamp,
     ) -> (Sequence, bool) {
         let Some(entry) = known.and_then(|known| self.get(known)) else { return (Sequence::Unheard, true) };
@@ -163,15 +163,15 @@ impl Entries {
             Ordering::Equal if entry.id == first_bytes(id) => Sequence::Same,
             Ordering::Equal => Sequence::Fork,
         };
-        let is_free = withdrawn.is_some_and(|slot| entry.freed != slot.saturating_add(1));
+        let is_free = !is_live && entry.has_free_withdrawal;
         (sequence, is_free || entry.bucket.has_token(self.rate, now))
     }
 
     /// Charges an author for an offer that was not admitted in the end.
-    pub(super) fn charge(&mut self, known: EntryId, withdrawn: Option<u64>, now: Timestamp) {
+    pub(super) fn charge(&mut self, known: EntryId, is_live: bool, now: Timestamp) {
         let rate = self.rate;
         if let Some(entry) = self.get_mut(known) {
-            entry.charge(withdrawn, rate, now);
+            entry.charge(is_live, rate, now);
         }
     }
 
@@ -209,7 +209,7 @@ impl Entries {
             id: [0; 8],
             keep_until: Timestamp::MIN,
             bucket: Bucket::default(),
-            freed: 0,
+            has_free_withdrawal: true,
             posted: Posted::Nothing,
             queued: NEVER,
         };
@@ -248,7 +248,7 @@ impl Entries {
         seq: u64,
         id: &StatementId,
         expires: Timestamp,
-        withdrawn: Option<u64>,
+        is_live: bool,
         now: Timestamp,
     ) {
         let (rate, grace) = (self.rate, self.grace);
@@ -256,17 +256,15 @@ impl Entries {
         entry.seq = seq;
         entry.id = first_bytes(id);
         entry.keep_until = entry.keep_until.max(expires + grace);
-        entry.charge(withdrawn, rate, now);
+        entry.has_free_withdrawal |= is_live;
+        entry.charge(is_live, rate, now);
     }
 }
 
 impl Entry {
-    fn charge(&mut self, withdrawn: Option<u64>, rate: Rate, now: Timestamp) {
-        match withdrawn.map(|slot| slot.saturating_add(1)) {
-            Some(freed) if freed != self.freed => self.freed = freed,
-            _ => {
-                self.bucket.take(rate, now);
-            }
+    fn charge(&mut self, is_live: bool, rate: Rate, now: Timestamp) {
+        if is_live || !std::mem::take(&mut self.has_free_withdrawal) {
+            self.bucket.take(rate, now);
         }
     }
 }

@@ -368,13 +368,13 @@ impl OfferBook {
         now: Timestamp,
     ) -> (Sequence, bool) {
         let body = offer.body();
-        self.entries.look(known, body.seq(), &offer.id(), withdrawn(body), now)
+        self.entries.look(known, body.seq(), &offer.id(), body.is_live(), now)
     }
 
     /// Charges an author for an offer that was not admitted in the end.
     pub(crate) fn charge<O: Offer>(&mut self, known: Option<EntryId>, body: &O, now: Timestamp) {
         if let Some(known) = known {
-            self.entries.charge(known, withdrawn(body), now);
+            self.entries.charge(known, body.is_live(), now);
         }
     }
 
@@ -394,7 +394,7 @@ impl OfferBook {
     pub(crate) fn record<O: Offer>(&mut self, entry: EntryId, offer: &Verified<O>, now: Timestamp) {
         let body = offer.body();
         let expires = body.made() + body.ttl();
-        self.entries.record(entry, body.seq(), &offer.id(), expires, withdrawn(body), now);
+        self.entries.record(entry, body.seq(), &offer.id(), expires, body.is_live(), now);
     }
 
     /// Books an offer in place of the author's last one. Returns whether that one had the same slot
@@ -604,11 +604,6 @@ impl Entry {
             Posted::Rider(booked) => Some((booked.rank(), booked.cell().parent(Resolution::TOPIC))),
         }
     }
-}
-
-/// The slot of a withdrawal; none for an offer.
-fn withdrawn<O: Offer>(body: &O) -> Option<u64> {
-    if body.is_live() { None } else { Some(body.slot()) }
 }
 
 impl SideIndex {

@@ -442,7 +442,7 @@ fn equivocation_yields_both_offers() {
 }
 
 #[test]
-fn one_withdrawal_per_slot_is_free() {
+fn the_withdrawal_of_each_live_offer_is_free() {
     let mut node = plain();
     for seq in 1..=3 {
         assert_eq!(node.hear(&sign(&key(1), driver_offer(seq, start(), home()))).stop, Stop::None);
@@ -455,6 +455,9 @@ fn one_withdrawal_per_slot_is_free() {
     node.now = start() + secs(10);
     let back = driver_offer(6, node.now, home());
     assert_eq!(node.hear(&sign(&key(1), back)).stop, Stop::None);
+    // A driver who goes offline after a ride withdraws the same slot a second time.
+    assert_eq!(node.hear(&sign(&key(1), DriverOffer { issued: node.now, ..withdrawal(7) })).stop, Stop::None);
+    assert!(node.book.is_empty());
 }
 
 #[test]

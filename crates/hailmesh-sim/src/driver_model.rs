@@ -43,7 +43,7 @@ impl DriverModel {
     /// Checks every value.
     ///
     /// # Errors
-    /// The first one outside its bounds.
+    /// The first value outside its bounds.
     pub fn check(&self) -> Result<(), SettingsError> {
         let (least, most) = self.decision_ms;
         if least > most || most > DECISION_MAX_MS {
@@ -89,7 +89,7 @@ impl DriverModel {
 pub struct DriverCounts {
     /// Requests that came on a screen.
     pub shown: u64,
-    /// Those to which the driver said yes.
+    /// Requests to which the driver said yes.
     pub yeses: u64,
     /// The most drivers to whom a dispatcher offered a ride at once; none for nodes.
     pub offered_to: Option<u8>,

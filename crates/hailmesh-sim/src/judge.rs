@@ -2,12 +2,12 @@
 
 use crate::checker;
 
-/// [`checker::EXPOSED_WITHIN_MS`].
+/// Another name for [`checker::EXPOSED_WITHIN_MS`].
 pub const EXPOSED_WITHIN_MS: u64 = checker::EXPOSED_WITHIN_MS;
 
-/// [`checker::AttackTally`].
+/// Another name for [`checker::AttackTally`].
 pub type AttackTally = checker::AttackTally;
-/// [`checker::Attacks`].
+/// Another name for [`checker::Attacks`].
 pub type Attacks = checker::Attacks;
-/// [`checker::Bookings`].
+/// Another name for [`checker::Bookings`].
 pub type Bindings = checker::Bookings;

@@ -14,9 +14,9 @@ const LATE_THRESHOLD_MS: u64 = 30_000;
 pub struct RideOutcome {
     /// Row of the request in the scenario.
     pub request: u32,
-    /// When it was made.
+    /// When the request was made, milliseconds.
     pub requested_ms: u64,
-    /// The car that served it, by its index in the fleet.
+    /// The car that served the request, by its index in the fleet.
     pub vehicle: Option<u32>,
     /// When a car was sent (a dispatcher) or both sides were firm (nodes).
     pub matched_ms: Option<u64>,
@@ -87,47 +87,47 @@ pub struct Traffic {
     pub view_share: f64,
     /// Hosts that crashed or were restarted.
     pub restarts: u64,
-    /// From the publication of a gossip message to a listener, half of them at most,
+    /// Median delay from the publication of a gossip message to a listener,
     /// milliseconds.
     pub delivery_p50_ms: u32,
-    /// The same for 99 of 100.
+    /// 99th percentile of the delay from the publication of a gossip message to a listener, milliseconds.
     pub delivery_p99_ms: u32,
 }
 
-/// What went on between nodes since the moment before.
+/// A sample of nodes and offers, with the traffic since the previous sample.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Moment {
-    /// When, milliseconds since the first request could be made; before that 0.
+    /// The time of the sample, milliseconds since the first request could be made; before that 0.
     pub at_ms: u64,
     /// Nodes that are up.
     pub nodes: u32,
-    /// Topics that they listen to, all together.
+    /// Topic subscriptions, summed over all nodes.
     pub listening: u64,
     /// Live offers of cars.
     pub cars: u32,
     /// Live offers of riders who wait.
     pub riders: u32,
-    /// Messages since the moment before: each copy of a gossip message and each frame.
+    /// Messages since the previous sample: each copy of a gossip message and each frame.
     pub messages: u64,
-    /// Their bytes.
+    /// Bytes of the messages since the previous sample.
     pub bytes: u64,
-    /// Events since the moment before.
+    /// Events since the previous sample.
     pub events: u64,
     /// Share of the live offers on its topics that a node knew, thousandths; none when
     /// there was nothing to know.
     pub view: Option<u16>,
 }
 
-/// A whole run.
+/// The outcome of a whole run.
 #[derive(Debug, Clone, PartialEq)]
 pub struct RunOutcome {
-    /// Who decided.
+    /// The matching policy.
     pub policy: Policy,
-    /// Cars.
+    /// The number of cars.
     pub fleet: u32,
     /// The seed of the run.
     pub seed: u64,
-    /// One for each request of the scenario, in its order.
+    /// The outcome of each request of the scenario, in its order.
     pub rides: Vec<RideOutcome>,
     /// How long a lost request counts as waiting, milliseconds.
     pub patience_ms: u64,
@@ -135,11 +135,11 @@ pub struct RunOutcome {
     pub run_ms: u64,
     /// Road driven without a passenger, metres.
     pub empty_m: u64,
-    /// Road driven with one, metres.
+    /// Road driven with a passenger, metres.
     pub full_m: u64,
-    /// What nodes said; none for a dispatcher.
+    /// The total traffic between nodes; none for a dispatcher.
     pub traffic: Option<Traffic>,
-    /// The same over time, in order; empty for a dispatcher.
+    /// Samples of the traffic over time, in order; empty for a dispatcher.
     pub moments: Vec<Moment>,
     /// Simulated events.
     pub events: u64,

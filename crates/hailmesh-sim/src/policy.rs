@@ -1,4 +1,4 @@
-//! Who decides which car serves whom.
+//! Matching policies: peer to peer, or a central dispatcher.
 
 use std::fmt;
 use std::str::FromStr;
@@ -10,7 +10,7 @@ pub enum Policy {
     PeerToPeer,
     /// A dispatcher with a global view.
     Dispatcher {
-        /// Who gets which car.
+        /// The rule by which the dispatcher assigns cars.
         rule: Rule,
         /// Whether idle cars drive toward people who wait: `+move`.
         moves: bool,
@@ -23,18 +23,18 @@ pub enum Rule {
     /// Every request takes the nearest idle car at once, a freed car goes to the oldest
     /// waiting request that it can reach in time.
     FirstCome,
-    /// Every so many seconds an assignment of maximum size and, among those, least total
+    /// Each batch takes an assignment of maximum size and, among those, least total
     /// pickup time.
     Batched {
         /// Length of a batch, 1 to 600 s.
         seconds: u32,
     },
-    /// Every so many seconds the nearest pair first.
+    /// Each batch matches the nearest pair of car and request first.
     NearestPair {
         /// Length of a batch, 1 to 600 s.
         seconds: u32,
     },
-    /// As `Batched`, but a car on its way to a pickup can still be sent elsewhere.
+    /// Batched assignment in which a car on its way to a pickup can still be sent elsewhere.
     Rematch {
         /// Length of a batch, 1 to 600 s.
         seconds: u32,
@@ -48,7 +48,7 @@ pub const P2P_ALIASES: [&str; 3] = ["p2p:nearest", "p2p:nearest-pair", "p2p:assi
 /// What follows the name of a dispatcher whose idle cars move.
 const MOVE_SUFFIX: &str = "+move";
 
-/// A policy that is not one.
+/// A name that is no known policy.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "unknown policy \"{0}\": expected p2p or one of {known}, with 1 to 600 seconds; with {MOVE_SUFFIX} at the end \

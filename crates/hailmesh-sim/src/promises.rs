@@ -10,23 +10,23 @@ use hailmesh_wire::AnyVerified;
 
 use crate::checker::{self, Checker, Journal};
 
-/// [`checker::Slot`].
+/// Another name for [`checker::Slot`].
 pub type Slot = checker::Slot;
-/// [`checker::Violation`].
+/// Another name for [`checker::Violation`].
 pub type Violation = checker::Violation;
-/// [`Checker`].
+/// Another name for [`Checker`].
 pub type Watch = Checker;
 
 /// A [`Journal`] that keeps no times.
 #[derive(Debug, Clone, Default)]
 pub struct Ledger {
     journal: Journal,
-    /// [`Journal::double`].
+    /// Slots that were bound twice, or while another one was live ([`Journal::double`]).
     pub rebound: Vec<SlotRef>,
 }
 
 impl Ledger {
-    /// [`Journal::of`].
+    /// The ledger of these records ([`Journal::of`]).
     #[must_use]
     pub fn of(records: Vec<Record>) -> Self {
         let mut ledger = Self::default();
@@ -34,7 +34,7 @@ impl Ledger {
         ledger
     }
 
-    /// [`Journal::append`] at the time 0.
+    /// Adds a durable batch of records at the time 0 ([`Journal::append`]).
     pub fn append(&mut self, records: Vec<Record>) {
         self.journal.append(0, records);
         self.rebound.clone_from(&self.journal.double);
@@ -56,38 +56,38 @@ impl DerefMut for Ledger {
 }
 
 impl Checker {
-    /// [`Checker::sent`].
+    /// Checks a frame that a host sends ([`Checker::sent`]).
     pub fn send(&mut self, host: usize, ledger: &Ledger, frame: &[u8]) {
         self.sent(host, ledger, frame);
     }
 
-    /// [`Checker::signed`].
+    /// Another name for [`Checker::signed`].
     pub fn sign(&mut self, host: usize, bytes: &Arc<[u8]>) -> Option<AnyVerified> {
         self.signed(host, bytes)
     }
 
-    /// [`Checker::kept`].
+    /// Another name for [`Checker::kept`].
     pub fn keep(&mut self, host: usize, records: &[Record]) {
         self.kept(host, records);
     }
 
-    /// [`Checker::check_journals`].
+    /// Checks S1, S4 and S5 over these ledgers ([`Checker::check_journals`]).
     pub fn look(&mut self, drivers: &[&Ledger], riders: &[&Ledger]) {
         self.check_journals(&journals(drivers), &journals(riders));
     }
 
-    /// [`Checker::check_endings`].
+    /// Checks L1 and S5 after every ride has ended ([`Checker::check_endings`]).
     pub fn look_at_ends(&mut self, drivers: &[&Ledger], riders: &[&Ledger]) {
         self.check_endings(&journals(drivers), &journals(riders));
     }
 
-    /// [`Checker::check_evidence`].
+    /// Another name for [`Checker::check_evidence`].
     pub fn look_for_evidence(&mut self, honest: impl Fn(&PublicKey) -> bool) {
         self.check_evidence(honest);
     }
 }
 
-/// [`checker::sides`].
+/// Splits ledgers into those of drivers and those of riders ([`checker::sides`]).
 #[must_use]
 pub fn sides<'l>(hosts: impl IntoIterator<Item = (Role, &'l Ledger)>) -> (Vec<&'l Ledger>, Vec<&'l Ledger>) {
     let (mut drivers, mut riders) = (Vec::new(), Vec::new());
@@ -98,7 +98,7 @@ pub fn sides<'l>(hosts: impl IntoIterator<Item = (Role, &'l Ledger)>) -> (Vec<&'
     (drivers, riders)
 }
 
-/// [`checker::by_accept`].
+/// The slots of these ledgers by their ACCEPT ([`checker::by_accept`]).
 #[must_use]
 pub fn by_accept<'l>(ledgers: &[&'l Ledger]) -> BTreeMap<StatementId, &'l Slot> {
     checker::by_accept(&journals(ledgers))
@@ -121,11 +121,11 @@ pub mod cast {
     use crate::cluster::people;
     pub use crate::cluster::people::{HERE, NEAR, THERE, place, profile};
 
-    /// What a rider wants: from [`NEAR`] to [`THERE`] for at most so many cents, made known to drivers or
+    /// What a rider wants: from [`NEAR`] to [`THERE`] for at most `max_fare` cents, made known to drivers or
     /// not. The rider keeps its first car.
     ///
     /// # Panics
-    /// When nothing costs that much.
+    /// When `max_fare` exceeds the largest amount.
     #[must_use]
     pub fn wish(max_fare: Option<u64>, open: bool) -> RideRequest {
         RideRequest {

@@ -19,7 +19,7 @@ pub(crate) fn inert(text: &str) -> String {
     shown
 }
 
-/// The same, and of a long text only its beginning and its end.
+/// The text escaped on one line; of a long text only its beginning and its end.
 pub(crate) fn quoted(text: &str) -> String {
     let head = text.char_indices().nth(HEAD_CHARS).map(|(at, _)| at);
     let tail = text.char_indices().nth_back(TAIL_CHARS).map(|(at, _)| at);

@@ -12,16 +12,16 @@ impl Policy {
 
 #[expect(non_upper_case_globals, reason = "they stand for variants")]
 impl SeededBug {
-    /// [`SeededBug::KeepsLostKeys`].
+    /// Another name for [`SeededBug::KeepsLostKeys`].
     #[deprecated(note = "use `KeepsLostKeys`")]
     pub const KeepsKeysOfBackup: Self = Self::KeepsLostKeys;
-    /// [`SeededBug::IgnoresFailure`].
+    /// Another name for [`SeededBug::IgnoresFailure`].
     #[deprecated(note = "use `IgnoresFailure`")]
     pub const SendsWhatWasNotKept: Self = Self::IgnoresFailure;
 }
 
 impl City {
-    /// [`City::restart_all`].
+    /// Another name for [`City::restart_all`].
     #[deprecated(note = "use `restart_all`")]
     #[must_use]
     pub fn restart_everybody(self, minute: u32) -> Self {
@@ -30,7 +30,7 @@ impl City {
 }
 
 impl Trial {
-    /// [`Trial::with_bug`].
+    /// Another name for [`Trial::with_bug`].
     #[deprecated(note = "use `with_bug`")]
     #[must_use]
     pub fn broken(self, bug: SeededBug) -> Self {

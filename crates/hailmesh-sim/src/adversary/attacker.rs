@@ -11,12 +11,12 @@ use super::{Adversary, Behaviour};
 
 /// What [`Attacker::heard`] counts when an attacker learns a rider's name.
 pub const TOLD: &str = "told who waits";
-/// What it counts when an attacker learns exactly where a rider waits.
+/// The key of [`Attacker::heard`] that counts how often an attacker learns a rider's exact pickup.
 pub const SHOWN: &str = "shown the pickup";
-/// What it counts when a car has brought an attacker to its destination.
+/// The key of [`Attacker::heard`] that counts an attacker's rides to its destination.
 pub const DRIVEN: &str = "driven to the destination";
 
-/// A program with its keys and its memory. It is driven like a marketplace: it is told what
+/// An attacking node: a program with its keys and memory. It is driven like a marketplace: it is told what
 /// reaches it, and asked what it does.
 pub struct Attacker {
     behaviour: Behaviour,
@@ -41,17 +41,17 @@ impl Attacker {
         self.behaviour
     }
 
-    /// Its transport identity.
+    /// The attacker's transport identity.
     pub fn peer(&mut self) -> PeerKey {
         self.stage.public(0).to_peer_key()
     }
 
-    /// The secret of its transport identity.
+    /// The secret of the attacker's transport identity.
     pub fn transport(&mut self) -> [u8; 32] {
         self.stage.key(0).to_bytes()
     }
 
-    /// What it listens to: the offers around it, and evidence.
+    /// The topics that the attacker listens to: the offers around it, and evidence.
     #[must_use]
     pub fn topics(&self) -> Vec<Topic> {
         let around = self.stage.cell().parent(hailmesh_types::Resolution::TOPIC).disk(1);
@@ -60,19 +60,19 @@ impl Attacker {
         offers.chain([Topic::evidence(self.stage.network_name())]).collect()
     }
 
-    /// Whether it passes the gossip of others on.
+    /// Whether the attacker forwards the gossip of other nodes.
     #[must_use]
     pub fn forwards(&self) -> bool {
         self.program.forwards()
     }
 
-    /// When it wants [`Attacker::timer`].
+    /// The time at which [`Attacker::timer`] is next due.
     #[must_use]
     pub const fn next(&self) -> Timestamp {
         self.next
     }
 
-    /// The time of [`Attacker::next`] has come.
+    /// Fires the attacker's timer, due at [`Attacker::next`], and returns the attacker's actions.
     pub fn timer(&mut self, now: Timestamp) -> Vec<Action> {
         self.stage.turn(now);
         self.next = now + self.program.pace();
@@ -80,7 +80,7 @@ impl Attacker {
         self.stage.take_actions()
     }
 
-    /// Gossip has come.
+    /// Handles a gossip message, and returns the attacker's actions.
     pub fn gossip(&mut self, now: Timestamp, topic: &Topic, heard: &Heard) -> Vec<Action> {
         self.stage.turn(now);
         self.stage.note(topic, heard);
@@ -88,7 +88,7 @@ impl Attacker {
         self.stage.take_actions()
     }
 
-    /// A peer sends a request. Without an answer the peer waits in vain.
+    /// Handles a peer's request. Returns the attacker's actions and reply; without a reply the peer waits in vain.
     pub fn request(&mut self, now: Timestamp, from: PeerKey, frame: &[u8]) -> (Vec<Action>, Option<Reply>) {
         self.stage.turn(now);
         let Ok(frame) = Frame::decode(frame) else { return (Vec::new(), None) };
@@ -97,7 +97,7 @@ impl Attacker {
         (self.stage.take_actions(), reply)
     }
 
-    /// A peer answers [`Action::Send`].
+    /// Handles a peer's response to an [`Action::Send`], and returns the attacker's actions.
     pub fn response(&mut self, now: Timestamp, ask: u64, frame: &[u8]) -> Vec<Action> {
         self.stage.turn(now);
         let Ok(frame) = Frame::decode(frame) else { return Vec::new() };
@@ -106,13 +106,13 @@ impl Attacker {
         self.stage.take_actions()
     }
 
-    /// What it shows a driver that has come for it, if it rides.
+    /// The boarding secret that the attacker shows the driver of this agreement, if the attacker rides.
     #[must_use]
     pub fn boarding_secret(&self, agreement: &AgreementId) -> Option<[u8; 16]> {
         self.program.boarding_secret(agreement)
     }
 
-    /// A car has brought it to its destination.
+    /// Records that a car has brought the attacker to its destination.
     pub fn driven(&mut self) {
         *self.heard.entry(DRIVEN.to_owned()).or_default() += 1;
     }
@@ -148,7 +148,7 @@ impl Attacker {
         self.stage.attempts()
     }
 
-    /// How often others have sent a kind of frame to it.
+    /// How often the attacker has received each kind of frame, learned a name or a pickup, or been driven.
     #[must_use]
     pub const fn heard(&self) -> &BTreeMap<String, u64> {
         &self.heard

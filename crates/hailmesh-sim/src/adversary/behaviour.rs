@@ -12,7 +12,7 @@ use super::{Adversary, bytes, chains, driving, evidence, fares, gossip, notes, r
 pub enum Exposure {
     /// The attacker signs statements that contradict each other by this rule (P18.1).
     Proof(EvidenceKind),
-    /// It leaves none, for this reason.
+    /// The attack leaves no proof, for this reason.
     None(&'static str),
 }
 
@@ -25,10 +25,10 @@ macro_rules! behaviours {
         }
 
         impl Behaviour {
-            /// All of them.
+            /// All attacks.
             pub const ALL: &[Self] = &[ $( Self::$name, )* ];
 
-            /// Its name, in lower case.
+            /// The attack's name, in lower case.
             #[must_use]
             pub const fn name(self) -> &'static str {
                 match self {
@@ -36,7 +36,7 @@ macro_rules! behaviours {
                 }
             }
 
-            /// Whether it leaves a proof behind.
+            /// Whether the attack leaves a proof behind.
             #[must_use]
             pub const fn exposure(self) -> Exposure {
                 match self {
@@ -44,7 +44,7 @@ macro_rules! behaviours {
                 }
             }
 
-            /// What an attack that took place met with, any of these: steps of admission
+            /// The reactions, any of which shows that the attack took place: steps of admission
             /// (P13.7, P13.8) for gossip, frames for exchanges.
             #[must_use]
             pub const fn met_with(self) -> &'static [&'static str] {
@@ -83,7 +83,7 @@ behaviours! {
     /// Sequence numbers that fall.
     SequenceRollback = "sequence-rollback", gossip::SequenceRollback,
         Never("an older offer may be late, and counts for nothing"), ["old_sequence"];
-    /// What others said minutes before.
+    /// Replays what other nodes gossiped minutes before.
     StaleReplay = "stale-replay", gossip::StaleReplay, NO_CONTRADICTION, ["stale", "old_sequence"];
     /// Statements of another network.
     CrossNetwork = "cross-network", gossip::CrossNetwork, NO_CONTRADICTION, ["wrong_topic"];
@@ -96,7 +96,7 @@ behaviours! {
         ["accepted"];
     /// Offers of riders who do not exist.
     FalseWishes = "false-wishes", gossip::FakeDemand, NO_CONTRADICTION, ["accepted"];
-    /// Stands around a victim and passes nothing on.
+    /// Surrounds a victim and forwards no gossip.
     Eclipse = "eclipse", gossip::Eclipse, Never("what is not said leaves no trace (P24.11)"), ["accepted"];
     /// INVITEs to all waiting riders, again and again.
     InviteSpam = "invite-spam", gossip::InviteSpam, NO_CONTRADICTION,
@@ -132,27 +132,27 @@ behaviours! {
         ["asked with CONFIRM"];
     /// Is firm and never comes.
     AckAndVanish = "ack-and-vanish", driving::Car<driving::AckAndVanish>, NO_PROOF_OF_ABSENCE, ["asked with CONFIRM"];
-    /// Says that it is there to learn who waits, and cancels.
+    /// A driver that claims to have arrived, to learn who waits, and then cancels.
     Collector = "collector", driving::Collector, NO_PROOF_OF_ABSENCE, ["asked with CONFIRM"];
     /// Answers when the rider has stopped waiting.
     SlowReader = "slow-reader", driving::Car<driving::SlowReader>, NO_PROOF_FROM_TIME, ["asked with REQUEST"];
     /// One slot to all riders that ask.
     DoubleAccept = "double-accept", driving::Car<driving::DoubleAccept>, Proof(E9), ["asked with CONFIRM"];
-    /// The same, and never offers again.
+    /// A driver that gives one slot to all riders that ask, and never offers again.
     SilentDoubleAccept = "silent-double-accept", driving::Car<driving::SilentDoubleAccept>,
         Never("its victims hold one ACCEPT each and do not find each other (P24.7)"), ["asked with CONFIRM"];
     /// Another tariff than the offered one.
     BaitTariff = "bait-tariff", driving::Car<driving::BaitTariff>, Proof(E5a), ["asked with REQUEST"];
     /// A higher fare than the offer allows.
     BaitFare = "bait-fare", driving::Car<driving::BaitFare>, Proof(E5b), ["asked with REQUEST"];
-    /// STATUS that says what never was.
+    /// A driver whose STATUS reports events that never happened.
     LyingStatus = "lying-status", driving::Car<driving::LyingStatus>,
         Never("STATUS does not bind and changes nothing (P8.8)"), ["answered with STATUS"];
     /// The CONFIRM of an honest rider, to other drivers.
     ReplayedConfirm = "replayed-confirm", driving::Car<driving::ReplayedConfirm>, NO_CONTRADICTION,
         ["answered with REFUSED unknown"];
 
-    /// Firm, then "the hold had lapsed".
+    /// A driver that becomes firm and then claims that the hold had lapsed.
     FalseLapse = "false-lapse", driving::Car<chains::FalseLapse>, Proof(E3), ["asked with CONFIRM"];
     /// A slot freed with the RELEASE of an accomplice.
     BorrowedRelease = "borrowed-release", driving::Car<chains::BorrowedRelease>, Proof(E4b),
@@ -161,7 +161,7 @@ behaviours! {
     ForkedChain = "forked-chain", driving::Car<chains::ForkedChain>, Proof(E4a), ["asked with REQUEST"];
     /// A later slot without any before it.
     VoidChain = "void-chain", driving::Car<chains::VoidChain>, Proof(E4d), ["asked with REQUEST"];
-    /// A boarding that never was.
+    /// A driver that claims a boarding that never happened.
     FalseBoarding = "false-boarding", driving::Car<chains::FalseBoarding>, Proof(E4c), ["asked with CONFIRM"];
     /// Two ends of a slot that a rider had taken.
     ContradictoryEnds = "contradictory-ends", driving::Car<chains::ContradictoryEnds>, Proof(E8),

@@ -149,7 +149,7 @@ impl Deviation for ContradictoryEnds {
     }
 }
 
-/// The same for a rider who had turned it down: E8.
+/// Ends one slot in two ways, for a rider who had turned it down: E8.
 #[derive(Default)]
 pub(super) struct EndsOfTheUntaken {
     told: bool,

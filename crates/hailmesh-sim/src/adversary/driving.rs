@@ -279,7 +279,7 @@ impl Deviation for DoubleAccept {
     }
 }
 
-/// The same, and never offers again: its victims do not find each other (P24.7).
+/// Gives one slot to all riders, and never offers again: its victims do not find each other (P24.7).
 #[derive(Default)]
 pub(super) struct SilentDoubleAccept(DoubleAccept);
 

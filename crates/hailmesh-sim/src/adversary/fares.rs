@@ -16,7 +16,7 @@ use super::statements::said;
 const RIDES_MAX: usize = 64;
 /// How far the destination is from the pickup when its cell is a lie, 1e-7 degrees of latitude: 3.9 km.
 const FAR_OFFSET_E7: i32 = 350_000;
-/// The same when only the distance is: 1.1 km, so that the cells are neighbours at most.
+/// The destination's offset when only the distance is a lie: 1.1 km, so that the cells are neighbours at most.
 const NEAR_OFFSET_E7: i32 = 100_000;
 
 /// What a rider says of its ride.

@@ -31,7 +31,7 @@ impl Adversary for TwoStories {
     }
 }
 
-/// The same from a rider.
+/// Two offers of a rider under one sequence number.
 #[derive(Default)]
 pub(super) struct RiderTwoStories {
     seq: u64,

@@ -31,11 +31,11 @@ pub use attacker::{Attacker, DRIVEN, SHOWN, TOLD};
 pub use behaviour::{Behaviour, Exposure, UnknownBehaviour};
 pub use stage::{Action, Reply, Setup, Stage};
 
-/// [`Attacker`].
+/// Another name for [`Attacker`].
 #[deprecated(note = "use `Attacker`")]
 pub type Player = Attacker;
 
-/// A program. By default it ignores everything.
+/// An attacker's program. By default it ignores everything.
 pub trait Adversary: Send {
     /// How often it acts by itself.
     fn pace(&self) -> Duration {
@@ -47,7 +47,7 @@ pub trait Adversary: Send {
         true
     }
 
-    /// It is time.
+    /// Handles the attacker's periodic timer.
     fn on_timer(&mut self, _stage: &mut Stage) {}
 
     /// Gossip has come.

@@ -82,7 +82,7 @@ pub(super) struct ScriptSender<S> {
     speaker: S,
     /// By the number of the frame that is under way: when it went, and the rest.
     waiting: BTreeMap<u64, (Timestamp, FrameScript)>,
-    /// Its turns so far. The speaker's pace is counted in them, since a host may hurry its attackers.
+    /// Timer turns so far. The speaker's pace is counted in them, since a host may hurry its attackers.
     turns: u32,
 }
 

@@ -1,4 +1,4 @@
-//! What a program has at hand: its keys, what it has heard, and a way to act.
+//! The context of an attacker's program: its keys, the gossip that it has heard, and its actions.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,17 +22,17 @@ const RECORDED_MESSAGES_MAX: usize = 256;
 pub struct Setup {
     /// The network under attack.
     pub network: NetworkName,
-    /// How statements are signed there.
+    /// The signature scheme of the network under attack.
     pub signatures: Arc<dyn Signatures>,
-    /// All keys and draws follow from it.
+    /// The seed of all the attacker's keys and random draws.
     pub seed: [u8; 32],
-    /// The place that it claims.
+    /// The position that the attacker claims.
     pub place: GeoPoint,
-    /// The addresses in its offers.
+    /// The addresses in the attacker's offers.
     pub addrs: Vec<Address>,
 }
 
-/// What a program does, for its host to carry out.
+/// What an attacker's program does, for its host to carry out.
 #[derive(Debug, Clone)]
 pub enum Action {
     /// Gossip these bytes. They may be anything.
@@ -44,7 +44,7 @@ pub enum Action {
     },
     /// Begin an exchange.
     Send {
-        /// Comes back with the response.
+        /// The number of the exchange, which comes back with the response.
         ask: u64,
         /// The peer.
         to: PeerKey,
@@ -54,12 +54,12 @@ pub enum Action {
     /// For the checker, not for the network: this key belongs to the attacker, so that honest nodes
     /// may accuse it.
     Key(PublicKey),
-    /// The same: these statements of this key contradict each other, so that a node that
+    /// For the checker: these statements of this key contradict each other, so that a node that
     /// has read all of them has to expose it.
     Contradiction {
-        /// The key.
+        /// The key that signed the statements.
         accused: PublicKey,
-        /// By which rule, in the first place.
+        /// The main kind of evidence that the statements make.
         kind: EvidenceKind,
         /// The statements.
         statements: Vec<StatementId>,
@@ -69,27 +69,27 @@ pub enum Action {
 /// The answer to a frame.
 #[derive(Debug, Clone)]
 pub struct Reply {
-    /// How long it is kept waiting.
+    /// The delay before the reply is sent.
     pub after: Duration,
     /// The frame without length and filler.
     pub frame: Vec<u8>,
 }
 
 impl Reply {
-    /// At once.
+    /// An immediate reply with this frame.
     #[must_use]
     pub fn now(frame: &Frame) -> Option<Self> {
         Some(Self { after: Duration::ZERO, frame: frame.encode() })
     }
 
-    /// A statement, at once.
+    /// An immediate reply with this statement.
     #[must_use]
     pub fn say<T: Body>(statement: &Verified<T>) -> Option<Self> {
         Self::now(&Frame::statement(statement.bytes()))
     }
 }
 
-/// Everything that a program knows and can do.
+/// Everything that an attacker's program knows and can do.
 #[derive(Debug)]
 pub struct Stage {
     setup: Setup,
@@ -139,13 +139,13 @@ impl Stage {
         self.now
     }
 
-    /// Where it pretends to be.
+    /// The position that the attacker claims.
     #[must_use]
     pub const fn place(&self) -> GeoPoint {
         self.setup.place
     }
 
-    /// A place some streets away.
+    /// A random point within about 1.5 km of the attacker's position on each axis.
     pub fn near(&mut self) -> GeoPoint {
         // About 1.5 km each way.
         let mut swing = || i32::try_from(self.draw(30_000)).unwrap_or(0) * 10 - 150_000;
@@ -154,13 +154,13 @@ impl Stage {
         GeoPoint::from_e7(here.lat_e7() + north, here.lon_e7() + east).unwrap_or(here)
     }
 
-    /// The cell that it shows.
+    /// The cell of the attacker's claimed position, at the resolution of pickups.
     #[must_use]
     pub fn cell(&self) -> Cell {
         Cell::at(self.setup.place, Resolution::PICKUP)
     }
 
-    /// Where its offers say that it is reached.
+    /// The addresses in the attacker's offers.
     #[must_use]
     pub fn addrs(&self) -> Vec<Address> {
         self.setup.addrs.clone()
@@ -178,13 +178,13 @@ impl Stage {
         self.network
     }
 
-    /// How statements are signed here.
+    /// The signature scheme of the network under attack.
     #[must_use]
     pub fn signatures(&self) -> &dyn Signatures {
         &*self.setup.signatures
     }
 
-    /// One of its keys; the first, 0, is also its transport identity.
+    /// One of the attacker's keys; the first, 0, is also its transport identity.
     pub fn key(&mut self, number: u32) -> SigningKey {
         if let Some(key) = self.keys.get(&number) {
             return key.clone();
@@ -206,13 +206,13 @@ impl Stage {
         self.keys.iter().find(|(_, own)| is_it(own)).map(|(number, _)| *number)
     }
 
-    /// Whether a key is one of its own.
+    /// Whether a key belongs to this attacker.
     #[must_use]
     pub fn is_own(&self, key: &PublicKey) -> bool {
         self.number_of(key).is_some()
     }
 
-    /// Signs with one of its keys.
+    /// Signs a statement with the attacker's key of this number.
     pub fn sign<T: Body>(&mut self, key: u32, body: T) -> Verified<T> {
         let key = self.key(key);
         Verified::sign_with(&*self.setup.signatures, &key, self.network, body)
@@ -239,7 +239,7 @@ impl Stage {
         u64::from_le_bytes(self.bytes()).checked_rem(bound).unwrap_or(0)
     }
 
-    /// A statement id of nothing.
+    /// A random id that names no statement.
     pub fn no_id(&mut self) -> StatementId {
         StatementId::from_bytes(self.bytes())
     }
@@ -269,12 +269,12 @@ impl Stage {
         Topic::riders(&self.setup.network, cell)
     }
 
-    /// Gossips.
+    /// Gossips these bytes on a topic.
     pub fn publish(&mut self, topic: Topic, bytes: impl Into<Arc<[u8]>>) {
         self.actions.push(Action::Publish { topic, bytes: bytes.into() });
     }
 
-    /// Gossips around it: riders' offers on the topic of riders, everything else on that of
+    /// Gossips in the attacker's area: riders' offers on the topic of riders, everything else on that of
     /// drivers.
     pub fn publish_here(&mut self, bytes: impl Into<Arc<[u8]>>) {
         let bytes = bytes.into();
@@ -329,31 +329,31 @@ impl Stage {
         self.kept.push((topic.clone(), heard.clone()));
     }
 
-    /// A driver that is on offer, any; never the same twice in a row if there are others.
+    /// A random one of the driver offers that the attacker knows; `None` if it knows none.
     pub fn some_driver(&mut self) -> Option<Signed<DriverOffer>> {
         let place = self.draw(self.drivers.len() as u64);
         self.drivers.values().nth(usize::try_from(place).ok()?).cloned()
     }
 
-    /// Drivers that are on offer.
+    /// The driver offers that the attacker knows.
     #[must_use]
     pub fn drivers(&self) -> Vec<Signed<DriverOffer>> {
         self.drivers.values().cloned().collect()
     }
 
-    /// Riders who wait.
+    /// The rider offers that the attacker knows.
     #[must_use]
     pub fn riders(&self) -> Vec<Signed<RiderOffer>> {
         self.riders.values().cloned().collect()
     }
 
-    /// What others have said, the oldest first, with where that was.
+    /// The gossip messages that the attacker has kept, oldest first, each with its topic.
     #[must_use]
     pub fn kept(&self) -> &[(Topic, Heard)] {
         &self.kept
     }
 
-    /// Something that others have said.
+    /// A random one of the gossip messages that the attacker has kept, with its topic.
     pub fn some_message(&mut self) -> Option<(Topic, Heard)> {
         let place = self.draw(self.kept.len() as u64);
         self.kept.get(usize::try_from(place).ok()?).cloned()

@@ -1,4 +1,4 @@
-//! Who gets whom in a batch.
+//! The assignment of cars to requests in a batch.
 
 use pathfinding::kuhn_munkres::kuhn_munkres;
 use pathfinding::matrix::Matrix;
@@ -52,7 +52,7 @@ pub(super) fn least_total(pairs: Vec<Pair>, requests: usize, cars: usize) -> Vec
     labelled.chunk_by(|a, b| a.0 == b.0).flat_map(solve).collect()
 }
 
-/// The same, but all for whom `has_car` is true get a car.
+/// An assignment of maximum size and least total cost in which all riders for whom `has_car` is true get a car.
 ///
 /// All of them had cars at the same time, and each of those pairs must still be among
 /// `pairs`. Then some assignment of maximum size serves them all: a chain of exchanges

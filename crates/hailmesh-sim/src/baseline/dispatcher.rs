@@ -173,7 +173,7 @@ impl<'a> Dispatcher<'a> {
         (now + u64::from(ms) <= self.limit(number)).then_some(ms)
     }
 
-    /// The same if the car can also get the ride: a driver who decides must be free to, and needs time for it.
+    /// A car's drive to a request, milliseconds, if it can get the ride. A driver who decides must be free, with time.
     fn drive_ms(&self, now: u64, car: u32, number: u32) -> Option<u32> {
         match &self.offers.drivers {
             Some(drivers) if self.rides[number as usize].vehicle != Some(car) => {

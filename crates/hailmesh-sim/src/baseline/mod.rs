@@ -72,10 +72,10 @@ pub const SEVERAL_DRIVERS: u8 = 3;
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 #[non_exhaustive]
 pub enum OfferError {
-    /// As without such drivers.
+    /// The dispatcher cannot run, whatever the driver model.
     #[error(transparent)]
     Baseline(#[from] BaselineError),
-    /// A value of the drivers is outside its bounds.
+    /// A value of the driver model is outside its bounds.
     #[error(transparent)]
     Drivers(#[from] SettingsError),
 }
@@ -100,11 +100,11 @@ pub fn run(scenario: &Scenario, fleet: u32, seed: u64, policy: Policy) -> Result
     dispatch(scenario, fleet, seed, policy, None).map(|(outcome, _)| outcome)
 }
 
-/// [`run`] with drivers who decide, of whom at most `offer_to` get the same offer. Without that it runs with one
+/// Runs a dispatcher with drivers who decide; at most `offer_to` get the same offer. With `None` it runs with one
 /// and with [`SEVERAL_DRIVERS`], and returns the run with the shorter mean wait, lost requests included.
 ///
 /// # Errors
-/// As there, or a value of the drivers outside its bounds.
+/// The errors of [`run`], or a value of the driver model outside its bounds.
 pub fn run_with(
     scenario: &Scenario,
     fleet: u32,

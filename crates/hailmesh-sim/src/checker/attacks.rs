@@ -20,18 +20,18 @@ pub const EXPOSED_WITHIN_MS: u64 = 60_000;
 pub struct AttackTally {
     /// The attack.
     pub behaviour: Behaviour,
-    /// Nodes that tried it.
+    /// Nodes that tried the attack.
     pub nodes: u32,
     /// Attempts, as the attackers count them.
     pub attempts: u64,
-    /// What stopped it, and how often: steps of admission at honest nodes, and frames that honest
+    /// What stopped the attack, and how often: steps of admission at honest nodes, and frames that honest
     /// nodes answered.
     pub met: BTreeMap<String, u64>,
     /// Contradictions that the attackers reported.
     pub contradictions: u64,
     /// Contradictions of which an honest node has read all statements.
     pub complete: u64,
-    /// Of these, contradictions that were exposed in time.
+    /// Contradictions that an honest node has read in full and that were exposed in time.
     pub exposed: u64,
     /// The longest time from the moment at which an honest node had read all statements until the
     /// first evidence, milliseconds.
@@ -61,7 +61,7 @@ impl fmt::Display for AttackTally {
 }
 
 impl AttackTally {
-    /// How often one of these stopped the attack.
+    /// How often the attack was stopped by the admission steps or frames named in `any`.
     #[must_use]
     pub fn met_with(&self, any: &[&str]) -> u64 {
         any.iter().filter_map(|name| self.met.get(*name)).sum()
@@ -99,7 +99,7 @@ pub struct Attacks {
 }
 
 impl Attacks {
-    /// This key belongs to an attacker, so that it may be accused.
+    /// Records that this key belongs to an attacker, so that it may be accused.
     pub fn key(&mut self, key: PublicKey) {
         self.keys.insert(key);
     }
@@ -115,12 +115,12 @@ impl Attacks {
         self.claims.push(Claim { host, accused, statements });
     }
 
-    /// An honest host has read a statement that an attacker sent to it, or published.
+    /// Records that an honest host has read a statement that an attacker sent to it, or published.
     pub fn read(&mut self, at_ms: u64, host: u32, from: u32, statement: StatementId) {
         self.reads.entry((from, statement)).or_default().entry(host).or_insert(at_ms);
     }
 
-    /// An honest host says that it holds evidence against this key. Returns what is wrong with that.
+    /// Records that an honest host accuses this key. Returns a violation if the key is honest.
     pub fn accused(&mut self, at_ms: u64, host: u32, accused: PublicKey) -> Option<String> {
         let entry = self.exposed.entry(accused);
         let exposed = entry.or_insert_with(|| Exposed { first_ms: at_ms, hosts: BTreeSet::new() });
@@ -128,7 +128,7 @@ impl Attacks {
         (!self.keys.contains(&accused)).then(|| format!("host {host} accuses an honest key"))
     }
 
-    /// An honest host holds this evidence. Returns what is wrong with it.
+    /// Checks evidence that an honest host holds. Returns the violation, if any.
     pub fn exposed(
         &mut self,
         at_ms: u64,

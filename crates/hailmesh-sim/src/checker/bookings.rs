@@ -18,7 +18,7 @@ pub struct Bookings {
 }
 
 impl Bookings {
-    /// A host is bound to an agreement, or no longer. Returns what must not happen.
+    /// Records that a host is bound to an agreement, or no longer. Returns any violation.
     pub fn bound(&mut self, host: u32, role: Role, agreement: AgreementId, live: bool) -> Vec<String> {
         if !live {
             if let Some(open) = self.live.get_mut(&host) {

@@ -60,7 +60,7 @@ fn was_firm(driver: Option<&Slot>, rider: &Slot) -> bool {
 }
 
 impl Checker {
-    /// L1 and S5 for a run in which every ride has ended.
+    /// Checks L1 and S5 for a run in which every ride has ended.
     pub fn check_endings(&mut self, drivers: &[&Journal], riders: &[&Journal]) {
         self.check_changes();
         let (drivers, riders) = (by_accept(drivers), by_accept(riders));
@@ -81,7 +81,7 @@ impl Checker {
 pub struct Settled {
     /// Agreements about which both sides say the same.
     pub agreed: u64,
-    /// Of these, how many are firm and go on.
+    /// Agreements that both sides hold as firm and that have not ended.
     pub firm: u64,
     /// Agreements with a side whose keys came from an older backup. That side gave them up, and
     /// the other one learns it by silence (P16.3, P12.1).

@@ -12,7 +12,7 @@ use super::Checker;
 /// A bound slot as one side's journal tells it.
 #[derive(Debug, Clone)]
 pub struct Slot {
-    /// What binds it.
+    /// The binding of the slot.
     pub bound: Bound,
     /// Where the other side is reached.
     pub peer: PeerKey,
@@ -24,12 +24,12 @@ pub struct Slot {
     pub void: bool,
     /// How the slot ended, once it has.
     pub ended: Option<Outcome>,
-    /// When it was bound, became firm or ended, whichever was last, milliseconds.
+    /// When the slot was bound, became firm or ended, whichever was last, milliseconds.
     pub changed_ms: u64,
     /// Since when the other side owes something to be shown, milliseconds (P8.7): the car from
     /// FIRM on, the destination from boarding on.
     pub due_ms: Option<u64>,
-    /// Whether it was shown.
+    /// Whether the other side has shown the opening that it owes (P8.7).
     pub is_shown: bool,
 }
 
@@ -172,7 +172,7 @@ pub fn by_accept<'j>(journals: &[&'j Journal]) -> BTreeMap<StatementId, &'j Slot
 }
 
 impl Checker {
-    /// S1, S4 and S5 over the journals as they are now.
+    /// Checks S1, S4 and S5 over the journals as they are now.
     pub fn check_journals(&mut self, drivers: &[&Journal], riders: &[&Journal]) {
         if drivers.iter().chain(riders).any(|journal| !journal.double.is_empty()) {
             self.violation("S1", "two live slots, or one that was bound twice");

@@ -1,4 +1,4 @@
-//! The rulebook: what must hold in every run, with all faults.
+//! The checker of invariants: what must hold in every run, with all faults.
 //!
 //! The protocol promises S1 to S7 and L1 (P1.5). A checker sees what no node sees: every
 //! statement that was signed, and every journal. It decides nothing and sends nothing.
@@ -45,7 +45,7 @@ use statements::Statements;
 /// Violations that a run keeps; one is a failure already.
 const VIOLATIONS_MAX: usize = 100;
 
-/// A promise that was broken.
+/// A violation of a property that the protocol guarantees.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Violation {
     /// S1 to S7 and L1 of P1.5, E3 and E8 for evidence of that kind, P11.1 for a statement that
@@ -90,7 +90,7 @@ pub struct Checker {
 }
 
 impl Checker {
-    /// A checker for hosts that sign like this.
+    /// A checker for hosts that use this signature scheme.
     #[must_use]
     pub fn new(signatures: Arc<dyn Signatures>) -> Self {
         Self {

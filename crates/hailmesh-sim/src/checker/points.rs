@@ -14,7 +14,7 @@ pub struct Point {
     pub host: usize,
     /// The number of the batch, counted over all runs of the host.
     pub batch: usize,
-    /// Why there is a batch.
+    /// The clause of P11.1 that requires the batch.
     pub clause: Clause,
     /// Whether the batch puts something into the outbox.
     pub queued: bool,

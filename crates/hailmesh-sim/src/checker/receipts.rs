@@ -17,7 +17,7 @@ thread_local! {
 }
 
 impl Checker {
-    /// A host holds this receipt, which must verify.
+    /// Checks that a receipt that a host holds verifies (S7).
     pub fn receipt(&mut self, host: usize, file: &[u8]) {
         if VERIFIED_RECEIPTS.with_borrow(|known| known.contains(file)) {
             return;
@@ -168,7 +168,7 @@ impl Receipts {
         self.spans.values().map(BTreeMap::len).sum()
     }
 
-    /// Whether there is none.
+    /// Whether no receipt has been added.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.spans.is_empty()

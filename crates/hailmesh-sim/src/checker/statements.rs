@@ -136,7 +136,7 @@ fn statements_of(frame: Frame, with_offers: bool) -> impl Iterator<Item = Vec<u8
 }
 
 impl Checker {
-    /// A host sends a frame. What binds its signer is in the journal by now (P11.1).
+    /// Checks a frame that a host sends: a statement that binds its signer must be in the journal by now (P11.1).
     pub fn sent(&mut self, host: usize, journal: &Journal, frame: &[u8]) {
         let Ok(frame) = Frame::decode(frame) else {
             if CardFrame::decode(frame).is_err() {
@@ -167,7 +167,7 @@ impl Checker {
         }
     }
 
-    /// A host has signed this statement.
+    /// Records and checks a statement that a host has signed.
     pub fn signed(&mut self, host: usize, bytes: &Arc<[u8]>) -> Option<AnyVerified> {
         let Some(statement) = read(bytes, &*self.signatures) else {
             self.violation("R", format!("host {host} signs what cannot be read"));
@@ -182,7 +182,7 @@ impl Checker {
         Some(statement)
     }
 
-    /// A host writes these records. It has signed some of the statements in them.
+    /// Checks the records that a host writes, for the statements in them that the host has signed.
     pub fn kept(&mut self, host: usize, records: &[Record]) {
         for record in records {
             match record {

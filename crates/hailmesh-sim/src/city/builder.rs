@@ -52,21 +52,21 @@ impl City {
         Self { scenario: Some(scenario), ..Self::grid() }
     }
 
-    /// So many cars.
+    /// Sets the number of cars.
     #[must_use]
     pub const fn drivers(mut self, drivers: u32) -> Self {
         self.drivers = Some(drivers);
         self
     }
 
-    /// So many requests an hour, on average.
+    /// Sets the mean number of ride requests an hour.
     #[must_use]
     pub const fn riders_per_hour(mut self, riders: f64) -> Self {
         self.grid.riders_per_hour = riders;
         self
     }
 
-    /// Riders ask for so many minutes. The run takes ten minutes more, until the last rider arrives.
+    /// Sets how long demand lasts, minutes. The run takes ten minutes more, until the last rider arrives.
     #[must_use]
     pub fn minutes(mut self, minutes: u32) -> Self {
         self.grid.hours = f64::from(minutes) / 60.0;
@@ -133,14 +133,14 @@ impl City {
         self
     }
 
-    /// So many breaks of 5 to 15 minutes in an hour for each driver, on average.
+    /// Sets the mean number of breaks, of 5 to 15 minutes each, that a driver takes in an hour.
     #[must_use]
     pub const fn breaks_per_hour(mut self, breaks: f64) -> Self {
         self.settings.breaks_per_h = breaks;
         self
     }
 
-    /// So many attackers of one kind, beside the honest nodes.
+    /// Adds `nodes` attackers of one kind, beside the honest nodes.
     #[must_use]
     pub fn adversary(mut self, behaviour: Behaviour, nodes: u32) -> Self {
         self.settings.adversaries.push((behaviour, nodes));
@@ -207,7 +207,7 @@ impl City {
         }
     }
 
-    /// The attackers that make up the wanted share of all nodes, beside so many honest ones.
+    /// The attackers that make up the wanted share of all nodes, beside the `honest` ones.
     #[expect(
         clippy::cast_precision_loss,
         clippy::cast_possible_truncation,
@@ -254,14 +254,14 @@ impl City {
 /// What came of a city in a test.
 #[derive(Debug, Clone)]
 pub struct Report {
-    /// The seed it was run with.
+    /// The seed of the run.
     pub seed: u64,
     /// Everything about the run.
     pub run: Run,
 }
 
 impl Report {
-    /// The facts.
+    /// The outcome of the run: rides, distances and traffic.
     #[must_use]
     pub const fn outcome(&self) -> &RunOutcome {
         &self.run.outcome

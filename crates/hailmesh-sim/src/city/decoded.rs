@@ -14,7 +14,7 @@ thread_local! {
     static OFFER_CACHE: RefCell<Vec<Option<Heard>>> = RefCell::new(vec![None; CACHE_SLOTS]);
 }
 
-/// The same as [`Heard::new`], but decoded already if this thread has seen the bytes lately.
+/// Wraps gossip bytes like [`Heard::new`], but decoded already if this thread has seen them lately.
 pub(super) fn read(bytes: &[u8]) -> Heard {
     // A statement ends with its signature, whose first bytes are as good as a hash.
     let signature = bytes.last_chunk::<64>().unwrap_or(&[0; 64]);

@@ -373,7 +373,7 @@ impl Host {
         }
     }
 
-    /// It is time to do the next thing.
+    /// Takes the driver's next step, which is due.
     pub(super) fn driver_acts(&mut self, shared: &Shared, at_ms: u64) {
         let is_due = self.driver().next_ms.is_some_and(|next| next <= at_ms);
         if !self.answer(shared, at_ms) && is_due {

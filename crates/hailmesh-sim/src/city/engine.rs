@@ -42,20 +42,20 @@ const RAMP_UP_MS: u32 = 20_000;
 pub struct Progress {
     /// Simulated time since the first request could be made, milliseconds.
     pub at_ms: u64,
-    /// Its end.
+    /// The simulated time at which the run ends, milliseconds.
     pub end_ms: u64,
     /// Events so far.
     pub events: u64,
-    /// What went on lately.
+    /// The latest sample of nodes, offers and traffic.
     pub moment: Moment,
 }
 
 /// What came of a run.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Run {
-    /// The facts.
+    /// The outcome of the run: rides, distances and traffic.
     pub outcome: RunOutcome,
-    /// Broken promises, the first hundred.
+    /// The first hundred violations that the checker found.
     pub violations: Vec<Violation>,
     /// Agreements that both sides came to hold.
     pub agreements: u64,
@@ -86,10 +86,10 @@ pub fn run(
     Ok(run)
 }
 
-/// [`run`] with further settings. It also tells what drivers were asked, if they decide by hand.
+/// Runs a fleet of nodes with further options. Also returns what drivers were asked, if they decide by hand.
 ///
 /// # Errors
-/// As there.
+/// A setting outside its bounds, or a fleet that the scenario does not have.
 pub fn run_with(
     scenario: &Arc<Scenario>,
     settings: &Settings,

@@ -13,12 +13,12 @@ use crate::cluster::SeededBug;
 /// A day, by which clocks jump, milliseconds.
 pub(super) const DAY_MS: i64 = 86_400_000;
 
-/// All messages take longer for a while.
+/// A latency spike: all messages take longer for a while.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Spike {
-    /// From this time on, milliseconds.
+    /// The start of the spike, milliseconds.
     pub from_ms: u64,
-    /// Over at this time, milliseconds.
+    /// The end of the spike, milliseconds.
     pub until_ms: u64,
     /// How much longer a message takes, evenly from nothing to this, milliseconds.
     pub extra_ms: u32,
@@ -29,17 +29,17 @@ pub struct Spike {
 pub struct Slow {
     /// Share of the nodes, 0 to 1.
     pub share: f64,
-    /// How much longer a message from or to one of them takes, half of it at the least,
+    /// How much longer a message from or to a slow node takes, half of it at the least,
     /// milliseconds.
     pub extra_ms: u32,
 }
 
-/// What goes wrong, and until when.
+/// A plan of faults: what goes wrong in a run, and until when.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Faults {
-    /// From here on nothing goes wrong any more, milliseconds.
+    /// The time at which all faults end, milliseconds.
     pub until_ms: u64,
-    /// Times at which everything is late.
+    /// Latency spikes: periods in which all messages are late.
     pub spikes: Vec<Spike>,
     /// Nodes that are always slow.
     pub slow: Option<Slow>,
@@ -102,7 +102,7 @@ pub struct FaultCounts {
     pub crashes: u64,
     /// Journals that came back from an older backup.
     pub backups: u64,
-    /// Batches that were lost.
+    /// Batches of records that were lost.
     pub unkept: u64,
     /// Batches that were durable although the disk reported a failure.
     pub kept_unsaid: u64,
@@ -114,15 +114,15 @@ pub struct FaultCounts {
     pub jumps_back: u64,
     /// Nodes whose clock is wrong by more than half a per cent.
     pub drifting: u64,
-    /// Offers and requests that a limit turned away.
+    /// Offers that admission turned away because a limit was reached.
     pub capped: u64,
 }
 
-/// [`FaultCounts`].
+/// Another name for [`FaultCounts`].
 #[deprecated(note = "use `FaultCounts`")]
 pub type Mischief = FaultCounts;
 
-/// [`SeededBug`].
+/// Another name for [`SeededBug`].
 #[deprecated(note = "use `SeededBug`")]
 pub type Broken = SeededBug;
 
@@ -150,7 +150,7 @@ impl FaultCounts {
         ]
     }
 
-    /// Adds those of another run.
+    /// Adds the fault counts of another run.
     pub fn add(&mut self, other: &Self) {
         let Self {
             lost,

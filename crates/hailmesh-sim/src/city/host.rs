@@ -60,9 +60,9 @@ pub(super) struct Outgoing {
 }
 
 pub(super) enum OutgoingKind {
-    /// Its transport identity, from now on.
+    /// The host's transport identity, from now on.
     Identity(PeerKey),
-    /// It has crashed or ended.
+    /// The host has crashed or ended.
     Down,
     /// On or off a topic.
     Joined(Topic),
@@ -85,9 +85,9 @@ pub(super) enum OutgoingKind {
     },
     /// Wants to be connected.
     Dial(PeerKey),
-    /// Where it is reached from now on.
+    /// The host's address from now on.
     Moved(u32),
-    /// Where it has heard that a peer is reached.
+    /// The addresses that the host has heard for a peer.
     Hint(PeerKey, Vec<u32>),
     /// The journal came from an older backup. The host has forgotten its last agreements.
     Forgot,

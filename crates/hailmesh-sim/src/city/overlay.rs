@@ -15,7 +15,7 @@ use super::settings::Settings;
 /// Parameters of the gossip model.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Overlay {
-    /// Mesh degree that nodes really have, 2 to 12: up to D = 6, and fewer where not so many
+    /// Mesh degree that nodes really have, 2 to 12: up to D = 6, and fewer where too few
     /// of a node's peers are in the topic.
     pub mesh: u32,
     /// Peers in a topic to which an author sends its own offers at once (flood
@@ -30,7 +30,7 @@ pub struct Overlay {
     /// Share of the listeners beyond the author's own peers that only IHAVE and IWANT
     /// reach, 0 to 1: their mesh is in the making, or in pieces.
     pub lazy: f64,
-    /// Share of them that nothing reaches while the message is announced, 0 to 1, though
+    /// Share of the listeners beyond the author's peers that a message misses while it is announced, 0 to 1, though
     /// no link loses anything.
     pub unheard: f64,
     /// Peers in a topic that a node knows when it joins the topic.
@@ -62,12 +62,12 @@ const GOSSIP_HEARTBEATS: u32 = 2;
 const RELAY_MESH: u32 = 256;
 
 impl Overlay {
-    /// The same where a relay passes each message on: its whole mesh hears as soon as an author's own peers do.
+    /// The overlay where a relay passes each message on: its whole mesh hears as soon as an author's own peers do.
     pub(super) const fn through_relay(self) -> Self {
         Self { flood: RELAY_MESH, ..self }
     }
 
-    /// Delays of deliveries to one of so many listeners each, the author included if it
+    /// Samples of the gossip delay to one of `listeners` nodes, the author included if it
     /// listens, milliseconds; no link loses anything. `latency_ms` is that of a link, evenly
     /// spread. The same seed gives the same delays.
     pub fn delays_ms(self, latency_ms: (u32, u32), listeners: u32, seed: u64) -> impl Iterator<Item = u32> {
@@ -77,14 +77,14 @@ impl Overlay {
         })
     }
 
-    /// Share of so many listeners that a message reaches when no link loses anything, 0 to 1.
+    /// Share of `listeners` nodes that a message reaches when no link loses anything, 0 to 1.
     #[must_use]
     pub fn heard_share(self, listeners: u32) -> f64 {
         let beyond = f64::from(listeners.saturating_sub(self.flood));
         1.0 - self.unheard * beyond / f64::from(listeners.max(1))
     }
 
-    /// When a listener out of so many hears a message, milliseconds after it was
+    /// When one of `listeners` nodes hears a message, milliseconds after it was
     /// published; nothing when it does not.
     pub(super) fn delay_ms(&self, settings: &Settings, listeners: u32, draws: &mut Draws) -> Option<u32> {
         let hops = self.hops(listeners, draws);

@@ -12,19 +12,19 @@ pub(super) enum Remark {
     /// The rider to the driver: what its node says is the boarding code, or the secret
     /// behind the QR code.
     Code {
-        /// Of which agreement.
+        /// The agreement of the ride.
         agreement: AgreementId,
         /// Six digits, or 26 characters.
         code: String,
     },
     /// The rider to the driver: I am no longer waiting for you.
     Gone {
-        /// Of which agreement.
+        /// The agreement of the ride.
         agreement: AgreementId,
     },
     /// The driver to the rider: we are there.
     There {
-        /// When, milliseconds.
+        /// The time of arrival at the destination, milliseconds.
         at_ms: u64,
     },
 }

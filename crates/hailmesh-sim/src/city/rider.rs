@@ -24,24 +24,24 @@ pub(super) struct RiderPerson {
     pub(super) outcome: RideOutcome,
     pub(super) mood: Phase,
     pub(super) ride: Option<RideId>,
-    /// What its node has bound last.
+    /// The agreement to which the rider's node was bound last.
     agreed: Option<AgreementId>,
-    /// Its node is no longer needed.
+    /// Whether the rider's node is no longer needed.
     pub(super) done: bool,
 }
 
 /// The stage of the ride.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Phase {
-    /// It has not asked yet.
+    /// The rider has not asked yet.
     Early,
-    /// It waits for a car.
+    /// The rider waits for a car.
     Waiting,
-    /// It sits in the car.
+    /// The rider sits in the car.
     Riding,
-    /// It has arrived, and reads the bill.
+    /// The rider has arrived, and reads the bill.
     Paying,
-    /// It has paid, or has given up.
+    /// The rider has paid, or has given up.
     Leaving,
 }
 
@@ -118,7 +118,7 @@ impl Host {
         }
     }
 
-    /// Its node leaves one car for a nearer one in a single write. The user sees one ride that goes on, so
+    /// A rider's node leaves one car for a nearer one in a single write. The user sees one ride that goes on, so
     /// the checker hears here that the first agreement is over.
     pub(super) fn note_change(&mut self, at_ms: u64, records: &[Record]) {
         let Person::Rider(person) = &mut self.person else { return };

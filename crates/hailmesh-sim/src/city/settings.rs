@@ -9,7 +9,7 @@ use crate::adversary::Behaviour;
 use crate::driver_model::DriverModel;
 use crate::scenario::ScenarioError;
 
-/// What the output of a run says of nodes that have a real node's settings, and of other nodes.
+/// What the output of a run says of nodes that have a real node's settings.
 #[doc(hidden)]
 pub const REAL_NODE_SETTINGS: &str = "those of a real node";
 #[doc(hidden)]
@@ -18,9 +18,9 @@ pub const OTHER_NODE_SETTINGS: &str = "not those of a real node";
 /// The network is in two parts for a while.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Partition {
-    /// From this time on, milliseconds.
+    /// The start of the partition, milliseconds.
     pub from_ms: u64,
-    /// Healed at this time, milliseconds.
+    /// The end of the partition, milliseconds.
     pub until_ms: u64,
     /// Share of the hosts on the first side, 0 to 1.
     pub share: f64,
@@ -63,7 +63,7 @@ pub struct Settings {
     pub partitions: Vec<Partition>,
     /// Every node crashes at this time, milliseconds.
     pub restart_all_ms: Option<u64>,
-    /// What else goes wrong, and until when. With such a plan the checker reads every frame,
+    /// A plan of further faults. With such a plan the checker reads every frame,
     /// riders' nodes stay up, and both sides of every agreement must agree at the end.
     pub faults: Option<Faults>,
     /// Nodes that cheat, in addition to the fleet; five attacks take turns.
@@ -72,7 +72,7 @@ pub struct Settings {
     pub adversaries: Vec<(Behaviour, u32)>,
     /// How finely drivers tell where they are, resolution 7 to 10.
     pub driver_precision: Resolution,
-    /// How finely waiting riders do, resolution 7 to 10.
+    /// How finely waiting riders tell where they are, resolution 7 to 10.
     pub rider_precision: Resolution,
     /// Share of the requests that a driver agrees to, 0 to 1. Below 1 drivers decide
     /// themselves, within seconds; otherwise their nodes answer for them.
@@ -93,7 +93,7 @@ pub struct Settings {
     pub threads: usize,
     /// How gossip spreads.
     pub overlay: Overlay,
-    /// Configuration of every node, apart from what is set above.
+    /// Configuration of every node, apart from what the other settings override.
     pub node: Config,
     /// Whether every receipt is verified as a stranger would: both signatures and all.
     pub verify_receipts: bool,
@@ -186,7 +186,7 @@ impl Settings {
     /// Checks every value.
     ///
     /// # Errors
-    /// The first one outside its bounds.
+    /// The first setting outside its bounds.
     pub fn check(&self) -> Result<(), SettingsError> {
         let refuse = |what, value: String, expected| Err(SettingsError { what, value, expected });
         let share = |what, value: f64, most: f64, expected| {

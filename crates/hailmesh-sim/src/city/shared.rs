@@ -22,7 +22,7 @@ use crate::scenario::{Scenario, TripRequest};
 pub(super) struct Shared {
     pub(super) seed: u64,
     pub(super) settings: Settings,
-    /// The same without loss and duplication, for the time after the last fault.
+    /// The settings without loss and duplication, for the time after the last fault.
     calm: Option<Box<Settings>>,
     /// Share of the hosts that freeze now and then while there are faults, 0 to 1.
     pub(super) freezing: f64,
@@ -35,7 +35,7 @@ pub(super) struct Shared {
     pub(super) boarding_ms: u64,
     pub(super) config: Arc<Config>,
     pub(super) signatures: Arc<dyn Signatures>,
-    /// One for each thread.
+    /// The expected driving times, one instance for each thread.
     travel: Vec<Arc<dyn TravelTime>>,
     /// What each attacker does. Their hosts come after all others.
     pub(super) attackers: Vec<Behaviour>,

@@ -40,13 +40,13 @@ const FAULTS_END_MS: u64 = WARM_UP_MS + DEMAND_MS as u64 + FAULT_TAIL_MS;
 /// A tiny city and what goes wrong in it.
 #[derive(Debug, Clone)]
 pub struct Trial {
-    /// Everything follows from it.
+    /// The seed from which the trial's city and faults are drawn.
     pub seed: u64,
-    /// Cars.
+    /// The number of cars.
     pub drivers: u32,
     /// People who want a ride, at the most.
     pub riders: u32,
-    /// What goes wrong, and everything else.
+    /// The settings of the run, with its plan of faults.
     pub settings: Settings,
     capped: bool,
     /// Share of the nodes that freeze now and then.
@@ -82,14 +82,14 @@ impl Trial {
         Self { seed, drivers, riders, settings, capped, freezing }
     }
 
-    /// The same with this share of nodes that freeze now and then, as phones with locked screens do.
+    /// Sets the share of nodes that freeze now and then, as phones with locked screens do.
     #[must_use]
     pub const fn with_freezing(mut self, share: f64) -> Self {
         self.freezing = share;
         self
     }
 
-    /// The same with a bug in every host.
+    /// Seeds this bug in every host, if the trial has a plan of faults.
     #[must_use]
     pub fn with_bug(mut self, bug: SeededBug) -> Self {
         if let Some(faults) = self.settings.faults.as_mut() {
@@ -98,7 +98,7 @@ impl Trial {
         self
     }
 
-    /// Runs it.
+    /// Runs the trial.
     ///
     /// # Errors
     /// A setting or a parameter outside its bounds.
@@ -304,7 +304,7 @@ impl fmt::Display for Failure {
 /// Sums over trials. They do not depend on the number of threads.
 #[derive(Debug, Clone, Default)]
 pub struct Tally {
-    /// Trials.
+    /// The number of trials.
     pub seeds: u64,
     /// How long all nodes together were up, milliseconds of simulated time.
     pub node_ms: u64,
@@ -316,7 +316,7 @@ pub struct Tally {
     pub rides: u64,
     /// Nodes that crashed.
     pub restarts: u64,
-    /// Agreements when all was over.
+    /// What the journals say about agreements at the end of the trials.
     pub settled: Settled,
     /// Faults by their kind.
     pub fault_counts: FaultCounts,
@@ -411,7 +411,7 @@ impl fmt::Display for Tally {
     }
 }
 
-/// Runs the trials of these seeds on so many threads, if need be with a bug in every host.
+/// Runs the trials of these seeds on `threads` threads, if need be with a bug in every host.
 ///
 /// # Errors
 /// A setting or a parameter outside its bounds, which no seed draws.

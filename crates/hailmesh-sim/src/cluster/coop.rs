@@ -7,7 +7,7 @@ use hailmesh_types::PublicKey;
 use super::{Cluster, Name, people};
 
 impl Cluster {
-    /// Tells a host something of its co-op. A host that is down learns it when it starts.
+    /// Tells a host a command about its co-op. A host that is down learns it when it starts.
     ///
     /// # Errors
     /// Why the marketplace refuses.

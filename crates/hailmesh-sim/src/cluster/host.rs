@@ -33,17 +33,17 @@ pub struct Host {
     pub topics: BTreeSet<Topic>,
     /// What the node has told its user, over all runs.
     pub events: Vec<Event>,
-    /// How often the node has judged gossip like this.
+    /// How often the node has given each verdict on gossip.
     pub verdicts: BTreeMap<Verdict, usize>,
     /// Proofs of work that the marketplace wants.
     pub work: Vec<WorkOrder>,
     /// How far the clock is ahead, milliseconds.
     pub skew_ms: i64,
-    /// The marketplaces that this host has had.
+    /// How often the host has started a marketplace.
     pub run: u64,
     /// Crashes so far.
     pub crashes: usize,
-    /// The host crashes after so many more outputs.
+    /// The number of further outputs after which the host crashes.
     pub crash_after: Option<usize>,
     /// The driver has gone online since the last start.
     pub is_online: bool,
@@ -163,7 +163,7 @@ impl Cluster {
         }
     }
 
-    /// A host is gone at once. Its journal stays.
+    /// Crashes a host at once. Its journal stays.
     pub fn crash(&mut self, name: Name) {
         if !self.hosts[name].is_up() {
             return;

@@ -97,9 +97,9 @@ pub struct Cluster {
     pub network: Network,
     /// Time since the start, milliseconds.
     pub now_ms: u64,
-    /// The rulebook. It hears everything.
+    /// The checker, which sees all statements and journals.
     pub checker: Checker,
-    /// How hosts sign that start from now on.
+    /// The signature scheme of hosts that start from now on.
     pub signatures: Arc<dyn Signatures>,
     /// How long a host is down after a crash, milliseconds. `None`: until the test starts it.
     pub down_ms: Option<u64>,
@@ -159,7 +159,7 @@ impl Cluster {
         Timestamp::from_millis(ms).expect("a time that can be written")
     }
 
-    /// What a right clock says.
+    /// The true simulated time, without any host's skew.
     ///
     /// # Panics
     /// After the year 9999.
@@ -196,12 +196,12 @@ impl Cluster {
         self.hosts.iter().enumerate().filter_map(due).min()
     }
 
-    /// Lets so many milliseconds pass.
+    /// Advances simulated time by `ms` milliseconds.
     pub fn run(&mut self, ms: u64) {
         self.run_until(ms, |_| false);
     }
 
-    /// Lets time pass until something holds. Returns whether it holds after so many milliseconds
+    /// Advances simulated time until `holds` is true. Returns whether it is true after `ms` milliseconds
     /// at the latest.
     pub fn run_until(&mut self, ms: u64, holds: impl Fn(&Self) -> bool) -> bool {
         let end_ms = self.now_ms + ms;
@@ -216,7 +216,7 @@ impl Cluster {
 
     // ---- one marketplace ----
 
-    /// Tells a marketplace something. Nothing happens while the host is down.
+    /// Passes an input to a host's marketplace. Nothing happens while the host is down.
     pub fn input(&mut self, name: Name, input: Input) {
         if let Some(waiting) = &mut self.hosts[name].waiting {
             return waiting.push(input);
@@ -246,10 +246,10 @@ impl Cluster {
         answer
     }
 
-    /// As [`Cluster::command`], for every action.
+    /// Executes any user action at a host's marketplace.
     ///
     /// # Errors
-    /// As [`Cluster::command`].
+    /// The marketplace's refusal; `ShuttingDown` while the host is down.
     pub fn execute(
         &mut self,
         name: Name,
@@ -261,7 +261,7 @@ impl Cluster {
         answer
     }
 
-    /// The person at this host tells the other side of a ride something.
+    /// Sends a note from the user of this host to the other side of a ride.
     ///
     /// # Errors
     /// As [`Cluster::command`].
@@ -382,7 +382,7 @@ impl Cluster {
         self.attackers.insert(peer, attacker);
     }
 
-    /// How often the attackers have heard something together, see [`Attacker::heard`].
+    /// The count of `what` in [`Attacker::heard`], summed over all attackers.
     #[must_use]
     pub fn heard_by_attackers(&self, what: &str) -> u64 {
         self.attackers.values().filter_map(|attacker| attacker.heard().get(what)).sum()
@@ -466,7 +466,7 @@ impl Cluster {
         }
     }
 
-    /// Something reaches a host.
+    /// Delivers a message or event to its host.
     pub fn arrive(&mut self, Flight { to, arrival, .. }: Flight) {
         let is_current = |run| self.hosts[to].run == run;
         match arrival {

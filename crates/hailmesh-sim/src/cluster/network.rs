@@ -13,7 +13,7 @@ use super::{EXCHANGE_TIMEOUT_MS, Name};
 /// How much later the second copy of a message comes, milliseconds.
 const DUPLICATE_DELAY_MS: u64 = 700;
 
-/// Something that reaches a host.
+/// A message or event that reaches a host.
 #[derive(Debug, Clone)]
 pub enum Arrival {
     /// Gossip, with the peer that forwarded it.
@@ -29,11 +29,11 @@ pub enum Arrival {
     Request {
         /// The host that asks.
         from: Name,
-        /// Its transport identity.
+        /// The asking host's transport identity.
         peer: PeerKey,
-        /// Its run: an answer is for the marketplace that has asked.
+        /// The asking host's run: an answer is for the marketplace that has asked.
         run: u64,
-        /// Its number for the request.
+        /// The asking host's number for the request.
         ask: OutboundId,
         /// The frame.
         frame: Vec<u8>,
@@ -42,23 +42,23 @@ pub enum Arrival {
     Response {
         /// The run of the host that has asked.
         run: u64,
-        /// Its number for the request.
+        /// The asking host's number for the request.
         ask: OutboundId,
         /// The peer that answers.
         peer: PeerKey,
         /// The frame.
         frame: Vec<u8>,
     },
-    /// A request has come to nothing.
+    /// A request has failed without an answer.
     Failed {
         /// The run of the host that has asked.
         run: u64,
-        /// Its number for the request.
+        /// The asking host's number for the request.
         ask: OutboundId,
         /// The peer that was asked.
         peer: PeerKey,
     },
-    /// The host itself: it starts again.
+    /// The restart of a host after a crash.
     Back,
 }
 
@@ -69,16 +69,16 @@ impl Arrival {
     }
 }
 
-/// Something that is under way.
+/// A message or event on its way to a host.
 #[derive(Debug, Clone)]
 pub struct Flight {
-    /// When it arrives, milliseconds since the start.
+    /// The time of arrival, milliseconds since the start.
     pub at_ms: u64,
-    /// The host that sent it, for messages.
+    /// The sending host, for messages.
     pub from: Option<Name>,
-    /// The host that it reaches.
+    /// The receiving host.
     pub to: Name,
-    /// What it is.
+    /// The message or event that arrives.
     pub arrival: Arrival,
 }
 
@@ -86,28 +86,28 @@ pub struct Flight {
 /// those that others send to it in the first second after its return.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AroundCrash {
-    /// They arrive.
+    /// Messages around a crash arrive.
     Calm,
-    /// They are lost.
+    /// Messages around a crash are lost.
     Lost,
-    /// They arrive twice, and so does what the host asks itself.
+    /// Messages around a crash arrive twice, and so does what the host asks itself.
     Twice,
-    /// They arrive late and in reverse order.
+    /// Messages around a crash arrive late and in reverse order.
     Reversed,
 }
 
 /// Whether the network loses every statement of this kind at this time.
 pub type Drops = fn(Kind, u64) -> bool;
 
-/// Everything that is under way, and what goes wrong with it.
+/// The simulated network: the messages under way, and their faults.
 pub struct Network {
-    /// The shortest and the longest way, milliseconds.
+    /// The least and the greatest one-way latency, milliseconds.
     pub latency_ms: (u64, u64),
     /// Share of the messages that are lost, 0 to 1.
     pub loss: f64,
     /// Share of the requests that arrive twice, 0 to 1.
     pub duplication: f64,
-    /// Nothing gets from the first to the second of these hosts.
+    /// Cut links: no message gets from the first host of a pair to the second.
     pub cut: BTreeSet<(Name, Name)>,
     /// Hosts that no gossip reaches.
     pub deaf: BTreeSet<Name>,
@@ -141,7 +141,7 @@ impl Network {
         }
     }
 
-    /// Puts something on its way. Nothing goes wrong with it.
+    /// Schedules an arrival at a host, exempt from network faults.
     pub fn put(&mut self, at_ms: u64, to: Name, arrival: Arrival) {
         self.fly(Flight { at_ms, from: None, to, arrival });
     }
@@ -230,7 +230,7 @@ impl Network {
         }
     }
 
-    /// When the next thing arrives.
+    /// The time of the next arrival, milliseconds since the start.
     #[must_use]
     pub fn next_ms(&self) -> Option<u64> {
         self.queue.keys().next().map(|(at_ms, _)| *at_ms)
@@ -240,7 +240,7 @@ impl Network {
         self.queue.pop_first().map(|(_, flight)| flight)
     }
 
-    /// How many things are under way.
+    /// The number of messages and events under way.
     #[must_use]
     pub fn len(&self) -> usize {
         self.queue.len()
@@ -272,7 +272,7 @@ impl Network {
         if is_message { self.queue.remove(&key) } else { None }
     }
 
-    /// The gossip or request at this index in the order of sending arrives again, so much later.
+    /// The gossip or request at this index in the order of sending arrives again, `later_ms` later.
     /// A transport takes one answer to a request, so that answers do not.
     pub fn repeat(&mut self, index: usize, later_ms: u64) {
         let Some(flight) = self.nth(index).map(|key| self.queue[&key].clone()) else { return };

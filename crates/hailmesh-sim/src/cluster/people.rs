@@ -27,10 +27,10 @@ pub fn place(text: &str) -> Private<GeoPoint> {
     Private(text.parse().expect("a place"))
 }
 
-/// So many cents.
+/// An amount of US dollars, given in cents.
 ///
 /// # Panics
-/// When nothing costs that much.
+/// When `cents` exceeds the largest amount.
 #[must_use]
 pub fn usd(cents: u64) -> Money {
     Money { amount: cents_of(cents), currency: Currency::USD }
@@ -88,7 +88,7 @@ pub fn ride_request(from: &str, to: &str) -> RideRequest {
     }
 }
 
-/// [`ride_request`].
+/// Another name for [`ride_request`].
 #[deprecated(note = "use `ride_request`")]
 #[must_use]
 pub fn wish(from: &str, to: &str) -> RideRequest {
@@ -111,7 +111,7 @@ pub fn rides_had(rides: &[RideView]) -> usize {
 /// What a driver does that is not a plain ride.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DriverHabit {
-    /// Nothing: the driver takes the rider to the destination.
+    /// A plain ride: the driver takes the rider to the destination.
     Drives,
     /// Names another fare first.
     Haggles,
@@ -130,7 +130,7 @@ pub enum DriverHabit {
 /// What a rider does that is not a plain ride.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RiderHabit {
-    /// Nothing: the rider agrees to the fare at the end.
+    /// A plain ride: the rider agrees to the fare at the end.
     Rides,
     /// Cancels when the car is on its way.
     Cancels,

@@ -20,13 +20,13 @@ pub enum StoreFault {
     CrashBefore,
     /// The host crashes after the write and before the sends that depend on it.
     CrashAfter,
-    /// The host crashes after these sends.
+    /// The host crashes after the write and the sends that depend on it.
     CrashAfterSends,
     /// The host crashes when a statement of the batch was heard, before it notes that.
     CrashWhenHeard,
 }
 
-/// How a host writes.
+/// A host's simulated store, with its scheduled faults.
 #[derive(Debug, Clone, Default)]
 pub struct Storage {
     /// Batches so far, over all runs.
@@ -41,12 +41,12 @@ pub struct Storage {
 }
 
 impl Storage {
-    /// Something goes wrong after so many more batches.
+    /// Schedules a store fault for the batch that follows `after` more batches.
     pub fn fail(&mut self, after: usize, fault: StoreFault) {
         self.faults.insert(self.batches + after, fault);
     }
 
-    /// Nothing goes wrong from now on.
+    /// Cancels all scheduled store faults.
     pub fn mend(&mut self) {
         self.faults.clear();
     }
@@ -82,7 +82,7 @@ pub enum SeededBug {
 }
 
 impl SeededBug {
-    /// All of them.
+    /// All seeded bugs.
     pub const ALL: [Self; 9] = [
         Self::SendsFirst,
         Self::IgnoresFailure,

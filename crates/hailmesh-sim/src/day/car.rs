@@ -34,21 +34,21 @@ const NEAR_INTERVAL_MS: u64 = MINUTE_MS / 2;
 #[derive(Debug, Clone, Copy, PartialEq)]
 #[non_exhaustive]
 pub struct Habits {
-    /// How it answers requests. It declines none that it has promised.
+    /// How the member answers requests. It declines none that it has promised.
     pub model: DriverModel,
-    /// The share of its looks at the open bookings in which it promises the first that it can.
+    /// The share of the member's looks at the open bookings in which it promises the first that it can.
     pub promises: f64,
-    /// The share of its promises that it takes back an hour before.
+    /// The share of the member's promises that it takes back an hour before.
     pub withdraws: f64,
-    /// The share for which it does not answer.
+    /// The share of the member's promises for which it does not answer.
     pub oversleeps: f64,
 }
 
 impl Habits {
-    /// It promises all that it can, keeps it, and accepts every request within 2 to 8 s.
+    /// A member that promises all bookings that it can, keeps its promises, and accepts every request in 2 to 8 s.
     pub const RELIABLE: Self =
         Self { model: DriverModel::accepting(1.0, 0.0), promises: 1.0, withdraws: 0.0, oversleeps: 0.0 };
-    /// The members of a co-op as it starts.
+    /// The habits of the members of a co-op as it starts.
     pub const CO_OP: Self =
         Self { model: DriverModel::CO_OP, promises: 0.1, withdraws: 0.05, oversleeps: 0.05 };
 }

@@ -36,25 +36,25 @@ impl Trip {
         Self { from, via: Vec::new(), to, lead: None, new_destination: None, cancel_after: None }
     }
 
-    /// With one more stop.
+    /// Adds a stop to the trip.
     pub fn via(mut self, stop: GeoPoint) -> Self {
         self.via.push(stop);
         self
     }
 
-    /// So far ahead. Only the desk takes that.
+    /// Sets the pickup `minutes` ahead. Only the desk takes such a trip.
     pub const fn in_minutes(mut self, minutes: u32) -> Self {
         self.lead = Some(Duration::from_secs(minutes.saturating_mul(60)));
         self
     }
 
-    /// A minute after boarding, a rider with a node wants to go there instead.
+    /// Sets a new destination, which a rider with a node asks for a minute after boarding.
     pub const fn changed_to(mut self, to: GeoPoint) -> Self {
         self.new_destination = Some(to);
         self
     }
 
-    /// The person cancels so many seconds after asking, unless on board by then.
+    /// Makes the passenger cancel `seconds` after asking, unless on board by then.
     pub const fn cancelled_after_s(mut self, seconds: u32) -> Self {
         self.cancel_after = Some(Duration::from_secs(seconds));
         self
@@ -72,7 +72,7 @@ impl Trip {
         order
     }
 
-    /// The same for a desk.
+    /// The trip as an order for a desk.
     #[doc(hidden)]
     #[must_use]
     pub fn order(&self, now: Timestamp) -> Order {

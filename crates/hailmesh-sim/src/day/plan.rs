@@ -29,13 +29,13 @@ const DESK_CRASH_INTERVAL: u32 = 5;
 #[derive(Debug, Clone, PartialEq)]
 #[non_exhaustive]
 pub struct Day {
-    /// The same seed gives the same day.
+    /// The seed of demand and faults; the same seed gives the same day.
     pub seed: u64,
-    /// Its length, 1 to 144: a member's credential lasts a week.
+    /// The length of the day in hours, 1 to 144: a member's credential lasts a week.
     pub hours: u32,
-    /// Members, all online.
+    /// The number of members, all online.
     pub cars: u32,
-    /// How they behave.
+    /// How the members behave.
     pub habits: Habits,
     /// Rides that need no desk.
     pub street_rides: u32,
@@ -47,7 +47,7 @@ pub struct Day {
     pub loss: f64,
     /// Crashes and failed writes, each at one of the next writes of a host.
     pub crashes: u32,
-    /// For so long the desk is off, from the middle of the day.
+    /// How long the desk is off from the middle of the day, minutes.
     pub desk_off_minutes: u32,
 }
 

@@ -13,11 +13,11 @@ use crate::cluster::Cluster;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct RideCounts {
-    /// They rode.
+    /// Passengers who rode.
     pub served: u32,
-    /// They cancelled.
+    /// Passengers who cancelled.
     pub cancelled: u32,
-    /// They got no ride, and were told so.
+    /// Passengers who got no ride, and were told so.
     pub unserved: u32,
 }
 
@@ -27,13 +27,13 @@ pub struct RideCounts {
 pub struct DayReport {
     /// Riders who looked for a car with their own node.
     pub street: RideCounts,
-    /// Callers who wanted one at once.
+    /// Callers who wanted a car at once.
     pub calls: RideCounts,
     /// Bookings ahead, in the app or by telephone.
     pub bookings: RideCounts,
     /// The bookings whose passenger was on board at most five minutes after the booked time.
     pub on_time: u32,
-    /// Those without a ride because the desk was off.
+    /// Bookings without a ride because the desk was off.
     pub missed_by_desk: u32,
     /// The longest time from a booked pickup until its rider was told that no car comes, seconds.
     pub longest_untold_s: u64,
@@ -51,7 +51,7 @@ pub struct DayReport {
     pub frames: u64,
     /// Records that the desk wrote.
     pub desk_writes: u64,
-    /// What the [checker](crate::checker) has found, such as somebody bound twice.
+    /// Violations that the [checker](crate::checker) has found, such as a person bound twice.
     pub violations: Vec<String>,
 }
 

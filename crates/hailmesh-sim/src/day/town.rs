@@ -26,7 +26,7 @@ const RESTART_MS: u64 = 20_000;
 
 /// A co-op's relay, desk, members and passengers.
 pub struct Town {
-    /// Its hosts and their network, for faults. A host that crashes is back after 20 s.
+    /// The town's hosts and their network, for faults. A host that crashes is back after 20 s.
     pub cluster: Cluster,
     seed: u64,
     draws: Draws,
@@ -75,7 +75,7 @@ impl Town {
         host
     }
 
-    /// A host crashes, and stays off for so long.
+    /// Crashes a host, and keeps it off for `minutes`.
     pub fn switch_off(&mut self, host: Name, minutes: u32) {
         self.cluster.crash(host);
         self.back_at_ms.insert(host, self.cluster.now_ms + u64::from(minutes) * MINUTE_MS);
@@ -108,7 +108,7 @@ impl Town {
     /// A person telephones for a car, now or ahead.
     ///
     /// # Errors
-    /// As [`Town::book`].
+    /// Why the desk refuses, or that it is off.
     pub fn call(&mut self, trip: Trip) -> Result<BookingId, Message> {
         self.ask_desk(trip, Source::Clerk, Channel::Telephone)
     }
@@ -142,7 +142,7 @@ impl Town {
             .with_desk(&mut self.cluster, |desk, _| desk.get(id).map(|booking| booking.status.clone()))?
     }
 
-    /// Lets time pass.
+    /// Advances simulated time by `minutes`.
     pub fn run_minutes(&mut self, minutes: u32) {
         (0..u64::from(minutes) * MINUTE_MS / TICK_MS).for_each(|_| self.tick());
     }

@@ -1,4 +1,4 @@
-//! Other people's records as the files of a scenario folder.
+//! Imports trip records and maps as the files of a scenario folder.
 //!
 //! [`trips`] reads taxi trip records and makes `requests.csv` and `vehicles.csv`;
 //! [`roads`] reads an extract of OpenStreetMap and makes `nodes.csv` and `edges.csv`. Both
@@ -28,7 +28,7 @@ pub const EXTRACT_WITH_AREA_LIMIT: FileLimit = FileLimit::mib(16_384);
 pub struct Area {
     /// The corner with the least latitude and longitude.
     pub south_west: GeoPoint,
-    /// The corner with the greatest.
+    /// The corner with the greatest latitude and longitude.
     pub north_east: GeoPoint,
 }
 
@@ -52,7 +52,7 @@ impl Area {
     /// The area around the junctions of a `nodes.csv`.
     ///
     /// # Errors
-    /// When it is no such file; `file` names it.
+    /// When the input is no valid `nodes.csv`; `file` names it in the error.
     pub fn of_nodes(file: &str, reader: impl Read) -> Result<Self, ScenarioError> {
         let mut sheet = Sheet::open(file, reader, &["lat", "lon"])?;
         let mut points = Vec::new();
@@ -62,7 +62,7 @@ impl Area {
         Ok(Self::around(points).expect("a sheet without rows is an error"))
     }
 
-    /// Whether a point is in it, its border included.
+    /// Whether a point is in the area, its border included.
     #[must_use]
     pub fn contains(&self, point: GeoPoint) -> bool {
         (self.south_west.lat_e7()..=self.north_east.lat_e7()).contains(&point.lat_e7())

@@ -18,7 +18,7 @@ pub struct RoadFiles {
     /// `nodes.csv`: junctions and dead ends, numbered from 0. A junction with a barrier or a turn restriction
     /// is there once more for each way into it from which not all ways lead on.
     pub nodes: String,
-    /// `edges.csv`: the roads between them, each direction that may be driven.
+    /// `edges.csv`: the roads between junctions, each direction that may be driven.
     pub edges: String,
     /// Junctions written.
     pub junctions: u64,

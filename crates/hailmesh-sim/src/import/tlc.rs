@@ -21,7 +21,7 @@ pub struct Window {
     /// The first moment, local time such as `2013-11-18T16:00:00` or `2013-11-18 16:00`;
     /// none: the full hour of the earliest trip.
     pub from: Option<String>,
-    /// How many hours from then on, 1 to 168.
+    /// The length of the window, hours, 1 to 168.
     pub hours: u32,
     /// Trips that begin or end elsewhere are skipped.
     pub area: Option<Area>,
@@ -59,11 +59,11 @@ pub struct TripFiles {
 /// Trips that were not taken, by reason.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Skipped {
-    /// One of its ends is 0,0: the meter had no position.
+    /// Trips with an end at 0,0: the meter had no position.
     pub without_position: u64,
-    /// It began before or after the window.
+    /// Trips that began before or after the window.
     pub other_time: u64,
-    /// It began or ended outside of the area.
+    /// Trips that began or ended outside of the area.
     pub other_place: u64,
 }
 
@@ -99,7 +99,7 @@ const TIME_FORMATS: [&str; 12] = [
     "%d %b %Y %H:%M:%S",
     "%Y %b %d %I:%M:%S %p",
 ];
-/// As a spreadsheet of the United States saves a time.
+/// The formats in which a spreadsheet of the United States saves a time.
 const SHORT_YEAR_FORMATS: [&str; 4] =
     ["%m/%d/%y %H:%M", "%m/%d/%y %H:%M:%S", "%m/%d/%y %I:%M %p", "%m/%d/%y %I:%M:%S %p"];
 const EXPECTED_TIME: &str = "a local time such as 2013-11-18 16:00:00 or 11/18/2013 04:00:00 PM";
@@ -189,7 +189,7 @@ pub fn trips(file: &str, reader: impl Read, window: &Window) -> Result<TripFiles
     trips_with_warning(file, reader, window).map(|(files, _)| files)
 }
 
-/// As [`trips`], with a warning for the user if no date of the file shows that its month comes first.
+/// Imports trip records like [`trips`], with a warning if no date of the file shows that its month comes first.
 ///
 /// # Errors
 /// As [`trips`].

@@ -52,10 +52,10 @@ enum Limit {
     Figure { factor: f64, term: Term, offset: f64 },
 }
 
-/// An assertion that cannot be judged. Every one of these is the user's.
+/// An assertion that cannot be judged. Each case is an error in the user's input.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum AssertionError {
-    /// Not of the form.
+    /// The assertion is not of the form `POLICY.METRIC OP LIMIT`.
     #[error(
         "assertion \"{0}\": expected POLICY.METRIC OP LIMIT with one of >= <= > < == !=, such as \
          p2p.served_share>=0.98 or p2p.wait_s.all_mean<=1.05*batched:5.wait_s.all_mean"
@@ -66,7 +66,7 @@ pub enum AssertionError {
     Metric {
         /// The assertion.
         text: String,
-        /// What is no metric.
+        /// The unknown metric.
         metric: String,
     },
     /// No such policy among the runs.
@@ -74,9 +74,9 @@ pub enum AssertionError {
     Policy {
         /// The assertion.
         text: String,
-        /// What is no policy of these runs.
+        /// The policy that no run has.
         policy: String,
-        /// Those that are.
+        /// The policies that the runs have.
         known: String,
     },
     /// No such fleet among the runs.
@@ -84,9 +84,9 @@ pub enum AssertionError {
     Fleet {
         /// The assertion.
         text: String,
-        /// What is no fleet of these runs.
+        /// The fleet size that no run has.
         fleet: u32,
-        /// Those that are.
+        /// The fleet sizes that the runs have.
         known: String,
     },
 }
@@ -96,13 +96,13 @@ pub enum AssertionError {
 pub struct Failed {
     /// The assertion as it was given.
     pub assertion: String,
-    /// The fleet at which it does not hold.
+    /// The fleet at which the assertion does not hold.
     pub fleet: u32,
     /// The seeds over which was averaged, with commas.
     pub seeds: String,
-    /// The figure on its left.
+    /// The figure on the assertion's left.
     pub value: Option<f64>,
-    /// The limit on its right.
+    /// The limit on the assertion's right.
     pub limit: Option<f64>,
 }
 
@@ -182,7 +182,7 @@ impl Assertion {
         Ok(())
     }
 
-    /// Where it does not hold. What no run can answer does not hold either.
+    /// The failures of the assertion over these runs. An assertion that no run can answer fails, too.
     #[must_use]
     pub fn judge(&self, runs: &[Figures]) -> Vec<Failed> {
         let groups = groups(runs);

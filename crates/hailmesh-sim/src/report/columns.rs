@@ -5,7 +5,7 @@ use super::group::Group;
 /// A figure in a table.
 #[derive(Debug, Clone, Copy)]
 pub struct Column {
-    /// What stands above it.
+    /// The heading of the column.
     pub head: &'static str,
     /// The unit; empty for a plain number.
     pub unit: &'static str,
@@ -24,7 +24,7 @@ const fn column(
     Column { head, unit, metric, factor, decimals }
 }
 
-/// What riders and drivers notice, with nodes and with dispatchers.
+/// The columns for what riders and drivers notice, with nodes and with dispatchers.
 pub const PEOPLE: [Column; 10] = [
     column("served", "%", "served_share", 100.0, 2),
     column("wait", "s", "wait_s.mean", 1.0, 1),
@@ -38,7 +38,7 @@ pub const PEOPLE: [Column; 10] = [
     column("earned/h", "USD", "earnings_per_h", 1.0, 2),
 ];
 
-/// What their nodes did. Dispatchers have none.
+/// The columns for what nodes did. Dispatchers have no such figures.
 pub const NODES: [Column; 6] = [
     column("double bookings", "", "double_bookings", 1.0, 0),
     column("handshakes/ride", "", "handshakes_per_ride", 1.0, 2),

@@ -13,29 +13,29 @@ const WAIT_BINS: u64 = 60;
 /// The curves of one run.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Curves {
-    /// Who decided.
+    /// The matching policy.
     pub policy: String,
-    /// Cars.
+    /// The number of cars.
     pub fleet: u32,
     /// Seed of the run.
     pub seed: u64,
     /// Width of a bin of waits, seconds.
     pub wait_bin_s: f64,
-    /// How many were picked up after so many bins of waiting.
+    /// The histogram of waits: the number of riders picked up in each bin of waiting time.
     pub waits: Vec<u32>,
     /// Width of a bin of time, seconds.
     pub bin_s: f64,
     /// What became of the requests of each bin of time.
     pub bins: Vec<Bin>,
-    /// What nodes said and knew from time to time; none for a dispatcher.
+    /// Samples of the nodes' traffic and views over time; none for a dispatcher.
     #[serde(default)]
     pub looks: Vec<Look>,
 }
 
-/// What nodes said since the look before, and what they knew.
+/// A sample of the nodes' views, and of their traffic since the previous sample.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct Look {
-    /// When, seconds.
+    /// The time of the sample, seconds.
     pub at_s: f64,
     /// Nodes that were up.
     pub nodes: u32,
@@ -55,11 +55,11 @@ pub struct Look {
 /// The requests made within one bin of time.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct Bin {
-    /// Requests.
+    /// The number of requests made in the bin.
     pub requested: u32,
-    /// Of those, picked up.
+    /// The bin's requests that were picked up.
     pub served: u32,
-    /// All their waits together, lost ones as the whole patience, seconds.
+    /// The total wait of the bin's requests, lost ones as the whole patience, seconds.
     pub waited_s: f64,
 }
 

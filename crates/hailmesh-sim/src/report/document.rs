@@ -23,16 +23,16 @@ const BINS_MAX: usize = 1_000;
 pub struct Summary {
     /// Name of the scenario.
     pub scenario: String,
-    /// Requests in it, which every run counts.
+    /// Requests in the scenario, which every run counts.
     pub requests: u64,
-    /// Rows of its files that no run counts; the field is missing where there are none.
+    /// Rows of the scenario's files that no run counts; the field is missing where there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_out: Vec<LeftOut>,
     /// Time all runs took together, with reading the scenario, seconds.
     pub wall_s: f64,
     /// Most memory the process has held, MiB, where the system says.
     pub peak_rss_mib: Option<f64>,
-    /// One for each policy, fleet and seed.
+    /// The figures of each policy, fleet and seed.
     pub runs: Vec<Figures>,
 }
 
@@ -46,7 +46,7 @@ pub struct Report {
     pub command: String,
     /// What the runs were made with, by name: loss, latency, churn and so on.
     pub settings: Vec<(String, String)>,
-    /// One for each run.
+    /// The curves of each run.
     pub curves: Vec<Curves>,
     /// Roads and some of the rides of the first run; none without any run.
     pub map: Option<Map>,
@@ -61,17 +61,17 @@ struct Plots {
     map: Option<Map>,
 }
 
-/// A saved report that is none.
+/// Why a saved report cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ReportError {
     /// No JSON, not these fields, or beyond a limit.
     #[error("line {line}, column {column}: {what}")]
     Json {
-        /// From 1.
+        /// The line of the error, from 1.
         line: usize,
-        /// From 1.
+        /// The column of the error, from 1.
         column: usize,
-        /// What is wrong there.
+        /// The description of the error.
         what: String,
     },
     /// A drawing that holds more than lines.
@@ -80,14 +80,14 @@ pub enum ReportError {
 }
 
 impl Report {
-    /// As JSON, one line.
+    /// The report as one line of JSON.
     #[must_use]
     pub fn to_json(&self) -> String {
         // Strings, numbers and lists always have a JSON form.
         serde_json::to_string(self).unwrap_or_default() + "\n"
     }
 
-    /// From JSON.
+    /// Reads a report from JSON.
     ///
     /// # Errors
     /// Text that is no report, with the position of the fault.

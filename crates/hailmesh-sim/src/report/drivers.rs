@@ -14,9 +14,9 @@ pub struct DriverFigures {
     pub offered_to: Option<u8>,
     /// Requests that came on a driver's screen.
     pub requests_shown_per_ride: Option<f64>,
-    /// Yeses that led to no pickup.
+    /// Drivers' yeses that led to no pickup, per ride.
     pub yeses_in_vain_per_ride: Option<f64>,
-    /// Those of them after which the rider changed to another car.
+    /// Drivers' yeses after which the rider changed to another car, per ride.
     pub yeses_lost_to_changes_per_ride: Option<f64>,
 }
 
@@ -40,7 +40,7 @@ impl DriverFigures {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct DriverTable {
-    /// One for each run whose drivers decided. Whoever shows a cell escapes it.
+    /// One row for each run whose drivers decided. The caller must escape a cell before showing it.
     pub rows: Vec<Vec<String>>,
 }
 

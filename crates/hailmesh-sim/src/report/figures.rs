@@ -12,17 +12,17 @@ use crate::outcome::{RideOutcome, RunOutcome, Traffic};
 /// good. A dispatcher says nothing and sees everything: its messages are 0, its view is 1.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Figures {
-    /// Who decided, as on the command line.
+    /// The matching policy, as on the command line.
     pub policy: String,
-    /// Cars.
+    /// The number of cars.
     pub fleet: u32,
     /// Seed of the run.
     pub seed: u64,
     /// Requests that were picked up.
     pub served: u64,
-    /// Of all requests, 0 to 1.
+    /// The share of all requests that were picked up, 0 to 1.
     pub served_share: Option<f64>,
-    /// From request to pickup, seconds.
+    /// The wait from request to pickup, seconds.
     pub wait_s: Wait,
     /// Drive to the pickup, seconds.
     pub pickup_s: Pickup,
@@ -46,13 +46,13 @@ pub struct Figures {
     pub late_share: Option<f64>,
     /// Messages between nodes for each ride: every copy of gossip, every frame.
     pub messages_per_ride: Option<f64>,
-    /// Bytes of these for each ride.
+    /// Bytes of the messages between nodes for each ride.
     pub bytes_per_ride: Option<f64>,
     /// Bytes a node sends in a second.
     pub bytes_per_node_s: Option<f64>,
     /// Share of the live offers on its topics that a node knew, 0 to 1.
     pub view_share: Option<f64>,
-    /// From the publication of an offer to a node that listens.
+    /// The delay from the publication of an offer to a node that listens.
     #[serde(default)]
     pub delivery_ms: Delivery,
     /// Simulated events.
@@ -66,29 +66,29 @@ pub struct Figures {
 /// Waits from request to pickup without boarding, seconds.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct Wait {
-    /// Mean over the served.
+    /// Mean wait of the served requests, seconds.
     pub mean: Option<f64>,
-    /// Half of the served waited at most this long.
+    /// Median wait of the served requests, seconds.
     pub p50: Option<f64>,
-    /// 95 of 100 served waited at most this long.
+    /// 95th percentile of the wait of the served requests, seconds.
     pub p95: Option<f64>,
-    /// Mean over all requests, a lost one counted as waiting for the whole patience.
+    /// Mean wait over all requests, a lost one counted as waiting for the whole patience.
     pub all_mean: Option<f64>,
 }
 
 /// How long gossip takes, milliseconds; none for a dispatcher.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct Delivery {
-    /// Half of the messages took at most this long.
+    /// Median gossip delay, milliseconds.
     pub p50: Option<f64>,
-    /// 99 of 100 did.
+    /// 99th percentile of the gossip delay, milliseconds.
     pub p99: Option<f64>,
 }
 
 /// Drive to the pickup, seconds.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct Pickup {
-    /// Mean over the served.
+    /// Mean drive to the pickup of the served requests, seconds.
     pub mean: Option<f64>,
 }
 

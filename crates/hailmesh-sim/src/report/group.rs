@@ -7,9 +7,9 @@ use super::figures::{Figures, METRICS};
 /// Runs that differ in their seed only.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Group<'a> {
-    /// Who decided.
+    /// The matching policy.
     pub policy: &'a str,
-    /// Cars.
+    /// The number of cars.
     pub fleet: u32,
     /// The runs, in the order in which they were made.
     pub runs: Vec<&'a Figures>,

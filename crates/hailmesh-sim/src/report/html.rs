@@ -36,7 +36,7 @@ pub fn html(report: &Report) -> String {
     html_with(report, &DriverTable::default())
 }
 
-/// [`html()`] with what the runs asked of drivers who decide.
+/// A report as one HTML page, with what the runs asked of drivers who decide.
 #[must_use]
 pub fn html_with(report: &Report, drivers: &DriverTable) -> String {
     let summary = &report.summary;

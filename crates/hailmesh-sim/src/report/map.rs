@@ -19,7 +19,7 @@ const EXTENT: f64 = 1_000.0;
 /// Roads and rides as lines of a drawing, north up.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Map {
-    /// Of which run, in words.
+    /// The title of the map, which names the run.
     pub title: String,
     /// Width of the drawing.
     pub width: u32,
@@ -34,9 +34,9 @@ pub struct Map {
 /// One ride on the map.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct MapRide {
-    /// From the pickup to the destination as an SVG path.
+    /// The route from the pickup to the destination as an SVG path.
     pub path: String,
-    /// From the request to the pickup, seconds; none: lost.
+    /// The wait from the request to the pickup, seconds; none: lost.
     pub wait_s: Option<f64>,
 }
 
@@ -91,7 +91,7 @@ impl Map {
         paths.map(String::as_str).find(|path| !is_line(path))
     }
 
-    /// As SVG: short waits are blue, long ones red, lost requests dashed.
+    /// The map as SVG: short waits are blue, long ones red, lost requests dashed.
     #[must_use]
     pub fn svg(&self) -> String {
         let mut svg = String::new();

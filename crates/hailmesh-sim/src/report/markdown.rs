@@ -14,7 +14,7 @@ pub fn markdown(report: &Report) -> String {
     markdown_with(report, &DriverTable::default())
 }
 
-/// [`markdown()`] with what the runs asked of drivers who decide.
+/// A report as Markdown, with what the runs asked of drivers who decide.
 #[must_use]
 pub fn markdown_with(report: &Report, drivers: &DriverTable) -> String {
     let summary = &report.summary;

@@ -59,7 +59,7 @@ struct ReplayDrive {
 }
 
 impl Replay {
-    /// The city without runs.
+    /// A replay of the scenario's city, with no runs yet.
     #[must_use]
     pub fn of(scenario: &Scenario) -> Self {
         let mut replay = Self {

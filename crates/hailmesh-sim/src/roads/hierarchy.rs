@@ -12,7 +12,7 @@ use super::network::Network;
 /// A contraction hierarchy and the scratch space of the threads that ask it.
 pub(super) struct Hierarchy {
     graph: FastGraph,
-    /// One for each thread that asks at the same time; their state never reaches a result.
+    /// A calculator for each thread that asks at the same time; their state never reaches a result.
     idle: Mutex<Vec<PathCalculator>>,
 }
 

@@ -15,11 +15,11 @@ use super::{Junction, Link, MAX_LINK_KM, MAX_SPEED_KMH, MIN_SPEED_KMH, Roads, Ro
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Knowledge {
-    /// They estimate by the straight line.
+    /// Nodes estimate drives by the straight line.
     NoMap,
-    /// They know the streets, and learn speeds from their own rides.
+    /// Nodes know the streets, and learn speeds from their own rides.
     Map,
-    /// They also know the typical speed of each street.
+    /// Nodes know the streets and the typical speed of each.
     MapWithSpeeds,
 }
 
@@ -33,13 +33,13 @@ impl std::fmt::Display for Knowledge {
     }
 }
 
-/// Nodes are to know more than a scenario has.
+/// The error when nodes are to know more of the roads than the scenario has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("nodes cannot have {wanted}: this scenario has {has}")]
 pub struct KnowledgeError {
-    /// What was asked for.
+    /// The road knowledge that was asked for.
     pub wanted: Knowledge,
-    /// The most that is possible.
+    /// The most road knowledge that the scenario allows.
     pub has: Knowledge,
 }
 
@@ -63,10 +63,10 @@ impl Roads {
         self.knowledge
     }
 
-    /// The same roads, of which nodes know less.
+    /// A copy of the roads of which nodes know only `wanted`.
     ///
     /// # Errors
-    /// When they are to know more.
+    /// When `wanted` is more than nodes know of these roads.
     pub fn with_knowledge(&self, wanted: Knowledge) -> Result<Self, KnowledgeError> {
         if wanted > self.knowledge {
             return Err(KnowledgeError { wanted, has: self.knowledge });

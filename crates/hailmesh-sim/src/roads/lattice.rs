@@ -160,7 +160,7 @@ impl Lattice {
     }
 }
 
-/// So many steps from one number towards another, and no farther.
+/// Moves `steps` from one number towards another, and no farther.
 fn toward(from: u32, to: u32, steps: u32) -> u32 {
     let steps = steps.min(from.abs_diff(to));
     if to < from { from - steps } else { from + steps }

@@ -80,14 +80,14 @@ pub enum RoadsError {
     /// A junction's number would not fit.
     #[error("{0} junctions: expected at most 16777216")]
     TooManyJunctions(usize),
-    /// A link that ends nowhere.
+    /// A link whose end is no junction of the network.
     #[error("link {link}: junction {junction}: expected one of the {junctions} junctions")]
     Endpoint {
         /// Index of the link in the list, from 0.
         link: usize,
         /// The number that is no junction.
         junction: u32,
-        /// How many there are.
+        /// The number of junctions in the network.
         junctions: usize,
     },
     /// A length out of range or not a number.
@@ -115,12 +115,12 @@ pub enum RoadsError {
          way from every junction to every other"
     )]
     Disconnected {
-        /// Where from.
+        /// The junction from which the path would start.
         from: Junction,
         /// The junction that cannot be reached.
         to: Junction,
     },
-    /// More road than costs can count.
+    /// The links together are too long for the packed integer costs.
     #[error("{km:.0} km of road: expected at most 268,435 km and 795 days of driving in all")]
     TooLong {
         /// Length of all links.
@@ -164,7 +164,7 @@ impl Roads {
         Self::of(Network::new(points, links)?, TABLE_JUNCTIONS)
     }
 
-    /// The same with another bound for the table; tests compare the two ways.
+    /// Builds a network with another bound for the table; tests compare the two ways.
     #[cfg(test)]
     fn with_table_up_to(
         points: Vec<GeoPoint>,
@@ -193,7 +193,7 @@ impl Roads {
         Ok(Self { kind: Kind::Network { network: Arc::new(network), snap, routes }, map: None, knowledge })
     }
 
-    /// The same network with one speed everywhere.
+    /// A copy of the network with one speed everywhere.
     ///
     /// # Errors
     /// When the speed is not a number from 1 to 300 km/h.
@@ -223,7 +223,7 @@ impl Roads {
     /// Where a junction is.
     ///
     /// # Panics
-    /// When it is not a junction of this network, like all below.
+    /// When the junction is not in this network, as in every method that takes a junction.
     #[must_use]
     pub fn point(&self, junction: Junction) -> GeoPoint {
         match &self.kind {
@@ -281,7 +281,7 @@ impl Roads {
         self.timed_path(from, to).into_iter().map(|(junction, _)| junction).collect()
     }
 
-    /// Where a car is that drove for so many milliseconds on the fastest path: the last
+    /// Where a car is that drove for `ms` milliseconds on the fastest path: the last
     /// junction that it reached. After the whole drive, and later, that is `to`.
     #[must_use]
     pub fn junction_after(&self, from: Junction, to: Junction, ms: u32) -> Junction {
@@ -298,7 +298,7 @@ impl Roads {
         }
     }
 
-    /// Where a car that drove for so many milliseconds on the fastest path can turn: the
+    /// Where a car that drove for `ms` milliseconds on the fastest path can turn: the
     /// first junction that it reaches then or later, and the milliseconds of driving that
     /// it takes from `from` to there. After the whole drive that is `to`.
     #[must_use]
@@ -315,7 +315,7 @@ impl Roads {
         ahead.unwrap_or_else(|| (to, self.drive(from, to).ms))
     }
 
-    /// Where a car is that drove for so many milliseconds on the fastest path, on the
+    /// Where a car is that drove for `ms` milliseconds on the fastest path, on the
     /// straight line between the two junctions that it is between.
     #[must_use]
     pub fn point_after(&self, from: Junction, to: Junction, ms: u32) -> GeoPoint {
@@ -343,7 +343,7 @@ impl Roads {
         }
     }
 
-    /// The lattice, if that is what this is.
+    /// The lattice behind these roads; `None` for a network of links.
     #[must_use]
     pub const fn as_lattice(&self) -> Option<&Lattice> {
         match &self.kind {

@@ -19,13 +19,13 @@ pub(crate) const MAX_JUNCTIONS: usize = 1 << 24;
 /// A road in one direction.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Link {
-    /// Where it begins.
+    /// The junction at which the link begins.
     pub from: Junction,
-    /// Where it ends.
+    /// The junction at which the link ends.
     pub to: Junction,
-    /// Kilometres, more than 0 and at most 100.
+    /// The link's length, kilometres, more than 0 and at most 100.
     pub length_km: f64,
-    /// Kilometres an hour, 1 to 300.
+    /// The speed on the link, km/h, 1 to 300.
     pub speed_kmh: f64,
 }
 

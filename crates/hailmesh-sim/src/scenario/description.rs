@@ -39,7 +39,7 @@ pub struct Description {
     drain_s: Option<u32>,
 }
 
-/// What a description is about.
+/// The source of a scenario's demand, cars and roads.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Source {
     /// A scenario folder, relative to the folder of the description; `~` is the home of the user.
@@ -118,7 +118,7 @@ impl Description {
     }
 
     /// Applies name, patience, boarding and drain to a scenario made from the source. The
-    /// speed is for the one who makes it.
+    /// caller applies the uniform speed when it makes the scenario.
     #[must_use]
     pub fn adjust(&self, mut scenario: Scenario) -> Scenario {
         let ms = |span: Option<u32>, default: u64| span.map_or(default, |span| u64::from(span) * 1_000);

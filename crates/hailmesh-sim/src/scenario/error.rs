@@ -19,7 +19,7 @@ pub enum ScenarioError {
     Empty {
         /// Name of the file.
         file: String,
-        /// The columns that it should have.
+        /// The columns that the file should have.
         columns: String,
     },
     /// A header without a column that is needed.
@@ -29,7 +29,7 @@ pub enum ScenarioError {
         file: String,
         /// The column, or the spellings of it that are known.
         column: String,
-        /// The columns that are there.
+        /// The columns that the header has.
         found: String,
     },
     /// A column that is there twice.
@@ -74,13 +74,13 @@ pub enum ScenarioError {
     Duplicate {
         /// Name of the file.
         file: String,
-        /// Line of the second one.
+        /// Line on which the junction's number is repeated.
         line: u64,
         /// The column.
         column: String,
         /// The number as written.
         value: String,
-        /// Line of the first one.
+        /// Line on which the junction's number first appears.
         first_line: u64,
     },
     /// A link that begins or ends at a junction that the nodes do not list.
@@ -99,7 +99,7 @@ pub enum ScenarioError {
         value: String,
         /// How many junctions there are.
         junctions: usize,
-        /// Name of the file that lists them.
+        /// Name of the file that lists the junctions.
         nodes: String,
     },
     /// A request that is earlier than the one before.
@@ -128,7 +128,7 @@ pub enum ScenarioError {
         line: u64,
         /// The place, latitude first.
         place: String,
-        /// How far it is to the nearest junction.
+        /// The distance from the place to the nearest junction, kilometres.
         km: f64,
         /// What was probably meant, or what is allowed.
         expected: String,
@@ -143,11 +143,11 @@ pub enum ScenarioError {
         file: String,
         /// Name of the file of junctions.
         nodes: String,
-        /// Where from, by its number in the file.
+        /// The starting junction, by its number in the file.
         from: String,
         /// The junction that cannot be reached, by its number in the file.
         to: String,
-        /// Its line in the file of junctions.
+        /// The unreachable junction's line in the file of junctions.
         line: u64,
     },
     /// A fleet of none or of more cars than there are.

@@ -28,13 +28,13 @@ pub const VEHICLES: &str = "vehicles.csv";
 /// Readers of the four files. Columns are found by their names; others are ignored.
 #[derive(Debug)]
 pub struct Files<R> {
-    /// [`NODES`].
+    /// The reader of the junctions, [`NODES`].
     pub nodes: R,
-    /// [`EDGES`].
+    /// The reader of the links, [`EDGES`].
     pub edges: R,
-    /// [`REQUESTS`].
+    /// The reader of the demand, [`REQUESTS`].
     pub requests: R,
-    /// [`VEHICLES`].
+    /// The reader of the cars, [`VEHICLES`].
     pub vehicles: R,
 }
 
@@ -65,10 +65,10 @@ impl Scenario {
         Self::on_roads(name, folder, roads, files.requests, files.vehicles)
     }
 
-    /// [`Scenario::from_files`] with other roads, such as those of a map ([`Roads::of_map`]).
+    /// Reads a scenario's requests and cars onto the given roads, such as those of a map ([`Roads::of_map`]).
     ///
     /// # Errors
-    /// As there.
+    /// The first fault in the requests or vehicles, as in [`Scenario::from_files`].
     pub fn on_roads<R: Read>(
         name: &str,
         folder: &str,
@@ -98,7 +98,7 @@ impl Roads {
     /// Reads [`NODES`] and [`EDGES`] alone, as [`Scenario::from_files`] does.
     ///
     /// # Errors
-    /// As there.
+    /// The first fault in the nodes or edges: file, line, column, value, and what is allowed.
     pub fn from_files<R: Read>(
         folder: &str,
         nodes: R,

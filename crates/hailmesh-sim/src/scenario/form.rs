@@ -1,4 +1,4 @@
-//! What a file is that is not what was asked for, told by how it begins.
+//! Recognises a file of the wrong format by its first bytes.
 
 /// Beginnings and their names. Text is compared in small letters, after blanks.
 const FILE_SIGNATURES: [(&[u8], Form); 14] = [
@@ -60,7 +60,7 @@ pub(crate) fn not_csv(start: &[u8]) -> Option<String> {
     Some(format!("this is {what}; a CSV file is needed: {how}"))
 }
 
-/// The same for a map.
+/// The error text for a map file whose first bytes show another format than PBF.
 pub(crate) fn not_pbf(start: &[u8]) -> Option<String> {
     const CONVERT_HINT: &str = "`osmium cat FILE -o CITY.osm.pbf` makes one of it";
     const DOWNLOAD_HINT: &str = "download.geofabrik.de and extract.bbbike.org have extracts in this form";

@@ -45,7 +45,7 @@ pub struct GridCity {
     pub riders_per_hour: f64,
     /// How long there is demand, hours, more than 0 and at most 24.
     pub hours: f64,
-    /// Cars, 1 to 10 million.
+    /// The number of cars, 1 to 10 million.
     #[serde(deserialize_with = "count")]
     pub vehicles: u32,
     /// Demand at its crest over its mean, 1 (even) to 2.
@@ -69,10 +69,10 @@ pub struct Centre {
     pub x: f64,
     /// Position from south to north as a share of the city, 0 to 1.
     pub y: f64,
-    /// Share of the demand that is here; those of all centres add up to at most 1, what
+    /// Share of the demand that is at this centre; those of all centres add up to at most 1, what
     /// is left is spread evenly.
     pub weight: f64,
-    /// Standard deviation of the distance from it in each direction, metres, 1 to 100,000.
+    /// Standard deviation of the distance from the centre in each direction, metres, 1 to 100,000.
     pub spread_m: f64,
 }
 
@@ -112,7 +112,7 @@ const REQUESTS_MAX: f64 = 2e7;
 const CENTRES_MAX: f64 = 1_000.0;
 
 impl GridCity {
-    /// A city with about so many nodes at the density of the default one: a quarter are
+    /// A city with about `nodes` nodes at the density of the default one: a quarter are
     /// cars, and as many riders as the rest make a request in each hour. It has two-way
     /// streets in closed form, so that cities of all sizes are alike, and demand without
     /// centres and peak, so that every part of one is.
@@ -144,7 +144,7 @@ impl GridCity {
         self.populate(None)
     }
 
-    /// The same demand and cars around a place on other roads.
+    /// Generates the city's demand and cars around `centre` on the given roads.
     ///
     /// # Errors
     /// When a parameter is out of its range.

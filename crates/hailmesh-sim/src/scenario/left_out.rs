@@ -1,4 +1,4 @@
-//! Rows that are left out, so that one of them does not cost all others.
+//! Rows that are left out, so that one bad row does not fail the whole file.
 
 use std::fmt;
 
@@ -12,9 +12,9 @@ pub struct LeftOut {
     /// `far_from_roads`, `fields` for rows of the wrong length, or the column whose value
     /// is wrong.
     pub reason: String,
-    /// How many.
+    /// The number of rows left out.
     pub rows: u64,
-    /// What is wrong with the first of them: file, line, value.
+    /// What is wrong with the first row left out: file, line, value.
     pub example: String,
 }
 

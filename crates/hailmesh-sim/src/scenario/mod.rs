@@ -31,9 +31,9 @@ pub(crate) use left_out::RowFilter;
 pub(crate) use lines::Limited;
 pub(crate) use sheet::{Row, Sheet};
 
-/// The largest of each of the four [`Files`].
+/// The size limit of each of the four [`Files`].
 pub const TABLE_LIMIT: FileLimit = FileLimit::mib(2_048);
-/// The largest [`Description`].
+/// The size limit of a [`Description`].
 pub const DESCRIPTION_LIMIT: FileLimit = FileLimit::kib(256);
 
 /// How long a request waits before it is lost, unless a description says otherwise.
@@ -46,26 +46,26 @@ pub const DRAIN_MS: u64 = 600_000;
 /// A request for a ride.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TripRequest {
-    /// When, milliseconds after the start of the run.
+    /// The time of the request, milliseconds after the start of the run.
     pub t_ms: u64,
-    /// Where from.
+    /// The pickup.
     pub from: GeoPoint,
-    /// Where to.
+    /// The destination.
     pub to: GeoPoint,
     /// The junction nearest to `from`: where the car picks up.
     pub from_junction: Junction,
     /// The junction nearest to `to`.
     pub to_junction: Junction,
-    /// People, at least 1.
+    /// The number of passengers, at least 1.
     pub party: u8,
 }
 
 /// A car and where it stands, idle, at the start of the run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct VehicleStart {
-    /// Where it stands.
+    /// The car's position at the start.
     pub point: GeoPoint,
-    /// The junction nearest to it.
+    /// The junction nearest to the car's start.
     pub junction: Junction,
     /// Seats for riders, at least 1.
     pub seats: u8,
@@ -82,7 +82,7 @@ impl VehicleStart {
 /// A city, its demand and its cars.
 #[derive(Debug, Clone)]
 pub struct Scenario {
-    /// What it is called in reports.
+    /// The scenario's name in reports.
     pub name: String,
     /// The roads.
     pub roads: Arc<Roads>,
@@ -93,9 +93,9 @@ pub struct Scenario {
     /// When the demand ends, milliseconds after the start: the end of the last full hour
     /// for recorded demand.
     pub hour_ms: u64,
-    /// How long the run goes on after that, milliseconds.
+    /// How long the run goes on after the demand ends, milliseconds.
     pub drain_ms: u64,
-    /// A request that was not picked up so many milliseconds after it was made is lost.
+    /// How long a request waits for its pickup before it is lost, milliseconds.
     pub patience_ms: u64,
     /// From the arrival of the car at the pickup to its departure, milliseconds.
     pub boarding_ms: u64,
@@ -126,16 +126,16 @@ impl Scenario {
         self.hour_ms + self.drain_ms
     }
 
-    /// The same scenario with nodes that know less of the roads.
+    /// Limits what the scenario's nodes know of the roads.
     ///
     /// # Errors
-    /// When they are to know more than the scenario has.
+    /// When nodes are to know more than the scenario has.
     pub fn with_knowledge(mut self, knowledge: Knowledge) -> Result<Self, KnowledgeError> {
         self.roads = Arc::new(self.roads.with_knowledge(knowledge)?);
         Ok(self)
     }
 
-    /// The same scenario with one speed on all roads.
+    /// Sets one speed, km/h, on all roads of the scenario.
     ///
     /// # Errors
     /// When the speed is not a number from 1 to 300 km/h.

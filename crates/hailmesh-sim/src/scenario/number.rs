@@ -117,7 +117,7 @@ pub(super) fn count<'de, D: Deserializer<'de>, T: TryFrom<u64>>(from: D) -> Resu
     T::try_from(count).map_err(|_| de::Error::invalid_value(Unexpected::Unsigned(count), &"a smaller number"))
 }
 
-/// The same for a key that may be missing.
+/// A count in TOML for a key that may be missing.
 pub(super) fn some_count<'de, D: Deserializer<'de>>(from: D) -> Result<Option<u32>, D::Error> {
     count(from).map(Some)
 }

@@ -205,7 +205,7 @@ struct Splitter {
     ends: Vec<usize>,
     /// Fields of the line.
     written: usize,
-    /// The same without empty ones at the end.
+    /// Fields of the line without empty ones at the end.
     fields: usize,
 }
 

@@ -17,9 +17,9 @@ pub(super) struct Offers {
     /// How long an offer stays on a screen, milliseconds: as long as a node's request.
     timeout_ms: u64,
     open: Vec<Offer>,
-    /// How many of them each request has.
+    /// How many open offers each request has.
     of_request: Vec<u8>,
-    /// Whether each car has one.
+    /// Whether each car has an open offer.
     of_car: Vec<bool>,
     /// The cars whose drivers have declined each request.
     declined: Vec<Vec<u32>>,
@@ -31,7 +31,7 @@ pub(super) struct Offers {
 struct Offer {
     number: u32,
     car: u32,
-    /// When it is answered or expires; none once the driver has said yes.
+    /// When the offer is answered or expires; none once the driver has said yes.
     due_ms: Option<u64>,
     is_yes: Option<bool>,
 }

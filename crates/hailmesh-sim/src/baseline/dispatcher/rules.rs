@@ -137,7 +137,7 @@ impl Dispatcher<'_> {
         }
     }
 
-    /// The same with drivers who decide. Riders and cars with an open offer are left out.
+    /// Offers a batch to drivers who decide. Riders and cars with an open offer are left out.
     fn offer_batch(&mut self, now: u64, drivers: &DriverModel) {
         let car_of = |number: u32| self.rides[number as usize].vehicle;
         let all = self.waiting.iter().chain(&self.coming).copied();

@@ -17,18 +17,18 @@ const RESOLUTION_MAX: u8 = 10;
 pub struct Resolution(u8);
 
 impl Resolution {
-    /// 253 km², of provider records.
+    /// The resolution of provider records: cells of 253 km².
     pub const PROVIDER: Self = Self(5);
-    /// 5.16 km², of topics.
+    /// The resolution of gossip topics: cells of 5.16 km².
     pub const TOPIC: Self = Self(7);
-    /// 0.737 km², the default of a rider's offer.
+    /// The default resolution of a rider's offer: cells of 0.737 km².
     pub const RIDER: Self = Self(8);
-    /// 0.105 km², of the pickup in a REQUEST and of ARRIVED.
+    /// The resolution of the pickup in a REQUEST and of ARRIVED: cells of 0.105 km².
     pub const PICKUP: Self = Self(9);
-    /// 0.015 km², the default of a driver's offer.
+    /// The default resolution of a driver's offer: cells of 0.015 km².
     pub const DRIVER: Self = Self(10);
 
-    /// A resolution.
+    /// Checks the number of an H3 resolution.
     ///
     /// # Errors
     /// Outside 5 to 10.
@@ -40,7 +40,7 @@ impl Resolution {
         }
     }
 
-    /// The number.
+    /// The H3 resolution as a number, 5 to 10.
     #[must_use]
     pub const fn get(self) -> u8 {
         self.0
@@ -83,9 +83,9 @@ pub enum CellError {
     Resolution {
         /// The resolution found.
         got: u8,
-        /// Coarsest allowed.
+        /// The coarsest resolution allowed.
         min: u8,
-        /// Finest allowed.
+        /// The finest resolution allowed.
         max: u8,
     },
 }
@@ -111,11 +111,11 @@ pub struct CellRect {
 /// Bounds of the distance to a person of whom only the cell is known, metres.
 #[derive(Debug, Clone, Copy, PartialEq, PartialOrd)]
 pub struct Bounds {
-    /// The distance is at least this.
+    /// Lower bound of the distance, metres.
     pub lower_m: f64,
     /// Distance to the centre of the cell: what ranking uses.
     pub centre_m: f64,
-    /// The distance is at most this.
+    /// Upper bound of the distance, metres.
     pub upper_m: f64,
 }
 
@@ -348,7 +348,7 @@ mod tests {
             prop_assert!(cell.rects().iter().any(|rect| rect.contains(place)));
         }
 
-        /// The same near the cell, where the rectangle decides and not the circle.
+        /// The distance bounds hold near the cell, where the rectangle decides and not the circle.
         #[test]
         fn bounds_hold_near_by(place in anywhere(), dlat in -0.05..0.05_f64, dlon in -0.05..0.05_f64) {
             let lat = (place.lat() + dlat).clamp(-90.0, 90.0);

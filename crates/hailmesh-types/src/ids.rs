@@ -163,7 +163,7 @@ fn y_is_reduced(bytes: &[u8; 32]) -> bool {
 }
 
 impl From<VerifyingKey> for PublicKey {
-    /// For keys derived from a secret here: they are always valid.
+    /// Wraps a key that was derived from a local secret, and so is always valid.
     fn from(key: VerifyingKey) -> Self {
         Self(key.to_bytes())
     }

@@ -108,7 +108,7 @@ pub(crate) fn on_globe(lat: f64, lon: f64) -> Result<(), GeoError> {
 impl FromStr for GeoPoint {
     type Err = GeoError;
 
-    /// As [`Place`]; refuses a position whose latitude and longitude look exchanged.
+    /// Parses a position like a [`Place`], but refuses one whose latitude and longitude look exchanged.
     fn from_str(text: &str) -> Result<Self, GeoError> {
         text.parse::<Place>()?.check(None)
     }

@@ -1,4 +1,4 @@
-//! What a thread remembers of public keys.
+//! A per-thread cache of validated public keys.
 //!
 //! Decompressing a key takes a tenth of the time of a signature check, and a node reads the same keys
 //! again and again. That a key is valid takes 33 bytes to remember, so it is known of many. Its point
@@ -17,7 +17,7 @@ const ROOM_MAX: usize = 16_384;
 /// makes keys for one slot only causes cache misses.
 struct Known {
     points: Vec<Option<VerifyingKey>>,
-    /// Doubles when half of it is taken.
+    /// The table of valid keys, which doubles when half full.
     valid: Vec<Option<[u8; 32]>>,
     taken: usize,
 }

@@ -115,7 +115,7 @@ impl Default for Tariff {
     }
 }
 
-/// Less free waiting is unusual.
+/// The shortest free waiting time that counts as usual.
 const WAIT_FREE_USUAL: Duration = Duration::from_secs(120);
 
 /// `a / b` rounded half up (P9.1).
@@ -156,7 +156,7 @@ impl Tariff {
         self.cancel_fee == 0 || self.cancel_fee <= usual.cancel_fee && is_late
     }
 
-    /// Whether waiting and cancelling cost no more than by a tariff that the user knows, or than usual.
+    /// Whether the terms for waiting and for cancelling are each usual, or no worse than in the `known` tariff.
     #[must_use]
     pub fn has_known_fees(&self, known: &Self) -> bool {
         let waits_like = self.wait_per_min <= known.wait_per_min && self.wait_free >= known.wait_free;
@@ -180,7 +180,7 @@ impl Tariff {
         fees.into_iter().filter_map(cap).collect()
     }
 
-    /// The same with the fees for cancelling and for a no-show rounded down (P9.9).
+    /// The tariff with its cancellation and no-show fees rounded down to the cash step (P9.9).
     #[must_use]
     pub fn with_fees_in(self, step: CashStep) -> Self {
         let round = |fee: u32| {

@@ -75,7 +75,7 @@ impl<const N: usize> Text<N> {
         Self::of_characters(visible(text))
     }
 
-    /// As [`Text::typed`], for a telephone number: with the digits and hyphens that every phone dials.
+    /// Cleans a telephone number like [`Text::typed`], and converts its digits and hyphens to ASCII.
     ///
     /// # Errors
     /// [`TextError::TooManyCharacters`].
@@ -99,7 +99,7 @@ impl<const N: usize> Text<N> {
         Self(format!("{}{ELLIPSIS}", &self.0[..end]))
     }
 
-    /// As [`Text::beginning`], but keeps the end.
+    /// The text if it has at most `bytes` bytes, else as much of its end as fits after an ellipsis.
     #[must_use]
     pub fn end(&self, bytes: usize) -> Self {
         if self.0.len() <= bytes {

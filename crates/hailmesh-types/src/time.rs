@@ -87,7 +87,7 @@ impl Duration {
         Self(secs.saturating_mul(1000))
     }
 
-    /// Milliseconds.
+    /// The duration in milliseconds.
     #[must_use]
     pub const fn as_millis(self) -> u32 {
         self.0
@@ -117,7 +117,7 @@ impl Duration {
         Self(self.0.saturating_mul(factor))
     }
 
-    /// Half of it, rounded down.
+    /// Half the duration, rounded down.
     #[must_use]
     pub const fn half(self) -> Self {
         Self(self.0 / 2)

@@ -96,7 +96,7 @@ impl Seats {
         if seats >= 1 && seats <= SEATS_MAX { Ok(Self(seats)) } else { Err(SeatsError(seats as u64)) }
     }
 
-    /// The number.
+    /// The number of seats.
     #[must_use]
     pub const fn get(self) -> u8 {
         self.0
@@ -124,7 +124,7 @@ impl Features {
     /// The driver takes transfers, so that a rider needs no cash.
     pub const TRANSFERS: Self = Self(1 << 5);
 
-    /// From the bits on the wire.
+    /// The feature set with these wire bits.
     #[must_use]
     pub const fn from_bits(bits: u32) -> Self {
         Self(bits)
@@ -136,7 +136,7 @@ impl Features {
         self.0
     }
 
-    /// Whether every feature of `wanted` is here.
+    /// Whether every feature of `wanted` is in this set.
     #[must_use]
     pub const fn contains(self, wanted: Self) -> bool {
         self.0 & wanted.0 == wanted.0

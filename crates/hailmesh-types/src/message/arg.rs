@@ -18,11 +18,11 @@ pub enum Arg {
     Text(String),
     /// Several values.
     List(Vec<Arg>),
-    /// A sum.
+    /// An amount of money with its currency.
     Money {
-        /// Minor units.
+        /// The amount in minor units.
         amount: u64,
-        /// ISO 4217.
+        /// The ISO 4217 currency code.
         currency: String,
     },
     /// Another message.
@@ -32,7 +32,7 @@ pub enum Arg {
 /// A type that a message may have as an argument.
 #[doc(hidden)]
 pub trait ToArg {
-    /// None leaves the argument out.
+    /// Converts the value to a message argument; `None` leaves the argument out.
     fn to_arg(&self) -> Option<Arg>;
 }
 

@@ -15,12 +15,12 @@ pub use input::InputRefusal;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Message {
-    /// In snake case. Its meaning and the names of its arguments never change.
+    /// The message's code, in snake case. Its meaning and the names of its arguments never change.
     pub code: String,
-    /// The values that it speaks of. A name that ends in `_ms` is a duration, one in `_m` a distance.
+    /// The message's arguments. A name that ends in `_ms` is a duration, one in `_m` a distance.
     #[serde(default)]
     pub args: BTreeMap<String, Arg>,
-    /// The same in English, which may be reworded.
+    /// The message in English; the wording may change.
     pub text: String,
 }
 
@@ -28,25 +28,25 @@ impl Message {
     /// The code of a message that is not translated.
     pub const OTHER: &str = "other";
 
-    /// A message that only operators and programmers meet.
+    /// An untranslated message, for operators and programmers only.
     pub fn plain(text: impl fmt::Display) -> Self {
         Self::new(Self::OTHER, [], text)
     }
 
-    /// For [`messages!`](crate::messages).
+    /// Builds a message from its code, arguments and English text, for [`messages!`](crate::messages).
     #[doc(hidden)]
     pub fn new<const N: usize>(code: &str, args: [(&str, Option<Arg>); N], text: impl fmt::Display) -> Self {
         let args = args.into_iter().filter_map(|(name, arg)| Some((name.to_owned(), arg?))).collect();
         Self { code: code.to_owned(), args, text: text.to_string() }
     }
 
-    /// The same code and arguments with other English.
+    /// Replaces the message's English text, keeping its code and arguments.
     #[must_use]
     pub fn with_text(self, text: impl fmt::Display) -> Self {
         Self { text: text.to_string(), ..self }
     }
 
-    /// The same with the name of a field before its English.
+    /// Prefixes the message's English text with the name of a field.
     #[must_use]
     pub fn in_field(self, field: &str) -> Self {
         Self { text: format!("{field}: {}", self.text), ..self }
@@ -88,7 +88,7 @@ macro_rules! messages {
             /// Each code, with the names of its arguments.
             $vis const CODES: &[(&str, &[&str])] = &[$(($code, &[$($(stringify!($arg)),*)?])),*];
 
-            /// Its code, its arguments and its English.
+            /// Converts the variant to a message with code, arguments and English text.
             #[must_use]
             $vis fn message(&self) -> $crate::Message {
                 match self {$(

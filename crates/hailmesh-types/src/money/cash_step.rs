@@ -30,7 +30,7 @@ impl CashStep {
     /// One minor unit, which rounds nothing.
     pub const ONE: Self = Self(NonZeroU32::MIN);
 
-    /// A step of so many minor units; none for 0.
+    /// A cash step of `minor` minor units; none for 0.
     #[must_use]
     pub fn from_minor(minor: u32) -> Option<Self> {
         NonZeroU32::new(minor).map(Self)
@@ -45,19 +45,19 @@ impl CashStep {
         u32::try_from(hundredths * currency.unit() / 100).ok().and_then(Self::from_minor).unwrap_or(Self::ONE)
     }
 
-    /// Minor units.
+    /// The amount in minor units.
     #[must_use]
     pub const fn minor(self) -> u32 {
         self.0.get()
     }
 
-    /// The whole steps of an amount, for a part of a sum.
+    /// Rounds one part of a sum down to a multiple of the cash step, possibly to zero.
     #[must_use]
     pub fn floor(self, amount: Amount) -> Amount {
         Amount(amount.0 - amount.0 % u64::from(self.minor()))
     }
 
-    /// A sum to pay, rounded down. One below a step stays as it is, so that no ride becomes free.
+    /// Rounds a sum to pay down to the cash step. A sum below one step is unchanged, so that no ride becomes free.
     #[must_use]
     pub fn round(self, amount: Amount) -> Amount {
         Some(self.floor(amount)).filter(|steps| *steps > Amount::ZERO).unwrap_or(amount)

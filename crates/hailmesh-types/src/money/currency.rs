@@ -13,7 +13,7 @@ impl Currency {
     /// The US dollar, the default of the example tariffs.
     pub const USD: Self = Self(*b"USD");
 
-    /// Reads three letters.
+    /// Reads a three-letter currency code.
     ///
     /// # Errors
     /// [`MoneyError::Currency`] when they are not upper-case ASCII letters.
@@ -25,13 +25,13 @@ impl Currency {
         }
     }
 
-    /// The three letters.
+    /// The currency code as ASCII bytes.
     #[must_use]
     pub const fn as_bytes(&self) -> &[u8; 3] {
         &self.0
     }
 
-    /// The three letters as text.
+    /// The currency code as text.
     #[must_use]
     pub fn as_str(&self) -> &str {
         std::str::from_utf8(&self.0).unwrap_or("XXX")
@@ -69,7 +69,7 @@ impl Currency {
         u64::from(CashStep::of(self).minor()) >= self.unit()
     }
 
-    /// So many minor units as people write them, never rounded: `8.50` and `8.00` in USD, `11000` in IDR.
+    /// Formats `minor` minor units as people write them, never rounded: `8.50` and `8.00` in USD, `11000` in IDR.
     #[must_use]
     pub fn written(self, minor: u64) -> String {
         if self.counts_in_whole_units() && minor.is_multiple_of(self.unit()) {
@@ -79,7 +79,7 @@ impl Currency {
         }
     }
 
-    /// So many minor units with all their digits.
+    /// Formats `minor` minor units with all decimal digits of the currency.
     pub(super) fn decimal(self, minor: u64) -> String {
         match self.digits() as usize {
             0 => minor.to_string(),
@@ -103,7 +103,7 @@ impl Currency {
     }
 }
 
-/// See [`Currency::counts_in_thousands`].
+/// The currency codes for [`Currency::counts_in_thousands`].
 const THOUSANDS: &str = "AFN ALL AMD AOA ARS CDF COP CRC DZD HUF IDR IQD IRR KHR KPW KZT LAK LBP LKR MGA MMK MNT \
                          MWK NGN PKR RSD SDG SLE SLL SOS SYP TZS UZS YER ZWG";
 

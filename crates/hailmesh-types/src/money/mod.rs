@@ -42,7 +42,7 @@ pub enum MoneyError {
     Digits {
         /// The text as given.
         text: String,
-        /// Its currency.
+        /// The currency of the amount.
         currency: Currency,
         /// How many decimal digits the currency has.
         digits: u32,
@@ -63,7 +63,7 @@ impl Amount {
         if minor <= AMOUNT_MAX { Ok(Self(minor)) } else { Err(MoneyError::Amount(minor as u128)) }
     }
 
-    /// Minor units.
+    /// The amount in minor units.
     #[must_use]
     pub const fn minor(self) -> u64 {
         self.0
@@ -97,7 +97,7 @@ impl fmt::Display for Amount {
 /// An amount and its currency: `8.50 USD`, `11000 IDR`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Money {
-    /// Minor units.
+    /// The amount in minor units.
     pub amount: Amount,
     /// The currency of the amount.
     pub currency: Currency,

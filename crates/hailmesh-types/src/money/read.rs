@@ -3,7 +3,7 @@
 use super::{Amount, Currency, Money, MoneyError};
 use crate::text::{ascii_digit, visible};
 
-/// Below so many Iraqi dinars, `1.500` is more likely 1500 than the price of anything.
+/// Threshold in Iraqi dinars: below it, `1.500` more likely means 1500 than a price with decimals.
 const DINARS_LEAST: u64 = 50;
 
 impl Money {

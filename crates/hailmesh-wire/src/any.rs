@@ -40,7 +40,7 @@ macro_rules! any {
                 Self::decode_peeked(bytes, header)
             }
 
-            /// As [`AnyStatement::decode`] for a statement in a journal or a receipt.
+            /// Decodes a statement from a journal or a receipt, within the bounds of any release.
             pub(crate) fn decode_kept(bytes: Arc<[u8]>) -> Result<Self, DecodeError> {
                 match Header::peek(&bytes)?.kind()? {
                     $( Kind::$kind => Signed::decode_kept(bytes).map(Self::$kind), )*
@@ -66,7 +66,7 @@ macro_rules! any {
                 self.verify_with(&Ed25519)
             }
 
-            /// As [`AnyStatement::verify`] with these signatures.
+            /// Checks the statement's signature with the given signature scheme.
             ///
             /// # Errors
             /// P2.5 when it does not fit.
@@ -140,7 +140,7 @@ macro_rules! any {
     };
     (@accessors $any:ident: $($kind:ident),*) => {
         impl $any {
-            /// Its kind.
+            /// The statement's kind.
             #[must_use]
             pub const fn kind(&self) -> Kind {
                 match self {
@@ -148,7 +148,7 @@ macro_rules! any {
                 }
             }
 
-            /// The key that signed it, or claims to have signed it.
+            /// The key that signed the statement, or claims to have signed it.
             #[must_use]
             pub fn signer(&self) -> &PublicKey {
                 match self {
@@ -156,7 +156,7 @@ macro_rules! any {
                 }
             }
 
-            /// The network it was signed for.
+            /// The network that the statement was signed for.
             #[must_use]
             pub fn network(&self) -> NetworkId {
                 match self {
@@ -164,7 +164,7 @@ macro_rules! any {
                 }
             }
 
-            /// Its id (P2.6).
+            /// The statement's id (P2.6).
             #[must_use]
             pub fn id(&self) -> StatementId {
                 match self {
@@ -188,7 +188,7 @@ macro_rules! any {
                 }
             }
 
-            /// When it was made, as it says itself; EVIDENCE has no such time.
+            /// The issue time that the statement claims; EVIDENCE has none.
             #[must_use]
             pub fn issued(&self) -> Option<Timestamp> {
                 match self {
@@ -196,7 +196,7 @@ macro_rules! any {
                 }
             }
 
-            /// Its extensions (P2.11).
+            /// The statement's extensions (P2.11).
             #[must_use]
             pub fn ext(&self) -> &Extensions {
                 match self {

@@ -15,9 +15,9 @@ const CARD: u8 = 9;
 /// The name and the photograph of a driver, as its issuer has checked them. `Debug` hides both.
 #[derive(Clone, PartialEq, Eq)]
 pub struct MemberCard {
-    /// The name.
+    /// The driver's name.
     pub name: Text<64>,
-    /// A JPEG of at most [`PHOTO_BYTES_MAX`] bytes.
+    /// The driver's photograph: a JPEG of at most [`PHOTO_BYTES_MAX`] bytes.
     pub photo: Option<Vec<u8>>,
 }
 
@@ -78,7 +78,7 @@ impl VehicleCard {
 pub enum CardFrame {
     /// WHO: the rider of this agreement asks for the card.
     Who(AgreementId),
-    /// CARD: the answer.
+    /// CARD: the driver answers WHO with its member card.
     Card(MemberCard),
 }
 
@@ -120,7 +120,7 @@ impl CardFrame {
         }
     }
 
-    /// Reads such a frame.
+    /// Reads a WHO or CARD frame.
     ///
     /// # Errors
     /// When the bytes are another frame, or none.

@@ -11,9 +11,9 @@ use crate::{
 /// A certificate whose signature has been checked.
 #[derive(Debug, Clone)]
 pub(crate) enum Cert {
-    /// Of an issuer.
+    /// A CREDENTIAL, signed by an issuer.
     Credential(Verified<Credential>),
-    /// Of an identity key.
+    /// A SHIFT_CERT, signed by an identity key.
     Shift(Verified<ShiftCert>),
 }
 

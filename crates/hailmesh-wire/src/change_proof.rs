@@ -10,9 +10,9 @@ use crate::route::RouteNote;
 use crate::{Complete, DecodeError, NetworkId, Note, NoteContent, Receipt, Signed};
 
 record! {
-    /// Two notes, byte for byte. **[`ChangeProof::verify`] checks them**, decoding does not.
+    /// A change file: the change note and its answer. **[`ChangeProof::verify`] checks them**, decoding does not.
     pub struct ChangeProof ("P30.10") {
-        /// Tells it from a payment file, which begins with 1.
+        /// The format tag, 2; a payment file begins with 1.
         format: u8 as U8<2, 2>,
         change: Vec<u8> as Bytes<STATEMENT_BYTES_MAX>,
         answer: Vec<u8> as Bytes<STATEMENT_BYTES_MAX>,
@@ -23,7 +23,7 @@ record! {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ChangeFacts {
-    /// Which of the rider's changes it is, from 1.
+    /// The number of the change within its ride, from 1.
     pub number: u8,
     /// The fare of the whole ride, without waiting.
     pub total: Money,
@@ -31,16 +31,16 @@ pub struct ChangeFacts {
     pub before: Money,
     /// The length of the whole ride, metres.
     pub dist_m: u32,
-    /// Its expected time.
+    /// The expected duration of the whole ride.
     pub ride_time: Duration,
-    /// When the rider has signed, by its clock.
+    /// When the rider signed the change, by the rider's clock.
     pub asked_at: Timestamp,
-    /// When the driver has, by its clock.
+    /// When the driver accepted the change, by the driver's clock.
     pub accepted_at: Timestamp,
 }
 
 impl ChangeProof {
-    /// The file with these two envelopes.
+    /// Builds a change file from the envelopes of the change note and its answer.
     #[must_use]
     pub fn new(change: &[u8], answer: &[u8]) -> Self {
         Self { format: 2, change: change.to_vec(), answer: answer.to_vec() }
@@ -52,7 +52,7 @@ impl ChangeProof {
         codec::encode::<Self>(self)
     }
 
-    /// Reads the container.
+    /// Decodes a change file without verifying its notes.
     ///
     /// # Errors
     /// When it is not the canonical encoding of a change file.

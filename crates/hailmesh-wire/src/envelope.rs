@@ -37,7 +37,7 @@ impl NetworkId {
         Self(id)
     }
 
-    /// The eight bytes.
+    /// The eight bytes of the network id.
     #[must_use]
     pub const fn as_bytes(&self) -> &[u8; 8] {
         &self.0
@@ -58,13 +58,13 @@ pub struct Header {
     pub version: u8,
     /// The code of the kind; this version may not know it.
     pub kind_code: u8,
-    /// The network it was signed for.
+    /// The network that the statement was signed for.
     pub network: NetworkId,
     /// The key that claims to have signed; its form is not checked yet (P2.8).
     pub signer: [u8; 32],
-    /// Where the body lies.
+    /// The byte range of the body within the envelope.
     pub body: Range<usize>,
-    /// Where the signature lies: the last 64 bytes.
+    /// The byte range of the signature: the last 64 bytes of the envelope.
     pub signature: Range<usize>,
 }
 

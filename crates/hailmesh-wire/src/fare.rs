@@ -23,7 +23,7 @@ impl Extensions {
         Self::new(pair.into_iter().collect()).unwrap_or_default()
     }
 
-    /// The cash step that they name, or else one minor unit.
+    /// The cash step that the extensions name, or else one minor unit.
     #[must_use]
     pub fn cash_step(&self) -> CashStep {
         let minor = self.get(CASH_STEP).and_then(|value| value.try_into().ok()).map(u32::from_be_bytes);
@@ -46,16 +46,16 @@ pub struct Figures {
 /// A final fare with its items, ready for a COMPLETE.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FinalFare {
-    /// In the order of their codes. Items of zero are left out, unless all are zero.
+    /// The fare items, in the order of their codes. Items of zero are left out, unless all are zero.
     pub items: Vec<FareItem>,
     /// The sum of the items, less a discount.
     pub total: Amount,
-    /// Whether it differs from the fare of P9.3. Unless it is only rounded, only the user can consent.
+    /// Whether the total differs from the fare of P9.3. Unless it is only rounded, only the user can consent.
     pub amended: bool,
 }
 
 impl FinalFare {
-    /// The same with another item 8, by which the driver takes off so much, at most all.
+    /// Subtracts `off`, at most the total, from the fare and adds it to the discount (item 8).
     #[must_use]
     pub fn less(mut self, off: Amount) -> Self {
         let off = off.min(self.total);
@@ -72,7 +72,7 @@ impl FinalFare {
         self
     }
 
-    /// The same with its total rounded down; item 8 takes the rest.
+    /// Rounds the fare's total down to the cash step; the difference goes to the discount (item 8).
     #[must_use]
     pub fn rounded(self, step: CashStep) -> Self {
         let rest = self.total.saturating_sub(step.round(self.total));

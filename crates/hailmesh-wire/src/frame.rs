@@ -25,9 +25,9 @@ const PART_BYTES_MAX: usize = STATEMENT_BYTES_MAX;
 /// One message in one direction of an exchange.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Frame {
-    /// The content.
+    /// The content of the frame.
     pub content: FrameContent,
-    /// At most 8, of which at most 6 further statements.
+    /// The frame's attachments: at most 8, of which at most 6 further statements.
     pub attachments: Vec<Attachment>,
 }
 
@@ -38,7 +38,7 @@ pub enum FrameContent {
     Statement(Vec<u8>),
     /// The sender will answer in an exchange of its own.
     Wait {
-        /// Within this many milliseconds, at most 30,000.
+        /// The longest delay until the answer, milliseconds, at most 30,000.
         ms: u32,
     },
     /// The sender has received the frame and has nothing to add.
@@ -49,7 +49,7 @@ pub enum FrameContent {
     Refused(RejectReason),
     /// The sender asks which offers are near a place (P15.4).
     Near(Near),
-    /// The answer: signed offers, the nearest first, 1 to 32.
+    /// The answer to NEAR: signed offers, the nearest first, 1 to 32.
     Offers(Vec<Vec<u8>>),
 }
 
@@ -64,7 +64,7 @@ pub enum Attachment {
     DropOpening(Opening),
     /// The vehicle.
     VehicleOpening(Opening),
-    /// Who waits at the pickup.
+    /// The passenger's contact card.
     ContactOpening(Opening),
     /// A CREDENTIAL or SHIFT_CERT, at most 288 bytes.
     Certificate(Vec<u8>),
@@ -77,7 +77,7 @@ pub enum Attachment {
 /// The opening of a salted commitment: [`commit`](crate::commit) of it gives the hash.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Opening {
-    /// Random bytes.
+    /// The random salt of the commitment.
     pub salt: [u8; 32],
     /// The committed content, at most 768 bytes.
     pub content: Vec<u8>,
@@ -86,17 +86,17 @@ pub struct Opening {
 /// The position of a party to a firm agreement (P5.2, P8.10).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Position {
-    /// The agreement.
+    /// The id of the agreement under which the position is shared.
     pub agreement_id: AgreementId,
-    /// The position.
+    /// The sender's coordinates.
     pub point: GeoPoint,
-    /// Degrees clockwise from north, 0 to 359.
+    /// Heading in degrees clockwise from north, 0 to 359.
     pub heading: u16,
     /// Speed, decimetres per second.
     pub speed: u16,
     /// Accuracy, metres.
     pub accuracy: u16,
-    /// When it was measured.
+    /// When the position was measured.
     pub time: Timestamp,
 }
 
@@ -104,11 +104,11 @@ record! {
     /// A question for the live offers near a place (P15.4).
     #[derive(Copy)]
     pub struct Near ("P5.2") {
-        /// Whose offers.
+        /// The side whose offers are wanted: drivers or riders.
         pub side: Role,
-        /// The place.
+        /// The cell to search around.
         pub cell: Cell as Cells<7, 10>,
-        /// How many of the nearest the sender has already.
+        /// How many of the nearest offers the sender has already.
         pub skip: u16,
     }
 }
@@ -131,9 +131,9 @@ codes! {
         Position = 4 "POSITION",
         /// Not processed.
         Refused = 5 "REFUSED",
-        /// Which offers are near?
+        /// A query for nearby offers.
         Near = 6 "NEAR",
-        /// These are.
+        /// The offers that answer NEAR.
         Offers = 7 "OFFERS",
     }
 }
@@ -155,7 +155,7 @@ codes! {
         Statement = 6 "statement",
         /// The boarding secret.
         BoardingSecret = 7 "boarding secret",
-        /// Who waits at the pickup.
+        /// The passenger's contact card.
         ContactOpening = 8 "contact opening",
     }
 }
@@ -207,7 +207,7 @@ impl Frame {
         Self::new(FrameContent::Statement(bytes.to_vec()))
     }
 
-    /// The same with one more attachment.
+    /// Adds an attachment to the frame.
     #[must_use]
     pub fn with(mut self, attachment: Attachment) -> Self {
         self.attachments.push(attachment);

@@ -20,7 +20,7 @@ codes! {
         Drop = 2 "drop",
         /// The vehicle, in an ACCEPT or a CREDENTIAL.
         Vehicle = 3 "vehicle",
-        /// Who waits, in the opening of the pickup.
+        /// The passenger's contact card, in the opening of the pickup.
         Contact = 4 "contact",
     }
 }
@@ -55,7 +55,7 @@ pub fn board_hash(secret: &[u8; 16]) -> Hash {
     Hash::from_bytes(prefixed("hailmesh-board-v1", &[secret]))
 }
 
-/// The salted commitment to an opening. That of a card is the commitment to its [short form](short_form).
+/// The salted commitment to an opening. For a card it commits to the [short form](short_form).
 #[must_use]
 pub fn commit(purpose: Purpose, opening: &Opening) -> Hash {
     salted(purpose, short_form(purpose, opening).as_ref().unwrap_or(opening))
@@ -111,7 +111,7 @@ pub fn pow_challenge(network: NetworkId, signer: &PublicKey, cell: u64, issued: 
     [&b"hailmesh-pow-v1\0"[..], network.as_bytes(), signer.as_bytes(), &cell, &period].concat()
 }
 
-/// [`pow_search`] for a [`pow_challenge`]. Its first block is hashed once, which halves the work.
+/// Searches for a proof of work for a [`pow_challenge`]. The first block is hashed once, which halves the work.
 #[doc(hidden)]
 #[must_use]
 pub fn pow_solve(challenge: &[u8], bits: u8, first: u64, tries: u64) -> Option<[u8; 8]> {

@@ -28,7 +28,7 @@ impl Heard {
         Self(Arc::new(Message { bytes: bytes.into(), header, statement }))
     }
 
-    /// The bytes.
+    /// The bytes of the gossip message as received.
     #[must_use]
     pub fn bytes(&self) -> &Arc<[u8]> {
         &self.0.bytes

@@ -62,13 +62,13 @@ codes! {
 }
 
 impl Kind {
-    /// Whether it is sent to one addressee, named at index 0 of the body.
+    /// Whether a statement of this kind is sent to one addressee, named at index 0 of the body.
     #[must_use]
     pub const fn is_direct(self) -> bool {
         matches!(self.code(), 0x10..=0x2f)
     }
 
-    /// Whether it is published on a topic (P13.1).
+    /// Whether a statement of this kind is published on a topic (P13.1).
     #[must_use]
     pub const fn is_gossip(self) -> bool {
         matches!(self, Self::DriverOffer | Self::RiderOffer | Self::Evidence | Self::Revocation)

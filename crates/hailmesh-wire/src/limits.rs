@@ -44,5 +44,5 @@ pub const NOTES_MAX: u8 = 30;
 pub const NOTE_BYTES_MAX: usize = 600;
 /// Most bytes of the photograph on a member's card (P27.4).
 pub const PHOTO_BYTES_MAX: usize = 7_800;
-/// Most bytes of that card: it fits into one frame.
+/// Most bytes of a member's card, which must fit into one frame.
 pub const CARD_BYTES_MAX: usize = 8_100;

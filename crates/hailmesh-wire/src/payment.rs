@@ -11,7 +11,7 @@ use crate::{DecodeError, NetworkId, Note, NoteContent, PaymentMethod, ReceiptFac
 
 const CLAUSE: &str = "P26.7";
 
-/// Two notes, byte for byte. **[`Payment::verify`] checks them**, decoding does not.
+/// A payment file: the paid and payee notes, byte for byte. **[`Payment::verify`] checks them**, decoding does not.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Payment {
     /// The paid note.
@@ -32,17 +32,17 @@ record! {
     }
 }
 
-/// What a payment file proves: that the driver has said this. No bank has.
+/// The driver's signed claims in a verified payment file. No bank has confirmed them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PaymentFacts {
-    /// What the driver has received.
+    /// The amount that the driver has received.
     pub amount: Money,
-    /// How.
+    /// The payment method.
     pub method: PaymentMethod,
-    /// When it has said so.
+    /// When the driver signed the paid note.
     pub at: Timestamp,
-    /// The code that it had given for transfers.
+    /// The payee code that the driver gave for transfers.
     pub payee: Option<Private<String>>,
 }
 
@@ -54,7 +54,7 @@ impl Payment {
         codec::encode::<RawPayment>(&RawPayment { version: 1, paid: self.paid.to_vec(), payee })
     }
 
-    /// Reads the container.
+    /// Decodes a payment file without verifying its notes.
     ///
     /// # Errors
     /// When it is not the canonical encoding of a payment file.

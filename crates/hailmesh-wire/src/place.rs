@@ -27,7 +27,7 @@ pub struct PickupPlace {
     pub addrs: Vec<Address>,
 }
 
-/// Who waits at the pickup. The driver sees it there, not before.
+/// The passenger's contact details. The driver sees them at the pickup, not before.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ContactCard {
     /// The name of the passenger.

@@ -8,7 +8,7 @@ use crate::statements::Extensions;
 pub const STOPS_MAX: usize = 3;
 /// Most changes that a rider asks for in one ride.
 pub const CHANGES_MAX: u8 = 4;
-/// Four places with labels of so many bytes fit into a note.
+/// Most bytes of a place's label, so that four places fit into a note.
 const LABEL_BYTES_MAX: usize = 128;
 /// The bounds of a REQUEST's figures (P4.5).
 const DIST_MAX_M: u32 = 500_000;
@@ -26,7 +26,7 @@ impl Extensions {
             .unwrap_or(self)
     }
 
-    /// These extensions of a REQUEST, whose ids are lower, and the number of its stops.
+    /// Adds the number of stops to the extensions of a REQUEST, which must all have lower ids.
     #[must_use]
     pub fn with_stop_count(self, count: usize) -> Self {
         self.and(STOP_COUNT, u8::try_from(count).ok().filter(|count| *count > 0).map(|count| vec![count]))
@@ -41,13 +41,13 @@ impl Extensions {
         }
     }
 
-    /// The extensions of an ACCEPT whose driver follows P30.
+    /// The extensions of an ACCEPT whose driver supports stops and changes (P30).
     #[must_use]
     pub fn of_route_support() -> Self {
         Self::NONE.and(ROUTE_SUPPORT, Some(vec![1]))
     }
 
-    /// Whether the driver of an ACCEPT follows P30.
+    /// Whether the driver of an ACCEPT supports stops and changes (P30).
     #[must_use]
     pub fn supports_routes(&self) -> bool {
         self.get(ROUTE_SUPPORT).is_some()
@@ -70,9 +70,9 @@ impl Extensions {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Waypoint {
-    /// Where it is.
+    /// The position of the waypoint.
     pub point: Private<GeoPoint>,
-    /// The rider's name for it; may be empty. A note holds its first 128 bytes.
+    /// The rider's name for the waypoint; may be empty. A note holds its first 128 bytes.
     pub label: Private<Text<200>>,
 }
 
@@ -83,7 +83,7 @@ impl Waypoint {
         Self { point: Private(point), label: Private(label) }
     }
 
-    /// The place as a note holds it.
+    /// The waypoint with its label cut to the 128 bytes that a note holds.
     #[doc(hidden)]
     #[must_use]
     pub fn shortened(&self) -> Self {
@@ -94,11 +94,11 @@ impl Waypoint {
 /// The places of a change. The change names their note by its id, which the salt makes a commitment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ChangePlaces {
-    /// Random.
+    /// The random salt that makes the note's id a commitment to the places.
     pub salt: Private<[u8; 16]>,
-    /// Where the car leaves the route before.
+    /// The point at which the car leaves the previous route.
     pub from: Private<GeoPoint>,
-    /// The stops from there on.
+    /// The stops of the new route.
     pub via: Vec<Waypoint>,
     /// The destination.
     pub to: Waypoint,
@@ -107,26 +107,26 @@ pub struct ChangePlaces {
 /// What a rider signs to change a ride.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Change {
-    /// Counts from 1.
+    /// The number of the change within its ride, from 1.
     pub number: u8,
     /// How far the car had come, as the rider knew.
     pub after: Progress,
     /// The length of the whole ride, metres.
     pub dist: u32,
-    /// Its time.
+    /// The expected duration of the whole ride.
     pub ride_time: Duration,
-    /// Its fare without waiting.
+    /// The fare of the whole ride, without waiting.
     pub total: Amount,
-    /// The note with the places.
+    /// The id of the note with the places of the change.
     pub places: StatementId,
 }
 
 /// How far a car has come.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Progress {
-    /// The number of the change whose route it follows; 0 for the route of the REQUEST.
+    /// The number of the change whose route the car follows; 0 for the route of the REQUEST.
     pub route: u8,
-    /// How many stops of that route are behind it.
+    /// How many stops of its current route the car has passed.
     pub passed: u8,
 }
 
@@ -146,7 +146,7 @@ pub enum RouteNote {
 }
 
 impl RouteNote {
-    /// The number of its type (P26.2).
+    /// The number of the note's content type (P26.2).
     #[must_use]
     pub const fn content_type(&self) -> u8 {
         match self {
@@ -158,7 +158,7 @@ impl RouteNote {
         }
     }
 
-    /// Its bytes.
+    /// Encodes the content of the route note.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         match self {

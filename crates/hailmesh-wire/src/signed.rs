@@ -15,10 +15,10 @@ use crate::{AnyStatement, DecodeError, Extensions, Kind, NetworkId};
 
 /// The body of a kind of statement.
 pub trait Body: Clone + Debug + PartialEq + Eq {
-    /// Its kind. That of an [`AddedStatement`](crate::AddedStatement) is NOTE, whose bounds it has.
+    /// The statement's kind. An [`AddedStatement`](crate::AddedStatement) counts as NOTE, whose bounds it has.
     const KIND: Kind;
 
-    /// The code of its kind on the wire.
+    /// The code of the statement's kind on the wire.
     const CODE: u8 = Self::KIND.code();
 
     /// The canonical encoding.
@@ -30,8 +30,7 @@ pub trait Body: Clone + Debug + PartialEq + Eq {
     /// The first clause that the bytes break.
     fn decode_body(bytes: &[u8]) -> Result<Self, DecodeError>;
 
-    /// As [`Body::decode_body`] for a body in a journal or a receipt, which keeps the bounds of
-    /// the release that signed it.
+    /// Decodes a body from a journal or a receipt, which keeps the bounds of the release that signed it.
     ///
     /// # Errors
     /// The first clause that the bytes break.
@@ -42,13 +41,13 @@ pub trait Body: Clone + Debug + PartialEq + Eq {
     /// The addressee of a direct statement.
     fn to(&self) -> Option<&PublicKey>;
 
-    /// When it was made, as it says itself; EVIDENCE has no such time.
+    /// The issue time that the statement claims; EVIDENCE has none.
     fn issued(&self) -> Option<Timestamp>;
 
-    /// Its extensions (P2.11).
+    /// The statement's extensions (P2.11).
     fn ext(&self) -> &Extensions;
 
-    /// The envelopes of certificates inside it (P13.10).
+    /// The envelopes of certificates inside the statement (P13.10).
     fn certs(&self) -> &[Vec<u8>];
 }
 
@@ -103,7 +102,7 @@ impl<T: Body> Signed<T> {
         Self::read(bytes, header, T::decode_body)
     }
 
-    /// As [`Signed::decode`] for a statement in a journal or a receipt.
+    /// Decodes a statement from a journal or a receipt, within the bounds of any release.
     pub(crate) fn decode_kept(bytes: Arc<[u8]>) -> Result<Self, DecodeError> {
         let header = Header::peek(&bytes)?;
         Self::read(bytes, header, T::decode_kept_body)
@@ -128,7 +127,7 @@ impl<T: Body> Signed<T> {
         Ok(Self { inner: Arc::new(Inner::new(bytes, header, signer, id, body)) })
     }
 
-    /// The body.
+    /// The decoded body of the statement.
     #[must_use]
     pub fn body(&self) -> &T {
         &self.inner.body
@@ -140,19 +139,19 @@ impl<T: Body> Signed<T> {
         &self.inner.signer
     }
 
-    /// The network it was signed for.
+    /// The network that the statement was signed for.
     #[must_use]
     pub fn network(&self) -> NetworkId {
         self.inner.header.network
     }
 
-    /// Its id (P2.6).
+    /// The statement's id (P2.6).
     #[must_use]
     pub fn id(&self) -> StatementId {
         self.inner.id
     }
 
-    /// As [`Signed::id`], by reference.
+    /// The statement's id (P2.6), by reference.
     #[must_use]
     pub fn id_ref(&self) -> &StatementId {
         &self.inner.id
@@ -185,7 +184,7 @@ impl<T: Body> Signed<T> {
         self.verify_with(&Ed25519)
     }
 
-    /// As [`Signed::verify`] with these signatures.
+    /// Checks the statement's signature with the given signature scheme.
     ///
     /// # Errors
     /// P2.5 when it does not fit.
@@ -194,8 +193,8 @@ impl<T: Body> Signed<T> {
         Ok(Verified { signed: self })
     }
 
-    /// As [`Signed::verify_with`], and the signer must be `expected` (P5.6). That is
-    /// checked first, because it costs nothing.
+    /// Checks the signature with the given scheme, and that the signer is `expected` (P5.6). The signer is
+    /// compared first, because that costs nothing.
     ///
     /// # Errors
     /// P5.6 for another signer, P2.5 for a signature that does not fit.
@@ -271,7 +270,7 @@ impl<T: Body> Verified<T> {
         Self::sign_with(&Ed25519, key, network, body)
     }
 
-    /// As [`Verified::sign`] with these signatures.
+    /// Signs a body like [`Verified::sign`], with the given signature scheme.
     #[must_use]
     pub fn sign_with(signatures: &dyn Signatures, key: &SigningKey, network: NetworkId, body: T) -> Self {
         let raw = body.encode_body();

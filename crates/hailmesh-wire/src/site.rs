@@ -1,4 +1,4 @@
-//! What a rider hands its driver, to be reached and followed through the site of a relay (P29).
+//! Push tokens and live links, which a rider gives its driver for use at a relay's site (P29).
 
 use hailmesh_types::Private;
 use sha2::{Digest as _, Sha256};
@@ -6,23 +6,23 @@ use sha2::{Digest as _, Sha256};
 /// Most bytes of the origin of a site.
 const ORIGIN_BYTES_MAX: usize = 270;
 
-/// Random bytes that name something at a site, or encrypt it.
+/// An id or an encryption key for push notifications and live links: 16 random bytes.
 pub type Token = [u8; 16];
 
-/// The token that others may know of a secret (P29.1).
+/// Derives the public token of a secret by hashing it (P29.1).
 #[must_use]
 pub fn public_token(secret: &Token) -> Token {
     let hash = Sha256::new().chain_update(b"hailmesh-token-v1\0").chain_update(secret).finalize();
     std::array::from_fn(|at| hash[at])
 }
 
-/// A token, and the site at which it counts.
+/// A token, and the site at which it is valid.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SiteToken {
     /// The origin of the site. It may be a stranger's text (P29.2).
     pub site: String,
-    /// The token.
+    /// The token to present to the site.
     pub token: Private<Token>,
 }
 
@@ -48,9 +48,9 @@ impl SiteToken {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LiveLink {
-    /// Encrypts the reports. The site does not get it.
+    /// The key that encrypts the ride's reports. The site does not get it.
     pub key: Private<Token>,
-    /// Allows writing them. Viewers do not get it.
+    /// The token that authorises writing the ride's reports. Viewers do not get it.
     pub writer: SiteToken,
 }
 
@@ -86,10 +86,10 @@ pub enum PushReason {
 }
 
 impl PushReason {
-    /// All of them.
+    /// Every push reason.
     pub const ALL: &[Self] = &[Self::Arrived, Self::Message, Self::Cancelled, Self::Bill];
 
-    /// Its stable name.
+    /// The stable name of the push reason.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {

@@ -49,13 +49,13 @@ impl Topic {
         Self { network: network.clone(), subject: Subject::Evidence }
     }
 
-    /// The network it belongs to.
+    /// The network that the topic belongs to.
     #[must_use]
     pub const fn network(&self) -> &NetworkName {
         &self.network
     }
 
-    /// What it carries.
+    /// What the topic carries: drivers' offers, riders' offers or evidence.
     #[must_use]
     pub const fn subject(&self) -> Subject {
         self.subject

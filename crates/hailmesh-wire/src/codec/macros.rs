@@ -94,7 +94,7 @@ macro_rules! codes {
                 }
             }
 
-            /// Its stable name.
+            /// The stable name of the value.
             #[must_use]
             $vis const fn name(self) -> &'static str {
                 match self {
@@ -166,7 +166,7 @@ macro_rules! open_codes {
                 }
             }
 
-            /// Its stable name.
+            /// The stable name of the value.
             #[must_use]
             $vis const fn name(self) -> &'static str {
                 match self {

@@ -27,7 +27,7 @@ const FIELDS_MAX: u8 = 23;
 
 /// How a field looks on the wire.
 pub(crate) trait Codec {
-    /// What it is read into.
+    /// The type that the field decodes to.
     type Value: Debug;
 
     /// The value of a field that is left out, if the field is optional (P2.3).
@@ -64,7 +64,7 @@ pub(crate) fn decode<C: Codec>(bytes: &[u8]) -> Result<C::Value, DecodeError> {
     read_whole::<C>(Reader::new(bytes), bytes)
 }
 
-/// As [`decode`] for a value that a journal or a receipt has kept, within the bounds of any release.
+/// Decodes a value that a journal or a receipt has kept, within the bounds of any release.
 pub(crate) fn decode_kept<C: Codec>(bytes: &[u8]) -> Result<C::Value, DecodeError> {
     read_whole::<C>(Reader { is_kept: true, ..Reader::new(bytes) }, bytes)
 }

@@ -30,9 +30,9 @@ pub enum Severity {
 pub struct Finding {
     /// The key that broke the rule.
     pub accused: PublicKey,
-    /// The identity key behind it, if the evidence holds its SHIFT_CERT: a ban hits both
-    /// (P18.3). Any identity can certify a key that is not its own, so a ban of the
-    /// identity alone would let the accused choose the victim.
+    /// The identity key behind the accused key, if the evidence holds its SHIFT_CERT: a ban hits both
+    /// (P18.3). Any identity can certify a key that is not its own, so a ban of the identity alone would
+    /// let the accused choose the victim.
     pub identity: Option<PublicKey>,
     /// The issuer that vouches for the identity, or for the key itself, if the evidence
     /// holds the CREDENTIAL. Each node's configuration decides whether that issuer counts
@@ -42,7 +42,7 @@ pub struct Finding {
     pub kind: EvidenceKind,
     /// The default consequence.
     pub severity: Severity,
-    /// Whether it also lowers the reputation.
+    /// Whether the evidence also lowers the reputation of the accused.
     pub counted: bool,
 }
 

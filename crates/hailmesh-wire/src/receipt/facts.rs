@@ -26,7 +26,7 @@ codes! {
 /// place (P24.5).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReceiptFacts {
-    /// The network it was signed for.
+    /// The network that the receipt's statements were signed for.
     pub network: NetworkName,
     /// The driver's shift key.
     pub driver: PublicKey,
@@ -42,11 +42,11 @@ pub struct ReceiptFacts {
     pub rider_issuer: Option<PublicKey>,
     /// The REQUEST, which gives the ride its name (P8.13).
     pub request: StatementId,
-    /// The agreement.
+    /// The id of the receipt's agreement.
     pub agreement: AgreementId,
     /// Fare or cap of the ACCEPT, before waiting.
     pub fare: (Amount, Currency),
-    /// What `fare` means.
+    /// Whether `fare` is a fixed fare or the cap of a metered one.
     pub fare_kind: FareKind,
     /// Whether the REQUEST took up a COUNTER: the fare is then settled like a fixed one.
     pub countered: bool,
@@ -68,7 +68,7 @@ pub struct ReceiptFacts {
     pub cosigned: bool,
     /// The fare that the driver proposed; only a claim unless `cosigned`.
     pub asked: Option<Amount>,
-    /// What it is made of.
+    /// The items of the fare that the driver proposed.
     pub items: Vec<FareItem>,
     /// How long the driver says that the car waited.
     pub waited: Duration,

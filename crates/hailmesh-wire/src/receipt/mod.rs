@@ -61,11 +61,11 @@ const fn is_either(kind: Kind) -> bool {
 pub struct Receipt {
     /// The network of all statements.
     pub network: NetworkName,
-    /// 4 to 16 envelopes in the order of P10.2.
+    /// The receipt's statements: 4 to 16 envelopes in the order of P10.2.
     pub statements: Vec<Arc<[u8]>>,
     /// At most 4 envelopes of certificates of the two parties.
     pub certs: Vec<Arc<[u8]>>,
-    /// At most one of each purpose; left out unless the holder wants to show them (P10.3).
+    /// The openings, at most one per purpose; left out unless the holder wants to show them (P10.3).
     pub openings: Vec<(Purpose, Opening)>,
 }
 
@@ -170,7 +170,7 @@ impl Receipt {
         })
     }
 
-    /// Reads the container. The statements in it stay undecoded.
+    /// Decodes a receipt file. The statements in it stay undecoded.
     ///
     /// # Errors
     /// P2.2 to P2.4 when it is not the canonical encoding of a receipt, P10.1 when

@@ -29,7 +29,7 @@ impl Receipt {
         self.verify_with(issuers, &Ed25519)
     }
 
-    /// As [`Receipt::verify`] with these signatures.
+    /// Verifies the receipt like [`Receipt::verify`], with the given signature scheme.
     ///
     /// # Errors
     /// As [`Receipt::verify`].

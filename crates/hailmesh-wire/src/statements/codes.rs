@@ -9,7 +9,7 @@ codes! {
         None = 0 "NONE",
         /// No CONFIRM came during the hold.
         HoldLapsed = 1 "HOLD_LAPSED",
-        /// The rider released it before any CONFIRM.
+        /// The rider released the ACCEPT before any CONFIRM.
         NotChosen = 2 "NOT_CHOSEN",
         /// The rider released a firm agreement.
         RiderReleased = 3 "RIDER_RELEASED",
@@ -17,11 +17,11 @@ codes! {
         DriverCancelled = 4 "DRIVER_CANCELLED",
         /// Both signed the final fare.
         Completed = 5 "COMPLETED",
-        /// The other side ended it first, by VOID.
+        /// The other side ended the agreement first, by VOID.
         CounterpartyVoid = 6 "COUNTERPARTY_VOID",
         /// The rider waited too long for the ACK.
         NoAck = 7 "NO_ACK",
-        /// One side ended it after boarding, without the other's signature.
+        /// One side ended the agreement after boarding, without the other's signature.
         CompletedUnilateral = 8 "COMPLETED_UNILATERAL",
         /// One side claims that the other did not come: this lowers the reputation.
         NoShowClaimed = 9 "NO_SHOW_CLAIMED",
@@ -60,7 +60,7 @@ open_codes! {
         SlotAhead = 2 "slot_ahead",
         /// The statement came too late.
         Expired = 3 "expired",
-        /// The party does not know the statement that it refers to.
+        /// The party does not know the statement that the sender refers to.
         Unknown = 4 "unknown",
         /// The fare does not fit.
         Tariff = 5 "tariff",
@@ -70,7 +70,7 @@ open_codes! {
         Seats = 7 "seats",
         /// Too far away.
         TooFar = 8 "too_far",
-        /// A rule of the node forbids it.
+        /// The node's policy forbids the request.
         Policy = 9 "policy",
         /// The credential is not sufficient.
         Credential = 10 "credential",
@@ -80,7 +80,7 @@ open_codes! {
         Bad = 12 "bad",
         /// The agreement has ended.
         Ended = 13 "ended",
-        /// This version does not support it.
+        /// This version does not support the statement.
         Unsupported = 14 "unsupported",
     }
 }
@@ -88,7 +88,7 @@ open_codes! {
 open_codes! {
     /// Why a party ends an agreement (P4.9), in VOID and RELEASE.
     pub enum EndReason {
-        /// The user has asked for it.
+        /// The user has asked to end the agreement.
         User = 1 "user",
         /// The other side cannot be reached.
         Unreachable = 2 "unreachable",
@@ -171,9 +171,9 @@ impl RideState {
 codes! {
     /// Whether node or user decides on requests (P4.3).
     pub enum AcceptMode {
-        /// The node decides.
+        /// The node decides on requests without asking its user.
         Auto = 1 "auto",
-        /// The node asks its user.
+        /// The node asks its user about each request.
         Ask = 2 "ask",
     }
 }
@@ -181,9 +181,9 @@ codes! {
 codes! {
     /// The meaning of the fare in an ACCEPT (P4.6).
     pub enum FareKind {
-        /// It is the fare, before waiting.
+        /// The amount is the fare, before waiting.
         Fixed = 1 "fixed",
-        /// It is the most that the measured ride may cost, before waiting.
+        /// The amount is the most that the measured ride may cost, before waiting.
         Metered = 2 "metered",
     }
 }

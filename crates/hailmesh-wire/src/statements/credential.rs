@@ -21,13 +21,13 @@ codes! {
         E2 = 2 "E2",
         /// The driver said firm and then denied it.
         E3 = 3 "E3",
-        /// A forked chain.
+        /// A forked chain: `prev` names another ACCEPT than the one that bound the previous slot.
         E4a = 4 "E4a",
-        /// A borrowed release.
+        /// A borrowed release: the proof in an ACCEPT is not signed by the rider of the previous ACCEPT.
         E4b = 5 "E4b",
-        /// A false boarding.
+        /// A false boarding: the secret in the next ACCEPT does not match the CONFIRM's hash.
         E4c = 6 "E4c",
-        /// A void statement.
+        /// An ACCEPT or CONFIRM whose `prev` is not valid on its face (P3.8).
         E4d = 7 "E4d",
         /// Another tariff than that of the offer.
         E5a = 8 "E5a",
@@ -47,15 +47,15 @@ codes! {
 record! {
     /// Proof that a key broke the rules (P18).
     pub struct Evidence ("P4.8") {
-        /// The rule.
+        /// The rule that the accused key broke.
         pub kind: EvidenceKind,
         /// The accused key.
         pub accused: PublicKey,
-        /// 1 to 3 statements.
+        /// The envelopes of the 1 to 3 statements that prove the violation.
         pub statements: Vec<Vec<u8>> as List<Bytes<STATEMENT_BYTES_MAX>, 1, 3>,
         /// At most 2 certificates of the accused.
         pub certs: Vec<Vec<u8>> as Certs,
-        /// Extensions.
+        /// The extensions of the EVIDENCE (P2.11).
         pub ext: Extensions,
     }
 }
@@ -64,15 +64,15 @@ body!(undated Evidence);
 record! {
     /// Credentials that an issuer revokes (P16.1).
     pub struct Revocation ("P4.8", check_revocation) {
-        /// Rises with every revocation of an issuer: the newest one counts.
+        /// The sequence number, which rises with every revocation of an issuer: the newest one counts.
         pub seq: u64,
-        /// When it was made.
+        /// When the REVOCATION was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// How long it is valid, at most 35 d after `issued`.
+        /// When the REVOCATION expires, at most 35 d after `issued`.
         pub until: Timestamp,
         /// The serial numbers of the credentials, at most 256, ascending.
         pub serials: Vec<u64> as List<u64, 0, 256>,
-        /// Extensions.
+        /// The extensions of the REVOCATION (P2.11).
         pub ext: Extensions,
     }
 }
@@ -116,7 +116,7 @@ codes! {
 }
 
 impl CredentialMode {
-    /// Longest life of such a credential, milliseconds.
+    /// Longest life of a credential of this mode, milliseconds.
     #[must_use]
     pub const fn life_ms_max(self) -> u64 {
         match self {
@@ -135,10 +135,10 @@ impl Roles {
     pub const DRIVER: Self = Self(1);
     /// Only riding.
     pub const RIDER: Self = Self(2);
-    /// Both.
+    /// Both driving and riding.
     pub const BOTH: Self = Self(3);
 
-    /// Whether this role is among them.
+    /// Whether the set includes `role`.
     #[must_use]
     pub const fn allows(self, role: Role) -> bool {
         let bit = match role {
@@ -172,13 +172,13 @@ record! {
     pub struct Credential ("P4.8", check_credential) {
         /// The number that a REVOCATION names.
         pub serial: u64,
-        /// When it was made.
+        /// When the CREDENTIAL was issued, by its signer's clock.
         pub issued: Timestamp,
         /// What kind of key the subject is.
         pub mode: CredentialMode,
-        /// The key.
+        /// The key that the issuer vouches for.
         pub subject: PublicKey,
-        /// The roles it is valid for.
+        /// The roles that this CREDENTIAL is valid for.
         pub roles: Roles,
         /// Start of validity.
         pub from: Timestamp,
@@ -189,7 +189,7 @@ record! {
         pub classes: Vec<Class> as Listed<Class, 8>,
         /// Salted commitment to the vehicle.
         pub vehicle_commit: Option<Hash>,
-        /// Extensions.
+        /// The extensions of the CREDENTIAL (P2.11).
         pub ext: Extensions,
     }
 }
@@ -202,7 +202,7 @@ fn check_credential(credential: &Credential) -> Result<(), DecodeError> {
 codes! {
     /// What became of the key of a replaced certificate (P16.3).
     pub enum Replacement {
-        /// All its slots have ended.
+        /// All slots of the replaced key have ended.
         Closed = 1 "closed",
         /// The key is lost, together with its open agreements: this lowers the reputation.
         Lost = 2 "lost",
@@ -212,9 +212,9 @@ codes! {
 record! {
     /// The certificate that a new one replaces (P16.3).
     pub struct Replaces ("P4.8", check_replaces) {
-        /// The certificate; absent for a lost key: all earlier ones.
+        /// The replaced certificate; absent for a lost key: all earlier ones.
         pub cert: Option<StatementId>,
-        /// What became of its key.
+        /// What became of the replaced certificate's key.
         pub how: Replacement,
     }
 }
@@ -231,11 +231,11 @@ record! {
     pub struct ShiftCert ("P4.8", check_shift_cert) {
         /// A serial number that the identity chooses.
         pub serial: u64,
-        /// When it was made.
+        /// When the SHIFT_CERT was issued, by its signer's clock.
         pub issued: Timestamp,
         /// The shift or ride key.
         pub subject: PublicKey,
-        /// The role it is valid for.
+        /// The role that this SHIFT_CERT is valid for.
         pub role: Role,
         /// Start of validity.
         pub from: Timestamp,
@@ -243,9 +243,9 @@ record! {
         pub until: Timestamp,
         /// The CREDENTIAL of the identity.
         pub cred_id: Option<StatementId>,
-        /// The certificate it replaces.
+        /// The certificate that this SHIFT_CERT replaces.
         pub replaces: Option<Replaces>,
-        /// Extensions.
+        /// The extensions of the SHIFT_CERT (P2.11).
         pub ext: Extensions,
     }
 }

@@ -47,19 +47,19 @@ impl Extensions {
         Ok(Self(pairs))
     }
 
-    /// Whether there is none.
+    /// Whether there are no extensions.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// The value with this id.
+    /// The value of the extension with this id.
     #[must_use]
     pub fn get(&self, id: u16) -> Option<&[u8]> {
         self.iter().find(|(found, _)| *found == id).map(|(_, value)| value)
     }
 
-    /// Ids and values, ascending.
+    /// The ids and values of the extensions, by ascending id.
     pub fn iter(&self) -> impl Iterator<Item = (u16, &[u8])> {
         self.0.iter().map(|(id, value)| (*id, value.as_slice()))
     }

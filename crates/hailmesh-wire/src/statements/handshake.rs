@@ -16,19 +16,19 @@ type Lane = U8<0, 0>;
 record! {
     /// A rider asks one driver (P4.5). It binds neither side.
     pub struct Request ("P4.5", check_request) {
-        /// The driver.
+        /// The addressee: the driver's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the REQUEST was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The DRIVER_OFFER it answers.
+        /// The DRIVER_OFFER that this REQUEST answers.
         pub offer_id: StatementId,
-        /// The slot in that offer.
+        /// The driver's open slot, as its DRIVER_OFFER names it.
         pub driver_slot: u64,
         /// The rider's open slot.
         pub rider_slot: u64,
         /// Number of the search, as in the RIDER_OFFER; at least 1.
         pub attempt: u16 as U16<1, { u16::MAX }>,
-        /// Random bytes.
+        /// Random bytes that make the statement unique.
         pub nonce: [u8; 16],
         /// The cell of the pickup, resolution 7 to 9.
         pub pickup_cell: Cell as Cells<7, 9>,
@@ -39,7 +39,7 @@ record! {
         pub dist: u32 as U32<0, 500_000>,
         /// The rider's estimate of the ride time, at most 12 h.
         pub ride_time: Duration as Millis<0, 43_200_000>,
-        /// Passengers.
+        /// The number of passengers.
         pub party: Seats,
         /// The class wanted.
         pub class: Class,
@@ -47,11 +47,11 @@ record! {
         pub features: Features,
         /// The most that the ride may cost, in the currency of the offer's tariff.
         pub max_fare: Amount,
-        /// How long it is valid, 1 s to 30 s.
+        /// How long the REQUEST is valid, 1 s to 30 s.
         pub ttl: Duration as Millis<1_000, 30_000>,
-        /// The COUNTER that it accepts.
+        /// The COUNTER that this REQUEST accepts.
         pub counter_id: Option<StatementId>,
-        /// The INVITE that it accepts.
+        /// The INVITE that this REQUEST accepts.
         pub invite_id: Option<StatementId>,
         /// The leaf certificate.
         pub cert_id: Option<StatementId>,
@@ -59,7 +59,7 @@ record! {
         pub certs: Vec<Vec<u8>> as Certs,
         /// Proof of work (P16.6).
         pub pow: Option<[u8; 8]>,
-        /// Extensions.
+        /// The extensions of the REQUEST (P2.11).
         pub ext: Extensions,
     }
 }
@@ -75,23 +75,23 @@ fn check_request(request: &Request) -> Result<(), DecodeError> {
 record! {
     /// A driver binds one slot for a short hold (P4.6).
     pub struct Accept ("P4.6", check_accept) {
-        /// The rider.
+        /// The addressee: the rider's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the ACCEPT was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The REQUEST it answers.
+        /// The REQUEST that this ACCEPT answers.
         pub request_id: StatementId,
         /// The offer that the REQUEST names.
         pub offer_id: StatementId,
-        /// The hash of the tariff in that offer.
+        /// The hash of the tariff in the offer that the REQUEST names.
         pub tariff_hash: Hash,
-        /// 0 in version 1.
+        /// The lane of the driver's slot; 0 in version 1.
         pub lane: u8 as Lane,
-        /// The slot that it uses.
+        /// The slot that this ACCEPT uses.
         pub slot: u64,
         /// How the previous slot ended.
         pub prev: Prev,
-        /// What `fare` means.
+        /// Whether `fare` is a fixed fare or the cap of a metered one.
         pub fare_kind: FareKind,
         /// The fare, or its cap, before waiting.
         pub fare: Amount,
@@ -103,7 +103,7 @@ record! {
         pub pickup_by: Timestamp,
         /// Salted commitment to the vehicle, purpose 3.
         pub vehicle_commit: Hash,
-        /// Extensions.
+        /// The extensions of the ACCEPT (P2.11).
         pub ext: Extensions,
     }
 }
@@ -121,15 +121,15 @@ fn check_accept(accept: &Accept) -> Result<(), DecodeError> {
 record! {
     /// A rider binds one slot (P4.7).
     pub struct Confirm ("P4.7") {
-        /// The driver.
+        /// The addressee: the driver's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the CONFIRM was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The ACCEPT that it confirms.
+        /// The ACCEPT that this CONFIRM confirms.
         pub accept_id: StatementId,
         /// The id of the agreement, derived from REQUEST and ACCEPT (P2.6).
         pub agreement_id: AgreementId,
-        /// The rider slot that it uses.
+        /// The rider slot that this CONFIRM uses.
         pub slot: u64,
         /// How the previous slot ended.
         pub prev: Prev,
@@ -140,7 +140,7 @@ record! {
         pub drop_commit: Option<Hash>,
         /// Hash of the boarding secret.
         pub board_hash: Hash,
-        /// Extensions.
+        /// The extensions of the CONFIRM (P2.11).
         pub ext: Extensions,
     }
 }
@@ -149,19 +149,19 @@ body!(direct Confirm);
 record! {
     /// A driver acknowledges that the agreement is firm (P4.8).
     pub struct Ack ("P4.8") {
-        /// The rider.
+        /// The addressee: the rider's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the ACK was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The agreement.
+        /// The id of the agreement that the ACK belongs to.
         pub agreement_id: AgreementId,
-        /// The CONFIRM it answers.
+        /// The CONFIRM that this ACK answers.
         pub confirm_id: StatementId,
-        /// 0 in version 1.
+        /// The lane of the driver's slot; 0 in version 1.
         pub lane: u8 as Lane,
         /// The driver's slot.
         pub slot: u64,
-        /// Extensions.
+        /// The extensions of the ACK (P2.11).
         pub ext: Extensions,
     }
 }
@@ -170,29 +170,29 @@ body!(direct Ack);
 record! {
     /// A driver ends a slot (P4.8).
     pub struct Void ("P4.8", check_void) {
-        /// The rider.
+        /// The addressee: the rider's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the VOID was issued, by its signer's clock.
         pub issued: Timestamp,
         /// The ACCEPT that bound the slot.
         pub accept_id: StatementId,
         /// The agreement; present exactly when the slot was firm.
         pub agreement_id: Option<AgreementId>,
-        /// 0 in version 1.
+        /// The lane of the driver's slot; 0 in version 1.
         pub lane: u8 as Lane,
-        /// The slot.
+        /// The driver's slot that the VOID ends.
         pub slot: u64,
-        /// One of 1, 2, 3, 4, 8 and 9.
+        /// How the slot ended: one of the outcomes 1, 2, 3, 4, 8 and 9.
         pub outcome: Outcome,
-        /// The reason.
+        /// Why the driver ends the slot.
         pub reason: EndReason,
         /// The fee that the driver claims (P9.5).
         pub fee: Amount,
-        /// The RELEASE, COMPLETE or NO_SHOW that it answers.
+        /// The RELEASE, COMPLETE or NO_SHOW that this VOID answers.
         pub ref_id: Option<StatementId>,
         /// The boarding secret; present exactly with outcome 8.
         pub board_secret: Option<[u8; 16]> as Option<Secret<16>>,
-        /// Extensions.
+        /// The extensions of the VOID (P2.11).
         pub ext: Extensions,
     }
 }
@@ -215,25 +215,25 @@ fn check_void(void: &Void) -> Result<(), DecodeError> {
 record! {
     /// A rider ends a slot or declines an ACCEPT; both free the driver's slot (P4.8).
     pub struct Release ("P4.8", check_release) {
-        /// The driver.
+        /// The addressee: the driver's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the RELEASE was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The ACCEPT.
+        /// The ACCEPT that the rider releases.
         pub accept_id: StatementId,
         /// The agreement; absent exactly with outcome 2.
         pub agreement_id: Option<AgreementId>,
         /// The rider's slot; absent exactly with outcome 2.
         pub slot: Option<u64>,
-        /// One of 2 and 6 to 10.
+        /// How the slot ended: one of the outcomes 2 and 6 to 10.
         pub outcome: Outcome,
-        /// The reason.
+        /// Why the rider releases the driver.
         pub reason: EndReason,
         /// The fee that the rider concedes (P9.5).
         pub fee: Amount,
-        /// The statement that it answers.
+        /// The statement that this RELEASE answers.
         pub ref_id: Option<StatementId>,
-        /// Extensions.
+        /// The extensions of the RELEASE (P2.11).
         pub ext: Extensions,
     }
 }
@@ -267,19 +267,19 @@ fn presence(field: &str, found: bool, expected: Option<bool>, outcome: Outcome) 
 record! {
     /// A party declines a REQUEST, an INVITE or another statement (P4.8).
     pub struct Reject ("P4.8") {
-        /// The sender of that statement.
+        /// The addressee: the sender of the declined statement.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the REJECT was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The statement it answers.
+        /// The statement that this REJECT answers.
         pub about: StatementId,
-        /// The reason.
+        /// Why the statement is declined.
         pub reason: RejectReason,
         /// The driver's open slot.
         pub slot: Option<u64>,
         /// How long to wait before another try, at most 10 min.
         pub retry: Duration as Millis<0, 600_000>,
-        /// Extensions.
+        /// The extensions of the REJECT (P2.11).
         pub ext: Extensions,
     }
 }
@@ -288,21 +288,21 @@ body!(direct Reject);
 record! {
     /// A driver names another fare (P4.8, P5.10). It binds neither side.
     pub struct Counter ("P4.8") {
-        /// The rider.
+        /// The addressee: the rider's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the COUNTER was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The REQUEST it answers.
+        /// The REQUEST that this COUNTER answers.
         pub request_id: StatementId,
         /// Number of this counter-offer, 1 to 3.
         pub n: u8 as U8<1, 3>,
-        /// The fare.
+        /// The fare that the driver proposes.
         pub fare: Amount,
         /// Time until arrival, as in an ACCEPT.
         pub eta: Duration as Eta,
-        /// How long it is valid, 5 s to 60 s.
+        /// How long the COUNTER is valid, 5 s to 60 s.
         pub valid: Duration as Millis<5_000, 60_000>,
-        /// Extensions.
+        /// The extensions of the COUNTER (P2.11).
         pub ext: Extensions,
     }
 }
@@ -311,11 +311,11 @@ body!(direct Counter);
 record! {
     /// What a party knows of one agreement (P4.8, P8.8).
     pub struct StatusEntry ("P4.8") {
-        /// The agreement.
+        /// The id of the agreement that the entry describes.
         pub agreement_id: AgreementId,
         /// The state of the agreement.
         pub state: RideState,
-        /// The signer's last statement about it.
+        /// The signer's last statement about the agreement.
         pub own_last: StatementId,
         /// The last statement of the other side before which the signer has received all.
         pub heard_last: Option<StatementId>,
@@ -326,17 +326,17 @@ record! {
     /// What a party knows of its agreements with the addressee (P4.8, P8.8). It changes no
     /// state by itself.
     pub struct Status ("P4.8") {
-        /// The other party.
+        /// The addressee: the other party's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the STATUS was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// Random bytes.
+        /// Random bytes that make the statement unique.
         pub nonce: [u8; 16],
-        /// The nonce of the STATUS it answers.
+        /// The nonce of the STATUS that this STATUS answers.
         pub reply_to: Option<[u8; 16]>,
         /// The agreements, at most 4.
         pub entries: Vec<StatusEntry> as List<StatusEntry, 0, 4>,
-        /// Extensions.
+        /// The extensions of the STATUS (P2.11).
         pub ext: Extensions,
     }
 }
@@ -345,11 +345,11 @@ body!(direct Status);
 record! {
     /// A driver invites a rider to send a REQUEST (P4.8, P5.11). It binds neither side.
     pub struct Invite ("P4.8") {
-        /// The rider.
+        /// The addressee: the rider's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the INVITE was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The RIDER_OFFER it answers.
+        /// The RIDER_OFFER that this INVITE answers.
         pub rider_offer_id: StatementId,
         /// The driver's own offer.
         pub offer_id: StatementId,
@@ -357,9 +357,9 @@ record! {
         pub slot: u64,
         /// Time until arrival, as in an ACCEPT.
         pub eta: Duration as Eta,
-        /// How long it is valid, 2 s to 10 s.
+        /// How long the INVITE is valid, 2 s to 10 s.
         pub valid: Duration as Millis<2_000, 10_000>,
-        /// Extensions.
+        /// The extensions of the INVITE (P2.11).
         pub ext: Extensions,
     }
 }

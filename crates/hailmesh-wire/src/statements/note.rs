@@ -14,19 +14,19 @@ use crate::site::{LiveLink, SiteToken};
 record! {
     /// A message, a number, the name of a place, or a step of the payment (P26).
     pub struct Note ("P26.1", check_note) {
-        /// The other side.
+        /// The addressee: the other side's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the NOTE was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The agreement.
+        /// The id of the agreement that the NOTE belongs to.
         pub agreement_id: AgreementId,
-        /// How many notes its signer has made about the agreement before.
+        /// How many notes the signer has made about the agreement before.
         pub counter: u8 as U8<0, { NOTES_MAX - 1 }>,
         /// The type of the content; later releases may add some.
         pub content_type: u8,
         /// The content as encoded: [`Note::read`] gives its meaning.
         pub content: Vec<u8> as Bytes<NOTE_BYTES_MAX>,
-        /// Extensions.
+        /// The extensions of the NOTE (P2.11).
         pub ext: Extensions,
     }
 }
@@ -50,7 +50,7 @@ impl Note {
         Self { to, issued, agreement_id, counter, content_type, content, ext: Extensions::NONE }
     }
 
-    /// What it says; none for a type, a phrase or a way of paying that this release does not know.
+    /// Decodes the note's content; none for a type, a phrase or a way of paying that this release does not know.
     #[must_use]
     pub fn read(&self) -> Option<NoteContent> {
         NoteContent::decode(self.content_type, &self.content).ok().flatten()
@@ -133,7 +133,7 @@ impl PhoneNumber {
         is_number.then(|| Self(number.to_owned()))
     }
 
-    /// What is dialled.
+    /// The telephone number as it is dialled.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -150,7 +150,7 @@ impl fmt::Debug for PhoneNumber {
 #[derive(Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NoteContent {
-    /// A message from the list.
+    /// A predefined phrase, which each side reads in its own language.
     Phrase(Phrase),
     /// A message in the sender's words.
     Text(Text<NOTE_BYTES_MAX>),
@@ -158,16 +158,16 @@ pub enum NoteContent {
     Payee(String),
     /// The driver's word that it has been paid.
     Paid {
-        /// What it has received, tip included.
+        /// The amount that the driver has received, tip included.
         amount: Amount,
-        /// How.
+        /// The payment method.
         method: PaymentMethod,
-        /// The note with its payee, if it has sent one.
+        /// The id of the driver's payee note, if one was sent.
         payee: Option<StatementId>,
     },
-    /// What the rider adds to the total. The last one counts.
+    /// The tip that the rider adds to the total. The last one counts.
     Tip(Amount),
-    /// Where the sender can be called. The last one counts.
+    /// The sender's telephone number. The last one counts.
     Phone(PhoneNumber),
     /// The rider's name for the pickup.
     PickupLabel(Text<200>),
@@ -175,10 +175,10 @@ pub enum NoteContent {
     DropLabel(Text<200>),
     /// The rider's word that it owes what the driver's VOID claims. The first one counts.
     Agreed(Amount),
-    /// By this the driver has a site notify the rider. The last one counts.
+    /// The push token by which the driver has a site notify the rider. The last one counts.
     #[doc(hidden)]
     PushToken(SiteToken),
-    /// Where the driver reports the ride to; none stops that. The last one counts.
+    /// The live link to which the driver reports the ride; none stops the reports. The last one counts.
     #[doc(hidden)]
     LiveLink(Option<LiveLink>),
     /// Stops, a change, or the answer to one.
@@ -187,7 +187,7 @@ pub enum NoteContent {
 }
 
 impl NoteContent {
-    /// The number of its type (P26.2).
+    /// The number of the note's content type (P26.2).
     #[must_use]
     pub const fn content_type(&self) -> u8 {
         match self {
@@ -206,13 +206,13 @@ impl NoteContent {
         }
     }
 
-    /// Whether it is a phrase or a text.
+    /// Whether the note is a phrase or a text.
     #[must_use]
     pub const fn is_message(&self) -> bool {
         matches!(self, Self::Phrase(_) | Self::Text(_))
     }
 
-    /// Whether this side may say it.
+    /// Whether `side` may send a note with this content.
     #[must_use]
     pub fn may_come_from(&self, side: Role) -> bool {
         match self {
@@ -230,7 +230,7 @@ impl NoteContent {
         }
     }
 
-    /// Whether a reader takes it: texts must not be empty, nor too long in bytes.
+    /// Whether a receiver accepts the note's content: texts must not be empty, nor too long in bytes.
     #[must_use]
     pub fn is_well_formed(&self) -> bool {
         let (content_type, bytes) = self.encode();

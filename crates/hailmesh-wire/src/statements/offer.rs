@@ -22,16 +22,16 @@ type Seq = U64<1, { u64::MAX }>;
 /// Bounds of `attempt` (P4.3).
 type Attempt = U16<1, { u16::MAX }>;
 
-/// A binary multiaddress of at most 64 bytes. Only the network crate interprets it. `Debug`
-/// prints no address.
+/// A binary multiaddress of at most 80 bytes. Only the network crate interprets it. `Debug` prints no
+/// address.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Address(Vec<u8>);
 
 impl Address {
-    /// Checks the length.
+    /// Wraps a binary multiaddress after checking its length.
     ///
     /// # Errors
-    /// Beyond 64 bytes.
+    /// The address is longer than 80 bytes.
     pub fn new(bytes: impl Into<Vec<u8>>) -> Result<Self, DecodeError> {
         let bytes = bytes.into();
         if bytes.len() <= ADDR_BYTES_MAX {
@@ -45,8 +45,8 @@ impl Address {
         }
     }
 
-    /// What the neighbours of an IP address share: an IPv4 address itself, 48 bits of an IPv6 one. None
-    /// for other addresses.
+    /// The prefix that groups neighbouring IP addresses: a whole IPv4 address, or 48 bits of an IPv6 one.
+    /// None for other addresses.
     #[must_use]
     pub fn neighbourhood(&self) -> Option<[u8; 7]> {
         // The codes of multiaddresses.
@@ -59,7 +59,7 @@ impl Address {
         }
     }
 
-    /// The bytes.
+    /// The bytes of the multiaddress.
     #[must_use]
     pub fn as_bytes(&self) -> &[u8] {
         &self.0
@@ -93,7 +93,7 @@ codes! {
     pub enum OfferStatus {
         /// The driver is available, or the rider wants a ride.
         Live = 1 "live",
-        /// Withdrawn.
+        /// The author has withdrawn the offer.
         Withdrawn = 2 "withdrawn",
     }
 }
@@ -116,11 +116,11 @@ pub struct DriverTerms {
 /// A driver's offer of availability (P4.2).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DriverOffer {
-    /// At least 1, strictly rising per key.
+    /// The offer's sequence number: at least 1, strictly rising per key.
     pub seq: u64,
-    /// When it was made.
+    /// When the DRIVER_OFFER was issued, by its signer's clock.
     pub issued: Timestamp,
-    /// How long it is valid, 10 s to 120 s.
+    /// How long the DRIVER_OFFER is valid, 10 s to 120 s.
     pub ttl: Duration,
     /// The cell of the driver, resolution 7 to 10.
     pub cell: Cell,
@@ -139,7 +139,7 @@ pub struct DriverOffer {
     pub pow: Option<[u8; 8]>,
     /// The ACCEPT that bound slot − 1; absent exactly when `slot` is 0.
     pub head: Option<StatementId>,
-    /// Extensions.
+    /// The extensions of the DRIVER_OFFER (P2.11).
     pub ext: Extensions,
 }
 
@@ -164,11 +164,11 @@ pub struct RiderTerms {
 /// position, a destination or an address.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RiderOffer {
-    /// At least 1, strictly rising per key.
+    /// The offer's sequence number: at least 1, strictly rising per key.
     pub seq: u64,
-    /// When it was made.
+    /// When the RIDER_OFFER was issued, by its signer's clock.
     pub issued: Timestamp,
-    /// How long it is valid, 10 s to 120 s.
+    /// How long the RIDER_OFFER is valid, 10 s to 120 s.
     pub ttl: Duration,
     /// The cell of the pickup, resolution 7 to 10.
     pub cell: Cell,
@@ -183,7 +183,7 @@ pub struct RiderOffer {
     pub certs: Vec<Vec<u8>>,
     /// Proof of work (P16.6).
     pub pow: Option<[u8; 8]>,
-    /// Extensions.
+    /// The extensions of the RIDER_OFFER (P2.11).
     pub ext: Extensions,
 }
 

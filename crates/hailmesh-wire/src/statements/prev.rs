@@ -21,12 +21,12 @@ record! {
     /// Decoding checks its form only: a `prev` that is not valid on its face must still
     /// decode, because it is evidence (E4d).
     pub struct Prev ("P3.5") {
-        /// How it ended; NONE or KEY_REPLACED for slot 0.
+        /// How the previous slot ended; NONE or KEY_REPLACED for slot 0.
         pub outcome: Outcome,
-        /// The ACCEPT that bound it.
+        /// The ACCEPT that bound the previous slot.
         pub accept_id: Option<StatementId>,
-        /// In a driver's chain: the RELEASE or COSIGN that ended it, or the boarding
-        /// secret. At most 320 bytes.
+        /// In a driver's chain: the RELEASE or COSIGN that ended the previous slot, or the boarding secret.
+        /// At most 320 bytes.
         pub proof: Option<Vec<u8>> as Option<Bytes<PROOF_BYTES_MAX>>,
     }
 }
@@ -46,8 +46,8 @@ impl Prev {
     /// The value for slot 0.
     pub const FIRST: Self = Self { outcome: Outcome::None, accept_id: None, proof: None };
 
-    /// Whether this is valid on its face in the ACCEPT of `slot` (P3.8). A proof is
-    /// decoded and its signature verified: about 40 µs for outcomes 2, 3 and 5 the first time.
+    /// Whether this `prev` is valid on its face in the ACCEPT of `slot` (P3.8). A proof is decoded and its
+    /// signature verified: about 40 µs for outcomes 2, 3 and 5 the first time.
     ///
     /// It does not check who signed the proof. Only a node that has the ACCEPT of
     /// `accept_id` can check that its rider did (E4b).
@@ -76,7 +76,7 @@ impl Prev {
         }
     }
 
-    /// Whether this is valid on its face in the CONFIRM of `slot` (P3.8).
+    /// Whether this `prev` is valid on its face in the CONFIRM of `slot` (P3.8).
     ///
     /// # Errors
     /// P3.8 with what is wrong.

@@ -9,15 +9,15 @@ use crate::codec::{Bytes, Cells, Codec, List, Reader, Secret, U8, Writer, record
 record! {
     /// The driver is on its way (P8.2).
     pub struct EnRoute ("P4.8") {
-        /// The rider.
+        /// The addressee: the rider's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the EN_ROUTE was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The agreement.
+        /// The id of the agreement that the EN_ROUTE belongs to.
         pub agreement_id: AgreementId,
         /// Time until arrival.
         pub eta: Duration,
-        /// Extensions.
+        /// The extensions of the EN_ROUTE (P2.11).
         pub ext: Extensions,
     }
 }
@@ -26,15 +26,15 @@ body!(direct EnRoute);
 record! {
     /// The driver is at the pickup (P8.3).
     pub struct Arrived ("P4.8") {
-        /// The rider.
+        /// The addressee: the rider's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the ARRIVED was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The agreement.
+        /// The id of the agreement that the ARRIVED belongs to.
         pub agreement_id: AgreementId,
         /// The cell of the driver, resolution 7 to 9.
         pub cell: Cell as Cells<7, 9>,
-        /// Extensions.
+        /// The extensions of the ARRIVED (P2.11).
         pub ext: Extensions,
     }
 }
@@ -43,15 +43,15 @@ body!(direct Arrived);
 record! {
     /// The driver shows the code that it got from the rider (P8.6).
     pub struct BoardAsk ("P4.8") {
-        /// The rider.
+        /// The addressee: the rider's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the BOARD_ASK was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The agreement.
+        /// The id of the agreement that the BOARD_ASK belongs to.
         pub agreement_id: AgreementId,
-        /// Six ASCII digits.
+        /// The boarding code: six ASCII digits.
         pub code: [u8; 6] as Digits,
-        /// Extensions.
+        /// The extensions of the BOARD_ASK (P2.11).
         pub ext: Extensions,
     }
 }
@@ -84,15 +84,15 @@ impl Codec for Digits {
 record! {
     /// The driver proves that driver and rider have met (P8.4).
     pub struct Boarded ("P4.8") {
-        /// The rider.
+        /// The addressee: the rider's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the BOARDED was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The agreement.
+        /// The id of the agreement that the BOARDED belongs to.
         pub agreement_id: AgreementId,
         /// The boarding secret, which only the rider's node had before.
         pub board_secret: [u8; 16] as Secret<16>,
-        /// Extensions.
+        /// The extensions of the BOARDED (P2.11).
         pub ext: Extensions,
     }
 }
@@ -111,11 +111,11 @@ record! {
 record! {
     /// The driver proposes the final fare (P9.3).
     pub struct Complete ("P4.8", check_complete) {
-        /// The rider.
+        /// The addressee: the rider's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the COMPLETE was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The agreement.
+        /// The id of the agreement that the COMPLETE belongs to.
         pub agreement_id: AgreementId,
         /// The CONFIRM of the agreement.
         pub confirm_id: StatementId,
@@ -133,7 +133,7 @@ record! {
         pub total: Amount,
         /// Whether the fare differs from the agreed one (P9.4).
         pub amended: bool,
-        /// Extensions.
+        /// The extensions of the COMPLETE (P2.11).
         pub ext: Extensions,
     }
 }
@@ -154,21 +154,21 @@ fn check_complete(complete: &Complete) -> Result<(), DecodeError> {
 record! {
     /// The rider agrees to the final fare, which ends both slots (P4.8).
     pub struct Cosign ("P4.8") {
-        /// The driver.
+        /// The addressee: the driver's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the COSIGN was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The agreement.
+        /// The id of the agreement that the COSIGN belongs to.
         pub agreement_id: AgreementId,
         /// The ACCEPT of the agreement.
         pub accept_id: StatementId,
-        /// The COMPLETE it agrees to.
+        /// The COMPLETE that this COSIGN agrees to.
         pub complete_id: StatementId,
         /// The rider's slot.
         pub slot: u64,
         /// The final fare.
         pub total: Amount,
-        /// Extensions.
+        /// The extensions of the COSIGN (P2.11).
         pub ext: Extensions,
     }
 }
@@ -177,11 +177,11 @@ body!(direct Cosign);
 record! {
     /// A claim that the other side did not come (P9.6, P9.7).
     pub struct NoShow ("P4.8") {
-        /// The other side.
+        /// The addressee: the other side's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the NO_SHOW was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The agreement.
+        /// The id of the agreement that the NO_SHOW belongs to.
         pub agreement_id: AgreementId,
         /// The ARRIVED of the driver.
         pub arrived_id: Option<StatementId>,
@@ -191,7 +191,7 @@ record! {
         pub fee: Amount,
         /// A STATUS of the other side with one entry, at most 400 bytes.
         pub heard: Option<Vec<u8>> as Option<Bytes<400>>,
-        /// Extensions.
+        /// The extensions of the NO_SHOW (P2.11).
         pub ext: Extensions,
     }
 }
@@ -200,33 +200,33 @@ body!(direct NoShow);
 record! {
     /// A party disputes a statement (P4.8).
     pub struct Dispute ("P4.8") {
-        /// The other side.
+        /// The addressee: the other side's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the DISPUTE was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The agreement.
+        /// The id of the agreement that the DISPUTE belongs to.
         pub agreement_id: AgreementId,
         /// The disputed statement.
         pub about: StatementId,
         /// What kind of dispute; the protocol names none yet.
         pub code: u8,
-        /// An explanation.
+        /// The signer's explanation of the dispute.
         pub text: Text<256>,
-        /// Extensions.
+        /// The extensions of the DISPUTE (P2.11).
         pub ext: Extensions,
     }
 }
 body!(direct Dispute);
 
 impl Dispute {
-    /// What a rider's node writes when its user declines a bill.
+    /// The dispute text that a rider's node writes when its user declines a bill.
     #[doc(hidden)]
     pub const DECLINED: &str = "the rider does not agree to this fare";
-    /// What it writes by itself against a bill that does not add up.
+    /// The dispute text that a rider's node sends automatically for a bill that does not add up.
     #[doc(hidden)]
     pub const WRONG_SUM: &str = "the items do not make this fare";
 
-    /// Whether it only declines a bill, so that the rider's signature of a fare settles it (P8.14).
+    /// Whether the dispute only declines a bill, so that the rider's signature of a fare settles it (P8.14).
     #[must_use]
     pub fn only_declines_bill(&self) -> bool {
         [Self::DECLINED, Self::WRONG_SUM].contains(&self.text.as_str())
@@ -236,11 +236,11 @@ impl Dispute {
 record! {
     /// A party rates the other side (P8.12).
     pub struct Rating ("P4.8") {
-        /// The other side.
+        /// The addressee: the other side's key.
         pub to: PublicKey,
-        /// When it was made.
+        /// When the RATING was issued, by its signer's clock.
         pub issued: Timestamp,
-        /// The agreement.
+        /// The id of the agreement that the RATING belongs to.
         pub agreement_id: AgreementId,
         /// The COMPLETE, if there was one.
         pub complete_id: Option<StatementId>,
@@ -248,9 +248,9 @@ record! {
         pub stars: u8 as U8<1, 5>,
         /// Bits without a meaning in version 1.
         pub tags: u32,
-        /// A comment.
+        /// The comment that goes with the rating.
         pub text: Text<140>,
-        /// Extensions.
+        /// The extensions of the RATING (P2.11).
         pub ext: Extensions,
     }
 }

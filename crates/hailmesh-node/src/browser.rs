@@ -8,7 +8,7 @@ pub mod home {
     use crate::home_types::Mark;
     pub use crate::home_types::{HomeError, STORE_FILE};
 
-    /// No home exists here.
+    /// An uninhabited stand-in for the home folder, which a browser lacks.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub enum Home {}
 

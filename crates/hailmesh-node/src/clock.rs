@@ -48,23 +48,22 @@ impl Clock {
         }
     }
 
-    /// A clock that is this many milliseconds ahead of the machine's, or behind it when
-    /// negative. Simulations and tests use it for wrong skew. See
-    /// [`Node::start_with_clock`](crate::Node::start_with_clock).
+    /// A clock that is `ms` milliseconds ahead of the machine's, or behind it when negative. Simulations
+    /// and tests use it for wrong skew. See [`Node::start_with_clock`](crate::Node::start_with_clock).
     #[must_use]
     pub fn with_offset(ms: i64) -> Self {
         let right = Self::start();
         Self { anchor_ms: right.anchor_ms.saturating_add(ms), offset_ms: ms, ..right }
     }
 
-    /// The same clock with a wall clock that tests can set.
+    /// This clock with a wall clock that tests can set.
     #[cfg(test)]
     pub(crate) fn faulty(self, faults: &std::sync::Arc<crate::faults::Faults>) -> Self {
         Self { faults: std::sync::Arc::clone(faults), ..self }
     }
 
-    /// The time. Never steps back except by [`Clock::check`]. A wall clock outside the
-    /// range of the protocol reads as the nearest time inside.
+    /// The current time. Never steps back except by [`Clock::check`]. A wall clock outside the range of the
+    /// protocol reads as the nearest time inside.
     #[must_use]
     pub fn now(&self) -> Timestamp {
         in_range(self.anchored_ms(Instant::now()))
@@ -78,7 +77,7 @@ impl Clock {
         now + Duration::from_millis(u64::try_from(ahead).unwrap_or(0))
     }
 
-    /// Time since the start.
+    /// Time since the clock was started.
     #[must_use]
     pub fn uptime(&self) -> Duration {
         self.started.elapsed()
@@ -113,13 +112,13 @@ impl Clock {
 pub struct Stopwatch(Instant);
 
 impl Stopwatch {
-    /// Begins.
+    /// Starts the stopwatch.
     #[must_use]
     pub fn start() -> Self {
         Self(Instant::now())
     }
 
-    /// Time since the beginning.
+    /// Time since the stopwatch was started.
     #[must_use]
     pub fn elapsed(&self) -> Duration {
         self.0.elapsed()

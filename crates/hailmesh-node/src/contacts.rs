@@ -13,9 +13,9 @@ const DAY_S: u64 = 24 * 3_600;
 /// `never` (they are never forgotten) or a period such as `30d` or `12h`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Retention {
-    /// Until the user erases them.
+    /// Contact details are kept until the user erases them.
     Unlimited,
-    /// For this long.
+    /// Contact details are kept for the given period after the ride.
     Limited(Duration),
 }
 
@@ -25,7 +25,7 @@ pub enum Retention {
 pub struct RetentionError(String);
 
 impl Retention {
-    /// The rides that have outlived it; none when no ride can have.
+    /// The rides that have outlived the retention period; none when no ride can have.
     pub(crate) fn expired(self, now: Timestamp) -> Option<EndedRides> {
         let Self::Limited(period) = self else { return None };
         let before = now.as_millis().checked_sub(period.as_millis().try_into().ok()?)?;

@@ -41,7 +41,7 @@ impl NodeError {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ActionError {
-    /// The marketplace refuses it.
+    /// The marketplace refuses the action.
     #[error(transparent)]
     Refused(#[from] Refusal),
     /// The node has ended, or the effects may not be durable.
@@ -86,7 +86,7 @@ pub enum StartError {
     /// The start mark beside the journal cannot be read or written.
     #[error("start mark {path}: {source}", path = path.display())]
     Mark {
-        /// Which file.
+        /// The path of the start mark.
         path: std::path::PathBuf,
         /// The error of the system.
         source: std::io::Error,

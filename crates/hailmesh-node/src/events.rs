@@ -18,16 +18,16 @@ pub const EVENTS_KEPT: usize = 1_024;
 /// Something that happened on this node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NodeEvent {
-    /// In the marketplace: rides, offers, evidence.
+    /// An event of the marketplace: rides, offers, evidence.
     Market(Event),
     /// A peer has connected.
     PeerUp {
-        /// Peers connected now.
+        /// The number of connected peers.
         peers: usize,
     },
     /// The last connection to a peer has ended.
     PeerDown {
-        /// Peers connected now.
+        /// The number of connected peers.
         peers: usize,
     },
     /// Something is wrong with this node, and what to do about it.
@@ -37,22 +37,22 @@ pub enum NodeEvent {
 /// An event with its place in the sequence.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Numbered {
-    /// Rises by one from event to event, from 1 at the start of the process.
+    /// The event's sequence number, which counts up by one from 1 at the start of the process.
     pub id: u64,
-    /// When.
+    /// When the event happened.
     pub at: Timestamp,
-    /// What.
+    /// The event that happened.
     pub event: NodeEvent,
     /// The name of the event's ride, and the side that cancelled it.
     pub ride: RideTag,
 }
 
-/// The data by which people know the ride of an event.
+/// The name of an event's ride, and the side that cancelled the ride.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RideTag {
-    /// The name that both sides use, once they know of each other.
+    /// The name of the ride that both sides use, once they know of each other.
     pub name: Option<String>,
-    /// The side whose user cancelled it, if it is cancelled.
+    /// The side whose user cancelled the ride, if it is cancelled.
     pub cancelled_by: Option<Role>,
 }
 
@@ -63,7 +63,7 @@ pub enum EventItem {
     Numbered(Numbered),
     /// This reader has missed events: it should query the state, then continue.
     Lagged {
-        /// How many; 0 when the reader has an id that this process has not used yet.
+        /// The number of missed events; 0 when the reader has an id that this process has not used yet.
         missed: u64,
     },
 }

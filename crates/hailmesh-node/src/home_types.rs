@@ -12,19 +12,19 @@ pub enum HomeError {
     /// Another process uses the home.
     #[error("{path} is in use by process {}", pid.map_or_else(|| "(unknown)".to_owned(), |pid| pid.to_string()))]
     AlreadyRunning {
-        /// The home.
+        /// The path of the locked home.
         path: PathBuf,
-        /// The other process, if known.
+        /// The id of the process that uses the home, if known.
         pid: Option<u32>,
     },
     /// Other users could read secret files.
     #[error("{path} has mode {mode:o}: others could read it; run `chmod {wanted:o} {path}`", path = path.display())]
     Loose {
-        /// The file or folder.
+        /// The file or folder whose permissions are too loose.
         path: PathBuf,
-        /// Its permissions.
+        /// The permission bits found.
         mode: u32,
-        /// What they must be.
+        /// The permission bits required.
         wanted: u32,
     },
     /// An error of the system.
@@ -32,9 +32,9 @@ pub enum HomeError {
     Io {
         /// The failed action.
         action: &'static str,
-        /// Its file or folder.
+        /// The file or folder on which the action failed.
         path: PathBuf,
-        /// The error.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// The system has no default place for a home.

@@ -10,14 +10,14 @@ use crate::settings::{INVITE_PREFIX, ValueError, dialable};
 /// Most addresses in a line.
 const ADDRESSES_MAX: usize = 8;
 
-/// The line for these addresses, which name their peers; nothing when there are none.
+/// The invite line for these addresses, which name their peers; nothing when there are none.
 #[must_use]
 pub fn line(addresses: &[Multiaddr]) -> Option<String> {
     let named: Vec<String> = addresses.iter().take(ADDRESSES_MAX).map(ToString::to_string).collect();
     (!named.is_empty()).then(|| format!("{INVITE_PREFIX}{}", named.join(",")))
 }
 
-/// Reads a line, or a single multiaddress.
+/// Reads an invite line, or a single multiaddress.
 ///
 /// # Errors
 /// The first part that is no multiaddress.

@@ -24,9 +24,9 @@ pub enum KeyFileError {
     Io {
         /// The failed action.
         action: &'static str,
-        /// Which file.
+        /// The path of the key file.
         path: PathBuf,
-        /// The error.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// Other users can read the home or the file.
@@ -35,9 +35,9 @@ pub enum KeyFileError {
     /// The file is not a key file, or is damaged.
     #[error("key file {path} is damaged: {what}; restore it from a backup", path = path.display())]
     Corrupt {
-        /// Which file.
+        /// The path of the key file.
         path: PathBuf,
-        /// The damage.
+        /// What is wrong with the key file.
         what: &'static str,
     },
     /// There is no key file.
@@ -49,27 +49,27 @@ pub enum KeyFileError {
     /// The home has a key already, which is not overwritten.
     #[error("key file {path} exists: move it away first, a lost identity key cannot be made again", path = path.display())]
     Exists {
-        /// Which file.
+        /// The path of the key file.
         path: PathBuf,
     },
     /// The file is encrypted and no passphrase was given.
     #[error("key file {path} is encrypted: give its passphrase (a prompt, or HAILMESH_PASSPHRASE_FILE)", path = path.display())]
     PassphraseNeeded {
-        /// Which file.
+        /// The path of the key file.
         path: PathBuf,
     },
     /// The passphrase does not open the file.
     #[error("wrong passphrase for key file {path}", path = path.display())]
     WrongPassphrase {
-        /// Which file.
+        /// The path of the key file.
         path: PathBuf,
     },
     /// The work factor of the encryption is too low to be safe or too high to open.
     #[error("key file {path}: scrypt work 2^{log2}, expected 2^{WORK_LOG2_MIN} to 2^{WORK_LOG2_MAX}", path = path.display())]
     Work {
-        /// Which file.
+        /// The path of the key file.
         path: PathBuf,
-        /// Its work factor.
+        /// The key file's scrypt work factor, as a power of two.
         log2: u8,
     },
     /// The system gives no random numbers.
@@ -88,7 +88,7 @@ impl std::fmt::Debug for IdentityKey {
 }
 
 impl IdentityKey {
-    /// A key that is not stored.
+    /// Generates an identity key without storing it.
     ///
     /// # Errors
     /// [`KeyFileError::Random`].

@@ -15,7 +15,7 @@ pub struct SearchRequest {
     pub near: Option<GeoPoint>,
     /// Leaves out offers that are certainly farther away than this, metres.
     pub radius_m: Option<u32>,
-    /// Drivers or riders.
+    /// The side whose offers are searched: drivers or riders.
     pub side: Role,
     /// Most results, 1 to 500.
     pub limit: usize,
@@ -35,11 +35,11 @@ impl Default for SearchRequest {
 /// The result of a search.
 #[derive(Debug, Clone, PartialEq)]
 pub struct SearchAnswer {
-    /// The nearest first.
+    /// The offers found, the nearest first.
     pub items: Vec<SearchItem>,
     /// How many offers were heard, in range and excluded, with the reasons.
     pub explain: Explain,
-    /// Peers connected.
+    /// The number of connected peers.
     pub peers: usize,
     /// The time of the search.
     pub now: Timestamp,
@@ -51,15 +51,15 @@ pub struct SearchAnswer {
 /// An offer of another node.
 #[derive(Debug, Clone, PartialEq)]
 pub struct SearchItem {
-    /// The key that signed it.
+    /// The key that signed the offer.
     pub author: PublicKey,
-    /// Driver or rider.
+    /// Whether the offer is a driver's or a rider's.
     pub side: Role,
-    /// The cell of its author.
+    /// The cell of the offer's author.
     pub cell: Cell,
-    /// The bounds of the distance.
+    /// The bounds of the distance from the centre of the search to the offer's author.
     pub bounds: Bounds,
-    /// Driving time over that distance; none for two hours or more.
+    /// Driving time over the distance to the offer's author; none for two hours or more.
     pub eta: Option<Duration>,
     /// Class of vehicle.
     pub class: Class,
@@ -73,20 +73,20 @@ pub struct SearchItem {
     pub accept_mode: Option<AcceptMode>,
     /// The highest fare of a rider.
     pub max_fare: Option<(Amount, Currency)>,
-    /// Milliseconds since it was issued.
+    /// Milliseconds since the offer was issued.
     pub age_ms: u64,
-    /// Milliseconds until it expires.
+    /// Milliseconds until the offer expires.
     pub expires_ms: u64,
 }
 
 /// The fares of a ride.
 #[derive(Debug, Clone, PartialEq)]
 pub struct QuoteAnswer {
-    /// The cars that this node would ask, in that order.
+    /// The quotes of the cars that this node would ask, in the order of asking.
     pub items: Vec<Quote>,
-    /// Why it would not ask the others.
+    /// Why this node would not ask the cars that have no quote.
     pub explain: Explain,
-    /// Peers connected.
+    /// The number of connected peers.
     pub peers: usize,
     /// The time of the answer.
     pub now: Timestamp,

@@ -84,8 +84,8 @@ impl Journal {
     }
 }
 
-/// Starts the writer, which looks for room on the disk so often. It ends when the sender of commits is
-/// dropped.
+/// Starts the writer, which checks for disk space at the interval `look`. It ends when the sender of
+/// commits is dropped.
 pub(crate) fn spawn_writer(
     journal: Journal,
     look: Duration,

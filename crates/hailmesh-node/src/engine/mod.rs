@@ -53,7 +53,7 @@ pub(crate) use reading::{EngineStatus, Lookup};
 const EVENTS_PER_TURN: usize = 64;
 /// How often the loop checks the clock and updates the metrics.
 pub(crate) const TICK_INTERVAL: Duration = Duration::from_secs(1);
-/// The same on battery.
+/// How often the loop checks the clock and updates the metrics on battery.
 pub(crate) const BATTERY_TICK_INTERVAL: Duration = Duration::from_secs(10);
 /// How often the node stores good peers.
 const PEER_SAVE_INTERVAL: Duration = Duration::from_secs(60);

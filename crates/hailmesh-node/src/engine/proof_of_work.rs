@@ -16,7 +16,7 @@ const TRIES_PER_BATCH: u64 = 1 << 14;
 type WorkSolver = fn(Vec<u8>, u8, u64) -> BoxFuture<'static, Option<[u8; 8]>>;
 static SOLVER: OnceLock<WorkSolver> = OnceLock::new();
 
-/// Has the nodes of this process order their proofs of work there. A browser has no blocking threads.
+/// Sets the proof-of-work solver for all nodes of this process. A browser has no blocking threads.
 pub fn set_work_solver(solver: WorkSolver) {
     SOLVER.get_or_init(|| solver);
 }

@@ -11,10 +11,10 @@ use crate::error::NodeError;
 use crate::events::{NodeEvent, RideTag};
 
 impl NodeHandle {
-    /// As [`NodeHandle::command`], for issuers and their members. The node forgets it when it stops.
+    /// Executes a command about issuers and their members. The node forgets the command when it stops.
     ///
     /// # Errors
-    /// Why it is refused; [`NodeError::Store`] when its effects may not be durable.
+    /// Why the command is refused; [`NodeError::Store`] when its effects may not be durable.
     pub async fn coop(&self, command: CoopCommand) -> Result<(), NodeError> {
         Ok(self.execute(command).await.map(drop)?)
     }
@@ -35,7 +35,7 @@ impl NodeHandle {
         self.read(Lookup::Coop).await
     }
 
-    /// Who stands behind the driver of a ride; none for an unknown ride, and for a driver without a credential.
+    /// Who vouches for the driver of a ride; none for an unknown ride, and for a driver without a credential.
     ///
     /// # Errors
     /// [`NodeError::Store`] while the store does not work.

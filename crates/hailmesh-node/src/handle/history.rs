@@ -14,7 +14,7 @@ pub const RIDES_MAX: usize = 500;
 /// A page of rides.
 #[derive(Debug, Clone, PartialEq)]
 pub struct RidesPage {
-    /// Newest first. The first page also holds every ride that is not over, however old.
+    /// The rides, newest first. The first page also holds every ride that is not over, however old.
     pub items: Vec<RideView>,
     /// The `before` of the next page; none on the last one.
     pub next: Option<RideId>,

@@ -63,12 +63,12 @@ impl NodeHandle {
     /// durable.
     ///
     /// # Errors
-    /// Why it is refused; [`NodeError::Store`] when its effects may not be durable.
+    /// Why the command is refused; [`NodeError::Store`] when its effects may not be durable.
     pub async fn execute(&self, action: impl Into<Action>) -> Result<Response, ActionError> {
         self.ask(|reply| Request::Execute(Box::new(action.into()), reply)).await?
     }
 
-    /// As [`NodeHandle::execute`], without the code of a refusal.
+    /// Executes a command like [`NodeHandle::execute`], but omits the code of a refusal.
     ///
     /// # Errors
     /// Why the command is refused; [`NodeError::Store`] when its effects may not be
@@ -258,7 +258,7 @@ impl NodeHandle {
         self.shared.log.stream(after, self.shared.closed.clone())
     }
 
-    /// As [`NodeHandle::updates`], without the typed form.
+    /// Streams events like [`NodeHandle::updates`], without their typed form.
     #[must_use]
     pub fn events(&self, after: Option<u64>) -> EventStream {
         EventStream(self.updates(after))
@@ -285,7 +285,7 @@ impl NodeHandle {
         let _ = self.shared.closed.clone().wait_for(|closed| *closed).await;
     }
 
-    /// Driver, rider, or neither: a relay.
+    /// The node's role: driver or rider; none for a relay.
     #[must_use]
     pub fn role(&self) -> Option<Role> {
         self.shared.role

@@ -1,4 +1,4 @@
-//! Messages, payment the details of a ride, and estimates.
+//! Messages, payment, the details of a ride, and estimates.
 
 use hailmesh_market::{
     CommandError, NoteCommand, Repositioning, RideDetails, RideId, RideNotes, RideRequest,
@@ -10,10 +10,10 @@ use crate::engine::Lookup;
 use crate::error::NodeError;
 
 impl NodeHandle {
-    /// As [`NodeHandle::command`], for what the user tells the other side of a ride.
+    /// Executes a note command: what the user tells the other side of a ride.
     ///
     /// # Errors
-    /// Why it is refused; [`NodeError::Store`] when its effects may not be durable.
+    /// Why the command is refused; [`NodeError::Store`] when its effects may not be durable.
     pub async fn note(&self, command: NoteCommand) -> Result<(), NodeError> {
         Ok(self.execute(command).await.map(drop)?)
     }
@@ -61,7 +61,7 @@ impl NodeHandle {
         self.read(|reply| Lookup::Estimate(points, class, reply)).await
     }
 
-    /// See [`Marketplace::drive_ranges`](hailmesh_market::Marketplace::drive_ranges).
+    /// The shortest and longest likely drive to the pickup, for each car with a coarse cell and no answered probe.
     ///
     /// # Errors
     /// When the node has stopped.
@@ -74,7 +74,7 @@ impl NodeHandle {
         self.read(|reply| Lookup::DriveRanges(drivers, Box::new(request), reply)).await
     }
 
-    /// See [`Marketplace::pace`](hailmesh_market::Marketplace::pace).
+    /// The ratio of the drive time that this node expects to the time by its map (P14.10).
     ///
     /// # Errors
     /// When the node has stopped.

@@ -9,7 +9,7 @@ use crate::error::{ActionError, NodeError};
 use crate::search::QuoteAnswer;
 
 impl NodeHandle {
-    /// As [`NodeHandle::quote`], with stops.
+    /// The fare of a ride with stops, for each car that this node would ask.
     ///
     /// # Errors
     /// [`NodeError::Stopped`].

@@ -116,19 +116,19 @@ impl Home {
         Ok(true)
     }
 
-    /// The folder.
+    /// The path of the home folder.
     #[must_use]
     pub fn dir(&self) -> &Path {
         &self.0
     }
 
-    /// The identity key.
+    /// The path of the identity key file.
     #[must_use]
     pub fn key(&self) -> PathBuf {
         self.0.join(KEY_FILE)
     }
 
-    /// The journal, where it is SQLite.
+    /// The path of the SQLite journal.
     #[must_use]
     pub fn store(&self) -> PathBuf {
         self.0.join(STORE_FILE)
@@ -140,37 +140,37 @@ impl Home {
         self.0.join(API_FILE)
     }
 
-    /// The token of the API.
+    /// The path of the file with the API token.
     #[must_use]
     pub fn api_token(&self) -> PathBuf {
         self.0.join(TOKEN_FILE)
     }
 
-    /// The changes of a driver's offer made while the node ran.
+    /// The path of the file with the changes of a driver's offer made while the node ran.
     #[must_use]
     pub fn offer(&self) -> PathBuf {
         self.0.join(OFFER_FILE)
     }
 
-    /// The browsers that are signed in.
+    /// The path of the file with the browsers that are signed in.
     #[must_use]
     pub fn sessions(&self) -> PathBuf {
         self.0.join("sessions.json")
     }
 
-    /// When the driver was online.
+    /// The path of the file that records when the driver was online.
     #[must_use]
     pub fn hours(&self) -> PathBuf {
         self.0.join("hours.json")
     }
 
-    /// The name, the phone and the places of the user.
+    /// The path of the file with the name, the phone and the places of the user.
     #[must_use]
     pub fn me(&self) -> PathBuf {
         self.0.join("me.json")
     }
 
-    /// The map of the town, if this home has one of its own.
+    /// The path of the map of the town, if this home has one of its own.
     #[must_use]
     pub fn map(&self) -> PathBuf {
         self.0.join(MAP_FILE)
@@ -182,19 +182,19 @@ impl Home {
         self.0.join(LOCK_FILE)
     }
 
-    /// The configuration.
+    /// The path of the configuration file.
     #[must_use]
     pub fn config(&self) -> PathBuf {
         self.0.join(CONFIG_FILE)
     }
 
-    /// The start mark (P11.8).
+    /// The path of the start mark (P11.8).
     #[must_use]
     pub fn start_mark(&self) -> PathBuf {
         self.0.join(MARK_FILE)
     }
 
-    /// The mark of the host that last used the home (P11.9).
+    /// The path of the mark of the host that last used the home (P11.9).
     #[must_use]
     pub fn host_mark(&self) -> PathBuf {
         self.0.join("host-mark")
@@ -277,7 +277,7 @@ pub fn check_private(path: &Path) -> Result<(), HomeError> {
     }
 }
 
-/// Refuses a secret file that others may read: not on this platform.
+/// Accepts any secret file: permissions are not checked on this platform.
 ///
 /// # Errors
 /// None here.
@@ -289,13 +289,13 @@ pub fn check_private(_path: &Path) -> Result<(), HomeError> {
 /// What to do with an existing secret file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Existing {
-    /// It may.
+    /// Replace the existing file.
     Replace,
-    /// It must not: writing fails with [`io::ErrorKind::AlreadyExists`].
+    /// Keep the existing file: writing fails with [`io::ErrorKind::AlreadyExists`].
     Keep,
 }
 
-/// The largest of the small files that a node keeps in its home.
+/// The size limit of the small files that a node keeps in its home.
 pub const SMALL_FILE_LIMIT: FileLimit = FileLimit::mib(1);
 
 /// Reads a whole file. One that is too large is refused unread; a pipe or a device is read up to the limit.

@@ -27,11 +27,11 @@ pub(crate) const INVITE_PREFIX: &str = "hailmesh:";
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{key} = {value}: expected {allowed}")]
 pub struct ValueError {
-    /// The key.
+    /// The configuration key whose value is refused.
     pub key: String,
-    /// What was given.
+    /// The refused value.
     pub value: String,
-    /// What is allowed.
+    /// A description of the allowed values.
     pub allowed: String,
 }
 

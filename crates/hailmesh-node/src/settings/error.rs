@@ -11,7 +11,7 @@ pub enum ConfigError {
     /// The file named with `--config` or found in the home cannot be read.
     #[error("configuration file {path}: {source}")]
     Unreadable {
-        /// Which file.
+        /// The path of the configuration file.
         path: PathBuf,
         /// The error of the system.
         source: std::io::Error,
@@ -19,7 +19,7 @@ pub enum ConfigError {
     /// The file is not TOML.
     #[error("configuration file {path}: {message}")]
     Syntax {
-        /// Which file.
+        /// The path of the configuration file.
         path: PathBuf,
         /// The error, with its line.
         message: String,
@@ -29,7 +29,7 @@ pub enum ConfigError {
     Unknown {
         /// The key as it was written.
         key: String,
-        /// Its origin.
+        /// Where the unknown key was set.
         origin: String,
         /// The existing key with the most similar name.
         suggestion: Option<String>,
@@ -37,11 +37,11 @@ pub enum ConfigError {
     /// A value that is not allowed.
     #[error("{key} = {value} ({origin}): expected {allowed}")]
     Value {
-        /// The key.
+        /// The configuration key whose value is refused.
         key: String,
-        /// What was given.
+        /// The refused value.
         value: String,
-        /// What is allowed.
+        /// A description of the allowed values.
         allowed: String,
         /// The origin of the value.
         origin: String,

@@ -42,7 +42,7 @@ pub struct Settings {
     pub policy: PolicySettings,
     /// Time constants (P12).
     pub timers: TimerSettings,
-    /// The log.
+    /// The level and format of the log.
     pub log: LogSettings,
 }
 
@@ -135,7 +135,7 @@ pub struct AppSettings {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ApiSettings {
-    /// Where it listens, `IP:PORT`; port 0 takes a free one.
+    /// Where the API listens, `IP:PORT`; port 0 takes a free one.
     #[serde(deserialize_with = "lenient::text")]
     pub addr: String,
     /// Whether the node has a local API.
@@ -180,7 +180,7 @@ pub struct DriverSettings {
     /// What the vehicle has: `ramp`, `child-seat`, `pets`, `luggage`, `quiet`.
     #[serde(deserialize_with = "lenient::list")]
     pub features: Vec<String>,
-    /// `auto`: auto-accept; `ask`: the node asks its user.
+    /// How requests are accepted: `auto` by the node, `ask` by its user.
     #[serde(deserialize_with = "lenient::text")]
     pub accept: String,
     /// Precision of the published position: resolution 7 (5.16 km²) to 10 (0.015 km²).
@@ -237,7 +237,7 @@ impl fmt::Debug for DriverSettings {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct TariffSettings {
-    /// ISO 4217, three upper-case letters.
+    /// The currency code: ISO 4217, three upper-case letters.
     #[serde(deserialize_with = "lenient::text")]
     pub currency: String,
     /// The flat charge of every ride.
@@ -418,15 +418,15 @@ impl Default for PolicySettings {
     }
 }
 
-/// The log.
+/// The level and format of the log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct LogSettings {
-    /// `error`, `warn`, `info`, `debug`, `trace`, or a filter such as
+    /// The log level: `error`, `warn`, `info`, `debug`, `trace`, or a filter such as
     /// `info,hailmesh_net=debug`.
     #[serde(deserialize_with = "lenient::text")]
     pub level: String,
-    /// `pretty` or `json`.
+    /// The log format: `pretty` or `json`.
     #[serde(deserialize_with = "lenient::text")]
     pub format: String,
 }

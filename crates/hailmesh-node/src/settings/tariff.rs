@@ -14,12 +14,12 @@ use super::convert::{ValueError, small, span};
 pub const WHOLE_NUMBER: &str = "a whole number counts the smallest unit";
 /// A whole number below a tenth of the usual price is refused: the user probably meant euros, not cents.
 const REFUSAL_DIVISOR: u64 = 10;
-/// The same for a warning.
+/// A whole number below a third of the usual price gets a warning.
 const WARNING_DIVISOR: u64 = 3;
 /// Any price gets a warning below the usual one divided by the first of these, and above it times the second.
 const UNUSUAL_PRICE_FACTORS: (u64, u64) = (20, 100);
-/// Release 3337542 allowed fees of so many times the least fare, and this price of waiting in minor units.
-/// Up to these, a fee is capped instead of refused.
+/// The bounds of release 3337542: the greatest fee as a multiple of the least fare, and the greatest price
+/// of waiting in minor units. Up to these, a fee is capped instead of refused.
 const RELEASED_BOUNDS: (u64, u64) = (5, 10_000_000);
 
 messages! {
@@ -104,7 +104,7 @@ pub fn fit_tariff(tariff: &mut Tariff, kept: &[&str]) -> Result<Vec<String>, Tar
     Ok(fit_tariff_messages(tariff, kept)?.into_iter().map(|message| message.text).collect())
 }
 
-/// As [`fit_tariff`], with the codes of [`TariffNotice`].
+/// Caps and checks a tariff like [`fit_tariff`], and returns messages with the codes of [`TariffNotice`].
 #[doc(hidden)]
 pub fn fit_tariff_messages(tariff: &mut Tariff, kept: &[&str]) -> Result<Vec<Message>, TariffError> {
     let capped = tariff.cap_fees();
@@ -200,7 +200,7 @@ fn whole_number(text: &str) -> Option<u64> {
     digits.bytes().all(|byte| byte.is_ascii_digit()).then(|| digits.parse().ok())?
 }
 
-/// Whether so many minor units are less than the usual price divided by `part`. Nothing is a price, too.
+/// Whether `minor` minor units are less than the usual price divided by `part`. Zero is never too low.
 fn is_too_low(name: &str, minor: u64, currency: Currency, part: u64) -> bool {
     currency.digits() > 0 && minor > 0 && minor.saturating_mul(part) < usual_price(name, currency)
 }

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use super::{Settings, TimerSettings};
 
-/// Every environment variable of ours begins with this.
+/// The prefix of every Hailmesh environment variable.
 pub const ENV_PREFIX: &str = "HAILMESH_";
 
 /// Settings of release 3337542 that are now ignored, each with the value that was its default.
@@ -31,11 +31,11 @@ pub(crate) fn env_name(path: &str) -> String {
 /// A key that can be set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Key {
-    /// Section and name, with dots.
+    /// The key's section and name, with dots.
     pub path: &'static str,
-    /// The flag that sets it, if one does.
+    /// The flag that sets the key, if one does.
     pub flag: Option<&'static str>,
-    /// Its description, with unit and bounds.
+    /// The key's description, with unit and bounds.
     pub doc: &'static str,
     /// An example for a key without a default.
     pub example: Option<&'static str>,

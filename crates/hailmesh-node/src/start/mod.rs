@@ -41,12 +41,12 @@ const PENDING_REQUESTS_MAX: usize = 256;
 pub struct NodeConfig {
     /// Driver or rider; none for a relay, which only forwards gossip.
     pub role: Option<Role>,
-    /// The settings.
+    /// The node's settings.
     pub settings: Settings,
     /// The folder of the node; without it nothing is on disk unless the settings name a
     /// store.
     pub home: Option<Home>,
-    /// The identity of its user.
+    /// The identity key of the node's user.
     pub identity: IdentityKey,
     /// The registry of the metrics.
     pub registry: Registry,
@@ -63,7 +63,7 @@ impl NodeConfig {
     }
 }
 
-/// The node.
+/// The entry point for starting a node.
 #[derive(Debug, Clone, Copy)]
 pub struct Node;
 
@@ -87,7 +87,7 @@ impl Node {
         Self::start_with_clock(config, Clock::start())
     }
 
-    /// [`Node::start`] for a browser, which has opened the journal itself and has no home. A driver is offline
+    /// Starts a node in a browser, which has opened the journal itself and has no home. A driver is offline
     /// until it is told otherwise.
     ///
     /// # Errors
@@ -102,8 +102,7 @@ impl Node {
         })
     }
 
-    /// [`Node::start`] with a clock of the caller, for simulations and for tests of wrong
-    /// skew.
+    /// Starts a node with a clock of the caller, for simulations and for tests of wrong skew.
     ///
     /// # Errors
     /// As [`Node::start`].
@@ -112,9 +111,8 @@ impl Node {
         boxed(config, clock, None, Box::new(|_| {}))
     }
 
-    /// [`Node::start`] with `change` applied to the configuration of the network, for
-    /// options that are not settings: external addresses of the node, a [`Tap`](net::Tap)
-    /// on its gossip.
+    /// Starts a node with `change` applied to the configuration of the network, for options that are not
+    /// settings: external addresses of the node, a [`Tap`](net::Tap) on its gossip.
     ///
     /// # Errors
     /// As [`Node::start`].
@@ -126,8 +124,8 @@ impl Node {
         boxed(config, Clock::start(), None, Box::new(change))
     }
 
-    /// [`Node::start_with_network`] with a callback for its commits, for tests that kill
-    /// the process at one of them.
+    /// Starts a node like [`Node::start_with_network`], with a callback for its commits, for tests that
+    /// kill the process at one of them.
     ///
     /// # Errors
     /// As [`Node::start`].
@@ -153,7 +151,7 @@ fn boxed(
     })
 }
 
-/// [`Node::start`] with a journal, which tests of this crate can make fail.
+/// Starts a node with a journal, which tests of this crate can make fail.
 pub(crate) async fn start(
     config: NodeConfig,
     of_browser: Option<Store>,

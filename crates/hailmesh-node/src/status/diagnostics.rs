@@ -17,13 +17,13 @@ use crate::status::{Observations, Reachability};
 /// A problem of this node, and what to do about it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Finding {
-    /// Its stable name: `store`, `files`, `clock`, `reach`, `peers` and others.
+    /// The finding's stable name: `store`, `files`, `clock`, `reach`, `peers` and others.
     pub name: &'static str,
-    /// Whether the node cannot find others, or be found by them, until it is solved.
+    /// Whether the node cannot find others, or be found by them, until the problem is solved.
     pub blocks: bool,
-    /// The problem.
+    /// The description of the problem.
     pub what: String,
-    /// What to do.
+    /// What the user can do about the problem.
     pub hint: String,
 }
 
@@ -161,7 +161,7 @@ fn clock(skew: &ClockSkew, now: Timestamp) -> Option<Finding> {
     ))
 }
 
-/// P25.3.
+/// Reports peers of the incompatible older release (P25.3).
 fn older_release(facts: &Facts<'_>) -> Option<Finding> {
     let all = || facts.seen.incompatible.values();
     let lately = all().filter(|gone| gone.is_none_or(|at| facts.now.millis_since(at) < RELEASE_MS)).count();

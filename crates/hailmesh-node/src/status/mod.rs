@@ -15,11 +15,11 @@ use crate::status::diagnostics::Finding;
 /// A problem of this node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Problem {
-    /// When the node noticed it.
+    /// When the node noticed the problem.
     pub at: Timestamp,
-    /// The problem.
+    /// The description of the problem.
     pub what: String,
-    /// What the user can do about it.
+    /// What the user can do about the problem.
     pub hint: String,
 }
 
@@ -28,30 +28,30 @@ pub struct Problem {
 pub struct NodeStatus {
     /// Version of the program.
     pub version: &'static str,
-    /// Driver, rider, or neither: a relay.
+    /// The node's role: driver or rider; none for a relay.
     pub role: Option<Role>,
-    /// The network it is in.
+    /// The name of the node's network.
     pub network: NetworkName,
-    /// Its transport identity as libp2p writes it.
+    /// The node's transport identity as libp2p writes it.
     pub peer_id: PeerId,
     /// The key that signs now, if any.
     pub key: Option<PublicKey>,
-    /// The addresses it listens on, one for each interface.
+    /// The addresses that the node listens on, one for each interface.
     pub listen: Vec<Multiaddr>,
-    /// The addresses that it gives to others, at most three.
+    /// The addresses that the node gives to others, at most three.
     pub addresses: Vec<Multiaddr>,
-    /// From where those can be reached, as far as the addresses tell: `nowhere`, `this
-    /// machine`, `this network`, `public address`.
+    /// From where the node's advertised addresses can be reached, as far as the addresses tell: `nowhere`,
+    /// `this machine`, `this network`, `public address`.
     pub reachability: String,
     /// Why connections with others behind routers stay on relays, if they do.
     pub hindrance: Option<&'static str>,
-    /// Peers connected.
+    /// The number of connected peers.
     pub peers: usize,
-    /// Number of them that exchange gossip directly with this node.
+    /// Number of connected peers that exchange gossip directly with this node.
     pub mesh_peers: usize,
     /// How long the node has had at least one peer without a break.
     pub connected_ms: Option<u64>,
-    /// Since the start of the process.
+    /// Milliseconds since the start of the process.
     pub uptime_ms: u64,
     /// The state of the marketplace.
     pub snapshot: Snapshot,
@@ -93,9 +93,9 @@ pub(crate) enum Reachability {
     ThisMachine,
     ThisNetwork,
     PublicAddress,
-    /// Through so many relays.
+    /// The node is reached through relays; holds their number.
     Relayed(usize),
-    /// A peer has dialled it.
+    /// A peer has dialled the node directly.
     Direct,
 }
 

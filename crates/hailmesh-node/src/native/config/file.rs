@@ -10,7 +10,7 @@ use serde::Deserialize;
 use super::layers;
 use crate::settings::{ConfigError, clipped};
 
-/// The file that `config init` writes has 12 KiB.
+/// Greatest size of a configuration file; the one that `config init` writes has 12 KiB.
 const FILE_LIMIT: FileLimit = FileLimit::kib(256);
 
 /// The file that the user names, or that of the home if there is one.

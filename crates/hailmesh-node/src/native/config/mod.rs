@@ -18,7 +18,7 @@ pub use paths::expand_home;
 /// Settings with the origin of each value.
 #[derive(Debug, Clone)]
 pub struct Loaded {
-    /// The values.
+    /// The settings, merged from all layers.
     pub settings: Settings,
     figment: Figment,
     warnings: Vec<String>,
@@ -74,7 +74,7 @@ pub fn load(
     load_with(home.as_ref(), config_file, variables, overrides)
 }
 
-/// [`load`] with the environment as an argument.
+/// Loads the settings like [`load`], with the environment as an argument.
 ///
 /// # Errors
 /// As [`load`].

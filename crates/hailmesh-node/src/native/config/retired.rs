@@ -6,7 +6,7 @@ pub(super) fn is_retired(key: &str) -> bool {
     RETIRED_SETTINGS.iter().any(|(retired, _)| *retired == key)
 }
 
-/// Takes these keys out of a file, and returns those that it had.
+/// Takes the retired keys out of a file, and returns those that it had.
 pub(super) fn remove(table: &mut toml::Table) -> Vec<&'static str> {
     let mut take = |key: &str| {
         let (section, name) = key.split_once('.')?;

@@ -15,11 +15,11 @@ pub enum Action {
     Command(Command),
     /// Look for a ride, which may have stops (riders).
     Order(Box<RideOrder>),
-    /// Something for the other side of a ride.
+    /// Send a note to the other side of a ride.
     Note(NoteCommand),
-    /// Something about the stops or a change of a ride.
+    /// A command about the stops or a change of a ride.
     Route(RouteCommand),
-    /// Something about issuers and their members.
+    /// A command about issuers and their members.
     Coop(CoopCommand),
     /// Whether a driver's node runs in the background, where it may be stopped without notice (P5.19).
     Background(bool),
@@ -73,7 +73,7 @@ impl From<CoopCommand> for Action {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Response {
-    /// Done.
+    /// The action was carried out.
     Done,
     /// This ride was begun or changed.
     Ride(RideId),

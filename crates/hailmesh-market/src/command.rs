@@ -17,7 +17,7 @@ pub struct DriverProfile {
     pub seats: Seats,
     /// Features of the vehicle.
     pub features: Features,
-    /// What it costs.
+    /// The driver's prices.
     pub tariff: Tariff,
     /// Whether the node auto-accepts or asks its user.
     pub accept_mode: AcceptMode,
@@ -30,7 +30,7 @@ pub struct DriverProfile {
     pub vehicle: VehicleCard,
 }
 
-/// [`RideRequest`].
+/// An alias of [`RideRequest`].
 #[deprecated(note = "use `RideRequest`")]
 pub type Wish = RideRequest;
 
@@ -64,11 +64,11 @@ pub struct RideRequest {
     /// Whether to change to a nearer car that costs no more, while the first one is on its way and leaving it
     /// is free (P7.24).
     pub change_car: bool,
-    /// Shown to the chosen driver only.
+    /// The rider's name, shown to the chosen driver only.
     pub name: Text<32>,
-    /// Shown to the chosen driver only.
+    /// The rider's phone number, shown to the chosen driver only.
     pub phone: Text<24>,
-    /// Shown to the chosen driver only.
+    /// The rider's note for the pickup, shown to the chosen driver only.
     pub note: Text<200>,
 }
 
@@ -136,7 +136,7 @@ pub struct Completion {
 /// The answer to a command.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Answer {
-    /// Done.
+    /// The command was carried out.
     Done,
     /// This ride was begun or changed.
     Ride(RideId),
@@ -153,9 +153,9 @@ pub enum CommandError {
     WrongState {
         /// The ride.
         ride: RideId,
-        /// Its state.
+        /// The ride's current state.
         state: RideState,
-        /// States in which it could be done.
+        /// The states that allow the command.
         allowed: Vec<RideState>,
     },
     /// The command belongs to the other kind of node.
@@ -169,21 +169,21 @@ pub enum CommandError {
     BadValue {
         /// The field.
         what: &'static str,
-        /// What was given.
+        /// The value that was given.
         value: String,
-        /// What is allowed.
+        /// The values that are allowed.
         expected: &'static str,
     },
     /// The rider cannot agree to a bill like this: the receipt would be invalid.
     #[error("{0}: decline it, and the driver can correct it")]
     Bill(BillObjection),
-    /// The boarding code is wrong or can no longer be tried.
+    /// The boarding code is wrong or can no longer be tried, or another step is refused; the text says why.
     #[error("{0}")]
     Boarding(&'static str),
-    /// It is too early for this (P9.6).
+    /// The command comes too early, by this number of seconds (P9.6).
     #[error("too early: possible in {0} s")]
     TooEarly(u64),
-    /// The store cannot keep promises, so none is made.
+    /// The store is unavailable, so the node signs nothing binding.
     #[error("the store is unavailable: nothing is signed until it works again")]
     StoreUnavailable,
     /// The signing key was found in use elsewhere (P11.9).

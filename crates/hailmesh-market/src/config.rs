@@ -58,7 +58,7 @@ pub struct Config {
 pub struct Timers {
     /// How long a rider waits for an ACCEPT of a node that auto-accepts, 1–30 s.
     pub ask_auto: Duration,
-    /// The same when a human is asked, 1–30 s.
+    /// How long a rider waits for an ACCEPT of a driver who decides by hand, 1–30 s.
     pub ask_human: Duration,
     /// Time between two parallel asks.
     pub hedge_step: Duration,
@@ -66,7 +66,7 @@ pub struct Timers {
     pub hedge_max: u8,
     /// How long a driver is bound to a rider who does not answer, 2–20 s.
     pub hold: Duration,
-    /// The same for uncredentialed riders where issuers are configured.
+    /// The length of a hold for uncredentialed riders where issuers are configured.
     pub hold_uncredentialed: Duration,
     /// First pause before a CONFIRM is sent again; doubles to `confirm_retry_max`.
     pub confirm_retry: Duration,
@@ -76,7 +76,7 @@ pub struct Timers {
     pub doubt: Duration,
     /// STATUS period while firm.
     pub status: Duration,
-    /// Silence after which either may end before boarding without blame.
+    /// Silence after which either side may end a ride before boarding without blame.
     pub unreach: Duration,
     /// How long a rider searches without an agreement before it publishes its offer, 0–60 s.
     pub open_after: Duration,
@@ -105,7 +105,7 @@ pub struct Timers {
     pub listen_ahead: Duration,
     /// Greatest random delay before evidence is gossiped (P18.3).
     pub evidence: Duration,
-    /// Time past `pickup_by` before a rider may claim one (P9.6).
+    /// Time past `pickup_by` before a rider may claim a no-show (P9.6).
     pub no_show_late: Duration,
 }
 
@@ -171,16 +171,16 @@ impl Default for Config {
 pub struct ConfigError {
     /// The key, with the unit last.
     pub key: &'static str,
-    /// What was given.
+    /// The value that was given.
     pub value: u64,
-    /// Least allowed.
+    /// The least allowed value.
     pub min: u64,
-    /// Most allowed.
+    /// The greatest allowed value.
     pub max: u64,
 }
 
 impl Config {
-    /// How far apart a pair may be.
+    /// The rule for how far apart a rider and a driver may be to match.
     #[must_use]
     pub const fn reach(&self) -> Reach {
         Reach { turnover: self.timers.turnover }

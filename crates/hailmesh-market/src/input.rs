@@ -6,9 +6,9 @@ use hailmesh_wire::{Address, Heard, NetworkId, Topic};
 /// Names a gossip message until its verdict is given.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MessageRef {
-    /// P13.4.
+    /// The id of the gossip message (P13.4).
     pub id: [u8; 16],
-    /// The peer that forwarded it to us.
+    /// The peer that forwarded the message.
     pub source: PeerKey,
 }
 
@@ -41,7 +41,7 @@ pub struct WorkOrder {
     pub signer: PublicKey,
     /// Resolution-7 cell index of an offer, 0 for REQUESTs.
     pub cell: u64,
-    /// When it will be used, to the hour.
+    /// When the proof will be used, to the hour.
     pub issued: Timestamp,
     /// Leading zero bits, 1 to 32.
     pub bits: u8,
@@ -54,7 +54,7 @@ pub struct WorkOrder {
 pub enum Input {
     /// A gossip message that waits for its verdict.
     Gossip {
-        /// To be named in the verdict.
+        /// The message's reference, to be named in the verdict.
         message: MessageRef,
         /// The topic.
         topic: Topic,
@@ -63,7 +63,7 @@ pub enum Input {
     },
     /// A peer asks (P5).
     Request {
-        /// To be named in the reply.
+        /// The id of the exchange, to be named in the reply.
         exchange: InboundId,
         /// The authenticated peer.
         peer: PeerKey,

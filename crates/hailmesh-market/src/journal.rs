@@ -44,13 +44,13 @@ impl RideId {
         Timestamp::from_millis(self.0.timestamp_ms()).ok()
     }
 
-    /// From the 16 bytes a store keeps.
+    /// A ride id from the 16 bytes a store keeps.
     #[must_use]
     pub fn from_bytes(bytes: [u8; 16]) -> Self {
         Self(Ulid::from_bytes(bytes))
     }
 
-    /// The 16 bytes.
+    /// The 16 bytes of the ride id.
     #[must_use]
     pub fn to_bytes(self) -> [u8; 16] {
         self.0.to_bytes()
@@ -92,9 +92,9 @@ impl fmt::Debug for SecretSeed {
 pub struct SlotRef {
     /// The signer whose slot it is.
     pub key: PublicKey,
-    /// 0 in version 1.
+    /// The lane of the slot; 0 in version 1.
     pub lane: u8,
-    /// Counts from 0.
+    /// The slot's number, counted from 0.
     pub slot: u64,
 }
 
@@ -103,15 +103,15 @@ pub struct SlotRef {
 pub struct KeyRecord {
     /// The key.
     pub key: PublicKey,
-    /// Whose statements it signs.
+    /// Whose statements the key signs.
     pub role: Role,
-    /// Its secret.
+    /// The key's secret seed.
     pub secret: SecretSeed,
     /// SHIFT_CERT envelope, when there is one.
     pub cert: Option<Arc<[u8]>>,
-    /// When it was made.
+    /// When the key was made.
     pub created: Timestamp,
-    /// When it must no longer sign anything new.
+    /// When the key must no longer sign anything new.
     pub until: Timestamp,
     /// Whether the key before it was lost rather than closed (P16.3): its slot 0
     /// starts with the outcome KEY_REPLACED.
@@ -129,7 +129,7 @@ pub struct Bound {
     pub ride: RideId,
     /// The other side's signing key.
     pub counterparty: PublicKey,
-    /// The transport identity it was last reached at.
+    /// The transport identity that the other side was last reached at.
     pub peer: PeerKey,
     /// The REQUEST.
     pub request: StatementId,
@@ -139,9 +139,9 @@ pub struct Bound {
     pub agreement: AgreementId,
     /// Fare or cap of the ACCEPT, minor units.
     pub fare: Amount,
-    /// Its currency.
+    /// The currency of the fare.
     pub currency: Currency,
-    /// When it was bound.
+    /// When the slot was bound.
     pub at: Timestamp,
     /// Until when an unanswered binding is kept: hold (driver), ACK timeout (rider).
     pub deadline: Timestamp,
@@ -153,13 +153,13 @@ pub struct Bound {
 pub enum SecretPurpose {
     /// `[salt 32 ‖ content]` of the pickup opening.
     Pickup = 1,
-    /// The same of the drop opening.
+    /// `[salt 32 ‖ content]` of the drop opening.
     Drop = 2,
-    /// The same of the vehicle opening.
+    /// `[salt 32 ‖ content]` of the vehicle opening.
     Vehicle = 3,
     /// The 16-byte boarding secret.
     Boarding = 4,
-    /// The six digits that stand for it.
+    /// The boarding code: six digits that stand for the boarding secret.
     Code = 5,
     /// `[salt 32 ‖ content]` of the contact opening.
     Contact = 6,
@@ -168,7 +168,7 @@ pub enum SecretPurpose {
     Arrival = 7,
     /// The counts of the slot's notes, and those about money (P26.6).
     Notes = 8,
-    /// Its other notes: messages, numbers, labels and the payee. They are erased with contact details.
+    /// The slot's other notes: messages, numbers, labels and the payee. They are erased with contact details.
     PersonalNotes = 9,
 }
 
@@ -202,7 +202,7 @@ impl SecretPurpose {
     }
 }
 
-/// Something to remember.
+/// One entry of the journal.
 ///
 /// A store gives records back in this order: keys; sequence reservations; then per
 /// slot, oldest first, its `Bound`, its statements in the order in which they were
@@ -225,24 +225,24 @@ pub enum Record {
         /// First number that is still free.
         below: u64,
     },
-    /// W1, W4.
+    /// W1, W4: a slot is bound.
     Bound(Bound),
     /// W2, W5: the slot is firm.
     Firm {
         /// The slot.
         slot: SlotRef,
-        /// When.
+        /// When the slot became firm.
         at: Timestamp,
     },
     /// W7: the ride moved on, or a wrong boarding code was counted.
     Progress {
         /// The slot.
         slot: SlotRef,
-        /// `firm`, `en_route`, `arrived`, `in_progress`.
+        /// The ride's state: `firm`, `en_route`, `arrived`, `in_progress`.
         phase: RideState,
         /// Wrong boarding codes so far (P8.6).
         wrong_codes: u8,
-        /// When.
+        /// When the progress was recorded.
         at: Timestamp,
     },
     /// W12: the other side of the slot has spoken through another transport identity, and
@@ -261,20 +261,20 @@ pub enum Record {
         outcome: Outcome,
         /// The state that the user sees.
         shown: RideState,
-        /// The statement of the other side that proves it, for the next `prev`.
+        /// The statement of the other side that proves the outcome, for the next `prev`.
         proof: Option<StatementId>,
-        /// When.
+        /// When the slot ended.
         at: Timestamp,
     },
     /// A signed statement about a slot, ours or theirs, byte for byte.
     Statement {
         /// The slot.
         slot: SlotRef,
-        /// Its kind.
+        /// The statement's kind.
         kind: Kind,
-        /// Its id.
+        /// The statement's id.
         id: StatementId,
-        /// Whether this node signed it.
+        /// Whether this node signed the statement.
         own: bool,
         /// The whole envelope.
         bytes: Arc<[u8]>,
@@ -283,7 +283,7 @@ pub enum Record {
     Secret {
         /// The slot.
         slot: SlotRef,
-        /// What it is.
+        /// Which of the slot's secrets this is.
         purpose: SecretPurpose,
         /// The bytes.
         bytes: Private<Vec<u8>>,
@@ -298,10 +298,10 @@ pub enum Record {
         to: PublicKey,
         /// The transport identity of the addressee.
         peer: PeerKey,
-        /// Its bytes, for statements that belong to no stored slot (RELEASE of an
+        /// The statement's bytes, for statements that belong to no stored slot (RELEASE of an
         /// ACCEPT that was not chosen).
         bytes: Arc<[u8]>,
-        /// When it was first due.
+        /// When the statement was first due.
         at: Timestamp,
     },
     /// A statement of the outbox has arrived.
@@ -313,11 +313,11 @@ pub enum Record {
     Evidence {
         /// The accused key.
         accused: PublicKey,
-        /// P18 code.
+        /// The kind of evidence, as its code in P18.
         kind: u8,
         /// The EVIDENCE envelope.
         bytes: Arc<[u8]>,
-        /// When.
+        /// When the evidence was recorded.
         at: Timestamp,
     },
     /// W11: a ban of a key.
@@ -344,7 +344,7 @@ pub enum RecoverError {
     Damaged {
         /// The slot.
         slot: u64,
-        /// Of which key, shortened.
+        /// The slot's key, shortened.
         key: String,
         /// What is wrong.
         what: &'static str,

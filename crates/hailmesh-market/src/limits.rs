@@ -12,14 +12,14 @@ pub struct Rate {
 }
 
 impl Rate {
-    /// So many events a second, 1 to 1,000,000.
+    /// A rate of `events` per second, 1 to 1,000,000.
     #[must_use]
     pub const fn per_second(events: u32, burst: u32) -> Self {
         let events = if events == 0 { 1 } else { events as u64 };
         Self { every_us: 1_000_000 / events, burst }
     }
 
-    /// So many events in a span, at most all of them at once.
+    /// A rate of `events` per `span`, at most all of them at once.
     #[must_use]
     pub const fn per_span(events: u32, span: Duration) -> Self {
         let events = if events == 0 { 1 } else { events };
@@ -53,17 +53,17 @@ pub struct Limits {
     pub refusal: Duration,
     /// Pieces of evidence remembered, by identity and kind.
     pub evidence: usize,
-    /// Offers of one author.
+    /// Rate limit on offers of one author.
     pub author: Rate,
-    /// Offers of all uncredentialed authors of one resolution-7 cell.
+    /// Rate limit on offers of all uncredentialed authors of one resolution-7 cell.
     pub uncredentialed_pool: Rate,
-    /// Offers that one peer forwards on one topic.
+    /// Rate limit on offers that one peer forwards on one topic.
     pub peer_topic: Rate,
-    /// Offers that one peer forwards on all topics.
+    /// Rate limit on offers that one peer forwards on all topics.
     pub peer: Rate,
-    /// Evidence and revocations that one peer forwards.
+    /// Rate limit on evidence and revocations that one peer forwards.
     pub peer_evidence: Rate,
-    /// Evidence and revocations in all.
+    /// Rate limit on evidence and revocations in all.
     pub evidence_rate: Rate,
     /// Signatures verified per second, shared fairly by the peers that sent them.
     pub verifications_per_s: u32,
@@ -71,13 +71,13 @@ pub struct Limits {
     pub peer_buckets: usize,
     /// Identities whose standing with this node is remembered (P16.4, levels L1 and L3).
     pub identities: usize,
-    /// Match exchanges that one peer begins.
+    /// Rate limit on match exchanges that one peer begins.
     pub exchanges: Rate,
-    /// Questions for offers that one peer may ask (P15.4).
+    /// Rate limit on questions for offers that one peer may ask (P15.4).
     pub nears: Rate,
-    /// REQUESTs at a driver from one credentialed identity.
+    /// Rate limit on REQUESTs at a driver from one credentialed identity.
     pub requests_per_identity: Rate,
-    /// REQUESTs at a driver from one address prefix or relay, where uncredentialed.
+    /// Rate limit on REQUESTs at a driver from one address prefix or relay, where uncredentialed.
     pub requests_per_origin: Rate,
     /// Buckets kept of identities and origins, each.
     pub request_buckets: usize,
@@ -91,35 +91,35 @@ pub struct Limits {
     pub lapse_span: Duration,
     /// `hold` for riders below L3 once `lapsed_all` is used up.
     pub hold_short: Duration,
-    /// Asks that wait for a human.
+    /// Most REQUESTs that wait for the driver's user.
     pub pending_asks: usize,
-    /// COUNTERs per (ride key, attempt, driver).
+    /// Most COUNTERs per (ride key, attempt, driver).
     pub counters: u8,
-    /// INVITEs that a rider takes.
+    /// Rate limit on INVITEs that a rider takes.
     pub invites: Rate,
-    /// INVITEs open at a rider.
+    /// Most INVITEs open at a rider.
     pub invites_open: usize,
-    /// ACCEPTs kept as a witness (P7.22).
+    /// Most ACCEPTs kept as a witness (P7.22).
     pub witnessed_accepts: usize,
     /// How long an ACCEPT is kept as a witness.
     pub witness_span: Duration,
-    /// RELEASE(NOT_CHOSEN) sent for ACCEPTs that this node did not ask for.
+    /// Rate limit on RELEASE(NOT_CHOSEN) sent for ACCEPTs that this node did not ask for.
     pub unasked_releases: Rate,
-    /// STATUS from one counterparty, and moves of it to another transport identity (W12).
+    /// Rate limit on STATUS from one counterparty, and moves of it to another transport identity (W12).
     pub status: Rate,
-    /// POSITION from one counterparty.
+    /// Rate limit on POSITION from one counterparty.
     pub position: Rate,
-    /// Wrong boarding codes per agreement.
+    /// Most wrong boarding codes per agreement.
     pub wrong_codes: u8,
-    /// EN_ROUTE per agreement.
+    /// Most EN_ROUTE per agreement.
     pub en_route: u8,
-    /// ARRIVED per agreement.
+    /// Most ARRIVED per agreement.
     pub arrived: u8,
-    /// COMPLETE per agreement.
+    /// Most COMPLETE per agreement.
     pub complete: u8,
-    /// DISPUTE per agreement and side.
+    /// Most DISPUTE per agreement and side.
     pub disputes: u8,
-    /// RATING per agreement and side.
+    /// Most RATING per agreement and side.
     pub ratings: u8,
     /// Answers kept to be given again.
     pub sticky_answers: usize,

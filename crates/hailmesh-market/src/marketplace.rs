@@ -39,7 +39,7 @@ pub struct Marketplace {
 pub(crate) enum Side {
     Driver(Box<Driver>),
     Rider(Box<Rider>),
-    /// Neither: the node passes gossip on.
+    /// Neither driver nor rider: the node passes gossip on.
     Relay,
 }
 
@@ -78,11 +78,11 @@ impl Marketplace {
         Self::new_with(config, keys, seed, now, Arc::new(Ed25519))
     }
 
-    /// As [`Marketplace::new`] with these signatures: for simulations, whose hosts all
+    /// A new marketplace with this implementation of signatures: for simulations, whose hosts all
     /// have the same. A node on a network never calls this.
     ///
     /// # Errors
-    /// As [`Marketplace::new`].
+    /// The first configuration value outside its bounds.
     pub fn new_with(
         config: impl Into<Arc<Config>>,
         keys: Keys,
@@ -113,7 +113,7 @@ impl Marketplace {
     pub fn set_travel_time(&mut self, travel: Arc<dyn TravelTime>) {
         self.shared.travel = travel;
         self.shared.relearn();
-        // These may have waited for a route.
+        // A driver's check of its ride, or a rider's search, may have waited for a route.
         if self.shared.travel.guesses() > 0 {
             match &mut self.side {
                 Side::Driver(driver) => driver.check_route(&mut self.shared),
@@ -228,7 +228,7 @@ impl Marketplace {
         }
     }
 
-    /// As [`Marketplace::execute`], without the code of a refusal.
+    /// Carries out a command of the local user. Unlike [`Marketplace::execute`], it gives no code with a refusal.
     ///
     /// # Errors
     /// Why it cannot be done; nothing has changed then.
@@ -236,7 +236,7 @@ impl Marketplace {
         Ok(self.execute(now, command)?.into())
     }
 
-    /// As [`Marketplace::command`], for notes.
+    /// Carries out a command of the local user about notes.
     ///
     /// # Errors
     /// Why it cannot be said; nothing has changed then.
@@ -244,7 +244,7 @@ impl Marketplace {
         Ok(self.execute(now, command).map(drop)?)
     }
 
-    /// As [`Marketplace::command`], for issuers and their members.
+    /// Carries out a command about issuers and their members.
     ///
     /// # Errors
     /// When a credential is not for this driver; nothing has changed then.
@@ -291,7 +291,7 @@ impl Marketplace {
         self.shared.poll_effect()
     }
 
-    /// As [`Marketplace::poll_effect`], with events in English.
+    /// The next output, with events in English; none when the caller has taken them all.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.poll_effect().map(Output::from)
     }
@@ -415,7 +415,7 @@ impl Marketplace {
         if let Some(state) = self.shared.peers.get_mut(&peer) {
             state.is_browser = true;
         }
-        // Its REQUEST may have come first.
+        // The peer's REQUEST may have come first.
         for one in self.shared.agreements.values_mut().filter(|one| one.peer() == peer) {
             one.is_from_browser = true;
         }
@@ -472,7 +472,7 @@ impl Marketplace {
 
     // ---- exchanges (P5) ----
 
-    /// A peer asks.
+    /// Handles a frame with which a peer begins an exchange.
     fn on_request(&mut self, exchange: InboundId, peer: PeerKey, frame: &[u8]) {
         let mut to = Responder::asked_by(peer, exchange);
         let shared = &mut self.shared;
@@ -500,7 +500,7 @@ impl Marketplace {
         self.shared.conclude(to);
     }
 
-    /// A peer answers.
+    /// Handles a peer's answer in an exchange that this node began.
     fn on_response(&mut self, id: OutboundId, peer: PeerKey, frame: &[u8]) {
         let Some((asked, about)) = self.shared.answered(id) else { return };
         if asked != peer {
@@ -588,7 +588,7 @@ impl Marketplace {
             (_, About::Row(id, Kind::Note)) if reason == RejectReason::Unsupported => {
                 self.shared.on_note_answered(&id, false);
             }
-            // It will never be taken, and stays undelivered.
+            // The note will never be taken, and stays undelivered.
             (_, About::Row(id, Kind::Note))
                 if matches!(reason, RejectReason::Expired | RejectReason::Unknown) =>
             {

@@ -17,11 +17,11 @@ pub const STOPS_MAX: usize = hailmesh_wire::route::STOPS_MAX;
 pub struct RideOrder {
     /// The ride.
     pub request: RideRequest,
-    /// Its stops in their order, at most [`STOPS_MAX`]. They need a destination.
+    /// The ride's stops in their order, at most [`STOPS_MAX`]. They need a destination.
     pub via: Vec<Waypoint>,
     /// Whether someone else rides. The driver then gets name and number with the pickup (P30.12).
     pub is_for_passenger: bool,
-    /// With these, the ride runs beside the node's other rides.
+    /// The terms of a desk. With them, the ride runs beside the node's other rides.
     #[doc(hidden)]
     pub desk: Option<Box<DeskTerms>>,
 }
@@ -68,10 +68,10 @@ pub struct DeskTerms {
     pub estimate: (u32, Duration),
     /// The highest fare without waiting.
     pub fare_max: Amount,
-    /// The passenger is not ready before.
+    /// The time from which the passenger is ready.
     pub pickup_at: Timestamp,
     /// The identity of the member who has promised the ride. No other is asked.
     pub member: Option<PublicKey>,
-    /// Where that member's offer is heard.
+    /// The cell in which the offer of the member who has promised the ride is heard.
     pub member_area: Option<Private<Cell>>,
 }

@@ -12,11 +12,11 @@ use crate::view::{BillObjection, Wanted};
 /// The verdict on a gossip message (P13.6).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Verdict {
-    /// Take it and pass it on.
+    /// Take the message and pass it on.
     Accept,
-    /// Do not pass it on, and blame no peer.
+    /// Do not pass the message on, and blame no peer.
     Ignore,
-    /// Do not pass it on. The peer that forwarded it could have seen the fault.
+    /// Do not pass the message on. The peer that forwarded it could have seen the fault.
     Reject,
 }
 
@@ -35,11 +35,11 @@ pub enum Output {
     },
     /// Begin an exchange; a response or a failure comes back as an input.
     Send {
-        /// To be named in the response.
+        /// The id of the exchange, to be named in the response.
         ask: OutboundId,
         /// The peer.
         peer: PeerKey,
-        /// Its possible addresses, hints only.
+        /// The peer's possible addresses, hints only.
         addrs: Vec<Address>,
         /// The frame without length and filler.
         frame: Vec<u8>,
@@ -66,7 +66,7 @@ pub enum Output {
     Dial {
         /// The peer.
         peer: PeerKey,
-        /// Its possible addresses, hints only.
+        /// The peer's possible addresses, hints only.
         addrs: Vec<Address>,
     },
     /// The market's opinion of a peer, for gossip scoring (P13.11).
@@ -93,7 +93,7 @@ pub enum Event {
         role: Role,
         /// The new state.
         state: RideState,
-        /// Why, in a few words, when it is not obvious.
+        /// Why the state changed, in a few words, when that is not obvious.
         reason: Option<String>,
     },
     /// Mode `ask`: a rider wants this ride; accept or decline.
@@ -109,7 +109,7 @@ pub enum Event {
         ride: RideId,
         /// The total that the driver asks, minor units.
         total: Amount,
-        /// Why the node does not auto-accept it.
+        /// Why the node does not auto-accept the bill.
         doubt: BillObjection,
     },
     /// The other side of a firm ride has told where it is (P8.10) or what is due at this stage (P8.7). The ride
@@ -122,14 +122,14 @@ pub enum Event {
     BoardingRefused {
         /// The ride.
         ride: RideId,
-        /// Why.
+        /// Why the boarding code was refused.
         reason: &'static str,
     },
     /// Our offer is out, or has changed.
     OfferPublished {
         /// Driver or rider offer.
         role: Role,
-        /// Its sequence number.
+        /// The offer's sequence number.
         seq: u64,
     },
     /// Our offer was withdrawn.
@@ -141,7 +141,7 @@ pub enum Event {
     Evidence {
         /// The accused key.
         accused: PublicKey,
-        /// P18 code.
+        /// The kind of evidence, as its code in P18.
         kind: u8,
     },
     /// A statement of one of our keys appeared that this journal does not hold: the
@@ -160,7 +160,7 @@ pub enum Event {
 }
 
 impl Event {
-    /// The ride it is about, if it is about one.
+    /// The ride that the event is about, if any.
     #[must_use]
     pub const fn ride(&self) -> Option<RideId> {
         match self {

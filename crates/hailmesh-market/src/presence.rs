@@ -1,5 +1,5 @@
 //! Since when this node could have heard from others (P8.17). A phone or a laptop sleeps, and loses its
-//! connections; the silence of that time is nobody's fault.
+//! connections; the silence of that time counts against no peer.
 
 use hailmesh_types::{Duration, Timestamp};
 

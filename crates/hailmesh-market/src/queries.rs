@@ -65,7 +65,7 @@ impl Marketplace {
         self.quote_order(now, &ride_request.clone().into())
     }
 
-    /// As [`Marketplace::quotes`], with stops.
+    /// The fare of a ride with stops for each car that this node would ask, and why it would not ask the others.
     pub fn quote_order(&mut self, now: Timestamp, order: &RideOrder) -> (Vec<Quote>, Explain) {
         let mut none = Experience::default();
         let experience = match &mut self.side {
@@ -135,7 +135,7 @@ impl Marketplace {
         None
     }
 
-    /// [`Marketplace::repositioning`].
+    /// Where a free driver would be of more use: an alias of [`Marketplace::repositioning`].
     #[deprecated(note = "use `repositioning`")]
     #[must_use]
     pub fn advice(&self, now: Timestamp) -> Option<Repositioning> {

@@ -33,10 +33,10 @@ impl Marketplace {
         Self::recover_with(config, keys, seed, records, now, Arc::new(Ed25519))
     }
 
-    /// As [`Marketplace::recover`] with these signatures: see [`Marketplace::new_with`].
+    /// A marketplace that continues from its journal, with a simulation's signatures ([`Marketplace::new_with`]).
     ///
     /// # Errors
-    /// As [`Marketplace::recover`].
+    /// A configuration value outside its bounds, or a journal that cannot be trusted.
     pub fn recover_with(
         config: impl Into<Arc<Config>>,
         keys: Keys,

@@ -57,16 +57,16 @@ pub enum Timer {
     Evidence,
     /// The shift key ends its life (P17.4).
     Rotate,
-    /// Small records that no output waits for.
+    /// Small records that no output waits for are to be stored.
     Flush,
 }
 
 /// A table of timers: a handful.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Timers {
-    /// The next one last.
+    /// The timers that are set, with the one due next at the end.
     set: Vec<(Timestamp, Timer)>,
-    /// A copy of the next one, so that most checks need not look into the table.
+    /// A copy of the next timer, so that most checks need not look into the table.
     next: Option<(Timestamp, Timer)>,
     /// Whether [`Timer::Expiry`] is set: every message asks for it.
     expiry: bool,
@@ -78,7 +78,7 @@ impl Timers {
         self.expiry
     }
 
-    /// Call it after every change.
+    /// Updates the cached `next` and `expiry`. Call it after every change of the table.
     fn note(&mut self, timer: Timer, is_set: bool) {
         self.next = self.set.last().copied();
         if timer == Timer::Expiry {
@@ -109,7 +109,7 @@ impl Timers {
         }
     }
 
-    /// Sets or clears.
+    /// Sets a timer, or clears it if `at` is none.
     pub(crate) fn set_or_clear(&mut self, timer: Timer, at: Option<Timestamp>) {
         match at {
             Some(at) => self.set(timer, at),

@@ -12,7 +12,7 @@ use crate::output::{Event, Output};
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Effect {
-    /// Carry this out. It is never [`Output::Notify`].
+    /// An output for the caller to carry out. It is never [`Output::Notify`].
     Output(Output),
     /// Tell the user.
     Notify(Update),
@@ -39,7 +39,7 @@ pub enum Update {
         role: Role,
         /// The new state.
         state: RideState,
-        /// Why, when it is not obvious.
+        /// Why the state changed, when that is not obvious.
         reason: Option<Reason>,
     },
     /// The final fare needs the user's consent (P9.4).
@@ -48,14 +48,14 @@ pub enum Update {
         ride: RideId,
         /// The total that the driver asks, minor units.
         total: Amount,
-        /// Why the node does not auto-accept it.
+        /// Why the node does not auto-accept the bill.
         objection: Objection,
     },
     /// The rider's node did not take the boarding code (P8.6).
     BoardingRefused {
         /// The ride.
         ride: RideId,
-        /// Why.
+        /// Why the boarding code was refused.
         refusal: BoardingRefusal,
     },
     /// Something that the user should know.
@@ -68,7 +68,7 @@ pub enum Update {
 }
 
 impl Update {
-    /// Its notice, reason, objection or refusal, if it has one.
+    /// The update's notice, reason, objection or refusal, if it has one.
     #[must_use]
     pub fn message(&self) -> Option<Message> {
         match self {

@@ -14,31 +14,31 @@ use crate::matching::Explain;
 /// A moment in the life of a ride.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Step {
-    /// When.
+    /// When the ride entered the state.
     pub at: Timestamp,
-    /// The state it entered.
+    /// The state that the ride entered.
     pub state: RideState,
-    /// Why, when it is not obvious.
+    /// Why the ride entered the state, when that is not obvious.
     pub reason: Option<String>,
 }
 
 /// One ride as its user sees it.
 #[derive(Debug, Clone, PartialEq)]
 pub struct RideView {
-    /// Its id on this node; the other side has another one.
+    /// The ride's id on this node; the other side has another one.
     pub ride: RideId,
     /// The ride's name on both sides, such as `amber-otter`, from the moment at which they know of
     /// each other (P8.13).
     pub name: Option<String>,
     /// The side of this node.
     pub role: Role,
-    /// Where it stands.
+    /// The ride's current state.
     pub state: RideState,
-    /// Whose user cancelled it, when it is cancelled.
+    /// The side whose user cancelled the ride, if it is cancelled.
     pub cancelled_by: Option<Role>,
     /// The other side's signing key, once there is one.
     pub counterparty: Option<PublicKey>,
-    /// What both signed, once there is one. While a rider's node looks for another car, what has ended.
+    /// The id of the agreement, once there is one. While a rider's node looks for another car, the ended one.
     pub agreement: Option<AgreementId>,
     /// Agreed fare or cap.
     pub fare: Option<(Amount, Currency)>,
@@ -46,11 +46,11 @@ pub struct RideView {
     pub tariff: Option<Tariff>,
     /// The driver's final fare.
     pub total: Option<Amount>,
-    /// Why the rider's node does not auto-accept that fare, if it does not.
+    /// Why the rider's node does not auto-accept the final fare, if it does not.
     pub doubt: Option<BillObjection>,
-    /// Whether the rider has declined that fare.
+    /// Whether the rider has declined the final fare.
     pub declined: bool,
-    /// Whether the rider has signed it.
+    /// Whether the rider has signed the final fare.
     pub signed: bool,
     /// What the driver claims, when the ride ended without the rider's signature: the final fare, or
     /// a fee.
@@ -61,7 +61,7 @@ pub struct RideView {
     pub disputes: Vec<(Role, String)>,
     /// When the ride began here.
     pub created: Timestamp,
-    /// Every state it went through, oldest first.
+    /// Every state that the ride went through, oldest first.
     pub history: Vec<Step>,
     /// What is left of the drive to the pickup, by the car's latest position or else by what
     /// the driver last said; none once it is there. An ended ride of release 3337542 keeps the latter.
@@ -72,7 +72,7 @@ pub struct RideView {
     pub asked: u32,
     /// What the rider tells the driver: six digits. None once too many wrong ones were typed.
     pub boarding_code: Option<Private<String>>,
-    /// The same as 26 characters, for a QR code.
+    /// The boarding secret as 26 characters, for a QR code.
     pub boarding_secret: Option<Private<String>>,
     /// Exact pickup, for the two parties. A driver sees it half a second after the ride is firm, when that is
     /// EN_ROUTE.
@@ -113,13 +113,13 @@ pub struct Wanted {
     pub fare: Amount,
     /// What the tariff of the offer says; more than `fare` when the rider offers less.
     pub by_tariff: Amount,
-    /// In which currency.
+    /// The currency of the fare.
     pub currency: Currency,
     /// Seats needed.
     pub seats: Seats,
     /// Time to the pickup.
     pub pickup: Duration,
-    /// Where to; none when the rider names no destination.
+    /// The length and direction of the ride; none when the rider names no destination.
     pub trip: Option<Trip>,
     /// Until when the rider waits for an answer.
     pub until: Timestamp,
@@ -128,7 +128,7 @@ pub struct Wanted {
 /// How far a ride goes, and which way.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Trip {
-    /// By road, metres.
+    /// The length of the ride by road, metres.
     pub dist_m: u32,
     /// Time under way.
     pub ride_time: Duration,
@@ -150,7 +150,7 @@ pub enum BillObjection {
     /// This node does not know of any boarding.
     #[error("the driver ends the ride, but you have not boarded")]
     NotBoarded,
-    /// It is so much higher than agreed.
+    /// The bill has extras of this amount, to which the rider has not agreed.
     #[error("the bill has extras of {0}, which you have not agreed to")]
     Amended(Money),
     /// More waiting than this node has counted.
@@ -160,9 +160,9 @@ pub enum BillObjection {
         minutes(counted)
     )]
     Waiting {
-        /// What the driver says.
+        /// The waiting time that the driver charges.
         charged: Duration,
-        /// From ARRIVED to BOARDED as this node heard them.
+        /// The time from ARRIVED to BOARDED as this node heard them.
         counted: Duration,
     },
     /// More than the user's limit, or without a limit more than a quarter above the agreed fare.
@@ -174,9 +174,9 @@ pub enum BillObjection {
         kilometres(away_m)
     )]
     Elsewhere {
-        /// For waiting.
+        /// The charge for waiting.
         charged: Money,
-        /// From the pickup to the car's last position, metres.
+        /// The distance from the pickup to the car's last position, metres.
         away_m: u32,
     },
     /// The ride ended long before its time. The rider may have got out early, or the car never left.
@@ -188,7 +188,7 @@ pub enum BillObjection {
     Early {
         /// The time under way that both agreed on.
         planned: Duration,
-        /// From BOARDED to the bill.
+        /// The time from BOARDED to the bill.
         on_board: Duration,
     },
     /// The user has disputed this ride.
@@ -205,16 +205,16 @@ pub enum BillObjection {
         minutes(on_board)
     )]
     Metered {
-        /// What the driver says, metres.
+        /// The distance that the driver bills, metres.
         dist_m: u32,
         /// The time under way that the driver says.
         billed: Duration,
-        /// From BOARDED to the bill.
+        /// The time from BOARDED to the bill.
         on_board: Duration,
     },
 }
 
-/// [`BillObjection`].
+/// An alias of [`BillObjection`].
 #[deprecated(note = "use `BillObjection`")]
 pub type Doubt = BillObjection;
 
@@ -234,11 +234,11 @@ pub struct Quote {
     pub driver: PublicKey,
     /// The fare by its signed tariff, before waiting: what the driver's node agrees to.
     pub fare: Money,
-    /// That tariff, with the price of waiting and the fees.
+    /// The driver's signed tariff, with the price of waiting and the fees.
     pub tariff: Tariff,
     /// Expected drive to the pickup.
     pub drive: Duration,
-    /// Who decides.
+    /// Whether the driver's node auto-accepts or asks its user.
     pub accept_mode: AcceptMode,
     /// Estimated length of the ride, metres.
     pub dist_m: u32,
@@ -253,7 +253,7 @@ pub struct NoMatch {
     pub explain: Explain,
     /// Drivers asked.
     pub asked: u32,
-    /// Their answers, by reason.
+    /// The asked drivers' answers, by reason.
     pub answers: BTreeMap<String, u32>,
     /// The lowest fare that a driver proposed, if it is more than the rider offered.
     pub countered: Option<Money>,
@@ -281,15 +281,15 @@ pub struct Choice {
 /// Where a free driver would be of more use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Repositioning {
-    /// The cell that riders who wait there have published, or the one that the car has left.
+    /// The advised cell, which waiting riders have published.
     pub cell: Cell,
-    /// The drive there.
+    /// The drive to the advised cell.
     pub drive: Duration,
-    /// How many riders wait there.
+    /// How many riders wait in the advised cell.
     pub riders: u32,
 }
 
-/// [`Repositioning`].
+/// An alias of [`Repositioning`].
 #[deprecated(note = "use `Repositioning`")]
 pub type Advice = Repositioning;
 
@@ -367,7 +367,7 @@ pub struct Snapshot {
     pub riders: usize,
     /// Offers heard since the start.
     pub heard: u64,
-    /// Of those, how many each admission step stopped, by its stable name.
+    /// How many messages each admission step stopped, by its stable name.
     pub stopped: BTreeMap<&'static str, u64>,
     /// Admitted offers that took longer to come than gossip takes. Many of them mean that a clock
     /// is wrong, here or there.
@@ -393,7 +393,7 @@ pub struct Snapshot {
     pub started: Timestamp,
     /// Rides that are not over.
     pub open_rides: usize,
-    /// Why nothing is signed, when nothing is.
+    /// Why the node has stopped signing, if it has.
     pub halted: Option<&'static str>,
 }
 

@@ -39,11 +39,11 @@ pub type EvidenceCheck<'a> = &'a dyn Fn(&Evidence) -> Result<(), DecodeError>;
 /// The result for one message.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Judgement {
-    /// The verdict for the peer that forwarded it.
+    /// The verdict for the peer that forwarded the message.
     pub verdict: Verdict,
-    /// The step that stopped it; [`Stop::None`] when it was admitted.
+    /// The step that stopped the message; [`Stop::None`] when it was admitted.
     pub stop: Stop,
-    /// What the market learns from it.
+    /// What the market learns from the message.
     pub news: Vec<News>,
 }
 
@@ -64,7 +64,7 @@ pub enum News {
         accused: PublicKey,
         /// The offer that was heard first.
         first: Arc<[u8]>,
-        /// The other one.
+        /// The offer that was heard second.
         second: Arc<[u8]>,
     },
     /// Valid evidence: this node now bans the accused. The caller stores the evidence.
@@ -119,7 +119,7 @@ impl IntoNews for RiderOffer {
     }
 }
 
-/// The gate of the offer book and of what is known about strangers.
+/// Checks received messages before they enter the offer book, and keeps certificates and bans.
 #[derive(Debug, Clone)]
 pub struct Admission {
     config: Arc<Config>,
@@ -142,7 +142,7 @@ pub struct Admission {
 }
 
 impl Admission {
-    /// The gate of a network with these parameters (P2.12).
+    /// Admission for a network with these parameters (P2.12).
     #[must_use]
     pub fn new(network: NetworkName, pow_bits: u8, issuers: Vec<PublicKey>, limits: Limits) -> Self {
         let config = Config { network, pow_bits, issuers, limits, ..Config::default() };
@@ -178,7 +178,7 @@ impl Admission {
         }
     }
 
-    /// The same with other signatures.
+    /// Replaces the implementation that verifies signatures.
     #[must_use]
     pub fn with_signatures(self, signatures: Arc<dyn Signatures>) -> Self {
         Self { signatures, ..self }
@@ -288,7 +288,7 @@ impl Admission {
         self.certificates.remember(identity, level);
     }
 
-    /// Bans a key or an identity until then, or for good. A ban never gets shorter. If the table is
+    /// Bans a key or an identity until `until`, or for good. A ban never gets shorter. If the table is
     /// full of weightier bans, nothing happens; bans of keys without an issuer give way to newer
     /// ones.
     pub fn ban(&mut self, now: Timestamp, key: &PublicKey, until: Option<Timestamp>, is_credentialed: bool) {

@@ -13,7 +13,7 @@ macro_rules! stops {
         }
 
         impl Stop {
-            /// Every one, in the order of the checks.
+            /// Every admission step, in the order of the checks.
             pub const ALL: &[Self] = &[ $( Self::$stop, )* ];
 
             /// A stable name for metrics and explanations, in snake case.
@@ -32,7 +32,7 @@ macro_rules! stops {
                 }
             }
 
-            /// What the peer that forwarded it deserves (P13.6).
+            /// The verdict on a message that stopped at this step (P13.6).
             #[must_use]
             pub const fn verdict(self) -> Verdict {
                 match self {
@@ -44,9 +44,9 @@ macro_rules! stops {
 }
 
 stops! {
-    /// Nothing: it was admitted.
+    /// The message was admitted.
     None = "accepted", "P13.7/18", Accept;
-    /// Too long.
+    /// The message is too long.
     Size = "size", "P13.7/1", Reject;
     /// Not a canonical envelope.
     Envelope = "envelope", "P13.7/2", Reject;
@@ -60,11 +60,11 @@ stops! {
     Body = "body", "P13.7/5", Reject;
     /// A critical extension that this version does not know.
     CriticalExtension = "critical_extension", "P13.7/6", Ignore;
-    /// Its cell belongs to another topic.
+    /// The offer's cell belongs to another topic.
     Cell = "wrong_cell", "P13.7/7", Reject;
     /// Issued too far in the future by this node's clock.
     Future = "from_the_future", "P13.7/8", Ignore;
-    /// Ended already by this node's clock.
+    /// The message has expired by this node's clock.
     Stale = "stale", "P13.7/8", Ignore;
     /// The last offer of this author, again.
     Duplicate = "duplicate", "P13.7/9", Ignore;
@@ -84,7 +84,7 @@ stops! {
     VerificationRate = "verification_rate", "P13.7/11", Ignore;
     /// A certificate that contradicts the offer or itself.
     Certificate = "certificate", "P13.7/12", Reject;
-    /// It contradicts a certificate that this node knows and that did not come with it.
+    /// The offer contradicts a certificate that this node knows and that did not come with it.
     CertificateNotShown = "certificate_not_shown", "P13.7/12", Ignore;
     /// A certificate with a critical extension that this version does not know.
     CertificateExtension = "certificate_extension", "P13.7/12", Ignore;

@@ -65,7 +65,7 @@ impl IndexEntry {
         Self { order, entry }
     }
 
-    /// Its row.
+    /// The author's row in the book.
     #[must_use]
     pub const fn entry(self) -> EntryId {
         self.entry
@@ -389,14 +389,14 @@ impl Iterator for Leaves<'_> {
 /// How far an offer is from the point of a search.
 #[derive(Clone, Copy)]
 pub struct Distance<'a> {
-    /// To the centre of its cell, metres.
+    /// The distance to the centre of the offer's cell, metres.
     pub centre_m: f64,
     point: GeoPoint,
     place: &'a Place,
 }
 
 impl Distance<'_> {
-    /// How near and how far its author can be (P14.5). It costs more than finding the offer.
+    /// How near and how far the offer's author can be (P14.5). It costs more than finding the offer.
     #[must_use]
     pub fn bounds(&self) -> Bounds {
         self.place.bounds(self.point, self.centre_m)

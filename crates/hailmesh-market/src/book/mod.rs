@@ -62,7 +62,7 @@ pub struct SideIndex {
 /// Why the book has no room for an offer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Full {
-    /// Its author is uncredentialed, and their share of the cell is taken.
+    /// The author is uncredentialed, and the cell's share for such authors is taken.
     Share,
     /// The cell is full of offers that are worth more.
     Cell,
@@ -99,7 +99,7 @@ impl OfferBook {
         Self::with_hash_key(limits, HashKey::default())
     }
 
-    /// The same, with tables in which strangers cannot cause collisions.
+    /// An empty book with these bounds, and with tables in which strangers cannot cause collisions.
     #[must_use]
     pub fn with_hash_key(limits: &Limits, hash_key: HashKey) -> Self {
         Self {
@@ -229,7 +229,7 @@ impl OfferBook {
         self.pinned.insert(*key.as_bytes());
     }
 
-    /// Ends what [`OfferBook::pin`] began.
+    /// Lets the offers of a pinned author be evicted again.
     pub fn unpin(&mut self, key: &PublicKey) {
         self.pinned.remove(key.as_bytes());
     }
@@ -294,7 +294,7 @@ impl OfferBook {
         self.nearest(point, now)
     }
 
-    /// Live riders; see [`OfferBook::nearest_drivers`].
+    /// Live riders with their distance from `point`, nearest centre first. Lazy.
     pub fn nearest_riders(
         &self,
         point: GeoPoint,
@@ -303,7 +303,7 @@ impl OfferBook {
         self.nearest(point, now)
     }
 
-    /// Live offers of one side; see [`OfferBook::nearest_drivers`].
+    /// Live offers of one side with their distance from `point`, nearest centre first. Lazy.
     pub fn nearest<O: Offer>(
         &self,
         point: GeoPoint,

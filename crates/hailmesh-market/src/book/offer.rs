@@ -15,19 +15,19 @@ pub trait Offer: Body + Sized + 'static {
 
     /// Sequence number, strictly rising per key.
     fn seq(&self) -> u64;
-    /// When it was made.
+    /// When the offer was issued.
     fn made(&self) -> Timestamp;
-    /// How long it stands from then on.
+    /// How long the offer is valid after it was issued.
     fn ttl(&self) -> Duration;
-    /// Whether it is an offer and not the withdrawal of one.
+    /// True for an offer, false for a withdrawal.
     fn is_live(&self) -> bool;
-    /// The cell that its author publishes.
+    /// The cell that the offer's author publishes.
     fn cell(&self) -> Cell;
     /// The author's open slot.
     fn slot(&self) -> u64;
     /// The ACCEPT that bound the slot before, which only drivers show.
     fn shown_head(&self) -> Option<&StatementId>;
-    /// Statement id of its leaf certificate.
+    /// Statement id of the offer's leaf certificate.
     fn cert_id(&self) -> Option<StatementId>;
     /// Proof of work (P16.6).
     fn pow(&self) -> Option<&[u8; 8]>;
@@ -118,10 +118,10 @@ pub struct Booked<O> {
     pub offer: Verified<O>,
     /// The SHIFT_CERT behind the author's key.
     pub(crate) cert: Option<Signed<ShiftCert>>,
-    /// Since when its author has had this slot open: the time of the slot's first known offer, or
+    /// Since when the offer's author has had this slot open: the time of the slot's first known offer, or
     /// of its arrival if that is earlier. Refreshes keep it.
     pub since: Timestamp,
-    /// The level of its author (P16.4).
+    /// The level of the offer's author (P16.4).
     pub level: Level,
     /// Whether the offer that it replaced had the same slot and head.
     pub(crate) repeats: bool,

@@ -6,17 +6,17 @@ use std::fmt;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum Ineligibility {
-    /// It shows no credential of an issuer that counts here.
+    /// The driver shows no credential of an issuer that counts here.
     NoCredential,
-    /// Its credential has ended.
+    /// The driver's credential has ended.
     Ended,
-    /// Its issuer has revoked it.
+    /// The issuer has revoked the driver's credential.
     Revoked,
-    /// It offers a class that its credential does not name.
+    /// The driver offers a class that its credential does not name.
     OtherClass,
-    /// Its vehicle is not that of its credential.
+    /// The driver's vehicle is not that of its credential.
     OtherVehicle,
-    /// Its prices are outside the fare band.
+    /// The driver's prices are outside the fare band.
     OutsideBand,
 }
 

@@ -51,7 +51,7 @@ pub struct FareBand {
     pub class: Class,
     /// The currency, and the lowest base, price per kilometre and minute, and minimum.
     pub least: Tariff,
-    /// The highest ones, surge included.
+    /// The highest base, price per kilometre and minute, and minimum, surge included.
     pub most: Tariff,
 }
 
@@ -74,7 +74,7 @@ impl FareBand {
 pub struct Membership {
     /// The credential of this node's identity.
     pub credential: Verified<Credential>,
-    /// The salt of its `vehicle_commit`.
+    /// The salt of the credential's `vehicle_commit`.
     pub salt: Private<[u8; 32]>,
     /// What riders see of the driver.
     pub card: MemberCard,
@@ -83,9 +83,9 @@ pub struct Membership {
 /// The drivers that a rider has chosen, by their identity keys.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Choices {
-    /// Asked first, if they cost at most 5 min more than the best car.
+    /// Drivers that are asked first, if they cost at most 5 min more than the best car.
     pub favourites: BTreeSet<PublicKey>,
-    /// Never asked.
+    /// Drivers that are never asked.
     pub blocked: BTreeSet<PublicKey>,
 }
 
@@ -93,11 +93,11 @@ pub struct Choices {
 #[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PromisedTime {
-    /// Other rides must have ended by then.
+    /// The time by which other rides must have ended.
     pub from: Timestamp,
     /// The time of the pickup.
     pub pickup_at: Timestamp,
-    /// The desk asks no later.
+    /// The latest time at which the desk asks for the ride.
     pub until: Timestamp,
     /// The cell of the pickup.
     pub pickup: Private<Cell>,
@@ -132,7 +132,7 @@ pub enum CoopCommand {
 pub struct CoopView {
     /// The keys whose credentials count.
     pub issuers: Vec<PublicKey>,
-    /// The newest REVOCATION of each.
+    /// The newest REVOCATION of each issuer.
     pub revocations: Vec<Arc<[u8]>>,
     /// The signer that the last REVOCATION of any other issuer names. It is unproven, but the co-op may have a new
     /// issuer (P27.7).
@@ -143,13 +143,13 @@ pub struct CoopView {
     pub passed_over: BTreeMap<Ineligibility, u32>,
 }
 
-/// Who stands behind the driver of a ride.
+/// What an issuer vouches for about the driver of a ride.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Vouched {
     /// The key that the credential is for: a member's identity key.
     pub identity: PublicKey,
-    /// Its issuer.
+    /// The issuer of the credential.
     pub issuer: PublicKey,
     /// The vehicle, once it is shown and is that of the credential.
     pub vehicle: Option<VehicleCard>,

@@ -19,7 +19,7 @@ use crate::trust::certificates::Level;
 /// Lapses remembered; more than this many in ten minutes change nothing further.
 const LAPSES_MAX: usize = 1_024;
 
-/// For so long after a rider has shown a credential, riders are taken to get some (P20.1).
+/// How long after a rider has shown a credential the driver assumes that riders can get one (P20.1).
 const CREDENTIAL_SEEN_TTL: Duration = Duration::from_secs(24 * 3_600);
 
 /// A hold that has lapsed (P20).
@@ -34,7 +34,7 @@ struct Lapse {
 pub(super) struct AbuseLimits {
     /// The rate limit of riders that an issuer vouches for.
     pub(super) by_identity: Buckets<PublicKey>,
-    /// The rate limit of all others, by their address.
+    /// The rate limit of uncredentialed riders, by their address.
     by_origin: Buckets<Origin>,
     lapses: VecDeque<Lapse>,
     /// When a rider last showed a credential.

@@ -14,7 +14,7 @@ use crate::shared::Shared;
 use crate::timers::Timer;
 use crate::update::Update;
 
-/// For so long a BOARD_ASK is repeated: a phone that was unlocked to show its code is still reconnecting.
+/// How long a BOARD_ASK is repeated: a phone that was unlocked to show its code is still reconnecting.
 const BOARD_ASK_TIMEOUT: Duration = Duration::from_secs(10);
 /// The pause before a BOARD_ASK that did not get through is repeated.
 const BOARD_ASK_RETRY_DELAY: Duration = Duration::from_secs(1);

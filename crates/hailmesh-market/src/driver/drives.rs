@@ -10,9 +10,9 @@ use crate::shared::Shared;
 
 /// The expected drive to a pickup.
 pub(super) struct Drives {
-    /// From the car's exact place. The user sees it, and a rider learns it only with the user's yes.
+    /// The drive from the car's exact place. The user sees it, and a rider learns it only with the user's yes.
     pub(super) exact: Duration,
-    /// The drive on which all answers before that yes depend.
+    /// The drive on which all answers before the user's yes depend.
     pub(super) told: Duration,
 }
 

@@ -23,7 +23,7 @@ impl Driver {
         }
     }
 
-    /// P6.6 to P6.9.
+    /// Handles a rider's CONFIRM (P6.6 to P6.9).
     pub(crate) fn on_confirm(
         &mut self,
         shared: &mut Shared,
@@ -126,7 +126,7 @@ impl Driver {
         let body = cosign.body();
         let slot = shared.slot_by_accept(&body.accept_id);
         let one = slot.and_then(|slot| shared.agreements.get(&slot));
-        // P6.17: of those proposed, the COMPLETE that it names.
+        // P6.17: finds the COMPLETE that the COSIGN names.
         let named = one.and_then(|one| one.complete_by_id(&body.complete_id, &*shared.signatures));
         let same_total = one.is_some_and(|one| one.bound.agreement == body.agreement_id)
             && named.as_ref().is_some_and(|complete| complete.body().total == body.total);
@@ -152,7 +152,7 @@ impl Driver {
             }
             shared.note_theirs(slot, cosign)
         });
-        // P6.19: after the end it changes no state, but what the user sees.
+        // P6.19: a COSIGN after the end changes no state, only what the user sees.
         let ended = ours.and_then(|slot| shared.agreements.get(&slot)).filter(|one| one.ended.is_some());
         let settled = ended.filter(|_| record.is_some()).map(|one| one.bound.ride);
         self.apply_with(shared, to, body.to, event, record, EndingTerms::default());

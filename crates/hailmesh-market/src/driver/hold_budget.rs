@@ -15,7 +15,7 @@ use hailmesh_types::{Duration, PeerKey, Timestamp};
 use crate::input::Origin;
 use crate::tables::sorted::SortedMap;
 
-/// An honest rider that takes another car says so within this.
+/// Longest hold that counts as short: an honest rider that takes another car says so within this time.
 const SHORT_HOLD_MAX: Duration = Duration::from_secs(1);
 /// Burst allowance for short holds. It refills by one second in [`PENALTY_FACTOR`].
 const BURST_ALLOWANCE: Duration = Duration::from_secs(3);
@@ -28,7 +28,7 @@ const ACCOUNT_TTL: Duration = Duration::from_secs(600);
 const RIDDEN_MAX: Duration = Duration::from_secs(3_600);
 /// Most addresses remembered.
 const KNOWN_MAX: usize = 1_024;
-/// So many browsers at one address answer for themselves. The address answers for further ones.
+/// Most browsers at one address with an account of their own. Further ones are charged to the address.
 const BROWSERS_MAX: usize = 3;
 
 /// An address, and one browser there or all riders.
@@ -44,17 +44,17 @@ pub(super) struct HoldBudget {
 
 #[derive(Clone, Copy, Default)]
 struct Account {
-    /// When riders from there have last kept the driver for longer than they had paid for.
+    /// When riders of this account have last kept the driver for longer than they had paid for.
     at: Option<Timestamp>,
-    /// The driver refuses riders from there until then.
+    /// Until when the driver refuses riders of this account.
     until: Option<Timestamp>,
-    /// What is left of the time that riders from there have spent in the car.
+    /// What is left of the time that riders of this account have spent in the car.
     ridden: Duration,
 }
 
 impl HoldBudget {
-    /// A rider from there, perhaps in a browser, has kept the driver for so long and taken no ride. The
-    /// first time may be bad luck. Returns for how long the driver refuses all riders from there.
+    /// Charges a rider's address or browser for the time that it held the driver without a ride. The
+    /// first time may be bad luck. Returns for how long the driver refuses all riders at the address.
     pub(super) fn note(
         &mut self,
         now: Timestamp,
@@ -95,13 +95,13 @@ impl HoldBudget {
         refilled_at <= now + BURST_ALLOWANCE.saturating_mul(PENALTY_FACTOR)
     }
 
-    /// A rider from there has been in the car for so long, and both have signed the bill.
+    /// Credits an address with the time `took` of a ride whose bill both sides have signed.
     pub(super) fn ridden(&mut self, from: Option<Origin>, took: Duration) {
         let account = self.of((from, None));
         account.ridden = account.ridden.saturating_add(took).min(RIDDEN_MAX);
     }
 
-    /// What is known of an address. Where there is no room, the one goes that did no harm for the longest
+    /// The account of a payer. A full table evicts the account that has done no harm for the longest
     /// time.
     fn of(&mut self, from: Payer) -> &mut Account {
         if self.known.len() >= KNOWN_MAX && !self.known.contains_key(&from) {

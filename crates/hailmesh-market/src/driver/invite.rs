@@ -25,9 +25,9 @@ const INVITED_MAX: usize = 256;
 const VIEW_MAX: usize = 64;
 /// Without an event, the driver looks at the market again after this many decision periods.
 const IDLE_DECISION_PERIODS: u32 = 50;
-/// A driver who decides invites only when no rider has asked for so long: most riders hear its offer anyway.
+/// Time without a REQUEST after which a driver who decides invites: most riders hear its offer anyway.
 const MANUAL_INVITE_DELAY: Duration = Duration::from_secs(6);
-/// Of such cars the nearer invite first: a second later for every so many seconds of the drive.
+/// Seconds of drive per second of further delay, so that the nearer of the drivers who decide invite first.
 const MANUAL_INVITE_DIVISOR: u32 = 100;
 /// The next best car is searched among this many cars near the pickup.
 const NEXT_BEST_CANDIDATES: usize = 8;
@@ -102,7 +102,7 @@ impl Driver {
         search_riders(&shared.book, now, &query).candidates
     }
 
-    /// Those that it has not invited, the nearest first.
+    /// The waiting riders that this driver has not invited, the nearest first.
     fn waiting(&self, shared: &Shared, here: Cell, riders: &[Candidate<RiderOffer>]) -> Vec<Waiting> {
         let now = shared.now;
         let near = shared.near(now, Role::Rider);

@@ -12,14 +12,14 @@ use crate::shared::Shared;
 use crate::timers::Timer;
 use crate::topics::Width;
 
-/// A shorter absence is not worth it: after a node has left a topic, its peers do not take it back
+/// Shortest useful absence from topics: after a node has left a topic, its peers do not take it back
 /// into the mesh for a minute (P13.2).
 const ABSENCE_MIN: Duration = Duration::from_secs(60);
 /// How long a free driver among many does not listen to the others, and by how much that
 /// varies.
 const CROWD_PAUSE: Duration = Duration::from_secs(180);
 const CROWD_PAUSE_JITTER: Duration = Duration::from_secs(60);
-/// How long it listens before it counts the others.
+/// How long a free driver listens before it counts the other cars.
 const COUNT_DELAY: Duration = Duration::from_secs(15);
 /// Prices are compared for a ride of this length, in metres and time.
 const SAMPLE_RIDE_M: u32 = 5_000;
@@ -37,7 +37,7 @@ impl Driver {
         }
     }
 
-    /// Whether this is one of so many free cars that it does not listen to them.
+    /// Whether this free driver has stopped listening to other cars, because many are free.
     pub(crate) fn ignores_other_cars(&self, shared: &Shared) -> bool {
         shared.now < self.crowded_until
     }

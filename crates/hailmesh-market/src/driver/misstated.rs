@@ -22,7 +22,7 @@ const PICKUP_OUTSIDE_M: f64 = 100.0;
 const DROP_OUTSIDE_M: f64 = 1_000.0;
 /// How far a car may stand from a destination that it was never shown, metres.
 const PARKED_M: u32 = 500;
-/// For so long after boarding the car is still at the pickup. Ending later would give a rider who holds back its
+/// How long after boarding the car counts as at the pickup. Ending later would give a rider who holds back its
 /// destination a free ride.
 const END_AFTER_BOARDING_MAX: Duration = Duration::from_secs(30);
 /// The driver is told of a fare below this many quarters of its own estimate.
@@ -50,10 +50,10 @@ impl Driver {
         shared.tell(Notice::MisstatedEnded { ride: shared.name_of(one.bound.ride) });
         let mut event = DriverEvent::Cancel;
         if one.is_boarded() {
-            // After boarding only a bill leads to an end (P6.18). It is for nothing.
+            // After boarding only a bill leads to an end (P6.18). This bill's total is zero.
             let all = one.owed(shared.now, None);
             let free = Completion { dist_m: Some(0), discount: Some(all), ..Completion::default() };
-            // It fails if the driver has sent all its bills; then one is there.
+            // Billing fails if the driver has sent all its bills; then a bill exists already.
             let _ = self.complete(shared, one.bound.ride, free);
             event = DriverEvent::EndAlone;
         }

@@ -70,7 +70,7 @@ pub(crate) struct Driver {
     /// When the user last went offline.
     offline_since: Option<Timestamp>,
     position: Option<PublishedPosition>,
-    /// Since when it has waited for a ride.
+    /// Since when the driver has waited for a ride.
     free_since: Timestamp,
     /// Since when the open slot can be taken, and no REQUEST has waited for the user.
     open_since: Timestamp,
@@ -79,9 +79,9 @@ pub(crate) struct Driver {
     ride_ends: Option<Timestamp>,
     /// Until then a passenger that has ended its ride may still be in the car.
     occupied_until: Timestamp,
-    /// Not listening to offers for a while, because it is busy.
+    /// Whether the driver has stopped listening to offers, because it is busy.
     pub(crate) away: bool,
-    /// Until then it does not listen to other cars, because many are free.
+    /// Until when the driver does not listen to other cars, because many are free.
     pub(crate) crowded_until: Timestamp,
     /// The tariff that was compared with those of others.
     compared: Option<Tariff>,
@@ -90,9 +90,9 @@ pub(crate) struct Driver {
 /// Negotiations with riders that have not led to an ACCEPT.
 #[derive(Default)]
 struct Requests {
-    /// The one that the user sees.
+    /// The REQUEST that the user sees.
     pending: BTreeMap<RideId, Pending>,
-    /// Those behind it, the best first.
+    /// The REQUESTs that wait for the user's screen, the best first.
     queue: Vec<Queued>,
     /// When all riders around last began to ask for this car (P5.17).
     contested_since: Option<Timestamp>,
@@ -170,7 +170,7 @@ impl Driver {
         matches!(self.lane.state, LaneState::Firm { .. })
     }
 
-    /// The driver offers and accepts nothing before this.
+    /// The time before which the driver offers and accepts nothing.
     fn quiet_until(&self, shared: &Shared) -> Timestamp {
         shared.quiet_until.max(self.occupied_until)
     }

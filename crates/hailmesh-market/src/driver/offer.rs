@@ -112,7 +112,7 @@ impl Driver {
         shared.timers.clear(Timer::Invite);
     }
 
-    /// P5.19. The return to the front waits for the next refresh, which spares the author's rate limit.
+    /// Sets background mode (P5.19). Leaving it waits for the next refresh, which spares the author's rate limit.
     pub(crate) fn set_background(&mut self, shared: &mut Shared, is_background: bool) {
         self.is_background = is_background;
         let is_unmarked =
@@ -316,7 +316,7 @@ impl Driver {
         if head.is_none() && slot > 0 {
             return None;
         }
-        // Where no issuer vouches for anybody, a certificate only tells listeners who drives today.
+        // Without issuers, a certificate only tells listeners who drives today.
         let cert = self.shift.cert.as_ref().filter(|_| !shared.config.issuers.is_empty());
         let credential = self.shift.credential.iter().map(|credential| credential.bytes());
         let certs = cert.iter().map(|cert| cert.bytes()).chain(credential).filter(|_| live && cert.is_some());

@@ -45,7 +45,7 @@ impl OwnOffers {
         }
     }
 
-    /// The newest.
+    /// The driver's newest offer.
     pub(super) const fn last(&self) -> Option<&Verified<DriverOffer>> {
         self.last.as_ref()
     }

@@ -15,16 +15,16 @@ use crate::timers::Timer;
 
 /// A REQUEST is not shown with less of its `ttl` left: the user could not answer in time.
 const SHOWN_TTL_PERCENT_MIN: u32 = 40;
-/// It waits for better ones for at most so much of it.
+/// Longest wait of a REQUEST for better ones, in percent of its `ttl`.
 const DELAY_TTL_PERCENT_MAX: u32 = 25;
-/// A `retry` of zero would name no time.
+/// Least `retry` in a refusal: zero would name no time.
 const RETRY_MIN: Duration = Duration::from_millis(1);
 
 /// A REQUEST that the user has not seen.
 pub(super) struct Queued {
     pub(super) request: Verified<Request>,
     peer: PeerKey,
-    /// From where the car was when the REQUEST came.
+    /// The drive to the pickup from where the car was when the REQUEST came.
     drive: Duration,
     weighted_drive: Duration,
     until: Timestamp,
@@ -71,7 +71,7 @@ impl Driver {
         let shown_until = self.requests.pending.values().map(|pending| pending.wanted.until).next();
         let room = shared.config.limits.pending_asks.saturating_sub(self.requests.pending.len());
         let queue = &mut self.requests.queue;
-        // One of each rider: otherwise one could keep the others out.
+        // One REQUEST per rider: otherwise one rider could keep the others out.
         queue.retain(|one| one.request.signer() != request.signer());
         let place = queue.partition_point(|one| one.weighted_drive <= weighted_drive);
         queue.insert(place, Queued { request, peer, drive, weighted_drive, until });

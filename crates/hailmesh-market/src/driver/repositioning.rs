@@ -13,7 +13,7 @@ use crate::view::Repositioning;
 const IDLE_TIME_MIN: Duration = Duration::from_secs(60);
 /// Fewest waiting riders that count as a shortage. The shortage lasts while half as many wait.
 const SHORTAGE_RIDERS_MIN: usize = 100;
-/// The advice leads past so many of the nearest riders, who are only the edge of the shortage.
+/// How many of the nearest riders the advice leads past: they are only the edge of the shortage.
 const EDGE_RIDERS: usize = 32;
 /// Riders within this drive ask the car where it stands. If more than a few do not, their offers are fake.
 const ASKING_DRIVE_MAX: Duration = Duration::from_secs(240);

@@ -36,7 +36,7 @@ pub(super) struct Plan {
     /// The fare by the tariff of the offer.
     pub(super) by_tariff: Amount,
     hold: Duration,
-    /// The rider's, if an issuer vouches for it.
+    /// The rider's identity key, if an issuer vouches for it.
     identity: Option<PublicKey>,
 }
 
@@ -91,7 +91,7 @@ impl Driver {
         if self.shift.key != key || known {
             return self.apply(shared, to, key, refused(Guard::Refuse(RejectReason::Unknown)));
         }
-        // One of each rider is collected: otherwise one could keep the others out.
+        // One REQUEST per rider is collected: otherwise one could keep the others out.
         let is_collected = !self.decides()
             && self.requests.collected.iter().any(|one| {
                 one.request.signer() == &rider && is_probe(one.request.body()) == is_probe(request.body())

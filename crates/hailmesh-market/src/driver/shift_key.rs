@@ -204,7 +204,7 @@ impl Driver {
             let of = one.slot().key;
             if of == driver.shift.key {
                 driver.offer.history.push(one.offer.clone(), Timestamp::MIN);
-                // The caller may have only a later one, and a new key could sign no payment of this ride.
+                // The caller may have only a later credential, and a new key could sign no payment of this ride.
                 if driver.shift.credential.is_none() {
                     let shown = credential_of(&one.offer).cloned();
                     driver.shift.credential = shown.and_then(|it| it.verify_with(&*shared.signatures).ok());

@@ -32,7 +32,7 @@ impl Driver {
         self.apply_with(shared, to, key, event, None, EndingTerms::default());
     }
 
-    /// The same, with a record that belongs into the same transaction, and the terms of an end.
+    /// Applies an event to a lane, with a record for the same transaction and the terms of an end.
     pub(super) fn apply_with(
         &mut self,
         shared: &mut Shared,
@@ -138,7 +138,7 @@ impl Driver {
             };
             shared.sign(&self.shift.signer, body)
         });
-        // Its peer may have gone, so that nobody can blame it.
+        // The rider's peer may have disconnected to avoid blame.
         let origin = one.asked_from.or_else(|| shared.origin(Some(one.peer())));
         // Both sides of a ride on one machine belong to one person, who tries things out.
         let is_silent = terms.reason == EndReason::Unreachable;

@@ -12,7 +12,7 @@ use super::Transition;
 pub struct DriverLane {
     /// The open slot, or the bound one.
     pub slot: u64,
-    /// What it is bound to.
+    /// The state of the current slot.
     pub state: LaneState,
     /// Ended slots that a rider may still ask about, by number.
     pub past: BTreeMap<u64, PastSlot>,
@@ -21,13 +21,13 @@ pub struct DriverLane {
 /// State of the slot [`DriverLane::slot`] (P3.3).
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum LaneState {
-    /// Open.
+    /// The slot is open.
     Free,
     /// Bound by an ACCEPT until the hold ends.
     Held(Held),
     /// Bound by a CONFIRM.
     Firm {
-        /// What was held.
+        /// The REQUEST, ACCEPT and rider of the hold.
         held: Held,
         /// The CONFIRM.
         confirm: StatementId,
@@ -43,7 +43,7 @@ pub enum LaneState {
 /// What binds a slot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Held {
-    /// The REQUEST it answers.
+    /// The REQUEST that the ACCEPT answers.
     pub request: StatementId,
     /// The ACCEPT that binds.
     pub accept: StatementId,
@@ -54,11 +54,11 @@ pub struct Held {
 /// How a slot ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PastSlot {
-    /// What had bound it.
+    /// What had bound the slot.
     pub held: Held,
     /// The CONFIRM, when it had become firm.
     pub confirm: Option<StatementId>,
-    /// How it ended.
+    /// How the slot ended.
     pub outcome: Outcome,
     /// The rider's signed end, when the outcome rests on one.
     pub proof: Option<StatementId>,
@@ -67,11 +67,11 @@ pub struct PastSlot {
 /// One slot as the journal has it (P11.1).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DriverSlot {
-    /// Its number.
+    /// The slot's number.
     pub slot: u64,
-    /// W1: what bound it.
+    /// W1: what bound the slot.
     pub held: Held,
-    /// W2: the CONFIRM, when it became firm.
+    /// W2: the CONFIRM, when the slot became firm.
     pub confirm: Option<StatementId>,
     /// W7: whether ARRIVED was signed.
     pub arrived: bool,
@@ -79,7 +79,7 @@ pub struct DriverSlot {
     pub boarded: bool,
     /// W7: the COMPLETEs that were signed, in order.
     pub completes: Vec<StatementId>,
-    /// W3, W8: how it ended, with the rider's signed end when the outcome rests on one.
+    /// W3, W8: how the slot ended, with the rider's signed end when the outcome rests on one.
     pub ended: Option<(Outcome, Option<StatementId>)>,
 }
 
@@ -99,33 +99,33 @@ pub enum Guard {
 pub enum DriverEvent {
     /// A REQUEST.
     Request {
-        /// Its id.
+        /// The REQUEST's id.
         request: StatementId,
-        /// Its signer.
+        /// The REQUEST's signer.
         rider: PublicKey,
         /// The result of the checks of P6.20.
         guard: Guard,
-        /// Id of the ACCEPT that would be signed for it in the open slot.
+        /// Id of the ACCEPT that would be signed for the REQUEST in the open slot.
         accept: StatementId,
     },
     /// A CONFIRM.
     Confirm {
-        /// Its id.
+        /// The CONFIRM's id.
         confirm: StatementId,
-        /// The ACCEPT it names.
+        /// The ACCEPT that the CONFIRM names.
         accept: StatementId,
-        /// Its signer.
+        /// The CONFIRM's signer.
         rider: PublicKey,
         /// Whether agreement id and `prev` are right (P6.6).
         sound: bool,
     },
     /// A RELEASE.
     Release {
-        /// Its id.
+        /// The RELEASE's id.
         release: StatementId,
-        /// The ACCEPT it names.
+        /// The ACCEPT that the RELEASE names.
         accept: StatementId,
-        /// Its signer.
+        /// The RELEASE's signer.
         rider: PublicKey,
     },
     /// The hold timer.
@@ -140,20 +140,20 @@ pub enum DriverEvent {
     Boarded,
     /// COMPLETE is signed.
     Complete {
-        /// Its id.
+        /// The COMPLETE's id.
         complete: StatementId,
     },
     /// A COSIGN.
     Cosign {
-        /// Its id.
+        /// The COSIGN's id.
         cosign: StatementId,
-        /// The ACCEPT it names.
+        /// The ACCEPT that the COSIGN names.
         accept: StatementId,
-        /// The COMPLETE it names.
+        /// The COMPLETE that the COSIGN names.
         complete: StatementId,
-        /// Its signer.
+        /// The COSIGN's signer.
         rider: PublicKey,
-        /// Whether its total is that of the COMPLETE it names.
+        /// Whether the COSIGN's total is that of the COMPLETE it names.
         same_total: bool,
     },
     /// No COSIGN came in time, or the user ends alone.
@@ -167,7 +167,7 @@ pub enum DriverWrite {
     Bind {
         /// The slot.
         slot: u64,
-        /// By what.
+        /// The REQUEST, ACCEPT and rider that bind the slot.
         held: Held,
     },
     /// W2: the slot is firm.

@@ -19,9 +19,9 @@ pub use rider::{Binding, PastBinding, RiderChain, RiderEvent, RiderSend, RiderSl
 /// The result of a transition: durable writes first, then sends.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Transition<W, S> {
-    /// To be made durable in one transaction, together with the statements that are signed for it.
+    /// The changes to be made durable in one transaction, together with the statements that are signed for it.
     pub writes: Vec<W>,
-    /// To be sent afterwards.
+    /// The messages to send once the writes are durable.
     pub sends: Vec<S>,
 }
 

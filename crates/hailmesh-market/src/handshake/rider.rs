@@ -12,7 +12,7 @@ use super::Transition;
 pub struct RiderChain {
     /// The open slot, or the bound one.
     pub slot: u64,
-    /// What it is bound to.
+    /// The state of the current slot.
     pub state: RiderState,
     /// Ended slots, by number.
     pub past: BTreeMap<u64, PastBinding>,
@@ -31,7 +31,7 @@ pub enum RiderState {
     Committed(Binding),
     /// Bound and acknowledged.
     Firm {
-        /// What binds.
+        /// The ACCEPT, driver and CONFIRM that bind the slot.
         binding: Binding,
         /// Whether the driver showed the boarding secret.
         boarded: bool,
@@ -43,7 +43,7 @@ pub enum RiderState {
 pub struct Binding {
     /// The ACCEPT that was chosen.
     pub accept: StatementId,
-    /// Its signer.
+    /// The ACCEPT's signer.
     pub driver: PublicKey,
     /// The CONFIRM that binds.
     pub confirm: StatementId,
@@ -52,24 +52,24 @@ pub struct Binding {
 /// How a slot ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PastBinding {
-    /// What had bound it.
+    /// What had bound the slot.
     pub binding: Binding,
-    /// How it ended.
+    /// How the slot ended.
     pub outcome: Outcome,
 }
 
 /// One slot as the journal has it (P11.1).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RiderSlot {
-    /// Its number.
+    /// The slot's number.
     pub slot: u64,
-    /// W4: what bound it.
+    /// W4: what bound the slot.
     pub binding: Binding,
-    /// W5: whether it became firm.
+    /// W5: whether the slot became firm.
     pub firm: bool,
     /// W7: whether the driver showed the boarding secret.
     pub boarded: bool,
-    /// W6: how it ended.
+    /// W6: how the slot ended.
     pub ended: Option<Outcome>,
 }
 
@@ -82,27 +82,27 @@ pub enum RiderEvent {
     Stop,
     /// An ACCEPT.
     Accept {
-        /// Its id.
+        /// The ACCEPT's id.
         accept: StatementId,
-        /// Its signer.
+        /// The ACCEPT's signer.
         driver: PublicKey,
-        /// Whether P7.20 holds and it is chosen.
+        /// Whether P7.20 holds and the ACCEPT is chosen.
         chosen: bool,
-        /// Id of the CONFIRM that would be signed for it, see [`RiderChain::next_slot`].
+        /// Id of the CONFIRM that would be signed for the ACCEPT, see [`RiderChain::next_slot`].
         confirm: StatementId,
     },
     /// An ACK.
     Ack {
-        /// The CONFIRM it names.
+        /// The CONFIRM that the ACK names.
         confirm: StatementId,
-        /// Its signer.
+        /// The ACK's signer.
         driver: PublicKey,
     },
     /// A VOID.
     Void {
-        /// The ACCEPT it names.
+        /// The ACCEPT that the VOID names.
         accept: StatementId,
-        /// Its signer.
+        /// The VOID's signer.
         driver: PublicKey,
     },
     /// The ACK timeout has passed without an ACK or a VOID.
@@ -113,14 +113,14 @@ pub enum RiderEvent {
     NoShow,
     /// A BOARDED whose secret is right.
     Boarded {
-        /// The ACCEPT it belongs to.
+        /// The ACCEPT that the BOARDED belongs to.
         accept: StatementId,
     },
     /// A COMPLETE.
     Complete {
-        /// The ACCEPT it belongs to.
+        /// The ACCEPT that the COMPLETE belongs to.
         accept: StatementId,
-        /// Its signer.
+        /// The COMPLETE's signer.
         driver: PublicKey,
         /// Whether P9.4 holds or the user agrees.
         agreed: bool,
@@ -136,7 +136,7 @@ pub enum RiderWrite {
     Bind {
         /// The slot.
         slot: u64,
-        /// By what.
+        /// The ACCEPT, driver and CONFIRM that bind the slot.
         binding: Binding,
     },
     /// W5: the slot is firm.

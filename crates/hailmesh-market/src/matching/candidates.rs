@@ -29,13 +29,13 @@ pub enum Exclusion {
     /// Above the user's limit, or without a limit above the usual fare here. For a rider's offer:
     /// below the driver's fare.
     Fare,
-    /// Its level is too low (P16.5), or its offer is not what its credential allows (P27.2).
+    /// The author's level is too low (P16.5), or its offer is not what its credential allows (P27.2).
     Level,
     /// Banned here, or blocked by the user.
     Banned,
-    /// It has refused a moment ago, or this node is asking it already.
+    /// The author has refused a moment ago, or this node is asking it already.
     Busy,
-    /// Does not answer.
+    /// The author does not answer.
     Unreachable,
     /// This node itself.
     Own,
@@ -120,7 +120,7 @@ pub struct Query<'a, W> {
     pub near: GeoPoint,
     /// Leaves out offers that are certainly farther away than this, metres.
     pub radius_m: Option<u32>,
-    /// At most so many candidates.
+    /// Most candidates to return.
     pub limit: usize,
     /// What the other side must offer.
     pub want: W,
@@ -157,12 +157,12 @@ impl Candidate<DriverOffer> {
 pub struct Explain {
     /// Live offers of the side in the book.
     pub heard: usize,
-    /// Those whose author can be within the radius; all of them without one.
+    /// Live offers whose author can be within the radius; all of them without a radius.
     pub in_range: usize,
-    /// Those that were looked at: nearest first until there were enough candidates. All
+    /// Offers that were looked at: nearest first until there were enough candidates. All
     /// in range when there are too few.
     pub examined: usize,
-    /// Why those in range that were looked at are no candidates, and how many are out
+    /// Why offers in range that were looked at are no candidates, and how many are out
     /// of range.
     pub excluded: BTreeMap<Exclusion, u32>,
     /// When an offer of the side last came in.

@@ -47,7 +47,7 @@ const WAIT_DOUBLING_TIME: Duration = Duration::from_secs(300);
 /// No pair waits for a shorter drive than this, seconds.
 const LEAST_S: f64 = 40.0;
 
-/// The parameter of the rule.
+/// The rule for how far apart a rider and a driver may be to match now.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Reach {
     /// Least assumed life of an offer. Zero switches the rule off: no pair waits.
@@ -76,13 +76,13 @@ impl Reach {
         Some(Duration::from_millis((near_s * 1_000.0).min(3.6e6) as u32))
     }
 
-    /// [`Reach::near`] for a rider that had waited so long when the car became free.
+    /// The bound [`Reach::near`], widened by the time that the rider had `waited` when the car became free.
     #[must_use]
     pub fn aged(&self, near: Duration, waited: Duration) -> Duration {
         grown(near, waited, WAIT_DOUBLING_TIME)
     }
 
-    /// The longest drive for a pair that has been there together for so long.
+    /// The longest drive for a rider and a driver that have both been available for the time `together`.
     #[must_use]
     pub fn limit(&self, near: Duration, together: Duration) -> Duration {
         grown(near, together, REACH_DOUBLING_TIME)

@@ -17,7 +17,7 @@ const ESTIMATE_TOLERANCE: Duration = Duration::from_secs(300);
 pub enum Spot {
     /// Somewhere in this cell.
     Cell(Cell),
-    /// Here.
+    /// Exactly at this point.
     Point(GeoPoint),
 }
 

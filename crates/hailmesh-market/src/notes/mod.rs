@@ -28,9 +28,9 @@ pub use view::{Message, Paid, RideNotes};
 /// What a driver tells each of its riders.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct DriverCard {
-    /// The code by which it takes transfers.
+    /// The code by which the driver takes transfers.
     pub payee: Option<Private<String>>,
-    /// Where it can be called.
+    /// Where the driver can be called.
     pub phone: Option<PhoneNumber>,
 }
 

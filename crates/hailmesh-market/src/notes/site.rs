@@ -11,7 +11,7 @@ use crate::ride::Agreement;
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PushView {
-    /// The last that the rider has sent.
+    /// The last push token that the rider has sent.
     pub token: SiteToken,
     /// What the rider's node has not answered, each with a number that tells it from earlier ones of its kind.
     pub unanswered: Vec<(PushReason, usize)>,
@@ -21,9 +21,9 @@ pub struct PushView {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LiveView {
-    /// Its secrets.
+    /// The secrets of the live link.
     pub link: LiveLink,
-    /// Whether the rider has stopped it, or the ride has a bill or has ended.
+    /// Whether the rider has stopped the link, or the ride has a bill or has ended.
     pub is_ended: bool,
     /// The class of the vehicle.
     pub class: Class,

@@ -13,17 +13,17 @@ use crate::ride::Agreement;
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Message {
-    /// Who has sent it.
+    /// The side that sent the message.
     pub by: Role,
-    /// Whether that is this side.
+    /// Whether this side sent the message.
     pub is_own: bool,
-    /// When, by the sender's clock.
+    /// When the message was sent, by the sender's clock.
     pub at: Timestamp,
-    /// The phrase, if it is one.
+    /// The phrase, if the message is one.
     pub phrase: Option<Phrase>,
     /// The text; of a phrase, its English.
     pub text: Private<String>,
-    /// Whether the other side's node has it.
+    /// Whether the other side's node has the message.
     pub is_delivered: bool,
 }
 
@@ -33,11 +33,11 @@ pub struct Message {
 pub struct Paid {
     /// What the driver has received.
     pub amount: Money,
-    /// How.
+    /// How the ride was paid.
     pub method: PaymentMethod,
-    /// When it has said so.
+    /// When the driver stated the payment.
     pub at: Timestamp,
-    /// The proof of that.
+    /// The proof of the payment.
     pub proof: Payment,
 }
 
@@ -45,7 +45,7 @@ pub struct Paid {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RideNotes {
-    /// Oldest first.
+    /// The messages of both sides, oldest first.
     pub messages: Vec<Message>,
     /// Whether the other side's node has answered that it takes no notes.
     pub is_refused: bool,
@@ -59,19 +59,19 @@ pub struct RideNotes {
     pub drop: Option<Private<String>>,
     /// While the car waits: since when that counts, and from when its driver may claim a no-show.
     pub waiting: Option<(Timestamp, Timestamp)>,
-    /// Until when that waiting is free.
+    /// Until when waiting at the pickup is free.
     pub waiting_free_until: Option<Timestamp>,
     /// What the rider has signed to pay: the final fare, or a fee.
     pub total: Option<Money>,
     /// What only the driver has signed (P9.10).
     pub claimed: Option<Money>,
-    /// Whether this side is the rider, and can still agree to that.
+    /// Whether this side is the rider, and can still agree to the driver's claim.
     pub may_agree: bool,
-    /// What the rider adds.
+    /// The tip that the rider adds to the total.
     pub tip: Amount,
     /// The driver's code for transfers, as it came.
     pub payee: Option<Private<String>>,
-    /// The driver's word that it is paid.
+    /// The driver's word that the ride is paid.
     pub paid: Option<Paid>,
     /// How a driver has its rider notified.
     #[doc(hidden)]

@@ -22,9 +22,9 @@ pub struct RideDetails {
     pub is_declined: bool,
     /// Whether a driver that this rider has asked refuses it for now (P20).
     pub is_refused: bool,
-    /// Until when, if the driver has said so (P20.2).
+    /// Until when a driver refuses this rider, if the driver has said so (P20.2).
     pub refused_until: Option<Timestamp>,
-    /// Whether the other side of a firm ride has said nothing for so long that either may end it (P9.5).
+    /// Whether the other side of a firm ride has been silent long enough that either may end it (P9.5).
     pub is_out_of_reach: bool,
     /// Each reason why the rider's user decides on the bill or the claim that waits (P9.4).
     pub objections: Vec<Objection>,
@@ -34,7 +34,7 @@ pub struct RideDetails {
     pub settled: Vec<Money>,
     /// The reason of each step in the ride's [`history`](crate::RideView::history). The journal keeps none.
     pub reasons: Vec<Option<Reason>>,
-    /// The reason of each of its [`disputes`](crate::RideView::disputes); none for a person's own words.
+    /// The reason of each of the ride's [`disputes`](crate::RideView::disputes); none for a person's own words.
     pub dispute_reasons: Vec<Option<Reason>>,
     /// What the driver may claim if the rider does not come (P9.6).
     pub no_show_fee: Option<Money>,
@@ -42,7 +42,7 @@ pub struct RideDetails {
     pub cancel_free_until: Option<Timestamp>,
     /// The cell of the pickup, while a driver decides on the REQUEST (P4.5).
     pub pickup_cell: Option<Private<Cell>>,
-    /// The cell of its destination, if it names one.
+    /// The cell of the ride's destination, if the REQUEST names one.
     pub drop_cell: Option<Private<Cell>>,
     /// Where the car roughly is, while its rider does not learn its position.
     pub car_area: Option<CarArea>,
@@ -58,7 +58,7 @@ pub struct RideDetails {
 pub struct BillParts {
     /// The agreed fare, or that of the meter.
     pub ride: Money,
-    /// For waiting at the pickup.
+    /// The charge for waiting at the pickup.
     pub waiting: Money,
     /// Tolls and other additions.
     pub extra: Money,

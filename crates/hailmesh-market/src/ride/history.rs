@@ -65,31 +65,31 @@ impl StoredRide {
         view_of(self.ride, &self.entry, Some(&self.agreement))
     }
 
-    /// What its bill is made of.
+    /// The parts of the ride's bill.
     #[must_use]
     pub fn details(&self) -> RideDetails {
         self.agreement.details()
     }
 
-    /// Its notes.
+    /// The ride's notes.
     #[must_use]
     pub fn notes(&self) -> RideNotes {
         notes_of(&self.agreement, false)
     }
 
-    /// Its stops and its last change.
+    /// The ride's stops and its last change.
     #[must_use]
     pub fn itinerary(&self) -> Itinerary {
         self.agreement.itinerary()
     }
 
-    /// Who stood behind its driver.
+    /// What an issuer vouched for about the ride's driver.
     #[must_use]
     pub fn vouched(&self) -> Option<Vouched> {
         vouched(&self.agreement)
     }
 
-    /// Its receipt as a file (P10), without openings; none when nothing was agreed.
+    /// The ride's receipt as a file (P10), without openings; none when nothing was agreed.
     ///
     /// The driver's certificates are in it if the offer of the ride carried them (P13.10).
     #[must_use]

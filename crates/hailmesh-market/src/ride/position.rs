@@ -50,9 +50,9 @@ const AT_PICKUP_DRIVE: Duration = Duration::from_secs(5);
 pub struct CarArea {
     /// The middle of the area, which need not be on a road.
     pub centre: Private<GeoPoint>,
-    /// Its radius, metres.
+    /// The area's radius, metres.
     pub radius_m: u32,
-    /// Since when the rider has known no more.
+    /// Since when the rider has known only this area.
     pub since: Timestamp,
     /// By then a car that moves has told its position, or a shorter time of arrival. The time of arrival counts
     /// down until then.

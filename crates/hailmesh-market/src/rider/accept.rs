@@ -46,7 +46,7 @@ impl Search {
         std::mem::replace(&mut self.agreed, terms)
     }
 
-    /// P7.20. The error is the reason that the user sees.
+    /// Checks an ACCEPT (P7.20). The error is the reason that the user sees.
     fn check_accept(
         &self,
         shared: &Shared,
@@ -319,7 +319,7 @@ impl Rider {
         shared.set_ride(ride, RideState::Committed, why);
     }
 
-    /// P7.9, W5.
+    /// Handles a driver's ACK, which makes the ride firm (P7.9, W5).
     pub(crate) fn on_ack(&mut self, shared: &mut Shared, to: &mut Responder, ack: &Verified<Ack>) {
         let body = ack.body();
         let (driver, confirm) = (*ack.signer(), body.confirm_id);
@@ -379,7 +379,7 @@ impl Rider {
         self.leave_if_firm(shared);
     }
 
-    /// P7.10, P7.13.
+    /// Handles a driver's VOID (P7.10, P7.13).
     pub(crate) fn on_void(&mut self, shared: &mut Shared, to: &mut Responder, void: &Verified<Void>) {
         let body = void.body();
         let (accept, driver, now) = (body.accept_id, *void.signer(), shared.now);
@@ -411,7 +411,7 @@ impl Rider {
         self.apply(shared, to, slot, RiderEvent::Void { accept, driver }, record, terms);
     }
 
-    /// P8.15: no car will come.
+    /// P8.15: cancels the ride with a silent driver as unreachable.
     pub(crate) fn leave_silent(&mut self, shared: &mut Shared, slot: SlotRef) {
         let Some(one) = shared.agreements.get(&slot) else { return };
         let (ride, driver) = (one.bound.ride, one.counterparty());

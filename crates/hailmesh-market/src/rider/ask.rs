@@ -21,9 +21,9 @@ use crate::timers::Timer;
 const BUSY_BACKOFF: Duration = Duration::from_secs(3);
 /// Least time between two REQUESTs to a driver, whatever times its answers name.
 const ASK_INTERVAL_MIN: Duration = Duration::from_secs(1);
-/// A node answers at once. Without an answer after so long, it may not exist.
+/// Time without an answer after which a driver counts as silent: a node that exists answers at once.
 const SILENCE_THRESHOLD: Duration = Duration::from_millis(800);
-/// The same for a driver who decides: each further REQUEST makes a phone ring, and phones connect slowly.
+/// The silence threshold for a driver who decides: each further REQUEST rings a phone, and phones connect slowly.
 const MANUAL_SILENCE_THRESHOLD: Duration = Duration::from_secs(2);
 /// Longest pause that a driver can ask for: the life of an offer.
 const AWAY_MAX: Duration = Duration::from_secs(120);
@@ -43,7 +43,7 @@ pub(crate) struct Asked {
     pub(super) waits: bool,
     /// The REQUEST waits behind another one (P5.9).
     pub(super) is_queued: bool,
-    /// See [`Ranked::preference`](super::choice::Ranked::preference).
+    /// The car's rank, least first: see [`Ranked::preference`](super::choice::Ranked::preference).
     pub(super) preference: u64,
 }
 
@@ -74,7 +74,7 @@ pub(crate) enum AskFailure {
     NoAnswer,
     Unreachable,
     Refused(RejectReason),
-    /// Its answer did not fit, or it did not do what it agreed to.
+    /// The driver's answer did not fit, or it did not do what it agreed to.
     Misfit(&'static str),
 }
 
@@ -270,7 +270,7 @@ impl Rider {
         let search = self.searches().find(|search| !search.paused && search.asks.contains_key(request));
         let Some(entry) = search.and_then(|search| shared.rides.get_mut(&search.ride)) else { return };
         let (now, is_told) = (shared.now, retry > Duration::ZERO);
-        // Without a time it counts until the driver has been asked again.
+        // Without a time the refusal counts until the driver has been asked again.
         let until = now + if is_told { retry } else { REFUSAL_BACKOFF.saturating_mul(2) };
         let before = entry.refusal.filter(|before| now < before.until);
         if before.is_none_or(|before| !before.is_told || is_told && until < before.until) {
@@ -298,11 +298,11 @@ impl Rider {
             search.note_silent(&asked.offer, false);
             standings.stayed_silent(now, driver, pause)
         } else if why.is_silence() && asked.is_queued {
-            // Its user may never have seen it.
+            // The driver's user may never have seen the REQUEST.
             search.note_answer();
             Duration::ZERO
         } else if why.is_silence() {
-            // Its user does not look, so the phone rings ever more seldom.
+            // The driver's user does not look, so the phone rings ever more seldom.
             search.note_declined();
             standings.stayed_silent(now, driver, pause)
         } else if asked.human && matches!(why, AskFailure::Refused(RejectReason::Policy)) {

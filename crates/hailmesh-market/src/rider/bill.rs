@@ -28,16 +28,16 @@ use super::ride::rider_slot;
 /// Greatest difference between two nodes that count the same wait, since each starts when it hears
 /// of it.
 const WAIT_TOLERANCE: Duration = Duration::from_secs(5);
-/// At night an honest ride takes less than half of its estimate, but hardly a third.
+/// Divides a ride's estimate to find an early end: at night a ride takes under half of it, but hardly a third.
 const EARLY_END_DIVISOR: u32 = 3;
-/// A ride may end so much before its time without a question: the rider got out early, or the estimate was
+/// How much before its time a ride may end without a question: the rider got out early, or the estimate was
 /// too long.
 const EARLY_END_TOLERANCE: Duration = Duration::from_secs(60);
-/// The same between two nodes on one machine, where a developer tries out short rides.
+/// The tolerance for an early end between two nodes on one machine, where a developer tries out short rides.
 const LOOPBACK_EARLY_END_TOLERANCE: Duration = Duration::from_secs(420);
 
 impl Agreement {
-    /// The first of [`Agreement::objections`].
+    /// The gravest reason why the bill needs the user's consent, if any.
     pub(crate) fn objection(&self, from: Option<Origin>) -> Option<Objection> {
         self.objections(from).first().copied()
     }
@@ -114,12 +114,12 @@ impl Agreement {
             .then_some(Objection::Early { planned_ms: planned, on_board_ms: on_board })
     }
 
-    /// A driver can date a statement ahead, but not later than this node has heard it.
+    /// The time on board until `issued`. A driver can date a statement ahead, so it counts no later than it was heard.
     fn on_board_until(&self, issued: Timestamp) -> Duration {
         self.boarded_at.map_or(Duration::ZERO, |at| Duration::between(at, issued.min(self.heard)))
     }
 
-    /// Whether so much time on board is far below the time that both sides expected.
+    /// Whether the time on board is far below the time that both sides expected.
     pub(super) fn is_early(&self, on_board: Duration) -> bool {
         on_board.saturating_mul(EARLY_END_DIVISOR) < self.ride_time()
     }

@@ -30,7 +30,7 @@ const NEARBY_DRIVE_MAX: Duration = Duration::from_secs(90);
 const GAIN_MIN: Duration = Duration::from_secs(30);
 /// What the first change has to save where drivers decide, whose nodes check the drive from the exact place (P5.20).
 const MANUAL_GAIN_MIN: Duration = Duration::from_secs(20);
-/// Riders without a car come first: a car that none of them has taken for so long is left over. By then most
+/// How long a car must stay untaken to be left over: riders without a car come first. By then most
 /// cars that were taken have withdrawn their offers, too (P6.21).
 const UNTAKEN_TIME_MIN: Duration = Duration::from_secs(3);
 /// The longest drive for a driver who decides, whose node sorts the REQUESTs (P5.17).
@@ -41,14 +41,14 @@ const ASKS_MAX: usize = 4;
 /// The car that is on its way and may be left.
 pub(super) struct ReplaceableCar {
     slot: SlotRef,
-    /// Another car must be so near to be taken instead.
+    /// The longest drive to the pickup of a car that may replace this one.
     within: Duration,
-    /// Whether its own driver decides.
+    /// Whether this car's driver decides.
     is_manual: bool,
 }
 
 impl ReplaceableCar {
-    /// Whether the cars that could replace it are beside the rider. Its driver shows how those of this town answer.
+    /// Whether the cars that could replace this one are beside the rider. Its driver shows how local drivers answer.
     pub(super) fn is_near(&self) -> bool {
         !self.is_manual || self.within <= DRIVE_MAX
     }
@@ -131,7 +131,7 @@ impl Rider {
         let car = self.leavable(shared);
         let agreed = car.as_ref().and_then(|car| shared.agreements.get(&car.slot));
         agreed.is_some_and(|one| {
-            // Its cell can be false. Times are rounded up on the wire, so the least possible time counts.
+            // The car's cell can be false. Times are rounded up on the wire, so the least possible time counts.
             let eta = accept.body().eta.saturating_sub(ETA_STEP);
             accept.body().fare <= one.bound.fare
                 && shared.eta_left(shared.now, one).is_some_and(|left| eta < left)

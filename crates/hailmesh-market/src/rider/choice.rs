@@ -28,14 +28,14 @@ use crate::view::{Choice, Quote};
 
 /// Most drivers that a rider compares while they answer.
 const VIEW_MAX: usize = 64;
-/// It looks as far as the first number to find so many cars that show a fine cell.
+/// Most cars that a rider looks through to find `FINE_CARS_MIN` that show a fine cell.
 const COARSE_VIEW_MAX: usize = 384;
 const FINE_CARS_MIN: usize = 12;
 
 /// How much more than the best car a favourite may cost, in time and money together, milliseconds (P27.5).
 const FAVOURITE_MS: u64 = 300_000;
 
-/// A map without speeds may make a drive so many times longer than it is.
+/// The greatest factor by which a map without speeds may overestimate a drive.
 const ESTIMATE_ERROR_FACTOR_MAX: u32 = 3;
 
 /// How long a rider remembers what cars asked.
@@ -89,13 +89,13 @@ pub(super) struct Ranked {
     pub(super) least_drive: Duration,
     /// What the ride costs.
     pub(super) fare: Option<Money>,
-    /// The same as time, milliseconds.
+    /// The fare as time, milliseconds.
     pub(super) fare_ms: u64,
-    /// From when on it is asked.
+    /// From when on the driver is asked.
     pub(super) due: Timestamp,
     /// The user has named this driver, or likes it.
     pub(super) is_first: bool,
-    /// Its fare is so high that the rider first looks around.
+    /// Whether the car's fare is so high that the rider first looks around.
     pub(super) is_high: bool,
 }
 
@@ -116,12 +116,12 @@ impl Ranked {
 }
 
 impl BookedDriver {
-    /// Whether its user decides on each REQUEST (P5.9).
+    /// Whether the driver's user decides on each REQUEST (P5.9).
     pub(super) fn decides(&self) -> bool {
         self.offer.body().live.as_ref().is_some_and(|terms| terms.accept_mode == AcceptMode::Ask)
     }
 
-    /// Whether its node may have been stopped without notice (P5.19).
+    /// Whether the driver's node may have been stopped without notice (P5.19).
     pub(super) fn is_background(&self) -> bool {
         TimeExtension::Background.read(&self.offer.body().ext).is_some()
     }
@@ -129,7 +129,7 @@ impl BookedDriver {
 
 /// What a rider sees of the drivers around it.
 pub(super) struct Survey {
-    /// In the order in which the rider asks them.
+    /// The drivers, in the order in which the rider asks them.
     pub(super) ranked: Vec<Ranked>,
     pub(super) explain: Explain,
     pub(super) near: Option<Duration>,
@@ -352,8 +352,8 @@ pub(super) fn longest_drive(
     ride_request.pickup_within.map_or(shared.config.pickup_max, |within| within.saturating_sub(waited))
 }
 
-/// The same by this node's estimate. Without the pace of the town it may be far off, so the driver's node decides
-/// (P5.16).
+/// The longest useful drive by this node's estimate. Without the town's pace the estimate may be far off, so the
+/// driver's node decides (P5.16).
 fn longest_asked(
     shared: &Shared,
     now: Timestamp,

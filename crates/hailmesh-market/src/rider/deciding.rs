@@ -16,22 +16,22 @@ use crate::matching::priority;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
-/// A driver who looks at the phone has answered by then. From then on the rider asks [`DECIDING_MAX`].
+/// The time in which a driver who looks at the phone answers. After it the rider asks [`DECIDING_MAX`] drivers.
 pub(super) const ANSWER_TIME: Duration = Duration::from_secs(8);
 /// How long the first driver has the rider alone. Then a second one is asked.
 const EXCLUSIVE_TIME: Duration = Duration::from_secs(7);
-/// So long after [`ANSWER_TIME`] the rider has waited enough, and takes the next yes.
+/// How long after [`ANSWER_TIME`] the rider still waits for a better car. Then it takes the next yes.
 const WIDENED_CHOICE_TIME: Duration = Duration::from_secs(3);
 /// Most drivers who decide at once.
 const DECIDING_MAX: usize = 4;
-/// So many REQUESTs can wait behind those of other riders, before they count against K.
+/// How many REQUESTs can wait behind those of other riders, before they count against K.
 pub(super) const QUEUED_MAX: usize = 12;
 /// A car that is better by this much is asked at once, and is worth keeping a yes waiting. Closer cars are equal.
 const BETTER_BY_MIN: Duration = Duration::from_secs(15);
 /// The rider passes over no car whose turn comes within this time.
 const AWAITED_TURN_MAX: Duration = Duration::from_secs(3);
-/// A car that is free by so long after the start of a search was there before, and the other riders have had their
-/// turn. The rider asks it within the second time, in which a node that has just started hears of the nearer ones.
+/// A car that is free within this time after a search starts was there before, and other riders have had their
+/// turn. The rider asks it within `STANDING_CAR_DELAY_MAX`, in which a new node hears of the nearer cars.
 const STANDING_CAR_TOLERANCE: Duration = Duration::from_secs(2);
 const STANDING_CAR_DELAY_MAX: Duration = Duration::from_millis(1_500);
 
@@ -39,7 +39,7 @@ const STANDING_CAR_DELAY_MAX: Duration = Duration::from_millis(1_500);
 pub(super) struct WaitingAccept {
     pub(super) asked: Asked,
     pub(super) accept: Verified<Accept>,
-    /// Half of its hold: the CONFIRM must still arrive in time.
+    /// The end of the wait, at half of the ACCEPT's hold: the CONFIRM must still arrive in time.
     until: Timestamp,
 }
 
@@ -100,7 +100,7 @@ impl Search {
         car.since <= self.started + STANDING_CAR_TOLERANCE
     }
 
-    /// P5.17: from when on the rider asks a driver who decides, and is so far away.
+    /// P5.17: from when on the rider asks a driver who decides, given its drive to the pickup.
     pub(super) fn turn_with(&self, shared: &Shared, car: &BookedDriver, drive: Duration) -> Timestamp {
         let since = self.askable_since(car);
         let weighted = self.weighted_drive(shared, drive, since);

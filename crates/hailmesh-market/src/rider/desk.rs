@@ -20,9 +20,9 @@ const SEARCH_TIMERS: [Timer; 5] =
     [Timer::Hedge, Timer::Decide, Timer::OpenAfter, Timer::Patience, Timer::Publish];
 /// How long the credential of a ride lasts.
 const CREDENTIAL_LIFE: Duration = Duration::from_secs(12 * 3_600);
-/// It begins so much earlier, in case the clock is set back.
+/// How far the credential of a ride is backdated, in case the clock is set back.
 const CREDENTIAL_LEAD_TIME: Duration = Duration::from_secs(600);
-/// No member has this serial, so no revocation names it.
+/// The serial of a ride's credential. No member has it, so no revocation names it.
 const CREDENTIAL_SERIAL: u64 = u64::MAX;
 
 /// The searches that are not selected.

@@ -25,11 +25,11 @@ const PROBE_TIMEOUT: Duration = Duration::from_millis(1_250);
 const ROUTE_TIMEOUT: Duration = Duration::from_millis(500);
 /// How long answers count for a quote: a hidden car moves without a new offer.
 const QUOTE_TTL: Duration = Duration::from_secs(60);
-/// A drive of more than so many times its cell's floor is a detour, which the car itself may not have to make.
+/// The multiple of a cell's shortest drive above which a drive is a detour, which the car may not have to make.
 const DOUBTED_FLOOR_FACTOR: u32 = 3;
-/// A car may be nearer than its cell by the drive over so many of the cell's margins, which are half an edge (P14.3).
+/// How much nearer than its cell a car may be, in margins of the cell, which are half an edge (P14.3).
 const NEARER_MARGINS_MAX: f64 = 5.0;
-/// A car in a cell so near to the pickup may stand at it, whatever the roads of that cell are like, metres.
+/// Distance from a cell to the pickup within which a car may stand at the pickup, whatever the roads, metres.
 const ADJACENT_M: f64 = 75.0;
 /// Most cells for which the shortest drive is kept.
 const FLOORS_MAX: usize = 1_024;

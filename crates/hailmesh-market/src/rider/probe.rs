@@ -21,7 +21,7 @@ use crate::timers::Timer;
 
 /// Answers that come within this time share one look at the book.
 const ANSWER_BATCH_TIME: Duration = Duration::from_millis(50);
-/// A car that is asked without a probe is to ring only if it is at most so much farther away than the next best.
+/// How much farther than the next best a car may be for its phone to ring, when it is asked without a probe.
 const RIVAL_MARGIN: Duration = Duration::from_secs(45);
 
 /// Whether a car's cell hides minutes of driving.

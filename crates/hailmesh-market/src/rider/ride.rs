@@ -51,7 +51,7 @@ impl Rider {
         if one.count_heard(Kind::EnRoute) >= most {
             return to.refuse(RejectReason::Rate);
         }
-        // If one has overtaken another, the later one counts.
+        // If one EN_ROUTE has overtaken another, the later one counts.
         if one.en_route_at.is_none_or(|at| at <= body.issued) {
             if one.en_route_at.is_some() && Some(body.eta) < one.eta {
                 one.neared_at = Some(shared.now);
@@ -93,7 +93,7 @@ impl Rider {
         shared.answer_with_opening(to, slot);
         let records = shared.note_theirs(slot, arrived).into_iter().chain(arrival);
         if is_late {
-            // The ride went on without it; the receipt needs it where waiting is charged.
+            // The ride went on without the ARRIVED; the receipt needs it where waiting is charged.
             return shared.persist(records);
         }
         let progress = shared.enter(slot, RideState::Arrived);

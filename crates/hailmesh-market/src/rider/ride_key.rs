@@ -86,7 +86,7 @@ impl Rider {
             replaces_lost: false,
         })]);
         if let Some((unused, _)) = self.spare.replace((signer, until)) {
-            // The probes of a quote may have made it known.
+            // The probes of a quote may have made the key known.
             shared.keys.forget(&unused.verifying_key().into());
         }
         self.prepare_work(shared);

@@ -30,12 +30,12 @@ pub(super) const CHANGES_MAX: u32 = 2;
 const IDLE_DECISION_PERIODS: u32 = 50;
 /// Most drivers remembered as having declined.
 const REFUSALS_MAX: usize = 1_000;
-/// A driver that agrees and vanishes counts for so many silent ones.
+/// How many silent drivers one that agrees and vanishes counts for.
 const VANISHED_WEIGHT: u32 = 3;
 /// The ACK timeout after another driver of this search has failed or was left: cars
 /// that agree and vanish may be many.
 const RETRY_ACK_TIMEOUT: Duration = Duration::from_secs(2);
-/// After so many silent drivers the user is told.
+/// The number of silent drivers at which the user is told.
 const SILENT_DRIVERS_THRESHOLD: u32 = 5;
 /// How many drivers a rider chooses among, quadrupled per escalation.
 const CANDIDATE_COUNT: usize = 8;
@@ -67,7 +67,7 @@ pub(crate) struct Search {
     pub(super) waiting: Option<WaitingAccept>,
     refused: BTreeMap<PublicKey, Backoff>,
     declined: Declined,
-    /// How many other riders it heard at its last look.
+    /// How many other riders this rider heard at its last look.
     pub(super) other_riders: usize,
     pub(super) drives: Drives,
     /// When the rider last looked at the market.
@@ -82,9 +82,9 @@ pub(crate) struct Search {
     silent: BTreeMap<Option<[u8; 7]>, u32>,
     /// Where drivers have agreed and then vanished.
     vanished: BTreeSet<[u8; 7]>,
-    /// How many did not since the last one that did.
+    /// How many drivers have not answered since the last one that did.
     unanswered: u32,
-    /// The user has been told that many do not answer.
+    /// The user has been told that many drivers do not answer.
     told: bool,
     /// The user has been told of a fare far above the others.
     warned: bool,
@@ -108,7 +108,7 @@ enum Declined {
     Some,
     /// The rider has no other driver to ask for now.
     All,
-    /// It was so, and the rider asks again.
+    /// All drivers had declined or not answered, and the rider asks again.
     AllBefore,
 }
 
@@ -257,7 +257,7 @@ impl Search {
         neighbourhood(driver).is_some_and(|area| self.vanished.contains(&area))
     }
 
-    /// Whether there are such drivers.
+    /// Whether the rider avoids any addresses, because drivers there have agreed and then vanished.
     pub(super) fn shuns(&self) -> bool {
         !self.vanished.is_empty()
     }
@@ -406,7 +406,7 @@ impl Rider {
         } else if escalation == 0 {
             search.first_due(could, now)
         } else {
-            // The cheapest may all be fakes. After so many, look farther and leave it to chance.
+            // The cheapest may all be fakes. At a high escalation, look farther and leave it to chance.
             let is_random = escalation >= RANDOM_ESCALATION_MIN && search.asks.len() % 2 == 1;
             let salt = u64::from_le_bytes(shared.random());
             could.take(CANDIDATE_COUNT << (2 * escalation)).min_by_key(|one| {

@@ -182,7 +182,7 @@ impl Rider {
         let theirs = shared.drivers_end(&slot);
         let mut was_left = false;
         if was_firm && outcome == Outcome::CounterpartyVoid && theirs == Some(Outcome::DriverCancelled) {
-            // The next one may only want to know where people wait: then the user decides.
+            // The next driver may only want to know where people wait: then the user decides.
             was_left = self.experience.standings.left(shared.now, driver);
             if self.experience.standings.leavers(shared.now) == 2 {
                 shared.tell(Notice::CancelledTwice);

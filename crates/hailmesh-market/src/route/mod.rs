@@ -50,7 +50,7 @@ pub struct ChangeQuote {
     pub before: Money,
     /// The length of the whole ride, metres.
     pub dist_m: u32,
-    /// Its expected time.
+    /// The expected time of the whole ride.
     pub ride_time: Duration,
     /// Whether the driver's node takes changes.
     pub is_supported: bool,
@@ -66,8 +66,8 @@ pub enum RouteCommand {
     SendAsText(RideId, NewRoute),
     /// A driver accepts the change with this number.
     Accept(RideId, u8),
-    /// A driver declines it.
+    /// A driver declines the change with this number.
     Decline(RideId, u8),
-    /// So many of the stops in force are behind the car. A rider says it only if its driver's node cannot.
+    /// Sets how many of the stops in force are behind the car. A rider says it only if its driver's node cannot.
     Passed(RideId, usize),
 }

@@ -9,13 +9,13 @@ use crate::order::Waypoint;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Itinerary {
-    /// How many stops it has. A driver knows that before it knows where they are.
+    /// How many stops the ride has. A driver knows that before it knows where they are.
     pub stops: usize,
     /// The stops in force, with those that are passed.
     pub via: Vec<Waypoint>,
-    /// How many of them are behind the car.
+    /// How many stops are behind the car.
     pub passed: usize,
-    /// Whether the car is at the next one.
+    /// Whether the car is at the next stop.
     pub is_at_stop: bool,
     /// The destination in force.
     pub to: Option<Waypoint>,
@@ -44,13 +44,13 @@ impl Itinerary {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ChangeView {
-    /// Counts from 1.
+    /// The change's number, counted from 1.
     pub number: u8,
-    /// What has become of it.
+    /// What has become of the change.
     pub state: ChangeState,
-    /// Its stops.
+    /// The change's stops.
     pub via: Vec<Waypoint>,
-    /// Its destination, until that is erased.
+    /// The change's destination, until that is erased.
     pub to: Option<Waypoint>,
     /// The fare of the whole ride, without waiting.
     pub total: Money,
@@ -58,11 +58,11 @@ pub struct ChangeView {
     pub before: Money,
     /// The length of the whole ride, metres.
     pub dist_m: u32,
-    /// Its expected time.
+    /// The expected time of the whole ride.
     pub ride_time: Duration,
     /// The total by the estimate of a driver who decides, if that is clearly higher.
     pub own_total: Option<Money>,
-    /// Whether that driver would be late for a booking that it has promised.
+    /// Whether a driver who decides would be late for a booking that it has promised.
     pub runs_into_promise: bool,
 }
 
@@ -72,7 +72,7 @@ pub struct ChangeView {
 pub enum ChangeState {
     /// The driver has not answered.
     Pending,
-    /// It is in force.
+    /// The change is in force.
     Accepted,
     /// The driver has said no.
     Declined,
@@ -81,7 +81,7 @@ pub enum ChangeState {
 }
 
 impl ChangeState {
-    /// Its stable name.
+    /// The state's stable name.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {

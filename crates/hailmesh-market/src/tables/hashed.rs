@@ -15,7 +15,7 @@ use hashbrown::{HashMap, HashTable};
 pub struct HashKey([u64; 2]);
 
 impl HashKey {
-    /// From two random words.
+    /// A hash key from two random words.
     #[must_use]
     pub const fn new(random: [u64; 2]) -> Self {
         Self(random)

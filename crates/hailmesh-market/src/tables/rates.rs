@@ -24,7 +24,7 @@ pub struct Bucket {
 }
 
 impl Bucket {
-    /// Nothing was taken yet.
+    /// A bucket from which no token was taken.
     pub const FULL: Self = Self { full_at_us: 0 };
 
     /// Whether one token can be taken now.
@@ -147,7 +147,7 @@ pub struct FairBudget {
 }
 
 impl FairBudget {
-    /// A budget of so many a second, shared by at most `peers_max` counted peers.
+    /// A budget of `per_second` verifications a second, shared by at most `peers_max` counted peers.
     #[must_use]
     pub const fn new(per_second: u32, peers_max: usize, hash_key: HashKey) -> Self {
         Self { per_second, second: 0, spent: 0, by_peer: Table::new(hash_key), peers_before: 0, peers_max }

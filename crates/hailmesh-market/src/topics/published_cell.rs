@@ -38,7 +38,7 @@ impl PublishedPosition {
         Self { resolution, starts: Vec::new(), drop_off: None, cell: None, last: None, outside_since: None }
     }
 
-    /// From the next position on, it publishes nothing finer in these cells of 0.7 km² (P14.9).
+    /// From the next position on, the node publishes nothing finer in these cells of 0.7 km² (P14.9).
     pub fn hide_in(&mut self, starts: &[Cell]) {
         if self.starts != starts {
             (self.starts, self.cell, self.outside_since) = (starts.to_vec(), None, None);

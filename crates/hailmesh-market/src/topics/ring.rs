@@ -19,9 +19,9 @@ const DESK_LINGER_TIME: Duration = Duration::from_secs(3_600);
 /// Topics to join and to leave, each as its resolution-7 cell, in order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RingChange {
-    /// Subscribe to these.
+    /// The topics to subscribe to.
     pub join: Vec<Cell>,
-    /// Unsubscribe from these.
+    /// The topics to unsubscribe from.
     pub leave: Vec<Cell>,
 }
 
@@ -77,7 +77,7 @@ impl TopicRing {
         self.joined.contains_key(&cell)
     }
 
-    /// How far around it listens now.
+    /// How far around the node listens now.
     #[must_use]
     pub const fn width(&self) -> Width {
         self.width
@@ -89,7 +89,7 @@ impl TopicRing {
         self.joined.len()
     }
 
-    /// Whether none is joined.
+    /// Whether no topic is joined.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.joined.is_empty()

@@ -29,12 +29,12 @@ pub enum Level {
     L1,
     /// A credential of a configured issuer.
     L2,
-    /// That, and co-signed receipts with at least three credentialed counterparties.
+    /// A credential of a configured issuer, and co-signed receipts with at least three credentialed counterparties.
     L3,
 }
 
 impl Level {
-    /// Whether an issuer vouches for it.
+    /// Whether an issuer vouches for an identity of this level.
     #[must_use]
     pub fn is_credentialed(self) -> bool {
         self >= Self::L2
@@ -55,7 +55,7 @@ impl Level {
 /// What certificates say of the signer of a statement.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Standing {
-    /// Its level.
+    /// The signer's level.
     pub level: Level,
     /// The identity key behind a SHIFT_CERT. Without one the key stands for itself.
     pub identity: Option<PublicKey>,
@@ -69,7 +69,7 @@ pub struct Standing {
 /// Why certificates are refused.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CertRefusal {
-    /// Their bytes contradict each other or the statement that they came with. The peer that passed
+    /// The certificates contradict each other or the statement that they came with. The peer that passed
     /// them on could see that (P13.7, step 12).
     #[error("certificate: {0}")]
     Invalid(DecodeError),
@@ -80,10 +80,10 @@ pub enum CertRefusal {
     /// A critical extension that this version does not know (P2.11).
     #[error("certificate with the unknown critical extension {0:#06x}")]
     Unsupported(u16),
-    /// It has ended by this node's clock (P13.7, step 13).
+    /// A certificate has ended by this node's clock (P13.7, step 13).
     #[error("certificate ended at {} ms", .0.as_millis())]
     Expired(Timestamp),
-    /// Its issuer has revoked it (P16.1).
+    /// The issuer has revoked the credential (P16.1).
     #[error("credential {0} is revoked")]
     Revoked(u64),
     /// A signature is wrong (P13.7, step 15).

@@ -65,7 +65,7 @@ impl Witness {
         }
     }
 
-    /// The same with other signatures.
+    /// Replaces the implementation that verifies signatures.
     #[must_use]
     pub fn with_signatures(self, signatures: Arc<dyn Signatures>) -> Self {
         Self { signatures, ..self }
@@ -89,8 +89,8 @@ impl Witness {
         self.len() == 0
     }
 
-    /// An ACCEPT, taken up or not, with the offer, REQUEST and COUNTER behind it as far
-    /// as they are known: E1, E3, E4, E5, E8 and E9.
+    /// Checks an ACCEPT, taken up or not, with the offer, REQUEST and COUNTER behind it as far
+    /// as they are known, for evidence E1, E3, E4, E5, E8 and E9.
     pub fn observe_accept(
         &mut self,
         now: Timestamp,
@@ -138,8 +138,8 @@ impl Witness {
         found.evidence
     }
 
-    /// A CONFIRM: E2, E4a, E4d and E8; `is_ours` when it is of an agreement of this node.
-    /// Show it this node's own CONFIRMs too: E4c needs them.
+    /// Checks a CONFIRM for evidence E2, E4a, E4d and E8; `is_ours` when it is of an agreement of this node.
+    /// Pass this node's own CONFIRMs too: E4c needs them.
     pub fn observe_confirm(
         &mut self,
         now: Timestamp,
@@ -162,7 +162,7 @@ impl Witness {
         found.evidence
     }
 
-    /// An ACK: E3 and E4c.
+    /// Checks an ACK for evidence E3 and E4c.
     pub fn observe_ack(&mut self, now: Timestamp, ack: &Verified<Ack>) -> Vec<Evidence> {
         self.expire(now);
         let new = AnyVerified::from(ack.clone());
@@ -178,12 +178,12 @@ impl Witness {
         found.evidence
     }
 
-    /// A VOID: E3 and E8.
+    /// Checks a VOID for evidence E3 and E8.
     pub fn observe_void(&mut self, now: Timestamp, void: &Verified<Void>) -> Vec<Evidence> {
         self.observe_end(now, AnyVerified::from(void.clone()), true)
     }
 
-    /// A VOID of an ACCEPT that this node did not take: E3 and E8. `is_asked` says that this node
+    /// Checks a VOID of an ACCEPT that this node did not take for E3 and E8. `is_asked` says that this node
     /// had asked the signer for a ride; otherwise the ACCEPT must still be kept.
     pub fn observe_void_of_untaken(
         &mut self,
@@ -199,17 +199,17 @@ impl Witness {
         }
     }
 
-    /// A RELEASE: E8.
+    /// Checks a RELEASE for evidence E8.
     pub fn observe_release(&mut self, now: Timestamp, release: &Verified<Release>) -> Vec<Evidence> {
         self.observe_end(now, AnyVerified::from(release.clone()), true)
     }
 
-    /// A COSIGN: E8.
+    /// Checks a COSIGN for evidence E8.
     pub fn observe_cosign(&mut self, now: Timestamp, cosign: &Verified<Cosign>) -> Vec<Evidence> {
         self.observe_end(now, AnyVerified::from(cosign.clone()), true)
     }
 
-    /// A driver's offer: E9 against the ACCEPTs and the offer kept of its key, and E6.
+    /// Checks a driver's offer for evidence E9 against the ACCEPTs and the offer kept of its key, and E6.
     pub fn observe_offer(&mut self, now: Timestamp, offer: &Verified<DriverOffer>) -> Vec<Evidence> {
         self.expire(now);
         // There is nearly always nothing to compare, and reading the last offer again costs a signature check.
@@ -241,7 +241,7 @@ impl Witness {
         self.heads.retain(|head| now <= head.at + self.span);
     }
 
-    /// A SHIFT_CERT: E7.
+    /// Checks a SHIFT_CERT for evidence E7.
     pub fn observe_cert(&mut self, now: Timestamp, cert: &Verified<ShiftCert>) -> Vec<Evidence> {
         self.expire(now);
         let new = AnyVerified::from(cert.clone());

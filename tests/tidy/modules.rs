@@ -24,6 +24,14 @@ fn only_a_module_and_its_children_import_each_other() {
 }
 
 #[test]
+fn the_files_of_a_side_of_the_market_form_no_cycle() {
+    let mut imports = imports(&sources("market"));
+    let is_of_side = |module: &Path| module.len() > 1 && ["driver", "rider"].contains(&module[0].as_str());
+    imports.values_mut().for_each(|used| used.retain(is_of_side));
+    assert_eq!(cycles(&imports), BTreeSet::new());
+}
+
+#[test]
 fn driver_and_rider_do_not_import_each_other() {
     let imports = imports(&sources("market"));
     let mut violations = Violations::default();

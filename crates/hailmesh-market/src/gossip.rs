@@ -104,7 +104,7 @@ impl Rider {
             if let News::Driver(booked) = one {
                 shared.note_pace(booked);
                 shared.watch_counterparty(booked);
-                self.for_each_search(shared, |rider, shared| rider.on_driver_heard(shared, booked));
+                self.searching_rides().for_each(|ride| self.on_driver_heard(shared, ride, booked));
             }
         });
         if shared.knows_more() {

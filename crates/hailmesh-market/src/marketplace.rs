@@ -26,7 +26,7 @@ use crate::output::Output;
 use crate::ride::Agreement;
 use crate::rider::{AskFailure, Rider};
 use crate::shared::{Halt, Keys, Shared};
-use crate::timers::Timer;
+use crate::timers::{Timer, TimerKey};
 use crate::update::Effect;
 
 /// The marketplace of one node. See the crate's documentation for its contract.
@@ -117,9 +117,7 @@ impl Marketplace {
         if self.shared.travel.guesses() > 0 {
             match &mut self.side {
                 Side::Driver(driver) => driver.check_route(&mut self.shared),
-                Side::Rider(rider) if rider.is_shopping() => {
-                    self.shared.timers.set_by(Timer::Decide, self.shared.now);
-                }
+                Side::Rider(rider) => rider.wake_searches(&mut self.shared),
                 _ => {}
             }
         }
@@ -342,8 +340,8 @@ impl Marketplace {
         }
     }
 
-    fn on_timer(&mut self, timer: Timer) {
-        let shared = &mut self.shared;
+    fn on_timer(&mut self, key: TimerKey) {
+        let (shared, timer) = (&mut self.shared, key.timer);
         match timer {
             Timer::Outbox => shared.send_due(),
             Timer::Status(slot) => match &mut self.side {
@@ -362,7 +360,7 @@ impl Marketplace {
             }
             _ => match &mut self.side {
                 Side::Driver(driver) => driver.on_timer(shared, timer),
-                Side::Rider(rider) => rider.on_timer(shared, timer),
+                Side::Rider(rider) => rider.on_timer(shared, key),
                 Side::Relay => {}
             },
         }
@@ -383,7 +381,9 @@ impl Marketplace {
         if let Side::Rider(rider) = &mut self.side
             && shared.presence.is_cut_off()
         {
-            rider.for_each_search(shared, Rider::on_reconnected);
+            for ride in rider.searching_rides().collect::<Vec<_>>() {
+                rider.on_reconnected(shared, ride);
+            }
         }
         shared.connected(peer, origin);
         shared.outbox.wake(&peer, shared.now);
@@ -442,14 +442,12 @@ impl Marketplace {
         let now = self.shared.now;
         match &mut self.side {
             Side::Driver(driver) if driver.online => self.shared.timers.set_by(Timer::Publish, now),
-            Side::Rider(rider) => rider.for_each_search(&mut self.shared, |rider, shared| {
-                if rider.is_open() {
-                    shared.timers.set_by(Timer::Publish, now);
+            Side::Rider(rider) => {
+                for ride in rider.searching_rides().filter(|ride| rider.is_open(*ride)) {
+                    self.shared.timers.set_by(Timer::Publish.of(ride), now);
                 }
-                if rider.is_shopping() {
-                    shared.timers.set_by(Timer::Decide, now);
-                }
-            }),
+                rider.wake_searches(&mut self.shared);
+            }
             _ => {}
         }
     }
@@ -459,9 +457,11 @@ impl Marketplace {
         let shared = &mut self.shared;
         match &mut self.side {
             Side::Driver(driver) => driver.withdraw(shared),
-            Side::Rider(rider) => rider.for_each_search(shared, |rider, shared| {
-                rider.stop_search(shared, RideState::Cancelled, Some(Reason::NodeStopped));
-            }),
+            Side::Rider(rider) => {
+                for ride in rider.searching_rides().collect::<Vec<_>>() {
+                    rider.stop_search(shared, ride, RideState::Cancelled, Some(Reason::NodeStopped));
+                }
+            }
             Side::Relay => {}
         }
         shared.flush();
@@ -634,9 +634,6 @@ impl Marketplace {
 
     fn dispatch(&mut self, to: &mut Responder, statement: AnyVerified) {
         let shared = &mut self.shared;
-        if let (Side::Rider(rider), Some(key)) = (&mut self.side, statement.to()) {
-            rider.select_key(shared, key);
-        }
         match (&mut self.side, statement) {
             (_, AnyVerified::Status(status)) => shared.on_status(to, &status),
             (_, AnyVerified::NoShow(said)) => shared.on_opinion(to, &said.body().agreement_id, &said),

@@ -176,7 +176,7 @@ impl Marketplace {
                 (state, Some(driver.shift.key), driver.lane.slot, driver.live_offer(), driver.cell(), away)
             }
             Side::Rider(rider) => {
-                let key = rider.search.as_ref().map(|search| search.key);
+                let key = rider.search_key();
                 (rider.state(), key, 0, rider.live_offer(), None, rider.away)
             }
             Side::Relay => (SideState::Relay, None, 0, None, None, false),

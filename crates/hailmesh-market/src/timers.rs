@@ -35,7 +35,7 @@ pub enum Timer {
     Patience,
     /// The driver answers the best of the REQUESTs it collected (P6.22).
     Collect,
-    /// A ride that waits for its user's answer is too old (P5.9). At a desk, the search of this ride goes on.
+    /// A ride that waits for its user's answer is too old (P5.9).
     Pending(RideId),
     /// The driver looks for waiting riders (P5.11).
     Invite,
@@ -61,11 +61,31 @@ pub enum Timer {
     Flush,
 }
 
+/// A timer, and the ride whose search it belongs to. Each search of a rider has its own deadlines.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct TimerKey {
+    pub(crate) timer: Timer,
+    pub(crate) search: Option<RideId>,
+}
+
+impl Timer {
+    /// This timer of the search for a ride.
+    pub(crate) const fn of(self, ride: RideId) -> TimerKey {
+        TimerKey { timer: self, search: Some(ride) }
+    }
+}
+
+impl From<Timer> for TimerKey {
+    fn from(timer: Timer) -> Self {
+        Self { timer, search: None }
+    }
+}
+
 /// A table of timers: a handful.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Timers {
     /// The timers that are set, with the one due next at the end.
-    set: Vec<(Timestamp, Timer)>,
+    set: Vec<(Timestamp, TimerKey)>,
     /// A copy of the next timer, so that most checks need not look into the table.
     next: Option<(Timestamp, Timer)>,
     /// Whether [`Timer::Expiry`] is set: every message asks for it.
@@ -79,15 +99,16 @@ impl Timers {
     }
 
     /// Updates the cached `next` and `expiry`. Call it after every change of the table.
-    fn note(&mut self, timer: Timer, is_set: bool) {
-        self.next = self.set.last().copied();
-        if timer == Timer::Expiry {
+    fn note(&mut self, timer: TimerKey, is_set: bool) {
+        self.next = self.set.last().map(|(at, key)| (*at, key.timer));
+        if timer.timer == Timer::Expiry {
             self.expiry = is_set;
         }
     }
 
     /// Sets a timer; one of the same value is replaced.
-    pub(crate) fn set(&mut self, timer: Timer, at: Timestamp) {
+    pub(crate) fn set(&mut self, timer: impl Into<TimerKey>, at: Timestamp) {
+        let timer = timer.into();
         if let Some(position) = self.set.iter().position(|(_, set)| *set == timer) {
             if self.set[position].0 == at {
                 return;
@@ -103,7 +124,8 @@ impl Timers {
     }
 
     /// Sets a timer unless it is set for an earlier time.
-    pub(crate) fn set_by(&mut self, timer: Timer, at: Timestamp) {
+    pub(crate) fn set_by(&mut self, timer: impl Into<TimerKey>, at: Timestamp) {
+        let timer = timer.into();
         if self.set.iter().all(|(earlier, set)| *set != timer || *earlier > at) {
             self.set(timer, at);
         }
@@ -118,15 +140,12 @@ impl Timers {
     }
 
     /// Clears a timer.
-    pub(crate) fn clear(&mut self, timer: Timer) {
-        self.take(timer);
-    }
-
-    /// Clears a timer. Returns when it was due.
-    pub(crate) fn take(&mut self, timer: Timer) -> Option<Timestamp> {
-        let (at, _) = self.set.remove(self.set.iter().position(|(_, set)| *set == timer)?);
-        self.note(timer, false);
-        Some(at)
+    pub(crate) fn clear(&mut self, timer: impl Into<TimerKey>) {
+        let timer = timer.into();
+        if let Some(position) = self.set.iter().position(|(_, set)| *set == timer) {
+            self.set.remove(position);
+            self.note(timer, false);
+        }
     }
 
     /// The next timer.
@@ -135,7 +154,7 @@ impl Timers {
     }
 
     /// Takes the next timer that is due.
-    pub(crate) fn pop_due(&mut self, now: Timestamp) -> Option<Timer> {
+    pub(crate) fn pop_due(&mut self, now: Timestamp) -> Option<TimerKey> {
         if self.next?.0 > now {
             return None;
         }

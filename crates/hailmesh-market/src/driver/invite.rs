@@ -39,12 +39,6 @@ struct Waiting {
     due: Timestamp,
 }
 
-/// Whether a pickup is within the longest drive that this driver makes for one.
-pub(super) fn is_near(shared: &Shared, here: Cell, pickup: Cell) -> bool {
-    let drive = shared.drive(here, pickup);
-    drive <= shared.config.pickup_max && drive < DRIVE_MAX
-}
-
 impl Driver {
     /// A free driver invites the riders whose turn has come.
     pub(super) fn invite(&mut self, shared: &mut Shared) {

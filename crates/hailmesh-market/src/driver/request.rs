@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Amount, CashStep, Currency, Duration, PublicKey, Resolution, Role};
+use hailmesh_types::{Amount, CashStep, Cell, Currency, Duration, PublicKey, Resolution, Role};
 use hailmesh_wire::{
     Accept, AcceptMode, Counter, DriverOffer, Extensions, FareKind, Frame, FrameContent, Kind, Opening,
     Outcome, Prev, Purpose, RejectReason, Request, RideState, Verified, agreement_id, commit, fare_limit,
@@ -10,7 +10,6 @@ use hailmesh_wire::{
 };
 
 use super::Driver;
-use super::invite::is_near;
 use crate::exchange::Responder;
 use crate::exchange::frames::Rejection;
 use crate::handshake::{DriverEvent, DriverWrite, Guard};
@@ -426,4 +425,10 @@ impl Driver {
         };
         Some(Prev { outcome: past.outcome, accept_id: Some(past.held.accept), proof })
     }
+}
+
+/// Whether a pickup is within the longest drive that this driver makes for one.
+pub(super) fn is_near(shared: &Shared, here: Cell, pickup: Cell) -> bool {
+    let drive = shared.drive(here, pickup);
+    drive <= shared.config.pickup_max && drive < DRIVE_MAX
 }

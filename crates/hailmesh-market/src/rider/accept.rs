@@ -108,7 +108,8 @@ impl Rider {
     pub(crate) fn on_accept(&mut self, shared: &mut Shared, to: &mut Responder, accept: &Verified<Accept>) {
         let body = accept.body();
         let driver = *accept.signer();
-        let search = self.search.as_mut();
+        let ride = self.ride_of_key(&body.to);
+        let search = ride.and_then(|ride| self.searches.get_mut(&ride));
         let asked = search.and_then(|search| search.take_ask(shared, &body.to, &body.request_id, &driver));
         // A late ACCEPT is still an answer.
         let late = if asked.is_none() { self.asked_lately(&body.request_id, &driver) } else { None };
@@ -122,28 +123,31 @@ impl Rider {
             behind.and_then(|asked| asked.counter.as_ref()),
         );
         shared.accuse(found);
-        let Some(mut asked) = asked else { return self.take_accept(shared, to, None, accept) };
-        if let Some(search) = self.search.as_mut() {
+        let Some((mut asked, ride)) = asked.zip(ride) else {
+            return self.take_accept(shared, to, None, accept);
+        };
+        if let Some(search) = self.searches.get_mut(&ride) {
             search.note_accepted_drive(shared, &mut asked, body);
         }
-        let search = self.search.as_ref().filter(|_| self.is_shopping());
+        let search = self.searches.get(&ride).filter(|_| self.is_shopping(ride));
         if search.is_some_and(|search| search.check_accept(shared, &asked, accept).is_ok()) {
-            self.weigh_accept(shared, to, asked, accept);
+            self.weigh_accept(shared, ride, to, asked, accept);
         } else {
             self.take_accept(shared, to, Some(&asked), accept);
         }
-        self.continue_search(shared);
+        self.continue_search(shared, ride);
     }
 
     /// P7.20: a person need not decide again because a REQUEST was long on its way, while the search that sent it
     /// goes on.
     pub(super) fn still_wants(&self, late: &Asked, key: &PublicKey) -> bool {
         let request = late.request.body();
-        let is_same = |search: &Search| search.key == *key && search.attempt == request.attempt;
+        let is_same = |search: &Search| {
+            search.key == *key && search.attempt == request.attempt && self.is_shopping(search.ride)
+        };
         late.human
             && late.request.signer() == key
-            && self.is_shopping()
-            && self.search.as_ref().is_some_and(is_same)
+            && self.searches.values().any(|search| is_same(search))
             && self.chains.get(key).is_some_and(|chain| chain.chain.next_slot() == request.rider_slot)
     }
 
@@ -156,28 +160,33 @@ impl Rider {
         accept: &Verified<Accept>,
     ) {
         let (driver, key, id) = (*accept.signer(), accept.body().to, accept.id());
-        let open = self.search.as_ref().zip(asked);
+        let ride = self.ride_of_key(&key);
+        let open = ride.and_then(|ride| self.searches.get(&ride)).zip(asked);
         let misfit = open.and_then(|(search, asked)| search.check_accept(shared, asked, accept).err());
         // P7.23: while another ACCEPT is taken, the rider does not even draft a CONFIRM.
         let draft = open
-            .filter(|_| misfit.is_none() && (self.is_shopping() || self.is_better(shared, accept)))
+            .filter(|(search, _)| {
+                misfit.is_none()
+                    && (self.is_shopping(search.ride) || self.is_better(shared, search.ride, accept))
+            })
             .and_then(|(search, asked)| self.draft_confirm(shared, search, asked, accept));
         let Some(chain) = self.chains.get_mut(&key) else { return to.refuse(RejectReason::Unknown) };
         let confirm = draft.as_ref().map_or(id, |draft| draft.confirm.id());
         let event = RiderEvent::Accept { accept: id, driver, chosen: draft.is_some(), confirm };
         let step = chain.chain.transition(event);
         let slot = SlotRef { key, lane: 0, slot: chain.chain.slot };
+        let Some(ride) = ride else { return self.carry_out(shared, to, slot, &step.sends) };
         if let ([left @ .., RiderWrite::Bind { .. }], Some(draft), Some(asked)) =
             (step.writes.as_slice(), draft, asked)
         {
-            let records = if left.is_empty() { Vec::new() } else { self.leave_for_nearer(shared) };
+            let records = if left.is_empty() { Vec::new() } else { self.leave_for_nearer(shared, ride) };
             self.commit(shared, slot, asked, accept, draft, records);
-        } else if let (Some(why), Some(search)) = (misfit, self.search.as_mut()) {
+        } else if let (Some(why), Some(search)) = (misfit, self.searches.get_mut(&ride)) {
             search.note_misfit(shared.now, driver, why);
         }
         self.carry_out(shared, to, slot, &step.sends);
         if !step.writes.is_empty() {
-            self.dismiss_deciding(shared);
+            self.dismiss_deciding(shared, ride);
         }
     }
 
@@ -193,8 +202,9 @@ impl Rider {
         let fresh = u64::from_le_bytes(shared.random()) % 1_000_000;
         let fresh = search.order.desk.as_ref().map_or(fresh, |desk| desk.code.0.into());
         // The user of a ride that goes on with another car may have the code in mind.
-        let before =
-            self.bound().and_then(|slot| shared.agreements.get(&slot)?.secrets.get(&SecretPurpose::Code));
+        let before = self
+            .bound_slot(&search.key)
+            .and_then(|slot| shared.agreements.get(&slot)?.secrets.get(&SecretPurpose::Code));
         let code = before.map_or_else(
             || format!("{fresh:06}"),
             |code| String::from_utf8_lossy(code.expose()).into_owned(),
@@ -260,7 +270,7 @@ impl Rider {
         draft: Draft,
         mut records: Vec<Record>,
     ) {
-        let Some(search) = self.search.as_mut() else { return };
+        let Some(search) = self.searches.values_mut().find(|search| search.key == slot.key) else { return };
         let (ride, now) = (search.ride, shared.now);
         let why = (!records.is_empty()).then_some(Reason::NearerCar);
         search.paused = true;
@@ -313,7 +323,7 @@ impl Rider {
             (entry.slot, entry.request, entry.refusal) = (Some(slot), Some(request.id()), None);
         }
         for timer in [Timer::Hedge, Timer::Decide, Timer::OpenAfter, Timer::Patience] {
-            shared.timers.clear(timer);
+            shared.timers.clear(timer.of(ride));
         }
         shared.timers.set(Timer::Doubt(slot), now + ack_timeout);
         shared.set_ride(ride, RideState::Committed, why);
@@ -346,8 +356,8 @@ impl Rider {
 
     fn become_firm(&mut self, shared: &mut Shared, from: &Responder, slot: SlotRef, ack: &Verified<Ack>) {
         let now = shared.now;
-        let silence =
-            self.search.as_ref().map_or(shared.config.timers.doubt, |search| search.ack_timeout(shared));
+        let search = self.searches.values().find(|search| search.key == slot.key);
+        let silence = search.map_or(shared.config.timers.doubt, |search| search.ack_timeout(shared));
         let vehicle = from.attachments.iter().rev().find_map(|attachment| match attachment {
             Attachment::VehicleOpening(opening) => Some(opening.clone()),
             _ => None,
@@ -370,8 +380,8 @@ impl Rider {
         shared.timers.clear(Timer::Doubt(slot));
         shared.timers.set(Timer::Status(slot), now + silence.half());
         shared.begin_sharing();
-        let before = self.search.as_mut().and_then(|search| search.note_firm(shared, ride, known));
-        self.end_asking(shared);
+        let before = self.searches.get_mut(&ride).and_then(|search| search.note_firm(shared, ride, known));
+        self.end_asking(shared, ride);
         let news = before.map(|_| Reason::OtherCar { sum: agreed });
         shared.set_ride(ride, RideState::Firm, news);
         shared.warn_of_unseen_stops(slot);
@@ -418,8 +428,8 @@ impl Rider {
         self.experience.standings.left(shared.now, driver);
         let terms = EndingTerms { reason: EndReason::Unreachable, ..EndingTerms::default() };
         self.apply(shared, &mut Responder::none(), slot, RiderEvent::Cancel, None, terms);
-        let ride = shared.name_of(ride);
-        shared.tell(if self.search.is_some() {
+        let (is_searching, ride) = (self.searches.contains_key(&ride), shared.name_of(ride));
+        shared.tell(if is_searching {
             Notice::LeftSilentDriverSearching { ride }
         } else {
             Notice::LeftSilentDriver { ride }
@@ -453,12 +463,11 @@ impl Rider {
 
     /// P7.6, P7.12: ends a ride before boarding, or a search.
     pub(super) fn cancel(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
-        self.select_ride(shared, ride);
         match shared.slot_to_cancel(ride)? {
-            None => self.stop_search(shared, RideState::Cancelled, None),
+            None => self.stop_search(shared, ride, RideState::Cancelled, None),
             Some(slot) => {
                 let (now, one) = (shared.now, shared.agreements.get(&slot));
-                if let Some((one, search)) = one.zip(self.search.as_mut())
+                if let Some((one, search)) = one.zip(self.searches.get_mut(&ride))
                     && shared.eta_left(now, one)
                         > Some(longest_drive(shared, now, &search.order.request, Some(search)))
                 {

@@ -1,17 +1,18 @@
 //! REQUESTs and what comes back for them, short of an ACCEPT (P5.8 to P5.11, P7.4).
 
-use hailmesh_types::{Duration, Money, PublicKey, StatementId, Timestamp};
+use hailmesh_types::{Duration, Money, PublicKey, StatementId};
 use hailmesh_wire::{Attachment, Counter, Invite, Reject, RejectReason, Request, Verified, tariff_of};
 
-use super::Rider;
 use super::choice::longest_drive;
 use super::deciding::QUEUED_MAX;
 use super::request::{draft_request, send_request};
 use super::search::{REFUSAL_BACKOFF, Search};
+use super::{AskFailure, Asked, Rider};
 use crate::book::BookedDriver;
 use crate::codes::Notice;
 use crate::exchange::frames::retry_of;
 use crate::exchange::{About, Responder};
+use crate::journal::RideId;
 use crate::matching::{DECISION_PERIOD, TimeExtension, tells_drive};
 use crate::ride::RateRefusal;
 use crate::shared::Shared;
@@ -21,78 +22,12 @@ use crate::timers::Timer;
 const BUSY_BACKOFF: Duration = Duration::from_secs(3);
 /// Least time between two REQUESTs to a driver, whatever times its answers name.
 const ASK_INTERVAL_MIN: Duration = Duration::from_secs(1);
-/// Time without an answer after which a driver counts as silent: a node that exists answers at once.
-const SILENCE_THRESHOLD: Duration = Duration::from_millis(800);
-/// The silence threshold for a driver who decides: each further REQUEST rings a phone, and phones connect slowly.
-const MANUAL_SILENCE_THRESHOLD: Duration = Duration::from_secs(2);
 /// Longest pause that a driver can ask for: the life of an offer.
 const AWAY_MAX: Duration = Duration::from_secs(120);
 /// Longest pause that a driver with a full queue asks for: the longest life of a REQUEST (P5.9).
 const QUEUE_RETRY_MAX: Duration = Duration::from_secs(30);
 /// REQUESTs that the rider remembers after their search.
 const LATELY_MAX: usize = 64;
-
-/// A REQUEST that was sent.
-#[derive(Clone)]
-pub(crate) struct Asked {
-    pub(super) offer: BookedDriver,
-    pub(super) request: Verified<Request>,
-    pub(super) counter: Option<Verified<Counter>>,
-    pub(super) human: bool,
-    /// The driver's node has said that its user decides.
-    pub(super) waits: bool,
-    /// The REQUEST waits behind another one (P5.9).
-    pub(super) is_queued: bool,
-    /// The car's rank, least first: see [`Ranked::preference`](super::choice::Ranked::preference).
-    pub(super) preference: u64,
-}
-
-impl Asked {
-    fn is(&self, request: &StatementId, driver: &PublicKey) -> bool {
-        self.request.id() == *request && self.offer.key() == driver
-    }
-
-    /// When the driver begins to count as silent; never, if its node has said anything.
-    pub(super) fn silent_at(&self) -> Option<Timestamp> {
-        let threshold = if self.human { MANUAL_SILENCE_THRESHOLD } else { SILENCE_THRESHOLD };
-        (!self.waits).then(|| self.request.body().issued + threshold)
-    }
-
-    pub(super) fn is_silent(&self, now: Timestamp) -> bool {
-        self.silent_at().is_some_and(|at| now >= at)
-    }
-
-    /// Whether the rider counts on an answer, and so holds back other REQUESTs.
-    pub(super) fn is_awaited(&self, now: Timestamp) -> bool {
-        self.waits || !(self.is_silent(now) || self.offer.is_background())
-    }
-}
-
-/// Why a driver that was asked does not come.
-#[derive(Clone, Copy)]
-pub(crate) enum AskFailure {
-    NoAnswer,
-    Unreachable,
-    Refused(RejectReason),
-    /// The driver's answer did not fit, or it did not do what it agreed to.
-    Misfit(&'static str),
-}
-
-impl AskFailure {
-    pub(super) const fn is_silence(self) -> bool {
-        matches!(self, Self::NoAnswer | Self::Unreachable)
-    }
-
-    /// A stable name in snake case.
-    pub(super) fn name(self) -> String {
-        match self {
-            Self::NoAnswer => "no_answer".to_owned(),
-            Self::Unreachable => "unreachable".to_owned(),
-            Self::Refused(reason) => reason.to_string(),
-            Self::Misfit(what) => what.replace(' ', "_"),
-        }
-    }
-}
 
 impl Search {
     /// Takes out an open REQUEST of this key to this driver.
@@ -121,12 +56,13 @@ impl Rider {
     pub(super) fn sign_request(
         &self,
         shared: &mut Shared,
+        ride: RideId,
         driver: &BookedDriver,
         limit: Option<Duration>,
         counter_id: Option<StatementId>,
         invite_id: Option<StatementId>,
     ) -> Option<Verified<Request>> {
-        let search = self.search.as_ref()?;
+        let search = self.searches.get(&ride)?;
         let chain = self.chains.get(&search.key)?;
         let ride_request = &search.order.request;
         let longest =
@@ -151,13 +87,15 @@ impl Rider {
     pub(super) fn ask(
         &mut self,
         shared: &mut Shared,
+        ride: RideId,
         (driver, preference): (BookedDriver, u64),
         limit: Option<Duration>,
         counter: Option<Verified<Counter>>,
         invite: Option<StatementId>,
     ) {
-        let request = self.sign_request(shared, &driver, limit, counter.as_ref().map(|it| it.id()), invite);
-        let Some((request, search)) = request.zip(self.search.as_mut()) else { return };
+        let request =
+            self.sign_request(shared, ride, &driver, limit, counter.as_ref().map(|it| it.id()), invite);
+        let Some((request, search)) = request.zip(self.searches.get_mut(&ride)) else { return };
         let (id, ttl, now, human) = (request.id(), request.body().ttl, shared.now, driver.decides());
         send_request(shared, &driver, &request);
         let asked =
@@ -190,14 +128,14 @@ impl Rider {
     /// WAIT says that the driver's user decides; it never extends the time that the rider gave
     /// (P5.9).
     pub(crate) fn on_wait(&mut self, shared: &mut Shared, request: StatementId, ms: u32) {
-        self.select_request(shared, &request);
-        let asked = self.search.as_mut().and_then(|search| search.asks.get_mut(&request));
-        if let Some(asked) = asked {
+        let open =
+            self.searches.iter_mut().find_map(|(ride, search)| Some((*ride, search.asks.get_mut(&request)?)));
+        if let Some((ride, asked)) = open {
             (asked.human, asked.waits) = (true, true);
             let body = asked.request.body();
             asked.is_queued = ms < body.ttl.as_millis();
             if asked.is_queued {
-                shared.timers.set_by(Timer::Hedge, shared.now);
+                shared.timers.set_by(Timer::Hedge.of(ride), shared.now);
             }
             let own = body.issued + body.ttl;
             let most = shared.now + shared.config.timers.ask_human;
@@ -211,9 +149,11 @@ impl Rider {
     }
 
     pub(super) fn on_ask_overdue(&mut self, shared: &mut Shared, request: StatementId) {
-        self.select_request(shared, &request);
-        let asks = self.search.as_ref().map(|search| &search.asks);
-        let human = asks.and_then(|asks| asks.get(&request)).is_some_and(|asked| asked.human);
+        let human = self
+            .searches
+            .values()
+            .find_map(|search| search.asks.get(&request))
+            .is_some_and(|asked| asked.human);
         self.drop_ask(
             shared,
             &request,
@@ -231,15 +171,15 @@ impl Rider {
     /// P25.3: the driver is incompatible, so the REQUEST has not left this node. That is neither silence
     /// nor a refusal.
     pub(crate) fn on_request_withheld(&mut self, shared: &mut Shared, request: StatementId) {
-        self.select_request(shared, &request);
-        let Some(search) = self.search.as_mut() else { return };
+        let Some(ride) = self.ride_of_request(&request) else { return };
+        let Some(search) = self.searches.get_mut(&ride) else { return };
         let Some(asked) = search.close_ask(shared, &request) else { return };
         shared.book.remove(asked.offer.key());
         if let Some(entry) = shared.rides.get_mut(&search.ride) {
             entry.asked = entry.asked.saturating_sub(1);
             entry.choice.take_if(|choice| choice.driver == *asked.offer.key());
         }
-        self.continue_search(shared);
+        self.continue_search(shared, ride);
     }
 
     /// `retry` is when the driver says that asking again may help; zero: it does not say.
@@ -267,7 +207,8 @@ impl Rider {
 
     /// P20.2: the user learns that a driver refuses it. Of several refusals, the one that ends first counts.
     fn note_rate_refusal(&self, shared: &mut Shared, request: &StatementId, retry: Duration) {
-        let search = self.searches().find(|search| !search.paused && search.asks.contains_key(request));
+        let search =
+            self.searches.values().find(|search| !search.paused && search.asks.contains_key(request));
         let Some(entry) = search.and_then(|search| shared.rides.get_mut(&search.ride)) else { return };
         let (now, is_told) = (shared.now, retry > Duration::ZERO);
         // Without a time the refusal counts until the driver has been asked again.
@@ -289,8 +230,8 @@ impl Rider {
         pause: Duration,
         is_over: bool,
     ) {
-        self.select_request(shared, request);
-        let Some(search) = self.search.as_mut() else { return };
+        let Some(ride) = self.ride_of_request(request) else { return };
+        let Some(search) = self.searches.get_mut(&ride) else { return };
         let Some(asked) = search.close_ask(shared, request) else { return };
         let (driver, now) = (*asked.offer.key(), shared.now);
         let standings = &mut self.experience.standings;
@@ -319,9 +260,9 @@ impl Rider {
         search.refuse(now, driver, why, pause, over);
         // In a shortage most queued REQUESTs end so. They have held back no other car, so no new look is needed.
         if asked.is_queued && is_over && !search.paused && (1..QUEUED_MAX).contains(&search.asks.len()) {
-            return shared.timers.set_by(Timer::Decide, now + pause);
+            return shared.timers.set_by(Timer::Decide.of(ride), now + pause);
         }
-        self.continue_search(shared);
+        self.continue_search(shared, ride);
     }
 
     /// A refusal (P7.4).
@@ -341,8 +282,7 @@ impl Rider {
             Some(About::Request(request)) if body.about == request => {}
             _ => {
                 // The driver's user has declined, later and in an exchange of the driver's own.
-                let asks = self.search.as_ref().map(|search| &search.asks);
-                let asked = asks.and_then(|asks| asks.get(&body.about));
+                let asked = self.searches.values().find_map(|search| search.asks.get(&body.about));
                 from.nothing();
                 if asked.is_none_or(|asked| asked.offer.key() != reject.signer()) {
                     return;
@@ -361,7 +301,8 @@ impl Rider {
     ) {
         let driver = *counter.signer();
         from.nothing();
-        let Some(search) = self.search.as_mut() else { return };
+        let Some(ride) = self.ride_of_key(&counter.body().to) else { return };
+        let Some(search) = self.searches.get_mut(&ride) else { return };
         let asked = search.take_ask(shared, &counter.body().to, &counter.body().request_id, &driver);
         let Some(asked) = asked else { return };
         let limit = search.order.request.max_fare;
@@ -373,14 +314,14 @@ impl Rider {
         let agreeable = limit.is_none_or(|limit| fare <= limit.amount)
             && by_tariff.is_some_and(|by_tariff| fare <= by_tariff.total);
         if agreeable && asked.counter.is_none() {
-            return self.ask(shared, (asked.offer, asked.preference), None, Some(counter), None);
+            return self.ask(shared, ride, (asked.offer, asked.preference), None, Some(counter), None);
         }
         if let Some(tariff) = tariff {
             search.note_countered(Money { amount: fare, currency: tariff.currency });
         }
         search.note_misfit(shared.now, driver, "another fare");
-        self.continue_search(shared);
-        self.stop_if_alone(shared);
+        self.continue_search(shared, ride);
+        self.stop_if_alone(shared, ride);
     }
 
     /// P5.11, P7.5: a driver invites this rider to ask it.
@@ -389,10 +330,11 @@ impl Rider {
         if !self.invites.take(&shared.origin(from.peer), now) {
             return from.refuse(RejectReason::Rate);
         }
-        let is_shopping = self.is_shopping();
-        let current = self.search.as_mut().filter(|search| {
+        let Some(ride) = self.ride_of_key(&body.to) else { return from.refuse(RejectReason::Unknown) };
+        let is_shopping = self.is_shopping(ride);
+        let current = self.searches.get_mut(&ride).filter(|search| {
             let offer = search.offer.as_ref();
-            is_shopping && search.key == body.to && offer.is_some_and(|own| own.id() == body.rider_offer_id)
+            is_shopping && offer.is_some_and(|own| own.id() == body.rider_offer_id)
         });
         let Some(search) = current else { return from.refuse(RejectReason::Unknown) };
         from.nothing();
@@ -405,24 +347,24 @@ impl Rider {
             let judged = shared.admission.admit_direct(&mut shared.book, now, peer, &heard);
             self.on_news(shared, judged.news);
         }
-        let Some(search) = self.search.as_ref() else { return };
+        let Some(search) = self.searches.get(&ride) else { return };
         // An inviting driver who decides is ranked like any other, so a street of them costs one look at the book.
         if shared.book.driver(&driver).is_none_or(BookedDriver::decides) {
             let soonest = search.looked.map_or(now, |looked| looked + DECISION_PERIOD);
-            return shared.timers.set_by(Timer::Decide, soonest.max(now));
+            return shared.timers.set_by(Timer::Decide.of(ride), soonest.max(now));
         }
         let survey = search.rank_drivers(shared, &self.experience);
         let is_it = |booked: &BookedDriver| *booked.key() == driver && booked.offer.id() == body.offer_id;
         let Some(one) = survey.ranked.iter().find(|one| is_it(&one.booked)) else { return };
         if one.due > now {
-            shared.timers.set_by(Timer::Decide, one.due);
+            shared.timers.set_by(Timer::Decide.of(ride), one.due);
         } else if search.unanswered_count(now) < usize::from(shared.config.timers.hedge_max)
             && search.waiting.is_none()
             && search.has_room_for(one, now)
         {
             search.note_choice(shared, one, &survey);
-            self.ask(shared, (one.booked.clone(), one.preference()), None, None, Some(invite.id()));
-            shared.timers.set_by(Timer::Hedge, now + shared.config.timers.hedge_step);
+            self.ask(shared, ride, (one.booked.clone(), one.preference()), None, None, Some(invite.id()));
+            shared.timers.set_by(Timer::Hedge.of(ride), now + shared.config.timers.hedge_step);
         }
     }
 }

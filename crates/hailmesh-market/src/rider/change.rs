@@ -14,7 +14,7 @@ use super::deciding::ANSWER_TIME;
 use super::search::{CHANGES_MAX, Search};
 use crate::book::BookedDriver;
 use crate::coop::credential::credential_of;
-use crate::journal::{Record, SlotRef};
+use crate::journal::{Record, RideId, SlotRef};
 use crate::matching::ETA_STEP;
 use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
@@ -60,12 +60,15 @@ impl ReplaceableCar {
 
 impl Rider {
     /// The agreement that the rider can leave for a nearer car, if it has one.
-    pub(super) fn leavable(&self, shared: &Shared) -> Option<ReplaceableCar> {
+    pub(super) fn leavable(&self, shared: &Shared, ride: RideId) -> Option<ReplaceableCar> {
         let search = self
-            .search
-            .as_ref()
+            .searches
+            .get(&ride)
             .filter(|search| search.order.request.change_car && search.changes < CHANGES_MAX)?;
-        let one = shared.agreements.get(&self.bound()?).filter(|one| one.is_firm() && !one.is_boarded())?;
+        let one = shared
+            .agreements
+            .get(&self.bound_slot(&search.key)?)
+            .filter(|one| one.is_firm() && !one.is_boarded())?;
         if shared.coop.is_favourite(credential_of(&one.offer).map(|credential| &credential.body().subject)) {
             return None;
         }
@@ -79,27 +82,33 @@ impl Rider {
     }
 
     /// A driver's offer came in while another car is on its way.
-    pub(super) fn on_nearer_heard(&self, shared: &mut Shared, booked: &BookedDriver, drive: Duration) {
+    pub(super) fn on_nearer_heard(
+        &self,
+        shared: &mut Shared,
+        ride: RideId,
+        booked: &BookedDriver,
+        drive: Duration,
+    ) {
         if drive <= drive_max(booked)
-            && self.leavable(shared).is_some_and(|car| car.is_beaten_by(booked, drive))
-            && let Some(search) = &self.search
+            && self.leavable(shared, ride).is_some_and(|car| car.is_beaten_by(booked, drive))
+            && let Some(search) = self.searches.get(&ride)
         {
-            shared.timers.set_by(Timer::Decide, left_over_at(shared, search, booked, drive));
+            shared.timers.set_by(Timer::Decide.of(ride), left_over_at(shared, search, booked, drive));
         }
     }
 
     /// Asks a nearer car, one at a time.
-    pub(super) fn look_for_nearer(&mut self, shared: &mut Shared) {
-        let Some(car) = self.leavable(shared) else { return };
-        let has_room = |search: &&Search| {
+    pub(super) fn look_for_nearer(&mut self, shared: &mut Shared, ride: RideId) {
+        let Some(car) = self.leavable(shared, ride) else { return };
+        let has_room = |search: &Search| {
             search.asks.len() < ASKS_MAX && search.asks.values().all(|asked| asked.is_queued)
         };
-        let Some(search) = self.search.as_ref().filter(has_room) else { return };
+        let Some(search) = self.searches.get(&ride).filter(|search| has_room(search)) else { return };
         let Some(agreed) = shared.agreements.get(&car.slot) else { return };
         let now = shared.now;
         let level = shared.book.driver(&agreed.counterparty()).map_or(Level::L0, |booked| booked.level);
         // A car that did not answer at first may be far nearer.
-        search.next_retry(now).into_iter().for_each(|at| shared.timers.set_by(Timer::Decide, at));
+        search.next_retry(now).into_iter().for_each(|at| shared.timers.set_by(Timer::Decide.of(ride), at));
         let survey = search.rank_drivers(shared, &self.experience);
         // A driver who decides is asked only if leaving is still free when the answer comes.
         let has_time = shared.fee_to_cancel(now + ANSWER_TIME, agreed) == Amount::ZERO;
@@ -121,14 +130,14 @@ impl Rider {
             return;
         };
         if at > now {
-            return shared.timers.set_by(Timer::Decide, at);
+            return shared.timers.set_by(Timer::Decide.of(ride), at);
         }
-        self.ask(shared, (chosen.booked.clone(), chosen.preference()), Some(car.within), None, None);
+        self.ask(shared, ride, (chosen.booked.clone(), chosen.preference()), Some(car.within), None, None);
     }
 
     /// Whether this ACCEPT is of a car that is worth the change.
-    pub(super) fn is_better(&self, shared: &Shared, accept: &Verified<Accept>) -> bool {
-        let car = self.leavable(shared);
+    pub(super) fn is_better(&self, shared: &Shared, ride: RideId, accept: &Verified<Accept>) -> bool {
+        let car = self.leavable(shared, ride);
         let agreed = car.as_ref().and_then(|car| shared.agreements.get(&car.slot));
         agreed.is_some_and(|one| {
             // The car's cell can be false. Times are rounded up on the wire, so the least possible time counts.
@@ -140,12 +149,15 @@ impl Rider {
 
     /// Ends the agreement with the car that is left. The records become durable with the CONFIRM to
     /// the nearer one, so the rider is never without a car.
-    pub(super) fn leave_for_nearer(&mut self, shared: &mut Shared) -> Vec<Record> {
+    pub(super) fn leave_for_nearer(&mut self, shared: &mut Shared, ride: RideId) -> Vec<Record> {
         let now = shared.now;
-        let left = shared.agreements.values().find(|one| one.ended.is_none() && one.is_firm());
+        let left = shared
+            .agreements
+            .values()
+            .find(|one| one.bound.ride == ride && one.ended.is_none() && one.is_firm());
         let Some(left) = left else { return Vec::new() };
         let (slot, driver) = (left.slot(), left.counterparty());
-        if let Some(search) = self.search.as_mut() {
+        if let Some(search) = self.searches.get_mut(&ride) {
             if let Some(drive) = shared.eta_left(now, left) {
                 search.drives.note_told(driver, left.offer.body(), drive);
             }

@@ -15,6 +15,7 @@ use super::standing::Standings;
 use super::wait::Wait;
 use crate::book::BookedDriver;
 use crate::command::RideRequest;
+use crate::journal::RideId;
 use crate::matching::{
     COMPARED_CARS_MIN, DECISION_PERIOD, DRIVE_MAX, DriverWant, Exclusion, Explain, GoingRate, Query,
     TimeExtension, fare_as_time, inflated, is_high, ride_length, search_drivers, usual_ms,
@@ -416,18 +417,18 @@ impl Search {
 impl Rider {
     /// A driver's offer came in while this rider searches. This computes only when that driver's
     /// turn comes.
-    pub(crate) fn on_driver_heard(&self, shared: &mut Shared, booked: &BookedDriver) {
+    pub(crate) fn on_driver_heard(&self, shared: &mut Shared, ride: RideId, booked: &BookedDriver) {
         let now = shared.now;
-        let Some(search) = self.search.as_ref() else { return };
+        let Some(search) = self.searches.get(&ride) else { return };
         let [least, drive] = search.drives.of(shared, booked);
-        if !self.is_shopping() {
-            return self.on_nearer_heard(shared, booked, drive);
+        if !self.is_shopping(ride) {
+            return self.on_nearer_heard(shared, ride, booked, drive);
         }
         if least > longest_asked(shared, now, &search.order.request, Some(search)) {
             return;
         }
         let due = due_at(shared, now, shared.near(now, Role::Driver), drive, search, booked);
         let soonest = search.looked.map_or(now, |looked| looked + DECISION_PERIOD);
-        shared.timers.set_by(Timer::Decide, due.max(soonest).max(now));
+        shared.timers.set_by(Timer::Decide.of(ride), due.max(soonest).max(now));
     }
 }

@@ -7,11 +7,13 @@
 use hailmesh_types::{Duration, Timestamp};
 use hailmesh_wire::{Accept, Extensions, Frame, Reject, RejectReason, Verified};
 
+use super::asked::WaitingAccept;
 use super::choice::{Ranked, longest_drive};
 use super::search::Search;
 use super::{Asked, Rider};
 use crate::book::BookedDriver;
 use crate::exchange::{About, Responder};
+use crate::journal::RideId;
 use crate::matching::priority;
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -34,14 +36,6 @@ const AWAITED_TURN_MAX: Duration = Duration::from_secs(3);
 /// turn. The rider asks it within `STANDING_CAR_DELAY_MAX`, in which a new node hears of the nearer cars.
 const STANDING_CAR_TOLERANCE: Duration = Duration::from_secs(2);
 const STANDING_CAR_DELAY_MAX: Duration = Duration::from_millis(1_500);
-
-/// A yes that waits for the answer of a better car.
-pub(super) struct WaitingAccept {
-    pub(super) asked: Asked,
-    pub(super) accept: Verified<Accept>,
-    /// The end of the wait, at half of the ACCEPT's hold: the CONFIRM must still arrive in time.
-    until: Timestamp,
-}
 
 fn is_clearly_better(cost: u64, than: u64) -> bool {
     cost.saturating_add(BETTER_BY_MIN.as_millis().into()) <= than
@@ -145,11 +139,12 @@ impl Rider {
     pub(super) fn weigh_accept(
         &mut self,
         shared: &mut Shared,
+        ride: RideId,
         to: &mut Responder,
         asked: Asked,
         accept: &Verified<Accept>,
     ) {
-        let Some(search) = self.search.as_mut() else { return };
+        let Some(search) = self.searches.get_mut(&ride) else { return };
         match &search.waiting {
             Some(first) if first.accept.id() == accept.id() => return to.nothing(),
             Some(first) if first.asked.preference <= asked.preference => {
@@ -171,22 +166,22 @@ impl Rider {
     }
 
     /// Confirms the yes that waits, if its time has come. Returns whether the rider can stop asking.
-    pub(super) fn settle_waiting(&mut self, shared: &mut Shared) -> bool {
-        let Some(search) = self.search.as_mut() else { return false };
+    pub(super) fn settle_waiting(&mut self, shared: &mut Shared, ride: RideId) -> bool {
+        let Some(search) = self.searches.get_mut(&ride) else { return false };
         let Some(waiting) = search.waiting.take() else { return false };
         let until = search.awaits_better(&waiting.asked, shared.now).map(|until| until.min(waiting.until));
         if let Some(until) = until.filter(|until| shared.now < *until) {
-            shared.timers.set(Timer::Hedge, until);
+            shared.timers.set(Timer::Hedge.of(ride), until);
             search.waiting = Some(waiting);
             return true;
         }
         self.take_accept(shared, &mut Responder::none(), Some(&waiting.asked), &waiting.accept);
-        !self.is_shopping()
+        !self.is_shopping(ride)
     }
 
     /// P5.15: the rider no longer needs the drivers who decide, or have said yes.
-    pub(super) fn dismiss_deciding(&mut self, shared: &mut Shared) {
-        let Some(search) = self.search.as_mut() else { return };
+    pub(super) fn dismiss_deciding(&mut self, shared: &mut Shared, ride: RideId) {
+        let Some(search) = self.searches.get_mut(&ride) else { return };
         let waiting = search.waiting.take();
         let deciding: Vec<_> = search.asks.extract_if(.., |_, asked| asked.human).collect();
         for (request, asked) in deciding {

@@ -1,9 +1,9 @@
 //! The rider's side: it looks for a car, agrees with one driver, and pays.
 //!
-//! * `search`: when to ask and when to give up; `choice`: which driver; `request`, `ask`: the REQUEST and
+//! * `searching`: when to ask and when to give up; `choice`: which driver; `request`, `ask`: the REQUEST and
 //!   its answers; `standing`: what is known of drivers; `offer`: how drivers hear of a rider who waits.
 //! * `deciding`: drivers who decide by hand; `drives`: how far cars are; `probe`: asking them for that.
-//! * `desk`: many rides at once.
+//! * `search`, `asked`: the state of one search, and of one REQUEST; `certificates`: what a desk presents.
 //! * `accept`: from an ACCEPT to the end of the ride. `ride`: what the driver says on the way.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
 //! * `change`: a nearer car while the first one is on its way.
@@ -11,11 +11,12 @@
 
 mod accept;
 mod ask;
+mod asked;
 mod bill;
+mod certificates;
 mod change;
 mod choice;
 mod deciding;
-mod desk;
 mod drives;
 mod offer;
 mod probe;
@@ -23,27 +24,28 @@ mod request;
 mod ride;
 mod ride_key;
 mod search;
+mod searching;
 mod standing;
 mod transition;
 mod wait;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
-use hailmesh_types::{Cell, Duration, GeoPoint, Private, PublicKey, Resolution, Timestamp};
+use hailmesh_types::{Cell, Duration, GeoPoint, Private, PublicKey, Resolution, StatementId, Timestamp};
 
 use crate::codes::Refusal;
 use crate::command::{Answer, Command};
 use crate::handshake::{RiderChain, RiderState};
 use crate::input::Origin;
-use crate::journal::SlotRef;
+use crate::journal::{RideId, SlotRef};
 use crate::shared::{Shared, Signer};
 use crate::tables::rates::{Bucket, Buckets};
 use crate::tables::sorted::SortedMap;
-use crate::timers::Timer;
+use crate::timers::{Timer, TimerKey};
 use crate::topics::Width;
 use crate::view::SideState;
 
-pub(crate) use ask::{AskFailure, Asked};
+pub(crate) use asked::{AskFailure, Asked};
 pub(crate) use choice::{Experience, quotes};
 use search::Search;
 
@@ -55,8 +57,10 @@ pub(crate) struct Rider {
     /// The key of the next wanted ride, durable already so that a search starts at once.
     spare: Option<(Signer, Timestamp)>,
     chains: SortedMap<PublicKey, Chain>,
-    pub(crate) search: Option<Search>,
-    desk: Option<desk::Desk>,
+    /// The search of each ride that is not over. Only a desk has more than one.
+    searches: BTreeMap<RideId, Box<Search>>,
+    /// Whether the rider is a desk, which asks for many rides at once (P31.7).
+    is_desk: bool,
     pub(crate) experience: Experience,
     /// The last REQUESTs of this node, the oldest first. An answer that comes after the search may
     /// still contradict the offer, and the witness keeps it longer than statements of strangers.
@@ -83,8 +87,8 @@ impl Rider {
         Self {
             spare: None,
             chains: SortedMap::new(),
-            search: None,
-            desk: None,
+            searches: BTreeMap::new(),
+            is_desk: false,
             experience: Experience::default(),
             lately: VecDeque::new(),
             here: None,
@@ -94,22 +98,49 @@ impl Rider {
         }
     }
 
-    /// The slot that is bound now, if one is (P3.4). At a desk, that of the selected search.
-    fn bound(&self) -> Option<SlotRef> {
-        let slot = |(key, chain): (&PublicKey, &Chain)| {
-            chain.chain.binding()?;
-            Some(SlotRef { key: *key, lane: 0, slot: chain.chain.slot })
-        };
-        if self.desk.is_none() {
-            return self.chains.iter().find_map(slot);
-        }
-        let key = &self.search.as_ref()?.key;
-        slot((key, self.chains.get(key)?))
+    /// The slot to which a ride key is bound now, if any.
+    fn bound_slot(&self, key: &PublicKey) -> Option<SlotRef> {
+        let chain = &self.chains.get(key)?.chain;
+        chain.binding().map(|_| SlotRef { key: *key, lane: 0, slot: chain.slot })
     }
 
-    /// Whether a chain of this rider is looking for a driver.
-    pub(crate) fn is_shopping(&self) -> bool {
-        let chain = self.search.as_ref().filter(|search| !search.paused);
+    /// The bound slot that keeps the rider from another ride (P3.4). A desk has none.
+    fn bound(&self) -> Option<SlotRef> {
+        self.chains.iter().take_while(|_| !self.is_desk).find_map(|(key, _)| self.bound_slot(key))
+    }
+
+    /// The ride whose search signs with this key.
+    fn ride_of_key(&self, key: &PublicKey) -> Option<RideId> {
+        self.searches.values().find(|search| search.key == *key).map(|search| search.ride)
+    }
+
+    /// The ride whose search waits for the answer to this REQUEST.
+    fn ride_of_request(&self, request: &StatementId) -> Option<RideId> {
+        self.searches.values().find(|search| search.asks.contains_key(request)).map(|search| search.ride)
+    }
+
+    /// The rides that need a car, or may change to a nearer one.
+    pub(crate) fn searching_rides(&self) -> impl Iterator<Item = RideId> {
+        let searching =
+            self.searches.values().filter(|search| !search.paused || search.order.request.change_car);
+        searching.map(|search| search.ride)
+    }
+
+    /// The ride key of the oldest search.
+    pub(crate) fn search_key(&self) -> Option<PublicKey> {
+        self.searches.values().next().map(|search| search.key)
+    }
+
+    /// Makes each search that needs a car look at the market now.
+    pub(crate) fn wake_searches(&self, shared: &mut Shared) {
+        for ride in self.searching_rides().filter(|ride| self.is_shopping(*ride)) {
+            shared.timers.set_by(Timer::Decide.of(ride), shared.now);
+        }
+    }
+
+    /// Whether the search for this ride is looking for a driver.
+    pub(crate) fn is_shopping(&self, ride: RideId) -> bool {
+        let chain = self.searches.get(&ride).filter(|search| !search.paused);
         let chain = chain.and_then(|search| self.chains.get(&search.key));
         chain.is_some_and(|chain| chain.chain.state == RiderState::Shopping)
     }
@@ -162,16 +193,15 @@ impl Rider {
         }
     }
 
-    pub(crate) fn on_timer(&mut self, shared: &mut Shared, timer: Timer) {
-        match timer {
-            Timer::Doubt(slot) => self.on_ack_timeout(shared, slot),
-            Timer::Ask(request) => self.on_ask_overdue(shared, request),
-            Timer::Pending(ride) => self.on_suspended_due(shared, ride),
-            Timer::Hedge | Timer::Decide => self.continue_search(shared),
-            Timer::OpenAfter => self.open_search(shared),
-            Timer::Patience => self.on_patience_over(shared),
-            Timer::Publish => self.publish(shared),
-            Timer::Ring | Timer::Listen => self.on_more_known(shared),
+    pub(crate) fn on_timer(&mut self, shared: &mut Shared, key: TimerKey) {
+        match (key.timer, key.search) {
+            (Timer::Doubt(slot), _) => self.on_ack_timeout(shared, slot),
+            (Timer::Ask(request), _) => self.on_ask_overdue(shared, request),
+            (Timer::Hedge | Timer::Decide, Some(ride)) => self.continue_search(shared, ride),
+            (Timer::OpenAfter, Some(ride)) => self.open_search(shared, ride),
+            (Timer::Patience, Some(ride)) => self.on_patience_over(shared, ride),
+            (Timer::Publish, Some(ride)) => self.publish(shared, ride),
+            (Timer::Ring | Timer::Listen, _) => self.on_more_known(shared),
             _ => {}
         }
     }
@@ -180,23 +210,35 @@ impl Rider {
 
     /// Joins and leaves topics by place and search.
     pub(crate) fn listen(&mut self, shared: &mut Shared) {
-        if self.desk.is_some() {
+        if self.is_desk {
             return self.listen_for_all(shared);
         }
         let Some(here) = self.here else { return };
+        let is_shopping = self.searching_rides().any(|ride| self.is_shopping(ride));
         self.away &= self.bound().is_some();
         if !self.away {
             let cell = Cell::at(*here.expose(), Resolution::RIDER);
-            shared.listening.is_idle = !self.is_shopping();
-            match self.leavable(shared) {
+            shared.listening.is_idle = !is_shopping;
+            match self.searching_rides().find_map(|ride| self.leavable(shared, ride)) {
                 // Only a car beside the rider is worth a change.
                 Some(car) if car.is_near() => shared.hear_partners(cell, Width::Near),
                 _ => shared.listen_around(cell),
             }
         }
-        if self.is_shopping() {
+        if is_shopping {
             shared.timers.set(Timer::Listen, shared.now + LISTEN_PERIOD);
         }
+    }
+
+    /// A desk listens around each pickup that needs a car, or around the member who has promised it.
+    fn listen_for_all(&self, shared: &mut Shared) {
+        let place = |search: &Search| {
+            let member = search.order.desk.as_ref().and_then(|desk| desk.member_area);
+            member.map_or_else(|| Cell::at(search.order.request.from.0, Resolution::RIDER), |area| area.0)
+        };
+        let places: Vec<Cell> =
+            self.searches.values().filter(|search| !search.paused).map(|search| place(search)).collect();
+        shared.hear_partners_around_all(&places);
     }
 
     /// More offers are known than before: perhaps enough to listen less.
@@ -212,11 +254,11 @@ impl Rider {
     /// driver, and joins them again when it is no longer bound. STATUS tells it what its driver
     /// does (P8.8).
     fn leave_if_firm(&mut self, shared: &mut Shared) {
-        if self.leavable(shared).is_some() {
+        if self.searching_rides().find_map(|ride| self.leavable(shared, ride)).is_some() {
             return shared.timers.set_by(Timer::Listen, shared.now + LISTEN_PERIOD);
         }
         let crowded = shared.book.len() >= shared.config.listen_crowd;
-        if shared.config.timers.listen_ahead != Duration::ZERO && crowded && self.desk.is_none() {
+        if shared.config.timers.listen_ahead != Duration::ZERO && crowded && !self.is_desk {
             self.away = true;
             shared.leave_topics();
         }

@@ -4,40 +4,40 @@ use hailmesh_types::{Cell, Role, Timestamp};
 use hailmesh_wire::{AnyStatement, Extensions, RiderOffer, RiderTerms, Verified};
 
 use super::{Chain, Rider};
-use crate::journal::Record;
+use crate::journal::{Record, RideId};
 use crate::output::{Event, Output};
 use crate::shared::{SEQ_BLOCK_SIZE, Shared, spare_seq};
 use crate::timers::Timer;
 
 impl Rider {
     /// Publishes the search, unless the ride request forbids it.
-    pub(super) fn open_search(&mut self, shared: &mut Shared) {
-        if !self.is_shopping() {
+    pub(super) fn open_search(&mut self, shared: &mut Shared, ride: RideId) {
+        if !self.is_shopping(ride) {
             return;
         }
-        shared.timers.clear(Timer::OpenAfter);
+        shared.timers.clear(Timer::OpenAfter.of(ride));
         if let Some(search) =
-            self.search.as_mut().filter(|search| search.order.request.open && !search.opened)
+            self.searches.get_mut(&ride).filter(|search| search.order.request.open && !search.opened)
         {
             search.opened = true;
-            self.publish(shared);
+            self.publish(shared, ride);
         }
     }
 
     /// Whether drivers may hear of this search.
-    pub(crate) fn is_open(&self) -> bool {
-        self.is_shopping() && self.search.as_ref().is_some_and(|search| search.opened)
+    pub(crate) fn is_open(&self, ride: RideId) -> bool {
+        self.is_shopping(ride) && self.searches.get(&ride).is_some_and(|search| search.opened)
     }
 
     /// Sequence number and time of the offer that is out.
     pub(crate) fn live_offer(&self) -> Option<(u64, Timestamp)> {
-        let offer = self.search.as_ref()?.offer.as_ref()?;
+        let offer = self.searches.values().next()?.offer.as_ref()?;
         Some((offer.body().seq, offer.body().issued))
     }
 
     /// Publishes the rider offer, which is coarse (P14.1): cell, class, seats, and the limit if there is one.
-    pub(crate) fn publish(&mut self, shared: &mut Shared) {
-        let Some(search) = self.search.as_mut().filter(|_| shared.halted.is_none()) else { return };
+    pub(crate) fn publish(&mut self, shared: &mut Shared, ride: RideId) {
+        let Some(search) = self.searches.get_mut(&ride).filter(|_| shared.halted.is_none()) else { return };
         let Some(chain) = self.chains.get_mut(&search.key) else { return };
         let ride_request = &search.order.request;
         let cell = Cell::at(*ride_request.from.expose(), shared.config.rider_precision);
@@ -72,12 +72,12 @@ impl Rider {
         search.offer = Some(offer);
         shared.notify(Event::OfferPublished { role: Role::Rider, seq });
         let refresh = shared.refresh_after();
-        shared.timers.set(Timer::Publish, refresh);
+        shared.timers.set(Timer::Publish.of(ride), refresh);
     }
 
     /// Withdraws the rider offer if it is out.
-    pub(super) fn withdraw(&mut self, shared: &mut Shared) {
-        let Some(search) = self.search.as_mut().filter(|_| shared.halted.is_none()) else { return };
+    pub(super) fn withdraw(&mut self, shared: &mut Shared, ride: RideId) {
+        let Some(search) = self.searches.get_mut(&ride).filter(|_| shared.halted.is_none()) else { return };
         let Some(live) = search.offer.clone() else { return };
         let Some(chain) = self.chains.get_mut(live.signer()) else { return };
         let seq = chain.next_seq(shared, live.signer());
@@ -86,7 +86,7 @@ impl Rider {
         search.offer = None;
         shared.publish_offer(live.body().cell, offer.bytes(), false);
         shared.notify(Event::OfferWithdrawn { role: Role::Rider });
-        shared.timers.clear(Timer::Publish);
+        shared.timers.clear(Timer::Publish.of(ride));
     }
 
     /// The withdrawal of the offer that was sent last, see

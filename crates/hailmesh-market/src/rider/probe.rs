@@ -14,6 +14,7 @@ use super::search::Search;
 use super::{Asked, Rider};
 use crate::book::BookedDriver;
 use crate::command::RideRequest;
+use crate::journal::RideId;
 use crate::matching::{ETA_STEP, TOLD_DRIVE_STEP, TimeExtension, answers_probes, tells_drive};
 use crate::order::RideOrder;
 use crate::shared::Shared;
@@ -77,8 +78,8 @@ impl Search {
 
 impl Rider {
     /// Probes the cars that may be the best. Returns until when the search waits for routes or answers, if it does.
-    pub(super) fn probe(&mut self, shared: &mut Shared, survey: &Survey) -> Option<Timestamp> {
-        let (now, search) = (shared.now, self.search.as_ref()?);
+    pub(super) fn probe(&mut self, shared: &mut Shared, ride: RideId, survey: &Survey) -> Option<Timestamp> {
+        let (now, search) = (shared.now, self.searches.get(&ride)?);
         let contenders = search.contenders(survey, now);
         let cars = contenders.iter().map(|one| &one.booked);
         // Other riders ask a car that has just become free, so there is no time for a probe.
@@ -89,13 +90,13 @@ impl Rider {
             return Some(now + ANSWER_BATCH_TIME);
         }
         for car in new {
-            let Some(request) = self.sign_request(shared, car, Some(Duration::ZERO), None, None) else {
+            let Some(request) = self.sign_request(shared, ride, car, Some(Duration::ZERO), None, None) else {
                 break;
             };
-            self.search.as_mut()?.drives.note_probe(car, request.id(), now);
+            self.searches.get_mut(&ride)?.drives.note_probe(car, request.id(), now);
             send_request(shared, car, &request);
         }
-        self.search.as_ref()?.drives.awaits_answers(cars, now)
+        self.searches.get(&ride)?.drives.awaits_answers(cars, now)
     }
 
     /// Probes the hidden cars among the first of a quote, under the key of the next ride. Returns whether routes or
@@ -142,7 +143,9 @@ impl Rider {
         {
             return true;
         }
-        let Some(search) = self.search.as_mut().filter(|search| search.key == body.to) else { return false };
+        let Some(search) = self.searches.values_mut().find(|search| search.key == body.to) else {
+            return false;
+        };
         let asked = search.asks.get(&body.about).filter(|asked| *asked.offer.key() == driver);
         let is_taken = match asked.zip(drive) {
             Some((asked, drive)) => search.drives.note_told(driver, asked.offer.offer.body(), drive),
@@ -150,7 +153,7 @@ impl Rider {
         };
         if is_taken {
             search.take_ask(shared, &body.to, &body.about, &driver);
-            shared.timers.set_by(Timer::Decide, shared.now + ANSWER_BATCH_TIME);
+            shared.timers.set_by(Timer::Decide.of(search.ride), shared.now + ANSWER_BATCH_TIME);
         }
         is_taken
     }

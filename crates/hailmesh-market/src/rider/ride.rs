@@ -59,7 +59,7 @@ impl Rider {
             one.en_route_at = Some(body.issued);
             one.eta = Some(body.eta);
             // The car may be much farther than its cell seemed (P7.25).
-            shared.timers.set_by(Timer::Decide, shared.now);
+            shared.timers.set_by(Timer::Decide.of(one.bound.ride), shared.now);
         }
         let ride = one.bound.ride;
         let record = shared.note_theirs(slot, en_route);

@@ -24,7 +24,7 @@ impl Rider {
             self.replace_keys(shared);
         }
         if shared.agreements.values().any(|one| desk_pickup_at(one.request.body()).is_some()) {
-            self.desk.get_or_insert_default();
+            self.is_desk = true;
         }
         self.prepare_ride_key(shared);
         // People mostly want a car where they were: the node hears those around before it is asked.
@@ -94,8 +94,7 @@ impl Rider {
 
     /// Orders the proofs of work that a ride from here would need now, or early in the next hour.
     pub(crate) fn prepare_work(&self, shared: &mut Shared) {
-        let Some((signer, _)) =
-            self.spare.as_ref().filter(|_| shared.config.pow_bits > 0 && self.desk.is_none())
+        let Some((signer, _)) = self.spare.as_ref().filter(|_| shared.config.pow_bits > 0 && !self.is_desk)
         else {
             return;
         };
@@ -117,7 +116,7 @@ impl Rider {
             shared.agreements.values().any(|one| one.slot().key == *key && needs_key(one))
                 || shared.outbox.has_key(key)
         };
-        let is_searching = |key: &PublicKey| self.searches().any(|search| search.key == *key);
+        let is_searching = |key: &PublicKey| self.searches.values().any(|search| search.key == *key);
         let is_dead =
             |key: &PublicKey, chain: &Chain| shared.now > chain.until && !is_searching(key) && !open(key);
         let dead: Vec<PublicKey> =

@@ -25,7 +25,6 @@ impl Rider {
         record: Option<Record>,
         terms: EndingTerms,
     ) {
-        self.select_key(shared, &slot.key);
         let Some(chain) = self.chains.get_mut(&slot.key) else { return };
         let was_firm = shared.agreements.get(&slot).is_some_and(|one| one.firm_at.is_some());
         let step = chain.chain.transition(event);
@@ -127,7 +126,9 @@ impl Rider {
                 RiderSend::NoShow(number) => shared.send_last(to, at(number), Kind::NoShow),
                 RiderSend::Dispute(number) => shared.send_last(to, at(number), Kind::Dispute),
                 RiderSend::NotChosen(accept, driver) => self.turn_down(shared, to, slot, accept, driver),
-                RiderSend::WithdrawOffer => self.withdraw(shared),
+                RiderSend::WithdrawOffer => {
+                    self.ride_of_key(&slot.key).into_iter().for_each(|ride| self.withdraw(shared, ride))
+                }
                 RiderSend::Nothing => to.nothing(),
             }
         }
@@ -188,13 +189,14 @@ impl Rider {
                 shared.tell(Notice::CancelledTwice);
             }
         }
-        if let Some(search) = self.search.as_mut().filter(|_| was_left) {
+        if let Some(search) = self.searches.get_mut(&ride).filter(|_| was_left) {
             search.deadline = shared.now + search.order.request.patience;
         }
         let was_alone = was_firm && outcome == Outcome::RiderCancelled && why == EndReason::Unreachable;
         if outcome == Outcome::NoAck || was_alone {
             self.experience.standings.stayed_silent(shared.now, driver, REFUSAL_BACKOFF);
-            if let (Some(search), Some(booked)) = (self.search.as_mut(), shared.book.driver(&driver)) {
+            if let (Some(search), Some(booked)) = (self.searches.get_mut(&ride), shared.book.driver(&driver))
+            {
                 search.note_silent(booked, true);
             }
         }

@@ -1,0 +1,81 @@
+//! A REQUEST that a rider has sent, and what can become of it.
+
+use hailmesh_types::{Duration, PublicKey, StatementId, Timestamp};
+use hailmesh_wire::{Accept, Counter, RejectReason, Request, Verified};
+
+use crate::book::BookedDriver;
+
+/// Time without an answer after which a driver counts as silent: a node that exists answers at once.
+const SILENCE_THRESHOLD: Duration = Duration::from_millis(800);
+/// The silence threshold for a driver who decides: each further REQUEST rings a phone, and phones connect slowly.
+const MANUAL_SILENCE_THRESHOLD: Duration = Duration::from_secs(2);
+
+/// A REQUEST that was sent.
+#[derive(Clone)]
+pub(crate) struct Asked {
+    pub(super) offer: BookedDriver,
+    pub(super) request: Verified<Request>,
+    pub(super) counter: Option<Verified<Counter>>,
+    pub(super) human: bool,
+    /// The driver's node has said that its user decides.
+    pub(super) waits: bool,
+    /// The REQUEST waits behind another one (P5.9).
+    pub(super) is_queued: bool,
+    /// The car's rank, least first: see [`Ranked::preference`](super::choice::Ranked::preference).
+    pub(super) preference: u64,
+}
+
+impl Asked {
+    pub(super) fn is(&self, request: &StatementId, driver: &PublicKey) -> bool {
+        self.request.id() == *request && self.offer.key() == driver
+    }
+
+    /// When the driver begins to count as silent; never, if its node has said anything.
+    pub(super) fn silent_at(&self) -> Option<Timestamp> {
+        let threshold = if self.human { MANUAL_SILENCE_THRESHOLD } else { SILENCE_THRESHOLD };
+        (!self.waits).then(|| self.request.body().issued + threshold)
+    }
+
+    pub(super) fn is_silent(&self, now: Timestamp) -> bool {
+        self.silent_at().is_some_and(|at| now >= at)
+    }
+
+    /// Whether the rider counts on an answer, and so holds back other REQUESTs.
+    pub(super) fn is_awaited(&self, now: Timestamp) -> bool {
+        self.waits || !(self.is_silent(now) || self.offer.is_background())
+    }
+}
+
+/// Why a driver that was asked does not come.
+#[derive(Clone, Copy)]
+pub(crate) enum AskFailure {
+    NoAnswer,
+    Unreachable,
+    Refused(RejectReason),
+    /// The driver's answer did not fit, or it did not do what it agreed to.
+    Misfit(&'static str),
+}
+
+impl AskFailure {
+    pub(super) const fn is_silence(self) -> bool {
+        matches!(self, Self::NoAnswer | Self::Unreachable)
+    }
+
+    /// A stable name in snake case.
+    pub(super) fn name(self) -> String {
+        match self {
+            Self::NoAnswer => "no_answer".to_owned(),
+            Self::Unreachable => "unreachable".to_owned(),
+            Self::Refused(reason) => reason.to_string(),
+            Self::Misfit(what) => what.replace(' ', "_"),
+        }
+    }
+}
+
+/// A yes that waits for the answer of a better car.
+pub(super) struct WaitingAccept {
+    pub(super) asked: Asked,
+    pub(super) accept: Verified<Accept>,
+    /// The end of the wait, at half of the ACCEPT's hold: the CONFIRM must still arrive in time.
+    pub(super) until: Timestamp,
+}

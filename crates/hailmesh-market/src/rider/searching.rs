@@ -1,0 +1,308 @@
+//! The course of a search for a ride: when to ask, and when to give up (P5.8, P7.1 to P7.6).
+
+use hailmesh_types::{Duration, PublicKey, Role};
+use hailmesh_wire::RideState;
+
+use super::certificates::Certificates;
+use super::choice::{Ranked, Survey};
+use super::search::{CHANGES_MAX, Declined, Search};
+use super::wait::Wait;
+use super::{Asked, Chain, Rider};
+use crate::codes::{Notice, Reason, Refusal};
+use crate::command::Answer;
+use crate::handshake::{RiderChain, RiderEvent};
+use crate::journal::RideId;
+use crate::matching::DECISION_PERIOD;
+use crate::order::RideOrder;
+use crate::shared::Shared;
+use crate::timers::Timer;
+use crate::view::NoMatch;
+
+/// Without an event, the rider looks at the market again after this many decision periods.
+const IDLE_DECISION_PERIODS: u32 = 50;
+/// How many drivers a rider chooses among, quadrupled per escalation.
+const CANDIDATE_COUNT: usize = 8;
+/// From this escalation on the rider asks every second driver at random.
+const RANDOM_ESCALATION_MIN: u32 = 4;
+/// Of cars farther away than this, fewer are drawn, in proportion.
+const NEARBY_DRIVE_MAX: Duration = Duration::from_secs(120);
+
+impl Search {
+    /// Tells the user, once, that the chosen car costs far more than the others.
+    fn warn_of_fare(&mut self, shared: &mut Shared, chosen: &Ranked, survey: &Survey) {
+        let is_dear = survey.rate.is_some_and(|rate| rate.is_exceeded_tenfold(chosen.fare_ms));
+        if let Some(fare) = chosen.fare.filter(|_| is_dear && !self.warned) {
+            self.warned = true;
+            shared.tell(Notice::FareHigh { sum: fare });
+        }
+    }
+}
+
+impl Rider {
+    /// P7.1: the user wants a ride. It gets one at a time (P3.4), unless it is a desk.
+    pub(crate) fn request_ride(&mut self, shared: &mut Shared, order: RideOrder) -> Result<Answer, Refusal> {
+        let ride_request = &order.request;
+        if let Some(desk) = &order.desk {
+            if shared.rides.contains_key(&desk.ride) {
+                return Ok(Answer::Ride(desk.ride));
+            }
+            self.is_desk = true;
+        }
+        if let Some(search) = self.searches.values().next().filter(|_| order.desk.is_none()) {
+            return Err(Refusal::Busy { ride: search.ride });
+        }
+        if let Some(slot) = self.bound() {
+            let ride = shared.agreements.get(&slot).map(|one| one.bound.ride);
+            return Err(ride.map_or(Refusal::StoreUnavailable, |ride| Refusal::Busy { ride }));
+        }
+        if ride_request.patience.as_millis() < 1_000 {
+            return Err(Refusal::PatienceTooShort { time_ms: ride_request.patience });
+        }
+        order.check()?;
+        let (signer, until) = self.take_ride_key(shared);
+        let key = PublicKey::from(signer.verifying_key());
+        let (ride, certificates) = match &order.desk {
+            Some(desk) => {
+                (shared.begin_ride(desk.ride, Role::Rider), Certificates::issue(shared, &desk.issuer, key))
+            }
+            None => (shared.new_ride(Role::Rider), Certificates::default()),
+        };
+        let mut chain = Chain { signer, until, chain: RiderChain::default(), seq: 0, seq_limit: 0 };
+        chain.chain.transition(RiderEvent::Want);
+        shared.keys.add(key, &chain.signer);
+        self.chains.insert(key, chain);
+        self.here = Some(ride_request.from);
+        let wait = Wait::after(self.experience.last_wait.take(), ride_request.from, shared.now);
+        let search = Search::new(ride, key, order, certificates, wait, shared.now);
+        let deadline = search.deadline;
+        self.searches.insert(ride, Box::new(search));
+        shared.timers.set(Timer::Patience.of(ride), deadline);
+        shared.timers.set(Timer::OpenAfter.of(ride), shared.now + shared.config.timers.open_after);
+        self.listen(shared);
+        self.continue_search(shared, ride);
+        Ok(Answer::Ride(ride))
+    }
+
+    /// Looks at the market again and asks the driver whose turn it is.
+    pub(super) fn continue_search(&mut self, shared: &mut Shared, ride: RideId) {
+        if let Some(search) = self.searches.get_mut(&ride) {
+            search.other_riders = shared.book.live_count(Role::Rider, shared.now);
+        }
+        if !self.is_shopping(ride) {
+            return self.look_for_nearer(shared, ride);
+        }
+        if self.settle_waiting(shared, ride) {
+            return;
+        }
+        let now = shared.now;
+        let timers = shared.config.timers;
+        let Some(search) = self.searches.get_mut(&ride) else { return };
+        let survey = search.rank_drivers(shared, &self.experience);
+        let answers_due = self.probe(shared, ride, &survey);
+        let Some(search) = self.searches.get_mut(&ride) else { return };
+        search.looked = Some(now);
+        search.rate = survey.rate;
+        self.experience.note_rate(now, survey.rate, survey.length);
+        let escalation = search.escalation(now);
+        search.warn_of_silence(shared);
+        let most = usize::from(timers.hedge_max) << escalation;
+        let pause = Duration::from_millis(timers.hedge_step.as_millis() >> escalation);
+        let is_nobody_left = survey.ranked.is_empty() && search.asks.is_empty();
+        search.warn_if_declined(shared, is_nobody_left);
+        let widens_at = search.widens_at(now);
+        let retry = search.next_retry(now);
+        let could = survey.ranked.iter().filter(|one| search.has_room_for(one, now));
+        let pick = if let Some(due) = answers_due.filter(|_| escalation == 0) {
+            shared.timers.set_by(Timer::Decide.of(ride), due);
+            None
+        } else if escalation == 0 {
+            search.first_due(could, now)
+        } else {
+            // The cheapest may all be fakes. At a high escalation, look farther and leave it to chance.
+            let is_random = escalation >= RANDOM_ESCALATION_MIN && search.asks.len() % 2 == 1;
+            let salt = u64::from_le_bytes(shared.random());
+            could.take(CANDIDATE_COUNT << (2 * escalation)).min_by_key(|one| {
+                let key = one.booked.key();
+                let is_unknown = is_random && !shared.peers.contains_key(&key.to_peer_key());
+                let far = u64::from(one.drive.max(NEARBY_DRIVE_MAX).as_millis());
+                // A cell is drawn first, so hundreds of cars at one corner count as one.
+                let cell = shuffled(one.booked.offer.body().cell.index(), salt).saturating_mul(far);
+                let [a, b, c, d, e, f, g, h, ..] = *key.as_bytes();
+                let draw =
+                    is_random.then(|| (cell, shuffled(u64::from_le_bytes([a, b, c, d, e, f, g, h]), salt)));
+                (is_unknown, search.silent_beside(&one.booked, now), draw)
+            })
+        };
+        // Drivers who decide have their own pauses (`has_room_for`).
+        let is_manual = escalation == 0 && pick.is_some_and(Ranked::is_human);
+        let pause = if is_manual { pause.min(DECISION_PERIOD) } else { pause };
+        let step_over = search.last_request.filter(|_| !is_manual).map(|last| last + pause);
+        let room = search.unanswered_count(now) < most;
+        match (pick, step_over) {
+            (Some(_), Some(due)) if room && !search.asks.is_empty() && due > now => {
+                shared.timers.set(Timer::Hedge.of(ride), due);
+            }
+            (Some(chosen), _) if room => {
+                let open = search.asks.len();
+                search.warn_of_fare(shared, chosen, &survey);
+                search.note_choice(shared, chosen, &survey);
+                let limit = survey.limit_for(chosen);
+                self.ask(shared, ride, (chosen.booked.clone(), chosen.preference()), limit, None, None);
+                let is_sent = self.searches.get(&ride).is_some_and(|search| search.asks.len() > open);
+                let is_awaited = !(is_sent && chosen.booked.is_background());
+                shared.timers.set(Timer::Hedge.of(ride), if is_awaited { now + pause } else { now });
+            }
+            _ => {
+                let silent = search.asks.values().filter_map(Asked::silent_at);
+                let next = silent.chain(widens_at.into_iter().flatten()).filter(|at| *at > now).min();
+                next.into_iter().for_each(|at| shared.timers.set(Timer::Hedge.of(ride), at));
+            }
+        }
+        if is_nobody_left {
+            // P5.13: there is no driver to ask, so the rider publishes its offer.
+            self.open_search(shared, ride);
+        }
+        let next = survey.ranked.iter().map(|one| one.due).filter(|due| *due > now).chain(retry).min();
+        let soon = now + DECISION_PERIOD;
+        let later = now + DECISION_PERIOD.saturating_mul(IDLE_DECISION_PERIODS);
+        shared.timers.set_by(Timer::Decide.of(ride), next.unwrap_or(later).clamp(soon, later));
+    }
+
+    /// Ends a search if there is no other driver to ask, and only the user can agree to a proposed
+    /// fare.
+    pub(super) fn stop_if_alone(&mut self, shared: &mut Shared, ride: RideId) {
+        let Some(search) = self.searches.get(&ride) else { return };
+        if search.asks.is_empty()
+            && search.waiting.is_none()
+            && search.rank_drivers(shared, &self.experience).ranked.is_empty()
+        {
+            self.stop_search(shared, ride, RideState::Declined, Some(Reason::DriverCountered));
+        }
+    }
+
+    /// P8.17: this node was cut off, so the drivers that have not answered it may never have been asked.
+    pub(crate) fn on_reconnected(&mut self, shared: &mut Shared, ride: RideId) {
+        if self.is_shopping(ride)
+            && let Some(search) = self.searches.get_mut(&ride)
+        {
+            search.refused.retain(|_, refusal| !refusal.is_silence);
+            shared.timers.set_by(Timer::Decide.of(ride), shared.now);
+        }
+    }
+
+    /// Whether a REQUEST for this ride waits for its answer.
+    pub(crate) fn is_asking(&self, ride: RideId) -> bool {
+        self.searches.get(&ride).is_some_and(|search| !search.asks.is_empty() || search.waiting.is_some())
+    }
+
+    /// What the user has asked for, while the search lasts.
+    pub(crate) fn order_of(&self, ride: RideId) -> Option<&RideOrder> {
+        self.searches.get(&ride).map(|search| &search.order)
+    }
+
+    /// Whether every driver that could be asked for this ride has declined or not answered.
+    pub(crate) fn is_declined(&self, ride: RideId) -> bool {
+        let search = self.searches.get(&ride).filter(|search| !search.paused);
+        search.is_some_and(|search| search.declined == Declined::All) && !self.is_asking(ride)
+    }
+
+    /// P7.6: patience is over.
+    pub(super) fn on_patience_over(&mut self, shared: &mut Shared, ride: RideId) {
+        let was_left = self.searches.get(&ride).is_some_and(|search| search.agreed.is_some());
+        self.stop_search(shared, ride, RideState::Expired, was_left.then_some(Reason::NoOtherCar));
+    }
+
+    /// Ends the search that is on, with the reasons why no driver was found.
+    pub(crate) fn stop_search(
+        &mut self,
+        shared: &mut Shared,
+        ride: RideId,
+        shown: RideState,
+        reason: Option<Reason>,
+    ) {
+        if !self.is_shopping(ride) {
+            return;
+        }
+        let Some(search) = self.searches.get(&ride) else { return };
+        let explain = search.rank_drivers(shared, &self.experience).explain;
+        let peers = u32::try_from(shared.peers.len()).unwrap_or(u32::MAX);
+        let key = search.key;
+        let (answers, countered) = (search.answers.clone(), search.countered);
+        let declined = shown == RideState::Expired && !answers.is_empty() && search.all_answered;
+        if let Some(chain) = self.chains.get_mut(&key) {
+            chain.chain.transition(RiderEvent::Stop);
+        }
+        if let Some(entry) = shared.rides.get_mut(&ride) {
+            let asked = entry.asked;
+            entry.no_match = Some(NoMatch { explain, asked, answers, countered, peers });
+        }
+        self.withdraw(shared, ride);
+        self.drop_search(shared, ride);
+        let shown = if declined { RideState::Declined } else { shown };
+        shared.set_ride(ride, shown, reason);
+    }
+
+    /// Forgets a search whose ride is over.
+    pub(super) fn drop_search(&mut self, shared: &mut Shared, ride: RideId) {
+        if self.searches.contains_key(&ride) {
+            self.end_asking(shared, ride);
+            self.experience.last_wait = self.searches.remove(&ride).map(|search| (search.wait, shared.now));
+        }
+    }
+
+    /// The rider needs no other car. Its ride request stays known until the ride is over.
+    pub(super) fn end_asking(&mut self, shared: &mut Shared, ride: RideId) {
+        self.withdraw(shared, ride);
+        self.dismiss_deciding(shared, ride);
+        let asks =
+            self.searches.get_mut(&ride).map(|search| std::mem::take(&mut search.asks)).unwrap_or_default();
+        for request in asks.keys() {
+            shared.timers.clear(Timer::Ask(*request));
+        }
+        shared.timers.clear(Timer::Listen);
+        for timer in [Timer::Hedge, Timer::Decide, Timer::OpenAfter, Timer::Patience] {
+            shared.timers.clear(timer.of(ride));
+        }
+        // The key is for the next ride. It comes now, because before that the disk was needed for
+        // promises.
+        self.prepare_ride_key(shared);
+    }
+
+    /// P7.21: continues with the next slot and new REQUESTs, if there is patience left. The rider
+    /// does not ask the driver that failed for a while.
+    pub(super) fn search_again(
+        &mut self,
+        shared: &mut Shared,
+        ride: RideId,
+        failed: Option<PublicKey>,
+    ) -> bool {
+        let now = shared.now;
+        self.dismiss_deciding(shared, ride);
+        let Some(search) = self.searches.get_mut(&ride) else { return false };
+        if now >= search.deadline || shared.halted.is_some() {
+            return false;
+        }
+        let Some(chain) = self.chains.get_mut(&search.key) else { return false };
+        chain.chain.transition(RiderEvent::Want);
+        (search.paused, search.opened) = (false, false);
+        search.attempt = search.attempt.saturating_add(1);
+        search.asks.clear();
+        if let Some(driver) = failed {
+            search.note_misfit(now, driver, "fell through");
+        }
+        if search.changes > 0 {
+            // The nearer car has failed, and cars that do so may be many.
+            search.changes = CHANGES_MAX;
+        }
+        shared.timers.set(Timer::Patience.of(ride), search.deadline);
+        shared.timers.set(Timer::OpenAfter.of(ride), now + shared.config.timers.open_after);
+        shared.timers.set(Timer::Decide.of(ride), now);
+        self.listen(shared);
+        true
+    }
+}
+
+/// The rank of a number in a random order that no stranger can foresee.
+fn shuffled(number: u64, salt: u64) -> u64 {
+    (number ^ salt).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32
+}

@@ -8,6 +8,7 @@ use petgraph::algo::kosaraju_scc;
 use petgraph::graph::DiGraph;
 use serde::Serialize;
 
+use super::snap::Snap;
 use super::{Junction, Link, MAX_LINK_KM, MAX_SPEED_KMH, MIN_SPEED_KMH, Roads, RoadsError};
 
 /// What the nodes of a run know. Cars drive on the true roads whatever their nodes know, and dispatchers know
@@ -80,6 +81,22 @@ impl Roads {
         let speed_kmh = hailmesh_market::Config::default().speed_kmh;
         let corners = self.known_map().map(|map| hailmesh_roads::Roads::new(map, speed_kmh).downtown(0.0));
         corners.and_then(|corners| corners.first().copied()).unwrap_or_else(|| self.point(Junction(0)))
+    }
+
+    /// A function that moves a pickup off a motorway or out of a tunnel, to the nearest junction where a car may stop.
+    pub(crate) fn pickup_finder(&self) -> impl Fn(GeoPoint) -> GeoPoint {
+        let speed_kmh = hailmesh_market::Config::default().speed_kmh;
+        let map = self.map.as_deref().map(|map| hailmesh_roads::Roads::new(map.clone(), speed_kmh));
+        let mut kerbs = map.map(|map| map.downtown(f64::INFINITY)).unwrap_or_default();
+        kerbs.retain(|kerb| self.point(self.snap(*kerb)) == *kerb);
+        kerbs.sort_unstable();
+        let snap = (!kerbs.is_empty()).then(|| Snap::new(&kerbs));
+        move |place| match &snap {
+            Some(snap) if kerbs.binary_search(&self.point(self.snap(place))).is_err() => {
+                kerbs[snap.nearest(place).0 as usize]
+            }
+            _ => place,
+        }
     }
 
     /// The map that nodes have.

@@ -314,7 +314,7 @@ impl Places<'_> {
         if crest_per_ms == 0.0 {
             return requests;
         }
-        let mut t_ms = 0.0;
+        let (mut t_ms, pickup_at) = (0.0, self.roads.pickup_finder());
         loop {
             t_ms -= (1.0 - rng.random::<f64>()).ln() / crest_per_ms;
             if t_ms >= end_ms {
@@ -322,12 +322,17 @@ impl Places<'_> {
             }
             let rate = 1.0 - (self.city.peak - 1.0) * (TAU * t_ms / end_ms).cos();
             if rng.random::<f64>() * self.city.peak < rate {
-                requests.push(self.request(t_ms as u64, rng));
+                requests.push(self.request(t_ms as u64, &pickup_at, rng));
             }
         }
     }
 
-    fn request(&self, t_ms: u64, rng: &mut ChaCha8Rng) -> TripRequest {
+    fn request(
+        &self,
+        t_ms: u64,
+        pickup_at: impl Fn(GeoPoint) -> GeoPoint,
+        rng: &mut ChaCha8Rng,
+    ) -> TripRequest {
         let commute = rng.random::<f64>() < self.city.commute;
         let mut left = TRIP_TRIES_MAX;
         let (from, to) = loop {
@@ -335,7 +340,7 @@ impl Places<'_> {
             let to = if commute { self.at_centre(rng) } else { self.somewhere(rng, false) };
             left -= 1;
             if from.distance_m(to) >= MIN_TRIP_M || left == 0 {
-                break (from, to);
+                break (pickup_at(from), to);
             }
         };
         let party = match rng.random_range(0..10) {

@@ -37,6 +37,22 @@ fn message(file: &str, from: &str, to: &str) -> String {
 }
 
 #[test]
+fn no_made_up_rider_waits_where_cars_may_not_stop() {
+    let at = |id: i64| hailmesh_types::GeoPoint::from_degrees(0.0, id as f64 / 200.0).ok();
+    let mut builder = hailmesh_roads::Builder::default();
+    for (way, tunnel) in (0..).zip(["no", "yes", "yes", "no"]) {
+        builder.way(way, &[way, way + 1], &[("highway", "primary"), ("tunnel", tunnel)]);
+    }
+    builder.way(9, &[2, 4], &[("highway", "motorway")]);
+    let map = builder.finish(&at, &Default::default()).unwrap().network;
+    let roads = hailmesh_sim::Roads::of_map(map, 20).unwrap();
+    let city = GridCity::default().generate_on(roads, at(2).unwrap()).unwrap();
+    let is_in_tunnel = |junction| Some(city.roads.point(junction)) == at(2);
+    assert!(city.vehicles.iter().any(|car| is_in_tunnel(car.junction)));
+    assert!(!city.requests.iter().any(|request| is_in_tunnel(request.from_junction)));
+}
+
+#[test]
 fn files_become_a_scenario() {
     let scenario = load();
     assert_eq!(scenario.name, "ring");

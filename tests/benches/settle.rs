@@ -1,7 +1,7 @@
 //! The time from a rider's request to the agreement, between two processes on loopback.
 //!
 //! This process runs a rider node; it starts itself again as a driver node. A sample is
-//! the time from handing [`Command::RequestRide`] to the rider's node to its event that
+//! the time from handing [`Action::Order`] to the rider's node to its event that
 //! the ride is firm: both sides then hold the doubly signed agreement, each in its
 //! journal. The rider cancels at once, so that the driver is free for the next one.
 //!
@@ -22,12 +22,12 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use common::{ChildProcess, Times, judge, machine};
-use hailmesh_market::{Answer, Command, Event, RideId, RideRequest, Role};
+use hailmesh_market::{Action, Event, Response, RideId, RideRequest, Role};
 use hailmesh_net::{self as net, Multiaddr, Service};
 use hailmesh_node::config::Settings;
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
-use hailmesh_node::{EventItem, EventStream, Node, NodeConfig, NodeEvent, NodeHandle, SearchRequest};
+use hailmesh_node::{EventItem, Node, NodeConfig, NodeEvent, NodeHandle, SearchRequest, UpdateStream};
 use hailmesh_types::{Class, Features, GeoPoint, Hash, NetworkName, PeerKey, Private, Seats, Text};
 use hailmesh_wire::{
     Address, AnyStatement, Attachment, Frame, Kind, PickupPlace, Receipt, RideState, VehicleCard,
@@ -149,7 +149,7 @@ struct Sizes {
 }
 
 impl Sizes {
-    /// Those of this agreement.
+    /// The sizes of the messages of an agreement.
     fn of(receipt: &[u8], addrs: Vec<Address>) -> Self {
         let receipt = Receipt::decode(receipt).expect("a receipt");
         let size = |kind: Kind, with: Option<Attachment>| {
@@ -259,7 +259,7 @@ async fn rider(scenario: &Scenario) -> Figures {
     settings.rider.at = Some(PICKUP.to_owned());
     let node = start(Role::Rider, settings, store, &dir.path().join("rider")).await;
     let mut log = File::create(dir.path().join("block")).expect("a file");
-    let mut events = node.events(None);
+    let mut events = node.updates(None);
 
     let mut figures = Figures::default();
     let mut next = Instant::now();
@@ -280,7 +280,7 @@ async fn rider(scenario: &Scenario) -> Figures {
             let addrs = status.addresses.iter().map(|addr| Address::new(addr.to_vec()).expect("an address"));
             figures.sizes = Sizes::of(&receipt, addrs.collect());
         }
-        node.command(Command::Cancel(ride)).await.expect("a firm ride can be cancelled");
+        node.execute(Action::Cancel(ride)).await.expect("a firm ride can be cancelled");
         wait_heard(&node).await;
         // The pause is as long as the one before the ride.
         tokio::time::sleep(RIDE_INTERVAL / 3).await;
@@ -377,16 +377,16 @@ fn ride_request() -> Box<RideRequest> {
 }
 
 async fn request(rider: &NodeHandle) -> RideId {
-    match rider.command(Command::RequestRide(ride_request())).await.expect("a rider that is free may ask") {
-        Answer::Ride(ride) => ride,
-        Answer::Done => panic!("a ride was asked for"),
+    match rider.execute(Action::from(*ride_request())).await.expect("a rider that is free may ask") {
+        Response::Ride(ride) => ride,
+        _ => panic!("a ride was asked for"),
     }
 }
 
-async fn wait_firm(events: &mut EventStream, wanted: RideId) {
+async fn wait_firm(events: &mut UpdateStream, wanted: RideId) {
     let firm = async {
         loop {
-            let item = events.next().await.expect("the node runs");
+            let item = events.next().await.expect("the node runs").item;
             let EventItem::Numbered(numbered) = item else { panic!("events were lost") };
             let NodeEvent::Market(Event::Ride { ride, state, reason, .. }) = numbered.event else { continue };
             match state {

@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 
 use common::{ChildProcess, machine};
 use hailmesh_node::config::Settings;
-use hailmesh_node::market::{Command, Role};
+use hailmesh_node::market::{Action, Role};
 use hailmesh_node::{Node, NodeConfig, NodeHandle};
 use hailmesh_types::{GeoPoint, Private};
 use serde_json::Value;
@@ -189,7 +189,7 @@ async fn drive(drivers: &mut [(NodeHandle, (f64, f64))], time: Duration) {
         let away = f64::from(if turn % 20 < 10 { turn % 10 } else { 10 - turn % 10 }) * STEP_DEGREES;
         for (driver, (lat, lon)) in drivers.iter().step_by(2) {
             let point = GeoPoint::from_degrees(lat + away, *lon).expect("a place");
-            driver.command(Command::Move(Private(point))).await.expect("it runs");
+            driver.execute(Action::Move(Private(point))).await.expect("it runs");
         }
         tokio::time::sleep(MOVE_INTERVAL.min(end.saturating_duration_since(Instant::now()))).await;
     }

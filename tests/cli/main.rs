@@ -6,6 +6,7 @@ mod bad_input;
 mod bookings;
 mod certificates;
 mod client;
+mod compat;
 mod containers;
 mod coop;
 mod exits;

@@ -28,7 +28,7 @@ use crate::scenario::scenario;
 
 /// Tells this program to be a node: its home.
 pub(crate) const HOME: &str = "HAILMESH_KILL_HOME";
-/// Its role, the scenario, where to find the others (with blanks between), where the
+/// The child's role, the scenario, where to find the others (with blanks between), where the
 /// journal is when it is not a file in the home, where to die, and what its person knows.
 pub(crate) const ROLE: &str = "HAILMESH_KILL_ROLE";
 pub(crate) const SCENARIO: &str = "HAILMESH_KILL_SCENARIO";
@@ -142,7 +142,7 @@ async fn live(node: &NodeHandle, mut person: Person) {
     let mut told = told();
     let mut every = interval(POLL_INTERVAL);
     every.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let mut events = node.events(None);
+    let mut events = node.updates(None);
     loop {
         tokio::select! {
             line = told.recv() => {

@@ -73,7 +73,8 @@ fn report(kept: Kept, survey: &Survey, wanted: usize) {
 
 #[test]
 fn sqlite_processes_are_killed_at_every_point() {
-    let wanted = kills(if cfg!(lacks = "time") { QUICK_KILLS } else { SQLITE_KILLS });
+    let wanted =
+        kills(if std::env::var_os("HAILMESH_TEST_ALL").is_none() { QUICK_KILLS } else { SQLITE_KILLS });
     report(Kept::Sqlite, &search(Kept::Sqlite, wanted, seed(), None), wanted);
 }
 

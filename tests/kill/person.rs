@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use hailmesh_market::{Command, RideRequest, RideView, Role, Snapshot};
-use hailmesh_node::{NodeError, NodeHandle};
+use hailmesh_market::{Action, RideRequest, RideView, Role, Snapshot};
+use hailmesh_node::{ActionError, NodeHandle};
 use hailmesh_sim::cluster::people::{DriverHabit, RiderHabit, THERE, ride_request, rides_had, usd, was_firm};
 use hailmesh_types::Text;
 use hailmesh_wire::RideState;
@@ -23,7 +23,7 @@ pub(crate) struct Person {
     tried: Option<(RideState, Instant)>,
     /// Boarding codes that riders have said, by agreement.
     heard: BTreeMap<String, String>,
-    /// Those that this rider has said.
+    /// The boarding codes that this rider has said.
     told: BTreeSet<String>,
     haggled: bool,
     rated: bool,
@@ -125,45 +125,41 @@ impl Person {
             return;
         }
         self.tried = Some((state, now));
-        let (rates, haggles) =
-            (matches!(command, Command::Rate(..)), matches!(command, Command::Counter(..)));
-        let answer = node.command(command).await;
+        let (rates, haggles) = (matches!(command, Action::Rate(..)), matches!(command, Action::Counter(..)));
+        let answer = node.execute(command).await;
         // What is refused is tried again, as long as it is still next; but for an opinion that
         // was given just before the kill.
-        let is_said = rates && matches!(answer, Err(NodeError::Command(_)));
+        let is_said = rates && matches!(answer, Err(ActionError::Refused(_)));
         self.haggled |= haggles && answer.is_ok();
         self.rated |= rates && (answer.is_ok() || is_said);
         self.says_rated |= self.rated && rates;
     }
 
-    fn drive(&self, ride: &RideView, rides: &[RideView]) -> Option<Command> {
+    fn drive(&self, ride: &RideView, rides: &[RideView]) -> Option<Action> {
         let habit = if rides_had(rides) == 0 { self.scenario.driver } else { DriverHabit::Drives };
         let code = ride.agreement.and_then(|agreement| self.heard.get(&agreement.to_string()));
-        habit.next(ride, self.haggled, code.cloned())
+        habit.next_action(ride, self.haggled, code.cloned())
     }
 
-    fn ride(&self, ride: &RideView, rides: &[RideView]) -> Option<Command> {
+    fn ride(&self, ride: &RideView, rides: &[RideView]) -> Option<Action> {
         // The driver has cancelled, and there is no other car to wait for.
         if ride.state == RideState::Requested && was_firm(ride) {
-            return Some(Command::Cancel(ride.ride));
+            return Some(Action::Cancel(ride.ride));
         }
         // The second ride only shows how the slots go on.
         let habit = if rides_had(rides) == 0 { self.scenario.rider } else { RiderHabit::Cancels };
-        habit.next(ride, false)
+        habit.next_action(ride, false)
     }
 
-    fn ask_or_rate(&self, rides: &[RideView]) -> Option<Command> {
+    fn ask_or_rate(&self, rides: &[RideView]) -> Option<Action> {
         if !self.is_satisfied(rides) {
             let max_fare = (self.scenario.driver == DriverHabit::Haggles).then(|| usd(900));
-            return Some(Command::RequestRide(Box::new(RideRequest {
-                max_fare,
-                ..ride_request(CORNER, THERE)
-            })));
+            return Some(Action::from(RideRequest { max_fare, ..ride_request(CORNER, THERE) }));
         }
         if !self.scenario.rates || self.rated {
             return None;
         }
         let completed = rides.iter().find(|ride| ride.state == RideState::Completed)?;
-        Some(Command::Rate(completed.ride, 5, Text::default()))
+        Some(Action::Rate(completed.ride, 5, Text::default()))
     }
 }

@@ -33,7 +33,7 @@ async fn the_first_offer_of_a_new_key_names_its_own_addresses() {
     rider.sees_drivers(1).await;
     for person in [&rider, &driver] {
         let rules = Rules { issuers: issuers.clone(), bands: Vec::new() };
-        person.node.coop(CoopCommand::Rules(rules)).await.unwrap();
+        person.node.execute(CoopCommand::Rules(rules)).await.unwrap();
     }
 
     let (now, identity) = (Clock::start().now(), spec.journal().1);
@@ -47,7 +47,7 @@ async fn the_first_offer_of_a_new_key_names_its_own_addresses() {
     let papers_end = now + Duration::from_secs(86_400);
     let pass = issuer.pass(now, &Grant { serial: 1, identity, card, vehicle, salt: [1; 32], papers_end });
     let membership = pass.unwrap().open(&identity, &Ed25519).unwrap();
-    driver.node.coop(CoopCommand::Member(Some(membership))).await.unwrap();
+    driver.node.execute(CoopCommand::Member(Some(membership))).await.unwrap();
     rider.sees_drivers(1).await;
 
     let status = driver.status().await;

@@ -3,7 +3,7 @@
 
 use ed25519_dalek::SigningKey;
 use hailmesh_node::NodeEvent;
-use hailmesh_node::market::{BillObjection, Command, Completion, Event, Role};
+use hailmesh_node::market::{Action, BillObjection, Completion, Event, Role};
 use hailmesh_node::wire::{
     Complete, FareItem, Frame, FrameContent, ItemCode, Kind, RideState, Signed, Verified,
 };
@@ -35,23 +35,23 @@ async fn an_hour_that_never_was(arrives: bool) {
     let spec = Spec::driver().knows(&rider).await;
     let mut driver =
         Puppet::start(Role::Driver, &spec, [Kind::Arrived].into_iter().filter(|_| !arrives)).await;
-    driver.command(Command::Move(point(HERE))).await;
-    driver.command(Command::GoOnline(spec.settings.driver.profile().unwrap())).await;
+    driver.execute(Action::Move(point(HERE))).await;
+    driver.execute(Action::GoOnline(spec.settings.driver.profile().unwrap())).await;
     let ride = rider.request().await;
     let agreed = rider.until_agreed(ride).await;
     let theirs = driver.until(&[RideState::Firm, RideState::EnRoute]).await.ride;
     if arrives {
-        driver.command(Command::Arrive(theirs)).await;
+        driver.execute(Action::Arrive(theirs)).await;
         rider.until(ride, &[RideState::Arrived]).await;
     }
     let code = agreed.boarding_code.expect("a code");
-    driver.command(Command::Board(theirs, code.expose().clone())).await;
+    driver.execute(Action::Board(theirs, code.expose().clone())).await;
     rider.until(ride, &[RideState::InProgress]).await;
     driver.until(&[RideState::InProgress]).await;
 
     driver.forge(Some(an_hour_more));
     let seen = rider.node.last_event_id();
-    driver.command(Command::Complete(theirs, Completion::default())).await;
+    driver.execute(Action::Complete(theirs, Completion::default())).await;
     let objection = rider
         .event("a question", seen, |event| match event {
             NodeEvent::Market(Event::FareDisputed { doubt: objection, .. }) => Some(*objection),
@@ -76,7 +76,7 @@ async fn an_hour_that_never_was(arrives: bool) {
     // An honest bill is signed without a question.
     driver.forge(None);
     let another = Completion { extra: Some(Amount::ZERO), ..Completion::default() };
-    driver.command(Command::Complete(theirs, another)).await;
+    driver.execute(Action::Complete(theirs, another)).await;
     let paid = rider.until(ride, &[RideState::Completed]).await;
     assert_eq!(paid.total, agreed.fare.map(|(fare, _)| fare));
     rider.stop().await;

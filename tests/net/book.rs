@@ -7,7 +7,7 @@ use ed25519_dalek::SigningKey;
 use hailmesh_net::{Command as Net, Event, Handle, Service};
 use hailmesh_node::clock::Clock;
 use hailmesh_node::config::Settings;
-use hailmesh_node::market::Command;
+use hailmesh_node::market::Action;
 use hailmesh_node::wire::{
     AcceptMode, Address, DriverOffer, DriverTerms, Extensions, NetworkId, RideState, Topic, Verified,
 };
@@ -61,7 +61,7 @@ async fn a_driver_that_moves_away_is_seen_where_it_is_and_then_no_more() {
     // A kilometre and a half north: another cell and maybe another topic, but the same
     // author.
     let north: GeoPoint = "40.7720,-73.9855".parse().unwrap();
-    driver.command(Command::Move(point("40.7720,-73.9855"))).await;
+    driver.execute(Action::Move(point("40.7720,-73.9855"))).await;
     let moved = async || {
         let answer = rider.search().await;
         assert!(answer.items.len() <= 1, "one live offer an author");
@@ -72,7 +72,7 @@ async fn a_driver_that_moves_away_is_seen_where_it_is_and_then_no_more() {
     assert!(item.bounds.lower_m > 500.0 && item.bounds.upper_m < 3_000.0, "{:?}", item.bounds);
 
     // Thirty kilometres further: outside all topics of the rider.
-    driver.command(Command::Move(point("41.0340,-73.7629"))).await;
+    driver.execute(Action::Move(point("41.0340,-73.7629"))).await;
     rider.sees_drivers(0).await;
     assert!(rider.search().await.items.is_empty());
     for person in [driver, rider, relay] {
@@ -180,7 +180,7 @@ pub(crate) fn offer(rng: &mut ChaCha8Rng, network: &NetworkName, now: Timestamp)
     offer_from(rng, network, now, Vec::new())
 }
 
-/// The same of a driver that names these addresses.
+/// The offer of a driver that names these addresses.
 pub(crate) fn offer_from(
     rng: &mut ChaCha8Rng,
     network: &NetworkName,

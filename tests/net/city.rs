@@ -9,7 +9,7 @@ use hailmesh_node::clock::Clock;
 use hailmesh_node::config::Settings;
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
-use hailmesh_node::market::{Answer, Command, Completion, Event, RideId, RideRequest, RideView, Role};
+use hailmesh_node::market::{Action, Completion, Event, Response, RideId, RideRequest, RideView, Role};
 use hailmesh_node::wire::{Receipt, ReceiptFacts, RideState};
 use hailmesh_node::{
     EventItem, Node, NodeConfig, NodeError, NodeEvent, NodeHandle, NodeStatus, SearchRequest,
@@ -191,8 +191,8 @@ impl Person {
         self.node.status().await.unwrap()
     }
 
-    pub(crate) async fn command(&self, command: Command) -> Answer {
-        self.node.command(command).await.unwrap()
+    pub(crate) async fn execute(&self, command: Action) -> Response {
+        self.node.execute(command).await.unwrap()
     }
 
     /// Requests a ride.
@@ -201,9 +201,9 @@ impl Person {
     }
 
     pub(crate) async fn request_as(&self, request: RideRequest) -> RideId {
-        match self.command(Command::RequestRide(Box::new(request))).await {
-            Answer::Ride(ride) => ride,
-            Answer::Done => panic!("a ride was asked for"),
+        match self.execute(Action::from(request)).await {
+            Response::Ride(ride) => ride,
+            _ => panic!("a ride was asked for"),
         }
     }
 
@@ -224,7 +224,7 @@ impl Person {
 
     /// Waits until any ride meets a condition.
     pub(crate) async fn any(&self, what: &str, wanted: impl Fn(&RideView) -> bool) -> RideView {
-        let mut events = self.node.events(Some(self.node.last_event_id()));
+        let mut events = self.node.updates(Some(self.node.last_event_id()));
         let waiting = async {
             loop {
                 if let Some(view) = self.node.rides().await.unwrap().into_iter().find(&wanted) {
@@ -247,7 +247,7 @@ impl Person {
     /// Enters the code, and waits until it is accepted.
     pub(crate) async fn board(&self, ride: RideId, code: &str) {
         let seen = self.node.last_event_id();
-        self.command(Command::Board(ride, code.to_owned())).await;
+        self.execute(Action::Board(ride, code.to_owned())).await;
         let outcome = self.event("what came of the code", seen, |event| match event {
             NodeEvent::Market(Event::Ride { ride: of, state: RideState::InProgress, .. }) if *of == ride => {
                 Some(Ok(()))
@@ -267,10 +267,10 @@ impl Person {
         after: u64,
         wanted: impl Fn(&NodeEvent) -> Option<T>,
     ) -> T {
-        let mut events = self.node.events(Some(after));
+        let mut events = self.node.updates(Some(after));
         let waiting = async {
             loop {
-                if let EventItem::Numbered(numbered) = events.next().await.expect("the node runs")
+                if let EventItem::Numbered(numbered) = events.next().await.expect("the node runs").item
                     && let Some(found) = wanted(&numbered.event)
                 {
                     return found;
@@ -355,7 +355,7 @@ impl Ride {
     }
 
     pub(crate) async fn arrive(&self, driver: &Person, rider: &Person) {
-        driver.command(Command::Arrive(self.at_driver)).await;
+        driver.execute(Action::Arrive(self.at_driver)).await;
         rider.until(self.at_rider, &[RideState::Arrived]).await;
     }
 
@@ -367,7 +367,7 @@ impl Ride {
     }
 
     pub(crate) async fn complete(&self, driver: &Person, rider: &Person) {
-        driver.command(Command::Complete(self.at_driver, Completion::default())).await;
+        driver.execute(Action::Complete(self.at_driver, Completion::default())).await;
         self.is_completed(driver, rider).await;
     }
 

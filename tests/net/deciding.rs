@@ -1,7 +1,7 @@
 //! Drivers who decide by hand (P5.8, P5.15). The market's tests have the times.
 
 use hailmesh_node::NodeEvent;
-use hailmesh_node::market::{Command, Event};
+use hailmesh_node::market::{Action, Event};
 use hailmesh_node::wire::RideState;
 
 use crate::city::{Person, Ride, Spec};
@@ -26,7 +26,7 @@ async fn the_fourth_driver_gets_the_ride_that_three_ignore_and_their_screens_cle
     let (_relay, rider, drivers) = street(4).await;
     let ride = rider.request().await;
     let asked = drivers[3].any("that asks", |view| view.wanted.is_some()).await;
-    drivers[3].command(Command::Accept(asked.ride)).await;
+    drivers[3].execute(Action::Accept(asked.ride)).await;
     let ride = Ride::agreed(&drivers[3], &rider, ride).await;
     for driver in &drivers[..3] {
         let gone = driver.any("that is gone", |view| view.state == RideState::Expired).await;
@@ -41,7 +41,7 @@ async fn a_rider_whom_all_decline_is_told_while_it_searches_on() {
     let (_relay, rider, drivers) = street(1).await;
     let ride = rider.request().await;
     let asked = drivers[0].any("that asks", |view| view.wanted.is_some()).await;
-    drivers[0].command(Command::Decline(asked.ride)).await;
+    drivers[0].execute(Action::Decline(asked.ride)).await;
     let is_told = |event: &NodeEvent| {
         matches!(event, NodeEvent::Market(Event::Notice(text)) if text.contains("has taken the ride"))
             .then_some(())

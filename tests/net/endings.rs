@@ -1,7 +1,7 @@
 //! Rides that end early, drivers who accept and decline, and what the other side sees.
 
 use hailmesh_node::NodeEvent;
-use hailmesh_node::market::{Command, Event, RideId};
+use hailmesh_node::market::{Action, Event, RideId};
 use hailmesh_node::wire::RideState;
 use hailmesh_types::{Amount, Resolution};
 use std::time::Duration;
@@ -26,11 +26,11 @@ async fn ride_again(driver: &Person, rider: &Person) {
 async fn a_driver_cancels() {
     let (driver, rider) = pair().await;
     let ride = Ride::agreed(&driver, &rider, rider.request().await).await;
-    driver.command(Command::Cancel(ride.at_driver)).await;
+    driver.execute(Action::Cancel(ride.at_driver)).await;
     driver.until(ride.at_driver, &[RideState::Cancelled]).await;
     // The rider learns it at once, and its node looks for another car.
     rider.until(ride.at_rider, &[RideState::Requested]).await;
-    rider.command(Command::Cancel(ride.at_rider)).await;
+    rider.execute(Action::Cancel(ride.at_rider)).await;
     let facts = driver.receipt(ride.at_driver).await.verify(&[]).unwrap();
     assert!(facts.firm && !facts.cosigned && facts.ended.is_some(), "{facts:?}");
     assert_eq!(facts.fee_claimed.unwrap_or(Amount::ZERO), Amount::ZERO, "a driver cancels for nothing");
@@ -46,7 +46,7 @@ async fn a_rider_cancels() {
     let ride = Ride::agreed(&driver, &rider, rider.request().await).await;
     let view = rider.node.ride(ride.at_rider).await.unwrap().unwrap();
     assert_eq!(view.cancel_fee, Some(Amount::ZERO), "just agreed");
-    rider.command(Command::Cancel(ride.at_rider)).await;
+    rider.execute(Action::Cancel(ride.at_rider)).await;
     rider.until(ride.at_rider, &[RideState::Cancelled]).await;
     driver.until(ride.at_driver, &[RideState::Cancelled]).await;
     let facts = rider.receipt(ride.at_rider).await.verify(&[]).unwrap();
@@ -82,7 +82,7 @@ async fn asked() -> (Person, Person, RideId, RideId) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_driver_who_is_asked_says_yes() {
     let (driver, rider, at_driver, at_rider) = asked().await;
-    driver.command(Command::Accept(at_driver)).await;
+    driver.execute(Action::Accept(at_driver)).await;
     let ride = Ride::agreed(&driver, &rider, at_rider).await;
     assert_eq!(ride.at_driver, at_driver);
     ride.finish(&driver, &rider).await;
@@ -93,7 +93,7 @@ async fn a_driver_who_is_asked_says_yes() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_driver_who_is_asked_says_no() {
     let (driver, rider, at_driver, at_rider) = asked().await;
-    driver.command(Command::Decline(at_driver)).await;
+    driver.execute(Action::Decline(at_driver)).await;
     let view = rider.until(at_rider, &[RideState::Declined, RideState::Expired]).await;
     let why = view.no_match.expect("the rider is told why");
     assert_eq!(why.answers.get("policy"), Some(&1), "{why:?}");
@@ -107,19 +107,19 @@ async fn a_live_position_reaches_the_rider_once_it_is_firm() {
     let (driver, rider) = pair().await;
     rider.sees_drivers(1).await;
     // Before that the rider knows only the driver's cell (P14.6).
-    driver.command(Command::Move(point("40.7581,-73.9853"))).await;
+    driver.execute(Action::Move(point("40.7581,-73.9853"))).await;
     let [item] = &rider.search().await.items[..] else { panic!("one driver") };
     assert_eq!(item.cell.resolution(), Resolution::RIDER, "the shift has just begun here");
     let ride = Ride::agreed(&driver, &rider, rider.request().await).await;
     let on_the_way = point("40.7586,-73.9849");
-    driver.command(Command::Move(on_the_way)).await;
+    driver.execute(Action::Move(on_the_way)).await;
     let seen = async || rider.node.ride(ride.at_rider).await.unwrap().unwrap().seen_at.map(|(at, _)| at);
     assert_eq!(eventually("the driver's position", seen).await, on_the_way);
     let driver_sees = driver.node.ride(ride.at_driver).await.unwrap().unwrap().seen_at;
     assert_eq!(driver_sees, None, "the rider's own is not shared unasked");
     let waiting = point("40.7592,-73.9848");
-    rider.command(Command::Move(waiting)).await;
-    rider.command(Command::SharePosition(true)).await;
+    rider.execute(Action::Move(waiting)).await;
+    rider.execute(Action::SharePosition(true)).await;
     let seen = async || driver.node.ride(ride.at_driver).await.unwrap().unwrap().seen_at.map(|(at, _)| at);
     assert_eq!(eventually("the rider's position", seen).await, waiting);
     ride.finish(&driver, &rider).await;

@@ -247,9 +247,9 @@ async fn only_the_honest_ride_exists(driver: &Person, honest: RideId) {
     let status = driver.status().await;
     assert!(status.store_healthy && status.snapshot.halted.is_none(), "{status:?}");
     assert_eq!((status.snapshot.evidence, status.snapshot.bans), (0, 0));
-    let mut events = driver.node.events(Some(0));
+    let mut events = driver.node.updates(Some(0));
     let last = driver.node.last_event_id();
-    while let Some(hailmesh_node::EventItem::Numbered(numbered)) = events.next().await {
+    while let Some(hailmesh_node::EventItem::Numbered(numbered)) = events.next().await.map(|next| next.item) {
         let bad = matches!(
             &numbered.event,
             NodeEvent::Market(MarketEvent::Cloned { .. } | MarketEvent::Evidence { .. })

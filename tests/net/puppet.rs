@@ -7,9 +7,10 @@ use ed25519_dalek::SigningKey;
 use hailmesh_net::{Command as Net, Config as NetConfig, Event, Events, Handle, MessageToken, Service};
 use hailmesh_node::clock::Clock;
 use hailmesh_node::config::Settings;
+use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::market::{
-    Answer, Command, CommandError, Config, InboundId, Input, Keys, Marketplace, MessageRef, Origin,
-    OutboundId, Output, RideView, Role,
+    Action, Config, InboundId, Input, Keys, Marketplace, MessageRef, Origin, OutboundId, Output, Response,
+    RideView, Role,
 };
 use hailmesh_node::wire::{Address, AnyStatement, Frame, FrameContent, Kind, RideState};
 use hailmesh_types::{NetworkName, PeerKey};
@@ -19,10 +20,10 @@ use tokio::time::{sleep_until, timeout};
 
 use crate::city::{DEADLINE, NETWORK, Spec};
 
-type Reply = oneshot::Sender<Result<Answer, CommandError>>;
+type Reply = oneshot::Sender<Result<Response, Refusal>>;
 
 enum Pull {
-    Command(Box<Command>, Reply),
+    Command(Box<Action>, Reply),
     Mute(BTreeSet<Kind>),
     Forge(Option<Forger>),
 }
@@ -63,7 +64,7 @@ impl Puppet {
         Self { pulls, rides }
     }
 
-    pub(crate) async fn command(&self, command: Command) -> Answer {
+    pub(crate) async fn execute(&self, command: Action) -> Response {
         let (reply, answer) = oneshot::channel();
         assert!(self.pulls.send(Pull::Command(Box::new(command), reply)).is_ok(), "the puppet runs");
         answer.await.unwrap().unwrap()
@@ -127,7 +128,7 @@ impl Stage {
             tokio::select! {
                 pull = inbox.recv() => match pull {
                     Some(Pull::Command(command, reply)) => {
-                        let answer = self.market.command(self.clock.now(), *command);
+                        let answer = self.market.execute(self.clock.now(), *command);
                         self.drain().await;
                         // The test may have ended.
                         let _ = reply.send(answer);
@@ -183,7 +184,7 @@ impl Stage {
     }
 
     async fn drain(&mut self) {
-        while let Some(output) = self.market.poll_output() {
+        while let Some(output) = self.market.poll_effect().map(Output::from) {
             let command = match output {
                 Output::Publish { topic, bytes } => Net::Publish { topic, data: bytes.to_vec() },
                 Output::Send { ask, peer, frame, .. } if self.is_mute(&frame) => {

@@ -34,7 +34,7 @@ async fn an_old_car_is_neither_quoted_nor_asked() {
         assert!(finding.blocks && finding.what.contains("hailmesh 0.0.0"), "{finding}");
         let heard = async || (rider.status().await.snapshot.accepted > 0).then_some(());
         old.during(eventually("the offer", heard)).await;
-        assert!(rider.node.quote(ride_request()).await.unwrap().items.is_empty());
+        assert!(rider.node.quote_order(ride_request().into()).await.unwrap().items.is_empty());
         assert!(rider.search().await.items.is_empty());
 
         let driver = old.during(Spec::driver().knows(&rider).await.start()).await;
@@ -60,7 +60,7 @@ async fn a_request_for_an_old_car_is_withheld_and_counts_against_no_one() {
     old.during(finding(&rider)).await;
     let is_withheld = async || rider.node.ride(ride).await.unwrap().filter(|view| view.asked == 0);
     old.during(eventually("the end of the REQUEST", is_withheld)).await;
-    rider.command(hailmesh_node::market::Command::Cancel(ride)).await;
+    rider.execute(hailmesh_node::market::Action::Cancel(ride)).await;
     let no_match = rider.until(ride, &[RideState::Cancelled]).await.no_match.expect("the reasons");
     assert!(no_match.asked == 0 && no_match.answers.is_empty(), "{no_match:?}");
     assert_eq!(rider.status().await.snapshot.drivers, 0);

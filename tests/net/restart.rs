@@ -2,7 +2,7 @@
 //! keeps its state and completes, and no side is bound twice.
 
 use hailmesh_node::NodeEvent;
-use hailmesh_node::market::{Answer, Command, Completion, Event, RideView, Role};
+use hailmesh_node::market::{Action, Completion, Event, Response, RideView, Role};
 use hailmesh_node::wire::{Kind, RideState};
 use hailmesh_types::Amount;
 
@@ -64,7 +64,7 @@ async fn a_crash(of: Role, after: Step) {
         }
     }
     let asked = view(&rider, ride.at_rider).await.total.expect("a final fare");
-    rider.command(Command::AcceptFare(ride.at_rider, asked)).await;
+    rider.execute(Action::AcceptFare(ride.at_rider, asked)).await;
     let facts = ride.is_completed(&driver, &rider).await;
     assert_eq!(facts.asked, facts.total);
     // Both sides are free and can take another ride.
@@ -77,7 +77,7 @@ async fn a_crash(of: Role, after: Step) {
 async fn propose(ride: &Ride, driver: &Person, rider: &Person) {
     let seen = rider.node.last_event_id();
     let figures = Completion { extra: Some(Amount::from_minor(TOLL).unwrap()), ..Completion::default() };
-    driver.command(Command::Complete(ride.at_driver, figures)).await;
+    driver.execute(Action::Complete(ride.at_driver, figures)).await;
     rider
         .event("the fare to be asked for", seen, |event| match event {
             NodeEvent::Market(Event::FareDisputed { ride: of, .. }) if *of == ride.at_rider => Some(()),
@@ -147,7 +147,7 @@ async fn a_driver_that_is_held() {
     let driver = spec.start().await;
     let spec = Spec::rider().knows(&relay).await.with(patient);
     let mut rider = Puppet::start(Role::Rider, &spec, [Kind::Confirm]).await;
-    let Answer::Ride(at_rider) = rider.command(Command::RequestRide(Box::new(ride_request()))).await else {
+    let Response::Ride(at_rider) = rider.execute(Action::from(ride_request())).await else {
         panic!("a ride was asked for")
     };
     // On a busy machine the rider may give up a first ACCEPT, so its CONFIRM names the hold.
@@ -164,11 +164,11 @@ async fn a_driver_that_is_held() {
     assert_eq!(theirs.agreement, firm.agreement);
 
     // The ride then completes.
-    driver.command(Command::Arrive(held.ride)).await;
+    driver.execute(Action::Arrive(held.ride)).await;
     rider.until(&[RideState::Arrived]).await;
     let code = theirs.boarding_code.expect("a code").expose().clone();
     driver.board(held.ride, &code).await;
-    driver.command(Command::Complete(held.ride, Completion::default())).await;
+    driver.execute(Action::Complete(held.ride, Completion::default())).await;
     driver.until(held.ride, &[RideState::Completed]).await;
     rider.until(&[RideState::Completed]).await;
     let facts = driver.receipt(held.ride).await.verify(&[]).unwrap();
@@ -183,8 +183,8 @@ async fn a_rider_that_is_committed() {
     let relay = Spec::relay().start().await;
     let spec = Spec::driver().knows(&relay).await.with(patient);
     let mut driver = Puppet::start(Role::Driver, &spec, [Kind::Ack]).await;
-    driver.command(Command::Move(point(HERE))).await;
-    driver.command(Command::GoOnline(spec.settings.driver.profile().unwrap())).await;
+    driver.execute(Action::Move(point(HERE))).await;
+    driver.execute(Action::GoOnline(spec.settings.driver.profile().unwrap())).await;
     let spec = Spec::rider().at_home(folder.path()).knows(&relay).await.with(patient);
     let rider = spec.start().await;
     let ride = rider.request().await;
@@ -200,12 +200,12 @@ async fn a_rider_that_is_committed() {
     assert_eq!(agreed.agreement, firm.agreement);
     assert!(agreed.vehicle.is_some(), "the new connection is shown the vehicle");
 
-    driver.command(Command::Arrive(firm.ride)).await;
+    driver.execute(Action::Arrive(firm.ride)).await;
     let code = rider.until(ride, &[RideState::Arrived]).await.boarding_code.expect("a code");
-    driver.command(Command::Board(firm.ride, code.expose().clone())).await;
+    driver.execute(Action::Board(firm.ride, code.expose().clone())).await;
     rider.until(ride, &[RideState::InProgress]).await;
     driver.until(&[RideState::InProgress]).await;
-    driver.command(Command::Complete(firm.ride, Completion::default())).await;
+    driver.execute(Action::Complete(firm.ride, Completion::default())).await;
     rider.until(ride, &[RideState::Completed]).await;
     driver.until(&[RideState::Completed]).await;
     assert!(rider.receipt(ride).await.verify(&[]).unwrap().cosigned);

@@ -2,7 +2,7 @@
 
 use std::net::TcpListener;
 
-use hailmesh_node::market::{Command, Completion};
+use hailmesh_node::market::{Action, Completion};
 use hailmesh_node::wire::RideState;
 use hailmesh_types::{Duration, Private, Text};
 
@@ -32,10 +32,10 @@ async fn two_nodes_settle_and_complete_a_ride() {
         ride_time: Some(Duration::from_secs(300)),
         ..Completion::default()
     };
-    driver.command(Command::Complete(ride.at_driver, figures)).await;
+    driver.execute(Action::Complete(ride.at_driver, figures)).await;
     ride.is_completed(&driver, &rider).await;
 
-    rider.command(Command::Rate(ride.at_rider, 5, Text::new("thanks").unwrap())).await;
+    rider.execute(Action::Rate(ride.at_rider, 5, Text::new("thanks").unwrap())).await;
     let rated = async || {
         let facts = driver.receipt(ride.at_driver).await.verify(&[]).unwrap();
         (!facts.rated.is_empty()).then_some(facts.rated)

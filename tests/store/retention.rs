@@ -3,13 +3,14 @@
 use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
+use hailmesh_market::codes::Refusal;
 use hailmesh_market::journal::{Bound, Record, RideId};
-use hailmesh_market::{CommandError, Event, RideView};
+use hailmesh_market::{Event, RideView};
 use hailmesh_node::config::Settings;
 use hailmesh_node::contacts::{CONTACTS_KEPT, EndedRides, Retention};
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
-use hailmesh_node::{EventItem, Node, NodeConfig, NodeError, NodeEvent, NodeHandle, RIDES_MAX};
+use hailmesh_node::{EventItem, Node, NodeConfig, NodeEvent, NodeHandle, RIDES_MAX};
 use hailmesh_store::{Options, Store, StoreUrl};
 use hailmesh_types::{Role, Timestamp};
 use hailmesh_wire::Receipt;
@@ -93,9 +94,9 @@ async fn a_new_home_forgets_after_thirty_days_unless_its_user_says_never() {
 async fn a_running_node_forgets_when_the_period_is_over() {
     let home = home_with(&[Duration::ZERO]).await;
     let node = start(home.path(), Role::Driver, Some(Retention::Limited(Duration::from_secs(2)))).await;
-    let mut events = node.events(Some(0));
+    let mut events = node.updates(Some(0));
     let erased = async {
-        while let Some(item) = events.next().await {
+        while let Some(item) = events.next().await.map(|next| next.item) {
             if let EventItem::Numbered(numbered) = item
                 && let NodeEvent::Market(Event::Notice(text)) = &numbered.event
                 && text.contains("contact details from 1 ride")
@@ -118,9 +119,12 @@ async fn a_released_home_forgets_only_at_its_users_word() {
         let rides = node.rides_page(None, 10).await.expect("listed").items;
         let (open, ended) = rides.split_first().expect("rides");
         let refused = node.erase_contacts(EndedRides::One(ride(1))).await;
-        assert_eq!(refused, Err(CommandError::UnknownRide(ride(1)).into()));
+        assert_eq!(refused, Err(Refusal::UnknownRide { ride: ride(1) }.into()));
         let refused = node.erase_contacts(EndedRides::One(open.ride)).await;
-        assert!(matches!(refused, Err(NodeError::Command(CommandError::WrongState { .. }))), "{refused:?}");
+        assert!(
+            matches!(refused.as_ref().unwrap_err().refusal(), Some(Refusal::WrongState { .. })),
+            "{refused:?}"
+        );
         assert_eq!(node.erase_contacts(EndedRides::One(ended[0].ride)).await, Ok(1));
         assert_eq!(node.erase_contacts(EndedRides::Before(open.created)).await, Ok(2));
         for before in ended {

@@ -4,13 +4,12 @@ use hailmesh_account::earnings::{RideEarnings, Totals};
 use hailmesh_account::{self as account, ChosenDriver, OnlinePeriod, PayeeCard, SavedPlace, UserDetails};
 use hailmesh_types::Currency;
 
-use crate::http::error::ApiError;
-use crate::http::problem::Code;
-use crate::types::{
-    Choice, ChosenJson, DriverCardJson, EarnedJson, EarnedRideJson, MeJson, Money, OnlineJson, SavedPlaceJson,
+use crate::schemas::{
+    Choice, ChosenJson, Code, DriverCardJson, EarnedJson, EarnedRideJson, MeJson, Money, OnlineJson, Problem,
+    SavedPlaceJson,
 };
 
-impl From<account::Error> for ApiError {
+impl From<account::Error> for Problem {
     fn from(error: account::Error) -> Self {
         let code = match error {
             account::Error::Node(error) => return error.into(),

@@ -12,11 +12,9 @@ use tokio_util::sync::CancellationToken;
 
 use crate::auth::sessions::Sessions;
 use crate::auth::{Scope, Token, Tokens};
-use crate::http::error::ApiError;
 use crate::http::idempotency::IdempotencyKeys;
-use crate::http::problem::Code;
 use crate::map_import::MapImporter;
-use crate::types::{CheckJson, Point};
+use crate::schemas::{CheckJson, Code, Point, Problem};
 
 /// Most event streams at the same time.
 pub(crate) const STREAMS_MAX: usize = 64;
@@ -60,7 +58,7 @@ pub(crate) struct Shared {
     pub(crate) hosts: Vec<String>,
     /// Accepted `Origin` values; the first is that of the app on this machine.
     pub(crate) origins: Vec<String>,
-    /// That of the app on phones.
+    /// The origin of the app on phones.
     public_origin: Option<String>,
     granted: Mutex<Arc<GrantedTokens>>,
     pub(crate) keys: IdempotencyKeys,
@@ -149,12 +147,12 @@ impl Shared {
     }
 
     /// A link that signs one browser in, on this machine or on a phone.
-    pub(crate) fn link(&self, scope: Scope, is_phone: bool) -> Result<String, ApiError> {
+    pub(crate) fn link(&self, scope: Scope, is_phone: bool) -> Result<String, Problem> {
         let app = if is_phone { self.public_origin.as_ref() } else { self.origins.first() };
         let Some(app) = app else {
             let what = "phones need an address with a certificate: set app.url, app.cert and app.key in the \
                         configuration (`hailmesh config init` writes one) and start the node again";
-            return Err(ApiError::new(Code::NoAddress, what));
+            return Err(Problem::new(Code::NoAddress, what));
         };
         Ok(format!("{app}/#join={}", self.sessions.invite(scope)?))
     }

@@ -9,9 +9,9 @@ use hailmesh_node::config::RiderSettings;
 use hailmesh_region::Region;
 use tokio_util::sync::CancellationToken;
 
+use crate::account::{Setup, account_setup, account_storage};
 use crate::app::{App, AppConfig};
 use crate::auth::Token;
-use crate::released::{Setup, account_setup, account_storage};
 use crate::router::router;
 
 /// The resources of a node, without the files of the web app.

@@ -24,7 +24,7 @@
 //! # What it says
 //!
 //! Times are RFC 3339 UTC, durations end in `_ms`, distances in `_m`, and money is
-//! `{amount, currency}` in minor units. The types of [`types`] are the contract; the
+//! `{amount, currency}` in minor units. The types of [`schemas`] are the contract; the
 //! OpenAPI document is generated from them ([`openapi_json`]) and committed as
 //! `docs/openapi.json`.
 //!
@@ -32,10 +32,12 @@
 //! the scope `read`.
 #![forbid(unsafe_code)]
 
+mod account;
 mod account_json;
 mod app;
 mod auth;
 mod clock;
+mod compat;
 mod current_map;
 mod embedded;
 mod http;
@@ -44,10 +46,9 @@ mod map_import;
 mod map_router;
 mod openapi;
 mod qr;
-mod released;
 mod resources;
 mod router;
-pub mod types;
+pub mod schemas;
 
 // The one place of this crate that knows the platform.
 #[cfg(not(target_family = "wasm"))]
@@ -55,19 +56,16 @@ mod native;
 #[cfg(not(target_family = "wasm"))]
 pub use native::*;
 
+pub use account::{Coop, Http, HttpAnswer, Joined, SavedOffer, Setup, Storage, apply_profile};
 pub use auth::{Scope, Token, TokenError, Tokens};
+pub use compat::*;
 pub use embedded::Embedded;
-pub use http::problem::{Code, Problem};
-pub use json::event::{numbered_event, update_event};
+pub use json::event::update_event;
 pub use json::itinerary::itinerary_json;
 pub use json::next::NAMED_ON_THE_WAY;
-pub use json::to_json::{profile_json, ride_json};
+pub use json::to_json::profile_json;
 #[doc(hidden)]
 pub use map_router::map_router;
 pub use qr::qr_rows;
-pub use released::{Coop, Http, HttpAnswer, Joined, SavedOffer, Setup, Storage, apply_profile};
 pub use router::openapi_json;
-
-/// [`SavedOffer`].
-#[deprecated(note = "use `SavedOffer`")]
-pub type KeptOffer = SavedOffer;
+pub use schemas::Code;

@@ -3,8 +3,7 @@
 use axum::body::BodyDataStream;
 use futures::future::BoxFuture;
 
-use crate::http::error::ApiError;
-use crate::http::problem::Code;
+use crate::schemas::{Code, Problem};
 
 /// Most bytes of an extract that a node reads itself, beside its other work.
 pub(crate) const EXTRACT_BYTES_MAX: u64 = 256 << 20;
@@ -12,13 +11,13 @@ pub(crate) const EXTRACT_BYTES_MAX: u64 = 256 << 20;
 /// Writes a map where the account finds it.
 pub(crate) trait MapImporter: Send + Sync {
     /// Makes a map from an extract, in place of an earlier one.
-    fn replace(&self, extract: BodyDataStream) -> BoxFuture<'_, Result<(), ApiError>>;
+    fn replace(&self, extract: BodyDataStream) -> BoxFuture<'_, Result<(), Problem>>;
 }
 
-pub(crate) fn too_large() -> ApiError {
+pub(crate) fn too_large() -> Problem {
     let what = format!(
         "a node takes extracts of up to {} MiB: `hailmesh map import` reads larger ones",
         EXTRACT_BYTES_MAX >> 20
     );
-    ApiError::new(Code::TooLarge, what)
+    Problem::new(Code::TooLarge, what)
 }

@@ -11,6 +11,7 @@
 
 #[doc(hidden)]
 pub mod booking;
+mod compat;
 mod contact;
 mod issuer;
 mod link;
@@ -25,6 +26,7 @@ mod statement_reader;
 mod text;
 mod waiting;
 
+pub use compat::*;
 pub use contact::OfficeContact;
 pub use issuer::{
     CREDENTIAL_LIFE, Grant, Issuer, RENEW_AFTER, REVOCATION_EARLY, REVOCATION_LIFE, REVOKED_MAX,
@@ -44,6 +46,4 @@ pub use sealed::{Sealable, Sealed};
 pub use statement::{STATEMENT_FILE_BYTES_MAX, SignedRide, Total, write_statement};
 pub use statement_reader::StatementReading;
 pub use text::{Base64, FieldError, is_blank};
-#[expect(deprecated, reason = "a released name")]
-pub use waiting::gives_way;
 pub use waiting::{WAITING_MAX, eviction_candidate};

@@ -5,7 +5,7 @@ use hailmesh_types::{Duration, Message, PublicKey, Text, Timestamp, visible};
 use hailmesh_wire::{Ed25519, Signatures as _, prefixed};
 use serde::{Deserialize, Serialize};
 
-use crate::text::{self, Base64, FieldError, InvalidField, legible};
+use crate::text::{self, Base64, InvalidField, legible};
 use crate::{OfficeRefusal, Pass, Profile, Sealable, Sealed, Vehicle};
 
 /// `GET` gives the [`News`].
@@ -54,21 +54,15 @@ pub struct Application {
 }
 
 impl Application {
-    /// With only the characters that a clerk sees.
+    /// The application with only the characters that a clerk sees.
     ///
     /// # Errors
     /// The first field that is empty or too long, or a class that members do not drive.
-    pub fn cleaned(&self, profile: &Profile) -> Result<Self, FieldError> {
-        Ok(self.clean(profile)?)
-    }
-
-    /// As [`Self::cleaned`], with a code.
-    #[doc(hidden)]
     pub fn checked(&self, profile: &Profile) -> Result<Self, Message> {
         Ok(self.clean(profile)?)
     }
 
-    fn clean(&self, profile: &Profile) -> Result<Self, InvalidField> {
+    pub(crate) fn clean(&self, profile: &Profile) -> Result<Self, InvalidField> {
         if profile.fares_of(self.vehicle.class).is_none() {
             let classes: Vec<String> = profile.fares.iter().map(|fares| fares.class.to_string()).collect();
             return Err(InvalidField::new(
@@ -112,17 +106,11 @@ impl Sealed<Question> {
     ///
     /// # Errors
     /// Why it gets no answer.
-    pub fn accept(&self, root: &PublicKey, now: Timestamp) -> Result<Question, FieldError> {
-        Ok(self.check(root, now)?)
-    }
-
-    /// As [`Self::accept`], with a code.
-    #[doc(hidden)]
     pub fn checked(&self, root: &PublicKey, now: Timestamp) -> Result<Question, Message> {
         Ok(self.check(root, now)?)
     }
 
-    fn check(&self, root: &PublicKey, now: Timestamp) -> Result<Question, InvalidField> {
+    pub(crate) fn check(&self, root: &PublicKey, now: Timestamp) -> Result<Question, InvalidField> {
         let invalid = |field, why| InvalidField::new(field, Message::plain(why));
         let read = self.open().ok_or_else(|| invalid("signature", "does not fit"))?;
         let question = read.map_err(|_| invalid("text", "is no question"))?;
@@ -140,12 +128,12 @@ impl Sealed<Question> {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MemberState {
-    /// It was never approved.
+    /// The driver was never approved.
     #[default]
     Stranger,
-    /// It gets credentials.
+    /// The driver gets credentials.
     Member,
-    /// Its licence or insurance has ended.
+    /// The driver's licence or insurance has ended.
     Ended,
     /// The staff have revoked it.
     Revoked,
@@ -156,7 +144,7 @@ impl MemberState {
     #[doc(hidden)]
     pub const ALL: [Self; 4] = [Self::Stranger, Self::Member, Self::Ended, Self::Revoked];
 
-    /// Its name in JSON.
+    /// The state's name in JSON.
     #[doc(hidden)]
     #[must_use]
     pub const fn name(self) -> &'static str {
@@ -198,21 +186,15 @@ pub struct Complaint {
 }
 
 impl Complaint {
-    /// With only visible characters and line breaks.
+    /// The complaint with only visible characters and line breaks.
     ///
     /// # Errors
     /// When the text is empty, or a text is too long.
-    pub fn cleaned(&self) -> Result<Self, FieldError> {
-        Ok(self.clean()?)
-    }
-
-    /// As [`Self::cleaned`], with a code.
-    #[doc(hidden)]
     pub fn checked(&self) -> Result<Self, Message> {
         Ok(self.clean()?)
     }
 
-    fn clean(&self) -> Result<Self, InvalidField> {
+    pub(crate) fn clean(&self) -> Result<Self, InvalidField> {
         let text = self.text.trim().lines().map(visible).collect::<Vec<_>>().join("\n");
         if text.trim().is_empty() || text.chars().count() > COMPLAINT_CHARACTERS_MAX {
             return Err(InvalidField::new(
@@ -246,7 +228,7 @@ pub struct SignedComplaint {
     /// The complaint.
     #[serde(flatten)]
     pub complaint: Complaint,
-    /// That of the ride key; none if the node has erased the key, as it does after a day.
+    /// The signature of the ride key; none if the node has erased the key, as it does after a day.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signature: Option<Base64>,
 }

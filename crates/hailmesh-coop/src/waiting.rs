@@ -21,10 +21,3 @@ pub fn eviction_candidate<S: Ord>(waiting: &[S]) -> Option<usize> {
     }
     by_source.into_values().max().map(|(_, newest)| newest)
 }
-
-/// An alias of [`eviction_candidate`].
-#[deprecated(note = "use `eviction_candidate`")]
-#[must_use]
-pub fn gives_way<S: Ord>(waiting: &[S]) -> Option<usize> {
-    eviction_candidate(waiting)
-}

@@ -68,7 +68,7 @@ struct Line {
     cell: Cell,
     expires: Timestamp,
     seq: u64,
-    /// It had ended at some time that the node was told, before its clock went back: the book
+    /// The offer had ended at some time that the node was told, before its clock went back: the book
     /// may have dropped it.
     faded: bool,
 }
@@ -357,7 +357,7 @@ impl Ear {
         let (topic, heard) = (hearing.topic.clone(), hearing.heard.clone());
         self.market.handle_input(self.now, Told::Gossip { message, topic, heard });
         let mut verdicts = Vec::new();
-        while let Some(output) = self.market.poll_output() {
+        while let Some(output) = self.market.poll_effect().map(Output::from) {
             if let Output::Judge { verdict, .. } = output {
                 verdicts.push(verdict);
             }
@@ -370,7 +370,7 @@ impl Ear {
         })?;
         if self.market.poll_timeout().is_some_and(|(due, _)| due <= self.now) {
             self.market.handle_input(self.now, Told::Timeout);
-            while self.market.poll_output().is_some() {}
+            while self.market.poll_effect().is_some() {}
         }
         Ok(())
     }

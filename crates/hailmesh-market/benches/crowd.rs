@@ -11,7 +11,7 @@ use std::time::Duration as Wall;
 use ed25519_dalek::SigningKey;
 use hailmesh_market::trust::certificates::Level;
 use hailmesh_market::{
-    Command, Config, DriverProfile, Input, Keys, Marketplace, MessageRef, Origin, Output, Role,
+    Action, Config, DriverProfile, Input, Keys, Marketplace, MessageRef, Origin, Output, Role,
 };
 use hailmesh_types::{
     Class, Duration, Features, GeoPoint, PeerKey, Private, Resolution, Seats, Tariff, Text, Timestamp,
@@ -75,7 +75,7 @@ fn crowd(role: Role, nodes: u64, config: &Arc<Config>) -> Vec<Marketplace> {
             let config = Arc::clone(config);
             let mut market =
                 Marketplace::new_with(config, keys, seed(sort + 4, number), start(), signatures).unwrap();
-            while market.poll_output().is_some() {}
+            while market.poll_effect().is_some() {}
             market
         })
         .collect()
@@ -105,7 +105,7 @@ type Air = Vec<(usize, Topic, Heard)>;
 
 fn drain(market: &mut Marketplace, from: usize, air: &mut Air) -> usize {
     let mut judged = 0;
-    while let Some(output) = market.poll_output() {
+    while let Some(output) = market.poll_effect().map(Output::from) {
         match output {
             Output::Publish { topic, bytes } => air.push((from, topic, Heard::from(bytes))),
             Output::Judge { .. } => judged += 1,
@@ -180,8 +180,8 @@ fn main() {
             let peer = PeerKey::from_bytes(seed(9, peer));
             market.handle_input(start(), Input::PeerConnected { peer, origin: Origin::Loopback });
         }
-        market.command(start(), Command::GoOnline(profile())).unwrap();
-        market.command(start(), Command::Move(Private(place(number as u64)))).unwrap();
+        market.execute(start(), Action::GoOnline(profile())).unwrap();
+        market.execute(start(), Action::Move(Private(place(number as u64)))).unwrap();
         drain(market, number, &mut air);
     }
     let before = resident_bytes();

@@ -1,6 +1,9 @@
 //! The one way into a marketplace for its user. A new command is a variant of [`Action`].
+#![expect(deprecated, reason = "a released type holds it")]
 
-use crate::command::{Answer, Command};
+use hailmesh_types::{Amount, Duration, GeoPoint, Private, Text};
+
+use crate::command::{Completion, DriverProfile, RideRequest};
 use crate::coop::CoopCommand;
 use crate::journal::RideId;
 use crate::notes::NoteCommand;
@@ -11,8 +14,9 @@ use crate::route::RouteCommand;
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Action {
-    /// An offer, a request, or a step of a ride.
-    Command(Command),
+    /// A superseded command, which stands for one of the other variants.
+    #[deprecated(note = "use the variant with the name of the command")]
+    Command(crate::Command),
     /// Look for a ride, which may have stops (riders).
     Order(Box<RideOrder>),
     /// Send a note to the other side of a ride.
@@ -37,17 +41,58 @@ pub enum Action {
         /// What the signature covers.
         content: Vec<u8>,
     },
-}
-
-impl From<Command> for Action {
-    fn from(command: Command) -> Self {
-        Self::Command(command)
-    }
+    /// Begin or go on offering rides with this profile (drivers).
+    GoOnline(DriverProfile),
+    /// Stop offering; a ride under way goes on.
+    GoOffline,
+    /// Set the position of this node.
+    Move(Private<GeoPoint>),
+    /// Set whether the driver of a firm ride sees this node's position, from now on until that ride
+    /// is over (riders; P8.10). Before that, and after every ride,
+    /// [`Config::share_position`](crate::Config::share_position) decides.
+    SharePosition(bool),
+    /// Agree to a ride that waits for an answer (drivers, mode `ask`), or to the final fare while the driver
+    /// has sent only one bill (riders).
+    Accept(RideId),
+    /// Agree to a final fare (riders). Only this total counts, since the driver may have sent
+    /// another bill after the user saw it.
+    AcceptFare(RideId, Amount),
+    /// Do not agree to a ride that waits for an answer, or to a final fare.
+    Decline(RideId),
+    /// Propose another fare, minor units (drivers, mode `ask`).
+    Counter(RideId, Amount),
+    /// End a ride before boarding, or stop a search.
+    Cancel(RideId),
+    /// The driver sets out; with the time it will take.
+    EnRoute(RideId, Duration),
+    /// The driver is at the pickup.
+    Arrive(RideId),
+    /// The driver has the boarding code (six digits) or the secret (26 characters).
+    Board(RideId, String),
+    /// The ride is over.
+    Complete(RideId, Completion),
+    /// End a ride after boarding without the other side's signature (P6.18, P7.17).
+    EndAlone(RideId),
+    /// The other side did not come (P9.6).
+    NoShow(RideId),
+    /// Dispute a ride, during it or afterwards. The other side sees the text, and the receipt keeps
+    /// it (P8.14).
+    Dispute(RideId, Text<256>),
+    /// Rate the other side, one to five stars (P8.12).
+    Rate(RideId, u8, Text<140>),
+    /// Withdraw offers and take no new business: the process is about to end.
+    Shutdown,
 }
 
 impl From<RideOrder> for Action {
     fn from(order: RideOrder) -> Self {
         Self::Order(Box::new(order))
+    }
+}
+
+impl From<RideRequest> for Action {
+    fn from(request: RideRequest) -> Self {
+        RideOrder::from(request).into()
     }
 }
 
@@ -82,22 +127,4 @@ pub enum Response {
     Signature([u8; 64]),
     /// The action waits for other nodes, for two seconds at most.
     Pending,
-}
-
-impl From<Answer> for Response {
-    fn from(answer: Answer) -> Self {
-        match answer {
-            Answer::Done => Self::Done,
-            Answer::Ride(ride) => Self::Ride(ride),
-        }
-    }
-}
-
-impl From<Response> for Answer {
-    fn from(response: Response) -> Self {
-        match response {
-            Response::Ride(ride) => Self::Ride(ride),
-            _ => Self::Done,
-        }
-    }
 }

@@ -3,8 +3,8 @@
 //! # The one thing to get right
 //!
 //! [`Marketplace`] neither reads a clock nor performs I/O. It is told what happened
-//! with [`Marketplace::handle_input`] or [`Marketplace::command`], and asked what to do
-//! with [`Marketplace::poll_output`]. **After every input, drain `poll_output` until it
+//! with [`Marketplace::handle_input`] or [`Marketplace::execute`], and asked what to do
+//! with [`Marketplace::poll_effect`]. **After every input, drain `poll_effect` until it
 //! returns `None` before the next input, carry the outputs out in order, and let
 //! nothing that follows an [`Output::Persist`] leave the machine before those records
 //! are durable.** A signed binding statement that was sent but not stored can be
@@ -14,9 +14,7 @@
 //! [`Marketplace::recover`] once the store works again: memory has run ahead of it. All
 //! that may still be asked of the old one is [`Marketplace::final_withdrawal`].
 //!
-//! [`Marketplace::execute`] takes every command and [`Marketplace::poll_effect`] gives every output, under the same
-//! contract. Their types may gain variants, and they carry [`codes`]. `command`, `note`, `coop` and `poll_output`
-//! call them, and give closed types with English.
+//! [`Action`], [`Effect`] and [`Update`] may gain variants. Refusals and notices carry [`codes`].
 //!
 //! # Where to find what
 //!
@@ -40,6 +38,7 @@ pub mod admission;
 pub mod book;
 pub mod codes;
 pub mod command;
+mod compat;
 pub mod config;
 pub mod coop;
 mod driver;
@@ -70,7 +69,8 @@ mod update;
 pub mod view;
 
 pub use action::{Action, Response};
-pub use command::{Answer, Command, CommandError, Completion, DriverProfile, RideRequest};
+pub use command::{Completion, DriverProfile, RideRequest};
+pub use compat::{in_command::*, in_view::*};
 pub use config::{Config, ConfigError, Timers};
 pub use hailmesh_types::Role;
 pub use input::{InboundId, Input, MessageRef, Origin, OutboundId, WorkOrder};
@@ -90,10 +90,4 @@ pub use timers::Timer;
 pub use update::{Effect, Update};
 pub use view::{
     BillObjection, Choice, NoMatch, Quote, Repositioning, RideView, SideState, Snapshot, Step, Trip, Wanted,
-};
-
-#[expect(deprecated, reason = "the former names stay available")]
-pub use {
-    command::Wish,
-    view::{Advice, Doubt},
 };

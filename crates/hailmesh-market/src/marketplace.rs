@@ -1,6 +1,6 @@
 //! The entry point of a marketplace: inputs, commands and timers in, outputs out.
 //!
-//! The contract is in the crate's first paragraph: drain [`Marketplace::poll_output`] after
+//! The contract is in the crate's first paragraph: drain [`Marketplace::poll_effect`] after
 //! every input, in order, and make what is to be persisted durable before what follows it.
 
 use std::sync::Arc;
@@ -13,15 +13,12 @@ use hailmesh_wire::{
 
 use crate::action::{Action, Response};
 use crate::codes::{BoardingRefusal, Reason, Refusal};
-use crate::command::{Answer, Command, CommandError};
 use crate::config::{Config, ConfigError};
-use crate::coop::CoopCommand;
 use crate::driver::{Driver, Shifts, boarding_refused};
 use crate::exchange::{About, Responder};
 use crate::input::{InboundId, Input, Origin, OutboundId};
 use crate::journal::SecretSeed;
 use crate::matching::TravelTime;
-use crate::notes::NoteCommand;
 use crate::output::Output;
 use crate::ride::Agreement;
 use crate::rider::{AskFailure, Rider};
@@ -177,16 +174,10 @@ impl Marketplace {
     /// Why it cannot be done; nothing has changed then.
     pub fn execute(&mut self, now: Timestamp, action: impl Into<Action>) -> Result<Response, Refusal> {
         self.shared.advance_to(now);
-        match action.into() {
-            Action::Command(command) => self.on_command(command).map(Response::from),
-            Action::Order(order) => {
-                let Side::Rider(rider) = &mut self.side else {
-                    return self.execute(now, Command::RequestRide(Box::new(order.request)));
-                };
-                self.shared.is_running()?;
-                let answer = rider.request_ride(&mut self.shared, *order);
-                self.run_timers();
-                answer.map(Response::from)
+        match action.into().flattened() {
+            Action::Shutdown => {
+                self.shut_down();
+                Ok(Response::Done)
             }
             Action::Note(command) => {
                 self.shared.is_running()?;
@@ -223,42 +214,16 @@ impl Marketplace {
             Action::SignComplaint { ride, content } => {
                 self.complaint_signature(ride, &content).map(Response::Signature).ok_or(Refusal::KeyErased)
             }
+            action => self.on_side_action(action),
         }
     }
 
-    /// Carries out a command of the local user. Unlike [`Marketplace::execute`], it gives no code with a refusal.
-    ///
-    /// # Errors
-    /// Why it cannot be done; nothing has changed then.
-    pub fn command(&mut self, now: Timestamp, command: Command) -> Result<Answer, CommandError> {
-        Ok(self.execute(now, command)?.into())
-    }
-
-    /// Carries out a command of the local user about notes.
-    ///
-    /// # Errors
-    /// Why it cannot be said; nothing has changed then.
-    pub fn note(&mut self, now: Timestamp, command: NoteCommand) -> Result<(), CommandError> {
-        Ok(self.execute(now, command).map(drop)?)
-    }
-
-    /// Carries out a command about issuers and their members.
-    ///
-    /// # Errors
-    /// When a credential is not for this driver; nothing has changed then.
-    pub fn coop(&mut self, now: Timestamp, command: CoopCommand) -> Result<(), CommandError> {
-        Ok(self.execute(now, command).map(drop)?)
-    }
-
-    fn on_command(&mut self, command: Command) -> Result<Answer, Refusal> {
-        if let Command::Shutdown = command {
-            self.shut_down();
-            return Ok(Answer::Done);
-        }
+    /// Carries out an action about an offer, a position or a step of a ride.
+    fn on_side_action(&mut self, action: Action) -> Result<Response, Refusal> {
         self.shared.is_running()?;
         let shared = &mut self.shared;
-        let answer = match (&mut self.side, command) {
-            (side, Command::Move(point)) => {
+        let answer = match (&mut self.side, action) {
+            (side, Action::Move(point)) => {
                 shared.moved(point);
                 let place = *point.expose();
                 match side {
@@ -272,12 +237,12 @@ impl Marketplace {
                         shared.listen_around(Cell::at(place, Resolution::TOPIC));
                     }
                 }
-                Ok(Answer::Done)
+                Ok(Response::Done)
             }
-            (_, Command::Rate(ride, stars, text)) => shared.rate(ride, stars, text),
-            (_, Command::Dispute(ride, text)) => shared.dispute_ride(ride, text),
-            (Side::Driver(driver), command) => driver.command(shared, command),
-            (Side::Rider(rider), command) => rider.command(shared, command),
+            (_, Action::Rate(ride, stars, text)) => shared.rate(ride, stars, text),
+            (_, Action::Dispute(ride, text)) => shared.dispute_ride(ride, text),
+            (Side::Driver(driver), action) => driver.execute(shared, action),
+            (Side::Rider(rider), action) => rider.execute(shared, action),
             (Side::Relay, _) => Err(Refusal::Relay),
         };
         self.run_timers();
@@ -287,11 +252,6 @@ impl Marketplace {
     /// The next effect; none when the caller has taken them all.
     pub fn poll_effect(&mut self) -> Option<Effect> {
         self.shared.poll_effect()
-    }
-
-    /// The next output, with events in English; none when the caller has taken them all.
-    pub fn poll_output(&mut self) -> Option<Output> {
-        self.poll_effect().map(Output::from)
     }
 
     /// When to give [`Input::Timeout`], and why.

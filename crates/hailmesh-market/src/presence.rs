@@ -12,7 +12,7 @@ const GRACE_PERIOD: Duration = Duration::from_secs(10);
 pub(crate) struct Presence {
     /// When the node last woke, or got a peer after it had lost all.
     back_at: Option<Timestamp>,
-    /// It has lost its last peer.
+    /// Whether the node has lost its last peer.
     is_cut_off: bool,
 }
 

@@ -59,12 +59,6 @@ impl Marketplace {
         receipt_of(one, &self.shared.config.network, cert.into_iter().collect())
     }
 
-    /// The fare of a ride with each car that this node would ask, in that order, and why it would
-    /// not ask the others. A rider remembers the going rate for its next searches.
-    pub fn quotes(&mut self, now: Timestamp, ride_request: &RideRequest) -> (Vec<Quote>, Explain) {
-        self.quote_order(now, &ride_request.clone().into())
-    }
-
     /// The fare of a ride with stops for each car that this node would ask, and why it would not ask the others.
     pub fn quote_order(&mut self, now: Timestamp, order: &RideOrder) -> (Vec<Quote>, Explain) {
         let mut none = Experience::default();
@@ -126,20 +120,6 @@ impl Marketplace {
     pub fn repositioning(&self, now: Timestamp) -> Option<Repositioning> {
         let Side::Driver(driver) = &self.side else { return None };
         driver.repositioning(&self.shared, now)
-    }
-
-    /// Always none: a drive to where riders have lately looked for a car costs more than it earns.
-    #[deprecated(note = "always none")]
-    #[must_use]
-    pub fn busy_area(&self, _now: Timestamp) -> Option<Repositioning> {
-        None
-    }
-
-    /// Where a free driver would be of more use: an alias of [`Marketplace::repositioning`].
-    #[deprecated(note = "use `repositioning`")]
-    #[must_use]
-    pub fn advice(&self, now: Timestamp) -> Option<Repositioning> {
-        self.repositioning(now)
     }
 
     /// Where some drivers can be dialled, as they say: for a node that needs more peers.

@@ -11,6 +11,8 @@ use hailmesh_wire::{AcceptMode, RideState, VehicleCard};
 use crate::journal::RideId;
 use crate::matching::Explain;
 
+pub use crate::compat::in_view::*;
+
 /// A moment in the life of a ride.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Step {
@@ -214,10 +216,6 @@ pub enum BillObjection {
     },
 }
 
-/// An alias of [`BillObjection`].
-#[deprecated(note = "use `BillObjection`")]
-pub type Doubt = BillObjection;
-
 fn minutes(span: &Duration) -> String {
     let seconds = span.as_millis() / 1_000;
     format!("{}:{:02}", seconds / 60, seconds % 60)
@@ -288,10 +286,6 @@ pub struct Repositioning {
     /// How many riders wait in the advised cell.
     pub riders: u32,
 }
-
-/// An alias of [`Repositioning`].
-#[deprecated(note = "use `Repositioning`")]
-pub type Advice = Repositioning;
 
 /// The state of a driver's lane or of a rider's chain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]

@@ -39,6 +39,7 @@
 #![forbid(unsafe_code)]
 
 mod address;
+mod compat;
 mod config;
 mod discovery;
 mod error;
@@ -64,6 +65,7 @@ use native as platform;
 
 pub use address::web::{BRIDGE_PATH, BridgeTarget};
 pub use address::{peer_id, peer_key};
+pub use compat::*;
 pub use config::limits::Limits;
 pub use config::{Config, ConfigError, DiscoveryConfig, GossipConfig, LISTEN, ScoreConfig};
 pub use error::{Error, ListenReason};
@@ -75,9 +77,3 @@ pub use tap::{Tap, Tapped};
 
 /// Most bytes of a message on a WebSocket (P15.13).
 pub const WEB_MESSAGE_BYTES_MAX: usize = 65_536;
-
-/// [`hailmesh_rt::fd_limit`].
-#[deprecated(note = "use `hailmesh_rt::fd_limit`")]
-pub mod files {
-    pub use hailmesh_rt::fd_limit::*;
-}

@@ -10,6 +10,8 @@ pub use crate::native::config::{Loaded, expand_home, load, load_with};
 pub use crate::settings::{
     ApiSettings, ConfigError, DriverSettings, ENV_PREFIX, KEYS, Key, LogSettings, NetworkSettings,
     PolicySettings, RiderSettings, Settings, StoreSettings, TariffNotice, TariffSettings, TimerSettings,
-    ValueError, VehicleSettings, WHOLE_NUMBER, example_toml, fit_tariff, fit_tariff_messages, price,
-    price_warning, tariff_overrides,
+    ValueError, VehicleSettings, WHOLE_NUMBER, example_toml, fit_tariff_messages, price, price_warning,
+    tariff_overrides,
 };
+
+pub use crate::compat::in_config::*;

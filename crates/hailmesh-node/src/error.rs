@@ -1,4 +1,5 @@
 //! The errors of a node.
+#![expect(deprecated, reason = "a released type holds it")]
 
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::{CommandError, RecoverError};
@@ -28,6 +29,18 @@ pub enum NodeError {
 }
 
 impl NodeError {
+    /// The refusal of a query about a ride that is unknown or in the wrong state; none for any other error.
+    #[must_use]
+    pub fn refusal(&self) -> Option<Refusal> {
+        match self {
+            Self::Command(CommandError::UnknownRide(ride)) => Some(Refusal::UnknownRide { ride: *ride }),
+            Self::Command(CommandError::WrongState { ride, state, allowed }) => {
+                Some(Refusal::of_state(*ride, *state, allowed.clone()))
+            }
+            _ => None,
+        }
+    }
+
     /// A failure of the store while it is read.
     pub(crate) fn of_store(error: hailmesh_store::Error) -> Self {
         match error {
@@ -47,6 +60,12 @@ pub enum ActionError {
     /// The node has ended, or the effects may not be durable.
     #[error(transparent)]
     Node(#[from] NodeError),
+}
+
+impl From<Refusal> for NodeError {
+    fn from(refusal: Refusal) -> Self {
+        Self::Command(refusal.into())
+    }
 }
 
 impl From<ActionError> for NodeError {

@@ -209,25 +209,6 @@ impl Stream for UpdateStream {
     }
 }
 
-/// An [`UpdateStream`] without the typed form, see [`NodeHandle::events`](crate::NodeHandle::events).
-#[derive(Debug)]
-pub struct EventStream(pub(crate) UpdateStream);
-
-impl EventStream {
-    /// The next event; waits for it. None when the node has ended.
-    pub async fn next(&mut self) -> Option<EventItem> {
-        StreamExt::next(self).await
-    }
-}
-
-impl Stream for EventStream {
-    type Item = EventItem;
-
-    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<EventItem>> {
-        self.0.poll_next_unpin(context).map(|next| next.map(|next| next.item))
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -240,10 +221,10 @@ mod tests {
         log
     }
 
-    async fn ids(stream: &mut EventStream, count: usize) -> Vec<u64> {
+    async fn ids(stream: &mut UpdateStream, count: usize) -> Vec<u64> {
         let mut ids = Vec::new();
         while ids.len() < count {
-            match stream.next().await {
+            match stream.next().await.map(|next| next.item) {
                 Some(EventItem::Numbered(numbered)) => ids.push(numbered.id),
                 Some(EventItem::Lagged { missed }) => panic!("lost {missed}"),
                 None => break,
@@ -256,8 +237,8 @@ mod tests {
     async fn ids_rise_by_one_and_the_past_can_be_read() {
         let log = log_of(5);
         let closed = watch::Sender::new(false);
-        let mut stream = EventStream(log.stream(Some(2), closed.subscribe()));
-        let mut fresh = EventStream(log.stream(None, closed.subscribe()));
+        let mut stream = log.stream(Some(2), closed.subscribe());
+        let mut fresh = log.stream(None, closed.subscribe());
         log.push(Timestamp::MIN, NodeEvent::PeerDown { peers: 0 });
         closed.send_replace(true);
         assert_eq!(ids(&mut stream, 9).await, [3, 4, 5, 6]);
@@ -268,8 +249,8 @@ mod tests {
     async fn a_slow_reader_is_told_what_it_lost() {
         let log = log_of(EVENTS_KEPT as u64 + 10);
         let closed = watch::Sender::new(true);
-        let mut stream = EventStream(log.stream(Some(3), closed.subscribe()));
-        assert_eq!(stream.next().await, Some(EventItem::Lagged { missed: 7 }));
+        let mut stream = log.stream(Some(3), closed.subscribe());
+        assert_eq!(stream.next().await.map(|next| next.item), Some(EventItem::Lagged { missed: 7 }));
         assert_eq!(ids(&mut stream, 2).await, [11, 12]);
     }
 
@@ -277,8 +258,8 @@ mod tests {
     async fn a_reader_of_an_earlier_run_begins_anew() {
         let log = log_of(2);
         let closed = watch::Sender::new(true);
-        let mut stream = EventStream(log.stream(Some(900), closed.subscribe()));
-        assert_eq!(stream.next().await, Some(EventItem::Lagged { missed: 0 }));
+        let mut stream = log.stream(Some(900), closed.subscribe());
+        assert_eq!(stream.next().await.map(|next| next.item), Some(EventItem::Lagged { missed: 0 }));
         assert_eq!(ids(&mut stream, 9).await, [1, 2]);
     }
 
@@ -286,7 +267,7 @@ mod tests {
     async fn waits_for_what_comes() {
         let log = log_of(0);
         let closed = watch::Sender::new(false);
-        let mut stream = EventStream(log.stream(None, closed.subscribe()));
+        let mut stream = log.stream(None, closed.subscribe());
         let reader = hailmesh_rt::spawn(async move { ids(&mut stream, 2).await });
         tokio::task::yield_now().await;
         log.push(Timestamp::MIN, NodeEvent::PeerUp { peers: 1 });

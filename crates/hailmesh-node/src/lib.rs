@@ -28,6 +28,7 @@
 #![forbid(unsafe_code)]
 
 pub mod clock;
+mod compat;
 pub mod config;
 pub mod contacts;
 mod engine;
@@ -53,13 +54,12 @@ use browser as platform;
 #[cfg(not(target_family = "wasm"))]
 use native as platform;
 
+pub use compat::*;
 pub use engine::fail_point::{FailPoint, FailPoints};
 #[doc(hidden)]
 pub use engine::proof_of_work::set_work_solver;
 pub use error::{ActionError, NodeError, StartError};
-pub use events::{
-    EVENTS_KEPT, EventItem, EventStream, NodeEvent, NodeUpdate, Numbered, RideTag, UpdateStream,
-};
+pub use events::{EVENTS_KEPT, EventItem, NodeEvent, NodeUpdate, Numbered, RideTag, UpdateStream};
 pub use hailmesh_market as market;
 pub use hailmesh_net::{Multiaddr, PeerId, PeerInfo, peer_id};
 pub use hailmesh_roads as roads;

@@ -49,16 +49,7 @@ impl Office {
     ///
     /// # Errors
     /// When the question or its application is not allowed.
-    pub async fn answer(
-        &self,
-        now: Timestamp,
-        from: IpAddr,
-        sealed: &Sealed<Question>,
-    ) -> Result<MemberStatus> {
-        Ok(self.answer_coded(now, from, sealed).await?)
-    }
-
-    pub(crate) async fn answer_coded(
+    pub async fn answer_question(
         &self,
         now: Timestamp,
         from: IpAddr,
@@ -106,11 +97,7 @@ impl Office {
     ///
     /// # Errors
     /// When no application has this code.
-    pub async fn decline(&self, now: Timestamp, code: &str) -> Result<()> {
-        Ok(self.decline_coded(now, code).await?)
-    }
-
-    pub(crate) async fn decline_coded(&self, now: Timestamp, code: &str) -> CodedResult<()> {
+    pub async fn decline_application(&self, now: Timestamp, code: &str) -> CodedResult<()> {
         let mut tx = self.begin_write().await?;
         let (identity, _) = tx.application(now, code).await?;
         let decline =

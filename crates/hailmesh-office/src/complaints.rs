@@ -3,7 +3,7 @@
 //! A driver holds the receipt of each of its rides, and can make up more. So room is shared out by what it does not
 //! have: the rider's key, and the rider's address.
 
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::IpAddr;
 
 use hailmesh_coop::{Complaint, OfficeRefusal, SignedComplaint};
 use hailmesh_types::{Money, Timestamp};
@@ -39,7 +39,7 @@ const CLOSED_SHOWN_MAX: u32 = 200;
 #[derive(Clone, Serialize)]
 #[non_exhaustive]
 pub struct Filed {
-    /// Its number.
+    /// The complaint's number.
     pub id: i64,
     /// When it came.
     #[serde(serialize_with = "as_text")]
@@ -76,24 +76,11 @@ struct Sender {
 }
 
 impl Office {
-    /// Stores a complaint without a signature from an unknown address, unless it has that one.
-    ///
-    /// # Errors
-    /// When the receipt is not that of a member's ride, or there is no room.
-    pub async fn complain(&self, now: Timestamp, complaint: &Complaint) -> Result<()> {
-        let unsigned = SignedComplaint::new(complaint.clone(), None);
-        self.complain_from(now, Ipv4Addr::UNSPECIFIED.into(), &unsigned).await
-    }
-
     /// Stores a complaint from this address, unless it has that one.
     ///
     /// # Errors
     /// When the receipt is not that of a member's ride, or there is no room.
-    pub async fn complain_from(&self, now: Timestamp, from: IpAddr, sent: &SignedComplaint) -> Result<()> {
-        Ok(self.complain_from_coded(now, from, sent).await?)
-    }
-
-    pub(crate) async fn complain_from_coded(
+    pub async fn file_complaint(
         &self,
         now: Timestamp,
         from: IpAddr,
@@ -154,11 +141,7 @@ impl Office {
     ///
     /// # Errors
     /// When there is none with this number.
-    pub async fn close_complaint(&self, id: i64) -> Result<()> {
-        Ok(self.close_complaint_coded(id).await?)
-    }
-
-    pub(crate) async fn close_complaint_coded(&self, id: i64) -> CodedResult<()> {
+    pub async fn settle_complaint(&self, id: i64) -> CodedResult<()> {
         let mut tx = self.begin_write().await?;
         let close = sqlx::query_scalar(
             "UPDATE complaint SET closed = 1, source = NULL WHERE id = ? RETURNING member",
@@ -198,11 +181,7 @@ impl Office {
     ///
     /// # Errors
     /// When there is none with this number.
-    pub async fn receipt(&self, id: i64) -> Result<Vec<u8>> {
-        Ok(self.receipt_coded(id).await?)
-    }
-
-    pub(crate) async fn receipt_coded(&self, id: i64) -> CodedResult<Vec<u8>> {
+    pub async fn complaint_receipt(&self, id: i64) -> CodedResult<Vec<u8>> {
         let receipt = sqlx::query_scalar("SELECT receipt FROM complaint WHERE id = ?").bind(id);
         receipt.fetch_optional(&self.pool).await?.ok_or_else(|| no_complaint(id))
     }

@@ -3,7 +3,7 @@
 use hailmesh_coop::{Application, Vehicle};
 use hailmesh_types::Timestamp;
 
-use crate::error::{CodedError, CodedResult, OfficeError, Result};
+use crate::error::{CodedError, CodedResult, OfficeError};
 use crate::messages::{Action, StaffRefusal};
 use crate::warnings::licence_digest;
 use crate::{Member, Office, store};
@@ -15,11 +15,7 @@ impl Office {
     ///
     /// # Errors
     /// When there is no such member, or it is not revoked.
-    pub async fn erase(&self, now: Timestamp, serial: u32) -> Result<Member> {
-        Ok(self.erase_coded(now, serial).await?)
-    }
-
-    pub(crate) async fn erase_coded(&self, now: Timestamp, serial: u32) -> CodedResult<Member> {
+    pub async fn erase_member(&self, now: Timestamp, serial: u32) -> CodedResult<Member> {
         let mut tx = self.begin_write().await?;
         let record = tx.record(serial).await?;
         if !record.is_revoked() {

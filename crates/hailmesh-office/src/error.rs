@@ -77,11 +77,15 @@ impl From<hailmesh_node::home::HomeError> for OfficeError {
 
 pub(crate) type Result<T> = std::result::Result<T, OfficeError>;
 
-/// An [`OfficeError`] with the code that the routes send. Its variants hold text alone, so a public method that a
-/// route needs wraps one that ends in `_coded`.
-pub(crate) struct CodedError {
-    pub(crate) error: OfficeError,
-    pub(crate) message: Message,
+/// Why the office refuses a request of a driver, a rider or a clerk, with a code by which a page translates it.
+#[derive(Debug, thiserror::Error)]
+#[error("{error}")]
+#[non_exhaustive]
+pub struct CodedError {
+    /// The kind of the error, and its English.
+    pub error: OfficeError,
+    /// The code of the error, and its arguments.
+    pub message: Message,
 }
 
 impl CodedError {

@@ -11,6 +11,7 @@
 mod applications;
 mod audit;
 mod backup;
+mod compat;
 mod complaints;
 mod desk;
 mod draft;
@@ -45,14 +46,14 @@ pub use complaints::{COMPLAINTS_MAX, Filed, OPEN_COMPLAINTS_MAX};
 #[doc(hidden)]
 pub use desk::{ClerkAction, ClerkBooking, DeskService};
 pub use draft::{DRAFT_FILE, Draft, native_relays, site_relay};
-pub use error::OfficeError;
+pub use error::{CodedError, OfficeError};
 #[doc(hidden)]
 pub use health::Inspection;
 pub use map::map_hashes;
 pub use members::{Member, Papers};
 #[doc(hidden)]
 pub use messages::codes;
-pub use office::{Office, Signing};
+pub use office::{Founding, Office, Signing};
 pub use overview::Overview;
 pub use page::Page;
 pub use photo::{PHOTO_FILE_LIMIT, Photo};

@@ -29,14 +29,14 @@ const PAPER_YEARS_MAX: i16 = 100;
 pub struct Member {
     /// The serial of its credentials.
     pub serial: u32,
-    /// Its identity key.
+    /// The member's identity key.
     #[serde(rename = "key", serialize_with = "as_text")]
     pub identity: PublicKey,
-    /// Its name.
+    /// The member's name.
     pub name: String,
     /// The number of its driving licence.
     pub licence: String,
-    /// Its vehicle.
+    /// The member's vehicle.
     pub vehicle: Vehicle,
     /// Whether it gets credentials.
     pub state: MemberState,
@@ -108,11 +108,7 @@ impl Office {
     ///
     /// # Errors
     /// When no application has this code, or a paper is missing, has ended, or lasts more than 100 years.
-    pub async fn approve(&self, now: Timestamp, code: &str, papers: Papers) -> Result<Member> {
-        Ok(self.approve_coded(now, code, papers).await?)
-    }
-
-    pub(crate) async fn approve_coded(
+    pub async fn approve_application(
         &self,
         now: Timestamp,
         code: &str,
@@ -121,7 +117,7 @@ impl Office {
         let mut tx = self.begin_write().await?;
         let (identity, form) = tx.application(now, code).await?;
         let outdated = |why| CodedError::invalid(StaffRefusal::ApplicationOutdated.message().with_text(why));
-        let form = form.cleaned(&tx.profile).map_err(outdated)?;
+        let form = form.checked(&tx.profile).map_err(outdated)?;
         let known = tx.record_of(&identity).await?;
         // The papers of a driver who returns are checked anew.
         let old = known.as_ref().filter(|it| !it.is_revoked());
@@ -168,16 +164,7 @@ impl Office {
     ///
     /// # Errors
     /// When there is no such member or it is revoked, nothing is given, or a given day has passed.
-    pub async fn renew(&self, now: Timestamp, serial: u32, papers: Papers) -> Result<Member> {
-        Ok(self.renew_coded(now, serial, papers).await?)
-    }
-
-    pub(crate) async fn renew_coded(
-        &self,
-        now: Timestamp,
-        serial: u32,
-        papers: Papers,
-    ) -> CodedResult<Member> {
+    pub async fn renew_member(&self, now: Timestamp, serial: u32, papers: Papers) -> CodedResult<Member> {
         let Papers { licence_ends, insurance_ends, photo } = papers;
         if licence_ends.is_none() && insurance_ends.is_none() && photo.is_none() {
             return Err(CodedError::invalid(StaffRefusal::NothingToRenew));
@@ -208,16 +195,7 @@ impl Office {
     ///
     /// # Errors
     /// When there is no such member or it is erased, the reason has over 200 characters, or the revocation is full.
-    pub async fn revoke(&self, now: Timestamp, serial: u32, reason: &str) -> Result<Member> {
-        Ok(self.revoke_coded(now, serial, reason).await?)
-    }
-
-    pub(crate) async fn revoke_coded(
-        &self,
-        now: Timestamp,
-        serial: u32,
-        reason: &str,
-    ) -> CodedResult<Member> {
+    pub async fn revoke_member(&self, now: Timestamp, serial: u32, reason: &str) -> CodedResult<Member> {
         let reason =
             Text::<REASON_CHARACTERS_MAX>::typed(&reason.split_whitespace().collect::<Vec<_>>().join(" "));
         let refusal = |why| {
@@ -301,11 +279,7 @@ impl Office {
     ///
     /// # Errors
     /// When there is no such member.
-    pub async fn photo(&self, serial: u32) -> Result<Vec<u8>> {
-        Ok(self.photo_coded(serial).await?)
-    }
-
-    pub(crate) async fn photo_coded(&self, serial: u32) -> CodedResult<Vec<u8>> {
+    pub async fn member_photo(&self, serial: u32) -> CodedResult<Vec<u8>> {
         let photo =
             sqlx::query_scalar("SELECT photo FROM member WHERE serial = ? AND NOT erased").bind(serial);
         photo.fetch_optional(&self.pool).await?.ok_or_else(|| no_member(serial))
@@ -315,11 +289,7 @@ impl Office {
     ///
     /// # Errors
     /// When there is no such member.
-    pub async fn sticker(&self, serial: u32) -> Result<Link> {
-        Ok(self.sticker_coded(serial).await?)
-    }
-
-    pub(crate) async fn sticker_coded(&self, serial: u32) -> CodedResult<Link> {
+    pub async fn member_sticker(&self, serial: u32) -> CodedResult<Link> {
         let mut tx = self.begin_read().await?;
         let identity = tx.record(serial).await?.identity;
         let link = tx.sticker(identity);

@@ -36,53 +36,33 @@ pub struct Signing {
     pub map: Option<MapHashes>,
     /// Whether a new key replaces that of the issuer.
     pub new_issuer: bool,
-    /// Its number; none: the next one. After a restore, nodes may know a higher one than the store.
+    /// The profile's number; none: the next one. After a restore, nodes may know a higher one than the store.
     pub number: Option<u32>,
+}
+
+/// The optional parts of a new office.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Founding {
+    /// Where the staff are.
+    pub contact: OfficeContact,
+    /// The hashes of the town's map.
+    pub map: Option<MapHashes>,
+    /// The time zone of the co-op; by default that of the machine.
+    pub zone: Option<TimeZone>,
 }
 
 impl Office {
     /// Writes the draft and a store with profile 1, a new issuer and a staff token.
     ///
     /// # Errors
-    /// When the draft is not allowed, or the home has one of the files. No file is left or replaced then.
-    pub async fn create(
+    /// When draft or contact are not allowed, or the home has one of the files. No file is left or replaced then.
+    pub async fn found(
         home: &Home,
         root: &SigningKey,
         network: NetworkName,
         draft: &Draft,
-        map: Option<MapHashes>,
-    ) -> Result<Self> {
-        Self::create_with_contact(home, root, network, draft, &OfficeContact::default(), map).await
-    }
-
-    /// As [`Office::create`], with a profile that says where the staff are.
-    ///
-    /// # Errors
-    /// The same, and when the contact is not allowed.
-    pub async fn create_with_contact(
-        home: &Home,
-        root: &SigningKey,
-        network: NetworkName,
-        draft: &Draft,
-        contact: &OfficeContact,
-        map: Option<MapHashes>,
-    ) -> Result<Self> {
-        Self::create_in_zone(home, root, network, draft, contact, map, None).await
-    }
-
-    /// As [`Office::create_with_contact`], in a time zone; none: that of the machine.
-    ///
-    /// # Errors
-    /// The same.
-    #[doc(hidden)]
-    pub async fn create_in_zone(
-        home: &Home,
-        root: &SigningKey,
-        network: NetworkName,
-        draft: &Draft,
-        contact: &OfficeContact,
-        map: Option<MapHashes>,
-        zone: Option<TimeZone>,
+        Founding { contact, map, zone }: Founding,
     ) -> Result<Self> {
         let zone = zone.unwrap_or_else(time_zone::of_machine);
         let contact = contact.cleaned().map_err(|error| OfficeError::Invalid(error.to_string()))?;
@@ -137,7 +117,7 @@ impl Office {
         Ok(Self { dir: dir.to_owned(), pool, root, latest, actor })
     }
 
-    /// The same office, whose acts the audit log ascribes to this actor instead of `program`.
+    /// This office, whose acts the audit log ascribes to the actor instead of `program`.
     #[must_use]
     pub fn acting_as(&self, actor: &str) -> Self {
         Self { actor: actor.into(), ..self.clone() }
@@ -207,10 +187,10 @@ impl Office {
     #[doc(hidden)]
     pub async fn inform(&self, node: &NodeHandle, news: &News) -> std::result::Result<(), NodeError> {
         let profile = self.profile();
-        node.coop(CoopCommand::Rules(profile.rules())).await?;
-        node.coop(CoopCommand::CashStep(profile.currency, profile.cash_step)).await?;
+        node.execute(CoopCommand::Rules(profile.rules())).await?;
+        node.execute(CoopCommand::CashStep(profile.currency, profile.cash_step)).await?;
         for Base64(revocation) in &news.revocations {
-            node.coop(CoopCommand::Revocation(revocation[..].into())).await?;
+            node.execute(CoopCommand::Revocation(revocation[..].into())).await?;
         }
         Ok(())
     }

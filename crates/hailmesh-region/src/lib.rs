@@ -7,6 +7,7 @@
 #![forbid(unsafe_code)]
 
 mod centre;
+mod compat;
 mod corners;
 mod districts;
 mod grid;
@@ -104,7 +105,7 @@ impl About {
 /// A place with a name.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Place {
-    /// Its name: like all texts of a map, one line without control or direction characters.
+    /// The place's name: like all texts of a map, one line without control or direction characters.
     pub name: String,
     /// `street`, `station`, `address`, `corner`, or the tag value of OpenStreetMap, such as `cafe`.
     pub kind: String,

@@ -125,15 +125,6 @@ impl Region {
         self.source.tile((level, x, y)).await
     }
 
-    /// [`Region::tile`].
-    ///
-    /// # Errors
-    /// As there.
-    #[deprecated(note = "use `tile`")]
-    pub async fn square(&self, level: u8, x: u32, y: u32) -> Result<Option<Vec<u8>>, RegionError> {
-        self.tile(level, x, y).await
-    }
-
     /// The road network; none in a map that was made before maps had one.
     ///
     /// # Errors

@@ -40,21 +40,18 @@ pub mod baseline;
 pub mod checker;
 pub mod city;
 pub mod cluster;
+mod compat;
 pub mod day;
 pub mod driver_model;
 pub mod import;
-#[deprecated(note = "use `checker`")]
-pub mod judge;
 pub mod outcome;
 pub mod policy;
-#[deprecated(note = "use `checker`, and `cluster::people` for `cast`")]
-pub mod promises;
 mod quoted;
-mod renamed;
 pub mod report;
 pub mod roads;
 pub mod scenario;
 
+pub use compat::*;
 pub use driver_model::{DriverCounts, DriverModel};
 pub use outcome::{Moment, RideOutcome, RunOutcome, Traffic};
 pub use policy::{Policy, PolicyError, Rule};

@@ -9,6 +9,7 @@
 mod acme;
 mod bundle;
 mod certificate;
+mod compat;
 mod health;
 mod https;
 mod limiter;
@@ -41,6 +42,7 @@ use tokio::sync::watch;
 pub use bundle::Bundle;
 #[doc(hidden)]
 pub use certificate::{CertificateState, Validity};
+pub use compat::*;
 pub use link::Link;
 #[doc(hidden)]
 pub use local::LocalSite;
@@ -48,8 +50,6 @@ pub use local::LocalSite;
 pub use map::MapCertifier;
 #[doc(hidden)]
 pub use push::PushServices;
-#[expect(deprecated, reason = "a released name")]
-pub use server::GREETING;
 pub use server::{CONNECTIONS_MAX, HANDSHAKE_TIMEOUT};
 pub use socket::BRIDGES_MAX;
 pub use tls::{Acme, CertificateSource};
@@ -165,7 +165,7 @@ impl Site {
         Self { certifier, ..self }
     }
 
-    /// Its live links and its push sender, for the desk of a co-op.
+    /// The site's live links and its push sender, for the desk of a co-op.
     #[doc(hidden)]
     #[must_use]
     pub fn local(&self) -> LocalSite {

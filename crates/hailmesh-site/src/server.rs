@@ -22,9 +22,6 @@ use crate::tls::Acceptor;
 pub const CONNECTIONS_MAX: usize = 1_024;
 /// Time for the handshake of TLS, for the head of a request, and for the handshake of libp2p, each.
 pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
-/// An alias of [`HANDSHAKE_TIMEOUT`].
-#[deprecated(note = "use `HANDSHAKE_TIMEOUT`")]
-pub const GREETING: Duration = HANDSHAKE_TIMEOUT;
 /// How long a connection may download: enough for a large map at 1 Mbit/s.
 const CONNECTION_DURATION_MAX: Duration = Duration::from_secs(1_200);
 /// Most bytes of the head of a request.

@@ -21,7 +21,7 @@
 //! one encoding (P2.4). The value keeps the received bytes, and nodes store, forward and
 //! show those (P2.10).
 //!
-//! [`Kind`] is closed: each further kind of statement is a variant of [`AddedStatement`].
+//! [`Kind`] is closed: what the two sides of a ride newly tell each other is a [`NoteContent`].
 //!
 //! `Debug` prints no place, address, contact, free text or secret, here as everywhere.
 //!
@@ -29,13 +29,13 @@
 //! to `docs/protocol.md`.
 #![forbid(unsafe_code)]
 
-mod added;
 mod any;
 mod card;
 mod chain;
 mod change_proof;
 mod claim;
 mod codec;
+mod compat;
 mod envelope;
 mod error;
 pub mod evidence;
@@ -57,11 +57,11 @@ pub mod site;
 mod statements;
 mod topic;
 
-pub use added::AddedStatement;
 pub use any::{AnyStatement, AnyVerified};
 pub use card::{CardFrame, MemberCard};
 pub use change_proof::{ChangeFacts, ChangeProof};
 pub use claim::SlotClaim;
+pub use compat::*;
 pub use ed25519_dalek::SigningKey;
 pub use envelope::{Header, NetworkId, VERSION};
 pub use error::DecodeError;

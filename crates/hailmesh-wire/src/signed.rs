@@ -15,7 +15,7 @@ use crate::{AnyStatement, DecodeError, Extensions, Kind, NetworkId};
 
 /// The body of a kind of statement.
 pub trait Body: Clone + Debug + PartialEq + Eq {
-    /// The statement's kind. An [`AddedStatement`](crate::AddedStatement) counts as NOTE, whose bounds it has.
+    /// The statement's kind.
     const KIND: Kind;
 
     /// The code of the statement's kind on the wire.

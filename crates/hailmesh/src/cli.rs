@@ -1,12 +1,10 @@
-//! The command line and its help texts, for clap. New subcommands and flags of closed types go into
-//! `cli/extensions.rs`.
+//! The command line and its help texts, for clap.
 
 pub mod app;
 pub(crate) mod backup;
 pub(crate) mod booking;
-mod command_line;
+pub(crate) mod command;
 pub mod coop;
-pub(crate) mod extensions;
 pub mod history;
 pub(crate) mod itinerary;
 pub mod member;
@@ -27,18 +25,19 @@ pub(crate) mod web;
 use std::path::PathBuf;
 
 use clap::builder::FalseyValueParser;
-use clap::{ArgAction, Args, Parser, Subcommand, ValueEnum};
-use clap_complete::Shell;
+use clap::{ArgAction, Args, Subcommand, ValueEnum};
 use hailmesh_types::{Class, Place};
 
-pub use self::command_line::CommandLine;
-use self::extensions::WithExtensions as _;
+pub use self::command::CommandLine;
 use self::place::position;
-pub use self::ride::{ListArgs, RideAction, RideIdArg};
+pub(crate) use self::ride::RideCommand;
+pub use self::ride::{ListArgs, RideIdArg};
 use crate::telemetry::LogFormat;
 
+pub use crate::compat::in_cli::*;
+
 /// The groups of commands in `--help`. A test checks that no command is missing.
-const COMMAND_GROUPS_HELP: &str = "\
+pub(crate) const COMMAND_GROUPS_HELP: &str = "\
 RUN A NODE
   driver       offer rides: hailmesh driver --at 40.7580,-73.9855
   rider        run a rider node, for `hailmesh ride` and other programs
@@ -80,7 +79,7 @@ MANAGE
   man          print manual pages
   openapi      print the OpenAPI document of the local API";
 
-const HELP_TEMPLATE: &str = "\
+pub(crate) const HELP_TEMPLATE: &str = "\
 {about-with-newline}
 {usage-heading} {usage}
 
@@ -89,7 +88,7 @@ const HELP_TEMPLATE: &str = "\
 Options:
 {options}{after-help}";
 
-const AFTER_HELP: &str = "\
+pub(crate) const AFTER_HELP: &str = "\
 Every key of the configuration is also a variable HAILMESH_<SECTION>__<KEY>, such as
 HAILMESH_NETWORK__NAME or HAILMESH_DRIVER__TARIFF__BASE. Flags win over variables, variables over
 the file config.toml of the home, the file over the defaults.
@@ -97,25 +96,6 @@ the file config.toml of the home, the file over the defaults.
 Exit codes: 0 ok, 1 failed, 2 usage, 3 node not reachable, 4 no match, declined or expired,
 5 not authorised, 6 already running, 7 bad configuration or scenario, 8 verification failed,
 10 simulation assertion failed, 130 interrupted.";
-
-/// A peer-to-peer ride marketplace without a central server.
-#[derive(Debug, Parser)]
-#[command(
-    name = "hailmesh",
-    version,
-    help_template = HELP_TEMPLATE,
-    before_help = COMMAND_GROUPS_HELP,
-    after_help = AFTER_HELP,
-    max_term_width = 110
-)]
-pub struct Cli {
-    /// Flags of all commands.
-    #[command(flatten)]
-    pub global: Global,
-    /// The command.
-    #[command(subcommand)]
-    pub command: Command,
-}
 
 /// Flags of all commands.
 #[derive(Debug, Clone, Default, Args)]
@@ -171,97 +151,6 @@ pub struct Global {
     /// File with the passphrase of the key file; /dev/fd/N works.
     #[arg(long, value_name = "FILE", env = "HAILMESH_PASSPHRASE_FILE", global = true)]
     pub passphrase_file: Option<PathBuf>,
-}
-
-/// The commands.
-#[derive(Debug, Subcommand)]
-#[command(with_extensions())]
-pub enum Command {
-    /// Run a driver node and offer rides.
-    Driver(DriverArgs),
-    /// Run a rider node, for `hailmesh ride` and other programs.
-    Rider(RiderArgs),
-    /// Run a public node, through which others connect; it has no rides.
-    Relay,
-    /// Open the node in a browser; starts a rider if none runs, or a driver with --drive.
-    App(app::AppArgs),
-    /// Tell the node its position; a driver offers rides from there.
-    Here {
-        /// The position in degrees, or a name on the map of your town.
-        #[arg(value_name = "PLACE", allow_hyphen_values = true, value_parser = place::spot)]
-        place: place::Spot,
-    },
-    /// Request a ride, and manage the rides of the node.
-    Ride(RideArgs),
-    /// Show what a ride would cost now, and with which cars. Asks no driver without --probe.
-    Quote(trip::TripArgs),
-    /// Show the driver's offer, or change it with flags; changes outlast a restart.
-    Offer(offer::OfferArgs),
-    /// Show or set the payment code and the number that a driver gives each rider.
-    Payee(notes::PayeeArgs),
-    /// Show the driver's earnings by day.
-    Earnings {
-        /// How many days back, today included.
-        #[arg(long, env = "HAILMESH_DAYS", default_value_t = 7, value_parser = clap::value_parser!(u16).range(1..=3_660))]
-        days: u16,
-    },
-    /// List the offers near a place, or the reasons why there are none.
-    Offers(OffersArgs),
-    /// Show identity, reachability, peers, offers heard, the current ride, and the last
-    /// error with a hint.
-    Status,
-    /// List the peers, or add one.
-    Peers(PeersArgs),
-    /// Print a line that connects another machine to this node.
-    Invite,
-    /// Follow the events of the node.
-    Events(EventsArgs),
-    /// Find problems and say how to solve them.
-    Doctor,
-    /// Run a small city of real nodes in one process; needs no configuration.
-    Demo(DemoArgs),
-    /// Simulate a city: nodes on modelled links, compared with central dispatchers.
-    Sim(sim::SimArgs),
-    /// Check a receipt or evidence offline, and print what it proves.
-    Verify(VerifyArgs),
-    /// Manage the identity key of a home.
-    Key(KeyArgs),
-    /// Manage the configuration.
-    Config(ConfigArgs),
-    /// Write all rides as a table (CSV), or with --json all that the node knows of them.
-    Export(history::ExportArgs),
-    /// Erase other people's contact details from rides that have ended; rides and receipts stay.
-    Erase(history::EraseArgs),
-    /// Manage the map of your town.
-    Map(app::MapArgs),
-    /// Join a co-op: nodes that start later take its network, prices and map.
-    Join(member::JoinArgs),
-    /// Apply to become a member of the co-op, or to change the vehicle.
-    Enrol(member::EnrolArgs),
-    /// Show the co-op, and the driver's membership.
-    Member(member::MemberArgs),
-    /// List or change the rider's favourite and blocked drivers.
-    Drivers(member::DriversArgs),
-    /// Print completions for a shell.
-    Completions {
-        /// The shell.
-        shell: Shell,
-    },
-    /// Print manual pages: hailmesh.1 on stdout, or all of them into a folder.
-    Man {
-        /// Folder for one page per command.
-        #[arg(long, value_name = "DIR", env = "HAILMESH_MAN_OUT")]
-        out: Option<PathBuf>,
-    },
-    /// Print the OpenAPI document of the local API.
-    Openapi,
-    /// Write the driver's statement for a period: a table (CSV) of the fares and fees that riders have signed.
-    ///
-    /// Each row holds its receipt, so that a co-op or a tax adviser can verify the sum. Days are those of this
-    /// machine's time zone. Tips, and what a rider has not signed, are left out; disputed rides count and are marked.
-    Statement(statement::StatementArgs),
-    /// Run a co-op: one link for riders, and credentials for the drivers that its staff have checked.
-    Coop(coop::CoopArgs),
 }
 
 /// `hailmesh driver`.
@@ -327,14 +216,6 @@ pub struct RiderArgs {
     pub at: Option<Place>,
 }
 
-/// `hailmesh ride`.
-#[derive(Debug, Args)]
-pub struct RideArgs {
-    /// The action.
-    #[command(subcommand)]
-    pub action: RideAction,
-}
-
 /// `hailmesh offers`.
 #[derive(Debug, Clone, Args)]
 pub struct OffersArgs {
@@ -373,7 +254,7 @@ pub enum PeersAction {
     List,
     /// Dial a peer and remember it.
     Add {
-        /// Its multiaddress, or a line of `hailmesh invite`.
+        /// The peer's multiaddress, or a line of `hailmesh invite`.
         #[arg(value_name = "MULTIADDR")]
         address: String,
     },
@@ -528,7 +409,7 @@ mod tests {
 
     #[test]
     fn the_command_line_is_sound_and_its_help_names_every_command() {
-        let command = Cli::command();
+        let command = CommandLine::command();
         command.clone().debug_assert();
         for sub in command.get_subcommands() {
             let entry = format!("\n  {} ", sub.get_name());
@@ -551,7 +432,7 @@ mod tests {
             }
             command.get_subcommands().for_each(check);
         }
-        check(&Cli::command());
+        check(&CommandLine::command());
     }
 
     #[test]
@@ -566,7 +447,7 @@ mod tests {
             }
             command.get_subcommands().for_each(check);
         }
-        check(&Cli::command());
+        check(&CommandLine::command());
     }
 
     #[test]

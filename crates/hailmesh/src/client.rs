@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use futures::StreamExt as _;
-use hailmesh_api::types::{CheckJson, DiagnosticsJson, EventJson, LaggedJson, NodeJson, RideJson};
-use hailmesh_api::{Code, Problem, Token};
+use hailmesh_api::schemas::{CheckJson, DiagnosticsJson, EventJson, LaggedJson, NodeJson, Problem, RideJson};
+use hailmesh_api::{Code, Token};
 use hailmesh_market::RideId;
 use hailmesh_node::home::{Home, SMALL_FILE_LIMIT, read_within};
-use hailmesh_types::{Message, Role, plain_text};
+use hailmesh_types::{Role, plain_text};
 use reqwest::header;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -190,12 +190,12 @@ impl Client {
             .hint("it may have been killed: start it again, and it continues its rides")
     }
 
-    /// The same failure with the names of rides instead of their ids, as far as they have any.
+    /// A failure with the names of rides instead of their ids, as far as they have any.
     pub async fn named(&self, mut failure: Failure) -> Failure {
         let words: Vec<String> = failure.message.split([' ', ':']).map(str::to_owned).collect();
         for word in words {
             let Ok(id) = word.parse::<RideId>() else { continue };
-            if let Ok(Some(ride)) = self.ride(id).await
+            if let Ok(Some(ride)) = self.find_ride(id).await
                 && let Some(name) = ride.summary.name
             {
                 failure.message = failure.message.replace(&word, &name);
@@ -208,7 +208,7 @@ impl Client {
     ///
     /// # Errors
     /// As [`Client::get`].
-    pub async fn ride(&self, ride: RideId) -> Result<Option<RideJson>, Failure> {
+    pub async fn find_ride(&self, ride: RideId) -> Result<Option<RideJson>, Failure> {
         let request = self.request(reqwest::Method::GET, &format!("/v1/rides/{ride}"));
         let response = self.send(request).await?;
         match response.status().as_u16() {
@@ -476,15 +476,9 @@ impl From<Failure> for CodedFailure {
 
 /// The refusal of a node, with its own message.
 async fn refusal(response: reqwest::Response) -> CodedFailure {
-    #[derive(Deserialize)]
-    struct Document {
-        #[serde(flatten)]
-        problem: Problem,
-        message: Option<Message>,
-    }
     let status = response.status();
     let text = response.text().await.unwrap_or_default();
-    let Ok(Document { problem, message }) = serde_json::from_str(&text) else {
+    let Ok(problem) = serde_json::from_str::<Problem>(&text) else {
         return Failure::failed(format!("the node answered {status}")).into();
     };
     let exit = match problem.code {
@@ -502,7 +496,7 @@ async fn refusal(response: reqwest::Response) -> CodedFailure {
         Code::StoreUnavailable => failure.hint("`hailmesh doctor` finds the problem"),
         _ => failure,
     };
-    CodedFailure { failure, code: message.map(|message| message.code).unwrap_or_default() }
+    CodedFailure { failure, code: problem.message.map(|message| message.code).unwrap_or_default() }
 }
 
 #[cfg(test)]

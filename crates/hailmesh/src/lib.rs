@@ -22,6 +22,7 @@
 pub mod cli;
 pub mod client;
 pub mod commands;
+mod compat;
 pub mod demo;
 pub mod exit;
 pub mod homes;
@@ -37,23 +38,9 @@ pub mod signals;
 pub mod telemetry;
 pub mod track;
 
-/// An alias of [`receipt_report`].
-#[deprecated(note = "use `receipt_report`")]
-pub mod proof {
-    pub use crate::receipt_report::{Proof, Refuted, broken, check, document, in_words, refutation};
-}
-
-/// An alias of [`track`].
-#[deprecated(note = "use `track`")]
-pub mod route {
-    pub use crate::track::{SPEED_KMH, Stop};
-
-    /// An alias of [`Track`](crate::track::Track).
-    #[deprecated(note = "use `track::Track`")]
-    pub type Route = crate::track::Track;
-}
-
 use std::process::ExitCode;
+
+pub use compat::*;
 
 use crate::cli::CommandLine;
 use crate::exit::{Exit, Failure};
@@ -64,8 +51,8 @@ pub fn main() -> ExitCode {
     // Usage errors exit here with code 2, help and version with 0.
     let line = CommandLine::try_parse_from(std::env::args_os()).unwrap_or_else(|error| error.exit());
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
-    if let Some(cli::Command::Sim(sim)) = &line.command
-        && matches!(sim.action, cli::sim::SimAction::Run(_) | cli::sim::SimAction::Scale(_))
+    if let cli::command::Command::Sim(cli::sim::SimCommand::Run { .. } | cli::sim::SimCommand::Scale(_)) =
+        &line.command
     {
         huge_pages::start_again();
     }

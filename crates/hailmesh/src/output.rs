@@ -8,13 +8,15 @@ pub(crate) mod inert;
 use std::io::{self, IsTerminal as _, Write as _};
 
 use comfy_table::{ContentArrangement, Table, presets};
-use hailmesh_api::types::{ExplainJson, Money, TariffJson};
+use hailmesh_api::schemas::{ExplainJson, Money, TariffJson};
 use hailmesh_types::{Amount, Duration, Tariff};
 use serde::Serialize;
 
 use crate::exit::Failure;
 
 pub use inert::one_line;
+
+pub use crate::compat::in_output::*;
 
 /// The options for output.
 #[derive(Debug, Clone, Copy, Default)]
@@ -270,13 +272,6 @@ pub fn explain(explain: &ExplainJson) -> Vec<String> {
 /// The longest distance to a pickup, metres: a car in a city drives about this far in two
 /// hours, the longest time allowed.
 const PICKUP_DISTANCE_MAX_M: u64 = 30_000;
-
-/// An alias of [`no_match_hint`].
-#[deprecated(note = "use `no_match_hint`")]
-#[must_use]
-pub fn advice(explain: &ExplainJson) -> String {
-    no_match_hint(explain)
-}
 
 /// The next step for a user whose search found no offer.
 #[must_use]

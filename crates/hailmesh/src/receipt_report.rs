@@ -127,7 +127,7 @@ pub fn in_words(proof: &Proof) -> Vec<String> {
 fn receipt_in_words(facts: &ReceiptFacts) -> Vec<String> {
     let (fare, currency) = facts.fare;
     let money = |minor: u64| {
-        crate::output::money(&hailmesh_api::types::Money {
+        crate::output::money(&hailmesh_api::schemas::Money {
             amount: minor,
             currency: currency.as_str().to_owned(),
         })

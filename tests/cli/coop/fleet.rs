@@ -94,8 +94,8 @@ async fn start(office: &Office, profile: &Profile, number: u8, membership: Membe
     let (role, identity) = (Some(Role::Driver), IdentityKey::from_seed(&[number; 32]));
     let config = NodeConfig { role, settings, home: None, identity, registry: Registry::default() };
     let (node, _task) = Node::start(config).await.expect("the node starts");
-    node.coop(CoopCommand::Rules(profile.rules())).await.unwrap();
-    node.coop(CoopCommand::Member(Some(membership))).await.unwrap();
+    node.execute(CoopCommand::Rules(profile.rules())).await.unwrap();
+    node.execute(CoopCommand::Member(Some(membership))).await.unwrap();
     node
 }
 

@@ -15,7 +15,7 @@ const ANY_TEXT: &str = "word";
 
 #[test]
 fn released_commands_and_flags_are_kept() {
-    let command = hailmesh::cli::Cli::command;
+    let command = hailmesh::cli::CommandLine::command;
     let now = facts(command(), Purpose::Check);
     let record = || facts(command(), Purpose::Record).to_string();
     assert_kept("commands.txt", record, |released| Facts::read(released).broken_by(&now));

@@ -133,7 +133,7 @@ impl TownChecker {
         findings.numbers.insert(attacker.peer(), number);
     }
 
-    /// It is about to do this.
+    /// Notes what an attacker is about to do.
     pub(crate) fn acts(&self, number: u32, actions: &[Action]) {
         let mut findings = self.findings();
         let disguised = findings.suspects.get(&number).is_some_and(|suspect| suspect.disguised);
@@ -178,7 +178,7 @@ impl TownChecker {
         self.findings().is_met(number)
     }
 
-    /// Those that are not, yet.
+    /// The attackers whose attack has not taken place yet.
     pub(crate) fn unmet(&self) -> Vec<(u32, Behaviour)> {
         let at_ms = self.at_ms();
         let mut findings = self.findings();
@@ -192,7 +192,7 @@ impl TownChecker {
         unmet.into_iter().map(|number| (number, findings.suspects[&number].behaviour)).collect()
     }
 
-    /// Those that honest nodes would have to hear, and have not so far.
+    /// The attackers that honest nodes would have to hear, and have not so far.
     pub(crate) fn unheard(&self) -> BTreeSet<u32> {
         let findings = self.findings();
         let told = |suspect: &Suspect| suspect.behaviour.met_with().iter().any(|met| is_step(met));
@@ -201,7 +201,7 @@ impl TownChecker {
         unheard.map(|(number, _)| *number).collect()
     }
 
-    /// Those that lie in wait for somebody to ask them, in vain so far.
+    /// The attackers that wait to be asked, in vain so far.
     pub(crate) fn traps(&self) -> Vec<u32> {
         let findings = self.findings();
         let asks = |suspect: &Suspect| suspect.behaviour.met_with().iter().any(|met| !is_step(met));
@@ -266,9 +266,9 @@ impl TownChecker {
 
     /// Follows what an honest node tells its user, until it ends.
     pub(crate) async fn follow(self, host: u32, node: NodeHandle) {
-        let mut events = node.events(Some(0));
+        let mut events = node.updates(Some(0));
         let mut bound: BTreeMap<RideId, AgreementId> = BTreeMap::new();
-        while let Some(item) = events.next().await {
+        while let Some(item) = events.next().await.map(|next| next.item) {
             match item {
                 EventItem::Lagged { missed } => {
                     self.wrong(format!("{missed} events of host {host} are lost"))

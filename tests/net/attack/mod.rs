@@ -73,7 +73,7 @@ async fn every_attack_meets_real_nodes_and_harms_none() {
     println!("seed of the attackers: {seed:?}");
     let mut towns = towns();
     assert_eq!(towns.iter().map(Vec::len).sum::<usize>(), Behaviour::ALL.len(), "everybody comes to town");
-    if cfg!(lacks = "time") {
+    if std::env::var_os("HAILMESH_TEST_ALL").is_none() {
         towns.truncate(1);
     }
     let lived = stream::iter(towns.iter().enumerate()).map(|(number, behaviours)| {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hailmesh_node::market::{Answer, Command, Event, RideId, RideRequest};
+use hailmesh_node::market::{Action, Event, Response, RideId, RideRequest};
 use hailmesh_node::wire::RideState;
 use hailmesh_node::{EventItem, NodeEvent};
 use hailmesh_types::{GeoPoint, Private};
@@ -54,8 +54,8 @@ impl People<'_> {
     }
 
     async fn one_ride(&self, rider: &Person, trap: Option<u32>, request: RideRequest) {
-        let ride = match rider.node.command(Command::RequestRide(Box::new(request))).await {
-            Ok(Answer::Ride(ride)) => ride,
+        let ride = match rider.node.execute(request).await {
+            Ok(Response::Ride(ride)) => ride,
             other => return self.checker.wrong(format!("a rider cannot ask: {other:?}")),
         };
         let settled = |state: RideState| {
@@ -81,7 +81,7 @@ impl People<'_> {
                 let ride = Ride::agreed(driver, rider, ride).await;
                 ride.finish(driver, rider).await;
                 // Back to where the attackers are.
-                driver.command(Command::Move(point(HERE))).await;
+                driver.execute(Action::Move(point(HERE))).await;
                 self.checker.complete();
                 return;
             }
@@ -93,7 +93,7 @@ impl People<'_> {
 
     async fn give_up(&self, person: &Person, ride: RideId) {
         // It may be over already.
-        let _ = person.node.command(Command::Cancel(ride)).await;
+        let _ = person.node.execute(Action::Cancel(ride)).await;
         match person.node.wait_ride(ride, |view| !view.state.is_open(), DEADLINE).await {
             Ok(Some(view)) if !view.state.is_open() => {}
             other => self.checker.wrong(format!("a ride that was given up does not end: {other:?}")),
@@ -102,9 +102,9 @@ impl People<'_> {
 
     /// A driver who does not wait for ever at a kerb where nobody is.
     pub(crate) async fn drive(&self, driver: &Person) {
-        let mut events = driver.node.events(Some(0));
+        let mut events = driver.node.updates(Some(0));
         loop {
-            let item = events.next().await.expect("the node runs");
+            let item = events.next().await.expect("the node runs").item;
             let EventItem::Numbered(numbered) = item else { continue };
             let NodeEvent::Market(Event::Ride { ride, state: RideState::Firm, .. }) = numbered.event else {
                 continue;

@@ -218,7 +218,7 @@ pub(super) async fn a_peer_that_reads_a_few_bytes_a_second_is_closed_and_delays_
     eventually("the slow reader", async || is_there().await.then_some(())).await;
     slow_down.send_replace(true);
     ride(&driver, &rider).await;
-    let mut events = driver.node.events(Some(driver.node.last_event_id()));
+    let mut events = driver.node.updates(Some(driver.node.last_event_id()));
     let gone = async {
         while is_there().await {
             events.next().await.expect("the node runs");

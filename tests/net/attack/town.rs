@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures::future::{join, join_all};
 use hailmesh_node::NodeStatus;
 use hailmesh_node::config::Settings;
-use hailmesh_node::market::{Command, Record, RideRequest};
+use hailmesh_node::market::{Action, Record, RideRequest};
 use hailmesh_node::wire::{Ed25519, RideState};
 use hailmesh_sim::adversary::{Attacker, Behaviour, Setup};
 use hailmesh_sim::checker::{AttackTally, EXPOSED_WITHIN_MS};
@@ -251,7 +251,7 @@ pub(crate) fn setup(mut seed: [u8; 32], number: u32) -> Setup {
 async fn ask_in_vain(checker: &TownChecker, rider: &Person) {
     let patience = hailmesh_types::Duration::from_secs(600);
     let request = RideRequest { features: Features::RAMP, patience, ..ride_request() };
-    if let Err(error) = rider.node.command(Command::RequestRide(Box::new(request))).await {
+    if let Err(error) = rider.node.execute(request).await {
         checker.wrong(format!("a rider cannot ask: {error}"));
     }
 }
@@ -259,7 +259,7 @@ async fn ask_in_vain(checker: &TownChecker, rider: &Person) {
 async fn give_up(checker: &TownChecker, rider: &Person) {
     for view in rider.node.rides().await.unwrap() {
         if view.state.is_open()
-            && let Err(error) = rider.node.command(Command::Cancel(view.ride)).await
+            && let Err(error) = rider.node.execute(Action::Cancel(view.ride)).await
         {
             checker.wrong(format!("a rider cannot give up: {error}"));
         }

@@ -3,7 +3,7 @@
 use std::sync::PoisonError;
 
 use hailmesh_node::market::coop::Ineligibility;
-use hailmesh_node::market::{Action, Command, DriverProfile, NoteCommand, Role, SideState};
+use hailmesh_node::market::{Action, DriverProfile, NoteCommand, Role, SideState};
 use hailmesh_pay::PayeeError;
 use hailmesh_rt::time::{Duration, sleep};
 use hailmesh_types::Features;
@@ -60,7 +60,7 @@ impl Account {
             }
         }
         if go_online || !is_offline {
-            self.node().execute(Command::GoOnline(offer.clone())).await?;
+            self.node().execute(Action::GoOnline(offer.clone())).await?;
         }
         self.save_offer(offer)
     }
@@ -106,7 +106,7 @@ impl Account {
         let (Some(silence), node) = (silence, self.node().clone()) else { return };
         hailmesh_rt::spawn(async move {
             if timer.run_until_cancelled(sleep(silence)).await.is_some()
-                && node.execute(Command::GoOffline).await.is_ok()
+                && node.execute(Action::GoOffline).await.is_ok()
             {
                 tracing::info!("the driver's app is silent: no rides are offered");
             }
@@ -138,7 +138,7 @@ impl Account {
         let Some(mut offer) = self.offer().filter(is_stale) else { return Ok(()) };
         offer.features = Features::from_bits(offer.features.bits() ^ Features::TRANSFERS.bits());
         if self.is_online().await? {
-            self.node().execute(Command::GoOnline(offer.clone())).await?;
+            self.node().execute(Action::GoOnline(offer.clone())).await?;
         }
         self.save_offer(offer)
     }

@@ -1,7 +1,7 @@
 //! What a node with issuers does by itself: it keeps their revocations, and asks its co-op for news.
 
 use hailmesh_coop::{Base64, NEWS_PATH, News};
-use hailmesh_node::market::Command;
+use hailmesh_node::market::Action;
 use hailmesh_node::market::coop::{CoopCommand, Ineligibility};
 use hailmesh_rt::time::{Duration, Instant, timeout};
 use tokio::sync::{Mutex, Notify, OnceCell};
@@ -14,7 +14,7 @@ use crate::storage::Document;
 
 /// The pause between two syncs.
 const SYNC_INTERVAL: Duration = Duration::from_secs(300);
-/// The same while an application waits for a clerk, and after a failure. It grows with each sync.
+/// The least pause between syncs while an application waits for a clerk, and after a failure. Each sync lengthens it.
 const RETRY_DELAY_MIN: Duration = Duration::from_secs(2);
 const APPLICATION_POLL_INTERVAL_MAX: Duration = Duration::from_secs(15);
 const RETRY_DELAY_MAX: Duration = Duration::from_secs(60);
@@ -212,14 +212,14 @@ impl Account {
         if offer != before {
             self.save_offer(offer.clone())?;
             if is_online {
-                self.node().execute(Command::GoOnline(offer)).await?;
+                self.node().execute(Action::GoOnline(offer)).await?;
             }
         }
         self.node().execute(CoopCommand::Member(member)).await?;
         if is_online
             && coop.ineligibility(self.node().coop_view().await?.flaw) == Some(Ineligibility::Revoked)
         {
-            self.node().execute(Command::GoOffline).await?;
+            self.node().execute(Action::GoOffline).await?;
         }
         Ok(())
     }

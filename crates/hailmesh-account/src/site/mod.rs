@@ -22,7 +22,7 @@ use crate::map::Map;
 
 /// Most push tokens and live links that a node serves at a time; a desk has many. The oldest is dropped.
 const TASKS_MAX: usize = 128;
-/// So many of the latest rides are taken up again after a start, beside those under way.
+/// How many of the latest rides are taken up again after a start, beside those under way.
 const RESUMED_RIDES: usize = 4;
 
 /// A node as a client of sites.
@@ -53,7 +53,7 @@ impl Tasks {
 impl Sites {
     /// Serves every push token and live link in the notes of a ride.
     pub(crate) async fn serve(self: Arc<Self>, closing: CancellationToken) {
-        let (mut events, mut tasks) = (self.node.events(Some(self.node.last_event_id())), Tasks::default());
+        let (mut events, mut tasks) = (self.node.updates(Some(self.node.last_event_id())), Tasks::default());
         let mut changed = self.latest_rides().await;
         loop {
             for ride in changed {
@@ -73,7 +73,7 @@ impl Sites {
                     );
                 }
             }
-            changed = match closing.run_until_cancelled(events.next()).await.flatten() {
+            changed = match closing.run_until_cancelled(events.next()).await.flatten().map(|next| next.item) {
                 Some(EventItem::Lagged { .. }) => self.latest_rides().await,
                 Some(item) => ride_of(&item).into_iter().collect(),
                 None => return,

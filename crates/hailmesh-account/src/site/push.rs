@@ -36,7 +36,7 @@ impl Sites {
 
     /// Runs until the ride has another token or none.
     pub(super) async fn serve_token(self: Arc<Self>, ride: RideId, token: SiteToken) -> Option<()> {
-        let mut events = self.node.events(Some(self.node.last_event_id()));
+        let mut events = self.node.updates(Some(self.node.last_event_id()));
         let (mut client, mut pushed) = (Client::new(&self, &token), BTreeSet::new());
         let (mut is_ready, mut failures) = (false, 0);
         while failures < FAILURES_MAX {
@@ -48,7 +48,7 @@ impl Sites {
             let waiting = &self.unanswered(ride, &token).await? - &pushed;
             if waiting.is_empty() {
                 let change = async {
-                    while ride_of(&events.next().await?) != Some(ride) {}
+                    while ride_of(&events.next().await?.item) != Some(ride) {}
                     Some(())
                 };
                 if is_over {

@@ -10,9 +10,8 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use super::{Scope, Token, digest, hex};
-use crate::http::error::ApiError;
-use crate::http::problem::Code;
 use crate::http::refusal::ApiRefusal;
+use crate::schemas::{Code, Problem};
 
 /// Most sessions; the one that was not used for longest makes room.
 const SESSIONS_MAX: usize = 64;
@@ -109,7 +108,7 @@ impl Sessions {
     }
 
     /// A code that opens one session of this scope.
-    pub(crate) fn invite(&self, scope: Scope) -> Result<String, ApiError> {
+    pub(crate) fn invite(&self, scope: Scope) -> Result<String, Problem> {
         let code = random()?;
         self.with(|inner| {
             let now = Instant::now();
@@ -123,15 +122,15 @@ impl Sessions {
     }
 
     /// Opens the session of a code, which then is used up.
-    pub(crate) fn join(&self, code: &str, device: &str, now_ms: u64) -> Result<(Token, Session), ApiError> {
-        let token = Token::random().map_err(|error| ApiError::new(Code::Internal, error.to_string()))?;
+    pub(crate) fn join(&self, code: &str, device: &str, now_ms: u64) -> Result<(Token, Session), Problem> {
+        let token = Token::random().map_err(|error| Problem::new(Code::Internal, error.to_string()))?;
         let id = random()?[..12].to_owned();
         self.with(|inner| {
             let wanted = digest(code);
             let found = inner.links.iter().position(|link| digest(&link.code) == wanted);
             let link = found.map(|at| inner.links.remove(at)).filter(|link| link.until > Instant::now());
             let Some(Link { scope, .. }) = link else {
-                return Err(ApiError::with_message(Code::Unauthorised, ApiRefusal::LinkExpired));
+                return Err(Problem::with_message(Code::Unauthorised, ApiRefusal::LinkExpired));
             };
             let session = Session {
                 id,
@@ -190,8 +189,8 @@ fn hash_of(token: &str) -> String {
     hex(&digest(token))
 }
 
-fn random() -> Result<String, ApiError> {
-    let token = Token::random().map_err(|error| ApiError::new(Code::Internal, error.to_string()))?;
+fn random() -> Result<String, Problem> {
+    let token = Token::random().map_err(|error| Problem::new(Code::Internal, error.to_string()))?;
     Ok(token.expose()[..CODE_LEN].to_owned())
 }
 

@@ -14,8 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::IntoParams;
 
-use crate::http::error::ApiError;
-use crate::http::problem::Code;
+use crate::schemas::{Code, Problem};
 
 /// Longest `?wait`.
 const WAIT_MAX: Duration = Duration::from_secs(120);
@@ -26,28 +25,28 @@ const PAGE_RIDES_DEFAULT: usize = 100;
 pub(crate) struct Body<T>(pub(crate) T, pub(crate) Bytes);
 
 impl<S: Send + Sync, T: DeserializeOwned + Serialize> FromRequest<S> for Body<T> {
-    type Rejection = ApiError;
+    type Rejection = Problem;
 
-    async fn from_request(request: Request, state: &S) -> Result<Self, ApiError> {
+    async fn from_request(request: Request, state: &S) -> Result<Self, Problem> {
         let kind = request.headers().get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
         let essence = kind.and_then(|kind| kind.split(';').next()).map(str::trim);
         if !essence.is_some_and(|essence| essence.eq_ignore_ascii_case("application/json")) {
-            return Err(ApiError::new(
+            return Err(Problem::new(
                 Code::NotJson,
                 format!("content type {:?}: expected application/json", kind.unwrap_or("(none)")),
             ));
         }
         let bytes = Bytes::from_request(request, state).await.map_err(|rejection| {
             if rejection.status() == axum::http::StatusCode::PAYLOAD_TOO_LARGE {
-                ApiError::new(Code::TooLarge, "a body may hold 65536 bytes")
+                Problem::new(Code::TooLarge, "a body may hold 65536 bytes")
             } else {
-                ApiError::new(Code::BadBody, rejection.body_text())
+                Problem::new(Code::BadBody, rejection.body_text())
             }
         })?;
         let mut deserializer = serde_json::Deserializer::from_slice(&bytes);
         let value = serde_path_to_error::deserialize(&mut deserializer)
-            .map_err(|error| ApiError::new(Code::BadBody, unreadable(&error)))?;
-        deserializer.end().map_err(|error| ApiError::new(Code::BadBody, format!("body: {error}")))?;
+            .map_err(|error| Problem::new(Code::BadBody, unreadable(&error)))?;
+        deserializer.end().map_err(|error| Problem::new(Code::BadBody, format!("body: {error}")))?;
         refuse_lists(&value, &bytes)?;
         Ok(Self(value, bytes))
     }
@@ -56,12 +55,12 @@ impl<S: Send + Sync, T: DeserializeOwned + Serialize> FromRequest<S> for Body<T>
 impl<T: DeserializeOwned + Serialize> Body<T> {
     /// The body as a partial update: what it leaves out is taken from `before`, also within an object. A list
     /// is replaced as a whole.
-    pub(crate) fn over(&self, before: &T) -> Result<T, ApiError> {
+    pub(crate) fn over(&self, before: &T) -> Result<T, Problem> {
         let merged = serde_json::to_value(before).and_then(|mut all| {
             merge(&mut all, serde_json::from_slice(&self.1)?);
             serde_json::from_value(all)
         });
-        merged.map_err(|error| ApiError::new(Code::BadBody, format!("body: {error}")))
+        merged.map_err(|error| Problem::new(Code::BadBody, format!("body: {error}")))
     }
 }
 
@@ -82,13 +81,13 @@ pub(crate) fn accepts_json(headers: &http::HeaderMap) -> bool {
 
 /// Refuses lists in place of objects. serde also reads a struct from a list of its fields,
 /// which the document does not allow.
-fn refuse_lists(read: &impl Serialize, bytes: &[u8]) -> Result<(), ApiError> {
-    let unreadable = |error| ApiError::new(Code::BadBody, format!("body: {error}"));
+fn refuse_lists(read: &impl Serialize, bytes: &[u8]) -> Result<(), Problem> {
+    let unreadable = |error| Problem::new(Code::BadBody, format!("body: {error}"));
     let said: Value = serde_json::from_slice(bytes).map_err(unreadable)?;
     let read = serde_json::to_value(read).map_err(unreadable)?;
     match listed(&said, &read) {
         None => Ok(()),
-        Some(path) => Err(ApiError::new(Code::BadBody, format!("body{path}: a list: expected an object"))),
+        Some(path) => Err(Problem::new(Code::BadBody, format!("body{path}: a list: expected an object"))),
     }
 }
 
@@ -121,12 +120,12 @@ fn unreadable(error: &serde_path_to_error::Error<serde_json::Error>) -> String {
 pub(crate) struct Params<T>(pub(crate) T);
 
 impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Params<T> {
-    type Rejection = ApiError;
+    type Rejection = Problem;
 
-    async fn from_request_parts(parts: &mut http::request::Parts, state: &S) -> Result<Self, ApiError> {
+    async fn from_request_parts(parts: &mut http::request::Parts, state: &S) -> Result<Self, Problem> {
         let query = Query::<T>::from_request_parts(parts, state).await;
         let Query(value) = query.map_err(|rejection| {
-            ApiError::new(Code::BadParameter, format!("query: {}", rejection.body_text()))
+            Problem::new(Code::BadParameter, format!("query: {}", rejection.body_text()))
         })?;
         Ok(Self(value))
     }
@@ -136,12 +135,12 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Params<T> {
 pub(crate) struct PathParams<T>(pub(crate) T);
 
 impl<S: Send + Sync, T: DeserializeOwned + Send> FromRequestParts<S> for PathParams<T> {
-    type Rejection = ApiError;
+    type Rejection = Problem;
 
-    async fn from_request_parts(parts: &mut http::request::Parts, state: &S) -> Result<Self, ApiError> {
+    async fn from_request_parts(parts: &mut http::request::Parts, state: &S) -> Result<Self, Problem> {
         let path = Path::<T>::from_request_parts(parts, state).await;
         let Path(found) =
-            path.map_err(|rejection| ApiError::new(Code::BadParameter, rejection.body_text()))?;
+            path.map_err(|rejection| Problem::new(Code::BadParameter, rejection.body_text()))?;
         Ok(Self(found))
     }
 }
@@ -150,19 +149,19 @@ impl<S: Send + Sync, T: DeserializeOwned + Send> FromRequestParts<S> for PathPar
 pub(crate) struct RidePath(pub(crate) RideId);
 
 impl<S: Send + Sync> FromRequestParts<S> for RidePath {
-    type Rejection = ApiError;
+    type Rejection = Problem;
 
-    async fn from_request_parts(parts: &mut http::request::Parts, state: &S) -> Result<Self, ApiError> {
+    async fn from_request_parts(parts: &mut http::request::Parts, state: &S) -> Result<Self, Problem> {
         let PathParams(text) = PathParams::<String>::from_request_parts(parts, state).await?;
         text.parse()
     }
 }
 
 impl FromStr for RidePath {
-    type Err = ApiError;
+    type Err = Problem;
 
-    fn from_str(text: &str) -> Result<Self, ApiError> {
-        let ride = text.parse().map_err(|error| ApiError::new(Code::BadParameter, format!("{error}")))?;
+    fn from_str(text: &str) -> Result<Self, Problem> {
+        let ride = text.parse().map_err(|error| Problem::new(Code::BadParameter, format!("{error}")))?;
         Ok(Self(ride))
     }
 }
@@ -171,11 +170,11 @@ impl FromStr for RidePath {
 pub(crate) struct BookingPath(pub(crate) BookingId);
 
 impl<S: Send + Sync> FromRequestParts<S> for BookingPath {
-    type Rejection = ApiError;
+    type Rejection = Problem;
 
-    async fn from_request_parts(parts: &mut http::request::Parts, state: &S) -> Result<Self, ApiError> {
+    async fn from_request_parts(parts: &mut http::request::Parts, state: &S) -> Result<Self, Problem> {
         let PathParams(text) = PathParams::<String>::from_request_parts(parts, state).await?;
-        let bad = |_| ApiError::new(Code::BadParameter, "booking id: expected 64 hexadecimal digits");
+        let bad = |_| Problem::new(Code::BadParameter, "booking id: expected 64 hexadecimal digits");
         Ok(Self(BookingId(text.parse().map_err(bad)?)))
     }
 }
@@ -205,10 +204,10 @@ pub(crate) struct QuoteQuery {
 
 impl WaitQuery {
     /// The time to wait, zero without the parameter.
-    pub(crate) fn duration(&self) -> Result<Duration, ApiError> {
+    pub(crate) fn duration(&self) -> Result<Duration, Problem> {
         let Some(text) = &self.wait else { return Ok(Duration::ZERO) };
         parse_span(text).filter(|span| *span <= WAIT_MAX).ok_or_else(|| {
-            ApiError::new(
+            Problem::new(
                 Code::BadParameter,
                 format!("wait {text:?}: expected up to {} s, such as 30s or 500ms", WAIT_MAX.as_secs()),
             )
@@ -230,16 +229,16 @@ pub(crate) struct PageQuery {
 
 impl PageQuery {
     /// The ride before which the page begins, and its greatest length.
-    pub(crate) fn page(&self) -> Result<(Option<RideId>, usize), ApiError> {
+    pub(crate) fn page(&self) -> Result<(Option<RideId>, usize), Problem> {
         let limit = self.limit.unwrap_or(PAGE_RIDES_DEFAULT);
         if !(1..=RIDES_MAX).contains(&limit) {
-            return Err(ApiError::new(
+            return Err(Problem::new(
                 Code::BadParameter,
                 format!("limit {limit}: expected 1 to {RIDES_MAX}"),
             ));
         }
         let read = |text: &String| {
-            text.parse().map_err(|error| ApiError::new(Code::BadParameter, format!("before: {error}")))
+            text.parse().map_err(|error| Problem::new(Code::BadParameter, format!("before: {error}")))
         };
         Ok((self.before.as_ref().map(read).transpose()?, limit))
     }
@@ -276,7 +275,7 @@ mod tests {
         assert_eq!(wait("500ms").unwrap(), Duration::from_millis(500));
         assert_eq!(wait("2m").unwrap(), WAIT_MAX);
         for bad in ["", "30", "s", "3h", "-1s", "121s", "1.5s"] {
-            assert_eq!(wait(bad).unwrap_err().problem.code, Code::BadParameter, "{bad}");
+            assert_eq!(wait(bad).unwrap_err().code, Code::BadParameter, "{bad}");
         }
     }
 }

@@ -8,8 +8,7 @@ use hailmesh_node::market::RideId;
 use sha2::{Digest, Sha256};
 use tokio::sync::OnceCell;
 
-use crate::http::error::ApiError;
-use crate::http::problem::Code;
+use crate::schemas::{Code, Problem};
 
 /// Most keys that are stored; the oldest one is removed first.
 const KEYS_MAX: usize = 1_024;
@@ -17,13 +16,13 @@ const KEYS_MAX: usize = 1_024;
 const KEY_BYTES_MAX: usize = 128;
 
 /// The key of a request.
-pub(crate) fn key_of(headers: &HeaderMap) -> Result<&str, ApiError> {
+pub(crate) fn key_of(headers: &HeaderMap) -> Result<&str, Problem> {
     let key = headers.get("idempotency-key").map(|value| value.to_str().unwrap_or_default());
     let key = key.ok_or_else(|| {
-        ApiError::new(Code::IdempotencyKeyMissing, "send a new random Idempotency-Key with every new request")
+        Problem::new(Code::IdempotencyKeyMissing, "send a new random Idempotency-Key with every new request")
     })?;
     if key.is_empty() || key.len() > KEY_BYTES_MAX || !key.bytes().all(|byte| byte.is_ascii_graphic()) {
-        return Err(ApiError::new(
+        return Err(Problem::new(
             Code::BadParameter,
             format!("Idempotency-Key {key:?}: expected 1 to {KEY_BYTES_MAX} visible ASCII characters"),
         ));
@@ -31,8 +30,8 @@ pub(crate) fn key_of(headers: &HeaderMap) -> Result<&str, ApiError> {
     Ok(key)
 }
 
-pub(crate) fn reused(key: &str) -> ApiError {
-    ApiError::new(
+pub(crate) fn reused(key: &str) -> Problem {
+    Problem::new(
         Code::IdempotencyKeyReused,
         format!("Idempotency-Key {key:?} came with another body before: use a new key"),
     )
@@ -62,7 +61,7 @@ impl IdempotencyKeys {
     ///
     /// # Errors
     /// When the key came with another body before.
-    pub(crate) fn entry(&self, key: &str, body: &[u8]) -> Result<Arc<Entry>, ApiError> {
+    pub(crate) fn entry(&self, key: &str, body: &[u8]) -> Result<Arc<Entry>, Problem> {
         let body: [u8; 32] = Sha256::digest(body).into();
         let mut inner = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(entry) = inner.entries.get(key) {
@@ -89,10 +88,10 @@ mod tests {
         let table = IdempotencyKeys::default();
         let first = table.entry("a", b"{}").unwrap();
         assert!(Arc::ptr_eq(&first, &table.entry("a", b"{}").unwrap()));
-        assert_eq!(table.entry("a", b"{ }").unwrap_err().problem.code, Code::IdempotencyKeyReused);
+        assert_eq!(table.entry("a", b"{ }").unwrap_err().code, Code::IdempotencyKeyReused);
         for key in ["", "a b"] {
             let headers = HeaderMap::from_iter([("idempotency-key".parse().unwrap(), key.parse().unwrap())]);
-            assert_eq!(key_of(&headers).unwrap_err().problem.code, Code::BadParameter);
+            assert_eq!(key_of(&headers).unwrap_err().code, Code::BadParameter);
         }
     }
 

@@ -6,7 +6,7 @@ use hailmesh_types::Features;
 use serde::Serialize;
 
 use super::to_json::time;
-use crate::types::{
+use crate::schemas::{
     BookingJson, Money, OpenBookingJson, PassengerTextJson, PromiseJson, VehicleJson, WaypointJson,
 };
 

@@ -1,37 +1,24 @@
 //! The fields of events by their type, for both the stream and the document.
 
+use std::collections::BTreeMap;
+
 use hailmesh_node::market::{Event, Update};
 use hailmesh_node::wire::EvidenceKind;
 use hailmesh_node::{NodeEvent, Numbered};
+use hailmesh_types::{Arg, Message};
 use serde::Serialize;
 use serde_json::Value;
 use utoipa::ToSchema;
 
 use crate::json::to_json::{time, wanted_json};
-use crate::types::{EventJson, MessageField, Money, NoticeFields};
+use crate::schemas::{ArgSchema, EventJson, MessageSchema, Money};
 
-/// An event as the stream and the command line print it: with the code of its message, if it has one.
-#[doc(hidden)]
+/// An event as the stream and the command line print it. The `update` gives the code of its message.
 #[must_use]
 pub fn update_event(numbered: &Numbered, update: Option<&Update>) -> EventJson {
-    let added = match (update, update.and_then(Update::message)) {
-        (Some(Update::Notice(_) | Update::Message(_)), Some(notice)) => {
-            serde_json::to_value(NoticeFields { code: notice.code, args: notice.args })
-        }
-        (_, message) => serde_json::to_value(MessageField::of(message)),
-    };
-    let mut event = numbered_event(numbered);
-    if let Ok(Value::Object(added)) = added {
-        event.fields.extend(added);
-    }
-    event
-}
-
-/// An event with its English alone.
-#[must_use]
-pub fn numbered_event(numbered: &Numbered) -> EventJson {
     // An enum with a tag becomes an object, and the tag is a string.
-    let mut fields = match serde_json::to_value(EventFields::from(numbered)) {
+    let mut fields = match serde_json::to_value(EventFields::new(numbered, update.and_then(Update::message)))
+    {
         Ok(Value::Object(fields)) => fields,
         _ => serde_json::Map::new(),
     };
@@ -59,6 +46,10 @@ pub(crate) enum EventFields {
         cancelled_by: Option<String>,
         /// The reason, if it is not obvious.
         reason: Option<String>,
+        /// What this object says in English, with a code. Absent for a person's words, and where there is no code.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = MessageSchema, required = false)]
+        message: Option<Message>,
     },
     /// A rider waits for the answer of this driver: accept, decline or counter.
     Asked {
@@ -83,7 +74,7 @@ pub(crate) enum EventFields {
         towards: Option<String>,
         /// How long the rider waits for an answer.
         until: String,
-        /// The same as a duration.
+        /// How long the rider waits for an answer, as a duration.
         valid_ms: u64,
     },
     /// The driver proposes a final fare that needs the rider's consent: accept or decline.
@@ -95,6 +86,10 @@ pub(crate) enum EventFields {
         total: u64,
         /// Why the rider has to decide.
         doubt: String,
+        /// What this object says in English, with a code. Absent for a person's words, and where there is no code.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = MessageSchema, required = false)]
+        message: Option<Message>,
     },
     /// The other side of a firm ride has told something that the ride shows now: where it is, the exact pickup,
     /// who waits there, the destination, or the vehicle.
@@ -110,12 +105,16 @@ pub(crate) enum EventFields {
         name: Option<String>,
         /// The reason.
         reason: String,
+        /// What this object says in English, with a code. Absent for a person's words, and where there is no code.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = MessageSchema, required = false)]
+        message: Option<Message>,
     },
     /// The node has published or changed its offer.
     OfferPublished {
         /// Driver or rider offer.
         role: String,
-        /// Its sequence number.
+        /// The offer's sequence number.
         seq: u64,
     },
     /// The node has withdrawn its offer.
@@ -144,6 +143,11 @@ pub(crate) enum EventFields {
     Notice {
         /// The text.
         text: String,
+        /// As in a `Message`.
+        code: String,
+        /// As in a `Message`.
+        #[schema(value_type = BTreeMap<String, ArgSchema>)]
+        args: BTreeMap<String, Arg>,
     },
     /// A peer has connected or disconnected.
     Peers {
@@ -161,12 +165,12 @@ pub(crate) enum EventFields {
     },
 }
 
-impl From<&Numbered> for EventFields {
-    fn from(numbered: &Numbered) -> Self {
+impl EventFields {
+    fn new(numbered: &Numbered, message: Option<Message>) -> Self {
         let peers =
             |peers: usize, change: &str| Self::Peers { peers: peers as u64, change: change.to_owned() };
         match &numbered.event {
-            NodeEvent::Market(event) => Self::of_market(event, numbered),
+            NodeEvent::Market(event) => Self::of_market(event, numbered, message),
             NodeEvent::PeerUp { peers: now } => peers(*now, "up"),
             NodeEvent::PeerDown { peers: now } => peers(*now, "down"),
             NodeEvent::Problem(problem) => {
@@ -174,10 +178,8 @@ impl From<&Numbered> for EventFields {
             }
         }
     }
-}
 
-impl EventFields {
-    fn of_market(event: &Event, numbered: &Numbered) -> Self {
+    fn of_market(event: &Event, numbered: &Numbered, message: Option<Message>) -> Self {
         let name = numbered.ride.name.clone();
         match event {
             Event::Ride { ride, role, state, reason } => Self::Ride {
@@ -187,6 +189,7 @@ impl EventFields {
                 state: state.name().to_owned(),
                 cancelled_by: numbered.ride.cancelled_by.map(|role| role.name().to_owned()),
                 reason: reason.clone(),
+                message,
             },
             Event::Asked { ride, wanted } => {
                 let valid_ms = wanted.until.millis_since(numbered.at);
@@ -211,11 +214,15 @@ impl EventFields {
                 name,
                 total: total.minor(),
                 doubt: doubt.to_string(),
+                message,
             },
             Event::Seen { ride } => Self::Seen { ride_id: ride.to_string(), name },
-            Event::BoardingRefused { ride, reason } => {
-                Self::BoardingRefused { ride_id: ride.to_string(), name, reason: (*reason).to_owned() }
-            }
+            Event::BoardingRefused { ride, reason } => Self::BoardingRefused {
+                ride_id: ride.to_string(),
+                name,
+                reason: (*reason).to_owned(),
+                message,
+            },
             Event::OfferPublished { role, seq } => {
                 Self::OfferPublished { role: role.name().to_owned(), seq: *seq }
             }
@@ -226,7 +233,10 @@ impl EventFields {
             }
             Event::Cloned { key } => Self::Cloned { key: key.to_string() },
             Event::KeyReplaced { key } => Self::KeyReplaced { key: key.to_string() },
-            Event::Notice(text) => Self::Notice { text: text.clone() },
+            Event::Notice(text) => {
+                let Message { code, args, .. } = message.unwrap_or_else(|| Message::plain(text));
+                Self::Notice { text: text.clone(), code, args }
+            }
         }
     }
 }

@@ -13,11 +13,9 @@ use hailmesh_types::{
     PublicKey, Resolution, Seats, Tariff, Text, visible,
 };
 
-use crate::http::error::ApiError;
-use crate::http::problem::Code;
 use crate::http::refusal::ApiRefusal;
-use crate::types::{
-    CompleteJson, DisputeJson, OffersQuery, Point, ProfileJson, QuoteRequestJson, RateJson, RequestFields,
+use crate::schemas::{
+    Code, CompleteJson, DisputeJson, OffersQuery, Point, Problem, ProfileJson, QuoteRequestJson, RateJson,
     RideRequestJson, TariffChangeJson, VehicleJson, WaypointJson,
 };
 
@@ -35,17 +33,17 @@ const TRIP_WITHOUT_LIMIT_MAX_M: f64 = 100_000.0;
 const OFFERS_DEFAULT: u32 = 50;
 const OFFERS_MAX: u32 = 500;
 
-pub(crate) fn bad(what: &str, error: impl Into<Message>) -> ApiError {
+pub(crate) fn bad(what: &str, error: impl Into<Message>) -> Problem {
     bad_value(error.into().in_field(what))
 }
 
-fn bad_value(error: impl Into<Message>) -> ApiError {
-    ApiError::with_message(Code::BadValue, error)
+fn bad_value(error: impl Into<Message>) -> Problem {
+    Problem::with_message(Code::BadValue, error)
 }
 
 /// Checks a position. `known` is a position that is certainly right: one near it is
 /// accepted without the check for exchanged coordinates.
-pub(crate) fn point(point: Point, known: Option<GeoPoint>) -> Result<GeoPoint, ApiError> {
+pub(crate) fn point(point: Point, known: Option<GeoPoint>) -> Result<GeoPoint, Problem> {
     let Point { lat, lon, sure } = point;
     GeoPoint::from_degrees(lat, lon).and_then(|point| Place { point, sure }.check(known)).map_err(|error| {
         let insist =
@@ -55,22 +53,22 @@ pub(crate) fn point(point: Point, known: Option<GeoPoint>) -> Result<GeoPoint, A
     })
 }
 
-pub(crate) fn class(name: Option<&str>) -> Result<Class, ApiError> {
+pub(crate) fn class(name: Option<&str>) -> Result<Class, Problem> {
     name.map_or(Ok(Class::STANDARD), |name| {
         name.parse()
-            .map_err(|error: hailmesh_types::ClassError| ApiError::new(Code::BadValue, error.to_string()))
+            .map_err(|error: hailmesh_types::ClassError| Problem::new(Code::BadValue, error.to_string()))
     })
 }
 
-fn seats(seats: Option<u8>) -> Result<Seats, ApiError> {
+fn seats(seats: Option<u8>) -> Result<Seats, Problem> {
     seats.map_or(Ok(Seats::ONE), |seats| Seats::new(seats).map_err(bad_value))
 }
 
-fn features(names: &[String]) -> Result<Features, ApiError> {
+fn features(names: &[String]) -> Result<Features, Problem> {
     names.iter().try_fold(Features::NONE, |all, name| {
         let known = FEATURE_NAMES.iter().find(|(known, _)| known == name);
         known.map(|(_, bit)| all.union(*bit)).ok_or_else(|| {
-            ApiError::new(
+            Problem::new(
                 Code::BadValue,
                 format!("feature {name:?}: expected ramp, child-seat, pets, luggage, quiet or transfers"),
             )
@@ -78,21 +76,21 @@ fn features(names: &[String]) -> Result<Features, ApiError> {
     })
 }
 
-pub(crate) fn amount(what: &str, minor: u64) -> Result<Amount, ApiError> {
+pub(crate) fn amount(what: &str, minor: u64) -> Result<Amount, Problem> {
     Amount::from_minor(minor).map_err(|error| bad(what, error))
 }
 
 /// A text for the card of a rider or a vehicle: at most `N` characters.
-pub(crate) fn text<const N: usize>(what: &str, content: &str) -> Result<Text<N>, ApiError> {
+pub(crate) fn text<const N: usize>(what: &str, content: &str) -> Result<Text<N>, Problem> {
     Text::typed(content).map_err(|error| bad(what, error))
 }
 
-pub(crate) fn phone(content: &str) -> Result<Text<24>, ApiError> {
+pub(crate) fn phone(content: &str) -> Result<Text<24>, Problem> {
     Text::phone(content).map_err(|error| bad("phone", error))
 }
 
 /// A text for a statement: at most `N` bytes. Its writer cannot count those, so the error says how much to cut.
-fn signed_text<const N: usize>(content: &str) -> Result<Text<N>, ApiError> {
+fn signed_text<const N: usize>(content: &str) -> Result<Text<N>, Problem> {
     let content = visible(content);
     let surplus = content[content.floor_char_boundary(N)..].chars().count();
     Text::new(content).map_err(|error| {
@@ -105,8 +103,8 @@ fn signed_text<const N: usize>(content: &str) -> Result<Text<N>, ApiError> {
 pub(crate) fn search_from_query(
     query: &OffersQuery,
     known: Option<GeoPoint>,
-) -> Result<SearchRequest, ApiError> {
-    let parameter = |error: String| ApiError::new(Code::BadParameter, error);
+) -> Result<SearchRequest, Problem> {
+    let parameter = |error: String| Problem::new(Code::BadParameter, error);
     let near = query.near.as_deref().map(|near| near.parse::<Place>()?.check(known)).transpose();
     let limit = query.limit.unwrap_or(OFFERS_DEFAULT);
     if !(1..=OFFERS_MAX).contains(&limit) {
@@ -127,29 +125,29 @@ pub(crate) fn search_from_query(
 }
 
 /// Turns a wrong value in a query into a wrong parameter.
-fn in_query(error: ApiError) -> ApiError {
+fn in_query(error: Problem) -> Problem {
     error.into_kind(Code::BadParameter)
 }
 
 /// The ride whose fare is asked for.
 pub(crate) fn quoted_request(json: QuoteRequestJson) -> RideRequestJson {
-    let QuoteRequestJson { from, to, class, seats, features, pickup_within_ms } = json;
-    RideRequestJson { to, class, seats, features, pickup_within_ms, ..RideRequestJson::at(from) }
+    let QuoteRequestJson { from, to, class, seats, features, pickup_within_ms, via } = json;
+    RideRequestJson { to, class, seats, features, pickup_within_ms, via, ..RideRequestJson::at(from) }
 }
 
 /// The rider's limit. It always has a currency, because each driver would read a number
 /// without one in its own currency.
-fn limit(json: &RideRequestJson) -> Result<Option<Money>, ApiError> {
+fn limit(json: &RideRequestJson) -> Result<Option<Money>, Problem> {
     let currency = json.currency.as_deref().map(str::parse::<Currency>).transpose();
     let currency = currency.map_err(bad_value)?;
     match (json.max_fare.map(|minor| amount("max_fare", minor)).transpose()?, currency) {
         (Some(amount), Some(currency)) => Ok(Some(Money { amount, currency })),
         (None, None) => Ok(None),
         (Some(_), None) => {
-            Err(ApiError::new(Code::BadValue, "max_fare needs a currency, such as \"currency\": \"USD\""))
+            Err(Problem::new(Code::BadValue, "max_fare needs a currency, such as \"currency\": \"USD\""))
         }
         (None, Some(_)) => {
-            Err(ApiError::new(Code::BadValue, "currency belongs to max_fare, which is missing"))
+            Err(Problem::new(Code::BadValue, "currency belongs to max_fare, which is missing"))
         }
     }
 }
@@ -157,18 +155,17 @@ fn limit(json: &RideRequestJson) -> Result<Option<Money>, ApiError> {
 /// The requested ride with its stops.
 pub(crate) fn order_from_json(
     json: &RideRequestJson,
-    added: &RequestFields,
     rider: &RiderSettings,
     known: Option<GeoPoint>,
-) -> Result<RideOrder, ApiError> {
+) -> Result<RideOrder, Problem> {
     let mut rider = rider.clone();
-    if added.for_passenger {
+    if json.for_passenger {
         (rider.name, rider.phone, rider.change_car) = Default::default();
     }
     let mut order = RideOrder::from(request_from_json(json, &rider, known)?);
-    order.is_for_passenger = added.for_passenger;
+    order.is_for_passenger = json.for_passenger;
     let from = order.request.from.0;
-    order.via = added.via.iter().map(|stop| waypoint(stop, Some(from))).collect::<Result<_, _>>()?;
+    order.via = json.via.iter().map(|stop| waypoint(stop, Some(from))).collect::<Result<_, _>>()?;
     if let Some(points) = order.points() {
         check_trip(points.windows(2).map(|leg| leg[0].distance_m(leg[1])).sum())?;
     }
@@ -176,7 +173,7 @@ pub(crate) fn order_from_json(
     Ok(order)
 }
 
-pub(crate) fn waypoint(json: &WaypointJson, known: Option<GeoPoint>) -> Result<Waypoint, ApiError> {
+pub(crate) fn waypoint(json: &WaypointJson, known: Option<GeoPoint>) -> Result<Waypoint, Problem> {
     Ok(Waypoint::new(point(json.point(), known)?, text::<200>("label", &json.label)?.beginning(200)))
 }
 
@@ -185,10 +182,10 @@ fn request_from_json(
     json: &RideRequestJson,
     rider: &RiderSettings,
     known: Option<GeoPoint>,
-) -> Result<RideRequest, ApiError> {
+) -> Result<RideRequest, Problem> {
     let patience_ms = json.patience_ms.unwrap_or(SEARCH_DEFAULT_MS);
     if !(1_000..=SEARCH_MAX_MS).contains(&patience_ms) {
-        return Err(ApiError::new(
+        return Err(Problem::new(
             Code::BadValue,
             format!("patience_ms {patience_ms}: expected 1000 to {SEARCH_MAX_MS}"),
         ));
@@ -214,13 +211,13 @@ fn request_from_json(
     })
 }
 
-pub(crate) fn driver(key: &str) -> Result<PublicKey, ApiError> {
+pub(crate) fn driver(key: &str) -> Result<PublicKey, Problem> {
     key.parse()
-        .map_err(|_| ApiError::new(Code::BadValue, format!("driver {key:?}: expected the key of a quote")))
+        .map_err(|_| Problem::new(Code::BadValue, format!("driver {key:?}: expected the key of a quote")))
 }
 
 /// Refuses a destination that is most likely a slip.
-fn check_trip(metres: f64) -> Result<(), ApiError> {
+fn check_trip(metres: f64) -> Result<(), Problem> {
     if metres < TRIP_MIN_M {
         return Err(bad_value(ApiRefusal::DestinationIsPickup));
     }
@@ -232,7 +229,7 @@ fn check_trip(metres: f64) -> Result<(), ApiError> {
 }
 
 /// A long ride is dear, and a place far away is often a slip, so the user names a limit.
-pub(crate) fn check_long(order: &RideOrder) -> Result<(), ApiError> {
+pub(crate) fn check_long(order: &RideOrder) -> Result<(), Problem> {
     let Some(points) = order.points() else { return Ok(()) };
     let metres = points.iter().map(|point| order.request.from.0.distance_m(*point)).fold(0.0, f64::max);
     if order.request.max_fare.is_none() && metres > TRIP_WITHOUT_LIMIT_MAX_M {
@@ -241,11 +238,11 @@ pub(crate) fn check_long(order: &RideOrder) -> Result<(), ApiError> {
     Ok(())
 }
 
-fn pickup_within(ms: u32) -> Result<Duration, ApiError> {
+fn pickup_within(ms: u32) -> Result<Duration, Problem> {
     if (60_000..=7_200_000).contains(&ms) {
         Ok(Duration::from_millis(ms))
     } else {
-        Err(ApiError::new(Code::BadValue, format!("pickup_within_ms {ms}: expected 60000 to 7200000")))
+        Err(Problem::new(Code::BadValue, format!("pickup_within_ms {ms}: expected 60000 to 7200000")))
     }
 }
 
@@ -253,7 +250,7 @@ fn pickup_within(ms: u32) -> Result<Duration, ApiError> {
 pub(crate) fn profile_from_json(
     json: ProfileJson,
     before: Option<DriverProfile>,
-) -> Result<(DriverProfile, Vec<Message>), ApiError> {
+) -> Result<(DriverProfile, Vec<Message>), Problem> {
     let mut warnings = Vec::new();
     let mut profile = before.unwrap_or_else(|| DriverProfile {
         class: Class::STANDARD,
@@ -294,18 +291,18 @@ pub(crate) fn profile_from_json(
         profile.accept_mode = match mode.as_str() {
             "auto" => AcceptMode::Auto,
             "ask" => AcceptMode::Ask,
-            _ => return Err(ApiError::new(Code::BadValue, format!("accept {mode:?}: expected auto or ask"))),
+            _ => return Err(Problem::new(Code::BadValue, format!("accept {mode:?}: expected auto or ask"))),
         };
     }
     if let Some(precision) = json.precision {
         let resolution = Resolution::new(precision).ok().filter(|_| (7..=10).contains(&precision));
         profile.precision = resolution.ok_or_else(|| {
-            ApiError::new(Code::BadValue, format!("precision {precision}: expected 7 to 10"))
+            Problem::new(Code::BadValue, format!("precision {precision}: expected 7 to 10"))
         })?;
     }
     if let Some(discount) = json.discount {
         if discount > 1_000 {
-            return Err(ApiError::new(Code::BadValue, format!("discount {discount}: expected 0 to 1000")));
+            return Err(Problem::new(Code::BadValue, format!("discount {discount}: expected 0 to 1000")));
         }
         profile.discount = discount;
     }
@@ -319,7 +316,7 @@ pub(crate) fn profile_from_json(
 
 /// The changed tariff; missing fields stay unchanged, but fees that followed from the prices
 /// follow the new ones. Another currency needs all prices anew.
-fn tariff(json: &TariffChangeJson, before: Tariff) -> Result<Tariff, ApiError> {
+fn tariff(json: &TariffChangeJson, before: Tariff) -> Result<Tariff, Problem> {
     let currency = json.currency.as_deref().map_or(Ok(before.currency), str::parse);
     let currency: Currency = currency.map_err(|error| bad("tariff", error))?;
     let prices =
@@ -329,7 +326,7 @@ fn tariff(json: &TariffChangeJson, before: Tariff) -> Result<Tariff, ApiError> {
     if is_other && !absent.is_empty() {
         let (was, names) = (before.currency, absent.join(", "));
         let detail = format!("tariff.currency {currency}: the prices are in {was} now, so say {names}, too");
-        return Err(ApiError::new(Code::BadValue, detail));
+        return Err(Problem::new(Code::BadValue, detail));
     }
     let base = json.base.unwrap_or(before.base);
     let per_min = json.per_min.unwrap_or(before.per_min);
@@ -357,7 +354,7 @@ fn tariff(json: &TariffChangeJson, before: Tariff) -> Result<Tariff, ApiError> {
 }
 
 /// The figures of a finished ride.
-pub(crate) fn completion_from_json(json: &CompleteJson) -> Result<Completion, ApiError> {
+pub(crate) fn completion_from_json(json: &CompleteJson) -> Result<Completion, Problem> {
     Ok(Completion {
         dist_m: json.dist_m,
         ride_time: json.ride_time_ms.map(Duration::from_millis),
@@ -367,17 +364,17 @@ pub(crate) fn completion_from_json(json: &CompleteJson) -> Result<Completion, Ap
 }
 
 /// A fare that a driver proposes.
-pub(crate) fn fare(minor: u64) -> Result<Amount, ApiError> {
+pub(crate) fn fare(minor: u64) -> Result<Amount, Problem> {
     amount("fare", minor)
 }
 
 /// The final fare that a rider accepts.
-pub(crate) fn total_from_query(minor: u64) -> Result<Amount, ApiError> {
+pub(crate) fn total_from_query(minor: u64) -> Result<Amount, Problem> {
     amount("total", minor).map_err(in_query)
 }
 
 /// What a user disputes.
-pub(crate) fn dispute_text(json: &DisputeJson) -> Result<Text<256>, ApiError> {
+pub(crate) fn dispute_text(json: &DisputeJson) -> Result<Text<256>, Problem> {
     if visible(&json.text).is_empty() {
         return Err(bad_value(ApiRefusal::DisputeEmpty));
     }
@@ -385,11 +382,11 @@ pub(crate) fn dispute_text(json: &DisputeJson) -> Result<Text<256>, ApiError> {
 }
 
 /// The comment of a rating; also checks the stars.
-pub(crate) fn rating_text(json: &RateJson) -> Result<Text<140>, ApiError> {
+pub(crate) fn rating_text(json: &RateJson) -> Result<Text<140>, Problem> {
     if (1..=5).contains(&json.stars) {
         signed_text(&json.text)
     } else {
-        Err(ApiError::new(Code::BadValue, format!("stars {}: expected 1 to 5", json.stars)))
+        Err(Problem::new(Code::BadValue, format!("stars {}: expected 1 to 5", json.stars)))
     }
 }
 
@@ -397,18 +394,18 @@ pub(crate) fn rating_text(json: &RateJson) -> Result<Text<140>, ApiError> {
 mod tests {
     use super::*;
 
-    fn request(change: impl FnOnce(&mut RideRequestJson)) -> Result<RideRequest, ApiError> {
+    fn request(change: impl FnOnce(&mut RideRequestJson)) -> Result<RideRequest, Problem> {
         let mut json: RideRequestJson =
             serde_json::from_str(r#"{"from":{"lat":40.758,"lon":-73.9855},"to":{"lat":40.7,"lon":-74.0}}"#)
                 .unwrap();
         change(&mut json);
-        Ok(order_from_json(&json, &RequestFields::default(), &RiderSettings::default(), None)?.request)
+        Ok(order_from_json(&json, &RiderSettings::default(), None)?.request)
     }
 
     #[test]
     fn wrong_values_are_named() {
         assert!(request(|_| ()).is_ok());
-        let detail = |change: fn(&mut RideRequestJson)| request(change).unwrap_err().problem.detail;
+        let detail = |change: fn(&mut RideRequestJson)| request(change).unwrap_err().detail;
         assert_eq!(detail(|json| json.from.lat = 91.0), "latitude 91: expected a number from -90 to 90");
         assert!(detail(|json| json.class = Some("boat".into())).contains("\"boat\""));
         assert!(detail(|json| json.seats = Some(0)).contains("1 to 16"));
@@ -422,7 +419,7 @@ mod tests {
     #[test]
     fn exchanged_coordinates_are_asked_about() {
         let at = |lat, lon| Point { lat, lon, sure: false };
-        let detail = |change: &dyn Fn(&mut RideRequestJson)| request(change).unwrap_err().problem.detail;
+        let detail = |change: &dyn Fn(&mut RideRequestJson)| request(change).unwrap_err().detail;
         let meant = "did you mean 40.7580,-73.9855?";
         assert!(detail(&|json| json.from = at(-73.9855, 40.758)).contains(meant));
         // A place in the Mediterranean, which is wrong for a ride in Nairobi.
@@ -461,6 +458,6 @@ mod tests {
         assert_eq!(third.tariff.cancel_fee, 200);
         assert!(capped[0].text.starts_with("cancel_fee of 2.50 USD is capped at 2.00 USD"), "{capped:?}");
         let json = ProfileJson { precision: Some(6), ..ProfileJson::default() };
-        assert!(profile_from_json(json, None).unwrap_err().problem.detail.contains("7 to 10"));
+        assert!(profile_from_json(json, None).unwrap_err().detail.contains("7 to 10"));
     }
 }

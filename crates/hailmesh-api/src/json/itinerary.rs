@@ -5,7 +5,7 @@ use hailmesh_node::market::route::{ChangeView, Itinerary};
 use hailmesh_types::{Amount, Timestamp, visible};
 
 use super::to_json::{money, time};
-use crate::types::{ChangeJson, ItineraryJson, Money, PassengerTextJson, VehicleJson, WaypointJson};
+use crate::schemas::{ChangeJson, ItineraryJson, Money, PassengerTextJson, VehicleJson, WaypointJson};
 
 fn waypoint_json(Waypoint { point, label, .. }: &Waypoint) -> WaypointJson {
     WaypointJson { lat: point.0.lat(), lon: point.0.lon(), sure: false, label: label.0.to_string() }

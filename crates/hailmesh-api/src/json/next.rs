@@ -5,7 +5,7 @@ use hailmesh_node::market::{RideView, Role};
 use hailmesh_node::wire::RideState;
 use hailmesh_types::{Amount, GeoPoint, Money, Private};
 
-use crate::types::NextJson;
+use crate::schemas::NextJson;
 
 /// The text shown as the destination when none was agreed. The driver then says how far the ride went.
 pub const NAMED_ON_THE_WAY: &str = "the destination that the rider names";

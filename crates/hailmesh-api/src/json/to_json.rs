@@ -14,11 +14,11 @@ use hailmesh_types::{Amount, Cell, Currency, GeoPoint, Place, Private, Tariff, T
 
 use super::trip::Trip;
 use crate::json::next::next_step;
-use crate::types::{
-    AdviceJson, AreaJson, BillJson, CarAreaJson, ContactJson, DisputedJson, ErrorJson, ExplainJson,
-    MessageField, Money, NoMatchJson, NodeJson, OfferJson, OffersJson, OwnOfferJson, PeerJson, Point,
-    ProfileJson, QuoteJson, QuotesJson, RideDetailsJson, RideJson, RideMessages, RideSummary, StateJson,
-    StepJson, TariffChangeJson, TariffJson, VehicleJson, WantedJson,
+use crate::schemas::{
+    AdviceJson, AreaJson, BillJson, CarAreaJson, ContactJson, DisputedJson, ErrorJson, ExplainJson, Money,
+    NoMatchJson, NodeJson, OfferJson, OffersJson, OwnOfferJson, PeerJson, Point, ProfileJson, QuoteJson,
+    QuotesJson, RideDetailsJson, RideJson, RideSummary, StateJson, StepJson, TariffChangeJson, TariffJson,
+    VehicleJson, WantedJson,
 };
 
 /// RFC 3339 UTC with milliseconds.
@@ -184,6 +184,8 @@ pub(crate) fn state_json(
         bans: count(snapshot.bans),
         halted: snapshot.halted.map(str::to_owned),
         rides: open,
+        busy_area: None,
+        pace: 1.0,
     }
 }
 
@@ -251,6 +253,8 @@ pub(crate) fn quotes_json(answer: &QuoteAnswer, own: Option<Currency>) -> Quotes
         fare: money(quote.fare.amount, quote.fare.currency),
         tariff: tariff(&quote.tariff),
         eta_ms: quote.drive.as_millis().into(),
+        eta_ms_min: None,
+        eta_ms_max: None,
         accept: quote.accept_mode.name().to_owned(),
         dist_m: quote.dist_m,
         ride_time_ms: quote.ride_time.as_millis().into(),
@@ -262,6 +266,7 @@ pub(crate) fn quotes_json(answer: &QuoteAnswer, own: Option<Currency>) -> Quotes
         currency: own.or(first).map(|currency| currency.to_string()),
         explain: explain(&answer.explain, count(answer.peers), answer.now),
         fallback: None,
+        coop_fare: None,
     }
 }
 
@@ -294,64 +299,77 @@ pub(crate) fn summary_json(ride: &RideView) -> RideSummary {
     }
 }
 
-/// A ride as its user may see it. Without `reveal` it has no places, contacts and codes.
-#[must_use]
-pub fn ride_json(ride: &RideView, reveal: bool) -> RideJson {
-    let currency = ride.fare.map(|(_, currency)| currency);
-    let in_currency = |amount: Option<Amount>| Some(money(amount?, currency?));
-    let last = ride.history.last().map_or(ride.created, |step| step.at);
-    RideJson {
-        summary: summary_json(ride),
-        history: ride
-            .history
-            .iter()
-            .map(|step| StepJson {
-                at: time(step.at),
-                state: step.state.name().to_owned(),
-                reason: step.reason.clone(),
-            })
-            .collect(),
-        created: time(ride.created),
-        total: in_currency(ride.total),
-        doubt: ride.doubt.map(|objection| objection.to_string()),
-        disputes: ride
-            .disputes
-            .iter()
-            .map(|(role, text)| DisputedJson { by: role.name().to_owned(), text: text.clone() })
-            .collect(),
-        tariff: ride.tariff.as_ref().map(tariff),
-        eta_ms: ride.eta.map(|eta| eta.as_millis().into()),
-        settle_ms: ride.settle_ms,
-        asked: ride.asked,
-        boarding_code: ride.boarding_code.as_ref().filter(|_| reveal).map(|code| code.expose().clone()),
-        boarding_secret: ride
-            .boarding_secret
-            .as_ref()
-            .filter(|_| reveal)
-            .map(|secret| secret.expose().clone()),
-        pickup: ride.pickup.filter(|_| reveal).map(|place| point(*place.expose())),
-        drop: ride.drop.filter(|_| reveal).map(|place| point(*place.expose())),
-        contact: ride.contact.as_ref().filter(|_| reveal).map(|contact| {
-            let [name, phone, note] = contact.expose().clone();
-            ContactJson { name, phone, note }
-        }),
-        vehicle: ride.vehicle.as_ref().filter(|_| reveal).map(|card| vehicle(card.expose())),
-        seen_at: ride.seen_at.filter(|_| reveal).map(|(place, _)| point(*place.expose())),
-        seen: ride.seen_at.filter(|_| reveal).map(|(_, at)| time(at)),
-        sharing: ride.sharing,
-        silent: ride.silent,
-        relayed: ride.relayed,
-        has_receipt: ride.has_receipt,
-        cancel_fee: in_currency(ride.cancel_fee),
-        late_at: ride.late_at.map(time),
-        no_match: ride.no_match.as_ref().map(|no_match| NoMatchJson {
-            explain: explain(&no_match.explain, no_match.peers.into(), last),
-            asked: no_match.asked,
-            answers: no_match.answers.clone(),
-            countered: no_match.countered.map(|fare| money(fare.amount, fare.currency)),
-        }),
-        wanted: ride.wanted.as_ref().map(wanted_json),
-        next: next_step(ride, reveal),
+impl RideJson {
+    /// A ride as its user may see it. Without `reveal` it has no places, contacts and boarding codes.
+    /// The `details`, read after the ride, give its messages.
+    #[must_use]
+    pub fn new(ride: &RideView, details: &RideDetails, reveal: bool) -> Self {
+        let currency = ride.fare.map(|(_, currency)| currency);
+        let in_currency = |amount: Option<Amount>| Some(money(amount?, currency?));
+        let message =
+            |reasons: &[Option<Reason>], index: usize| reasons.get(index)?.as_ref().map(Reason::message);
+        let last = ride.history.last().map_or(ride.created, |step| step.at);
+        Self {
+            summary: summary_json(ride),
+            history: ride
+                .history
+                .iter()
+                .enumerate()
+                .map(|(index, step)| StepJson {
+                    at: time(step.at),
+                    state: step.state.name().to_owned(),
+                    reason: step.reason.clone(),
+                    message: message(&details.reasons, index),
+                })
+                .collect(),
+            created: time(ride.created),
+            total: in_currency(ride.total),
+            doubt: ride.doubt.map(|objection| objection.to_string()),
+            doubt_message: ride.doubt.and(details.objections.first()).map(Objection::message),
+            disputes: ride
+                .disputes
+                .iter()
+                .enumerate()
+                .map(|(index, (role, text))| DisputedJson {
+                    by: role.name().to_owned(),
+                    text: text.clone(),
+                    message: message(&details.dispute_reasons, index),
+                })
+                .collect(),
+            tariff: ride.tariff.as_ref().map(tariff),
+            eta_ms: ride.eta.map(|eta| eta.as_millis().into()),
+            settle_ms: ride.settle_ms,
+            asked: ride.asked,
+            boarding_code: ride.boarding_code.as_ref().filter(|_| reveal).map(|code| code.expose().clone()),
+            boarding_secret: ride
+                .boarding_secret
+                .as_ref()
+                .filter(|_| reveal)
+                .map(|secret| secret.expose().clone()),
+            pickup: ride.pickup.filter(|_| reveal).map(|place| point(*place.expose())),
+            drop: ride.drop.filter(|_| reveal).map(|place| point(*place.expose())),
+            contact: ride.contact.as_ref().filter(|_| reveal).map(|contact| {
+                let [name, phone, note] = contact.expose().clone();
+                ContactJson { name, phone, note }
+            }),
+            vehicle: ride.vehicle.as_ref().filter(|_| reveal).map(|card| vehicle(card.expose())),
+            seen_at: ride.seen_at.filter(|_| reveal).map(|(place, _)| point(*place.expose())),
+            seen: ride.seen_at.filter(|_| reveal).map(|(_, at)| time(at)),
+            sharing: ride.sharing,
+            silent: ride.silent,
+            relayed: ride.relayed,
+            has_receipt: ride.has_receipt,
+            cancel_fee: in_currency(ride.cancel_fee),
+            late_at: ride.late_at.map(time),
+            no_match: ride.no_match.as_ref().map(|no_match| NoMatchJson {
+                explain: explain(&no_match.explain, no_match.peers.into(), last),
+                asked: no_match.asked,
+                answers: no_match.answers.clone(),
+                countered: no_match.countered.map(|fare| money(fare.amount, fare.currency)),
+            }),
+            wanted: ride.wanted.as_ref().map(wanted_json),
+            next: next_step(ride, reveal),
+        }
     }
 }
 
@@ -392,16 +410,6 @@ pub(crate) fn details_json(details: &RideDetails, trip: Trip, reveal: bool) -> R
     }
 }
 
-/// The codes of what a ride says in English. Its details were read after it.
-pub(crate) fn ride_messages(ride: &RideView, details: &RideDetails) -> RideMessages {
-    let fields = |reasons: &[Option<Reason>]| reasons.iter().cloned().map(MessageField::of).collect();
-    RideMessages {
-        doubt_message: ride.doubt.and(details.objections.first()).map(Objection::message),
-        history: fields(&details.reasons),
-        disputes: if ride.disputes.is_empty() { Vec::new() } else { fields(&details.dispute_reasons) },
-    }
-}
-
 pub(crate) fn wanted_json(wanted: &Wanted) -> WantedJson {
     let trip = wanted.trip;
     WantedJson {
@@ -424,7 +432,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::numbered_event;
+    use crate::update_event;
 
     #[test]
     fn times_are_rfc_3339_in_utc() {
@@ -442,7 +450,7 @@ mod tests {
         };
         let ride = RideTag { name: Some("amber-otter".to_owned()), cancelled_by: None };
         let numbered = Numbered { id: 7, at: Timestamp::MIN, event: NodeEvent::Market(event), ride };
-        let value = serde_json::to_value(numbered_event(&numbered)).unwrap();
+        let value = serde_json::to_value(update_event(&numbered, None)).unwrap();
         assert_eq!(
             value,
             json!({

@@ -8,8 +8,8 @@ use hailmesh_node::home::Home;
 use hailmesh_node::market::DriverProfile;
 
 use super::tls::PublicAddress;
+use crate::account::SavedOffer;
 use crate::auth::Token;
-use crate::released::SavedOffer;
 
 /// The configuration of a server.
 #[derive(Debug)]

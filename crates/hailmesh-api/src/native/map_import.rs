@@ -14,10 +14,9 @@ use tokio::runtime::Handle;
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 
-use crate::http::error::ApiError;
-use crate::http::problem::Code;
 use crate::http::refusal::ApiRefusal;
 use crate::map_import::{EXTRACT_BYTES_MAX, MapImporter, too_large};
+use crate::schemas::{Code, Problem};
 
 /// Longest pause of an extract that arrives.
 const UPLOAD_IDLE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -39,7 +38,7 @@ impl Drop for TemporaryFile {
 }
 
 impl MapImporter for MapFileImporter {
-    fn replace(&self, extract: BodyDataStream) -> BoxFuture<'_, Result<(), ApiError>> {
+    fn replace(&self, extract: BodyDataStream) -> BoxFuture<'_, Result<(), Problem>> {
         Box::pin(self.import(extract))
     }
 }
@@ -49,13 +48,13 @@ impl MapFileImporter {
         Self { files, making: Arc::default() }
     }
 
-    async fn import(&self, extract: BodyDataStream) -> Result<(), ApiError> {
-        let failed = |error: std::io::Error| ApiError::new(Code::Internal, error.to_string());
+    async fn import(&self, extract: BodyDataStream) -> Result<(), Problem> {
+        let failed = |error: std::io::Error| Problem::new(Code::Internal, error.to_string());
         let Ok(making) = Arc::clone(&self.making).try_lock_owned() else {
-            return Err(ApiError::with_message(Code::Busy, ApiRefusal::MapBusy));
+            return Err(Problem::with_message(Code::Busy, ApiRefusal::MapBusy));
         };
         let map = self.files.iter().find(|path| path.exists()).or(self.files.last()).cloned();
-        let map = map.ok_or_else(|| ApiError::new(Code::NoMap, "this node has no folder for a map"))?;
+        let map = map.ok_or_else(|| Problem::new(Code::NoMap, "this node has no folder for a map"))?;
         std::fs::create_dir_all(map.parent().unwrap_or(Path::new("."))).map_err(failed)?;
         let file = TemporaryFile(map.with_extension("osm.pbf.part"));
         store(extract, &file.0).await?;
@@ -68,31 +67,30 @@ impl MapFileImporter {
         match made.await {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(error @ (RegionError::Io(_) | RegionError::Store(_)))) => {
-                Err(ApiError::new(Code::Internal, error.to_string()))
+                Err(Problem::new(Code::Internal, error.to_string()))
             }
             Ok(Err(error)) => {
                 let refusal = ApiRefusal::ExtractUnusable;
-                Err(ApiError::with_message(
+                Err(Problem::with_message(
                     Code::BadValue,
                     refusal.message().with_text(format!("{refusal}: {error}")),
                 ))
             }
-            Err(error) => Err(ApiError::new(Code::Internal, error.to_string())),
+            Err(error) => Err(Problem::new(Code::Internal, error.to_string())),
         }
     }
 }
 
 /// Writes what arrives to a file.
-async fn store(mut extract: BodyDataStream, path: &Path) -> Result<(), ApiError> {
-    let failed =
-        |error: std::io::Error| ApiError::new(Code::Internal, format!("{}: {error}", path.display()));
+async fn store(mut extract: BodyDataStream, path: &Path) -> Result<(), Problem> {
+    let failed = |error: std::io::Error| Problem::new(Code::Internal, format!("{}: {error}", path.display()));
     let mut file = File::create(path).await.map_err(failed)?;
     let mut bytes = 0;
     loop {
         let piece = match timeout(UPLOAD_IDLE_TIMEOUT, extract.next()).await {
             Ok(None) => break,
             Ok(Some(Ok(piece))) => piece,
-            _ => return Err(ApiError::with_message(Code::BadBody, ApiRefusal::ExtractIncomplete)),
+            _ => return Err(Problem::with_message(Code::BadBody, ApiRefusal::ExtractIncomplete)),
         };
         bytes += piece.len() as u64;
         if bytes > EXTRACT_BYTES_MAX {

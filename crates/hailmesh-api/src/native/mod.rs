@@ -1,20 +1,16 @@
 //! The API on an operating system: sockets, TLS, uploaded maps and the files of the web app.
 
+mod account;
 mod config;
 mod error;
 mod map_import;
-mod released;
 mod server;
 mod tls;
 mod web_files;
 
+pub use account::{folder, serve, serve_joined};
 pub use config::ApiConfig;
 pub use error::ServeError;
-pub use released::{folder, serve, serve_joined};
 pub use server::{Server, listen_at, listen_everywhere};
 pub use tls::{Certificate, PublicAddress, certificates};
 pub use web_files::{file as app_file, media_type, other_digits};
-
-/// [`PublicAddress`].
-#[deprecated(note = "use `PublicAddress`")]
-pub type Outside = PublicAddress;

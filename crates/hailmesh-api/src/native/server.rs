@@ -26,14 +26,13 @@ use super::tls::Certificate;
 use super::web_files;
 use crate::app::{App, AppConfig};
 use crate::auth::{Scope, Token, digest};
-use crate::http::problem::Problem;
 use crate::router::router;
-use crate::types::CheckJson;
+use crate::schemas::{CheckJson, Problem};
 
 /// Most connections at a time. Further ones wait, so that a program on this machine cannot use up the
 /// files that the node needs for its network.
 const CONNECTIONS_MAX: usize = 256;
-/// The same for connections from other machines, so that strangers leave enough of the others.
+/// Most connections from other machines, so that strangers leave enough for local programs.
 const PUBLIC_CONNECTIONS_MAX: usize = 64;
 /// How long a client may take to send the head of a request.
 const REQUEST_HEAD_TIMEOUT: Duration = Duration::from_secs(5);
@@ -95,8 +94,8 @@ impl Server {
     ///
     /// # Errors
     /// When the operating system gives no random numbers.
-    pub fn link(&self) -> Result<String, Problem> {
-        self.app.link(Scope::Admin, false).map_err(|error| error.problem)
+    pub fn sign_in_link(&self) -> Result<String, Problem> {
+        self.app.link(Scope::Admin, false)
     }
 
     /// Ends event streams, lets requests in flight finish for at most two seconds, stops.

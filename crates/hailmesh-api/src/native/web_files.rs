@@ -12,8 +12,7 @@ use hailmesh_types::Currency;
 use serde_json::{Value, json};
 
 use crate::app::App;
-use crate::http::error::ApiError;
-use crate::http::problem::Code;
+use crate::schemas::{Code, Problem};
 
 /// The page may load and ask its own node only.
 const PAGE_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; \
@@ -47,7 +46,7 @@ pub fn file(path: &str) -> Response {
         return Json(hailmesh_app::languages()).into_response();
     }
     let Some(found) = hailmesh_app::file(path) else {
-        return ApiError::new(Code::NotFound, "the app has no such file").into_response();
+        return Problem::new(Code::NotFound, "the app has no such file").into_response();
     };
     let headers: [(HeaderName, HeaderValue); 5] = [
         (header::CONTENT_TYPE, HeaderValue::from_static(media_type(path))),

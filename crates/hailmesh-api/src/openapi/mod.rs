@@ -6,7 +6,6 @@
 //! this means that a new resource cannot lack it.
 
 mod codes;
-mod extensions;
 mod formats;
 
 use std::collections::BTreeMap;
@@ -22,11 +21,10 @@ const SCHEMA_REF_PREFIX: &str = "#/components/schemas/";
 
 /// Adds to every operation its name, the answers of guards and extractors, and the
 /// descriptions of its answers. It also adds the content type of problems, the schemas of
-/// events, the later fields, the codes of messages and the formats of strings.
+/// events, the codes of messages and the formats of strings.
 pub(crate) fn complete(document: &mut OpenApi) {
     events(document);
     if let Some(components) = &mut document.components {
-        extensions::describe(components);
         codes::list(components);
     }
     formats::describe(document);

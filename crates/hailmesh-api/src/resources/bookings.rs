@@ -12,17 +12,15 @@ use hailmesh_types::Duration;
 
 use super::me::fit_saved;
 use crate::app::App;
-use crate::http::error::ApiError;
 use crate::http::extract::{Body, BookingPath, Params};
 use crate::http::idempotency;
-use crate::http::problem::{Code, Problem};
 use crate::http::refusal::ApiRefusal;
 use crate::json::bookings::booking_json;
 use crate::json::from_json::{amount, check_long, order_from_json};
 use crate::json::itinerary::sum;
-use crate::types::{
-    BookingJson, BookingRequestJson, BookingsJson, CancelQuery, DeskJson, DeskPushJson, DoneJson,
-    RefreshQuery, RequestFields, RideRequestJson, WaypointJson,
+use crate::schemas::{
+    BookingJson, BookingRequestJson, BookingsJson, CancelQuery, Code, DeskJson, DeskPushJson, DoneJson,
+    Problem, RefreshQuery, RideRequestJson, WaypointJson,
 };
 
 /// The desk of the co-op, as it answers now or has answered last.
@@ -30,7 +28,7 @@ use crate::types::{
     (status = 200, body = DeskJson),
     (status = 409, description = "There is no co-op, it takes no bookings, or it has never answered", body = Problem)
 ))]
-pub(crate) async fn desk(State(app): State<App>) -> Result<Json<DeskJson>, ApiError> {
+pub(crate) async fn desk(State(app): State<App>) -> Result<Json<DeskJson>, Problem> {
     Ok(Json(DeskJson {
         time_zone: app.account.desk()?.info().await?.time_zone,
         lead_min_ms: LEAD_TIME_MIN.as_millis(),
@@ -45,7 +43,7 @@ pub(crate) async fn desk(State(app): State<App>) -> Result<Json<DeskJson>, ApiEr
 pub(crate) async fn set_push(
     State(app): State<App>,
     Body(body, _): Body<DeskPushJson>,
-) -> Result<Json<DoneJson>, ApiError> {
+) -> Result<Json<DoneJson>, Problem> {
     app.account.desk()?.set_push(body.subscription.map(|it| serde_json::json!(it))).await?;
     Ok(Json(DoneJson {}))
 }
@@ -62,7 +60,7 @@ pub(crate) async fn book(
     State(app): State<App>,
     headers: HeaderMap,
     Body(body, _): Body<BookingRequestJson>,
-) -> Result<(StatusCode, Json<BookingJson>), ApiError> {
+) -> Result<(StatusCode, Json<BookingJson>), Problem> {
     let key = idempotency::key_of(&headers)?;
     let (is_for_passenger, order) = (body.for_passenger, order(&app, body).await?);
     let own = riders_desk(&app)?.book(key, order.clone(), is_for_passenger).await?;
@@ -73,7 +71,7 @@ pub(crate) async fn book(
 }
 
 /// Checks a booking as a request for now is checked.
-async fn order(app: &App, body: BookingRequestJson) -> Result<Order, ApiError> {
+async fn order(app: &App, body: BookingRequestJson) -> Result<Order, Problem> {
     let BookingRequestJson {
         pickup_at,
         from,
@@ -89,15 +87,16 @@ async fn order(app: &App, body: BookingRequestJson) -> Result<Order, ApiError> {
         for_passenger,
     } = body;
     let pickup_at: jiff::Timestamp = pickup_at.parse().map_err(|_| {
-        ApiError::new(
+        Problem::new(
             Code::BadValue,
             "pickup_at: expected a time with an offset, such as 2027-03-28T05:00:00+01:00",
         )
     })?;
-    let (class, added) = (class.or_else(|| app.usual_class()), RequestFields { via, for_passenger });
     let mut json = RideRequestJson {
         to: Some(to.point()),
-        class,
+        class: class.or_else(|| app.usual_class()),
+        via,
+        for_passenger,
         seats,
         features,
         name,
@@ -106,7 +105,7 @@ async fn order(app: &App, body: BookingRequestJson) -> Result<Order, ApiError> {
         ..RideRequestJson::at(from.point())
     };
     fit_saved(&mut json, &app.account.details());
-    let checked = order_from_json(&json, &added, &app.rider, app.known_near(json.from).await?)?;
+    let checked = order_from_json(&json, &app.rider, app.known_near(json.from).await?)?;
     match max_fare {
         Some(minor) => _ = amount("max_fare", minor)?,
         None => check_long(&checked)?,
@@ -116,7 +115,7 @@ async fn order(app: &App, body: BookingRequestJson) -> Result<Order, ApiError> {
     let order = Order {
         pickup_at: Some(pickup_at.as_millisecond().try_into().unwrap_or(0)),
         from: place(from),
-        via: added.via.into_iter().map(place).collect(),
+        via: json.via.into_iter().map(place).collect(),
         to: place(to),
         class: request.class,
         seats: request.party.get(),
@@ -126,11 +125,11 @@ async fn order(app: &App, body: BookingRequestJson) -> Result<Order, ApiError> {
         phone: request.phone.to_string(),
         note: request.note.to_string(),
     };
-    order.ride_order().map_err(|error| ApiError::with_message(Code::BadValue, error))?;
+    order.ride_order().map_err(|error| Problem::with_message(Code::BadValue, error))?;
     if let Some(coop) = app.account.coop() {
         // What the desk would refuse at any length is not sent.
         Quote::new(&coop.profile(), &order, (0, Duration::ZERO))
-            .map_err(|refusal| ApiError::with_message(Code::BadValue, refusal))?;
+            .map_err(|refusal| Problem::with_message(Code::BadValue, refusal))?;
     }
     Ok(order)
 }
@@ -140,7 +139,7 @@ async fn order(app: &App, body: BookingRequestJson) -> Result<Order, ApiError> {
 pub(crate) async fn list(
     State(app): State<App>,
     Params(query): Params<RefreshQuery>,
-) -> Result<Json<BookingsJson>, ApiError> {
+) -> Result<Json<BookingsJson>, Problem> {
     let Ok(desk) = riders_desk(&app) else { return Ok(Json(BookingsJson::default())) };
     look(desk, &query).await;
     Ok(Json(BookingsJson {
@@ -156,7 +155,7 @@ pub(crate) async fn show(
     State(app): State<App>,
     BookingPath(id): BookingPath,
     Params(query): Params<RefreshQuery>,
-) -> Result<Json<BookingJson>, ApiError> {
+) -> Result<Json<BookingJson>, Problem> {
     let desk = riders_desk(&app)?;
     look(desk, &query).await;
     Ok(Json(booking_json(&desk.booking(id)?)))
@@ -170,7 +169,7 @@ pub(crate) async fn cancel(
     State(app): State<App>,
     BookingPath(id): BookingPath,
     Params(query): Params<CancelQuery>,
-) -> Result<Json<BookingJson>, ApiError> {
+) -> Result<Json<BookingJson>, Problem> {
     let desk = riders_desk(&app)?;
     if desk.booking(id)?.live.silent_since.is_none() {
         // The ride may have become firm while the device slept.
@@ -178,7 +177,7 @@ pub(crate) async fn cancel(
     }
     let due = booking_json(&desk.booking(id)?).cancel_fee.filter(|due| due.amount > query.fee.unwrap_or(0));
     if let Some(sum) = due.as_ref().and_then(sum) {
-        return Err(ApiError::with_message(Code::FeeDue, ApiRefusal::FeeDue { sum }));
+        return Err(Problem::with_message(Code::FeeDue, ApiRefusal::FeeDue { sum }));
     }
     Ok(Json(booking_json(&desk.cancel(id).await?)))
 }
@@ -193,15 +192,15 @@ pub(crate) async fn cancel(
 pub(crate) async fn receipt(
     State(app): State<App>,
     BookingPath(id): BookingPath,
-) -> Result<Response, ApiError> {
+) -> Result<Response, Problem> {
     let receipt = riders_desk(&app)?.booking(id)?.answer.and_then(|answer| answer.ride.receipt);
     let receipt = receipt
-        .ok_or_else(|| ApiError::new(Code::NoReceipt, "a booking has a receipt only after its ride"))?;
+        .ok_or_else(|| Problem::new(Code::NoReceipt, "a booking has a receipt only after its ride"))?;
     let name = format!("attachment; filename=\"{:.8}.receipt\"", id.0.to_string());
     Ok(([(header::CONTENT_DISPOSITION, name)], receipt.0).into_response())
 }
 
-fn riders_desk(app: &App) -> Result<&Arc<DeskClient>, ApiError> {
+fn riders_desk(app: &App) -> Result<&Arc<DeskClient>, Problem> {
     app.account.require_rider()?;
     Ok(app.account.desk()?)
 }

@@ -10,14 +10,12 @@ use hailmesh_types::{Tariff, Timestamp, visible};
 
 use crate::app::App;
 use crate::auth::{Caller, Scope};
-use crate::http::error::ApiError;
 use crate::http::extract::Body;
-use crate::http::problem::Problem;
 use crate::json::to_json::time;
 use crate::qr::qr_rows;
-use crate::types::{
-    ApplicationJson, CoopFields, CoopJson, EnrolmentJson, Extended, FaresJson, MemberJson, MemberVehicleJson,
-    MessageField, NamedJson, PricesJson, StickerJson,
+use crate::schemas::{
+    ApplicationJson, CoopJson, EnrolmentJson, FaresJson, MemberJson, MemberVehicleJson, NamedJson,
+    PricesJson, Problem, StickerJson,
 };
 
 pub(super) fn photo_url(card: &MemberCard) -> Option<String> {
@@ -32,7 +30,7 @@ pub(super) fn photo_url(card: &MemberCard) -> Option<String> {
 pub(crate) async fn show(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
-) -> Result<Json<Extended<CoopJson, CoopFields>>, ApiError> {
+) -> Result<Json<CoopJson>, Problem> {
     let coop = app.account.restored_coop().await?;
     let (profile, view) = (coop.profile(), app.node.coop_view().await?);
     let member = app.account.offer().map(|offer| {
@@ -59,13 +57,10 @@ pub(crate) async fn show(
     });
     let problem = coop.problem();
     let contact = coop.watch().borrow().contact();
-    let later = CoopFields {
+    Ok(Json(CoopJson {
         office_address: contact.address,
         office_hours: contact.hours,
         office_number: contact.number,
-        problem: problem.as_ref().map(|error| MessageField::of(Some(error.message()))),
-    };
-    let released = CoopJson {
         link: profile.link(coop.root()).to_string(),
         fares: fares.collect(),
         currency: profile.currency.to_string(),
@@ -75,18 +70,21 @@ pub(crate) async fn show(
         emergency_number: profile.emergency_number,
         complaint_number: profile.complaint_number,
         street_hails: profile.street_hails,
-        problem: problem.map(|error| NamedJson { name: error.name().to_owned(), text: error.message().text }),
+        problem: problem.map(|error| NamedJson {
+            name: error.name().to_owned(),
+            text: error.message().text,
+            message: Some(error.message()),
+        }),
         passed_over: view
             .passed_over
             .into_iter()
             .map(|(flaw, count)| (flaw.name().to_owned(), count))
             .collect(),
         member: member.map(|all| if scope == Scope::Read { hidden(all) } else { all }),
-    };
-    Ok(Json(Extended(released, later)))
+    }))
 }
 
-fn member_json(coop: &Coop, profile: &Profile, flaw: Option<Ineligibility>) -> Result<MemberJson, ApiError> {
+fn member_json(coop: &Coop, profile: &Profile, flaw: Option<Ineligibility>) -> Result<MemberJson, Problem> {
     let (stored, member) = (coop.membership_state()?, coop.membership().ok().flatten());
     let (ends_soon, status) = (stored.ends_in_days().is_some(), stored.status);
     let state = coop.member_state(flaw);
@@ -118,7 +116,11 @@ fn member_json(coop: &Coop, profile: &Profile, flaw: Option<Ineligibility>) -> R
         credential_until: member.map(|member| time(member.credential.body().until)),
         papers_end: papers_end.map(time),
         ends_soon: ends_soon && state == MemberState::Member,
-        flaw: flaw.map(|flaw| NamedJson { name: flaw.name().to_owned(), text: flaw.to_string() }),
+        flaw: flaw.map(|flaw| NamedJson {
+            name: flaw.name().to_owned(),
+            text: flaw.to_string(),
+            message: None,
+        }),
         sticker: qr_rows(&link)
             .filter(|_| state == MemberState::Member && profile.street_hails)
             .map(|qr| StickerJson { link, qr }),
@@ -137,7 +139,7 @@ pub(crate) async fn enrol(
     State(app): State<App>,
     caller: Extension<Caller>,
     Body(body, _): Body<EnrolmentJson>,
-) -> Result<Json<Extended<CoopJson, CoopFields>>, ApiError> {
+) -> Result<Json<CoopJson>, Problem> {
     let coop = app.account.restored_coop().await?;
     app.account.require_driver()?;
     let EnrolmentJson { name, licence, class, plate, model, colour } = body;
@@ -154,7 +156,7 @@ pub(crate) async fn enrol(
 pub(crate) async fn refresh(
     State(app): State<App>,
     caller: Extension<Caller>,
-) -> Result<Json<Extended<CoopJson, CoopFields>>, ApiError> {
+) -> Result<Json<CoopJson>, Problem> {
     app.account.refresh_coop().await;
     show(State(app), caller).await
 }

@@ -5,12 +5,11 @@ use axum::extract::State;
 use hailmesh_node::NodeStatus;
 
 use crate::app::App;
-use crate::http::error::ApiError;
-use crate::types::{CheckJson, DiagnosticsJson};
+use crate::schemas::{CheckJson, DiagnosticsJson, Problem};
 
 /// Checks the parts of the node and gives a hint for each problem.
 #[utoipa::path(get, path = "/v1/diagnostics", tag = "node", responses((status = 200, body = DiagnosticsJson)))]
-pub(crate) async fn diagnostics(State(app): State<App>) -> Result<Json<DiagnosticsJson>, ApiError> {
+pub(crate) async fn diagnostics(State(app): State<App>) -> Result<Json<DiagnosticsJson>, Problem> {
     let mut checks = checks(&app.node.status().await?);
     let reported = app.checks.borrow().clone();
     checks.retain(|own| reported.iter().all(|other| other.name != own.name));

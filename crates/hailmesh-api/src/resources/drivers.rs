@@ -10,32 +10,26 @@ use hailmesh_types::{PublicKey, Text};
 use super::coop::photo_url;
 use crate::account_json::{choice_from_json, chosen_json};
 use crate::app::App;
-use crate::http::error::ApiError;
 use crate::http::extract::{Body, PathParams, RidePath};
-use crate::http::problem::{Code, Problem};
 use crate::http::refusal::ApiRefusal;
-use crate::types::{ChoiceJson, ComplaintJson, DriversJson, VouchedJson};
+use crate::schemas::{ChoiceJson, Code, ComplaintJson, DriversJson, Problem, VouchedJson};
 
-fn identity(name: &str, text: &str) -> Result<PublicKey, ApiError> {
+fn identity(name: &str, text: &str) -> Result<PublicKey, Problem> {
     text.parse().map_err(|_| {
-        ApiError::new(Code::BadParameter, format!("{name}: expected a key of 64 hexadecimal digits"))
+        Problem::new(Code::BadParameter, format!("{name}: expected a key of 64 hexadecimal digits"))
     })
 }
 
-async fn vouched(app: &App, ride: RideId) -> Result<Vouched, ApiError> {
-    let none = || ApiError::new(Code::NotFound, "this ride has no driver for whom an issuer vouches");
+async fn vouched(app: &App, ride: RideId) -> Result<Vouched, Problem> {
+    let none = || Problem::new(Code::NotFound, "this ride has no driver for whom an issuer vouches");
     app.node.vouched(ride).await?.ok_or_else(none)
 }
 
 /// Makes a request one for the member with this identity key alone (P27.5).
-pub(super) async fn hail(
-    app: &App,
-    key: Option<&str>,
-    request: RideRequest,
-) -> Result<RideRequest, ApiError> {
+pub(super) async fn hail(app: &App, key: Option<&str>, request: RideRequest) -> Result<RideRequest, Problem> {
     let Some(key) = key.map(|key| identity("hail", key)).transpose()? else { return Ok(request) };
     if !app.account.coop().is_some_and(|coop| coop.profile().street_hails) {
-        return Err(ApiError::with_message(Code::WrongState, ApiRefusal::HailsNotAllowed));
+        return Err(Problem::with_message(Code::WrongState, ApiRefusal::HailsNotAllowed));
     }
     app.node.execute(CoopCommand::Hail(key)).await?;
     Ok(RideRequest { first: Some(key), open: false, change_car: false, ..request })
@@ -47,7 +41,7 @@ pub(super) async fn hail(
 pub(crate) async fn of_ride(
     State(app): State<App>,
     RidePath(ride): RidePath,
-) -> Result<Json<VouchedJson>, ApiError> {
+) -> Result<Json<VouchedJson>, Problem> {
     let vouched = vouched(&app, ride).await?;
     let key = vouched.identity.to_string();
     let profile = app.account.coop().map(|coop| coop.profile());
@@ -77,7 +71,7 @@ pub(crate) async fn complain(
     State(app): State<App>,
     RidePath(ride): RidePath,
     Body(body, _): Body<ComplaintJson>,
-) -> Result<Json<VouchedJson>, ApiError> {
+) -> Result<Json<VouchedJson>, Problem> {
     let coop = app.account.restored_coop().await?;
     app.account.require_rider()?;
     vouched(&app, ride).await?;
@@ -88,7 +82,7 @@ pub(crate) async fn complain(
 
 /// The favourite and blocked drivers.
 #[utoipa::path(get, path = "/v1/drivers", tag = "coop", responses((status = 200, body = DriversJson)))]
-pub(crate) async fn chosen(State(app): State<App>) -> Result<Json<DriversJson>, ApiError> {
+pub(crate) async fn chosen(State(app): State<App>) -> Result<Json<DriversJson>, Problem> {
     Ok(Json(DriversJson { items: app.account.chosen_drivers()?.into_iter().map(chosen_json).collect() }))
 }
 
@@ -99,8 +93,8 @@ pub(crate) async fn choose(
     State(app): State<App>,
     PathParams(key): PathParams<String>,
     Body(body, _): Body<ChoiceJson>,
-) -> Result<Json<DriversJson>, ApiError> {
-    fn typed<const N: usize>(field: &str, text: &str) -> Result<String, ApiError> {
+) -> Result<Json<DriversJson>, Problem> {
+    fn typed<const N: usize>(field: &str, text: &str) -> Result<String, Problem> {
         let text = Text::<N>::typed(text).map_err(|error| crate::json::from_json::bad(field, error))?;
         Ok(text.to_string())
     }
@@ -121,7 +115,7 @@ pub(crate) async fn choose(
 }
 
 /// The name and the plate of a driver in the last ride with it, as far as the node has them.
-async fn as_last_seen(app: &App, key: &PublicKey) -> Result<(String, String), ApiError> {
+async fn as_last_seen(app: &App, key: &PublicKey) -> Result<(String, String), Problem> {
     for ride in app.node.rides().await? {
         if let Some(seen) = app.node.vouched(ride.ride).await?.filter(|seen| seen.identity == *key) {
             let (name, plate) =
@@ -138,7 +132,7 @@ async fn as_last_seen(app: &App, key: &PublicKey) -> Result<(String, String), Ap
 pub(crate) async fn forget(
     State(app): State<App>,
     PathParams(key): PathParams<String>,
-) -> Result<Json<DriversJson>, ApiError> {
+) -> Result<Json<DriversJson>, Problem> {
     change(app, identity("key", &key)?, None).await
 }
 
@@ -146,7 +140,7 @@ async fn change(
     app: App,
     key: PublicKey,
     choice: Option<ChosenDriver>,
-) -> Result<Json<DriversJson>, ApiError> {
+) -> Result<Json<DriversJson>, Problem> {
     app.account.choose_driver(&key, choice).await?;
     chosen(State(app)).await
 }

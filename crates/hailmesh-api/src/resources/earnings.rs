@@ -7,10 +7,8 @@ use serde::Deserialize;
 
 use crate::account_json::{earned_json, earned_ride_json};
 use crate::app::App;
-use crate::http::error::ApiError;
 use crate::http::extract::Params;
-use crate::http::problem::{Code, Problem};
-use crate::types::{EarnedJson, EarningsJson, PeriodJson};
+use crate::schemas::{Code, EarnedJson, EarningsJson, PeriodJson, Problem};
 
 /// Most times in `split`: the midnights of a year.
 const SPLITS_MAX: usize = 366;
@@ -42,14 +40,14 @@ pub(crate) struct EarningsQuery {
 pub(crate) async fn earnings(
     State(app): State<App>,
     Params(query): Params<EarningsQuery>,
-) -> Result<Json<EarningsJson>, ApiError> {
+) -> Result<Json<EarningsJson>, Problem> {
     let (from, to) = period(query.from.as_deref(), query.to.as_deref())?;
     let splits =
         query.split.iter().flat_map(|times| times.split_terminator(',')).map(|time| millis("split", time));
     let starts = [Ok(from)].into_iter().chain(splits).collect::<Result<Vec<u64>, _>>()?;
     if starts.len() > SPLITS_MAX + 1 || !starts.iter().chain([&to]).is_sorted() {
         let detail = format!("split: expected at most {SPLITS_MAX} ascending times between from and to");
-        return Err(ApiError::new(Code::BadParameter, detail));
+        return Err(Problem::new(Code::BadParameter, detail));
     }
     let rides = app.account.earnings(from, to).await?;
     let ends = starts.iter().skip(1).chain([&to]);
@@ -70,18 +68,18 @@ fn totals_json<'a>(rides: impl IntoIterator<Item = &'a RideEarnings>) -> Vec<Ear
 }
 
 /// The beginning and the end of a period, ms.
-pub(super) fn period(from: Option<&str>, to: Option<&str>) -> Result<(u64, u64), ApiError> {
+pub(super) fn period(from: Option<&str>, to: Option<&str>) -> Result<(u64, u64), Problem> {
     let from = from.map_or(Ok(0), |text| millis("from", text))?;
     let to = to.map_or(Ok(u64::MAX), |text| millis("to", text))?;
     if to < from {
-        return Err(ApiError::new(Code::BadParameter, "to: expected a time after from"));
+        return Err(Problem::new(Code::BadParameter, "to: expected a time after from"));
     }
     Ok((from, to))
 }
 
-fn millis(name: &str, text: &str) -> Result<u64, ApiError> {
+fn millis(name: &str, text: &str) -> Result<u64, Problem> {
     let time: jiff::Timestamp = text.parse().map_err(|_| {
-        ApiError::new(Code::BadParameter, format!("{name}: expected a time such as 2026-03-01T00:00:00Z"))
+        Problem::new(Code::BadParameter, format!("{name}: expected a time such as 2026-03-01T00:00:00Z"))
     })?;
     Ok(u64::try_from(time.as_millisecond()).unwrap_or(0))
 }

@@ -15,11 +15,9 @@ use utoipa::IntoParams;
 
 use crate::app::{App, STREAMS_MAX};
 use crate::auth::OwnSession;
-use crate::http::error::ApiError;
 use crate::http::extract::Params;
-use crate::http::problem::{Code, Problem};
 use crate::json::event::update_event;
-use crate::types::LaggedJson;
+use crate::schemas::{Code, LaggedJson, Problem};
 
 /// The longest silence of a stream.
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(15);
@@ -47,19 +45,19 @@ pub(crate) async fn events(
     Extension(OwnSession(session)): Extension<OwnSession>,
     headers: HeaderMap,
     Params(query): Params<AfterQuery>,
-) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, ApiError> {
+) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, Problem> {
     let after = match headers.get("last-event-id") {
         None => query.after,
         Some(value) => {
             let text = value.to_str().unwrap_or("?");
             let number = text.trim().parse().map_err(|_| {
-                ApiError::new(Code::BadParameter, format!("Last-Event-ID {text:?}: expected a number"))
+                Problem::new(Code::BadParameter, format!("Last-Event-ID {text:?}: expected a number"))
             })?;
             Some(number)
         }
     };
     let permit = app.streams.clone().try_acquire_owned().map_err(|_| {
-        ApiError::new(Code::TooManyStreams, format!("{STREAMS_MAX} event streams are open: close one"))
+        Problem::new(Code::TooManyStreams, format!("{STREAMS_MAX} event streams are open: close one"))
     })?;
     let stream = app.node.updates(after).map(move |update| {
         // The permit ends with the stream.

@@ -5,8 +5,7 @@ use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 
 use crate::app::App;
-use crate::http::error::ApiError;
-use crate::http::problem::{Code, Problem};
+use crate::schemas::{Code, Problem};
 
 /// Whether the process answers. It needs no token.
 #[utoipa::path(get, path = "/healthz", tag = "health", security(()), responses((status = 200, description = "`ok`", body = String)))]
@@ -19,12 +18,12 @@ pub(crate) async fn healthz() -> &'static str {
     (status = 200, description = "`ready`", body = String),
     (status = 503, description = "The store does not work, or a check fails", body = Problem)
 ))]
-pub(crate) async fn readyz(State(app): State<App>) -> Result<&'static str, ApiError> {
+pub(crate) async fn readyz(State(app): State<App>) -> Result<&'static str, Problem> {
     let status = app.node.status().await?;
     match status.snapshot.halted {
         None if status.store_healthy => {}
-        None => return Err(ApiError::new(Code::StoreUnavailable, "the store is unavailable")),
-        Some(why) => return Err(ApiError::new(Code::StoreUnavailable, why)),
+        None => return Err(Problem::new(Code::StoreUnavailable, "the store is unavailable")),
+        Some(why) => return Err(Problem::new(Code::StoreUnavailable, why)),
     }
     // Only their names, since the details hold paths.
     let checks = app.checks.borrow();
@@ -34,8 +33,7 @@ pub(crate) async fn readyz(State(app): State<App>) -> Result<&'static str, ApiEr
         return Ok("ready\n");
     }
     let detail = format!("these checks fail: {}; `hailmesh doctor` says why", failed.join(", "));
-    Err(Problem { title: "The node is not ready".into(), ..Problem::new(Code::StoreUnavailable, detail) }
-        .into())
+    Err(Problem { title: "The node is not ready".into(), ..Problem::new(Code::StoreUnavailable, detail) })
 }
 
 /// Metrics in the text format of Prometheus. No label holds a place or a key.

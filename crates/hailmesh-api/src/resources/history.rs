@@ -12,11 +12,8 @@ use crate::app::App;
 use crate::auth::Caller;
 use crate::auth::Scope;
 use crate::clock::now;
-use crate::http::error::ApiError;
 use crate::http::extract::{Params, accepts_json};
-use crate::http::problem::{Code, Problem};
-use crate::json::to_json::ride_json;
-use crate::types::{self, EraseQuery, ErasedJson, ExportJson, ExportQuery, Point, RideJson};
+use crate::schemas::{self, Code, EraseQuery, ErasedJson, ExportJson, ExportQuery, Point, Problem, RideJson};
 
 /// The heading of a column, and its value for a ride.
 type Column = (&'static str, fn(&RideJson) -> Option<String>);
@@ -54,14 +51,14 @@ pub(crate) async fn export(
     Extension(Caller(scope)): Extension<Caller>,
     headers: HeaderMap,
     Params(query): Params<ExportQuery>,
-) -> Result<Response, ApiError> {
+) -> Result<Response, Problem> {
     let reveal = scope != Scope::Read && query.anonymous != Some(true);
     let (mut items, mut before) = (Vec::new(), None);
     loop {
         let page = app.node.rides_page(before, RIDES_MAX).await?;
         // An old ride that is still open comes with the first page, and again on its own.
         let own = page.items.iter().filter(|ride| page.next.is_none_or(|last| ride.ride >= last));
-        items.extend(own.map(|ride| ride_json(ride, reveal)));
+        items.extend(own.map(|ride| RideJson::new(ride, &Default::default(), reveal)));
         before = page.next;
         if before.is_none() {
             break;
@@ -83,8 +80,8 @@ pub(crate) async fn export(
 pub(crate) async fn erase(
     State(app): State<App>,
     Params(query): Params<EraseQuery>,
-) -> Result<Json<ErasedJson>, ApiError> {
-    let bad = |what: String| ApiError::new(Code::BadParameter, what);
+) -> Result<Json<ErasedJson>, Problem> {
+    let bad = |what: String| Problem::new(Code::BadParameter, what);
     let rides = match (query.ride_id, query.older_than_ms) {
         (Some(_), Some(_)) => return Err(bad("expected ride_id or older_than_ms, not both".to_owned())),
         (Some(ride), None) => {
@@ -115,11 +112,11 @@ fn table(rides: &[RideJson], reveal: bool) -> String {
     std::iter::once(line(columns().map(|(heading, _)| (*heading).to_owned()).collect())).chain(rows).collect()
 }
 
-fn total(ride: &RideJson) -> Option<&types::Money> {
+fn total(ride: &RideJson) -> Option<&schemas::Money> {
     ride.summary.claimed.as_ref().or(ride.summary.cost.as_ref())
 }
 
-fn number(money: &types::Money) -> Option<String> {
+fn number(money: &schemas::Money) -> Option<String> {
     Some(
         Money { amount: Amount::from_minor(money.amount).ok()?, currency: money.currency.parse().ok()? }
             .number(),

@@ -8,14 +8,14 @@ use hailmesh_node::market::RideId;
 use hailmesh_node::market::route::{NewRoute, RouteCommand};
 
 use crate::app::App;
-use crate::http::error::ApiError;
 use crate::http::extract::{Body, PathParams, RidePath};
-use crate::http::problem::{Code, Problem};
 use crate::json::from_json::{amount, waypoint};
 use crate::json::itinerary::{itinerary_json, sum_json};
-use crate::types::{ChangeQuoteJson, ChangeRequestJson, ItineraryJson, NewRouteJson, PassedJson};
+use crate::schemas::{
+    ChangeQuoteJson, ChangeRequestJson, Code, ItineraryJson, NewRouteJson, PassedJson, Problem,
+};
 
-type Answer = Result<Json<ItineraryJson>, ApiError>;
+type Answer = Result<Json<ItineraryJson>, Problem>;
 
 /// The stops, the destination and the total that are in force, and the last change. An event `seen` follows each
 /// change of them.
@@ -45,14 +45,9 @@ pub(crate) async fn quote(
     State(app): State<App>,
     RidePath(ride): RidePath,
     Body(body, _): Body<NewRouteJson>,
-) -> Result<Json<ChangeQuoteJson>, ApiError> {
+) -> Result<Json<ChangeQuoteJson>, Problem> {
     let route = new_route(&app, ride, body).await?;
-    let quote = app
-        .account
-        .map()
-        .exactly(|| app.node.quote_change(ride, route.clone()))
-        .await
-        .map_err(ApiError::of_note)?;
+    let quote = app.account.map().exactly(|| app.node.quote_change(ride, route.clone())).await?;
     Ok(Json(ChangeQuoteJson {
         total: sum_json(quote.total),
         before: sum_json(quote.before),
@@ -114,14 +109,14 @@ pub(crate) async fn decline(
         (status = 200, content((Vec<u8> = "application/octet-stream"))),
         (status = 404, description = "No such ride, or no change was accepted", body = Problem)
     ))]
-pub(crate) async fn proof(State(app): State<App>, RidePath(ride): RidePath) -> Result<Response, ApiError> {
+pub(crate) async fn proof(State(app): State<App>, RidePath(ride): RidePath) -> Result<Response, Problem> {
     let proof = app.node.itinerary(ride).await?.proof;
-    let proof = proof.ok_or_else(|| ApiError::new(Code::NoReceipt, "no change of this ride was accepted"))?;
+    let proof = proof.ok_or_else(|| Problem::new(Code::NoReceipt, "no change of this ride was accepted"))?;
     let name = format!("attachment; filename=\"{ride}.receipt.change\"");
     Ok(([(header::CONTENT_DISPOSITION, name)], proof.encode()).into_response())
 }
 
-async fn new_route(app: &App, ride: RideId, json: NewRouteJson) -> Result<NewRoute, ApiError> {
+async fn new_route(app: &App, ride: RideId, json: NewRouteJson) -> Result<NewRoute, Problem> {
     let before = app.node.itinerary(ride).await?;
     let known = before.to.map(|to| to.point.0);
     let via = match json.via {
@@ -132,6 +127,6 @@ async fn new_route(app: &App, ride: RideId, json: NewRouteJson) -> Result<NewRou
 }
 
 async fn act(app: App, ride: RideId, command: RouteCommand) -> Answer {
-    app.node.execute(command).await.map_err(ApiError::of_note)?;
+    app.node.execute(command).await?;
     show(State(app), RidePath(ride)).await
 }

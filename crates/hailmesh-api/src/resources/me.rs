@@ -7,11 +7,9 @@ use hailmesh_types::{GeoPoint, visible};
 
 use crate::account_json::{details_from_json, me_json};
 use crate::app::App;
-use crate::http::error::ApiError;
 use crate::http::extract::Body;
-use crate::http::problem::{Code, Problem};
 use crate::json::from_json::{driver, phone, text};
-use crate::types::{DoneJson, MeJson, RideRequestJson};
+use crate::schemas::{Code, DoneJson, MeJson, Problem, RideRequestJson};
 
 /// Most entries of each list, and most characters of the name of a place and of any other text.
 const LIST_ENTRIES_MAX: usize = 20;
@@ -28,7 +26,7 @@ pub(crate) async fn me(State(app): State<App>) -> Json<MeJson> {
     (status = 200, body = DoneJson),
     (status = 422, description = "A text or a list is too long, or a place is off the globe", body = Problem)
 ))]
-pub(crate) async fn set_me(State(app): State<App>, body: Body<MeJson>) -> Result<Json<DoneJson>, ApiError> {
+pub(crate) async fn set_me(State(app): State<App>, body: Body<MeJson>) -> Result<Json<DoneJson>, Problem> {
     let before = me_json(app.account.details());
     let mut me = body.over(&before)?;
     // What release 9cefeb8 has saved may be longer, and must not keep the rest from changing.
@@ -39,7 +37,7 @@ pub(crate) async fn set_me(State(app): State<App>, body: Body<MeJson>) -> Result
         me.phone = phone(&me.phone)?.to_string();
     }
     if [me.places.len(), me.recent.len(), me.favourites.len()].into_iter().any(|n| n > LIST_ENTRIES_MAX) {
-        return Err(ApiError::new(
+        return Err(Problem::new(
             Code::BadValue,
             format!("expected at most {LIST_ENTRIES_MAX} entries in a list"),
         ));
@@ -49,7 +47,7 @@ pub(crate) async fn set_me(State(app): State<App>, body: Body<MeJson>) -> Result
         place.label = text::<TEXT_CHARACTERS_MAX>("label", &place.label)?.to_string();
         place.name = text::<TEXT_CHARACTERS_MAX>("name of a place", &place.name)?.to_string();
         GeoPoint::from_degrees(place.lat, place.lon)
-            .map_err(|error| ApiError::with_message(Code::BadValue, error))?;
+            .map_err(|error| Problem::with_message(Code::BadValue, error))?;
     }
     me.favourites.iter().try_for_each(|key| driver(key).map(|_| ()))?;
     app.account.set_details(details_from_json(me))?;

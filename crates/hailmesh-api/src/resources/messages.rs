@@ -10,12 +10,10 @@ use hailmesh_node::wire::Phrase;
 use hailmesh_types::{Private, Text, visible};
 
 use crate::app::App;
-use crate::http::error::ApiError;
 use crate::http::extract::{Body, RidePath};
-use crate::http::problem::{Code, Problem};
 use crate::json::from_json;
 use crate::json::to_json::time;
-use crate::types::{DoneJson, MessageJson, MessagesJson, PlaceLabelsJson, SayJson};
+use crate::schemas::{Code, DoneJson, MessageJson, MessagesJson, PlaceLabelsJson, Problem, SayJson};
 
 /// The messages of a ride, and what else its two people have told each other.
 #[utoipa::path(get, path = "/v1/rides/{id}/messages", tag = "rides", params(("id" = String, Path, description = "Ride id")),
@@ -23,7 +21,7 @@ use crate::types::{DoneJson, MessageJson, MessagesJson, PlaceLabelsJson, SayJson
 pub(crate) async fn list(
     State(app): State<App>,
     RidePath(ride): RidePath,
-) -> Result<Json<MessagesJson>, ApiError> {
+) -> Result<Json<MessagesJson>, Problem> {
     let notes = app.node.notes(ride).await?;
     let item = |message: Message| MessageJson {
         by: message.by.name().to_owned(),
@@ -54,13 +52,13 @@ pub(crate) async fn say(
     State(app): State<App>,
     RidePath(ride): RidePath,
     Body(body, _): Body<SayJson>,
-) -> Result<Json<MessagesJson>, ApiError> {
+) -> Result<Json<MessagesJson>, Problem> {
     send(&app, command(ride, body)?).await?;
     list(State(app), RidePath(ride)).await
 }
 
-fn command(ride: RideId, said: SayJson) -> Result<NoteCommand, ApiError> {
-    let bad = |what: String| ApiError::new(Code::BadValue, what);
+fn command(ride: RideId, said: SayJson) -> Result<NoteCommand, Problem> {
+    let bad = |what: String| Problem::new(Code::BadValue, what);
     match (said.text, said.phrase, said.phone) {
         (Some(text), None, None) => {
             let text = Text::new(visible(&text)).map_err(|error| from_json::bad("message", error))?;
@@ -79,8 +77,8 @@ fn command(ride: RideId, said: SayJson) -> Result<NoteCommand, ApiError> {
 }
 
 /// Carries out a command.
-pub(super) async fn send(app: &App, command: NoteCommand) -> Result<(), ApiError> {
-    app.node.execute(command).await.map(drop).map_err(ApiError::of_note)
+pub(super) async fn send(app: &App, command: NoteCommand) -> Result<(), Problem> {
+    Ok(app.node.execute(command).await.map(drop)?)
 }
 
 /// Names the places of a ride in the rider's words. The driver gets the pickup's name once it is on its way,
@@ -91,7 +89,7 @@ pub(crate) async fn name_places(
     State(app): State<App>,
     RidePath(ride): RidePath,
     Body(body, _): Body<PlaceLabelsJson>,
-) -> Result<Json<DoneJson>, ApiError> {
+) -> Result<Json<DoneJson>, Problem> {
     if app.node.role() != Some(Role::Rider) {
         return Err(Refusal::RidersNote.into());
     }

@@ -3,11 +3,9 @@
 use axum::Json;
 use hailmesh_types::{Currency, Message, Money, MoneyError};
 
-use crate::http::error::ApiError;
 use crate::http::extract::Params;
-use crate::http::problem::{Code, Problem};
 use crate::http::refusal::ApiRefusal;
-use crate::types::{MoneyQuery, ReadMoneyJson};
+use crate::schemas::{Code, MoneyQuery, Problem, ReadMoneyJson};
 
 /// Most characters of a typed amount.
 const TYPED_CHARACTERS_MAX: usize = 64;
@@ -17,8 +15,8 @@ const TYPED_CHARACTERS_MAX: usize = 64;
     (status = 200, body = ReadMoneyJson),
     (status = 400, description = "No amount in that currency, or one that can mean two", body = Problem)
 ))]
-pub(crate) async fn read(Params(query): Params<MoneyQuery>) -> Result<Json<ReadMoneyJson>, ApiError> {
-    let bad = |why: Message| ApiError::with_message(Code::BadParameter, why);
+pub(crate) async fn read(Params(query): Params<MoneyQuery>) -> Result<Json<ReadMoneyJson>, Problem> {
+    let bad = |why: Message| Problem::with_message(Code::BadParameter, why);
     if query.typed.chars().count() > TYPED_CHARACTERS_MAX {
         return Err(bad(Message::plain(format!(
             "typed: expected at most {TYPED_CHARACTERS_MAX} characters"

@@ -5,11 +5,9 @@ use axum::extract::State;
 use axum::http::StatusCode;
 
 use crate::app::App;
-use crate::http::error::ApiError;
 use crate::http::extract::Body;
-use crate::http::problem::{Code, Problem};
 use crate::json::to_json::peer_json;
-use crate::types::{AddPeerJson, DoneJson, InviteJson, PeersJson};
+use crate::schemas::{AddPeerJson, Code, DoneJson, InviteJson, PeersJson, Problem};
 
 /// The connected peers.
 #[utoipa::path(get, path = "/v1/peers", tag = "network", responses((status = 200, body = PeersJson)))]
@@ -26,9 +24,9 @@ pub(crate) async fn list(State(app): State<App>) -> Json<PeersJson> {
 pub(crate) async fn add(
     State(app): State<App>,
     Body(body, _): Body<AddPeerJson>,
-) -> Result<(StatusCode, Json<DoneJson>), ApiError> {
+) -> Result<(StatusCode, Json<DoneJson>), Problem> {
     let addresses = hailmesh_node::invite::parse(&body.address)
-        .map_err(|error| ApiError::new(Code::BadValue, error.to_string()))?;
+        .map_err(|error| Problem::new(Code::BadValue, error.to_string()))?;
     for address in addresses {
         app.node.add_peer(address).await?;
     }
@@ -37,6 +35,6 @@ pub(crate) async fn add(
 
 /// One line for `--bootstrap` on another machine.
 #[utoipa::path(get, path = "/v1/invite", tag = "network", responses((status = 200, body = InviteJson)))]
-pub(crate) async fn invite(State(app): State<App>) -> Result<Json<InviteJson>, ApiError> {
+pub(crate) async fn invite(State(app): State<App>) -> Result<Json<InviteJson>, Problem> {
     Ok(Json(InviteJson { invite: app.node.invite().await? }))
 }

@@ -9,14 +9,12 @@ use crate::app::App;
 use crate::auth::Caller;
 use crate::auth::Scope;
 use crate::clock::now;
-use crate::http::error::ApiError;
-use crate::http::problem::Problem;
 use crate::json::to_json::{node_json, state_json};
-use crate::types::{Extended, NodeJson, StateFields, StateJson, TokensJson};
+use crate::schemas::{NodeJson, Problem, StateJson, TokensJson};
 
 /// The identity and the connections of this node.
 #[utoipa::path(get, path = "/v1/node", tag = "node", responses((status = 200, body = NodeJson)))]
-pub(crate) async fn node(State(app): State<App>) -> Result<Json<NodeJson>, ApiError> {
+pub(crate) async fn node(State(app): State<App>) -> Result<Json<NodeJson>, Problem> {
     Ok(Json(node_json(&app.node.status().await?)))
 }
 
@@ -25,7 +23,7 @@ pub(crate) async fn node(State(app): State<App>) -> Result<Json<NodeJson>, ApiEr
 pub(crate) async fn state(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
-) -> Result<Json<Extended<StateJson, StateFields>>, ApiError> {
+) -> Result<Json<StateJson>, Problem> {
     // Read before the state: an event in between is then in both, and none is missing.
     let as_of_event = app.node.last_event_id();
     let status = app.node.status().await?;
@@ -37,7 +35,7 @@ pub(crate) async fn state(
     let profile = app.account.offer();
     let reveal = scope != Scope::Read;
     let state = state_json(as_of_event, now(), &status, &rides, profile.as_ref(), reveal);
-    Ok(Json(Extended(state, StateFields { busy_area: None, pace: app.node.pace().await.unwrap_or(1.0) })))
+    Ok(Json(StateJson { pace: app.node.pace().await.unwrap_or(state.pace), ..state }))
 }
 
 /// Tokens of lesser scope for other programs. Only an administrator gets them.

@@ -3,15 +3,13 @@
 use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderName};
-use hailmesh_node::market::{Action, Command};
+use hailmesh_node::market::Action;
 
 use crate::app::App;
-use crate::http::error::ApiError;
 use crate::http::extract::{Body, Params};
-use crate::http::problem::{Code, Problem};
 use crate::json::from_json::profile_from_json;
 use crate::json::to_json::{own_offer_json, profile_json};
-use crate::types::{DoneJson, OfferQuery, OwnOfferJson, ProfileJson};
+use crate::schemas::{Code, DoneJson, OfferQuery, OwnOfferJson, Problem, ProfileJson};
 
 const WARNING_HEADER: HeaderName = HeaderName::from_static("hailmesh-warning");
 /// The answer takes no later field, since clients send it back as a request.
@@ -22,11 +20,11 @@ const WARNING_MESSAGES_HEADER: HeaderName = HeaderName::from_static("hailmesh-wa
     (status = 200, body = OwnOfferJson),
     (status = 404, description = "This node offers nothing", body = Problem)
 ))]
-pub(crate) async fn get(State(app): State<App>) -> Result<Json<OwnOfferJson>, ApiError> {
+pub(crate) async fn get(State(app): State<App>) -> Result<Json<OwnOfferJson>, Problem> {
     let status = app.node.status().await?;
     own_offer_json(&status.snapshot, app.account.offer().as_ref())
         .map(Json)
-        .ok_or_else(|| ApiError::new(Code::NoOffer, "this node offers nothing"))
+        .ok_or_else(|| Problem::new(Code::NoOffer, "this node offers nothing"))
 }
 
 /// Starts offering rides, or changes the offer. Missing fields stay unchanged. The offer
@@ -42,7 +40,7 @@ pub(crate) async fn put(
     State(app): State<App>,
     Params(query): Params<OfferQuery>,
     body: Body<ProfileJson>,
-) -> Result<(HeaderMap, Json<ProfileJson>), ApiError> {
+) -> Result<(HeaderMap, Json<ProfileJson>), Problem> {
     app.account.restore_coop().await;
     let before = app.account.offer();
     let vehicle = before.as_ref().and_then(|before| profile_json(before).vehicle);
@@ -63,8 +61,8 @@ pub(crate) async fn put(
     (status = 200, body = DoneJson),
     (status = 409, description = "Not a driver", body = Problem)
 ))]
-pub(crate) async fn delete(State(app): State<App>) -> Result<Json<DoneJson>, ApiError> {
-    app.node.execute(Command::GoOffline).await?;
+pub(crate) async fn delete(State(app): State<App>) -> Result<Json<DoneJson>, Problem> {
+    app.node.execute(Action::GoOffline).await?;
     app.account.go_offline_after(None);
     Ok(Json(DoneJson {}))
 }
@@ -90,11 +88,11 @@ pub(crate) struct AttendedParams {
 pub(crate) async fn attended(
     State(app): State<App>,
     Params(query): Params<AttendedParams>,
-) -> Result<Json<DoneJson>, ApiError> {
+) -> Result<Json<DoneJson>, Problem> {
     app.account.require_driver()?;
     let within_ms = query.within_ms.unwrap_or(90_000);
     if !(1..=3_600_000).contains(&within_ms) {
-        return Err(ApiError::new(Code::BadParameter, "within_ms: expected 1 to 3600000"));
+        return Err(Problem::new(Code::BadParameter, "within_ms: expected 1 to 3600000"));
     }
     app.account.go_offline_after(Some(std::time::Duration::from_millis(within_ms.into())));
     if let Some(is_background) = query.background {
@@ -116,7 +114,7 @@ pub(crate) struct ShiftStartJson {
     (status = 200, body = ShiftStartJson),
     (status = 409, description = "Not a driver", body = Problem)
 ))]
-pub(crate) async fn start(State(app): State<App>) -> Result<Json<ShiftStartJson>, ApiError> {
+pub(crate) async fn start(State(app): State<App>) -> Result<Json<ShiftStartJson>, Problem> {
     app.account.require_driver()?;
     Ok(Json(ShiftStartJson { hidden: app.account.hides_start() }))
 }
@@ -130,7 +128,7 @@ pub(crate) async fn start(State(app): State<App>) -> Result<Json<ShiftStartJson>
 pub(crate) async fn set_start(
     State(app): State<App>,
     Body(start, _): Body<ShiftStartJson>,
-) -> Result<Json<ShiftStartJson>, ApiError> {
+) -> Result<Json<ShiftStartJson>, Problem> {
     app.account.set_hides_start(start.hidden).await?;
     Ok(Json(start))
 }

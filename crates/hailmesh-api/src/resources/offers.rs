@@ -6,13 +6,11 @@ use hailmesh_node::NodeError;
 use hailmesh_types::Place;
 
 use crate::app::App;
-use crate::http::error::ApiError;
 use crate::http::extract::Params;
-use crate::http::problem::{Code, Problem};
 use crate::http::refusal::ApiRefusal;
 use crate::json::from_json::search_from_query;
 use crate::json::to_json::offers_json;
-use crate::types::{OffersJson, OffersQuery};
+use crate::schemas::{Code, OffersJson, OffersQuery, Problem};
 
 /// Offers near a place, nearest first, with the reasons why others are missing. The answer
 /// comes from this node's own book; the node sends no messages.
@@ -23,7 +21,7 @@ use crate::types::{OffersJson, OffersQuery};
 pub(crate) async fn offers(
     State(app): State<App>,
     Params(query): Params<OffersQuery>,
-) -> Result<Json<OffersJson>, ApiError> {
+) -> Result<Json<OffersJson>, Problem> {
     let near = query.near.as_deref().and_then(|near| near.parse::<Place>().ok());
     let known = match near {
         Some(near) => app.known_near(near.into()).await?,
@@ -33,7 +31,7 @@ pub(crate) async fn offers(
     let answer = answer.map_err(|error| match error {
         // All else of the search has been checked.
         NodeError::BadInput(_) if query.near.is_none() => {
-            ApiError::with_message(Code::BadValue, ApiRefusal::NoPosition)
+            Problem::with_message(Code::BadValue, ApiRefusal::NoPosition)
         }
         other => other.into(),
     })?;

@@ -12,14 +12,14 @@ use hailmesh_types::{Amount, Money};
 use super::messages::send;
 use crate::account_json::{card_from_json, card_json};
 use crate::app::App;
-use crate::http::error::ApiError;
 use crate::http::extract::{Body, RidePath};
-use crate::http::problem::{Code, Problem};
 use crate::http::refusal::ApiRefusal;
 use crate::json::from_json::bad;
 use crate::json::to_json::{money, time};
 use crate::qr::qr_rows;
-use crate::types::{DriverCardJson, OwnPayeeJson, PaidJson, PayeeJson, PaymentJson, ReceivedJson, TipJson};
+use crate::schemas::{
+    Code, DriverCardJson, OwnPayeeJson, PaidJson, PayeeJson, PaymentJson, Problem, ReceivedJson, TipJson,
+};
 
 /// The total and the tip. A claim counts for the driver, and for a rider who can no longer agree to it.
 fn due(notes: &RideNotes) -> Option<Money> {
@@ -50,7 +50,7 @@ fn payee_json(code: &str, sum: Option<Money>) -> Option<PayeeJson> {
     })
 }
 
-fn amount(minor: u64) -> Result<Amount, ApiError> {
+fn amount(minor: u64) -> Result<Amount, Problem> {
     Amount::from_minor(minor).map_err(|error| bad("amount", error))
 }
 
@@ -60,7 +60,7 @@ fn amount(minor: u64) -> Result<Amount, ApiError> {
 pub(crate) async fn show(
     State(app): State<App>,
     RidePath(ride): RidePath,
-) -> Result<Json<PaymentJson>, ApiError> {
+) -> Result<Json<PaymentJson>, Problem> {
     let notes = app.node.notes(ride).await?;
     let json = |sum: Money| money(sum.amount, sum.currency);
     // Rounding changes only what an earlier release has signed (P9.9).
@@ -88,14 +88,14 @@ pub(crate) async fn tip(
     State(app): State<App>,
     RidePath(ride): RidePath,
     Body(body, _): Body<TipJson>,
-) -> Result<Json<PaymentJson>, ApiError> {
+) -> Result<Json<PaymentJson>, Problem> {
     let mut tip = amount(body.amount)?;
     if let Some(Money { currency, .. }) = app.node.notes(ride).await?.total.filter(|_| tip > Amount::ZERO) {
         let step = app.account.cash_step(currency);
         tip = step.floor(tip);
         if tip == Amount::ZERO {
             let sum = Money { amount: amount(step.minor().into())?, currency };
-            return Err(ApiError::with_message(Code::BadValue, ApiRefusal::TipTooSmall { sum }));
+            return Err(Problem::with_message(Code::BadValue, ApiRefusal::TipTooSmall { sum }));
         }
     }
     send(&app, NoteCommand::Tip(ride, tip)).await?;
@@ -109,15 +109,15 @@ pub(crate) async fn paid(
     State(app): State<App>,
     RidePath(ride): RidePath,
     Body(body, _): Body<ReceivedJson>,
-) -> Result<Json<PaymentJson>, ApiError> {
+) -> Result<Json<PaymentJson>, Problem> {
     let method = *PaymentMethod::ALL
         .iter()
         .find(|method| method.name() == body.method)
-        .ok_or_else(|| ApiError::new(Code::BadValue, "method: expected cash or transfer"))?;
+        .ok_or_else(|| Problem::new(Code::BadValue, "method: expected cash or transfer"))?;
     let received = match body.amount {
         Some(minor) => amount(minor)?,
         None => {
-            let unsigned = || ApiError::with_message(Code::WrongState, ApiRefusal::AmountMissing);
+            let unsigned = || Problem::with_message(Code::WrongState, ApiRefusal::AmountMissing);
             let due = due(&app.node.notes(ride).await?).ok_or_else(unsigned)?;
             if method == PaymentMethod::Cash { cash(&app, due).amount } else { transfer(due).amount }
         }
@@ -132,9 +132,9 @@ pub(crate) async fn paid(
         (status = 200, content((Vec<u8> = "application/octet-stream"))),
         (status = 404, description = "No such ride, or it is not paid", body = Problem)
     ))]
-pub(crate) async fn proof(State(app): State<App>, RidePath(ride): RidePath) -> Result<Response, ApiError> {
+pub(crate) async fn proof(State(app): State<App>, RidePath(ride): RidePath) -> Result<Response, Problem> {
     let paid = app.node.notes(ride).await?.paid;
-    let paid = paid.ok_or_else(|| ApiError::with_message(Code::NoReceipt, ApiRefusal::NotPaid))?;
+    let paid = paid.ok_or_else(|| Problem::with_message(Code::NoReceipt, ApiRefusal::NotPaid))?;
     let name = format!("attachment; filename=\"{ride}.payment\"");
     Ok(([(header::CONTENT_DISPOSITION, name)], paid.proof.encode()).into_response())
 }
@@ -157,7 +157,7 @@ pub(crate) async fn payee(State(app): State<App>) -> Json<OwnPayeeJson> {
 pub(crate) async fn set_payee(
     State(app): State<App>,
     body: Body<DriverCardJson>,
-) -> Result<Json<OwnPayeeJson>, ApiError> {
+) -> Result<Json<OwnPayeeJson>, Problem> {
     app.account.set_card(&card_from_json(body.over(&card_json(app.account.card()))?)).await?;
     Ok(payee(State(app)).await)
 }

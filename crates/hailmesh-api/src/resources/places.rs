@@ -13,13 +13,11 @@ use hailmesh_types::GeoPoint;
 use crate::account_json::online_json;
 use crate::app::App;
 use crate::current_map::CurrentMap;
-use crate::http::error::ApiError;
 use crate::http::extract::{Params, PathParams};
-use crate::http::problem::{Code, Problem};
 use crate::map_import::{EXTRACT_BYTES_MAX, too_large};
-use crate::types::{
-    DistrictJson, Extended, HoursJson, MapCentre, MapJson, NextRound, PlaceJson, PlacesJson, Point,
-    PointQuery, SearchQuery, StreetJson, TileQuery,
+use crate::schemas::{
+    Code, DistrictJson, HoursJson, MapJson, PlaceJson, PlacesJson, Point, PointQuery, Problem, SearchQuery,
+    StreetJson, TileQuery,
 };
 
 /// Default and greatest number of places in an answer.
@@ -40,10 +38,10 @@ pub(crate) async fn map(CurrentMap(open): CurrentMap) -> Response {
     }
 }
 
-fn map_json(region: &IndexedMap) -> Extended<MapJson, MapCentre> {
+fn map_json(region: &IndexedMap) -> MapJson {
     let About { attribution, bounds, places } = region.about().clone();
     let centre = region.centre().map(|at| Point { lat: at.lat(), lon: at.lon(), sure: false });
-    Extended(MapJson { attribution, bounds: bounds.into(), places }, MapCentre { centre })
+    MapJson { attribution, bounds: bounds.into(), places, centre }
 }
 
 /// Makes the map of a town from an extract of OpenStreetMap (.osm.pbf), in place of an earlier one. The
@@ -56,10 +54,7 @@ fn map_json(region: &IndexedMap) -> Extended<MapJson, MapCentre> {
         (status = 413, description = "The extract is too large", body = Problem),
         (status = 422, description = "The extract is damaged, or is something else", body = Problem)
     ))]
-pub(crate) async fn set_map(
-    State(app): State<App>,
-    request: Request,
-) -> Result<Json<Extended<MapJson, MapCentre>>, ApiError> {
+pub(crate) async fn set_map(State(app): State<App>, request: Request) -> Result<Json<MapJson>, Problem> {
     // A browser that is refused first need not send it all.
     if request.body().size_hint().lower() > EXTRACT_BYTES_MAX {
         return Err(too_large());
@@ -67,7 +62,7 @@ pub(crate) async fn set_map(
     let importer = app
         .importer
         .as_ref()
-        .ok_or_else(|| ApiError::new(Code::NoMap, "this node has no folder for a map"))?;
+        .ok_or_else(|| Problem::new(Code::NoMap, "this node has no folder for a map"))?;
     importer.replace(request.into_body().into_data_stream()).await?;
     Ok(Json(map_json(indexed(&app.account.map().open().await)?)))
 }
@@ -85,7 +80,7 @@ pub(crate) async fn tile(
     Params(TileQuery { from, to }): Params<TileQuery>,
     headers: HeaderMap,
     PathParams((level, x, y)): PathParams<(u8, u32, u32)>,
-) -> Result<Response, ApiError> {
+) -> Result<Response, Problem> {
     let [from, to] = [from, to].map(|text| text.as_deref().map(point).transpose());
     let shown = from?.zip(to?).map(<[GeoPoint; 2]>::from);
     let packed = match indexed(&open)?.tile((level, x, y), shown).await.map_err(failed)? {
@@ -116,36 +111,30 @@ pub(crate) async fn tile(
 pub(crate) async fn places(
     CurrentMap(open): CurrentMap,
     Params(query): Params<SearchQuery>,
-) -> Result<Json<Extended<PlacesJson, NextRound>>, ApiError> {
+) -> Result<Json<PlacesJson>, Problem> {
     let limit = query.limit.unwrap_or(PLACES_DEFAULT);
     if !(1..=PLACES_MAX).contains(&limit) || query.q.chars().count() > QUERY_CHARACTERS_MAX {
         let what = format!("expected 1 to {PLACES_MAX} places and at most {QUERY_CHARACTERS_MAX} characters");
-        return Err(ApiError::new(Code::BadParameter, what));
+        return Err(Problem::new(Code::BadParameter, what));
     }
-    let typed = position(&query.q).map_err(|error| ApiError::new(Code::BadParameter, error.to_string()))?;
+    let typed = position(&query.q).map_err(|error| Problem::new(Code::BadParameter, error.to_string()))?;
     // Two whole numbers may be a street and a house.
     if let Some(typed) = typed.filter(|typed| typed.sure || query.q.contains(['.', ',', '°'])) {
         let name = format!("{:.4}, {:.4}", typed.point.lat(), typed.point.lon());
         let fit = if typed.check(None).is_ok() { Fit::Sure } else { Fit::Possible };
         let found = Found { entry: Entry::new(&name, "position", typed.point, 0), fit };
-        return Ok(Json(Extended(
-            PlacesJson { items: vec![place_json(found)] },
-            NextRound { next_round: None },
-        )));
+        return Ok(Json(PlacesJson { items: vec![place_json(found)], next_round: None }));
     }
     let region = indexed(&open)?;
     let near = match &query.near {
         Some(near) => point(near)?,
         None => {
-            region.about().middle().ok_or_else(|| ApiError::new(Code::Internal, "the map has no bounds"))?
+            region.about().middle().ok_or_else(|| Problem::new(Code::Internal, "the map has no bounds"))?
         }
     };
     let (found, is_partial) = region.search(&query.q, near, limit, query.round).await.map_err(failed)?;
     let next_round = query.round.filter(|_| is_partial).map(|round| round + 1);
-    Ok(Json(Extended(
-        PlacesJson { items: found.into_iter().map(place_json).collect() },
-        NextRound { next_round },
-    )))
+    Ok(Json(PlacesJson { items: found.into_iter().map(place_json).collect(), next_round }))
 }
 
 fn place_json(Found { entry, fit }: Found) -> PlaceJson {
@@ -169,7 +158,7 @@ fn place_json(Found { entry, fit }: Found) -> PlaceJson {
 pub(crate) async fn street(
     CurrentMap(open): CurrentMap,
     Params(query): Params<PointQuery>,
-) -> Result<Json<StreetJson>, ApiError> {
+) -> Result<Json<StreetJson>, Problem> {
     let street = indexed(&open)?.street(point(&query.point)?).await.map_err(failed)?;
     Ok(Json(StreetJson { street }))
 }
@@ -182,7 +171,7 @@ pub(crate) async fn street(
 pub(crate) async fn district(
     CurrentMap(open): CurrentMap,
     Params(query): Params<PointQuery>,
-) -> Result<Json<DistrictJson>, ApiError> {
+) -> Result<Json<DistrictJson>, Problem> {
     let district = indexed(&open)?.district(point(&query.point)?).await.map_err(failed)?;
     Ok(Json(DistrictJson { district }))
 }
@@ -193,17 +182,17 @@ pub(crate) async fn hours(State(app): State<App>) -> Json<HoursJson> {
     Json(HoursJson { items: app.account.online_periods().into_iter().map(online_json).collect() })
 }
 
-fn indexed(open: &OpenMap) -> Result<&IndexedMap, ApiError> {
+fn indexed(open: &OpenMap) -> Result<&IndexedMap, Problem> {
     open.map.as_deref().ok_or_else(|| {
-        ApiError::new(Code::NoMap, "this node has no map: `hailmesh map import TOWN.osm.pbf` makes one")
+        Problem::new(Code::NoMap, "this node has no map: `hailmesh map import TOWN.osm.pbf` makes one")
     })
 }
 
-pub(super) fn point(text: &str) -> Result<GeoPoint, ApiError> {
+pub(super) fn point(text: &str) -> Result<GeoPoint, Problem> {
     let place = text.parse::<hailmesh_types::Place>();
-    place.map(|place| place.point).map_err(|error| ApiError::with_message(Code::BadParameter, error))
+    place.map(|place| place.point).map_err(|error| Problem::with_message(Code::BadParameter, error))
 }
 
-fn failed(error: RegionError) -> ApiError {
-    ApiError::new(Code::Internal, error.to_string())
+fn failed(error: RegionError) -> Problem {
+    Problem::new(Code::Internal, error.to_string())
 }

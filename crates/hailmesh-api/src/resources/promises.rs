@@ -9,12 +9,12 @@ use hailmesh_node::market::DriverProfile;
 
 use super::bookings::look;
 use crate::app::App;
-use crate::http::error::ApiError;
 use crate::http::extract::{BookingPath, Params};
-use crate::http::problem::{Code, Problem};
 use crate::json::bookings::{open_booking_json, promise_json};
 use crate::json::to_json::time;
-use crate::types::{OpenBookingJson, OpenBookingsJson, PromiseJson, PromisesJson, RefreshQuery, SkipQuery};
+use crate::schemas::{
+    Code, OpenBookingJson, OpenBookingsJson, Problem, PromiseJson, PromisesJson, RefreshQuery, SkipQuery,
+};
 
 /// Asks the desk for the bookings of this member's class that nobody has promised.
 #[utoipa::path(get, path = "/v1/open-bookings", tag = "bookings", params(SkipQuery), responses(
@@ -24,7 +24,7 @@ use crate::types::{OpenBookingJson, OpenBookingsJson, PromiseJson, PromisesJson,
 pub(crate) async fn open(
     State(app): State<App>,
     Params(query): Params<SkipQuery>,
-) -> Result<Json<OpenBookingsJson>, ApiError> {
+) -> Result<Json<OpenBookingsJson>, Problem> {
     let (desk, car) = drivers_desk(&app)?;
     let board = desk.open_bookings(query.skip.unwrap_or(0).into()).await?;
     let (schedule, step) = (desk.schedule()?, app.account.cash_step(car.tariff.currency));
@@ -44,7 +44,7 @@ pub(crate) async fn open(
 pub(crate) async fn list(
     State(app): State<App>,
     Params(query): Params<RefreshQuery>,
-) -> Result<Json<PromisesJson>, ApiError> {
+) -> Result<Json<PromisesJson>, Problem> {
     let Ok((desk, _)) = drivers_desk(&app) else { return Ok(Json(PromisesJson::default())) };
     look(desk, &query).await;
     let mut all = desk.schedule()?.promises().to_vec();
@@ -65,7 +65,7 @@ pub(crate) async fn list(
 pub(crate) async fn promise(
     State(app): State<App>,
     BookingPath(id): BookingPath,
-) -> Result<Json<PromiseJson>, ApiError> {
+) -> Result<Json<PromiseJson>, Problem> {
     let (desk, car) = drivers_desk(&app)?;
     Ok(Json(promise_json(&desk.promise(id, &car, app.account.cash_step(car.tariff.currency)).await?)))
 }
@@ -76,12 +76,12 @@ pub(crate) async fn promise(
 pub(crate) async fn withdraw(
     State(app): State<App>,
     BookingPath(id): BookingPath,
-) -> Result<Json<PromiseJson>, ApiError> {
+) -> Result<Json<PromiseJson>, Problem> {
     Ok(Json(promise_json(&drivers_desk(&app)?.0.withdraw(id).await?)))
 }
 
-fn drivers_desk(app: &App) -> Result<(&Arc<DeskClient>, DriverProfile), ApiError> {
+fn drivers_desk(app: &App) -> Result<(&Arc<DeskClient>, DriverProfile), Problem> {
     let car =
-        app.account.offer().ok_or_else(|| ApiError::new(Code::WrongRole, "only a driver promises rides"))?;
+        app.account.offer().ok_or_else(|| Problem::new(Code::WrongRole, "only a driver promises rides"))?;
     Ok((app.account.desk()?, car))
 }

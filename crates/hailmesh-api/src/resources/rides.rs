@@ -5,7 +5,7 @@ use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use hailmesh_node::market::codes::{BoardingRefusal, Refusal};
-use hailmesh_node::market::{Command, RideId, RideView, Update};
+use hailmesh_node::market::{Action, RideId, RideView, Update};
 use hailmesh_node::wire::RideState;
 use hailmesh_rt::time::timeout;
 use hailmesh_types::{Duration, Money};
@@ -13,16 +13,14 @@ use hailmesh_types::{Duration, Money};
 use crate::app::App;
 use crate::auth::Caller;
 use crate::auth::Scope;
-use crate::http::error::ApiError;
 use crate::http::extract::{Body, PageQuery, Params, RidePath, accepts_json};
-use crate::http::problem::{Code, Problem};
 use crate::http::refusal::ApiRefusal;
 use crate::json::from_json::{completion_from_json, dispute_text, fare, rating_text, total_from_query};
-use crate::json::to_json::{base64, details_json, ride_json, ride_messages, summary_json};
+use crate::json::to_json::{base64, details_json, summary_json};
 use crate::json::trip::Trip;
-use crate::types::{
-    AcceptQuery, BoardJson, CancelQuery, CompleteJson, CounterJson, DisputeJson, EnRouteJson, Extended,
-    RateJson, ReceiptJson, RideDetailsJson, RideJson, RideMessages, RidesJson,
+use crate::schemas::{
+    AcceptQuery, BoardJson, CancelQuery, Code, CompleteJson, CounterJson, DisputeJson, EnRouteJson, Problem,
+    RateJson, ReceiptJson, RideDetailsJson, RideJson, RidesJson,
 };
 
 /// How long an action waits for an automatic answer of the other side's node.
@@ -30,7 +28,7 @@ pub(super) const ANSWER_TIMEOUT: std::time::Duration = std::time::Duration::from
 /// How long boarding waits: the node repeats the code for 10 s (P8.6).
 const BOARDING_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(12);
 
-pub(crate) type RideAnswer = Json<Extended<RideJson, RideMessages>>;
+pub(crate) type RideAnswer = Json<RideJson>;
 
 /// Rides of this node, newest first. The first page also holds every ride that has not
 /// ended; `next` leads to the following page.
@@ -41,7 +39,7 @@ pub(crate) type RideAnswer = Json<Extended<RideJson, RideMessages>>;
 pub(crate) async fn list(
     State(app): State<App>,
     Params(query): Params<PageQuery>,
-) -> Result<Json<RidesJson>, ApiError> {
+) -> Result<Json<RidesJson>, Problem> {
     let (before, limit) = query.page()?;
     let page = app.node.rides_page(before, limit).await?;
     let items = page.items.iter().map(summary_json).collect();
@@ -55,7 +53,7 @@ pub(crate) async fn show(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
-) -> Result<RideAnswer, ApiError> {
+) -> Result<RideAnswer, Problem> {
     answer(&app, scope, ride).await
 }
 
@@ -66,7 +64,7 @@ pub(crate) async fn details(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
-) -> Result<Json<RideDetailsJson>, ApiError> {
+) -> Result<Json<RideDetailsJson>, Problem> {
     let is_billed = app.node.ride(ride).await?.is_some_and(|view| view.total.is_some());
     let receipt = if is_billed { app.node.receipt(ride).await? } else { None };
     let trip = receipt.as_deref().map(Trip::of).unwrap_or_default();
@@ -87,10 +85,10 @@ pub(crate) async fn receipt(
     State(app): State<App>,
     headers: HeaderMap,
     RidePath(ride): RidePath,
-) -> Result<Response, ApiError> {
+) -> Result<Response, Problem> {
     let Some(bytes) = app.node.receipt(ride).await? else {
         return Err(match app.node.ride(ride).await? {
-            Some(view) => ApiError::new(
+            Some(view) => Problem::new(
                 Code::NoReceipt,
                 format!("ride {ride} is {}: a receipt exists from the moment it is committed", view.state),
             ),
@@ -121,10 +119,10 @@ pub(crate) async fn accept(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
     Params(query): Params<AcceptQuery>,
-) -> Result<RideAnswer, ApiError> {
+) -> Result<RideAnswer, Problem> {
     let command = match query.total {
-        Some(total) => Command::AcceptFare(ride, total_from_query(total)?),
-        None => Command::Accept(ride),
+        Some(total) => Action::AcceptFare(ride, total_from_query(total)?),
+        None => Action::Accept(ride),
     };
     // The response includes the other side's answer, if that comes soon: whether it confirms, and where it waits.
     let undecided = [RideState::Requested, RideState::Held, RideState::Committed];
@@ -141,8 +139,8 @@ pub(crate) async fn decline(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
-) -> Result<RideAnswer, ApiError> {
-    act(&app, scope, ride, Command::Decline(ride)).await
+) -> Result<RideAnswer, Problem> {
+    act(&app, scope, ride, Action::Decline(ride)).await
 }
 
 /// Proposes another fare for a rider's request. For drivers.
@@ -153,8 +151,8 @@ pub(crate) async fn counter(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
     Body(body, _): Body<CounterJson>,
-) -> Result<RideAnswer, ApiError> {
-    act(&app, scope, ride, Command::Counter(ride, fare(body.fare)?)).await
+) -> Result<RideAnswer, Problem> {
+    act(&app, scope, ride, Action::Counter(ride, fare(body.fare)?)).await
 }
 
 /// Ends a ride after boarding without the other side's signature.
@@ -164,8 +162,8 @@ pub(crate) async fn end(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
-) -> Result<RideAnswer, ApiError> {
-    act(&app, scope, ride, Command::EndAlone(ride)).await
+) -> Result<RideAnswer, Problem> {
+    act(&app, scope, ride, Action::EndAlone(ride)).await
 }
 
 /// Ends a ride before boarding, or stops a search. If that costs a fee, the request names it.
@@ -176,13 +174,13 @@ pub(crate) async fn cancel(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
     Params(query): Params<CancelQuery>,
-) -> Result<RideAnswer, ApiError> {
+) -> Result<RideAnswer, Problem> {
     let view = app.node.ride(ride).await?;
     let due = view.and_then(|view| Some(Money { amount: view.cancel_fee?, currency: view.fare?.1 }));
     if let Some(due) = due.filter(|due| due.amount.minor() > query.fee.unwrap_or(0)) {
-        return Err(ApiError::with_message(Code::FeeDue, ApiRefusal::FeeDue { sum: due }));
+        return Err(Problem::with_message(Code::FeeDue, ApiRefusal::FeeDue { sum: due }));
     }
-    act(&app, scope, ride, Command::Cancel(ride)).await
+    act(&app, scope, ride, Action::Cancel(ride)).await
 }
 
 /// Says that the driver sets out.
@@ -193,8 +191,8 @@ pub(crate) async fn en_route(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
     Body(body, _): Body<EnRouteJson>,
-) -> Result<RideAnswer, ApiError> {
-    act(&app, scope, ride, Command::EnRoute(ride, Duration::from_millis(body.eta_ms))).await
+) -> Result<RideAnswer, Problem> {
+    act(&app, scope, ride, Action::EnRoute(ride, Duration::from_millis(body.eta_ms))).await
 }
 
 /// Says that the driver is at the pickup.
@@ -204,8 +202,8 @@ pub(crate) async fn arrive(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
-) -> Result<RideAnswer, ApiError> {
-    act(&app, scope, ride, Command::Arrive(ride)).await
+) -> Result<RideAnswer, Problem> {
+    act(&app, scope, ride, Action::Arrive(ride)).await
 }
 
 /// Says that the rider is on board, with the rider's code.
@@ -216,15 +214,15 @@ pub(crate) async fn board(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
     Body(body, _): Body<BoardJson>,
-) -> Result<RideAnswer, ApiError> {
+) -> Result<RideAnswer, Problem> {
     // The rider's node compares the code: its answer comes as an event.
     let mut updates = app.node.updates(Some(app.node.last_event_id()));
-    app.node.execute(Command::Board(ride, body.code)).await?;
+    app.node.execute(Action::Board(ride, body.code)).await?;
     let answered = async {
         while let Some(next) = updates.next().await {
             match next.update {
                 Some(Update::BoardingRefused { ride: of, refusal }) if of == ride => {
-                    return Err(ApiError::with_message(Code::Boarding, refusal));
+                    return Err(Problem::with_message(Code::Boarding, refusal));
                 }
                 Some(Update::Ride { ride: of, .. }) if of == ride => return Ok(()),
                 _ => {}
@@ -234,7 +232,7 @@ pub(crate) async fn board(
     };
     timeout(BOARDING_TIMEOUT, answered).await.unwrap_or_else(|_| {
         let what = "the rider's node has not answered: try again, or type the 26 characters that it shows";
-        Err(ApiError::with_message(
+        Err(Problem::with_message(
             Code::Boarding,
             BoardingRefusal::RiderUnreachable.message().with_text(what),
         ))
@@ -250,8 +248,8 @@ pub(crate) async fn complete(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
     Body(body, _): Body<CompleteJson>,
-) -> Result<RideAnswer, ApiError> {
-    let command = Command::Complete(ride, completion_from_json(&body)?);
+) -> Result<RideAnswer, Problem> {
+    let command = Action::Complete(ride, completion_from_json(&body)?);
     // The rider's node co-signs by itself when the figures are right (P9.4).
     act_until(&app, scope, ride, command, |view| view.state != RideState::InProgress).await
 }
@@ -263,8 +261,8 @@ pub(crate) async fn no_show(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
-) -> Result<RideAnswer, ApiError> {
-    act(&app, scope, ride, Command::NoShow(ride)).await
+) -> Result<RideAnswer, Problem> {
+    act(&app, scope, ride, Action::NoShow(ride)).await
 }
 
 /// Disputes a ride, during it or afterwards. A bill that comes later needs the user's consent.
@@ -275,8 +273,8 @@ pub(crate) async fn dispute(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
     Body(body, _): Body<DisputeJson>,
-) -> Result<RideAnswer, ApiError> {
-    act(&app, scope, ride, Command::Dispute(ride, dispute_text(&body)?)).await
+) -> Result<RideAnswer, Problem> {
+    act(&app, scope, ride, Action::Dispute(ride, dispute_text(&body)?)).await
 }
 
 /// Rates the other side. The rating is valid with a receipt that proves a completed ride.
@@ -287,12 +285,12 @@ pub(crate) async fn rate(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
     Body(body, _): Body<RateJson>,
-) -> Result<RideAnswer, ApiError> {
+) -> Result<RideAnswer, Problem> {
     let text = rating_text(&body)?;
-    act(&app, scope, ride, Command::Rate(ride, body.stars, text)).await
+    act(&app, scope, ride, Action::Rate(ride, body.stars, text)).await
 }
 
-async fn act(app: &App, scope: Scope, ride: RideId, command: Command) -> Result<RideAnswer, ApiError> {
+async fn act(app: &App, scope: Scope, ride: RideId, command: Action) -> Result<RideAnswer, Problem> {
     app.node.execute(command).await?;
     answer(app, scope, ride).await
 }
@@ -302,15 +300,15 @@ async fn act_until(
     app: &App,
     scope: Scope,
     ride: RideId,
-    command: Command,
+    command: Action,
     wanted: impl Fn(&RideView) -> bool,
-) -> Result<RideAnswer, ApiError> {
+) -> Result<RideAnswer, Problem> {
     app.node.execute(command).await?;
     app.node.wait_ride(ride, wanted, ANSWER_TIMEOUT).await?;
     answer(app, scope, ride).await
 }
 
-async fn answer(app: &App, scope: Scope, ride: RideId) -> Result<RideAnswer, ApiError> {
+async fn answer(app: &App, scope: Scope, ride: RideId) -> Result<RideAnswer, Problem> {
     let view = app.node.ride(ride).await?.ok_or(Refusal::UnknownRide { ride })?;
     Ok(ride_answer(app, scope, &view).await)
 }
@@ -318,5 +316,5 @@ async fn answer(app: &App, scope: Scope, ride: RideId) -> Result<RideAnswer, Api
 pub(super) async fn ride_answer(app: &App, scope: Scope, view: &RideView) -> RideAnswer {
     // An action that has been carried out must not look refused for want of its codes.
     let details = app.node.details(view.ride).await.unwrap_or_default();
-    Json(Extended(ride_json(view, scope != Scope::Read), ride_messages(view, &details)))
+    Json(RideJson::new(view, &details, scope != Scope::Read))
 }

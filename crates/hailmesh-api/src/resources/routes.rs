@@ -9,11 +9,9 @@ use hailmesh_types::GeoPoint;
 
 use super::places::point;
 use crate::current_map::CurrentMap;
-use crate::http::error::ApiError;
 use crate::http::extract::Params;
-use crate::http::problem::{Code, Problem};
 use crate::json::from_json::class;
-use crate::types::{DirectionsQuery, Extended, Fallback, Point, RouteEstimate, RouteJson, RouteStep};
+use crate::schemas::{Code, DirectionsQuery, Fallback, Point, Problem, RouteJson, RouteStep};
 
 /// The quickest way between two places, by the map of this node. Nobody else learns of it.
 #[utoipa::path(get, path = "/v1/route", tag = "places", params(DirectionsQuery), responses(
@@ -23,10 +21,10 @@ use crate::types::{DirectionsQuery, Extended, Fallback, Point, RouteEstimate, Ro
 pub(crate) async fn route(
     CurrentMap(map): CurrentMap,
     Params(query): Params<DirectionsQuery>,
-) -> Result<Json<Extended<RouteJson, RouteEstimate>>, ApiError> {
+) -> Result<Json<RouteJson>, Problem> {
     let via: Vec<&str> = query.via.iter().flat_map(|via| via.split(';')).collect();
     if via.len() > STOPS_MAX {
-        return Err(ApiError::with_message(Code::BadParameter, Refusal::BadStops { count: via.len() }));
+        return Err(Problem::with_message(Code::BadParameter, Refusal::BadStops { count: via.len() }));
     }
     let places = [&*query.from]
         .into_iter()
@@ -50,14 +48,14 @@ pub(crate) async fn route(
     let estimate_ms = time_ms.unwrap_or(line_ms);
     let line = routes().map_or(places, |all| all.flat_map(|route| &route.line).copied().collect());
     let json = |point: GeoPoint| Point { lat: point.lat(), lon: point.lon(), sure: false };
-    let released = RouteJson {
+    Ok(Json(RouteJson {
         line: line.into_iter().map(json).collect(),
         dist_m: routes().map(|all| all.map(|route| route.dist_m).sum()),
         time_ms,
         fallback: legs.as_ref().err().copied(),
-    };
-    let steps = (query.steps == Some(true)).then(|| legs.iter().flatten().flat_map(RouteStep::all).collect());
-    Ok(Json(Extended(released, RouteEstimate { estimate_ms, steps })))
+        estimate_ms,
+        steps: (query.steps == Some(true)).then(|| legs.iter().flatten().flat_map(RouteStep::all).collect()),
+    }))
 }
 
 pub(super) fn or_fallback<T>(found: Result<Result<T, NoRoute>, MissingRoads>) -> Result<T, Fallback> {

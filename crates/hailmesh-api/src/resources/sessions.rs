@@ -9,12 +9,12 @@ use crate::auth::Scope;
 use crate::auth::sessions::{LINK_LIFETIME, Session};
 use crate::auth::{Caller, OwnSession};
 use crate::clock::now;
-use crate::http::error::ApiError;
 use crate::http::extract::{Body, PathParams};
-use crate::http::problem::{Code, Problem};
 use crate::json::to_json::time;
 use crate::qr::qr_rows;
-use crate::types::{DoneJson, JoinJson, JoinedJson, LinkJson, LinkRequestJson, SessionJson, SessionsJson};
+use crate::schemas::{
+    Code, DoneJson, JoinJson, JoinedJson, LinkJson, LinkRequestJson, Problem, SessionJson, SessionsJson,
+};
 
 /// Makes a link that signs one browser in.
 #[utoipa::path(post, path = "/v1/links", tag = "app", request_body = LinkRequestJson, responses(
@@ -25,7 +25,7 @@ use crate::types::{DoneJson, JoinJson, JoinedJson, LinkJson, LinkRequestJson, Se
 pub(crate) async fn link(
     State(app): State<App>,
     Body(body, _): Body<LinkRequestJson>,
-) -> Result<Json<LinkJson>, ApiError> {
+) -> Result<Json<LinkJson>, Problem> {
     let usual = match (body.phone, app.account.offer()) {
         (false, _) => Scope::Admin,
         (true, Some(_)) => Scope::Drive,
@@ -35,7 +35,7 @@ pub(crate) async fn link(
     let mut scopes = Scope::ALL.into_iter().filter(|scope| !body.phone || *scope != Scope::Admin);
     let scope = scopes.find(|known| known.name() == scope).ok_or_else(|| {
         let more = if body.phone { "" } else { " or admin" };
-        ApiError::new(Code::BadValue, format!("scope {scope:?}: expected read, ride, drive{more}"))
+        Problem::new(Code::BadValue, format!("scope {scope:?}: expected read, ride, drive{more}"))
     })?;
     let url = app.link(scope, body.phone)?;
     Ok(Json(LinkJson {
@@ -53,7 +53,7 @@ pub(crate) async fn link(
 pub(crate) async fn join(
     State(app): State<App>,
     Body(body, _): Body<JoinJson>,
-) -> Result<(StatusCode, Json<JoinedJson>), ApiError> {
+) -> Result<(StatusCode, Json<JoinedJson>), Problem> {
     let (token, session) = app.sessions.join(&body.code, &body.device, now().as_millis())?;
     let joined = JoinedJson { token: token.expose().to_owned(), session: session_json(&session, true) };
     Ok((StatusCode::CREATED, Json(joined)))
@@ -79,12 +79,12 @@ pub(crate) async fn leave(
     Extension(Caller(scope)): Extension<Caller>,
     Extension(OwnSession(own)): Extension<OwnSession>,
     PathParams(id): PathParams<String>,
-) -> Result<Json<DoneJson>, ApiError> {
+) -> Result<Json<DoneJson>, Problem> {
     if scope != Scope::Admin && own.as_ref() != Some(&id) {
-        return Err(ApiError::new(Code::ScopeMissing, "only an administrator signs other devices out"));
+        return Err(Problem::new(Code::ScopeMissing, "only an administrator signs other devices out"));
     }
     let was_there = app.sessions.end(&id);
-    if was_there { Ok(Json(DoneJson {})) } else { Err(ApiError::new(Code::NotFound, "no such session")) }
+    if was_there { Ok(Json(DoneJson {})) } else { Err(Problem::new(Code::NotFound, "no such session")) }
 }
 
 fn session_json(session: &Session, own: bool) -> SessionJson {

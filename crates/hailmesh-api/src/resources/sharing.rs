@@ -11,11 +11,8 @@ use utoipa::ToSchema;
 
 use super::rides::ANSWER_TIMEOUT;
 use crate::app::App;
-use crate::http::error::ApiError;
 use crate::http::extract::{Body, RidePath};
-use crate::http::problem::{Code, Problem};
-use crate::json::to_json::ride_json;
-use crate::types::{DoneJson, PassengerTextJson};
+use crate::schemas::{Code, DoneJson, PassengerTextJson, Problem, RideJson};
 
 /// The live link of a ride.
 #[derive(Serialize, ToSchema)]
@@ -42,8 +39,8 @@ pub(crate) struct PushTokenJson {
     token: String,
 }
 
-fn checked(site: String) -> Result<String, ApiError> {
-    let bad = || ApiError::new(Code::BadValue, "site: expected an origin, such as https://ride.example.org");
+fn checked(site: String) -> Result<String, Problem> {
+    let bad = || Problem::new(Code::BadValue, "site: expected an origin, such as https://ride.example.org");
     Some(site)
         .filter(|site| NoteContent::PushToken(SiteToken::new(site.clone(), [0; 16])).is_well_formed())
         .ok_or_else(bad)
@@ -55,7 +52,7 @@ fn checked(site: String) -> Result<String, ApiError> {
 pub(crate) async fn live_link(
     State(app): State<App>,
     RidePath(ride): RidePath,
-) -> Result<Json<LiveLinkJson>, ApiError> {
+) -> Result<Json<LiveLinkJson>, Problem> {
     app.account.require_rider()?;
     Ok(Json(LiveLinkJson { url: app.account.sites().live_link(ride).await? }))
 }
@@ -68,12 +65,10 @@ pub(crate) async fn start_sharing(
     State(app): State<App>,
     RidePath(ride): RidePath,
     Body(body, _): Body<LiveSiteJson>,
-) -> Result<Json<LiveLinkJson>, ApiError> {
+) -> Result<Json<LiveLinkJson>, Problem> {
     let site = body.site.map(checked).transpose()?;
     app.account.require_rider()?;
-    Ok(Json(LiveLinkJson {
-        url: Some(app.account.sites().start_sharing(ride, site).await.map_err(ApiError::of_note)?),
-    }))
+    Ok(Json(LiveLinkJson { url: Some(app.account.sites().start_sharing(ride, site).await?) }))
 }
 
 /// What to pass on to the passenger of a firm ride. It makes the live link, if a site takes one.
@@ -82,7 +77,7 @@ pub(crate) async fn start_sharing(
 pub(crate) async fn passenger_text(
     State(app): State<App>,
     RidePath(ride): RidePath,
-) -> Result<Json<PassengerTextJson>, ApiError> {
+) -> Result<Json<PassengerTextJson>, Problem> {
     app.account.require_rider()?;
     let is_coming =
         |view: &RideView| matches!(view.state, RideState::Firm | RideState::EnRoute | RideState::Arrived);
@@ -90,9 +85,9 @@ pub(crate) async fn passenger_text(
     let view =
         app.node.wait_ride(ride, |view| view.vehicle.is_some() || !is_coming(view), ANSWER_TIMEOUT).await?;
     let view = view.ok_or(Refusal::UnknownRide { ride })?;
-    let json = ride_json(&view, true);
+    let json = RideJson::new(&view, &Default::default(), true);
     let boarding_code = json.boarding_code.filter(|_| is_coming(&view)).ok_or_else(|| {
-        ApiError::new(
+        Problem::new(
             Code::WrongState,
             format!("ride {ride} is {}: no car is coming for a passenger", view.state),
         )
@@ -115,9 +110,9 @@ pub(crate) async fn passenger_text(
 pub(crate) async fn stop_sharing(
     State(app): State<App>,
     RidePath(ride): RidePath,
-) -> Result<Json<DoneJson>, ApiError> {
+) -> Result<Json<DoneJson>, Problem> {
     app.account.require_rider()?;
-    app.account.sites().stop_sharing(ride).await.map_err(ApiError::of_note)?;
+    app.account.sites().stop_sharing(ride).await?;
     Ok(Json(DoneJson {}))
 }
 
@@ -128,11 +123,7 @@ pub(crate) async fn give_push_token(
     State(app): State<App>,
     RidePath(ride): RidePath,
     Body(body, _): Body<PushTokenJson>,
-) -> Result<Json<DoneJson>, ApiError> {
-    app.account
-        .sites()
-        .give_push_token(ride, checked(body.site)?, &body.token)
-        .await
-        .map_err(ApiError::of_note)?;
+) -> Result<Json<DoneJson>, Problem> {
+    app.account.sites().give_push_token(ride, checked(body.site)?, &body.token).await?;
     Ok(Json(DoneJson {}))
 }

@@ -10,9 +10,8 @@ use serde::Deserialize;
 
 use super::earnings::period;
 use crate::app::App;
-use crate::http::error::ApiError;
 use crate::http::extract::Params;
-use crate::http::problem::{Code, Problem};
+use crate::schemas::{Code, Problem};
 
 /// Most bytes of the receipts of one statement. Base64 adds a third, and the other cells less than that.
 const RECEIPTS_BYTES_MAX: usize = STATEMENT_FILE_BYTES_MAX / 5 * 3;
@@ -40,7 +39,7 @@ pub(crate) struct StatementQuery {
 pub(crate) async fn statement(
     State(app): State<App>,
     Params(query): Params<StatementQuery>,
-) -> Result<Response, ApiError> {
+) -> Result<Response, Problem> {
     let (from, to) = period(query.from.as_deref(), query.to.as_deref())?;
     let (mut receipts, mut bytes) = (Vec::new(), 0);
     for ride in app.account.ended_rides(from, to).await? {
@@ -52,7 +51,7 @@ pub(crate) async fn statement(
         }
         if bytes > RECEIPTS_BYTES_MAX {
             let detail = "from, to: too many rides for one statement; choose a shorter period";
-            return Err(ApiError::new(Code::BadParameter, detail));
+            return Err(Problem::new(Code::BadParameter, detail));
         }
     }
     let offset = query.from.and_then(|text| Pieces::parse(&text).ok()?.to_numeric_offset());

@@ -6,7 +6,7 @@ use axum::Json;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
 use hailmesh_node::market::codes::Refusal;
-use hailmesh_node::market::{Action, Command, Response, RideOrder, Role};
+use hailmesh_node::market::{Action, Response, RideOrder, Role};
 use hailmesh_node::roads::Trip;
 use hailmesh_types::{Private, Tariff};
 
@@ -16,15 +16,13 @@ use super::rides::{RideAnswer, ride_answer};
 use super::routes::or_fallback;
 use crate::app::App;
 use crate::auth::{Caller, Scope};
-use crate::http::error::ApiError;
 use crate::http::extract::{Body, Params, QuoteQuery, WaitQuery};
 use crate::http::idempotency;
-use crate::http::problem::{Code, Problem};
 use crate::json::from_json::{check_long, order_from_json, point, quoted_request};
 use crate::json::to_json::{money, over_or_firm, quotes_json};
-use crate::types::{
-    CoopFareJson, CoopQuote, DoneJson, EtaRange, Extended, Point, PositionJson, QuoteRequestJson, QuotesJson,
-    RequestFields, RideJson, RideRequestJson, ViaField,
+use crate::schemas::{
+    Code, CoopFareJson, DoneJson, Point, PositionJson, Problem, QuoteRequestJson, QuotesJson, RideJson,
+    RideRequestJson,
 };
 
 /// How often a quote looks for the answers to its probes, and how many times at most.
@@ -42,11 +40,11 @@ const PROBE_POLLS_MAX: usize = 40;
 pub(crate) async fn position(
     State(app): State<App>,
     Body(body, _): Body<PositionJson>,
-) -> Result<Json<DoneJson>, ApiError> {
+) -> Result<Json<DoneJson>, Problem> {
     let PositionJson { lat, lon, sure, share } = body;
     let place = Point { lat, lon, sure };
-    let place = Command::Move(Private(point(place, app.known_near(place).await?)?));
-    let sharing = share.map(Command::SharePosition);
+    let place = Action::Move(Private(point(place, app.known_near(place).await?)?));
+    let sharing = share.map(Action::SharePosition);
     // A rider withdraws consent before the position is set, and gives it afterwards. Other
     // nodes get an error before anything changes.
     let given = share == Some(true) && app.node.role() == Some(Role::Rider);
@@ -62,8 +60,8 @@ pub(crate) async fn position(
     (status = 200, body = DoneJson),
     (status = 409, description = "This is for riders", body = Problem)
 ))]
-pub(crate) async fn hide(State(app): State<App>) -> Result<Json<DoneJson>, ApiError> {
-    app.node.execute(Command::SharePosition(false)).await?;
+pub(crate) async fn hide(State(app): State<App>) -> Result<Json<DoneJson>, Problem> {
+    app.node.execute(Action::SharePosition(false)).await?;
     Ok(Json(DoneJson {}))
 }
 
@@ -77,26 +75,25 @@ pub(crate) async fn quotes(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     Params(query): Params<QuoteQuery>,
-    Body(Extended(mut body, ViaField { via }), _): Body<Extended<QuoteRequestJson, ViaField>>,
-) -> Result<Json<Extended<QuotesJson, CoopQuote>>, ApiError> {
+    Body(mut body, _): Body<QuoteRequestJson>,
+) -> Result<Json<QuotesJson>, Problem> {
     body.class = body.class.or_else(|| app.usual_class());
     let known = app.known_near(body.from).await?;
-    let added = RequestFields { via, for_passenger: false };
-    let mut trip = order_from_json(&quoted_request(body), &added, &app.rider, known)?;
+    let mut trip = order_from_json(&quoted_request(body), &app.rider, known)?;
     trip.request = hail(&app, query.hail.as_deref(), trip.request).await?;
     let mut quotes = quoted(&app, trip.clone()).await?;
     if query.probe == Some(true) {
         probe(&app, scope, &trip).await?;
         quotes = quoted(&app, trip.clone()).await?;
     }
-    let items = eta_ranges(&app, &quotes, &trip).await?;
-    Ok(Json(Extended(quotes, CoopQuote { coop_fare: coop_fare(&app, &trip).await?, items })))
+    add_eta_ranges(&app, &mut quotes, &trip).await?;
+    Ok(Json(QuotesJson { coop_fare: coop_fare(&app, &trip).await?, ..quotes }))
 }
 
 /// Asks the hidden cars of a quote how far they are, and waits for their answers.
-async fn probe(app: &App, scope: Scope, order: &RideOrder) -> Result<(), ApiError> {
+async fn probe(app: &App, scope: Scope, order: &RideOrder) -> Result<(), Problem> {
     if !scope.allows(&[Scope::Ride]) {
-        return Err(ApiError::new(Code::ScopeMissing, "`probe` asks drivers, so it needs the scope `ride`"));
+        return Err(Problem::new(Code::ScopeMissing, "`probe` asks drivers, so it needs the scope `ride`"));
     }
     for _ in 0..PROBE_POLLS_MAX {
         // A node that has halted asks no driver, and still quotes.
@@ -108,18 +105,17 @@ async fn probe(app: &App, scope: Scope, order: &RideOrder) -> Result<(), ApiErro
     Ok(())
 }
 
-async fn eta_ranges(app: &App, quotes: &QuotesJson, order: &RideOrder) -> Result<Vec<EtaRange>, ApiError> {
+async fn add_eta_ranges(app: &App, quotes: &mut QuotesJson, order: &RideOrder) -> Result<(), Problem> {
     let drivers: Vec<_> = quotes.items.iter().filter_map(|quote| quote.driver.parse().ok()).collect();
     let ranges =
         app.account.map().exactly(|| app.node.drive_ranges(drivers.clone(), order.request.clone())).await?;
-    let json = |range: Option<[hailmesh_types::Duration; 2]>| {
-        let [eta_ms_min, eta_ms_max] = [0, 1].map(|end| Some(range?[end].as_millis()));
-        EtaRange { eta_ms_min, eta_ms_max }
-    };
-    Ok(ranges.into_iter().map(json).collect())
+    for (quote, range) in quotes.items.iter_mut().zip(ranges) {
+        [quote.eta_ms_min, quote.eta_ms_max] = [0, 1].map(|end| Some(range?[end].as_millis()));
+    }
+    Ok(())
 }
 
-async fn coop_fare(app: &App, order: &RideOrder) -> Result<Option<CoopFareJson>, ApiError> {
+async fn coop_fare(app: &App, order: &RideOrder) -> Result<Option<CoopFareJson>, Problem> {
     let class = order.request.class;
     let (Some(profile), Some(points)) = (app.account.coop().map(|coop| coop.profile()), order.points())
     else {
@@ -135,7 +131,7 @@ async fn coop_fare(app: &App, order: &RideOrder) -> Result<Option<CoopFareJson>,
     Ok(prices.map(|(usual, most)| CoopFareJson { usual, most, dist_m, ride_time_ms: time.as_millis() }))
 }
 
-async fn quoted(app: &App, trip: RideOrder) -> Result<QuotesJson, ApiError> {
+async fn quoted(app: &App, trip: RideOrder) -> Result<QuotesJson, Problem> {
     let (map, mut fallback) = (app.account.map(), None);
     for leg in trip.points().unwrap_or_default().windows(2) {
         fallback = fallback
@@ -162,8 +158,8 @@ pub(crate) async fn request(
     Extension(Caller(scope)): Extension<Caller>,
     headers: HeaderMap,
     Params(wait): Params<WaitQuery>,
-    Body(Extended(mut body, added), bytes): Body<Extended<RideRequestJson, RequestFields>>,
-) -> Result<(StatusCode, RideAnswer), ApiError> {
+    Body(mut body, bytes): Body<RideRequestJson>,
+) -> Result<(StatusCode, RideAnswer), Problem> {
     let (wait, hailed) = (wait.duration()?, wait.hail);
     body.class = body.class.or_else(|| app.usual_class());
     let key = idempotency::key_of(&headers)?;
@@ -171,9 +167,9 @@ pub(crate) async fn request(
     let known = app.known_near(body.from).await?;
     if body.max_fare.is_some() && body.currency.is_none() {
         let any_fare = RideRequestJson { max_fare: None, ..body.clone() };
-        body.currency = quoted(&app, order_from_json(&any_fare, &added, &app.rider, known)?).await?.currency;
+        body.currency = quoted(&app, order_from_json(&any_fare, &app.rider, known)?).await?.currency;
     }
-    let mut trip = order_from_json(&body, &added, &app.rider, known)?;
+    let mut trip = order_from_json(&body, &app.rider, known)?;
     trip.request = hail(&app, hailed.as_deref(), trip.request).await?;
     check_long(&trip)?;
     // A map that was just imported counts for this ride.
@@ -184,7 +180,7 @@ pub(crate) async fn request(
         .get_or_try_init(|| async {
             match app.node.execute(trip).await? {
                 Response::Ride(ride) => Ok(ride),
-                _ => Err(ApiError::new(Code::Internal, "the node has returned no ride")),
+                _ => Err(Problem::new(Code::Internal, "the node has returned no ride")),
             }
         })
         .await?;

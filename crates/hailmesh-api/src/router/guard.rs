@@ -9,8 +9,7 @@ use hailmesh_rt::time::{Duration, Instant};
 use crate::app::App;
 use crate::auth::{Caller, OwnSession, Scope};
 use crate::clock::now;
-use crate::http::error::ApiError;
-use crate::http::problem::Code;
+use crate::schemas::{Code, Problem};
 
 /// Timeout of requests that do not wait on purpose.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
@@ -23,20 +22,20 @@ pub(crate) async fn host_and_origin(State(app): State<App>, request: Request, ne
     }
 }
 
-fn check_names(app: &App, headers: &HeaderMap) -> Result<(), ApiError> {
+fn check_names(app: &App, headers: &HeaderMap) -> Result<(), Problem> {
     let text = |name| headers.get(name).map(|value| value.to_str().unwrap_or("?"));
     let host = text(header::HOST).unwrap_or("");
     // With several Host headers, two programs could read different names.
     if headers.get_all(header::HOST).iter().count() != 1 || !app.hosts.iter().any(|allowed| allowed == host) {
         let allowed = app.hosts.join(", ");
-        return Err(ApiError::new(Code::HostNotAllowed, format!("host {host:?}: expected one of {allowed}")));
+        return Err(Problem::new(Code::HostNotAllowed, format!("host {host:?}: expected one of {allowed}")));
     }
     match text(header::ORIGIN) {
         None => Ok(()),
         Some(origin) if app.origins.iter().any(|allowed| allowed == origin) => Ok(()),
         Some(origin) => {
             let allowed = app.origins.join(", ");
-            Err(ApiError::new(
+            Err(Problem::new(
                 Code::OriginNotAllowed,
                 format!("origin {origin:?}: expected none, or one of {allowed}"),
             ))
@@ -55,7 +54,7 @@ pub(crate) async fn token(
     let own = session.as_ref().map(|session| session.id.clone());
     let scope = session.map(|session| session.scope);
     let Some(scope) = scope.or_else(|| app.tokens().accepted.scope_of(token?)) else {
-        return ApiError::new(
+        return Problem::new(
             Code::Unauthorised,
             "send the token from the file api-token of the node's home as: Authorization: Bearer TOKEN",
         )
@@ -64,7 +63,7 @@ pub(crate) async fn token(
     if !scope.allows(needed) {
         let words: Vec<&str> = needed.iter().map(|scope| scope.name()).collect();
         let detail = format!("this token has the scope {}: {} is needed", scope.name(), words.join(" or "));
-        return ApiError::new(Code::ScopeMissing, detail).into_response();
+        return Problem::new(Code::ScopeMissing, detail).into_response();
     }
     request.extensions_mut().insert(OwnSession(own));
     request.extensions_mut().insert(Caller(scope));
@@ -81,7 +80,7 @@ fn presented(headers: &HeaderMap) -> Option<&str> {
 pub(crate) async fn deadline(request: Request, next: Next) -> Response {
     match hailmesh_rt::time::timeout(REQUEST_TIMEOUT, next.run(request)).await {
         Ok(response) => response,
-        Err(_) => ApiError::new(Code::Timeout, format!("no answer within {} s", REQUEST_TIMEOUT.as_secs()))
+        Err(_) => Problem::new(Code::Timeout, format!("no answer within {} s", REQUEST_TIMEOUT.as_secs()))
             .into_response(),
     }
 }

@@ -14,10 +14,9 @@ use utoipa::{Modify, OpenApi, Path};
 
 use crate::app::App;
 use crate::auth::Scope;
-use crate::http::error::ApiError;
-use crate::http::problem::{Code, Problem};
 use crate::openapi;
 use crate::resources::*;
+use crate::schemas::{Code, Problem};
 
 /// Longest body.
 const BODY_BYTES_MAX: usize = 64 * 1024;
@@ -35,7 +34,7 @@ const REQUESTS_MAX: usize = 256;
                        with its currency.",
         license(name = "MIT OR Apache-2.0", identifier = "MIT OR Apache-2.0")
     ),
-    components(schemas(Problem, crate::types::EventJson, crate::json::event::EventFields, crate::types::LaggedJson)),
+    components(schemas(Problem, crate::schemas::EventJson, crate::json::event::EventFields, crate::schemas::LaggedJson)),
     modifiers(&BearerToken),
     security(("token" = [])),
     servers((url = "http://127.0.0.1", description = "The address is in api.json of the node's home"))
@@ -60,7 +59,7 @@ impl Modify for BearerToken {
 /// Who may call an operation. An administrator may call all.
 #[derive(Clone, Copy)]
 enum Access {
-    /// It needs no token.
+    /// The route needs no token.
     Anyone,
     /// Every token. The handler hides personal details from one with the scope `read`.
     Read,
@@ -237,9 +236,9 @@ pub(crate) fn router(app: App, pages: Router<App>) -> Router {
         .layer(from_fn(guard::deadline))
         .merge(long_running(&app))
         .merge(pages)
-        .fallback(|| async { ApiError::new(Code::NotFound, "no such path; see docs/openapi.json") })
+        .fallback(|| async { Problem::new(Code::NotFound, "no such path; see docs/openapi.json") })
         .method_not_allowed_fallback(|| async {
-            ApiError::new(Code::MethodNotAllowed, "this path does not support that method")
+            Problem::new(Code::MethodNotAllowed, "this path does not support that method")
         })
         .layer(from_fn(guard::trace))
         .layer(from_fn_with_state(app.clone(), guard::host_and_origin))

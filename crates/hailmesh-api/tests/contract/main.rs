@@ -6,6 +6,7 @@
 mod bookings;
 mod check;
 mod codes;
+mod compat;
 mod coop;
 mod document;
 mod embedded;

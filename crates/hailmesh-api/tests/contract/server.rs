@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use hailmesh_api::types::{
-    EventJson, NodeJson, OffersJson, OwnOfferJson, ProfileJson, ReceiptJson, RideJson, RidesJson, StateJson,
-    TokensJson,
+use hailmesh_api::schemas::{
+    EventJson, NodeJson, OffersJson, OwnOfferJson, Problem, ProfileJson, ReceiptJson, RideJson, RidesJson,
+    StateJson, TokensJson,
 };
-use hailmesh_api::{ApiConfig, Code, Problem, Scope, ServeError, Server, Token, serve};
+use hailmesh_api::{ApiConfig, Code, Scope, ServeError, Server, Token, serve};
 use hailmesh_node::config::Settings;
 use hailmesh_node::market::Role;
 use hailmesh_node::{Node, NodeConfig, NodeHandle};
@@ -289,6 +289,9 @@ async fn a_ride_from_request_to_receipt() {
     assert_eq!(boarded.summary.state, "in_progress");
     let done: RideJson = driver.act(&theirs, "complete", json!({})).await.json().await.unwrap();
     assert_eq!(done.summary.state, "completed");
+    assert!(driver.act(&theirs, "rate", json!({"stars": 5})).await.status().is_success());
+    let again = problem(driver.act(&theirs, "rate", json!({"stars": 4})).await).await;
+    assert_eq!((&*again.title, again.code), ("The rating or dispute was refused", Code::Boarding));
 
     let bytes = rider.call(Method::GET, &format!("/v1/rides/{id}/receipt")).send().await.unwrap();
     assert_eq!(bytes.headers()["content-type"], "application/octet-stream");
@@ -389,8 +392,8 @@ async fn a_driver_whose_app_falls_silent_goes_offline() {
     use hailmesh_node::{EventItem, NodeEvent};
 
     let driver = Fixture::start(Role::Driver, &[]).await;
-    let mut events = driver.node.events(Some(0));
-    let mut next = async || match timeout(DEADLINE, events.next()).await.unwrap() {
+    let mut events = driver.node.updates(Some(0));
+    let mut next = async || match timeout(DEADLINE, events.next()).await.unwrap().map(|next| next.item) {
         Some(EventItem::Numbered(numbered)) => Some(numbered.event),
         _ => None,
     };

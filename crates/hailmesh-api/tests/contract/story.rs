@@ -54,7 +54,7 @@ impl<'d> Party<'d> {
         Self::start_in(None, document, role, bootstrap).await
     }
 
-    /// The same for a node that may have joined the co-op of an office.
+    /// Starts a node that may have joined the co-op of an office.
     pub(crate) async fn start_in(
         office: Option<&Office>,
         document: &'d Document,
@@ -128,6 +128,7 @@ impl<'d> Party<'d> {
         let answer = Answer { status, content_type, body };
         let said = format!("{} {:?} {}", request.target, request.headers, text_of(&request.body));
         check(self.document, operation, &answer, request.expected.as_ref(), &said, &self.secrets)?;
+        crate::compat::read_as_released(&operation.name(), &answer).map_err(|error| error.to_string())?;
         if answer.content_type == "text/event-stream" {
             self.check_events(&answer.body)?;
         }
@@ -230,7 +231,7 @@ impl<'d> Party<'d> {
         self.until("/v1/rides/{id}", id, what, wanted).await
     }
 
-    /// The same for any resource.
+    /// Reads a resource until it is as wanted.
     pub(crate) async fn until(
         &mut self,
         path: &str,
@@ -308,7 +309,7 @@ fn extract() -> Vec<u8> {
     sample::extract(&places, &street)
 }
 
-/// Its map.
+/// The town's map.
 async fn town(folder: &Path) -> PathBuf {
     let (town, map) = (folder.join("town.osm.pbf"), folder.join("town.map"));
     std::fs::write(&town, extract()).unwrap();

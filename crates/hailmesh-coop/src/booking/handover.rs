@@ -5,7 +5,7 @@
 
 use hailmesh_market::journal::SecretSeed;
 use hailmesh_market::notes::PlaceLabels;
-use hailmesh_market::{Action, Command, DeskTerms, NoteCommand, RideId, RideOrder, RideView, Role};
+use hailmesh_market::{Action, DeskTerms, NoteCommand, RideId, RideOrder, RideView, Role};
 use hailmesh_types::{Amount, Duration, Money, Private, Resolution, Timestamp};
 use hailmesh_wire::{RejectReason, RideState};
 
@@ -29,7 +29,7 @@ const DELAY_MAX: Duration = minutes(30);
 /// its driver may be waiting with a locked phone.
 const SILENCE_MAX: Duration = minutes(3);
 const REPLACEMENT_LEAD_TIME: Duration = minutes(8);
-/// So is one that is not there so long after it became late (P9.5).
+/// A car that is overdue by this long is replaced (P9.5).
 const OVERDUE_MAX: Duration = minutes(10);
 /// A ride whose car is out of reach from the pickup on ends so long after it should have.
 const ABANDONED_TIME: Duration = minutes(60);
@@ -160,7 +160,7 @@ impl Booking {
         }
         let attempt = self.attempt.as_mut()?;
         if self.status.is_cancelling || attempt.phase == AttemptPhase::Ending {
-            return Some(Command::Cancel(view.ride).into());
+            return Some(Action::Cancel(view.ride));
         }
         attempt.silent_since = is_out_of_reach.then(|| attempt.silent_since.unwrap_or(now));
         let silence = attempt.silent_since.map_or(Duration::ZERO, |since| Duration::between(since, now));
@@ -172,8 +172,8 @@ impl Booking {
         let is_abandoned = silence > self.status.quote.figures.ride_time().saturating_add(ABANDONED_TIME);
         match self.status.state {
             BookingState::Firm if is_silent || is_overdue => self.lose_driver(now, BookingNews::DriverSilent),
-            BookingState::Arrived if is_abandoned => return Some(Command::Cancel(view.ride).into()),
-            BookingState::InProgress if is_abandoned => return Some(Command::EndAlone(view.ride).into()),
+            BookingState::Arrived if is_abandoned => return Some(Action::Cancel(view.ride)),
+            BookingState::InProgress if is_abandoned => return Some(Action::EndAlone(view.ride)),
             _ => {}
         }
         let [pickup, drop] = (!was_labelled).then(|| self.order.labels())??;

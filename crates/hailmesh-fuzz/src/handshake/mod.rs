@@ -131,7 +131,7 @@ fn step(cluster: &mut Cluster, input: &mut Input<'_>) {
         8 => {
             let name = host(input);
             let command = people::any_command(cluster, name, input);
-            cluster.command(name, command).ok();
+            cluster.execute(name, command).ok();
         }
         9 => {
             let place = input.below(cluster.network.len());

@@ -210,7 +210,7 @@ impl SpatialIndex {
         Self::with_hash_key(HashKey::default())
     }
 
-    /// The same, with a table in which strangers cannot cause collisions.
+    /// An empty index with a table in which strangers cannot cause collisions.
     pub(super) const fn with_hash_key(hash_key: HashKey) -> Self {
         let unasked = AtomicUsize::new(0);
         Self { cells: Table::new(hash_key), tree: OnceLock::new(), unasked, len: 0 }

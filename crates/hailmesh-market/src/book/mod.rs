@@ -45,7 +45,7 @@ struct Rank {
 struct District {
     offers: usize,
     uncredentialed: usize,
-    /// Their ranking, made when the first offer has to go: most districts are never full.
+    /// The ranking of the offers, made when the first one has to go: most districts are never full.
     ranks: Option<BTreeSet<Rank>>,
 }
 

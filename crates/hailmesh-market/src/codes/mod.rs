@@ -7,11 +7,14 @@ mod notice;
 mod objection;
 mod reason;
 mod refusal;
+mod refusal_kind;
 
 pub use notice::Notice;
 pub use objection::Objection;
 pub use reason::Reason;
 pub use refusal::{BoardingRefusal, Refusal};
+pub use refusal_kind::RefusalKind;
+pub(crate) use refusal_kind::Wording;
 
 /// Declares messages whose English is a value of the type after `->`, and their conversion to that type.
 macro_rules! messages_as {
@@ -31,7 +34,7 @@ macro_rules! messages_as {
         impl From<$name> for $plain {
             fn from(message: $name) -> Self {
                 match &message {
-                    $( $name::$variant { $($($arg),*)? } => $form, )*
+                    $( $name::$variant { $($($arg),*)? } => { $($(let _ = $arg;)*)? $form } )*
                 }
             }
         }

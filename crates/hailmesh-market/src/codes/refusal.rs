@@ -2,40 +2,43 @@
 
 use hailmesh_types::{Arg, Duration, Money, ToArg};
 use hailmesh_wire::RideState;
+use itertools::Itertools as _;
 
+use super::refusal_kind::RefusalKind::{self, *};
+use super::refusal_kind::Wording;
 use super::{Objection, messages_as};
-use crate::command::CommandError::{self, Boarding, WrongRole};
 use crate::journal::RideId;
 
 messages_as! {
-    /// Why a command is refused. Its [`CommandError`] says which kind of refusal it is.
-    pub enum Refusal -> CommandError {
+    /// Why an action is refused. [`Refusal::kind`] groups the refusals.
+    pub enum Refusal -> Wording {
         // ---- the node and the ride ----
-        StoreUnavailable = "store_unavailable" => CommandError::StoreUnavailable,
-        Cloned = "cloned" => CommandError::Cloned,
-        ShuttingDown = "shutting_down" => CommandError::ShuttingDown,
-        UnknownRide { ride: RideId } = "unknown_ride" => CommandError::UnknownRide(*ride),
+        StoreUnavailable = "store_unavailable" =>
+            StoreUnavailable.says("the store is unavailable: nothing is signed until it works again"),
+        Cloned = "cloned" => Cloned.says("this home was copied or rolled back: its key signs nothing any more"),
+        ShuttingDown = "shutting_down" => ShuttingDown.says("the node is shutting down"),
+        UnknownRide { ride: RideId } = "unknown_ride" => UnknownRide.says(format!("no ride {ride} on this node")),
         WrongState { ride: RideId, state: RideState, allowed: Vec<RideState> } = "wrong_state" =>
-            CommandError::WrongState { ride: *ride, state: *state, allowed: allowed.clone() },
+            wrong_state(*state, allowed),
         StepMissing { ride: RideId, state: RideState, allowed: Vec<RideState> } = "step_missing" =>
-            CommandError::WrongState { ride: *ride, state: *state, allowed: allowed.clone() },
-        Busy { ride: RideId } = "busy" => CommandError::Busy(*ride),
+            wrong_state(*state, allowed),
+        Busy { ride: RideId } = "busy" => Busy.says("another ride is under way: finish or cancel it first"),
         TooEarly { time_ms: Duration } = "too_early" =>
-            CommandError::TooEarly(time_ms.as_millis().div_ceil(1_000).into()),
-        KeyErased = "key_erased" => Boarding("the key of this ride is erased"),
+            TooEarly.says(format!("too early: possible in {} s", time_ms.as_millis().div_ceil(1_000))),
+        KeyErased = "key_erased" => Feedback.says("the key of this ride is erased"),
 
         // ---- the other kind of node ----
-        Relay = "relay" => WrongRole("a relay neither drives nor rides"),
-        RiderCannotDrive = "rider_cannot_drive" => WrongRole("this node does not drive"),
+        Relay = "relay" => WrongRole.says("a relay neither drives nor rides"),
+        RiderCannotDrive = "rider_cannot_drive" => WrongRole.says("this node does not drive"),
         DriverCannotRequest = "driver_cannot_request" =>
-            WrongRole("this node drives: rides are requested from a rider node"),
+            WrongRole.says("this node drives: rides are requested from a rider node"),
         DriverAlwaysShares = "driver_always_shares" =>
-            WrongRole("a driver's position goes to the rider of a firm ride by itself"),
-        DriversOnly = "drivers_only" => WrongRole("this is for the driver: this node rides"),
-        RidersOnly = "riders_only" => WrongRole("this is for the rider: this node drives"),
-        DriversNote = "drivers_note" => WrongRole("only the driver can say that"),
-        RidersNote = "riders_note" => WrongRole("only the rider can say that"),
-        RiderCannotJoin = "rider_cannot_join" => WrongRole("only a driver is a member"),
+            WrongRole.says("a driver's position goes to the rider of a firm ride by itself"),
+        DriversOnly = "drivers_only" => WrongRole.says("this is for the driver: this node rides"),
+        RidersOnly = "riders_only" => WrongRole.says("this is for the rider: this node drives"),
+        DriversNote = "drivers_note" => WrongRole.says("only the driver can say that"),
+        RidersNote = "riders_note" => WrongRole.says("only the rider can say that"),
+        RiderCannotJoin = "rider_cannot_join" => WrongRole.says("only a driver is a member"),
 
         // ---- offers and requests ----
         TariffOutOfBounds { field: &'static str, value: String } = "tariff_out_of_bounds" =>
@@ -57,7 +60,7 @@ messages_as! {
         FareBelowBand = "fare_below_band" => bad("fare", "below the co-op's fare band", "a fare within it"),
 
         // ---- boarding ----
-        WrongSecret = "wrong_secret" => Boarding("these 26 characters are not the secret of this ride"),
+        WrongSecret = "wrong_secret" => Boarding.says("these 26 characters are not the secret of this ride"),
         MalformedCode { length: usize } = "malformed_code" => bad(
             "boarding code",
             format!("of {length} characters"),
@@ -66,55 +69,66 @@ messages_as! {
 
         // ---- stops and changes ----
         ChangeUnsupported = "change_unsupported" =>
-            Boarding("the driver's app is too old to take a change: tell the driver, and agree on an extra"),
-        ChangeMetered = "change_metered" => Boarding("this ride goes by the meter: tell the driver where to go"),
-        ChangeAfterBill = "change_after_bill" => Boarding("the driver has sent the bill: it is too late for a change"),
+            Change.says("the driver's app is too old to take a change: tell the driver, and agree on an extra"),
+        ChangeMetered = "change_metered" => Change.says("this ride goes by the meter: tell the driver where to go"),
+        ChangeAfterBill = "change_after_bill" =>
+            Change.says("the driver has sent the bill: it is too late for a change"),
         TooManyChanges = "too_many_changes" =>
-            Boarding("this ride cannot be changed again: tell the driver, and agree on an extra"),
+            Change.says("this ride cannot be changed again: tell the driver, and agree on an extra"),
         ChangeTotalDiffers { sum: Money } = "change_total_differs" =>
             bad("total", format!("other than {sum}"), "that of the present quote"),
         ChangeNotPending = "change_not_pending" =>
-            Boarding("this change does not wait for an answer: look at the ride again"),
-        NoSuchStop = "no_such_stop" => Boarding("this ride has no such stop"),
+            Change.says("this change does not wait for an answer: look at the ride again"),
+        NoSuchStop = "no_such_stop" => Change.says("this ride has no such stop"),
 
         // ---- bills ----
         TooManyBills = "too_many_bills" =>
-            Boarding("no more final fares can be proposed: wait for the rider, or end the ride alone"),
+            Bill.says("no more final fares can be proposed: wait for the rider, or end the ride alone"),
         DistanceMissing = "distance_missing" =>
             bad("distance", "missing", "how far you drove, since the ride had no destination"),
         FareTooLarge { detail: String } = "fare_too_large" =>
             bad("fare", detail, "at most 1,000,000,000,000 minor units"),
         DiscountAboveFare { discount: Money, fare: Money } = "discount_above_fare" =>
             bad("discount", format!("{discount} on a fare of {fare}"), "at most the fare"),
-        NotCompleted = "not_completed" => Boarding("propose the final fare first: complete the ride"),
-        NoBill = "no_bill" => Boarding("the driver has not proposed a final fare yet"),
+        NotCompleted = "not_completed" => Bill.says("propose the final fare first: complete the ride"),
+        NoBill = "no_bill" => Bill.says("the driver has not proposed a final fare yet"),
         SeveralBills = "several_bills" =>
-            Boarding("the driver has sent more than one bill: name the total that you accept"),
+            Bill.says("the driver has sent more than one bill: name the total that you accept"),
         OtherTotal = "other_total" =>
-            Boarding("this is not the total that the driver asks for: look at the ride again"),
-        BillUnacceptable { objection: Objection } = "bill_unacceptable" => CommandError::Bill((*objection).into()),
+            Bill.says("this is not the total that the driver asks for: look at the ride again"),
+        BillUnacceptable { objection: Objection } = "bill_unacceptable" =>
+            Bill.says(format!("{objection}: decline it, and the driver can correct it")),
         ClaimNeedsTotal = "claim_needs_total" =>
-            Boarding("the ride has ended with a claim: name the total that you accept"),
-        ClaimExpired = "claim_expired" => Boarding("a claim can be agreed to for a day; you can still pay it"),
-        TooManyDisputes = "too_many_disputes" => Boarding("the limit of disputes of this ride is reached"),
+            Bill.says("the ride has ended with a claim: name the total that you accept"),
+        ClaimExpired = "claim_expired" => Bill.says("a claim can be agreed to for a day; you can still pay it"),
+        TooManyDisputes = "too_many_disputes" => Feedback.says("the limit of disputes of this ride is reached"),
         StarsOutOfBounds { value: u8 } = "stars_out_of_bounds" => bad("stars", value, "1 to 5"),
-        AlreadyRated = "already_rated" => Boarding("this ride is rated already"),
+        AlreadyRated = "already_rated" => Feedback.says("this ride is rated already"),
 
         // ---- messages and payment ----
-        MessagesClosed = "messages_closed" => Boarding("messages end a day after the ride"),
+        MessagesClosed = "messages_closed" => Note.says("messages end a day after the ride"),
         MessageMalformed = "message_malformed" => bad("text", "that is empty or too long", "1 to 600 bytes"),
-        MessagesUnsupported = "messages_unsupported" => Boarding("the other side's app is too old to take messages"),
-        TooManyMessages = "too_many_messages" => Boarding("no more messages can be sent in this ride"),
-        PaymentTooEarly = "payment_too_early" => Boarding("a ride is paid after its end"),
-        AlreadyPaid = "already_paid" => Boarding("this ride is paid already"),
-        TipTooEarly = "tip_too_early" => Boarding("a tip follows a completed ride"),
-        TooManyTips = "too_many_tips" => Boarding("the tip cannot be changed again"),
+        MessagesUnsupported = "messages_unsupported" => Note.says("the other side's app is too old to take messages"),
+        TooManyMessages = "too_many_messages" => Note.says("no more messages can be sent in this ride"),
+        PaymentTooEarly = "payment_too_early" => Note.says("a ride is paid after its end"),
+        AlreadyPaid = "already_paid" => Note.says("this ride is paid already"),
+        TipTooEarly = "tip_too_early" => Note.says("a tip follows a completed ride"),
+        TooManyTips = "too_many_tips" => Note.says("the tip cannot be changed again"),
     }
 }
 
 impl std::error::Error for Refusal {}
 
 impl Refusal {
+    /// The kind of this refusal.
+    #[must_use]
+    pub fn kind(&self) -> RefusalKind {
+        match self.clone().into() {
+            Wording::Sentence(kind, _) => kind,
+            Wording::BadValue { .. } => BadValue,
+        }
+    }
+
     /// The refusal of a step that a ride in this state does not allow now.
     #[must_use]
     pub fn of_state(ride: RideId, state: RideState, allowed: Vec<RideState>) -> Self {
@@ -132,11 +146,21 @@ impl ToArg for RideId {
     }
 }
 
-fn bad(what: &'static str, value: impl ToString, expected: &'static str) -> CommandError {
-    CommandError::BadValue { what, value: value.to_string(), expected }
+fn wrong_state(state: RideState, allowed: &[RideState]) -> Wording {
+    let plain = |state: &RideState| state.name().replace('_', " ");
+    let obstacle = if allowed.contains(&state) {
+        "another step comes before this one".to_owned()
+    } else {
+        format!("this can only be done when it is {}", allowed.iter().map(plain).join(" or "))
+    };
+    WrongState.says(format!("the ride is {}: {obstacle}", plain(&state)))
 }
 
-fn bad_credential(value: &str) -> CommandError {
+fn bad(what: &'static str, value: impl ToString, expected: &'static str) -> Wording {
+    Wording::BadValue { what, value: value.to_string(), expected }
+}
+
+fn bad_credential(value: &str) -> Wording {
     bad("credential", value, "one that was made for this node's identity key")
 }
 

@@ -25,8 +25,8 @@ use hailmesh_wire::{Credential, MemberCard, Request, VehicleCard, Verified};
 use crate::order::RideOrder;
 
 pub use ineligibility::Ineligibility;
-// Its former name. A type alias would break `use Flaw::Revoked`.
-pub use ineligibility::Ineligibility as Flaw;
+
+pub use crate::compat::in_coop::*;
 
 /// Keeps the signature of a complaint from counting for anything else (P28.6).
 #[doc(hidden)]

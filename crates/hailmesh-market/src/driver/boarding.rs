@@ -4,8 +4,8 @@ use hailmesh_types::{Duration, Timestamp};
 use hailmesh_wire::{Attachment, BoardAsk, Boarded, Extensions, Frame, RideState, board_hash};
 
 use super::Driver;
+use crate::action::Response;
 use crate::codes::{BoardingRefusal, Refusal};
-use crate::command::Answer;
 use crate::exchange::{About, Responder};
 use crate::handshake::DriverEvent;
 use crate::journal::{RideId, SecretPurpose, SlotRef};
@@ -29,13 +29,18 @@ pub(super) struct PendingBoardAsk {
 impl Driver {
     /// P8.6: with six digits the node asks the rider's node for the secret; 26 characters are the
     /// secret.
-    pub(super) fn board(&mut self, shared: &mut Shared, ride: RideId, code: &str) -> Result<Answer, Refusal> {
+    pub(super) fn board(
+        &mut self,
+        shared: &mut Shared,
+        ride: RideId,
+        code: &str,
+    ) -> Result<Response, Refusal> {
         let phases = [RideState::Firm, RideState::EnRoute, RideState::Arrived];
         let slot = shared.firm_slot(ride, &phases)?;
         let text: String = code.chars().filter(|c| !c.is_whitespace() && *c != '-').collect();
         if let Some(secret) = read_boarding_secret(&text) {
             return if self.boarded(shared, slot, secret) {
-                Ok(Answer::Ride(ride))
+                Ok(Response::Ride(ride))
             } else {
                 Err(Refusal::WrongSecret)
             };
@@ -56,7 +61,7 @@ impl Driver {
         let frame = Frame::statement(ask.bytes()).encode();
         self.asking = Some(PendingBoardAsk { slot, frame, until: shared.now + BOARD_ASK_TIMEOUT });
         self.send_code(shared);
-        Ok(Answer::Ride(ride))
+        Ok(Response::Ride(ride))
     }
 
     /// Sends the last BOARD_ASK, unless the ride has begun or ended.

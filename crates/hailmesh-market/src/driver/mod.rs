@@ -32,8 +32,9 @@ use std::collections::{BTreeMap, VecDeque};
 use hailmesh_types::{Cell, GeoPoint, PeerKey, PublicKey, StatementId, Tariff, Timestamp};
 use hailmesh_wire::{Counter, Request, Verified};
 
+use crate::action::{Action, Response};
 use crate::codes::Refusal;
-use crate::command::{Answer, Command, DriverProfile};
+use crate::command::DriverProfile;
 use crate::handshake::{DriverLane, LaneState};
 use crate::input::InboundId;
 use crate::journal::{RideId, SlotRef};
@@ -219,29 +220,27 @@ impl Driver {
     }
 
     /// Carries out a command of the user that is not the same for both sides.
-    pub(crate) fn command(&mut self, shared: &mut Shared, command: Command) -> Result<Answer, Refusal> {
-        match command {
-            Command::GoOnline(profile) => self.go_online(shared, profile),
-            Command::GoOffline => {
+    pub(crate) fn execute(&mut self, shared: &mut Shared, action: Action) -> Result<Response, Refusal> {
+        match action {
+            Action::GoOnline(profile) => self.go_online(shared, profile),
+            Action::GoOffline => {
                 self.go_offline(shared);
-                Ok(Answer::Done)
+                Ok(Response::Done)
             }
-            Command::Accept(ride) => self.accept_request(shared, ride),
-            Command::Decline(ride) => self.decline_request(shared, ride),
-            Command::Counter(ride, fare) => self.counter_request(shared, ride, fare),
-            Command::Cancel(ride) => self.cancel(shared, ride),
-            Command::EnRoute(ride, eta) => self.set_out(shared, ride, eta),
-            Command::Arrive(ride) => self.arrive(shared, ride),
-            Command::Board(ride, code) => self.board(shared, ride, &code),
-            Command::Complete(ride, figures) => self.complete(shared, ride, figures),
-            Command::EndAlone(ride) => self.end_alone(shared, ride),
-            Command::NoShow(ride) => self.claim_no_show(shared, ride),
-            Command::SharePosition(_) => Err(Refusal::DriverAlwaysShares),
-            Command::RequestRide(_) => Err(Refusal::DriverCannotRequest),
-            Command::AcceptFare(..) => Err(Refusal::RidersOnly),
-            Command::Move(_) | Command::Rate(..) | Command::Dispute(..) | Command::Shutdown => {
-                Ok(Answer::Done)
-            }
+            Action::Accept(ride) => self.accept_request(shared, ride),
+            Action::Decline(ride) => self.decline_request(shared, ride),
+            Action::Counter(ride, fare) => self.counter_request(shared, ride, fare),
+            Action::Cancel(ride) => self.cancel(shared, ride),
+            Action::EnRoute(ride, eta) => self.set_out(shared, ride, eta),
+            Action::Arrive(ride) => self.arrive(shared, ride),
+            Action::Board(ride, code) => self.board(shared, ride, &code),
+            Action::Complete(ride, figures) => self.complete(shared, ride, figures),
+            Action::EndAlone(ride) => self.end_alone(shared, ride),
+            Action::NoShow(ride) => self.claim_no_show(shared, ride),
+            Action::SharePosition(_) => Err(Refusal::DriverAlwaysShares),
+            Action::Order(_) => Err(Refusal::DriverCannotRequest),
+            Action::AcceptFare(..) => Err(Refusal::RidersOnly),
+            _ => Ok(Response::Done),
         }
     }
 

@@ -5,8 +5,9 @@ use hailmesh_wire::{AnyStatement, DriverOffer, DriverTerms, Extensions, Verified
 
 use super::Driver;
 use super::own_offers::OwnOffers;
+use crate::action::Response;
 use crate::codes::{Notice, Refusal};
-use crate::command::{Answer, DriverProfile};
+use crate::command::DriverProfile;
 use crate::journal::Record;
 use crate::matching::{DECISION_PERIOD, TimeExtension, with_drive_mark};
 use crate::output::{Event, Output};
@@ -72,7 +73,7 @@ impl Driver {
         &mut self,
         shared: &mut Shared,
         profile: DriverProfile,
-    ) -> Result<Answer, Refusal> {
+    ) -> Result<Response, Refusal> {
         profile.tariff.check().map_err(|error| Refusal::TariffOutOfBounds {
             field: error.field,
             value: error.value.to_string(),
@@ -100,7 +101,7 @@ impl Driver {
         self.publish(shared);
         shared.timers.set_by(Timer::Invite, shared.now + DECISION_PERIOD);
         self.judge_crowd_later(shared);
-        Ok(Answer::Done)
+        Ok(Response::Done)
     }
 
     pub(super) fn go_offline(&mut self, shared: &mut Shared) {

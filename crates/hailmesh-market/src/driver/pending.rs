@@ -6,8 +6,8 @@ use hailmesh_wire::{Counter, Extensions, Frame, Reject, RejectReason, Request, R
 
 use super::request::Plan;
 use super::{Collected, Driver, Pending, Requests};
+use crate::action::Response;
 use crate::codes::{Reason, Refusal};
-use crate::command::Answer;
 use crate::exchange::frames::Rejection;
 use crate::exchange::{About, Responder};
 use crate::handshake::{DriverEvent, Guard};
@@ -193,7 +193,7 @@ impl Driver {
     }
 
     /// The user agrees to a REQUEST that waits (P5.9).
-    pub(super) fn accept_request(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
+    pub(super) fn accept_request(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
         if !shared.rides.contains_key(&ride) {
             return Err(Refusal::UnknownRide { ride });
         }
@@ -201,7 +201,7 @@ impl Driver {
             let live = shared.agreements.values().find(|one| one.ended.is_none()).map(|one| one.bound.ride);
             // A second `accept` changes nothing.
             if live == Some(ride) {
-                return Ok(Answer::Ride(ride));
+                return Ok(Response::Ride(ride));
             }
             return Err(Refusal::Busy { ride: live.unwrap_or(ride) });
         }
@@ -211,7 +211,7 @@ impl Driver {
         let mut to = Responder::toward(peer, *request.signer());
         if let Ok(plan) = self.plan(shared, &request) {
             self.bind(shared, &mut to, &request, plan);
-            return Ok(Answer::Ride(ride));
+            return Ok(Response::Ride(ride));
         }
         self.take_pending(shared, ride)?;
         self.turn_down(shared, &mut to, &request, RejectReason::Busy);
@@ -220,13 +220,13 @@ impl Driver {
     }
 
     /// The user does not agree.
-    pub(super) fn decline_request(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
+    pub(super) fn decline_request(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
         let Pending { request, peer, .. } = self.take_pending(shared, ride)?;
         self.requests.decline_for_good(*request.signer());
         let mut to = Responder::toward(peer, *request.signer());
         self.turn_down(shared, &mut to, &request, RejectReason::Policy);
         shared.set_ride(ride, RideState::Declined, None);
-        Ok(Answer::Ride(ride))
+        Ok(Response::Ride(ride))
     }
 
     /// The user names another fare.
@@ -235,7 +235,7 @@ impl Driver {
         shared: &mut Shared,
         ride: RideId,
         fare: Amount,
-    ) -> Result<Answer, Refusal> {
+    ) -> Result<Response, Refusal> {
         // A rider's node never auto-accepts more than the signed tariff (P5.10).
         if let Some(by_tariff) = self.requests.pending.get(&ride).map(|pending| pending.wanted.by_tariff)
             && fare > by_tariff
@@ -250,7 +250,7 @@ impl Driver {
         let mut to = Responder::toward(peer, *request.signer());
         self.counter(shared, &mut to, &request, fare);
         shared.set_ride(ride, RideState::Declined, Some(Reason::Countered));
-        Ok(Answer::Ride(ride))
+        Ok(Response::Ride(ride))
     }
 
     /// Waits a little: for other REQUESTs (P6.22), or for the route to this one's pickup.

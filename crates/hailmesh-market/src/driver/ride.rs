@@ -7,8 +7,9 @@ use hailmesh_wire::{
 };
 
 use super::Driver;
+use crate::action::Response;
 use crate::codes::{Notice, Refusal};
-use crate::command::{Answer, Completion};
+use crate::command::Completion;
 use crate::exchange::Responder;
 use crate::handshake::DriverEvent;
 use crate::journal::{RideId, SlotRef};
@@ -35,10 +36,10 @@ impl Driver {
         shared: &mut Shared,
         ride: RideId,
         eta: Duration,
-    ) -> Result<Answer, Refusal> {
+    ) -> Result<Response, Refusal> {
         let slot = shared.firm_slot(ride, &[RideState::Firm, RideState::EnRoute])?;
         say_en_route(shared, slot, eta);
-        Ok(Answer::Ride(ride))
+        Ok(Response::Ride(ride))
     }
 
     /// Tells the rider the drive between the exact places: once, and again whenever the rider counts down a wrong
@@ -70,7 +71,7 @@ impl Driver {
     }
 
     /// P8.3: at the pickup.
-    pub(super) fn arrive(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
+    pub(super) fn arrive(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
         let slot = shared.firm_slot(ride, &[RideState::Firm, RideState::EnRoute])?;
         let one = shared.agreements.get(&slot).ok_or(Refusal::UnknownRide { ride })?;
         let pickup = one.pickup().map(|pickup| pickup.point);
@@ -87,7 +88,7 @@ impl Driver {
         shared.sign_and_send(slot, body, progress);
         self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::Arrived);
         shared.set_ride(ride, RideState::Arrived, None);
-        Ok(Answer::Ride(ride))
+        Ok(Response::Ride(ride))
     }
 
     /// Checks the places and the change that the rider has newly sent (P9.8, P30.6).
@@ -112,7 +113,7 @@ impl Driver {
         shared: &mut Shared,
         ride: RideId,
         figures: Completion,
-    ) -> Result<Answer, Refusal> {
+    ) -> Result<Response, Refusal> {
         let unknown = || Refusal::UnknownRide { ride };
         let slot = shared.firm_slot(ride, &[RideState::InProgress])?;
         let one = shared.agreements.get(&slot).ok_or_else(unknown)?;
@@ -121,7 +122,7 @@ impl Driver {
         }
         // A driver who presses the button twice does not want another bill, without the tolls.
         if figures == Completion::default() && one.complete.is_some() && !one.is_declined() {
-            return Ok(Answer::Ride(ride));
+            return Ok(Response::Ride(ride));
         }
         let (request, accept) = &one.terms();
         // Another bill for the same drive needs no figures again.
@@ -175,19 +176,19 @@ impl Driver {
         }
         self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::Complete { complete: id });
         shared.timers.set(Timer::Cosign(slot), shared.now + shared.config.timers.cosign);
-        Ok(Answer::Ride(ride))
+        Ok(Response::Ride(ride))
     }
 
     // ---- ends ----
 
     /// P6.14: ends a ride before boarding, or declines one that waits for the user.
-    pub(super) fn cancel(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
+    pub(super) fn cancel(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
         match shared.slot_to_cancel(ride)? {
             Some(slot) => {
                 let rider = shared.agreements.get(&slot).map(Agreement::counterparty);
                 rider.into_iter().for_each(|rider| self.requests.decline_for_good(rider));
                 self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::Cancel);
-                Ok(Answer::Ride(ride))
+                Ok(Response::Ride(ride))
             }
             None => self.decline_request(shared, ride),
         }
@@ -202,7 +203,7 @@ impl Driver {
     }
 
     /// P6.15, P9.6: the rider did not come.
-    pub(super) fn claim_no_show(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
+    pub(super) fn claim_no_show(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
         let (slot, ending) = shared.claim_no_show(ride, |one: &Agreement| NoShowTerms {
             since: one.waits_since(),
             wait: one.no_show_wait(),
@@ -210,11 +211,11 @@ impl Driver {
             allowed: &[RideState::Arrived],
         })?;
         self.apply_with(shared, &mut Responder::none(), slot.key, DriverEvent::NoShow, None, ending);
-        Ok(Answer::Ride(ride))
+        Ok(Response::Ride(ride))
     }
 
     /// P6.18: ends a ride after boarding without the rider's signature.
-    pub(super) fn end_alone(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
+    pub(super) fn end_alone(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
         let slot = shared.slot_of_ride(ride)?;
         let one = shared.agreements.get(&slot).filter(|one| one.is_boarded() && one.ended.is_none());
         let Some(one) = one else { return Err(shared.wrong_state(ride, &[RideState::InProgress])) };
@@ -222,7 +223,7 @@ impl Driver {
             return Err(Refusal::NotCompleted);
         }
         self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::EndAlone);
-        Ok(Answer::Ride(ride))
+        Ok(Response::Ride(ride))
     }
 
     pub(super) fn on_cosign_overdue(&mut self, shared: &mut Shared, slot: SlotRef) {

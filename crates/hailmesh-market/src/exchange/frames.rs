@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_types::{Duration, PeerKey, PublicKey, StatementId, Timestamp};
-use hailmesh_wire::{AddedStatement, Address, AnyStatement, Extensions, Frame, Kind, Reject, RejectReason};
+use hailmesh_wire::{Address, AnyStatement, Extensions, Frame, Header, Kind, Reject, RejectReason};
 
 use super::{About, Responder};
 use crate::input::OutboundId;
@@ -197,7 +197,7 @@ impl Shared {
     /// others.
     pub(crate) fn open(&mut self, to: &mut Responder, bytes: Vec<u8>) -> Option<AnyStatement> {
         // Another version, or a kind that this node does not handle.
-        if AddedStatement::decode(&bytes).is_some() {
+        if Header::peek(&bytes).is_ok_and(|header| header.kind().is_err()) {
             to.refuse(RejectReason::Unsupported);
             return None;
         }

@@ -142,7 +142,7 @@ pub struct Candidate<O> {
 }
 
 impl Candidate<DriverOffer> {
-    /// The same for a fare that the rider offers below the tariff. None if the driver's node
+    /// This candidate at a fare that the rider offers below the tariff. None if the driver's node
     /// decides, or if the fare is too low for the driver to see it.
     pub(crate) fn offered(mut self, offered: Money) -> Option<Self> {
         let decides = self.booked.offer.body().live.as_ref()?.accept_mode == AcceptMode::Ask;

@@ -41,7 +41,7 @@ pub trait TravelTime: Send + Sync {
     /// The time that a car at `from` is expected to take to `to`.
     fn drive(&self, from: Spot, to: Spot) -> Duration;
 
-    /// The same for a class of vehicle.
+    /// The expected drive for a class of vehicle.
     fn drive_by(&self, _class: Class, from: Spot, to: Spot) -> Duration {
         self.drive(from, to)
     }

@@ -16,7 +16,7 @@ use crate::topics::published_cell::START_RESOLUTION;
 
 /// Least time between two positions to the other side.
 const POSITION_INTERVAL: Duration = Duration::from_secs(5);
-/// The same over a relay, which allows a ride only so many bytes.
+/// The interval between positions over a relay, which limits the bytes of a ride.
 pub(super) const RELAYED_POSITION_INTERVAL: Duration = Duration::from_secs(15);
 /// How long after FIRM the first position follows: by then the other side is firm, too.
 const FIRST_POSITION_DELAY: Duration = Duration::from_secs(1);
@@ -27,7 +27,7 @@ const FASTEST_M_MS: f64 = 0.02;
 /// No vehicle is faster, metres a millisecond: 216 km/h. Two fixes of one place may differ by the other figure.
 const POSSIBLE_M_MS: f64 = 0.06;
 const FIX_ERROR_M: f64 = 500.0;
-/// So near to the pickup, metres, the rider sees the car itself.
+/// Within this distance of the pickup the rider sees the car itself, metres.
 const IN_SIGHT_M: f64 = 200.0;
 /// A car that has not got so far, metres, for so long is not coming, as far as its rider can tell (P9.5).
 const STEP_M: f64 = 50.0;

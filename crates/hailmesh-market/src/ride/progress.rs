@@ -3,8 +3,8 @@
 use hailmesh_types::{AgreementId, PeerKey, Role, Text};
 use hailmesh_wire::{Body, Dispute, Extensions, Kind, Rating, RejectReason, RideState, Verified};
 
+use crate::action::Response;
 use crate::codes::{Notice, Refusal};
-use crate::command::Answer;
 use crate::exchange::Responder;
 use crate::journal::{Record, RideId, SlotRef};
 use crate::shared::Shared;
@@ -100,12 +100,12 @@ impl Shared {
     }
 
     /// P8.14: the user disputes a ride, during it or afterwards.
-    pub(crate) fn dispute_ride(&mut self, ride: RideId, text: Text<256>) -> Result<Answer, Refusal> {
+    pub(crate) fn dispute_ride(&mut self, ride: RideId, text: Text<256>) -> Result<Response, Refusal> {
         let slot = self.slot_of_ride(ride)?;
         if self.agreements.get(&slot).is_none_or(|one| one.firm_at.is_none()) {
             return Err(self.wrong_state(ride, &[RideState::Firm]));
         }
-        if self.dispute(slot, text) { Ok(Answer::Ride(ride)) } else { Err(Refusal::TooManyDisputes) }
+        if self.dispute(slot, text) { Ok(Response::Ride(ride)) } else { Err(Refusal::TooManyDisputes) }
     }
 
     /// Signs a DISPUTE of the driver's bill, or else of the last statement of the other side, unless
@@ -132,7 +132,7 @@ impl Shared {
     }
 
     /// P8.12: rates the other side, once per ride.
-    pub(crate) fn rate(&mut self, ride: RideId, stars: u8, text: Text<140>) -> Result<Answer, Refusal> {
+    pub(crate) fn rate(&mut self, ride: RideId, stars: u8, text: Text<140>) -> Result<Response, Refusal> {
         if !(1..=5).contains(&stars) {
             return Err(Refusal::StarsOutOfBounds { value: stars });
         }
@@ -155,7 +155,7 @@ impl Shared {
             ext: Extensions::NONE,
         };
         match self.sign_and_send(slot, body, []) {
-            Some(_) => Ok(Answer::Ride(ride)),
+            Some(_) => Ok(Response::Ride(ride)),
             None => Err(Refusal::KeyErased),
         }
     }

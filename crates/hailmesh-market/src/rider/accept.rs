@@ -10,8 +10,8 @@ use hailmesh_wire::{
 use super::choice::longest_drive;
 use super::search::Search;
 use super::{Asked, Rider};
+use crate::action::Response;
 use crate::codes::{Notice, Reason, Refusal};
-use crate::command::Answer;
 use crate::exchange::{About, Responder};
 use crate::handshake::{RiderEvent, RiderWrite};
 use crate::journal::{Bound, Record, RideId, SecretPurpose, SlotRef};
@@ -462,7 +462,7 @@ impl Rider {
     // ---- the user's own ends ----
 
     /// P7.6, P7.12: ends a ride before boarding, or a search.
-    pub(super) fn cancel(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
+    pub(super) fn cancel(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
         match shared.slot_to_cancel(ride)? {
             None => self.stop_search(shared, ride, RideState::Cancelled, None),
             Some(slot) => {
@@ -478,11 +478,11 @@ impl Rider {
                 self.apply(shared, &mut Responder::none(), slot, RiderEvent::Cancel, None, terms);
             }
         }
-        Ok(Answer::Ride(ride))
+        Ok(Response::Ride(ride))
     }
 
     /// P7.18: the driver did not come.
-    pub(super) fn claim_no_show(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
+    pub(super) fn claim_no_show(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
         let wait = shared.config.timers.no_show_late;
         let (slot, terms) = shared.claim_no_show(ride, |one: &Agreement| NoShowTerms {
             since: (!one.is_car_there()).then_some(one.accept.body().pickup_by),
@@ -491,11 +491,11 @@ impl Rider {
             allowed: &[RideState::Firm, RideState::EnRoute],
         })?;
         self.apply(shared, &mut Responder::none(), slot, RiderEvent::NoShow, None, terms);
-        Ok(Answer::Ride(ride))
+        Ok(Response::Ride(ride))
     }
 
     /// P7.17: ends a ride after boarding without the driver's signature.
-    pub(super) fn end_alone(&mut self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
+    pub(super) fn end_alone(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
         let slot = shared.slot_of_ride(ride)?;
         let can = |one: &Agreement| one.is_boarded() && one.ended.is_none();
         if !shared.agreements.get(&slot).is_some_and(can) {
@@ -503,7 +503,7 @@ impl Rider {
         }
         let terms = EndingTerms { reason: EndReason::FareDispute, ..EndingTerms::default() };
         self.apply(shared, &mut Responder::none(), slot, RiderEvent::EndAlone, None, terms);
-        Ok(Answer::Ride(ride))
+        Ok(Response::Ride(ride))
     }
 
     pub(super) fn on_ack_timeout(&mut self, shared: &mut Shared, slot: SlotRef) {

@@ -10,8 +10,8 @@ use hailmesh_wire::{
     check_complete, final_fare, tariff_of,
 };
 
+use crate::action::Response;
 use crate::codes::{Objection, Refusal};
-use crate::command::Answer;
 use crate::exchange::Responder;
 use crate::handshake::RiderEvent;
 use crate::input::Origin;
@@ -194,10 +194,10 @@ impl Rider {
         shared: &mut Shared,
         ride: RideId,
         total: Option<Amount>,
-    ) -> Result<Answer, Refusal> {
+    ) -> Result<Response, Refusal> {
         let has_claim = |slot: &SlotRef| shared.agreements.get(slot).is_some_and(|one| one.claim().is_some());
         if let Some(slot) = shared.slot_of_ride(ride).ok().filter(has_claim) {
-            return shared.agree_to_claim(slot, total).map(|()| Answer::Ride(ride));
+            return shared.agree_to_claim(slot, total).map(|()| Response::Ride(ride));
         }
         let slot = shared.firm_slot(ride, &[RideState::InProgress])?;
         let one = shared.agreements.get(&slot).ok_or(Refusal::UnknownRide { ride })?;
@@ -216,18 +216,18 @@ impl Rider {
         let event =
             RiderEvent::Complete { accept: one.bound.accept, driver: one.counterparty(), agreed: true };
         self.apply(shared, &mut Responder::none(), slot, event, None, EndingTerms::default());
-        Ok(Answer::Ride(ride))
+        Ok(Response::Ride(ride))
     }
 
     /// The user does not agree to the bill.
-    pub(super) fn dispute_fare(&self, shared: &mut Shared, ride: RideId) -> Result<Answer, Refusal> {
+    pub(super) fn dispute_fare(&self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
         let slot = shared.firm_slot(ride, &[RideState::InProgress])?;
         let one = shared.agreements.get(&slot).filter(|one| one.complete.is_some()).ok_or(Refusal::NoBill)?;
         if one.is_declined() {
-            return Ok(Answer::Ride(ride));
+            return Ok(Response::Ride(ride));
         }
         if shared.dispute(slot, why(Dispute::DECLINED)) {
-            Ok(Answer::Ride(ride))
+            Ok(Response::Ride(ride))
         } else {
             Err(Refusal::TooManyDisputes)
         }

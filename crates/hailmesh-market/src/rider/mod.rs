@@ -33,8 +33,8 @@ use std::collections::{BTreeMap, VecDeque};
 
 use hailmesh_types::{Cell, Duration, GeoPoint, Private, PublicKey, Resolution, StatementId, Timestamp};
 
+use crate::action::{Action, Response};
 use crate::codes::Refusal;
-use crate::command::{Answer, Command};
 use crate::handshake::{RiderChain, RiderState};
 use crate::input::Origin;
 use crate::journal::{RideId, SlotRef};
@@ -158,38 +158,36 @@ impl Rider {
     }
 
     /// Carries out a command of the user that is not the same for both sides.
-    pub(crate) fn command(&mut self, shared: &mut Shared, command: Command) -> Result<Answer, Refusal> {
-        match command {
-            Command::RequestRide(ride_request) => self.request_ride(shared, (*ride_request).into()),
-            Command::Accept(ride) => self.agree_to_fare(shared, ride, None),
-            Command::AcceptFare(ride, total) => self.agree_to_fare(shared, ride, Some(total)),
-            Command::Decline(ride) => self.dispute_fare(shared, ride),
-            Command::Cancel(ride) => self.cancel(shared, ride),
-            Command::EndAlone(ride) => self.end_alone(shared, ride),
-            Command::NoShow(ride) => self.claim_no_show(shared, ride),
-            Command::SharePosition(on) => {
+    pub(crate) fn execute(&mut self, shared: &mut Shared, action: Action) -> Result<Response, Refusal> {
+        match action {
+            Action::Order(order) => self.request_ride(shared, *order),
+            Action::Accept(ride) => self.agree_to_fare(shared, ride, None),
+            Action::AcceptFare(ride, total) => self.agree_to_fare(shared, ride, Some(total)),
+            Action::Decline(ride) => self.dispute_fare(shared, ride),
+            Action::Cancel(ride) => self.cancel(shared, ride),
+            Action::EndAlone(ride) => self.end_alone(shared, ride),
+            Action::NoShow(ride) => self.claim_no_show(shared, ride),
+            Action::SharePosition(on) => {
                 shared.shares_position = on;
                 shared.share_position();
-                Ok(Answer::Done)
+                Ok(Response::Done)
             }
-            Command::GoOnline(_) | Command::GoOffline => Err(Refusal::RiderCannotDrive),
-            Command::Counter(ride, _)
-            | Command::EnRoute(ride, _)
-            | Command::Arrive(ride)
-            | Command::Board(ride, _)
-            | Command::Complete(ride, _)
+            Action::GoOnline(_) | Action::GoOffline => Err(Refusal::RiderCannotDrive),
+            Action::Counter(ride, _)
+            | Action::EnRoute(ride, _)
+            | Action::Arrive(ride)
+            | Action::Board(ride, _)
+            | Action::Complete(ride, _)
                 if shared.rides.contains_key(&ride) =>
             {
                 Err(Refusal::DriversOnly)
             }
-            Command::Counter(ride, _)
-            | Command::EnRoute(ride, _)
-            | Command::Arrive(ride)
-            | Command::Board(ride, _)
-            | Command::Complete(ride, _) => Err(Refusal::UnknownRide { ride }),
-            Command::Move(_) | Command::Rate(..) | Command::Dispute(..) | Command::Shutdown => {
-                Ok(Answer::Done)
-            }
+            Action::Counter(ride, _)
+            | Action::EnRoute(ride, _)
+            | Action::Arrive(ride)
+            | Action::Board(ride, _)
+            | Action::Complete(ride, _) => Err(Refusal::UnknownRide { ride }),
+            _ => Ok(Response::Done),
         }
     }
 

@@ -8,8 +8,8 @@ use super::choice::{Ranked, Survey};
 use super::search::{CHANGES_MAX, Declined, Search};
 use super::wait::Wait;
 use super::{Asked, Chain, Rider};
+use crate::action::Response;
 use crate::codes::{Notice, Reason, Refusal};
-use crate::command::Answer;
 use crate::handshake::{RiderChain, RiderEvent};
 use crate::journal::RideId;
 use crate::matching::DECISION_PERIOD;
@@ -40,11 +40,15 @@ impl Search {
 
 impl Rider {
     /// P7.1: the user wants a ride. It gets one at a time (P3.4), unless it is a desk.
-    pub(crate) fn request_ride(&mut self, shared: &mut Shared, order: RideOrder) -> Result<Answer, Refusal> {
+    pub(crate) fn request_ride(
+        &mut self,
+        shared: &mut Shared,
+        order: RideOrder,
+    ) -> Result<Response, Refusal> {
         let ride_request = &order.request;
         if let Some(desk) = &order.desk {
             if shared.rides.contains_key(&desk.ride) {
-                return Ok(Answer::Ride(desk.ride));
+                return Ok(Response::Ride(desk.ride));
             }
             self.is_desk = true;
         }
@@ -80,7 +84,7 @@ impl Rider {
         shared.timers.set(Timer::OpenAfter.of(ride), shared.now + shared.config.timers.open_after);
         self.listen(shared);
         self.continue_search(shared, ride);
-        Ok(Answer::Ride(ride))
+        Ok(Response::Ride(ride))
     }
 
     /// Looks at the market again and asks the driver whose turn it is.

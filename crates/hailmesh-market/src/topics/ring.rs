@@ -13,7 +13,7 @@ use itertools::Itertools as _;
 const NEAR_M: f64 = 600.0;
 /// How long a topic is kept after the ring has moved on (P13.2).
 const LINGER_TIME: Duration = Duration::from_secs(120);
-/// The same at a desk, whose next call may come from there.
+/// How long a desk stays in a topic that it no longer needs: its next call may come from there.
 const DESK_LINGER_TIME: Duration = Duration::from_secs(3_600);
 
 /// Topics to join and to leave, each as its resolution-7 cell, in order.

@@ -96,7 +96,7 @@ fn invalid(clause: &'static str, what: impl Into<String>) -> CertRefusal {
 }
 
 impl CertRefusal {
-    /// The same for a peer that knows only what came along.
+    /// This refusal as it counts for a peer that knows only the certificates that came along.
     fn unless_shown(self, shown: bool) -> Self {
         match self {
             Self::Invalid(error) if !shown => Self::NotShown(error),

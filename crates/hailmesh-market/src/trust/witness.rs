@@ -71,7 +71,7 @@ impl Witness {
         Self { signatures, ..self }
     }
 
-    /// The same with a table in which strangers cannot cause collisions.
+    /// This witness with a table in which strangers cannot cause collisions.
     pub(crate) fn with_hash_key(self, hash_key: HashKey) -> Self {
         Self { heads: Register::new(hash_key), ..self }
     }

@@ -1,6 +1,6 @@
 //! When a rider's node believes that its car has come (P8.10), before and after a restart.
 
-use hailmesh_market::{BillObjection, Command, Completion, RideDetails};
+use hailmesh_market::{Action, BillObjection, Completion, RideDetails};
 use hailmesh_types::{Amount, Cell, Duration, Resolution};
 use hailmesh_wire::{Arrived, Boarded, Kind, RideState};
 
@@ -24,7 +24,7 @@ impl Pair {
     }
 
     fn move_car(&mut self, to: &str, then_ms: u64) {
-        self.world.command(self.driver, Command::Move(place(to))).unwrap();
+        self.world.execute(self.driver, Action::Move(place(to))).unwrap();
         self.world.run(then_ms);
     }
 
@@ -36,7 +36,7 @@ impl Pair {
 
     /// Ends the ride. Returns why the rider's node does not sign the bill.
     fn bill(&mut self) -> Option<BillObjection> {
-        self.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+        self.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
         self.world.run(1_000);
         let [at_driver, objection] = self.both(|view| view.doubt);
         assert_eq!(at_driver, None);
@@ -47,7 +47,7 @@ impl Pair {
 #[test]
 fn a_restart_does_not_make_a_false_arrival_true() {
     let mut pair = Pair::under_way(700);
-    pair.drive(Command::Arrive).unwrap();
+    pair.drive(Action::Arrive).unwrap();
     pair.world.run(1_000);
     pair.restart_rider();
     pair.world.run(400_000);
@@ -66,7 +66,7 @@ fn waiting_counts_from_the_first_true_arrival() {
         if was_there {
             pair.arrive_at_pickup();
         } else {
-            pair.drive(Command::Arrive).unwrap();
+            pair.drive(Action::Arrive).unwrap();
         }
         pair.world.run(400_000);
         pair.arrive_again();
@@ -155,7 +155,7 @@ fn a_car_that_passes_its_rank_repeats_its_last_position_as_a_rough_one() {
 
     pair.move_car(&beyond, 1_000);
     assert_eq!(pair.whereabouts()[1].car_area, None);
-    pair.drive(Command::Arrive).unwrap();
+    pair.drive(Action::Arrive).unwrap();
     pair.world.run(1_000);
     assert!(pair.both(|view| view.contact)[0].is_some(), "the car was not elsewhere");
 }
@@ -167,7 +167,7 @@ fn both_know_that_the_car_is_at_the_pickup_before_its_driver_says_so() {
     assert_eq!(is_there(&pair), [false; 2]);
     pair.move_car(NEAR, 6_000);
     assert_eq!(is_there(&pair), [true; 2]);
-    pair.drive(Command::Arrive).unwrap();
+    pair.drive(Action::Arrive).unwrap();
     pair.world.run(1_000);
     assert_eq!(is_there(&pair), [false; 2]);
 }
@@ -187,10 +187,10 @@ fn a_car_that_stands_still_comes_no_nearer_and_costs_nothing_to_leave() {
 #[test]
 fn the_name_comes_when_a_car_that_said_so_too_early_is_there() {
     let mut pair = Pair::under_way(706);
-    pair.drive(Command::Arrive).unwrap();
+    pair.drive(Action::Arrive).unwrap();
     pair.world.run(60_000);
     assert!(pair.both(|view| view.contact)[0].is_none());
-    pair.world.command(pair.driver, Command::Move(place(NEAR))).unwrap();
+    pair.world.execute(pair.driver, Action::Move(place(NEAR))).unwrap();
     pair.world.run(60_000);
     assert!(pair.both(|view| view.contact)[0].is_some());
 }
@@ -200,7 +200,7 @@ fn a_toll_that_stays_unanswered_does_not_cost_the_signature_of_the_fare() {
     let mut pair = Pair::new(707, |_| {});
     pair.board();
     let toll = Completion { extra: Amount::from_minor(700).ok(), ..Completion::default() };
-    pair.drive(|ride| Command::Complete(ride, toll)).unwrap();
+    pair.drive(|ride| Action::Complete(ride, toll)).unwrap();
     assert!(
         pair.world.run_until(3_600_000, |world| world.last_state(pair.driver) != Some(RideState::InProgress))
     );

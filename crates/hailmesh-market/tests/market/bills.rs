@@ -1,6 +1,6 @@
 //! Which bills a rider's node auto-accepts, and which ones it shows to its user (P9.4).
 
-use hailmesh_market::{BillObjection, Command, Completion, Event, RideId};
+use hailmesh_market::{Action, BillObjection, Completion, Event, RideId};
 use hailmesh_types::{Amount, Duration, Tariff, Text};
 use hailmesh_wire::{AcceptMode, Arrived, Complete, Cosign, FareItem, ItemCode, RideState};
 
@@ -33,7 +33,7 @@ fn waiting_without_an_arrival_is_never_signed() {
     let mut pair = Pair::new(300, |_| {});
     pair.board();
     pair.cut();
-    pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+    pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     let honest = pair.said::<Complete>();
     pair.heal();
     let hour = Duration::from_secs(3_600);
@@ -43,7 +43,7 @@ fn waiting_without_an_arrival_is_never_signed() {
     assert_eq!((pair.state(), pair.replies::<Cosign>()), (RideState::InProgress, 0));
     // The user cannot agree to it, either: its receipt would be invalid.
     let total = invented.body().total;
-    let error = pair.ride(|ride| Command::AcceptFare(ride, total)).unwrap_err();
+    let error = pair.ride(|ride| Action::AcceptFare(ride, total)).unwrap_err();
     assert!(error.to_string().contains("never said that the car had arrived"), "{error}");
     pair.say(&honest);
     assert_eq!(pair.state(), RideState::Completed);
@@ -56,10 +56,10 @@ fn a_total_is_needed_only_after_a_second_bill() {
         pair.board();
         for extra in extras {
             let figures = Completion { extra: Amount::from_minor(*extra).ok(), ..Completion::default() };
-            pair.drive(|ride| Command::Complete(ride, figures)).unwrap();
+            pair.drive(|ride| Action::Complete(ride, figures)).unwrap();
             pair.world.run(2_000);
         }
-        let refusal = pair.ride(Command::Accept).err().map(|error| error.to_string());
+        let refusal = pair.ride(Action::Accept).err().map(|error| error.to_string());
         pair.world.run(1_000);
         if extras.len() == 1 {
             assert_eq!((refusal, pair.state()), (None, RideState::Completed));
@@ -76,11 +76,11 @@ fn a_node_counts_the_waiting_itself() {
     let mut pair = Pair::new(301, |_| {});
     // The driver has promised to be there by then.
     pair.world.run(180_000);
-    pair.drive(Command::Arrive).unwrap();
+    pair.drive(Action::Arrive).unwrap();
     pair.world.run(60_000);
     pair.board();
     pair.cut();
-    pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+    pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     let honest = pair.said::<Complete>();
     pair.heal();
     pair.say(&pair.sign(&honest, |bill| charge_waiting(bill, 57 * 30, Duration::from_secs(3_600))));
@@ -98,10 +98,10 @@ fn waiting_before_the_promised_time_is_free() {
     // "Here", says a driver two seconds after it has promised to come in minutes.
     let mut pair = Pair::new(306, |_| {});
     let promised = pair.world.view(pair.driver, pair.at_driver).eta.unwrap();
-    pair.drive(Command::Arrive).unwrap();
+    pair.drive(Action::Arrive).unwrap();
     pair.world.run(u64::from(promised.as_millis()) + 170_000);
     pair.board();
-    pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+    pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     let bill = pair.said::<Complete>();
     assert!(bill.body().wait <= Duration::from_secs(171), "{:?}", bill.body().wait);
     assert_eq!(bill.body().total.minor(), 686, "of which three minutes are free");
@@ -113,17 +113,17 @@ fn honest_waiting_is_paid_up_to_the_limit() {
     for (wait_s, asked) in [(170, false), (400, false), (600, true)] {
         let mut pair = Pair::new(302, |_| {});
         pair.world.run(180_000);
-        pair.drive(Command::Arrive).unwrap();
+        pair.drive(Action::Arrive).unwrap();
         pair.world.run(wait_s * 1_000);
         pair.board();
-        pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+        pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
         pair.world.run(2_000);
         let expected = if asked { RideState::InProgress } else { RideState::Completed };
         assert_eq!(pair.state(), expected, "{wait_s} s: {:?}", objections(&pair));
         if asked {
             let view = pair.world.view(pair.rider, pair.ride);
             assert!(matches!(view.doubt, Some(BillObjection::AboveLimit(_))), "{:?}", view.doubt);
-            pair.ride(|ride| Command::AcceptFare(ride, view.total.unwrap())).unwrap();
+            pair.ride(|ride| Action::AcceptFare(ride, view.total.unwrap())).unwrap();
             pair.world.run(1_000);
             assert_eq!(pair.state(), RideState::Completed);
         }
@@ -135,12 +135,12 @@ fn an_arrival_that_comes_late_is_in_the_receipt_and_starts_no_clock() {
     let mut pair = Pair::new(303, |_| {});
     pair.world.run(2_000);
     pair.cut();
-    pair.drive(Command::Arrive).unwrap();
+    pair.drive(Action::Arrive).unwrap();
     let arrived = pair.said::<Arrived>();
     let secret = pair.secret();
     pair.world.run(600_000);
-    pair.drive(|ride| Command::Board(ride, secret.clone())).unwrap();
-    pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+    pair.drive(|ride| Action::Board(ride, secret.clone())).unwrap();
+    pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     let bill = pair.said::<Complete>();
     pair.heal();
     pair.say(&bill);
@@ -152,7 +152,7 @@ fn an_arrival_that_comes_late_is_in_the_receipt_and_starts_no_clock() {
         "{:?}",
         view.doubt
     );
-    pair.ride(|ride| Command::AcceptFare(ride, view.total.unwrap())).unwrap();
+    pair.ride(|ride| Action::AcceptFare(ride, view.total.unwrap())).unwrap();
     pair.world.run(1_000);
     let facts = crate::scenarios::receipt(&pair.world, pair.rider, pair.ride).verify(&[]).unwrap();
     assert!(facts.arrived && facts.cosigned);
@@ -162,10 +162,10 @@ fn an_arrival_that_comes_late_is_in_the_receipt_and_starts_no_clock() {
 fn a_node_asks_its_user_about_a_total_above_the_limit() {
     let mut pair = Pair::with_request(304, |request| request.max_fare = Some(usd(700)));
     pair.world.run(180_000);
-    pair.drive(Command::Arrive).unwrap();
+    pair.drive(Action::Arrive).unwrap();
     pair.world.run(300_000);
     pair.board();
-    pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+    pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
     // 6.86 and two minutes of waiting.
     assert_eq!(objections(&pair), [BillObjection::AboveLimit(usd(700))]);
@@ -176,12 +176,12 @@ fn the_user_confirms_the_fare_of_a_ride_without_a_destination() {
     let mut pair = Pair::with_request(305, |request| request.to = None);
     pair.board();
     // The driver's node knows no distance, either.
-    let error = pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap_err();
+    let error = pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap_err();
     assert!(error.to_string().contains("how far you drove"), "{error}");
     pair.world.run(600_000);
     let hour = Some(Duration::from_secs(3_600));
     let figures = Completion { dist_m: Some(29_000), ride_time: hour, ..Completion::default() };
-    pair.drive(|ride| Command::Complete(ride, figures)).unwrap();
+    pair.drive(|ride| Action::Complete(ride, figures)).unwrap();
     pair.world.run(1_000);
     let [objection @ BillObjection::Metered { dist_m: 29_000, .. }] = objections(&pair)[..] else {
         panic!("{:?}", objections(&pair))
@@ -200,7 +200,7 @@ fn a_tariff_with_absurd_waiting_is_refused() {
     let driver = world.join(Some(hailmesh_market::Role::Driver), hailmesh_market::Config::default());
     let mut profile = profile();
     profile.tariff = greedy;
-    let error = world.command(driver, Command::GoOnline(profile)).unwrap_err();
+    let error = world.execute(driver, Action::GoOnline(profile)).unwrap_err();
     assert!(error.to_string().contains("wait_per_min"), "{error}");
 }
 
@@ -209,10 +209,10 @@ fn waiting_of_a_car_that_was_elsewhere_is_questioned() {
     let mut pair = Pair::new(307, |_| {});
     // The driver's position comes a second after FIRM: the car is almost a kilometre away.
     pair.world.run(2_000);
-    pair.drive(Command::Arrive).unwrap();
+    pair.drive(Action::Arrive).unwrap();
     pair.world.run(400_000);
     pair.board();
-    pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+    pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
     assert!(
         matches!(objections(&pair)[..], [BillObjection::Elsewhere { away_m: 500..2_000, .. }]),
@@ -226,9 +226,9 @@ fn notices(pair: &Pair, text: &str) -> usize {
     pair.told(|event| matches!(event, Event::Notice(told) if told.contains(text)))
 }
 
-fn dispute(text: &str) -> impl Fn(RideId) -> Command {
+fn dispute(text: &str) -> impl Fn(RideId) -> Action {
     let text = Text::new(text).unwrap();
-    move |ride| Command::Dispute(ride, text.clone())
+    move |ride| Action::Dispute(ride, text.clone())
 }
 
 #[test]
@@ -237,7 +237,7 @@ fn after_a_dispute_the_user_decides_on_the_bill() {
     pair.board();
     pair.ride(dispute("he drove off without me")).unwrap();
     pair.world.run(1_000);
-    pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+    pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
     assert_eq!((objections(&pair), pair.state()), (vec![BillObjection::Disputed], RideState::InProgress));
     let view = pair.world.view(pair.driver, pair.at_driver);
@@ -249,20 +249,20 @@ fn a_bill_that_was_declined_is_not_signed_when_it_comes_again() {
     let mut pair = Pair::new(320, |_| {});
     pair.part();
     pair.board();
-    pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+    pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
     assert!(matches!(objections(&pair)[..], [BillObjection::Early { .. }]), "{:?}", objections(&pair));
-    pair.ride(Command::Decline).unwrap();
+    pair.ride(Action::Decline).unwrap();
     // The rider has got out, but for its node the time on board goes on.
     let again = Completion { extra: Some(Amount::ZERO), ..Completion::default() };
     for _ in 0..3 {
         pair.world.run(60_000);
-        pair.drive(|ride| Command::Complete(ride, again)).unwrap();
+        pair.drive(|ride| Action::Complete(ride, again)).unwrap();
     }
     pair.world.run(1_000);
     assert!(matches!(objections(&pair).last(), Some(BillObjection::Declined(_))), "{:?}", objections(&pair));
     let discount = Completion { discount: Amount::from_minor(300).ok(), ..Completion::default() };
-    pair.drive(|ride| Command::Complete(ride, discount)).unwrap();
+    pair.drive(|ride| Action::Complete(ride, discount)).unwrap();
     pair.world.run(1_000);
     assert_eq!(pair.state(), RideState::Completed, "a lower one is as good as agreed");
 }
@@ -276,12 +276,12 @@ fn a_slip_at_the_end_of_a_ride_costs_the_driver_nothing() {
         discount: Amount::from_minor(discount).ok().filter(|sum| *sum > Amount::ZERO),
         ..Completion::default()
     };
-    let error = pair.drive(|ride| Command::Complete(ride, figures(0, 10_000))).unwrap_err();
+    let error = pair.drive(|ride| Action::Complete(ride, figures(0, 10_000))).unwrap_err();
     assert!(error.to_string().contains("100.00 USD on a fare of 6.86 USD"), "{error}");
-    pair.drive(|ride| Command::Complete(ride, figures(300, 0))).unwrap();
+    pair.drive(|ride| Action::Complete(ride, figures(300, 0))).unwrap();
     pair.world.run(1_000);
     // Pressed twice: the tolls are still on the bill.
-    pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+    pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
     let view = pair.world.view(pair.driver, pair.at_driver);
     assert_eq!((view.total.map(Amount::minor), pair.state()), (Some(986), RideState::InProgress));
@@ -291,7 +291,7 @@ fn a_slip_at_the_end_of_a_ride_costs_the_driver_nothing() {
 fn a_dispute_arrives_after_the_end_too() {
     let mut pair = Pair::new(309, |_| {});
     pair.board();
-    pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+    pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
     // Ended at once after boarding: the bill is signed, and the user hears how soon that was.
     assert_eq!((pair.state(), notices(&pair, "s after you boarded")), (RideState::Completed, 1));
@@ -309,7 +309,7 @@ fn a_dispute_arrives_after_the_end_too() {
 fn a_rider_that_leaves_without_paying_is_named_in_the_receipt() {
     let mut pair = Pair::new(310, |_| {});
     pair.board();
-    pair.ride(Command::EndAlone).unwrap();
+    pair.ride(Action::EndAlone).unwrap();
     pair.world.run(5_000);
     for (name, ride) in [(pair.rider, pair.ride), (pair.driver, pair.at_driver)] {
         let view = pair.world.view(name, ride);
@@ -338,7 +338,7 @@ fn a_ride_that_ends_long_before_its_time_is_questioned() {
         pair.part();
         pair.board();
         pair.world.run(on_board_s * 1_000);
-        pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+        pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
         pair.world.run(1_000);
         let told = objections(&pair);
         assert_eq!(matches!(told[..], [BillObjection::Early { .. }]), asked, "{on_board_s} s: {told:?}");
@@ -352,7 +352,7 @@ fn a_driver_may_charge_less() {
         let figures = Completion { discount: Amount::from_minor(off).ok(), ..Completion::default() };
         let mut pair = Pair::new(318, |_| {});
         pair.board();
-        pair.drive(|ride| Command::Complete(ride, figures)).unwrap();
+        pair.drive(|ride| Action::Complete(ride, figures)).unwrap();
         pair.world.run(1_000);
         assert_eq!((pair.state(), objections(&pair)), (RideState::Completed, vec![]));
         let facts = crate::scenarios::receipt(&pair.world, pair.rider, pair.ride).verify(&[]).unwrap();
@@ -372,14 +372,14 @@ fn leaving_is_free_when_the_car_is_not_there_or_silent() {
 
     let mut pair = Pair::new(313, |_| {});
     pair.world.run(2_000);
-    pair.drive(Command::Arrive).unwrap();
+    pair.drive(Action::Arrive).unwrap();
     pair.world.run(150_000);
     assert_eq!(fee(&pair), Some(0));
 
     // The driver says that the car is there, and the rider sees none.
     let mut pair = Pair::new(319, |_| {});
     pair.world.run(150_000);
-    pair.drive(Command::Arrive).unwrap();
+    pair.drive(Action::Arrive).unwrap();
     pair.world.run(1_000);
     assert_eq!(fee(&pair), Some(300));
     pair.ride(dispute("there is no car")).unwrap();
@@ -389,7 +389,7 @@ fn leaving_is_free_when_the_car_is_not_there_or_silent() {
     let mut pair = Pair::new(316, |_| {});
     pair.world.run(150_000);
     assert_eq!(fee(&pair), Some(300));
-    pair.world.command(pair.driver, Command::Move(place("40.9,-73.9"))).unwrap();
+    pair.world.execute(pair.driver, Action::Move(place("40.9,-73.9"))).unwrap();
     pair.world.run(60_000);
     assert_eq!(fee(&pair), Some(0));
 }
@@ -400,18 +400,18 @@ fn a_driver_claims_only_what_was_agreed() {
     let mut pair = Pair::new(320, |_| {});
     pair.board();
     let figures = Completion { extra: Amount::from_minor(50_000).ok(), ..Completion::default() };
-    pair.drive(|ride| Command::Complete(ride, figures)).unwrap();
+    pair.drive(|ride| Action::Complete(ride, figures)).unwrap();
     pair.world.run(1_000);
     assert!(matches!(objections(&pair)[..], [BillObjection::Amended(more)] if more == usd(50_000)));
-    pair.drive(Command::EndAlone).unwrap();
+    pair.drive(Action::EndAlone).unwrap();
     pair.world.run(1_000);
     assert_eq!(pair.world.view(pair.rider, pair.ride).claimed.map(Amount::minor), Some(686));
-    assert!(pair.drive(Command::EndAlone).is_err(), "it has ended");
+    assert!(pair.drive(Action::EndAlone).is_err(), "it has ended");
 
     let mut pair = Pair::with_request(321, |request| request.to = None);
     pair.board();
     pair.world.run(60_000);
-    pair.ride(Command::EndAlone).unwrap();
+    pair.ride(Action::EndAlone).unwrap();
     pair.world.run(5_000);
     let minimum = pair.world.view(pair.rider, pair.ride).claimed.map(Amount::minor);
     assert_eq!(minimum, Some(500), "for a minute on board");
@@ -419,8 +419,8 @@ fn a_driver_claims_only_what_was_agreed() {
     let mut pair = Pair::with_request(321, |request| request.to = None);
     pair.board();
     pair.world.run(600_000);
-    pair.world.command(pair.driver, Command::Move(place("40.8396,-73.9845"))).unwrap();
-    pair.ride(Command::EndAlone).unwrap();
+    pair.world.execute(pair.driver, Action::Move(place("40.8396,-73.9845"))).unwrap();
+    pair.ride(Action::EndAlone).unwrap();
     pair.world.run(5_000);
     let claimed = pair.world.view(pair.rider, pair.ride).claimed.map(Amount::minor);
     assert!(claimed.is_some_and(|claimed| claimed > 1_500), "{claimed:?}");
@@ -453,12 +453,12 @@ fn leaving_never_costs_more_than_the_ride() {
     let ride = world.ask(rider, request);
     world.run(1_000);
     let asked = world.last_ride(driver).unwrap().ride;
-    world.command(driver, Command::Accept(asked)).unwrap();
+    world.execute(driver, Action::Accept(asked)).unwrap();
     world.run(40_000);
     assert_eq!(world.view(rider, ride).cancel_fee.map(Amount::minor), Some(686));
-    world.command(driver, Command::Arrive(asked)).unwrap();
+    world.execute(driver, Action::Arrive(asked)).unwrap();
     world.run(360_000);
-    world.command(driver, Command::NoShow(asked)).unwrap();
+    world.execute(driver, Action::NoShow(asked)).unwrap();
     world.run(1_000);
     for view in [world.view(driver, asked), world.view(rider, ride)] {
         assert_eq!(view.claimed.map(Amount::minor), Some(686), "{:?} knows the claim", view.role);
@@ -470,7 +470,7 @@ fn a_bill_that_is_dated_ahead_is_still_early() {
     let mut pair = Pair::with_request(314, |request| request.to = Some(place("40.6413,-73.7781")));
     pair.board();
     pair.cut();
-    pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+    pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     let honest = pair.said::<Complete>();
     pair.heal();
     pair.say(&pair.sign(&honest, |bill| bill.issued = bill.issued + Duration::from_secs(7_200)));
@@ -482,13 +482,13 @@ fn a_bill_that_is_dated_ahead_is_still_early() {
 fn a_second_arrival_does_not_hide_that_the_first_was_false() {
     let mut pair = Pair::new(315, |_| {});
     pair.world.run(2_000);
-    pair.drive(Command::Arrive).unwrap();
+    pair.drive(Action::Arrive).unwrap();
     pair.world.run(400_000);
     let first = pair.said::<Arrived>();
     pair.say(&pair.sign(&first, |body| body.issued = body.issued + Duration::from_secs(400)));
     pair.world.run(1_000);
     pair.board();
-    pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+    pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
     let [BillObjection::Waiting { counted, .. }] = objections(&pair)[..] else {
         panic!("{:?}", objections(&pair))

@@ -1,7 +1,7 @@
 //! Every sum that both sides sign can be paid (P9.9).
 
 use hailmesh_market::coop::{CoopCommand, FareBand, Rules};
-use hailmesh_market::{Command, Completion, DriverProfile, RideRequest};
+use hailmesh_market::{Action, Completion, DriverProfile, RideRequest};
 use hailmesh_types::{Amount, CashStep, Class, Currency, Money, Tariff};
 use hailmesh_wire::{Complete, Extensions, ItemCode, Request, RideState, Verified};
 
@@ -27,14 +27,14 @@ fn minor(minor: u64) -> Amount {
 
 fn quote(world: &mut World, rider: Name) -> Money {
     let now = world.time(rider);
-    world.hosts[rider].market.as_mut().unwrap().quotes(now, &ride_request(NEAR, THERE)).0[0].fare
+    world.hosts[rider].market.as_mut().unwrap().quote_order(now, &ride_request(NEAR, THERE).into()).0[0].fare
 }
 
 /// A ride in rupiah, and its quote. The rider's limit is that quote, or far above it.
 fn booked(seed: u64, limit_quotes: u64, change: impl Fn(&mut RideRequest)) -> (Pair, u64) {
     let mut world = World::of(seed);
     let (driver, rider) = (priced(&mut world, HERE, rupiah()), world.rider());
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(1_000);
     let quoted = quote(&mut world, rider);
     let max_fare = Some(Money { amount: minor(quoted.amount.minor() * limit_quotes), ..quoted });
@@ -48,7 +48,7 @@ fn booked(seed: u64, limit_quotes: u64, change: impl Fn(&mut RideRequest)) -> (P
 
 /// Sends a bill, and returns its total.
 fn bill(pair: &mut Pair, figures: Completion) -> u64 {
-    pair.drive(|ride| Command::Complete(ride, figures)).unwrap();
+    pair.drive(|ride| Action::Complete(ride, figures)).unwrap();
     pair.world.run(2_000);
     pair.said::<Complete>().body().total.minor()
 }
@@ -73,7 +73,7 @@ fn the_quote_is_round_and_serves_as_limit_fare_and_total() {
 #[test]
 fn waiting_is_charged_in_coins_and_signed_without_a_question() {
     let (mut pair, quoted) = booked(4401, 2, |_| {});
-    pair.drive(Command::Arrive).unwrap();
+    pair.drive(Action::Arrive).unwrap();
     pair.world.run(600_000);
     pair.board();
     let total = bill(&mut pair, Completion::default());
@@ -91,7 +91,7 @@ fn a_metered_fare_is_round() {
     pair.board();
     let total = bill(&mut pair, Completion { dist_m: Some(2_345), ..Completion::default() });
     assert_eq!(total, 1_200_000, "6,123 + 2.345 km at 2,517, and some seconds");
-    pair.ride(Command::Accept).unwrap();
+    pair.ride(Action::Accept).unwrap();
     assert_eq!(signed_total(&pair), Some(total));
 }
 
@@ -141,12 +141,12 @@ fn a_co_op_with_one_tariff_rounds_to_its_own_step() {
     let tariff = Tariff::default();
     let bands = vec![FareBand { class: Class::STANDARD, least: tariff, most: tariff }];
     for name in [driver, rider] {
-        world.coop(name, CoopCommand::Rules(Rules { bands: bands.clone(), ..rules(ISSUER) })).unwrap();
+        world.tell_coop(name, CoopCommand::Rules(Rules { bands: bands.clone(), ..rules(ISSUER) })).unwrap();
     }
     world.go_online_at(driver, HERE, DriverProfile { tariff, ..profile() });
     assert_eq!(quote(&mut world, rider), usd(686));
     for name in [driver, rider] {
-        world.coop(name, CoopCommand::CashStep(Currency::USD, Some(50))).unwrap();
+        world.tell_coop(name, CoopCommand::CashStep(Currency::USD, Some(50))).unwrap();
     }
     world.run(30_000);
     assert_eq!(quote(&mut world, rider), usd(650));

@@ -3,7 +3,7 @@
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::coop::{CoopCommand, PromisedTime};
 use hailmesh_market::route::{ChangeQuote, ChangeState, NewRoute, RouteCommand};
-use hailmesh_market::{Command, Completion, RideId, StoredRide};
+use hailmesh_market::{Action, Completion, RideId, StoredRide};
 use hailmesh_types::{Cell, Duration, Money, Private, Resolution, Tariff};
 use hailmesh_wire::route::{Change, ChangePlaces, Progress, RouteNote};
 use hailmesh_wire::{AcceptMode, Ed25519, Kind, Receipt, Request};
@@ -112,7 +112,7 @@ fn only_the_total_shown_is_signed_though_the_car_moves_on_and_passes_a_stop() {
     pair.travel_to(PHARMACY);
     let route = NewRoute::new(vec![named(PHARMACY), named(AIRPORT)], None);
     let sum = pair.quote(&route).unwrap().total;
-    pair.drive(|_| Command::Move(place("40.7730,-73.9650"))).unwrap();
+    pair.drive(|_| Action::Move(place("40.7730,-73.9650"))).unwrap();
     pair.world.run(30_000);
     for other in [sum.amount.minor() - 1, sum.amount.minor() + 1] {
         let change = RouteCommand::Change(pair.ride, route.clone(), usd(other).amount);
@@ -181,10 +181,10 @@ fn an_extra_on_a_change_needs_the_user_and_a_claim_has_the_new_total() {
     pair.answer_change(RouteCommand::Accept, 1).unwrap();
     pair.travel_to(PHARMACY);
     let toll = Completion { extra: Some(usd(100).amount), ..Completion::default() };
-    pair.drive(|ride| Command::Complete(ride, toll)).unwrap();
+    pair.drive(|ride| Action::Complete(ride, toll)).unwrap();
     pair.world.run(1_000);
     assert_eq!((pair.disputed(), pair.quote(&to(HERE))), (1, Err(Refusal::ChangeAfterBill)));
-    pair.drive(Command::EndAlone).unwrap();
+    pair.drive(Action::EndAlone).unwrap();
     pair.world.run(1_000);
     assert_eq!(pair.world.view(pair.rider, pair.ride).claimed, Some(total.amount));
 }
@@ -195,7 +195,7 @@ fn a_node_that_accepts_by_itself_asks_its_user_when_a_promise_is_in_the_way() {
     let at = pair.world.time(pair.driver) + Duration::from_secs(1_500);
     let pickup = Private(Cell::at(place(HERE).0, Resolution::PICKUP));
     let promise = PromisedTime { from: at, pickup_at: at, until: at, pickup, fare: usd(900).amount };
-    pair.world.coop(pair.driver, CoopCommand::PromisedTimes(vec![promise])).unwrap();
+    pair.world.tell_coop(pair.driver, CoopCommand::PromisedTimes(vec![promise])).unwrap();
     pair.change(to(PHARMACY));
     assert_eq!(pair.change_states(), [ChangeState::Accepted; 2]);
     pair.change(to(AIRPORT));

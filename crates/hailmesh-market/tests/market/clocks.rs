@@ -1,6 +1,6 @@
 //! Clocks that jump and lost journals: which certificates a driver has, and what the outbox does.
 
-use hailmesh_market::{Command, Event, Record};
+use hailmesh_market::{Action, Event, Record};
 use hailmesh_sim::checker::Journal;
 use hailmesh_wire::{AnyStatement, Receipt, Replacement, RideState, ShiftCert, Verified};
 
@@ -41,7 +41,7 @@ fn after_the_loss_of_a_journal_two_certificates_are_no_evidence() {
     let mut world = World::of(90);
     let driver = world.driver(HERE);
     let rider = world.rider();
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(20_000);
     world.crash(driver);
     // A backup from before the first start: the start mark tells that keys are lost.
@@ -68,7 +68,7 @@ fn a_key_made_while_the_clock_was_a_day_ahead_signs_nothing_later() {
     let mut world = World::of(91);
     let driver = world.driver(HERE);
     let rider = world.rider();
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(20_000);
     world.hosts[driver].skew_ms += DAY_MS;
     // The shift key is past its life by this clock, and is replaced.
@@ -92,7 +92,7 @@ fn a_clock_that_jumps_by_a_day_does_not_silence_the_outbox() {
     let (driver, rider, ride) = firm_pair(&mut world);
     world.network.cut.insert((driver, rider));
     world.network.cut.insert((rider, driver));
-    world.command(rider, Command::Cancel(ride)).unwrap();
+    world.execute(rider, Action::Cancel(ride)).unwrap();
     world.run(5_000);
     world.hosts[rider].skew_ms += DAY_MS;
     world.run(60_000);

@@ -1,26 +1,11 @@
-//! Messages as codes with arguments, and the closed types that are derived from them.
+//! Messages as codes with arguments.
 
 use std::collections::BTreeSet;
 
 use hailmesh_market::codes::{BoardingRefusal, Notice, Objection, Reason, Refusal};
-use hailmesh_market::{
-    Command, CommandError, Config, Effect, Event, Keys, Marketplace, Output, Response, Role, Update,
-};
+use hailmesh_market::{Event, Update};
 use hailmesh_types::{Arg, Duration, Money};
 use hailmesh_wire::RideState;
-
-use crate::common::{key, start};
-use crate::world::ride_request;
-
-fn rider() -> Marketplace {
-    let keys =
-        Keys { role: Some(Role::Rider), identity: key(1), transport: None, lost: false, new_host: false };
-    Marketplace::new(Config::default(), keys, [1; 32], start()).unwrap()
-}
-
-fn request() -> Command {
-    Command::RequestRide(Box::new(ride_request("40.7580,-73.9855", "40.7484,-73.9857")))
-}
 
 #[test]
 fn codes_are_unique_and_in_snake_case() {
@@ -48,45 +33,13 @@ fn a_notice_has_typed_arguments_and_its_event_has_the_english() {
 }
 
 #[test]
-fn a_refusal_has_a_code_and_the_same_error_without_it() {
-    let mut rider = rider();
-    let Ok(Response::Ride(ride)) = rider.execute(start(), request()) else { panic!("no ride") };
-    for (command, code, error) in [
-        (request(), "busy", CommandError::Busy(ride)),
-        (Command::GoOffline, "rider_cannot_drive", CommandError::WrongRole("this node does not drive")),
-        (
-            Command::Rate(ride, 6, Default::default()),
-            "stars_out_of_bounds",
-            CommandError::BadValue { what: "stars", value: "6".to_owned(), expected: "1 to 5" },
-        ),
-    ] {
-        let message = rider.execute(start(), command.clone()).unwrap_err().message();
-        assert_eq!((message.code.as_str(), message.text), (code, error.to_string()));
-        assert_eq!(rider.command(start(), command), Err(error));
-    }
-}
-
-#[test]
-fn the_reason_of_an_end_is_in_the_update_the_event_and_the_details() {
-    let [(mut typed, ride), (mut plain, _)] = [(); 2].map(|()| {
-        let mut rider = rider();
-        let Ok(Response::Ride(ride)) = rider.execute(start(), request()) else { panic!("no ride") };
-        rider.execute(start(), Command::Shutdown).unwrap();
-        (rider, ride)
-    });
-    let (role, state) = (Role::Rider, RideState::Cancelled);
-    let effects: Vec<Effect> = std::iter::from_fn(|| typed.poll_effect()).collect();
-    assert!(effects.contains(&Effect::Notify(Update::Ride {
-        ride,
-        role,
-        state,
-        reason: Some(Reason::NodeStopped)
-    })));
-    let outputs: Vec<Output> = std::iter::from_fn(|| plain.poll_output()).collect();
-    let reason = Some("the node stopped".to_owned());
-    assert!(outputs.contains(&Output::Notify(Event::Ride { ride, role, state, reason: reason.clone() })));
-    assert_eq!(outputs.len(), effects.len());
-
-    assert_eq!(typed.details(ride, start()).unwrap().reasons, [None, Some(Reason::NodeStopped)]);
-    assert_eq!(typed.ride(ride, start()).unwrap().history[1].reason, reason);
+fn a_refusal_never_asks_for_the_state_that_it_has() {
+    let ride = "01J00000000000000000000000".parse().unwrap();
+    let refused =
+        |state| Refusal::of_state(ride, state, vec![RideState::Arrived, RideState::InProgress]).to_string();
+    assert_eq!(
+        refused(RideState::EnRoute),
+        "the ride is en route: this can only be done when it is arrived or in progress"
+    );
+    assert_eq!(refused(RideState::InProgress), "the ride is in progress: another step comes before this one");
 }

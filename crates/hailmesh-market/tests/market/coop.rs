@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_market::coop::{CoopCommand, FareBand, Membership, Rules, Vouched};
-use hailmesh_market::{Command, Config, DriverProfile, RideId, Role};
+use hailmesh_market::{Action, Config, DriverProfile, RideId, Role};
 use hailmesh_types::{Class, NetworkName, Private, PublicKey, Tariff, Text};
 use hailmesh_wire::{
     Body, Credential, CredentialMode, DriverOffer, Extensions, MemberCard, NetworkId, Revocation, RideState,
@@ -73,7 +73,7 @@ pub(crate) trait Cooperative {
 impl Cooperative for World {
     fn join_coop(&mut self, role: Option<Role>) -> Name {
         let name = self.add(role, Config::default());
-        self.coop(name, CoopCommand::Rules(rules(ISSUER))).unwrap();
+        self.tell_coop(name, CoopCommand::Rules(rules(ISSUER))).unwrap();
         self.start(name);
         name
     }
@@ -87,7 +87,7 @@ impl Cooperative for World {
 
     fn coop_rider(&mut self) -> Name {
         let rider = self.join_coop(Some(Role::Rider));
-        self.command(rider, Command::Move(place(NEAR))).unwrap();
+        self.execute(rider, Action::Move(place(NEAR))).unwrap();
         self.run(1_000);
         rider
     }
@@ -112,7 +112,7 @@ impl Cooperative for World {
     fn present(&mut self, driver: Name, issuer: u32, credential: Credential) -> Verified<Credential> {
         let credential = signed(issuer, credential);
         let member = Membership { credential: credential.clone(), salt: Private(SALT), card: card() };
-        self.coop(driver, CoopCommand::Member(Some(member))).unwrap();
+        self.tell_coop(driver, CoopCommand::Member(Some(member))).unwrap();
         credential
     }
 
@@ -133,7 +133,8 @@ impl Cooperative for World {
 
     fn would_ask(&mut self, rider: Name) -> Vec<PublicKey> {
         let now = self.time(rider);
-        let (quotes, _) = self.hosts[rider].market.as_mut().unwrap().quotes(now, &ride_request(NEAR, THERE));
+        let (quotes, _) =
+            self.hosts[rider].market.as_mut().unwrap().quote_order(now, &ride_request(NEAR, THERE).into());
         quotes.iter().map(|quote| quote.driver).collect()
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hailmesh_market::coop::{CoopCommand, Ineligibility, Rules};
-use hailmesh_market::{Command, Config, DriverProfile, Event, Input, Origin, Role, StoredRide, Verdict};
+use hailmesh_market::{Action, Config, DriverProfile, Event, Input, Origin, Role, StoredRide, Verdict};
 use hailmesh_types::{Class, NetworkName, SURGE_MAX, Tariff};
 use hailmesh_wire::limits::{ADDR_BYTES_MAX, STATEMENT_BYTES_MAX};
 use hailmesh_wire::{
@@ -83,7 +83,7 @@ fn restarts_renewals_and_another_car_leave_no_evidence() {
         world.enrol(driver);
         world.run(61_000);
         assert_eq!(*world.offer(driver).signer(), in_use, "a renewal waits for the next key");
-        world.command(driver, Command::GoOffline).unwrap();
+        world.execute(driver, Action::GoOffline).unwrap();
         world.run(u64::from(DAY_S) * 1_000);
     }
     assert_blameless(&mut world);
@@ -176,7 +176,7 @@ fn a_newcomer_gets_the_newest_revocation_with_the_offers_and_keeps_it() {
     // The revoked driver hears nothing, and so answers with its offer alone.
     world.network.cut.extend([(relay, revoked), (honest, revoked)]);
     for bytes in [&newest, &older] {
-        world.coop(relay, CoopCommand::Revocation(Arc::clone(bytes))).unwrap();
+        world.tell_coop(relay, CoopCommand::Revocation(Arc::clone(bytes))).unwrap();
     }
     world.run(1_000);
     let newcomer = world.coop_rider();
@@ -285,7 +285,7 @@ fn a_driver_knows_why_riders_do_not_take_it() {
         Some(Ineligibility::Ended)
     );
     let relay = world.join_coop(None);
-    world.coop(relay, CoopCommand::Revocation(world.revocation(1, &[driver]))).unwrap();
+    world.tell_coop(relay, CoopCommand::Revocation(world.revocation(1, &[driver]))).unwrap();
     world.run(100);
     assert_eq!(world.coop_view(driver).flaw, Some(Ineligibility::Revoked));
 }
@@ -306,10 +306,10 @@ fn a_new_issuer_ends_the_credentials_of_the_old_one() {
     let (renewed, left, rider) = (world.member(HERE), world.member(NEAR), world.coop_rider());
     assert_eq!(world.would_ask(rider).len(), 2);
     // With the stolen key, the list of the old issuer could not be replaced.
-    world.coop(rider, CoopCommand::Revocation(world.revocation(u64::MAX, &[renewed]))).unwrap();
+    world.tell_coop(rider, CoopCommand::Revocation(world.revocation(u64::MAX, &[renewed]))).unwrap();
     world.run(100);
     for name in [renewed, rider] {
-        world.coop(name, CoopCommand::Rules(Rules { bands: Vec::new(), ..rules(ISSUER + 1) })).unwrap();
+        world.tell_coop(name, CoopCommand::Rules(Rules { bands: Vec::new(), ..rules(ISSUER + 1) })).unwrap();
     }
     assert_eq!((world.would_ask(rider), world.coop_view(rider).revocations), (vec![], vec![]));
     world.present(renewed, ISSUER + 1, world.credential(renewed, &profile()));

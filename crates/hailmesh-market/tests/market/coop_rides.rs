@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use hailmesh_market::codes::Refusal;
 use hailmesh_market::coop::{Choices, CoopCommand, Ineligibility, Rules};
-use hailmesh_market::{Command, CommandError, DriverProfile, RideId, RideRequest, Role};
+use hailmesh_market::{Action, DriverProfile, RideId, RideRequest, Role};
 use hailmesh_sim::cluster::Arrival;
 use hailmesh_types::{AgreementId, Class, NetworkName, PeerKey, Tariff, Text};
 use hailmesh_wire::{
@@ -87,7 +88,8 @@ fn another_class_and_prices_outside_the_band_are_not_asked() {
         world.run(12_000);
         assert_eq!(world.coop_view(rider).passed_over.into_keys().next(), flaw);
         let now = world.time(rider);
-        let (quotes, _) = world.hosts[rider].market.as_mut().unwrap().quotes(now, &wanted);
+        let (quotes, _) =
+            world.hosts[rider].market.as_mut().unwrap().quote_order(now, &wanted.clone().into());
         assert_eq!(quotes.is_empty(), flaw.is_some(), "{flaw:?}");
     }
     world.book(rider);
@@ -107,16 +109,16 @@ fn a_counter_offer_stays_in_the_band_on_both_sides() {
         (world, driver, rider, ride, pending.ride, part)
     };
     let (mut world, driver, rider, ride, pending, part) = asked(4101);
-    let refused = world.command(driver, Command::Counter(pending, part(70)));
-    assert!(matches!(refused, Err(CommandError::BadValue { what: "fare", .. })), "{refused:?}");
-    world.command(driver, Command::Counter(pending, part(85))).unwrap();
+    let refused = world.execute(driver, Action::Counter(pending, part(70)));
+    assert!(matches!(refused, Err(Refusal::FareBelowBand)), "{refused:?}");
+    world.execute(driver, Action::Counter(pending, part(85))).unwrap();
     world.await_car(rider, ride);
     assert_eq!(world.view(rider, ride).fare.unwrap().0, part(85));
 
     // A driver whose node ignores the band.
     let (mut world, driver, rider, ride, pending, part) = asked(4102);
-    world.coop(driver, CoopCommand::Rules(Rules { bands: Vec::new(), ..rules(ISSUER) })).unwrap();
-    world.command(driver, Command::Counter(pending, part(70))).unwrap();
+    world.tell_coop(driver, CoopCommand::Rules(Rules { bands: Vec::new(), ..rules(ISSUER) })).unwrap();
+    world.execute(driver, Action::Counter(pending, part(70))).unwrap();
     assert!(answers(&mut world, rider, ride).contains(&"a_fare_outside_the_band".to_owned()));
     assert_eq!(world.times_sent(rider, Kind::Confirm), 0);
 }
@@ -148,7 +150,7 @@ fn a_withheld_vehicle_ends_the_ride_free_after_a_while_or_when_the_car_is_there(
             (Some(RideState::EnRoute), None)
         );
         if arrives {
-            world.command(driver, Command::Arrive(world.last_ride(driver).unwrap().ride)).unwrap();
+            world.execute(driver, Action::Arrive(world.last_ride(driver).unwrap().ride)).unwrap();
         }
         run_altering(&mut world, if arrives { 500 } else { 35_000 }, without_vehicle);
         assert_left_free(&mut world, rider);
@@ -167,7 +169,7 @@ fn a_driver_whose_new_vehicle_is_approved_agrees_to_nothing_under_the_old_creden
     // The key stays while a request waits for the user.
     world.present(driver, ISSUER, world.credential(driver, &with_plate("HM 2")));
     world.go_online_at(driver, HERE, deciding(with_plate("HM 2")));
-    world.command(driver, Command::Accept(world.last_ride(driver).unwrap().ride)).ok();
+    world.execute(driver, Action::Accept(world.last_ride(driver).unwrap().ride)).ok();
     world.run(1_000);
     assert_eq!((world.times_sent(driver, Kind::Accept), world.warned(rider, "do not get in")), (0, 0));
 }
@@ -252,7 +254,7 @@ fn a_street_hail_asks_that_member_alone() {
     let (nearer, hailed, rider) = (world.member(NEAR), world.member(HERE), world.coop_rider());
     let identity = world.identity(hailed);
     let hail = RideRequest { first: Some(identity), ..ride_request(NEAR, THERE) };
-    world.coop(rider, CoopCommand::Hail(identity)).unwrap();
+    world.tell_coop(rider, CoopCommand::Hail(identity)).unwrap();
     let ride = world.ask(rider, hail.clone());
     world.await_car(rider, ride);
     world.run(10_000);
@@ -260,9 +262,9 @@ fn a_street_hail_asks_that_member_alone() {
     finish(&mut world, hailed, rider, ride);
 
     // No other car stands in for it, even if the user looks at another sticker meanwhile.
-    world.command(hailed, Command::GoOffline).unwrap();
+    world.execute(hailed, Action::GoOffline).unwrap();
     let ride = world.ask(rider, hail);
-    world.coop(rider, CoopCommand::Hail(world.identity(nearer))).unwrap();
+    world.tell_coop(rider, CoopCommand::Hail(world.identity(nearer))).unwrap();
     answers(&mut world, rider, ride);
     assert_eq!(world.last_ride(nearer), None);
     assert_eq!(world.would_ask(rider), [*world.offer(nearer).signer()]);
@@ -275,7 +277,7 @@ fn a_favourite_is_taken_if_it_costs_at_most_five_minutes_more() {
         let (nearest, favourite, rider) = (world.member(NEAR), world.member(at), world.coop_rider());
         assert_eq!(world.would_ask(rider), [nearest, favourite].map(|name| *world.offer(name).signer()));
         let choices = Choices { favourites: [world.identity(favourite)].into(), ..Choices::default() };
-        world.coop(rider, CoopCommand::Choices(choices)).unwrap();
+        world.tell_coop(rider, CoopCommand::Choices(choices)).unwrap();
         let ride = world.book(rider);
         // It is not left for the nearer car either.
         world.run(20_000);
@@ -290,8 +292,8 @@ fn a_blocked_driver_stays_blocked_under_its_next_key() {
     let (driver, rider) = (world.member(HERE), world.coop_rider());
     let before = *world.offer(driver).signer();
     let choices = Choices { blocked: [world.identity(driver)].into(), ..Choices::default() };
-    world.coop(rider, CoopCommand::Choices(choices)).unwrap();
-    world.command(driver, Command::GoOffline).unwrap();
+    world.tell_coop(rider, CoopCommand::Choices(choices)).unwrap();
+    world.execute(driver, Action::GoOffline).unwrap();
     world.run(12 * 3_600_000);
     world.go_online_at(driver, HERE, profile());
     assert_ne!(*world.offer(driver).signer(), before);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_market::matching::StraightLine;
-use hailmesh_market::{Action, Command, Event, RideId, RideRequest, Role};
+use hailmesh_market::{Action, Event, RideId, RideRequest, Role};
 use hailmesh_types::Duration;
 use hailmesh_wire::{AcceptMode, Kind, RideState};
 
@@ -29,7 +29,7 @@ impl Street {
         world.network.latency_ms = (40, 120);
         let drivers = PLACES[..cars].iter().map(|at| person(&mut world, at)).collect();
         let rider = world.rider();
-        world.command(rider, Command::Move(place(NEAR))).unwrap();
+        world.execute(rider, Action::Move(place(NEAR))).unwrap();
         world.run(5_000);
         let request = RideRequest { patience: Duration::from_secs(600), ..ride_request(NEAR, THERE) };
         let heard = world.hosts[rider].market.as_ref().unwrap().snapshot(world.time(rider)).drivers;
@@ -43,12 +43,12 @@ impl Street {
     }
 
     /// Waits until the driver's phone rings, and answers after so many milliseconds.
-    fn answer(&mut self, car: usize, after_ms: u64, answer: fn(RideId) -> Command) {
+    fn answer(&mut self, car: usize, after_ms: u64, answer: fn(RideId) -> Action) {
         let driver = self.drivers[car];
         let rings = self.world.run_until(30_000, |world| shown(world, driver).is_some());
         assert!(rings, "{}", self.world.transcript());
         self.world.run(after_ms);
-        self.world.command(driver, answer(shown(&self.world, driver).unwrap())).unwrap();
+        self.world.execute(driver, answer(shown(&self.world, driver).unwrap())).unwrap();
     }
 
     fn is_declined(&self) -> bool {
@@ -69,7 +69,7 @@ impl Street {
 /// The driver says yes when its phone rings, and sets out.
 pub(crate) fn agree(world: &mut World, driver: Name, rider: Name) {
     assert!(world.run_until(5_000, |world| shown(world, driver).is_some()));
-    world.command(driver, Command::Accept(shown(world, driver).unwrap())).unwrap();
+    world.execute(driver, Action::Accept(shown(world, driver).unwrap())).unwrap();
     assert!(world.run_until(5_000, |world| world.last_state(rider) == Some(RideState::EnRoute)));
 }
 
@@ -93,7 +93,7 @@ fn time_to_second_car(mode: AcceptMode, leave: fn(&mut World, Name)) -> u64 {
     let [first, second] =
         [0, 1].map(|car| world.driver_with(PLACES[car], |_| {}, |profile| profile.accept_mode = mode));
     let rider = world.rider();
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(60_000);
     leave(&mut world, first);
     world.run(5_000);
@@ -108,7 +108,7 @@ fn time_to_second_car(mode: AcceptMode, leave: fn(&mut World, Name)) -> u64 {
 fn a_hidden_page_that_stops_without_notice_costs_a_rider_no_time() {
     for mode in [AcceptMode::Ask, AcceptMode::Auto] {
         let offline =
-            time_to_second_car(mode, |world, car| _ = world.command(car, Command::GoOffline).unwrap());
+            time_to_second_car(mode, |world, car| _ = world.execute(car, Action::GoOffline).unwrap());
         let hidden =
             time_to_second_car(mode, |world, car| _ = world.execute(car, Action::Background(true)).unwrap());
         let in_front = time_to_second_car(mode, |_, _| {});
@@ -121,7 +121,7 @@ fn a_hidden_page_that_stops_without_notice_costs_a_rider_no_time() {
 fn a_hidden_page_is_listed_while_it_runs_and_for_30_s_more() {
     let mut world = World::of(48);
     let (driver, rider) = (person(&mut world, PLACES[0]), world.rider());
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(60_000);
     let is_gone =
         |world: &World| world.hosts[rider].market.as_ref().unwrap().snapshot(world.time(rider)).drivers == 0;
@@ -135,7 +135,7 @@ fn a_hidden_page_is_listed_while_it_runs_and_for_30_s_more() {
 #[test]
 fn a_prompt_yes_rings_no_other_phone() {
     let mut street = Street::new(4);
-    street.answer(0, 3_000, Command::Accept);
+    street.answer(0, 3_000, Action::Accept);
     street.world.run(30_000);
     assert_eq!(street.coming(), [0]);
     let rung: Vec<_> = street.drivers.iter().map(|driver| rings(&street.world, *driver)).collect();
@@ -146,7 +146,7 @@ fn a_prompt_yes_rings_no_other_phone() {
 fn three_who_do_not_look_delay_the_fourth_by_seconds_and_then_stop_ringing() {
     let mut street = Street::new(5);
     let asked_ms = street.world.now_ms;
-    street.answer(3, 3_000, Command::Accept);
+    street.answer(3, 3_000, Action::Accept);
     assert_eq!(street.ringing(), [true, true, true, false, false], "at most four at once");
     let (rider, ride) = (street.rider, street.ride);
     assert!(street.world.run_until(2_000, |world| world.state(rider, ride) == Some(RideState::Firm)));
@@ -160,11 +160,10 @@ fn three_who_do_not_look_delay_the_fourth_by_seconds_and_then_stop_ringing() {
 
 #[test]
 fn a_yes_waits_briefly_for_a_better_car() {
-    for (nearest, winner) in
-        [(Some(Command::Accept as fn(_) -> _), 0), (Some(Command::Decline), 1), (None, 1)]
+    for (nearest, winner) in [(Some(Action::Accept as fn(_) -> _), 0), (Some(Action::Decline), 1), (None, 1)]
     {
         let mut street = Street::new(2);
-        street.answer(1, 0, Command::Accept);
+        street.answer(1, 0, Action::Accept);
         street.world.run(400);
         assert_eq!(street.coming(), [0_usize; 0]);
         if let Some(answer) = nearest {
@@ -181,9 +180,9 @@ fn a_yes_waits_briefly_for_a_better_car() {
 #[test]
 fn a_rider_that_gives_up_clears_the_screens_and_releases_a_waiting_yes() {
     let mut street = Street::new(2);
-    street.answer(1, 0, Command::Accept);
+    street.answer(1, 0, Action::Accept);
     street.world.run(300);
-    street.world.command(street.rider, Command::Cancel(street.ride)).unwrap();
+    street.world.execute(street.rider, Action::Cancel(street.ride)).unwrap();
     street.world.run(300);
     assert_eq!(street.ringing(), [false; 2]);
     assert!(street.world.last_state(street.drivers[1]).unwrap().is_over());
@@ -193,7 +192,7 @@ fn a_rider_that_gives_up_clears_the_screens_and_releases_a_waiting_yes() {
 fn a_request_that_is_on_its_way_when_its_rider_gives_up_is_withdrawn_too() {
     let mut street = Street::new(1);
     assert_eq!(street.world.times_sent(street.rider, Kind::Request), 1);
-    street.world.command(street.rider, Command::Cancel(street.ride)).unwrap();
+    street.world.execute(street.rider, Action::Cancel(street.ride)).unwrap();
     street.world.run(500);
     assert_eq!((rings(&street.world, street.drivers[0]), street.ringing()), (1, vec![false]));
 }
@@ -201,8 +200,8 @@ fn a_request_that_is_on_its_way_when_its_rider_gives_up_is_withdrawn_too() {
 #[test]
 fn a_rider_whom_all_have_declined_is_told_at_once_and_gets_the_next_car() {
     let mut street = Street::new(2);
-    street.answer(0, 1_000, Command::Decline);
-    street.answer(1, 1_000, Command::Decline);
+    street.answer(0, 1_000, Action::Decline);
+    street.answer(1, 1_000, Action::Decline);
     assert!(!street.is_declined());
     street.world.run(200);
     assert!(street.is_declined());
@@ -210,7 +209,7 @@ fn a_rider_whom_all_have_declined_is_told_at_once_and_gets_the_next_car() {
     assert_eq!(street.world.warned(street.rider, "no driver near you has taken the ride"), 1);
     assert_eq!(street.world.times_sent(street.rider, Kind::Request), 2);
     street.drivers.push(person(&mut street.world, NEAR));
-    street.answer(2, 3_000, Command::Accept);
+    street.answer(2, 3_000, Action::Accept);
     assert!(!street.is_declined());
     street.world.run(1_000);
     assert_eq!(street.coming(), [2]);
@@ -228,10 +227,10 @@ fn a_phone_that_nobody_looks_at_rings_ever_more_seldom() {
 
 #[test]
 fn a_driver_who_takes_a_ride_or_goes_offline_sends_the_other_riders_on() {
-    for answer in [Command::Accept as fn(_) -> _, |_| Command::GoOffline] {
+    for answer in [Action::Accept as fn(_) -> _, |_| Action::GoOffline] {
         let mut street = Street::new(2);
         let other = street.world.rider();
-        street.world.command(other, Command::Move(place(NEAR))).unwrap();
+        street.world.execute(other, Action::Move(place(NEAR))).unwrap();
         street.world.run(1_500);
         street.world.request(other, NEAR, THERE);
         street.answer(0, 1_000, answer);
@@ -245,10 +244,10 @@ fn a_driver_who_takes_a_ride_or_goes_offline_sends_the_other_riders_on() {
 
 #[test]
 fn a_nearer_car_whose_driver_decides_replaces_the_first_only_with_a_yes() {
-    for (answer, winner) in [(Command::Accept as fn(_) -> _, 1), (Command::Decline, 0)] {
+    for (answer, winner) in [(Action::Accept as fn(_) -> _, 1), (Action::Decline, 0)] {
         let mut street = Street::new(0);
         street.drivers.push(person(&mut street.world, PLACES[2]));
-        street.answer(0, 3_000, Command::Accept);
+        street.answer(0, 3_000, Action::Accept);
         street.world.run(2_000);
         street.drivers.push(person(&mut street.world, NEAR));
         street.answer(1, 6_000, answer);
@@ -276,7 +275,7 @@ fn a_driver_who_lets_real_riders_wait_does_not_take_them_for_fakes() {
 fn a_rider_that_waits_behind_another_asks_the_next_car_at_once() {
     let mut street = Street::new(2);
     let other = street.world.rider();
-    street.world.command(other, Command::Move(place(NEAR))).unwrap();
+    street.world.execute(other, Action::Move(place(NEAR))).unwrap();
     street.world.run(1_500);
     assert_eq!(street.ringing(), [true, false]);
     street.world.request(other, NEAR, THERE);
@@ -295,7 +294,7 @@ fn no_phone_rings_for_a_pickup_that_its_car_would_be_late_for() {
         let ride = world.ask(rider, RideRequest { pickup_within, ..ride_request(NEAR, THERE) });
         world.run(3_000);
         assert_eq!((world.view(rider, ride).asked, rings(&world, driver)), (1, rung));
-        world.command(rider, Command::Cancel(ride)).unwrap();
+        world.execute(rider, Action::Cancel(ride)).unwrap();
     }
 }
 
@@ -310,13 +309,13 @@ fn a_car_that_was_cancelled_for_being_late_is_not_asked_again_from_there() {
     };
     let ride = world.ask(rider, request.clone());
     agree(&mut world, late, rider);
-    world.command(late, Command::Move(place("40.7644,-73.9776"))).unwrap();
+    world.execute(late, Action::Move(place("40.7644,-73.9776"))).unwrap();
     world.hosts[rider].market.as_mut().unwrap().set_travel_time(Arc::new(StraightLine { speed_kmh: 1 }));
     world.run(6_000);
     assert!(world.view(rider, ride).eta > request.pickup_within);
-    world.command(rider, Command::Cancel(ride)).unwrap();
+    world.execute(rider, Action::Cancel(ride)).unwrap();
     world.hosts[rider].market.as_mut().unwrap().set_travel_time(Arc::new(StraightLine { speed_kmh: 20 }));
-    world.command(late, Command::Move(place(PLACES[0]))).unwrap();
+    world.execute(late, Action::Move(place(PLACES[0]))).unwrap();
     world.run(30_000);
     world.ask(rider, request);
     world.run(3_000);

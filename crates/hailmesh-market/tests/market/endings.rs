@@ -2,7 +2,7 @@
 
 use hailmesh_market::codes::Objection;
 use hailmesh_market::coop::CoopCommand;
-use hailmesh_market::{Command, Completion, Event, Input, Origin, RideDetails, RideId};
+use hailmesh_market::{Action, Completion, Event, Input, Origin, RideDetails, RideId};
 use hailmesh_types::{Amount, Text};
 use hailmesh_wire::{AcceptMode, Kind, Receipt, ReceiptFacts, RideState};
 
@@ -37,7 +37,7 @@ impl Pair {
 
     fn send_bill(&mut self, toll: u64) {
         let figures = Completion { extra: Some(sum(toll)), ..Completion::default() };
-        self.drive(|ride| Command::Complete(ride, figures)).unwrap();
+        self.drive(|ride| Action::Complete(ride, figures)).unwrap();
         self.world.run(1_000);
     }
 
@@ -47,13 +47,13 @@ impl Pair {
             self.arrive_at_pickup();
             self.world.run(900_000);
             self.world.crash(self.rider);
-            self.drive(Command::NoShow).unwrap();
+            self.drive(Action::NoShow).unwrap();
         } else {
             self.board();
             self.part();
             self.world.crash(self.rider);
             self.send_bill(300);
-            self.drive(Command::EndAlone).unwrap();
+            self.drive(Action::EndAlone).unwrap();
         }
         self.world.run(60_000);
         self.world.start(self.rider);
@@ -75,13 +75,13 @@ fn a_rider_agrees_to_a_claim_after_the_end_and_contradicts_nothing() {
             (Some(claimed), true, None)
         );
         assert!(!pair.world.notes(pair.driver, pair.at_driver).unwrap().may_agree);
-        assert!(pair.ride(Command::Accept).is_err(), "the user names the sum that it has seen");
-        assert!(pair.ride(|ride| Command::AcceptFare(ride, sum(claimed.minor() + 1))).is_err());
+        assert!(pair.ride(Action::Accept).is_err(), "the user names the sum that it has seen");
+        assert!(pair.ride(|ride| Action::AcceptFare(ride, sum(claimed.minor() + 1))).is_err());
 
         // The driver is away, and the rider's page closes again.
         pair.world.crash(pair.driver);
         for _ in 0..2 {
-            pair.ride(|ride| Command::AcceptFare(ride, claimed)).unwrap();
+            pair.ride(|ride| Action::AcceptFare(ride, claimed)).unwrap();
         }
         pair.world.crash(pair.rider);
         pair.world.start(pair.driver);
@@ -113,7 +113,7 @@ fn a_claim_keeps_the_warning_of_a_short_ride_and_can_be_agreed_to_for_a_day() {
     assert!(pair.world.notes(pair.rider, pair.ride).unwrap().may_agree);
     pair.world.run(60_000);
     assert!(!pair.world.notes(pair.rider, pair.ride).unwrap().may_agree);
-    let late = pair.ride(|ride| Command::AcceptFare(ride, claimed)).unwrap_err();
+    let late = pair.ride(|ride| Action::AcceptFare(ride, claimed)).unwrap_err();
     assert!(late.to_string().contains("you can still pay"), "{late}");
 }
 
@@ -126,7 +126,7 @@ fn a_toll_hides_no_warning_and_has_its_line() {
     let objections = pair.details()[1].objections.clone();
     assert!(matches!(objections[..], [Objection::Amended { .. }, Objection::Early { .. }]), "{objections:?}");
     let total = pair.both(|view| view.total)[1].unwrap();
-    pair.ride(|ride| Command::AcceptFare(ride, total)).unwrap();
+    pair.ride(|ride| Action::AcceptFare(ride, total)).unwrap();
     pair.world.run(1_000);
     for details in pair.details() {
         let bill = details.bill.unwrap();
@@ -141,7 +141,7 @@ fn a_signed_fare_settles_a_declined_bill_and_no_other_dispute() {
     pair.board();
     pair.send_bill(300);
     let declined = pair.both(|view| view.total)[1].unwrap();
-    pair.ride(Command::Decline).unwrap();
+    pair.ride(Action::Decline).unwrap();
     pair.world.run(1_000);
     assert_eq!(pair.both(|view| view.disputes.len()), [1, 1]);
     pair.send_bill(0);
@@ -152,7 +152,7 @@ fn a_signed_fare_settles_a_declined_bill_and_no_other_dispute() {
     );
     assert_eq!(pair.proven().map(|facts| facts.disputes.len()), [0, 0]);
 
-    pair.ride(|ride| Command::Dispute(ride, Text::new("no seat belts").unwrap())).unwrap();
+    pair.ride(|ride| Action::Dispute(ride, Text::new("no seat belts").unwrap())).unwrap();
     pair.world.run(1_000);
     assert_eq!(pair.both(|view| view.disputes.len()), [1, 1]);
     assert_eq!(pair.proven().map(|facts| facts.disputes.len()), [1, 1]);
@@ -163,13 +163,13 @@ fn a_refused_rider_learns_at_once_until_when_and_is_served_from_then_on() {
     let mut world = World::of(1104);
     let (driver, rider) = (world.driver(HERE), world.rider());
     world.input(driver, Input::PeerConnected { peer: world.peer(rider), origin: ABROAD });
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     for kept_ms in [20_000, 150_000] {
         world.run(15_000);
         let ride = world.request(rider, NEAR, THERE);
         world.await_car(rider, ride);
         world.run(kept_ms);
-        world.command(rider, Command::Cancel(ride)).unwrap();
+        world.execute(rider, Action::Cancel(ride)).unwrap();
     }
     world.run(15_000);
     let ride = world.request(rider, NEAR, THERE);
@@ -197,11 +197,11 @@ fn a_rider_whose_driver_is_revoked_is_warned_and_leaves_for_free() {
     assert!(
         world.view(rider, ride).cancel_fee > Some(Amount::ZERO) && !world.vouched(rider, ride).is_revoked
     );
-    world.coop(office, CoopCommand::Revocation(world.revocation(1, &[driver]))).unwrap();
+    world.tell_coop(office, CoopCommand::Revocation(world.revocation(1, &[driver]))).unwrap();
     world.run(15_000);
     assert!(world.vouched(rider, ride).is_revoked);
     assert_eq!(world.warned(rider, "has been revoked; do not get in"), 1);
-    world.command(rider, Command::Cancel(ride)).unwrap();
+    world.execute(rider, Action::Cancel(ride)).unwrap();
     world.run(1_000);
     for view in [world.view(rider, ride), world.last_ride(driver).unwrap()] {
         assert_eq!((view.state, view.conceded, view.claimed), (RideState::Cancelled, None, None));
@@ -213,7 +213,7 @@ fn delayed_request(seed: u64, ms: u64) -> (World, Name, Name, RideId) {
     let mut world = World::of(seed);
     let driver = world.driver_with(HERE, |_| {}, |profile| profile.accept_mode = AcceptMode::Ask);
     let rider = world.rider();
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(5_000);
     let (mut wanted, first) = (ride_request(NEAR, THERE), Some(*world.offer(driver).signer()));
     (wanted.first, wanted.open, wanted.patience) = (first, false, crate::common::secs(120));
@@ -234,7 +234,7 @@ fn a_driver_decides_once_on_a_request_that_was_long_on_its_way() {
         let asked = world.rides(driver);
         assert_eq!(asked.len(), 1, "{}", world.transcript());
         assert_eq!(world.times_sent(rider, Kind::Request), if thinks_ms == 500 { 1 } else { 2 });
-        world.command(driver, Command::Accept(asked[0].ride)).unwrap();
+        world.execute(driver, Action::Accept(asked[0].ride)).unwrap();
         world.run(1_000);
         assert_eq!(world.state(rider, ride), Some(RideState::EnRoute), "{}", world.transcript());
     }
@@ -244,7 +244,7 @@ fn a_driver_decides_once_on_a_request_that_was_long_on_its_way() {
 fn a_rider_that_was_cut_off_asks_again_as_soon_as_it_is_back() {
     let mut world = World::of(1107);
     let (_, rider) = (world.driver(HERE), world.rider());
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(5_000);
     world.freeze(rider);
     world.thaw(rider);
@@ -274,7 +274,7 @@ fn an_impossible_position_counts_only_when_the_next_one_is_there_too() {
     let mut pair = Pair::under_way(1109);
     let mut seen_after = |north_m| {
         let at = place(&off(north_m, 0.0));
-        pair.world.command(pair.driver, Command::Move(at)).unwrap();
+        pair.world.execute(pair.driver, Action::Move(at)).unwrap();
         pair.world.run(6_000);
         pair.world.view(pair.rider, pair.ride).seen_at.map(|(point, _)| point) == Some(at)
     };
@@ -288,7 +288,7 @@ fn a_signature_that_comes_after_the_end_is_news_to_the_driver() {
     pair.board();
     pair.world.network.cut.insert((pair.rider, pair.driver));
     pair.send_bill(0);
-    pair.drive(Command::EndAlone).unwrap();
+    pair.drive(Action::EndAlone).unwrap();
     pair.world.hosts[pair.driver].events.clear();
     pair.heal();
     pair.world.run(60_000);

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use hailmesh_market::matching::{Spot, TravelTime};
-use hailmesh_market::{BillObjection, Command, Completion, RideId};
+use hailmesh_market::{Action, BillObjection, Completion, RideId};
 use hailmesh_types::{Amount, Cell, Class, Duration, GeoPoint, Resolution};
 use hailmesh_wire::{
     Boarded, Complete, EndReason, FrameContent, Receipt, Reject, RejectReason, Request, RideState, Signed,
@@ -85,7 +85,7 @@ fn honest_nodes_ride_at_the_agreed_fare_whatever_their_maps() {
 fn nobody_boards_by_the_code_for_a_ride_of_no_length() {
     let mut pair = pair(None, Some(LIAR), &off(1_200.0, 0.0));
     let code = pair.world.view(pair.rider, pair.ride).boarding_code.unwrap().0;
-    pair.drive(|ride| Command::Board(ride, code.clone())).unwrap();
+    pair.drive(|ride| Action::Board(ride, code.clone())).unwrap();
     pair.world.run(1_000);
     assert_eq!(pair.world.state(pair.driver, pair.at_driver), Some(RideState::Cancelled));
     assert!(pair.world.statements::<Boarded>(pair.driver, Whose::Own).is_empty());
@@ -98,7 +98,7 @@ fn nobody_boards_by_the_code_for_a_ride_of_no_length() {
 fn after_the_secret_such_a_ride_ends_at_the_kerb_and_nobody_owes_anything() {
     let mut pair = pair(None, Some(LIAR), &off(1_200.0, 0.0));
     let secret = pair.secret();
-    pair.drive(|ride| Command::Board(ride, secret.clone())).unwrap();
+    pair.drive(|ride| Action::Board(ride, secret.clone())).unwrap();
     pair.world.run(1_000);
     let view = pair.world.view(pair.driver, pair.at_driver);
     assert_eq!((view.state.is_over(), view.total, view.claimed), (true, Some(Amount::ZERO), None));
@@ -117,15 +117,15 @@ fn a_rider_that_holds_back_its_destination_is_billed_for_the_real_ride() {
         let secret = pair.secret();
         pair.cut();
         pair.world.network.cut.insert((pair.rider, pair.driver));
-        pair.drive(|ride| Command::Board(ride, secret.clone())).unwrap();
+        pair.drive(|ride| Action::Board(ride, secret.clone())).unwrap();
         pair.world.run(40_000);
         if is_opened_later {
             pair.heal();
         }
         pair.world.run(60_000);
-        pair.world.command(pair.driver, Command::Move(place(&to))).unwrap();
+        pair.world.execute(pair.driver, Action::Move(place(&to))).unwrap();
         assert_eq!(pair.world.warned(pair.driver, "cannot be true"), usize::from(is_opened_later));
-        pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+        pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
         assert_eq!(pair.said::<Complete>().body().total, worth);
         pair.heal();
         pair.world.run(30_000);
@@ -138,7 +138,7 @@ fn a_fixed_fare_needs_a_fine_cell_of_the_destination() {
     let mut pair = pair(None, None, &off(1_200.0, 0.0));
     let request = pair.world.statements::<Request>(pair.rider, Whose::Own).pop().unwrap();
     let key = pair.world.secret(pair.rider, request.signer());
-    pair.ride(Command::Cancel).unwrap();
+    pair.ride(Action::Cancel).unwrap();
     pair.world.run(15_000);
     let (driver, now, peer) = (pair.driver, pair.world.time(pair.driver), pair.world.peer(pair.rider));
     let coarse = changed(&key, &request, |body| {
@@ -163,7 +163,7 @@ fn a_node_learns_from_its_rides_and_knows_it_after_a_restart() {
         board(world, driver, rider, ride);
         world.run(minutes * 60_000);
         complete(world, driver, rider, ride);
-        world.command(driver, Command::Move(place(HERE))).unwrap();
+        world.execute(driver, Action::Move(place(HERE))).unwrap();
         world.statements::<Request>(rider, Whose::Own).pop().unwrap().body().ride_time.as_millis() / 1_000
     };
     let stated = [15, 15, 15].map(|minutes| ride_in(&mut world, minutes));

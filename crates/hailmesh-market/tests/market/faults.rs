@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use hailmesh_market::{Command, Event, Input, MessageRef, Origin, Record, RideId, Role};
+use hailmesh_market::{Action, Event, Input, MessageRef, Origin, Record, RideId, Role};
 use hailmesh_sim::checker::Receipts;
 use hailmesh_types::{AgreementId, PublicKey, StatementId};
 use hailmesh_wire::{AnyStatement, Frame, FrameContent, Outcome, RideState, Topic};
@@ -60,8 +60,8 @@ fn a_crash_at_every_output_of_either_side_leaves_both_agreed() {
 
 fn request_if_up(world: &mut World, rider: Name) -> Option<RideId> {
     let request = ride_request(NEAR, THERE);
-    match world.command(rider, Command::RequestRide(Box::new(request))) {
-        Ok(hailmesh_market::Answer::Ride(ride)) => Some(ride),
+    match world.execute(rider, request) {
+        Ok(hailmesh_market::Response::Ride(ride)) => Some(ride),
         _ => None,
     }
 }
@@ -73,7 +73,7 @@ fn go_on(world: &mut World, driver: Name, rider: Name, ride: RideId) {
     else {
         return;
     };
-    let _ = world.command(driver, Command::Arrive(at_driver));
+    let _ = world.execute(driver, Action::Arrive(at_driver));
     world.run(500);
     let code = world
         .is_up(rider)
@@ -81,11 +81,11 @@ fn go_on(world: &mut World, driver: Name, rider: Name, ride: RideId) {
         .flatten()
         .and_then(|view| view.boarding_code);
     if let (Some(code), true) = (code, world.is_up(driver)) {
-        let _ = world.command(driver, Command::Board(at_driver, code.0));
+        let _ = world.execute(driver, Action::Board(at_driver, code.0));
     }
     world.run(500);
     if world.is_up(driver) {
-        let _ = world.command(driver, Command::Complete(at_driver, hailmesh_market::Completion::default()));
+        let _ = world.execute(driver, Action::Complete(at_driver, hailmesh_market::Completion::default()));
     }
     world.run(500);
 }
@@ -108,10 +108,10 @@ fn the_destination_reaches_the_driver_after_a_lost_answer() {
             let mut world = World::of(pause * 1_000_000 + length);
             let (driver, rider, ride) = firm_pair(&mut world);
             let at_driver = world.last_ride(driver).unwrap().ride;
-            world.command(driver, Command::Arrive(at_driver)).unwrap();
+            world.execute(driver, Action::Arrive(at_driver)).unwrap();
             world.run(1_000);
             let secret = world.view(rider, ride).boarding_secret.unwrap().0;
-            world.command(driver, Command::Board(at_driver, secret)).unwrap();
+            world.execute(driver, Action::Board(at_driver, secret)).unwrap();
             world.run(pause);
             match what {
                 "answers" => drop(world.network.cut.insert((rider, driver))),
@@ -140,7 +140,7 @@ fn a_restart_of_both_in_the_middle_of_a_ride_changes_nothing() {
     let mut world = World::of(30);
     let (driver, rider, ride) = firm_pair(&mut world);
     let at_driver = world.last_ride(driver).unwrap().ride;
-    world.command(driver, Command::Arrive(at_driver)).unwrap();
+    world.execute(driver, Action::Arrive(at_driver)).unwrap();
     world.run(1_000);
     world.crash(driver);
     world.crash(rider);
@@ -151,11 +151,11 @@ fn a_restart_of_both_in_the_middle_of_a_ride_changes_nothing() {
     assert_eq!(world.state(driver, at_driver), Some(RideState::Arrived));
     assert_eq!(world.state(rider, ride), Some(RideState::Arrived));
     let code = world.view(rider, ride).boarding_code.unwrap().0;
-    world.command(driver, Command::Board(at_driver, code)).unwrap();
+    world.execute(driver, Action::Board(at_driver, code)).unwrap();
     world.run(2_000);
     assert_eq!(world.state(rider, ride), Some(RideState::InProgress));
     world.crash(rider);
-    world.command(driver, Command::Complete(at_driver, hailmesh_market::Completion::default())).unwrap();
+    world.execute(driver, Action::Complete(at_driver, hailmesh_market::Completion::default())).unwrap();
     world.run(5_000);
     world.start(rider);
     assert!(world.run_until(40_000, |world| world.state(driver, at_driver) == Some(RideState::Completed)));
@@ -342,7 +342,7 @@ fn a_store_that_breaks_anywhere_leaves_no_evidence() {
             let rider = world.rider();
             let watcher = world.rider();
             let near = place(NEAR);
-            world.command(watcher, Command::Move(near)).unwrap();
+            world.execute(watcher, Action::Move(near)).unwrap();
             world.run(500);
             let victim = if breaks_at_driver { driver } else { rider };
             world.hosts[victim].storage.fail(after, StoreFault::Fails);
@@ -368,10 +368,10 @@ fn a_store_that_breaks_anywhere_leaves_no_evidence() {
             if let (Some(ride), Some(at_driver)) = (ride, world.last_ride(driver))
                 && !matches!(at_driver.state, RideState::Completed)
             {
-                let _ = world.command(driver, Command::Cancel(at_driver.ride));
-                let _ = world.command(driver, Command::EndAlone(at_driver.ride));
+                let _ = world.execute(driver, Action::Cancel(at_driver.ride));
+                let _ = world.execute(driver, Action::EndAlone(at_driver.ride));
                 world.run(130_000);
-                let _ = world.command(rider, Command::Cancel(ride));
+                let _ = world.execute(rider, Action::Cancel(ride));
             }
             world.run(30_000);
             check_promises(&world);

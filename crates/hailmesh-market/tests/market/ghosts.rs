@@ -1,6 +1,6 @@
 //! Offers of drivers that are gone: a withdrawal does not reach every rider.
 
-use hailmesh_market::{Command, RideRequest};
+use hailmesh_market::{Action, RideRequest};
 use hailmesh_types::Duration;
 use hailmesh_wire::{Kind, RideState};
 
@@ -14,7 +14,7 @@ fn a_rider_that_missed_a_withdrawal_asks_a_busy_driver_only_once() {
         let driver = world.driver(HERE);
         let (first, second) = (world.rider(), world.rider());
         for rider in [first, second] {
-            world.command(rider, Command::Move(place(NEAR))).unwrap();
+            world.execute(rider, Action::Move(place(NEAR))).unwrap();
         }
         let drivers = |world: &World, rider: Name| {
             world.hosts[rider].market.as_ref().unwrap().snapshot(world.time(rider)).drivers
@@ -45,10 +45,10 @@ fn a_rider_that_missed_the_end_of_a_shift_asks_only_once() {
     let mut world = World::of(410);
     let driver = world.driver(HERE);
     let rider = world.rider();
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(2_000);
     world.network.deaf.insert(rider);
-    world.command(driver, Command::GoOffline).unwrap();
+    world.execute(driver, Action::GoOffline).unwrap();
     world.run(1_000);
     world.request(rider, NEAR, THERE);
     world.run(60_000);

@@ -11,6 +11,7 @@ mod changes;
 mod clocks;
 mod codes;
 mod common;
+mod compat;
 mod coop;
 mod coop_credentials;
 mod coop_rides;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
-use hailmesh_market::{Command, Config, RideId, RideRequest, Role};
+use hailmesh_market::{Action, Config, RideId, RideRequest, Role};
 use hailmesh_types::{Class, Duration, GeoPoint, PublicKey, Resolution};
 use hailmesh_wire::{Kind, RideState, Subject, Topic};
 use rand::{RngExt, SeedableRng};
@@ -13,7 +13,7 @@ use rand_chacha::ChaCha8Rng;
 use crate::scenarios::{HERE, NEAR, THERE, board, complete, finish, firm_pair};
 use crate::world::*;
 
-/// So many metres north and east of [`HERE`].
+/// The place at these distances north and east of [`HERE`].
 pub(crate) fn off(north_m: f64, east_m: f64) -> String {
     let here: GeoPoint = HERE.parse().unwrap();
     format!("{:.6},{:.6}", here.lat() + north_m / 111_195.0, here.lon() + east_m / 84_230.0)
@@ -72,10 +72,11 @@ fn a_ride_on_a_motorway_is_neither_a_lie_to_a_driver_without_a_map_nor_dear_afte
     let mut world = World::of(331);
     let (_, rider) = (world.driver(HERE), world.rider());
     world.hosts[rider].market.as_mut().unwrap().set_travel_time(Arc::new(Motorway));
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(1_000);
     let now = world.time(rider);
-    let (quotes, _) = world.hosts[rider].market.as_mut().unwrap().quotes(now, &ride_request(NEAR, THERE));
+    let (quotes, _) =
+        world.hosts[rider].market.as_mut().unwrap().quote_order(now, &ride_request(NEAR, THERE).into());
     assert_eq!(quotes[0].dist_m, 4_000);
     let ride = world.ask(rider, RideRequest { max_fare: None, ..ride_request(NEAR, &off(9_000.0, 0.0)) });
     world.run(3_000);
@@ -89,7 +90,7 @@ fn counterparty(world: &World, (rider, ride): (Name, RideId)) -> Option<PublicKe
 /// A driver who listens at a place and offers nothing yet.
 fn parked(world: &mut World, at: &str, config: Config) -> Name {
     let driver = world.join(Some(Role::Driver), config);
-    world.command(driver, Command::Move(place(at))).unwrap();
+    world.execute(driver, Action::Move(place(at))).unwrap();
     driver
 }
 
@@ -120,7 +121,7 @@ fn the_nearer_of_two_riders_gets_the_only_car() {
         world.run(seed * 7 % 1_000);
         let near = waiting(&mut world, &off(-150.0, 200.0));
         world.run(20_000);
-        world.command(driver, Command::GoOnline(profile())).unwrap();
+        world.execute(driver, Action::GoOnline(profile())).unwrap();
         assert!(world.run_until(20_000, |world| is_taken(world, near) || is_taken(world, far)));
         assert!(is_taken(&world, near), "seed {seed}: {}", world.transcript());
         // The other rider goes on waiting, and never hears that it had a car.
@@ -140,7 +141,7 @@ fn a_scarce_car_waits_for_a_near_rider_but_no_rider_starves() {
     // offers.
     let driver = parked(&mut world, HERE, Config::default());
     world.run(2_000);
-    world.command(driver, Command::GoOnline(profile())).unwrap();
+    world.execute(driver, Action::GoOnline(profile())).unwrap();
     world.run(3_000);
     assert!(far.iter().all(|rider| !is_taken(&world, *rider)), "too early for a long drive");
     let newcomer = waiting(&mut world, &off(200.0, 200.0));
@@ -160,7 +161,7 @@ fn a_pair_that_is_alone_does_not_wait() {
     let mut world = World::of(122);
     world.driver(HERE);
     let rider = world.rider();
-    world.command(rider, Command::Move(place(&off(4_500.0, 2_000.0)))).unwrap();
+    world.execute(rider, Action::Move(place(&off(4_500.0, 2_000.0)))).unwrap();
     world.run(1_000);
     let ride = world.request(rider, &off(4_500.0, 2_000.0), THERE);
     assert!(world.run_until(500, |world| is_taken(world, (rider, ride))), "{}", world.transcript());
@@ -171,7 +172,7 @@ fn a_car_that_cannot_be_there_in_time_is_not_asked() {
     let mut world = World::of(123);
     world.driver(HERE);
     let rider = world.rider();
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(1_000);
     // The drive takes about four minutes.
     let hurried = RideRequest { pickup_within: Some(Duration::from_secs(120)), ..ride_request(NEAR, THERE) };
@@ -237,7 +238,7 @@ fn firm_pair_in_a_crowd(world: &mut World) -> (Name, Name, RideId) {
     let crowded = |config: &mut Config| config.listen_crowd = 0;
     let driver = world.driver_with(HERE, crowded, |_| {});
     let rider = world.rider();
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.driver(&off(2_000.0, 0.0));
     world.run(1_000);
     // Two kilometres and a half: about eight minutes after a pickup of four.
@@ -258,7 +259,7 @@ fn a_busy_driver_listens_again_before_its_ride_ends() {
     assert!(world.run_until(6_000, |world| topics(world, driver) == 1), "evidence is still heard");
     world.run(300_000);
     // Moving does not bring it back.
-    world.command(driver, Command::Move(place(NEAR))).unwrap();
+    world.execute(driver, Action::Move(place(NEAR))).unwrap();
     assert_eq!(topics(&world, driver), 1);
     let begun = world.now_ms;
     assert!(world.run_until(900_000, |world| topics(world, driver) > 7));
@@ -308,7 +309,7 @@ fn a_free_car_among_many_listens_to_riders_only_and_looks_again() {
     assert!(world.run_until(40_000, |world| resting(world) >= 3), "{}", world.transcript());
     // A node that comes now hears their offers.
     let rider = world.rider();
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     let ride = world.request(rider, NEAR, THERE);
     assert!(world.run_until(65_000, |world| is_taken(world, (rider, ride))), "{}", world.transcript());
     // They look again after a while, and find that nothing has changed.
@@ -416,10 +417,10 @@ fn cars_known(world: &World, name: Name) -> usize {
 fn a_rider_that_has_missed_a_withdrawal_forgets_the_offer_at_its_drivers_refusal() {
     let mut world = World::of(59);
     let (driver, rider) = (world.driver(HERE), world.rider());
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(5_000);
     world.network.cut.insert((driver, rider));
-    world.command(driver, Command::GoOffline).unwrap();
+    world.execute(driver, Action::GoOffline).unwrap();
     world.run(2_000);
     world.network.cut.clear();
     assert_eq!(cars_known(&world, rider), 1);
@@ -437,7 +438,7 @@ fn among_waiting_riders_a_node_passes_on_no_car_of_a_topic_that_it_has_left() {
     for (riders, offers) in [(0, 10), (8, 9)] {
         let mut world = World::of(59);
         let (far_car, listener) = (world.driver(&format!("{},{}", far.lat(), far.lon())), world.rider());
-        world.command(listener, Command::Move(place(NEAR))).unwrap();
+        world.execute(listener, Action::Move(place(NEAR))).unwrap();
         world.run(5_000);
         (0..9).for_each(|_| _ = world.driver(&off(1_500.0, 0.0)));
         for _ in 0..riders {
@@ -445,7 +446,7 @@ fn among_waiting_riders_a_node_passes_on_no_car_of_a_topic_that_it_has_left() {
             world.ask(rider, RideRequest { pickup_within, ..ride_request(NEAR, THERE) });
         }
         world.run(15_000);
-        world.command(listener, Command::Move(place(NEAR))).unwrap();
+        world.execute(listener, Action::Move(place(NEAR))).unwrap();
         assert!(cars_known(&world, listener) == 10 && topics(&world, listener) < 19);
         let near = Frame::new(FrameContent::Near(Near { side: Role::Driver, cell, skip: 0 }));
         let answer = world.say_frame(world.peer(far_car), listener, near.encode()).unwrap().content;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_market::matching::{Spot, TravelTime};
-use hailmesh_market::{Command, DriverProfile, RideRequest, Role};
+use hailmesh_market::{Action, DriverProfile, RideRequest, Role};
 use hailmesh_types::{Amount, Duration};
 use hailmesh_wire::RideState;
 
@@ -112,8 +112,8 @@ fn a_car_that_is_there_is_not_left() {
     let mut world = World::of(3);
     let (driver, rider, ride) = firm_pair(&mut world);
     let at_driver = world.last_ride(driver).unwrap().ride;
-    world.command(driver, Command::Move(place(NEAR))).unwrap();
-    world.command(driver, Command::Arrive(at_driver)).unwrap();
+    world.execute(driver, Action::Move(place(NEAR))).unwrap();
+    world.execute(driver, Action::Arrive(at_driver)).unwrap();
     let nearer = world.driver(NEAR);
     world.run(30_000);
     assert_eq!(world.view(rider, ride).cancel_fee, Some(Amount::ZERO), "it would be free");

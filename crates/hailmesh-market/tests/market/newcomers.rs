@@ -1,6 +1,6 @@
 //! Nodes that have just come, and what they ask (P15.4, P15.5).
 
-use hailmesh_market::{Command, Input, Origin, OutboundId};
+use hailmesh_market::{Action, Input, Origin, OutboundId};
 use hailmesh_types::{Cell, NetworkName, PeerKey, Resolution, Role};
 use hailmesh_wire::{Address, DriverOffer, Frame, FrameContent, Near, Signed, Topic};
 
@@ -30,7 +30,7 @@ fn a_newcomer_knows_all_cars_around_within_a_second() {
     // No car offers anything new in this second.
     world.run(30_000);
     let newcomer = world.rider();
-    world.command(newcomer, Command::Move(place(NEAR))).unwrap();
+    world.execute(newcomer, Action::Move(place(NEAR))).unwrap();
     world.run(1_000);
     assert_eq!(known(&world, newcomer), 60);
 }
@@ -39,7 +39,7 @@ fn a_newcomer_knows_all_cars_around_within_a_second() {
 fn a_newcomer_asks_the_peers_of_its_own_cell_however_many_others_came_first() {
     let mut world = World::of(703);
     let rider = world.rider();
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     let home = Cell::at(*place(NEAR).expose(), Resolution::TOPIC);
     let far = home.disk(2).into_iter().filter(|cell| !home.disk(1).contains(cell));
     // None of them answers.
@@ -72,7 +72,7 @@ fn a_peer_cannot_fill_a_newcomer_with_lies() {
     *forged[0].last_mut().unwrap() ^= 1;
 
     let rider = world.rider();
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     let mut liars = 10;
     let mut told = |world: &mut World, offers: &[Vec<u8>]| {
         liars += 1;

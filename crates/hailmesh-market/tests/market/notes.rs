@@ -1,7 +1,8 @@
 //! Messages, labels and the payment between the two people of a ride (P26).
 
+use hailmesh_market::codes::Refusal;
 use hailmesh_market::notes::{DriverCard, PlaceLabels};
-use hailmesh_market::{Command, CommandError, Completion, Input, NoteCommand, RideNotes, Role};
+use hailmesh_market::{Action, Completion, Input, NoteCommand, RideNotes, Role};
 use hailmesh_types::{Amount, Private, Text};
 use hailmesh_wire::site::{LiveLink, PushReason, SiteToken};
 use hailmesh_wire::{
@@ -28,15 +29,15 @@ impl Pair {
         if role == Role::Driver { (self.driver, self.at_driver) } else { (self.rider, self.ride) }
     }
 
-    fn order(&mut self, role: Role, command: NoteCommand) -> Result<(), CommandError> {
+    fn order(&mut self, role: Role, command: NoteCommand) -> Result<(), Refusal> {
         let (name, _) = self.side(role);
         let now = self.world.time(name);
-        let result = self.world.hosts[name].market.as_mut().unwrap().note(now, command);
+        let result = self.world.hosts[name].market.as_mut().unwrap().execute(now, command);
         self.world.input(name, Input::Timeout);
-        result
+        result.map(drop)
     }
 
-    fn write(&mut self, role: Role, text: &str) -> Result<(), CommandError> {
+    fn write(&mut self, role: Role, text: &str) -> Result<(), Refusal> {
         self.order(role, NoteCommand::Text(self.side(role).1, Private(Text::new(text).unwrap())))
     }
 
@@ -51,7 +52,7 @@ impl Pair {
 
     fn complete(&mut self) {
         self.board();
-        self.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+        self.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
         self.world.run(1_000);
         assert_eq!(self.state(), RideState::Completed);
     }
@@ -213,7 +214,7 @@ fn only_what_a_rider_does_not_answer_is_due_for_a_push_also_after_a_restart() {
     };
     pair.order(Role::Rider, NoteCommand::PushToken(pair.ride, site_token())).unwrap();
     pair.write(Role::Driver, "heard").unwrap();
-    pair.drive(Command::Arrive).unwrap();
+    pair.drive(Action::Arrive).unwrap();
     assert_eq!(due(&mut pair), []);
     pair.world.freeze(pair.rider);
     pair.write(Role::Driver, "not heard").unwrap();
@@ -221,7 +222,7 @@ fn only_what_a_rider_does_not_answer_is_due_for_a_push_also_after_a_restart() {
     pair.world.crash(pair.driver);
     pair.world.start(pair.driver);
     assert!(due(&mut pair).contains(&PushReason::Message));
-    pair.drive(Command::Cancel).unwrap();
+    pair.drive(Action::Cancel).unwrap();
     assert_eq!(due(&mut pair), [PushReason::Cancelled, PushReason::Message]);
 }
 

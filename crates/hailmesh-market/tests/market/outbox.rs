@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use hailmesh_market::{Command, Config, Record};
+use hailmesh_market::{Action, Config, Record};
 use hailmesh_types::{StatementId, Text};
 use hailmesh_wire::{Attachment, Confirm, Frame, Kind, Release, RideState};
 
@@ -17,7 +17,7 @@ fn owed(world: &World, name: Name) -> BTreeSet<StatementId> {
 /// The driver of a firm ride cancels it.
 fn cancel(world: &mut World, driver: Name) {
     let at_driver = world.last_ride(driver).unwrap().ride;
-    world.command(driver, Command::Cancel(at_driver)).unwrap();
+    world.execute(driver, Action::Cancel(at_driver)).unwrap();
 }
 
 #[test]
@@ -63,11 +63,11 @@ fn a_rating_is_answered_where_it_comes_from() {
     // The driver does not learn the rider's new transport identity at its start.
     world.network.cut.insert((rider, driver));
     world.start(rider);
-    world.command(driver, Command::Rate(at_driver, 5, Text::default())).unwrap();
+    world.execute(driver, Action::Rate(at_driver, 5, Text::default())).unwrap();
     world.run(40_000);
     assert_eq!(owed(&world, driver).len(), 1);
     world.network.cut.clear();
-    world.command(rider, Command::Rate(ride, 4, Text::default())).unwrap();
+    world.execute(rider, Action::Rate(ride, 4, Text::default())).unwrap();
     world.run(40_000);
     for name in [driver, rider] {
         assert_eq!(owed(&world, name), BTreeSet::new(), "host {name}");
@@ -138,7 +138,7 @@ fn an_unbound_rider_gets_the_end_of_a_hold_once() {
     let mut world = World::of(53);
     let driver = world.driver(HERE);
     let rider = world.rider();
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(2_000);
     // The ACCEPT is lost, and then the rider forgets that it asked.
     world.network.cut.insert((driver, rider));
@@ -158,7 +158,7 @@ fn a_rider_that_has_signed_an_end_gets_the_drivers_end_when_it_asks() {
     let (driver, rider, ride) = firm_pair(&mut world);
     world.run(2_000);
     world.network.cut = BTreeSet::from([(rider, driver), (driver, rider)]);
-    world.command(rider, Command::Cancel(ride)).unwrap();
+    world.execute(rider, Action::Cancel(ride)).unwrap();
     let confirm = world.statements::<Confirm>(rider, Whose::Own).remove(0);
     let release = world.statements::<Release>(rider, Whose::Own).remove(0);
     // The VOID comes attached to another message, so the rider has nothing to answer.

@@ -1,6 +1,6 @@
 //! What a car costs and how far it is away decide whether it is asked at all.
 
-use hailmesh_market::{Command, Config, Event, RideRequest, RideView, Role};
+use hailmesh_market::{Action, Config, Event, RideRequest, RideView, Role};
 use hailmesh_types::{Currency, Duration, Money, Tariff};
 use hailmesh_wire::RideState;
 
@@ -23,7 +23,7 @@ fn absurd() -> Tariff {
 pub(crate) fn ride(world: &mut World, request: RideRequest, ms: u64) -> RideView {
     let cars = world.hosts.iter().filter(|host| host.role == Some(Role::Driver)).count();
     let rider = world.rider();
-    world.command(rider, Command::Move(request.from)).unwrap();
+    world.execute(rider, Action::Move(request.from)).unwrap();
     let heard = |world: &World| {
         world.hosts[rider].market.as_ref().unwrap().snapshot(world.time(rider)).drivers == cars
     };
@@ -115,7 +115,7 @@ fn a_rider_whose_limit_allows_ten_times_the_usual_fare_is_told() {
         world.run(500);
         ride(&mut world, RideRequest { max_fare: Some(usd(50_000)), ..ride_request(NEAR, THERE) }, 1_000);
         for other in others {
-            world.command(other, Command::GoOffline).unwrap();
+            world.execute(other, Action::GoOffline).unwrap();
         }
         assert!(world.run_until(60_000, |world| world.last_state(dear).is_some()), "{}", world.transcript());
         assert_eq!(world.warned(world.hosts.len() - 1, "more than ten times"), warnings);
@@ -129,11 +129,11 @@ fn the_quoted_fare_is_the_agreed_fare() {
         priced(&mut world, at, Tariff { base, ..Tariff::default() });
     }
     let rider = world.rider();
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(1_000);
     let now = world.time(rider);
     let wanted = ride_request(NEAR, "40.7484,-73.9857");
-    let (quotes, _) = world.hosts[rider].market.as_mut().unwrap().quotes(now, &wanted);
+    let (quotes, _) = world.hosts[rider].market.as_mut().unwrap().quote_order(now, &wanted.clone().into());
     assert_eq!(quotes.len(), 3);
     let ride = world.ask(rider, wanted);
     assert!(world.run_until(5_000, |world| world.state(rider, ride) == Some(RideState::Firm)));
@@ -150,7 +150,7 @@ fn a_car_in_another_town_is_neither_asked_nor_does_it_come() {
     let driver = world.driver(HERE);
     let boston = "42.3601,-71.0589";
     let rider = world.rider();
-    world.command(rider, Command::Move(place(HERE))).unwrap();
+    world.execute(rider, Action::Move(place(HERE))).unwrap();
     world.run(1_000);
     let wanted =
         RideRequest { patience: Duration::from_secs(20), ..ride_request(boston, "42.3501,-71.0789") };
@@ -170,7 +170,7 @@ fn a_car_in_another_town_is_neither_asked_nor_does_it_come() {
     let mut world = World::of(335);
     let driver = world.driver_with(HERE, |config| *config = strict.clone(), |_| {});
     let rider = world.join(Some(Role::Rider), careless);
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(1_000);
     let ride =
         world.ask(rider, RideRequest { patience: Duration::from_secs(20), ..ride_request(NEAR, THERE) });
@@ -186,17 +186,20 @@ fn a_price_raised_after_the_quote_needs_the_users_limit() {
         let mut world = World::of(336);
         let driver = priced(&mut world, HERE, Tariff::default());
         let rider = world.rider();
-        world.command(rider, Command::Move(place(NEAR))).unwrap();
+        world.execute(rider, Action::Move(place(NEAR))).unwrap();
         world.run(1_000);
         let now = world.time(rider);
         if has_quote {
-            let (quotes, _) =
-                world.hosts[rider].market.as_mut().unwrap().quotes(now, &ride_request(NEAR, THERE));
+            let (quotes, _) = world.hosts[rider]
+                .market
+                .as_mut()
+                .unwrap()
+                .quote_order(now, &ride_request(NEAR, THERE).into());
             assert_eq!(quotes[0].fare, usd(686));
         }
         let raised = Tariff { base: 1_600, minimum: 1_600, ..Tariff::default() };
         let profile = hailmesh_market::DriverProfile { tariff: raised, ..profile() };
-        world.command(driver, Command::GoOnline(profile)).unwrap();
+        world.execute(driver, Action::GoOnline(profile)).unwrap();
         world.run(5_000);
         let started = world.now_ms;
         let ride = world.ask(rider, ride_request(NEAR, THERE));
@@ -225,7 +228,7 @@ fn a_rider_whose_driver_cancels_gets_another_car_once() {
     let mut world = World::of(338);
     let cars = [DOOR, HERE, HERE].map(|at| world.driver(at));
     let rider = world.rider();
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(1_000);
     let ride = world.request(rider, NEAR, THERE);
     let is_firm = |world: &World| world.state(rider, ride) == Some(RideState::Firm);
@@ -236,7 +239,7 @@ fn a_rider_whose_driver_cancels_gets_another_car_once() {
         let car = *cars.iter().find(|car| world.last_state(**car) == Some(RideState::EnRoute)).unwrap();
         assert_eq!(car == cars[0], left == 0, "a driver that has cancelled is not asked again");
         let at_driver = world.last_ride(car).unwrap().ride;
-        world.command(car, Command::Cancel(at_driver)).unwrap();
+        world.execute(car, Action::Cancel(at_driver)).unwrap();
         let is_left = |world: &World| world.state(rider, ride) != Some(RideState::EnRoute);
         assert!(world.run_until(5_000, is_left));
         let view = world.view(rider, ride);
@@ -273,13 +276,13 @@ fn instead_of_a_car_that_cancels_no_worse_one_comes_unasked() {
         world.run(500);
         let max_fare = limit.map(usd);
         let rider = world.rider();
-        world.command(rider, Command::Move(place(NEAR))).unwrap();
+        world.execute(rider, Action::Move(place(NEAR))).unwrap();
         world.run(20_000);
         let ride = world.ask(rider, RideRequest { max_fare, ..ride_request(NEAR, THERE) });
         let is_firm = |world: &World| world.state(rider, ride) == Some(RideState::Firm);
         assert!(world.run_until(20_000, is_firm), "{}", world.transcript());
         let at_driver = world.last_ride(first).unwrap().ride;
-        world.command(first, Command::Cancel(at_driver)).unwrap();
+        world.execute(first, Action::Cancel(at_driver)).unwrap();
         world.run_until(5_000, |world| world.state(rider, ride) == Some(RideState::Requested));
         assert_eq!(world.run_until(70_000, is_firm), comes, "{before:?} {tariff:?} {limit:?}");
         let view = world.view(rider, ride);
@@ -293,7 +296,7 @@ fn a_driver_that_has_cancelled_does_not_get_the_ride_again() {
     let mut world = World::of(337);
     let (driver, rider, ride) = firm_pair(&mut world);
     let at_driver = world.last_ride(driver).unwrap().ride;
-    world.command(driver, Command::Cancel(at_driver)).unwrap();
+    world.execute(driver, Action::Cancel(at_driver)).unwrap();
     world.run(50_000);
     assert_eq!(world.state(rider, ride), Some(RideState::Requested));
     assert_eq!(world.last_ride(driver).unwrap().ride, at_driver);
@@ -309,7 +312,7 @@ fn a_rider_pays_for_the_time_that_the_ride_takes() {
     let mut world = World::of(339);
     world.driver(HERE);
     let optimist = world.join(Some(Role::Rider), Config { speed_kmh: 200, ..Config::default() });
-    world.command(optimist, Command::Move(place(NEAR))).unwrap();
+    world.execute(optimist, Action::Move(place(NEAR))).unwrap();
     world.run(1_000);
     let ride = world.ask(optimist, ride_request(NEAR, "40.7061,-74.0087"));
     world.run(70_000);

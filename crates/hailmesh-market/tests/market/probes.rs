@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
-use hailmesh_market::{Action, Command, Response, RideRequest};
+use hailmesh_market::{Action, Response, RideRequest};
 use hailmesh_types::{Cell, Duration, GeoPoint, Resolution};
 use hailmesh_wire::{AcceptMode, AnyStatement, DriverOffer, EnRoute, Extensions, RideState, Signed};
 
@@ -28,7 +28,7 @@ fn starting(world: &mut World, at: &str) -> Name {
 /// A rider who has heard the cars around that place.
 fn listening(world: &mut World, at: &str) -> Name {
     let rider = world.rider();
-    world.command(rider, Command::Move(place(at))).unwrap();
+    world.execute(rider, Action::Move(place(at))).unwrap();
     world.run(15_000);
     rider
 }
@@ -69,7 +69,7 @@ fn ask_from(world: &mut World, rider: Name, at: &str) {
     let pickup_within = Some(Duration::from_secs(15));
     let ride = world.ask(rider, RideRequest { pickup_within, ..ride_request(at, THERE) });
     world.run(2_000);
-    world.command(rider, Command::Cancel(ride)).unwrap();
+    world.execute(rider, Action::Cancel(ride)).unwrap();
 }
 
 #[test]
@@ -119,7 +119,7 @@ fn quote_request_agreement_and_map_show_one_time_on_the_first_pickup_of_a_shift(
         let rider = listening(&mut world, &pickup);
         let (request, now, real) = (ride_request(&pickup, THERE), world.time(rider), drive(&home, &pickup));
         let market = world.hosts[rider].market.as_mut().unwrap();
-        let quote = market.quotes(now, &request).0.remove(0);
+        let quote = market.quote_order(now, &request.clone().into()).0.remove(0);
         let [least, most] = market.drive_ranges(&[quote.driver], &request)[0].unwrap();
         assert!(
             !is_within_s(quote.drive, real, 60)
@@ -132,7 +132,7 @@ fn quote_request_agreement_and_map_show_one_time_on_the_first_pickup_of_a_shift(
         let asked = shown(&world, driver).unwrap();
         let on_screen = world.view(driver, asked).wanted.unwrap().pickup;
         assert!(is_within_s(on_screen, real, 45), "{on_screen:?} for {real:?}");
-        world.command(driver, Command::Accept(asked)).unwrap();
+        world.execute(driver, Action::Accept(asked)).unwrap();
         for (state, seconds) in [(RideState::Firm, 45), (RideState::EnRoute, 1)] {
             assert!(world.run_until(2_000, |world| world.state(rider, ride) == Some(state)));
             assert!(is_within_s(world.view(rider, ride).eta.unwrap(), real, seconds), "{state:?}");
@@ -150,7 +150,7 @@ fn a_rider_who_cannot_see_the_car_counts_down_its_real_drive() {
         let ride = world.request(rider, &pickup, THERE);
         agree(&mut world, driver, rider);
         for car_m in (1..).map(|step| f64::from(step) * step_m - 430.0).take_while(|metres| *metres < 400.0) {
-            world.command(driver, Command::Move(place(&north(car_m)))).unwrap();
+            world.execute(driver, Action::Move(place(&north(car_m)))).unwrap();
             world.run(10_000);
             let eta = world.view(rider, ride).eta.unwrap();
             assert!(is_within_s(eta, drive(&north(car_m), &pickup), 45), "{eta:?} at {car_m} m");
@@ -193,7 +193,7 @@ fn the_request_and_the_first_time_of_arrival_wait_for_their_routes() {
     assert!(is_within_s(world.view(driver, asked).wanted.unwrap().pickup, by_road, 60));
 
     map.0.store(false, Ordering::Relaxed);
-    world.command(driver, Command::Accept(asked)).unwrap();
+    world.execute(driver, Action::Accept(asked)).unwrap();
     world.run(1_000);
     map.0.store(true, Ordering::Relaxed);
     world.run(1_000);
@@ -215,13 +215,13 @@ fn thirty_shifts(home: &str, hides: bool) -> Vec<(Cell, Extensions)> {
     for shift in 0..30 {
         world.go_online_at(driver, home, profile.clone());
         for at in [home, &north(2_000.0 + f64::from(shift) * 50.0), home] {
-            world.command(driver, Command::Move(place(at))).unwrap();
+            world.execute(driver, Action::Move(place(at))).unwrap();
             world.run(15_000);
             ask_from(&mut world, rider, &north(f64::from(shift % 5) * 30.0 - 60.0));
             let offer = offer(&world, driver);
             heard.push((offer.cell, offer.ext));
         }
-        world.command(driver, Command::GoOffline).unwrap();
+        world.execute(driver, Action::GoOffline).unwrap();
         world.run(3_600_000);
     }
     assert!(told(&world, driver).len() >= 30 || !hides, "the riders got answers");
@@ -285,7 +285,7 @@ fn probed_quote(world: &mut World, rider: Name, pickup: &str) -> (Duration, Opti
     assert!(has_ended, "a quote waits for two seconds at most");
     let now = world.time(rider);
     let market = world.hosts[rider].market.as_mut().unwrap();
-    let quote = market.quotes(now, &request).0.remove(0);
+    let quote = market.quote_order(now, &request.clone().into()).0.remove(0);
     (quote.drive, market.drive_ranges(&[quote.driver], &request)[0])
 }
 
@@ -309,7 +309,7 @@ fn a_quote_that_probes_has_the_real_time_of_a_hidden_car_and_binds_neither_side(
         assert!(!world.sent.iter().any(|(.., frame)| names_destination(frame)));
 
         // The car moves within its coarse cell, which no offer shows.
-        world.command(driver, Command::Move(place(&north(-400.0)))).unwrap();
+        world.execute(driver, Action::Move(place(&north(-400.0)))).unwrap();
         world.run(60_000);
         let (quoted, _) = probed_quote(&mut world, rider, &north(-900.0));
         assert!(is_within_s(quoted, drive(&north(-400.0), &north(-900.0)), 30), "{quoted:?}");
@@ -402,7 +402,7 @@ fn a_driver_whose_yes_shows_that_the_car_is_too_far_is_not_rung_again() {
         RideRequest { pickup_within: Some(limit), patience: limit, ..ride_request(&north(400.0), THERE) },
     );
     assert!(world.run_until(5_000, |world| shown(world, driver).is_some()));
-    world.command(driver, Command::Accept(shown(&world, driver).unwrap())).unwrap();
+    world.execute(driver, Action::Accept(shown(&world, driver).unwrap())).unwrap();
     world.run(90_000);
     assert_eq!(rings(&world, driver), 1);
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use hailmesh_market::limits::Limits;
 use hailmesh_market::matching::StraightLine;
-use hailmesh_market::{Command, RideRequest};
+use hailmesh_market::{Action, RideRequest};
 use hailmesh_types::{Duration, Seats};
 use hailmesh_wire::{Request, RideState};
 
@@ -31,7 +31,7 @@ fn party(world: &World, driver: Name) -> Option<u8> {
 }
 
 fn decline(world: &mut World, driver: Name) {
-    world.command(driver, Command::Decline(shown(world, driver).unwrap())).unwrap();
+    world.execute(driver, Action::Decline(shown(world, driver).unwrap())).unwrap();
     world.run(100);
 }
 
@@ -80,7 +80,7 @@ fn a_queued_request_whose_rider_gives_up_never_rings() {
     world.run(3_000);
     let ride = world.last_ride(other).unwrap();
     assert_eq!(ride.asked, 1);
-    world.command(other, Command::Cancel(ride.ride)).unwrap();
+    world.execute(other, Action::Cancel(ride.ride)).unwrap();
     world.run(500);
     decline(&mut world, driver);
     assert_eq!(rings(&world, driver), 1);
@@ -93,7 +93,7 @@ fn after_an_unanswered_request_the_next_one_leaves_time_to_decide() {
     assert!(world.run_until(20_000, |world| party(world, driver) == Some(1)));
     let ride = shown(&world, driver).unwrap();
     world.run(10_000);
-    world.command(driver, Command::Accept(ride)).unwrap();
+    world.execute(driver, Action::Accept(ride)).unwrap();
     assert!(world.run_until(2_000, |world| world.last_state(other) == Some(RideState::Firm)));
 }
 
@@ -138,7 +138,7 @@ fn a_rider_without_competition_tells_no_more_than_the_cell_of_its_pickup() {
     let driver = person(&mut world, HERE);
     let alone = rider(&mut world, 700.0, 1);
     assert!(world.run_until(5_000, |world| party(world, driver).is_some()));
-    world.command(driver, Command::Accept(shown(&world, driver).unwrap())).unwrap();
+    world.execute(driver, Action::Accept(shown(&world, driver).unwrap())).unwrap();
     world.run(1_000);
     assert_eq!(world.statements::<Request>(alone, Whose::Own)[0].body().ext.get(0x0052), None);
 }
@@ -149,7 +149,7 @@ fn a_rider_who_asks_again_within_a_minute_keeps_its_wait() {
         let mut world = World::of(46);
         let patient = rider(&mut world, 900.0, 2);
         world.run(400_000);
-        world.command(patient, Command::Cancel(world.last_ride(patient).unwrap().ride)).unwrap();
+        world.execute(patient, Action::Cancel(world.last_ride(patient).unwrap().ride)).unwrap();
         world.run(pause_ms);
         ask(&mut world, patient, 900.0, 2);
         rider(&mut world, 600.0, 1);
@@ -171,7 +171,7 @@ fn a_long_wait_outweighs_a_new_rider_beside_the_car() {
     rider(&mut world, 20_000.0, 4);
     assert!(world.run_until(5_000, |world| party(world, driver) == Some(4)));
     rider(&mut world, 0.0, 1);
-    world.command(driver, Command::Move(place(HERE))).unwrap();
+    world.execute(driver, Action::Move(place(HERE))).unwrap();
     world.run(7_000);
     decline(&mut world, driver);
     assert_eq!(party(&world, driver), Some(2));

@@ -1,6 +1,6 @@
 //! Advice to reposition, and what fake demand can do with it (P20.5).
 
-use hailmesh_market::{Command, Repositioning, RideRequest};
+use hailmesh_market::{Action, Repositioning, RideRequest};
 use hailmesh_types::{Cell, Duration, Resolution};
 
 use crate::matching::off;
@@ -30,7 +30,7 @@ fn a_car_that_stands_beyond_a_large_shortage_is_sent_there_once() {
     let Repositioning { cell, riders, .. } = advice(&world, driver).unwrap();
     assert_eq!((cell, riders), (Cell::at(off(3_000.0, 0.0).parse().unwrap(), Resolution::RIDER), 100));
     for (north_m, is_advised) in [(2_800.0, false), (1_000.0, true)] {
-        world.command(driver, Command::Move(place(&off(north_m, 0.0)))).unwrap();
+        world.execute(driver, Action::Move(place(&off(north_m, 0.0)))).unwrap();
         assert_eq!(advice(&world, driver).is_some(), is_advised, "at {north_m} m");
     }
     world.run(35_000);

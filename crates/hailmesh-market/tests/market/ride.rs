@@ -4,9 +4,8 @@
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
-use hailmesh_market::{
-    Command, CommandError, Completion, Config, Event, Input, Origin, Record, RideId, RideRequest,
-};
+use hailmesh_market::codes::Refusal;
+use hailmesh_market::{Action, Completion, Config, Event, Input, Origin, Record, RideId, RideRequest};
 use hailmesh_types::{AgreementId, Amount, Cell, Duration, PeerKey, StatementId, Text};
 use hailmesh_wire::{
     Arrived, Attachment, Boarded, Body, Complete, Cosign, Dispute, EnRoute, Frame, FrameContent, Rating,
@@ -60,13 +59,13 @@ impl Pair {
     }
 
     /// The driver carries out a command for the ride.
-    pub(crate) fn drive(&mut self, command: impl Fn(RideId) -> Command) -> Result<(), CommandError> {
-        self.world.command(self.driver, command(self.at_driver)).map(drop)
+    pub(crate) fn drive(&mut self, command: impl Fn(RideId) -> Action) -> Result<(), Refusal> {
+        self.world.execute(self.driver, command(self.at_driver)).map(drop)
     }
 
     /// The rider carries out a command for the ride.
-    pub(crate) fn ride(&mut self, command: impl Fn(RideId) -> Command) -> Result<(), CommandError> {
-        self.world.command(self.rider, command(self.ride)).map(drop)
+    pub(crate) fn ride(&mut self, command: impl Fn(RideId) -> Action) -> Result<(), Refusal> {
+        self.world.execute(self.rider, command(self.ride)).map(drop)
     }
 
     /// The 26 characters of the QR code.
@@ -83,7 +82,7 @@ impl Pair {
         self.world.network.cut.clear();
     }
 
-    /// They are no longer on one machine.
+    /// Moves driver and rider to different machines.
     pub(crate) fn part(&mut self) {
         let (peer, origin) = (self.world.peer(self.driver), Origin::Prefix([192, 0, 2, 7, 0, 0, 0, 0]));
         self.world.input(self.rider, Input::PeerConnected { peer, origin });
@@ -91,7 +90,7 @@ impl Pair {
 
     pub(crate) fn board(&mut self) {
         let secret = self.secret();
-        self.drive(|ride| Command::Board(ride, secret.clone())).unwrap();
+        self.drive(|ride| Action::Board(ride, secret.clone())).unwrap();
         self.world.run(100);
         assert_eq!(self.state(), RideState::InProgress);
     }
@@ -149,7 +148,7 @@ fn the_driver_learns_who_waits_when_it_is_there() {
     // Long after the agreement, and after many a STATUS.
     pair.world.run(120_000);
     assert_eq!((name(&pair), pair.state()), (None, RideState::EnRoute));
-    pair.drive(Command::Arrive).unwrap();
+    pair.drive(Action::Arrive).unwrap();
     pair.world.run(100);
     assert_eq!(name(&pair).as_deref(), Some("Ada"));
     // At a rank they board at once.
@@ -193,7 +192,7 @@ fn a_driver_limits_its_en_route_statements() {
         [(0, 1), (0, 1), (29_999, 1), (1, 2), (29_999, 2), (1, 3), (30_000, 3), (90_000, 3)]
     {
         pair.world.run(pause);
-        pair.drive(|ride| Command::EnRoute(ride, seconds(600))).unwrap();
+        pair.drive(|ride| Action::EnRoute(ride, seconds(600))).unwrap();
         assert_eq!(said(&pair), expected, "after another {pause} ms");
     }
 }
@@ -204,7 +203,7 @@ fn a_rider_limits_en_route_statements_and_believes_the_latest() {
     Arc::make_mut(&mut pair.world.hosts[pair.rider].config).limits.en_route = 3;
     pair.world.crash(pair.rider);
     pair.world.start(pair.rider);
-    pair.drive(|ride| Command::EnRoute(ride, seconds(600))).unwrap();
+    pair.drive(|ride| Action::EnRoute(ride, seconds(600))).unwrap();
     pair.world.run(20_000);
     let first = pair.said::<EnRoute>();
     assert_eq!(pair.eta(), Some(seconds(585)), "it counts down for 15 s");
@@ -236,10 +235,10 @@ fn only_the_parties_can_make_statements_about_a_ride() {
     let mut pair = Pair::new(82, |_| {});
     pair.cut();
     let secret = pair.secret();
-    pair.drive(|ride| Command::EnRoute(ride, seconds(600))).unwrap();
-    pair.drive(Command::Arrive).unwrap();
-    pair.drive(|ride| Command::Board(ride, secret.clone())).unwrap();
-    pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+    pair.drive(|ride| Action::EnRoute(ride, seconds(600))).unwrap();
+    pair.drive(Action::Arrive).unwrap();
+    pair.drive(|ride| Action::Board(ride, secret.clone())).unwrap();
+    pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     let stranger = SigningKey::from_bytes(&[7; 32]);
     let peer = pair.world.peer(pair.driver);
     let events = pair.world.hosts[pair.rider].events.len();
@@ -275,7 +274,7 @@ fn only_the_parties_can_make_statements_about_a_ride() {
 #[test]
 fn a_rider_limits_arrived_statements() {
     let mut pair = Pair::new(83, |config| config.limits.arrived = 2);
-    pair.drive(Command::Arrive).unwrap();
+    pair.drive(Action::Arrive).unwrap();
     pair.world.run(1_000);
     let first = pair.said::<Arrived>();
     let after =
@@ -292,13 +291,13 @@ fn a_late_arrived_changes_nothing() {
     for is_over in [true, false] {
         let mut pair = Pair::new(84, |_| {});
         pair.cut();
-        pair.drive(Command::Arrive).unwrap();
+        pair.drive(Action::Arrive).unwrap();
         let arrived = pair.said::<Arrived>();
         if is_over {
-            pair.ride(Command::Cancel).unwrap();
+            pair.ride(Action::Cancel).unwrap();
         } else {
             let secret = pair.secret();
-            pair.drive(|ride| Command::Board(ride, secret.clone())).unwrap();
+            pair.drive(|ride| Action::Board(ride, secret.clone())).unwrap();
             let boarded = pair.said::<Boarded>();
             pair.say(&boarded);
         }
@@ -315,7 +314,7 @@ fn the_destination_goes_to_the_driver_alone_and_at_once() {
     let mut pair = Pair::new(85, |_| {});
     let secret = pair.secret();
     pair.cut();
-    pair.drive(|ride| Command::Board(ride, secret.clone())).unwrap();
+    pair.drive(|ride| Action::Board(ride, secret.clone())).unwrap();
     let boarded = pair.said::<Boarded>();
     let wrong = pair.sign(&boarded, |body| body.board_secret[0] ^= 1);
     assert_eq!(pair.say(&wrong), Frame::new(refused(RejectReason::Bad)));
@@ -334,7 +333,7 @@ fn the_destination_goes_to_the_driver_alone_and_at_once() {
     assert_eq!(pair.world.view(pair.driver, pair.at_driver).drop, None);
     // And without a cut it is known when the answer is.
     let mut pair = Pair::new(86, |_| {});
-    let error = pair.drive(|ride| Command::Board(ride, secret.clone())).unwrap_err();
+    let error = pair.drive(|ride| Action::Board(ride, secret.clone())).unwrap_err();
     assert!(error.to_string().contains("not the secret of this ride"), "{error}");
     pair.board();
     assert_eq!(pair.world.view(pair.driver, pair.at_driver).drop.unwrap().0, THERE.parse().unwrap());
@@ -345,7 +344,7 @@ fn a_boarding_code_is_read_with_spaces_and_dashes() {
     let mut pair = Pair::new(87, |_| {});
     let code = pair.world.view(pair.rider, pair.ride).boarding_code.unwrap().0;
     let spaced = format!(" {}-{} {}", &code[..2], &code[2..4], &code[4..]);
-    pair.drive(|ride| Command::Board(ride, spaced.clone())).unwrap();
+    pair.drive(|ride| Action::Board(ride, spaced.clone())).unwrap();
     pair.world.run(100);
     assert_eq!(pair.state(), RideState::InProgress);
 }
@@ -357,7 +356,7 @@ fn a_ride_lasts_twelve_hours_at_most() {
     for (stated, said) in [(43_199, 43_199), (43_200, 43_200), (43_201, 43_200), (360_000, 43_200)] {
         let figures = Completion { ride_time: Some(seconds(stated)), ..with_toll(100) };
         pair.world.run(1_000);
-        pair.drive(|ride| Command::Complete(ride, figures)).unwrap();
+        pair.drive(|ride| Action::Complete(ride, figures)).unwrap();
         assert_eq!(pair.said::<Complete>().body().ride_time, seconds(said));
     }
 }
@@ -367,10 +366,10 @@ fn both_sides_limit_fare_proposals() {
     let mut pair = Pair::new(89, |config| config.limits.complete = 2);
     pair.board();
     for toll in [100, 200] {
-        pair.drive(|ride| Command::Complete(ride, with_toll(toll))).unwrap();
+        pair.drive(|ride| Action::Complete(ride, with_toll(toll))).unwrap();
         pair.world.run(1_000);
     }
-    let error = pair.drive(|ride| Command::Complete(ride, with_toll(300))).unwrap_err();
+    let error = pair.drive(|ride| Action::Complete(ride, with_toll(300))).unwrap_err();
     assert!(error.to_string().contains("no more final fares"), "{error}");
     let second = pair.said::<Complete>();
     let third = pair.sign(&second, |body| body.issued = body.issued + Duration::from_millis(1));
@@ -379,7 +378,7 @@ fn both_sides_limit_fare_proposals() {
     assert_eq!(pair.say(&second).content, nothing());
     assert_eq!((pair.heard::<Complete>(), pair.disputed()), (2, 2), "once");
     assert_eq!(pair.replies::<Dispute>(), 0, "the user decides");
-    pair.ride(|ride| Command::AcceptFare(ride, second.body().total)).unwrap();
+    pair.ride(|ride| Action::AcceptFare(ride, second.body().total)).unwrap();
     pair.world.run(100);
     assert_eq!(pair.state(), RideState::Completed);
     assert_eq!(pair.world.view(pair.rider, pair.ride).total, Some(second.body().total));
@@ -390,8 +389,8 @@ fn unheard_boarding(seed: u64) -> (Pair, Signed<Complete>) {
     let mut pair = Pair::new(seed, |_| {});
     pair.cut();
     let secret = pair.secret();
-    pair.drive(|ride| Command::Board(ride, secret.clone())).unwrap();
-    pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+    pair.drive(|ride| Action::Board(ride, secret.clone())).unwrap();
+    pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     let complete = pair.said();
     assert_eq!(pair.state(), RideState::Firm);
     (pair, complete)
@@ -436,7 +435,7 @@ fn a_complete_must_name_the_confirm_and_add_up() {
         pair.world.run(100);
         assert_eq!((pair.replies::<Dispute>(), pair.disputed()), (disputes, disputes));
         let total = wrong.body().total;
-        let error = pair.ride(|ride| Command::AcceptFare(ride, total)).unwrap_err();
+        let error = pair.ride(|ride| Action::AcceptFare(ride, total)).unwrap_err();
         assert!(error.to_string().contains("do not make its total"), "{error}");
     }
     assert_eq!(pair.replies::<Cosign>(), 0);
@@ -446,23 +445,23 @@ fn a_complete_must_name_the_confirm_and_add_up() {
 fn disputes_are_limited() {
     let mut pair = Pair::new(93, |config| config.limits.disputes = 2);
     pair.board();
-    let error = pair.ride(Command::Decline).unwrap_err();
+    let error = pair.ride(Action::Decline).unwrap_err();
     assert!(error.to_string().contains("not proposed a final fare yet"), "{error}");
     let bill = |pair: &mut Pair, toll| {
-        pair.drive(|ride| Command::Complete(ride, with_toll(toll))).unwrap();
+        pair.drive(|ride| Action::Complete(ride, with_toll(toll))).unwrap();
         pair.world.run(1_000);
     };
     for (said, toll) in [(1, 100), (2, 200)] {
         bill(&mut pair, toll);
         // Pressed twice, it is said once.
         for _ in 0..2 {
-            pair.ride(Command::Decline).unwrap();
+            pair.ride(Action::Decline).unwrap();
             pair.world.run(1_000);
         }
         assert_eq!(pair.replies::<Dispute>(), said);
     }
     bill(&mut pair, 300);
-    let error = pair.ride(Command::Decline).unwrap_err();
+    let error = pair.ride(Action::Decline).unwrap_err();
     assert!(error.to_string().contains("limit of disputes"), "{error}");
     assert_eq!(pair.replies::<Dispute>(), 2);
     let heard = pair.world.statements::<Dispute>(pair.driver, Whose::Theirs);
@@ -479,15 +478,15 @@ fn disputes_are_limited() {
 #[test]
 fn a_ride_is_rated_once_by_each() {
     let mut pair = Pair::new(94, |_| {});
-    let error = pair.ride(|ride| Command::Rate(ride, 5, Text::default())).unwrap_err();
-    assert!(matches!(error, CommandError::WrongState { .. }), "{error}");
+    let error = pair.ride(|ride| Action::Rate(ride, 5, Text::default())).unwrap_err();
+    assert!(matches!(error, Refusal::WrongState { .. }), "{error}");
     finish(&mut pair.world, pair.driver, pair.rider, pair.ride);
     for stars in [0, 6] {
-        let error = pair.ride(|ride| Command::Rate(ride, stars, Text::default())).unwrap_err();
+        let error = pair.ride(|ride| Action::Rate(ride, stars, Text::default())).unwrap_err();
         assert!(error.to_string().contains("expected 1 to 5"), "{error}");
     }
-    pair.drive(|ride| Command::Rate(ride, 1, Text::default())).unwrap();
-    let error = pair.drive(|ride| Command::Rate(ride, 5, Text::default())).unwrap_err();
+    pair.drive(|ride| Action::Rate(ride, 1, Text::default())).unwrap();
+    let error = pair.drive(|ride| Action::Rate(ride, 5, Text::default())).unwrap_err();
     assert!(error.to_string().contains("rated already"), "{error}");
     pair.world.run(40_000);
     let rating = pair.said::<Rating>();
@@ -502,7 +501,7 @@ fn a_ride_is_rated_once_by_each() {
     let elsewhere = pair.sign(&rating, |body| body.agreement_id = another);
     assert_eq!(pair.say(&elsewhere).content, refused(RejectReason::Unknown));
     assert_eq!(pair.heard::<Rating>(), 1);
-    pair.ride(|ride| Command::Rate(ride, 5, Text::default())).unwrap();
+    pair.ride(|ride| Action::Rate(ride, 5, Text::default())).unwrap();
 }
 
 #[test]
@@ -523,21 +522,21 @@ fn the_ride_brings_the_car_to_its_destination() {
         let mut pair = Pair::new(seed, |_| {});
         pair.world.run(2_000);
         assert_eq!(cell(&pair), at(HERE));
-        pair.drive(Command::Arrive).unwrap();
+        pair.drive(Action::Arrive).unwrap();
         assert_eq!(cell(&pair), at(NEAR), "who has arrived is at the pickup");
         pair.board();
         pair.world.run(60_000);
         if restarts {
             pair.world.crash(pair.driver);
             pair.world.start(pair.driver);
-            pair.world.command(pair.driver, Command::Move(place(HERE))).unwrap();
-            pair.world.command(pair.driver, Command::GoOnline(profile())).unwrap();
+            pair.world.execute(pair.driver, Action::Move(place(HERE))).unwrap();
+            pair.world.execute(pair.driver, Action::GoOnline(profile())).unwrap();
             pair.world.run(1_000);
         }
         if let Some(elsewhere) = moves {
-            pair.world.command(pair.driver, Command::Move(place(elsewhere))).unwrap();
+            pair.world.execute(pair.driver, Action::Move(place(elsewhere))).unwrap();
         }
-        pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+        pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
         assert!(
             pair.world.run_until(5_000, |world| world.last_state(pair.driver) == Some(RideState::Completed))
         );
@@ -549,12 +548,12 @@ fn the_ride_brings_the_car_to_its_destination() {
 fn a_finished_ride_keeps_its_fare_and_few_statements_of_the_other_side() {
     let mut pair = Pair::new(98, |_| {});
     pair.board();
-    pair.drive(|ride| Command::Complete(ride, with_toll(2_000))).unwrap();
+    pair.drive(|ride| Action::Complete(ride, with_toll(2_000))).unwrap();
     let dear = pair.said::<Complete>();
-    pair.drive(|ride| Command::Complete(ride, with_toll(1_500))).unwrap();
+    pair.drive(|ride| Action::Complete(ride, with_toll(1_500))).unwrap();
     pair.world.run(1_000);
     let total = pair.said::<Complete>().body().total;
-    pair.ride(|ride| Command::AcceptFare(ride, total)).unwrap();
+    pair.ride(|ride| Action::AcceptFare(ride, total)).unwrap();
     pair.world.run(1_000);
     assert_eq!(pair.state(), RideState::Completed);
 

@@ -1,6 +1,7 @@
 //! What people do with the marketplace, from the first offer to the receipt.
 
-use hailmesh_market::{Command, CommandError, Completion, Config, Event, Role};
+use hailmesh_market::codes::Refusal;
+use hailmesh_market::{Action, Completion, Config, Event, Role};
 use hailmesh_types::{Amount, Duration, Text};
 use hailmesh_wire::{AcceptMode, Receipt, RideState};
 
@@ -30,10 +31,10 @@ pub(crate) fn finish(world: &mut World, driver: Name, rider: Name, ride: hailmes
 /// From FIRM to IN_PROGRESS.
 pub(crate) fn board(world: &mut World, driver: Name, rider: Name, ride: hailmesh_market::RideId) {
     let at_driver = world.last_ride(driver).unwrap().ride;
-    world.command(driver, Command::Arrive(at_driver)).unwrap();
+    world.execute(driver, Action::Arrive(at_driver)).unwrap();
     assert!(world.run_until(5_000, |world| world.state(rider, ride) == Some(RideState::Arrived)));
     let code = world.view(rider, ride).boarding_code.unwrap().0;
-    world.command(driver, Command::Board(at_driver, code)).unwrap();
+    world.execute(driver, Action::Board(at_driver, code)).unwrap();
     assert!(world.run_until(5_000, |world| {
         world.state(rider, ride) == Some(RideState::InProgress)
             && world.state(driver, at_driver) == Some(RideState::InProgress)
@@ -43,7 +44,7 @@ pub(crate) fn board(world: &mut World, driver: Name, rider: Name, ride: hailmesh
 /// From IN_PROGRESS to COMPLETED.
 pub(crate) fn complete(world: &mut World, driver: Name, rider: Name, ride: hailmesh_market::RideId) {
     let at_driver = world.last_ride(driver).unwrap().ride;
-    world.command(driver, Command::Complete(at_driver, Completion::default())).unwrap();
+    world.execute(driver, Action::Complete(at_driver, Completion::default())).unwrap();
     assert!(world.run_until(5_000, |world| {
         world.state(rider, ride) == Some(RideState::Completed)
             && world.state(driver, at_driver) == Some(RideState::Completed)
@@ -78,7 +79,7 @@ fn a_ride_from_offer_to_receipt() {
         assert!(facts.agreed && facts.firm && facts.arrived && facts.boarded && facts.cosigned, "{facts:?}");
         assert_eq!(facts.total, world.view(name, ride).total);
     }
-    world.command(rider, Command::Rate(ride, 5, Text::new("thanks").unwrap())).unwrap();
+    world.execute(rider, Action::Rate(ride, 5, Text::new("thanks").unwrap())).unwrap();
     world.run(2_000);
     assert_eq!(receipt(&world, driver, at_driver).verify(&[]).unwrap().rated.len(), 1);
     // No statement is left to send.
@@ -175,15 +176,15 @@ fn either_side_cancels() {
         let (driver, rider, ride) = firm_pair(&mut world);
         let at_driver = world.last_ride(driver).unwrap().ride;
         if by_driver {
-            world.command(driver, Command::Cancel(at_driver)).unwrap();
+            world.execute(driver, Action::Cancel(at_driver)).unwrap();
         } else {
             assert_eq!(world.view(rider, ride).cancel_fee, Some(Amount::ZERO), "just agreed");
-            world.command(rider, Command::Cancel(ride)).unwrap();
+            world.execute(rider, Action::Cancel(ride)).unwrap();
         }
         world.run(3_000);
         if by_driver {
             assert_eq!(world.state(rider, ride), Some(RideState::Requested), "it looks for another car");
-            world.command(rider, Command::Cancel(ride)).unwrap();
+            world.execute(rider, Action::Cancel(ride)).unwrap();
         }
         let (theirs, ours) = (world.view(rider, ride), world.view(driver, at_driver));
         assert_eq!((theirs.state, ours.state), (RideState::Cancelled, RideState::Cancelled));
@@ -238,8 +239,8 @@ fn a_driver_who_decides_accepts_or_declines() {
         let trip = wanted.trip.unwrap();
         assert!(trip.dist_m > 1_000 && trip.towards.is_some(), "{trip:?}");
         assert!(wanted.pickup > Duration::ZERO);
-        let command = if yes { Command::Accept(asked.ride) } else { Command::Decline(asked.ride) };
-        world.command(driver, command).unwrap();
+        let command = if yes { Action::Accept(asked.ride) } else { Action::Decline(asked.ride) };
+        world.execute(driver, command).unwrap();
         world.run(2_000);
         if yes {
             assert_eq!(world.state(rider, ride), Some(RideState::EnRoute));
@@ -297,13 +298,13 @@ fn a_driver_who_decides_may_be_offered_less_and_answers_once() {
     // The fare is 686: less than half of it rings no phone.
     let (ride, asked) = offer(&mut world, 342);
     assert_eq!((asked, world.view(rider, ride).asked), (None, 0));
-    world.command(rider, Command::Cancel(ride)).unwrap();
+    world.execute(rider, Action::Cancel(ride)).unwrap();
 
     let (ride, asked) = offer(&mut world, 560);
     let asked = asked.unwrap();
     let wanted = asked.wanted.unwrap();
     assert_eq!((wanted.fare, wanted.by_tariff), (minor(560), minor(686)));
-    world.command(driver, Command::Counter(asked.ride, minor(620))).unwrap();
+    world.execute(driver, Action::Counter(asked.ride, minor(620))).unwrap();
     world.run(1_000);
     // No other driver is there, so the rider hears at once what would do.
     let view = world.view(rider, ride);
@@ -311,7 +312,7 @@ fn a_driver_who_decides_may_be_offered_less_and_answers_once() {
     assert_eq!(view.no_match.unwrap().countered, Some(usd(620)));
 
     let (ride, asked) = offer(&mut world, 620);
-    world.command(driver, Command::Accept(asked.unwrap().ride)).unwrap();
+    world.execute(driver, Action::Accept(asked.unwrap().ride)).unwrap();
     world.run(3_000);
     assert_eq!(world.view(rider, ride).fare.map(|(fare, _)| fare), Some(minor(620)));
     finish(&mut world, driver, rider, ride);
@@ -323,15 +324,15 @@ fn three_wrong_codes_close_the_code() {
     let mut world = World::of(11);
     let (driver, rider, ride) = firm_pair(&mut world);
     let at_driver = world.last_ride(driver).unwrap().ride;
-    world.command(driver, Command::Arrive(at_driver)).unwrap();
+    world.execute(driver, Action::Arrive(at_driver)).unwrap();
     world.run(1_000);
     let right = world.view(rider, ride).boarding_code.unwrap().0;
     let wrong = if right == "000000" { "000001" } else { "000000" };
     for _ in 0..3 {
-        world.command(driver, Command::Board(at_driver, wrong.to_owned())).unwrap();
+        world.execute(driver, Action::Board(at_driver, wrong.to_owned())).unwrap();
         world.run(500);
     }
-    world.command(driver, Command::Board(at_driver, right)).unwrap();
+    world.execute(driver, Action::Board(at_driver, right)).unwrap();
     world.run(500);
     assert_eq!(world.state(driver, at_driver), Some(RideState::Arrived), "even the right one is too late");
     let refused =
@@ -339,7 +340,7 @@ fn three_wrong_codes_close_the_code() {
     assert_eq!(refused.count(), 4);
     // The 26 characters remain.
     let secret = world.view(rider, ride).boarding_secret.unwrap().0;
-    world.command(driver, Command::Board(at_driver, secret)).unwrap();
+    world.execute(driver, Action::Board(at_driver, secret)).unwrap();
     world.run(500);
     assert_eq!(world.state(rider, ride), Some(RideState::InProgress));
 }
@@ -350,16 +351,16 @@ fn an_extra_needs_the_riders_consent() {
     let (driver, rider, ride) = firm_pair(&mut world);
     let at_driver = world.last_ride(driver).unwrap().ride;
     let code = world.view(rider, ride).boarding_code.unwrap().0;
-    world.command(driver, Command::Board(at_driver, code)).unwrap();
+    world.execute(driver, Action::Board(at_driver, code)).unwrap();
     world.run(1_000);
     let toll = Completion { extra: Some(Amount::from_minor(650).unwrap()), ..Completion::default() };
-    world.command(driver, Command::Complete(at_driver, toll)).unwrap();
+    world.execute(driver, Action::Complete(at_driver, toll)).unwrap();
     world.run(3_000);
     assert_eq!(world.state(rider, ride), Some(RideState::InProgress));
     assert!(world.hosts[rider].events.iter().any(|event| matches!(event, Event::FareDisputed { .. })));
     let asked = world.view(rider, ride).total.unwrap();
-    assert!(world.command(rider, Command::AcceptFare(ride, Amount::ZERO)).is_err(), "another bill");
-    world.command(rider, Command::AcceptFare(ride, asked)).unwrap();
+    assert!(world.execute(rider, Action::AcceptFare(ride, Amount::ZERO)).is_err(), "another bill");
+    world.execute(rider, Action::AcceptFare(ride, asked)).unwrap();
     world.run(1_000);
     assert_eq!(world.state(driver, at_driver), Some(RideState::Completed));
     let facts = receipt(&world, rider, ride).verify(&[]).unwrap();
@@ -375,10 +376,10 @@ fn without_a_cosign_the_driver_ends_alone_with_the_secret_as_proof() {
     let (driver, rider, ride) = firm_pair(&mut world);
     let at_driver = world.last_ride(driver).unwrap().ride;
     let code = world.view(rider, ride).boarding_code.unwrap().0;
-    world.command(driver, Command::Board(at_driver, code)).unwrap();
+    world.execute(driver, Action::Board(at_driver, code)).unwrap();
     world.run(1_000);
     world.crash(rider);
-    world.command(driver, Command::Complete(at_driver, Completion::default())).unwrap();
+    world.execute(driver, Action::Complete(at_driver, Completion::default())).unwrap();
     world.run(125_000);
     assert_eq!(world.state(driver, at_driver), Some(RideState::Completed));
     // The rider comes back, hears of it, and is free again.
@@ -395,14 +396,14 @@ fn a_cosign_counts_for_the_complete_that_it_names_even_if_a_newer_one_exists() {
     let (driver, rider, ride) = firm_pair(&mut world);
     let at_driver = world.last_ride(driver).unwrap().ride;
     let code = world.view(rider, ride).boarding_code.unwrap().0;
-    world.command(driver, Command::Board(at_driver, code)).unwrap();
+    world.execute(driver, Action::Board(at_driver, code)).unwrap();
     world.run(1_000);
     world.crash(rider);
-    world.command(driver, Command::Complete(at_driver, Completion::default())).unwrap();
+    world.execute(driver, Action::Complete(at_driver, Completion::default())).unwrap();
     let first = world.view(driver, at_driver).total;
     world.run(1_000);
     let dearer = Completion { extra: Some(Amount::from_minor(500).unwrap()), ..Completion::default() };
-    world.command(driver, Command::Complete(at_driver, dearer)).unwrap();
+    world.execute(driver, Action::Complete(at_driver, dearer)).unwrap();
     assert_ne!(world.view(driver, at_driver).total, first);
     // The rider comes back and hears both, the older one first. It agrees to that one by
     // itself, and there is no second agreement.
@@ -424,15 +425,12 @@ fn no_show_has_its_time_and_its_fee() {
     let mut world = World::of(14);
     let (driver, _, _) = firm_pair(&mut world);
     let at_driver = world.last_ride(driver).unwrap().ride;
-    assert!(matches!(
-        world.command(driver, Command::NoShow(at_driver)),
-        Err(CommandError::WrongState { .. })
-    ));
-    world.command(driver, Command::Arrive(at_driver)).unwrap();
+    assert!(matches!(world.execute(driver, Action::NoShow(at_driver)), Err(Refusal::WrongState { .. })));
+    world.execute(driver, Action::Arrive(at_driver)).unwrap();
     world.run(1_000);
-    assert!(matches!(world.command(driver, Command::NoShow(at_driver)), Err(CommandError::TooEarly(_))));
+    assert!(matches!(world.execute(driver, Action::NoShow(at_driver)), Err(Refusal::TooEarly { .. })));
     world.run(360_000);
-    world.command(driver, Command::NoShow(at_driver)).unwrap();
+    world.execute(driver, Action::NoShow(at_driver)).unwrap();
     world.run(2_000);
     assert_eq!(world.state(driver, at_driver), Some(RideState::NoShow));
     receipt(&world, driver, at_driver).verify(&[]).unwrap();
@@ -443,13 +441,13 @@ fn wrong_commands_say_what_would_be_right() {
     let mut world = World::of(15);
     let (driver, rider, ride) = firm_pair(&mut world);
     let at_driver = world.last_ride(driver).unwrap().ride;
-    let error = world.command(driver, Command::Complete(at_driver, Completion::default())).unwrap_err();
+    let error = world.execute(driver, Action::Complete(at_driver, Completion::default())).unwrap_err();
     assert!(error.to_string().contains("when it is in progress"), "{error}");
-    let error = world.command(rider, Command::Arrive(ride)).unwrap_err();
+    let error = world.execute(rider, Action::Arrive(ride)).unwrap_err();
     assert!(error.to_string().contains("this node rides"), "{error}");
-    let error = world.command(rider, Command::RequestRide(Box::new(ride_request(NEAR, THERE)))).unwrap_err();
-    assert_eq!(error, CommandError::Busy(ride));
-    let error = world.command(driver, Command::Board(at_driver, "12".to_owned())).unwrap_err();
+    let error = world.execute(rider, ride_request(NEAR, THERE)).unwrap_err();
+    assert_eq!(error, Refusal::Busy { ride });
+    let error = world.execute(driver, Action::Board(at_driver, "12".to_owned())).unwrap_err();
     assert!(error.to_string().contains("six digits"), "{error}");
 }
 
@@ -459,7 +457,7 @@ fn an_offer_that_moves_away_is_heard_where_it_goes() {
     let driver = world.driver(HERE);
     let rider = world.rider();
     world.run(500);
-    world.command(driver, Command::Move(place("40.9000,-73.9000"))).unwrap();
+    world.execute(driver, Action::Move(place("40.9000,-73.9000"))).unwrap();
     world.run(200_000);
     let ride = world.request(rider, NEAR, THERE);
     world.run(3_000);
@@ -472,22 +470,22 @@ fn an_offer_that_moves_away_is_heard_where_it_goes() {
 fn a_driver_that_starts_again_in_its_first_seconds_is_heard() {
     let mut world = World::of(26);
     let listener = world.rider();
-    world.command(listener, Command::Move(place(NEAR))).unwrap();
+    world.execute(listener, Action::Move(place(NEAR))).unwrap();
     let driver = world.driver(HERE);
     let accepted = |world: &World| {
         world.hosts[listener].market.as_ref().unwrap().snapshot(world.time(listener)).accepted
     };
     let mut cheaper = profile();
     cheaper.tariff.base = 200;
-    world.command(driver, Command::GoOnline(cheaper)).unwrap();
+    world.execute(driver, Action::GoOnline(cheaper)).unwrap();
     let late = world.rider();
-    world.command(late, Command::Move(place(NEAR))).unwrap();
+    world.execute(late, Action::Move(place(NEAR))).unwrap();
     world.run(1_000);
     let before = accepted(&world);
     world.crash(driver);
     world.start(driver);
-    world.command(driver, Command::Move(place(HERE))).unwrap();
-    world.command(driver, Command::GoOnline(profile())).unwrap();
+    world.execute(driver, Action::Move(place(HERE))).unwrap();
+    world.execute(driver, Action::GoOnline(profile())).unwrap();
     world.run(300);
     assert_eq!(accepted(&world), before + 1, "its peers had not heard too much of it");
     // And the one who came late hears it, too.
@@ -510,7 +508,7 @@ fn a_rider_gossips_no_offer_for_ten_seconds() {
     let published = |knows_car: bool, ms: u64| {
         let mut world = World::of(34);
         let rider = world.rider();
-        world.command(rider, Command::Move(place(NEAR))).unwrap();
+        world.execute(rider, Action::Move(place(NEAR))).unwrap();
         if knows_car {
             // Its driver thinks about it.
             world.driver_with(HERE, |_| {}, |profile| profile.accept_mode = AcceptMode::Ask);
@@ -533,9 +531,9 @@ fn shutting_down_withdraws_the_offer_and_refuses_business() {
     let rider = world.rider();
     world.request(rider, "40.9000,-73.9000", THERE);
     world.run(1_000);
-    world.command(driver, Command::Shutdown).unwrap();
-    let error = world.command(driver, Command::GoOnline(profile())).unwrap_err();
-    assert_eq!(error, CommandError::ShuttingDown);
+    world.execute(driver, Action::Shutdown).unwrap();
+    let error = world.execute(driver, Action::GoOnline(profile())).unwrap_err();
+    assert_eq!(error, Refusal::ShuttingDown);
     assert!(world.hosts[driver].events.iter().any(|event| matches!(event, Event::OfferWithdrawn { .. })));
 }
 
@@ -585,7 +583,7 @@ fn a_shift_key_that_ends_during_a_ride_changes_when_the_ride_does() {
     world.run(12 * 3_600_000 + 10_000);
     assert_eq!(world.peer(driver), before);
     let at_driver = world.last_ride(driver).unwrap().ride;
-    world.command(driver, Command::Complete(at_driver, Completion::default())).unwrap();
+    world.execute(driver, Action::Complete(at_driver, Completion::default())).unwrap();
     assert!(world.run_until(5_000, |world| world.peer(driver) != before));
 }
 
@@ -610,7 +608,7 @@ fn a_silent_driver_costs_one_hedge_step() {
     let silent = world.driver(NEAR);
     let other = world.driver(HERE);
     let rider = world.rider();
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(1_000);
     world.network.cut.insert((silent, rider));
     let begun = world.now_ms;
@@ -635,7 +633,7 @@ fn no_more_than_three_drivers_are_asked_at_once() {
     let mut config = Config::default();
     config.timers.hedge_step = Duration::from_millis(100);
     let rider = world.join(Some(Role::Rider), config);
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     // Nobody waits for a better one of cars that have stood for long.
     world.run(60_000);
     for driver in &drivers {

@@ -1,14 +1,15 @@
 //! Live positions (P8.10): who sees whom, when, and how often.
 
-use hailmesh_market::{Command, CommandError, Input, Origin};
+use hailmesh_market::codes::Refusal;
+use hailmesh_market::{Action, Input, Origin};
 use hailmesh_types::{Duration, GeoPoint, PeerKey};
 use hailmesh_wire::{Frame, FrameContent, Position, RideState};
 
 use crate::scenarios::{finish, firm_pair};
 use crate::world::*;
 
-fn here(text: &str) -> Command {
-    Command::Move(hailmesh_sim::cluster::people::place(text))
+fn here(text: &str) -> Action {
+    Action::Move(hailmesh_sim::cluster::people::place(text))
 }
 
 /// The positions that a host has sent.
@@ -30,20 +31,20 @@ fn a_riders_position_is_told_only_when_its_user_says_so() {
     let (driver, rider, ride) = firm_pair(&mut world);
     let at_driver = world.last_ride(driver).unwrap().ride;
     let seen = |world: &World| world.view(driver, at_driver).seen_at.map(|(point, _)| point.0);
-    world.command(rider, here("40.7612,-73.9770")).unwrap();
+    world.execute(rider, here("40.7612,-73.9770")).unwrap();
     world.run(12_000);
     assert!(told(&world, rider).is_empty());
     assert_eq!(seen(&world), None, "the user has not agreed");
     assert!(!world.view(rider, ride).sharing);
     assert!(world.view(driver, at_driver).sharing, "a driver of a firm ride is seen");
 
-    world.command(rider, Command::SharePosition(true)).unwrap();
+    world.execute(rider, Action::SharePosition(true)).unwrap();
     world.run(100);
     assert_eq!(seen(&world), Some(place("40.7612,-73.9770")));
     assert!(world.view(rider, ride).sharing);
     // At most one position every five seconds, and the last one is not lost.
     for metre in 0..30 {
-        world.command(rider, here(&format!("40.76{:02},-73.9770", 20 + metre))).unwrap();
+        world.execute(rider, here(&format!("40.76{:02},-73.9770", 20 + metre))).unwrap();
         world.run(250);
     }
     world.run(6_000);
@@ -51,16 +52,16 @@ fn a_riders_position_is_told_only_when_its_user_says_so() {
     assert_eq!(said.len(), 3, "at once, and after five and ten seconds: {said:?}");
     assert_eq!(seen(&world), Some(place("40.7649,-73.9770")));
 
-    world.command(rider, Command::SharePosition(false)).unwrap();
-    world.command(rider, here("40.7650,-73.9770")).unwrap();
+    world.execute(rider, Action::SharePosition(false)).unwrap();
+    world.execute(rider, here("40.7650,-73.9770")).unwrap();
     world.run(10_000);
     assert_eq!(seen(&world), Some(place("40.7649,-73.9770")), "consent is taken back");
 
     // Consent ends with the ride, and so does what was seen.
-    world.command(rider, Command::SharePosition(true)).unwrap();
+    world.execute(rider, Action::SharePosition(true)).unwrap();
     finish(&mut world, driver, rider, ride);
     let after = told(&world, rider).len();
-    world.command(rider, here("40.7660,-73.9770")).unwrap();
+    world.execute(rider, here("40.7660,-73.9770")).unwrap();
     world.run(10_000);
     assert_eq!(told(&world, rider).len(), after);
     assert_eq!((seen(&world), world.view(rider, ride).seen_at), (None, None));
@@ -80,15 +81,15 @@ fn the_time_to_the_pickup_follows_the_car() {
     let before = Some(first.unwrap().saturating_sub(Duration::from_secs(14)));
     assert_eq!(eta(&world), (before, before), "it counts down for 15 s after the car was heard of");
     // A hundred metres short of it, and then on a detour.
-    world.command(driver, here("40.7606,-73.9776")).unwrap();
+    world.execute(driver, here("40.7606,-73.9776")).unwrap();
     world.run(1_000);
     let (near, own) = eta(&world);
     assert!(near < before && near == own, "{near:?}, {own:?}");
     world.run(10_000);
-    world.command(driver, here("40.7700,-73.9776")).unwrap();
+    world.execute(driver, here("40.7700,-73.9776")).unwrap();
     world.run(1_000);
     assert!(eta(&world).0 > near);
-    world.command(driver, Command::Arrive(at_driver)).unwrap();
+    world.execute(driver, Action::Arrive(at_driver)).unwrap();
     world.run(1_000);
     assert_eq!(eta(&world), (None, None), "it is there");
 }
@@ -104,8 +105,8 @@ fn a_driver_that_does_not_move_is_seen_from_firm_on() {
     assert!(at < world.time(rider), "it says when it was measured");
     world.run(30_000);
     assert_eq!(told(&world, driver).len(), 1, "no news, no frame");
-    let refused = world.command(driver, Command::SharePosition(true));
-    assert!(matches!(refused, Err(CommandError::WrongRole(_))), "{refused:?}");
+    let refused = world.execute(driver, Action::SharePosition(true));
+    assert!(matches!(refused, Err(Refusal::DriverAlwaysShares)), "{refused:?}");
     // The node stores no positions: after a restart it has seen none.
     world.crash(rider);
     world.start(rider);
@@ -119,11 +120,11 @@ fn whoever_books_a_car_does_not_see_where_its_shift_began() {
     let rider = world.rider();
     let ride = world.request(rider, "40.7600,-73.9840", "40.7484,-73.9857");
     assert!(world.run_until(10_000, |world| world.state(rider, ride) == Some(RideState::EnRoute)));
-    world.command(driver, here("40.7582,-73.9853")).unwrap();
+    world.execute(driver, here("40.7582,-73.9853")).unwrap();
     world.run(10_000);
     assert!(told(&world, driver).is_empty());
     assert!(world.view(rider, ride).eta.is_some(), "the time is known all the same");
-    world.command(driver, here("40.7599,-73.9841")).unwrap();
+    world.execute(driver, here("40.7599,-73.9841")).unwrap();
     world.run(10_000);
     assert_eq!(told(&world, driver).len(), 1, "beside the rider");
 }
@@ -140,7 +141,7 @@ fn positions_go_through_relays_less_often() {
         let before = told(world, driver).len();
         for _ in 0..60 {
             places += 1;
-            world.command(driver, here(&format!("40.75{places:03},-73.9855"))).unwrap();
+            world.execute(driver, here(&format!("40.75{places:03},-73.9855"))).unwrap();
             world.run(1_000);
         }
         told(world, driver).len() - before

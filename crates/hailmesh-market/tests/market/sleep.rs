@@ -1,6 +1,6 @@
 //! A phone's screen is locked at any moment of a ride (P8.17).
 
-use hailmesh_market::{Command, Completion, Event, RideId};
+use hailmesh_market::{Action, Completion, Event, RideId};
 use hailmesh_wire::{Kind, RideState};
 
 use crate::scenarios::{HERE, NEAR, THERE, board, finish};
@@ -55,7 +55,7 @@ impl Trip {
     }
 
     fn type_code(&mut self, code: &str) {
-        self.world.command(self.driver, Command::Board(self.drivers_ride(), code.to_owned())).unwrap();
+        self.world.execute(self.driver, Action::Board(self.drivers_ride(), code.to_owned())).unwrap();
     }
 
     fn code(&mut self) -> String {
@@ -118,16 +118,16 @@ fn a_rider_that_wakes_no_longer_sees_a_car_that_has_gone_offline() {
     let (leaves, returns, rider) = (world.driver(HERE), world.driver(HERE), world.rider());
     let cars =
         |world: &World| world.hosts[rider].market.as_ref().unwrap().snapshot(world.time(rider)).drivers;
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(30_000);
     assert_eq!(cars(&world), 2);
 
     world.freeze(rider);
     for driver in [leaves, returns] {
-        world.command(driver, Command::GoOffline).unwrap();
+        world.execute(driver, Action::GoOffline).unwrap();
     }
     world.run(1_000);
-    world.command(returns, Command::GoOnline(profile())).unwrap();
+    world.execute(returns, Action::GoOnline(profile())).unwrap();
     world.run(SHORT_MS);
     world.thaw(rider);
     assert_eq!(cars(&world), 2);
@@ -173,16 +173,16 @@ fn a_rider_boards_with_the_long_code_and_sleeps_through_the_ride() {
     let code = trip.world.view(rider, trip.ride).boarding_secret.unwrap().0;
     trip.world.freeze(rider);
     trip.world.run(60_000);
-    trip.world.command(driver, Command::Arrive(ride)).unwrap();
-    trip.world.command(driver, Command::Board(ride, code)).unwrap();
+    trip.world.execute(driver, Action::Arrive(ride)).unwrap();
+    trip.world.execute(driver, Action::Board(ride, code)).unwrap();
     trip.world.run(LONG_MS);
-    trip.world.command(driver, Command::Complete(ride, Completion::default())).unwrap();
+    trip.world.execute(driver, Action::Complete(ride, Completion::default())).unwrap();
     trip.world.run(SHORT_MS);
     trip.wake(rider);
     // Its node saw nothing of the ride, so it may ask the user.
     let view = trip.world.view(rider, trip.ride);
     if let (Some(_), Some(total)) = (view.doubt, view.total) {
-        trip.world.command(rider, Command::AcceptFare(trip.ride, total)).unwrap();
+        trip.world.execute(rider, Action::AcceptFare(trip.ride, total)).unwrap();
         trip.world.run(1_000);
     }
     trip.assert_both(RideState::Completed);
@@ -195,7 +195,7 @@ fn a_bill_is_signed_by_both_when_either_side_sleeps_through_its_deadline() {
         let (driver, rider, ride) = (trip.driver, trip.rider, trip.drivers_ride());
         board(&mut trip.world, driver, rider, trip.ride);
         trip.world.run(LONG_MS);
-        trip.world.command(driver, Command::Complete(ride, Completion::default())).unwrap();
+        trip.world.execute(driver, Action::Complete(ride, Completion::default())).unwrap();
         trip.sleep(if is_rider { rider } else { driver }, LONG_MS);
         trip.assert_both(RideState::Completed);
         assert_eq!(trip.world.times_sent(rider, Kind::Cosign).min(1), 1, "{}", trip.world.transcript());

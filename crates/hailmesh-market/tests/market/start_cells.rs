@@ -1,6 +1,6 @@
 //! Cars that show a coarse cell where their shift began (P14.9), with drivers who decide.
 
-use hailmesh_market::Command;
+use hailmesh_market::Action;
 use hailmesh_types::{Cell, Resolution};
 use hailmesh_wire::{AcceptMode, DriverOffer, RideState, Signed};
 
@@ -40,14 +40,14 @@ fn a_car_shows_where_its_rider_got_out_but_never_its_home_nearby() {
         agree(&mut world, driver, rider);
         board(&mut world, driver, rider, ride);
         world.run(60_000);
-        world.command(driver, Command::Move(place(billed_at))).unwrap();
+        world.execute(driver, Action::Move(place(billed_at))).unwrap();
         complete(&mut world, driver, rider, ride);
         assert_eq!(published(&mut world, driver), resolution);
         if stays {
-            world.command(driver, Command::GoOffline).unwrap();
-            world.command(driver, Command::GoOnline(profile())).unwrap();
+            world.execute(driver, Action::GoOffline).unwrap();
+            world.execute(driver, Action::GoOnline(profile())).unwrap();
         } else {
-            world.command(driver, Command::Move(place(&home))).unwrap();
+            world.execute(driver, Action::Move(place(&home))).unwrap();
         }
         assert_eq!(published(&mut world, driver), coarse);
     }
@@ -58,7 +58,7 @@ fn a_car_that_proves_far_within_its_cell_makes_the_rider_ask_a_nearer_one_at_onc
     let mut world = World::of(46);
     let (far, near) = (hidden(&mut world, &north(-400.0)), person(&mut world, &north(300.0)));
     let rider = world.rider();
-    world.command(rider, Command::Move(place(&north(50.0)))).unwrap();
+    world.execute(rider, Action::Move(place(&north(50.0)))).unwrap();
     world.run(30_000);
     world.request(rider, &north(50.0), THERE);
     agree(&mut world, far, rider);
@@ -74,7 +74,7 @@ fn a_crowd_in_one_coarse_cell_does_not_hide_the_other_cars() {
     }
     person(&mut world, &north(200.0));
     let rider = world.rider();
-    world.command(rider, Command::Move(place(&north(0.0)))).unwrap();
+    world.execute(rider, Action::Move(place(&north(0.0)))).unwrap();
     world.run(15_000);
     let ride = world.request(rider, &north(0.0), THERE);
     world.run(2_000);

@@ -2,7 +2,7 @@
 
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::route::{Itinerary, NewRoute, RouteCommand};
-use hailmesh_market::{Command, Completion, NoteCommand, Record, RideOrder, Waypoint};
+use hailmesh_market::{Action, Completion, NoteCommand, Record, RideOrder, Waypoint};
 use hailmesh_types::Text;
 use hailmesh_wire::route::RouteNote;
 use hailmesh_wire::{
@@ -39,7 +39,7 @@ impl Pair {
         let mut pair = Self { world, driver, rider, at_driver, ride };
         assert_eq!(pair.routes(|it| (it.stops, it.via.len())), [(stops, 0), (stops, stops)]);
         if mode == AcceptMode::Ask {
-            pair.drive(Command::Accept).unwrap();
+            pair.drive(Action::Accept).unwrap();
         }
         assert!(pair.world.run_until(60_000, |world| world.last_state(rider) == Some(RideState::EnRoute)));
         pair
@@ -56,7 +56,7 @@ impl Pair {
     /// The car is there five minutes later, and its rider has heard that.
     pub(crate) fn travel_to(&mut self, at: &str) {
         self.world.run(300_000);
-        self.drive(|_| Command::Move(place(at))).unwrap();
+        self.drive(|_| Action::Move(place(at))).unwrap();
         self.world.run(1_000);
     }
 
@@ -69,7 +69,7 @@ impl Pair {
     }
 
     pub(crate) fn send_plain_bill(&mut self) {
-        self.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+        self.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
         self.world.run(1_000);
     }
 
@@ -117,7 +117,7 @@ fn three_stops_with_the_longest_labels_find_room_after_all_messages() {
     order.via = vec![Waypoint::new(place(PHARMACY).0, Text::of_characters("東".repeat(200)).unwrap()); 3];
     let mut pair = Pair::ordered(order, AcceptMode::Ask);
     for (name, ride) in [(pair.rider, pair.ride), (pair.driver, pair.at_driver)] {
-        while pair.world.say_note(name, NoteCommand::Phrase(ride, Phrase::Okay)).is_ok() {}
+        while pair.world.execute(name, NoteCommand::Phrase(ride, Phrase::Okay)).is_ok() {}
     }
     pair.board();
     pair.world.run(60_000);
@@ -178,8 +178,8 @@ fn the_driver_can_call_and_carry_a_passenger_whose_booker_sleeps() {
     let mut order = order(&[], THERE);
     (order.request.phone, order.is_for_passenger) = (Text::new("+12125550100").unwrap(), true);
     let mut pair = Pair::ordered(order, AcceptMode::Ask);
-    pair.ride(|_| Command::SharePosition(true)).unwrap();
-    pair.ride(|_| Command::Move(place(AIRPORT))).unwrap();
+    pair.ride(|_| Action::SharePosition(true)).unwrap();
+    pair.ride(|_| Action::Move(place(AIRPORT))).unwrap();
     pair.world.run(6_000);
     assert_eq!(pair.world.view(pair.driver, pair.at_driver).seen_at, None, "the booker is elsewhere");
     let secret = pair.secret();
@@ -190,8 +190,8 @@ fn the_driver_can_call_and_carry_a_passenger_whose_booker_sleeps() {
     );
 
     pair.travel_to(NEAR);
-    pair.drive(Command::Arrive).unwrap();
-    pair.drive(|ride| Command::Board(ride, secret.clone())).unwrap();
+    pair.drive(Action::Arrive).unwrap();
+    pair.drive(|ride| Action::Board(ride, secret.clone())).unwrap();
     pair.travel_to(THERE);
     pair.send_plain_bill();
     pair.world.run(900_000);

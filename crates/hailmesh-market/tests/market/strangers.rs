@@ -1,6 +1,6 @@
 //! Cars that do not exist, beside some that do (P5.14), and riders that do not want a car (P20.2).
 
-use hailmesh_market::{Command, Config, Input, Origin, Role, SideState};
+use hailmesh_market::{Action, Config, Input, Origin, Role, SideState};
 use hailmesh_sim::adversary::{Attacker, Behaviour, SHOWN, Setup};
 use hailmesh_types::{Cell, Duration, NetworkName, Resolution};
 use hailmesh_wire::{Address, AnyStatement, DriverOffer, Kind, RideState, Signed};
@@ -19,7 +19,7 @@ fn street(seed: u64, fakes: usize, radius_m: f64) -> (World, Name) {
     let mut world = World::of(seed);
     world.network.latency_ms = (20, 100);
     let rider = world.rider();
-    world.command(rider, Command::Move(place(HERE))).unwrap();
+    world.execute(rider, Action::Move(place(HERE))).unwrap();
     for at in HONEST {
         world.driver(at);
     }
@@ -84,7 +84,7 @@ fn a_rider_whom_silent_cars_keep_waiting_is_told_once() {
     assert_eq!(world.warned(rider, "may not exist"), 1);
 }
 
-/// So many cars beside the rider that agree and vanish, all of one person, who has so many addresses.
+/// A search among cars that agree and vanish, all of one person with several addresses.
 /// Returns how long the rider searches, and how many of them it has trusted.
 fn search_among_vanishing(behaviour: Behaviour, cars: u32, addresses: u8) -> (u64, usize) {
     let seed = 425;
@@ -169,7 +169,7 @@ fn kept_busy(seed: u64) -> (usize, u64) {
     let riders: Vec<Name> = (0..61).map(|_| world.rider()).collect();
     let honest = world.rider();
     for rider in riders.iter().chain([&honest]) {
-        world.command(*rider, Command::Move(place(HERE))).unwrap();
+        world.execute(*rider, Action::Move(place(HERE))).unwrap();
     }
     world.run(10_000);
     world.network.cut.extend(riders.iter().map(|rider| (driver, *rider)));
@@ -183,7 +183,7 @@ fn kept_busy(seed: u64) -> (usize, u64) {
     let mut quiet = World::of(seed);
     quiet.driver(HERE);
     let alone = quiet.rider();
-    quiet.command(alone, Command::Move(place(HERE))).unwrap();
+    quiet.execute(alone, Action::Move(place(HERE))).unwrap();
     quiet.run(10_000);
     (held, took - firm_after(&mut quiet, alone))
 }
@@ -203,7 +203,7 @@ fn nor_do_they_keep_four_drivers() {
     let drivers = [(); 4].map(|()| world.driver(HERE));
     let riders: Vec<Name> = (0..60).map(|_| world.rider()).collect();
     for rider in &riders {
-        world.command(*rider, Command::Move(place(HERE))).unwrap();
+        world.execute(*rider, Action::Move(place(HERE))).unwrap();
     }
     world.run(10_000);
     world.network.cut.extend(riders.iter().flat_map(|rider| drivers.map(|driver| (driver, *rider))));
@@ -221,7 +221,7 @@ fn nor_do_riders_that_confirm_and_vanish() {
     for rider in &riders {
         let (peer, origin) = (world.peer(*rider), Origin::Prefix([192, 0, 2, 7, 0, 0, 0, 0]));
         world.input(driver, Input::PeerConnected { peer, origin });
-        world.command(*rider, Command::Move(place(HERE))).unwrap();
+        world.execute(*rider, Action::Move(place(HERE))).unwrap();
     }
     world.run(10_000);
     let is_bound = |world: &World| {
@@ -256,7 +256,7 @@ fn booked_and_cancelled(after_ms: u64) -> (u64, bool) {
     for rider in &riders {
         let (peer, origin) = (world.peer(*rider), Origin::Prefix([192, 0, 2, 7, 0, 0, 0, 0]));
         world.input(driver, Input::PeerConnected { peer, origin });
-        world.command(*rider, Command::Move(place(HERE))).unwrap();
+        world.execute(*rider, Action::Move(place(HERE))).unwrap();
     }
     world.run(1_000);
     let began_ms = world.now_ms;
@@ -270,7 +270,7 @@ fn booked_and_cancelled(after_ms: u64) -> (u64, bool) {
             world.network.deaf.clear();
             held_ms += after_ms;
         }
-        world.command(rider, Command::Cancel(ride)).unwrap();
+        world.execute(rider, Action::Cancel(ride)).unwrap();
         world.run(100);
     }
     let share = held_ms * 100 / (world.now_ms - began_ms);
@@ -298,16 +298,16 @@ fn a_car_is_not_shown_near_its_drivers_home() {
     let home = hailmesh_types::Cell::at(*place(HERE).expose(), hailmesh_types::Resolution::TOPIC);
     let driver = world.driver_with(HERE, |config| config.home = Some(home), |_| {});
     let rider = world.rider();
-    world.command(rider, Command::Move(place(HERE))).unwrap();
+    world.execute(rider, Action::Move(place(HERE))).unwrap();
     let known =
         |world: &World| world.hosts[rider].market.as_ref().unwrap().snapshot(world.time(rider)).drivers;
     world.run(30_000);
     assert_eq!((known(&world), world.warned(driver, "")), (0, 1));
     // On the way to work it appears, and on the way home it disappears.
-    world.command(driver, Command::Move(place("40.7061,-74.0087"))).unwrap();
-    world.command(rider, Command::Move(place("40.7061,-74.0087"))).unwrap();
+    world.execute(driver, Action::Move(place("40.7061,-74.0087"))).unwrap();
+    world.execute(rider, Action::Move(place("40.7061,-74.0087"))).unwrap();
     assert!(world.run_until(20_000, |world| known(world) == 1));
-    world.command(driver, Command::Move(place(HERE))).unwrap();
+    world.execute(driver, Action::Move(place(HERE))).unwrap();
     assert!(world.run_until(20_000, |world| known(world) == 0));
 }
 
@@ -318,7 +318,7 @@ fn followed(seed: u64, configure: impl Fn(&mut Config)) -> Vec<Cell> {
     let way = ["40.7625,-73.9785", "40.7700,-73.9700", "40.7061,-74.0087", "40.7700,-73.9700", HERE];
     let mut cells = Vec::new();
     for stop in [HERE].into_iter().chain(way) {
-        world.command(driver, Command::Move(place(stop))).unwrap();
+        world.execute(driver, Action::Move(place(stop))).unwrap();
         for _ in 0..10 {
             world.run(6_000);
             let offer = world.hosts[driver].offer.clone().map(|bytes| AnyStatement::decode(bytes).unwrap());
@@ -370,13 +370,13 @@ fn a_node_that_runs_for_days_hides_where_each_shift_begins() {
     let mut world = World::of(455);
     let driver = world.driver_with(THERE, |config| config.hide_start = true, |_| {});
     for (break_ms, shown) in [(600_000, profile().precision), (3_600_000, Resolution::RIDER)] {
-        world.command(driver, Command::GoOffline).unwrap();
+        world.execute(driver, Action::GoOffline).unwrap();
         world.run(break_ms);
         world.go_online_at(driver, HERE, profile());
         let offer = Signed::<DriverOffer>::decode(world.hosts[driver].offer.clone().unwrap()).unwrap();
         assert_eq!(offer.body().cell, Cell::at(*place(HERE).expose(), shown), "after {break_ms} ms");
     }
-    world.command(driver, Command::Move(place(THERE))).unwrap();
+    world.execute(driver, Action::Move(place(THERE))).unwrap();
     world.run(60_000);
     let offer = Signed::<DriverOffer>::decode(world.hosts[driver].offer.clone().unwrap()).unwrap();
     assert_eq!(
@@ -391,7 +391,7 @@ fn bad_luck_is_not_malice() {
     let pair = |seed| {
         let mut world = World::of(seed);
         let (driver, rider) = (world.driver(HERE), world.rider());
-        world.command(rider, Command::Move(place(HERE))).unwrap();
+        world.execute(rider, Action::Move(place(HERE))).unwrap();
         world.run(10_000);
         (world, driver, rider)
     };
@@ -422,7 +422,7 @@ fn bad_luck_is_not_malice() {
     // Two riders have one address, and the phone of the first dies as soon as a car is held for it.
     let (mut world, driver, unlucky) = pair(463);
     let rider = world.rider();
-    world.command(rider, Command::Move(place(HERE))).unwrap();
+    world.execute(rider, Action::Move(place(HERE))).unwrap();
     for name in [unlucky, rider] {
         let (peer, origin) = (world.peer(name), Origin::Prefix([192, 0, 2, 7, 0, 0, 0, 0]));
         world.input(driver, Input::PeerConnected { peer, origin });
@@ -442,7 +442,7 @@ fn riders_behind_one_address_pay_for_each_other() {
     for rider in &riders {
         let (peer, origin) = (world.peer(*rider), Origin::Prefix([192, 0, 2, 7, 0, 0, 0, 0]));
         world.input(driver, Input::PeerConnected { peer, origin });
-        world.command(*rider, Command::Move(place(HERE))).unwrap();
+        world.execute(*rider, Action::Move(place(HERE))).unwrap();
     }
     world.run(10_000);
     for (turn, rider) in riders.into_iter().enumerate() {
@@ -452,7 +452,7 @@ fn riders_behind_one_address_pay_for_each_other() {
         // Some find a nearer car a minute later, now and then two in a row.
         world.run(60_000);
         if matches!(turn % 14, 3 | 10 | 11) {
-            world.command(rider, Command::Cancel(ride)).unwrap();
+            world.execute(rider, Action::Cancel(ride)).unwrap();
             world.run(1_000);
         } else {
             board(&mut world, driver, rider, ride);
@@ -460,7 +460,7 @@ fn riders_behind_one_address_pay_for_each_other() {
             complete(&mut world, driver, rider, ride);
         }
         // The driver is in the same place again when its next offer goes out.
-        world.command(driver, Command::Move(place(HERE))).unwrap();
+        world.execute(driver, Action::Move(place(HERE))).unwrap();
         world.run(15_000);
     }
 }
@@ -494,7 +494,7 @@ fn a_rude_browser_answers_for_itself_until_several_at_one_address_are_rude() {
         let (peer, origin) = (world.peer(*rider), Origin::Prefix([192, 0, 2, 7, 0, 0, 0, 0]));
         world.input(driver, Input::PeerConnected { peer, origin });
         world.hosts[driver].market.as_mut().unwrap().peer_is_browser(peer);
-        world.command(*rider, Command::Move(place(HERE))).unwrap();
+        world.execute(*rider, Action::Move(place(HERE))).unwrap();
     }
     world.run(10_000);
     let mut books_and_leaves = |rider: usize| {
@@ -502,7 +502,7 @@ fn a_rude_browser_answers_for_itself_until_several_at_one_address_are_rude() {
         let is_served =
             world.run_until(5_000, |world| world.state(riders[rider], ride) == Some(RideState::Firm));
         world.run(if is_served { 20_000 } else { 0 });
-        world.command(riders[rider], Command::Cancel(ride)).unwrap();
+        world.execute(riders[rider], Action::Cancel(ride)).unwrap();
         world.run(15_000);
         is_served
     };

@@ -1,7 +1,8 @@
 //! What both users see of a ride that does not go as planned: silence, fees, disputes, wrong codes.
 
 use ed25519_dalek::SigningKey;
-use hailmesh_market::{Command, CommandError, Completion, Event, Input, Origin, RideView, Role};
+use hailmesh_market::codes::Refusal;
+use hailmesh_market::{Action, Completion, Event, Input, Origin, RideView, Role};
 use hailmesh_types::{Amount, Duration, PeerKey, Text};
 use hailmesh_wire::{
     Accept, AnyStatement, Arrived, Attachment, Complete, Dispute, DropPlace, Frame, FrameContent, Kind,
@@ -22,9 +23,9 @@ impl Pair {
 
     /// The rider sees the car at the pickup, and its driver says that it is there.
     pub(crate) fn arrive_at_pickup(&mut self) {
-        self.world.command(self.driver, Command::Move(place(NEAR))).unwrap();
+        self.world.execute(self.driver, Action::Move(place(NEAR))).unwrap();
         self.world.run(5_000);
-        self.drive(Command::Arrive).unwrap();
+        self.drive(Action::Arrive).unwrap();
     }
 
     /// What the driver and the rider see.
@@ -80,7 +81,7 @@ fn the_state_of_the_connection_shows_until_the_ride_is_over() {
     assert_eq!(after(&mut pair, Input::Timeout), (false, false));
     assert_eq!(after(&mut pair, Input::PeerGone { peer }), (true, false));
     assert_eq!(after(&mut pair, Input::PeerConnected { peer, origin }), (false, true));
-    pair.ride(Command::Cancel).unwrap();
+    pair.ride(Action::Cancel).unwrap();
     assert_eq!(after(&mut pair, Input::Timeout), (false, false));
     assert_eq!(after(&mut pair, Input::PeerGone { peer }), (false, false));
 }
@@ -96,7 +97,7 @@ fn deadline_fee_and_signature_show_when_they_matter() {
     assert_eq!(pair.both(|view| view.late_at), [None; 2]);
     pair.board();
     assert_eq!(pair.both(|view| (view.cancel_fee, view.signed)), [(None, false); 2]);
-    pair.drive(|ride| Command::Complete(ride, Completion::default())).unwrap();
+    pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
     assert_eq!(pair.both(|view| (view.signed, view.claimed, view.conceded)), [(true, None, None); 2]);
 }
@@ -106,7 +107,7 @@ fn a_ride_has_a_name_once_it_has_a_car() {
     let mut pair = Pair::under_way(603);
     let [at_driver, name] = pair.both(|view| view.name);
     assert!(name.is_some() && name == at_driver);
-    pair.drive(Command::Cancel).unwrap();
+    pair.drive(Action::Cancel).unwrap();
     pair.world.run(500);
     assert_eq!(pair.both(|view| (view.state, view.name))[1], (RideState::Requested, name));
     assert_eq!(pair.both(|view| view.claimed), [None; 2]);
@@ -128,7 +129,7 @@ fn both_see_the_fee_that_the_rider_saw_before_it_cancelled() {
         pair.world.run(after_ms);
         let fee = pair.both(|view| view.cancel_fee)[1].filter(|fee| *fee > Amount::ZERO);
         assert_eq!(fee.is_none(), is_free);
-        pair.ride(Command::Cancel).unwrap();
+        pair.ride(Action::Cancel).unwrap();
         pair.world.run(1_000);
         assert_eq!(pair.both(|view| (view.conceded, view.cancel_fee, view.late_at)), [(fee, None, None); 2]);
     }
@@ -141,13 +142,12 @@ fn a_no_show_counts_from_the_arrival_and_reaches_a_rider_who_was_away() {
     pair.world.run(30_000);
     pair.world.crash(pair.driver);
     pair.world.start(pair.driver);
-    let Err(CommandError::TooEarly(left_s)) = pair.drive(Command::NoShow) else {
-        panic!("it has not waited")
-    };
+    let Err(Refusal::TooEarly { time_ms }) = pair.drive(Action::NoShow) else { panic!("it has not waited") };
+    let left_s = u64::from(time_ms.as_millis().div_ceil(1_000));
     pair.world.run(left_s * 1_000);
     pair.cut();
-    pair.drive(Command::NoShow).unwrap();
-    assert!(matches!(pair.drive(Command::NoShow), Err(CommandError::WrongState { .. })));
+    pair.drive(Action::NoShow).unwrap();
+    assert!(matches!(pair.drive(Action::NoShow), Err(Refusal::WrongState { .. })));
     pair.world.run(1_000);
     pair.heal();
     pair.world.run(60_000);
@@ -165,12 +165,12 @@ fn a_dispute_names_the_bill_and_is_told_once() {
     let mut pair = Pair::under_way(607);
     pair.board();
     let toll = Completion { extra: Some(usd(900).amount), ..Completion::default() };
-    pair.drive(|ride| Command::Complete(ride, toll)).unwrap();
+    pair.drive(|ride| Action::Complete(ride, toll)).unwrap();
     pair.world.run(1_000);
-    pair.drive(|ride| Command::Dispute(ride, Text::new("unpaid").unwrap())).unwrap();
+    pair.drive(|ride| Action::Dispute(ride, Text::new("unpaid").unwrap())).unwrap();
     pair.world.run(1_000);
     pair.say(&pair.said::<Dispute>());
-    pair.ride(|ride| Command::Dispute(ride, Text::new("no bridge").unwrap())).unwrap();
+    pair.ride(|ride| Action::Dispute(ride, Text::new("no bridge").unwrap())).unwrap();
     pair.world.run(1_000);
     let of_rider = pair.world.statements::<Dispute>(pair.rider, Whose::Own).remove(0);
     assert_eq!(of_rider.body().about, pair.said::<Complete>().id());
@@ -187,7 +187,7 @@ fn a_driver_hears_how_many_tries_are_left() {
     for told in ["2 tries are left", "1 try is left", "no more codes"] {
         assert!(pair.both(|view| view.boarding_code)[1].is_some());
         assert_eq!(pair.notices(pair.rider), [""; 0]);
-        pair.drive(|ride| Command::Board(ride, "000000".to_owned())).unwrap();
+        pair.drive(|ride| Action::Board(ride, "000000".to_owned())).unwrap();
         pair.world.run(3_000);
         let mut events = pair.world.hosts[pair.driver].events.iter();
         let last = events.rfind(|event| matches!(event, Event::BoardingRefused { .. }));
@@ -202,7 +202,7 @@ fn a_metered_ride_is_billed_for_the_time_on_board() {
     let mut pair = Pair::with_request(609, |request| request.to = None);
     pair.board();
     pair.world.run(59_900);
-    pair.drive(|ride| Command::Complete(ride, Completion { dist_m: Some(400), ..Completion::default() }))
+    pair.drive(|ride| Action::Complete(ride, Completion { dist_m: Some(400), ..Completion::default() }))
         .unwrap();
     assert_eq!(pair.said::<Complete>().body().ride_time, Duration::from_secs(60));
 }
@@ -268,8 +268,8 @@ fn the_answer_to_a_status_brings_what_the_asker_lacks_and_no_more() {
 fn a_dispute_is_delivered_after_the_ride_has_ended() {
     let mut pair = Pair::under_way(614);
     pair.world.network.drops = Some(|kind, _| kind == Kind::Dispute);
-    pair.drive(|ride| Command::Dispute(ride, Text::new("rude").unwrap())).unwrap();
-    pair.drive(Command::Cancel).unwrap();
+    pair.drive(|ride| Action::Dispute(ride, Text::new("rude").unwrap())).unwrap();
+    pair.drive(Action::Cancel).unwrap();
     pair.world.run(1_000);
     assert_eq!(pair.heard::<Dispute>(), 0);
     pair.world.network.drops = None;
@@ -282,7 +282,7 @@ fn a_driver_whose_statements_are_answered_does_not_take_its_rider_for_gone() {
     let mut pair = Pair::under_way(615);
     pair.world.network.drops = Some(|kind, _| kind == Kind::Status);
     pair.world.run(50_000);
-    pair.drive(Command::Arrive).unwrap();
+    pair.drive(Action::Arrive).unwrap();
     pair.world.run(50_000);
     assert_eq!(pair.notices(pair.driver), [""; 0]);
     pair.world.run(30_000);
@@ -295,10 +295,10 @@ fn a_receipt_holds_the_last_word_of_each_side_and_nothing_of_the_way() {
     pair.arrive_at_pickup();
     pair.world.run(20_000);
     for text in ["first", "second"] {
-        pair.drive(|ride| Command::Dispute(ride, Text::new(text).unwrap())).unwrap();
+        pair.drive(|ride| Action::Dispute(ride, Text::new(text).unwrap())).unwrap();
         pair.world.run(1_000);
     }
-    pair.ride(Command::Cancel).unwrap();
+    pair.ride(Action::Cancel).unwrap();
     pair.world.run(1_000);
     let receipt = pair.world.hosts[pair.driver].market.as_ref().unwrap().receipt(pair.at_driver).unwrap();
     let statements = Receipt::decode(&receipt).unwrap().statements;
@@ -316,7 +316,7 @@ fn a_node_remembers_its_last_1024_rides() {
     let rider = world.rider();
     let give_up = |_| {
         let ride = world.request(rider, NEAR, THERE);
-        world.command(rider, Command::Cancel(ride)).unwrap();
+        world.execute(rider, Action::Cancel(ride)).unwrap();
         world.run(1);
         ride
     };

@@ -1,7 +1,7 @@
 //! Networks that ask strangers for a proof of work (P16.6).
 
 use ed25519_dalek::SigningKey;
-use hailmesh_market::{Command, Config, Role, Verdict};
+use hailmesh_market::{Action, Config, Role, Verdict};
 use hailmesh_types::{PublicKey, StatementId};
 use hailmesh_wire::{AnyStatement, Frame, FrameContent, Kind, RejectReason, Request, RideState, pow_search};
 
@@ -19,7 +19,7 @@ fn strangers(world: &mut World) -> (Name, Name) {
     let mut config = Config::default();
     laborious(&mut config);
     let rider = world.join(Some(Role::Rider), config);
-    world.command(rider, Command::Move(place(NEAR))).unwrap();
+    world.execute(rider, Action::Move(place(NEAR))).unwrap();
     (driver, rider)
 }
 
@@ -112,7 +112,7 @@ fn a_certificate_without_an_issuer_replaces_no_work() {
     world.run(100);
     world.work(rider);
     assert!(world.run_until(5_000, |world| world.last_state(driver) == Some(RideState::Firm)));
-    world.command(rider, Command::Cancel(ride)).unwrap();
+    world.execute(rider, Action::Cancel(ride)).unwrap();
     world.run(1_000);
 
     let like = world.statements::<Request>(rider, Whose::Own).remove(0);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
 use hailmesh_market::{
-    Answer, Command, Config, DriverProfile, Event, Input, Record, RideId, RideRequest, RideView, Role,
+    Action, Config, DriverProfile, Event, Input, Record, Response, RideId, RideRequest, RideView, Role,
     WorkOrder,
 };
 use hailmesh_types::{PeerKey, PublicKey};
@@ -118,14 +118,14 @@ impl Shorthand for World {
     }
 
     fn go_online_at(&mut self, driver: Name, at: &str, profile: DriverProfile) {
-        self.command(driver, Command::Move(place(at))).unwrap();
-        self.command(driver, Command::GoOnline(profile)).unwrap();
+        self.execute(driver, Action::Move(place(at))).unwrap();
+        self.execute(driver, Action::GoOnline(profile)).unwrap();
     }
 
     fn ask(&mut self, rider: Name, request: RideRequest) -> RideId {
-        match self.command(rider, Command::RequestRide(Box::new(request))).unwrap() {
-            Answer::Ride(ride) => ride,
-            Answer::Done => panic!("a request gives a ride"),
+        match self.execute(rider, request).unwrap() {
+            Response::Ride(ride) => ride,
+            _ => panic!("a request gives a ride"),
         }
     }
 

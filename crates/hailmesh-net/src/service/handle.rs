@@ -202,7 +202,7 @@ impl Handle {
 /// The events of the service, in order. Dropping it ends the service.
 #[derive(Debug)]
 pub struct Events {
-    queue: mpsc::Receiver<Report>,
+    pub(crate) queue: mpsc::Receiver<Report>,
 }
 
 impl Events {
@@ -213,31 +213,15 @@ impl Events {
     /// The next event; none when the service has ended. Cancelling loses nothing.
     pub async fn next(&mut self) -> Option<Event> {
         loop {
-            if let Some(event) = event_of(self.queue.recv().await?) {
+            if let Report::Event(event) = self.queue.recv().await? {
                 return Some(event);
             }
         }
     }
 
-    /// Waits for an event, appends up to `limit` of those that are there, and returns their
+    /// Waits for a report, appends up to `limit` of those that are there, and returns their
     /// number; 0 when the service has ended. Cancelling loses nothing.
-    pub async fn next_many(&mut self, events: &mut Vec<Event>, limit: usize) -> usize {
-        let Some(first) = self.next().await else { return 0 };
-        let before = events.len();
-        let more = std::iter::from_fn(|| self.queue.try_recv().ok()).filter_map(event_of);
-        events.extend(std::iter::once(first).chain(more).take(limit.max(1)));
-        events.len() - before
-    }
-
-    /// As [`Self::next_many`], with the reports that are no events.
     pub async fn next_reports(&mut self, reports: &mut Vec<Report>, limit: usize) -> usize {
         self.queue.recv_many(reports, limit.max(1)).await
-    }
-}
-
-fn event_of(report: Report) -> Option<Event> {
-    match report {
-        Report::Event(event) => Some(event),
-        Report::Identified { .. } | Report::Browser { .. } | Report::Origin { .. } => None,
     }
 }

@@ -7,7 +7,7 @@
 
 use std::collections::BTreeSet;
 
-use hailmesh_market::{Command, Input, Marketplace, Record, Snapshot};
+use hailmesh_market::{Action, Input, Marketplace, Record, Snapshot};
 use hailmesh_rt::time::Duration;
 use hailmesh_store::Error;
 use hailmesh_types::Private;
@@ -196,7 +196,7 @@ impl Engine {
         };
         for command in coop {
             // The marketplace before has taken each of them.
-            let _ = self.market.coop(self.clock.now(), command);
+            let _ = self.market.execute(self.clock.now(), command);
         }
         self.halt = None;
         self.link.forget_asks();
@@ -224,16 +224,16 @@ impl Engine {
         }
         if let Some(notes) = self.last.notes.clone().filter(|_| self.halt.is_none()) {
             // The ride that they are for may be forgotten.
-            let _ = self.market.note(self.clock.now(), notes);
+            let _ = self.market.execute(self.clock.now(), notes);
             self.drain().await;
         }
-        let position = self.last.position.map(|point| Command::Move(Private(point)));
-        let profile = self.last.profile.clone().map(Command::GoOnline);
+        let position = self.last.position.map(|point| Action::Move(Private(point)));
+        let profile = self.last.profile.clone().map(Action::GoOnline);
         for command in position.into_iter().chain(profile) {
             if self.halt.is_some() {
                 return;
             }
-            if let Err(error) = self.market.command(self.clock.now(), command) {
+            if let Err(error) = self.market.execute(self.clock.now(), command) {
                 self.problem(&error.to_string(), "set the position and the offer again");
             }
             self.drain().await;

@@ -18,11 +18,11 @@ mod translate;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use hailmesh_market::codes::Refusal;
+use hailmesh_market::codes::{Refusal, RefusalKind};
 use hailmesh_market::matching::TravelTime;
 use hailmesh_market::{
-    Action, Command, CommandError, Config as MarketConfig, DriverProfile, Effect, Event, Input, Keys,
-    Marketplace, NoteCommand, OutboundId, Output, Record, Response, Role, SideState, Update,
+    Action, Config as MarketConfig, DriverProfile, Effect, Event, Input, Keys, Marketplace, NoteCommand,
+    OutboundId, Output, Record, Response, Role, SideState, Update,
 };
 use hailmesh_net as net;
 use hailmesh_rt::time::{Duration, Instant, MissedTickBehavior, interval, sleep_until};
@@ -31,7 +31,7 @@ use hailmesh_wire::{AnyStatement, RideState, Topic};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::clock::Clock;
-use crate::error::{ActionError, NodeError};
+use crate::error::{ActionError, NodeError, StartError};
 use crate::events::{EventLog, NodeEvent, RideTag};
 use crate::home_types::Mark;
 use crate::keys::IdentityKey;
@@ -234,7 +234,7 @@ impl Engine {
     ///
     /// # Errors
     /// A value that the marketplace refuses. Other refused commands show in the status.
-    pub(crate) async fn begin(&mut self, commands: Vec<Command>) -> Result<(), CommandError> {
+    pub(crate) async fn begin(&mut self, commands: Vec<Action>) -> Result<(), StartError> {
         self.erase_at_start().await;
         // A relay makes no promises, so it needs no check of the store.
         let store = if self.identity.role.is_some() { self.journal.check().await } else { Ok(()) };
@@ -242,9 +242,11 @@ impl Engine {
         self.collect().await;
         for command in commands {
             self.remember_setting(command.clone());
-            match self.market.command(self.clock.now(), command) {
+            match self.market.execute(self.clock.now(), command) {
                 Ok(_) => {}
-                Err(error @ CommandError::BadValue { .. }) => return Err(error),
+                Err(refusal) if refusal.kind() == RefusalKind::BadValue => {
+                    return Err(StartError::Command(refusal.into()));
+                }
                 Err(error) => self.problem(&error.to_string(), "see `hailmesh doctor`"),
             }
             self.collect().await;
@@ -491,12 +493,11 @@ impl Engine {
             return;
         }
         let result = self.market.execute(self.clock.now(), action.clone());
-        match action {
-            Action::Command(command) if result.is_ok() => self.remember_setting(command),
+        match action.flattened() {
             Action::Note(note @ (NoteCommand::Card(_) | NoteCommand::Places(..))) => {
                 self.last.notes = Some(note)
             }
-            Action::HideStart(hides) if result.is_ok() => self.last.hides_start = Some(hides),
+            action if result.is_ok() => self.remember_setting(action),
             _ => {}
         }
         self.collect().await;
@@ -506,11 +507,12 @@ impl Engine {
         self.flush().await;
     }
 
-    fn remember_setting(&mut self, command: Command) {
+    fn remember_setting(&mut self, command: Action) {
         match command {
-            Command::Move(point) => self.last.position = Some(*point.expose()),
-            Command::GoOnline(profile) => self.last.profile = Some(profile),
-            Command::GoOffline | Command::Shutdown => self.last.profile = None,
+            Action::Move(point) => self.last.position = Some(*point.expose()),
+            Action::HideStart(hides) => self.last.hides_start = Some(hides),
+            Action::GoOnline(profile) => self.last.profile = Some(profile),
+            Action::GoOffline | Action::Shutdown => self.last.profile = None,
             _ => {}
         }
     }
@@ -581,7 +583,7 @@ impl Engine {
         tracing::info!("shutting down");
         if self.halt.is_none() {
             // It fails only if the marketplace has been shut down before.
-            let _ = self.market.command(self.clock.now(), Command::Shutdown);
+            let _ = self.market.execute(self.clock.now(), Action::Shutdown);
             self.last.profile = None;
             self.drain().await;
         }

@@ -1,6 +1,6 @@
 //! Erases other people's contact details on request.
 
-use hailmesh_market::CommandError;
+use hailmesh_market::codes::Refusal;
 use hailmesh_wire::RideState;
 
 use super::NodeHandle;
@@ -21,10 +21,10 @@ impl NodeHandle {
     pub async fn erase_contacts(&self, rides: EndedRides) -> Result<usize, NodeError> {
         // Both questions are answered when the store has every end that the node knows of.
         if let EndedRides::One(ride) = rides {
-            let state = self.ride(ride).await?.ok_or(CommandError::UnknownRide(ride))?.state;
+            let state = self.ride(ride).await?.ok_or(Refusal::UnknownRide { ride })?.state;
             if !state.is_over() {
                 let allowed = vec![RideState::Completed, RideState::Cancelled];
-                return Err(CommandError::WrongState { ride, state, allowed }.into());
+                return Err(Refusal::of_state(ride, state, allowed).into());
             }
         } else {
             self.rides().await?;

@@ -1,6 +1,6 @@
 //! Issuers and their members.
 
-use hailmesh_market::coop::{CoopCommand, CoopView, Vouched};
+use hailmesh_market::coop::{CoopView, Vouched};
 use hailmesh_market::{RideId, Update};
 use hailmesh_types::Message;
 
@@ -11,14 +11,6 @@ use crate::error::NodeError;
 use crate::events::{NodeEvent, RideTag};
 
 impl NodeHandle {
-    /// Executes a command about issuers and their members. The node forgets the command when it stops.
-    ///
-    /// # Errors
-    /// Why the command is refused; [`NodeError::Store`] when its effects may not be durable.
-    pub async fn coop(&self, command: CoopCommand) -> Result<(), NodeError> {
-        Ok(self.execute(command).await.map(drop)?)
-    }
-
     /// Puts a notice into the stream of events, with the machine's time.
     #[doc(hidden)]
     pub fn tell(&self, message: Message) {

@@ -9,7 +9,7 @@ mod travel;
 
 use std::sync::Arc;
 
-use hailmesh_market::{Action, Answer, Command, Response, RideId, RideRequest, RideView, Role};
+use hailmesh_market::{Action, Response, RideId, RideView, Role};
 use hailmesh_net::{Multiaddr, PeerId, PeerInfo, peer_id};
 use hailmesh_rt::time::{Duration, timeout};
 use hailmesh_store::Store;
@@ -20,8 +20,8 @@ use tokio::sync::{mpsc, oneshot, watch};
 use crate::contacts::Retention;
 use crate::engine::{Current, EngineStatus, Lookup, Request};
 use crate::error::{ActionError, NodeError};
-use crate::events::{EventItem, EventLog, EventStream, NodeEvent, UpdateStream};
-use crate::search::{QuoteAnswer, SearchAnswer, SearchRequest};
+use crate::events::{EventItem, EventLog, NodeEvent, UpdateStream};
+use crate::search::{SearchAnswer, SearchRequest};
 use crate::status::diagnostics::{Facts, findings};
 use crate::status::{self, NodeStatus};
 use history::lacks_statements;
@@ -68,15 +68,6 @@ impl NodeHandle {
         self.ask(|reply| Request::Execute(Box::new(action.into()), reply)).await?
     }
 
-    /// Executes a command like [`NodeHandle::execute`], but omits the code of a refusal.
-    ///
-    /// # Errors
-    /// Why the command is refused; [`NodeError::Store`] when its effects may not be
-    /// durable.
-    pub async fn command(&self, command: Command) -> Result<Answer, NodeError> {
-        Ok(self.execute(command).await?.into())
-    }
-
     /// Searches the book. It sends no messages.
     ///
     /// # Errors
@@ -87,14 +78,6 @@ impl NodeHandle {
             answer.hint = self.status().await?.obstacle().map(ToString::to_string);
         }
         Ok(answer)
-    }
-
-    /// The fare of a ride with each car that this node would ask. It sends no messages.
-    ///
-    /// # Errors
-    /// [`NodeError::Stopped`].
-    pub async fn quote(&self, request: RideRequest) -> Result<QuoteAnswer, NodeError> {
-        self.quote_order(request.into()).await
     }
 
     /// Every ride that this node has in memory, newest first: all that are not over, and
@@ -144,14 +127,14 @@ impl NodeHandle {
         wait: Duration,
     ) -> Result<Option<RideView>, NodeError> {
         // The stream begins before the first check, so that no event is missed.
-        let mut events = self.events(Some(self.last_event_id()));
+        let mut events = self.updates(Some(self.last_event_id()));
         let waiting = async {
             loop {
                 match self.ride(ride).await? {
                     Some(view) if !wanted(&view) => {}
                     known => return Ok(known),
                 }
-                while !concerns(&events.next().await.ok_or(NodeError::Stopped)?, ride) {}
+                while !concerns(&events.next().await.ok_or(NodeError::Stopped)?.item, ride) {}
             }
         };
         match timeout(wait, waiting).await {
@@ -256,12 +239,6 @@ impl NodeHandle {
     #[must_use]
     pub fn updates(&self, after: Option<u64>) -> UpdateStream {
         self.shared.log.stream(after, self.shared.closed.clone())
-    }
-
-    /// Streams events like [`NodeHandle::updates`], without their typed form.
-    #[must_use]
-    pub fn events(&self, after: Option<u64>) -> EventStream {
-        EventStream(self.updates(after))
     }
 
     /// The id of the latest event; 0 before the first.

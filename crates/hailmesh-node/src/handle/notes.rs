@@ -1,8 +1,7 @@
 //! Messages, payment, the details of a ride, and estimates.
 
-use hailmesh_market::{
-    CommandError, NoteCommand, Repositioning, RideDetails, RideId, RideNotes, RideRequest,
-};
+use hailmesh_market::codes::Refusal;
+use hailmesh_market::{RideDetails, RideId, RideNotes, RideRequest};
 use hailmesh_types::{Class, Duration, GeoPoint, PublicKey};
 
 use super::NodeHandle;
@@ -10,14 +9,6 @@ use crate::engine::Lookup;
 use crate::error::NodeError;
 
 impl NodeHandle {
-    /// Executes a note command: what the user tells the other side of a ride.
-    ///
-    /// # Errors
-    /// Why the command is refused; [`NodeError::Store`] when its effects may not be durable.
-    pub async fn note(&self, command: NoteCommand) -> Result<(), NodeError> {
-        Ok(self.execute(command).await.map(drop)?)
-    }
-
     /// What the two sides of a ride have told each other.
     ///
     /// # Errors
@@ -29,7 +20,7 @@ impl NodeHandle {
         if let Some(stored) = self.stored_ride(ride).await? {
             return Ok(stored.notes());
         }
-        self.ride(ride).await?.ok_or(CommandError::UnknownRide(ride))?;
+        self.ride(ride).await?.ok_or(Refusal::UnknownRide { ride })?;
         Ok(RideNotes::default())
     }
 
@@ -44,7 +35,7 @@ impl NodeHandle {
         if let Some(stored) = self.stored_ride(ride).await? {
             return Ok(stored.details());
         }
-        self.ride(ride).await?.ok_or(CommandError::UnknownRide(ride))?;
+        self.ride(ride).await?.ok_or(Refusal::UnknownRide { ride })?;
         Ok(RideDetails::default())
     }
 
@@ -81,15 +72,5 @@ impl NodeHandle {
     #[doc(hidden)]
     pub async fn pace(&self) -> Result<f64, NodeError> {
         self.read(Lookup::Pace).await
-    }
-
-    /// Always none: nodes name no busy areas.
-    ///
-    /// # Errors
-    /// Never.
-    #[doc(hidden)]
-    #[deprecated(note = "always none")]
-    pub async fn busy_area(&self) -> Result<Option<Repositioning>, NodeError> {
-        Ok(None)
     }
 }

@@ -1,7 +1,8 @@
 //! Stops and changes. [`NodeHandle::execute`] takes their commands.
 
+use hailmesh_market::codes::Refusal;
 use hailmesh_market::route::{ChangeQuote, Itinerary, NewRoute};
-use hailmesh_market::{CommandError, RideId, RideOrder};
+use hailmesh_market::{RideId, RideOrder};
 
 use super::NodeHandle;
 use crate::engine::Lookup;
@@ -36,7 +37,7 @@ impl NodeHandle {
         if let Some(stored) = self.stored_ride(ride).await? {
             return Ok(stored.itinerary());
         }
-        self.ride(ride).await?.ok_or(CommandError::UnknownRide(ride))?;
+        self.ride(ride).await?.ok_or(Refusal::UnknownRide { ride })?;
         Ok(Itinerary::default())
     }
 }

@@ -17,9 +17,7 @@ pub use convert::ValueError;
 pub(crate) use convert::{INVITE_PREFIX, dialable};
 pub use error::ConfigError;
 pub(crate) use error::clipped;
-pub use tariff::{
-    TariffNotice, WHOLE_NUMBER, fit_tariff, fit_tariff_messages, price, price_warning, tariff_overrides,
-};
+pub use tariff::{TariffNotice, WHOLE_NUMBER, fit_tariff_messages, price, price_warning, tariff_overrides};
 pub use template::{ENV_PREFIX, KEYS, Key, example_toml};
 
 /// Everything that can be set. `Default` holds the embedded defaults.
@@ -490,7 +488,7 @@ timer_settings! {
     hedge_step_ms: hedge_step,
     /// How long a driver is bound to a rider who does not answer, 2,000 to 20,000.
     hold_ms: hold,
-    /// The same for uncredentialed riders where issuers are configured.
+    /// How long a driver holds for an uncredentialed rider where issuers are configured.
     hold_uncredentialed_ms: hold_uncredentialed,
     /// First pause before a CONFIRM is sent again.
     confirm_retry_ms: confirm_retry,

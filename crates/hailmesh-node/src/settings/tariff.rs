@@ -44,11 +44,11 @@ impl TariffSettings {
     /// The first value outside its bounds.
     pub fn tariff(&self) -> Result<Tariff, ValueError> {
         let mut tariff = self.as_written()?;
-        fit_tariff(&mut tariff, &[]).map_err(|error| out_of_bounds(&error, tariff.currency))?;
+        fit_tariff_messages(&mut tariff, &[]).map_err(|error| out_of_bounds(&error, tariff.currency))?;
         Ok(tariff)
     }
 
-    /// What the driver should know of how this tariff is read: the sentences of [`fit_tariff`], and one for each
+    /// What the driver should know of how this tariff is read: the sentences of [`fit_tariff_messages`], and one for each
     /// whole number that may have been meant as whole units.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
@@ -64,7 +64,9 @@ impl TariffSettings {
         ];
         let currency = tariff.currency;
         let doubtful = prices.into_iter().filter_map(|(name, text)| price_warning(name, text?, currency));
-        doubtful.chain(fit_tariff(&mut tariff, &[]).unwrap_or_default()).collect()
+        doubtful
+            .chain(fit_tariff_messages(&mut tariff, &[]).into_iter().flatten().map(|message| message.text))
+            .collect()
     }
 
     fn as_written(&self) -> Result<Tariff, ValueError> {
@@ -94,18 +96,12 @@ impl TariffSettings {
     }
 }
 
-/// Lowers the fees of a tariff to their bounds, and checks the rest (P4.4). Returns a sentence for each fee
+/// Lowers the fees of a tariff to their bounds, and checks the rest (P4.4). Returns a message for each fee
 /// that it has lowered, and one about prices that are far from the usual ones in the currency.
 ///
 /// # Errors
 /// The first field outside its bounds, or a fee that no release has allowed. The fees named in `kept` come from
 /// an earlier tariff, and are lowered however high they are: the driver may have no way to name them.
-pub fn fit_tariff(tariff: &mut Tariff, kept: &[&str]) -> Result<Vec<String>, TariffError> {
-    Ok(fit_tariff_messages(tariff, kept)?.into_iter().map(|message| message.text).collect())
-}
-
-/// Caps and checks a tariff like [`fit_tariff`], and returns messages with the codes of [`TariffNotice`].
-#[doc(hidden)]
 pub fn fit_tariff_messages(tariff: &mut Tariff, kept: &[&str]) -> Result<Vec<Message>, TariffError> {
     let capped = tariff.cap_fees();
     tariff.check()?;

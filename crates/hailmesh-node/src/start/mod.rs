@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use hailmesh_market::{Command, Marketplace, Role};
+use hailmesh_market::{Action, Marketplace, Role};
 use hailmesh_net as net;
 use hailmesh_rt::JoinHandle;
 use hailmesh_store::{Store, StoreUrl};
@@ -97,7 +97,7 @@ impl Node {
         Box::pin(async move {
             let (handle, task, _) =
                 start(config, Some(store), Clock::start(), None, Box::new(|_| {})).await?;
-            handle.command(Command::GoOffline).await.ok();
+            handle.execute(Action::GoOffline).await.ok();
             Ok((handle, task))
         })
     }
@@ -335,7 +335,7 @@ impl Opening<'_> {
         };
         if let Err(error) = engine.begin(first_commands(role, settings)?).await {
             engine.abandon().await;
-            return Err(error.into());
+            return Err(error);
         }
         Ok((engine, shared, requests))
     }
@@ -365,15 +365,15 @@ impl Start {
 }
 
 /// The first commands to the marketplace: position and profile from the settings.
-fn first_commands(role: Option<Role>, settings: &Settings) -> Result<Vec<Command>, StartError> {
+fn first_commands(role: Option<Role>, settings: &Settings) -> Result<Vec<Action>, StartError> {
     let position = match role {
         Some(Role::Driver) => settings.driver.position()?,
         Some(Role::Rider) => settings.rider.position()?,
         None => None,
     };
-    let position = position.map(|point| Command::Move(Private(point)));
+    let position = position.map(|point| Action::Move(Private(point)));
     let profile = match role {
-        Some(Role::Driver) => Some(Command::GoOnline(settings.driver.profile()?)),
+        Some(Role::Driver) => Some(Action::GoOnline(settings.driver.profile()?)),
         _ => None,
     };
     Ok(position.into_iter().chain(profile).collect())

@@ -2,7 +2,8 @@
 
 use std::sync::atomic::Ordering;
 
-use hailmesh_market::{Answer, Command, CommandError, Record, RideId, RideRequest, RideView, Role, SlotRef};
+use hailmesh_market::codes::Refusal;
+use hailmesh_market::{Action, Record, Response, RideId, RideRequest, RideView, Role, SlotRef};
 use hailmesh_rt::JoinHandle;
 use hailmesh_rt::time::{Duration, timeout};
 use hailmesh_types::{Class, Features, Private, Seats, StatementId, Text, Timestamp};
@@ -46,9 +47,9 @@ impl Running {
 
     /// Waits for an event with a number above `after`, which then is its number.
     async fn next_event<T>(&self, after: &mut u64, wanted: impl Fn(NodeEvent) -> Option<T>) -> T {
-        let mut events = self.node.events(Some(*after));
+        let mut events = self.node.updates(Some(*after));
         let found = async {
-            while let Some(item) = events.next().await {
+            while let Some(item) = events.next().await.map(|next| next.item) {
                 let EventItem::Numbered(numbered) = item else { panic!("events were lost") };
                 *after = numbered.id;
                 if let Some(found) = wanted(numbered.event) {
@@ -82,9 +83,9 @@ impl Running {
             phone: Text::default(),
             note: Text::default(),
         };
-        match self.node.command(Command::RequestRide(Box::new(request))).await.unwrap() {
-            Answer::Ride(ride) => ride,
-            Answer::Done => panic!("a ride was asked for"),
+        match self.node.execute(Action::from(request)).await.unwrap() {
+            Response::Ride(ride) => ride,
+            _ => panic!("a ride was asked for"),
         }
     }
 
@@ -131,8 +132,8 @@ async fn nothing_is_promised_while_the_store_fails() {
     assert_eq!(status.last_error, Some(problem));
     assert!(status.findings[0].what.contains("signs and offers nothing"), "{:?}", status.findings);
     assert_eq!(
-        driver.node.command(Command::GoOffline).await,
-        Err(NodeError::Command(CommandError::StoreUnavailable))
+        driver.node.execute(Action::GoOffline).await,
+        Err(crate::ActionError::Refused(Refusal::StoreUnavailable))
     );
     assert!(matches!(driver.node.rides().await, Err(NodeError::Store(_))));
     assert!(driver.node.metrics_text().contains("hailmesh_store_commit_failures_total 1"));
@@ -159,8 +160,8 @@ async fn a_command_that_cannot_be_kept_is_not_answered_as_done() {
     // First the driver's own statement must arrive.
     let firm = rider.until(ride, RideState::EnRoute).await;
     rider.journal.faults.store.store(true, Ordering::SeqCst);
-    let answer = rider.node.command(Command::Cancel(ride)).await;
-    assert!(matches!(answer, Err(NodeError::Store(_))), "{answer:?}");
+    let answer = rider.node.execute(Action::Cancel(ride)).await;
+    assert!(matches!(answer, Err(crate::ActionError::Node(NodeError::Store(_)))), "{answer:?}");
     rider.journal.faults.store.store(false, Ordering::SeqCst);
     rider.healthy().await;
     // The command has no effect.
@@ -182,7 +183,7 @@ async fn a_ride_survives_a_clock_that_is_set_back() {
     driver.healthy().await;
     let theirs = driver.node.rides().await.unwrap();
     let theirs = theirs.iter().find(|view| view.agreement == firm.agreement).expect("the ride is known").ride;
-    driver.node.command(Command::Arrive(theirs)).await.unwrap();
+    driver.node.execute(Action::Arrive(theirs)).await.unwrap();
     rider.until(ride, RideState::Arrived).await;
     rider.stop().await;
     driver.stop().await;
@@ -205,7 +206,7 @@ async fn a_ride_survives_a_new_network_service() {
     let after = driver.node.status().await.unwrap();
     assert_eq!(after.peer_id, before.peer_id);
     assert_ne!(after.listen, before.listen, "another port");
-    driver.node.command(Command::Arrive(theirs)).await.unwrap();
+    driver.node.execute(Action::Arrive(theirs)).await.unwrap();
     rider.until(ride, RideState::Arrived).await;
     rider.stop().await;
     driver.stop().await;
@@ -276,7 +277,7 @@ async fn rides_that_only_the_store_holds_are_found_and_listed() {
     let rider = run(Role::Rider, "test-history", vec![driver.node.invite().await.unwrap()]).await;
     let ride = rider.request().await;
     rider.until(ride, RideState::EnRoute).await;
-    rider.node.command(Command::Cancel(ride)).await.unwrap();
+    rider.node.execute(Action::Cancel(ride)).await.unwrap();
     let latest = rider.until(ride, RideState::Cancelled).await;
     let store = rider.journal.store().clone();
     let records = store.ride(ride).await.unwrap();

@@ -7,7 +7,7 @@ use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::market::codes::{BoardingRefusal, Refusal};
 use hailmesh_node::market::{
-    Answer, Command, Completion, Event, RideId, RideRequest, RideView, Role, Update,
+    Action, Completion, Event, Response, RideId, RideRequest, RideView, Role, Update,
 };
 use hailmesh_node::wire::{Receipt, RideState};
 use hailmesh_node::{ActionError, EventItem, Node, NodeConfig, NodeError, NodeEvent, NodeHandle, StartError};
@@ -40,7 +40,7 @@ fn driver_settings(network: &str) -> Settings {
     settings
 }
 
-async fn start_driver(network: &str, dir: &std::path::Path) -> (NodeHandle, Task) {
+pub(crate) async fn start_driver(network: &str, dir: &std::path::Path) -> (NodeHandle, Task) {
     let home = Home::open(dir).unwrap();
     let identity = IdentityKey::load_or_create(&home, None).unwrap();
     let config = NodeConfig {
@@ -84,9 +84,9 @@ fn ride_request() -> Box<RideRequest> {
 }
 
 async fn request(rider: &NodeHandle) -> RideId {
-    match rider.command(Command::RequestRide(ride_request())).await.unwrap() {
-        Answer::Ride(ride) => ride,
-        Answer::Done => panic!("a ride was asked for"),
+    match rider.execute(Action::from(*ride_request())).await.unwrap() {
+        Response::Ride(ride) => ride,
+        _ => panic!("a ride was asked for"),
     }
 }
 
@@ -101,7 +101,7 @@ async fn until(node: &NodeHandle, ride: RideId, states: &[RideState]) -> RideVie
 
 /// Waits until this node has an agreed ride.
 async fn any_ride(node: &NodeHandle) -> RideView {
-    let mut events = node.events(Some(0));
+    let mut events = node.updates(Some(0));
     let wanted = async {
         loop {
             if let Some(view) =
@@ -139,18 +139,18 @@ async fn a_ride_from_request_to_receipt() {
     assert_eq!(firm.vehicle.as_ref().unwrap().expose().plate.as_str(), "T123");
     let theirs = theirs.ride;
 
-    driver.command(Command::Arrive(theirs)).await.unwrap();
+    driver.execute(Action::Arrive(theirs)).await.unwrap();
     let arrived = until(&rider, ride, &[RideState::Arrived]).await;
     let code = arrived.boarding_code.expect("a code").expose().clone();
     let wrong = if code == "000000" { "111111" } else { "000000" };
     assert!(
-        driver.command(Command::EnRoute(ride, hailmesh_types::Duration::ZERO)).await.is_err(),
+        driver.execute(Action::EnRoute(ride, hailmesh_types::Duration::ZERO)).await.is_err(),
         "not its ride"
     );
-    let malformed = driver.execute(Command::Board(theirs, "123".to_owned())).await;
+    let malformed = driver.execute(Action::Board(theirs, "123".to_owned())).await;
     assert_eq!(malformed, Err(ActionError::Refused(Refusal::MalformedCode { length: 3 })));
     let mut updates = driver.updates(None);
-    driver.execute(Command::Board(theirs, wrong.to_owned())).await.unwrap();
+    driver.execute(Action::Board(theirs, wrong.to_owned())).await.unwrap();
     let refused = async {
         loop {
             let next = updates.next().await.expect("the node runs");
@@ -164,11 +164,11 @@ async fn a_ride_from_request_to_receipt() {
     let (refusal, event) = timeout(DEADLINE, refused).await.unwrap();
     assert!(matches!(refusal, BoardingRefusal::WrongCode { .. }), "{refusal:?}");
     assert_eq!(event, NodeEvent::Market(Event::BoardingRefused { ride: theirs, reason: refusal.into() }));
-    driver.command(Command::Board(theirs, code)).await.unwrap();
+    driver.execute(Action::Board(theirs, code)).await.unwrap();
     until(&rider, ride, &[RideState::InProgress]).await;
     until(&driver, theirs, &[RideState::InProgress]).await;
-    assert!(driver.command(Command::Board(theirs, wrong.to_owned())).await.is_err());
-    driver.command(Command::Complete(theirs, Completion::default())).await.unwrap();
+    assert!(driver.execute(Action::Board(theirs, wrong.to_owned())).await.is_err());
+    driver.execute(Action::Complete(theirs, Completion::default())).await.unwrap();
     until(&rider, ride, &[RideState::Completed]).await;
     until(&driver, theirs, &[RideState::Completed]).await;
 
@@ -214,7 +214,7 @@ async fn a_driver_comes_back_to_its_ride() {
     let view = driver.ride(theirs).await.unwrap().expect("the ride is known");
     assert_eq!(view.agreement, firm.agreement);
     // It reaches the rider at the address that the rider has given.
-    driver.command(Command::Arrive(theirs)).await.unwrap();
+    driver.execute(Action::Arrive(theirs)).await.unwrap();
     until(&rider, ride, &[RideState::Arrived]).await;
     stop(rider, rider_task).await;
     stop(driver, driver_task).await;
@@ -315,7 +315,7 @@ async fn other_networks_and_dead_addresses_are_explained() {
     settings.rider.at = Some(NEAR.to_owned());
     let (rider, rider_task) =
         Node::start(NodeConfig::ephemeral(Some(Role::Rider), settings).unwrap()).await.unwrap();
-    let mut events = rider.events(Some(0));
+    let mut events = rider.updates(Some(0));
     let explained = async {
         loop {
             let hints = rider.status().await.unwrap().hints().join("\n");
@@ -345,7 +345,7 @@ async fn the_book_is_searched_and_quoted() {
         let mut look = tokio::time::interval(Duration::from_millis(20));
         loop {
             look.tick().await;
-            if let Some(quote) = rider.quote(*ride_request()).await.unwrap().items.first() {
+            if let Some(quote) = rider.quote_order((*ride_request()).into()).await.unwrap().items.first() {
                 return quote.clone();
             }
         }
@@ -367,14 +367,14 @@ async fn events_are_numbered_from_one() {
         Node::start(NodeConfig::ephemeral(Some(Role::Driver), driver_settings("test-events")).unwrap())
             .await
             .unwrap();
-    let mut events = driver.events(Some(0));
-    let EventItem::Numbered(first) = timeout(DEADLINE, events.next()).await.unwrap().unwrap() else {
+    let mut events = driver.updates(Some(0));
+    let EventItem::Numbered(first) = timeout(DEADLINE, events.next()).await.unwrap().unwrap().item else {
         panic!("nothing was lost")
     };
     assert_eq!(first.id, 1);
     assert!(matches!(first.event, NodeEvent::Market(_)), "{first:?}");
     stop(driver.clone(), task).await;
-    assert_eq!(driver.command(Command::GoOffline).await, Err(NodeError::Stopped));
+    assert_eq!(driver.execute(Action::GoOffline).await, Err(NodeError::Stopped.into()));
     // The past events can still be read, then the stream ends.
     while timeout(DEADLINE, events.next()).await.unwrap().is_some() {}
 }

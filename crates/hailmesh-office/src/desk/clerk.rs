@@ -3,7 +3,7 @@
 use hailmesh_coop::booking::{BookingId, BookingRefusal, Place};
 use hailmesh_node::ActionError;
 use hailmesh_node::market::route::{NewRoute, RouteCommand};
-use hailmesh_node::market::{Action, Command, NoteCommand, RideId};
+use hailmesh_node::market::{Action, NoteCommand, RideId};
 use hailmesh_types::{Amount, Private, Text, visible};
 use serde::{Deserialize, Serialize};
 
@@ -40,9 +40,9 @@ impl DeskService {
                 self.messages_read.lock().await.insert(id, messages);
             }
             ClerkAction::AcceptBill { total } => {
-                self.execute(Command::AcceptFare(self.ride_of(id).await?, amount(total)?)).await?
+                self.execute(Action::AcceptFare(self.ride_of(id).await?, amount(total)?)).await?
             }
-            ClerkAction::DeclineBill => self.execute(Command::Decline(self.ride_of(id).await?)).await?,
+            ClerkAction::DeclineBill => self.execute(Action::Decline(self.ride_of(id).await?)).await?,
             ClerkAction::Say { text } => {
                 let text = Text::new(visible(&text)).map_err(CodedError::invalid)?;
                 self.execute(NoteCommand::Text(self.ride_of(id).await?, Private(text))).await?;

@@ -97,7 +97,7 @@ impl DeskService {
         {
             let time = shown(column(booking.status.pickup_at)).to_zoned(self.office.time_zone().ok()?);
             let text = Text::new(format!("{BOOKED_FOR} {}", time.strftime("%H:%M"))).ok()?;
-            account.node().note(NoteCommand::Text(ride, Private(text))).await.ok()?;
+            account.node().execute(NoteCommand::Text(ride, Private(text))).await.ok()?;
         }
         Some(())
     }

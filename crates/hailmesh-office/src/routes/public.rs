@@ -45,7 +45,7 @@ async fn member(
 ) -> RouteResult<Json<MemberStatus>> {
     let question = read(body, QUESTION_BYTES_MAX).await?;
     let _permit = state.permit().await?;
-    Ok(Json(state.office.answer_coded(now(), from.ip(), &question).await?))
+    Ok(Json(state.office.answer_question(now(), from.ip(), &question).await?))
 }
 
 async fn complain(
@@ -55,7 +55,7 @@ async fn complain(
 ) -> RouteResult<Json<Value>> {
     let complaint = read(body, COMPLAINT_BYTES_MAX).await?;
     let _permit = state.permit().await?;
-    state.office.complain_from_coded(now(), from.ip(), &complaint).await?;
+    state.office.file_complaint(now(), from.ip(), &complaint).await?;
     Ok(Json(json!({})))
 }
 

@@ -183,11 +183,11 @@ async fn approve(
     body: Body,
 ) -> RouteResult<Json<Member>> {
     let papers = papers(body).await?;
-    Ok(Json(office.approve_coded(now(), &code, papers).await?))
+    Ok(Json(office.approve_application(now(), &code, papers).await?))
 }
 
 async fn decline(Extension(office): ActingOffice, Path(code): Path<String>) -> RouteResult<Json<Value>> {
-    office.decline_coded(now(), &code).await?;
+    office.decline_application(now(), &code).await?;
     Ok(Json(json!({})))
 }
 
@@ -197,7 +197,7 @@ async fn renew(
     body: Body,
 ) -> RouteResult<Json<Member>> {
     let papers = papers(body).await?;
-    Ok(Json(office.renew_coded(now(), number(&serial)?, papers).await?))
+    Ok(Json(office.renew_member(now(), number(&serial)?, papers).await?))
 }
 
 async fn revoke(
@@ -206,22 +206,22 @@ async fn revoke(
     body: Body,
 ) -> RouteResult<Json<Member>> {
     let ReasonJson { reason } = read(body, REASON_BYTES_MAX).await?;
-    Ok(Json(office.revoke_coded(now(), number(&serial)?, &reason.unwrap_or_default()).await?))
+    Ok(Json(office.revoke_member(now(), number(&serial)?, &reason.unwrap_or_default()).await?))
 }
 
 async fn erase(Extension(office): ActingOffice, Path(serial): Path<String>) -> RouteResult<Json<Member>> {
-    Ok(Json(office.erase_coded(now(), number(&serial)?).await?))
+    Ok(Json(office.erase_member(now(), number(&serial)?).await?))
 }
 
 async fn photo(
     Extension(office): ActingOffice,
     Path(serial): Path<String>,
 ) -> RouteResult<impl IntoResponse> {
-    Ok(([(header::CONTENT_TYPE, "image/jpeg")], office.photo_coded(number(&serial)?).await?))
+    Ok(([(header::CONTENT_TYPE, "image/jpeg")], office.member_photo(number(&serial)?).await?))
 }
 
 async fn sticker(Extension(office): ActingOffice, Path(serial): Path<String>) -> RouteResult<Json<Value>> {
-    let link = office.sticker_coded(number(&serial)?).await?.to_string();
+    let link = office.member_sticker(number(&serial)?).await?.to_string();
     let words = in_every_language([PrintedText::Heading]).into_iter();
     let words: Vec<_> =
         words.map(|(language, [text])| json!({ "language": language, "text": text })).collect();
@@ -229,12 +229,12 @@ async fn sticker(Extension(office): ActingOffice, Path(serial): Path<String>) ->
 }
 
 async fn close(Extension(office): ActingOffice, Path(id): Path<String>) -> RouteResult<Json<Value>> {
-    office.close_complaint_coded(number(&id)?).await?;
+    office.settle_complaint(number(&id)?).await?;
     Ok(Json(json!({})))
 }
 
 async fn receipt(Extension(office): ActingOffice, Path(id): Path<String>) -> RouteResult<Vec<u8>> {
-    Ok(office.receipt_coded(number(&id)?).await?)
+    Ok(office.complaint_receipt(number(&id)?).await?)
 }
 
 pub(super) fn query(asked: ListQueryResult) -> RouteResult<ListQuery> {

@@ -58,7 +58,7 @@ pub(crate) async fn founded() -> (TempDir, Office) {
     // A thousand commits would wait for a disk.
     let dir = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).unwrap();
     let (home, network) = (Home::open(dir.path()).unwrap(), "test".parse().unwrap());
-    let office = Office::create(&home, &key(ROOT), network, &draft(), None).await.unwrap();
+    let office = Office::found(&home, &key(ROOT), network, &draft(), Default::default()).await.unwrap();
     (dir, office)
 }
 
@@ -81,7 +81,7 @@ pub(crate) fn question(now: Timestamp, driver: u16, plate: Option<&str>) -> Seal
 
 /// With a plate the driver applies.
 pub(crate) async fn ask(office: &Office, now: Timestamp, driver: u16, plate: Option<&str>) -> MemberStatus {
-    office.answer(now, HERE, &question(now, driver, plate)).await.unwrap()
+    office.answer_question(now, HERE, &question(now, driver, plate)).await.unwrap()
 }
 
 pub(crate) fn jpeg(width: u16, height: u16, exif: &[u8], pixel: impl Fn(u16, u16) -> [u8; 3]) -> Vec<u8> {
@@ -110,7 +110,7 @@ pub(crate) fn papers() -> Papers {
 
 pub(crate) async fn enrol(office: &Office, now: Timestamp, driver: u16, plate: &str) -> Member {
     let code = ask(office, now, driver, Some(plate)).await.code.unwrap();
-    office.approve(now, &code, papers()).await.unwrap()
+    office.approve_application(now, &code, papers()).await.unwrap()
 }
 
 /// The issuer and the credential of the pass that a member gets.

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use hailmesh_coop::{Base64, Complaint, SignedComplaint};
-use hailmesh_office::{COMPLAINTS_MAX, OPEN_COMPLAINTS_MAX, OfficeError, STORE_FILE};
+use hailmesh_office::{COMPLAINTS_MAX, CodedError, OPEN_COMPLAINTS_MAX, OfficeError, STORE_FILE};
 use hailmesh_types::{Cell, Class, Duration, Features, Hash, Resolution, Role, Seats, Tariff};
 use hailmesh_wire::{
     Accept, AcceptMode, Ack, Confirm, DriverOffer, DriverTerms, Ed25519, Extensions, FareKind, NetworkId,
@@ -118,6 +118,16 @@ fn receipt_of_ride(network: &str, identity: u16, ride: u8) -> Base64 {
     Base64(Receipt::assemble(network, statements, vec![Arc::clone(cert.bytes())], Vec::new()).encode())
 }
 
+async fn complain(
+    office: &hailmesh_office::Office,
+    now: hailmesh_types::Timestamp,
+    unsigned: &Complaint,
+) -> Result<(), CodedError> {
+    office
+        .file_complaint(now, Ipv4Addr::UNSPECIFIED.into(), &SignedComplaint::new(unsigned.clone(), None))
+        .await
+}
+
 fn complaint(receipt: &Base64, text: impl ToString) -> Complaint {
     Complaint { receipt: receipt.clone(), text: text.to_string(), contact: String::new() }
 }
@@ -126,19 +136,22 @@ fn complaint(receipt: &Base64, text: impl ToString) -> Complaint {
 async fn a_complaint_needs_the_receipt_of_a_member_and_is_stored_once() {
     let ((_dir, office), now) = (founded().await, day(1));
     let serial = enrol(&office, now, 1, "AA-1").await.serial;
-    office.revoke(now, serial, "").await.unwrap();
+    office.revoke_member(now, serial, "").await.unwrap();
     let good = receipt("test", 1);
     let mut altered = good.clone();
     altered.0[200] ^= 1;
     for bad in [altered, receipt("other", 1), receipt("test", 2)] {
-        assert!(matches!(office.complain(now, &complaint(&bad, "late")).await, Err(OfficeError::Invalid(_))));
+        assert!(matches!(
+            complain(&office, now, &complaint(&bad, "late")).await,
+            Err(CodedError { error: OfficeError::Invalid(_), .. })
+        ));
     }
     for _ in 0..2 {
-        office.complain(now, &complaint(&good, "late")).await.unwrap();
+        complain(&office, now, &complaint(&good, "late")).await.unwrap();
     }
     let [filed] = &office.overview(now).await.unwrap().complaints[..] else { panic!("expected one") };
     assert_eq!((filed.member, filed.text.as_str()), (serial, "late"));
-    assert_eq!(office.receipt(filed.id).await.unwrap(), good.0);
+    assert_eq!(office.complaint_receipt(filed.id).await.unwrap(), good.0);
 }
 
 #[tokio::test]
@@ -151,7 +164,7 @@ async fn a_driver_that_spoils_the_receipt_is_complained_about_all_the_same() {
     let ack = Ack { to: public(RIDER), issued: now, agreement_id, confirm_id, lane: 0, slot: 7, ext };
     spoilt.statements.push(Arc::clone(Verified::sign(&key(SHIFT), confirm.network(), ack).bytes()));
     assert!(spoilt.verify(&[]).is_err());
-    office.complain(now, &complaint(&Base64(spoilt.encode()), "late")).await.unwrap();
+    complain(&office, now, &complaint(&Base64(spoilt.encode()), "late")).await.unwrap();
     assert_eq!(office.overview(now).await.unwrap().complaints[0].member, serial);
 }
 
@@ -165,7 +178,7 @@ async fn a_driver_with_the_receipt_cannot_crowd_out_its_rider() {
     let ((_dir, office), now) = (founded().await, day(1));
     enrol(&office, now, 1, "AA-1").await;
     let send = async |address: u8, sent: SignedComplaint| {
-        office.complain_from(now, Ipv4Addr::new(192, 0, 2, address).into(), &sent).await
+        office.file_complaint(now, Ipv4Addr::new(192, 0, 2, address).into(), &sent).await
     };
     let own = receipt("test", 1);
     for number in 0..OPEN_COMPLAINTS_MAX {
@@ -189,15 +202,18 @@ async fn a_flood_of_invented_rides_is_bounded_and_the_staff_see_it() {
     enrol(&office, now, 1, "AA-1").await;
     enrol(&office, now, 2, "BB-1").await;
     for ride in 0..OPEN_COMPLAINTS_MAX as u8 {
-        office.complain(now, &complaint(&receipt_of_ride("test", 1, ride), "made up")).await.unwrap();
+        complain(&office, now, &complaint(&receipt_of_ride("test", 1, ride), "made up")).await.unwrap();
     }
     let real = complaint(&receipt_of_ride("test", 1, 200), "real");
-    assert!(matches!(office.complain(now, &real).await, Err(OfficeError::Full(_))));
-    office.complain(now, &complaint(&receipt("test", 2), "late")).await.unwrap();
+    assert!(matches!(
+        complain(&office, now, &real).await,
+        Err(CodedError { error: OfficeError::Full(_), .. })
+    ));
+    complain(&office, now, &complaint(&receipt("test", 2), "late")).await.unwrap();
     let member = office.find("AA-1").await.unwrap();
     assert_eq!((member.open_complaints, member.refused_complaints), (OPEN_COMPLAINTS_MAX, 1));
     let elsewhere = SignedComplaint::new(complaint(&receipt_of_ride("test", 1, 201), "real"), None);
-    office.complain_from(now, Ipv4Addr::new(192, 0, 2, 1).into(), &elsewhere).await.unwrap();
+    office.file_complaint(now, Ipv4Addr::new(192, 0, 2, 1).into(), &elsewhere).await.unwrap();
 
     // Years of closed complaints fill the store.
     let mut raw = SqliteConnectOptions::new().filename(dir.path().join(STORE_FILE)).connect().await.unwrap();
@@ -205,12 +221,12 @@ async fn a_flood_of_invented_rides_is_bounded_and_the_staff_see_it() {
                 INSERT INTO complaint (digest, member, closed, at, ride, ride_at, text, contact, receipt) \
                 SELECT randomblob(32), ?, 1, 0, '', 0, '', '', x'' FROM n";
     sqlx::query(fill).bind(COMPLAINTS_MAX).bind(public(2).to_string()).execute(&mut raw).await.unwrap();
-    office.close_complaint(2).await.unwrap();
-    office.close_complaint(3).await.unwrap();
+    office.settle_complaint(2).await.unwrap();
+    office.settle_complaint(3).await.unwrap();
     let oldest = office.complaints(true, u32::MAX).await.unwrap();
     assert_eq!((oldest.page, oldest.items.len(), oldest.items.last().unwrap().id), (198, 50, 2));
-    office.complain(now, &real).await.unwrap();
+    complain(&office, now, &real).await.unwrap();
     let stored: u32 = sqlx::query_scalar("SELECT count(*) FROM complaint").fetch_one(&mut raw).await.unwrap();
     assert_eq!(stored, COMPLAINTS_MAX);
-    assert!(office.receipt(1).await.is_ok() && office.receipt(2).await.is_err());
+    assert!(office.complaint_receipt(1).await.is_ok() && office.complaint_receipt(2).await.is_err());
 }

@@ -78,7 +78,7 @@ async fn no_rider_takes_a_driver_whose_revocation_was_acknowledged() {
 
             let error = CLOCK_ERRORS[below(CLOCK_ERRORS.len())];
             fail(dir.path(), WRITES.get(below(3 * WRITES.len())).copied()).await;
-            match office.revoke(shifted(now, error), serial, "").await {
+            match office.revoke_member(shifted(now, error), serial, "").await {
                 Ok(_) => {
                     acknowledged += 1;
                     revoked.push(held);
@@ -112,7 +112,7 @@ async fn a_serial_that_a_slow_clock_has_revoked_is_listed_to_the_end_of_its_cred
     let ((_dir, office), now) = (founded().await, day(1));
     let serial = enrol(&office, now, 1, "AA-1").await.serial;
     let held = credential(&office, now, 1).await;
-    office.revoke(shifted(now, -20), serial, "").await.unwrap();
+    office.revoke_member(shifted(now, -20), serial, "").await.unwrap();
     let (mut rider, last) = (Rider::default(), held.1.until);
     rider.ask(&office, last, last).await;
     assert!(!rider.takes(&held, last));
@@ -130,7 +130,7 @@ async fn a_restored_office_says_so_and_its_revocations_outrank_the_forgotten_one
 
     let later = enrol(&office, now, 2, "BB-1").await.serial;
     let forgotten = credential(&office, now, 2).await;
-    office.revoke(day(2), later, "").await.unwrap();
+    office.revoke_member(day(2), later, "").await.unwrap();
     let mut rider = Rider::default();
     rider.ask(&office, day(2), now).await;
 
@@ -138,7 +138,7 @@ async fn a_restored_office_says_so_and_its_revocations_outrank_the_forgotten_one
     assert!(restored.sessions(now).await.unwrap().is_empty());
     assert!(matches!(restored.revoke_unknown(now, first).await, Err(OfficeError::Conflict(_))));
     restored.revoke_unknown(now, later).await.unwrap();
-    let warnings = restored.revoke(now, first, "").await.unwrap().warnings;
+    let warnings = restored.revoke_member(now, first, "").await.unwrap().warnings;
     assert!(warnings[0].kind == "restored" && warnings[0].text.contains("root key"));
     rider.ask(&restored, now, now).await;
     assert!(!rider.takes(&held, now) && !rider.takes(&forgotten, now));
@@ -156,10 +156,10 @@ async fn members_whose_clocks_disagree_with_the_office_raise_a_warning() {
     // Strangers and a single member prove nothing.
     for driver in [8, 9, 1, 1, 2] {
         assert!(office.warnings(day(2)).await.unwrap().is_empty());
-        assert!(office.answer(day(2), HERE, &question(now, driver, None)).await.is_err());
+        assert!(office.answer_question(day(2), HERE, &question(now, driver, None)).await.is_err());
     }
     let serial = office.find("AA-3").await.unwrap().serial;
-    let warnings = office.revoke(day(2), serial, "").await.unwrap().warnings;
+    let warnings = office.revoke_member(day(2), serial, "").await.unwrap().warnings;
     assert!(warnings.iter().any(|one| one.is_of_office() && one.text.contains("24 hours ahead")));
     assert!(office.warnings(now).await.unwrap().is_empty(), "the clock is set");
     credential(&office, day(2), 1).await;

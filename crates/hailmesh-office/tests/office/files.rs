@@ -36,7 +36,7 @@ async fn the_draft_is_read_as_people_edit_it() {
 
     let (home, network) = (Home::open(dir.path()).unwrap(), "other".parse().unwrap());
     assert!(matches!(
-        Office::create(&home, &key(1), network, &draft(), None).await,
+        Office::found(&home, &key(1), network, &draft(), Default::default()).await,
         Err(OfficeError::Conflict(_))
     ));
     assert_eq!(Office::open(dir.path()).await.unwrap().profile(), profile);
@@ -64,13 +64,13 @@ async fn a_backup_is_a_home_whose_revocations_outrank_those_that_it_missed() {
     let (files, _) = tokio::join!(second.backup(&copy, None), enrol(&office, now, 2, "BB-1"));
     assert!(files.unwrap().iter().all(|file| file.exists() && check_private(file).is_ok()));
     assert!(matches!(office.backup(&copy, None).await, Err(OfficeError::Conflict(_))));
-    second.revoke(now, serial, "").await.unwrap();
+    second.revoke_member(now, serial, "").await.unwrap();
     let missed = revocation(&office, now).await;
     assert_eq!(missed.serials, [u64::from(serial)]);
 
     let restored = Office::open(&copy).await.unwrap();
     assert_eq!(credential(&restored, now, 1).await, pass);
-    restored.revoke(now + HOUR, serial, "").await.unwrap();
+    restored.revoke_member(now + HOUR, serial, "").await.unwrap();
     assert!(revocation(&restored, now + HOUR).await.seq > missed.seq);
     let signing = Signing { number: Some(10), ..Signing::default() };
     assert_eq!(restored.sign(&key(ROOT), &restored.draft().unwrap(), signing).await.unwrap().number, 10);

@@ -2,6 +2,7 @@
 
 mod applications;
 mod common;
+mod compat;
 mod complaints;
 mod faults;
 mod files;

@@ -1,7 +1,7 @@
 //! Passes, the end of papers, revocation, and a new issuer.
 
 use hailmesh_coop::MemberState;
-use hailmesh_office::{OfficeError, Papers, Signing};
+use hailmesh_office::{CodedError, OfficeError, Papers, Signing};
 
 use crate::common::{
     HOUR, ROOT, ask, credential, day, draft, enrol, founded, grey, insured_until, key, revocation,
@@ -19,7 +19,7 @@ async fn a_pass_is_renewed_daily_under_one_serial_until_a_paper_ends() {
         (second.serial, second.until, second.vehicle_commit),
         (first.serial, day(9), first.vehicle_commit)
     );
-    office.renew(day(2), serial, Papers { photo: grey(200), ..Papers::default() }).await.unwrap();
+    office.renew_member(day(2), serial, Papers { photo: grey(200), ..Papers::default() }).await.unwrap();
     assert_ne!(credential(&office, day(2), 1).await.1.vehicle_commit, first.vehicle_commit);
 
     let midnight = day(31) + HOUR.saturating_mul(12);
@@ -27,10 +27,10 @@ async fn a_pass_is_renewed_daily_under_one_serial_until_a_paper_ends() {
     let ended = ask(&office, midnight, 1, None).await;
     assert_eq!((ended.state, ended.pass), (MemberState::Ended, None));
     assert!(matches!(
-        office.renew(midnight, serial, insured_until("2040-01-31")).await,
-        Err(OfficeError::Invalid(_))
+        office.renew_member(midnight, serial, insured_until("2040-01-31")).await,
+        Err(CodedError { error: OfficeError::Invalid(_), .. })
     ));
-    office.renew(day(32), serial, insured_until("2041-01-31")).await.unwrap();
+    office.renew_member(day(32), serial, insured_until("2041-01-31")).await.unwrap();
     assert_eq!(credential(&office, day(32), 1).await.1.serial, first.serial);
 }
 
@@ -40,11 +40,12 @@ async fn a_credential_that_claims_too_much_is_revoked() {
     let first = enrol(&office, now, 1, "AA-1").await.serial;
     let waiting = ask(&office, now, 1, Some("AA-2")).await;
     assert_eq!(waiting.pass.unwrap().vehicle.plate, "AA-1");
-    let second = office.approve(now, &waiting.code.unwrap(), Papers::default()).await.unwrap().serial;
+    let second =
+        office.approve_application(now, &waiting.code.unwrap(), Papers::default()).await.unwrap().serial;
     assert_eq!(credential(&office, now, 1).await.1.serial, u64::from(second));
     assert_eq!(revocation(&office, now).await.serials, [u64::from(first)]);
 
-    let third = office.renew(now, second, insured_until("2040-01-03")).await.unwrap().serial;
+    let third = office.renew_member(now, second, insured_until("2040-01-03")).await.unwrap().serial;
     let listed = revocation(&office, now).await.serials;
     assert!(listed.contains(&second.into()) && !listed.contains(&third.into()));
 }
@@ -54,15 +55,15 @@ async fn a_revoked_serial_is_listed_while_its_credential_lasts_and_the_key_can_r
     let ((_dir, office), now) = (founded().await, day(1));
     let serial = enrol(&office, now, 1, "AA-1").await.serial;
     let (before, until) = (revocation(&office, now).await, credential(&office, now, 1).await.1.until);
-    office.revoke(now, office.find("aa 1").await.unwrap().serial, "phone\nlost").await.unwrap();
+    office.revoke_member(now, office.find("aa 1").await.unwrap().serial, "phone\nlost").await.unwrap();
     let told = ask(&office, now, 1, None).await;
     assert_eq!(
         (told.state, told.reason.as_deref(), told.pass),
         (MemberState::Revoked, Some("phone lost"), None)
     );
     assert!(matches!(
-        office.renew(now, serial, insured_until("2041-01-01")).await,
-        Err(OfficeError::Conflict(_))
+        office.renew_member(now, serial, insured_until("2041-01-01")).await,
+        Err(CodedError { error: OfficeError::Conflict(_), .. })
     ));
 
     let list = revocation(&office, now).await;
@@ -79,7 +80,7 @@ async fn a_new_issuer_signs_new_passes_and_names_the_revoked() {
     let ((_dir, office), now) = (founded().await, day(1));
     enrol(&office, now, 1, "AA-1").await;
     let revoked = enrol(&office, now, 2, "BB-1").await.serial;
-    office.revoke(now, revoked, "").await.unwrap();
+    office.revoke_member(now, revoked, "").await.unwrap();
     let ((old, _), list) = (credential(&office, now, 1).await, revocation(&office, now).await);
 
     let signing = Signing { new_issuer: true, ..Signing::default() };

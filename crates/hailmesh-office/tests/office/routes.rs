@@ -136,7 +136,7 @@ async fn lists_come_in_pages_and_only_when_they_have_changed() {
     assert_eq!((first["items"].as_array().unwrap().len(), &first["pages"]), (50, &json!(2)));
     assert_eq!(get("members", &tag).await, (304, tag.clone(), Value::Null));
     let revoked = &first["items"][0];
-    office.revoke(now(), revoked["serial"].as_u64().unwrap() as u32, "").await.unwrap();
+    office.revoke_member(now(), revoked["serial"].as_u64().unwrap() as u32, "").await.unwrap();
     assert_eq!(get("members", &tag).await.0, 200);
     assert_eq!(get("members?page=2", "").await.2["items"][0]["key"], revoked["key"]);
     assert_eq!(get("members?search=aa%2051", "").await.2["total"], 1);

@@ -1,7 +1,7 @@
 //! Warnings, the audit log, and erasure.
 
 use hailmesh_coop::{Application, MemberState, Question, Sealed};
-use hailmesh_office::{Office, OfficeError, Papers, STORE_FILE, Warning};
+use hailmesh_office::{CodedError, Office, OfficeError, Papers, STORE_FILE, Warning};
 
 use crate::common::{
     HERE, ROOT, ask, day, enrol, form, founded, insured_until, key, papers, public, revocation,
@@ -10,7 +10,7 @@ use crate::common::{
 /// The code of an application on the first day.
 async fn apply(office: &Office, driver: u16, application: Application) -> Result<String, OfficeError> {
     let question = Question { coop: public(ROOT), at: day(1).as_millis(), application: Some(application) };
-    Ok(office.answer(day(1), HERE, &Sealed::new(&key(driver), &question)).await?.code.unwrap())
+    Ok(office.answer_question(day(1), HERE, &Sealed::new(&key(driver), &question)).await?.code.unwrap())
 }
 
 async fn warnings(office: &Office, driver: u16, licence: &str, plate: &str) -> (String, Vec<Warning>) {
@@ -35,13 +35,19 @@ async fn a_taken_plate_and_a_revoked_licence_are_known_however_they_are_typed() 
     assert!(warnings(&office, 2, "L-2", "B1234XY").await.1.is_empty());
     assert_eq!(kinds(&warnings(&office, 2, "l 1", "CC-1").await.1), ["same_licence"]);
 
-    office.revoke(now, serial, "Assault").await.unwrap();
+    office.revoke_member(now, serial, "Assault").await.unwrap();
     let (_, new_phone) = warnings(&office, 2, "l1", "CC-1").await;
     assert!(kinds(&new_phone) == ["revoked_licence"] && new_phone[0].text.contains("Assault"));
     let (code, old_phone) = warnings(&office, 1, "L-9", "B1234XYZ").await;
     assert!(kinds(&old_phone) == ["revoked_phone"] && old_phone[0].text.contains("Assault"));
-    assert!(matches!(office.approve(now, &code, Papers::default()).await, Err(OfficeError::Invalid(_))));
-    assert_eq!(office.approve(now, &code, papers()).await.unwrap().warnings[0].text, old_phone[0].text);
+    assert!(matches!(
+        office.approve_application(now, &code, Papers::default()).await,
+        Err(CodedError { error: OfficeError::Invalid(_), .. })
+    ));
+    assert_eq!(
+        office.approve_application(now, &code, papers()).await.unwrap().warnings[0].text,
+        old_phone[0].text
+    );
     // The return has erased nothing.
     assert!(warnings(&office, 3, "L-1", "DD-1").await.1[0].text.contains("Assault"));
 }
@@ -52,14 +58,17 @@ async fn the_log_says_who_did_what_and_erasure_leaves_only_the_revocation() {
     let (ana, budi) = (office.acting_as("clerk Ana"), office.acting_as("clerk Budi"));
     let application = Application { licence: "LIC4711".to_owned(), ..form("PLATE77") };
     let code = apply(&office, 1, application).await.unwrap();
-    let serial = ana.approve(now, &code, papers()).await.unwrap().serial;
-    let photo = office.photo(serial).await.unwrap();
-    budi.renew(day(2), serial, insured_until("2041-02-03")).await.unwrap();
-    assert!(matches!(ana.erase(day(2), serial).await, Err(OfficeError::Conflict(_))));
-    ana.revoke(day(3), serial, "Assault").await.unwrap();
+    let serial = ana.approve_application(now, &code, papers()).await.unwrap().serial;
+    let photo = office.member_photo(serial).await.unwrap();
+    budi.renew_member(day(2), serial, insured_until("2041-02-03")).await.unwrap();
+    assert!(matches!(
+        ana.erase_member(day(2), serial).await,
+        Err(CodedError { error: OfficeError::Conflict(_), .. })
+    ));
+    ana.revoke_member(day(3), serial, "Assault").await.unwrap();
     assert_eq!(office.audit_log(None, 1).await.unwrap().items[0].detail, "Assault");
 
-    assert!(budi.erase(day(4), serial).await.unwrap().erased);
+    assert!(budi.erase_member(day(4), serial).await.unwrap().erased);
     let log = office.audit_log(Some(&public(1)), 1).await.unwrap().items;
     let log: Vec<_> =
         log.iter().map(|one| format!("{:.10} {} {}", one.at.to_string(), one.actor, one.action)).collect();
@@ -94,10 +103,13 @@ async fn invisible_names_endless_papers_and_an_empty_search_are_refused() {
         apply(&office, 1, Application { name: "김\u{3164}민수".to_owned(), ..form("---") }).await.unwrap();
     let endless =
         Papers { photo: papers().photo, licence_ends: papers().licence_ends, ..insured_until("9999-12-31") };
-    assert!(matches!(office.approve(now, &code, endless).await, Err(OfficeError::Invalid(_))));
-    let member = office.approve(now, &code, papers()).await.unwrap();
+    assert!(matches!(
+        office.approve_application(now, &code, endless).await,
+        Err(CodedError { error: OfficeError::Invalid(_), .. })
+    ));
+    let member = office.approve_application(now, &code, papers()).await.unwrap();
     assert_eq!(member.name, "김 민수");
-    assert!(office.renew(now, member.serial, insured_until("2204-01-31")).await.is_err());
+    assert!(office.renew_member(now, member.serial, insured_until("2204-01-31")).await.is_err());
     for nothing in ["", " ", "-"] {
         assert!(matches!(office.find(nothing).await, Err(OfficeError::Invalid(_))));
     }

@@ -31,9 +31,7 @@ pub use attacker::{Attacker, DRIVEN, SHOWN, TOLD};
 pub use behaviour::{Behaviour, Exposure, UnknownBehaviour};
 pub use stage::{Action, Reply, Setup, Stage};
 
-/// Another name for [`Attacker`].
-#[deprecated(note = "use `Attacker`")]
-pub type Player = Attacker;
+pub use crate::compat::in_adversary::*;
 
 /// An attacker's program. By default it ignores everything.
 pub trait Adversary: Send {

@@ -1,7 +1,7 @@
 //! What a driver does: it goes to the pickup that its node names, lets the rider in, drives to
 //! the destination, and waits for the next ride.
 
-use hailmesh_market::{Command, Completion, DriverProfile, RideId};
+use hailmesh_market::{Action, Completion, DriverProfile, RideId};
 use hailmesh_types::{AgreementId, Class, Features, GeoPoint, Private, Seats, Tariff, Text};
 use hailmesh_wire::{AcceptMode, RideState, VehicleCard};
 
@@ -201,7 +201,7 @@ impl Host {
     }
 
     fn move_to(&mut self, shared: &Shared, at_ms: u64, place: GeoPoint) {
-        self.command(shared, at_ms, Command::Move(Private(place)));
+        self.execute(shared, at_ms, Action::Move(Private(place)));
     }
 
     pub(super) fn driver_starts(&mut self, shared: &Shared, at_ms: u64) {
@@ -230,9 +230,9 @@ impl Host {
     }
 
     fn go_online(&mut self, shared: &Shared, at_ms: u64) {
-        let online = Command::GoOnline(profile(shared, self.driver().seats));
+        let online = Action::GoOnline(profile(shared, self.driver().seats));
         self.driver().online = true;
-        if let Some(Err(error)) = self.command(shared, at_ms, online) {
+        if let Some(Err(error)) = self.execute(shared, at_ms, online) {
             let text = format!("driver {} cannot go online: {error}", self.id);
             self.say(at_ms, OutgoingKind::Violation("R", text));
         }
@@ -301,7 +301,7 @@ impl Host {
         driver.task = Task::Break { at, until_ms };
         driver.next_ms = Some(until_ms);
         driver.online = false;
-        self.command(shared, at_ms, Command::GoOffline);
+        self.execute(shared, at_ms, Action::GoOffline);
     }
 
     fn end_break(&mut self, shared: &Shared, at_ms: u64) {
@@ -366,7 +366,7 @@ impl Host {
                 let Task::Boarding { trip, .. } = &self.driver().task else { return };
                 let (ride, same) = (trip.ride, trip.agreement == agreement);
                 if same {
-                    self.command(shared, at_ms, Command::Cancel(ride));
+                    self.execute(shared, at_ms, Action::Cancel(ride));
                 }
             }
             Remark::Here(_) | Remark::There { .. } => {}
@@ -408,7 +408,7 @@ impl Host {
                 person.empty_m += u64::from(trip.leg.drive_m);
                 person.task = Task::Boarding { trip, arrived_ms: at_ms, code: None, refused: 0 };
                 self.move_to(shared, at_ms, place);
-                self.command(shared, at_ms, Command::Arrive(trip.ride));
+                self.execute(shared, at_ms, Action::Arrive(trip.ride));
                 self.knock(at_ms);
             }
             Task::Boarding { trip, arrived_ms, code, refused } => {
@@ -425,7 +425,7 @@ impl Host {
                     OutgoingKind::Call { agreement: trip.agreement, remark: Remark::There { at_ms } },
                 );
                 self.move_to(shared, at_ms, place);
-                self.command(shared, at_ms, Command::Complete(trip.ride, Completion::default()));
+                self.execute(shared, at_ms, Action::Complete(trip.ride, Completion::default()));
             }
             Task::Paying(trip) => {
                 // A node that was down when we arrived has not been told yet.
@@ -433,7 +433,7 @@ impl Host {
                 self.driver().next_ms = Some(at_ms + 10 * REPEAT_DELAY_MS);
                 let told = self.ride(at_ms, trip.ride).is_some_and(|view| view.total.is_some());
                 if !told {
-                    self.command(shared, at_ms, Command::Complete(trip.ride, Completion::default()));
+                    self.execute(shared, at_ms, Action::Complete(trip.ride, Completion::default()));
                 }
             }
         }
@@ -476,11 +476,11 @@ impl Host {
         }
         if state == Some(RideState::Firm) || state == Some(RideState::EnRoute) {
             // The node was down when we arrived.
-            self.command(shared, at_ms, Command::Arrive(ride));
+            self.execute(shared, at_ms, Action::Arrive(ride));
         }
         let Some(code) = code else {
             if at_ms >= arrived_ms + PICKUP_TIMEOUT_MS {
-                self.command(shared, at_ms, Command::Cancel(ride));
+                self.execute(shared, at_ms, Action::Cancel(ride));
                 self.driver().next_ms = Some(at_ms + REPEAT_DELAY_MS);
             } else {
                 self.knock(at_ms);
@@ -488,7 +488,7 @@ impl Host {
             return;
         };
         self.driver().next_ms = Some(at_ms + REPEAT_DELAY_MS);
-        let answer = self.command(shared, at_ms, Command::Board(ride, code));
+        let answer = self.execute(shared, at_ms, Action::Board(ride, code));
         let boarded = self.ride(at_ms, ride).is_some_and(|view| view.state == RideState::InProgress);
         if !boarded
             && (matches!(answer, Some(Err(_))) || refused > 0 || at_ms > arrived_ms + 2 * REPEAT_DELAY_MS)

@@ -10,6 +10,8 @@ use std::fmt;
 use super::link::Draws;
 use crate::cluster::SeededBug;
 
+pub use crate::compat::in_city::*;
+
 /// A day, by which clocks jump, milliseconds.
 pub(super) const DAY_MS: i64 = 86_400_000;
 
@@ -117,14 +119,6 @@ pub struct FaultCounts {
     /// Offers that admission turned away because a limit was reached.
     pub capped: u64,
 }
-
-/// Another name for [`FaultCounts`].
-#[deprecated(note = "use `FaultCounts`")]
-pub type Mischief = FaultCounts;
-
-/// Another name for [`SeededBug`].
-#[deprecated(note = "use `SeededBug`")]
-pub type Broken = SeededBug;
 
 impl FaultCounts {
     /// Every count by its name.

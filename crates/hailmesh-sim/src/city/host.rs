@@ -4,9 +4,10 @@
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
+use hailmesh_market::codes::Refusal;
 use hailmesh_market::{
-    Answer, Command, CommandError, Event, InboundId, Input, Keys, Marketplace, MessageRef, OutboundId,
-    Output, Record, RideId, RideView, Role,
+    Action, Event, InboundId, Input, Keys, Marketplace, MessageRef, OutboundId, Output, Record, Response,
+    RideId, RideView, Role,
 };
 use hailmesh_types::{AgreementId, PeerKey, PublicKey, StatementId};
 use hailmesh_wire::{Heard, RideState, Topic};
@@ -372,18 +373,18 @@ impl Host {
     }
 
     /// A command of the person at this node; nothing when the node is down.
-    pub(super) fn command(
+    pub(super) fn execute(
         &mut self,
         shared: &Shared,
         at_ms: u64,
-        command: Command,
-    ) -> Option<Result<Answer, CommandError>> {
+        command: Action,
+    ) -> Option<Result<Response, Refusal>> {
         let now = self.clock.reads(at_ms);
         self.events += 1;
         if self.host_faults.as_ref().is_some_and(|host_faults| host_faults.halted) {
             return None;
         }
-        let answer = self.market.as_mut()?.command(now, command);
+        let answer = self.market.as_mut()?.execute(now, command);
         self.drain(shared, at_ms);
         Some(answer)
     }
@@ -480,7 +481,9 @@ impl Host {
     fn drain(&mut self, shared: &Shared, at_ms: u64) {
         let mut events = Vec::new();
         let mut is_kept = true;
-        while let Some(output) = self.market.as_mut().and_then(|market| market.poll_output()) {
+        while let Some(output) =
+            self.market.as_mut().and_then(|market| market.poll_effect().map(Output::from))
+        {
             match output {
                 Output::Persist(records) => {
                     for record in &records {

@@ -43,11 +43,11 @@ pub use crate::cluster::SeededBug;
 pub use builder::{City, Report};
 pub(crate) use driver::tariff;
 pub use engine::{Progress, Run, run, run_with};
-#[expect(deprecated, reason = "deprecated names stay where they are")]
-pub use fault::{Broken, Mischief};
 pub use fault::{FaultCounts, Faults};
 pub(crate) use link::Draws;
 pub use overlay::Overlay;
 pub use settings::{Options, Partition, RunError, Settings, SettingsError, Signing};
 pub use travel::RoadTimes;
 pub use trial::{Failure, Tally, Trial, trials};
+
+pub use crate::compat::in_city::*;

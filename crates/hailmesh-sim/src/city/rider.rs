@@ -1,6 +1,6 @@
 //! What a rider does: it asks for a ride, waits, boards, and leaves at the destination.
 
-use hailmesh_market::{Answer, Command, Record, RideId, RideRequest, Role};
+use hailmesh_market::{Action, Record, Response, RideId, RideRequest, Role};
 use hailmesh_types::{AgreementId, Class, Duration, Features, Private, Seats, Text};
 use hailmesh_wire::RideState;
 
@@ -67,7 +67,7 @@ impl Host {
     pub(super) fn rider_starts(&mut self, shared: &Shared, at_ms: u64) {
         let request = self.rider().request;
         let from = shared.pickup(request);
-        self.command(shared, at_ms, Command::Move(Private(from)));
+        self.execute(shared, at_ms, Action::Move(Private(from)));
         // A crash ends a search, but not an agreement.
         let open = match self.market.as_ref() {
             Some(market) => {
@@ -105,7 +105,7 @@ impl Host {
             RideState::EnRoute => {
                 let eta = self.ride(at_ms, ride).and_then(|view| view.eta);
                 if eta.is_some_and(|eta| at_ms + u64::from(eta.as_millis()) > deadline) {
-                    self.command(shared, at_ms, Command::Cancel(ride));
+                    self.execute(shared, at_ms, Action::Cancel(ride));
                 }
             }
             state if !state.is_open() => {
@@ -148,7 +148,7 @@ impl Host {
                 person.outcome.matched_ms = None;
                 person.next_ms = Some(at_ms + LINGER_MS);
                 if let Some(ride) = ride {
-                    self.command(shared, at_ms, Command::Cancel(ride));
+                    self.execute(shared, at_ms, Action::Cancel(ride));
                 }
             }
             Phase::Waiting => {
@@ -165,7 +165,7 @@ impl Host {
                 // Its node asks if the ride was much quicker than the map says.
                 let view = person.ride.and_then(|ride| self.ride(at_ms, ride));
                 if let Some(view) = view.filter(|view| view.state.is_open() && view.total.is_some()) {
-                    self.command(shared, at_ms, Command::Accept(view.ride));
+                    self.execute(shared, at_ms, Action::Accept(view.ride));
                 }
             }
             // With a plan of faults the node stays up until everything is delivered.
@@ -198,9 +198,9 @@ impl Host {
             phone: Text::default(),
             note: Text::default(),
         };
-        let answer = self.command(shared, at_ms, Command::RequestRide(Box::new(request)));
+        let answer = self.execute(shared, at_ms, Action::from(request));
         match answer {
-            Some(Ok(Answer::Ride(ride))) => {
+            Some(Ok(Response::Ride(ride))) => {
                 let person = self.rider();
                 // It may be over already.
                 if person.mood == Phase::Waiting && person.ride.is_none() {

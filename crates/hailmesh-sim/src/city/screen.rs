@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use hailmesh_market::{Command, RideId};
+use hailmesh_market::{Action, RideId};
 use hailmesh_types::PublicKey;
 use hailmesh_wire::{AnyStatement, Frame, FrameContent, Kind, RideState};
 
@@ -59,7 +59,7 @@ impl Host {
             return;
         }
         if sender.is_some_and(|host| screen.declined.contains(&host)) {
-            self.command(shared, at_ms, Command::Decline(ride));
+            self.execute(shared, at_ms, Action::Decline(ride));
             return;
         }
         screen.counts.shown += 1;
@@ -84,14 +84,14 @@ impl Host {
         }
         let command = if decision.is_yes {
             screen.counts.yeses += 1;
-            Command::Accept(request.ride)
+            Action::Accept(request.ride)
         } else {
             screen.declined.extend(request.rider);
-            Command::Decline(request.ride)
+            Action::Decline(request.ride)
         };
         // Answered once, even if the node refuses the command and keeps the request.
         screen.shown = Some((request, None));
-        self.command(shared, at_ms, command);
+        self.execute(shared, at_ms, command);
         self.update_screen(at_ms);
         true
     }

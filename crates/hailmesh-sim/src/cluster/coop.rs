@@ -1,6 +1,6 @@
 //! What hosts are told of their co-op. A node keeps that beside its journal, and tells it again at each start.
 
-use hailmesh_market::CommandError;
+use hailmesh_market::codes::Refusal;
 use hailmesh_market::coop::{CoopCommand, CoopView};
 use hailmesh_types::PublicKey;
 
@@ -11,13 +11,13 @@ impl Cluster {
     ///
     /// # Errors
     /// Why the marketplace refuses.
-    pub fn coop(&mut self, name: Name, command: CoopCommand) -> Result<(), CommandError> {
+    pub fn tell_coop(&mut self, name: Name, command: CoopCommand) -> Result<(), Refusal> {
         let (now, kept) = (self.time(name), self.coop_commands.entry(name).or_default());
         let Some(market) = self.hosts[name].market.as_mut() else {
             kept.push(command);
             return Ok(());
         };
-        let answer = market.coop(now, command);
+        let answer = market.execute(now, command).map(drop);
         self.drain(name);
         answer
     }
@@ -46,7 +46,7 @@ impl Cluster {
         let now = self.time(name);
         let Some(market) = self.hosts[name].market.as_mut() else { return };
         for command in self.coop_commands.get(&name).into_iter().flatten() {
-            if let Err(error) = market.coop(now, command.clone()) {
+            if let Err(error) = market.execute(now, command.clone()) {
                 self.checker
                     .violation("R", format!("host {name} refuses what it knew of its co-op: {error}"));
             }

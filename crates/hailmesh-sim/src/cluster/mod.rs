@@ -1,7 +1,7 @@
 //! A few marketplaces on virtual time: the smallest world in which people get rides.
 //!
 //! This is the place to learn how a marketplace is driven. [`Cluster::input`] and
-//! [`Cluster::command`] tell a marketplace something. Then the private `drain` carries out what
+//! [`Cluster::execute`] tell a marketplace something. Then the private `drain` carries out what
 //! the marketplace asks for, in order: it writes records to the journal, sends frames, publishes
 //! offers and tells the user. `hailmesh-node` does the same with a disk and a network.
 //!
@@ -52,8 +52,8 @@ use std::sync::Arc;
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::{
-    Answer, Command, CommandError, Event, InboundId, Input, MessageRef, NoteCommand, OutboundId, Output,
-    Response, RideId, RideNotes, RideView, Role,
+    Action, Event, InboundId, Input, MessageRef, OutboundId, Output, Response, RideId, RideNotes, RideView,
+    Role,
 };
 use hailmesh_types::{PeerKey, Timestamp};
 use hailmesh_wire::{
@@ -65,7 +65,7 @@ pub use host::Host;
 pub use network::{AroundCrash, Arrival, Drops, Flight, Network};
 pub use storage::{SeededBug, Storage, StoreFault};
 
-use crate::adversary::{Action, Attacker};
+use crate::adversary::{self, Attacker};
 use crate::checker::{Checker, Point};
 
 /// The wall clock at which every run begins: 2027-01-15 08:00 UTC.
@@ -228,15 +228,15 @@ impl Cluster {
         }
     }
 
-    /// A command of the person at this host.
+    /// Executes any user action at a host's marketplace.
     ///
     /// # Errors
-    /// Why the marketplace refuses. A host that is down is shutting down.
-    pub fn command(&mut self, name: Name, command: Command) -> Result<Answer, CommandError> {
+    /// The marketplace's refusal; `ShuttingDown` while the host is down.
+    pub fn execute(&mut self, name: Name, action: impl Into<Action>) -> Result<Response, Refusal> {
         let now = self.time(name);
-        let text = self.log.as_ref().map(|_| format!("{command:?}")).unwrap_or_default();
-        let Some(market) = self.hosts[name].market.as_mut() else { return Err(CommandError::ShuttingDown) };
-        let answer = market.command(now, command);
+        let action = action.into().flattened();
+        let text = self.log.as_ref().map(|_| format!("{action:?}")).unwrap_or_default();
+        let answer = self.hosts[name].market.as_mut().ok_or(Refusal::ShuttingDown)?.execute(now, action);
         let word = text.split(['(', ' ']).next().unwrap_or_default();
         self.note(|| match &answer {
             Ok(_) => format!("{name} commands {word}"),
@@ -244,29 +244,6 @@ impl Cluster {
         });
         self.drain(name);
         answer
-    }
-
-    /// Executes any user action at a host's marketplace.
-    ///
-    /// # Errors
-    /// The marketplace's refusal; `ShuttingDown` while the host is down.
-    pub fn execute(
-        &mut self,
-        name: Name,
-        action: impl Into<hailmesh_market::Action>,
-    ) -> Result<Response, Refusal> {
-        let now = self.time(name);
-        let answer = self.hosts[name].market.as_mut().ok_or(Refusal::ShuttingDown)?.execute(now, action);
-        self.drain(name);
-        answer
-    }
-
-    /// Sends a note from the user of this host to the other side of a ride.
-    ///
-    /// # Errors
-    /// As [`Cluster::command`].
-    pub fn say_note(&mut self, name: Name, command: NoteCommand) -> Result<(), CommandError> {
-        Ok(self.execute(name, command).map(drop)?)
     }
 
     /// The notes of a ride that a node shows. None while the host is down.
@@ -299,7 +276,9 @@ impl Cluster {
     fn drain(&mut self, name: Name) {
         self.checker.now_ms = self.now_ms;
         let run = self.hosts[name].run;
-        while let Some(output) = self.hosts[name].market.as_mut().and_then(|market| market.poll_output()) {
+        while let Some(output) =
+            self.hosts[name].market.as_mut().and_then(|market| market.poll_effect().map(Output::from))
+        {
             if let Some(left) = self.hosts[name].crash_after.as_mut() {
                 match left.checked_sub(1) {
                     Some(less) => *left = less,
@@ -369,7 +348,7 @@ impl Cluster {
     pub fn add_attacker(&mut self, mut attacker: Attacker) {
         let peer = attacker.peer();
         for action in attacker.timer(self.clock()) {
-            let Action::Publish { topic, bytes } = action else { continue };
+            let adversary::Action::Publish { topic, bytes } = action else { continue };
             for to in (0..self.hosts.len()).filter(|to| self.hosts[*to].topics.contains(&topic)) {
                 let (topic, heard) = (topic.clone(), Heard::new(Arc::clone(&bytes)));
                 self.network.put(

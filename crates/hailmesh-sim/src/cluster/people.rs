@@ -2,7 +2,7 @@
 
 use ed25519_dalek::SigningKey;
 use hailmesh_market::Keys;
-use hailmesh_market::{Command, Completion, DriverProfile, RideRequest, RideView, Role};
+use hailmesh_market::{Action, Completion, DriverProfile, RideRequest, RideView, Role};
 use hailmesh_types::{
     Amount, Class, Currency, Duration, Features, GeoPoint, Money, PeerKey, Private, Resolution, Seats,
     Tariff, Text,
@@ -10,6 +10,8 @@ use hailmesh_types::{
 use hailmesh_wire::{AcceptMode, RideState, VehicleCard};
 
 use super::{Cluster, Name};
+
+pub use crate::compat::in_people::*;
 
 /// Where drivers wait.
 pub const HERE: &str = "40.7580,-73.9855";
@@ -88,13 +90,6 @@ pub fn ride_request(from: &str, to: &str) -> RideRequest {
     }
 }
 
-/// Another name for [`ride_request`].
-#[deprecated(note = "use `ride_request`")]
-#[must_use]
-pub fn wish(from: &str, to: &str) -> RideRequest {
-    ride_request(from, to)
-}
-
 /// Whether both sides were ever bound to a ride.
 #[must_use]
 pub fn was_firm(ride: &RideView) -> bool {
@@ -151,26 +146,26 @@ impl DriverHabit {
     /// What the driver does next in an open ride. `erred`: this driver has haggled or mistyped
     /// before, and does so only once. `code` is the boarding code that the rider says.
     #[must_use]
-    pub fn next(self, ride: &RideView, erred: bool, code: Option<String>) -> Option<Command> {
+    pub fn next_action(self, ride: &RideView, erred: bool, code: Option<String>) -> Option<Action> {
         let id = ride.ride;
         let command = match (ride.state, self) {
             // A rider's node auto-accepts no fare above the tariff.
             (RideState::Requested, Self::Haggles) if !erred => {
-                Command::Counter(id, cents_of(ride.wanted?.by_tariff.minor() - 50))
+                Action::Counter(id, cents_of(ride.wanted?.by_tariff.minor() - 50))
             }
-            (RideState::Requested, _) => Command::Accept(id),
-            (RideState::EnRoute, Self::Cancels) => Command::Cancel(id),
+            (RideState::Requested, _) => Action::Accept(id),
+            (RideState::EnRoute, Self::Cancels) => Action::Cancel(id),
             (RideState::EnRoute, Self::StaysAway) => return None,
-            (RideState::EnRoute, _) => Command::Arrive(id),
-            (RideState::Arrived, Self::MissesRider) => Command::NoShow(id),
+            (RideState::EnRoute, _) => Action::Arrive(id),
+            (RideState::Arrived, Self::MissesRider) => Action::NoShow(id),
             (RideState::Arrived, Self::Mistypes) if !erred => {
                 let wrong = if code? == "000000" { "000001" } else { "000000" };
-                Command::Board(id, wrong.to_owned())
+                Action::Board(id, wrong.to_owned())
             }
-            (RideState::Arrived, _) => Command::Board(id, code?),
+            (RideState::Arrived, _) => Action::Board(id, code?),
             (RideState::InProgress, _) if ride.total.is_none() => {
                 let extra = (self == Self::PaysToll).then(|| cents_of(650));
-                Command::Complete(id, Completion { extra, ..Completion::default() })
+                Action::Complete(id, Completion { extra, ..Completion::default() })
             }
             _ => return None,
         };
@@ -179,11 +174,8 @@ impl DriverHabit {
 
     /// Whether this command is what the driver does only once.
     #[must_use]
-    pub const fn errs(self, command: &Command) -> bool {
-        matches!(
-            (self, command),
-            (Self::Haggles, Command::Counter(..)) | (Self::Mistypes, Command::Board(..))
-        )
+    pub const fn is_done_once(self, command: &Action) -> bool {
+        matches!((self, command), (Self::Haggles, Action::Counter(..)) | (Self::Mistypes, Action::Board(..)))
     }
 }
 
@@ -191,25 +183,25 @@ impl RiderHabit {
     /// What the rider does next in an open ride. `erred`: this rider has disputed the fare, and
     /// now waits for another one.
     #[must_use]
-    pub fn next(self, ride: &RideView, erred: bool) -> Option<Command> {
+    pub fn next_action(self, ride: &RideView, erred: bool) -> Option<Action> {
         let id = ride.ride;
         match (ride.state, self) {
             (RideState::Committed, Self::CancelsInDoubt)
-            | (RideState::Firm | RideState::EnRoute, Self::Cancels) => Some(Command::Cancel(id)),
-            (RideState::Firm | RideState::EnRoute, Self::MissesDriver) => Some(Command::NoShow(id)),
-            (RideState::InProgress, Self::EndsAlone) => Some(Command::EndAlone(id)),
+            | (RideState::Firm | RideState::EnRoute, Self::Cancels) => Some(Action::Cancel(id)),
+            (RideState::Firm | RideState::EnRoute, Self::MissesDriver) => Some(Action::NoShow(id)),
+            (RideState::InProgress, Self::EndsAlone) => Some(Action::EndAlone(id)),
             (RideState::InProgress, Self::Disputes) => {
-                (!erred && ride.total.is_some()).then_some(Command::Decline(id))
+                (!erred && ride.total.is_some()).then_some(Action::Decline(id))
             }
-            (RideState::InProgress, _) => Some(Command::AcceptFare(id, ride.total?)),
+            (RideState::InProgress, _) => Some(Action::AcceptFare(id, ride.total?)),
             _ => None,
         }
     }
 
     /// Whether this command is what the rider does only once.
     #[must_use]
-    pub const fn errs(self, command: &Command) -> bool {
-        matches!((self, command), (Self::Disputes, Command::Decline(_)))
+    pub const fn is_done_once(self, command: &Action) -> bool {
+        matches!((self, command), (Self::Disputes, Action::Decline(_)))
     }
 }
 
@@ -222,23 +214,23 @@ impl Cluster {
         let command = match (self.hosts[name].role, open) {
             (Some(Role::Driver), None) => return self.go_online(name, HERE, profile(AcceptMode::Auto)),
             (Some(Role::Driver), Some(ride)) => {
-                DriverHabit::Drives.next(ride, false, self.boarding_code(ride))
+                DriverHabit::Drives.next_action(ride, false, self.boarding_code(ride))
             }
-            (Some(Role::Rider), None) => Some(Command::RequestRide(Box::new(ride_request(NEAR, THERE)))),
-            (Some(Role::Rider), Some(ride)) => RiderHabit::Rides.next(ride, false),
+            (Some(Role::Rider), None) => Some(Action::from(ride_request(NEAR, THERE))),
+            (Some(Role::Rider), Some(ride)) => RiderHabit::Rides.next_action(ride, false),
             (None, _) => None,
         };
         if let Some(command) = command {
             // After a refusal the person looks again later.
-            self.command(name, command).ok();
+            self.execute(name, command).ok();
         }
     }
 
     /// A driver goes online at this place, unless it has done so since the last start.
     pub fn go_online(&mut self, name: Name, at: &str, profile: DriverProfile) {
         if !self.hosts[name].is_online {
-            self.command(name, Command::Move(place(at))).ok();
-            self.hosts[name].is_online = self.command(name, Command::GoOnline(profile)).is_ok();
+            self.execute(name, Action::Move(place(at))).ok();
+            self.hosts[name].is_online = self.execute(name, Action::GoOnline(profile)).is_ok();
         }
     }
 

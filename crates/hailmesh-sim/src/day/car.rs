@@ -7,7 +7,7 @@ use hailmesh_coop::booking::{Member, OwnPromise, PromiseState, REMINDER_LEAD_TIM
 use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime as _};
 use hailmesh_market::route::{ChangeState, RouteCommand};
-use hailmesh_market::{Command, Completion, DriverProfile, Event, RideId, RideView, Role};
+use hailmesh_market::{Action, Completion, DriverProfile, Event, RideId, RideView, Role};
 use hailmesh_types::{CashStep, Cell, Duration, GeoPoint, Private, Resolution, Text, Timestamp};
 use hailmesh_wire::{AcceptMode, RideState};
 
@@ -111,9 +111,9 @@ impl Car {
         }
         if !cluster.hosts[host].is_online {
             self.rides.extend(cluster.rides(host).iter().map(|view| view.ride));
-            cluster.command(host, Command::Move(Private(self.at))).ok();
+            cluster.execute(host, Action::Move(Private(self.at))).ok();
             cluster.hosts[host].is_online =
-                cluster.command(host, Command::GoOnline(self.offer.clone())).is_ok();
+                cluster.execute(host, Action::GoOnline(self.offer.clone())).is_ok();
         }
         if cluster.now_ms >= self.next_question_ms.min(self.next_look_ms) {
             self.ask_desk(cluster, office);
@@ -167,7 +167,7 @@ impl Car {
                 new.any(|open| self.schedule.promise(now, open, &self.offer, CashStep::ONE).is_ok());
             }
         }
-        cluster.coop(self.host, CoopCommand::PromisedTimes(self.schedule.promised_times())).ok();
+        cluster.tell_coop(self.host, CoopCommand::PromisedTimes(self.schedule.promised_times())).ok();
         let is_urgent =
             self.schedule.promises().iter().any(|own| is_near(own) || own.state == PromiseState::Pending);
         self.next_question_ms = if is_urgent { cluster.now_ms + NEAR_INTERVAL_MS } else { u64::MAX };
@@ -195,9 +195,9 @@ impl Car {
             && cluster.now_ms >= decision.at_ms
         {
             cluster
-                .command(
+                .execute(
                     self.host,
-                    if decision.is_yes { Command::Accept(ride) } else { Command::Decline(ride) },
+                    if decision.is_yes { Action::Accept(ride) } else { Action::Decline(ride) },
                 )
                 .ok();
         }
@@ -217,9 +217,9 @@ impl Car {
                 let arrived_at = *job.arrived_at.get_or_insert(now);
                 let ready_at = passenger.as_ref().map_or(arrived_at, |one| one.ready_at().max(arrived_at));
                 if now > ready_at + BOARDING_TIME_MAX {
-                    Command::Cancel(ride)
+                    Action::Cancel(ride)
                 } else {
-                    Command::Board(ride, passenger.filter(|_| now >= ready_at)?.code.clone()?)
+                    Action::Board(ride, passenger.filter(|_| now >= ready_at)?.code.clone()?)
                 }
             }
             RideState::InProgress => {
@@ -230,11 +230,11 @@ impl Car {
                         cluster.checker.violation("S4", "a passenger has boarded two cars");
                     }
                 }
-                self.follow_route(cluster, ride)?.then(|| Command::Complete(ride, Completion::default()))?
+                self.follow_route(cluster, ride)?.then(|| Action::Complete(ride, Completion::default()))?
             }
-            _ => self.move_to(cluster, pickup).then_some(Command::Arrive(ride))?,
+            _ => self.move_to(cluster, pickup).then_some(Action::Arrive(ride))?,
         };
-        cluster.command(self.host, command).ok().map(drop)
+        cluster.execute(self.host, command).ok().map(drop)
     }
 
     /// One step with the passenger on board. Returns whether the car is at the destination.
@@ -268,7 +268,7 @@ impl Car {
         } else {
             goal
         };
-        cluster.command(self.host, Command::Move(Private(self.at))).ok();
+        cluster.execute(self.host, Action::Move(Private(self.at))).ok();
         self.at == goal
     }
 }

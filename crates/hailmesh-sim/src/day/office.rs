@@ -41,7 +41,9 @@ pub fn profile() -> Profile {
 /// Starts a node under the co-op's rules.
 pub(super) fn join(cluster: &mut Cluster, role: Option<Role>) -> Name {
     let host = cluster.add(role, Config::default());
-    cluster.coop(host, CoopCommand::Rules(profile().rules())).expect("a host that is down takes any rules");
+    cluster
+        .tell_coop(host, CoopCommand::Rules(profile().rules()))
+        .expect("a host that is down takes any rules");
     cluster.start(host);
     host
 }
@@ -66,7 +68,7 @@ pub(super) fn enrol(cluster: &mut Cluster, host: Name, offer: &DriverProfile) ->
     let issuer = Issuer::new(SigningKey::from_bytes(&ISSUER_SEED), &NetworkName::default());
     let pass = issuer.with_signatures(Arc::clone(&cluster.signatures)).pass(cluster.clock(), &grant);
     let membership = pass.ok().and_then(|pass| pass.open(&identity, &*cluster.signatures).ok());
-    cluster.coop(host, CoopCommand::Member(membership)).expect("a credential of this driver");
+    cluster.tell_coop(host, CoopCommand::Member(membership)).expect("a credential of this driver");
     Member { identity, class, car }
 }
 

@@ -2,7 +2,7 @@
 
 use hailmesh_coop::booking::{BookingId, BookingState, BookingStatus, Order, Place, REMINDER_LEAD_TIME};
 use hailmesh_market::route::{NewRoute, RouteCommand};
-use hailmesh_market::{Command, RideId, RideOrder, RideRequest, RideView, Waypoint};
+use hailmesh_market::{Action, RideId, RideOrder, RideRequest, RideView, Waypoint};
 use hailmesh_types::{Class, Duration, GeoPoint, Private, Text, Timestamp};
 use hailmesh_wire::RideState;
 
@@ -161,7 +161,7 @@ impl Passenger {
         (self.code, self.ride_name) = (view.boarding_code.clone().map(|code| code.0), view.name.clone());
         let now = cluster.time(host);
         if self.has_cancelled {
-            cluster.command(host, Command::Cancel(ride)).ok();
+            cluster.execute(host, Action::Cancel(ride)).ok();
         }
         let is_time =
             view.state == RideState::InProgress && self.boarded_at.is_some_and(|at| now >= at + CHANGE_DELAY);
@@ -222,6 +222,6 @@ impl Passenger {
 /// Rider or clerk agrees to a bill that the node has not signed by itself.
 fn agree_to_bill(cluster: &mut Cluster, host: Name, view: &RideView) {
     if let Some(total) = view.total.filter(|_| view.doubt.is_some() && !view.state.is_over()) {
-        cluster.command(host, Command::AcceptFare(view.ride, total)).ok();
+        cluster.execute(host, Action::AcceptFare(view.ride, total)).ok();
     }
 }

@@ -2,6 +2,7 @@
 
 mod adversaries;
 mod baseline;
+mod compat;
 mod coop;
 mod crashes;
 mod drivers;

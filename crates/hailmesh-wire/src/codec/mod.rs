@@ -3,7 +3,7 @@
 //! A [`Codec`] says how one field looks on the wire and which values it may have. The
 //! `record!` macro strings codecs together to one array per statement, so that the
 //! declaration of a statement *is* its table in the protocol. Every field is decoded by its
-//! type and none is skipped. So nesting is that of the declarations (at most 4, P2.2), and
+//! type and none is skipped. So nesting is that of the declarations (within the bound of P2.2), and
 //! a list that declares too many elements is refused before anything is allocated.
 
 mod macros;

@@ -33,32 +33,26 @@ pub(crate) type Certs = Listed<Bytes<CERT_BYTES_MAX>, CERTS_MAX>;
 /// only `issued`; some hold certificates.
 macro_rules! body {
     (direct $name:ident) => {
-        body!(@impl $name as $name, |body| Some(&body.to), |body| Some(body.issued), |_body| &[]);
+        body!(@impl $name, |body| Some(&body.to), |body| Some(body.issued), |_body| &[]);
     };
     (direct $name:ident with certs) => {
-        body!(@impl $name as $name, |body| Some(&body.to), |body| Some(body.issued), |body| &body.certs);
-    };
-    (added $name:ident = $code:literal) => {
-        $crate::statements::body!(
-            @impl $name as Note = $code, |body| Some(&body.to), |body| Some(body.issued), |_body| &[]
-        );
+        body!(@impl $name, |body| Some(&body.to), |body| Some(body.issued), |body| &body.certs);
     };
     (dated $name:ident) => {
-        body!(@impl $name as $name, |_body| None, |body| Some(body.issued), |_body| &[]);
+        body!(@impl $name, |_body| None, |body| Some(body.issued), |_body| &[]);
     };
     (dated $name:ident with certs) => {
-        body!(@impl $name as $name, |_body| None, |body| Some(body.issued), |body| &body.certs);
+        body!(@impl $name, |_body| None, |body| Some(body.issued), |body| &body.certs);
     };
     (undated $name:ident) => {
-        body!(@impl $name as $name, |_body| None, |_body| None, |_body| &[]);
+        body!(@impl $name, |_body| None, |_body| None, |_body| &[]);
     };
     (
-        @impl $name:ident as $kind:ident $(= $code:literal)?, |$to_body:ident| $to:expr,
+        @impl $name:ident, |$to_body:ident| $to:expr,
         |$issued_body:ident| $issued:expr, |$certs_body:ident| $certs:expr
     ) => {
         impl $crate::Body for $name {
-            const KIND: $crate::Kind = $crate::Kind::$kind;
-            $( const CODE: u8 = $code; )?
+            const KIND: $crate::Kind = $crate::Kind::$name;
 
             fn encode_body(&self) -> Vec<u8> {
                 $crate::codec::encode::<Self>(self)

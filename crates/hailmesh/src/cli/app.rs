@@ -8,6 +8,8 @@ use hailmesh_roads::Rights;
 
 use super::place::{Spot, spot};
 
+pub use crate::compat::in_app::*;
+
 /// `hailmesh app`.
 #[derive(Debug, Clone, Args)]
 pub struct AppArgs {
@@ -23,14 +25,6 @@ pub struct AppArgs {
     pub phone: bool,
 }
 
-/// `hailmesh map`.
-#[derive(Debug, Args)]
-pub struct MapArgs {
-    /// The action.
-    #[command(subcommand)]
-    pub action: MapAction,
-}
-
 /// A place that the node keeps for its user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Kept {
@@ -42,7 +36,7 @@ pub enum Kept {
 
 /// What to do with the map.
 #[derive(Debug, Subcommand)]
-pub enum MapAction {
+pub(crate) enum MapCommand {
     /// Keep a place as `home` or `work`, for `--from home` and the app.
     Save {
         /// The name to keep it under.
@@ -64,6 +58,8 @@ pub enum MapAction {
         /// Where to write the map [default: town.map in the data folder of the user, or in --home].
         #[arg(long, value_name = "FILE", env = "HAILMESH_MAP_OUT")]
         out: Option<PathBuf>,
+        #[command(flatten)]
+        rights: RightsArgs,
     },
     /// Write the map as one compact file to pass on. A node reads it in place of town.map.
     Pack {

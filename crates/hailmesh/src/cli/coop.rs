@@ -12,22 +12,16 @@ use jiff::civil::Date;
 
 pub use self::desk::DeskArgs;
 pub(crate) use self::desk::{BookArgs, DeskAction};
+use super::backup::BackupArgs;
 use super::class;
+
+pub use crate::compat::in_coop::*;
 
 const ROOT_KEY_FILE: &str = "hailmesh-root.key";
 
-/// `hailmesh coop`.
-#[derive(Debug, Args)]
-pub struct CoopArgs {
-    /// The action.
-    #[command(subcommand)]
-    pub action: CoopAction,
-}
-
 /// What to do with a co-op.
 #[derive(Debug, Subcommand)]
-#[non_exhaustive]
-pub enum CoopAction {
+pub(crate) enum CoopCommand {
     /// Found a co-op: write coop.toml, make its keys, and sign its first profile.
     Init(InitArgs),
     /// Sign the next profile from coop.toml and the present map.
@@ -60,7 +54,7 @@ pub enum CoopAction {
     },
     /// Decline an application.
     Decline {
-        /// Its code.
+        /// The application's code.
         code: String,
     },
     /// Enter new papers or a new photograph of a member.
@@ -91,6 +85,8 @@ pub enum CoopAction {
     Backup {
         /// A new or empty folder; with --keep, the folder of the series.
         dir: PathBuf,
+        #[command(flatten)]
+        storage: BackupArgs,
     },
     /// Verify members' statements, and add them up.
     ///

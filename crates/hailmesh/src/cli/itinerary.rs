@@ -29,7 +29,7 @@ impl fmt::Display for StopArgs {
     }
 }
 
-/// The later flags of `hailmesh ride request`.
+/// Further flags of `hailmesh ride request`.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct OrderArgs {
     #[command(flatten)]
@@ -42,7 +42,7 @@ pub(crate) struct OrderArgs {
     /// The ride is for this person. The driver gets that name instead of yours, and you a text to pass on.
     #[arg(long, value_name = "NAME", env = "HAILMESH_PASSENGER", hide_env_values = true)]
     pub(crate) passenger: Option<String>,
-    /// That person's number, for the driver.
+    /// The passenger's number, for the driver.
     #[arg(
         long,
         value_name = "NUMBER",
@@ -90,8 +90,8 @@ pub(crate) struct PassengerTextArgs {
     pub(crate) ride: RideIdArg,
 }
 
-/// The later flag of `hailmesh verify`.
-#[derive(Debug, Args)]
+/// Further flag of `hailmesh verify`.
+#[derive(Debug, Default, Args)]
 pub(crate) struct ChangeFileArg {
     /// The change file of the same ride [default: the receipt's name with .change added, if that exists].
     #[arg(long, value_name = "FILE", env = "HAILMESH_VERIFY_CHANGE")]

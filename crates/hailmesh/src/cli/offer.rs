@@ -26,7 +26,7 @@ pub struct OfferArgs {
     pub off: bool,
 }
 
-/// The later flags of `hailmesh offer`.
+/// Further flags of `hailmesh offer`.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct StartArgs {
     /// Whether offers show only a cell of 0.7 km² where a shift begins, because you may live there. Say false if

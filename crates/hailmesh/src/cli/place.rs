@@ -106,14 +106,12 @@ fn is_part(text: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use clap::Parser as _;
-
     use super::*;
-    use crate::cli::{Cli, Command};
+    use crate::cli::command::{Command, CommandLine};
 
     fn read(line: &[&str]) -> Result<Place, String> {
         let line = ["hailmesh"].iter().chain(line).map(OsString::from);
-        match Cli::try_parse_from(joined(line)).map_err(|error| error.to_string())?.command {
+        match CommandLine::try_parse_from(line).map_err(|error| error.to_string())?.command {
             Command::Driver(args) => Ok(args.at.unwrap()),
             Command::Here { place: Spot::Point(place) } => Ok(place),
             other => panic!("{other:?}"),

@@ -1,4 +1,4 @@
-//! The later flags of `hailmesh quote`.
+//! Further flags of `hailmesh quote`.
 
 use clap::builder::FalseyValueParser;
 use clap::{ArgAction, Args};

@@ -8,16 +8,28 @@ use clap::{ArgAction, Args, Subcommand};
 
 use hailmesh_types::Place;
 
+use super::itinerary::{ChangeArgs, ContinueArgs, OrderArgs, PassengerTextArgs, StopArgs};
+use super::quote::QuoteArgs;
 use super::{member, notes, position, radius, ride_id, trip};
 
 /// What to do with a ride.
 #[derive(Debug, Subcommand)]
-pub enum RideAction {
+pub(crate) enum RideCommand {
     /// Request a ride and wait until it is firm, or book one for later.
-    Request(trip::RequestArgs),
-    /// The same as `hailmesh quote`.
+    Request {
+        #[command(flatten)]
+        args: trip::RequestArgs,
+        #[command(flatten)]
+        order: OrderArgs,
+    },
+    /// Another name for `hailmesh quote`.
     #[command(hide = true)]
-    Quote(trip::TripArgs),
+    Quote {
+        #[command(flatten)]
+        args: trip::TripArgs,
+        #[command(flatten)]
+        quote: QuoteArgs,
+    },
     /// List the rides of the node, newest first.
     List(ListArgs),
     /// Show a ride: its history, the boarding code, the other side.
@@ -26,7 +38,6 @@ pub enum RideAction {
     Watch(RideIdArg),
     /// Cancel a ride before boarding, or stop a search.
     Cancel {
-        /// The ride.
         #[command(flatten)]
         ride: RideIdArg,
         /// The cancellation fee that you agree to, if there is one: 3.00USD.
@@ -35,7 +46,6 @@ pub enum RideAction {
     },
     /// Get the receipt, a file that can be checked offline.
     Receipt {
-        /// The ride.
         #[command(flatten)]
         ride: RideIdArg,
         /// File to write it to; without it, to stdout. A change of the ride goes to FILE.change.
@@ -44,7 +54,6 @@ pub enum RideAction {
     },
     /// Accept a request or a change (driver), or a final fare or the driver's claim (rider).
     Accept {
-        /// The ride.
         #[command(flatten)]
         ride: RideIdArg,
         /// The total that you accept, as the ride shows it: 9.20USD. Needed for a claim, and after more
@@ -57,7 +66,6 @@ pub enum RideAction {
     /// Propose another fare for a request (driver).
     #[command(allow_missing_positional = true)]
     Counter {
-        /// The ride.
         #[command(flatten)]
         ride: RideIdArg,
         /// The fare: 8.50, in the currency of your tariff.
@@ -66,7 +74,6 @@ pub enum RideAction {
     },
     /// Say that the driver sets out.
     EnRoute {
-        /// The ride.
         #[command(flatten)]
         ride: RideIdArg,
         /// Time to the pickup.
@@ -78,7 +85,6 @@ pub enum RideAction {
     /// Show your position to the driver of a firm ride; repeat it when you have moved. The
     /// driver sees it until the ride ends.
     Share {
-        /// The ride.
         #[command(flatten)]
         ride: RideIdArg,
         /// Your position, in degrees.
@@ -90,7 +96,6 @@ pub enum RideAction {
     },
     /// Say that the rider is on board.
     Board {
-        /// The ride.
         #[command(flatten)]
         ride: RideIdArg,
         /// The rider's boarding code: six digits, or the 26 characters of the QR code.
@@ -100,7 +105,6 @@ pub enum RideAction {
     /// End the ride and send the bill. A fare that was agreed for a destination does not depend on the
     /// figures.
     Complete {
-        /// The ride.
         #[command(flatten)]
         ride: RideIdArg,
         /// Distance driven: 2.4km, or metres.
@@ -122,7 +126,6 @@ pub enum RideAction {
     NoShow(RideIdArg),
     /// Dispute a ride, during it or afterwards. The other side sees the text, and the receipt keeps it.
     Dispute {
-        /// The ride.
         #[command(flatten)]
         ride: RideIdArg,
         /// What happened, at most 256 bytes.
@@ -132,7 +135,6 @@ pub enum RideAction {
     /// Rate the other side with one to five stars.
     #[command(allow_missing_positional = true)]
     Rate {
-        /// The ride.
         #[command(flatten)]
         ride: RideIdArg,
         /// Stars, 1 to 5.
@@ -149,9 +151,17 @@ pub enum RideAction {
     /// As the driver, sign that the ride is paid.
     Paid(notes::PaidArgs),
     /// Request a ride of the one car whose sticker you see.
-    Hail(member::HailArgs),
+    Hail {
+        #[command(flatten)]
+        args: member::HailArgs,
+        #[command(flatten)]
+        stops: StopArgs,
+    },
     /// Send the co-op a complaint with the receipt; it does not pass through the driver.
     Complain(member::ComplainArgs),
+    Change(ChangeArgs),
+    Continue(ContinueArgs),
+    PassengerText(PassengerTextArgs),
 }
 
 /// `hailmesh ride list`.

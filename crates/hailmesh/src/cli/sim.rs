@@ -10,6 +10,12 @@ use hailmesh_sim::report::Assertion;
 use hailmesh_sim::{Knowledge, Policy};
 use hailmesh_types::GeoPoint;
 
+use super::sim_compare::{DemandArg, SimCompareArgs};
+use super::sim_day::SimDayArgs;
+use super::sim_drivers::SimDriverArgs;
+
+pub use crate::compat::in_sim::*;
+
 const RUN_HELP: &str = "\
 SCENARIO is one of these:
   grid     a synthetic downtown with 200 cars and 600 riders an hour
@@ -113,20 +119,20 @@ Example:
   hailmesh sim run grid --policy p2p,batched:5 --out results
   hailmesh sim watch results";
 
-/// `hailmesh sim`.
-#[derive(Debug, Args)]
-pub struct SimArgs {
-    /// The action.
-    #[command(subcommand)]
-    pub action: SimAction,
-}
-
 /// What to do with a simulated city.
 #[derive(Debug, Subcommand)]
-pub enum SimAction {
+pub(crate) enum SimCommand {
     /// Run a city and compare policies, for several fleets and seeds.
     #[command(after_help = RUN_HELP)]
-    Run(Box<SimRunArgs>),
+    Run {
+        // First, because `Given` looks at flags that parsing `args` removes.
+        #[command(flatten)]
+        drivers: SimDriverArgs,
+        #[command(flatten)]
+        demand: DemandArg,
+        #[command(flatten)]
+        args: Box<SimRunArgs>,
+    },
     /// Run cities of growing size and measure the cost of a node in each.
     #[command(after_help = SCALE_HELP)]
     Scale(SimScaleArgs),
@@ -142,6 +148,8 @@ pub enum SimAction {
     /// Play a saved run on a map, policies side by side.
     #[command(after_help = WATCH_HELP)]
     Watch(SimWatchArgs),
+    Compare(Box<SimCompareArgs>),
+    Day(SimDayArgs),
 }
 
 /// `hailmesh sim run`.

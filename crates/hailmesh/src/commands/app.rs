@@ -2,15 +2,14 @@
 
 use std::path::Path;
 
-use hailmesh_api::types::{DoneJson, LinkJson, LinkRequestJson, MeJson, SavedPlaceJson};
+use hailmesh_api::schemas::{DoneJson, LinkJson, LinkRequestJson, MeJson, SavedPlaceJson};
 use hailmesh_node::home::Home;
 use hailmesh_region::{PACK_LIMIT, Region};
 use hailmesh_roads::{SPEEDS_LIMIT, Speeds};
 
 use super::locate::locate;
 use super::node;
-use crate::cli::app::{AppArgs, Kept, MapAction};
-use crate::cli::extensions::Extensions;
+use crate::cli::app::{AppArgs, Kept, MapCommand};
 use crate::cli::place::Spot;
 use crate::cli::{DriverArgs, Global, RiderArgs, RoleArg};
 use crate::client::{self, Client, Pick};
@@ -93,14 +92,13 @@ async fn save(homes: &Homes, name: Kept, spot: &Spot, out: Output) -> Result<Exi
 pub(super) async fn map(
     global: &Global,
     homes: &Homes,
-    action: &MapAction,
-    extensions: Extensions,
+    action: &MapCommand,
     out: Output,
 ) -> Result<Exit, Failure> {
-    let (extract, speeds, target) = match action {
-        MapAction::Import { extract, speeds, out } => (extract, speeds, out),
-        MapAction::Save { name, place } => return save(homes, *name, place, out).await,
-        MapAction::Pack { file } => return pack(homes, file, out).await,
+    let (extract, speeds, target, rights) = match action {
+        MapCommand::Import { extract, speeds, out, rights } => (extract, speeds, out, rights.rights()),
+        MapCommand::Save { name, place } => return save(homes, *name, place, out).await,
+        MapCommand::Pack { file } => return pack(homes, file, out).await,
     };
     let target = target.clone().unwrap_or_else(|| homes.map());
     if target.is_dir() {
@@ -118,7 +116,6 @@ pub(super) async fn map(
     }
     let is_staged = super::coop::prepare_import(global, homes, &target).await?;
     out.remark(format!("reading {}; a large town takes a minute", extract.display()));
-    let rights = extensions.rights.unwrap_or_default().rights();
     let made = hailmesh_region::import_with_rights(extract, &speeds, rights, &target).await;
     let made = made.map_err(|error| Failure::failed(format!("{}: {error}", extract.display())))?;
     out.remark(match made.roads_m {

@@ -3,7 +3,7 @@
 use std::io::{self, IsTerminal as _};
 use std::time::{Duration, Instant};
 
-use hailmesh_api::types::{ChangeJson, ChangeQuoteJson, ItineraryJson};
+use hailmesh_api::schemas::{ChangeJson, ChangeQuoteJson, ItineraryJson};
 use hailmesh_types::Role;
 use hailmesh_wire::RideState;
 use serde_json::{Value, json};

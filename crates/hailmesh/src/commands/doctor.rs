@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
-use hailmesh_api::types::{CheckJson, DiagnosticsJson};
+use hailmesh_api::schemas::{CheckJson, DiagnosticsJson};
 use hailmesh_node::config::Settings;
 use hailmesh_node::home::check_private;
 use hailmesh_types::Timestamp;

@@ -1,6 +1,6 @@
 //! `hailmesh drivers`, `hailmesh ride complain`, and who vouches for the driver of a ride.
 
-use hailmesh_api::types::{Choice, ChoiceJson, ComplaintJson, DriversJson, VouchedJson};
+use hailmesh_api::schemas::{Choice, ChoiceJson, ComplaintJson, DriversJson, VouchedJson};
 
 use super::select_ride;
 use crate::cli::member::{ComplainArgs, DriverArg, DriversAction, DriversArgs};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use hailmesh_api::types::{EarnedJson, EarningsJson, HoursJson, Money};
+use hailmesh_api::schemas::{EarnedJson, EarningsJson, HoursJson, Money};
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 

@@ -1,6 +1,6 @@
 //! `hailmesh events`, and events as text.
 
-use hailmesh_api::types::{EventJson, WantedJson};
+use hailmesh_api::schemas::{EventJson, WantedJson};
 use serde_json::Value;
 
 use super::booking;

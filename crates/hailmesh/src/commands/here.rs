@@ -1,6 +1,6 @@
 //! `hailmesh here`: tells the node its position.
 
-use hailmesh_api::types::{DoneJson, Point, PositionJson};
+use hailmesh_api::schemas::{DoneJson, Point, PositionJson};
 use hailmesh_types::Place;
 
 use super::locate::locate;

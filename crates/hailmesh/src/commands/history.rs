@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hailmesh_api::types::{ErasedJson, ExportJson};
+use hailmesh_api::schemas::{ErasedJson, ExportJson};
 use hailmesh_node::home::{Existing, write_private};
 
 use super::select_ride;
@@ -17,29 +17,29 @@ const EXPORT_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 pub(super) async fn export(homes: &Homes, args: &ExportArgs, out: Output) -> Result<Exit, Failure> {
     let path = format!("/v1/export?anonymous={}", args.anonymous);
-    let (mut table, mut items) = (String::new(), Vec::new());
+    let (mut table, mut all) = (String::new(), ExportJson::default());
     // A driver and a rider may run on one machine: their rides go into one file.
     for (node, _) in client::running(homes).await? {
         if out.json {
             let bytes = node.file_at(&path, "application/json", EXPORT_TIMEOUT).await?;
-            items.extend(serde_json::from_slice::<ExportJson>(&bytes).map_err(Failure::failed)?.items);
+            all.items.extend(serde_json::from_slice::<ExportJson>(&bytes).map_err(Failure::failed)?.items);
         } else {
             let bytes = node.file_at(&path, "text/csv", EXPORT_TIMEOUT).await?;
             let headings = usize::from(!table.is_empty());
             table.extend(String::from_utf8_lossy(&bytes).split_inclusive('\n').skip(headings));
         }
     }
-    let rides = if out.json { items.len() } else { table.lines().count().saturating_sub(1) };
+    let rides = if out.json { all.items.len() } else { table.lines().count().saturating_sub(1) };
     let Some(file) = &args.out else {
         if out.json {
-            out.document(&ExportJson { items })?
+            out.document(&all)?
         } else {
             out.line(table.trim_end())?
         }
         return Ok(Exit::Ok);
     };
     let bytes = if out.json {
-        serde_json::to_vec(&ExportJson { items }).map_err(Failure::failed)?
+        serde_json::to_vec(&all).map_err(Failure::failed)?
     } else {
         // Without a byte order mark, Excel does not read the names as UTF-8.
         format!("\u{feff}{table}").into_bytes()

@@ -1,7 +1,7 @@
 //! Stops and changes as text; `hailmesh ride continue` and `ride passenger-text`.
 
 use hailmesh_api::itinerary_json;
-use hailmesh_api::types::{ChangeJson, EventJson, ItineraryJson, PassengerTextJson, WaypointJson};
+use hailmesh_api::schemas::{ChangeJson, EventJson, ItineraryJson, PassengerTextJson, WaypointJson};
 use hailmesh_market::RideView;
 use hailmesh_node::NodeHandle;
 use hailmesh_types::Role;
@@ -15,7 +15,7 @@ use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
-/// That of a ride. A node of an earlier release has none.
+/// The itinerary of a ride. A node of an earlier release has none.
 pub(super) async fn of(found: &SelectedRide) -> ItineraryJson {
     found.node.get(&found.path("itinerary")).await.unwrap_or_default()
 }
@@ -60,12 +60,12 @@ pub(super) fn ahead(route: &ItineraryJson) -> &[WaypointJson] {
     route.via.get(route.passed..).unwrap_or_default()
 }
 
-/// Its name, and its position.
+/// The place's name, and its position.
 pub(super) fn place(place: &WaypointJson) -> String {
     format!("{} {:.5},{:.5}", output::theirs(&place.label), place.lat, place.lon).trim_start().to_owned()
 }
 
-/// Its name, or else its position.
+/// The place's name, or else its position.
 pub(super) fn place_name(named: &WaypointJson) -> String {
     if named.label.is_empty() { place(named) } else { output::theirs(&named.label) }
 }

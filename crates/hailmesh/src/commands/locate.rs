@@ -2,7 +2,7 @@
 
 use std::io::{self, IsTerminal as _};
 
-use hailmesh_api::types::{MeJson, PlaceJson, PlacesJson, WaypointJson};
+use hailmesh_api::schemas::{MeJson, PlaceJson, PlacesJson, WaypointJson};
 use hailmesh_types::{GeoPoint, Place};
 
 use super::ride::ask;
@@ -24,7 +24,7 @@ pub(super) async fn locate(
     Ok(resolve(node, spot, near, out).await?.0)
 }
 
-/// The same with its name on the map.
+/// Finds a place, with its name on the map.
 pub(super) async fn waypoint(
     node: &Client,
     spot: &Spot,

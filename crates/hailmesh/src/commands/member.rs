@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hailmesh_api::types::{CoopJson, EnrolmentJson, FaresJson, MemberJson, Money};
+use hailmesh_api::schemas::{CoopJson, EnrolmentJson, FaresJson, MemberJson, Money};
 use hailmesh_coop::MemberState;
 use serde_json::json;
 

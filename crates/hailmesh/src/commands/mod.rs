@@ -39,60 +39,34 @@ mod statement;
 mod status;
 mod verify;
 
-use crate::cli::{Cli, Command, CommandLine, RoleArg};
+use crate::cli::command::Command;
+use crate::cli::{CommandLine, RoleArg};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::Output;
 
-/// Runs a command that [`Cli`] can hold, as [`execute`] does.
-///
-/// # Errors
-/// The failure with its exit code.
-pub async fn run(cli: Cli) -> Result<Exit, Failure> {
-    execute(cli.into()).await
-}
+pub use crate::compat::in_commands::*;
 
 /// Runs a command line.
 ///
 /// # Errors
 /// The failure with its exit code.
 pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
-    let CommandLine { global, command, extensions } = line;
+    let CommandLine { global, command } = line;
     let out = Output { json: global.json, quiet: global.quiet };
     let homes = || Homes::new(&global);
-    if let Some(args) = extensions.booking {
-        return booking::run(&homes()?, args.action, out).await;
-    }
-    if let Some(args) = extensions.change {
-        return change::run(&homes()?, &args, out).await;
-    }
-    if let Some(args) = extensions.pass_stop {
-        return itinerary::pass_stop(&homes()?, &args, out).await;
-    }
-    if let Some(args) = extensions.passenger_text {
-        return itinerary::passenger_text(&homes()?, &args, out).await;
-    }
-    if let Some(args) = extensions.sim_compare {
-        return tokio::task::block_in_place(|| sim::compare::run(&args, out));
-    }
-    if let Some(args) = extensions.sim_day {
-        return sim::day::run(&args, out);
-    }
-    match command.ok_or_else(|| Failure::usage("this subcommand cannot be run"))? {
+    match command {
+        Command::Booking(args) => booking::run(&homes()?, args.action, out).await,
         Command::Driver(args) => node::driver(&global, &homes()?, &args, false, out).await,
         Command::Rider(args) => node::rider(&global, &homes()?, &args, false, out).await,
-        Command::Relay => node::relay(&global, &homes()?, extensions.web.unwrap_or_default(), out).await,
+        Command::Relay { web } => node::relay(&global, &homes()?, web, out).await,
         Command::App(args) => app::run(&global, &homes()?, &args, out).await,
-        Command::Map(args) => app::map(&global, &homes()?, &args.action, extensions, out).await,
+        Command::Map(command) => app::map(&global, &homes()?, &command, out).await,
         Command::Here { place } => here::run(&homes()?, &place, out).await,
-        Command::Ride(args) => ride::run(&homes()?, args.action, extensions, out).await,
-        Command::Quote(trip) => {
-            quote::run(&homes()?, &trip, &extensions.quote.unwrap_or_default(), out).await
-        }
+        Command::Ride(command) => ride::run(&homes()?, command, out).await,
+        Command::Quote { args, quote } => quote::run(&homes()?, &args, &quote, out).await,
         Command::Payee(args) => notes::payee(&homes()?, args, out).await,
-        Command::Offer(args) => {
-            offer::run(&homes()?, &args, extensions.start.unwrap_or_default().hide_start, out).await
-        }
+        Command::Offer { args, start } => offer::run(&homes()?, &args, start.hide_start, out).await,
         Command::Earnings { days } => earnings::run(&homes()?, days, out).await,
         Command::Statement(args) => statement::run(&homes()?, &args, out).await,
         Command::Offers(args) => offers::run(&homes()?, &args, out).await,
@@ -102,8 +76,8 @@ pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
         Command::Events(args) => events::run(&homes()?, &args, out).await,
         Command::Doctor => doctor::run(&global, &homes()?, out).await,
         Command::Demo(args) => demo::run(&global, &args, out).await,
-        Command::Sim(args) => sim::run(args.action, extensions, out).await,
-        Command::Verify(args) => verify::run(&args, extensions.change_file.and_then(|it| it.change), out),
+        Command::Sim(command) => sim::run(command, out).await,
+        Command::Verify { args, file } => verify::run(&args, file.change, out),
         Command::Key(args) => key::run(&global, &homes()?, &args, out),
         Command::Config(args) => config::run(&global, &homes()?, &args, out),
         Command::Export(args) => history::export(&homes()?, &args, out).await,
@@ -112,7 +86,7 @@ pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
         Command::Enrol(args) => member::enrol(&homes()?, args, out).await,
         Command::Member(args) => member::show(&homes()?, &args, out).await,
         Command::Drivers(args) => drivers::run(&homes()?, &args, out).await,
-        Command::Coop(args) => coop::run(&global, &homes()?, args.action, extensions, out).await,
+        Command::Coop(command) => coop::run(&global, &homes()?, command, out).await,
         Command::Completions { shell } => generate::completions(shell, out),
         Command::Man { out: dir } => generate::man(dir.as_deref(), out),
         Command::Openapi => generate::openapi(out),

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use hailmesh_api::types::{AddPeerJson, DoneJson, InviteJson, NodeJson, PeerJson, PeersJson};
+use hailmesh_api::schemas::{AddPeerJson, DoneJson, InviteJson, NodeJson, PeerJson, PeersJson};
 
 use crate::cli::PeersAction;
 use crate::client::{self, Client, Pick};

@@ -11,9 +11,9 @@ use std::time::{Duration, Instant};
 use figment::value::Dict;
 use futures::future::OptionFuture;
 use hailmesh_account::{Account, AccountSetup, Coop, MapFiles, folder};
-use hailmesh_api::types::RideJson;
+use hailmesh_api::schemas::RideJson;
 use hailmesh_api::{ApiConfig, PublicAddress, ServeError, Server, Token, profile_json, update_event};
-use hailmesh_market::{Command, RideView, Role};
+use hailmesh_market::{Action, RideView, Role};
 use hailmesh_node::config::{Loaded, Settings};
 use hailmesh_node::home::{
     Existing, Home, HomeLock, SMALL_FILE_LIMIT, check_private, read_within, write_private,
@@ -225,7 +225,7 @@ impl NodeLaunch<'_> {
         let events = node.updates(Some(0));
         if self.opens_app && self.role == RoleArg::Driver {
             // A driver in the app goes online with a button. A current ride goes on.
-            let _ = node.command(Command::GoOffline).await;
+            let _ = node.execute(Action::GoOffline).await;
         }
         let account = Account::start(node.clone(), setup, CancellationToken::new());
         let server = match self.serve(&account, &home, api_addr).await {
@@ -269,7 +269,9 @@ impl NodeLaunch<'_> {
         let teller = tokio::spawn(tell(node.clone(), events, home.clone(), url, self.out));
         let drive = self.track.map(|track| tokio::spawn(drive(node.clone(), track)));
         output::say("Ready.");
-        if let Some(link) = server.as_ref().filter(|_| self.opens_app).and_then(|server| server.link().ok()) {
+        if let Some(link) =
+            server.as_ref().filter(|_| self.opens_app).and_then(|server| server.sign_in_link().ok())
+        {
             app::open(&link, self.out);
         }
         let ended = tokio::select! {
@@ -636,7 +638,7 @@ async fn tell(
 }
 
 /// The next step for the user of this node after a change of a ride.
-async fn next(node: &NodeHandle, event: &hailmesh_api::types::EventJson) -> Option<String> {
+async fn next(node: &NodeHandle, event: &hailmesh_api::schemas::EventJson) -> Option<String> {
     if let Some(step) = super::itinerary::step_after(node, event).await {
         return Some(step);
     }
@@ -652,14 +654,14 @@ fn next_step(ride: &RideView) -> Option<String> {
 }
 
 /// Events that would repeat another line.
-fn is_noise(event: &hailmesh_api::types::EventJson) -> bool {
+fn is_noise(event: &hailmesh_api::schemas::EventJson) -> bool {
     event.kind == "ride" && event.role() == Some(Role::Driver) && event.state() == Some(RideState::Requested)
 }
 
 /// A ride for the terminal. It leaves out codes when stderr is not a terminal, because it
 /// may end up in a log.
 fn shown(ride: &RideView) -> RideJson {
-    hailmesh_api::ride_json(ride, std::io::stderr().is_terminal())
+    RideJson::new(ride, &Default::default(), std::io::stderr().is_terminal())
 }
 
 /// Drives along a track.
@@ -670,7 +672,7 @@ async fn drive(node: NodeHandle, track: Track) {
     loop {
         steps.tick().await;
         let gone = u64::try_from(start.elapsed().as_millis()).unwrap_or(u64::MAX);
-        if let Err(error) = node.command(Command::Move(Private(track.at(gone)))).await {
+        if let Err(error) = node.execute(Action::Move(Private(track.at(gone)))).await {
             tracing::warn!(%error, "the node refused the position");
         }
         if gone >= track.duration_ms() {

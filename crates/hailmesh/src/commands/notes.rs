@@ -1,6 +1,6 @@
 //! `hailmesh ride say`, `ride pay`, `ride paid` and `payee`.
 
-use hailmesh_api::types::{
+use hailmesh_api::schemas::{
     MessageJson, MessagesJson, OwnPayeeJson, PayeeJson, PaymentJson, ReceivedJson, SayJson, TipJson,
 };
 use hailmesh_wire::{PaymentMethod, Phrase};

@@ -1,6 +1,6 @@
 //! `hailmesh offer`.
 
-use hailmesh_api::types::{DoneJson, Money, OwnOfferJson, ProfileJson, TariffChangeJson};
+use hailmesh_api::schemas::{DoneJson, Money, OwnOfferJson, ProfileJson, TariffChangeJson};
 use hailmesh_node::config;
 use hailmesh_types::MoneyError;
 use serde_json::{Map, Value, json};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hailmesh_api::types::{Money, OfferJson, OffersJson, TariffJson};
+use hailmesh_api::schemas::{Money, OfferJson, OffersJson, TariffJson};
 
 use crate::cli::OffersArgs;
 use crate::client::{self, Pick};

@@ -1,8 +1,6 @@
 //! `hailmesh quote`: what a ride would cost.
 
-use hailmesh_api::types::{Fallback, Money, QuoteJson, QuotesJson};
-use serde::Deserialize as _;
-use serde_json::Value;
+use hailmesh_api::schemas::{Fallback, Money, QuoteJson, QuotesJson};
 
 use super::request::{asked, find, quotes};
 use super::ride::eta;
@@ -22,12 +20,11 @@ pub(super) async fn run(
     let trip = &asked(trip)?;
     let node = client::find(homes, Pick::Rider, out).await?;
     let found = find(&node, trip.clone(), stops, out).await?;
-    let has_cars = |answer: &Value| answer["items"].get(0).is_some();
-    let answer: Value = quotes(&node, &found, *probe, super::request::QUOTE_TIMEOUT, has_cars).await?;
-    let quotes = QuotesJson::deserialize(&answer).map_err(Failure::failed)?;
+    let has_cars = |quotes: &QuotesJson| !quotes.items.is_empty();
+    let quotes = quotes(&node, &found, *probe, super::request::QUOTE_TIMEOUT, has_cars).await?;
     let exit = if quotes.items.is_empty() { Exit::NoMatch } else { Exit::Ok };
     if out.json {
-        out.document(&answer)?;
+        out.document(&quotes)?;
         return Ok(exit);
     }
     let Some(first) = quotes.items.first() else {
@@ -37,14 +34,14 @@ pub(super) async fn run(
         out.remark(format!("next: {}", output::no_match_hint(&quotes.explain)));
         return Ok(exit);
     };
-    let rows = quotes.items.iter().enumerate().map(|(place, quote)| row(quote, &answer["items"][place]));
+    let rows = quotes.items.iter().map(row);
     out.table(&["FARE", "PICKUP IN", "WHO AGREES", "DRIVER"], rows.collect())?;
     let way = (output::distance(first.dist_m.into()), output::span(first.ride_time_ms));
     out.remark(match found.to {
         Some(_) => format!("for about {} in {}; waiting is added", way.0, way.1),
         None => "without a destination: the most that the measured ride costs; waiting is added".to_owned(),
     });
-    if !probe && (0..quotes.items.len()).any(|place| answer["items"][place]["eta_ms_min"].is_number()) {
+    if !probe && quotes.items.iter().any(|quote| quote.eta_ms_min.is_some()) {
         out.remark("a car with a range of times hides its place; --probe asks it how far it is");
     }
     if let Some(fallback) = quotes.fallback {
@@ -79,11 +76,10 @@ const fn why(fallback: Fallback) -> &'static str {
     }
 }
 
-/// `whole` is the quote with its later fields.
-fn row(quote: &QuoteJson, whole: &Value) -> Vec<String> {
-    let range = whole["eta_ms_min"].as_u64().zip(whole["eta_ms_max"].as_u64());
+fn row(quote: &QuoteJson) -> Vec<String> {
+    let range = quote.eta_ms_min.zip(quote.eta_ms_max);
     let in_minutes =
-        |(least, most): (u64, u64)| format!("{} to {} min", least / 60_000, most.div_ceil(60_000));
+        |(least, most): (u32, u32)| format!("{} to {} min", least / 60_000, most.div_ceil(60_000));
     vec![
         output::money(&quote.fare),
         range.map_or_else(|| eta(quote.eta_ms), in_minutes),

@@ -4,15 +4,13 @@ use std::io::{self, IsTerminal as _};
 use std::time::{Duration, Instant};
 
 use base64::Engine as _;
-use hailmesh_api::types::{
+use hailmesh_api::schemas::{
     CheckJson, DoneJson, ExplainJson, NoMatchJson, PassengerTextJson, QuoteRequestJson, QuotesJson, RideJson,
     RideRequestJson, RideSummary, StateJson, WaypointJson,
 };
 use hailmesh_market::STOPS_MAX;
 use hailmesh_types::{Money, MoneyError, PublicKey, Role};
 use hailmesh_wire::RideState;
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::itinerary;
@@ -54,24 +52,15 @@ pub(super) async fn run(
     let key = idempotency_key(args)?;
     let limit = limit(&node, trip, args, out).await?;
     let driver = driver(&node, trip, args.driver.as_deref(), limit).await?;
-    let body = RideRequestJson {
-        to: trip.to.as_ref().map(WaypointJson::point),
-        driver: driver.clone(),
-        max_fare: limit.map(|limit| limit.amount.minor()),
-        currency: limit.map(|limit| limit.currency.to_string()),
-        pickup_within_ms: pickup_within_ms(&args.trip),
-        class: args.trip.class.map(|class| class.to_string()),
-        seats: args.trip.seats,
-        patience_ms: u32::try_from(args.wait.as_millis()).ok(),
-        note: args.note.clone(),
-        name: order.passenger.clone().unwrap_or_default(),
-        phone: order.passenger_phone.clone().unwrap_or_default(),
-        ..RideRequestJson::at(trip.from.point())
-    };
-    let mut body = trip.with_stops(&body);
-    if order.passenger.is_some() {
-        body["for_passenger"] = true.into();
-    }
+    let mut body = trip.request();
+    body.driver.clone_from(&driver);
+    body.max_fare = limit.map(|limit| limit.amount.minor());
+    body.currency = limit.map(|limit| limit.currency.to_string());
+    body.patience_ms = u32::try_from(args.wait.as_millis()).ok();
+    body.note.clone_from(&args.note);
+    body.name = order.passenger.clone().unwrap_or_default();
+    body.phone = order.passenger_phone.clone().unwrap_or_default();
+    body.for_passenger = order.passenger.is_some();
     // Signals are caught before the search begins: a user who stops this process must not
     // leave a search behind.
     let mut stop = Signals::new()?;
@@ -146,13 +135,15 @@ pub(super) struct Trip {
 }
 
 impl Trip {
-    /// Without stops the body stays one that a node of an earlier release takes.
-    fn with_stops(&self, body: &impl Serialize) -> Value {
-        let mut body = json!(body);
-        if !self.via.is_empty() {
-            body["via"] = json!(self.via);
-        }
-        body
+    /// A request for this trip, with defaults for the rest.
+    fn request(&self) -> RideRequestJson {
+        let mut request = RideRequestJson::at(self.from.point());
+        request.to = self.to.as_ref().map(WaypointJson::point);
+        request.via.clone_from(&self.via);
+        request.class = self.args.class.map(|class| class.to_string());
+        request.seats = self.args.seats;
+        request.pickup_within_ms = pickup_within_ms(&self.args);
+        request
     }
 }
 
@@ -234,24 +225,16 @@ fn pickup_within_ms(args: &TripArgs) -> Option<u32> {
 
 /// The fare with each car that the node would ask. If `is_enough` says no, the node listens
 /// around the pickup for a moment.
-pub(super) async fn quotes<Q: DeserializeOwned>(
+pub(super) async fn quotes(
     node: &Client,
     trip: &Trip,
     probes: bool,
     patience: Duration,
-    is_enough: impl Fn(&Q) -> bool,
-) -> Result<Q, Failure> {
-    let body = QuoteRequestJson {
-        from: trip.from.point(),
-        to: trip.to.as_ref().map(WaypointJson::point),
-        class: trip.args.class.map(|class| class.to_string()),
-        seats: trip.args.seats,
-        features: Vec::new(),
-        pickup_within_ms: pickup_within_ms(&trip.args),
-    };
-    let body = trip.with_stops(&body);
+    is_enough: impl Fn(&QuotesJson) -> bool,
+) -> Result<QuotesJson, Failure> {
+    let body = QuoteRequestJson::from(trip.request());
     let path = if probes { "/v1/quotes?probe=true" } else { "/v1/quotes" };
-    let mut quotes: Q = node.post(path, &body).await?;
+    let mut quotes: QuotesJson = node.post(path, &body).await?;
     if !is_enough(&quotes) {
         let _: DoneJson = node.put("/v1/position", &trip.from.point()).await?;
         let until = Instant::now() + QUOTE_TIMEOUT.min(patience);

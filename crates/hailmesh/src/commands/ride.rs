@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::{self, IsTerminal as _};
 
-use hailmesh_api::types::{
+use hailmesh_api::schemas::{
     self, BoardJson, CompleteJson, CounterJson, DisputeJson, DoneJson, EnRouteJson, ItineraryJson, NextJson,
     RateJson, RideDetailsJson, RideJson, RideSummary, RidesJson, VehicleJson, WantedJson,
 };
@@ -15,48 +15,44 @@ use serde_json::json;
 use super::here::position;
 use super::select_ride::{self, SelectedRide};
 use super::{booking, change, itinerary, notes, quote, receipt, request, show};
-use crate::cli::extensions::Extensions;
 use crate::cli::itinerary::OrderArgs;
-use crate::cli::{ListArgs, RideAction, RideIdArg};
+use crate::cli::{ListArgs, RideCommand, RideIdArg};
 use crate::client::{self, Client, CodedFailure};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
-pub(super) async fn run(
-    homes: &Homes,
-    action: RideAction,
-    flags: Extensions,
-    out: Output,
-) -> Result<Exit, Failure> {
+pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Result<Exit, Failure> {
     let nothing = json!({});
     match action {
-        RideAction::Request(args) => {
-            let order = flags.order.unwrap_or_default();
+        RideCommand::Request { args, order } => {
             return match order.pickup_at {
                 Some(time) => booking::rider::book(homes, &args, &order, time, out).await,
                 None => request::run(homes, &args, &order, None, out).await,
             };
         }
-        RideAction::Hail(args) => {
-            let order = OrderArgs { stops: flags.hail_stops.unwrap_or_default(), ..OrderArgs::default() };
+        RideCommand::Hail { args, stops } => {
+            let order = OrderArgs { stops, ..OrderArgs::default() };
             return request::run(homes, &args.request, &order, Some(args.sticker), out).await;
         }
-        RideAction::Complain(args) => super::drivers::complain(homes, args, out).await?,
-        RideAction::Quote(trip) => {
-            return quote::run(homes, &trip, &flags.ride_quote.unwrap_or_default(), out).await;
+        RideCommand::Complain(args) => super::drivers::complain(homes, args, out).await?,
+        RideCommand::Quote { args, quote } => {
+            return quote::run(homes, &args, &quote, out).await;
         }
-        RideAction::List(args) => list(homes, &args, out).await?,
-        RideAction::Show(ride) => {
+        RideCommand::Change(args) => return change::run(homes, &args, out).await,
+        RideCommand::Continue(args) => return itinerary::pass_stop(homes, &args, out).await,
+        RideCommand::PassengerText(args) => return itinerary::passenger_text(homes, &args, out).await,
+        RideCommand::List(args) => list(homes, &args, out).await?,
+        RideCommand::Show(ride) => {
             show::run(&select_ride::find(homes, ride.ride.as_deref(), "show").await?, out).await?
         }
-        RideAction::Watch(ride) => {
+        RideCommand::Watch(ride) => {
             return show::watch(&select_ride::find(homes, ride.ride.as_deref(), "show").await?, out).await;
         }
-        RideAction::Receipt { ride, out: file } => receipt::run(homes, &ride, file.as_deref(), out).await?,
-        RideAction::Cancel { ride, fee } => cancel(homes, &ride, fee.as_deref(), out).await?,
-        RideAction::Accept { ride, total } => accept(homes, &ride, total.as_deref(), out).await?,
-        RideAction::Decline(ride) => {
+        RideCommand::Receipt { ride, out: file } => receipt::run(homes, &ride, file.as_deref(), out).await?,
+        RideCommand::Cancel { ride, fee } => cancel(homes, &ride, fee.as_deref(), out).await?,
+        RideCommand::Accept { ride, total } => accept(homes, &ride, total.as_deref(), out).await?,
+        RideCommand::Decline(ride) => {
             let found = select_ride::find(homes, ride.ride.as_deref(), "decline").await?;
             if let Some((found, change)) = change::waiting(homes, &found).await {
                 return change::answer(&found, &change, "decline", out).await.map(|()| Exit::Ok);
@@ -66,22 +62,22 @@ pub(super) async fn run(
                 out.remark("the driver may send another bill; `hailmesh ride end` ends the ride without it");
             }
         }
-        RideAction::Counter { ride, fare } => counter(homes, &ride, &fare, out).await?,
-        RideAction::EnRoute { ride, eta } => {
+        RideCommand::Counter { ride, fare } => counter(homes, &ride, &fare, out).await?,
+        RideCommand::EnRoute { ride, eta } => {
             let eta_ms = u32::try_from(eta.as_millis())
                 .map_err(|_| Failure::usage("--eta: expected at most two hours"))?;
             act(homes, &ride, "en-route", &EnRouteJson { eta_ms }, out).await?;
         }
-        RideAction::Arrive(ride) => act(homes, &ride, "arrive", &nothing, out).await?,
-        RideAction::Share { ride, at, off } => share(homes, &ride, at.filter(|_| !off), out).await?,
-        RideAction::Board { ride, code } => {
+        RideCommand::Arrive(ride) => act(homes, &ride, "arrive", &nothing, out).await?,
+        RideCommand::Share { ride, at, off } => share(homes, &ride, at.filter(|_| !off), out).await?,
+        RideCommand::Board { ride, code } => {
             let code = match code {
                 Some(code) => code,
                 None => ask_code()?,
             };
             act(homes, &ride, "board", &BoardJson { code }, out).await?;
         }
-        RideAction::Complete { ride, distance, duration, extra, discount } => {
+        RideCommand::Complete { ride, distance, duration, extra, discount } => {
             let ride_time_ms = duration
                 .map(|span| u32::try_from(span.as_millis()))
                 .transpose()
@@ -94,15 +90,15 @@ pub(super) async fn run(
             let figures = CompleteJson { dist_m: distance, ride_time_ms, extra, discount };
             act_on(&found, "complete", &figures, out).await?;
         }
-        RideAction::Say(args) => notes::say(homes, args, out).await?,
-        RideAction::Pay(args) => notes::pay(homes, &args, out).await?,
-        RideAction::Paid(args) => notes::paid(homes, &args, out).await?,
-        RideAction::End(ride) => act(homes, &ride, "end", &nothing, out).await?,
-        RideAction::NoShow(ride) => act(homes, &ride, "no-show", &nothing, out).await?,
-        RideAction::Dispute { ride, text } => {
+        RideCommand::Say(args) => notes::say(homes, args, out).await?,
+        RideCommand::Pay(args) => notes::pay(homes, &args, out).await?,
+        RideCommand::Paid(args) => notes::paid(homes, &args, out).await?,
+        RideCommand::End(ride) => act(homes, &ride, "end", &nothing, out).await?,
+        RideCommand::NoShow(ride) => act(homes, &ride, "no-show", &nothing, out).await?,
+        RideCommand::Dispute { ride, text } => {
             act(homes, &ride, "dispute", &DisputeJson { text }, out).await?;
         }
-        RideAction::Rate { ride, stars, text } => {
+        RideCommand::Rate { ride, stars, text } => {
             act(homes, &ride, "rate", &RateJson { stars, text }, out).await?;
         }
     }
@@ -306,7 +302,7 @@ pub(super) fn objections(ride: &RideJson, details: &RideDetailsJson) -> Vec<Stri
     }
 }
 
-/// That a driver refuses this rider, and until when.
+/// A sentence that says that a driver refuses this rider, and until when.
 pub(super) fn refusal(details: &RideDetailsJson) -> Option<String> {
     details.refused.then(|| match &details.refused_until {
         Some(until) => format!(
@@ -390,7 +386,7 @@ pub(super) fn sum_for(flag: &str, text: &str, ride: &RideSummary) -> Result<u64,
 }
 
 /// The fee of a cancellation in minor units. The user must have seen it before paying it.
-pub(super) fn agree_to_fee(fee: Option<&types::Money>, agreed: Option<&str>) -> Result<u64, Failure> {
+pub(super) fn agree_to_fee(fee: Option<&schemas::Money>, agreed: Option<&str>) -> Result<u64, Failure> {
     let Some(fee) = fee.filter(|fee| fee.amount > 0) else { return Ok(0) };
     let sum = output::money(fee);
     let agreed = match agreed {
@@ -504,13 +500,13 @@ pub(super) fn next_step(ride: &RideJson) -> Option<String> {
     next_step_of(ride, ride.drop.is_some())
 }
 
-/// The same with its stops and changes.
+/// The user's next step in a ride with stops and changes.
 pub(super) fn next_step_on(ride: &RideJson, route: &ItineraryJson) -> Option<String> {
     let is_driving = ride.total.is_none() && ride.next.as_ref()?.action.as_deref() == Some("complete");
     itinerary::drivers_step(route, called(&ride.summary)).filter(|_| is_driving).or_else(|| next_step(ride))
 }
 
-/// The same for a ride whose places may be hidden.
+/// The user's next step in a ride whose places may be hidden.
 pub(super) fn next_step_of(ride: &RideJson, has_destination: bool) -> Option<String> {
     let NextJson { action, text } = ride.next.as_ref()?;
     let name = called(&ride.summary);

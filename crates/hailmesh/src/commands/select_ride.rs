@@ -5,7 +5,7 @@
 //! If both sides of a ride run on one machine, the command uses the rider's, unless only
 //! the driver can do it.
 
-use hailmesh_api::types::{RideSummary, RidesJson};
+use hailmesh_api::schemas::{RideSummary, RidesJson};
 use hailmesh_market::RideId;
 use hailmesh_types::Role;
 use hailmesh_wire::RideState;
@@ -31,7 +31,7 @@ impl SelectedRide {
         format!("/v1/rides/{}/{part}", self.ride.ride_id)
     }
 
-    /// The same failure with the name of the ride instead of its id.
+    /// A failure with the name of the ride instead of its id.
     pub(super) fn named(&self, failure: Failure) -> Failure {
         Failure { message: failure.message.replace(&self.ride.ride_id, called(&self.ride)), ..failure }
     }
@@ -45,7 +45,7 @@ pub(super) async fn find(homes: &Homes, given: Option<&str>, action: &str) -> Re
     let nodes = client::running(homes).await?;
     if let Some(id) = given.and_then(|given| given.parse::<RideId>().ok()) {
         for (node, _) in nodes {
-            if let Some(ride) = node.ride(id).await? {
+            if let Some(ride) = node.find_ride(id).await? {
                 return Ok(SelectedRide { node, ride: ride.summary });
             }
         }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hailmesh_api::types::{BillJson, ContactJson, RideJson, StateJson};
+use hailmesh_api::schemas::{BillJson, ContactJson, RideJson, StateJson};
 use hailmesh_types::Role;
 use hailmesh_wire::RideState;
 
@@ -149,7 +149,7 @@ fn items(bill: &BillJson) -> Option<String> {
     (!others.is_empty()).then(|| format!("ride {}, {}", output::money(&bill.ride), others.join(", ")))
 }
 
-/// That the driver of a rider's ride is revoked, or that this node is the one that is cut off.
+/// A warning that the driver of a rider's ride is revoked, or that this node is cut off.
 async fn warning(found: &SelectedRide, ride: &RideJson) -> Option<&'static str> {
     let summary = Some(&ride.summary).filter(|summary| summary.is_open())?;
     if summary.role() == Some(Role::Rider)

@@ -1,6 +1,6 @@
 //! `hailmesh status`.
 
-use hailmesh_api::types::{NodeJson, RideJson, RideSummary, StateJson};
+use hailmesh_api::schemas::{NodeJson, RideJson, RideSummary, StateJson};
 use hailmesh_types::Cell;
 use serde_json::{Value, json};
 

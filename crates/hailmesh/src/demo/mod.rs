@@ -28,7 +28,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use hailmesh_api::types::Money;
+use hailmesh_api::schemas::Money;
 use hailmesh_types::Timestamp;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
@@ -76,7 +76,7 @@ pub struct DemoConfig {
 /// A progress event for the user.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Scene {
-    /// So many nodes run, and riders see drivers.
+    /// The nodes run, and riders see drivers.
     Open {
         /// Nodes.
         nodes: usize,
@@ -111,7 +111,7 @@ pub enum Scene {
     Failed {
         /// Number of the rider.
         rider: usize,
-        /// Why.
+        /// The reason.
         why: String,
     },
 }

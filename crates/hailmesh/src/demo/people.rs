@@ -5,8 +5,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use hailmesh_api::types::Money;
-use hailmesh_market::{Answer, BillObjection, Command, Completion, Event, RideId, RideRequest, RideView};
+use hailmesh_api::schemas::Money;
+use hailmesh_market::{Action, BillObjection, Completion, Event, Response, RideId, RideRequest, RideView};
 use hailmesh_node::{EventItem, NodeEvent, NodeHandle};
 use hailmesh_types::{AgreementId, Class, Features, Private, Seats, Text};
 use hailmesh_wire::{Receipt, RideState};
@@ -133,16 +133,17 @@ impl SharedState {
         let node = &self.city.drivers[number];
         let mut rng = self.rng(number as u64);
         let mut at = self.city.streets.place(&mut rng);
-        let mut events = node.events(None);
+        let mut events = node.updates(None);
         self.watch.drive(number, at, Duration::ZERO, false);
         loop {
             let next = timeout(Duration::from_millis(rng.random_range(MOVE_PAUSE_MS)), events.next()).await;
+            let next = next.map(|next| next.map(|next| next.item));
             let ride = match next {
                 Err(_) => {
                     at = self.city.streets.near(&mut rng, at);
                     self.watch.drive(number, at, Duration::from_secs(2), false);
                     // This fails only when the node ends.
-                    let _ = node.command(Command::Move(Private(at))).await;
+                    let _ = node.execute(Action::Move(Private(at))).await;
                     continue;
                 }
                 Ok(None) => return,
@@ -151,7 +152,7 @@ impl SharedState {
             let Some(ride) = ride else { continue };
             if let Err(why) = self.drive_ride(number, ride, &mut rng).await {
                 tracing::warn!(driver = number, %ride, why, "a driver of the demo gave up");
-                let _ = node.command(Command::Cancel(ride)).await;
+                let _ = node.execute(Action::Cancel(ride)).await;
             }
             at = self.watch.goal(number).unwrap_or(at);
         }
@@ -165,12 +166,12 @@ impl SharedState {
         let way = self.watch.pace(Duration::from_millis(rng.random_range(PICKUP_MS)));
         self.watch.drive(driver, *pickup.expose(), way, true);
         sleep(way).await;
-        node.command(Command::Move(pickup)).await.map_err(said)?;
-        node.command(Command::Arrive(ride)).await.map_err(said)?;
+        node.execute(Action::Move(pickup)).await.map_err(said)?;
+        node.execute(Action::Arrive(ride)).await.map_err(said)?;
         let code = timeout(STEP_TIMEOUT, self.meeting.hear(agreement))
             .await
             .map_err(|_| "the rider said no code")?;
-        node.command(Command::Board(ride, code)).await.map_err(said)?;
+        node.execute(Action::Board(ride, code)).await.map_err(said)?;
         reach(node, ride, |view| view.state == RideState::InProgress).await?;
         let drop = known(node, ride).await?.drop;
         let way = self.watch.pace(Duration::from_millis(rng.random_range(RIDE_MS)));
@@ -180,9 +181,9 @@ impl SharedState {
         sleep(way).await;
         if let Some(drop) = drop {
             self.watch.drive(driver, *drop.expose(), Duration::ZERO, false);
-            node.command(Command::Move(drop)).await.map_err(said)?;
+            node.execute(Action::Move(drop)).await.map_err(said)?;
         }
-        node.command(Command::Complete(ride, Completion::default())).await.map_err(said)?;
+        node.execute(Action::Complete(ride, Completion::default())).await.map_err(said)?;
         reach(node, ride, |view| view.state == RideState::Completed).await?;
         Ok(())
     }
@@ -221,13 +222,13 @@ impl SharedState {
             phone: Text::default(),
             note: Text::default(),
         };
-        let answer = node.command(Command::RequestRide(Box::new(request))).await.map_err(said)?;
-        let Answer::Ride(ride) = answer else { return Err("a request without a ride".to_owned()) };
+        let answer = node.execute(request).await.map_err(said)?;
+        let Response::Ride(ride) = answer else { return Err("a request without a ride".to_owned()) };
         let outcome = self.see_through(rider, node, ride).await;
         self.watch.wait(rider, None);
         if outcome.is_err() {
             // The next request needs the slot; this fails if the ride has already ended.
-            let _ = node.command(Command::Cancel(ride)).await;
+            let _ = node.execute(Action::Cancel(ride)).await;
         }
         outcome
     }
@@ -265,7 +266,7 @@ impl SharedState {
         let billed = |view: &RideView| view.state == RideState::Completed || view.doubt.is_some();
         let bill = reach(node, ride, billed).await?;
         if let (Some(BillObjection::Early { .. }), Some(total)) = (bill.doubt, bill.total) {
-            node.command(Command::AcceptFare(ride, total)).await.map_err(said)?;
+            node.execute(Action::AcceptFare(ride, total)).await.map_err(said)?;
         }
         let done = reach(node, ride, |view| view.state == RideState::Completed).await?;
         let receipt = node.receipt(ride).await.map_err(said)?.ok_or("completed without a receipt")?;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_market::route::{ChangeState, Itinerary, NewRoute, RouteCommand};
-use hailmesh_market::{Command, Config, Record, Role, Waypoint};
+use hailmesh_market::{Action, Config, Record, Role, Waypoint};
 use hailmesh_sim::cluster::people::{HERE, NEAR, THERE, place, profile, ride_request};
 use hailmesh_sim::cluster::{Cluster, Name};
 use hailmesh_types::{Amount, Duration, Private, StatementId, Tariff, Text};
@@ -42,13 +42,13 @@ impl Ride {
             cluster.start(name);
         }
         cluster.go_online(DRIVER, HERE, profile(mode));
-        cluster.command(RIDER, Command::RequestRide(Box::new(ride_request(NEAR, THERE)))).unwrap();
+        cluster.execute(RIDER, Action::from(ride_request(NEAR, THERE))).unwrap();
         assert!(cluster.run_until(60_000, |cluster| !cluster.rides(DRIVER).is_empty()));
         let ride = cluster.rides(DRIVER)[0].ride;
-        cluster.command(DRIVER, Command::Accept(ride)).ok();
+        cluster.execute(DRIVER, Action::Accept(ride)).ok();
         assert!(cluster.run_until(60_000, |cluster| cluster.rides(RIDER)[0].state == RideState::EnRoute));
         let secret = cluster.rides(RIDER).remove(0).boarding_secret.unwrap().0;
-        cluster.command(DRIVER, Command::Board(ride, secret)).unwrap();
+        cluster.execute(DRIVER, Action::Board(ride, secret)).unwrap();
         cluster.run(900_000);
         let confirm = sent(&cluster).next().unwrap();
         Self { cluster, confirm, counter: 0 }

@@ -6,7 +6,7 @@ use hailmesh_coop::{
     Application, PassError, ProfileError, Question, Sealed, WAITING_MAX, eviction_candidate,
 };
 use hailmesh_market::coop::{CoopCommand, Ineligibility, Membership};
-use hailmesh_market::{Command, Role, Verdict};
+use hailmesh_market::{Action, Role, Verdict};
 use hailmesh_sim::adversary::{Attacker, Behaviour, Setup};
 use hailmesh_sim::cluster::people::{HERE, NEAR, place, profile};
 use hailmesh_sim::cluster::{Arrival, Name};
@@ -100,7 +100,7 @@ fn a_stolen_credential_is_of_no_use_without_its_identity_key() {
     let open = |identity| pass.open(&identity, &*town.cluster.signatures);
     assert_eq!(open(town.cluster.identity(thief)), Err(PassError::OtherDriver));
     let stolen = open(public(OWNER_KEY)).unwrap();
-    let refused = town.cluster.coop(thief, CoopCommand::Member(Some(stolen))).unwrap_err();
+    let refused = town.cluster.tell_coop(thief, CoopCommand::Member(Some(stolen))).unwrap_err();
     assert!(refused.to_string().contains("of another driver"), "{refused}");
 
     // A thief whose node has no such scruples: with a certificate of its own, and with a copy of a member's.
@@ -155,11 +155,13 @@ fn a_member_with_another_car_carries_no_rider() {
             let body = Credential { vehicle_commit: None, ..pass.credential.body().clone() };
             let credential =
                 Verified::sign_with(signatures, &key(ISSUER_KEY), pass.credential.network(), body);
-            town.cluster.coop(cheat, CoopCommand::Member(Some(Membership { credential, ..pass }))).unwrap();
+            town.cluster
+                .tell_coop(cheat, CoopCommand::Member(Some(Membership { credential, ..pass })))
+                .unwrap();
         }
         let mut other = profile(AcceptMode::Auto);
         other.vehicle.plate = Text::new("HM 2").unwrap();
-        town.cluster.command(cheat, Command::GoOnline(other)).unwrap();
+        town.cluster.execute(cheat, Action::GoOnline(other)).unwrap();
         let rider = town.rider();
         town.cluster.run(1_000);
         let (ride, driver) = town.ride(rider);
@@ -179,7 +181,7 @@ fn a_flood_of_enrolments_evicts_only_its_own() {
     let (now, vehicle) = (town.cluster.clock(), town.pass(ISSUER_KEY, 1, public(THIEF_KEY)).vehicle);
     let application = Some(Application { name: "Driver One".to_owned(), licence: "1".to_owned(), vehicle });
     let question = Question { coop: public(ROOT_KEY), at: now.as_millis(), application };
-    assert_eq!(Sealed::new(&key(THIEF_KEY), &question).accept(&public(ROOT_KEY), now), Ok(question));
+    assert_eq!(Sealed::new(&key(THIEF_KEY), &question).checked(&public(ROOT_KEY), now), Ok(question));
 
     // Ten drivers wait at the first of the flood's four addresses, and forty come during it from their own.
     let arrivals = (0..3 * WAITING_MAX + 10).map(|at| match at {

@@ -1,7 +1,7 @@
 //! Bookings and calls, from the desk to the end of their rides (P31).
 
 use hailmesh_market::journal::SecretSeed;
-use hailmesh_market::{Command, DeskTerms, RideId, RideOrder, Role};
+use hailmesh_market::{Action, DeskTerms, RideId, RideOrder, Role};
 use hailmesh_sim::cluster::people::{HERE, NEAR, THERE, place, profile, ride_request};
 use hailmesh_sim::cluster::{Name, StoreFault};
 use hailmesh_sim::day::BookingNews::{
@@ -58,11 +58,11 @@ fn a_promise_becomes_a_ride_at_its_fare_and_an_early_car_charges_no_waiting() {
     let mut dearer = profile(AcceptMode::Ask);
     dearer.vehicle.plate = Text::new(format!("HM {car}")).unwrap();
     dearer.tariff.per_km += 20;
-    town.cluster.command(car, Command::GoOnline(dearer)).unwrap();
+    town.cluster.execute(car, Action::GoOnline(dearer)).unwrap();
     town.run_minutes(85);
     let ride = town.cluster.rides(car)[0].clone();
     assert_eq!(ride.state, RideState::Arrived);
-    assert!(town.cluster.command(car, Command::NoShow(ride.ride)).is_err());
+    assert!(town.cluster.execute(car, Action::NoShow(ride.ride)).is_err());
     assert_eq!(settle(&mut town).on_time, 1);
     let after = town.status(id).unwrap();
     assert_eq!(after.news, [Noted, Promised, Reminder, Firm, Arrived, Completed]);
@@ -99,7 +99,7 @@ fn another_car_comes_if_the_promised_one_fails() {
         (
             |_| {},
             |town, car| {
-                _ = town.cluster.command(car, Command::Cancel(town.cluster.rides(car)[0].ride)).unwrap()
+                _ = town.cluster.execute(car, Action::Cancel(town.cluster.rides(car)[0].ride)).unwrap()
             },
             DriverWithdrew,
         ),

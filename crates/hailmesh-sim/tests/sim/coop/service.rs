@@ -1,7 +1,7 @@
 //! What the riders of a co-op can count on.
 
 use hailmesh_market::coop::Ineligibility;
-use hailmesh_market::{Command, Role};
+use hailmesh_market::{Action, Role};
 use hailmesh_sim::cluster::people::{HERE, profile};
 use hailmesh_wire::AcceptMode;
 
@@ -46,7 +46,7 @@ fn rides_go_on_without_the_co_op_until_the_credentials_end() {
             town.cluster.start(town.relay);
         }
         for driver in [member, revoked] {
-            town.cluster.command(driver, Command::GoOffline).unwrap();
+            town.cluster.execute(driver, Action::GoOffline).unwrap();
             town.cluster.crash(driver);
         }
         town.cluster.run(DAY_MS - town.cluster.now_ms % DAY_MS);

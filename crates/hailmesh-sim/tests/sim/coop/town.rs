@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use hailmesh_coop::{Grant, Issuer, Pass, Profile, ProfileError, Sealed, Vehicle};
 use hailmesh_market::coop::CoopCommand;
-use hailmesh_market::{Command, Config, RideView, Role};
+use hailmesh_market::{Action, Config, RideView, Role};
 use hailmesh_sim::cluster::people::{NEAR, THERE, place, profile, ride_request, was_firm};
 use hailmesh_sim::cluster::{Cluster, Name};
 use hailmesh_types::{Duration, NetworkName, PublicKey, Text};
@@ -55,7 +55,7 @@ impl Town {
     pub(crate) fn join(&mut self, role: Option<Role>) -> Name {
         let name = self.cluster.add(role, Config::default());
         if let Some(profile) = &self.profile {
-            self.cluster.coop(name, CoopCommand::Rules(profile.rules())).unwrap();
+            self.cluster.tell_coop(name, CoopCommand::Rules(profile.rules())).unwrap();
         }
         self.cluster.start(name);
         name
@@ -64,7 +64,7 @@ impl Town {
     /// A node is served a profile, and takes it if it passes the checks of P28.3.
     pub(crate) fn serve(&mut self, name: Name, sealed: &Sealed<Profile>) -> Result<(), ProfileError> {
         let profile = sealed.accept(&public(ROOT_KEY), self.profile.as_ref())?;
-        self.cluster.coop(name, CoopCommand::Rules(profile.rules())).unwrap();
+        self.cluster.tell_coop(name, CoopCommand::Rules(profile.rules())).unwrap();
         Ok(())
     }
 
@@ -93,7 +93,7 @@ impl Town {
     pub(crate) fn enrol(&mut self, driver: Name, issuer: u8) {
         let identity = self.cluster.identity(driver);
         let member = self.pass(issuer, driver, identity).open(&identity, &*self.cluster.signatures).unwrap();
-        self.cluster.coop(driver, CoopCommand::Member(Some(member))).unwrap();
+        self.cluster.tell_coop(driver, CoopCommand::Member(Some(member))).unwrap();
     }
 
     /// A driver that is online, with a pass of this issuer where there is a co-op.
@@ -109,20 +109,26 @@ impl Town {
     /// A rider that has just opened the app at `NEAR`.
     pub(crate) fn rider(&mut self) -> Name {
         let rider = self.join(Some(Role::Rider));
-        self.cluster.command(rider, Command::Move(place(NEAR))).unwrap();
+        self.cluster.execute(rider, Action::Move(place(NEAR))).unwrap();
         rider
     }
 
     pub(crate) fn revoke(&mut self, driver: Name) {
         let serials = BTreeSet::from([driver.try_into().unwrap()]);
         let revocation = self.issuer(ISSUER_KEY).revocation(self.cluster.clock(), 1, &serials).unwrap();
-        self.cluster.coop(self.relay, CoopCommand::Revocation(revocation)).unwrap();
+        self.cluster.tell_coop(self.relay, CoopCommand::Revocation(revocation)).unwrap();
     }
 
     /// How many cars a rider would ask.
     pub(crate) fn cars(&mut self, rider: Name) -> usize {
         let now = self.cluster.time(rider);
-        self.cluster.hosts[rider].market.as_mut().unwrap().quotes(now, &ride_request(NEAR, THERE)).0.len()
+        self.cluster.hosts[rider]
+            .market
+            .as_mut()
+            .unwrap()
+            .quote_order(now, &ride_request(NEAR, THERE).into())
+            .0
+            .len()
     }
 
     /// A rider asks for a ride, and all act until it is over. Returns it, and the driver that has completed it.

@@ -44,7 +44,7 @@ pub(crate) fn write(cluster: &mut Cluster, name: Name) {
     let run = cluster.hosts[name].run;
     for command in commands {
         // A crash ends this look.
-        if cluster.hosts[name].run != run || cluster.say_note(name, command).is_err() {
+        if cluster.hosts[name].run != run || cluster.execute(name, command).is_err() {
             break;
         }
     }

@@ -1,7 +1,7 @@
 //! The people of a scenario. They look at their nodes, remember what they have done, and try
 //! again what did not work, also after a crash.
 
-use hailmesh_market::{Command, RideOrder, RideRequest, RideView, Role};
+use hailmesh_market::{Action, RideOrder, RideRequest, RideView, Role};
 use hailmesh_sim::cluster::people::{
     DriverHabit, HERE, NEAR, RiderHabit, THERE, profile, ride_request, rides_had, usd,
 };
@@ -78,10 +78,10 @@ impl Person {
         if scenario.nearer_ms.is_some_and(|at| cluster.now_ms < at + CAR_CHANGE_MS) {
             return;
         }
-        let next = habit.next(ride, self.erred, cluster.boarding_code(ride));
+        let next = habit.next_action(ride, self.erred, cluster.boarding_code(ride));
         if let Some(command) = next.filter(|_| self.may_try(cluster.now_ms)) {
-            self.erred |= habit.errs(&command);
-            cluster.command(name, command).ok();
+            self.erred |= habit.is_done_once(&command);
+            cluster.execute(name, command).ok();
         }
     }
 
@@ -98,10 +98,10 @@ impl Person {
             self.started_again = true;
             return cluster.crash(name);
         }
-        let next = habit.next(ride, self.erred);
+        let next = habit.next_action(ride, self.erred);
         if let Some(command) = next.filter(|_| self.may_try(cluster.now_ms)) {
-            self.erred |= habit.errs(&command);
-            cluster.command(name, command).ok();
+            self.erred |= habit.is_done_once(&command);
+            cluster.execute(name, command).ok();
         }
     }
 
@@ -130,7 +130,7 @@ impl Person {
         let completed = rides.iter().find(|ride| ride.state == RideState::Completed);
         if let Some(ride) = completed.filter(|_| scenario.rates && !self.rated) {
             self.rated = true;
-            cluster.command(name, Command::Rate(ride.ride, 5, Text::default())).ok();
+            cluster.execute(name, Action::Rate(ride.ride, 5, Text::default())).ok();
         }
     }
 }

@@ -1,6 +1,6 @@
 //! A member lists open bookings, promises and withdraws.
 
-use hailmesh_api::types::{OpenBookingJson, OpenBookingsJson, PromiseJson, PromisesJson, WaypointJson};
+use hailmesh_api::schemas::{OpenBookingJson, OpenBookingsJson, PromiseJson, PromisesJson, WaypointJson};
 use serde_json::json;
 
 use super::{select, short, silence, town_time};

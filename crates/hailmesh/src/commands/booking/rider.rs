@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use hailmesh_api::types::{BookingJson, BookingRequestJson, BookingsJson, CoopJson, DeskJson};
+use hailmesh_api::schemas::{BookingJson, BookingRequestJson, BookingsJson, CoopJson, DeskJson};
 use hailmesh_types::Money;
 use jiff::tz::TimeZone;
 use serde_json::json;

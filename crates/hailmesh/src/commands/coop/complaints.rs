@@ -65,7 +65,7 @@ fn print(one: &Filed, plate: Option<&str>, out: Output) -> Result<(), Failure> {
 }
 
 pub(super) async fn close(office: &Office, id: u32, out: Output) -> Result<(), Failure> {
-    office.close_complaint(id.into()).await?;
+    office.settle_complaint(id.into()).await?;
     if out.json {
         out.document(&json!({ "closed": id }))
     } else {

@@ -83,11 +83,12 @@ pub(super) async fn approve(
     out: Output,
 ) -> Result<(), Failure> {
     let is_whole = args.photo.is_some() && args.licence_ends.is_some() && args.insurance_ends.is_some();
-    let member = office.approve(now(), code, papers(args)?).await.map_err(|error| match error {
-        OfficeError::Invalid(_) if !is_whole => Failure::from(error)
-            .hint("a new or revoked member needs --photo, --licence-ends and --insurance-ends"),
-        _ => listed(error),
-    })?;
+    let member =
+        office.approve_application(now(), code, papers(args)?).await.map_err(|error| match error.error {
+            OfficeError::Invalid(_) if !is_whole => Failure::from(error)
+                .hint("a new or revoked member needs --photo, --licence-ends and --insurance-ends"),
+            _ => listed(error),
+        })?;
     print(&member, out)?;
     warn(&member.warnings);
     if !member.warnings.is_empty() {
@@ -97,7 +98,7 @@ pub(super) async fn approve(
 }
 
 pub(super) async fn decline(office: &Office, code: &str, out: Output) -> Result<(), Failure> {
-    office.decline(now(), code).await.map_err(listed)?;
+    office.decline_application(now(), code).await.map_err(listed)?;
     if out.json {
         out.document(&json!({ "declined": code }))
     } else {
@@ -112,13 +113,13 @@ pub(super) async fn renew(
     out: Output,
 ) -> Result<(), Failure> {
     let serial = office.find(name).await.map_err(listed)?.serial;
-    print(&office.renew(now(), serial, papers(args)?).await?, out)
+    print(&office.renew_member(now(), serial, papers(args)?).await?, out)
 }
 
 pub(super) async fn revoke(office: &Office, name: &str, reason: &str, out: Output) -> Result<(), Failure> {
     let member = match (office.find(name).await, name.trim().parse::<u32>()) {
         (Err(OfficeError::Unknown(_)), Ok(serial)) => return revoke_unknown(office, serial, out).await,
-        (found, _) => office.revoke(now(), found.map_err(listed)?.serial, reason).await?,
+        (found, _) => office.revoke_member(now(), found.map_err(listed)?.serial, reason).await?,
     };
     print(&member, out)?;
     warn(&member.warnings);
@@ -150,7 +151,7 @@ async fn revoke_unknown(office: &Office, serial: u32, out: Output) -> Result<(),
 
 pub(super) async fn erase(office: &Office, name: &str, out: Output) -> Result<(), Failure> {
     let serial = office.find_revoked(name).await.map_err(listed)?.serial;
-    let member = office.erase(now(), serial).await?;
+    let member = office.erase_member(now(), serial).await?;
     if out.json {
         return out.document(&member);
     }
@@ -179,7 +180,8 @@ fn papers(args: &PapersArgs) -> Result<Papers, Failure> {
     Ok(Papers { licence_ends: args.licence_ends, insurance_ends: args.insurance_ends, photo })
 }
 
-pub(super) fn listed(error: OfficeError) -> Failure {
+pub(super) fn listed(error: impl Into<OfficeError>) -> Failure {
+    let error = error.into();
     match error {
         OfficeError::Unknown(_) => Failure::from(error).hint("`hailmesh coop members` lists them"),
         _ => error.into(),

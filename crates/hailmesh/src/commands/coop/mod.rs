@@ -13,13 +13,12 @@ mod staff;
 use std::path::Path;
 
 use hailmesh_node::config::Settings;
-use hailmesh_office::{Office, OfficeError};
+use hailmesh_office::{CodedError, Office, OfficeError};
 use serde_json::json;
 
 pub(super) use self::maps::{Maps, prepare_import};
 use super::settings;
-use crate::cli::coop::CoopAction;
-use crate::cli::extensions::Extensions;
+use crate::cli::coop::CoopCommand;
 use crate::cli::{Global, RoleArg};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
@@ -28,39 +27,41 @@ use crate::output::Output;
 pub(super) async fn run(
     global: &Global,
     homes: &Homes,
-    action: CoopAction,
-    extensions: Extensions,
+    action: CoopCommand,
     out: Output,
 ) -> Result<Exit, Failure> {
     let opening = Office::open(homes.of(RoleArg::Relay));
     let office = async { opening.await.map(|office| office.acting_as(&staff::actor())) };
     match action {
-        CoopAction::Init(args) => profile::init(global, homes, args, out).await?,
-        CoopAction::Sign(args) => profile::sign(global, homes, &office.await?, &args, out).await?,
-        CoopAction::Serve(args) => return serve::run(global, homes, office.await?, args, out).await,
-        CoopAction::Staff { new } => staff::token(&office.await?, new, out).await?,
-        CoopAction::Clerk(action) => staff::clerk(&office.await?, action, out).await?,
-        CoopAction::Audit(args) => staff::audit(&office.await?, &args, out).await?,
-        CoopAction::Poster { out: file } => poster(&office.await?, file.as_deref(), out)?,
-        CoopAction::Members => members::list(&office.await?, out).await?,
-        CoopAction::Approve { code, papers } => members::approve(&office.await?, &code, &papers, out).await?,
-        CoopAction::Decline { code } => members::decline(&office.await?, &code, out).await?,
-        CoopAction::Renew { member, papers } => members::renew(&office.await?, &member, &papers, out).await?,
-        CoopAction::Revoke { member, reason } => {
+        CoopCommand::Init(args) => profile::init(global, homes, args, out).await?,
+        CoopCommand::Sign(args) => profile::sign(global, homes, &office.await?, &args, out).await?,
+        CoopCommand::Serve(args) => return serve::run(global, homes, office.await?, args, out).await,
+        CoopCommand::Staff { new } => staff::token(&office.await?, new, out).await?,
+        CoopCommand::Clerk(action) => staff::clerk(&office.await?, action, out).await?,
+        CoopCommand::Audit(args) => staff::audit(&office.await?, &args, out).await?,
+        CoopCommand::Poster { out: file } => poster(&office.await?, file.as_deref(), out)?,
+        CoopCommand::Members => members::list(&office.await?, out).await?,
+        CoopCommand::Approve { code, papers } => {
+            members::approve(&office.await?, &code, &papers, out).await?
+        }
+        CoopCommand::Decline { code } => members::decline(&office.await?, &code, out).await?,
+        CoopCommand::Renew { member, papers } => {
+            members::renew(&office.await?, &member, &papers, out).await?
+        }
+        CoopCommand::Revoke { member, reason } => {
             members::revoke(&office.await?, &member, &reason.unwrap_or_default(), out).await?;
         }
-        CoopAction::Erase(args) => members::erase(&office.await?, &args.member, out).await?,
-        CoopAction::ClosedComplaints(args) => complaints::closed(&office.await?, args.page, out).await?,
-        CoopAction::Complaints { close: None } => complaints::list(&office.await?, out).await?,
-        CoopAction::Complaints { close: Some(id) } => complaints::close(&office.await?, id, out).await?,
-        CoopAction::Backup { dir } => {
-            let args = extensions.backup.unwrap_or_default();
-            backup::run(&office.await?, &dir, &Maps::of(global, homes)?, &args, out).await?;
+        CoopCommand::Erase(args) => members::erase(&office.await?, &args.member, out).await?,
+        CoopCommand::ClosedComplaints(args) => complaints::closed(&office.await?, args.page, out).await?,
+        CoopCommand::Complaints { close: None } => complaints::list(&office.await?, out).await?,
+        CoopCommand::Complaints { close: Some(id) } => complaints::close(&office.await?, id, out).await?,
+        CoopCommand::Backup { dir, storage } => {
+            backup::run(&office.await?, &dir, &Maps::of(global, homes)?, &storage, out).await?;
         }
-        CoopAction::Desk(args) => {
+        CoopCommand::Desk(args) => {
             return desk::run(&office.await?, &homes.of(RoleArg::Relay), args.action, out).await;
         }
-        CoopAction::Report { files } => return report::run(&office.await?, &files, out).await,
+        CoopCommand::Report { files } => return report::run(&office.await?, &files, out).await,
     }
     Ok(Exit::Ok)
 }
@@ -95,5 +96,11 @@ impl From<OfficeError> for Failure {
             }
             _ => Self::failed(error),
         }
+    }
+}
+
+impl From<CodedError> for Failure {
+    fn from(coded: CodedError) -> Self {
+        coded.error.into()
     }
 }

@@ -7,7 +7,7 @@ use figment::value::Dict;
 use hailmesh_coop::{Fares, OfficeContact, Profile};
 use hailmesh_node::home::{Existing, Home, write_private};
 use hailmesh_node::keys::IdentityKey;
-use hailmesh_office::{DRAFT_FILE, Draft, Office, STORE_FILE, Signing, native_relays, site_relay};
+use hailmesh_office::{DRAFT_FILE, Draft, Founding, Office, STORE_FILE, Signing, native_relays, site_relay};
 use hailmesh_types::{Amount, Money, Tariff};
 use serde_json::json;
 
@@ -67,9 +67,9 @@ pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Ou
     let exported = root.export(passphrase::given(global)?).map_err(Failure::failed)?;
     write_key(&key_file, &exported)
         .map_err(|error| Failure::failed(format!("--root-key {}: {error}", key_file.display())))?;
-    let office =
-        Office::create_in_zone(&home, root.signing_key(), network, &draft, &contact, map, args.time_zone)
-            .await;
+    let mut founding = Founding::default();
+    (founding.contact, founding.map, founding.zone) = (contact, map, args.time_zone);
+    let office = Office::found(&home, root.signing_key(), network, &draft, founding).await;
     let office = office.inspect_err(|_| {
         let _ = std::fs::remove_file(&key_file);
     })?;

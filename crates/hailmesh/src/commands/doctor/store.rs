@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use hailmesh_api::types::CheckJson;
+use hailmesh_api::schemas::CheckJson;
 use hailmesh_market::StoredRide;
 use hailmesh_node::config::Settings;
 use hailmesh_node::home::Home;

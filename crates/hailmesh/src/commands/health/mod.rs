@@ -6,7 +6,7 @@ mod monitor;
 
 use std::path::Path;
 
-use hailmesh_api::types::CheckJson;
+use hailmesh_api::schemas::CheckJson;
 use hailmesh_office::{DRAFT_FILE, Inspection, STORE_FILE};
 use hailmesh_site::CertificateState;
 

@@ -1,8 +1,8 @@
 //! `hailmesh sim`: files, progress, time and memory, which the simulator itself does not
 //! handle.
 
-pub(super) mod compare;
-pub(super) mod day;
+mod compare;
+mod day;
 mod import;
 mod live;
 mod machine;
@@ -20,24 +20,25 @@ use hailmesh_sim::city::Settings;
 use hailmesh_sim::city::settings::Signing;
 use hailmesh_types::Resolution;
 
-use crate::cli::extensions::Extensions;
-use crate::cli::sim::{Conditions, Signatures, SimAction};
+use crate::cli::sim::{Conditions, Signatures, SimCommand};
 use crate::exit::{Exit, Failure};
 use crate::output::Output;
 
-pub(super) async fn run(action: SimAction, extensions: Extensions, out: Output) -> Result<Exit, Failure> {
+pub(super) async fn run(action: SimCommand, out: Output) -> Result<Exit, Failure> {
     // A run uses all cores for minutes, so the async runtime must not wait for it.
     match action {
-        SimAction::Run(args) => {
-            let mut setup = preset::Setup::new(*args, &extensions.sim_drivers.unwrap_or_default())?;
-            setup.demand_seed = extensions.sim_demand.and_then(|flag| flag.demand_seed);
+        SimCommand::Run { args, demand, drivers } => {
+            let mut setup = preset::Setup::new(*args, &drivers)?;
+            setup.demand_seed = demand.demand_seed;
             tokio::task::block_in_place(|| run::run(&setup, out))
         }
-        SimAction::Scale(args) => tokio::task::block_in_place(|| scale::run(&args, out)),
-        SimAction::Live(args) => live::run(&args, out).await,
-        SimAction::Import(args) => tokio::task::block_in_place(|| import::run(&args, out)),
-        SimAction::Report(args) => report::run(&args, out),
-        SimAction::Watch(args) => watch::run(&args, out).await,
+        SimCommand::Scale(args) => tokio::task::block_in_place(|| scale::run(&args, out)),
+        SimCommand::Compare(args) => tokio::task::block_in_place(|| compare::run(&args, out)),
+        SimCommand::Day(args) => day::run(&args, out),
+        SimCommand::Live(args) => live::run(&args, out).await,
+        SimCommand::Import(args) => tokio::task::block_in_place(|| import::run(&args, out)),
+        SimCommand::Report(args) => report::run(&args, out),
+        SimCommand::Watch(args) => watch::run(&args, out).await,
     }
 }
 

@@ -75,18 +75,13 @@ fn list<T: ToString>(items: &[T]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use clap::Parser as _;
-
     use super::*;
-    use crate::cli::sim::SimAction;
-    use crate::cli::{Cli, Command};
+    use crate::cli::command::{Command, CommandLine};
+    use crate::cli::sim::SimCommand;
 
     fn parsed(line: &[&str]) -> SimRunArgs {
-        match Cli::try_parse_from(line).unwrap().command {
-            Command::Sim(args) => match args.action {
-                SimAction::Run(args) => *args,
-                other => panic!("{other:?}"),
-            },
+        match CommandLine::try_parse_from(line).unwrap().command {
+            Command::Sim(SimCommand::Run { args, .. }) => *args,
             other => panic!("{other:?}"),
         }
     }
@@ -134,11 +129,8 @@ mod tests {
 
     #[test]
     fn the_command_of_a_size_makes_the_same_run() {
-        let scaled = |line: &str| match Cli::try_parse_from(line.split(' ')).unwrap().command {
-            Command::Sim(args) => match args.action {
-                SimAction::Scale(args) => args,
-                other => panic!("{other:?}"),
-            },
+        let scaled = |line: &str| match CommandLine::try_parse_from(line.split(' ')).unwrap().command {
+            Command::Sim(SimCommand::Scale(args)) => args,
             other => panic!("{other:?}"),
         };
         let args = scaled("hailmesh sim scale --nodes 10,20 --minutes 3 --seed 4 --loss 5% --precision 8");

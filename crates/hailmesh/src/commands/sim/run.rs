@@ -21,7 +21,7 @@ use serde::Serialize;
 use super::preset::{NODE_SETTINGS_LABEL, Setup};
 use super::table::{DriverRuns, KNOWLEDGE_LABEL, show};
 use super::{machine, progress, replay, scenario};
-use crate::cli::Cli;
+use crate::cli::CommandLine;
 use crate::cli::sim::SimRunArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::{Output, say};
@@ -140,7 +140,7 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<Exit, Failure> {
 
 /// The other names of `p2p` that the user gave; a parsed policy no longer shows them.
 fn aliases() -> Vec<&'static str> {
-    let line = Cli::command().try_get_matches().ok();
+    let line = CommandLine::command().try_get_matches().ok();
     let run = line.as_ref().and_then(|line| line.subcommand_matches("sim")?.subcommand_matches("run"));
     let given: Vec<_> = run.and_then(|run| run.get_raw("policy")).into_iter().flatten().collect();
     P2P_ALIASES.into_iter().filter(|alias| given.iter().any(|name| name == alias)).collect()

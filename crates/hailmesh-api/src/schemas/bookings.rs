@@ -1,0 +1,264 @@
+//! Bookings and promises.
+
+use hailmesh_types::Message;
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+
+use super::{MessageSchema, Money, PassengerTextJson, Point, VehicleJson, WaypointJson};
+
+/// The desk of the co-op, which takes bookings.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[doc(hidden)]
+pub struct DeskJson {
+    /// The town's, by its IANA name.
+    pub time_zone: String,
+    /// How far ahead a pickup must be.
+    pub lead_min_ms: u32,
+    /// How far ahead it may be.
+    pub lead_max_ms: u32,
+    /// The co-op reads a booking, and erases it so long after its end. Tell the rider so.
+    pub retention_days: u32,
+}
+
+/// Where the desk pushes its news.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct DeskPushJson {
+    /// A browser's `PushSubscription` as JSON, made with the key of the co-op's site. With null the node sends none.
+    pub(crate) subscription: Option<SubscriptionJson>,
+}
+
+/// A subscription for Web Push.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub(crate) struct SubscriptionJson {
+    /// The address of the push service.
+    endpoint: String,
+    #[schema(inline)]
+    keys: SubscriptionKeys,
+}
+
+/// The subscription's keys, in base64url.
+#[derive(Serialize, Deserialize, ToSchema)]
+struct SubscriptionKeys {
+    /// The public key.
+    p256dh: String,
+    /// The secret.
+    auth: String,
+}
+
+/// Whether to ask the desk first.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct RefreshQuery {
+    /// Ask the desk first, and wait up to 8 s for it.
+    pub(crate) refresh: Option<bool>,
+}
+
+/// A page of open bookings.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct SkipQuery {
+    /// How many to leave out.
+    #[param(maximum = 65535)]
+    pub(crate) skip: Option<u16>,
+}
+
+/// A ride for later.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[doc(hidden)]
+pub struct BookingRequestJson {
+    /// When the passenger is ready, with an offset or `Z`: from 30 minutes to 30 days ahead.
+    pub pickup_at: String,
+    /// The pickup.
+    pub from: WaypointJson,
+    /// The stops in their order.
+    #[serde(default)]
+    #[schema(max_items = 3)]
+    pub via: Vec<WaypointJson>,
+    /// The destination.
+    pub to: WaypointJson,
+    /// Class of vehicle; the default is the co-op's first.
+    pub class: Option<String>,
+    /// Seats needed; the default is one.
+    #[schema(minimum = 1, maximum = 16)]
+    pub seats: Option<u8>,
+    /// Features required.
+    #[serde(default)]
+    pub features: Vec<String>,
+    /// The highest fare, minor units of the co-op's currency; the default is the top of its band.
+    pub max_fare: Option<u64>,
+    /// Name of the passenger.
+    #[serde(default)]
+    pub name: String,
+    /// The passenger's number.
+    #[serde(default)]
+    pub phone: String,
+    /// A note for the driver.
+    #[serde(default)]
+    pub note: String,
+    /// Whether it is for someone else. Then the node's settings fill neither `name` nor `phone`.
+    #[serde(default)]
+    pub for_passenger: bool,
+}
+
+/// A booking, as the desk has last described it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[doc(hidden)]
+pub struct BookingJson {
+    /// The booking's id, the same for rider, desk and members.
+    pub booking_id: String,
+    /// `unsent` (the desk has not confirmed it; the node keeps trying), `refused`, `noted` (no driver yet),
+    /// `promised`, `searching`, `firm`, `arrived`, `in_progress`, `completed`, `cancelled` or `failed`.
+    pub state: String,
+    /// Whether nothing follows.
+    pub over: bool,
+    /// Whether a cancellation is not confirmed yet. A car may still come.
+    pub cancelling: bool,
+    /// When the passenger is ready.
+    pub pickup_at: String,
+    /// The pickup.
+    pub from: WaypointJson,
+    /// The stops.
+    pub via: Vec<WaypointJson>,
+    /// The destination.
+    pub to: WaypointJson,
+    /// Class of vehicle.
+    pub class: String,
+    /// Seats needed.
+    pub seats: u8,
+    /// Name of the passenger.
+    pub name: String,
+    /// The passenger's number.
+    pub phone: String,
+    /// Whether it is for someone else.
+    pub for_passenger: bool,
+    /// The note for the driver.
+    pub note: String,
+    /// The fare at the co-op's default prices.
+    pub usual_fare: Option<Money>,
+    /// The highest fare without waiting.
+    pub max_fare: Option<Money>,
+    /// The fare of the promised or firm car; at the end what is owed, which may be a fee.
+    pub fare: Option<Money>,
+    /// Length of the ride.
+    pub dist_m: Option<u32>,
+    /// The ride's time.
+    pub ride_time_ms: Option<u32>,
+    /// What the passenger tells the driver.
+    pub boarding_code: Option<String>,
+    /// The boarding code as 26 characters, which work while the desk is off.
+    pub boarding_secret: Option<String>,
+    /// The promised car, or the one that comes.
+    pub vehicle: Option<VehicleJson>,
+    /// The name on the card of the firm driver.
+    pub driver_name: Option<String>,
+    /// The telephone number of the booking's driver.
+    pub driver_phone: Option<String>,
+    /// What is left of the drive to the pickup.
+    pub eta_ms: Option<u32>,
+    /// Where the car is.
+    pub car_at: Option<Point>,
+    /// The fee of cancelling now.
+    pub cancel_fee: Option<Money>,
+    /// Whoever opens it sees the car.
+    pub live_link: Option<String>,
+    /// Whether there is a receipt.
+    pub has_receipt: bool,
+    /// Whether the desk pushes its news.
+    pub pushes: bool,
+    /// The last news, the oldest first. Each has also been a notice.
+    #[schema(value_type = Vec<MessageSchema>)]
+    pub news: Vec<Message>,
+    /// Why it is `refused`.
+    #[schema(value_type = Option<MessageSchema>)]
+    pub refusal: Option<Message>,
+    /// Since when the desk has not answered. The other fields may be out of date then.
+    pub desk_silent_since: Option<String>,
+    /// What to pass on to the passenger, until boarding.
+    pub passenger_text: Option<PassengerTextJson>,
+}
+
+/// The bookings of this rider.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+#[doc(hidden)]
+pub struct BookingsJson {
+    /// Open ones by their time, and then ended ones, the newest first.
+    pub items: Vec<BookingJson>,
+    /// The town's, once the desk has named it.
+    pub time_zone: Option<String>,
+}
+
+/// A booking as members see it: without addresses and names.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[doc(hidden)]
+pub struct OpenBookingJson {
+    /// The booking's id.
+    pub booking_id: String,
+    /// When the passenger is ready.
+    pub pickup_at: String,
+    /// The middle of the pickup's area, with the name of its district.
+    pub from: WaypointJson,
+    /// The destination, as coarse as `from`.
+    pub to: WaypointJson,
+    /// The number of stops.
+    pub stops: usize,
+    /// Class of vehicle.
+    pub class: String,
+    /// Seats needed.
+    pub seats: u8,
+    /// Features required.
+    pub features: Vec<String>,
+    /// Length of the ride.
+    pub dist_m: u32,
+    /// The ride's time.
+    pub ride_time_ms: u32,
+    /// The fare by this driver's tariff, or as it was promised.
+    pub fare: Money,
+    /// Why this driver cannot promise it.
+    #[schema(value_type = Option<MessageSchema>)]
+    pub obstacle: Option<Message>,
+}
+
+/// Bookings that no member has promised.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+#[doc(hidden)]
+pub struct OpenBookingsJson {
+    /// The soonest first.
+    pub items: Vec<OpenBookingJson>,
+    /// Whether later ones follow.
+    pub has_more: bool,
+    /// The town's.
+    pub time_zone: Option<String>,
+}
+
+/// A promise of this driver.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[doc(hidden)]
+pub struct PromiseJson {
+    /// The promise's booking.
+    #[serde(flatten)]
+    pub booking: OpenBookingJson,
+    /// `pending` or `withdrawing` (the desk has not answered), `promised`, `kept` (it is a firm ride), `taken`
+    /// (another was first), `refused`, `withdrawn`, `lapsed` or `cancelled`.
+    pub state: String,
+    /// From then on the driver must be online and free.
+    pub online_by: String,
+}
+
+/// The promises of this driver, until a day after their time.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+#[doc(hidden)]
+pub struct PromisesJson {
+    /// Open ones first, each kind by its time.
+    pub items: Vec<PromiseJson>,
+    /// The town's, once the desk has named it.
+    pub time_zone: Option<String>,
+    /// Since when the desk has not answered about the open ones.
+    pub desk_silent_since: Option<String>,
+    /// Why it has not.
+    #[schema(value_type = Option<MessageSchema>)]
+    pub problem: Option<Message>,
+}

@@ -1,0 +1,84 @@
+//! The warnings about a ride, and what its bill is made of.
+
+use hailmesh_types::Message;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::{MessageSchema, Money, Point};
+
+/// The warnings about a ride that hold now, and what its bill is made of.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct RideDetailsJson {
+    /// Whether a driver is being asked.
+    pub asking: bool,
+    /// Whether every driver that could be asked has declined or not answered. The search goes on.
+    pub declined: bool,
+    /// Whether a driver that was asked refuses this rider for now.
+    pub refused: bool,
+    /// Until when, if the driver has said so.
+    pub refused_until: Option<String>,
+    /// Whether the other side has said nothing for so long that cancelling is free.
+    pub out_of_reach: bool,
+    /// Each reason why the rider has to decide on the bill or the claim.
+    #[schema(value_type = Vec<MessageSchema>)]
+    pub objections: Vec<Message>,
+    /// What the bill is made of, unless the ride has ended without the rider's signature of it.
+    pub bill: Option<BillJson>,
+    /// The bills that the rider declined before it signed a fare.
+    pub settled: Vec<Money>,
+    /// What the driver may claim if the rider does not come.
+    pub no_show_fee: Option<Money>,
+    /// Until when cancelling is free by the tariff.
+    pub cancel_free_until: Option<String>,
+    /// The area of the pickup, while a driver decides on the request. The scope `read` gets no areas.
+    pub pickup_area: Option<AreaJson>,
+    /// The area of the destination, if the request names one.
+    pub drop_area: Option<AreaJson>,
+    /// Where the car roughly is, while its rider does not learn its position.
+    pub car_area: Option<CarAreaJson>,
+    /// Whether the car is at the pickup, and its driver has not said so yet.
+    pub at_pickup: bool,
+    /// The distance that the bill names, metres. With a fixed fare it is that of the agreed route.
+    pub dist_m: Option<u32>,
+    /// The time from boarding to the bill, by the driver's clock.
+    pub duration_ms: Option<u64>,
+}
+
+/// A cell in which a place is.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct AreaJson {
+    /// The area's middle.
+    pub centre: Point,
+    /// The area's corners, in order.
+    pub outline: Vec<Point>,
+}
+
+/// Where a car roughly is.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct CarAreaJson {
+    /// The middle of the area, which need not be on a road.
+    pub centre: Point,
+    /// The area's radius, metres.
+    pub radius_m: u32,
+    /// Since when the rider has known no more.
+    pub since: String,
+    /// By then a car that moves has told its position. The time of arrival counts down until then.
+    pub until: String,
+}
+
+/// A bill: `ride` + `waiting` + `extra` − `discount` is its total.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct BillJson {
+    /// The agreed fare, or that of the meter.
+    pub ride: Money,
+    /// For waiting at the pickup.
+    pub waiting: Money,
+    /// Tolls and other additions.
+    pub extra: Money,
+    /// What the driver takes off.
+    pub discount: Money,
+}

@@ -1,0 +1,103 @@
+//! Money as a user types it, and as a driver has earned it.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::Money;
+
+/// An amount to read.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct MoneyQuery {
+    /// The amount in whole units, as people write it: `8.50`, `8,50 €`, `Rp 2.500`.
+    pub typed: String,
+    /// The amount's currency, ISO 4217.
+    pub currency: String,
+}
+
+/// An amount as the node has read it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ReadMoneyJson {
+    /// Minor units, such as cents.
+    pub amount: u64,
+    /// ISO 4217.
+    pub currency: String,
+    /// Digits of the minor unit behind the decimal point. Browsers and systems have other figures for some
+    /// currencies.
+    pub digits: u32,
+    /// As the command line shows it: `8.50 USD`, `2500 IDR`.
+    pub text: String,
+}
+
+/// What a driver has earned.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct EarningsJson {
+    /// The sums of all rides, one for each currency; that of the newest ride comes first.
+    pub totals: Vec<EarnedJson>,
+    /// The period that begins at `from`, and one for each time in `split`.
+    pub periods: Vec<PeriodJson>,
+    /// The newest 500 of these rides, newest first.
+    pub rides: Vec<EarnedRideJson>,
+}
+
+/// The earnings of a period, which ends where the next begins.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct PeriodJson {
+    /// When it begins, Unix milliseconds.
+    pub from_ms: u64,
+    /// The period's sums, one for each currency; that of the newest ride comes first.
+    pub totals: Vec<EarnedJson>,
+}
+
+/// The sums of rides in one currency.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct EarnedJson {
+    /// Rides with a fare, a fee or a claim.
+    pub rides: u64,
+    /// Completed rides.
+    pub completed: u64,
+    /// Fares and fees, without tips.
+    pub total: Money,
+    /// Tips.
+    pub tips: Money,
+    /// What the driver claims besides, and riders have neither signed nor paid.
+    pub claimed: Money,
+}
+
+/// What one ride has brought.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct EarnedRideJson {
+    /// The ride.
+    pub ride_id: String,
+    /// The name that both sides use for it.
+    pub name: Option<String>,
+    /// How it ended.
+    pub state: String,
+    /// When it began, Unix milliseconds.
+    pub created_ms: u64,
+    /// The fare or fee, without the tip.
+    pub total: Money,
+    /// The rider's tip; after the payment, what the driver has received beyond `total`.
+    pub tip: Money,
+    /// What the driver claims besides, and the rider has neither signed nor paid.
+    pub claimed: Money,
+}
+
+/// What a ride costs by the prices of a co-op, before waiting.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct CoopFareJson {
+    /// By its default prices.
+    pub usual: Money,
+    /// The most that its fare band lets a member ask.
+    pub most: Money,
+    /// Estimated length of the ride, metres.
+    pub dist_m: u32,
+    /// Estimated time of the ride.
+    pub ride_time_ms: u32,
+}

@@ -1,0 +1,180 @@
+//! Messages and payment.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::Money;
+
+/// What the two people of a ride have told each other.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct MessagesJson {
+    /// Oldest first.
+    pub items: Vec<MessageJson>,
+    /// False once the other side's node has answered that it takes no messages.
+    pub supported: bool,
+    /// How many more messages this side may send.
+    pub left: u32,
+    /// The other side's number: digits, perhaps after a `+`.
+    pub phone: Option<String>,
+    /// The rider's name for the pickup.
+    pub pickup: Option<String>,
+    /// The rider's name for the destination, from boarding on.
+    pub drop: Option<String>,
+    /// Since when the waiting of a car at the pickup counts.
+    pub waiting_since: Option<String>,
+    /// Until when it costs nothing.
+    pub waiting_free_until: Option<String>,
+    /// From when its driver may claim a no-show.
+    pub no_show_at: Option<String>,
+}
+
+/// A message.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct MessageJson {
+    /// `driver` or `rider`.
+    pub by: String,
+    /// Whether this side has sent it.
+    pub own: bool,
+    /// When, by the sender's clock.
+    pub at: String,
+    /// The name of the phrase, if it is one.
+    pub phrase: Option<String>,
+    /// The text; of a phrase, its English.
+    pub text: String,
+    /// Whether the other side's node has it.
+    pub delivered: bool,
+}
+
+/// Something to tell the other side: exactly one of the fields.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct SayJson {
+    /// A text of at most 600 bytes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub text: Option<String>,
+    /// The name of a phrase, which the other side reads in its own language.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub phrase: Option<String>,
+    /// The user's number, for this ride.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub phone: Option<String>,
+}
+
+/// A rider's names for the two ends of a ride. The driver gets at most 200 bytes of each.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct PlaceLabelsJson {
+    /// The pickup.
+    pub pickup: String,
+    /// The destination.
+    pub drop: String,
+}
+
+/// What a ride costs, how it can be paid, and whether it is.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct PaymentJson {
+    /// What the rider has signed: the final fare, or a fee.
+    pub total: Option<Money>,
+    /// What the rider adds.
+    pub tip: Option<Money>,
+    /// Both together. Where banks send only whole units, it is rounded down to those. Without a `total`, the driver's claim takes its place, unless this rider can still accept it.
+    pub due: Option<Money>,
+    /// The sum to pay, rounded down to notes and coins. It differs only in a ride with an earlier release.
+    pub cash: Option<Money>,
+    /// The smallest coin or note, minor units.
+    pub cash_step: Option<u32>,
+    /// The driver's code for a transfer of `due`.
+    pub payee: Option<PayeeJson>,
+    /// The driver's word that the ride is paid.
+    pub paid: Option<PaidJson>,
+    /// False once the other side's node has answered that it takes no notes.
+    pub supported: bool,
+}
+
+/// A code for a bank's or a wallet's app.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct PayeeJson {
+    /// `qris`, `pix`, `promptpay`, `upi`, `sepa` or `other`.
+    pub scheme: String,
+    /// The name in the code, which no bank has confirmed.
+    pub name: String,
+    /// The account in the code.
+    pub account: String,
+    /// The code.
+    pub code: String,
+    /// Whether it holds the amount. If not, the payer types it.
+    pub has_amount: bool,
+    /// What opens the payer's app, if the account is a merchant's and the scheme has links.
+    pub link: Option<String>,
+    /// The QR code of `code`, row by row, with 1 for a dark module; empty for a text that no app scans.
+    pub qr: Vec<String>,
+}
+
+/// The driver's word that a ride is paid.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct PaidJson {
+    /// What the driver has received.
+    pub amount: Money,
+    /// `cash` or `transfer`.
+    pub method: String,
+    /// When it has said so.
+    pub at: String,
+}
+
+/// A tip.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TipJson {
+    /// Minor units; 0 takes a tip back.
+    pub amount: u64,
+}
+
+/// What a driver has received.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ReceivedJson {
+    /// `cash` or `transfer`.
+    pub method: String,
+    /// Minor units; the default is `cash` or `due` of the payment.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub amount: Option<u64>,
+}
+
+/// What a driver tells each of its riders. An empty text means none; in a change, a missing field stays.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct DriverCardJson {
+    /// The text of the QR code by which the driver takes transfers, an IBAN and a name, or a UPI id.
+    pub code: String,
+    /// The driver's number.
+    pub phone: String,
+}
+
+/// A driver's card, and what its code says.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct OwnPayeeJson {
+    /// The code; empty if there is none.
+    pub code: String,
+    /// The number; empty if there is none.
+    pub phone: String,
+    /// The code as a rider gets it, without an amount.
+    pub payee: Option<PayeeJson>,
+    /// Why the code that an earlier release has saved is given to no rider.
+    pub refused: Option<String>,
+}
+
+/// How long a driver's device may be silent.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub struct AttendedQuery {
+    /// Milliseconds; the default is 90 s, since a hidden page may run only once a minute.
+    #[param(minimum = 1, maximum = 3600000)]
+    pub within_ms: Option<u32>,
+}

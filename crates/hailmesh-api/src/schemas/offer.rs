@@ -1,0 +1,123 @@
+//! The offer of a driver.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// The tariff of a driver; amounts in minor units.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TariffJson {
+    /// ISO 4217.
+    pub currency: String,
+    /// The flat charge of every ride.
+    pub base: u32,
+    /// The price of a kilometre.
+    pub per_km: u32,
+    /// The price of a minute under way.
+    pub per_min: u32,
+    /// The least fare, before waiting.
+    pub minimum: u32,
+    /// The price of a minute of waiting beyond `wait_free_ms`.
+    pub wait_per_min: u32,
+    /// Free waiting time.
+    pub wait_free_ms: u32,
+    /// The fee of a rider who cancels late.
+    pub cancel_fee: u32,
+    /// How long after the agreement the rider cancels free of charge.
+    pub cancel_free_ms: u32,
+    /// The fee of a rider who does not come.
+    pub no_show_fee: u32,
+    /// Factor on base, distance and time, in thousandths.
+    pub surge: u16,
+}
+
+/// A change of a tariff; amounts in minor units. Missing prices stay unchanged, and
+/// missing fees that followed from the prices follow the new ones. Another currency needs
+/// every price.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct TariffChangeJson {
+    /// ISO 4217.
+    pub currency: Option<String>,
+    /// The flat charge of every ride.
+    pub base: Option<u32>,
+    /// The price of a kilometre.
+    pub per_km: Option<u32>,
+    /// The price of a minute under way.
+    pub per_min: Option<u32>,
+    /// The least fare, before waiting.
+    pub minimum: Option<u32>,
+    /// The price of a minute of waiting beyond `wait_free_ms`.
+    pub wait_per_min: Option<u32>,
+    /// Free waiting time.
+    pub wait_free_ms: Option<u32>,
+    /// The fee of a rider who cancels late.
+    pub cancel_fee: Option<u32>,
+    /// How long after the agreement the rider cancels free of charge.
+    pub cancel_free_ms: Option<u32>,
+    /// The fee of a rider who does not come.
+    pub no_show_fee: Option<u32>,
+    /// Factor on base, distance and time, in thousandths.
+    pub surge: Option<u16>,
+}
+
+/// The vehicle, shown to a rider once the ride is firm. In a change, missing fields stay unchanged.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct VehicleJson {
+    /// Licence plate.
+    pub plate: String,
+    /// Make and model.
+    pub model: String,
+    /// Colour.
+    pub colour: String,
+}
+
+/// How an offer is changed.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub struct OfferQuery {
+    /// `false`: a driver that is offline stays so. The default is `true`.
+    pub online: Option<bool>,
+}
+
+/// The offer of this node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct OwnOfferJson {
+    /// Sequence number. Absent while no offer is published.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seq: Option<u64>,
+    /// When it was issued. Absent while no offer is published.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub issued: Option<String>,
+    /// The offer's content, of a driver.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub profile: Option<ProfileJson>,
+}
+
+/// The profile of a driver. Missing fields stay unchanged.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct ProfileJson {
+    /// `standard`, `large`, `premium`, `two-wheeler`, `three-wheeler`, `wheelchair`.
+    pub class: Option<String>,
+    /// Seats for passengers, 1 to 16.
+    #[schema(minimum = 1, maximum = 16)]
+    pub seats: Option<u8>,
+    /// `ramp`, `child-seat`, `pets`, `luggage`, `quiet`, `transfers`.
+    pub features: Option<Vec<String>>,
+    /// The tariff.
+    pub tariff: Option<TariffChangeJson>,
+    /// `auto` or `ask`.
+    pub accept: Option<String>,
+    /// H3 resolution of the published position, 7 to 10.
+    #[schema(minimum = 7, maximum = 10)]
+    pub precision: Option<u8>,
+    /// Greatest discount on the fare, thousandths, 0 to 1000: if a rider's limit is lower
+    /// by at most this, the driver makes a counter-offer at that limit.
+    #[schema(maximum = 1000)]
+    pub discount: Option<u16>,
+    /// The vehicle, which the rider sees once the ride is firm.
+    pub vehicle: Option<VehicleJson>,
+}

@@ -262,6 +262,10 @@ pub(crate) fn release(commit: &str) -> PathBuf {
     run(Command::new("git").current_dir(repository).args(["archive", "--output", &text(&archive), commit]));
     run(Command::new("tar").current_dir(&folder).args(["-xf", &text(&archive)]));
     let build = ["build", "--locked", "-p", "hailmesh", "--target-dir", "target"];
-    run(Command::new(env!("CARGO")).current_dir(&folder).args(build));
+    // A few rides need neither fast code nor debug information.
+    let unoptimised = ["'*'", "hailmesh-market", "hailmesh-sim"]
+        .map(|name| format!("--config=profile.dev.package.{name}.opt-level=0"));
+    let mut cargo = Command::new(env!("CARGO"));
+    run(cargo.current_dir(&folder).env("CARGO_PROFILE_DEV_DEBUG", "0").args(build).args(unoptimised));
     folder.join("target/debug/hailmesh")
 }

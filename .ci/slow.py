@@ -1,0 +1,127 @@
+#!/usr/bin/env python3
+"""Runs the slow tests of this turn: the core, the scenarios whose scripts changed, and one share of the rest.
+
+usage: cargo test --workspace --no-run --message-format json | .ci/slow.py [all | SHARE]
+"""
+
+import json
+import os
+import re
+import subprocess
+import sys
+import time
+import zlib
+from collections.abc import Iterable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from pathlib import Path
+
+SHARE_COUNT = 5
+TURN_FILE = ".ci/turn"
+DAY_S = 86_400
+TEST_TIMEOUT_S = 1_200
+CORE = {
+    "cli phones::a_driver_enrols_is_hailed_by_its_sticker_and_is_revoked",
+    "cli phones::a_ride_outlasts_its_tab_its_relay_its_bundle_and_a_locked_screen",
+}
+# By test program, filters for the tests that HAILMESH_TEST_ALL makes larger.
+SCALED = {
+    "contract": ["every_answer"],
+    "fuzz": [""],
+    "kill": ["sqlite"],
+    "model": [""],
+    "net": ["attack::every_attack"],
+    "sim": ["adversaries::fake_demand", "adversaries::together", "coop::bookings", "crashes::", "faults::"],
+}
+# A test's share follows from its name, so that a new test moves no other. This salt makes the shares about equally long.
+SHARE_SALT = 0
+
+
+@dataclass(frozen=True)
+class SlowTest:
+    name: str
+    command: list[str]
+    folder: Path
+    # What the quick run says of this test, with its needs.
+    reason: str = ""
+
+    def share(self) -> int:
+        return zlib.crc32(self.name.encode(), SHARE_SALT) % SHARE_COUNT
+
+    def scripts(self) -> set[str]:
+        """The Python scripts that the test's line names, or else those of its file."""
+        *module, function = re.split(" |::", self.name)
+        source = self.folder.joinpath(*module).with_suffix(".rs")
+        text = source.read_text() if source.is_file() else ""
+        row = re.findall(rf'\b{function}: "(\w+\.py)"', text)
+        return set(row or re.findall(r'(\w+\.py)"', text))
+
+
+def output(*command: str) -> str:
+    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def slow_tests(messages: Iterable[str]) -> Iterator[SlowTest]:
+    for built in map(json.loads, messages):
+        if not (built.get("executable") and built["profile"]["test"]):
+            continue
+        program, target, folder = built["executable"], built["target"]["name"], Path(built["manifest_path"]).parent
+        for part in SCALED.get(target, []):
+            yield SlowTest(f"{target} {part}*", [program, part], folder)
+        # Asked for by name, an ignored test only prints its reason.
+        if ignored := re.findall(r"(\S+): test", output(program, "--list", "--ignored")):
+            for name, reason in re.findall(r"test (\S+) \.\.\. ignored, (slow;.*)", output(program, "--exact", *ignored)):
+                yield SlowTest(f"{target} {name}", [program, "--ignored", "--exact", name], folder, reason)
+
+
+def turn() -> tuple[int, set[str]]:
+    """This turn's share, and the names of the files that have changed since the turn before."""
+    turns = [line.split() for line in output("git", "log", "-2", "--format=%H %ct", "--", TURN_FILE).splitlines()]
+    # If a submission forgets to raise the number, the share still moves on with each day.
+    days = max(0, int(output("git", "log", "-1", "--format=%ct")) - int(turns[0][1])) // DAY_S
+    changed = output("git", "diff", "--name-only", turns[-1][0]).splitlines()
+    return (int(Path(TURN_FILE).read_text()) + days) % SHARE_COUNT, {Path(path).name for path in changed}
+
+
+def unmet_needs(messages: Iterable[str]) -> list[str]:
+    """The needs that tests/build.rs has found unmet, of those that no package meets."""
+    lacks = {cfg for message in messages for cfg in json.loads(message).get("cfgs", [])}
+    return [need.replace("-", " ") for need in ("namespaces", "rush-hour") if f'lacks="{need}"' in lacks]
+
+
+def passes(test: SlowTest, why: str) -> bool:
+    began, environment = time.monotonic(), {**os.environ, "HAILMESH_TEST_ALL": "1"}
+    command = ["timeout", str(TEST_TIMEOUT_S), *test.command]
+    run = subprocess.run(command, check=False, cwd=test.folder, env=environment, capture_output=True, text=True)
+    has_passed = run.returncode == 0 and "ok. 0 passed" not in run.stdout
+    result = "ok" if has_passed else f"FAILED\n{run.stdout}{run.stderr}"
+    print(f"slow: {time.monotonic() - began:4.0f} s  {test.name} ({why}) {result}", flush=True)
+    return has_passed
+
+
+def main() -> None:
+    if sys.argv[1:] not in [[], ["all"], *([str(share)] for share in range(SHARE_COUNT))]:
+        sys.exit(__doc__)
+    messages = list(sys.stdin)
+    tests = sorted(slow_tests(messages), key=lambda test: test.name)
+    if missing := CORE - {test.name for test in tests}:
+        sys.exit(f"these tests of the core are not among the slow ones: {missing}")
+    share, changed = turn()
+    wanted, unmet, due = sys.argv[1] if sys.argv[1:] else str(share), unmet_needs(messages), []
+    for test in tests:
+        if any(need in test.reason for need in unmet):
+            print(f"slow: NOT CHECKED on this machine: {test.name}: {test.reason}")
+        elif test.name in CORE or test.scripts() & changed:
+            due.append((test, "core" if test.name in CORE else "changed"))
+        elif wanted in ("all", str(test.share())):
+            due.append((test, f"share {test.share()}"))
+        else:
+            print(f"left to share {test.share()}: {test.name}")
+    print(f"slow: {len(due)} of {len(tests)} slow tests; share: {wanted}", flush=True)
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        results = list(pool.map(lambda pair: passes(*pair), due))
+    sys.exit(not all(results))
+
+
+if __name__ == "__main__":
+    main()

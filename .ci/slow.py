@@ -33,8 +33,8 @@ SCALED = {
     "net": ["attack::every_attack"],
     "sim": ["adversaries::fake_demand", "adversaries::together", "coop::bookings", "crashes::", "faults::"],
 }
-# A test's share follows from its name, so that a new test moves no other. This salt makes the shares about equally long.
-SHARE_SALT = 0
+# A test's share follows from its name, so that a new test moves no other. This salt evens out the shares.
+SHARE_SALT = 76
 
 
 @dataclass(frozen=True)
@@ -53,7 +53,7 @@ class SlowTest:
         *module, function = re.split(" |::", self.name)
         source = self.folder.joinpath(*module).with_suffix(".rs")
         text = source.read_text() if source.is_file() else ""
-        row = re.findall(rf'\b{function}: "(\w+\.py)"', text)
+        row = re.findall(rf'\b{re.escape(function)}: "(\w+\.py)"', text)
         return set(row or re.findall(r'(\w+\.py)"', text))
 
 
@@ -70,7 +70,8 @@ def slow_tests(messages: Iterable[str]) -> Iterator[SlowTest]:
             yield SlowTest(f"{target} {part}*", [program, part], folder)
         # Asked for by name, an ignored test only prints its reason.
         if ignored := re.findall(r"(\S+): test", output(program, "--list", "--ignored")):
-            for name, reason in re.findall(r"test (\S+) \.\.\. ignored, (slow;.*)", output(program, "--exact", *ignored)):
+            reasons = output(program, "--exact", *ignored)
+            for name, reason in re.findall(r"test (\S+) \.\.\. ignored, (slow;.*)", reasons):
                 yield SlowTest(f"{target} {name}", [program, "--ignored", "--exact", name], folder, reason)
 
 

@@ -54,7 +54,7 @@ def phones(town):
     viewer.reads(PLATE)
     driver.context.wait_for_event("request", lambda one: one.url.endswith("/driver"))
     rider.page.close()
-    viewer.reads("position of the vehicle is not known yet")
+    viewer.reads("The exact position appears when the car leaves this area")
     viewer.reads("Pickup about")
 
     # The car leaves the place where its shift began, which stays hidden.

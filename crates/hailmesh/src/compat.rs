@@ -128,14 +128,8 @@ pub(crate) mod in_cli {
 
     /// A peer-to-peer ride marketplace without a central server.
     #[derive(Debug, Parser)]
-    #[command(
-    name = "hailmesh",
-    version,
-    help_template = HELP_TEMPLATE,
-    before_help = COMMAND_GROUPS_HELP,
-    after_help = AFTER_HELP,
-    max_term_width = 110
-)]
+    #[command(name = "hailmesh", version, max_term_width = 110)]
+    #[command(help_template = HELP_TEMPLATE, before_help = COMMAND_GROUPS_HELP, after_help = AFTER_HELP)]
     #[deprecated(note = "use `CommandLine`")]
     pub struct Cli {
         #[command(flatten)]
@@ -170,7 +164,8 @@ pub(crate) mod in_cli {
         Decline(0: RideIdArg), Counter { ride: RideIdArg, fare: String },
         EnRoute { ride: RideIdArg, eta: Duration }, Arrive(0: RideIdArg),
         Share { ride: RideIdArg, at: Option<Place>, off: bool }, Board { ride: RideIdArg, code: Option<String> },
-        Complete { ride: RideIdArg, distance: Option<u32>, duration: Option<Duration>, extra: Option<String>, discount: Option<String> },
+        Complete { ride: RideIdArg, distance: Option<u32>, duration: Option<Duration>,
+            extra: Option<String>, discount: Option<String> },
         End(0: RideIdArg), NoShow(0: RideIdArg), Dispute { ride: RideIdArg, text: String },
         Rate { ride: RideIdArg, stars: u8, text: String }, Say(0: notes::SayArgs), Pay(0: notes::PayArgs),
         Paid(0: notes::PaidArgs), Hail(args: member::HailArgs) + stops, Complain(0: member::ComplainArgs),

@@ -6,6 +6,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+pub use super::Problem;
 use crate::schemas;
 pub use crate::schemas::*;
 

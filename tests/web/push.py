@@ -3,14 +3,16 @@
 python3 tests/web/push.py PROGRAM FOLDER BUNDLE PICTURES [SCENARIO]
 """
 
+import email.utils
 import http.client
 import json
 import os
+import time
 
 from app import free_port
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
-from firefox import firefox
+from firefox import TAKE_NOTIFICATIONS, firefox
 from push_service import PushService, encode
 from town import ASK, AT, DEADLINE_S, main
 
@@ -95,6 +97,10 @@ def driver(town):
         browser.close()
         assert browser.notification(relay.link).startswith("You are offline")
 
+        service.expire()
+        browser.open(f"{relay.link}/healthz")
+        assert browser.until(TAKE_NOTIFICATIONS).startswith("Notifications have stopped")
+
 
 def bookings(town):
     """A rider's subscription outlasts that of a search, and a member in the same browser has its own."""
@@ -124,7 +130,8 @@ def bookings(town):
         browser.reads("This phone notifies you")
         booking = browser.until("history.state.bookingId")
         browser.close()
-        assert browser.notification(coop.url) == "A driver has promised your booked ride."
+        # The news of the promise stays on the screen, until that of the cancellation replaces it.
+        service.wait_for_delivery()
         coop.run("coop", "desk", "cancel", booking)
         service.wait_for_delivery()
         told = sorted(browser.notification(coop.url).split("|"))
@@ -147,6 +154,10 @@ def refusals(town):
 
     def subscribe(endpoint, **more):
         return ask(relay, "PUT", f"/push/{encode(os.urandom(16))}", {"endpoint": endpoint, "keys": keys, **more})
+
+    date = email.utils.formatdate(time.time() + 14, usegmt=True)
+    for path in ("406", "429?8", "502?soon", f"503?{date}", f"500?{2**64 - 1}", "403"):
+        subscribe(f"{service.origin}/once/{path}", timer_ms=0)
 
     car = town.driver(relay)
     phone = town.app(town.node("rider", "--bootstrap", relay.run("invite")))
@@ -176,7 +187,12 @@ def refusals(town):
         ask(relay, "DELETE", f"/push/{token}")
         assert ask(relay, "POST", f"/push/{token}/hello")[0] == 400
         assert [ask(relay, "POST", f"/push/{token}/arrived")[0] for _ in statuses] == statuses, path
-    assert [path for path, _ in service.requests] == list(answers)
+    assert [path for path, _ in service.requests if "/once/" not in path] == list(answers)
+    pauses_s = {"/once/406": 3, "/once/429": 8, "/once/502": 3, "/once/503": 6}
+    while pauses_s:
+        path, pause_s, ttl = service.wait("repeat")
+        assert pause_s >= pauses_s.pop(path) and ttl == "30", (path, pause_s, ttl)
+    assert len(service.proofs) == 1
     assert service.origin not in relay.wait("a push service has not taken")
     assert unknown.requests == []
 

@@ -7,6 +7,7 @@ import queue
 import re
 import threading
 import time
+import urllib.parse
 import uuid
 
 from cryptography.hazmat.primitives import hashes
@@ -39,16 +40,25 @@ def vapid_key(header, audience):
 
 
 class Endpoints(http.server.BaseHTTPRequestHandler):
-    """`/status/N` answers N, and `/silent` nothing. As Firefox's proxy it refuses everything."""
+    """`/status/N` answers N, `/once/N` does so only at first, and `/silent` nothing.
+
+    A query is sent back as `Retry-After`. As Firefox's proxy it refuses everything.
+    """
 
     def do_POST(self):
-        service, name = self.server.service, self.path.rpartition("/")[2]
+        path, _, pause = urllib.parse.unquote(self.path).partition("?")
+        service, name = self.server.service, path.rpartition("/")[2]
         if not self.path.startswith("/"):
             return self.send_error(403)
         body = self.rfile.read(int(self.headers["content-length"] or 0))
         service.requests.append((self.path, len(body)))
         key = vapid_key(self.headers["authorization"], service.origin)
-        assert self.headers["urgency"] == "high" and self.headers["ttl"] in ("300", "3600")
+        assert self.headers["urgency"] == "high" and self.headers["ttl"] in ("30", "300", "3600")
+        service.proofs.add(self.headers["authorization"])
+        first_at = service.first_at.setdefault(self.path, now := time.monotonic())
+        if path.startswith("/once/") and first_at < now:
+            name = "201"
+            service.heard["repeat"].put((path, now - first_at, self.headers["ttl"]))
         if name == "silent":
             return self.rfile.read()
         if name in service.keys:
@@ -58,6 +68,8 @@ class Endpoints(http.server.BaseHTTPRequestHandler):
             service.browser.send(json.dumps(message | content))
         self.send_response(int(name) if name.isdigit() else 201 if name in service.keys else 410)
         self.send_header("location", f"{service.origin}/redirected")
+        if pause:
+            self.send_header("retry-after", pause)
         return self.end_headers()
 
     def log_message(self, *_):
@@ -67,7 +79,8 @@ class Endpoints(http.server.BaseHTTPRequestHandler):
 class PushService:
     def __init__(self):
         self.keys, self.requests = {}, []
-        self.heard = {kind: queue.Queue() for kind in ("hello", "register", "unregister", "ack")}
+        self.proofs, self.first_at, self.browser_id = set(), {}, uuid.uuid4().hex
+        self.heard = {kind: queue.Queue() for kind in ("hello", "register", "unregister", "ack", "repeat")}
         endpoints = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Endpoints)
         endpoints.service, self.port = self, endpoints.server_port
         sockets = serve(self.attend, "127.0.0.1", 0, subprotocols=["push-notification"], ping_interval=None)
@@ -87,7 +100,7 @@ class PushService:
         kind, channel = message.get("messageType"), message.get("channelID")
         answer = {"messageType": kind, "status": 200, "channelID": channel}
         if kind == "hello":
-            answer |= {"uaid": "0" * 32, "use_webpush": True}
+            answer |= {"uaid": self.browser_id, "use_webpush": True}
         elif kind == "register":
             self.keys[channel] = decode(message["key"])
             answer["pushEndpoint"] = f"{self.origin}/{channel}"
@@ -97,6 +110,11 @@ class PushService:
             if kind != "ack":
                 self.browser.send(json.dumps(answer))
             self.heard[kind].put(message)
+
+    def expire(self):
+        """Ends all subscriptions, which Firefox learns when it connects again."""
+        self.keys, self.browser_id = {}, uuid.uuid4().hex
+        self.browser.close()
 
     def wait(self, kind):
         """The next message of this type from Firefox."""

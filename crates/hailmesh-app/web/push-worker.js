@@ -1,4 +1,5 @@
-// The service worker of a subscription for Web Push. A push holds only a reason; the page has left its text here.
+// The service worker of a subscription for Web Push. A push holds a reason, and perhaps the tag of a booking.
+// The page has left each reason's text here.
 
 /**
  * @typedef {{ url: string, focus(): Promise<unknown> }} Page
@@ -11,15 +12,20 @@
 
 const worker = /** @type {PushScope} */ (/** @type {unknown} */ (self));
 
+/** Notifications with one tag replace each other. A page that stops may have said so itself, under the first. */
+const TAGS = new Map(Object.entries({ timer: "hailmesh", arrived: "ride", cancelled: "ride", bill: "ride" }));
+
 /**
- * It shows something whatever fails: Safari ends a subscription after three silent pushes.
- * @param {string} reason
+ * Shows something whatever fails: Safari ends a subscription after three silent pushes.
+ * @param {string} text
  */
-async function showPush(reason) {
+async function showPush(text) {
+  const [reason, booking] = text.split(" ");
   const kept = caches.match(worker.registration.scope, { cacheName: "push" }).then(answer => answer?.json());
   const { texts, lang } = (await kept.catch(() => null)) ?? {};
-  // A page that stops may have said so itself, under the first tag.
-  const tag = reason === "timer" ? "hailmesh" : reason || "push";
+  const tag = booking ?? TAGS.get(reason) ?? (reason || "push");
+  // Without `renotify`, as in Firefox, a notification replaces another silently.
+  for (const one of await worker.registration.getNotifications({ tag }).catch(() => [])) one.close();
   const options = { tag, lang, renotify: true, vibrate: [300, 200, 300], icon: "/app/icon.svg" };
   await worker.registration.showNotification(texts?.[reason] ?? "Hailmesh", options);
 }
@@ -32,6 +38,8 @@ async function openApp() {
 }
 
 worker.addEventListener("push", event => event.waitUntil(showPush(event.data?.text() ?? "")));
+// Only the page's node can hand a new subscription over, so the user is asked to open the page.
+worker.addEventListener("pushsubscriptionchange", event => event.waitUntil(showPush("expired")));
 worker.addEventListener("notificationclick", event => {
   event.notification.close();
   event.waitUntil(openApp());

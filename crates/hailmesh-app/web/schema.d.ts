@@ -951,6 +951,7 @@ export interface SubscriptionJson {
     auth: string;
     p256dh: string;
   };
+  tags?: boolean;
 }
 export interface DisputeJson {
   text: string;

@@ -49,7 +49,7 @@ pub use local::LocalSite;
 #[doc(hidden)]
 pub use map::MapCertifier;
 #[doc(hidden)]
-pub use push::PushServices;
+pub use push::{PushOutcome, PushServices};
 pub use server::{CONNECTIONS_MAX, HANDSHAKE_TIMEOUT};
 pub use socket::BRIDGES_MAX;
 pub use tls::{Acme, CertificateSource};

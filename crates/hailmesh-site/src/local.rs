@@ -9,7 +9,7 @@ use axum::extract::{ConnectInfo, Request};
 use serde_json::Value;
 use tower::ServiceExt as _;
 
-use crate::push::Push;
+use crate::push::{Push, PushOutcome};
 
 /// The live links and the push sender of a site.
 #[derive(Debug, Clone)]
@@ -43,6 +43,20 @@ impl LocalSite {
     /// Pushes a text that the service keeps for so many seconds, and returns the service's status. Subscriptions
     /// with the same `budget` share a rate limit.
     pub async fn push(&self, subscription: &Value, budget: u32, text: &str, ttl_s: u32) -> Option<u16> {
-        self.push.as_ref()?.send_to(subscription, Ipv4Addr::from_bits(budget).into(), text, ttl_s).await
+        Some(self.push.as_ref()?.send_to(subscription, budget, text, ttl_s, None).await?.status().as_u16())
+    }
+
+    /// As [`push`](Self::push), and says whether to try again. The push replaces one with the same `topic` that
+    /// the service still holds. The service cannot read the topic.
+    pub async fn notify(
+        &self,
+        subscription: &Value,
+        budget: u32,
+        text: &str,
+        ttl_s: u32,
+        topic: Option<&str>,
+    ) -> PushOutcome {
+        let Some(push) = &self.push else { return PushOutcome::Refused };
+        PushOutcome::of(push.send_to(subscription, budget, text, ttl_s, topic).await.as_ref())
     }
 }

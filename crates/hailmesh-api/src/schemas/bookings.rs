@@ -35,6 +35,9 @@ pub(crate) struct SubscriptionJson {
     endpoint: String,
     #[schema(inline)]
     keys: SubscriptionKeys,
+    /// Whether the service worker reads a booking's tag after the reason (P31.9).
+    #[serde(default)]
+    tags: bool,
 }
 
 /// The subscription's keys, in base64url.

@@ -53,7 +53,7 @@ export async function activeRegistration(script, options) {
 const registered = () =>
   (registration ??= activeRegistration("/app/alerts-worker.js").catch(() => (registration = null)));
 
-/** Asks whether the app may notify. Call it in a tap; it never fails. */
+/** Asks whether the app may notify. Call it last in a tap, which Safari then counts as used. It never fails. */
 export async function prepareAlerts() {
   allowSound();
   try {
@@ -85,6 +85,8 @@ async function notify(text, look = { icon: "/app/icon.svg" }) {
   if (!canNotify()) return;
   const { lang } = document.documentElement;
   const options = { tag: "hailmesh", renotify: true, vibrate: VIBRATION_PATTERN_MS, lang, ...look };
+  // Without `renotify`, as in Firefox, a notification replaces another silently.
+  if (!("renotify" in Notification.prototype)) for (const one of await notifications()) one.close();
   await (await registered())?.showNotification(text, options);
 }
 

@@ -1,5 +1,6 @@
 // This page's subscription for Web Push, which its site holds (P29.3). Rider and driver have one each.
 import { backend, now } from "../backend.js";
+import { t } from "../say.js";
 import { remember, remembered } from "../settings.js";
 import { redraw, state } from "../store.js";
 import { activeRegistration, canNotify } from "./alerts.js";
@@ -40,14 +41,15 @@ const base64url = bytes =>
     .replace(/=/g, "");
 
 /** @param {string} [name] */
-const registration = async name =>
+export const registration = async name =>
   (await navigator.serviceWorker.getRegistrations()).find(one => one.scope === scope(name));
 
 /** @param {string} [name] */
 export const existingSubscription = async name => (await registration(name))?.pushManager.getSubscription();
 
 /** @type {(name: string | undefined, texts: Wish["texts"]) => Promise<void>} */
-export async function keepPushTexts(name, texts) {
+export async function keepPushTexts(name, own) {
+  const texts = { ...own, expired: t("Notifications have stopped. Open Hailmesh to get them again.") };
   const { lang } = document.documentElement;
   await (await caches.open("push")).put(scope(name), new Response(JSON.stringify({ texts, lang })));
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use hailmesh_coop::booking::{BookingId, LEAD_TIME_MAX};
+use hailmesh_site::PushOutcome;
 use hailmesh_types::PublicKey;
 use serde_json::{Value, json};
 use tokio::time::timeout;
@@ -20,6 +21,8 @@ const SUBSCRIPTION_BYTES_MAX: usize = 4_096;
 const PUSH_LIFETIME_S: u32 = 3_600;
 const RETRY_DELAY_MS: u32 = 30_000;
 const PARALLEL_PUSHES: u32 = 16;
+/// So many characters of a booking's id tag its notification. Reason and tag fit the 31 bytes of a padded push.
+const TAG_CHARS: usize = 4;
 
 impl DeskService {
     /// Stores the subscription of a booking, and returns whether it has one.
@@ -43,7 +46,10 @@ impl DeskService {
     /// A failure spoils no answer: the next question brings the subscription again.
     async fn subscribe(&self, owner: String, push: Option<&Value>, budget: u32, until: Option<i64>) {
         let push = push.filter(|push| self.site.admits(push));
-        let push = push.map(|push| json!({ "endpoint": push["endpoint"], "keys": push["keys"] }).to_string());
+        let push = push.map(|push| {
+            json!({ "endpoint": push["endpoint"], "keys": push["keys"], "tags": push["tags"] == true })
+                .to_string()
+        });
         let put = sqlx::query(
             "INSERT INTO subscription (owner, push, budget, until) SELECT ?1, ?2, ?3, ?4 \
              WHERE ?4 IS NOT NULL OR EXISTS (SELECT 1 FROM booking WHERE id = ?1) \
@@ -88,14 +94,27 @@ impl DeskService {
     }
 
     async fn send(&self, (owner, push, budget, reason): (String, String, u32, String)) -> Result<()> {
-        let subscription = serde_json::from_str(&push).unwrap_or_default();
-        let statement = match self.site.push(&subscription, budget, &reason, PUSH_LIFETIME_S).await {
-            None | Some(429 | 500..) => return Ok(()),
-            Some(404 | 410) => "DELETE FROM subscription WHERE owner = ? AND push = ?",
-            // A newer push has set `due_at` to 0.
-            Some(_) => "UPDATE subscription SET reason = NULL WHERE owner = ? AND push = ? AND due_at > 0",
+        let subscription: Value = serde_json::from_str(&push).unwrap_or_default();
+        // A member's pushes may be about different bookings, so none replaces another.
+        let booking = reason.starts_with("booking_").then_some(owner.as_str());
+        // The service worker of an earlier release reads the whole text as the reason.
+        let text = match booking.filter(|_| subscription["tags"] == true) {
+            Some(id) => format!("{reason} {id:.TAG_CHARS$}"),
+            None => reason,
         };
-        sqlx::query(statement).bind(owner).bind(push).execute(&self.office.pool).await?;
+        let statement = match self.site.notify(&subscription, budget, &text, PUSH_LIFETIME_S, booking).await {
+            PushOutcome::RetryAfter(pause) => {
+                let until = column(now()).saturating_add(pause.as_millis().try_into().unwrap_or(i64::MAX));
+                sqlx::query("UPDATE subscription SET due_at = max(due_at, ?) WHERE owner = ? AND push = ?")
+                    .bind(until)
+            }
+            PushOutcome::Gone => sqlx::query("DELETE FROM subscription WHERE owner = ? AND push = ?"),
+            // A newer push has set `due_at` to 0.
+            _ => sqlx::query(
+                "UPDATE subscription SET reason = NULL WHERE owner = ? AND push = ? AND due_at > 0",
+            ),
+        };
+        statement.bind(owner).bind(push).execute(&self.office.pool).await?;
         Ok(())
     }
 }

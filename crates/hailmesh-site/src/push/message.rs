@@ -15,7 +15,7 @@ const RECORD_BYTES: u32 = 4_096;
 /// Shorter texts are padded, so that the push service cannot tell them apart.
 const PADDED_BYTES: usize = 32;
 /// How long a proof is valid, seconds.
-const PROOF_LIFETIME_S: i64 = 12 * 3_600;
+pub(super) const PROOF_LIFETIME_S: i64 = 12 * 3_600;
 
 /// HKDF with SHA-256, for one block.
 fn derive(salt: &[u8], secret: &[u8], info: &[u8]) -> hmac::Tag {
@@ -31,6 +31,12 @@ pub(super) struct BrowserKeys {
 }
 
 impl BrowserKeys {
+    /// The header `Topic` for a name: 32 characters of base64url, which differ between subscriptions.
+    pub(super) fn topic(&self, name: &str) -> String {
+        BASE64_URL_SAFE_NO_PAD
+            .encode(&derive(&self.auth, name.as_bytes(), b"hailmesh-topic-v1").as_ref()[..24])
+    }
+
     pub(super) fn encrypt(&self, text: &str) -> Result<Vec<u8>, Unspecified> {
         let mut salt = [0; 16];
         rand::fill(&mut salt)?;
@@ -72,8 +78,8 @@ impl VapidKey {
     }
 
     /// The header `Authorization` of a site for the origin of a push service.
-    pub(super) fn authorisation(&self, site: &str, service: &str) -> Result<String, Unspecified> {
-        let expires = jiff::Timestamp::now().as_second() + PROOF_LIFETIME_S;
+    pub(super) fn authorisation(&self, site: &str, service: &str, now_s: i64) -> Result<String, Unspecified> {
+        let expires = now_s + PROOF_LIFETIME_S;
         let parts =
             [json!({ "typ": "JWT", "alg": "ES256" }), json!({ "aud": service, "exp": expires, "sub": site })];
         let signed = parts.map(|part| BASE64_URL_SAFE_NO_PAD.encode(part.to_string())).join(".");

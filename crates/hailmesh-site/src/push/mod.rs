@@ -1,5 +1,6 @@
 //! Web Push (P29.3 to P29.5): the site holds the subscriptions of its pages in memory, and notifies them.
 
+mod answer;
 mod demand;
 mod message;
 mod routes;
@@ -22,6 +23,7 @@ use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
 use crate::table::{Refusal, Table};
+pub use answer::PushOutcome;
 use demand::Area;
 use routes::SubscriptionJson;
 pub(crate) use routes::routes;
@@ -42,6 +44,15 @@ const ROUND_INTERVAL: Duration = Duration::from_secs(2);
 const PARALLEL_PUSHES: usize = 16;
 /// How long a push service keeps a push for a phone that is offline, seconds.
 const TTL_S: u32 = 300;
+/// The page of a phone that is online again makes a kept `timer` untrue.
+const TIMER_TTL_S: u32 = 30;
+/// Most further tries of a push of the site's own, and the pause before the first, which then doubles.
+const RETRIES_MAX: u32 = 6;
+const RETRY_DELAY: Duration = Duration::from_secs(3);
+
+/// The reasons of the site's own pushes.
+const TIMER: &str = "timer";
+const DEMAND: &str = "demand";
 
 const GONE: Refusal = (StatusCode::GONE, "This site has no such subscription.\n");
 
@@ -54,6 +65,12 @@ struct Subscription {
     /// Where a driver wants to hear of waiting riders, while no timer runs.
     area: Option<Area>,
     told_of_demand: Option<Instant>,
+    /// Whether the timer has run out since it was last set or ended.
+    has_timed_out: bool,
+    /// How often the site has repeated its current push.
+    retries: u32,
+    /// No push goes out before this time.
+    paused_until: Option<Instant>,
     /// For each reason: how many pushes there were, and from when the next is allowed.
     used: BTreeMap<PushReason, (u32, Instant)>,
 }
@@ -66,8 +83,34 @@ impl Subscription {
             timer: None,
             area: None,
             told_of_demand: None,
+            has_timed_out: false,
+            retries: 0,
+            paused_until: None,
             used: BTreeMap::new(),
         }
+    }
+
+    const fn set_timer(&mut self, timer: Option<Instant>) {
+        self.timer = timer;
+        self.has_timed_out = false;
+    }
+
+    fn is_paused(&self, now: Instant) -> bool {
+        self.paused_until.is_some_and(|until| now < until)
+    }
+
+    /// Makes a failed push of the site's own due again while its cause lasts. A driver repeats its own.
+    fn record(&mut self, text: &str, outcome: PushOutcome, now: Instant) {
+        let retries = std::mem::take(&mut self.retries);
+        let PushOutcome::RetryAfter(pause) = outcome else { return };
+        self.paused_until = self.paused_until.max(Some(now + pause));
+        match text {
+            TIMER if retries < RETRIES_MAX && self.has_timed_out => self.timer = Some(now),
+            DEMAND if retries < RETRIES_MAX => self.told_of_demand = None,
+            _ => return,
+        }
+        self.retries = retries + 1;
+        self.paused_until = self.paused_until.max(Some(now + RETRY_DELAY * 2_u32.pow(retries)));
     }
 
     /// Counts a driver's push, if it is within the bounds.
@@ -88,12 +131,16 @@ impl Subscription {
 
     /// What the site has to push by itself now.
     fn take_due(&mut self, unserved: &[Area], now: Instant) -> Option<&'static str> {
+        if self.is_paused(now) {
+            return None;
+        }
         if self.timer.take_if(|at| now >= *at).is_some() {
-            return Some("timer");
+            self.has_timed_out = true;
+            return Some(TIMER);
         }
         self.watched_area(now).filter(|area| unserved.iter().any(|rider| area.serves(rider)))?;
         self.told_of_demand = Some(now);
-        Some("demand")
+        Some(DEMAND)
     }
 }
 
@@ -152,11 +199,13 @@ impl Push {
     pub(crate) async fn send_to(
         &self,
         subscription: &Value,
-        from: IpAddr,
+        budget: u32,
         text: &str,
         ttl_s: u32,
-    ) -> Option<u16> {
-        Some(self.sender.send(&self.recipient(subscription, from)?, text, ttl_s).await?.as_u16())
+        topic: Option<&str>,
+    ) -> Option<reqwest::Response> {
+        let recipient = self.recipient(subscription, Ipv4Addr::from_bits(budget).into())?;
+        self.sender.send(&recipient, text, ttl_s, topic).await
     }
 
     fn recipient(&self, subscription: &Value, from: IpAddr) -> Option<Recipient> {
@@ -164,10 +213,16 @@ impl Push {
     }
 
     async fn deliver(&self, token: Token, recipient: Recipient, text: &'static str) -> Result<(), Refusal> {
-        match self.sender.send(&recipient, text, TTL_S).await {
-            Some(status) if status.is_success() => Ok(()),
-            Some(StatusCode::NOT_FOUND | StatusCode::GONE) => {
-                self.subscriptions.lock().await.remove(&token);
+        let ttl_s = if text == TIMER { TIMER_TTL_S } else { TTL_S };
+        let outcome = PushOutcome::of(self.sender.send(&recipient, text, ttl_s, None).await.as_ref());
+        let (mut all, now) = (self.subscriptions.lock().await, Instant::now());
+        if let Some(known) = all.get(&token, now) {
+            known.record(text, outcome, now);
+        }
+        match outcome {
+            PushOutcome::Accepted => Ok(()),
+            PushOutcome::Gone => {
+                all.remove(&token);
                 Err(GONE)
             }
             _ => Err((StatusCode::BAD_GATEWAY, "The notification was not sent.\n")),

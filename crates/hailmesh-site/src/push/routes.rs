@@ -90,7 +90,8 @@ async fn subscribe(
     let mut all = push.subscriptions.lock().await;
     let known = all.renew(token, from.ip(), now, || Subscription::new(recipient.clone()));
     let timer = body.timer_ms.filter(|_| !known.is_ready).map(|ms| now + Duration::from_millis(ms.into()));
-    (known.recipient, known.area, known.timer) = (recipient, area, timer);
+    (known.recipient, known.area) = (recipient, area);
+    known.set_timer(timer);
     Ok(Json(json!({ "token": BASE64_URL_SAFE_NO_PAD.encode(token), "ready": known.is_ready })))
 }
 
@@ -110,12 +111,13 @@ async fn notify(
     let mut all = push.subscriptions.lock().await;
     let known = all.get(&token, now).ok_or(GONE)?;
     if reason == "ready" {
-        (known.is_ready, known.timer) = (true, None);
+        known.is_ready = true;
+        known.set_timer(None);
         return Ok(StatusCode::NO_CONTENT);
     }
     let reason = PushReason::ALL.iter().find(|known| known.name() == reason);
     let reason = *reason.ok_or((StatusCode::BAD_REQUEST, "This site knows no such reason.\n"))?;
-    if !known.allows(reason, now) {
+    if known.is_paused(now) || !known.allows(reason, now) {
         return Err((StatusCode::TOO_MANY_REQUESTS, "Too many notifications.\n"));
     }
     let recipient = known.recipient.clone();

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::Duration;
 
-use reqwest::{StatusCode, Url};
+use reqwest::{Response, StatusCode, Url};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-use super::message::{BrowserKeys, VapidKey};
+use super::message::{BrowserKeys, PROOF_LIFETIME_S, VapidKey};
 use crate::limiter::{ConnectionLimiter, household};
 
 /// Most requests at a time.
@@ -19,6 +19,8 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
 const PUSHES_PER_ADDRESS_MAX: u32 = 120;
 const ADDRESSES_MAX: usize = 4_096;
 const BUDGET_PERIOD: Duration = Duration::from_secs(60);
+/// Most origins of push services whose proofs are kept.
+const PROOFS_MAX: usize = 256;
 
 /// A browser's subscription.
 #[derive(Clone)]
@@ -61,6 +63,8 @@ pub(super) struct Sender {
     http: reqwest::Client,
     requests: ConnectionLimiter,
     budget: Mutex<Budget>,
+    /// For each origin: when its proof was made, in seconds since 1970, and the proof.
+    proofs: Mutex<BTreeMap<String, (i64, String)>>,
 }
 
 impl Sender {
@@ -71,16 +75,27 @@ impl Sender {
             http: crate::https::client(None, REQUEST_TIMEOUT)?,
             requests: ConnectionLimiter::new(REQUESTS_MAX),
             budget: Mutex::new(Budget::new(Instant::now())),
+            proofs: Mutex::default(),
         })
     }
 
-    /// What the push service has answered, if it was asked and has.
-    pub(super) async fn send(&self, to: &Recipient, text: &str, ttl_s: u32) -> Option<StatusCode> {
-        if !self.budget.lock().await.take(household(to.from), Instant::now()) {
-            return None;
+    /// Apple asks for at most one new proof an hour, so each serves for half of its lifetime.
+    async fn proof(&self, origin: String) -> Option<String> {
+        let (mut proofs, now_s) = (self.proofs.lock().await, jiff::Timestamp::now().as_second());
+        proofs.retain(|_, (made_s, _)| (0..PROOF_LIFETIME_S / 2).contains(&(now_s - *made_s)));
+        if let Some((_, proof)) = proofs.get(&origin) {
+            return Some(proof.clone());
         }
-        let proof = self.key.authorisation(&self.site, &to.endpoint.origin().ascii_serialization()).ok()?;
-        let request = self
+        let proof = self.key.authorisation(&self.site, &origin, now_s).ok()?;
+        if proofs.len() < PROOFS_MAX {
+            proofs.insert(origin, (now_s, proof.clone()));
+        }
+        Some(proof)
+    }
+
+    async fn request(&self, to: &Recipient, text: &str, ttl_s: u32, topic: Option<&str>) -> Option<Response> {
+        let proof = self.proof(to.endpoint.origin().ascii_serialization()).await?;
+        let mut request = self
             .http
             .post(to.endpoint.clone())
             .header("authorization", proof)
@@ -89,17 +104,38 @@ impl Sender {
             .header("ttl", ttl_s)
             .header("urgency", "high")
             .body(to.keys.encrypt(text).ok()?);
-        let mut status = None;
+        if let Some(topic) = topic {
+            request = request.header("topic", to.keys.topic(topic));
+        }
+        let mut answer = None;
         // An error would name the endpoint.
-        let sending = async { status = request.send().await.ok().map(|answer| answer.status()) };
-        self.requests.acquire(to.from).run(sending).await;
-        let code = status.map(|status| status.as_u16());
+        self.requests.acquire(to.from).run(async { answer = request.send().await.ok() }).await;
+        answer
+    }
+
+    /// What the push service has answered, if it was asked and has.
+    pub(super) async fn send(
+        &self,
+        to: &Recipient,
+        text: &str,
+        ttl_s: u32,
+        topic: Option<&str>,
+    ) -> Option<Response> {
+        if !self.budget.lock().await.take(household(to.from), Instant::now()) {
+            return None;
+        }
+        let mut answer = self.request(to, text, ttl_s, topic).await;
+        // Apple is reported to refuse topics that RFC 8030 allows.
+        if topic.is_some() && answer.as_ref().map(Response::status) == Some(StatusCode::BAD_REQUEST) {
+            answer = self.request(to, text, ttl_s, None).await;
+        }
+        let code = answer.as_ref().map(|answer| answer.status().as_u16());
         if !matches!(code, Some(200..300 | 404 | 410))
             && !std::mem::replace(&mut self.budget.lock().await.has_warned, true)
         {
             tracing::warn!(status = code, "a push service has not taken a notification");
         }
-        status
+        answer
     }
 }
 

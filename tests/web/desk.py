@@ -16,6 +16,7 @@ import re
 import socket
 import sqlite3
 import threading
+import time
 import urllib.request
 import zoneinfo
 
@@ -48,13 +49,20 @@ class Subscriber(http.server.HTTPServer):
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_POST(self):
             body = self.rfile.read(int(self.headers["content-length"]))
-            self.send_response(201)
+            # Apple's service is reported to refuse topics.
+            topic = self.headers["topic"]
+            self.send_response(400 if topic else self.server.status)
+            self.send_header("retry-after", "1800")
             self.end_headers()
-            self.server.bodies.put(body)
+            if topic:
+                self.server.topics.add(topic)
+            else:
+                self.server.bodies.put(body)
 
     def __init__(self):
         super().__init__(("127.0.0.1", 0), self.Handler)
         self.key, self.auth, self.bodies = ec.generate_private_key(ec.SECP256R1()), os.urandom(16), queue.Queue()
+        self.status, self.topics = 201, set()
         form = (serialization.Encoding.X962, serialization.PublicFormat.UncompressedPoint)
         self.public, self.origin = self.key.public_key().public_bytes(*form), f"http://localhost:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -89,8 +97,10 @@ def found(town, **env):
     """A co-op, and a clerk whose device is in another time zone."""
     relay = f"/ip4/127.0.0.1/tcp/{free_port()}"
     coop = town.coop("--time-zone", ZONE, "--relay", relay, HAILMESH_NETWORK__LISTEN=relay, **env)
-    clerk = town.phone(coop.run("coop", "clerk", "link", "One"), viewport=SIZES["desktop"], timezone_id="Asia/Tokyo")
-    clerk.sees("button", "^Desk")
+    link = coop.run("coop", "clerk", "link", "One")
+    clerk = town.phone(link, platform="ios", viewport=SIZES["desktop"], timezone_id="Asia/Tokyo")
+    clerk.press("^Tap for sound")
+    expect(clerk.find("button", "^Tap for sound")).to_be_hidden()
     return coop, clerk
 
 
@@ -272,9 +282,21 @@ def a_promise(town):
     coop.revoke(PLATE, "")
     riders.wait("booking_driver_withdrew")
 
+    assert [len(topic) for topic in riders.topics] == [32] * 3, "each booking has one topic"
+
+    expect(clerk.page).to_have_title(re.compile("Staff$"))
+    sounds = clerk.noticed("sounds")
+    coop.stop()
+    expect(clerk.page).to_have_title("(!) The office does not answer")
+    assert clerk.noticed("sounds") > sounds
+    riders.status = 406
     restart(coop, 31 * 24 * 60)
     riders.wait("booking_desk_off")
+    expect(clerk.page).to_have_title(re.compile("Staff$"))
     with store_of(coop) as store:
+        paused, now = "SELECT 1 FROM subscription WHERE reason IS NOT NULL AND due_at > ?", time.time()
+        while not store.execute(paused, [(now + 1700) * 1000]).fetchall():
+            assert time.time() < now + DEADLINE_S, "the desk ignores Retry-After"
         assert not any(one["booking_id"] in line for line in store.iterdump() for one in (first, second))
 
 

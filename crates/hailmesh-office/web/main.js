@@ -98,6 +98,7 @@ async function signIn(text) {
 
 /** @param {string} why */
 function showSignIn(why) {
+  document.title = t("Staff");
   shell = undefined;
   signInPage.querySelector(".alert")?.replaceChildren(why);
   if (!signInPage.isConnected) document.body.replaceChildren(signInPage);

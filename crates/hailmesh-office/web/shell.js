@@ -97,6 +97,7 @@ export function signedInPage({ refresh, signOut, redraw }) {
       leaving,
       trouble,
       alerts.element,
+      alerts.soundOffer,
       officeWarnings,
       report,
       actWarnings,
@@ -112,7 +113,12 @@ export function signedInPage({ refresh, signOut, redraw }) {
     },
     /** Loads the counts, and what the open screen shows. */
     async load() {
-      const [summary, ofDesk] = await Promise.all([readSummary(["summary"]), readDesk(["desk", "summary"])]);
+      const [summary, ofDesk] = await Promise.all([readSummary(["summary"]), readDesk(["desk", "summary"])]).catch(
+        error => {
+          if (alerts.element.isConnected) alerts.showSilence();
+          throw error;
+        },
+      );
       bookingsWaiting = ofDesk.waiting;
       useTown(ofDesk);
       alerts.show(ofDesk);

@@ -14,6 +14,8 @@ use crate::status::Problem;
 
 /// Events kept for readers that fall behind or come back.
 pub const EVENTS_KEPT: usize = 1_024;
+/// Offsets lie above the ids of releases that had none.
+const OFFSET_MIN: u64 = 1 << 32;
 
 /// Something that happened on this node.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -83,11 +85,19 @@ pub struct NodeUpdate {
 pub(crate) struct EventLog {
     kept: Mutex<VecDeque<(Numbered, Option<Update>)>>,
     last: watch::Sender<u64>,
+    pub(crate) offset: u64,
 }
 
 impl EventLog {
-    pub(crate) fn new() -> Arc<Self> {
-        Arc::new(Self { kept: Mutex::new(VecDeque::with_capacity(EVENTS_KEPT)), last: watch::Sender::new(0) })
+    pub(crate) fn new(random: &[u8; 32]) -> Arc<Self> {
+        // With 52 bits, ids stay below 2^53 and so exact in JavaScript.
+        let offset =
+            OFFSET_MIN + (random.iter().fold(0_u64, |bits, byte| (bits << 8) | u64::from(*byte)) >> 12);
+        Arc::new(Self {
+            kept: Mutex::new(VecDeque::with_capacity(EVENTS_KEPT)),
+            last: watch::Sender::new(0),
+            offset,
+        })
     }
 
     fn kept(&self) -> MutexGuard<'_, VecDeque<(Numbered, Option<Update>)>> {
@@ -214,7 +224,7 @@ mod tests {
     use super::*;
 
     fn log_of(events: u64) -> Arc<EventLog> {
-        let log = EventLog::new();
+        let log = EventLog::new(&[0; 32]);
         for peers in 0..events {
             log.push(Timestamp::MIN, NodeEvent::PeerUp { peers: peers as usize });
         }

@@ -34,7 +34,9 @@ pub(crate) struct AfterQuery {
 /// The events of the node, as server-sent events. Ids rise by one. After a pause send the
 /// last id as `Last-Event-ID`: the stream begins with the missed events that the node still
 /// has. If events were lost, an event `lagged` says how many; read `/v1/state` and continue
-/// from its `as_of_event`.
+/// from its `as_of_event`. Each run of the node begins at a random id below 2^53. An id of
+/// another run gets `lagged` with `missed` 0, and then all kept events. The id 0 stands for
+/// the start of this run.
 #[utoipa::path(get, path = "/v1/events", tag = "node", params(AfterQuery, ("Last-Event-ID" = Option<u64>, Header, description = "Events after this one")),
     responses(
         (status = 200, description = "Each event is an EventJson, or a LaggedJson under the name `lagged`", body = String, content_type = "text/event-stream"),
@@ -59,10 +61,13 @@ pub(crate) async fn events(
     let permit = app.streams.clone().try_acquire_owned().map_err(|_| {
         Problem::new(Code::TooManyStreams, format!("{STREAMS_MAX} event streams are open: close one"))
     })?;
+    let offset = app.node.event_id_offset();
+    // An id of another run becomes one that the node has not reached, which it answers with a gap.
+    let after = after.map(|id| if id == 0 { 0 } else { id.wrapping_sub(offset) });
     let stream = app.node.updates(after).map(move |update| {
         // The permit ends with the stream.
         let _held = &permit;
-        Ok(sse(&update))
+        Ok(sse(&update, offset))
     });
     let stream = stream.take_until(app.closing.clone().cancelled_owned());
     // A browser that is signed out hears nothing more.
@@ -84,10 +89,11 @@ fn kept_alive(
     })
 }
 
-fn sse(NodeUpdate { item, update, .. }: &NodeUpdate) -> Event {
+fn sse(NodeUpdate { item, update, .. }: &NodeUpdate, offset: u64) -> Event {
     let event = match item {
         EventItem::Numbered(numbered) => {
-            let json = update_event(numbered, update.as_ref());
+            let mut json = update_event(numbered, update.as_ref());
+            json.id += offset;
             Event::default().id(json.id.to_string()).event(json.kind.clone()).json_data(json)
         }
         EventItem::Lagged { missed } => {

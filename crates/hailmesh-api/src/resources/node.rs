@@ -25,7 +25,7 @@ pub(crate) async fn state(
     Extension(Caller(scope)): Extension<Caller>,
 ) -> Result<Json<StateJson>, Problem> {
     // Read before the state: an event in between is then in both, and none is missing.
-    let as_of_event = app.node.last_event_id();
+    let as_of_event = app.node.event_id_offset() + app.node.last_event_id();
     let status = app.node.status().await?;
     // The state must be readable when the store does not work.
     let rides = match app.node.rides().await {

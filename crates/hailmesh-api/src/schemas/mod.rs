@@ -411,9 +411,9 @@ pub struct EventJson {
     pub fields: BTreeMap<String, Value>,
 }
 
-/// The client was too slow for the stream: read `/v1/state` and continue from there.
+/// The client was too slow, or the node has restarted: read `/v1/state` and continue from there.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LaggedJson {
-    /// Number of lost events.
+    /// Number of lost events; 0 if unknown, as after a restart.
     pub missed: u64,
 }

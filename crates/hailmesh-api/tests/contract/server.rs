@@ -313,7 +313,7 @@ async fn events_rise_by_one_and_can_be_read_again() {
     rider.sees_a_driver().await;
     let _: Value = rider.request("e", &trip(), "?wait=20s").await.json().await.unwrap();
     let state: StateJson = rider.get("/v1/state").await;
-    assert!(state.as_of_event >= 3 && state.rides.len() == 1, "{state:?}");
+    assert_eq!(state.rides.len(), 1, "{state:?}");
     let ids = async |after: u64, count: usize| {
         let request = rider.call(Method::GET, "/v1/events").header("last-event-id", after);
         let mut response = request.send().await.unwrap();
@@ -334,12 +334,19 @@ async fn events_rise_by_one_and_can_be_read_again() {
         ids.truncate(count);
         ids
     };
-    assert_eq!(ids(0, 3).await, [1, 2, 3]);
-    assert_eq!(ids(2, 1).await, [3]);
-    // An id of an earlier run: the stream reports it, then begins at the start.
-    let mut response = rider.call(Method::GET, "/v1/events?after=99999").send().await.unwrap();
-    let chunk = timeout(DEADLINE, response.chunk()).await.unwrap().unwrap().unwrap();
-    assert!(String::from_utf8_lossy(&chunk).starts_with("event: lagged"), "{chunk:?}");
+    let first = ids(0, 1).await[0];
+    assert!((first + 2..1 << 53).contains(&state.as_of_event), "{first} {state:?}");
+    assert_eq!(ids(first, 2).await, [first + 1, first + 2]);
+    // An id of another run, or of an earlier release: the stream reports it, then begins at the start.
+    let other: StateJson = driver.get("/v1/state").await;
+    for after in [other.as_of_event, 1, first - 2, first + 99_999, u64::MAX] {
+        let mut response =
+            rider.call(Method::GET, &format!("/v1/events?after={after}")).send().await.unwrap();
+        let chunk = timeout(DEADLINE, response.chunk()).await.unwrap().unwrap().unwrap();
+        assert!(String::from_utf8_lossy(&chunk).starts_with("event: lagged"), "{chunk:?}");
+        assert_eq!(ids(after, 1).await, [first]);
+    }
+    let mut response = rider.call(Method::GET, "/v1/events").send().await.unwrap();
     driver.stop().await;
     // Streams end with the server.
     rider.stop().await;

@@ -63,9 +63,13 @@ export async function followEvents() {
       await refresh();
       set({ gone: false });
       readOwnBookings();
-      const asOf = state.market?.as_of_event ?? 0;
-      lastEventId = Math.min(lastEventId ?? asOf, asOf);
-      await events(lastEventId, stream.signal, event => handle(event, asOf));
+      let asOf = state.market?.as_of_event ?? 0;
+      lastEventId ??= asOf;
+      await events(lastEventId, stream.signal, event => {
+        // After a gap the node may be in another run, whose ids can be lower.
+        if (!("type" in event)) asOf = 0;
+        handle(event, asOf);
+      });
     } catch (error) {
       if (isRefusal(error, "unauthorised")) return endSession();
     } finally {

@@ -247,6 +247,13 @@ impl NodeHandle {
         self.shared.log.last_id()
     }
 
+    /// What to add to an event's id before it leaves the process. Each run has another random offset, so a
+    /// reader's id from an earlier run is not taken for one of this run, whatever the clock or the store says.
+    #[must_use]
+    pub fn event_id_offset(&self) -> u64 {
+        self.shared.log.offset
+    }
+
     /// All metrics in the text format of OpenMetrics.
     #[must_use]
     pub fn metrics_text(&self) -> String {

@@ -274,7 +274,7 @@ impl Opening<'_> {
         let (commits, written) = spawn_writer(journal.clone(), tick);
         let (work, work_done) = spawn_worker();
         let (requests, inbox) = mpsc::channel(PENDING_REQUESTS_MAX);
-        let log = EventLog::new();
+        let log = EventLog::new(&*random()?);
         let mut start = Start { market, queue: Queue::default() };
         // A key may sign or be named only when it is durable (W9).
         start.settle(journal).await?;

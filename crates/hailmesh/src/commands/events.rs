@@ -20,6 +20,9 @@ pub(super) async fn run(homes: &Homes, args: &EventsArgs, out: Output) -> Result
         StreamItem::Lagged(lagged) if out.json => {
             out.document(&serde_json::json!({ "type": "lagged", "missed": lagged.missed }))
         }
+        StreamItem::Lagged(lagged) if lagged.missed == 0 => {
+            out.line("events may be lost: that id is not from this run of the node")
+        }
         StreamItem::Lagged(lagged) => out.line(format!("{} events were lost", lagged.missed)),
     })
     .await?;

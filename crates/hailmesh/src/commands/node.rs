@@ -601,7 +601,8 @@ async fn tell(
 ) {
     while let Some(NodeUpdate { item, update, .. }) = events.next().await {
         let EventItem::Numbered(numbered) = item else { continue };
-        let event = update_event(&numbered, update.as_ref());
+        let mut event = update_event(&numbered, update.as_ref());
+        event.id += node.event_id_offset();
         // A new shift key is a new peer id (P17.4).
         if event.kind == "key_replaced"
             && let Some(url) = url.clone()

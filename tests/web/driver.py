@@ -133,6 +133,19 @@ def shift_on_ios(town):
     phone.reads("You are offline")
     phone.until("!device.isAwake")
     assert phone.ask("GET", "/v1/state")["state"] == "offline"
+    voice_test(phone)
+
+
+def voice_test(phone):
+    """A driver in Angola gets the voice of Portugal."""
+    phone.press("Menu")
+    phone.press("^Settings", "link")
+    phone.press("Test the voice")
+    phone.look("voice-test")
+    phone.page.evaluate("void Object.defineProperty(navigator, 'languages', { value: ['pt-AO'] })")
+    phone.press("^Portugu", "radio")
+    phone.press("Testar a voz")
+    assert [tag for tag, _ in phone.noticed("spoken")] == ["en_US", "por-PT-f000"]
 
 
 def reload_and_tap(phone):

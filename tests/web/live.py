@@ -95,9 +95,10 @@ def native(town):
     relay, trust = town.relay(), {"SSL_CERT_FILE": str(town.root / "cert.pem")}
     car = town.driver(relay, HAILMESH_DRIVER__VEHICLE__PLATE=PLATE, **trust)
     node = town.node("rider", "--bootstrap", relay.run("invite"), **trust)
-    rider = town.app(node)
+    rider = town.app(node, platform="ios", is_installed=True)
     rider.book()
     rider.reads("The screen stays on")
+    assert rider.noticed("isAwake") and "notifications" in rider.noticed("asked")
     link = share(rider)
     viewer = town.phone(link[:-22] + "A" * 22, viewport=SIZES["desktop"], color_scheme="dark")
     viewer.sees("heading", "This link is damaged")

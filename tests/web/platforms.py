@@ -28,7 +28,7 @@ self.wrongMs = Number(self.name);
 Date.now = (right => () => right() + self.wrongMs)(Date.now);
 """
 
-DEVICE = """({ isIos, allows, fix, wrongMs }) => {
+DEVICE = """({ isIos, isInstalled, allows, fix, wrongMs }) => {
     const define = (owner, name, value) => Object.defineProperty(owner, name, { value, configurable: true });
     const [later, never] = [setTimeout.bind(window), clearTimeout.bind(window)];
     const refusal = () => new DOMException('Permission was denied', 'NotAllowedError');
@@ -138,11 +138,15 @@ DEVICE = """({ isIos, allows, fix, wrongMs }) => {
     if (isIos) {
         delete Navigator.prototype.vibrate;
         delete Navigator.prototype.userAgentData;
+        define(navigator, 'standalone', isInstalled);
+    } else {
+        define(navigator, 'vibrate', pattern => !hidden && wasTapped && device.vibrated.push(pattern) > 0);
+    }
+    if (isIos && !isInstalled) {
         delete window.Notification;
         delete registration.showNotification;
         delete registration.getNotifications;
     } else {
-        define(navigator, 'vibrate', pattern => !hidden && wasTapped && device.vibrated.push(pattern) > 0);
         window.Notification = class {
             constructor() {
                 throw new TypeError('Illegal constructor. Use ServiceWorkerRegistration.showNotification() instead.');
@@ -153,9 +157,12 @@ DEVICE = """({ isIos, allows, fix, wrongMs }) => {
                     device.asked.push('notifications');
                     device.keep({ notifications: kept.allows ? 'granted' : 'denied' });
                 }
+                // WebKit counts the tap as used, even if it has not asked.
+                if (isIos) isInTap = false;
                 return kept.notifications;
             }
         };
+        if (!isIos) Notification.prototype.renotify = false;
         registration.showNotification = async (title, options) => {
             if (kept.notifications !== 'granted') throw new TypeError('No notification permission has been granted');
             device.notified.push([title, options]);
@@ -181,12 +188,17 @@ DEVICE = """({ isIos, allows, fix, wrongMs }) => {
     };
 
     // The voices without `localService` run on a server. Safari speaks once it has spoken in a tap.
-    const voices = { 'en-US': false, 'es-ES': false, en_US: true, in_ID: true, pt_PT: true };
+    // The tags are those of several browsers. Safari marks all voices as default, its robotic ones too.
+    const voices = [
+        { lang: 'en-US', localService: false }, { lang: 'es-ES', localService: false },
+        { lang: 'en-US', voiceURI: 'com.apple.eloquence.en-US.Eddy' },
+        ...['', 'en_US', 'in_ID', 'pt_BR', 'por-PT-f000'].map(lang => ({ lang })),
+    ];
     let hasSpoken = false;
     device.spoken = [];
     window.SpeechSynthesisUtterance = function (text) { this.text = text; };
     define(window, 'speechSynthesis', {
-        getVoices: () => Object.entries(voices).map(([lang, localService]) => ({ lang, localService, default: false })),
+        getVoices: () => voices.map(one => ({ voiceURI: one.lang, localService: true, default: isIos, ...one })),
         speak({ text, voice }) {
             hasSpoken ||= isIos ? isInTap : wasTapped;
             if (hasSpoken && text) device.spoken.push([voice.lang, text]);
@@ -207,14 +219,14 @@ DEVICE = """({ isIos, allows, fix, wrongMs }) => {
 }"""
 
 
-def imitate(browser, platform, at, allows=True, wrong_ms=0, is_metered=False, **context):
+def imitate(browser, platform, at, allows=True, wrong_ms=0, is_metered=False, is_installed=False, **context):
     """A context of `browser` that is a phone at `at`, whose user answers each of its questions with `allows`.
 
-    Its clock is `wrong_ms` ahead.
+    Its clock is `wrong_ms` ahead. With `is_installed`, the page runs from an iPhone's home screen.
     """
     made = browser.new_context(**{"user_agent": AGENTS[platform], "has_touch": True, **context})
     settings = {"isIos": platform == "ios", "allows": allows, "fix": at and {"accuracy": 5, **at}, "wrongMs": wrong_ms}
-    made.add_init_script(f"({DEVICE})({json.dumps(settings)})")
+    made.add_init_script(f"({DEVICE})({json.dumps(settings | {'isInstalled': is_installed})})")
     if is_metered:
         made.add_init_script("Object.defineProperty(navigator.connection, 'type', { value: 'cellular' })")
     return made

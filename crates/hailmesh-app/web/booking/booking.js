@@ -17,6 +17,7 @@ import { looksOf, preview, sendButtons, vehicleLines } from "../safety/share.js"
 import { fromNode, span, t } from "../say.js";
 import { remembered } from "../settings.js";
 import { leavePage } from "../shell/bar.js";
+import { erasureWarning } from "../shell/storage.js";
 import { desk, state } from "../store.js";
 import { h } from "../view.js";
 import { bookingStanding, needsAttention } from "./list.js";
@@ -53,6 +54,7 @@ const isBeforeBoarding = booking => !booking.over && booking.state !== "in_progr
 function sheetOf(booking) {
   const { step } = history.state;
   if (step === "share" && hasCar(booking) && booking.live_link) return sharing(booking, booking.live_link);
+  if (step === "save" && isBeforeBoarding(booking)) return saving(booking);
   if (step === "cancel" && isBeforeBoarding(booking)) return cancelling(booking);
   return step === "passenger" && isBeforeBoarding(booking) ? passingOn(booking) : overview(booking);
 }
@@ -64,6 +66,7 @@ function overview(booking) {
   const isAwaited = isBeforeBoarding(booking) && !booking.cancelling;
   const hasCode = isAwaited && Boolean(booking.boarding_code);
   const isSilent = !over && Boolean(booking.desk_silent_since);
+  const erasure = hasCode && erasureWarning(Date.parse(booking.pickup_at));
   const driver = [booking.driver_name, looksOf(vehicle)].filter(Boolean).join(" · ");
   return [
     h(
@@ -82,6 +85,7 @@ function overview(booking) {
         h("div", { class: "vehicle" }, h("b", null, h("bdi", null, driver || t("Plate"))), plateOf(vehicle.plate)),
       price(booking),
       hasCode && boardingCode(id, booking, stage === "arrived" || isSilent),
+      erasure && [erasure, h("button", { onclick: () => openStep("save") }, t("Save the code"))],
       hasCode && booking.for_passenger && passOnButton(marks.told, detailsOf(booking), () => openStep("passenger")),
     ),
     places(booking),
@@ -138,14 +142,27 @@ function cancelling(booking) {
 const detailsOf = booking => JSON.stringify([booking.vehicle?.plate, booking.fare?.amount, Boolean(booking.live_link)]);
 
 /** @param {BookingJson} booking */
-function passingOn(booking) {
+function bookingText(booking) {
+  const { name = "", office_number: number } = state.coop ?? {};
   const opening = [
     t("Your ride: {time}", { time: pickupTime(booking.pickup_at) }),
     bookingStanding(booking)[0],
     t("Pickup: {name}", { name: waypointName(booking.from) }),
+    number ? t("Call {coop}: {number}", { coop: name, number }) : "",
   ];
+  return passengerText(booking, opening, booking.live_link);
+}
+
+/** @param {BookingJson} booking */
+function saving(booking) {
+  const text = bookingText(booking);
+  return [heading("save", t("Save the code")), preview(text), sendButtons(text, dialled(state.me.phone))];
+}
+
+/** @param {BookingJson} booking */
+function passingOn(booking) {
   const onsend = () => markBooking(booking.booking_id, { told: detailsOf(booking) });
-  return passOnSheet(passengerText(booking, opening, booking.live_link), booking.phone, onsend);
+  return passOnSheet(bookingText(booking), booking.phone, onsend);
 }
 
 /** @type {(booking: BookingJson, link: string) => unknown} */

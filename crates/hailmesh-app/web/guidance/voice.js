@@ -1,17 +1,33 @@
-// Speaks with a voice of this device. One that runs on a server would tell it the route, and is never used.
+// Speaks with a voice that the browser reports as local: one on a server would tell it the route. Android reports
+// every language as local, installed or not.
 import { baseOf, language } from "../language.js";
 import { remember, remembered } from "../settings.js";
 
 /** @type {SpeechSynthesis | undefined} */
 const speech = window.speechSynthesis;
 
+/** Apple's robotic and joke voices. Safari marks them as default, like all others. */
+const POOR_VOICE_PATTERN = /com\.apple\.(eloquence|speech\.synthesis\.voice)\./;
+/** For each language, regions that speak like Europe rather than like the Americas. */
+const EUROPEAN_PATTERN = /^(es-(ES|AD|GQ)|pt-(?!BR)|en-(?!US|CA|PH))/;
+
+/** @param {SpeechSynthesisVoice} voice On Android, Chrome writes `pt_BR` and Firefox `por-BR-f000`. */
+function tagOf({ lang }) {
+  const [tag] = /^[a-z]{2,3}(-([a-z]{2}|\d{3})\b)?/i.exec(lang.replaceAll("_", "-")) ?? ["und"];
+  return new Intl.Locale(tag).baseName;
+}
+
 /** Browsers list their voices some time after the first question. */
 export function ownVoice() {
-  // Android writes `pt_BR`.
-  const tagOf = (/** @type {SpeechSynthesisVoice} */ voice) => voice.lang.replaceAll("_", "-");
   const voices = speech?.getVoices().filter(one => one.localService && baseOf(tagOf(one)) === baseOf(language.code));
   const rank = (/** @type {SpeechSynthesisVoice} */ one) =>
-    2 * Number(tagOf(one) === language.locale) + Number(one.default);
+    8 * Number(!POOR_VOICE_PATTERN.test(one.voiceURI)) +
+    4 * Number(tagOf(one) === language.locale) +
+    2 *
+      Number(
+        language.locale.includes("-") && EUROPEAN_PATTERN.test(tagOf(one)) === EUROPEAN_PATTERN.test(language.locale),
+      ) +
+    Number(one.default);
   return voices?.sort((a, b) => rank(b) - rank(a)).at(0);
 }
 
@@ -33,7 +49,7 @@ export function speak(text, isUrgent) {
   const voice = ownVoice();
   if (!speech || !voice || isMuted()) return;
   if (isUrgent || speech.pending) speech.cancel();
-  speech.speak(Object.assign(new SpeechSynthesisUtterance(text), { voice, lang: voice.lang.replaceAll("_", "-") }));
+  speech.speak(Object.assign(new SpeechSynthesisUtterance(text), { voice, lang: tagOf(voice) }));
 }
 
 let isUnlocked = false;

@@ -206,7 +206,7 @@ function nowOrLater(button) {
 /** @param {{ fare: Money | null, driver?: string }} car */
 function ask({ fare, driver }) {
   if (!checkNumber(trip.passenger)) return;
-  prepareAlerts();
   keepScreenOn();
+  prepareAlerts();
   return act(() => requestRide(fare, driver));
 }

@@ -1,6 +1,7 @@
-// The page Settings: the language, and a rider's name, phone and places.
+// The page Settings: the language, a driver's voice, and a rider's name, phone and places.
 import { act, openPage, saveMe } from "../actions.js";
 import { seek } from "../actions/places.js";
+import { ownVoice, setMuted, speak } from "../guidance/voice.js";
 import { chooseLanguage, chosenLanguage, language, languages, ownName } from "../language.js";
 import { card, form, heading, item } from "../parts.js";
 import { t } from "../say.js";
@@ -37,6 +38,21 @@ function languageCard() {
       languages().map(code => option(code, ownName(code))),
     ),
     language.code !== "en" && h("small", null, t("An AI model made this translation. No speaker has checked it yet.")),
+  );
+}
+
+/** Only listening shows whether Android has the voice that it lists. */
+function voiceCard() {
+  const onclick = () => {
+    setMuted(false);
+    speak(t("This voice reads your directions."));
+    redraw();
+  };
+  return card(
+    t("Voice"),
+    h("button", { onclick }, t("Test the voice")),
+    !ownVoice() && h("p", null, t("This phone has no voice for your language.")),
+    h("small", null, t("No sound, or the wrong language? Install a voice in the phone's settings for text-to-speech.")),
   );
 }
 
@@ -94,6 +110,11 @@ export function preferencesScreen() {
     : meCard();
   return {
     bar: toStart(),
-    page: [heading("settings", t("Settings")), own, languageCard(), !isDriver() && !state.ride && placesCard()],
+    page: [
+      heading("settings", t("Settings")),
+      own,
+      languageCard(),
+      isDriver() ? voiceCard() : !state.ride && placesCard(),
+    ],
   };
 }

@@ -1,6 +1,6 @@
 // A driver's key and membership last as long as the storage of the browser. A phone has several: that of its
 // browser, one for each app that shows pages, and on iOS one for each icon on the home screen.
-import { backend } from "../backend.js";
+import { backend, now } from "../backend.js";
 import { isIos } from "../platform.js";
 import { t } from "../say.js";
 import { redraw, rootHash, state } from "../store.js";
@@ -9,6 +9,9 @@ import { h } from "../view.js";
 /** What Android's WebView and the browsers inside common apps say of themselves. */
 const IN_APP_BROWSER_PATTERN =
   /; wv\)|\b(FBAN|FBAV|FB_IAB|Instagram|Line\/|MicroMessenger|musical_ly|Snapchat|Telegram)/;
+
+/** Safari erases a site after seven days of use without a tap on it, unless the site is on the home screen. */
+const SAFARI_KEEPS_MS = 6 * 86_400_000;
 
 let isCopied = false;
 
@@ -19,6 +22,16 @@ const isInstalled = () =>
 function isInApp() {
   const { userAgent } = navigator;
   return !isInstalled() && (IN_APP_BROWSER_PATTERN.test(userAgent) || (isIos() && !userAgent.includes("Safari/")));
+}
+
+/** @param {number} at the pickup of a booking, ms since 1970 */
+export function erasureWarning(at) {
+  const isSafari = isIos() || navigator.vendor.startsWith("Apple");
+  if (!backend.isInBrowser || !isSafari || isInstalled() || at - now() <= SAFARI_KEEPS_MS) return null;
+  const text = t(
+    "This browser may forget the booking if you do not use this page for a week. The car still comes, so save the boarding code.",
+  );
+  return h("p", { class: "caution" }, text);
 }
 
 /** For a driver in the browser of another app. */

@@ -68,7 +68,8 @@ services:
     sysctls: { net.ipv4.ip_unprivileged_port_start: 80 }
     volumes: ["site-home:/data"]
     networks: [city]
-    ports: ["443:443", "${CITY_REDIRECT_PORT:-127.0.0.1:}:80"]
+    # IPv4 only: Docker's proxy would give all IPv6 visitors one address, and so one share of the site's limits.
+    ports: ["0.0.0.0:443:443", "${CITY_REDIRECT_PORT:-127.0.0.1:}:80"]
 
   # Browsers trust http only at localhost, so the port is the same inside and outside.
   coop:

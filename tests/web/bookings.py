@@ -199,7 +199,7 @@ def setbacks(town):
     rider.sees("heading", "Noted")
     rider.reads("may forget the booking")
     rider.press("Save the code")
-    assert re.search(r"(?s)555-0100.*code: \d{6}", sms(rider, "ios")[1])
+    assert re.search(r"(?s)5550100.*code: \d{6}", sms(rider, "ios")[1])
     rider.page.go_back()
     rider.page.go_back()
     rider.sees("button", "5:10.*Noted, no driver yet")

@@ -67,7 +67,8 @@ impl Gazetteer {
             (true, true) => verdict.grade <= Grade::Short && !verdict.needs_surroundings,
         });
         let pair = |[first, second]: [_; 2]| {
-            let (first, second) = (streets(&queries, first, near)?, streets(&queries, second, near)?);
+            let (first, second) =
+                (streets(&queries, first, near, is_stated)?, streets(&queries, second, near, is_stated)?);
             Some(((first.0.max(second.0), first.0.min(second.0)), [first.1, second.1]))
         };
         let mut pairs: Vec<_> = parts.into_iter().filter(|_| !is_answered).filter_map(pair).collect();
@@ -98,24 +99,34 @@ fn matches_of<'g>(queries: &[Query<'g>]) -> Vec<Match<'g>> {
 }
 
 /// The streets that have all typed words, or else those with a typing error, and the best of their grades.
-fn streets(queries: &[Query<'_>], part: Range<usize>, near: GeoPoint) -> Option<(Grade, Vec<Found>)> {
+fn streets(
+    queries: &[Query<'_>],
+    part: Range<usize>,
+    near: GeoPoint,
+    is_stated: bool,
+) -> Option<(Grade, Vec<Found>)> {
     let queries: Vec<_> = queries.iter().map(|query| query.part(part.clone())).collect();
     if queries.first()?.is_generic() {
         return None;
     }
     let mut matches = matches_of(&queries);
     matches.retain(|one| one.entry.kind() == "street" && one.verdict.grade <= Grade::Mistyped);
+    // A town after a street is often a word of some long street name, and makes no corner with that street.
+    matches.retain(|one| is_stated || one.verdict.missing <= 1);
     sort(&mut matches, near);
     let best = matches.iter().map(|one| one.verdict.grade).min()?;
     let kept = matches.iter().filter(|one| one.verdict.grade <= best.max(Grade::Begun)).take(STREETS_MAX);
-    Some((best, kept.map(|one| found(one, one.verdict.grade <= Grade::Words)).collect()))
+    Some((
+        best,
+        kept.map(|one| found(one, one.verdict.grade <= Grade::Words && !one.is_rewritten())).collect(),
+    ))
 }
 
 /// The first of sorted matches, each place once.
 fn listed(matches: &[Match<'_>], limit: usize) -> Vec<Found> {
     let Some(first) = matches.first() else { return Vec::new() };
     let is_sure = first.verdict.grade <= Grade::Words
-        && !first.is_respaced
+        && !first.is_rewritten()
         && !matches.iter().any(|one| one.rivals(first));
     let is_listed =
         |one: &&Match<'_>| one.verdict.grade <= Grade::InStreet || first.verdict.grade > Grade::InStreet;
@@ -209,12 +220,18 @@ impl<'g, 'q> Search<'g, 'q> {
         (naming, prominence): (Naming, Prominence),
         is_touched: bool,
     ) {
-        let entry = place.entry;
+        let Candidate { query, group, entry } = place;
+        let is_abbreviated = prominence <= Prominence::Landmark
+            && group.names().any(|name| query.abbreviates(name, naming.words));
         let verdict = if naming.is_all && (is_touched || entry.kind() != WORSHIP) {
             Verdict::of(Grade::Exact)
-        } else if is_touched || naming.is_named {
+        } else if is_touched || naming.is_named || is_abbreviated {
             let (is_street, borrows_name) = (entry.kind() == "street", prominence.borrows_name());
-            place.judge(Setting { kind: naming.words, is_street, borrows_name, ..place.setting() })
+            // The code of an airport is typed together with words of its other names.
+            let names = group.names().filter(|_| entry.kind() == "aerodrome");
+            let kind = names.fold(naming.words, |bits, name| bits | query.shared_with(name));
+            let verdict = place.judge(Setting { kind, is_street, borrows_name, ..place.setting() });
+            if is_abbreviated { verdict.min(Verdict::of(Grade::Begun)) } else { verdict }
         } else {
             return;
         };

@@ -263,12 +263,14 @@ impl<'i> EntryRef<'i> {
         self.index.position(self.row).expect("an index is checked when it is read")
     }
 
+    pub(crate) fn other_names(self) -> impl Iterator<Item = &'i str> {
+        self.index.entry_other_names.get(self.row).map(|name| self.index.other_names.get(name))
+    }
+
     pub(crate) fn to_entry(self) -> Entry {
-        let other_names =
-            self.index.entry_other_names.get(self.row).map(|name| self.index.other_names.get(name));
         Entry {
             detail: self.detail().to_owned(),
-            other_names: other_names.map(str::to_owned).collect(),
+            other_names: self.other_names().map(str::to_owned).collect(),
             number: self.number().to_owned(),
             postal: self.index.postals.get(self.locality()).to_owned(),
             ..Entry::new(self.name(), self.kind(), self.at(), self.weight())

@@ -1,10 +1,10 @@
 //! Kinds of place: what people call them, and how often they are meant.
 
-use crate::lexicon::{has, is_filler, is_generic};
+use crate::lexicon::{TRANSLATIONS, equivalents, has, is_filler, is_generic};
 
 /// Kinds of place in OpenStreetMap, and what people call them, in the spelling of [`crate::words::words`]. `_`
 /// joins the words of one term.
-const TERMS: [(&str, &str); 29] = [
+const TERMS: [(&str, &str); 33] = [
     (
         "station halt train_station subway_entrance train_station_entrance",
         "station train_station railway_station train metro subway metro_station subway_station bahnhof bhf \
@@ -18,7 +18,7 @@ const TERMS: [(&str, &str); 29] = [
     (
         "bus_station",
         "bus_station bus_terminal bus_terminus coach_station terminal busbahnhof rodoviaria gare_routiere \
-         estacion_autobuses terminal_autobuses",
+         estacion_autobuses terminal_autobuses estacio_autobusos terminal_rodoviario autostazione otogar zob",
     ),
     ("bus_stop tram_stop", "bus_stop tram_stop haltestelle parada paragem arret fermata halte"),
     ("ferry_terminal", "ferry ferries ferry_terminal ferry_port fahre ferri traghetto pelabuhan iskele"),
@@ -32,7 +32,7 @@ const TERMS: [(&str, &str); 29] = [
     (
         "mall department_store",
         "mall mal shopping shopping_mall shopping_centre shopping_center centro_comercial centre_comercial \
-         centre_commercial centro_commerciale einkaufszentrum",
+         centre_commercial centro_commerciale einkaufszentrum cc ekz avm",
     ),
     ("marketplace", "market markt mercado mercat marche mercato pasar bazaar"),
     ("school", "school schule escuela escola ecole sekolah shkola okul"),
@@ -57,8 +57,15 @@ const TERMS: [(&str, &str); 29] = [
     ("cinema", "cinema cine kino bioskop"),
     ("theatre", "theatre theater teatro teatre"),
     ("cemetery grave_yard", "cemetery friedhof cementerio cemiterio cimetiere"),
-    ("townhall", "town_hall city_hall rathaus ayuntamiento camara_municipal prefeitura mairie balai_kota"),
+    (
+        "townhall",
+        "town_hall city_hall rathaus ayuntamiento ajuntament camara_municipal prefeitura mairie balai_kota",
+    ),
     ("post_office", "post_office correos correios kantor_pos"),
+    ("library", "library biblioteca bibliotheque bibliothek perpustakaan"),
+    ("embassy diplomatic", "embassy embajada ambaixada embaixada ambassade ambasciata botschaft kedutaan"),
+    ("parking", "parking aparcamiento aparcament estacionamiento estacionamento parcheggio parkhaus"),
+    ("camp_site caravan_site", "camping campsite campground campismo campeggio"),
     ("city town", "downtown city_centre city_center town_centre town_center pusat_kota"),
 ];
 
@@ -138,6 +145,14 @@ impl Naming {
         let is_all = whole != 0 && whole | bits(&is_filler) == bits(&|_| true);
         Self { words, is_named: whole != 0, is_all }
     }
+}
+
+/// What a word may be in the names of another language.
+pub(crate) fn translations(word: &str) -> impl Iterator<Item = &'static str> {
+    let terms = TERMS.iter().filter(|(kinds, _)| *kinds != WORSHIP).map(|(_, terms)| *terms);
+    let forms: Vec<_> = equivalents(word).collect();
+    let groups = terms.chain(TRANSLATIONS).filter(move |group| forms.iter().any(|form| has(group, form)));
+    groups.flat_map(|group| group.split(' '))
 }
 
 /// The words that name a kind of place by themselves.

@@ -86,6 +86,33 @@ const ABBREVIATED: [&str; 39] = [
     "mosque masjid mesjid mezquita",
     "cathedral catedral cathedrale katedral",
 ];
+/// Common words of names in several languages. The words for kinds of place are in [`crate::kinds`].
+pub(crate) const TRANSLATIONS: [&str; 24] = [
+    "street calle carrer rua rue via strasse straat ulitsa ulica triq jalan",
+    "road carretera estrada route strada triq jalan",
+    "avenue avenida avinguda viale vjal",
+    "square plaza placa praca place piazza pjazza misrah platz plein ploshchad meydani",
+    "roundabout rotonda rotunda glorieta rotatoria kreisel bundaran",
+    "bridge puente pont ponte brucke brug most koprusu jembatan",
+    "tower torre torri tour turm kulesi menara",
+    "castle castillo castell castelo chateau castello schloss kalesi",
+    "palace palacio palau palais palazzo palazz palast sarayi istana",
+    "fort fortress fuerte forte fortaleza forti festung benteng",
+    "gate puerta porta porte tor",
+    "harbour harbor port puerto porto hafen pelabuhan",
+    "bay bahia baia baie bajja bucht teluk",
+    "lake lago llac estany lac danau",
+    "garden gardens jardin jardines jardi jardins jardim giardino gnien garten kebun",
+    "viewpoint lookout mirador miradouro mirante belvedere",
+    "sanctuary shrine santuario santuari sanctuaire",
+    "monastery monasterio monestir mosteiro monastere monastero kloster",
+    "monument monumento monumen denkmal tugu",
+    "center centre centro zentrum pusat",
+    "national nacional nazionale nasional",
+    "saint sant san sao santo santa sainte sankt",
+    "old viejo vieja vell vella velho velha vieux vieille vecchio vecchia alte",
+    "new nuevo nueva nou novo nova nouveau nouvelle nuovo nuova neue",
+];
 /// Words that say nothing about a place: "number", articles and prepositions.
 const FILLERS: &str = "nr no num number nummer numero dom d 号 號 番 番地 번 the of and at in near me de da do dos das \
                        del dels des du di en em la las le les el els los al il ir is it ix iz ta tal tas hal";

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::index::{PlaceIndex, Word};
-use crate::kinds::kind_words;
+use crate::kinds::{kind_words, translations};
 use crate::lexicon::{equivalents, is_filler, is_generic};
 use crate::words::{is_number, is_unspaced};
 
@@ -12,6 +12,10 @@ use crate::words::{is_number, is_unspaced};
 pub(crate) const WORDS_MAX: usize = 16;
 /// A word of so many letters may have a typing error.
 const TYPO_FROM: usize = 4;
+/// A word of so many letters may have two.
+const TWO_TYPOS_FROM: usize = 7;
+/// Fewer initials than these fit too many names.
+const INITIALS_MIN: usize = 3;
 /// A number of so many digits may be a postcode.
 const POSTCODE_DIGITS: usize = 4;
 
@@ -21,8 +25,10 @@ enum Likeness {
     Same,
     /// A part of a name in a script without spaces.
     Inside,
+    Translation,
     Beginning,
     Typo,
+    TwoTypos,
 }
 
 fn likeness(typed: &str, word: &str) -> Option<Likeness> {
@@ -39,9 +45,15 @@ fn likeness(typed: &str, word: &str) -> Option<Likeness> {
         // One error leaves one end as it is.
         let shares_end =
             typed.chars().next() == word.chars().next() || typed.chars().last() == word.chars().last();
-        let is_near = shares_end && letters >= TYPO_FROM && letters.abs_diff(word.chars().count()) <= 1;
+        let allowed =
+            if letters >= TWO_TYPOS_FROM && typed.chars().next() == word.chars().next() { 2 } else { 1 };
+        let is_near = shares_end && letters >= TYPO_FROM && letters.abs_diff(word.chars().count()) <= allowed;
         let is_longer = is_unspaced(word) && word.chars().count() > 1 && typed.contains(word);
-        (is_longer || is_near && strsim::osa_distance(typed, word) <= 1).then_some(Likeness::Typo)
+        match is_near.then(|| strsim::osa_distance(typed, word)) {
+            _ if is_longer => Some(Likeness::Typo),
+            Some(1) => Some(Likeness::Typo),
+            errors => (errors == Some(allowed)).then_some(Likeness::TwoTypos),
+        }
     }
 }
 
@@ -56,13 +68,14 @@ pub(crate) enum Grade {
     Words,
     /// The house is not on the map, but its neighbours are.
     Estimated,
-    /// Beginnings of words were typed, or the name of the place that it is named after.
+    /// Beginnings of words or its initials were typed, or the name of the place that it is named after.
     Begun,
     /// It is a house in the street that was typed.
     InStreet,
     /// It matches but for a typing error.
     Mistyped,
-    /// Typed words do not fit: one for each such as "street" or "hotel", two for each other.
+    /// Typed words do not fit: one for each such as "street" or "hotel", two for each other, and one more for
+    /// the first of those, since people begin with the name. Zero is a word with two typing errors.
     Lacks(usize),
 }
 
@@ -70,6 +83,8 @@ pub(crate) enum Grade {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Verdict {
     pub(crate) grade: Grade,
+    /// Whether a word of its name was typed in another language.
+    pub(crate) is_translated: bool,
     /// Whether typed words are not in its name, but say where it is.
     pub(crate) needs_surroundings: bool,
     /// How many telling words of its name were not typed.
@@ -80,7 +95,7 @@ pub(crate) struct Verdict {
 
 impl Verdict {
     pub(crate) const fn of(grade: Grade) -> Self {
-        Self { grade, needs_surroundings: false, missing: 0, is_named_after: false }
+        Self { grade, is_translated: false, needs_surroundings: false, missing: 0, is_named_after: false }
     }
 }
 
@@ -124,10 +139,14 @@ impl<'v> Query<'v> {
             indexes.iter().map(|index| Self { words: words.to_vec(), typed: Vec::new(), index }).collect();
         for word in words {
             let equivalents: Vec<&str> = equivalents(word).collect();
+            let translations: Vec<&str> = translations(word).collect();
             let (is_generic, is_filler) = (is_generic(word), is_filler(word) && word.len() > 1);
             let is_kind = kind_words().any(|kind| kind == word);
             for Self { typed, index, .. } in &mut all {
                 let mut likeness: Vec<_> = index.words.iter().map(|known| likeness(word, known)).collect();
+                for number in translations.iter().filter_map(|word| index.words.find(word)) {
+                    likeness[number] = Some(Likeness::Translation);
+                }
                 for number in equivalents.iter().filter_map(|word| index.words.find(word)) {
                     likeness[number] = Some(Likeness::Same);
                 }
@@ -155,6 +174,23 @@ impl<'v> Query<'v> {
         name.iter().any(|word| self.typed.iter().any(|typed| typed.likeness[*word].is_some()) && counts(word))
     }
 
+    /// The typed words that a name has, as bits.
+    pub(crate) fn shared_with(&self, name: &[Word]) -> u32 {
+        let is_shared = |typed: &Typed| name.iter().any(|word| typed.likeness[*word] == Some(Likeness::Same));
+        (0..).zip(&self.typed).filter(|(_, typed)| is_shared(typed)).map(|(at, _)| 1 << at).sum()
+    }
+
+    /// Whether the initials of a name were typed, with or without its articles, and else only the words in `kind`.
+    pub(crate) fn abbreviates(&self, name: &[Word], kind: u32) -> bool {
+        let mut rest = (0..).zip(&self.words).filter(|(at, _)| kind >> at & 1 == 0);
+        let (Some((_, typed)), None) = (rest.next(), rest.next()) else { return false };
+        let fits = |has_articles: bool| {
+            let words = name.iter().filter(|word| has_articles || !self.index.traits[**word].is_filler);
+            words.filter_map(|word| self.index.words.get(*word).chars().next()).eq(typed.chars())
+        };
+        typed.chars().count() >= INITIALS_MIN && (fits(false) || fits(true))
+    }
+
     pub(crate) fn judge(&self, name: &[Word], setting: Setting<'_>) -> Verdict {
         let mut open: Vec<usize> = (0..self.words.len()).filter(|at| setting.number >> at & 1 == 0).collect();
         let mut missing = name.to_vec();
@@ -170,8 +206,10 @@ impl<'v> Query<'v> {
         let is_inside = pair(&mut open, Likeness::Inside);
         let has_other_filler = open.iter().any(|at| self.typed[*at].is_filler);
         let needs_surroundings = self.explain(&mut open, setting);
+        let is_translated = pair(&mut open, Likeness::Translation);
         let is_begun = pair(&mut open, Likeness::Beginning);
         let is_mistyped = pair(&mut open, Likeness::Typo);
+        let has_two_typos = pair(&mut open, Likeness::TwoTypos);
         let unexplained = open.len();
         open.retain(|at| !self.typed[*at].is_filler && !self.is_around(*at, setting, Likeness::Beginning));
 
@@ -183,19 +221,28 @@ impl<'v> Query<'v> {
         let telling = missing.iter().filter(is_telling).count();
         let is_other_kind =
             setting.kind == 0 && setting.number == 0 && self.typed.iter().any(|typed| typed.is_kind);
-        let lack = |at: &usize| if self.typed[*at].is_generic || self.typed[*at].is_kind { 1 } else { 2 };
+        let is_common = |at: usize| self.typed[at].is_generic || self.typed[at].is_kind;
+        let first = (0..self.words.len())
+            .find(|at| !is_common(*at) && !is_number(&self.words[*at]) && self.words[*at].len() > 1);
+        let lack = |at: &usize| if is_common(*at) { 1 } else { 2 + usize::from(first == Some(*at)) };
         let grade = match open.len() {
-            1.. => Grade::Lacks(open.iter().map(lack).sum::<usize>() + usize::from(is_mistyped || is_begun)),
+            1.. => Grade::Lacks(
+                open.iter().map(lack).sum::<usize>() + usize::from(is_mistyped || has_two_typos || is_begun),
+            ),
+            0 if has_two_typos => Grade::Lacks(0),
             0 if is_mistyped => Grade::Mistyped,
             0 if is_begun || unexplained > 0 => Grade::Begun,
             // "County Hospital" is not the pharmacy that is named after it.
             0 if is_other_kind && missing.iter().any(|word| traits(word).is_kind) => Grade::Begun,
             0 if is_inside || telling > 0 || missing.len() == name.len() => Grade::Words,
-            0 if !has_other_filler && missing.iter().all(|word| traits(word).is_filler) => Grade::Exact,
+            0 if !is_translated && !has_other_filler && missing.iter().all(|word| traits(word).is_filler) => {
+                Grade::Exact
+            }
             0 => Grade::Short,
         };
         Verdict {
             grade,
+            is_translated,
             needs_surroundings,
             missing: u8::try_from(telling).unwrap_or(u8::MAX),
             is_named_after: is_other_kind && (grade != Grade::Exact || setting.borrows_name),

@@ -42,7 +42,7 @@ pub(crate) fn sort(matches: &mut [Match<'_>], near: GeoPoint) {
 impl Match<'_> {
     /// How unlikely it is meant. A word such as "street" that was not typed costs 10, and so do 9 km of distance.
     fn cost(&self, near: GeoPoint) -> f64 {
-        let Verdict { grade, needs_surroundings, missing, is_named_after } = self.verdict;
+        let Verdict { grade, is_translated, needs_surroundings, missing, is_named_after } = self.verdict;
         let missing = f64::from(missing.min(4));
         let name = match grade {
             Grade::Exact => 0.0,
@@ -60,13 +60,35 @@ impl Match<'_> {
             Prominence::Landmark => -8.0,
             Prominence::Known => -4.0,
             Prominence::Ordinary => 0.0,
-            Prominence::Stop => 3.0,
+            Prominence::Stop => 6.0,
             Prominence::Minor => 10.0,
         };
-        let doubts = [(needs_surroundings, 10.0), (is_named_after, 12.0), (self.is_respaced, 6.0)];
+        let doubts = [
+            (needs_surroundings, 10.0),
+            (is_named_after, 12.0),
+            (self.is_respaced, 6.0),
+            (is_translated, 6.0),
+        ];
         let doubt: f64 = doubts.iter().filter(|(holds, _)| *holds).map(|(_, cost)| cost).sum();
         let distance = 5.0 * (1.0 + self.entry.at().distance_m(near) / 3_000.0).log2();
-        name + kind + doubt + distance + 2.0 * f64::from(self.entry.weight())
+        name + kind + doubt + distance + 2.0 * f64::from(self.entry.weight()) - self.importance()
+    }
+
+    /// What sets the main airport or station apart from others of its kind or name: an IATA code, or many names.
+    fn importance(&self) -> f64 {
+        let is_code = |name: &str| name.len() == 3 && name.bytes().all(|letter| letter.is_ascii_uppercase());
+        if self.verdict.grade != Grade::Exact || self.prominence > Prominence::Landmark {
+            0.0
+        } else if self.entry.kind() == "aerodrome" && self.entry.other_names().any(is_code) {
+            15.0
+        } else {
+            self.entry.other_names().take(3).count() as f64
+        }
+    }
+
+    /// Whether it matches only after typed words were joined, split or translated.
+    pub(crate) const fn is_rewritten(&self) -> bool {
+        self.is_respaced || self.verdict.is_translated
     }
 
     /// Whether a list would seem to show one place twice. Two shops in two streets are two.
@@ -90,7 +112,7 @@ impl Match<'_> {
             Prominence::Minor => return false,
             _ => {}
         }
-        !self.is_respaced
+        !self.is_rewritten()
             && (self.verdict.grade, self.verdict.needs_surroundings) <= bar
             && self.entry.at().distance_m(first.entry.at()) > same_m
             && !self.repeats(first)

@@ -133,6 +133,8 @@ fn a_place_is_sure_however_it_is_spelled() {
         ("Freshway, Canal St", "Freshway"),
         ("bp", "BP"),
         ("MLX", "Midland International Airport"),
+        ("midland airport mlx", "Midland International Airport"),
+        ("cc galleria", "The Galleria"),
         ("Larkfield", "Midland International Airport"),
         ("Flughafen", "Midland International Airport"),
         ("Town Palace", "Stadtschloss"),
@@ -177,6 +179,8 @@ fn a_doubtful_place_is_offered_and_never_sure() {
         ("Stadtschl", "Stadtschloss", Fit::Possible),
         ("Stadtschlos", "Stadtschloss", Fit::Possible),
         ("Statdschloss", "Stadtschloss", Fit::Similar),
+        ("Statschlosz", "Stadtschloss", Fit::Similar),
+        ("boavista avenue", "Avenida da Boavista", Fit::Possible),
         ("7 Ocaen Blvd", "Ocean Boulevard 7", Fit::Similar),
         ("Park Street", "Park Avenue", Fit::Similar),
         ("7 Ocean Street", "Ocean Boulevard 7", Fit::Similar),
@@ -214,6 +218,37 @@ fn a_near_place_comes_before_far_streets_that_fit_a_little_better() {
     ]);
     assert_eq!(first(&town, "sao bento"), ("Estação São Bento".to_owned(), Fit::Possible));
     assert_eq!(first(&town, "rua sao bento"), ("Rua de São Bento".to_owned(), Fit::Sure));
+}
+
+#[test]
+fn the_place_that_is_meant_comes_before_a_nearer_one() {
+    for (text, (name, kind, other_names, row), (nearer, nearer_kind)) in [
+        ("airport", ("Midland", "aerodrome", "MLX", 60.0), ("Glider Field", "aerodrome")),
+        ("mlx", ("Midland", "aerodrome", "MLX", 150.0), ("MLX", "cafe")),
+        ("station", ("Central", "station", "Zentral Centrale", 2.0), ("Mill", "station")),
+        ("lontra bridge", ("Ponte da Lontra", "street", "", 9.0), ("Rua da Lontra", "street")),
+        ("estadio roure", ("Estadi Roure", "pitch", "", 9.0), ("Estació Roure", "station")),
+        ("beach inn", ("Beach Inn", "hotel", "", 9.0), ("Playa Inn", "hotel")),
+        ("utl", ("Universidade Técnica da Lontra", "university", "", 9.0), ("Utley", "cafe")),
+        ("hotel otter, ruritania", ("Hotel Otter", "hotel", "", 9.0), ("Hotel Ruritania", "hotel")),
+    ] {
+        let other_names = other_names.split_whitespace().map(str::to_owned).collect();
+        let meant = Entry { other_names, ..Entry::new(name, kind, at(row), 0) };
+        let town = Gazetteer::new(vec![meant, Entry::new(nearer, nearer_kind, at(0.0), 0)]);
+        assert_eq!(first(&town, text).0, name, "{text}");
+    }
+}
+
+#[test]
+fn a_street_is_not_taken_for_its_stop_nor_with_its_town_for_a_corner() {
+    let town = Gazetteer::new(vec![
+        Entry::new("Otter", "bus_stop", at(0.0), 3),
+        Entry::new("Otter Street", "street", at(2.0), 0),
+        Entry::new("Testford Rowing Club Road", "street", at(2.0), 0),
+    ]);
+    assert_eq!(first(&town, "otter").0, "Otter Street");
+    let corners = |text| town.search_with_streets(text, at(0.0), 1).1.len();
+    assert_eq!((corners("otter street testford"), corners("otter street & testford")), (0, 1));
 }
 
 #[test]

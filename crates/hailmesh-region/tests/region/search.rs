@@ -105,6 +105,25 @@ async fn a_place_is_found_where_a_car_can_stop() {
 }
 
 #[tokio::test]
+async fn an_airport_is_found_by_its_codes_however_it_is_mapped() {
+    let airport = ("aeroway", "aerodrome");
+    let things: [(&[Spot], Tags<'_>); 6] = [
+        (&[(0, 0), (0, 90)], &[("highway", "residential")]),
+        (&[(1, 10)], &[airport, ("name", "Larkfield"), ("addr:street", "Long Road")]),
+        (&[(1, 11)], &[airport, ("name", "Larkfield"), ("iata", "QLX"), ("icao", "ZZAB")]),
+        (&[(1, 40)], &[airport, ("name", "Heath"), ("ref", "QHX")]),
+        (&[(1, 80)], &[airport, ("iata", "QNX")]),
+        (&[(1, 1)], &[("amenity", "cafe"), ("name", "Bean"), ("ref", "QBX")]),
+    ];
+    let dir = tempfile::tempdir().unwrap();
+    let town = imported(dir.path(), &extract(&things)).await.unwrap();
+    for (text, east) in [("qlx", 10), ("zzab", 10), ("qhx", 40), ("qnx", 80)] {
+        assert_eq!(search(&town, text).await.first().map(spot), Some((1, east)), "{text}");
+    }
+    assert_eq!(search(&town, "qbx").await, []);
+}
+
+#[tokio::test]
 async fn each_place_has_its_own_town_and_a_town_has_none() {
     let town = town().await;
     for (text, expected) in [

@@ -50,7 +50,7 @@ const STREET_WEIGHT: u8 = 0;
 const STOP_WEIGHT: u8 = 3;
 const ADDRESS_WEIGHT: u8 = 4;
 /// Keys of other names. Those in further languages follow, up to the most of a place.
-const OTHER_NAME_KEYS: [&str; 9] = [
+const OTHER_NAME_KEYS: [&str; 10] = [
     "name:en",
     "int_name",
     "alt_name",
@@ -59,8 +59,11 @@ const OTHER_NAME_KEYS: [&str; 9] = [
     "loc_name",
     "old_name",
     "brand",
-    "iata",
+    "nat_name",
+    "reg_name",
 ];
+/// Keys of an airport's codes. Only the first is read of other places, such as a station with an IATA code.
+const CODE_KEYS: [&str; 6] = ["iata", "icao", "faa", "ref:iata", "ref:icao", "ref"];
 const OTHER_NAMES_MAX: usize = 32;
 
 /// A place while its map is made.
@@ -82,9 +85,9 @@ impl From<Entry> for PlaceDraft {
     }
 }
 
-/// A branch of a chain often has only the name of its brand.
+/// A branch of a chain often has only the name of its brand, and an airport may have only its code.
 fn name<'b>(tags: Tags<'b>) -> Option<&'b str> {
-    ["name", "name:en", "brand"].iter().find_map(|key| tag(tags, key))
+    ["name", "name:en", "brand", "iata"].iter().find_map(|key| tag(tags, key))
 }
 
 fn other_names(tags: Tags<'_>) -> Vec<String> {
@@ -93,8 +96,11 @@ fn other_names(tags: Tags<'_>) -> Vec<String> {
         language.is_some_and(|language| language.len() <= 3) && !OTHER_NAME_KEYS.contains(&key)
     };
     let languages = tags.iter().filter(|(key, _)| is_language(key)).map(|(_, name)| *name);
-    let names = OTHER_NAME_KEYS
+    let is_airport = matches!(tag(tags, "aeroway"), Some("aerodrome" | "heliport"));
+    let codes = if is_airport { &CODE_KEYS[..] } else { &CODE_KEYS[..1] };
+    let names = codes
         .iter()
+        .chain(&OTHER_NAME_KEYS)
         .filter_map(|key| tag(tags, key))
         .chain(languages)
         .flat_map(|names| names.split(';'));
@@ -161,7 +167,8 @@ pub(crate) fn address(street: &str, number: &str, tags: Tags<'_>, at: GeoPoint) 
 }
 
 /// One of each name and kind within some metres: a street has many pieces, a stop one in each direction. Two
-/// shops in two streets stay two, and so do the streets of two towns.
+/// shops in two streets stay two, and so do the streets of two towns. The place that is kept gets the other
+/// names and codes of its duplicates.
 pub(crate) fn merged(mut places: Vec<PlaceDraft>, budget: &mut Budget) -> io::Result<Vec<PlaceDraft>> {
     const PLACE_RADIUS_M: f64 = 100.0;
     const STOP_RADIUS_M: f64 = 300.0;
@@ -195,17 +202,28 @@ pub(crate) fn merged(mut places: Vec<PlaceDraft>, budget: &mut Budget) -> io::Re
             _ => PLACE_RADIUS_M,
         };
         let mut same =
-            kept.iter().rev().take_while(|other| other.entry.name == *name && other.entry.kind == *kind);
+            kept.iter_mut().rev().take_while(|other| other.entry.name == *name && other.entry.kind == *kind);
         let mut compared = 0;
-        let is_known = same.any(|other| {
+        let known = same.find(|other| {
             compared += 1;
             (detail.is_empty() || *detail == other.entry.detail)
                 && (kind != "street" || place.town == other.town)
                 && other.entry.at.distance_m(*at) < near
         });
         budget.spend(compared * DISTANCE_STEPS)?;
-        if !is_known {
+        let Some(PlaceDraft { entry: known, .. }) = known else {
             kept.push(place);
+            continue;
+        };
+        budget.spend(known.other_names.len() * place.entry.other_names.len())?;
+        known.weight = known.weight.min(place.entry.weight);
+        let mut names = place.entry.other_names;
+        names.retain(|name| !known.other_names.contains(name));
+        known.other_names.append(&mut names);
+        if known.other_names.len() > OTHER_NAMES_MAX {
+            // Codes are the shortest names, and stay.
+            known.other_names.sort_by_key(String::len);
+            known.other_names.truncate(OTHER_NAMES_MAX);
         }
     }
     Ok(kept)

@@ -34,6 +34,21 @@ OPACITY = """() => {
     }
     return pen.getImageData(0, 0, innerWidth, innerHeight).data.reduce((a, b) => Math.max(a, b));
 }"""
+# The width of a label, and the greatest opacity of its text, without the halo, in its top and bottom rows.
+SPRITE = """async ([style, text]) => {
+    const sprite = (await import('/app/drawing/sprites.js')).spriteOf(style, text);
+    const image = sprite.image(2, name => (name === 'map-halo' ? 'transparent' : 'black'));
+    const row = y => [...image.getContext('2d').getImageData(0, y, image.width, 1).data];
+    return [sprite.width, Math.max(...row(0), ...row(image.height - 1))];
+}"""
+UNSPACED_NAMES = [
+    "โรงเรียนอนุบาลบ้านริมแม่น้ำดอกบัวสีขาว",
+    "桜川市立こども科学館（北口）バスターミナル",
+    "សាលារៀនស្ត្រីខ្មែរនៅជិតផ្សារថ្មីមាត់ទន្លេ",
+    "སྒྲུབ་བརྒྱུད་སློབ་གྲྭ་ཆེན་མོའི་དཔེ་མཛོད་ཁང་གསར་པ",
+]
+# Marks on a Latin letter stack on a machine that has no fonts for the names above, too.
+STACKED_NAME = "Ag" + "\u0330\u0302" * 4
 CROWDED = {
     "roads": [[4, f"Road {n}", [0, n * 200, 4096, 900]] for n in range(20)],
     "one_way": list(range(20)),
@@ -52,6 +67,7 @@ def labels_vehicles_and_following(town):
     assert bar["height"] <= credit["y"] <= sheet["y"] - credit["height"] + 1
     vehicles(phone)
     following(phone)
+    labels_in_other_scripts(phone)
 
     use_tiles(phone, SEA)
     phone.page.evaluate(FRAME, [{**MIDTOWN, "isRough": True}])
@@ -61,6 +77,13 @@ def labels_vehicles_and_following(town):
 def use_tiles(phone, tile):
     phone.page.route("**/v1/map/squares/**", lambda route: route.fulfill(json=tile))
     phone.page.evaluate("townMap.renew(true)")
+
+
+def labels_in_other_scripts(phone):
+    for name in [STACKED_NAME, *UNSPACED_NAMES]:
+        assert phone.page.evaluate(SPRITE, ["street", name])[1] == 0, f"{name} is cut off"
+        width, edge = phone.page.evaluate(SPRITE, ["village", name])
+        assert width < 130 and edge == 0, (name, width, edge)
 
 
 def vehicles(phone):

@@ -6,6 +6,10 @@ const MAX_SPRITES = 600;
 const [MAX_LINE_PX, MAX_LINES] = [110, 3];
 const [HALO_PX, ICON_PX, LINE_HEIGHT_PX] = [2, 18, 13];
 const ARROW = { width: 14, height: 8, path: "M1 4h11M9 1.5 12 4 9 6.5" };
+/** The scripts that have no spaces between words. */
+const UNSPACED = /[\p{scx=Han}\p{scx=Hira}\p{scx=Kana}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}\p{sc=Tibetan}]/u;
+/** Older browsers have none, and wrap only at spaces. */
+const segmenter = Intl.Segmenter ? new Intl.Segmenter(undefined, { granularity: "word" }) : null;
 
 /** @type {(colour: string, icon: string) => Style} an icon is a stroke in a square of 18 pixels */
 const landmark = (colour, icon) => ({ font: "500 11px", colour, icon, wraps: true });
@@ -30,6 +34,7 @@ const OTHER = landmark("map-text", "M8 9a1 1 0 1 0 2 0 1 1 0 1 0-2 0");
 
 const newPen = () => /** @type {CanvasRenderingContext2D} */ (document.createElement("canvas").getContext("2d"));
 const ruler = newPen();
+ruler.textBaseline = "middle";
 /** @type {Map<string, Sprite>} */
 const sprites = new Map();
 
@@ -62,11 +67,17 @@ class Sprite {
     this.#style = STYLES.get(name) ?? OTHER;
     const { font, icon, wraps, lineHeight = LINE_HEIGHT_PX } = this.#style;
     ruler.font = this.#font = `${font} system-ui, sans-serif`;
-    this.#lines = wraps ? wrapped(text) : [text];
-    const textWidth = Math.ceil(Math.max(ICON_PX, ...this.#lines.map(line => ruler.measureText(line).width)));
+    let bottom = HALO_PX + (icon ? ICON_PX : 0);
+    this.#lines = (wraps ? wrapped(text) : [text]).map(line => {
+      // Stacked signs, as in Khmer and Tibetan, reach beyond the usual height of a line.
+      const { width, actualBoundingBoxAscent, actualBoundingBoxDescent } = ruler.measureText(line);
+      const y = bottom + Math.max((lineHeight + 1) / 2, actualBoundingBoxAscent);
+      bottom = y + Math.max((lineHeight - 1) / 2, actualBoundingBoxDescent);
+      return { line, width, y };
+    });
+    const textWidth = Math.ceil(Math.max(ICON_PX, ...this.#lines.map(line => line.width)));
     this.width = name === "arrow" ? ARROW.width : textWidth + (name === "number" ? 4 : 2) * HALO_PX;
-    this.height =
-      name === "arrow" ? ARROW.height : this.#lines.length * lineHeight + 2 * HALO_PX + (icon ? ICON_PX : 0);
+    this.height = name === "arrow" ? ARROW.height : Math.ceil(bottom) + HALO_PX;
     /** How far its middle is below its place, which an icon marks. */
     this.drop = icon && name !== "arrow" ? (this.height - ICON_PX) / 2 : 0;
   }
@@ -91,7 +102,7 @@ class Sprite {
    * @param {(name: string) => string} colour
    */
   #paint(pen, colour) {
-    const { icon, lineHeight = LINE_HEIGHT_PX } = this.#style;
+    const { icon } = this.#style;
     Object.assign(pen, { font: this.#font, textAlign: "center", textBaseline: "middle", lineWidth: 1.3 });
     pen.lineJoin = pen.lineCap = "round";
     [pen.fillStyle, pen.strokeStyle] = [colour("map-halo"), colour("map-arrow")];
@@ -110,21 +121,36 @@ class Sprite {
       pen.stroke(new Path2D(icon));
     }
     pen.lineWidth = 3;
-    this.#lines.forEach((line, row) => {
-      const y = (icon ? ICON_PX : 0) + HALO_PX + (row + 0.5) * lineHeight + 0.5;
+    this.#lines.forEach(({ line, y }) => {
       if (this.#name !== "number") pen.strokeText(line, ICON_PX / 2, y);
       pen.fillText(line, ICON_PX / 2, y);
     });
   }
 }
 
+/**
+ * The parts of a text between which a line may end, with a space before the first. Punctuation stays with its word.
+ * @param {string} text without spaces
+ */
+function wordsOf(text) {
+  if (!segmenter || !UNSPACED.test(text)) return [` ${text}`];
+  const words = [" "];
+  for (const { segment } of segmenter.segment(text)) {
+    const last = words.length - 1;
+    const begins = /^[\p{Lo}\p{LC}\p{N}\p{Ps}\p{Pi}]/u.test(segment) && !/[ \p{Ps}\p{Pi}]$/u.test(words[last]);
+    if (begins) words.push(segment);
+    else words[last] += segment;
+  }
+  return words;
+}
+
 /** @param {string} text */
 function wrapped(text) {
   /** @type {string[]} */
   const lines = [];
-  for (const word of text.split(" ")) {
-    const fits = lines.length > 0 && ruler.measureText(`${lines.at(-1)} ${word}`).width <= MAX_LINE_PX;
-    lines.push(fits ? `${lines.pop()} ${word}` : word);
+  for (const word of text.split(" ").flatMap(wordsOf)) {
+    const fits = lines.length > 0 && ruler.measureText(`${lines.at(-1)}${word}`).width <= MAX_LINE_PX;
+    lines.push(fits ? `${lines.pop()}${word}` : word.trimStart());
   }
   if (lines.length > MAX_LINES) lines[MAX_LINES - 1] += "…";
   return lines.slice(0, MAX_LINES);

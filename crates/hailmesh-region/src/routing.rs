@@ -60,8 +60,9 @@ impl TownRoads {
             roads.router().directions([from.centre(), to.centre()], vehicle, is_ride, heading)
         };
         let mut found = self.search(trip, search).await?;
-        for Step { name, reference, destinations, .. } in found.iter_mut().flat_map(|it| &mut it.steps) {
-            [name, reference, destinations].into_iter().for_each(|text| *text = inert(text));
+        for Step { name, reference, destinations, exits, .. } in found.iter_mut().flat_map(|it| &mut it.steps)
+        {
+            [name, reference, destinations, exits].into_iter().for_each(|text| *text = inert(text));
         }
         Ok(found)
     }

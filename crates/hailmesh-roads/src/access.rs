@@ -3,24 +3,14 @@
 use hailmesh_osm::{Tags, tag};
 
 use crate::Vehicle;
+use crate::restricted::Access;
 
-/// Rules that keep a vehicle out unless they name it. Others (`destination`, `customers`, `permissive`) let it
-/// in.
-const CLOSING_RULES: [&str; 13] = [
-    "no",
-    "private",
-    "permit",
-    "residents",
-    "delivery",
-    "agricultural",
-    "forestry",
-    "military",
-    "emergency",
-    "bus",
-    "hgv",
-    "psv",
-    "taxi",
-];
+/// Rules that let a vehicle in only to reach or leave a place.
+const DESTINATION_RULES: [&str; 2] = ["destination", "customers"];
+const PRIVATE_RULES: [&str; 3] = ["private", "permit", "residents"];
+/// Rules that keep a vehicle out unless they name it. Others, such as `permissive`, let it in.
+const CLOSING_RULES: [&str; 10] =
+    ["no", "delivery", "agricultural", "forestry", "military", "emergency", "bus", "hgv", "psv", "taxi"];
 /// Barriers that cars pass where no rule is given; others, such as bollards, blocks and
 /// chains, they do not.
 const PASSABLE_BARRIERS: [&str; 13] = [
@@ -40,6 +30,10 @@ const PASSABLE_BARRIERS: [&str; 13] = [
 ];
 /// So many of the words for a vehicle, the last ones, also mean other vehicles.
 const BROAD_WORDS: usize = 3;
+/// A car or a van does not fit through a lesser width or height, metres.
+const CAR_CLEARANCE_M: f64 = 1.9;
+const CLEARANCE_KEYS: [&str; 4] = ["maxwidth", "maxwidth:physical", "maxheight", "maxheight:physical"];
+const METRES_PER_INCH: f64 = 0.0254;
 const KM_PER_MILE: f64 = 1.609_344;
 const KM_PER_NAUTICAL_MILE: f64 = 1.852;
 
@@ -72,6 +66,11 @@ impl Rights {
 
     /// [`directions`] with these rights.
     pub(crate) fn directions(self, tags: Tags<'_>, vehicle: Vehicle) -> [bool; 2] {
+        self.way_access(tags, vehicle).map(|access| access < Access::Private)
+    }
+
+    /// The access to a road as it was drawn, and against that.
+    pub(crate) fn way_access(self, tags: Tags<'_>, vehicle: Vehicle) -> [Access; 2] {
         let tag = |key: &str| tag(tags, key);
         let is_shut = tag("route") == Some("ferry")
             || ["impassable", "abandoned", "disused"].iter().any(|key| tag(key) == Some("yes"))
@@ -95,20 +94,63 @@ impl Rights {
             // Toll roads that ban motorbikes often have `motor_vehicle=yes`, so only a narrower word opens.
             words = &words[..words.len() - BROAD_WORDS];
         }
-        let is_open = |direction: &str| {
-            !is_shut && !closed(tags, words, direction).or(closed(tags, words, "")).unwrap_or(is_reserved)
-        };
-        [forward && is_open(":forward"), backward && is_open(":backward")]
+        let unsigned = if is_reserved { Access::Closed } else { Access::Public };
+        [(forward, ":forward"), (backward, ":backward")].map(|(is_allowed, direction)| {
+            match signed(tags, words, direction).or(signed(tags, words, "")).unwrap_or(unsigned) {
+                _ if is_shut || !is_allowed => Access::Closed,
+                Access::Private if tag("service") == Some("emergency_access") => Access::Closed,
+                access => access,
+            }
+        })
     }
 
     /// [`is_barrier`] with these rights.
     pub(crate) fn is_barrier(self, tags: Tags<'_>, vehicle: Vehicle) -> bool {
-        let is_shut = || {
-            tag(tags, "barrier")
-                .is_some_and(|kind| !PASSABLE_BARRIERS.contains(&kind) || tag(tags, "locked") == Some("yes"))
-        };
-        closed(tags, self.words(vehicle), "").unwrap_or_else(is_shut)
+        self.point_access(tags, vehicle) >= Access::Private
     }
+
+    /// The access to a point of a road.
+    pub(crate) fn point_access(self, tags: Tags<'_>, vehicle: Vehicle) -> Access {
+        let barrier = tag(tags, "barrier");
+        let is_shut = barrier
+            .is_some_and(|kind| !PASSABLE_BARRIERS.contains(&kind) || tag(tags, "locked") == Some("yes"));
+        // The `width` of a crossing, a kerb or a bollard is not that of the passage.
+        let is_gate = barrier.is_some_and(|kind| kind.ends_with("gate") || kind == "entrance");
+        match signed(tags, self.words(vehicle), "") {
+            _ if vehicle == Vehicle::Car && !fits_car(tags, is_gate) => Access::Closed,
+            None | Some(Access::Private) if is_shut => Access::Closed,
+            access => access.unwrap_or(Access::Public),
+        }
+    }
+}
+
+/// Whether a car is within the limits of width and height, and with `counts_width` within the tag `width`.
+pub(crate) fn fits_car(tags: Tags<'_>, counts_width: bool) -> bool {
+    let limits =
+        tags.iter().filter(|(key, _)| CLEARANCE_KEYS.contains(key) || counts_width && *key == "width");
+    limits.filter_map(|(_, value)| metres(value)).all(|limit| limit >= CAR_CLEARANCE_M)
+}
+
+/// A length such as `1.5`, `1,5 m`, `150 cm`, `5 ft` or `4'6"`.
+fn metres(text: &str) -> Option<f64> {
+    let is_numeric = |c: char| c.is_ascii_digit() || c == '.' || c == ',';
+    let (mut rest, mut sum, mut default_unit) = (text.trim(), 0.0, 1.0);
+    while !rest.is_empty() {
+        let (number, after) = rest.split_at(rest.find(|c| !is_numeric(c)).unwrap_or(rest.len()));
+        let (unit, after) = after.split_at(after.find(is_numeric).unwrap_or(after.len()));
+        let factor = match &*unit.trim().to_ascii_lowercase() {
+            "" => default_unit,
+            "m" | "metre" | "metres" | "meter" | "meters" => 1.0,
+            "cm" => 0.01,
+            "mm" => 0.001,
+            "'" | "′" | "’" | "ft" | "foot" | "feet" => 12.0 * METRES_PER_INCH,
+            "\"" | "''" | "″" | "”" | "in" | "inch" | "inches" => METRES_PER_INCH,
+            _ => return None,
+        };
+        sum += number.replace(',', ".").parse::<f64>().ok()? * factor;
+        (rest, default_unit) = (after, METRES_PER_INCH);
+    }
+    (sum > 0.0).then_some(sum)
 }
 
 /// The value of the first key that is one of the words between `before` and `after`.
@@ -120,10 +162,15 @@ fn narrowest<'b>(tags: Tags<'b>, words: &[&str], before: &str, after: &str) -> O
     })
 }
 
-/// Whether the rule for a vehicle with these words keeps it out; none: there is no rule.
-fn closed(tags: Tags<'_>, words: &[&str], direction: &str) -> Option<bool> {
-    let mut rules = narrowest(tags, words, "", direction)?.split(';').map(str::trim);
-    Some(rules.all(|rule| CLOSING_RULES.contains(&rule) && !words.contains(&rule)))
+/// What the rule for a vehicle with these words allows; none: there is no rule.
+fn signed(tags: Tags<'_>, words: &[&str], direction: &str) -> Option<Access> {
+    let access = |rule: &str| match () {
+        () if DESTINATION_RULES.contains(&rule) => Access::Destination,
+        () if PRIVATE_RULES.contains(&rule) => Access::Private,
+        () if CLOSING_RULES.contains(&rule) && !words.contains(&rule) => Access::Closed,
+        () => Access::Public,
+    };
+    narrowest(tags, words, "", direction)?.split(';').map(str::trim).map(access).min()
 }
 
 /// Whether a vehicle with the default [`Rights`] may drive on a road as it was drawn, and against that.

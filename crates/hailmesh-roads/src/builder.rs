@@ -7,15 +7,18 @@ use hailmesh_osm::{Members, Tags, tag};
 use hailmesh_types::GeoPoint;
 
 use crate::access::Rights;
-use crate::label::{Label, LabelTable};
+use crate::label::{Label, LabelTable, short_text};
 use crate::network::{Edge, LINKS_MAX, Link, Network, NetworkError, POINTS_MAX, Restriction, number};
-use crate::profile::{Profile, has_car_class, whole_kmh};
+use crate::profile::{JunctionRules, Profile, has_car_class, whole_kmh};
+use crate::restricted::Restricted;
 use crate::{Speeds, Vehicle, Vehicles};
 
 /// Points of a road that are farther apart are a mistake in the extract, metres.
 const SEGMENT_M_MAX: f64 = 50_000.0;
 /// Most edges of a turn restriction; a longer one is left out.
 const RESTRICTION_EDGES_MAX: usize = 32;
+/// Most numbered exits of an extract; further ones have no number.
+const EXITS_MAX: usize = 100_000;
 
 /// Collects the roads of an extract. Its elements may come in any order, and more than once.
 #[derive(Debug, Default)]
@@ -23,7 +26,10 @@ pub struct Builder {
     rights: Rights,
     ways: Vec<Way>,
     labels: LabelTable,
-    barriers: BTreeMap<i64, Vehicles>,
+    /// Barriers, gates and mini-roundabouts, with the vehicles that they stop.
+    points: BTreeMap<i64, (Vehicles, JunctionRules)>,
+    /// The numbers of motorway exits.
+    exits: BTreeMap<i64, String>,
     signs: Vec<OsmRestriction>,
 }
 
@@ -70,8 +76,12 @@ impl Builder {
             return;
         }
         let stopped = Vehicle::all_that(|vehicle| self.rights.is_barrier(tags, vehicle));
-        if stopped != 0 {
-            self.barriers.insert(id, stopped);
+        let rules = JunctionRules::of(tags, self.rights);
+        if stopped != 0 || rules != JunctionRules::default() {
+            self.points.insert(id, (stopped, rules));
+        }
+        if tag(tags, "highway") == Some("motorway_junction") && self.exits.len() < EXITS_MAX {
+            self.exits.extend(tag(tags, "ref").map(|number| (id, short_text(number))));
         }
     }
 
@@ -82,7 +92,7 @@ impl Builder {
             id,
             refs: refs.to_vec(),
             profile,
-            label: self.labels.number_of(&Label::of(tags)),
+            label: self.labels.number_of(&Label::of(tags, profile.one_way())),
         });
         true
     }
@@ -105,7 +115,7 @@ impl Builder {
     #[doc(hidden)]
     #[must_use]
     pub fn is_barrier(&self, id: i64, vehicle: Vehicle) -> bool {
-        self.barriers.get(&id).is_some_and(|stopped| stopped & vehicle.bit() != 0)
+        self.points.get(&id).is_some_and(|(stopped, _)| stopped & vehicle.bit() != 0)
     }
 
     /// Takes a relation, and says whether it is a turn restriction.
@@ -184,7 +194,12 @@ impl Builder {
 fn restriction<'b>(tags: Tags<'b>, vehicle: Vehicle, rights: Rights) -> Option<&'b str> {
     let mut excepted = tag(tags, "except").unwrap_or_default().split(';');
     let is_excepted = excepted.any(|who| rights.words(vehicle).contains(&who.trim()));
-    rights.rule(tags, vehicle, "restriction:").or(tag(tags, "restriction")).filter(|_| !is_excepted)
+    let addressee = tag(tags, "type").and_then(|kind| kind.strip_prefix("restriction:"));
+    let is_addressed = addressee.is_none_or(|who| rights.words(vehicle).contains(&who));
+    let value =
+        rights.rule(tags, vehicle, "restriction:").or(tag(tags, "restriction").filter(|_| is_addressed));
+    // A ban on turning at a red light leaves the turn open.
+    value.filter(|value| !is_excepted && !value.ends_with("_on_red"))
 }
 
 /// A network while it grows.
@@ -202,7 +217,7 @@ struct LinkBuilder<'a> {
 }
 
 impl LinkBuilder<'_> {
-    /// Cuts a way at barriers, and at the points that it shares.
+    /// Cuts a way at barriers, gates and mini-roundabouts, and at the points that it shares.
     fn cut(&mut self, way: &Way, shared: &[i64], position: &dyn Fn(i64) -> Option<GeoPoint>) {
         let first = number(self.network.links.len());
         let mut piece: Vec<(i64, GeoPoint)> = Vec::new();
@@ -215,7 +230,7 @@ impl LinkBuilder<'_> {
                 self.link(&std::mem::take(&mut piece), way);
             }
             piece.extend(point.map(|point| (id, point)));
-            if shared.binary_search(&id).is_ok() || self.builder.barriers.contains_key(&id) {
+            if shared.binary_search(&id).is_ok() || self.builder.points.contains_key(&id) {
                 self.link(&piece, way);
                 piece.drain(..piece.len().saturating_sub(1));
             }
@@ -230,22 +245,26 @@ impl LinkBuilder<'_> {
         let start = number(self.network.points.len());
         self.network.points.extend(piece.iter().map(|(_, point)| *point));
         let typical = [0, 1].map(|direction| self.typical_kmh(piece, direction));
-        for (open, kmh) in profile.open.iter_mut().zip(typical) {
+        for (way, kmh) in typical.iter().enumerate() {
             if kmh.is_some_and(|kmh| kmh <= 0.0) {
-                *open = 0;
+                (profile.open[way], profile.rules.restricted[way]) = (0, Restricted::default());
             }
         }
         let (shape, typical_kmh) =
             (start..start + number(piece.len()), typical.map(|kmh| kmh.map_or(0, whole_kmh)));
         self.network.links.push(Link { ends, shape, profile, typical_kmh });
-        self.network
-            .label_numbers
-            .push(self.labels.number_of(&self.builder.labels.labels[way.label as usize]));
+        let label = &self.builder.labels.labels[way.label as usize];
+        let entry = way.profile.one_way().filter(|_| label.is_ramp && label.exits.is_empty());
+        let exits = entry.and_then(|direction| self.builder.exits.get(&[first, last][direction]));
+        let numbered = exits.map(|exits| Label { exits: exits.clone(), ..label.clone() });
+        self.network.label_numbers.push(self.labels.number_of(numbered.as_ref().unwrap_or(label)));
     }
 
     fn junction(&mut self, id: i64) -> u32 {
         *self.junctions.entry(id).or_insert_with(|| {
-            self.network.barriers.push(self.builder.barriers.get(&id).copied().unwrap_or(0));
+            let (stopped, rules) = self.builder.points.get(&id).copied().unwrap_or_default();
+            self.network.barriers.push(stopped);
+            self.network.junction_rules.push(rules);
             number(self.network.barriers.len() - 1)
         })
     }
@@ -286,12 +305,12 @@ impl LinkBuilder<'_> {
         let network = &self.network;
         let next = |way: i64, after: Edge| {
             let follows =
-                |edge: Edge| network.tail(edge) == network.head(after) && network.open_to(edge) != 0;
+                |edge: Edge| network.tail(edge) == network.head(after) && network.usable_by(edge) != 0;
             self.along(way)?.into_iter().find(|edges| edges.clone().next().is_some_and(follows))
         };
         let from_edges = self.along(*from)?.into_iter().filter_map(|mut edges| edges.next_back());
         let edges = from_edges
-            .filter(|edge| network.open_to(*edge) != 0)
+            .filter(|edge| network.usable_by(*edge) != 0)
             .filter(|edge| via_junction.is_none_or(|junction| network.head(*edge) == junction))
             .find_map(|first| {
                 let mut edges = vec![first];

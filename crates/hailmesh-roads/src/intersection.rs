@@ -5,6 +5,7 @@ use hailmesh_types::GeoPoint;
 use crate::Vehicle;
 use crate::label::Label;
 use crate::plane::{bearing_along, turn_angle};
+use crate::profile::Rotation;
 use crate::sector::ArmRef;
 
 /// The types of OSRM's manoeuvres.
@@ -96,6 +97,9 @@ pub(crate) struct Intersection<'s> {
     pub(crate) taken: Branch<'s>,
     /// Whether that is the road of arrival.
     is_u_turn: bool,
+    /// Whether the road that is taken looks like a slip lane: a ramp, or a one-way road without a name.
+    pub(crate) takes_slip_lane: bool,
+    mini_roundabout: Option<Rotation>,
     others: Vec<Branch<'s>>,
 }
 
@@ -113,7 +117,24 @@ impl<'s> Intersection<'s> {
             !arm.link().properties.is_copy && !is_same(*arm, entry) && !is_same(*arm, exit)
         };
         let others = entry.siblings().filter(is_other).map(branch).collect();
-        Self { from: entry.label(), bearing, taken: branch(exit), is_u_turn: is_same(entry, exit), others }
+        let to = exit.label();
+        Self {
+            from: entry.label(),
+            bearing,
+            taken: branch(exit),
+            is_u_turn: is_same(entry, exit),
+            takes_slip_lane: to.is_ramp || exit.is_one_way(vehicle) && !to.is_named() && !to.is_service(),
+            mini_roundabout: entry.junction().mini_roundabout,
+            others,
+        }
+    }
+
+    /// Which exit is taken, from 1, if the junction is a mini-roundabout.
+    pub(crate) fn mini_roundabout_exit(&self, is_left_hand: bool) -> Option<u32> {
+        let rotation = self.mini_roundabout?;
+        let is_clockwise = rotation == Rotation::Clockwise || rotation == Rotation::Untagged && is_left_hand;
+        let is_passed = |it: &Branch<'_>| self.is_u_turn || (it.angle < self.taken.angle) == is_clockwise;
+        Some(1 + self.alternatives().map(is_passed).map(u32::from).sum::<u32>())
     }
 
     /// The other roads that a driver might take for the way on.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use hailmesh_types::{Cell, Duration, GeoPoint, Resolution};
 
 use crate::network::{Edge, Link, Network, NetworkError, length_m, number, whole};
-use crate::profile::{Profile, whole_kmh};
+use crate::profile::{LinkRules, Profile, whole_kmh};
 use crate::sector::edge_ms;
 use crate::turns::Turns;
 use crate::{Roads, Vehicle};
@@ -48,7 +48,12 @@ impl JunctionGraph {
             let link = *links.entry(ends).or_insert_with(|| {
                 let start = number(network.points.len());
                 network.points.extend(shape);
-                let profile = Profile { open: [0, 0], free_kmh: DEFAULT_FREE_FLOW_KMH, can_stop: true };
+                let profile = Profile {
+                    open: [0, 0],
+                    free_kmh: DEFAULT_FREE_FLOW_KMH,
+                    can_stop: true,
+                    rules: LinkRules::default(),
+                };
                 network.links.push(Link { ends, shape: start..start + 2, profile, typical_kmh: [0, 0] });
                 network.links.len() - 1
             });
@@ -118,7 +123,7 @@ impl Roads {
     /// The nearest comes first.
     #[must_use]
     pub fn downtown(&self, radius_m: f64) -> Vec<GeoPoint> {
-        let (network, connected) = (&self.network, Turns::of(&self.network).connected());
+        let (network, connected) = (&self.network, Turns::of(&self.network).connected(|turn| turn.vehicles));
         let is_usable = |edge: &Edge| {
             let is_connected = connected[edge.link() as usize] & Vehicle::Car.bit() != 0;
             is_connected && network.link(edge.link()).profile.can_stop

@@ -1,4 +1,4 @@
-//! What directions need to know of a road. No route depends on it.
+//! What directions need to know of a road.
 
 use std::collections::BTreeMap;
 
@@ -31,8 +31,11 @@ pub(crate) struct Label {
     pub(crate) name: String,
     /// Its number, such as `A 20`.
     pub(crate) reference: String,
-    /// Where the signs of a ramp point to.
+    /// Where the signs of a one-way road point to, such as `A 20: Port, Zoo`.
     pub(crate) destinations: String,
+    /// The number of the exit at which it begins. Stored apart, by [`exits_column`].
+    #[serde(skip)]
+    pub(crate) exits: String,
     /// The lower, the more important.
     pub(crate) rank: u8,
     pub(crate) is_ramp: bool,
@@ -44,20 +47,48 @@ pub(crate) static UNLABELLED: Label = Label {
     name: String::new(),
     reference: String::new(),
     destinations: String::new(),
+    exits: String::new(),
     rank: STREET_RANK,
     is_ramp: false,
     is_roundabout: false,
 };
 
+/// The value of a tag as one line of bounded length.
+pub(crate) fn short_text(value: &str) -> String {
+    value.chars().take(TEXT_CHARS_MAX).map(|c| if c == '\n' { ' ' } else { c }).collect()
+}
+
+/// The exits of labels, a line for each.
+pub(crate) fn exits_column(labels: &[Label]) -> String {
+    labels.iter().flat_map(|label| [&*label.exits, "\n"]).collect::<String>().trim_end().to_owned()
+}
+
+/// Reads what [`exits_column`] wrote.
+pub(crate) fn set_exits(labels: &mut [Label], column: &str) {
+    labels.iter_mut().zip(column.lines()).for_each(|(label, exits)| label.exits = short_text(exits));
+}
+
+/// The road numbers and towns on the sign for one direction of a way, or else the streets.
+fn destinations(tags: Tags<'_>, direction: usize) -> String {
+    let list = |key: &str| {
+        let value = tag(tags, &[key, [":forward", ":backward"][direction]].concat()).or(tag(tags, key))?;
+        Some(short_text(value).split(';').map(str::trim).collect::<Vec<_>>().join(", "))
+    };
+    let parts: Vec<String> = ["destination:ref", "destination"].into_iter().filter_map(list).collect();
+    if parts.is_empty() { list("destination:street").unwrap_or_default() } else { parts.join(": ") }
+}
+
 impl Label {
-    pub(crate) fn of(tags: Tags<'_>) -> Self {
+    /// `one_way` is the only direction of the road. A label serves both, so a two-way road has no signs.
+    pub(crate) fn of(tags: Tags<'_>, one_way: Option<usize>) -> Self {
         let highway = tag(tags, "highway").unwrap_or_default();
-        let text = |key| tag(tags, key).unwrap_or_default().chars().take(TEXT_CHARS_MAX).collect::<String>();
+        let text = |key| short_text(tag(tags, key).unwrap_or_default());
         let rank = (0..).zip(RANKS).find(|(_, kinds)| kinds.contains(&highway.trim_end_matches("_link")));
         Self {
             name: text("name"),
             reference: text("ref"),
-            destinations: text("destination").split(';').map(str::trim).collect::<Vec<_>>().join(", "),
+            destinations: one_way.map(|direction| destinations(tags, direction)).unwrap_or_default(),
+            exits: one_way.map(|_| text("junction:ref")).unwrap_or_default(),
             rank: rank.map_or(SERVICE_RANK, |(rank, _)| rank),
             is_ramp: highway.ends_with("_link"),
             is_roundabout: matches!(tag(tags, "junction"), Some("roundabout" | "circular")),
@@ -85,6 +116,11 @@ impl Label {
         self.rank <= TRUNK_RANK && self.is_ramp
     }
 
+    /// Whether its junctions may be on one level, unlike those of `highway=motorway` and its ramps.
+    pub(crate) const fn may_be_at_grade(&self) -> bool {
+        self.rank >= TRUNK_RANK
+    }
+
     /// A driveway, an alley or the like.
     pub(crate) const fn is_service(&self) -> bool {
         self.rank >= SERVICE_RANK
@@ -104,10 +140,10 @@ impl LabelTable {
         if let Some(known) = self.numbers.get(label) {
             return *known;
         }
-        let bytes = label.name.len() + label.reference.len() + label.destinations.len();
+        let bytes = label.name.len() + label.reference.len() + label.destinations.len() + label.exits.len();
         if self.text_bytes + bytes > TEXT_BYTES_MAX {
-            let [name, reference, destinations] = [const { String::new() }; 3];
-            return self.number_of(&Label { name, reference, destinations, ..*label });
+            let [name, reference, destinations, exits] = [const { String::new() }; 4];
+            return self.number_of(&Label { name, reference, destinations, exits, ..*label });
         }
         self.text_bytes += bytes;
         self.labels.push(label.clone());

@@ -21,6 +21,7 @@ mod packed;
 mod partition;
 mod plane;
 mod profile;
+mod restricted;
 mod roads;
 mod router;
 mod search;

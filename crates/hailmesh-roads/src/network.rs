@@ -7,7 +7,8 @@ use hailmesh_types::GeoPoint;
 use crate::Vehicles;
 use crate::label::{Label, UNLABELLED};
 use crate::plane::{bearing_along, turn_angle};
-use crate::profile::Profile;
+use crate::profile::{JunctionRules, Profile, Rotation};
+use crate::restricted::Restricted;
 
 /// Most links of a network. A town of a million people has about 100,000.
 pub const LINKS_MAX: usize = 2_000_000;
@@ -93,6 +94,8 @@ pub struct Network {
     pub(crate) points: Vec<GeoPoint>,
     /// For each junction, who cannot pass it.
     pub(crate) barriers: Vec<Vehicles>,
+    /// For each junction; empty in a network without labels, or of release 396fbe8.
+    pub(crate) junction_rules: Vec<JunctionRules>,
     pub(crate) restrictions: Vec<Restriction>,
     pub(crate) labels: Vec<Label>,
     /// For each link; empty in a network without labels.
@@ -141,7 +144,12 @@ impl Network {
         let bearing = |ends: &[GeoPoint]| bearing_along(ends.iter().copied(), 1.0);
         let circles = (0..number(self.links.len())).filter(|link| self.label(*link).is_roundabout);
         let bends = circles.flat_map(|link| self.shape(link).windows(3));
-        bends.map(|bend| turn_angle(bearing(bend), bearing(&bend[1..]))).sum::<f64>() > 0.0
+        let minis = self.junction_rules.iter().map(|rules| match rules.mini_roundabout {
+            Some(Rotation::Clockwise) => 360.0,
+            Some(Rotation::Anticlockwise) => -360.0,
+            _ => 0.0,
+        });
+        bends.map(|bend| turn_angle(bearing(bend), bearing(&bend[1..]))).chain(minis).sum::<f64>() > 0.0
     }
 
     pub(crate) fn shape(&self, link: u32) -> &[GeoPoint] {
@@ -169,6 +177,19 @@ impl Network {
 
     pub(crate) fn open_to(&self, edge: Edge) -> Vehicles {
         self.link(edge.link()).profile.open[edge.direction()]
+    }
+
+    /// [`Network::open_to`], and the vehicles for which the edge is private.
+    pub(crate) fn usable_by(&self, edge: Edge) -> Vehicles {
+        self.link(edge.link()).profile.usable()[edge.direction()]
+    }
+
+    pub(crate) fn restricted(&self, edge: Edge) -> Restricted {
+        self.link(edge.link()).profile.rules.restricted[edge.direction()]
+    }
+
+    pub(crate) fn rules_at(&self, junction: u32) -> JunctionRules {
+        self.junction_rules.get(junction as usize).copied().unwrap_or_default()
     }
 
     /// Refuses a network that is empty, or whose turns would not fit the memory.

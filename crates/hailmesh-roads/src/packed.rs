@@ -1,14 +1,16 @@
 //! The bytes of a network: a version, then columns of numbers as CBOR, packed with zlib.
 //!
 //! Positions and junctions are differences from the one before, which are small and pack well. The labels follow the
-//! columns in the format of `postcard`; release 063f4c3 neither writes nor reads them.
+//! columns in the format of `postcard`; release 063f4c3 neither writes nor reads them. An [`Appendix`] follows the
+//! labels. Releases up to 396fbe8 ignore it, and take private roads and gates for closed.
 
 use hailmesh_types::GeoPoint;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
 
+use crate::label::{Label, exits_column, set_exits};
 use crate::network::{Edge, LINKS_MAX, Link, Network, NetworkError, POINTS_MAX, Restriction, number};
-use crate::profile::Profile;
+use crate::profile::{JunctionRules, LinkRules, Profile};
 
 const VERSION: u8 = 1;
 /// Most bytes of the columns, unpacked.
@@ -20,13 +22,15 @@ pub(crate) const STEP_E7: i32 = 100;
 type Properties = ([u8; 2], u8, [u8; 2], bool);
 /// The ends of links; their numbers of points; their properties; latitudes; longitudes; barriers; restrictions.
 type Columns = (Vec<i32>, Vec<u32>, Vec<Properties>, Vec<i32>, Vec<i32>, Vec<u8>, Vec<(Vec<u32>, bool, u8)>);
+/// The rules of each link and of each junction, and the exits of the labels.
+type Appendix = (Vec<LinkRules>, Vec<JunctionRules>, String);
 
 impl Network {
     /// The network as one small file.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let properties = |link: &Link| {
-            let Profile { open, free_kmh, can_stop } = link.profile;
+            let Profile { open, free_kmh, can_stop, .. } = link.profile;
             (open, free_kmh, link.typical_kmh, can_stop)
         };
         let restriction =
@@ -44,7 +48,12 @@ impl Network {
         // Writing to memory cannot fail.
         let mut columns = minicbor::to_vec(columns).unwrap_or_default();
         let labels = (&self.labels, differences(self.label_numbers.iter().map(|at| at.cast_signed())));
-        let labels = postcard::to_allocvec(&labels).unwrap_or_default();
+        let mut labels = postcard::to_allocvec(&labels).unwrap_or_default();
+        if !self.junction_rules.is_empty() {
+            let rules = self.links.iter().map(|link| link.profile.rules).collect();
+            let appendix: Appendix = (rules, self.junction_rules.clone(), exits_column(&self.labels));
+            labels.extend(postcard::to_allocvec(&appendix).unwrap_or_default());
+        }
         // Routes matter more than names.
         if !self.labels.is_empty() && columns.len() + labels.len() <= UNPACKED_BYTES_MAX {
             columns.extend(labels);
@@ -67,12 +76,15 @@ fn read(bytes: &[u8]) -> Option<Network> {
         decompress_to_vec_zlib_with_limit(bytes.strip_prefix(&[VERSION])?, UNPACKED_BYTES_MAX).ok()?;
     let mut decoder = minicbor::Decoder::new(&columns);
     let (ends, sizes, properties, lats, lons, barriers, restrictions): Columns = decoder.decode().ok()?;
-    let (labels, label_numbers) = match &columns[decoder.position()..] {
-        [] => (Vec::new(), Vec::new()),
+    let ((mut labels, label_numbers), rest): ((Vec<Label>, _), &[u8]) = match &columns[decoder.position()..] {
+        [] => Default::default(),
         // Their number comes first. A label takes far more memory than bytes.
         rest if postcard::from_bytes::<usize>(rest).ok()? > sizes.len().min(LINKS_MAX) => return None,
-        rest => postcard::from_bytes(rest).ok()?,
+        rest => postcard::take_from_bytes(rest).ok()?,
     };
+    let (link_rules, junction_rules, exits) =
+        if rest.is_empty() { Appendix::default() } else { postcard::from_bytes(rest).ok()? };
+    set_exits(&mut labels, &exits);
     if sizes.len() > LINKS_MAX || lats.len() > POINTS_MAX || barriers.len() > 2 * sizes.len() {
         return None;
     }
@@ -89,7 +101,8 @@ fn read(bytes: &[u8]) -> Option<Network> {
             return None;
         }
         start = shape.end;
-        let profile = Profile { open, free_kmh, can_stop };
+        let rules = link_rules.get(links.len()).copied().unwrap_or_default();
+        let profile = Profile { open, free_kmh, can_stop, rules };
         links.push(Link { ends: [end()?, end()?], shape, profile, typical_kmh });
     }
     let restriction = |(edges, is_only, vehicles): (Vec<u32>, bool, u8)| {
@@ -98,7 +111,7 @@ fn read(bytes: &[u8]) -> Option<Network> {
     };
     let restrictions = restrictions.into_iter().map(restriction).collect::<Option<_>>()?;
     let label_numbers = sums(label_numbers).map(i32::cast_unsigned).collect();
-    Some(Network { links, points, barriers, restrictions, labels, label_numbers })
+    Some(Network { links, points, barriers, junction_rules, restrictions, labels, label_numbers })
 }
 
 fn differences(values: impl Iterator<Item = i32>) -> Vec<i32> {

@@ -6,12 +6,14 @@
 use hailmesh_types::GeoPoint;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 
-use crate::label::LabelTable;
+use crate::label::{LabelTable, exits_column};
 use crate::network::{Edge, Network, length_m, number, whole};
 use crate::packed::STEP_E7;
 use crate::plane::BoundingBox;
+use crate::profile::LinkRules;
+use crate::restricted::Restricted;
 use crate::router::{Directory, DirectoryEntry, Router, SectorKey};
-use crate::sector::{Columns, LINKS_PER_BOX, Properties, turn_byte};
+use crate::sector::{Appendix, Columns, LINKS_PER_BOX, LinkExtra, Properties, turn_byte};
 use crate::snap::LinkFilter;
 use crate::turns::Turns;
 use crate::{Vehicle, Vehicles};
@@ -27,7 +29,10 @@ const FALLBACK_FREE_FLOW_KMH: f64 = 35.0;
 struct Partition<'n> {
     network: &'n Network,
     turns: Turns,
+    /// For each link, [`Turns::connected`] without private roads and gates, with them, and for through traffic.
     connected: Vec<Vehicles>,
+    reachable: Vec<Vehicles>,
+    through: Vec<Vehicles>,
     step_e7: i32,
     /// For each junction.
     keys: Vec<SectorKey>,
@@ -53,8 +58,12 @@ impl Network {
                 arms: number(arms.len()),
                 bounds: partition.bounds(arms),
             });
+            let (columns, appendix) = partition.columns(arms);
             // Writing to memory cannot fail.
-            let bytes = postcard::to_allocvec(&partition.columns(arms)).unwrap_or_default();
+            let mut bytes = postcard::to_allocvec(&columns).unwrap_or_default();
+            if !self.junction_rules.is_empty() {
+                bytes.extend(postcard::to_allocvec(&appendix).unwrap_or_default());
+            }
             sectors.push((key, compress_to_vec_zlib(&bytes, compression_level)));
         }
         drop(partition);
@@ -97,7 +106,13 @@ impl<'n> Partition<'n> {
         let is_rounded =
             network.points.iter().all(|at| at.lat_e7() % STEP_E7 == 0 && at.lon_e7() % STEP_E7 == 0);
         let step_e7 = if is_rounded { STEP_E7 } else { 1 };
-        let own = Self { network, connected: turns.connected(), turns, step_e7, keys, indexes: Vec::new() };
+        let connected = turns.connected(|turn| turn.vehicles);
+        let (reachable, through) = if turns.has_restricted() {
+            (turns.connected(|turn| turn.usable), turns.connected(|turn| turn.through))
+        } else {
+            (connected.clone(), connected.clone())
+        };
+        let own = Self { network, connected, reachable, through, turns, step_e7, keys, indexes: Vec::new() };
         let mut arms: Vec<u32> = (0..own.arm_of(number(own.turns.states()))).collect();
         // Junctions at the border come first, because other sectors name their arms.
         arms.sort_by_cached_key(|&arm| {
@@ -149,13 +164,15 @@ impl<'n> Partition<'n> {
             .map(|e7| (e7(to) / self.step_e7).wrapping_sub(from.map_or(0, e7) / self.step_e7))
     }
 
-    fn columns(&self, arms: &[u32]) -> Columns {
+    fn columns(&self, arms: &[u32]) -> (Columns, Appendix) {
+        let mut appendix = Appendix::default();
         let (mut columns, mut before) = (Columns { step_e7: self.step_e7, ..Columns::default() }, None);
         for arms in arms.chunk_by(|a, b| self.junction(*a) == self.junction(*b)) {
             let at = self.network.start(self.edge(arms[0]));
             columns.positions.push(self.steps(before.replace(at), at));
             let degree = u16::try_from(arms.len()).unwrap_or(u16::MAX);
             columns.junctions.push((degree, self.network.is_barrier(self.junction(arms[0]))));
+            appendix.mini_roundabouts.push(self.network.rules_at(self.junction(arms[0])).mini_roundabout);
             for arm in arms {
                 let row = columns.turns.len();
                 columns.turns.resize(row + arms.len(), 0);
@@ -164,6 +181,9 @@ impl<'n> Partition<'n> {
                     let exit =
                         self.indexes[self.arm_of(turn.state) as usize] - self.indexes[arms[0] as usize];
                     columns.turns[row + exit as usize] = turn_byte(turn.ms, turn.vehicles);
+                    if turn.usable != turn.through {
+                        appendix.turns.push((number(row) + exit, turn.usable, turn.enters));
+                    }
                 }
             }
         }
@@ -172,7 +192,21 @@ impl<'n> Partition<'n> {
         let mut table = LabelTable::default();
         let label_numbers =
             firsts.iter().map(|arm| table.number_of(self.network.label(self.edge(*arm).link()))).collect();
-        Columns { label_numbers, labels: table.labels, ..columns }
+        appendix.links = firsts.iter().map(|arm| self.extra(*arm)).collect();
+        appendix.exits = exits_column(&table.labels);
+        (Columns { label_numbers, labels: table.labels, ..columns }, appendix)
+    }
+
+    fn extra(&self, arm: u32) -> LinkExtra {
+        let link = self.edge(arm).link() as usize;
+        let restricted = [arm, arm ^ 1].map(|arm| {
+            self.state_of(arm).map_or_else(Restricted::default, |_| self.network.restricted(self.edge(arm)))
+        });
+        LinkExtra {
+            rules: LinkRules { restricted, ..self.network.links[link].profile.rules },
+            gated: self.reachable[link] & !self.connected[link],
+            enclosed: self.reachable[link] & !self.through[link],
+        }
     }
 
     /// Adds the link of an arm, and returns true, unless its twin has come before.

@@ -1,8 +1,10 @@
 //! What a way of OpenStreetMap is as a road: who may use it, and how fast it is when it is empty.
 
 use hailmesh_osm::{Tags, tag};
+use serde::{Deserialize, Serialize};
 
-use crate::access::{Rights, signed_kmh};
+use crate::access::{Rights, fits_car, signed_kmh};
+use crate::restricted::{Access, Restricted};
 use crate::{Vehicle, Vehicles};
 
 /// Kinds of road, and their speeds where none is signed, km/h. A ramp has half of its road's.
@@ -31,18 +33,55 @@ const SURFACE_SPEEDS_KMH: [(&[&str], f64); 3] = [
 ];
 /// The share of a signed limit that traffic reaches.
 const SPEED_LIMIT_FACTOR: f64 = 0.8;
-/// A car does not fit through less, metres.
-const CAR_WIDTH_M: f64 = 1.9;
 
 /// The properties of a road that routes depend on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Profile {
-    /// Who may drive as it was drawn, and against that.
+    /// Who may drive as it was drawn, and against that. Private roads are in `rules` instead.
     pub(crate) open: [Vehicles; 2],
     /// At least 1.
     pub(crate) free_kmh: u8,
     /// Whether a ride can begin or end on it.
     pub(crate) can_stop: bool,
+    pub(crate) rules: LinkRules,
+}
+
+/// The properties of a road that releases up to 396fbe8 do not read.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct LinkRules {
+    /// For each direction.
+    pub(crate) restricted: [Restricted; 2],
+    /// Whether a ride can begin or end on it where no other road is near: on a bridge that is no motorway.
+    pub(crate) is_fallback_stop: bool,
+}
+
+/// The properties of a junction that releases up to 396fbe8 do not read. To those, a private gate is a barrier.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct JunctionRules {
+    pub(crate) gate: Restricted,
+    pub(crate) mini_roundabout: Option<Rotation>,
+}
+
+/// The direction of traffic in a mini-roundabout.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Rotation {
+    Untagged,
+    Clockwise,
+    Anticlockwise,
+}
+
+impl JunctionRules {
+    pub(crate) fn of(tags: Tags<'_>, rights: Rights) -> Self {
+        let rotation = || match tag(tags, "direction") {
+            Some("clockwise") => Rotation::Clockwise,
+            Some("anticlockwise" | "counterclockwise") => Rotation::Anticlockwise,
+            _ => Rotation::Untagged,
+        };
+        Self {
+            gate: Restricted::of(|vehicle| rights.point_access(tags, vehicle)),
+            mini_roundabout: (tag(tags, "highway") == Some("mini_roundabout")).then(rotation),
+        }
+    }
 }
 
 impl Profile {
@@ -54,13 +93,14 @@ impl Profile {
         if class_kmh.is_none() && !PATH_CLASSES.contains(&class) {
             return None;
         }
-        let width = ["maxwidth", "width"].iter().find_map(|key| tag(tags, key)?.parse::<f64>().ok());
         let fits = |vehicle: Vehicle| match vehicle {
-            Vehicle::Car => class_kmh.is_some() && width.is_none_or(|width| width >= CAR_WIDTH_M),
+            Vehicle::Car => class_kmh.is_some() && fits_car(tags, true),
             Vehicle::Motorbike => class_kmh.is_some() || lets_motorbikes_in(tags),
         };
-        let open = [0, 1]
-            .map(|way| Vehicle::all_that(|vehicle| fits(vehicle) && rights.directions(tags, vehicle)[way]));
+        let access =
+            Vehicle::ALL.map(|it| if fits(it) { rights.way_access(tags, it) } else { [Access::Closed; 2] });
+        let open = [0, 1].map(|way| Vehicle::all_that(|it| access[it as usize][way] < Access::Private));
+        let restricted = [0, 1].map(|way| Restricted::of(|it| access[it as usize][way]));
         let kmh = class_kmh
             .map_or(SLOW_KMH, |kmh| signed_kmh(tags).map_or(kmh, |limit| limit * SPEED_LIMIT_FACTOR));
         let is_local = matches!(rights.rule(tags, Vehicle::Car, ""), Some("destination" | "customers"))
@@ -69,8 +109,24 @@ impl Profile {
         let rough_kmh =
             SURFACE_SPEEDS_KMH.iter().find(|(names, _)| names.contains(&surface)).map(|(_, kmh)| *kmh);
         let kmh = rough_kmh.into_iter().chain(is_local.then_some(SLOW_KMH)).fold(kmh, f64::min);
-        let can_stop = class != "motorway" && tag(tags, "tunnel") != Some("yes");
-        (open != [0, 0]).then_some(Self { open, free_kmh: whole_kmh(kmh), can_stop })
+        let has_kerb = class != "motorway"
+            && tag(tags, "motorroad") != Some("yes")
+            && matches!(tag(tags, "tunnel"), None | Some("no" | "building_passage" | "culvert"));
+        let is_bridge = tag(tags, "bridge").is_some_and(|kind| kind != "no");
+        let rules = LinkRules { restricted, is_fallback_stop: has_kerb && is_bridge };
+        let profile = Self { open, free_kmh: whole_kmh(kmh), can_stop: has_kerb && !is_bridge, rules };
+        (profile.usable() != [0, 0]).then_some(profile)
+    }
+
+    /// Who may drive in each direction, if only to reach or leave a place.
+    pub(crate) fn usable(self) -> [Vehicles; 2] {
+        [0, 1].map(|way| self.open[way] | self.rules.restricted[way].private)
+    }
+
+    /// The only direction for cars, as an index of `open`.
+    pub(crate) fn one_way(self) -> Option<usize> {
+        let [forward, backward] = self.usable().map(|vehicles| vehicles & Vehicle::Car.bit() != 0);
+        (forward != backward).then_some(usize::from(backward))
     }
 }
 

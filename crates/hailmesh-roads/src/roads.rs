@@ -36,7 +36,8 @@ impl Roads {
         Self { network, router: Arc::new(router) }
     }
 
-    /// The route of a ride, which neither begins nor ends on a motorway or in a tunnel.
+    /// The route of a ride, which neither begins nor ends on a motorway or in a tunnel, and on a bridge only where no
+    /// other road is near.
     ///
     /// # Errors
     /// When a place is off the road, or no road leads there.

@@ -1,4 +1,6 @@
 //! Quickest paths: bidirectional A* for one trip, and Dijkstra's algorithm backwards for all ways to one place.
+//!
+//! Times within a search include the penalties of `restricted.rs`. Those of its results do not.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -7,6 +9,7 @@ use hailmesh_types::{Duration, GeoPoint};
 
 use crate::Vehicle;
 use crate::network::whole;
+use crate::restricted::{PENALTY, without_penalties};
 use crate::router::{MissingSector, Router};
 use crate::snap::{EdgePoint, Endpoint};
 
@@ -70,7 +73,7 @@ fn direct(from: &Endpoint, to: &Endpoint) -> Option<(u32, Option<u32>)> {
     }
     let along = |start: &EdgePoint| {
         let end = to.arrivals.iter().find(|end| end.tail == start.tail && start.share <= end.share)?;
-        Some((start.ms_to(end.share), Some(start.tail)))
+        Some((start.cost_to(end.share), Some(start.tail)))
     };
     from.departures.iter().filter_map(along).min()
 }
@@ -104,11 +107,7 @@ impl Router {
         to: &Endpoint,
         vehicle: Vehicle,
     ) -> Result<Option<Path>, MissingSector> {
-        let found = match direct(from, to) {
-            Some((ms, tail)) => Some((ms, tail.into_iter().collect())),
-            None => self.search(from, to, vehicle)?,
-        };
-        let Some((ms, tails)) = found else { return Ok(None) };
+        let Some((ms, tails)) = self.quickest(from, to, vehicle)? else { return Ok(None) };
         let (mut line, mut edges) = (vec![from.point], Vec::with_capacity(tails.len()));
         for (at, tail) in tails.iter().enumerate() {
             let cut = |ends: &[EdgePoint], is_end: bool| {
@@ -126,6 +125,20 @@ impl Router {
             edges.push((*tail, line.len() - 1));
         }
         Ok(Some(Path { ms, line, edges }))
+    }
+
+    /// The time of the quickest path, and the tails of its edges.
+    fn quickest(
+        &self,
+        from: &Endpoint,
+        to: &Endpoint,
+        vehicle: Vehicle,
+    ) -> Result<Option<(u32, Vec<u32>)>, MissingSector> {
+        let mut found = direct(from, to).map(|(ms, tail)| (ms, Vec::from_iter(tail)));
+        if found.as_ref().is_none_or(|(ms, _)| *ms >= PENALTY) {
+            found = found.into_iter().chain(self.search(from, to, vehicle)?).min();
+        }
+        Ok(found.map(|(ms, tails)| (without_penalties(ms), tails)))
     }
 
     /// The time of the quickest path over a junction, and the tails of its edges. The search ends when either half
@@ -149,8 +162,8 @@ impl Router {
             before: Labels::new(self),
             queue: Queue::default(),
         });
-        let starts = from.departures.iter().map(|start| (0, start.head, start.ms_to(1.0)));
-        for (side, arm, ms) in starts.chain(to.arrivals.iter().map(|end| (1, end.tail, end.ms_to(0.0)))) {
+        let starts = from.departures.iter().map(|start| (0, start.head, start.cost_to(1.0)));
+        for (side, arm, ms) in starts.chain(to.arrivals.iter().map(|end| (1, end.tail, end.cost_to(0.0)))) {
             let at = self.arm(arm)?.junction().at;
             halves[side].reach(arm, ms, NONE, || potential(side, at));
         }
@@ -200,7 +213,7 @@ pub(crate) struct Tree {
 impl Tree {
     pub(crate) fn new(router: &Router, to: Endpoint, vehicle: Vehicle, longest: Duration) -> Self {
         let mut queue = Queue::default();
-        to.arrivals.iter().for_each(|end| queue.push(end.ms_to(0.0), end.tail));
+        to.arrivals.iter().for_each(|end| queue.push(end.cost_to(0.0), end.tail));
         let most_ms = whole(f64::from(longest.as_millis()) / router.traffic.unwrap_or(1.0));
         Self { to, vehicle, most_ms, left_ms: Labels::new(router), queue }
     }
@@ -211,12 +224,17 @@ impl Tree {
 
     /// After an error, the search can go on once the sector is there.
     pub(crate) fn ms_from(&mut self, router: &Router, from: &Endpoint) -> Result<Option<u32>, MissingSector> {
-        if let Some((ms, _)) = direct(from, &self.to) {
-            return Ok(Some(ms));
+        let is_direct = direct(from, &self.to).is_some();
+        // The tree would cover the whole map before it takes the penalty of a gate near the start.
+        if is_direct || from.is_enclosed {
+            let ms = router.quickest(from, &self.to, self.vehicle)?.map(|(ms, _)| ms);
+            return Ok(ms.filter(|ms| is_direct || *ms <= self.most_ms));
         }
         let best = |left_ms: &Labels| {
-            let times =
-                from.departures.iter().map(|start| left_ms.get(start.head).saturating_add(start.ms_to(1.0)));
+            let times = from
+                .departures
+                .iter()
+                .map(|start| left_ms.get(start.head).saturating_add(start.cost_to(1.0)));
             times.min().unwrap_or(NONE)
         };
         let mut best_ms = best(&self.left_ms);
@@ -226,7 +244,7 @@ impl Tree {
             self.queue.0.pop();
             for (entry, turn_ms) in turns {
                 let ms = ms.saturating_add(turn_ms);
-                if ms <= self.most_ms && ms < self.left_ms.get(entry.id()) {
+                if without_penalties(ms) <= self.most_ms && ms < self.left_ms.get(entry.id()) {
                     self.left_ms.set(entry.id(), ms);
                     self.queue.push(ms.saturating_add(entry.arm().ms[1]), entry.arm().twin);
                     if from.departures.iter().any(|start| start.head == entry.id()) {
@@ -235,6 +253,6 @@ impl Tree {
                 }
             }
         }
-        Ok((best_ms != NONE).then_some(best_ms))
+        Ok((best_ms != NONE).then_some(without_penalties(best_ms)))
     }
 }

@@ -10,10 +10,12 @@ use hailmesh_types::GeoPoint;
 use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
 use serde::{Deserialize, Serialize};
 
-use crate::label::{Label, UNLABELLED};
+use crate::label::{Label, UNLABELLED, set_exits};
 use crate::network::{number, whole};
 use crate::packed::UNPACKED_BYTES_MAX;
 use crate::plane::BoundingBox;
+use crate::profile::{LinkRules, Rotation};
+use crate::restricted::{PENALTY, Restricted};
 use crate::router::SectorKey;
 use crate::turns::U_TURN_MS;
 use crate::{Vehicle, Vehicles};
@@ -23,6 +25,7 @@ pub(crate) const LINKS_PER_BOX: usize = 16;
 /// A turn is a byte: its time in this unit or [`U_TURN_CODE`] in the upper six bits, and its vehicles.
 const TURN_UNIT_MS: u16 = 125;
 const U_TURN_CODE: u8 = 63;
+const TURN_VEHICLES_MASK: u8 = 0b11;
 
 pub(crate) fn turn_byte(ms: u16, vehicles: Vehicles) -> u8 {
     let units = u8::try_from((ms + TURN_UNIT_MS / 2) / TURN_UNIT_MS).unwrap_or(u8::MAX);
@@ -79,6 +82,27 @@ pub(crate) struct Columns {
     pub(crate) label_numbers: Vec<u32>,
 }
 
+/// Follows the [`Columns`], in which private roads and gates are closed. Release 396fbe8 neither writes nor reads it.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Appendix {
+    /// Of each turn that is closed to through traffic: its index, who may take it, and the restriction that it enters.
+    pub(crate) turns: Vec<(u32, Vehicles, Restricted)>,
+    pub(crate) links: Vec<LinkExtra>,
+    /// For each junction.
+    pub(crate) mini_roundabouts: Vec<Option<Rotation>>,
+    /// Of the labels.
+    pub(crate) exits: String,
+}
+
+/// What the [`Appendix`] adds to the [`Properties`] of a link.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub(crate) struct LinkExtra {
+    pub(crate) rules: LinkRules,
+    /// Who reaches it only by a private road or gate, and who only by any that is closed to through traffic.
+    pub(crate) gated: Vehicles,
+    pub(crate) enclosed: Vehicles,
+}
+
 #[derive(Debug)]
 pub(crate) struct Junction {
     pub(crate) at: GeoPoint,
@@ -86,6 +110,7 @@ pub(crate) struct Junction {
     pub(crate) arms: Range<u32>,
     pub(crate) first_turn: u32,
     pub(crate) is_barrier: bool,
+    pub(crate) mini_roundabout: Option<Rotation>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -105,7 +130,18 @@ pub(crate) struct SectorLink {
     /// The numbers of its arms in the whole map.
     pub(crate) arms: [u32; 2],
     shape: Range<u32>,
+    /// With private roads open.
     pub(crate) properties: Properties,
+    pub(crate) extra: LinkExtra,
+}
+
+impl SectorLink {
+    /// Whether the link is private in all its directions, or lies behind a private road or gate.
+    pub(crate) const fn is_private(&self, vehicle: Vehicle) -> bool {
+        let (open, restricted) = (self.properties.open, self.extra.rules.restricted);
+        let public = open[0] & !restricted[0].private | open[1] & !restricted[1].private;
+        public & !self.extra.gated & vehicle.bit() == 0
+    }
 }
 
 /// See the module's documentation.
@@ -115,7 +151,8 @@ pub(crate) struct Sector {
     pub(crate) first_arm: u32,
     pub(crate) junctions: Vec<Junction>,
     pub(crate) arms: Vec<Arm>,
-    pub(crate) turns: Vec<u8>,
+    /// The byte of each turn, and the restriction whose penalty it has.
+    turns: Vec<(u8, Restricted)>,
     pub(crate) links: Vec<SectorLink>,
     pub(crate) boxes: Vec<BoundingBox>,
     points: Vec<GeoPoint>,
@@ -131,8 +168,8 @@ impl Sector {
         arms_of: impl Fn(SectorKey) -> Option<Range<u32>>,
         traffic: Option<f64>,
     ) -> Option<Self> {
-        let stored: Columns =
-            postcard::from_bytes(&decompress_to_vec_zlib_with_limit(bytes, UNPACKED_BYTES_MAX).ok()?).ok()?;
+        let bytes = decompress_to_vec_zlib_with_limit(bytes, UNPACKED_BYTES_MAX).ok()?;
+        let (stored, rest): (Columns, _) = postcard::take_from_bytes(&bytes).ok()?;
         let (junctions, mut arms) = stored.read_junctions().filter(|(_, arms)| arms.len() == own.len())?;
         let mut links = Vec::with_capacity(stored.twins.len());
         let mut points = Vec::with_capacity(stored.points.len() + 2 * stored.twins.len());
@@ -167,10 +204,12 @@ impl Sector {
                 arms: [first, twin],
                 shape: number(start)..number(points.len()),
                 properties,
+                extra: LinkExtra::default(),
             });
         }
         let Columns { turns, boxes, labels, label_numbers, .. } = stored;
-        Some(Self {
+        let turns = turns.into_iter().map(|byte| (byte, Restricted::default())).collect();
+        let mut sector = Self {
             first_arm: own.start,
             junctions,
             arms,
@@ -180,7 +219,44 @@ impl Sector {
             points,
             labels,
             label_numbers,
-        })
+        };
+        if !rest.is_empty() {
+            sector.apply(postcard::from_bytes(rest).ok()?)?;
+        }
+        sector.penalise_u_turns();
+        Some(sector)
+    }
+
+    fn apply(&mut self, appendix: Appendix) -> Option<()> {
+        for (at, vehicles, enters) in appendix.turns {
+            let turn = self.turns.get_mut(at as usize)?;
+            *turn = (turn.0 | vehicles & TURN_VEHICLES_MASK, enters);
+        }
+        for (link, extra) in self.links.iter_mut().zip(appendix.links) {
+            link.properties.open =
+                [0, 1].map(|way| link.properties.open[way] | extra.rules.restricted[way].private);
+            link.extra = extra;
+        }
+        for (junction, rotation) in self.junctions.iter_mut().zip(appendix.mini_roundabouts) {
+            junction.mini_roundabout = rotation;
+        }
+        set_exits(&mut self.labels, &appendix.exits);
+        Some(())
+    }
+
+    /// Gives a penalty to each U-turn that is at no turning place. A ban could cut roads off. The penalties are not
+    /// stored, so maps of every release get them.
+    fn penalise_u_turns(&mut self) {
+        let is_u_turn = |byte: u8| byte >> 2 == U_TURN_CODE;
+        for index in 0..number(self.arms.len()) {
+            let entry = ArmRef { sector: self, index };
+            let Junction { arms, first_turn, .. } = entry.junction();
+            let start = *first_turn as usize + (index - arms.start) as usize * arms.len();
+            if let Some(exit) = self.turns[start..][..arms.len()].iter().position(|turn| is_u_turn(turn.0)) {
+                let vehicles = Vehicle::all_that(|vehicle| !entry.is_turning_place(vehicle));
+                self.turns[start + exit].1.destination |= vehicles;
+            }
+        }
     }
 
     pub(crate) fn shape(&self, link: &SectorLink) -> &[GeoPoint] {
@@ -204,7 +280,13 @@ impl Columns {
         {
             at = self.moved(at, *steps)?;
             let (first, degree) = (number(arms.len()), u32::from(degree));
-            junctions.push(Junction { at, arms: first..first + degree, first_turn, is_barrier });
+            junctions.push(Junction {
+                at,
+                arms: first..first + degree,
+                first_turn,
+                is_barrier,
+                mini_roundabout: None,
+            });
             first_turn =
                 first_turn.checked_add(degree * degree).filter(|end| *end <= number(self.turns.len()))?;
             let arm = Arm { junction, link: 0, is_second: false, twin: 0, twin_at: at, ms: [0; 2] };
@@ -244,10 +326,33 @@ impl<'s> ArmRef<'s> {
         number.and_then(|at| self.sector.labels.get(*at as usize)).unwrap_or(&UNLABELLED)
     }
 
+    pub(crate) fn is_one_way(self, vehicle: Vehicle) -> bool {
+        let [forward, backward] = self.link().properties.open;
+        (forward ^ backward) & vehicle.bit() != 0
+    }
+
     /// The points from here to the twin.
     pub(crate) fn shape(self) -> impl ExactSizeIterator<Item = GeoPoint> {
         let (shape, is_second) = (self.sector.shape(self.link()), self.arm().is_second);
         (0..shape.len()).map(move |at| shape[if is_second { shape.len() - 1 - at } else { at }])
+    }
+
+    /// Whether a vehicle that arrives by this arm is at a junction, a mini-roundabout or the end of the public road.
+    /// A point where a road only changes its tags or divides into carriageways is none of these.
+    fn is_turning_place(self, vehicle: Vehicle) -> bool {
+        let is_road = |arm: &Self| !arm.link().properties.is_copy && !arm.link().is_private(vehicle);
+        let roads = || self.siblings().filter(is_road);
+        let is_carriageway =
+            |arm: &ArmRef<'_>| arm.is_one_way(vehicle) && arm.label().is_same_road(self.label());
+        let is_junction = match roads().count() {
+            ..=2 => false,
+            3 => roads().filter(is_carriageway).count() < 2,
+            _ => true,
+        };
+        is_junction
+            || self.junction().mini_roundabout.is_some()
+            || self.link().is_private(vehicle)
+            || self.turns(vehicle, false).all(|(exit, cost)| cost >= PENALTY || exit.shape().eq(self.shape()))
     }
 
     /// All arms of its junction.
@@ -256,14 +361,17 @@ impl<'s> ArmRef<'s> {
     }
 
     /// The arms into which a vehicle can turn from this one, or backwards those from which it can turn into this
-    /// one, each with the time of the turn.
+    /// one, each with the cost of the turn.
     pub(crate) fn turns(self, vehicle: Vehicle, is_backward: bool) -> impl Iterator<Item = (Self, u32)> {
         let Junction { arms, first_turn, .. } = self.junction();
         let (degree, own) = (arms.end - arms.start, self.index - arms.start);
         let (start, stride) = if is_backward { (own, degree) } else { (own * degree, 1) };
         (0..degree).filter_map(move |other| {
-            let ms = turn_ms(self.sector.turns[(first_turn + start + other * stride) as usize], vehicle)?;
-            Some((Self { index: arms.start + other, ..self }, ms))
+            let (byte, enters) = self.sector.turns[(first_turn + start + other * stride) as usize];
+            Some((
+                Self { index: arms.start + other, ..self },
+                turn_ms(byte, vehicle)? + enters.penalty(vehicle),
+            ))
         })
     }
 }

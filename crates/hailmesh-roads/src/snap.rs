@@ -17,6 +17,14 @@ const HEADING_RADIUS_M: f64 = 30.0;
 const HEADING_DEGREES_MAX: f64 = 60.0;
 /// In the choice among such roads, a degree weighs as much as this distance.
 const METRES_PER_DEGREE_OFF: f64 = 0.3;
+/// A place is on a private street, or on a private service road such as an airport's apron, only if each public road
+/// is so much farther away, metres.
+const PRIVATE_STREET_MARGIN_M: f64 = 20.0;
+const PRIVATE_SERVICE_MARGIN_M: f64 = 100.0;
+/// The margin for a vehicle that is under way on any private road.
+const PRIVATE_MOVING_MARGIN_M: f64 = 10.0;
+/// The margin for other roads that are closed to through traffic, so that their mouths belong to the public road.
+const ENCLOSED_MARGIN_M: f64 = 2.0;
 
 /// The links that an end of a route may lie on.
 #[derive(Clone, Copy)]
@@ -29,8 +37,23 @@ pub(crate) struct LinkFilter {
 impl LinkFilter {
     const fn admits(self, link: &SectorLink) -> bool {
         let Properties { open, connected, can_stop, is_copy, .. } = link.properties;
-        let vehicles = if self.is_connected { connected } else { open[0] | open[1] };
-        vehicles & self.vehicle.bit() != 0 && (can_stop || !self.can_stop) && !is_copy
+        let vehicles = if self.is_connected { connected | link.extra.gated } else { open[0] | open[1] };
+        vehicles & self.vehicle.bit() != 0
+            && (can_stop || link.extra.rules.is_fallback_stop || !self.can_stop)
+            && !is_copy
+    }
+
+    /// What is added to the distance of an admitted link in the choice of the nearest, metres.
+    fn margin_m(self, sector: &Sector, link: &SectorLink) -> f64 {
+        let first = ArmRef { sector, index: link.arms[0] - sector.first_arm };
+        match link.is_private(self.vehicle) {
+            _ if self.can_stop && !link.properties.can_stop => SNAP_M,
+            true if !self.can_stop => PRIVATE_MOVING_MARGIN_M,
+            true if first.label().is_service() => PRIVATE_SERVICE_MARGIN_M,
+            true => PRIVATE_STREET_MARGIN_M,
+            false if link.extra.enclosed & self.vehicle.bit() != 0 => ENCLOSED_MARGIN_M,
+            false => 0.0,
+        }
     }
 }
 
@@ -41,6 +64,8 @@ pub(crate) struct EdgePoint {
     pub(crate) tail: u32,
     pub(crate) head: u32,
     edge_ms: u32,
+    /// For setting off from a junction into a road that is closed to through traffic.
+    penalty: u32,
     /// The share of the edge, and how many points of its shape, come before it.
     pub(crate) share: f64,
     pub(crate) points_before: usize,
@@ -52,15 +77,15 @@ impl EdgePoint {
         let (own, twin, edge_ms) = (arm.id(), arm.arm().twin, arm.arm().ms[usize::from(arrives)]);
         let open = arm.link().properties.open[usize::from(arm.arm().is_second != arrives)];
         (open & vehicle.bit() != 0).then_some(if arrives {
-            Self { tail: twin, head: own, edge_ms, share: 1.0, points_before: usize::MAX }
+            Self { tail: twin, head: own, edge_ms, penalty: 0, share: 1.0, points_before: usize::MAX }
         } else {
-            Self { tail: own, head: twin, edge_ms, share: 0.0, points_before: 0 }
+            Self { tail: own, head: twin, edge_ms, penalty: 0, share: 0.0, points_before: 0 }
         })
     }
 
-    /// The time between it and another share of its edge.
-    pub(crate) fn ms_to(&self, share: f64) -> u32 {
-        whole(f64::from(self.edge_ms) * (share - self.share).abs())
+    /// The cost between it and another share of its edge.
+    pub(crate) fn cost_to(&self, share: f64) -> u32 {
+        whole(f64::from(self.edge_ms) * (share - self.share).abs()).saturating_add(self.penalty)
     }
 }
 
@@ -72,16 +97,27 @@ pub(crate) struct Endpoint {
     pub(crate) arm: u32,
     pub(crate) departures: Vec<EdgePoint>,
     pub(crate) arrivals: Vec<EdgePoint>,
+    /// Whether through traffic cannot reach it.
+    pub(crate) is_enclosed: bool,
 }
 
 impl Endpoint {
     /// At a junction a vehicle may come and go on any road.
     fn at_junction(arm: ArmRef<'_>, vehicle: Vehicle) -> Self {
+        let departure = |arm: ArmRef<'_>| {
+            let penalty =
+                arm.link().extra.rules.restricted[usize::from(arm.arm().is_second)].penalty(vehicle);
+            Some(EdgePoint { penalty, ..EdgePoint::at(arm, false, vehicle)? })
+        };
         let originals = arm.siblings().filter(|arm| !arm.link().properties.is_copy);
+        let mut departures: Vec<_> = originals.filter_map(departure).collect();
+        let least = departures.iter().map(|edge| edge.penalty).min().unwrap_or(0);
+        departures.iter_mut().for_each(|edge| edge.penalty -= least);
         Self {
             point: arm.junction().at,
             arm: arm.sector.first_arm + arm.junction().arms.start,
-            departures: originals.filter_map(|arm| EdgePoint::at(arm, false, vehicle)).collect(),
+            departures,
+            is_enclosed: arm.link().extra.enclosed & vehicle.bit() != 0,
             arrivals: arm.siblings().filter_map(|arm| EdgePoint::at(arm, true, vehicle)).collect(),
         }
     }
@@ -97,7 +133,8 @@ impl Endpoint {
             departures.extend(along(arm));
             arrivals.extend(copies.chain([arm]).filter_map(along));
         }
-        Self { point: on.point, arm: arms[0].id(), departures, arrivals }
+        let is_enclosed = arms[0].link().extra.enclosed & vehicle.bit() != 0;
+        Self { point: on.point, arm: arms[0].id(), departures, arrivals, is_enclosed }
     }
 }
 
@@ -131,7 +168,7 @@ impl Router {
         wanted: LinkFilter,
         takes_junction: bool,
     ) -> Result<Option<Endpoint>, MissingSector> {
-        let (plane, mut least_m, mut nearest) = (Plane::at(place.lat()), SNAP_M, None);
+        let (plane, mut least_m, mut nearest) = (Plane::at(place.lat()), f64::INFINITY, None);
         // Of the links of one junction the same is taken, however the map is divided.
         let rank = |shape: &[GeoPoint]| (shape.iter().copied().min(), shape.iter().copied().max());
         for (sector, links, away_m) in self.links_near(place, SNAP_M)? {
@@ -139,12 +176,13 @@ impl Router {
                 break;
             }
             for link in links.iter().filter(|link| wanted.admits(link)) {
-                let shape = sector.shape(link);
-                if let Some(on) = plane.project(place, shape, least_m)
-                    && (on.away_m < least_m
+                let (shape, margin_m) = (sector.shape(link), wanted.margin_m(sector, link));
+                if let Some(on) = plane.project(place, shape, least_m.min(SNAP_M))
+                    && on.away_m + margin_m <= least_m
+                    && (on.away_m + margin_m < least_m
                         || nearest.as_ref().is_none_or(|&(_, other, _)| rank(shape) < rank(other)))
                 {
-                    (least_m, nearest) = (on.away_m, Some((link, shape, on)));
+                    (least_m, nearest) = (on.away_m + margin_m, Some((link, shape, on)));
                 }
             }
         }
@@ -169,7 +207,10 @@ impl Router {
     ) -> Result<Option<Endpoint>, MissingSector> {
         let (plane, mut fits) = (Plane::at(place.lat()), Vec::new());
         for (sector, links, _) in self.links_near(place, HEADING_RADIUS_M)? {
-            for link in links.iter().filter(|link| wanted.admits(link)) {
+            for link in links
+                .iter()
+                .filter(|link| wanted.admits(link) && (link.properties.can_stop || !wanted.can_stop))
+            {
                 let shape = sector.shape(link);
                 let Some(on) = plane.project(place, shape, HEADING_RADIUS_M) else { continue };
                 let bearing = bearing_along(shape[on.points_before - 1..].iter().copied(), 1.0);
@@ -177,7 +218,7 @@ impl Router {
                 let (direction, off) = (usize::from(angle > 90.0), angle.min(180.0 - angle));
                 if off <= HEADING_DEGREES_MAX && link.properties.open[direction] & wanted.vehicle.bit() != 0 {
                     fits.push((
-                        on.away_m + off * METRES_PER_DEGREE_OFF,
+                        on.away_m + wanted.margin_m(sector, link) + off * METRES_PER_DEGREE_OFF,
                         link.arms,
                         direction,
                         share_before(shape, &on),
@@ -221,7 +262,9 @@ impl Router {
         let wanted = LinkFilter { vehicle, can_stop: true, is_connected: true };
         let (centre, radius_m, mut arms) = (cell.centre(), cell.radius_m() + 1.0, Vec::new());
         for (sector, links, _) in self.links_near(centre, radius_m)? {
-            let ends = links.iter().filter(|link| wanted.admits(link)).flat_map(|link| link.arms);
+            let is_public = |link: &SectorLink| link.properties.can_stop && !link.is_private(vehicle);
+            let ends =
+                links.iter().filter(|link| wanted.admits(link) && is_public(link)).flat_map(|link| link.arms);
             let own = ends
                 .map(|id| id.wrapping_sub(sector.first_arm))
                 .filter(|at| (*at as usize) < sector.arms.len());

@@ -7,7 +7,7 @@ use hailmesh_types::{Duration, GeoPoint};
 use crate::intersection::{Intersection, Manoeuvre, SLIGHT_DEGREES, TURN_BACK_DEGREES, bearing_of};
 use crate::label::{Label, UNLABELLED};
 use crate::network::{length_m, whole};
-use crate::plane::turn_angle;
+use crate::plane::{bearing_along, turn_angle};
 use crate::router::{MissingSector, Router};
 use crate::search::Path;
 use crate::{NoRoute, Route, Vehicle};
@@ -20,6 +20,13 @@ const SHARP_DEGREES: f64 = 170.0;
 const SAME_JUNCTION_M: f64 = 5.0;
 /// So are the halves of a U-turn, and a turn and a new name.
 const WIDE_JUNCTION_M: f64 = 30.0;
+/// A slip lane is at most so long, metres, and leaves and joins its roads within this angle, degrees.
+const SLIP_LANE_M: f64 = 200.0;
+const SLIP_LANE_DEGREES: f64 = 70.0;
+/// A place that is nearer to the middle of its road is on neither side, metres.
+const SIDE_M_MIN: f64 = 3.0;
+/// A vehicle at an end of a route points along this length of it, metres.
+const VEHICLE_LENGTH_M: f64 = 3.0;
 
 /// A route with its steps.
 #[derive(Debug, Clone, PartialEq)]
@@ -31,6 +38,8 @@ pub struct Directions {
     pub steps: Vec<Step>,
     /// Whether traffic keeps left, as the roundabouts of the map show.
     pub is_left_hand: bool,
+    /// The heading of the vehicle on arrival, degrees; none if it had none and does not move.
+    pub final_heading: Option<f64>,
 }
 
 /// A manoeuvre, and the way to the next one.
@@ -39,18 +48,21 @@ pub struct Directions {
 pub struct Step {
     /// What to do.
     pub manoeuvre: Manoeuvre,
-    /// To which side, in the words of OSRM; none at the ends of the route.
+    /// To which side, in the words of OSRM; none at the departure. At the arrival, the side of the place if it is
+    /// beside the road.
     pub modifier: Option<&'static str>,
     /// Which exit of a roundabout to take, from 1; none if the route begins or ends in it.
     pub exit: Option<u32>,
     /// Before and after the manoeuvre, degrees clockwise from north.
     pub bearings: [u32; 2],
-    /// The name of the road after it; may be empty, like the next two.
+    /// The name of the road after it; may be empty, like the next three.
     pub name: String,
     /// Its number.
     pub reference: String,
     /// Where its signs point to.
     pub destinations: String,
+    /// The number of the motorway exit that leads to it.
+    pub exits: String,
     /// The points of the route's line from this manoeuvre to the next.
     pub points: RangeInclusive<usize>,
     /// The length of that way, metres.
@@ -78,11 +90,16 @@ struct Draft<'s> {
     /// The roads before and after it.
     from: &'s Label,
     to: &'s Label,
+    /// The slip lane between those roads, whose signs the driver sees.
+    slip_lane: Option<&'s Label>,
+    /// Whether the route is still on what may be a slip lane.
+    is_on_slip_lane: bool,
     at: Offset,
 }
 
 impl Router {
-    /// [`Router::route`] with steps. A vehicle with a `heading`, in degrees, sets off that way if a road allows it.
+    /// [`Router::route`] with steps. A vehicle with a `heading`, in degrees, sets off that way if a road allows it,
+    /// and otherwise may begin with a U-turn.
     ///
     /// # Errors
     /// The sector that it needs.
@@ -100,27 +117,45 @@ impl Router {
         let mut drafts = self.drafts(&path, vehicle)?;
         drafts.dedup_by(|next, last| combined(last, next).map(|both| *last = both).is_some());
         let route = self.route_of(path, [from, to]);
+        let (line, has_moved) = (route.line.iter().copied(), route.line.len() > 1);
+        let setting_off = bearing_along(line.clone(), VEHICLE_LENGTH_M);
+        let turns_at_once = drafts[1].at.metres < VEHICLE_LENGTH_M;
+        if let Some(heading) = heading.filter(|it| turn_angle(*it, setting_off).abs() > TURN_BACK_DEGREES)
+            && !turns_at_once
+        {
+            let bearings = [heading.rem_euclid(360.0), setting_off];
+            drafts.insert(1, Draft { manoeuvre: Manoeuvre::Continue, angle: 180.0, bearings, ..drafts[0] });
+            drafts[0].bearings[1] = bearings[0];
+        }
+        let final_heading =
+            has_moved.then(|| (bearing_along(line.rev(), VEHICLE_LENGTH_M) + 180.0) % 360.0).or(heading);
+        let side = route.line.last().zip(final_heading).and_then(|(end, heading)| side_of(to, *end, heading));
         let whole_ms = drafts.last().map_or(0.0, |last| last.at.ms).max(1.0);
         let ms_until = |at: Offset| whole(at.ms / whole_ms * f64::from(route.time.as_millis()));
         let step = |(index, draft): (usize, &Draft<'_>)| {
             let (start, end) = (draft.at, drafts.get(index + 1).unwrap_or(draft).at);
-            let is_end = matches!(draft.manoeuvre, Manoeuvre::Depart | Manoeuvre::Arrive);
-            let Label { name, reference, destinations, .. } = draft.to.clone();
+            let Label { name, reference, .. } = draft.to.clone();
+            let Label { destinations, exits, .. } = draft.slip_lane.unwrap_or(draft.to).clone();
             Step {
                 manoeuvre: draft.manoeuvre,
-                modifier: (!is_end).then(|| modifier(draft.angle)),
+                modifier: match draft.manoeuvre {
+                    Manoeuvre::Depart => None,
+                    Manoeuvre::Arrive => side,
+                    _ => Some(modifier(draft.angle)),
+                },
                 exit: draft.exit,
                 bearings: draft.bearings.map(|degrees| whole(degrees.round()) % 360),
                 name,
                 reference,
                 destinations,
+                exits,
                 points: start.point..=end.point,
                 dist_m: end.metres - start.metres,
                 time: Duration::from_millis(ms_until(end) - ms_until(start)),
             }
         };
         let steps = drafts.iter().enumerate().map(step).collect();
-        Ok(Ok(Directions { route, steps, is_left_hand: self.directory.is_left_hand }))
+        Ok(Ok(Directions { route, steps, is_left_hand: self.directory.is_left_hand, final_heading }))
     }
 
     /// The departure, what each junction calls for by itself, and the arrival.
@@ -133,6 +168,8 @@ impl Router {
             bearings,
             from: label,
             to: label,
+            slip_lane: None,
+            is_on_slip_lane: false,
             at,
         };
         let setting_off = bearing_of(line.iter().copied());
@@ -144,7 +181,8 @@ impl Router {
                 // An end at a junction may lie on any of its roads.
                 _ if at.point == 0 => drafts[0].to = arm.label(),
                 Some(entry) if at.point + 1 < line.len() => {
-                    add_junction(&mut drafts, &Intersection::new(entry, arm, vehicle), at, &mut exits_passed);
+                    let junction = Intersection::new(entry, arm, vehicle);
+                    add_junction(&mut drafts, &junction, at, &mut exits_passed, self.directory.is_left_hand);
                 }
                 _ => break,
             }
@@ -165,12 +203,37 @@ fn add_junction<'s>(
     junction: &Intersection<'s>,
     at: Offset,
     exits_passed: &mut u32,
+    is_left_hand: bool,
 ) {
     let (from, to, angle) = (junction.from, junction.taken.label, junction.taken.angle);
     let bearings = [junction.bearing, (junction.bearing + angle).rem_euclid(360.0)];
-    let draft = |(manoeuvre, angle)| Draft { manoeuvre, angle, exit: None, bearings, from, to, at };
+    let draft = |(manoeuvre, angle)| Draft {
+        manoeuvre,
+        angle,
+        exit: None,
+        bearings,
+        from,
+        to,
+        slip_lane: None,
+        is_on_slip_lane: false,
+        at,
+    };
     match (from.is_roundabout, to.is_roundabout) {
-        (false, false) => drafts.extend(junction.manoeuvre().map(draft)),
+        (false, false) => {
+            if let exit @ Some(_) = junction.mini_roundabout_exit(is_left_hand) {
+                return drafts.push(Draft { exit, ..draft((Manoeuvre::Roundabout, angle)) });
+            }
+            if let Some(last) = drafts.last_mut().filter(|it| it.is_on_slip_lane && !junction.takes_slip_lane)
+            {
+                last.is_on_slip_lane = false;
+                if let Some(turn) = turn_by_slip_lane(last, &draft((Manoeuvre::Turn, angle))) {
+                    *last = turn;
+                    return;
+                }
+            }
+            let is_on_slip_lane = junction.takes_slip_lane && !from.is_ramp;
+            drafts.extend(junction.manoeuvre().map(|it| Draft { is_on_slip_lane, ..draft(it) }));
+        }
         (false, true) => {
             *exits_passed = u32::from(junction.passes_exit());
             drafts.push(draft((Manoeuvre::Roundabout, angle)));
@@ -185,6 +248,35 @@ fn add_junction<'s>(
             drafts.push(Draft { exit, ..draft((Manoeuvre::ExitRoundabout, angle)) });
         }
     }
+}
+
+/// The two ends of a lane as one turn, if the lane cuts the corner between two roads.
+fn turn_by_slip_lane<'s>(start: &Draft<'s>, end: &Draft<'s>) -> Option<Draft<'s>> {
+    let bearings = [start.bearings[0], end.bearings[1]];
+    let angle = turn_angle(bearings[0], bearings[1]);
+    let cuts_corner = end.at.metres - start.at.metres <= SLIP_LANE_M
+        && (SLIGHT_DEGREES..=TURN_BACK_DEGREES).contains(&angle.abs())
+        && (0.0..=SLIP_LANE_DEGREES).contains(&(start.angle * angle.signum()))
+        && (-STRAIGHT_DEGREES..=SLIP_LANE_DEGREES).contains(&(end.angle * angle.signum()))
+        && [start.from, start.to, end.to].into_iter().all(Label::may_be_at_grade)
+        && start.to.exits.is_empty();
+    let slip_lane = Some(start.to);
+    cuts_corner.then_some(Draft {
+        manoeuvre: Manoeuvre::Turn,
+        angle,
+        bearings,
+        to: end.to,
+        slip_lane,
+        ..*start
+    })
+}
+
+/// On which side of a vehicle a place is; none if it is on the road, ahead or behind.
+fn side_of(place: GeoPoint, vehicle: GeoPoint, heading: f64) -> Option<&'static str> {
+    let angle = turn_angle(heading, bearing_of([vehicle, place].into_iter()));
+    let is_beside = (STRAIGHT_DEGREES..=180.0 - STRAIGHT_DEGREES).contains(&angle.abs())
+        && vehicle.distance_m(place) * angle.abs().to_radians().sin() >= SIDE_M_MIN;
+    is_beside.then_some(if angle < 0.0 { "left" } else { "right" })
 }
 
 /// Two manoeuvres in a row as one, if a driver sees them so.

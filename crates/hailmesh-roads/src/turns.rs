@@ -11,6 +11,7 @@ use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
 
 use crate::network::{Edge, Network, Restriction, number};
+use crate::restricted::Restricted;
 use crate::{Vehicle, Vehicles};
 
 /// What a sharp turn at a junction and a U-turn take, milliseconds. A right angle takes half of a sharp turn.
@@ -26,7 +27,13 @@ const FRAGMENT_STATES: usize = 500;
 pub(crate) struct Turn {
     pub(crate) state: u32,
     pub(crate) ms: u16,
+    /// Who may take it without using a private road or gate.
     pub(crate) vehicles: Vehicles,
+    /// Who may take it at all, and who as through traffic.
+    pub(crate) usable: Vehicles,
+    pub(crate) through: Vehicles,
+    /// The restriction that begins with it.
+    pub(crate) enters: Restricted,
 }
 
 /// Lists, one for each number, in one allocation.
@@ -121,10 +128,11 @@ impl Turns {
             let exits = exits.get(junction);
             for &next in exits {
                 let is_u_turn = next == edge.reversed();
-                let stopped = if is_u_turn { 0 } else { network.barriers[junction as usize] };
+                let gate = if is_u_turn { Restricted::default() } else { network.rules_at(junction).gate };
+                let stopped = if is_u_turn { 0 } else { network.barriers[junction as usize] & !gate.private };
                 let forbidden = stopped | rules.forbidden(state, next) | rules.forbidden(edge.0, next);
-                let vehicles = network.open_to(edge) & network.open_to(next) & !forbidden;
-                if vehicles == 0 {
+                let usable = network.usable_by(edge) & network.usable_by(next) & !forbidden;
+                if usable == 0 {
                     continue;
                 }
                 let ms = match exits.len() {
@@ -135,7 +143,14 @@ impl Turns {
                     _ => turn_ms(bearings[edge.reversed().index()], bearings[next.index()]),
                 };
                 let deeper = [state, edge.0].iter().find_map(|state| rules.deeper.get(&(*state, next)));
-                all.push((state, Turn { state: deeper.copied().unwrap_or(next.0), ms, vehicles }));
+                let (behind, ahead) = (network.restricted(edge), network.restricted(next).union(gate));
+                let Restricted { destination, private } = behind.union(ahead);
+                let (vehicles, enters) = (usable & !private, ahead.beyond(behind));
+                let through = vehicles & !destination;
+                all.push((
+                    state,
+                    Turn { state: deeper.copied().unwrap_or(next.0), ms, vehicles, usable, through, enters },
+                ));
             }
         }
         let states = 2 * network.links.len() + rules.further.len();
@@ -170,15 +185,21 @@ impl Turns {
         self.onward.get(state)
     }
 
+    /// Whether any turn is closed to through traffic.
+    pub(crate) fn has_restricted(&self) -> bool {
+        self.onward.items.iter().any(|turn| turn.usable != turn.through)
+    }
+
     /// For each link, the vehicles for which it belongs to the largest part of the network or to an island,
     /// and not to a fragment: a yard behind a barrier, or a one-way street that the extract cuts off.
-    pub(crate) fn connected(&self) -> Vec<Vehicles> {
+    /// `takers` says who takes a turn.
+    pub(crate) fn connected(&self, takers: fn(&Turn) -> Vehicles) -> Vec<Vehicles> {
         let mut connected = vec![0; self.edges as usize / 2];
         for vehicle in Vehicle::ALL {
             let mut graph = DiGraph::<(), ()>::with_capacity(self.states(), self.onward.items.len());
             let states: Vec<NodeIndex> = (0..self.states()).map(|_| graph.add_node(())).collect();
             for (state, node) in (0..).zip(&states) {
-                for turn in self.onward(state, vehicle) {
+                for turn in self.all_onward(state).iter().filter(|turn| takers(turn) & vehicle.bit() != 0) {
                     graph.add_edge(*node, states[turn.state as usize], ());
                 }
             }

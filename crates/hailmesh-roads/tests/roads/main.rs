@@ -1,5 +1,6 @@
 //! Routes in small towns, made from the elements that an extract would give.
 
+mod restricted;
 mod steps;
 
 use std::sync::Arc;
@@ -137,12 +138,45 @@ fn a_barrier_stops_those_it_is_meant_for() {
 }
 
 #[test]
+fn limits_of_width_and_height_hold_in_any_unit_on_roads_and_at_gates() {
+    let narrow = ["1.5 m", "1,5m", "150 cm", "4'6\"", "5'11", "6 ft", "5 ft 6 in"].map(|value| (value, 10));
+    let wide = ["2 m", "6'6\"", "7'", "default", "0", "1-3", "", "1..5"].map(|value| (value, 6));
+    for (value, car) in narrow.into_iter().chain(wide) {
+        for key in ["maxwidth", "maxwidth:physical", "width", "maxheight"] {
+            let mut gate = town(0, &[]);
+            gate.point(20, &[("barrier", "gate"), ("access", "yes"), (key, value)]);
+            for roads in [gate, town(1020, &[(key, value)])].map(roads) {
+                let both = [Vehicle::Car, Vehicle::Motorbike].map(|vehicle| across(&roads, vehicle)[0]);
+                assert_eq!(both, [car, 6], "{key}={value}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_ride_ends_beside_a_bridge_or_motorroad_and_a_drive_may_begin_on_it() {
+    let (house, street, far) = (at(1.1, 0.02), at(1.0, 0.02), at(3.5, 0.0));
+    for tag in [("bridge", "viaduct"), ("bridge", "yes"), ("motorroad", "yes"), ("tunnel", "covered")] {
+        let roads = roads(town(1020, &[tag]));
+        let there = roads.ride(far, house, Vehicle::Car).unwrap().line.pop().unwrap();
+        let back = roads.ride(house, far, Vehicle::Car).unwrap().line[0];
+        assert!(there.distance_m(street) < 2.0 && back == there, "{tag:?}");
+        assert!(roads.drive(house, far, Vehicle::Car).unwrap().line[0].distance_m(at(1.1, 0.0)) < 2.0);
+    }
+    let pier = roads(town(3040, &[("bridge", "yes")]));
+    assert_eq!(halves(&pier, at(2.5, 0.0), at(4.0, 0.0), Vehicle::Car), 3, "no other road is near");
+}
+
+#[test]
 fn turn_restrictions_hold_over_a_point_and_over_ways() {
     let straight: Members<'_> = &[(10, "from"), (1020, "to")];
     let left: Members<'_> = &[(10, "from"), (1011, "to")];
     let far: Members<'_> = &[(10, "from"), (1020, "via"), (2030, "to")];
     let point: Members<'_> = &[(10, "via")];
-    let cases: [(Members<'_>, Members<'_>, Tags<'_>, u32); 7] = [
+    let cases: [(Members<'_>, Members<'_>, Tags<'_>, u32); 10] = [
+        (straight, point, &[("restriction", "no_right_turn_on_red")], 6),
+        (straight, point, &[("type", "restriction:hgv"), ("restriction", "no_straight_on")], 6),
+        (straight, point, &[("type", "restriction:motorcar"), ("restriction", "no_straight_on")], 10),
         (straight, point, &[("restriction", "no_straight_on")], 10),
         (left, point, &[("restriction", "only_left_turn")], 10),
         (far, &[], &[("restriction", "no_straight_on")], 10),

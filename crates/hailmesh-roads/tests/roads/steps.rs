@@ -7,6 +7,7 @@ use crate::{STREET, at};
 
 /// Metres east and north.
 type Place = (i32, i32);
+/// A way of one place gives its tags to that point.
 type Ways<'a> = &'a [(&'a [Place], Tags<'a>)];
 
 const ONE_WAY: (&str, &str) = ("oneway", "yes");
@@ -17,6 +18,10 @@ fn drive(ways: Ways<'_>, ends: [Place; 2], heading: Option<f64>, east: f64) -> D
     let id = |place| (0..).zip(&places).find(|(_, known)| *known == place).unwrap().0;
     let mut builder = Builder::default();
     for (way, (line, tags)) in (0..).zip(ways) {
+        if let [place] = line {
+            builder.point(id(place), tags);
+            continue;
+        }
         builder.way(way, &line.iter().map(id).collect::<Vec<i64>>(), &[*tags, &[STREET]].concat());
     }
     let built = builder.finish(&|id| Some(point(places[usize::try_from(id).ok()?])), &Speeds::default());
@@ -118,4 +123,94 @@ fn a_moving_car_goes_on_in_its_own_direction_and_carriageway() {
     expect(divided, [(200, 12), (100, 15)], Some(90.0), "continue uturn: Ash");
     // No road leads north.
     expect(divided, [(200, 12), (100, 15)], Some(0.0), "");
+}
+
+#[test]
+fn a_car_turns_round_at_a_junction_or_a_dead_end_and_not_where_a_way_is_split() {
+    let name = ("name", "Ash");
+    let road: Ways<'_> = &[
+        (&[(0, 0), (300, 0)], &[name]),
+        (&[(300, 0), (400, 0)], &[name, ("bridge", "yes")]),
+        (&[(400, 0), (500, 0), (900, 0)], &[name]),
+    ];
+    let cases: [(Ways<'_>, u32); 5] = [
+        (&[], 900),
+        (&[(&[(500, 0), (500, 900)], &[])], 500),
+        (&[(&[(500, 0), (500, 20)], &[("access", "private")])], 900),
+        (&[(&[(500, 0)], &[("barrier", "gate"), ("access", "private")])], 500),
+        (&[(&[(500, 0)], &[("highway", "mini_roundabout")])], 500),
+    ];
+    for (more, turns_at) in cases {
+        let route = drive(&[road, more].concat(), [(200, 0), (100, 0)], Some(90.0), 1.0).route;
+        assert!(route.dist_m.abs_diff(2 * turns_at - 300) < 5, "{more:?}: {route:?}");
+    }
+    expect(road, [(901, 0), (700, 0)], Some(90.0), "continue uturn: Ash");
+}
+
+#[test]
+fn a_private_street_is_an_exit_of_a_roundabout() {
+    let ways: Ways<'_> = &[
+        (&[(0, -20), (20, 0), (0, 20), (-20, 0), (0, -20)], &[("junction", "roundabout")]),
+        (&[(0, -200), (0, -20)], &[]),
+        (&[(20, 0), (200, 0)], &[("access", "private")]),
+        (&[(0, 20), (0, 200)], &[("name", "North")]),
+    ];
+    expect(ways, [(0, -100), (0, 100)], None, "roundabout 2: North; exit roundabout 2: North");
+}
+
+#[test]
+fn exits_of_a_mini_roundabout_count_in_its_direction() {
+    for (direction, exits) in [("", [1, 2, 3]), ("clockwise", [3, 2, 1])] {
+        let ways: Ways<'_> = &[
+            (&[(0, 0)], &[("highway", "mini_roundabout"), ("direction", direction)]),
+            (&[(0, -200), (0, 0), (0, 200)], &[]),
+            (&[(-200, 0), (0, 0), (200, 0)], &[]),
+            (&[(200, -200), (0, 0)], &[ONE_WAY]),
+        ];
+        let exit = |to| drive(ways, [(0, -100), to], None, 1.0).steps[1].exit;
+        assert_eq!([(100, 0), (0, 100), (-100, 0)].map(exit), exits.map(Some));
+    }
+}
+
+#[test]
+fn a_slip_lane_is_one_turn_into_the_road_that_it_joins() {
+    for (road, lane) in [("primary", "primary_link"), ("trunk", "trunk_link"), ("tertiary", "tertiary")] {
+        let ways: Ways<'_> = &[
+            (&[(0, -300), (0, -40), (0, 0), (0, 300)], &[("highway", road), ("name", "Ash")]),
+            (&[(-300, 0), (0, 0), (40, 0), (300, 0)], &[("highway", road), ("name", "Beech")]),
+            (&[(0, -40), (4, -25), (13, -13)], &[("highway", lane), ONE_WAY]),
+            (&[(13, -13), (25, -4), (40, 0)], &[("highway", lane), ONE_WAY]),
+        ];
+        expect(ways, [(0, -200), (200, 0)], None, "turn right: Beech");
+    }
+}
+
+#[test]
+fn an_exit_has_its_number_and_the_sign_for_its_direction() {
+    let cases: [(Tags<'_>, [&str; 2]); 5] = [
+        (&[("destination:ref", "N 1")], ["N 1", "7"]),
+        (&[("destination:ref", "N 1;N 2"), ("destination", "Port; Zoo")], ["N 1, N 2: Port, Zoo", "7"]),
+        (&[("destination:forward", "Port"), ("destination:backward", "Zoo")], ["Port", "7"]),
+        (&[("destination:street", "Ash"), ("junction:ref", "7b")], ["Ash", "7b"]),
+        (&[("destination", "Port"), ("oneway", "no")], ["", ""]),
+    ];
+    for (tags, expected) in cases {
+        let ways: Ways<'_> = &[
+            (&[(0, 0)], &[("highway", "motorway_junction"), ("ref", "7")]),
+            (&[(0, -500), (0, 0), (0, 500)], &[("highway", "motorway")]),
+            (&[(0, 0), (30, 200)], &[tags, &[("highway", "motorway_link")]].concat()),
+            (&[(30, 200), (30, 400)], &[]),
+        ];
+        let step = &drive(ways, [(0, -200), (30, 300)], None, 1.0).steps[1];
+        assert_eq!([&step.destinations, &step.exits], expected);
+    }
+}
+
+#[test]
+fn the_arrival_names_the_side_of_a_place_beside_the_road() {
+    let side = |to| drive(&[(&[(0, 0), (400, 0)], &[])], [(200, 0), to], None, 1.0).steps[1].modifier;
+    assert_eq!(
+        [(300, -10), (300, 10), (100, -10), (300, 1), (450, 5)].map(side),
+        [Some("right"), Some("left"), Some("left"), None, None]
+    );
 }

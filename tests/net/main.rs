@@ -14,6 +14,8 @@ mod crowd;
 mod deciding;
 mod disk;
 mod endings;
+mod finding;
+mod full_relay;
 mod hostile;
 mod puppet;
 mod raw;

@@ -123,6 +123,7 @@ async fn a_rider_and_then_its_driver_who_is_elsewhere() {
     assert_eq!(first.listen, second.listen);
     // The driver learns the new address.
     ride.arrive(&driver, &rider).await;
+    std::fs::write(folder.path().join("driver/ports"), b"\xffdamaged").unwrap();
     let (first, driver) = (driver.status().await, crashed(driver, ride.at_driver).await);
     let second = driver.status().await;
     assert_eq!(first.peer_id, second.peer_id);

@@ -47,6 +47,8 @@ pub(crate) struct Metrics {
     pub(crate) relay_connections: Gauge,
     /// Reservations and connections that this node has refused.
     pub(crate) relay_refused: Counter,
+    /// Peers that this relay has disconnected to make room.
+    pub(crate) relay_evicted: Counter,
     /// Connected peers.
     pub(crate) peers: Gauge,
     /// Subscribed topics.
@@ -76,6 +78,7 @@ impl Metrics {
             relay_peers: Gauge::default(),
             relay_connections: Gauge::default(),
             relay_refused: Counter::default(),
+            relay_evicted: Counter::default(),
             peers: Gauge::default(),
             topics: Gauge::default(),
             backlog: Gauge::default(),
@@ -110,6 +113,8 @@ impl Metrics {
         net.register("relay_connections", "Connections that this node passes on", connections);
         let refused = self.relay_refused.clone();
         net.register("relay_refused", "Reservations and connections that this node has refused", refused);
+        let evicted = self.relay_evicted.clone();
+        net.register("relay_evicted", "Peers that this relay has disconnected to make room", evicted);
         net.register("peers", "Connected peers", self.peers.clone());
         net.register("topics", "Subscribed topics", self.topics.clone());
         net.register("events_backlog", "Events waiting beyond the queue", self.backlog.clone());

@@ -4,6 +4,8 @@
 pub mod home {
     use std::path::Path;
 
+    use hailmesh_net::Multiaddr;
+
     use crate::error::StartError;
     use crate::home_types::Mark;
     pub use crate::home_types::{HomeError, STORE_FILE};
@@ -24,6 +26,14 @@ pub mod home {
         }
 
         pub(crate) const fn is_on_new_host(&self) -> Result<bool, StartError> {
+            match *self {}
+        }
+
+        pub(crate) const fn with_last_ports(&self, _: &[Multiaddr]) -> Vec<Multiaddr> {
+            match *self {}
+        }
+
+        pub(crate) const fn set_last_ports(&self, _: &[Multiaddr], _: &[Multiaddr]) {
             match *self {}
         }
 

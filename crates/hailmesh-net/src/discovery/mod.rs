@@ -5,6 +5,7 @@
 //! the results.
 
 pub(crate) mod areas;
+pub(crate) mod peer_exchange;
 
 use std::collections::{BTreeMap, HashMap};
 

@@ -1,6 +1,6 @@
 //! Relays (P15.8): how a node that others cannot dial is reached, and when it helps others.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use hailmesh_rt::time::Instant;
 use libp2p::core::transport::ListenerId;
 use libp2p::{Multiaddr, PeerId, relay};
 
-use crate::config::limits::Limits;
+use super::load::{Holder, RelayLoad, SharedLoad};
 use crate::{address, platform};
 
 /// How many relays a node wants: one may vanish.
@@ -24,16 +24,15 @@ pub(crate) const CIRCUIT_DURATION_MAX: Duration = Duration::from_secs(3_600);
 /// How much a circuit may carry in both directions together, and a bridge in each.
 pub(crate) const CIRCUIT_BYTES_MAX: u64 = 2 << 20;
 
-/// The limits of a relay.
-pub(crate) fn behaviour(local: PeerId, limits: &Limits) -> relay::Behaviour {
+/// A relay whose reservations and circuits `load` limits.
+pub(crate) fn behaviour(local: PeerId, load: &SharedLoad) -> relay::Behaviour {
     let config = relay::Config {
-        max_reservations: limits.relayed_peers,
+        max_reservations: usize::MAX,
         max_reservations_per_peer: 2,
         reservation_duration: Duration::from_secs(3_600),
         reservation_rate_limiters: Vec::new(),
-        max_circuits: limits.circuits,
-        // A desk has one for each of its rides.
-        max_circuits_per_peer: (limits.circuits / 4).max(16),
+        max_circuits: usize::MAX,
+        max_circuits_per_peer: usize::MAX,
         max_circuit_duration: platform::circuit_life_of_test().unwrap_or(CIRCUIT_DURATION_MAX),
         max_circuit_bytes: CIRCUIT_BYTES_MAX,
         circuit_src_rate_limiters: Vec::new(),
@@ -41,15 +40,35 @@ pub(crate) fn behaviour(local: PeerId, limits: &Limits) -> relay::Behaviour {
     // Thousands of phones may share the address of their carrier.
     let of_peer = NonZeroU32::new(60).unwrap_or(NonZeroU32::MIN);
     let of_address = NonZeroU32::new(1_000).unwrap_or(NonZeroU32::MIN);
-    let config = config
+    let mut config = config
         .reservation_rate_per_peer(of_peer, Duration::from_secs(10))
         .reservation_rate_per_ip(of_address, Duration::from_millis(100))
         .circuit_src_per_peer(of_peer, Duration::from_secs(2))
         .circuit_src_per_ip(of_address, Duration::from_millis(100));
+    config.reservation_rate_limiters =
+        vec![admission(load, RelayLoad::admits_reservation, config.reservation_rate_limiters)];
+    config.circuit_src_rate_limiters =
+        vec![admission(load, RelayLoad::admits_circuit, config.circuit_src_rate_limiters)];
     let mut behaviour = relay::Behaviour::new(local, config);
     // By itself, libp2p would announce every node with a reservation as a relay.
     behaviour.set_status(Some(relay::Status::Disable));
     behaviour
+}
+
+/// Admits the desk always, and other peers within their share and their rates.
+fn admission(
+    load: &SharedLoad,
+    has_room: fn(&mut RelayLoad, Holder) -> bool,
+    mut rates: Vec<Box<dyn relay::RateLimiter>>,
+) -> Box<dyn relay::RateLimiter> {
+    let load = load.clone();
+    Box::new(move |peer: PeerId, addr: &Multiaddr, now| {
+        let (mut load, address) = (load.lock(), address::household(addr));
+        let prefix = address.map_or_else(Multiaddr::empty, Multiaddr::from);
+        load.desk == Some(peer)
+            || has_room(&mut load, Holder { peer, address })
+                && rates.iter_mut().all(|rate| rate.try_next(peer, &prefix, now))
+    })
 }
 
 /// A reservation at a relay.
@@ -59,13 +78,6 @@ pub(crate) struct Reservation {
     /// This node's address behind the relay.
     pub(crate) addr: Multiaddr,
     pub(crate) is_granted: bool,
-}
-
-/// What this node passes on for others.
-#[derive(Debug, Default)]
-pub(crate) struct RelayLoad {
-    pub(crate) peers: BTreeSet<PeerId>,
-    pub(crate) connections: u32,
 }
 
 /// The reservations of this node at relays.

@@ -16,10 +16,12 @@ use prometheus_client::registry::Registry;
 use crate::config::Config;
 use crate::config::limits::Ed25519Only;
 use crate::discovery::areas::Areas;
+use crate::discovery::peer_exchange::{self, PeerExchange};
 use crate::exchange::{self, Exchange};
 use crate::gossip;
 use crate::gossip::no_relayed_gossip::DirectOnly;
 use crate::metrics::Metrics;
+use crate::nat::load::SharedLoad;
 use crate::nat::punch::HolePunching;
 use crate::nat::{origins, relays};
 use crate::platform::{self, Browsers, Mdns, MemoryLimit, UserNames};
@@ -55,6 +57,7 @@ pub(crate) struct Behaviour {
     pub(crate) origins: origins::NoteBehaviour,
     pub(crate) punch: HolePunching,
     pub(crate) areas: Areas,
+    pub(crate) peer_exchange: PeerExchange,
 }
 
 /// The protocol version that nodes of this network announce.
@@ -70,6 +73,7 @@ pub(crate) fn swarm(
     config: &Config,
     keypair: &Keypair,
     metrics: &Metrics,
+    load: &SharedLoad,
     registry: Option<&mut Registry>,
     names: UserNames,
 ) -> Result<(Swarm<Behaviour>, Browsers), String> {
@@ -100,9 +104,10 @@ pub(crate) fn swarm(
         ping: ping::Behaviour::new(ping::Config::new().with_timeout(PING_TIMEOUT)),
         mdns: platform::mdns(config, local, false).into(),
         mdns6: platform::mdns(config, local, true).into(),
-        relay: relays::behaviour(local, limits),
+        relay: relays::behaviour(local, load),
         relayed,
         origins: origins::behaviour(),
+        peer_exchange: peer_exchange::behaviour(),
         punch: HolePunching::new(local),
         areas: Areas::new(local, metrics.areas_refused.clone()),
     };

@@ -4,8 +4,8 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use hailmesh_types::PeerKey;
-use libp2p::Multiaddr;
 use libp2p::multiaddr::Protocol;
+use libp2p::{Multiaddr, PeerId};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::OwnAddresses;
@@ -28,6 +28,8 @@ pub(crate) enum Order {
         circuits: oneshot::Sender<Vec<Multiaddr>>,
         tcp: oneshot::Sender<SocketAddr>,
     },
+    ListAsDriver,
+    ExemptDesk(PeerId),
     Shutdown(oneshot::Sender<()>),
 }
 
@@ -63,6 +65,12 @@ pub enum NotTaken {
     Closed(Command),
 }
 
+impl OwnAddresses {
+    pub(super) fn offered(&self, external: &[Multiaddr], tell_listeners: bool) -> Vec<Vec<u8>> {
+        address::offered(external, if tell_listeners { &self.listeners } else { &[] }, &self.relayed)
+    }
+}
+
 impl Handle {
     pub(crate) fn new(
         local: PeerKey,
@@ -84,6 +92,18 @@ impl Handle {
             .filter(|(_, doubted)| doubted.is_none())
             .filter_map(|(socket, _)| address::web::origin(socket))
             .collect()
+    }
+
+    /// Lets peers pass this node's addresses on, which a driver's offers make public anyway (P15.15).
+    #[doc(hidden)]
+    pub async fn list_as_driver(&self) {
+        let _ended = self.shared.orders.send(Order::ListAsDriver).await;
+    }
+
+    /// Exempts one peer, in place of an earlier one, from this relay's limits (P20.6).
+    #[doc(hidden)]
+    pub async fn exempt_desk(&self, desk: PeerId) {
+        let _ended = self.shared.orders.send(Order::ExemptDesk(desk)).await;
     }
 
     pub(crate) fn browsers(&self) -> &Browsers {
@@ -148,9 +168,7 @@ impl Handle {
     /// [`crate::Config::tell_listeners`].
     #[must_use]
     pub fn addresses(&self) -> Vec<Vec<u8>> {
-        let reach = self.shared.reach.borrow();
-        let told: &[Multiaddr] = if self.shared.tell_listeners { &reach.listeners } else { &[] };
-        address::offered(&self.shared.external, told, &reach.relayed)
+        self.shared.reach.borrow().offered(&self.shared.external, self.shared.tell_listeners)
     }
 
     /// Where a newcomer enters the network, each address with its peer: this node, if the address works

@@ -4,6 +4,7 @@ mod areas;
 mod behaviour;
 mod compatibility;
 mod handle;
+mod peer_exchange;
 mod redial;
 mod relays;
 mod swarm_events;
@@ -38,8 +39,9 @@ use crate::event::{Command, Event, PeerInfo, PublishOutcome, Report, SendFailure
 use crate::exchange::{InboundRequests, OutboundExchanges};
 use crate::gossip::{self, Scores, UnsentMessages};
 use crate::metrics::Metrics;
+use crate::nat::load::SharedLoad;
 use crate::nat::origins::Origins;
-use crate::nat::relays::{RelayLoad, Reservations};
+use crate::nat::relays::Reservations;
 use crate::platform::{UserNames, WEB_ONLY, listenable};
 use crate::tap::Tapped;
 use behaviour::Behaviour;
@@ -101,8 +103,10 @@ impl Service {
         let mut registry = registry;
         let metrics = Metrics::new(registry.as_deref_mut());
         let names = UserNames::new(&config.bootstrap);
+        let served = SharedLoad::new(&config.limits);
         let (swarm, browsers) =
-            behaviour::swarm(&config, &keypair, &metrics, registry, names.clone()).map_err(Error::Build)?;
+            behaviour::swarm(&config, &keypair, &metrics, &served, registry, names.clone())
+                .map_err(Error::Build)?;
         let local_peer = *swarm.local_peer_id();
         let local =
             peer_key(&local_peer).ok_or_else(|| Error::Build("not an Ed25519 identity".to_owned()))?;
@@ -132,7 +136,8 @@ impl Service {
             reach,
             is_dialled: false,
             reservations: Reservations::default(),
-            served: RelayLoad::default(),
+            served,
+            search: Default::default(),
             origins: Origins::new(secret),
             locating: Vec::new(),
             listener_ids: Vec::new(),
@@ -170,6 +175,7 @@ pub(crate) struct Peer {
     pub(crate) announced: web::AnnouncedAddresses,
     /// When the last exchange with it began.
     pub(crate) used: Instant,
+    lists: peer_exchange::PeerLists,
 }
 
 /// How others reach this node.
@@ -211,7 +217,8 @@ pub(crate) struct EventLoop {
     /// Whether others can dial this node at a public address.
     pub(crate) is_dialled: bool,
     pub(crate) reservations: Reservations,
-    pub(crate) served: RelayLoad,
+    pub(crate) served: SharedLoad,
+    search: peer_exchange::PeerSearch,
     pub(crate) origins: Origins,
     /// Bridges that wait to hear where a peer listens.
     pub(crate) locating: Vec<(PeerId, oneshot::Sender<SocketAddr>)>,
@@ -358,6 +365,8 @@ impl EventLoop {
             Order::Locate { target, circuits, tcp } => {
                 let _gone = circuits.send(self.locate(&target, tcp));
             }
+            Order::ListAsDriver => self.search.is_driver = true,
+            Order::ExemptDesk(desk) => self.served.lock().desk = Some(desk),
             Order::Shutdown(reply) => return Some(reply),
         }
         None
@@ -395,11 +404,8 @@ impl EventLoop {
             Command::Send { ask, peer, addrs, frame } => self.ask(ask, peer, &addrs, frame, now),
             Command::Reply { exchange, frame } => self.reply(exchange, frame),
             Command::Reach { peer, addrs } => {
-                let peer = peer_id(&peer);
-                let addrs = self.addresses_of(&peer, &addrs, now);
-                // An earlier dial may wait for a relay that is gone.
-                let opts = DialOpts::peer_id(peer).condition(PeerCondition::Disconnected);
-                self.dial(opts.addresses(addrs).build(), now);
+                self.seek(peer, now);
+                self.reach_peer(peer, &addrs, now);
             }
             Command::Dial { addr } => {
                 self.names.add(&addr);
@@ -425,6 +431,14 @@ impl EventLoop {
                 self.apply_score(&peer);
             }
         }
+    }
+
+    fn reach_peer(&mut self, key: PeerKey, named: &[Vec<u8>], now: Instant) {
+        let peer = peer_id(&key);
+        let addrs = self.addresses_of(&peer, named, now);
+        // An earlier dial may wait for a relay that is gone.
+        let opts = DialOpts::peer_id(peer).condition(PeerCondition::Disconnected);
+        self.dial(opts.addresses(addrs).build(), now);
     }
 
     fn subscribe(&mut self, topic: Topic) {
@@ -501,6 +515,7 @@ impl EventLoop {
         if let Some(state) = self.peers.get_mut(&peer) {
             state.used = now;
         }
+        self.seek(key, now);
         let known = self.addresses_of(&peer, addrs, now);
         let begun = if peer == self.local_peer {
             Err(SendFailure::Unreachable)
@@ -631,6 +646,7 @@ impl EventLoop {
             // A browser cannot dial the nodes of an area; its relay does.
             if !WEB_ONLY {
                 self.look_around(now);
+                self.exchange_peers(now);
             }
             self.redial_due(now);
             let is_outside = |addr: &Multiaddr| address::scope(addr) > Scope::Loopback;

@@ -9,6 +9,7 @@ use libp2p::{Multiaddr, PeerId, relay, request_response};
 use super::{EventLoop, Peer};
 use crate::address::{self, Scope, peer_id, peer_key};
 use crate::event::{Event, Report};
+use crate::nat::load::Holder;
 use crate::nat::origins::Note;
 use crate::nat::relays::{Candidate, REFUSED_BACKOFF, RESERVATIONS_WANTED, Reservation};
 
@@ -97,28 +98,25 @@ impl EventLoop {
             self.tell_origin(src_peer_id, dst_peer_id);
             self.tell_origin(dst_peer_id, src_peer_id);
         }
-        let served = &mut self.served;
-        match event {
-            relay::Event::ReservationReqAccepted { src_peer_id, .. } => {
-                served.peers.insert(*src_peer_id);
-            }
-            // libp2p reports the first one for every connection that closes.
-            relay::Event::ReservationClosed { src_peer_id }
-            | relay::Event::ReservationTimedOut { src_peer_id } => {
-                served.peers.remove(src_peer_id);
-            }
-            relay::Event::CircuitReqAccepted { .. } => served.connections += 1,
-            relay::Event::CircuitClosed { error, .. } => {
-                tracing::debug!(cause = ?error.as_ref().map(std::io::Error::kind), "a circuit has ended");
-                served.connections = served.connections.saturating_sub(1);
-            }
-            relay::Event::ReservationReqDenied { .. } | relay::Event::CircuitReqDenied { .. } => {
-                self.metrics.relay_refused.inc();
-            }
-            _ => {}
+        if let relay::Event::ReservationReqDenied { .. } | relay::Event::CircuitReqDenied { .. } = event {
+            self.metrics.relay_refused.inc();
         }
-        self.metrics.relay_peers.set(i64::try_from(served.peers.len()).unwrap_or(i64::MAX));
-        self.metrics.relay_connections.set(served.connections.into());
+        self.served.lock().record(event, |peer| {
+            let mut direct = self.peers.get(peer)?.links.values().filter(|addr| !address::is_relayed(addr));
+            Some(Holder { peer: *peer, address: direct.find_map(address::household) })
+        });
+        self.apply_relay_load();
+    }
+
+    /// Disconnects the peers that have to make room (P20.6), and updates the metrics.
+    pub(crate) fn apply_relay_load(&mut self) {
+        let mut load = self.served.lock();
+        for peer in load.evicted.drain(..) {
+            self.metrics.relay_evicted.inc();
+            let _was_connected = self.swarm.disconnect_peer_id(peer);
+        }
+        self.metrics.relay_peers.set(i64::try_from(load.reservations.len()).unwrap_or(i64::MAX));
+        self.metrics.relay_connections.set(i64::try_from(load.circuits.len()).unwrap_or(i64::MAX));
     }
 
     /// Tells one end of a circuit where the other comes from (P15.14).

@@ -18,6 +18,7 @@ use super::web::AnnouncedAddresses;
 use super::{EventLoop, Peer};
 use crate::address::peer_key;
 use crate::address::{self, Scope};
+use crate::discovery::peer_exchange;
 use crate::event::{Event, Report, SendFailure, Verdict};
 use crate::exchange;
 use crate::{gossip, platform};
@@ -129,6 +130,7 @@ impl EventLoop {
             }
             BehaviourEvent::Areas(event) => self.on_areas(&event, now),
             BehaviourEvent::Relay(event) => self.on_relay(&event),
+            BehaviourEvent::PeerExchange(event) => self.on_peer_list(event),
             BehaviourEvent::Origins(event) => self.on_origin(event),
             BehaviourEvent::Relayed(event) => self.on_relay_client(&event),
             // Without the ping a peer that vanished would count as connected until the
@@ -184,6 +186,7 @@ impl EventLoop {
             is_relay: false,
             announced: AnnouncedAddresses::default(),
             used: now,
+            lists: Default::default(),
         });
         let is_upgrade =
             !first && !address::is_passed_on(endpoint) && state.links.values().all(address::is_relayed);
@@ -199,6 +202,7 @@ impl EventLoop {
             state.is_compatible = None;
         }
         state.newest = now;
+        state.lists.sent = None;
         state.links.insert(connection, addr.clone());
         for old in lost {
             let _was_open = self.swarm.close_connection(old);
@@ -225,6 +229,8 @@ impl EventLoop {
         state.links.remove(&connection);
         if state.links.is_empty() {
             self.peers.remove(&peer);
+            self.served.lock().forget(&peer);
+            self.apply_relay_load();
             self.discovery.disconnected(&peer, now);
             if let Some(peer) = peer_key(&peer) {
                 self.emit(Event::Disconnected { peer });
@@ -291,6 +297,8 @@ impl EventLoop {
         self.discovery.confirmed(&peer);
         let Some(state) = self.peers.get_mut(&peer) else { return };
         state.agent = Some(printable(&info.agent_version));
+        state.lists.is_supported = info.protocols.contains(&peer_exchange::PROTOCOL)
+            && !info.agent_version.ends_with(BROWSER_AGENT_SUFFIX);
         state.is_relay = info.protocols.contains(&relay::HOP_PROTOCOL_NAME);
         let dialled =
             state.links.values().find(|addr| !address::is_indirect(addr)).filter(|_| !state.inbound).cloned();

@@ -75,6 +75,7 @@ pub(crate) enum Request {
     EraseContacts(hailmesh_store::EndedRides, oneshot::Sender<Result<usize, NodeError>>),
     Dial(net::Multiaddr),
     Reconnect,
+    ExemptDesk(net::PeerId),
     Travel(Arc<dyn TravelTime>),
     Shutdown,
 }
@@ -472,6 +473,7 @@ impl Engine {
             Request::Read(reading) => self.read(reading).await,
             Request::EraseContacts(rides, reply) => self.erase(rides, Some(reply)),
             Request::Dial(addr) => self.link.send(net::Command::Dial { addr }).await,
+            Request::ExemptDesk(desk) => self.link.exempt_desk(desk).await,
             Request::Reconnect => self.reconnect().await,
             Request::Travel(travel) => {
                 self.market.set_travel_time(Arc::clone(&travel));

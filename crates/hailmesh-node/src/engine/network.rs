@@ -19,10 +19,15 @@ use zeroize::Zeroizing;
 use super::Engine;
 use super::translate;
 use crate::events::NodeEvent;
+use crate::platform::home::Home;
 
 /// The state of the network that outlives a service.
 pub(crate) struct Link {
     config: net::Config,
+    home: Option<Home>,
+    is_driver: bool,
+    /// The peer that a relay exempts from its limits.
+    desk: Option<net::PeerId>,
     seed: Zeroizing<[u8; 32]>,
     handle: net::Handle,
     events: Option<net::Events>,
@@ -48,9 +53,34 @@ pub(crate) struct Current {
 
 impl Link {
     /// Starts the first service.
-    pub(crate) async fn start(config: net::Config, seed: Zeroizing<[u8; 32]>) -> Result<Self, net::Error> {
-        let (current, events, task) = service(&config, &seed).await?;
-        Ok(Self {
+    pub(crate) async fn start(
+        config: net::Config,
+        seed: Zeroizing<[u8; 32]>,
+        home: Option<Home>,
+        is_driver: bool,
+    ) -> Result<Self, net::Error> {
+        let mut listen =
+            home.as_ref().map_or_else(|| config.listen.clone(), |home| home.with_last_ports(&config.listen));
+        let (current, events, task) = loop {
+            match service(&net::Config { listen: listen.clone(), ..config.clone() }, &seed).await {
+                // A port of the last run is taken: any free one serves.
+                Err(net::Error::Listen { addr, .. }) if listen != config.listen => {
+                    match listen
+                        .iter_mut()
+                        .zip(&config.listen)
+                        .find(|(last, any)| **last == addr && **any != addr)
+                    {
+                        Some((last, any)) => last.clone_from(any),
+                        None => listen.clone_from(&config.listen),
+                    }
+                }
+                started => break started?,
+            }
+        };
+        let link = Self {
+            home,
+            is_driver,
+            desk: None,
             config,
             seed,
             handle: current.handle.clone(),
@@ -63,7 +93,27 @@ impl Link {
             exchange_last: 0,
             published: false,
             retry_at: None,
-        })
+        };
+        link.set_up_service().await;
+        Ok(link)
+    }
+
+    /// Stores the ports of a new service, and tells it what its configuration does not.
+    async fn set_up_service(&self) {
+        if let Some(home) = &self.home {
+            home.set_last_ports(&self.config.listen, &self.handle.listeners());
+        }
+        if self.is_driver {
+            self.handle.list_as_driver().await;
+        }
+        if let Some(desk) = self.desk {
+            self.handle.exempt_desk(desk).await;
+        }
+    }
+
+    pub(super) async fn exempt_desk(&mut self, desk: net::PeerId) {
+        self.desk = Some(desk);
+        self.handle.exempt_desk(desk).await;
     }
 
     pub(crate) fn watch(&self) -> watch::Receiver<Current> {
@@ -175,6 +225,7 @@ impl Link {
         self.events = Some(events);
         self.task = Some(task);
         self.current.send_replace(current);
+        self.set_up_service().await;
         Ok(())
     }
 }

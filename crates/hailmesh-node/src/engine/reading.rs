@@ -7,7 +7,7 @@ use hailmesh_market::matching::{Candidate, DRIVE_MAX, DriverWant, Query, RiderWa
 use hailmesh_market::route::{ChangeQuote, Itinerary, NewRoute};
 use hailmesh_market::{RideId, RideOrder, RideRequest, RideView, Snapshot};
 use hailmesh_types::{Class, Duration, GeoPoint, PublicKey, SEATS_MAX, Seats, Timestamp};
-use hailmesh_wire::{DriverOffer, RiderOffer};
+use hailmesh_wire::{DriverOffer, RiderOffer, Topic};
 use tokio::sync::oneshot;
 
 use super::{Engine, Queued};
@@ -52,6 +52,7 @@ pub(crate) struct EngineStatus {
     pub(crate) seen: Observations,
     pub(crate) skew: ClockSkew,
     pub(crate) positioned: bool,
+    pub(crate) topics: Vec<Topic>,
     pub(crate) flaw: Option<Ineligibility>,
 }
 
@@ -125,6 +126,7 @@ impl Engine {
             seen: self.seen.clone(),
             skew: self.skew.clone(),
             positioned: self.last.position.is_some(),
+            topics: self.topics.iter().cloned().collect(),
             flaw: self.market.own_flaw(now),
         }
     }

@@ -13,7 +13,8 @@ use hailmesh_market::{Action, Response, RideId, RideView, Role};
 use hailmesh_net::{Multiaddr, PeerId, PeerInfo, peer_id};
 use hailmesh_rt::time::{Duration, timeout};
 use hailmesh_store::Store;
-use hailmesh_types::NetworkName;
+use hailmesh_types::{Cell, GeoPoint, NetworkName, Resolution};
+use hailmesh_wire::Topic;
 use prometheus_client::registry::Registry;
 use tokio::sync::{mpsc, oneshot, watch};
 
@@ -222,6 +223,19 @@ impl NodeHandle {
     /// [`NodeError::Stopped`].
     pub async fn reconnect(&self) -> Result<(), NodeError> {
         self.send(Request::Reconnect).await
+    }
+
+    /// Exempts the node of this relay's own desk from the limits of reservations and circuits.
+    #[doc(hidden)]
+    pub async fn exempt_desk(&self, desk: PeerId) -> Result<(), NodeError> {
+        self.send(Request::ExemptDesk(desk)).await
+    }
+
+    /// Whether this node listens to the offers of cars at a place.
+    #[doc(hidden)]
+    pub async fn hears_cars_at(&self, place: GeoPoint) -> Result<bool, NodeError> {
+        let core = self.ask(|reply| Request::Read(Lookup::Core(reply))).await?;
+        Ok(core.topics.contains(&Topic::drivers(&self.shared.network, Cell::at(place, Resolution::TOPIC))))
     }
 
     /// One line for `--bootstrap` on another machine.

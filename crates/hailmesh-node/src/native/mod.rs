@@ -4,4 +4,5 @@ pub(crate) mod config;
 pub mod home;
 mod host_mark;
 mod key_file;
+mod last_ports;
 mod start_mark;

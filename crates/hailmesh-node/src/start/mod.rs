@@ -285,7 +285,7 @@ impl Opening<'_> {
         }
         let mut network = network_config(role, settings, journal.store()).await?;
         change(&mut network);
-        let link = Link::start(network, seed).await?;
+        let link = Link::start(network, seed, home.cloned(), role == Some(Role::Driver)).await?;
         let Start { market, queue } = start;
         let shared = Shared {
             role,

@@ -89,6 +89,7 @@ impl DeskLaunch {
             registry: Registry::default(),
         };
         let (node, task) = Node::start(config).await.map_err(text)?;
+        self.relay.exempt_desk(node.peer_id()).await.map_err(text)?;
         let mut setup = AccountSetup::default();
         setup.map = Arc::new(MapFiles::new(self.settings.app.map.iter().map(PathBuf::from).collect()));
         setup.transport = Some(Box::new(OwnSite(self.desk.site().clone())));

@@ -1,0 +1,168 @@
+//! The message of `/hailmesh/peers/1` (P15.15), by which a node learns of the drivers and relays of its peers.
+
+use std::io;
+
+use futures::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
+use hailmesh_types::{Cell, PeerKey, Resolution};
+use hailmesh_wire::limits::{ADDR_BYTES_MAX, ADDRS_MAX};
+use libp2p::StreamProtocol;
+use libp2p::request_response::{Behaviour, Codec, Config, ProtocolSupport};
+
+pub(crate) const PROTOCOL: StreamProtocol = StreamProtocol::new("/hailmesh/peers/1");
+/// Most sought keys in a message, and most listings of others.
+pub(crate) const ENTRIES_MAX: usize = 24;
+/// More than the largest message.
+const MESSAGE_BYTES_MAX: u64 = 8_192;
+/// Most messages on their way over one connection.
+const STREAMS_MAX: usize = 4;
+
+/// What a driver or a relay lets its peers pass on. Riders have none: their addresses are not public.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Listing {
+    pub(crate) is_relay: bool,
+    /// The cell of a free driver's topic.
+    pub(crate) cell: Option<Cell>,
+    /// The addresses of its offers.
+    pub(crate) addrs: Vec<Vec<u8>>,
+}
+
+/// All that a node tells one peer. Each message replaces the one before.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) struct PeerList {
+    pub(crate) wants_peers: bool,
+    pub(crate) own: Option<Listing>,
+    /// Drivers that the sender does not reach at the addresses that it has.
+    pub(crate) sought: Vec<PeerKey>,
+    pub(crate) others: Vec<(PeerKey, Listing)>,
+}
+
+impl Listing {
+    fn encode(&self, out: &mut Vec<u8>) {
+        out.push(self.is_relay.into());
+        out.extend(self.cell.map_or(0, Cell::index).to_be_bytes());
+        put_list(out, &self.addrs, |addr, out| put_list(out, addr, |byte, out| out.push(*byte)));
+    }
+
+    fn decode(input: &mut &[u8]) -> Option<Self> {
+        let is_relay = take(input)? == [1];
+        let cell = match u64::from_be_bytes(take(input)?) {
+            0 => None,
+            index => Some(Cell::from_index(index, Resolution::TOPIC.get(), Resolution::TOPIC.get()).ok()?),
+        };
+        let addrs = take_list(input, ADDRS_MAX, |input| {
+            take_list(input, ADDR_BYTES_MAX, |input| take(input).map(|[byte]| byte))
+        })?;
+        Some(Self { is_relay, cell, addrs })
+    }
+}
+
+impl PeerList {
+    fn encode(&self) -> Vec<u8> {
+        let mut out = vec![self.wants_peers.into()];
+        put_list(&mut out, self.own.as_slice(), Listing::encode);
+        put_list(&mut out, &self.sought, |key, out| out.extend(key.as_bytes()));
+        put_list(&mut out, &self.others, |(key, listing), out| {
+            out.extend(key.as_bytes());
+            listing.encode(out);
+        });
+        out
+    }
+
+    fn decode(input: &mut &[u8]) -> Option<Self> {
+        let key = |input: &mut &[u8]| take(input).map(PeerKey::from_bytes);
+        Some(Self {
+            wants_peers: take(input)? == [1],
+            own: take_list(input, 1, Listing::decode)?.pop(),
+            sought: take_list(input, ENTRIES_MAX, key)?,
+            others: take_list(input, ENTRIES_MAX, |input| key(input).zip(Listing::decode(input)))?,
+        })
+    }
+}
+
+fn put_list<T>(out: &mut Vec<u8>, items: &[T], put: impl Fn(&T, &mut Vec<u8>)) {
+    out.push(u8::try_from(items.len()).unwrap_or(u8::MAX));
+    items.iter().for_each(|item| put(item, out));
+}
+
+fn take<const N: usize>(input: &mut &[u8]) -> Option<[u8; N]> {
+    input.split_off(..N)?.try_into().ok()
+}
+
+fn take_list<T>(input: &mut &[u8], most: usize, item: impl Fn(&mut &[u8]) -> Option<T>) -> Option<Vec<T>> {
+    let count = take(input).map(|[count]| usize::from(count)).filter(|count| *count <= most)?;
+    (0..count).map(|_| item(input)).collect()
+}
+
+pub(crate) type PeerExchange = Behaviour<PeerListCodec>;
+
+pub(crate) fn behaviour() -> PeerExchange {
+    let config = Config::default().with_max_concurrent_streams(STREAMS_MAX);
+    Behaviour::with_codec(PeerListCodec, [(PROTOCOL, ProtocolSupport::Full)], config)
+}
+
+/// One message on each stream; the answer is empty.
+#[derive(Clone)]
+pub(crate) struct PeerListCodec;
+
+impl Codec for PeerListCodec {
+    type Protocol = StreamProtocol;
+    type Request = PeerList;
+    type Response = ();
+
+    async fn read_request<T: AsyncRead + Unpin + Send>(
+        &mut self,
+        _: &StreamProtocol,
+        io: &mut T,
+    ) -> io::Result<PeerList> {
+        let mut bytes = Vec::new();
+        io.take(MESSAGE_BYTES_MAX).read_to_end(&mut bytes).await?;
+        PeerList::decode(&mut bytes.as_slice()).ok_or_else(|| io::ErrorKind::InvalidData.into())
+    }
+
+    async fn read_response<T: AsyncRead + Unpin + Send>(
+        &mut self,
+        _: &StreamProtocol,
+        io: &mut T,
+    ) -> io::Result<()> {
+        io.read(&mut [0]).await.map(drop)
+    }
+
+    async fn write_request<T: AsyncWrite + Unpin + Send>(
+        &mut self,
+        _: &StreamProtocol,
+        io: &mut T,
+        list: PeerList,
+    ) -> io::Result<()> {
+        io.write_all(&list.encode()).await
+    }
+
+    async fn write_response<T: AsyncWrite + Unpin + Send>(
+        &mut self,
+        _: &StreamProtocol,
+        _: &mut T,
+        (): (),
+    ) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_largest_message_is_read_and_a_cut_or_larger_one_refused() {
+        let cell = Some(Cell::at("40.758,-73.985".parse().unwrap(), Resolution::TOPIC));
+        let listing = Listing { is_relay: false, cell, addrs: vec![vec![7; ADDR_BYTES_MAX]; ADDRS_MAX] };
+        let key = PeerKey::from_bytes([1; 32]);
+        let others = vec![(key, listing.clone()); ENTRIES_MAX];
+        let mut list =
+            PeerList { wants_peers: true, own: Some(listing), sought: vec![key; ENTRIES_MAX], others };
+        let bytes = list.encode();
+        assert!(bytes.len() as u64 <= MESSAGE_BYTES_MAX);
+        assert_eq!(PeerList::decode(&mut bytes.as_slice()).as_ref(), Some(&list));
+        assert!((0..bytes.len()).step_by(97).all(|end| PeerList::decode(&mut &bytes[..end]).is_none()));
+        list.sought.push(key);
+        assert_eq!(PeerList::decode(&mut list.encode().as_slice()), None);
+    }
+}

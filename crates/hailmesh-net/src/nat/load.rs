@@ -1,0 +1,180 @@
+//! The reservations and circuits that a relay holds, and their fair shares by address (P20.6).
+//!
+//! libp2p counts by key, and counts a circuit against its destination too, so its own limits are off. libp2p
+//! cannot close a single circuit or reservation either: to make room, the relay disconnects a peer.
+
+use std::collections::BTreeMap;
+use std::io::ErrorKind;
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use libp2p::PeerId;
+use libp2p::relay::Event;
+
+use crate::config::limits::Limits;
+
+/// Most circuits that one peer has opened, once the relay is half full. Below that it may open a quarter of all.
+const CIRCUITS_OF_PEER_MAX: usize = 16;
+/// Most circuits to one peer: fewer than the handshakes that a node takes at a time.
+const CIRCUITS_TO_PEER_MAX: usize = 48;
+/// An address with no more circuits than this loses none.
+const CIRCUITS_GUARANTEED: usize = 4;
+/// Most requests of one peer for circuits that have no answer yet.
+const UNANSWERED_MAX: usize = 64;
+
+/// A peer and the address that it counts for.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Holder {
+    pub(crate) peer: PeerId,
+    pub(crate) address: Option<IpAddr>,
+}
+
+/// The load, shared between the event loop and libp2p's callbacks for admission.
+#[derive(Debug, Clone)]
+pub(crate) struct SharedLoad(Arc<Mutex<RelayLoad>>);
+
+impl SharedLoad {
+    pub(crate) fn new(limits: &Limits) -> Self {
+        let (reservations_max, circuits_max) = (limits.relayed_peers, limits.circuits);
+        Self(Arc::new(Mutex::new(RelayLoad { reservations_max, circuits_max, ..RelayLoad::default() })))
+    }
+
+    pub(crate) fn lock(&self) -> MutexGuard<'_, RelayLoad> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// What this node passes on for others.
+#[derive(Debug, Default)]
+pub(crate) struct RelayLoad {
+    reservations_max: usize,
+    circuits_max: usize,
+    /// The relay's own desk, which is never refused or evicted.
+    pub(crate) desk: Option<PeerId>,
+    /// The oldest first.
+    pub(crate) reservations: Vec<Holder>,
+    /// Source and destination, the oldest first.
+    pub(crate) circuits: Vec<(Holder, PeerId)>,
+    unanswered: BTreeMap<PeerId, usize>,
+    /// The peer whose connection has closed last.
+    last_closed: Option<PeerId>,
+    /// Peers that the event loop has to disconnect.
+    pub(crate) evicted: Vec<PeerId>,
+}
+
+impl RelayLoad {
+    /// A full relay admits a reservation only if that makes the shares of addresses more even.
+    pub(crate) fn admits_reservation(&mut self, asker: Holder) -> bool {
+        let held = || self.reservations.iter().copied();
+        let of_address = held().filter(|holder| holder.address == asker.address).count();
+        self.reservations.len() < self.reservations_max
+            || held().any(|holder| holder.peer == asker.peer)
+            || self.heaviest(held(), of_address + 1).is_some()
+    }
+
+    /// Counts a request for a circuit. A full relay admits it if that makes the shares of addresses more even, or
+    /// if the peer has few: a member may share its address with a stranger.
+    pub(crate) fn admits_circuit(&mut self, asker: Holder) -> bool {
+        let unanswered = self.unanswered.entry(asker.peer).or_default();
+        *unanswered += 1;
+        if *unanswered > UNANSWERED_MAX {
+            self.evict(Some(asker.peer));
+            return false;
+        }
+        let of_peer = self.sources().filter(|holder| holder.peer == asker.peer).count();
+        let of_address = self.sources().filter(|holder| holder.address == asker.address).count();
+        let spare = if self.circuits.len() < self.circuits_max / 2 { self.circuits_max / 4 } else { 0 };
+        let above = if of_peer < CIRCUITS_GUARANTEED { CIRCUITS_GUARANTEED } else { of_address + 1 };
+        of_peer < CIRCUITS_OF_PEER_MAX.max(spare)
+            && (self.circuits.len() < self.circuits_max || self.heaviest(self.sources(), above).is_some())
+    }
+
+    /// Follows an event of libp2p's relay. `holder` gives none for a peer that has left.
+    #[expect(deprecated, reason = "only these events tell that the answer to a request has failed")]
+    pub(crate) fn record(&mut self, event: &Event, holder: impl Fn(&PeerId) -> Option<Holder>) {
+        match event {
+            Event::ReservationReqAccepted { src_peer_id, .. } => {
+                self.reservations.retain(|holder| holder.peer != *src_peer_id);
+                self.reservations.extend(holder(src_peer_id));
+                if self.reservations.len() > self.reservations_max {
+                    self.evict(self.heaviest(self.reservations.iter().copied(), 0));
+                }
+            }
+            Event::ReservationTimedOut { src_peer_id } => {
+                self.reservations.retain(|holder| holder.peer != *src_peer_id);
+            }
+            // libp2p reports this for every connection that closes, with or without a reservation.
+            Event::ReservationClosed { src_peer_id } => self.last_closed = Some(*src_peer_id),
+            Event::CircuitReqAccepted { src_peer_id, dst_peer_id } => {
+                self.answered(src_peer_id);
+                self.circuits.extend(holder(src_peer_id).map(|source| (source, *dst_peer_id)));
+                self.limit_circuits(dst_peer_id);
+            }
+            Event::CircuitReqDenied { src_peer_id, .. }
+            | Event::CircuitReqDenyFailed { src_peer_id, .. }
+            | Event::CircuitReqAcceptFailed { src_peer_id, .. } => self.answered(src_peer_id),
+            Event::CircuitClosed { src_peer_id, dst_peer_id, error } => {
+                let cause = error.as_ref().map(std::io::Error::kind);
+                tracing::debug!(?cause, "a circuit has ended");
+                // A circuit whose destination has left is reported again when the source's stream ends.
+                let is_early =
+                    cause == Some(ErrorKind::ConnectionAborted) && self.last_closed == Some(*dst_peer_id);
+                let at = self
+                    .circuits
+                    .iter()
+                    .position(|(from, to)| from.peer == *src_peer_id && to == dst_peer_id);
+                if let Some(at) = at.filter(|_| !is_early) {
+                    self.circuits.remove(at);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Frees all that a peer holds.
+    pub(crate) fn forget(&mut self, peer: &PeerId) {
+        self.reservations.retain(|holder| holder.peer != *peer);
+        self.circuits.retain(|(source, _)| source.peer != *peer);
+        self.unanswered.remove(peer);
+    }
+
+    fn answered(&mut self, peer: &PeerId) {
+        self.unanswered.entry(*peer).and_modify(|count| *count = count.saturating_sub(1));
+    }
+
+    fn limit_circuits(&mut self, destination: &PeerId) {
+        let inbound = self.circuits.iter().filter(|(_, to)| to == destination).map(|(source, _)| *source);
+        if inbound.clone().count() > CIRCUITS_TO_PEER_MAX {
+            self.evict(self.heaviest(inbound, CIRCUITS_GUARANTEED));
+        }
+        if self.circuits.len() > self.circuits_max {
+            self.evict(self.heaviest(self.sources(), CIRCUITS_GUARANTEED));
+        }
+    }
+
+    fn evict(&mut self, peer: Option<PeerId>) {
+        if let Some(peer) = peer {
+            self.forget(&peer);
+            self.evicted.push(peer);
+        }
+    }
+
+    fn sources(&self) -> impl Iterator<Item = Holder> {
+        self.circuits.iter().map(|(source, _)| *source)
+    }
+
+    /// The peer that holds most at the address that holds most, if that address holds more than `above`. Among
+    /// equals it is the one that has held longest.
+    fn heaviest(&self, held: impl Iterator<Item = Holder>, above: usize) -> Option<PeerId> {
+        let mut by_address: BTreeMap<Option<IpAddr>, Vec<PeerId>> = BTreeMap::new();
+        for holder in held.filter(|holder| Some(holder.peer) != self.desk) {
+            by_address.entry(holder.address).or_default().push(holder.peer);
+        }
+        let peers = by_address.into_values().max_by_key(Vec::len).filter(|peers| peers.len() > above)?;
+        let mut counts: BTreeMap<&PeerId, usize> = BTreeMap::new();
+        for peer in &peers {
+            *counts.entry(peer).or_default() += 1;
+        }
+        peers.iter().rev().max_by_key(|peer| counts.get(peer)).copied()
+    }
+}

@@ -652,6 +652,7 @@ export interface QuotesJson {
   currency?: string | null;
   explain: ExplainJson;
   fallback?: Fallback | null;
+  hint?: string | null;
   items: QuoteJson[];
 }
 export interface QuoteJson {
@@ -799,6 +800,7 @@ export interface RouteJson {
         distance: number;
         driving_side: string;
         duration: number;
+        exits?: string;
         geometry: {
           coordinates: number[][];
           type: string;

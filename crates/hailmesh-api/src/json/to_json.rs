@@ -267,6 +267,7 @@ pub(crate) fn quotes_json(answer: &QuoteAnswer, own: Option<Currency>) -> Quotes
         explain: explain(&answer.explain, count(answer.peers), answer.now),
         fallback: None,
         coop_fare: None,
+        hint: None,
     }
 }
 

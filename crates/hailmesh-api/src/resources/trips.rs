@@ -87,7 +87,22 @@ pub(crate) async fn quotes(
         quotes = quoted(&app, trip.clone()).await?;
     }
     add_eta_ranges(&app, &mut quotes, &trip).await?;
+    if quotes.items.is_empty() {
+        quotes.hint = obstacle(&app, &trip).await?;
+    }
     Ok(Json(QuotesJson { coop_fare: coop_fare(&app, &trip).await?, ..quotes }))
+}
+
+/// What keeps the node from hearing cars at the pickup. A quote changes nothing, so it sets no position itself.
+async fn obstacle(app: &App, order: &RideOrder) -> Result<Option<String>, Problem> {
+    const NO_POSITION: &str = "this node hears cars only around its position, and has none near the pickup: \
+                               set it with `PUT /v1/position`, then ask again";
+    const IN_A_RIDE: &str = "this node does not listen to cars at the pickup while a ride is under way";
+    let status = app.node.status().await?;
+    if status.role != Some(Role::Rider) || app.node.hears_cars_at(*order.request.from.expose()).await? {
+        return Ok(status.obstacle().map(ToString::to_string));
+    }
+    Ok(Some(if status.snapshot.open_rides > 0 { IN_A_RIDE } else { NO_POSITION }.to_owned()))
 }
 
 /// Asks the hidden cars of a quote how far they are, and waits for their answers.

@@ -60,6 +60,8 @@ pub struct QuotesJson {
     /// destination.
     #[schema(inline)]
     pub coop_fare: Option<CoopFareJson>,
+    /// Why the node cannot hear cars at the pickup, and what to do. Null if it can, or if there are quotes.
+    pub hint: Option<String>,
 }
 
 /// The quote of a car.

@@ -68,7 +68,7 @@ def a_guided_drive(town):
     node, phone = offline_driver(town, "ios")
     rider = town.node("rider", "--at", AT, "--bootstrap", node.run("invite"))
     go_online(phone)
-    rider.run("ride", "request", "--from", text(moved((LAT, LON), 300, BLOCK_M)), "--to", AT)
+    rider.run("ride", "request", "--from", text(moved((LAT, LON), 300, BLOCK_M - 10)), "--to", AT)
     banner = phone.find("region", "Directions")
 
     def drive(*norths, east=0, heading=0):
@@ -110,18 +110,26 @@ def a_guided_drive(town):
     drive(*range(BLOCK_M + 60, BLOCK_M, -8), heading=180)
     expect(banner).to_contain_text("turn left")
     drive(BLOCK_M, east=100, heading=90)
-    expect(banner).to_have_text(re.compile(r"^200 m\s*you reach the pickup"))
-    drive(BLOCK_M, east=295, heading=90)
+    expect(banner).to_have_text(re.compile(r"^200 m\s*you reach the pickup, on the right"))
+    phone.press("Mute the voice")
+    drive(BLOCK_M + 1, BLOCK_M, east=295, heading=90)
+    expect(banner).to_be_hidden()
+    drive(BLOCK_M, BLOCK_M + 1, BLOCK_M, east=340, heading=90)
+    expect(banner).to_contain_text("U-turn")
+    said = [words for _, words in phone.noticed("spoken")]
+    assert said[4:6] == ["you reach the pickup, on the right", "You have passed the pickup"], said
+    phone.press("Mute the voice")
+    drive(BLOCK_M, BLOCK_M + 1, BLOCK_M, east=305, heading=270)
     expect(banner).to_be_hidden()
 
     phone.press("I am here")
     board(phone, rider)
     expect(banner).to_be_visible()
     phone.find("textbox", "Toll or extra").fill("3")
-    drive(BLOCK_M, east=305, heading=90)
+    drive(BLOCK_M, east=295, heading=270)
     phone.press("^Details")
     expect(phone.find("textbox", "Toll or extra")).to_have_value("3")
-    assert len(phone.noticed("spoken")) == 4
+    assert len(phone.noticed("spoken")) == len(said)
     assert all(one.url.startswith(phone.page.evaluate("location.origin")) for one in phone.requests)
     drives(phone, AT, 10)
 
@@ -256,7 +264,8 @@ def a_shift(town, at):
         rider.stop()
     said = [words for _, words in phone.noticed("spoken")]
     print("\n".join(said))
-    assert [said.count(f"you reach the {goal}") for goal in ("pickup", "destination")] == [4, 3]
+    clauses = [words.split(",")[0] for words in said]
+    assert [clauses.count(f"you reach the {goal}") for goal in ("pickup", "destination")] == [4, 3]
 
 
 if __name__ == "__main__":

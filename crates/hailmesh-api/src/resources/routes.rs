@@ -33,11 +33,15 @@ pub(crate) async fn route(
         .map(point)
         .collect::<Result<Vec<_>, _>>()?;
     let (class, mut legs) = (class(query.class.as_deref())?, Vec::new());
-    for ends in places.windows(2) {
-        // The vehicle stands at a stop.
-        let (moving, heading) = if legs.is_empty() { (query.moving, query.heading) } else { (None, None) };
-        let trip = Trip { is_ride: moving != Some(true), ..Trip::ride(ends[0], ends[1], class) };
-        legs.push(or_fallback(async { map.roads.clone()?.route(trip, heading.map(f64::from)).await }.await));
+    let (mut from, mut heading) = (places[0], query.heading.map(f64::from));
+    for &to in &places[1..] {
+        let is_moving = legs.is_empty() && query.moving == Some(true);
+        let trip = Trip { is_ride: !is_moving, ..Trip::ride(from, to, class) };
+        let leg = or_fallback(async { map.roads.clone()?.route(trip, heading).await }.await);
+        // The vehicle leaves a stop from where it stands, in the direction in which it came.
+        let arrival = leg.as_ref().ok().and_then(|leg| Some((*leg.route.line.last()?, leg.final_heading)));
+        (from, heading) = arrival.unwrap_or((to, None));
+        legs.push(leg);
     }
     let legs: Result<Vec<_>, _> = legs.into_iter().collect();
     let routes = || legs.as_ref().ok().map(|legs| legs.iter().map(|leg| &leg.route));

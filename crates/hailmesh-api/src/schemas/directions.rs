@@ -14,9 +14,12 @@ pub(crate) struct RouteStep {
     /// The road's number.
     #[serde(rename = "ref", skip_serializing_if = "String::is_empty")]
     reference: String,
-    /// Where its signs point to.
+    /// Where its signs point to, such as `A 20: Port, Zoo`.
     #[serde(skip_serializing_if = "String::is_empty")]
     destinations: String,
+    /// The number of the motorway exit.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    exits: String,
     /// Metres.
     distance: f64,
     /// Seconds.
@@ -36,6 +39,7 @@ struct StepManoeuvre {
     /// `exit roundabout` or `arrive`. Take an unknown one for a `turn`.
     r#type: &'static str,
     /// `straight`, `uturn`, `left` or `right`, the last two also after `slight` or `sharp`.
+    /// On `arrive`, the side of a place that is beside the road.
     #[serde(skip_serializing_if = "Option::is_none")]
     modifier: Option<&'static str>,
     /// Which exit of a roundabout to take, from 1.
@@ -78,6 +82,7 @@ impl RouteStep {
                 name: step.name.clone(),
                 reference: step.reference.clone(),
                 destinations: step.destinations.clone(),
+                exits: step.exits.clone(),
                 distance: (step.dist_m * 10.0).round() / 10.0,
                 duration: f64::from(step.time.as_millis()) / 1_000.0,
                 geometry: LineString { r#type: "LineString", coordinates },

@@ -355,12 +355,11 @@ async fn browser(node: &mut Party<'_>) {
     assert!(route.get("steps").is_none() && kinds == ["depart", "continue", "arrive"], "{guided}");
     let back = "?from=40.7581,-73.989&via=40.7581,-73.981&to=40.7581,-73.989&steps=true";
     let back = node.call_with("GET", "/v1/route", "", back, &[], None, 200).await.json();
-    let arrivals =
-        back["steps"].as_array().unwrap().iter().filter(|step| step["maneuver"]["type"] == "arrive");
-    assert_eq!(
-        (arrivals.count(), back["dist_m"].as_u64()),
-        (2, route["dist_m"].as_u64().map(|metres| 2 * metres))
-    );
+    let kinds = [1, 2, 3, 4].map(|step| back["steps"][step]["maneuver"]["type"].clone());
+    assert_eq!(kinds, ["arrive", "depart", "continue", "arrive"]);
+    assert_eq!(back["steps"][1]["maneuver"]["modifier"], "left");
+    let by_dead_end_m = 2 * (675 + 84);
+    assert!(back["dist_m"].as_u64().is_some_and(|metres| metres.abs_diff(by_dead_end_m) < 10), "{back}");
     let far = node
         .call_with("GET", "/v1/route", "", "?from=40.8,-73.9&to=40.809,-73.9", &[], None, 200)
         .await
@@ -390,7 +389,12 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     sees_a_driver(rider).await;
     rider.call("GET", "/v1/peers", "", None, 200).await;
     let place = |(lat, lon): (f64, f64)| json!({ "lat": lat, "lon": lon });
-    rider.call("POST", "/v1/quotes", "", Some(json!({ "from": place(FROM), "to": place(TO) })), 200).await;
+    for (from, is_heard) in [(FROM, true), ((40.9, -73.85), false)] {
+        let trip = json!({ "from": place(from), "to": place(TO) });
+        let quotes = rider.call("POST", "/v1/quotes", "", Some(trip), 200).await.json();
+        let names_position = quotes["hint"].as_str().map(|hint| hint.contains("PUT /v1/position"));
+        assert_eq!(names_position, (!is_heard).then_some(true), "{quotes}");
+    }
 
     // A complete ride.
     driver.call("PUT", "/v1/payee", "", Some(json!({ "code": "ada@examplebank" })), 200).await;

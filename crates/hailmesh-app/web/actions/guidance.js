@@ -2,7 +2,7 @@
 import { askNode, pointParameter } from "../client.js";
 import { metres } from "../distance.js";
 import { Guide, MIN_MOVING_M_PER_S } from "../guidance/guide.js";
-import { sentence } from "../guidance/instructions.js";
+import { goalPassed, sentence } from "../guidance/instructions.js";
 import { ownVoice, speak, stopSpeaking, unlockVoice } from "../guidance/voice.js";
 import { isDriver, redraw, state, subscribe } from "../store.js";
 import { fix } from "./position.js";
@@ -22,6 +22,8 @@ const MIN_STOP_MS = 3_000;
 const DEPARTURE_RADIUS_M = 50;
 /** For so long the details of a ride stay open although the car moves. */
 const DETAILS_MS = 10_000;
+/** For so long the screen says that the car has passed its goal. */
+const PASSED_NOTE_MS = 10_000;
 
 const guide = new Guide();
 
@@ -33,6 +35,8 @@ const legTo = goal => ({
   lastSaid: "",
   /** Where the car was when it reached a stop. */
   reachedAt: /** @type {Point | null} */ (null),
+  /** When the car drove past its goal. */
+  passedAt: -Infinity,
   /** A move after this time counts as driving. */
   detailsUntil: performance.now(),
   /** When to ask, even if the vehicle has not moved. */
@@ -77,15 +81,21 @@ function update() {
   if (!goal || !from || leg.isAsking) return;
   if (goalKind() === "stop") watchDeparture(from, goal);
   if (leg.reachedAt) return;
-  if (leg.dueAt === Infinity ? guide.needsRoute(now) : now >= leg.dueAt) return void findRoute(from);
+  const isOffRoute = leg.dueAt === Infinity && guide.needsRoute(now);
+  if (isOffRoute && goalKind() !== "stop" && guide.hasPassed(goal)) {
+    [leg.passedAt, leg.lastSaid] = [now, goalPassed(goalKind())];
+    speak(leg.lastSaid, true);
+  }
+  if (isOffRoute || now >= leg.dueAt) return void findRoute(from);
   const due = ownVoice() && guide.takeAnnouncement();
   if (!due) return;
   const text = sentence(due, goalKind());
   // A new route may begin like the one before.
   if (text === leg.lastSaid && !due.isNow) return;
+  // The entry of a small roundabout, or that the goal was passed, is still being said.
+  const waits = due.next.maneuver.type === "exit roundabout" || leg.lastSaid === goalPassed(goalKind());
   leg.lastSaid = text;
-  // In a small roundabout the announcement of its entry is still being said.
-  speak(text, due.isNow && due.next.maneuver.type !== "exit roundabout");
+  speak(text, due.isNow && !waits);
 }
 
 /** @type {(from: Point, goal: Point) => number} */
@@ -137,6 +147,7 @@ export function guidance() {
     line: course?.lineFrom(doneM) ?? [position, goal],
     leftM,
     hasArrived,
+    hasPassed: now - leg.passedAt < PASSED_NOTE_MS,
     leftMs: byMapMs === null ? null : byMapMs * pace,
     goalKind: goalKind(),
     isOffRoute: guide.needsRoute(now),

@@ -1,7 +1,7 @@
 // The next manoeuvre, above a map that follows the car.
 import { guidance } from "../actions/guidance.js";
 import { now } from "../backend.js";
-import { action, street } from "../guidance/instructions.js";
+import { action, goalPassed, street } from "../guidance/instructions.js";
 import { isMuted, ownVoice, setMuted } from "../guidance/voice.js";
 import { icon } from "../parts.js";
 import { hour, span, t, way } from "../say.js";
@@ -29,6 +29,7 @@ export function directions() {
       { key: "directions", class: "directions", "aria-label": t("Directions") },
       voiceButton(),
       trouble ? h("p", { class: "directions-trouble" }, trouble) : manoeuvre(guided.outlook, guided.goalKind),
+      guided.hasPassed && h("small", null, goalPassed(guided.goalKind)),
       !isMuted() &&
         !ownVoice() &&
         !guided.isDriving &&

@@ -25,6 +25,8 @@ const METRES_PER_DEGREE_OFF = 0.15;
 const PROGRESS_WEIGHT = 0.1;
 /** A manoeuvre stays the next one for this far beyond it, so that noise does not end it early. */
 const PASSED_M = 15;
+/** A fix within this angle of the last direction of a route is beyond its end. */
+const AHEAD_DEGREES = 45;
 /** A manoeuvre this soon after another is announced with it. */
 const FOLLOWING_M = 80;
 /** A manoeuvre is announced when it becomes the next one, and at these times before it, but at least this far. */
@@ -83,7 +85,7 @@ export class Guide {
     this.#hasJumped = movedM > Math.max(drivableM, slackM);
     const cost = (/** @type {Projection} */ { awayM, heading, atM }) =>
       awayM +
-      Math.abs((((this.heading ?? heading) - heading + 540) % 360) - 180) * METRES_PER_DEGREE_OFF +
+      degreesBetween(this.heading ?? heading, heading) * METRES_PER_DEGREE_OFF +
       Math.abs(atM - this.doneM - movedM) * PROGRESS_WEIGHT;
     const [on] = this.course
       .project(fix, farthestM - toleranceM(fix), this.#matched ? this.doneM + reachM : Infinity)
@@ -115,6 +117,18 @@ export class Guide {
     return isOff && this.fix !== null && metres(this.#origin ?? this.fix, this.fix) > toleranceM(this.fix);
   }
 
+  /**
+   * Whether a vehicle that needs a new route has left the old one by its end, and not to come nearer to the goal.
+   * @param {Point} goal
+   */
+  hasPassed(goal) {
+    const { course, fix } = this;
+    if (!course || !fix || !this.#matched || this.outlook?.next.maneuver.type !== "arrive") return false;
+    const [end] = course.project(fix, course.lengthM, course.lengthM);
+    const isAhead = degreesBetween(bearing(end, fix), end.heading) < AHEAD_DEGREES;
+    return (isAhead || course.lengthM - this.doneM < PASSED_M) && metres(fix, goal) > metres(end, goal);
+  }
+
   /** @returns {Outlook | null} */
   get outlook() {
     if (!this.course) return null;
@@ -140,6 +154,9 @@ export class Guide {
     return { ...outlook, isNow: stage === WARNINGS.length };
   }
 }
+
+/** @type {(one: number, other: number) => number} of two headings */
+const degreesBetween = (one, other) => Math.abs(((one - other + 540) % 360) - 180);
 
 /** @param {Fix} fix */
 const toleranceM = fix => Math.max(MIN_TOLERANCE_M, 2 * fix.accuracy);

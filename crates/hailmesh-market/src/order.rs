@@ -33,6 +33,11 @@ impl From<RideRequest> for RideOrder {
 }
 
 impl RideOrder {
+    /// Whether a desk calls on a promise. Its fare holds whatever tariff and band have become (P31.8).
+    pub(crate) fn is_promised(&self) -> bool {
+        self.desk.as_ref().is_some_and(|desk| desk.member.is_some())
+    }
+
     /// Checks the route.
     ///
     /// # Errors

@@ -279,7 +279,11 @@ impl Driver {
         if named != step && named != CashStep::ONE {
             return refuse(RejectReason::Tariff);
         }
-        let ask = named.round(ask.total);
+        // The offer is from before the node knew its co-op's step. The rider asks again with the next one.
+        if step != shared.coop.cash_step(terms.tariff.currency) {
+            return refuse(RejectReason::Busy);
+        }
+        let ask = named.round(ask.total).min(promise.map_or(Amount::MAX, |promise| promise.fare));
         // The driver sees what a rider offers below the tariff: P9.2 binds to that.
         let profile = self.profile.as_ref();
         let is_offer = self.decides() && may_offer(body.max_fare, ask);
@@ -297,7 +301,7 @@ impl Driver {
         let limit = fare_limit(&terms.tariff, body, counter.as_ref().map(|counter| counter.body()));
         let limit = limit.map(|limit| promise.map_or(limit, |promise| limit.min(promise.fare)));
         let mut fares = limit.into_iter().flat_map(|limit| [step.round(limit), limit]);
-        match fares.find(|fare| shared.coop.allows_fare(body, *fare)) {
+        match fares.find(|fare| promise.is_some() || shared.coop.allows_fare(body, *fare)) {
             Some(fare) => {
                 Ok(Plan { offer, counter, fare, by_tariff: step.round(ask).max(fare), hold, identity })
             }

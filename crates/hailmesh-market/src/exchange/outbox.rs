@@ -44,6 +44,10 @@ pub(crate) struct Outbox {
 }
 
 impl Outbox {
+    pub(crate) fn holds_row_of(&self, slot: SlotRef) -> bool {
+        self.rows.values().any(|row| row.slot == slot)
+    }
+
     /// Adds a row; it is first due at `due`.
     #[expect(clippy::too_many_arguments, reason = "a row is all of these")]
     pub(crate) fn put(

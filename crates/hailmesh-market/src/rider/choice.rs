@@ -15,6 +15,7 @@ use super::standing::Standings;
 use super::wait::Wait;
 use crate::book::BookedDriver;
 use crate::command::RideRequest;
+use crate::coop::Ineligibility;
 use crate::journal::RideId;
 use crate::matching::{
     COMPARED_CARS_MIN, DECISION_PERIOD, DRIVE_MAX, DriverWant, Exclusion, Explain, GoingRate, Query,
@@ -180,7 +181,7 @@ pub(super) fn rank(
         class: Some(ride_request.class),
         seats: ride_request.party,
         features: ride_request.features,
-        max_fare: ride_request.max_fare,
+        max_fare: ride_request.max_fare.filter(|_| !order.is_promised()),
         hour_value: config.hour_value,
         dist_m: Some(dist_m),
         ride_time: Some(ride_time),
@@ -216,7 +217,12 @@ pub(super) fn rank(
             || is_told_far
             || drive >= DRIVE_MAX
             || is_late && ride_request.pickup_within.is_some();
-        shared.never(key, now).or(is_far.then_some(Exclusion::TooFar))
+        let is_excused = order.is_promised()
+            && booked.is_some_and(|car| shared.flaw_of(car, now) == Some(Ineligibility::OutsideBand));
+        shared
+            .never(key, now)
+            .filter(|why| !is_excused || *why != Exclusion::Level)
+            .or(is_far.then_some(Exclusion::TooFar))
     };
     let query = Query {
         near: *ride_request.from.expose(),

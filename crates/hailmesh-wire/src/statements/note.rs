@@ -120,11 +120,11 @@ codes! {
 pub struct PhoneNumber(String);
 
 impl PhoneNumber {
-    /// The number in a text as people write it, with spaces, hyphens, dots or brackets; none for anything else.
+    /// The number in a text as people write it, with spaces, hyphens, dots, slashes or brackets; none for anything else.
     #[must_use]
     pub fn from_text(text: &str) -> Option<Self> {
         let plain = Text::<64>::phone(text).ok()?;
-        Self::exact(&plain.as_str().replace([' ', '-', '.', '(', ')'], ""))
+        Self::exact(&plain.as_str().replace([' ', '-', '.', '/', '(', ')'], ""))
     }
 
     fn exact(number: &str) -> Option<Self> {

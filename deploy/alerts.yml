@@ -42,6 +42,27 @@ groups:
         annotations:
           summary: "The office on {{ $labels.instance }} cannot use its store"
           action: "Run `hailmesh doctor`. If the store is damaged, keep a copy and restore a backup."
+      - alert: DeskFails
+        expr: hailmesh_check_status{check="desk"} == 2
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The desk on {{ $labels.instance }} does not work, so bookings get no car"
+          action: "`hailmesh doctor` says why."
+      - alert: BookingsNeedClerk
+        expr: hailmesh_bookings_waiting > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Bookings on {{ $labels.instance }} wait for a clerk"
+          action: "Open the staff page, or run `hailmesh coop desk list`, and call the passengers."
+      - alert: BookingsFail
+        expr: hailmesh_bookings_failed >= 3
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} bookings on {{ $labels.instance }} have failed within a day"
+          action: "`hailmesh coop desk show ID` says why. Check that enough members are online."
       - alert: DiskFull
         expr: hailmesh_check_status{check="disk"} == 2
         for: 1m

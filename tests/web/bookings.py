@@ -25,6 +25,15 @@ CANCEL_FREE_S = 30
 TERMS = ("--time-zone", ZONE, "--office-number", "555-0100")
 INSTANTS = """async given => (await import('/app/town-time.js')).instantsOf(...given)
     .map(at => new Date(at).toISOString().slice(11, 16))"""
+BY_DESK_RULES = """async rules => {
+    const [{ deskRules, instantsOf }, say] = [await import('/app/town-time.js'), await import('/app/say.js')];
+    const before = { ...deskRules };
+    Object.assign(deskRules, rules);
+    const [at] = instantsOf('1970-01-03T05:00', rules.zone);
+    const shown = say.townTime(at, rules.zone).slice(0, 4);
+    Object.assign(deskRules, before);
+    return [at, shown];
+}"""
 MOVE = """UPDATE booking SET record = json_set(record, '$.order.pickup_at', :at, '$.status.pickup_at', :at,
     '$.deadline', :at + 900000)"""
 
@@ -89,6 +98,9 @@ def bad_times(rider):
         ("0002-01-01T05:00", ZONE, []),
     ):
         assert rider.page.evaluate(INSTANTS, [wall, zone]) == in_utc, wall
+    # The desk's offsets count where they differ from the browser's rules.
+    rules = {"zone": "Asia/Tokyo", "offsets": [{"from_ms": 0, "offset_s": 3600}]}
+    assert rider.page.evaluate(BY_DESK_RULES, rules) == [4 * 3_600_000 + 2 * DAY_MS, "5:00"]
 
 
 def promised_and_ridden(town):

@@ -31,15 +31,13 @@ from staff import Joined, look
 from town import DEADLINE_S, main
 
 ZONE, CALLER, PLATE = "America/New_York", "<b>Caller</b> One", "AB 123 CD"
-# What the field for the time makes of a text, on the evening before a change of the clocks.
-READ_TIME = """async ([zone, now, text, which]) => {
-    const [{ useTown }, { timeField }] = [await import('/staff/town-time.js'), await import('/staff/time-field.js')];
-    useTown({ time_zone: zone, now: Date.parse(now) });
-    const field = timeField();
+# What the field for the time makes of a text.
+READ_TIME = """async ([text, which]) => {
+    const field = (await import('/staff/time-field.js')).timeField();
     field.input.value = text;
-    field.element.dispatchEvent(new Event('input'));
+    await field.read().catch(() => {});
     field.element.querySelectorAll('select')[1].value = which;
-    try { return new Date(field.read()).toISOString(); } catch (error) { return error.message; }
+    return field.read().then(at => new Date(at).toISOString().slice(11), error => error.message);
 }"""
 
 
@@ -67,9 +65,11 @@ class Subscriber(http.server.HTTPServer):
         self.public, self.origin = self.key.public_key().public_bytes(*form), f"http://localhost:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
+    def subscription(self):
+        return {"endpoint": f"{self.origin}/one", "keys": {"p256dh": encode(self.public), "auth": encode(self.auth)}}
+
     def subscribe(self, node):
-        keys = {"p256dh": encode(self.public), "auth": encode(self.auth)}
-        ask(node, "PUT", "/v1/desk/push", {"subscription": {"endpoint": f"{self.origin}/one", "keys": keys}})
+        ask(node, "PUT", "/v1/desk/push", {"subscription": self.subscription()})
 
     def decrypt(self, body):
         salt, sender = body[:16], body[21:86]
@@ -208,6 +208,13 @@ def book_ahead(coop, clerk):
     clerk.reads("Birch Street → Maple Street → Pine Street → Birch Street")
     pickup_ms = coop.json("coop", "desk", "list")["items"][0]["pickup_at"]
     assert f"{datetime.datetime.fromtimestamp(pickup_ms / 1000, zoneinfo.ZoneInfo(ZONE)):%H:%M}" == "05:30"
+    clerk.press("^Edit booking")
+    clerk.page.get_by_role("dialog").get_by_label("Time", exact=True).fill("6h15")
+    clerk.page.get_by_role("dialog").get_by_label("Seats").fill("9")
+    clerk.look("desk-edit")
+    clerk.press("^Save the change")
+    expect(clerk.page.get_by_role("dialog")).to_have_count(0)
+    expect(clerk.page.get_by_role("article")).to_contain_text(re.compile("so many seats.*6:15.*Maple Street"))
     clerk.page.set_viewport_size(SIZES["phone"])
     look(clerk, "desk")
     clerk.press("^Cancel booking")
@@ -215,15 +222,22 @@ def book_ahead(coop, clerk):
     keys.press("Tab")
     keys.press("Enter")
     clerk.sees("heading", "^Cancelled")
-    for day, text, which, wanted in [
-        ("2027-03-14", "5", "", "2027-03-14T09:00"),
-        ("2027-03-14", "2:30", "", "The clocks go forward"),
-        ("2027-11-07", "130", "", "The clocks go back"),
-        ("2027-11-07", "1.30 am", "0", "2027-11-07T05:30"),
-        ("2027-11-07", "1h30", "1", "2027-11-07T06:30"),
-        ("2027-11-07", "2460", "", "Type a time"),
+    clerk.press("^Erase the caller")
+    clerk.page.get_by_role("dialog").get_by_role("button", name="Erase").click()
+    expect(clerk.page.get_by_role("article")).to_have_count(0)
+    today = datetime.datetime.now(zoneinfo.ZoneInfo(ZONE))
+    days = [today.replace(hour=0) + datetime.timedelta(ahead) for ahead in range(-7, 365)]
+    changes = {(day.replace(hour=12).dst() - day.dst()).total_seconds(): day.date() for day in days}
+    forward, back = changes[3600], changes[-3600]
+    for text, which, wanted in [
+        (f"{forward} 5", "", "09:00"),
+        (f"{forward} 2:30", "", "The clocks go forward"),
+        (f"{back} 130", "", "The clocks go back"),
+        (f"{back} 1.30 am", "0", "05:30"),
+        (f"{back} 1h30", "1", "06:30"),
+        ("2460", "", "Type a time"),
     ]:
-        assert (read := clerk.page.evaluate(READ_TIME, [ZONE, day, text, which])).startswith(wanted), (text, read)
+        assert (read := clerk.page.evaluate(READ_TIME, [text, which])).startswith(wanted), (text, read)
 
 
 def book(rider, minutes):
@@ -240,8 +254,8 @@ def promise(driver, booking):
 
 
 def a_promise(town):
-    riders, drivers = Subscriber(), Subscriber()
-    coop, clerk = found(town, HAILMESH_WEB_PUSH=f"{riders.origin},{drivers.origin}")
+    riders, drivers, clerks = Subscriber(), Subscriber(), Subscriber()
+    coop, clerk = found(town, HAILMESH_WEB_PUSH=f"{riders.origin},{drivers.origin},{clerks.origin}")
     driver, rider = Joined(town, coop), Joined(town, coop, "rider")
     asked = driver.json("enrol", "--name", "Driver One", "--licence", "L-1", "--plate", PLATE)
     coop.approve(asked["member"]["application"]["code"])
@@ -260,7 +274,10 @@ def a_promise(town):
 
     second = book(rider, 90)
     rider.stop()
+    subscribe = "async it => (await import('/staff/api.js')).ask('POST', ['desk', 'push'], it)"
+    clerk.page.evaluate(subscribe, clerks.subscription())
     restart(coop, 71)
+    clerks.wait("needs_clerk")
     riders.wait("booking_unpromised")
     clerk.press("^Show booking")
     clerk.reads("no member had promised")
@@ -280,7 +297,7 @@ def a_promise(town):
 
     promise(driver, book(rider, 600))
     coop.revoke(PLATE, "")
-    riders.wait("booking_driver_withdrew")
+    riders.wait("booking_driver_revoked")
 
     assert [len(topic) for topic in riders.topics] == [32] * 3, "each booking has one topic"
 

@@ -1,6 +1,6 @@
 // Words, times and distances in the user's language.
 import { language, t } from "./language.js";
-import { instantsOf, wallTime } from "./town-time.js";
+import { browserWallTime, deskRules, instantsOf, wallTime } from "./town-time.js";
 
 export { t } from "./language.js";
 export { fromNode } from "./from-node.js";
@@ -72,18 +72,19 @@ const MAX_CACHED_TIMES = 200;
  * @param {string | undefined} timeZone
  */
 export function townTime(at, timeZone, hasDay = false) {
-  const key = [at, timeZone, hasDay, language.locale].join();
+  const key = [at, timeZone, hasDay, language.locale, deskRules.offsets.map(one => one.offset_s)].join();
   const known = townTimes.get(key);
   if (known) return known;
   const wall = wallTime(at, timeZone);
   const isPlain = timeZone && wall === wallTime(at) && instantsOf(wall, timeZone).length === 1;
+  const knowsRules = wall === browserWallTime(at, timeZone);
   const text = when({
     ...(hasDay && { weekday: "short", day: "numeric", month: "short" }),
     hour: "numeric",
     minute: "2-digit",
-    timeZone,
-    timeZoneName: isPlain ? undefined : "short",
-  })(at);
+    timeZone: knowsRules ? timeZone : "UTC",
+    timeZoneName: isPlain || !knowsRules ? undefined : "short",
+  })(knowsRules ? at : Date.parse(`${wall}Z`));
   if (townTimes.size >= MAX_CACHED_TIMES) townTimes.clear();
   townTimes.set(key, text);
   return text;

@@ -184,6 +184,7 @@ export interface Answers {
 }
 export interface BookingsJson {
   items: BookingJson[];
+  offsets?: UtcOffsetJson[];
   time_zone?: string | null;
 }
 export interface BookingJson {
@@ -256,6 +257,11 @@ export interface VehicleJson {
   colour?: string;
   model?: string;
   plate?: string;
+}
+export interface UtcOffsetJson {
+  from_ms: number;
+  name: string;
+  offset_s: number;
 }
 export interface ErasedJson {
   forget_contacts_after: string;
@@ -333,6 +339,7 @@ export interface MemberVehicleJson {
 export interface DeskJson {
   lead_max_ms: number;
   lead_min_ms: number;
+  offsets?: UtcOffsetJson[];
   retention_days: number;
   time_zone: string;
 }
@@ -575,6 +582,7 @@ export interface OfferJson {
 export interface OpenBookingsJson {
   has_more: boolean;
   items: OpenBookingJson[];
+  offsets?: UtcOffsetJson[];
   time_zone?: string | null;
 }
 export interface OpenBookingJson {
@@ -639,6 +647,7 @@ export interface StreetJson {
 export interface PromisesJson {
   desk_silent_since?: string | null;
   items: PromiseJson[];
+  offsets?: UtcOffsetJson[];
   problem?: Message | null;
   time_zone?: string | null;
 }

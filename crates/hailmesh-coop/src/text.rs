@@ -135,3 +135,20 @@ pub(crate) mod list {
         texts.iter().map(|text| text.parse().map_err(serde::de::Error::custom)).collect()
     }
 }
+
+/// An optional value as its text.
+pub(crate) mod option {
+    use super::{Deserialize, Deserializer, Display, FromStr, Serialize, Serializer};
+
+    pub(crate) fn serialize<S: Serializer>(value: &Option<impl Display>, out: S) -> Result<S::Ok, S::Error> {
+        value.as_ref().map(ToString::to_string).serialize(out)
+    }
+
+    pub(crate) fn deserialize<'de, T: FromStr<Err: Display>, D: Deserializer<'de>>(
+        input: D,
+    ) -> Result<Option<T>, D::Error> {
+        Option::<String>::deserialize(input)?
+            .map(|text| text.parse().map_err(serde::de::Error::custom))
+            .transpose()
+    }
+}

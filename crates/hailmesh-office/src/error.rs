@@ -115,7 +115,9 @@ impl From<BookingRefusal> for CodedError {
     fn from(why: BookingRefusal) -> Self {
         match why {
             BookingRefusal::Unknown => Self::new(OfficeError::Unknown, why),
-            BookingRefusal::Over => Self::new(OfficeError::Conflict, why),
+            BookingRefusal::Over | BookingRefusal::Open | BookingRefusal::NoNewQuote => {
+                Self::new(OfficeError::Conflict, why)
+            }
             _ => Self::invalid(why),
         }
     }

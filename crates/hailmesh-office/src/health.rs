@@ -8,6 +8,7 @@ use hailmesh_node::home::check_private;
 use sqlx::sqlite::{SqliteConnectOptions, SqliteConnection, SqliteRow};
 use sqlx::{ConnectOptions as _, Connection as _, Row as _};
 
+use crate::bookings::{self, BookingCounts};
 use crate::error::{OfficeError, Result};
 use crate::store::MIGRATIONS;
 use crate::time::shown;
@@ -72,6 +73,16 @@ impl Inspection {
         let next = draft.profile(signed.number, signed.network.clone(), issuer, signed.map);
         let next = next.map_err(|why| OfficeError::Draft { path, why })?;
         Ok(Profile { issuers: signed.issuers.clone(), ..next } != *signed || contact != self.contact)
+    }
+}
+
+impl BookingCounts {
+    /// Counts the bookings in the store of a home. None if it has none that can be read.
+    pub async fn stored(dir: &Path) -> Option<Self> {
+        let mut store = connect(&dir.join(STORE_FILE)).await.ok()?;
+        let all = bookings::all(&mut store).await;
+        let _closed = store.close().await;
+        Some(Self::of(crate::now(), &all.ok()?))
     }
 }
 

@@ -11,6 +11,7 @@
 mod applications;
 mod audit;
 mod backup;
+mod bookings;
 mod compat;
 mod complaints;
 mod desk;
@@ -43,8 +44,6 @@ pub use audit::AuditEntry;
 #[doc(hidden)]
 pub use backup::{BackupRecipient, PARTIAL_FILE, last_backup};
 pub use complaints::{COMPLAINTS_MAX, Filed, OPEN_COMPLAINTS_MAX};
-#[doc(hidden)]
-pub use desk::{ClerkAction, ClerkBooking, DeskService};
 pub use draft::{DRAFT_FILE, Draft, native_relays, site_relay};
 pub use error::{CodedError, OfficeError};
 #[doc(hidden)]
@@ -62,5 +61,10 @@ pub use sessions::Session;
 pub use store::STORE_FILE;
 pub use time::{now, read_day};
 #[doc(hidden)]
-pub use time_zone::read_time_zone;
+pub use time_zone::{read_time_zone, time_zone_data_version};
 pub use warnings::Warning;
+#[doc(hidden)]
+pub use {
+    bookings::BookingCounts,
+    desk::{ACTOR_HEADER, ClerkAction, ClerkBooking, DeskService, PickupTime, TimeReading},
+};

@@ -11,7 +11,7 @@ use sqlx::Row as _;
 use sqlx::sqlite::SqliteRow;
 
 use crate::error::{CodedError, CodedResult, OfficeError, Result};
-use crate::messages::{Action, AuditDetail, StaffRefusal};
+use crate::messages::{Action, AuditDetail, StaffRefusal, StaffWarning};
 use crate::overview::{as_optional_text, as_text};
 use crate::plain::plain;
 use crate::store::{self, OfficeTransaction};
@@ -218,6 +218,12 @@ impl Office {
         let keep = sqlx::query("UPDATE revoked SET reason = ?, licence = ? WHERE serial = ?");
         keep.bind(&record.revoked_for).bind(&record.form.licence).bind(serial).execute(&mut *tx.sql).await?;
         let mut warnings = tx.member_index().await?.other_phones(&record.identity, &record.form.licence);
+        // A booking that cannot be read must not stop a revocation.
+        let bookings = tx.bookings_of(record.identity).await.unwrap_or_default().join(", ");
+        if !bookings.is_empty() {
+            let warning = StaffWarning::HasBookings { bookings };
+            warnings.push(Warning::new("has_bookings", &warning, Some(record.identity.to_string())));
+        }
         warnings.extend(tx.warnings(now).await?);
         Ok(Member {
             warnings,

@@ -1,13 +1,17 @@
 //! What the office tells its staff and prints for riders, as codes with arguments. `web/words/` has each code in every
 //! language. Days are `YYYY-MM-DD`.
 
+use hailmesh_coop::booking::BookingAlert;
 use hailmesh_coop::{OfficeRefusal, REVOKED_MAX};
 use hailmesh_node::market::codes::Objection;
 use hailmesh_types::{Message, messages};
 
 /// The refusals of other crates that a clerk can meet at the desk.
 const DESK_CODES: &[(&str, &[&str])] = &[
-    ("booking_too_soon", &[]),
+    ("booking_in_the_past", &[]),
+    ("booking_is_firm", &[]),
+    ("booking_is_open", &[]),
+    ("booking_no_new_quote", &[]),
     ("booking_too_far_ahead", &[]),
     ("booking_over", &[]),
     ("ride_too_long", &[]),
@@ -21,6 +25,8 @@ pub fn codes() -> Vec<(&'static str, &'static [&'static str])> {
     let own = [
         StaffRefusal::CODES,
         DeskRefusal::CODES,
+        DeskRemark::CODES,
+        BookingAlert::CODES,
         Objection::CODES,
         DESK_CODES,
         StaffWarning::CODES,
@@ -76,6 +82,22 @@ messages! {
     pub(crate) enum DeskRefusal {
         Failed { why: String } = "desk_failed" => format!("the desk could not do this: {why}"),
         FeeRisen = "cancel_fee_risen" => "cancelling costs more by now: tell the caller, and cancel again",
+        BadPhone = "caller_phone" => "this number cannot be dialled: correct it, or leave it out",
+        BadTime = "pickup_time" =>
+            r#"expected 05:00, 1730, "tomorrow 05:00", "2027-03-28 05:00", 2027-03-28T05:00+01:00 or +45m"#,
+    }
+}
+
+messages! {
+    /// What a clerk should know of a booking while its caller is on the line.
+    pub(crate) enum DeskRemark {
+        Duplicate { booking: String } = "remark_duplicate" =>
+            format!("this number has another open booking near that time: {booking}"),
+        SameTime { count: usize } = "remark_same_time" =>
+            format!("other open bookings within 15 minutes of that time: {count}"),
+        PhoneDoubtful = "remark_phone" => "this does not look like a whole phone number: read it back",
+        ManySeats = "remark_seats" => "few vehicles have so many seats: count on a car only once a member has promised",
+        DriverUntold = "remark_driver_untold" => "the driver has not heard of the cancellation yet, and may still come",
     }
 }
 
@@ -104,6 +126,10 @@ messages! {
             format!("This phone was revoked as {member}.{}", reason_sentence(*has_reason, reason)),
         RevokedLicence { member: MemberDescription, has_reason: bool, reason: String } = "revoked_licence" =>
             format!("This licence was revoked as {member}.{}", reason_sentence(*has_reason, reason)),
+        HasBookings { bookings: String } = "has_bookings" => format!(
+            "This driver has bookings: {bookings}. The desk replaces the car unless the passenger is on board. Call \
+             the passengers."
+        ),
         ChangesMember { member: MemberDescription } = "changes_member" =>
             format!("This phone belongs to {member}. Approving replaces those details."),
         SameLicence { member: MemberDescription } = "same_licence" => format!(
@@ -135,6 +161,16 @@ messages! {
         Revoked = "revoked" => "Revoked",
         Erased = "erased" => "Erased",
         ClosedComplaint = "closed_complaint" => "Closed complaint",
+        Booked = "booked" => "Booked",
+        EditedBooking = "edited_booking" => "Edited booking",
+        RequotedBooking = "requoted_booking" => "Requoted booking",
+        CancelledBooking = "cancelled_booking" => "Cancelled booking",
+        AcknowledgedBooking = "acknowledged_booking" => "Acknowledged booking",
+        ErasedBooking = "erased_booking" => "Erased booking",
+        AcceptedBill = "accepted_bill" => "Accepted bill",
+        DeclinedBill = "declined_bill" => "Declined bill",
+        WroteToDriver = "wrote_to_driver" => "Wrote to driver",
+        ChangedDestination = "changed_destination" => "Changed destination",
         SignedProfile = "signed_profile" => "Signed profile",
         ReplacedToken = "replaced_token" => "Replaced token",
         MadeLink = "made_link" => "Made link",
@@ -174,6 +210,7 @@ messages! {
         UnknownSerial = "audit_unknown_serial" => "no member has this serial",
         Application { code: String } = "audit_application" => format!("application {code}"),
         Complaint { id: String } = "audit_complaint" => format!("complaint {id}"),
+        Booking { booking: String } = "audit_booking" => format!("booking {booking}"),
         Profile { number: u64, has_new_issuer: bool } = "audit_profile" =>
             format!("number {number}{}", if *has_new_issuer { ", with a new issuer" } else { "" }),
         Link { clerk: String } = "audit_link" => format!("for {clerk}"),

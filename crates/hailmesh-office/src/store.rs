@@ -20,11 +20,12 @@ use crate::time::{column, now};
 /// Name of the store in the home.
 pub const STORE_FILE: &str = "office.sqlite";
 /// The files of `migrations/office`. The macro of sqlx would compile SQLite a second time.
-pub(crate) const MIGRATIONS: [(i64, &str, &str); 4] = [
+pub(crate) const MIGRATIONS: [(i64, &str, &str); 5] = [
     (1, "members", include_str!("../../../migrations/office/0001_members.sql")),
     (2, "staff", include_str!("../../../migrations/office/0002_staff.sql")),
     (3, "audit_codes", include_str!("../../../migrations/office/0003_audit_codes.sql")),
     (4, "bookings", include_str!("../../../migrations/office/0004_bookings.sql")),
+    (5, "booking_changes", include_str!("../../../migrations/office/0005_booking_changes.sql")),
 ];
 /// How long a process waits for the transaction of another.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(20);
@@ -66,6 +67,8 @@ pub(crate) async fn mark_as_copy(path: &Path) -> Result<()> {
     let mark = sqlx::query("UPDATE office SET copied_at = coalesce(copied_at, ?)").bind(column(now()));
     mark.execute(&mut *sql).await?;
     sqlx::query("DELETE FROM session").execute(&mut *sql).await?;
+    let hold = sqlx::query("UPDATE booking SET record = json_set(record, '$.is_restored', json('true'))");
+    hold.execute(&mut *sql).await?;
     sql.commit().await?;
     pool.close().await;
     Ok(())

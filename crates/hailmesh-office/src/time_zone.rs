@@ -1,13 +1,16 @@
 //! The town's time zone. It is in `coop.toml`, but no part of the signed profile.
 
 use std::io::ErrorKind;
+use std::path::PathBuf;
 
+use hailmesh_coop::booking::TownClock;
 use hailmesh_node::home::{SMALL_FILE_LIMIT, read_within};
 use hailmesh_types::plain_text;
 use jiff::tz::TimeZone;
 use serde::Deserialize;
 
 use crate::error::{OfficeError, Result};
+use crate::time::{column, shown};
 use crate::{DRAFT_FILE, Office};
 
 #[derive(Deserialize)]
@@ -35,7 +38,29 @@ pub(crate) fn name_of(zone: &TimeZone) -> &str {
     zone.iana_name().unwrap_or("UTC")
 }
 
+/// A text file of the package tzdata.
+fn data_file(name: &str) -> Option<String> {
+    let folder = std::env::var_os("TZDIR").map_or_else(|| "/usr/share/zoneinfo".into(), PathBuf::from);
+    std::fs::read_to_string(folder.join(name)).ok()
+}
+
+/// The version of this machine's time zone rules, such as `2026c`.
+#[must_use]
+pub fn time_zone_data_version() -> Option<String> {
+    Some(data_file("tzdata.zi")?.lines().next()?.strip_prefix("# version ")?.to_owned())
+}
+
 impl Office {
+    /// The country of the town's time zone, whose phone numbers need no country code.
+    pub(crate) fn country(&self) -> Option<phonenumber::country::Id> {
+        let (zone, table) = (self.time_zone_name().ok()?, data_file("zone.tab")?);
+        table.lines().find(|line| line.split('\t').nth(2) == Some(&zone))?.get(..2)?.parse().ok()
+    }
+
+    pub(crate) fn town_clock(&self) -> Result<TownClock> {
+        Ok(TownClock::of(&self.time_zone()?, shown(column(crate::now()))))
+    }
+
     /// That of `coop.toml`, or else the machine's. A mistake in another line of the file does not stop the desk.
     ///
     /// # Errors

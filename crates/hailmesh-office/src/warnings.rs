@@ -24,8 +24,8 @@ const CLOCK_REPORTS_MIN: usize = 2;
 #[derive(Clone, Serialize)]
 #[non_exhaustive]
 pub struct Warning {
-    /// Of a driver: `revoked_phone`, `revoked_licence`, `changes_member`, `same_licence` or `same_plate`. Of the
-    /// office, where a revocation may not take effect: `restored` or `clock`.
+    /// Of a driver: `revoked_phone`, `revoked_licence`, `changes_member`, `same_licence`, `same_plate` or
+    /// `has_bookings`. Of the office, where a revocation may not take effect: `restored` or `clock`.
     pub kind: &'static str,
     /// The warning in sentences.
     pub text: String,
@@ -36,7 +36,7 @@ pub struct Warning {
 }
 
 impl Warning {
-    fn new(kind: &'static str, warning: &StaffWarning, member: Option<String>) -> Self {
+    pub(crate) fn new(kind: &'static str, warning: &StaffWarning, member: Option<String>) -> Self {
         let message = warning.message();
         Self { kind, text: message.text.clone(), message, member }
     }

@@ -1,16 +1,16 @@
 // One booking: what a clerk reads out, and what a clerk can do with it.
 
-import { cancelDialog, changeDialog, messageDialog, textDialog } from "./booking-dialogs.js";
+import { cancelDialog, changeDialog, editDialog, eraseDialog, messageDialog, textDialog } from "./booking-dialogs.js";
 import { act, estimate, isFirm, isOver, lastWarning, route, stateName, sumOf, wording } from "./desk-api.js";
 import { action, alertLine, box, button, draw, el, facts, plate, save, typed } from "./parts.js";
 import { townTime } from "./town-time.js";
 import { fromOffice, span, t } from "./words.js";
 
-/** @import { Booking } from "./desk-api.js" */
+/** @import { Booking, DeskSummary } from "./desk-api.js" */
 /** @import { Child, Shell } from "./parts.js" */
 
-/** Each part is drawn by itself, so that a car that moves takes the focus from no button. @param {Booking} booking @param {Shell} shell */
-export function bookingCard(booking, shell) {
+/** Each part is drawn by itself, so that a car that moves takes the focus from no button. @param {Booking} booking @param {Shell} shell @param {DeskSummary} summary */
+export function bookingCard(booking, shell, summary) {
   const heading = el("h2", { tabindex: "-1", "aria-live": "polite" });
   const [warning, large, details, arrival, talk, alert] = [
     box("warning stack"),
@@ -25,6 +25,11 @@ export function bookingCard(booking, shell) {
     [button(t("Text to pass on"), "", () => textDialog(booking, shell)), () => !isOver(booking)],
     [button(t("Write to the driver"), "", () => messageDialog(booking, shell)), () => isFirm(booking)],
     [button(t("Change destination"), "", () => changeDialog(booking, shell)), () => booking.can_change],
+    [
+      button(t("Edit booking"), "", () => editDialog(booking, summary, shell)),
+      () => !isOver(booking) && !isFirm(booking),
+    ],
+    [button(t("Erase the caller"), "stop", () => eraseDialog(booking, shell)), () => isOver(booking)],
     [button(t("Save receipt"), "", () => saveReceipt(booking)), () => booking.ride.receipt],
     [
       button(t("Cancel booking"), "stop", () => cancelDialog(() => booking, shell)),
@@ -45,8 +50,12 @@ export function bookingCard(booking, shell) {
     booking = newest;
     const { state, ride, messages, bill, car, fare } = booking;
     draw(heading, stateName(booking), () => [stateName(booking)]);
-    draw(warning, [booking.needs_clerk, booking.news_count, bill, messages], () => attention(booking, deciding));
-    draw(large, [state, car, fare], () => [readOut(booking)]);
+    draw(
+      warning,
+      [booking.needs_clerk, booking.news_count, booking.alerts, booking.remarks, booking.new_quote, bill, messages],
+      () => attention(booking, deciding),
+    );
+    draw(large, [state, car, fare, booking.quote], () => [readOut(booking)]);
     draw(
       details,
       [state, car, booking.order, booking.change, booking.needs_clerk, ride.driver_name, ride.driver_phone],
@@ -79,26 +88,34 @@ export function bookingCard(booking, shell) {
 
 /** @param {Booking} booking @param {(label: string, name: string, more?: object) => HTMLElement} deciding @returns {Child[]} */
 function attention(booking, deciding) {
-  const { bill, messages, news_count } = booking;
+  const { bill, messages, news_count, alert_count: alerts, new_quote: newQuote } = booking;
   const [warning, last] = [lastWarning(booking), messages.at(-1)];
   const sum = sumOf(booking, bill?.total ?? 0);
   const lines = [
     booking.needs_clerk && warning && `${warning} ${t("Tell the passenger how the booking stands now.")}`,
+    ...[...(booking.needs_clerk ? booking.alerts : []), ...booking.remarks].map(fromOffice),
+    newQuote && `${t("New quote")}: ${estimate(newQuote)}`,
     booking.needs_clerk && last?.own === false && `${t("Driver")}: ${wording(last)}`,
     bill && t("The driver asks for {sum}. Ask the passenger before you agree.", { sum }),
     ...(bill?.objections.map(fromOffice) ?? []),
   ];
   const isWaiting = bill && !isOver(booking);
-  if (!booking.needs_clerk && !bill) return [];
   return [
     ...lines.map(line => line && el("p", {}, line)),
-    box(
-      "row",
-      bill && deciding(t("Agree to {sum}", { sum }), "accept_bill", { total: bill.total }),
-      isWaiting
-        ? deciding(t("Decline the bill"), "decline_bill")
-        : booking.needs_clerk && deciding(t("Acknowledge"), "acknowledge", { news_count, messages: messages.length }),
-    ),
+    (booking.needs_clerk || bill || newQuote) &&
+      box(
+        "row",
+        newQuote && deciding(t("The passenger agrees"), "requote", { max_fare: newQuote.max_fare }),
+        bill && deciding(t("Agree to {sum}", { sum }), "accept_bill", { total: bill.total }),
+        isWaiting
+          ? deciding(t("Decline the bill"), "decline_bill")
+          : booking.needs_clerk &&
+              deciding(booking.is_unconfirmed ? t("Confirm: a car is needed") : t("Acknowledge"), "acknowledge", {
+                news_count,
+                alerts,
+                messages: messages.length,
+              }),
+      ),
   ];
 }
 

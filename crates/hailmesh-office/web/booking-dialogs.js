@@ -1,13 +1,14 @@
 // What a clerk confirms or types for one booking. A refresh leaves a dialog alone.
 
 import { ask } from "./api.js";
+import { callForm } from "./call-form.js";
 import { act, estimate, route, stateName, sumOf } from "./desk-api.js";
 import { button, dialog, el, field, form, sentence, typed } from "./parts.js";
 import { placeField } from "./place-field.js";
 import { townTime } from "./town-time.js";
 import { t } from "./words.js";
 
-/** @import { Booking } from "./desk-api.js" */
+/** @import { Booking, DeskSummary } from "./desk-api.js" */
 /** @import { Child, Shell } from "./parts.js" */
 
 /** @param {Shell} shell @param {{ title: string, label: string, style?: string, work: () => Promise<unknown> }} what @param {Child[]} children */
@@ -101,4 +102,26 @@ export function changeDialog(booking, shell) {
   }
   to.input.addEventListener("keydown", event => event.key === "Enter" && total === undefined && event.preventDefault());
   formDialog(shell, { title: t("Change destination"), label: t("Ask the driver"), work }, to.element, quoted);
+}
+
+/** @param {Booking} booking @param {DeskSummary} summary @param {Shell} shell */
+export function editDialog(booking, summary, shell) {
+  dialog(t("Edit booking"), close =>
+    callForm(summary, { booked: () => shell.refresh().then(close), clear: close, showPlaces() {} }, booking),
+  );
+}
+
+/** @param {Booking} booking @param {Shell} shell */
+export function eraseDialog(booking, shell) {
+  const { phone } = booking.order;
+  async function work() {
+    const { erased } = await (await ask("POST", ["desk", "erase"], { text: phone })).json();
+    if (erased === 0) await act(booking, "erase");
+  }
+  const outcome = t("This erases the booking, and all others with its phone number. It cannot be undone.");
+  formDialog(
+    shell,
+    { title: t("Erase the caller"), label: t("Erase the caller"), style: "grave", work },
+    el("p", { tabindex: "-1", autofocus: "" }, outcome),
+  );
 }

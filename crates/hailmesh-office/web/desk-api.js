@@ -10,6 +10,7 @@ import { money, t } from "./words.js";
  * @typedef {object} DeskSummary
  * @property {number} now
  * @property {string | null} time_zone None if coop.toml names no valid one.
+ * @property {{ from_ms: number, offset_s: number }[]} offsets That zone by the desk's rules.
  * @property {string[]} classes
  * @property {number} waiting Bookings that need a clerk.
  * @property {string | null} problem
@@ -54,6 +55,11 @@ import { money, t } from "./words.js";
  * @property {Order} order
  * @property {boolean} is_call
  * @property {boolean} needs_clerk
+ * @property {import("./words.js").Message[]} alerts
+ * @property {number} alert_count
+ * @property {boolean} is_unconfirmed
+ * @property {Quote | null} new_quote
+ * @property {import("./words.js").Message[]} remarks
  * @property {Ride} ride
  * @property {{ total: number, objections: import("./words.js").Message[] } | null} bill
  * @property {{ own: boolean, phrase: string | null, text: string }[]} messages
@@ -86,8 +92,9 @@ export const route = ({ from, via, to }) =>
   [from, ...via, to].map(({ label, lat, lon }) => label || `${lat.toFixed(4)}, ${lon.toFixed(4)}`).join(" → ");
 
 /** @param {Booking} booking */
-export const stateName = ({ state, is_cancelling: isCancelling }) =>
+export const stateName = ({ state, is_cancelling: isCancelling, is_unconfirmed: isUnconfirmed }) =>
   ({
+    restored: t("Restored, not confirmed"),
     cancelling: t("Cancelling"),
     noted: t("Noted, no driver yet"),
     promised: t("Promised, not firm yet"),
@@ -98,7 +105,7 @@ export const stateName = ({ state, is_cancelling: isCancelling }) =>
     completed: t("Completed"),
     cancelled: t("Cancelled"),
     failed: t("Failed"),
-  })[isCancelling ? "cancelling" : state] ?? state;
+  })[isCancelling ? "cancelling" : isUnconfirmed ? "restored" : state] ?? state;
 
 /** The last thing that has gone wrong, if any. @param {Booking} booking */
 export function lastWarning({ news }) {
@@ -114,6 +121,7 @@ export function lastWarning({ news }) {
     contact_lost: t("Contact with the car is lost. Ask the driver what happened."),
   };
   return news
+    .slice(news.lastIndexOf("noted") + 1)
     .map(one => warnings[one])
     .filter(Boolean)
     .at(-1);

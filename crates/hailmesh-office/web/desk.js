@@ -39,7 +39,7 @@ export function desk(shell) {
 
   /** @param {Booking} booking */
   function open(booking) {
-    card = bookingCard(booking, shell);
+    card = bookingCard(booking, shell, summary);
     current.replaceChildren(card.element);
     card.focus();
     showPlaces([]);

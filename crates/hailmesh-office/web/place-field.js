@@ -10,8 +10,8 @@ import { t } from "./words.js";
 const LABEL_CHARACTERS_MAX = 200;
 let fields = 0;
 
-/** @param {string} label @param {() => void} changed @param {() => Place | undefined} near */
-export function placeField(label, changed, near) {
+/** @param {string} label @param {() => void} changed @param {() => Place | undefined} near @param {Place} [first] */
+export function placeField(label, changed, near, first) {
   const id = `places-${++fields}`;
   const input = el("input", {
     role: "combobox",
@@ -23,8 +23,8 @@ export function placeField(label, changed, near) {
   const [list, remark] = [el("ul", { id, role: "listbox", class: "places", hidden: "" }), el("small")];
   /** @type {Found[]} */
   let found = [];
-  /** @type {Place | undefined} */
-  let place;
+  let place = first;
+  if (first) input.value = first.label || `${first.lat}, ${first.lon}`;
   /** @type {Promise<void> | undefined} */
   let searching;
   let [marked, searched] = [0, ""];

@@ -5,10 +5,11 @@ import { applications } from "./applications.js";
 import { auditList } from "./audit.js";
 import { complaints } from "./complaints.js";
 import { deskAlerts } from "./desk-alerts.js";
+import { pushSwitch } from "./desk-push.js";
 import { desk } from "./desk.js";
 import { members } from "./members.js";
 import { action, alertLine, box, button, draw, el, languageField, warningLine } from "./parts.js";
-import { useTown } from "./town-time.js";
+import { timeWarnings, useTown } from "./town-time.js";
 import { t } from "./words.js";
 
 /** @typedef {import("./api.js").Summary} Summary */
@@ -102,6 +103,7 @@ export function signedInPage({ refresh, signOut, redraw }) {
       report,
       actWarnings,
       screens,
+      pushSwitch(),
       languageField(redraw),
     ),
     isAtDesk: () => !deskScreen.element.hidden,
@@ -126,7 +128,9 @@ export function signedInPage({ refresh, signOut, redraw }) {
       const { clerk, warnings } = summary;
       name.textContent = summary.name;
       who.textContent = clerk ? t("Staff · {clerk}", { clerk }) : t("Staff");
-      draw(officeWarnings, [clerk, warnings], () => [
+      const ofTime = timeWarnings();
+      draw(officeWarnings, [clerk, warnings, ofTime], () => [
+        ...ofTime.map(text => text && el("p", { class: "warning" }, text)),
         !clerk &&
           el(
             "p",

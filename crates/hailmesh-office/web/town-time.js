@@ -1,49 +1,59 @@
-// Times as the town has them, wherever the clerk's device is and whatever its clock says.
+// Times by the desk's clock and time zone rules, whatever those of the clerk's device say.
 
-import { language } from "./words.js";
+import { language, span, t } from "./words.js";
 
 /** @typedef {import("./desk-api.js").DeskSummary} DeskSummary */
 
-export const DAY_MS = 86_400_000;
+export const [DAY_MS, DAYS_AHEAD_MAX] = [86_400_000, 30];
+/** Clocks that differ by more get a warning. */
+const CLOCK_TOLERANCE_MS = 300_000;
 
-let town = { zone: "UTC", aheadMs: 0 };
+let town = { zone: "UTC", aheadMs: 0, offsets: /** @type {DeskSummary["offsets"]} */ ([]) };
 
 /** @param {DeskSummary} summary */
-export function useTown({ time_zone: zone, now }) {
-  town = { zone: zone ?? "UTC", aheadMs: now - Date.now() };
+export function useTown({ time_zone: zone, now, offsets }) {
+  town = { zone: zone ?? "UTC", aheadMs: now - Date.now(), offsets };
 }
 
 export const now = () => Date.now() + town.aheadMs;
 
-/** @param {number} ms @param {Intl.DateTimeFormatOptions} [more] */
-export const townTime = (ms, more) =>
-  new Date(ms).toLocaleString(language.locale, {
+/** What the town's clocks show at an instant, counted as if it were UTC. @param {number} ms */
+export const wallClock = ms =>
+  ms + 1_000 * (town.offsets.filter((one, at) => at === 0 || one.from_ms <= ms).at(-1)?.offset_s ?? 0);
+
+/** @param {number} wall @param {Intl.DateTimeFormatOptions} [more] */
+export const wallDay = (wall, more) =>
+  new Date(wall).toLocaleString(language.locale, {
     weekday: "short",
     day: "numeric",
     month: "short",
-    hour: "numeric",
-    minute: "2-digit",
-    timeZone: town.zone,
+    timeZone: "UTC",
     ...more,
   });
 
-/** What the town's clocks show at an instant, counted as if it were UTC. @param {number} ms */
-export function wallClock(ms) {
-  // Swedish writes dates as ISO 8601 does.
-  return Date.parse(`${new Date(ms).toLocaleString("sv", { timeZone: town.zone }).replace(" ", "T")}Z`);
+/** @param {number} ms */
+export const townTime = ms => wallDay(wallClock(ms), { hour: "numeric", minute: "2-digit" });
+
+/** @param {number} ms */
+function hasOtherOffset(ms) {
+  try {
+    const shown = (/** @type {number} */ at, /** @type {string} */ timeZone) =>
+      new Date(at).toLocaleString("sv", { timeZone });
+    return shown(ms, town.zone) !== shown(wallClock(ms), "UTC");
+  } catch {
+    // An old browser lacks new names.
+    return false;
+  }
 }
 
-/** The instants at which the clocks show this: none or two on the day of a change. @param {number} wall */
-export function instantsOf(wall) {
-  const offsets = new Set([wall - DAY_MS, wall + DAY_MS].map(ms => wallClock(ms) - ms));
-  return [...offsets].map(offset => wall - offset).filter(ms => wallClock(ms) === wall);
-}
-
-/** Reads 5, 530, 17:30, 17.30, 17h30 or 5:30 pm as milliseconds after midnight. @param {string} text */
-export function readTimeOfDay(text) {
-  const [, hours, minutes = "0", half] =
-    /^(\d{1,2})[:.h ]?([0-5]\d)? ?(?:([ap])\.?m?\.?)?$/.exec(text.toLowerCase()) ?? [];
-  if (!hours || Number(hours) > (half ? 12 : 23)) return undefined;
-  const hour = half ? (Number(hours) % 12) + (half === "p" ? 12 : 0) : Number(hours);
-  return (hour * 60 + Number(minutes)) * 60_000;
-}
+/** Where this device disagrees with the desk. Either may be wrong. */
+export const timeWarnings = () => [
+  Math.abs(town.aheadMs) > CLOCK_TOLERANCE_MS &&
+    t("The desk's clock differs from this device's by {time}. If the desk's is wrong, cars come at the wrong time.", {
+      time: span(Math.abs(town.aheadMs)),
+    }),
+  [now(), now() + DAYS_AHEAD_MAX * DAY_MS].some(hasOtherOffset) &&
+    t("The desk and this browser have different rules for {zone}. The desk's count: update its package tzdata.", {
+      zone: town.zone,
+    }),
+];

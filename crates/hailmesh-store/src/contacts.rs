@@ -21,18 +21,21 @@ pub enum EndedRides {
     /// As `Before`, for a desk: a rider's slots lose every secret, since their places and names are those of callers.
     #[doc(hidden)]
     AllSecretsBefore(Timestamp),
+    /// As `AllSecretsBefore`, for one ride.
+    #[doc(hidden)]
+    AllSecretsOf(RideId),
 }
 
 impl EndedRides {
     /// Whether a rider's slots lose every secret.
     pub(crate) const fn takes_all_secrets(self) -> bool {
-        matches!(self, Self::AllSecretsBefore(_))
+        matches!(self, Self::AllSecretsBefore(_) | Self::AllSecretsOf(_))
     }
 
     /// The first and the last id that a chosen ride can have.
     pub(crate) fn ids(self) -> [RideId; 2] {
         match self {
-            Self::One(ride) => [ride, ride],
+            Self::One(ride) | Self::AllSecretsOf(ride) => [ride, ride],
             Self::All | Self::Before(_) | Self::AllSecretsBefore(_) => {
                 [[0; 16], [0xff; 16]].map(RideId::from_bytes)
             }
@@ -43,7 +46,7 @@ impl EndedRides {
     pub(crate) const fn before_ms(self) -> u64 {
         match self {
             Self::Before(time) | Self::AllSecretsBefore(time) => time.as_millis(),
-            Self::All | Self::One(_) => Timestamp::MAX.as_millis() + 1,
+            Self::All | Self::One(_) | Self::AllSecretsOf(_) => Timestamp::MAX.as_millis() + 1,
         }
     }
 }

@@ -32,7 +32,6 @@ mod map;
 mod office_client;
 pub mod output;
 mod page;
-mod pickup_time;
 pub mod receipt_report;
 pub mod signals;
 pub mod telemetry;

@@ -162,7 +162,8 @@ async fn bookings_are_checked_and_outlast_a_restore_and_a_damaged_journal() {
     }
     assert_eq!(book(&question(4, 45)).await, "200 noted");
     let (coop, at) = (office.link.root, Clock::start().now());
-    let board = BoardQuestion { coop, at, promises: Vec::new(), area: None, skip: 0, push: None };
+    let board =
+        BoardQuestion { coop, at, promises: Vec::new(), kept: Vec::new(), area: None, skip: 0, push: None };
     let stranger = json!(Sealed::new(&SigningKey::from_bytes(&[7; 32]), &board));
     assert_eq!(post(&office, PROMISES_PATH, &stranger).await, "403 not_a_member");
     assert_eq!(post(&office, "/staff/api/desk/bookings", &question(20, 600)).await, "401 sign_in_needed");
@@ -179,8 +180,150 @@ async fn bookings_are_checked_and_outlast_a_restore_and_a_damaged_journal() {
     assert_eq!(book(&question(20, 600)).await, "503 office_failed");
     assert_eq!(book(&question(4, 45)).await, "503 office_failed", "its rider must not count on a car");
     fs::remove_file(journal).unwrap();
-    until(async || json!(doctor(&office, "desk")), |result| result == "ok").await;
+    until(async || json!(doctor(&office, "desk")), |result| result == "warning").await;
     assert_eq!(office.run(&["desk", "list"])["total"], 3);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[cfg_attr(any(lacks = "time", lacks = "faketime"), ignore = "slow; set HAILMESH_TEST_ALL=1; needs faketime")]
+async fn a_clock_that_jumps_a_year_and_back_ends_and_erases_nothing() {
+    let mut office = Office::init("jump");
+    let (file, preload) = (office.place.path("clock"), format!("LD_PRELOAD={}", crate::machine::faketime()));
+    let set_clock = |offset: &str| {
+        let next = file.with_extension("next");
+        fs::write(&next, offset).and_then(|()| fs::rename(next, &file)).unwrap();
+    };
+    set_clock("+0");
+    let source = format!("FAKETIME_TIMESTAMP_FILE={}", text(&file));
+    office.place.go_through(&[
+        "env",
+        &preload,
+        "FAKETIME_DONT_FAKE_MONOTONIC=1",
+        "FAKETIME_NO_CACHE=1",
+        &source,
+    ]);
+    let serving = office.serve();
+    let driver = Person::joined(&office.link, "driver");
+    driver.enrol(&office);
+    let [ahead, ended] = ["+3h", "+9h"].map(|time| call(&office, &["--pickup-at", time]));
+    driver.run(&["booking", "promise", id(&ahead)]);
+    office.run(&["desk", "cancel", id(&ended)]);
+    let firm = call(&office, &[]);
+    // The relay and the desk's node each log a jump.
+    for (offset, jumps) in [("+365d", 2), ("+0", 4)] {
+        set_clock(offset);
+        until(async || json!(serving.stderr().matches("has moved by").count()), |count| *count == jumps)
+            .await;
+    }
+    drive(&office, &driver, &firm).await;
+    assert_eq!(office.run(&["desk", "show", id(&ahead)])["news"], json!(["noted", "promised"]));
+    assert_eq!(office.run(&["desk", "list"])["total"], 3);
+    assert_eq!(call(&office, &[])["state"], "firm");
+}
+
+fn codes(messages: &Value) -> Vec<&str> {
+    messages.as_array().expect("a list").iter().filter_map(|one| one["code"].as_str()).collect()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restored_desk_holds_its_bookings_and_learns_what_riders_know() {
+    let office = Office::init("restored");
+    let (home, serving) = (office.place.home("relay"), office.serve());
+    let rider = Person::joined(&office.link, "rider");
+    let book = |time| rider.run(&["ride", "request", "--from", FROM, "--to", TO, "--pickup-at", time]);
+    let (called, _cancelled) = (call(&office, &["--pickup-at", "in 20 minutes"]), book("+3h"));
+    office.run(&["backup", "backup"]);
+    rider.run(&["booking", "cancel"]);
+    let later = book("+5h");
+    serving.kill();
+    assert_eq!(doctor(&office, "desk"), "failed", "a booking is due");
+    fs::remove_dir_all(&home).unwrap();
+    fs::rename(office.place.path("backup"), &home).unwrap();
+    let serving = office.serve();
+
+    assert_eq!(rider.run(&["booking", "show"])["boarding_code"], later["boarding_code"]);
+    let all = office.run(&["desk", "list"])["items"].take();
+    let seen = |at: usize| json!([all[at]["state"], all[at]["needs_clerk"], all[at]["is_unconfirmed"]]);
+    assert_eq!(
+        json!([0, 1, 2].map(seen)),
+        json!([["noted", true, true], ["noted", true, false], ["cancelled", false, false]])
+    );
+    until(async || doctor(&office, "desk"), |result| result == "warning").await;
+    assert!(crate::machine::api_answer(&home, "/metrics").contains("\nhailmesh_bookings_waiting "));
+    assert!(serving.stderr().contains("booking_may_have_car"));
+    assert_eq!(office.run(&["desk", "acknowledge", id(&called)])["is_unconfirmed"], false);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_revoked_driver_loses_a_firm_booking_whose_caller_is_then_erased() {
+    let office = Office::init("revoked-desk");
+    let (home, _serving) = (office.place.home("relay"), office.serve());
+    let driver = Person::joined(&office.link, "driver");
+    driver.enrol_with(&office, "HM 1");
+    let ridden = call(&office, &[]);
+    drive(&office, &driver, &ridden).await;
+    let firm = call(&office, &[]);
+    assert!(office.place.refused(0, &["coop", "revoke", "HM 1"]).contains(id(&firm)));
+    let replaced = shown(&office, &firm, |one| one["state"] == "searching").await;
+    assert_eq!(codes(&replaced["alerts"]), ["booking_driver_revoked"]);
+    office.run(&["erase", "HM 1"]);
+    shown(&office, &ridden, |one| one["car"].is_null() && one["ride"]["driver_name"].is_null()).await;
+
+    assert!(office.place.refused(1, &["coop", "desk", "erase", "+1 212 555 0177"]).contains(id(&firm)));
+    office.run(&["desk", "cancel", id(&firm)]);
+    assert_eq!(office.run(&["desk", "erase", "+1 212 555 0177"])["erased"], 2);
+    assert_eq!(files_with_details(&home), [""; 0]);
+    let log = office.run(&["audit"])["items"].take();
+    let about = log.as_array().unwrap().iter().filter(|one| one["message"]["args"]["booking"] == id(&firm));
+    assert!(about.clone().all(|one| one["by"]["code"] == "by_terminal"));
+    assert!(about.map(|one| &one["action"]).eq(["erased_booking", "cancelled_booking", "booked"]), "{log}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_clerk_hears_of_odd_numbers_duplicates_and_new_prices_and_can_correct_a_booking() {
+    let office = Office::init("clerks");
+    let (file, _serving) = (office.place.home("relay").join("coop.toml"), office.serve());
+    let set = |key: &str, value: &str| {
+        let text = fs::read_to_string(&file).unwrap();
+        fs::write(&file, text.replace(&format!("\n{key} = "), &format!("\n{key} = {value} # "))).unwrap();
+    };
+    set("time_zone", "'Asia/Jakarta'");
+    let args = |phone, time| {
+        ["coop", "desk", "book", "--from", FROM, "--to", TO, "--phone", phone, "--pickup-at", time]
+    };
+    let book = |phone, time| office.run(&args(phone, time)[1..]);
+    for phone in ["O8125550O177", "0812555O177", "call me"] {
+        assert!(office.place.refused(2, &args(phone, "+2h")).contains("cannot be dialled"));
+    }
+    let first = book("+62 812 5550 0188", "tomorrow 17h30");
+    assert_eq!(first["pickup_at"].as_u64().unwrap() % 86_400_000, 630 * 60_000);
+    let second = book("0812/5550-0188 ext 12", "tomorrow 5:30 p.m.");
+    assert_eq!(codes(&second["remarks"]), ["remark_duplicate", "remark_same_time"]);
+    assert_eq!([&second["order"]["phone"], &second["order"]["note"]], ["0812/5550-0188", "☎ ext 12"]);
+    for number in ["081255500188", "+6281255500188"] {
+        assert_eq!(office.run(&["desk", "list", number])["total"], 2);
+    }
+    let edited = office.run(&[
+        "desk",
+        "edit",
+        id(&second),
+        "--pickup-at",
+        "+99h",
+        "--phone",
+        "0812555",
+        "--seats",
+        "9",
+    ]);
+    assert_eq!(codes(&edited["remarks"]), ["remark_phone", "remark_seats"]);
+    assert_eq!(edited["boarding_code"], second["boarding_code"]);
+
+    set("per_km", "'9.00'");
+    assert!(office.place.refused(0, &["coop", "sign", "--root-key", "root.key"]).contains(id(&first)));
+    set("time_zone", "'Asia/Makassar'");
+    let warned = shown(&office, &first, |one| one["alert_count"] == 2).await;
+    assert_eq!(codes(&warned["alerts"]), ["booking_prices_risen", "booking_zone_changed"]);
+    office.place.refused(1, &["coop", "desk", "requote", id(&first), "1.00"]);
+    assert_eq!(office.run(&["desk", "requote", id(&first), "999.00"])["quote"], warned["new_quote"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use futures::future::join_all;
 use hailmesh_coop::booking::{
-    BOOKINGS_PATH, BookingAnswer, BookingId, BookingQuestion, BookingRefusal, BookingState, Order,
+    BOOKINGS_PATH, BookingAnswer, BookingId, BookingQuestion, BookingRefusal, BookingState, LATE_MAX, Order,
+    Source,
 };
 use hailmesh_node::contacts::Retention;
 use hailmesh_rt::time::{Duration, sleep};
@@ -57,15 +58,17 @@ impl DeskClient {
         is_for_passenger: bool,
     ) -> Result<OwnBooking, Error> {
         self.require_desk().await?;
-        let question =
-            BookingQuestion { secret: Hash::from_bytes(random()?), order, cancel: false, push: None };
+        let question = BookingQuestion::new(Hash::from_bytes(random()?), order);
         let new = OwnBooking::new(key, question, is_for_passenger);
         let stored = self.records.commit(|records| {
             let (all, id, now) = (&mut records.bookings, new.id(), now());
             if let Some(known) = all.iter().find(|one| one.key == key) {
                 return Ok(known.id());
             }
-            new.question.order.pickup_time(now).map_err(|refusal| Error::BadValue(refusal.into()))?;
+            new.question
+                .order
+                .pickup_time(now, &Source::Rider(String::new()))
+                .map_err(|refusal| Error::BadValue(refusal.into()))?;
             if all.iter().filter(|one| one.is_current(now)).count() >= OPEN_BOOKINGS_MAX {
                 return Err(Error::WrongState(
                     AccountRefusal::TooManyBookings { max: OPEN_BOOKINGS_MAX }.into(),
@@ -137,9 +140,11 @@ impl DeskClient {
     pub(super) async fn ask_bookings(&self, asks_all: bool) -> Result<(), Error> {
         let _one_at_a_time = self.asking.lock().await;
         let questions: Vec<_> = self.records.read(|records| {
-            let due =
-                records.bookings.iter().filter(|one| asks_all && !one.is_over() || one.is_urgent(now()));
-            due.map(|one| BookingQuestion { push: records.push.clone(), ..one.question.clone() }).collect()
+            let due = records
+                .bookings
+                .iter()
+                .filter(|one| asks_all && one.is_followed(now()) || one.is_urgent(now()));
+            due.map(|one| BookingQuestion { push: records.push.clone(), ..one.next_question() }).collect()
         })?;
         join_all(questions.iter().map(|question| self.ask_booking(question))).await.into_iter().collect()
     }
@@ -151,11 +156,12 @@ impl DeskClient {
         let notices = self.records.update(|records| {
             let Some(own) = records.bookings.iter_mut().find(|one| one.id() == id) else { return Vec::new() };
             match answer {
-                Ok(answer) if answer.status.id == id => own.take_answer(answer),
+                Ok(answer) if answer.status.id == id && !own.is_settled() => own.take_answer(now(), answer),
+                _ if own.is_over() => Vec::new(),
                 Err(SyncError::Refused(refusal)) if is_final(&refusal, own) => {
-                    vec![own.take_refusal(refusal)]
+                    vec![own.take_refusal(refusal).into()]
                 }
-                _ => own.take_silence(now()).into_iter().collect(),
+                _ => own.take_silence(now()).into_iter().map(Message::from).collect(),
             }
         });
         self.tell(notices.await?);
@@ -163,7 +169,12 @@ impl DeskClient {
     }
 }
 
-/// An order that the desk has once taken is given up only on the desk's own word.
+/// An order that the desk has once taken is given up only on the desk's own word, and not for the desk's clock.
 fn is_final(refusal: &Message, own: &OwnBooking) -> bool {
-    own.answer.is_none() || BookingRefusal::CODES.iter().any(|(code, _)| *code == refusal.code)
+    let is_for_time = [BookingRefusal::Past, BookingRefusal::TooFarAhead]
+        .iter()
+        .any(|it| it.message().code == refusal.code);
+    let is_doubtful = is_for_time && now() < own.pickup_at() + LATE_MAX;
+    own.answer.is_none()
+        || !is_doubtful && BookingRefusal::CODES.iter().any(|(code, _)| *code == refusal.code)
 }

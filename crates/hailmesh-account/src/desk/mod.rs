@@ -13,7 +13,7 @@ mod records;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures::future::join;
-use hailmesh_coop::booking::{DESK_PATH, DeskInfo, OpenBooking};
+use hailmesh_coop::booking::{DESK_PATH, DeskInfo, OpenBooking, TownClock};
 use hailmesh_node::NodeHandle;
 use hailmesh_node::market::coop::PromisedTime;
 use hailmesh_rt::time::{Duration, Instant, timeout};
@@ -106,6 +106,12 @@ impl DeskClient {
         Some(self.records.read(|records| records.desk.clone()).ok()??.time_zone)
     }
 
+    /// The offsets of the town's time zone by the desk's rules, once the desk has named them.
+    #[must_use]
+    pub fn offsets(&self) -> TownClock {
+        self.records.read(|records| Some(records.desk.clone()?.offsets)).ok().flatten().unwrap_or_default()
+    }
+
     /// Since when questions have failed, and why the last one has.
     #[must_use]
     pub fn silence(&self) -> Option<(Timestamp, Message)> {
@@ -130,7 +136,7 @@ impl DeskClient {
     }
 
     async fn require_desk(&self) -> Result<(), Error> {
-        if self.time_zone().is_none() { self.info().await.map(drop) } else { Ok(()) }
+        if self.offsets().is_stale(now().as_millis()) { self.info().await.map(drop) } else { Ok(()) }
     }
 
     fn note_outcome(&self, failure: Option<&SyncError>) {
@@ -139,8 +145,8 @@ impl DeskClient {
         *silence = failure.map(|error| (since, error.message()));
     }
 
-    fn tell(&self, notices: impl IntoIterator<Item = BookingNotice>) {
-        notices.into_iter().for_each(|notice| self.node.tell(notice.message()));
+    fn tell(&self, notices: impl IntoIterator<Item = impl Into<Message>>) {
+        notices.into_iter().for_each(|notice| self.node.tell(notice.into()));
     }
 
     fn state(&self) -> MutexGuard<'_, State> {

@@ -1,6 +1,6 @@
 //! What riders and members are told about bookings.
 
-use hailmesh_coop::booking::{BookingId, BookingNews, PromiseState};
+use hailmesh_coop::booking::{BookingAlert, BookingId, BookingNews, PromiseState};
 use hailmesh_types::messages;
 
 messages! {
@@ -26,6 +26,11 @@ messages! {
         Lost { booking: String } = "booking_lost" => "no car is coming: the desk no longer knows the booking",
         DeskSilent { booking: String } = "booking_desk_silent" =>
             "the pickup is near, and the desk does not answer: telephone the co-op",
+        Alert { booking: String, alert: BookingAlert } = "booking_alert" => alert.to_string(),
+        Overdue { booking: String } = "booking_overdue" =>
+            "the pickup is near, and the desk has not sent a car: telephone the co-op",
+        PromiseUnknown { booking: String } = "promise_unknown" =>
+            "the desk has lost the booking that you have promised: telephone the co-op",
         CancelTooLate { booking: String } = "booking_cancel_too_late" => "the cancellation came too late: the ride has begun",
         PromiseConfirmed { booking: String } = "promise_confirmed" => "the desk counts on your promise",
         PromiseKept { booking: String } = "promise_kept" => "the ride that you have promised is firm",
@@ -73,6 +78,7 @@ impl BookingNotice {
             PromiseState::Refused => Self::PromiseRefused { booking },
             PromiseState::Withdrawn => Self::PromiseWithdrawn { booking },
             PromiseState::Lapsed => Self::PromiseLapsed { booking },
+            PromiseState::Unknown => Self::PromiseUnknown { booking },
             PromiseState::Cancelled => Self::PromiseCancelled { booking },
         })
     }

@@ -1,7 +1,8 @@
 //! One booking, as its rider's node keeps it (P31.2).
 
 use hailmesh_coop::booking::{
-    BookingAnswer, BookingId, BookingQuestion, BookingState, Place, REMINDER_LEAD_TIME,
+    BookingAlert, BookingAnswer, BookingId, BookingQuestion, BookingState, LATE_MAX, Place,
+    REMINDER_LEAD_TIME,
 };
 use hailmesh_types::{Duration, Message, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -12,6 +13,9 @@ use super::notice::BookingNotice;
 const OVERDUE_TIME: Duration = Duration::from_secs(3 * 3_600);
 /// A shorter silence of the desk is no reason for a warning.
 const SILENCE_MIN: Duration = Duration::from_secs(30);
+
+/// By so long before the pickup, a desk whose clock is right has a firm car or is searching.
+const DISPATCH_LEAD_TIME: Duration = Duration::from_secs(600);
 
 /// A booking of this rider.
 #[derive(Clone, Serialize, Deserialize)]
@@ -44,6 +48,7 @@ pub struct LiveState {
     pub silent_since: Option<Timestamp>,
     was_answered: bool,
     is_warned: bool,
+    is_overdue: bool,
 }
 
 impl OwnBooking {
@@ -90,6 +95,50 @@ impl OwnBooking {
             && (self.question.cancel || self.answer.as_ref().is_some_and(|it| it.status.is_cancelling))
     }
 
+    /// The news and alerts that the desk has kept, the oldest first.
+    #[must_use]
+    pub fn news(&self) -> Vec<Message> {
+        let mut all = self.news_after(0, 0);
+        all.extend(self.live.is_overdue.then(|| self.overdue()));
+        all
+    }
+
+    fn overdue(&self) -> Message {
+        BookingNotice::Overdue { booking: self.id().0.to_string() }.message()
+    }
+
+    fn news_after(&self, news_count: u32, alerts: usize) -> Vec<Message> {
+        let Some(answer) = &self.answer else { return Vec::new() };
+        let numbered = (news_count..answer.status.news_count).rev().zip(answer.status.news.iter().rev());
+        let news =
+            numbered.map(|(before, news)| (before, BookingNotice::of_news(self.id(), *news).message()));
+        let alerts = answer.alerts.iter().skip(alerts).map(|one| {
+            (
+                one.news_count,
+                BookingNotice::Alert { booking: self.id().0.to_string(), alert: one.alert }.message(),
+            )
+        });
+        let mut all: Vec<_> = alerts.chain(news).collect();
+        all.sort_by_key(|(before, _)| *before);
+        all.into_iter().map(|(_, message)| message).collect()
+    }
+
+    /// Whether the node still asks. Until the pickup has passed, a restored desk must hear of an end, and one whose
+    /// clock was wrong may take a failure back.
+    pub(super) fn is_followed(&self, now: Timestamp) -> bool {
+        !self.is_over() || self.refusal.is_none() && now < self.pickup_at() + LATE_MAX
+    }
+
+    /// Whether the booking has ended for good, whatever the desk says later.
+    pub(super) fn is_settled(&self) -> bool {
+        matches!(self.state(), Some(BookingState::Cancelled | BookingState::Completed))
+    }
+
+    pub(super) fn next_question(&self) -> BookingQuestion {
+        let cancel = self.question.cancel || self.state() == Some(BookingState::Cancelled);
+        BookingQuestion { cancel, known: self.state(), ..self.question.clone() }
+    }
+
     pub(super) fn is_current(&self, now: Timestamp) -> bool {
         !self.is_over() && now < self.pickup_at() + OVERDUE_TIME
     }
@@ -103,27 +152,40 @@ impl OwnBooking {
     }
 
     /// Returns what is new in an answer.
-    pub(super) fn take_answer(&mut self, mut answer: BookingAnswer) -> Vec<BookingNotice> {
-        let (id, status, ride) = (self.id(), &answer.status, &mut answer.ride);
-        let before = self.answer.as_ref().map(|before| &before.status);
-        // A desk that has gone back to a backup counts anew.
-        let told = before
-            .filter(|it| it.news_count <= status.news_count && it.boarding_code == status.boarding_code);
-        let new = status.news_count - told.map_or(0, |told| told.news_count);
-        let news = status.news.iter().skip(status.news.len().saturating_sub(new as usize));
-        let mut notices: Vec<_> = news.map(|news| BookingNotice::of_news(id, *news)).collect();
-        if matches!(status.state, BookingState::InProgress | BookingState::Completed)
-            && std::mem::take(&mut self.question.cancel)
-        {
-            notices.push(BookingNotice::CancelTooLate { booking: id.0.to_string() });
+    pub(super) fn take_answer(&mut self, now: Timestamp, mut answer: BookingAnswer) -> Vec<Message> {
+        let (mut news_count, mut alerts) = (0, 0);
+        if let Some(before) = self.answer.take() {
+            let has_lost_ride = answer.alerts.last().is_some_and(|last| last.alert == BookingAlert::HasCar);
+            if has_lost_ride && before.status.state >= BookingState::Firm && !answer.status.state.is_over() {
+                // The passenger still needs the plate and the long code.
+                (answer.status.state, answer.status.car) = (before.status.state, before.status.car);
+                answer.ride = before.ride;
+            }
+            // A desk that has gone back to a backup counts anew.
+            news_count =
+                Some(before.status.news_count).filter(|it| *it <= answer.status.news_count).unwrap_or(0);
+            alerts = before.alerts.iter().zip(&answer.alerts).take_while(|(old, new)| old == new).count();
         }
+        if let Some(order) = answer.order.take().filter(|_| !answer.status.state.is_over()) {
+            self.question.order = order;
+        }
+        let (state, was_overdue) = (answer.status.state, self.live.is_overdue);
         self.live = LiveState {
-            car_at: ride.car_at.take(),
-            eta_ms: ride.eta_ms.take(),
+            car_at: answer.ride.car_at.take(),
+            eta_ms: answer.ride.eta_ms.take(),
             was_answered: true,
+            is_overdue: state < BookingState::Searching
+                && now + DISPATCH_LEAD_TIME >= answer.status.pickup_at,
             ..LiveState::default()
         };
         self.answer = Some(answer);
+        let mut notices = self.news_after(news_count, alerts);
+        notices.extend((self.live.is_overdue && !was_overdue).then(|| self.overdue()));
+        if matches!(state, BookingState::InProgress | BookingState::Completed)
+            && std::mem::take(&mut self.question.cancel)
+        {
+            notices.push(BookingNotice::CancelTooLate { booking: self.id().0.to_string() }.message());
+        }
         notices
     }
 

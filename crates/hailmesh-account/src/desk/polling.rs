@@ -79,10 +79,10 @@ impl DeskClient {
         let now = now();
         let is_urgent = self.records.read(|records| {
             if self.is_driver() {
-                let open = records.schedule.promises().iter().filter(|own| own.state.is_open());
+                let open = records.schedule.promises().iter().filter(|own| own.is_repeated(now));
                 open.map(|own| promises::is_urgent(own, now)).max()
             } else {
-                records.bookings.iter().filter(|own| !own.is_over()).map(|own| own.is_urgent(now)).max()
+                records.bookings.iter().filter(|own| own.is_followed(now)).map(|own| own.is_urgent(now)).max()
             }
         });
         let silence = Duration::from_millis(self.silence().map_or(0, |(since, _)| now.millis_since(since)));

@@ -116,14 +116,15 @@ impl DeskClient {
         self.note_outcome(board.as_ref().err());
         let refused = |own: &OwnPromise| Verdict { number: own.promise.number, state: PromiseState::Refused };
         let verdicts = match &board {
-            Ok(board) => board.verdicts.clone(),
+            Ok(board) => Some(board.verdicts.clone()),
             // The desk has given up the promises of a driver who is no member.
             Err(error) if error.message().code == "not_a_member" => {
-                schedule.promises().iter().map(refused).collect()
+                Some(schedule.promises().iter().map(refused).collect())
             }
-            Err(_) => Vec::new(),
+            Err(_) => None,
         };
-        let changed = self.records.update(|records| records.schedule.update(now(), &verdicts)).await?;
+        let changed =
+            self.records.update(|records| records.schedule.update(now(), verdicts.as_deref())).await?;
         self.tell(changed.iter().filter_map(|own| BookingNotice::of_verdict(own.booking.id, own.state)));
         self.remind(&self.reserve().await?, is_online);
         board.map_err(|error| Error::WrongState(error.message()))

@@ -1,6 +1,6 @@
 //! Converts bookings and promises.
 
-use hailmesh_account::{BookingNotice, OwnBooking, feature_names};
+use hailmesh_account::{OwnBooking, feature_names};
 use hailmesh_coop::booking::{BookedCar, BookingState, OpenBooking, OwnPromise, Place, PromiseState};
 use hailmesh_types::Features;
 use serde::Serialize;
@@ -38,8 +38,6 @@ pub(crate) fn booking_json(own: &OwnBooking) -> BookingJson {
         };
         fields.with_text(status.state >= BookingState::Firm, false)
     });
-    let news =
-        status.iter().flat_map(|it| &it.news).map(|news| BookingNotice::of_news(own.id(), *news).message());
     BookingJson {
         booking_id: own.id().0.to_string(),
         state: match status {
@@ -75,7 +73,7 @@ pub(crate) fn booking_json(own: &OwnBooking) -> BookingJson {
         live_link: ride.live_link,
         has_receipt: ride.receipt.is_some(),
         pushes: answer.is_some_and(|it| it.pushes),
-        news: news.collect(),
+        news: answer.map(|_| own.news()).unwrap_or_default(),
         refusal: own.refusal.clone(),
         desk_silent_since: own.live.silent_since.map(time),
         passenger_text,

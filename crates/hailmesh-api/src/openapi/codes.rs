@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use hailmesh_account::{AccountRefusal, BookingNotice};
 use hailmesh_coop::OfficeRefusal;
-use hailmesh_coop::booking::BookingRefusal;
+use hailmesh_coop::booking::{BookingAlert, BookingRefusal};
 use hailmesh_node::config::TariffNotice;
 use hailmesh_node::market::codes::{BoardingRefusal, Notice, Objection, Reason, Refusal};
 use hailmesh_pay::PayeeRefusal;
@@ -18,10 +18,11 @@ use crate::http::refusal::ApiRefusal;
 type Codes = &'static [(&'static str, &'static [&'static str])];
 
 /// Every enum of messages that reaches a client, by the kind of its messages.
-const CODES: [(&str, Codes); 13] = [
+const CODES: [(&str, Codes); 14] = [
     ("notice", Notice::CODES),
     ("notice", TariffNotice::CODES),
     ("notice", BookingNotice::CODES),
+    ("notice", BookingAlert::CODES),
     ("reason", Reason::CODES),
     ("objection", Objection::CODES),
     ("refusal", Refusal::CODES),

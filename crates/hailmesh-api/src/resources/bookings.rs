@@ -29,8 +29,10 @@ use crate::schemas::{
     (status = 409, description = "There is no co-op, it takes no bookings, or it has never answered", body = Problem)
 ))]
 pub(crate) async fn desk(State(app): State<App>) -> Result<Json<DeskJson>, Problem> {
+    let info = app.account.desk()?.info().await?;
     Ok(Json(DeskJson {
-        time_zone: app.account.desk()?.info().await?.time_zone,
+        time_zone: info.time_zone,
+        offsets: info.offsets,
         lead_min_ms: LEAD_TIME_MIN.as_millis(),
         lead_max_ms: LEAD_TIME_MAX.as_millis(),
         retention_days: RETENTION_TIME.as_millis() / 86_400_000,
@@ -145,6 +147,7 @@ pub(crate) async fn list(
     Ok(Json(BookingsJson {
         items: desk.bookings()?.iter().map(booking_json).collect(),
         time_zone: desk.time_zone(),
+        offsets: desk.offsets(),
     }))
 }
 

@@ -36,6 +36,7 @@ pub(crate) async fn open(
         items: items.collect(),
         has_more: board.has_more,
         time_zone: desk.time_zone(),
+        offsets: desk.offsets(),
     }))
 }
 
@@ -53,6 +54,7 @@ pub(crate) async fn list(
     Ok(Json(PromisesJson {
         items: all.iter().map(promise_json).collect(),
         time_zone: desk.time_zone(),
+        offsets: desk.offsets(),
         desk_silent_since: since.map(time),
         problem,
     }))

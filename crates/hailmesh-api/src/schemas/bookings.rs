@@ -1,5 +1,6 @@
 //! Bookings and promises.
 
+use hailmesh_coop::booking::TownClock;
 use hailmesh_types::Message;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -12,12 +13,28 @@ use super::{MessageSchema, Money, PassengerTextJson, Point, VehicleJson, Waypoin
 pub struct DeskJson {
     /// The town's, by its IANA name.
     pub time_zone: String,
+    /// The offsets of that zone by the desk's rules, which count. Empty with an office of an earlier release.
+    #[serde(default)]
+    #[schema(value_type = Vec<UtcOffsetJson>)]
+    pub offsets: TownClock,
     /// How far ahead a pickup must be.
     pub lead_min_ms: u32,
     /// How far ahead it may be.
     pub lead_max_ms: u32,
     /// The co-op reads a booking, and erases it so long after its end. Tell the rider so.
     pub retention_days: u32,
+}
+
+/// The offset from UTC that the town's clocks have from an instant on.
+#[derive(ToSchema)]
+#[expect(dead_code, reason = "it only describes the items of a `TownClock`")]
+pub(crate) struct UtcOffsetJson {
+    /// Milliseconds since 1970.
+    from_ms: i64,
+    /// Seconds ahead of UTC.
+    offset_s: i32,
+    /// The abbreviation, such as `WEST`.
+    name: String,
 }
 
 /// Where the desk pushes its news.
@@ -192,6 +209,10 @@ pub struct BookingsJson {
     pub items: Vec<BookingJson>,
     /// The town's, once the desk has named it.
     pub time_zone: Option<String>,
+    /// The offsets of that zone by the desk's rules, which count. Empty with an office of an earlier release.
+    #[serde(default)]
+    #[schema(value_type = Vec<UtcOffsetJson>)]
+    pub offsets: TownClock,
 }
 
 /// A booking as members see it: without addresses and names.
@@ -235,6 +256,10 @@ pub struct OpenBookingsJson {
     pub has_more: bool,
     /// The town's.
     pub time_zone: Option<String>,
+    /// The offsets of that zone by the desk's rules, which count. Empty with an office of an earlier release.
+    #[serde(default)]
+    #[schema(value_type = Vec<UtcOffsetJson>)]
+    pub offsets: TownClock,
 }
 
 /// A promise of this driver.
@@ -245,7 +270,7 @@ pub struct PromiseJson {
     #[serde(flatten)]
     pub booking: OpenBookingJson,
     /// `pending` or `withdrawing` (the desk has not answered), `promised`, `kept` (it is a firm ride), `taken`
-    /// (another was first), `refused`, `withdrawn`, `lapsed` or `cancelled`.
+    /// (another was first), `refused`, `withdrawn`, `lapsed`, `cancelled` or `unknown` (the desk has lost the booking).
     pub state: String,
     /// From then on the driver must be online and free.
     pub online_by: String,
@@ -259,6 +284,10 @@ pub struct PromisesJson {
     pub items: Vec<PromiseJson>,
     /// The town's, once the desk has named it.
     pub time_zone: Option<String>,
+    /// The offsets of that zone by the desk's rules, which count. Empty with an office of an earlier release.
+    #[serde(default)]
+    #[schema(value_type = Vec<UtcOffsetJson>)]
+    pub offsets: TownClock,
     /// Since when the desk has not answered about the open ones.
     pub desk_silent_since: Option<String>,
     /// Why it has not.

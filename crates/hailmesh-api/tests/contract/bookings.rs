@@ -47,7 +47,7 @@ impl TestDesk {
         let (status, answer) = match path {
             _ if self.condition == Condition::EarlierRelease => return Ok((404, Vec::new())),
             DESK_PATH => (200, json!({ "time_zone": "America/New_York" })),
-            BOOKINGS_PATH => self.book(profile, serde_json::from_str(&body).unwrap()),
+            BOOKINGS_PATH => self.book(profile, &serde_json::from_str(&body).unwrap()),
             _ => {
                 let sealed: Sealed<BoardQuestion> = serde_json::from_str(&body).unwrap();
                 let car = BookedCar { plate: "T 1".to_owned(), ..BookedCar::default() };
@@ -62,16 +62,16 @@ impl TestDesk {
         }
     }
 
-    fn book(&mut self, profile: &Profile, question: BookingQuestion) -> (u16, Value) {
+    fn book(&mut self, profile: &Profile, question: &BookingQuestion) -> (u16, Value) {
         let id = BookingId::of(&question.secret);
         if self.condition == Condition::Full && self.desk.get(id).is_none() {
             return (429, json!(CodedRefusal::from(BookingRefusal::Full.message())));
         }
         let quote = Quote::new(profile, &question.order, (5_000, Duration::from_secs(600))).unwrap();
-        self.desk.book(now(), id, question.order, quote, Source::Clerk, 7).unwrap();
-        if question.cancel {
-            self.desk.cancel(now(), id).unwrap();
+        if let Err(refusal) = self.desk.book(now(), question, quote, Source::Clerk) {
+            return (422, json!(CodedRefusal::from(refusal)));
         }
+        self.desk.hear_rider(now(), question);
         (200, json!(self.desk.get(id).unwrap().status))
     }
 }

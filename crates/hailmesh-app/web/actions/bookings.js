@@ -20,7 +20,7 @@ export function deskTerms() {
     terms.dueAt = Infinity;
     askNode("GET /v1/desk")
       .then(
-        known => useTimeZone((terms.known = known).time_zone),
+        known => useTimeZone((terms.known = known)),
         error => Object.assign(terms, { problem: problemOf(error), dueAt: performance.now() + RETRY_DELAY_MS }),
       )
       .then(redraw);

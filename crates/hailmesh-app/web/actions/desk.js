@@ -4,7 +4,7 @@ import { askNode } from "../client.js";
 import { isOpen } from "../ride-states.js";
 import { remember, remembered } from "../settings.js";
 import { desk, isDriver, mayDrive, redraw, state, subscribe } from "../store.js";
-import { isKnownZone } from "../town-time.js";
+import { deskRules, isKnownZone } from "../town-time.js";
 import { followDeskPush } from "./desk-push.js";
 
 /** @import { BookingJson, PromiseJson } from "../schema.js" */
@@ -17,7 +17,7 @@ const BOARD_INTERVAL_MS = { shown: 10_000, hidden: 300_000 };
 const MAX_MARKS = 50;
 
 /** @param {PromiseJson} promise */
-export const isUnsettled = promise => ["pending", "promised", "withdrawing"].includes(promise.state);
+export const isUnsettled = promise => ["pending", "promised", "withdrawing", "unknown"].includes(promise.state);
 
 /** Whether the desk may have news for this user. */
 export const awaitsDesk = () => desk.bookings.some(one => !one.over) || desk.promises.some(isUnsettled);
@@ -37,8 +37,9 @@ export function markBooking(id, marks) {
   remember(name, Object.fromEntries(all.slice(-MAX_MARKS)));
 }
 
-/** @param {string | null | undefined} zone */
-export function useTimeZone(zone) {
+/** @param {{ time_zone?: string | null, offsets?: typeof deskRules.offsets }} answer */
+export function useTimeZone({ time_zone: zone, offsets = [] }) {
+  if (zone) Object.assign(deskRules, { zone, offsets });
   if (zone && zone !== desk.timeZone && isKnownZone(zone)) desk.timeZone = zone;
 }
 
@@ -54,7 +55,7 @@ export async function readOwnBookings() {
   readings.shown = turn;
   const isSilent = "desk_silent_since" in own && Boolean(own.desk_silent_since);
   Object.assign(desk, { [isDriver() ? "promises" : "bookings"]: own.items, isSilent, isRead: true });
-  useTimeZone(own.time_zone);
+  useTimeZone(own);
   redraw();
 }
 
@@ -68,7 +69,7 @@ export async function readBoard() {
     error => ({ problem: problemOf(error) }),
   );
   if (skips === desk.skips) Object.assign(desk, read);
-  useTimeZone(desk.board?.time_zone);
+  useTimeZone(desk.board ?? {});
   redraw();
 }
 

@@ -29,6 +29,7 @@ export function promiseStanding({ state: stage, online_by: by }) {
       pending: [t("Not confirmed yet"), unconfirmed],
       promised: [t("Promised: be online by {time}", { time: townTime(Date.parse(by), desk.timeZone) })],
       withdrawing: [t("Not withdrawn yet"), unconfirmed],
+      unknown: [t("Not confirmed yet"), translate("promise_unknown")],
       kept: [t("Promise kept")],
       withdrawn: [t("Withdrawn")],
       cancelled: [t("Cancelled"), translate("promise_cancelled")],

@@ -27,7 +27,14 @@ import { confirmation, noBooking, openStep, openedAmong, pickupTime, reminderNot
 /** @import { Screen } from "../screen.js" */
 
 /** News that the state of a booking does not tell. */
-const SETBACKS = ["booking_unpromised", "booking_driver_withdrew", "booking_driver_silent", "booking_late"];
+const SETBACKS = [
+  "booking_unpromised",
+  "booking_driver_withdrew",
+  "booking_driver_silent",
+  "booking_late",
+  "booking_alert",
+  "booking_overdue",
+];
 
 /** @returns {Screen} */
 export function bookingScreen() {
@@ -75,7 +82,10 @@ function overview(booking) {
       heading(`booking ${stage}`, h("span", { class: "lead" }, pickupTime(booking.pickup_at), " "), title),
       meaning && h("p", { class: needsAttention(booking) ? "caution" : "soft" }, meaning),
       isSilent && !needsAttention(booking) && silentNote(),
-      isAwaited && last && SETBACKS.includes(last.code) && h("p", { class: "caution", role: "status" }, fromNode(last)),
+      last &&
+        (isAwaited || (!over && last.code === "booking_alert")) &&
+        SETBACKS.includes(last.code) &&
+        h("p", { class: "caution", role: "status" }, fromNode(last)),
       stage === "firm" && !isSilent && eta ? h("p", null, t("There in {time}", { time: span(eta) })) : null,
     ),
     h(

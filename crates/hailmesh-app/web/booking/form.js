@@ -7,6 +7,7 @@ import { callCoop } from "../coop/pieces.js";
 import { translate } from "../language.js";
 import { checkNumber, contactFields, coopPrice, textField } from "../rider/pieces.js";
 import { t, townTime } from "../say.js";
+import { erasureWarning } from "../shell/storage.js";
 import { desk, setTrip, state, trip } from "../store.js";
 import { instantsOf, wallTime } from "../town-time.js";
 import { h } from "../view.js";
@@ -57,6 +58,7 @@ export function bookingForm() {
       at &&
         wallTime(at) !== wallTime(at, terms.time_zone) &&
         h("small", null, t("By the town's clocks, which show {time} now.", { time: townTime(now(), terms.time_zone) })),
+      at && !fault && erasureWarning(at),
       !trip.passenger &&
         contactFields([t("Your name"), t("Your phone number")], trip.booker ?? state.me, booker => setTrip({ booker })),
     ),

@@ -23,7 +23,7 @@ export function localNumber(currency, zone) {
  * @returns {string} the number as it is dialled, only `+` and digits; empty if it is none
  */
 export function dialled(typed) {
-  const number = typeof typed === "string" ? typed.replace(/[\s().-]/g, "") : "";
+  const number = typeof typed === "string" ? typed.replace(/[\s()./-]/g, "") : "";
   return /^\+?\d{2,15}$/.test(number) ? number : "";
 }
 

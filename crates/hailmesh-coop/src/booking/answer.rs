@@ -1,10 +1,14 @@
-//! What an office adds to the desk's own documents (P31.2, P31.9).
+//! What a rider asks an office, and its answers (P31.1, P31.2).
 
+use hailmesh_types::Hash;
+use hailmesh_wire::prefixed;
 use serde::{Deserialize, Serialize};
 
-use super::order::Place;
-use super::status::BookingStatus;
-use crate::text::Base64;
+use super::alert::RaisedAlert;
+use super::order::{Order, Place};
+use super::status::{BookingState, BookingStatus};
+use super::town_clock::TownClock;
+use crate::text::{self, Base64};
 
 /// Where a node gets the [`DeskInfo`]. An office of an earlier release answers 404.
 pub const DESK_PATH: &str = "/coop/desk";
@@ -14,9 +18,44 @@ pub const DESK_PATH: &str = "/coop/desk";
 pub struct DeskInfo {
     /// The town's, by its IANA name.
     pub time_zone: String,
+    /// The offsets of that zone by the desk's rules. An earlier office gives none.
+    #[serde(default)]
+    pub offsets: TownClock,
 }
 
-/// The answer to a [`BookingQuestion`](super::BookingQuestion).
+/// Books a ride, asks how it stands, or cancels it. It can be repeated.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub struct BookingQuestion {
+    /// Random, and the same in all questions about a booking.
+    #[serde(with = "text")]
+    pub secret: Hash,
+    /// Read only if the desk does not know the booking.
+    pub order: Order,
+    /// Whether the rider cancels.
+    #[serde(default)]
+    pub cancel: bool,
+    /// A push subscription as in P29.3, for the news.
+    pub push: Option<serde_json::Value>,
+    /// The state that the rider has last heard. A desk that was restored may not know it (P31.12).
+    pub known: Option<BookingState>,
+}
+
+impl BookingQuestion {
+    /// The first question about a booking.
+    #[must_use]
+    pub const fn new(secret: Hash, order: Order) -> Self {
+        Self { secret, order, cancel: false, push: None, known: None }
+    }
+
+    /// The six digits. They follow from the secret, so a desk that has lost the booking gives the same again.
+    pub(super) fn boarding_code(&self) -> String {
+        let digest = prefixed("hailmesh-booking-code-v1", &[self.secret.as_bytes()]);
+        let number = digest.iter().fold(0, |number, byte| (number * 256 + u32::from(*byte)) % 1_000_000);
+        format!("{number:06}")
+    }
+}
+
+/// The answer to a [`BookingQuestion`].
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub struct BookingAnswer {
     /// How the booking stands.
@@ -28,6 +67,11 @@ pub struct BookingAnswer {
     /// Its ride, from when that is firm.
     #[serde(default)]
     pub ride: BookedRide,
+    /// What has changed around the booking, the oldest first.
+    #[serde(default)]
+    pub alerts: Vec<RaisedAlert>,
+    /// The order, if a clerk has changed it.
+    pub order: Option<Order>,
 }
 
 /// What the desk's node knows of a booked ride.

@@ -2,11 +2,13 @@
 
 use hailmesh_types::{Class, PublicKey, Resolution, Timestamp};
 
+use super::alert::BookingAlert;
 use super::desk::{Desk, FIRST_ID};
 use super::order::Place;
 use super::promise::{Board, BoardQuestion, OpenBooking, PROMISES_MAX, Promise, PromiseState, Verdict};
 use super::record::{Booking, MemberPromise};
 use super::status::{BookedCar, BookingNews, BookingState};
+use crate::pass::Vehicle;
 use crate::sealed::Sealed;
 
 /// Most open bookings in one answer.
@@ -25,10 +27,19 @@ pub struct Member {
     pub car: BookedCar,
 }
 
+impl Member {
+    /// The member with this key and this vehicle.
+    #[must_use]
+    pub fn new(identity: PublicKey, Vehicle { class, plate, model, colour }: Vehicle) -> Self {
+        Self { identity, class, car: BookedCar { plate, model, colour } }
+    }
+}
+
 impl Desk {
     /// Takes a member's promises and withdrawals, and lists what is open.
     pub fn answer(&mut self, now: Timestamp, member: &Member, question: &BoardQuestion) -> Board {
         let area = question.area.as_ref().and_then(|area| area.cell(Resolution::TOPIC));
+        self.compare_clock(question.at);
         let mut verdicts = Vec::new();
         let is_own =
             |one: &&Sealed<Promise>| one.signer == member.identity && one.text.len() <= PROMISE_BYTES_MAX;
@@ -38,14 +49,23 @@ impl Desk {
             // A hail that begins early for the drive must not keep the member from an earlier promise.
             let is_next = self.promised_by(member.identity).all(|one| one.status.pickup_at >= promise.from);
             let state = self.change(promise.booking, |booking| {
-                let state = booking.take_promise(now, member, sealed, promise, has_time);
+                let mut state = booking.take_promise(now, member, sealed, promise, has_time);
+                // Only the desk calls a promise kept, so it has forgotten a ride.
+                if state == PromiseState::Promised && question.kept.contains(&promise.number) {
+                    state = PromiseState::Kept;
+                    booking.settle_promise(state);
+                    booking.hold_for(BookingAlert::HasCar);
+                    (booking.status.state, booking.driver) = (BookingState::Firm, Some(member.identity));
+                }
+                let own = booking.promises.iter_mut().filter(|one| one.sealed.signer == member.identity);
+                own.for_each(|one| one.is_told = true);
                 if state == PromiseState::Promised && booking.is_reminded && is_next {
                     booking.member_area = area.or(booking.member_area);
                 }
                 state
             });
-            verdicts
-                .push(Verdict { number: promise.number, state: state.unwrap_or(PromiseState::Cancelled) });
+            let state = state.ok().or(promise.withdrawn.then_some(PromiseState::Withdrawn));
+            verdicts.extend(state.map(|state| Verdict { number: promise.number, state }));
         }
         let of_class =
             self.open.range((member.class, now, FIRST_ID)..).take_while(|(class, ..)| *class == member.class);
@@ -91,7 +111,7 @@ impl Booking {
             _ => PromiseState::Taken,
         };
         self.promises.retain(|one| one.sealed.signer != member.identity);
-        self.promises.push(MemberPromise { sealed: sealed.clone(), promise, state });
+        self.promises.push(MemberPromise { sealed: sealed.clone(), promise, state, is_told: true });
         if state == PromiseState::Promised {
             self.status.state = BookingState::Promised;
             (self.status.car, self.status.fare) = (Some(member.car.clone()), Some(promise.fare));

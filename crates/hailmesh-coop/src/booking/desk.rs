@@ -6,11 +6,14 @@ use hailmesh_market::journal::SecretSeed;
 use hailmesh_market::{Action, RideId};
 use hailmesh_types::{Class, Duration, Hash, Message, PublicKey, Timestamp};
 
+use super::answer::BookingQuestion;
 use super::handover::RideReport;
-use super::order::{BookingId, Order, Quote};
-use super::record::{Booking, Source};
+use super::order::{BookingId, Quote, Source};
+use super::record::Booking;
+use super::recovery::DeskTime;
 use super::refusal::BookingRefusal;
 use super::status::{BookingNews, BookingState};
+use super::times::LATE_MAX;
 
 /// Most open bookings of all riders' nodes together. Those of clerks do not count.
 const RIDER_BOOKINGS_MAX: usize = 5_000;
@@ -21,8 +24,6 @@ const SIMULTANEOUS_BOOKINGS_MAX: usize = 5;
 const SIMULTANEOUS_SPAN: Duration = Duration::from_secs(3_600);
 /// Most ended bookings of riders' nodes that had no car. The oldest is erased early.
 const UNSERVED_BOOKINGS_MAX: usize = 5_000;
-/// A desk that has not advanced for so long was off.
-const PAUSE_MAX: Duration = Duration::from_secs(60);
 
 pub(super) const FIRST_ID: BookingId = BookingId(Hash::from_bytes([0; 32]));
 
@@ -40,8 +41,7 @@ pub struct Desk {
     by_rider: BTreeSet<(Source, BookingId)>,
     unserved: BTreeSet<(Timestamp, BookingId)>,
     unwritten: BTreeSet<BookingId>,
-    /// From when to when it has advanced without a pause.
-    running: Option<(Timestamp, Timestamp)>,
+    time: Option<DeskTime>,
 }
 
 /// A change for the store.
@@ -54,9 +54,12 @@ pub enum Write {
 
 impl Desk {
     /// A desk that goes on with what it has stored.
-    pub fn restore(bookings: impl IntoIterator<Item = Booking>) -> Self {
+    pub fn restore(now: Timestamp, bookings: impl IntoIterator<Item = Booking>) -> Self {
         let mut desk = Self::default();
         bookings.into_iter().for_each(|booking| desk.insert(booking));
+        for id in desk.ids(|one| one.is_restored && !one.status.state.is_over()) {
+            let _known = desk.change(id, |booking| booking.hold_restored(now));
+        }
         desk
     }
 
@@ -71,26 +74,35 @@ impl Desk {
         self.bookings.values()
     }
 
-    /// Takes a booking, unless it has it already. Its boarding code follows from `random`.
+    pub(super) fn ids(&self, is_wanted: impl Fn(&Booking) -> bool) -> Vec<BookingId> {
+        self.bookings().filter(|one| is_wanted(one)).map(|one| one.status.id).collect()
+    }
+
+    /// Takes a booking, unless it has it already. One that its rider has had an answer about was lost in a restore,
+    /// and is taken until it is too late for a car.
     ///
     /// # Errors
     /// Why it is refused.
     pub fn book(
         &mut self,
         now: Timestamp,
-        id: BookingId,
-        order: Order,
+        question: &BookingQuestion,
         quote: Quote,
         source: Source,
-        random: u64,
     ) -> Result<(), Message> {
+        let id = BookingId::of(&question.secret);
         if self.bookings.contains_key(&id) {
             return Ok(());
         }
-        let order = order.cleaned()?;
-        let pickup_at = order.pickup_time(now)?;
+        let order = question.order.clone().cleaned()?;
+        let pickup_at = match (order.pickup_time(now, &source), question.known) {
+            (_, Some(state)) if state.is_over() => return Err(BookingRefusal::Unknown.into()),
+            (Err(BookingRefusal::TooSoon), Some(_)) if order.pickup_at.is_some() => {
+                order.pickup_time(now - LATE_MAX, &Source::Clerk)?
+            }
+            (time, _) => time?,
+        };
         if source != Source::Clerk {
-            order.pickup_at.ok_or(BookingRefusal::TooSoon)?;
             let from_there =
                 self.by_rider.range((source.clone(), FIRST_ID)..).take_while(|(from, _)| *from == source);
             let around = pickup_at - SIMULTANEOUS_SPAN..pickup_at + SIMULTANEOUS_SPAN;
@@ -104,9 +116,22 @@ impl Desk {
                 return Err(BookingRefusal::Full.into());
             }
         }
-        self.insert(Booking::new(now, id, (order, quote), source, pickup_at, random));
+        let mut booking = Booking::new(now, id, (order, quote), source, pickup_at, question.boarding_code());
+        booking.is_restored = question.known.is_some();
+        booking.hold_restored(now);
+        self.insert(booking);
         self.unwritten.insert(id);
         Ok(())
+    }
+
+    /// Takes what a rider says of a booking that the desk has. Its status shows if a cancellation is too late.
+    pub fn hear_rider(&mut self, now: Timestamp, question: &BookingQuestion) {
+        let id = BookingId::of(&question.secret);
+        if question.cancel {
+            let _too_late = self.cancel(now, id);
+        } else if let Some(known) = question.known {
+            let _unknown = self.change(id, |booking| booking.recall(now, known));
+        }
     }
 
     /// Rider or clerk cancels. A booking with a ride ends when that has.
@@ -125,20 +150,33 @@ impl Desk {
         })?
     }
 
-    /// A clerk has dealt with so many news of a booking.
+    /// A clerk has dealt with so many news and alerts of a booking. That confirms one from a backup.
     ///
     /// # Errors
     /// When it is unknown.
-    pub fn acknowledge(&mut self, id: BookingId, news_count: u32) -> Result<(), BookingRefusal> {
-        self.change(id, |booking| booking.needs_clerk &= news_count < booking.status.news_count)
+    pub fn acknowledge(
+        &mut self,
+        id: BookingId,
+        news_count: u32,
+        alerts: usize,
+    ) -> Result<(), BookingRefusal> {
+        self.change(id, |booking| {
+            if news_count >= booking.status.news_count && alerts >= booking.alerts.len() {
+                booking.confirm();
+                (booking.needs_clerk, booking.acknowledged_alerts) = (false, booking.alerts.len());
+            }
+        })
     }
 
-    /// Gives up the promises of drivers who are members no more.
-    pub fn retain_members(&mut self, now: Timestamp, is_member: impl Fn(&PublicKey) -> bool) {
-        let lost: Vec<_> = self.promised.iter().filter(|(member, _)| !is_member(member)).copied().collect();
-        for (_, id) in lost {
-            let _ = self.change(id, |booking| booking.lose_driver(now, BookingNews::DriverWithdrew));
-        }
+    /// A member's clock shows this time. If that agrees with the desk's, the desk no longer doubts a jump.
+    pub fn compare_clock(&mut self, members_time: Timestamp) {
+        self.time.iter_mut().for_each(|time| time.compare(members_time));
+    }
+
+    /// Whether the clock is steady enough to erase by.
+    #[must_use]
+    pub fn may_erase(&self) -> bool {
+        self.time.is_some_and(|time| time.may_erase(false))
     }
 
     /// The rides that [`Desk::advance`] will ask about.
@@ -155,20 +193,29 @@ impl Desk {
         issuer: &SecretSeed,
         mut report: impl FnMut(RideId) -> Option<RideReport>,
     ) -> Vec<Action> {
-        let since =
-            self.running.filter(|(_, last)| now < *last + PAUSE_MAX).map_or(now, |(since, _)| since.min(now));
-        self.running = Some((since, now));
+        let mut time = DeskTime::after(self.time, now);
+        if time.may_act() && !std::mem::replace(&mut time.is_rewound, true) {
+            for id in self.ids(|one| one.is_ahead_of(now)) {
+                let _known = self.change(id, |booking| booking.rewind(now));
+            }
+            // An end that is dated in the future would put off its erasure.
+            for id in self.ids(|one| one.updated_at > now.max(one.status.pickup_at)) {
+                let _known = self.change(id, |one| one.updated_at = now.max(one.status.pickup_at));
+            }
+        }
+        self.time = Some(time);
         let mut actions = Vec::new();
         for id in self.due_by(now).collect::<Vec<_>>() {
-            let Some(booking) = self.get(id).filter(|booking| !booking.status.state.is_over()) else {
-                self.erase(id);
+            let Some(booking) = self.get(id) else { continue };
+            if booking.status.state.is_over() {
+                if time.may_erase(booking.needs_clerk) {
+                    self.erase(id);
+                }
                 continue;
-            };
+            }
             let report = booking.live_attempt().and_then(|attempt| report(attempt.ride));
             actions.extend(
-                self.change(id, |booking| booking.advance(now, since, report.as_ref(), issuer))
-                    .ok()
-                    .flatten(),
+                self.change(id, |booking| booking.advance(time, report.as_ref(), issuer)).ok().flatten(),
             );
         }
         actions
@@ -215,7 +262,8 @@ impl Desk {
         }
     }
 
-    fn erase(&mut self, id: BookingId) {
+    /// Erases a booking. The caller has checked that it has ended.
+    pub fn erase(&mut self, id: BookingId) {
         if let Some(booking) = self.bookings.remove(&id) {
             self.index(&booking, false);
             self.unwritten.insert(id);

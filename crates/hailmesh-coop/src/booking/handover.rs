@@ -6,11 +6,13 @@
 use hailmesh_market::journal::SecretSeed;
 use hailmesh_market::notes::PlaceLabels;
 use hailmesh_market::{Action, DeskTerms, NoteCommand, RideId, RideOrder, RideView, Role};
-use hailmesh_types::{Amount, Duration, Money, Private, Resolution, Timestamp};
+use hailmesh_types::{Amount, Duration, Money, Private, PublicKey, Resolution, Timestamp};
 use hailmesh_wire::{RejectReason, RideState};
 
+use super::alert::BookingAlert;
 use super::promise::PromiseState;
 use super::record::{Attempt, AttemptPhase, Booking};
+use super::recovery::DeskTime;
 use super::status::{BookedCar, BookingNews, BookingState};
 use super::times::{
     HAIL_LEAD_TIME, LATE_MAX, ON_TIME_TOLERANCE, REMINDER_LEAD_TIME, RETENTION_TIME, SEARCH_LEAD_TIME,
@@ -33,6 +35,8 @@ const REPLACEMENT_LEAD_TIME: Duration = minutes(8);
 const OVERDUE_MAX: Duration = minutes(10);
 /// A ride whose car is out of reach from the pickup on ends so long after it should have.
 const ABANDONED_TIME: Duration = minutes(60);
+/// After so long a search for a booking ahead, its rider and a clerk are warned.
+const SEARCH_WARNING_DELAY: Duration = minutes(3);
 /// Most firm cars that are replaced. Each has learned the pickup.
 const REPLACEMENTS_MAX: u32 = 3;
 
@@ -43,6 +47,8 @@ pub struct RideReport {
     pub view: RideView,
     /// See [`RideDetails::is_out_of_reach`](hailmesh_market::RideDetails::is_out_of_reach).
     pub is_out_of_reach: bool,
+    /// The identity for which the co-op vouches, once a driver is bound.
+    pub driver: Option<PublicKey>,
 }
 
 impl Booking {
@@ -76,17 +82,17 @@ impl Booking {
     /// One step. `report` is that of its live ride, if the node knows it.
     pub(super) fn advance(
         &mut self,
-        now: Timestamp,
-        running_since: Timestamp,
+        time: DeskTime,
         report: Option<&RideReport>,
         issuer: &SecretSeed,
     ) -> Option<Action> {
+        let now = time.now;
         if let Some(attempt) = self.live_attempt() {
             match report {
-                Some(report) if report.view.state.is_over() => self.conclude(now, attempt, &report.view),
-                Some(report) => return self.follow(now, report),
-                // A search does not outlast a restart.
-                None if self.status.state < BookingState::Firm => {}
+                Some(report) if report.view.state.is_over() => self.conclude(time, attempt, &report.view),
+                Some(report) => return self.follow(time, report),
+                // A search does not outlast a restart, and no backup has the rides.
+                None if self.status.state < BookingState::Firm || self.hold.is_some() => {}
                 None if self.status.state == BookingState::Firm => {
                     self.lose_driver(now, BookingNews::DriverSilent)
                 }
@@ -97,13 +103,18 @@ impl Booking {
         if self.status.state.is_over() {
             return None;
         }
+        let is_missed = time.running_since >= self.deadline.min(self.status.pickup_at + LATE_MAX);
         if self.status.is_cancelling {
             self.end(now, BookingNews::Cancelled, None);
-        } else if running_since >= self.deadline.min(self.status.pickup_at + LATE_MAX) {
+        } else if !time.may_act() || !time.may_end() && (is_missed || now >= self.deadline) {
+            return None;
+        } else if self.hold == Some(BookingAlert::HasCar) && now >= self.deadline {
+            self.end(now, BookingNews::ContactLost, None);
+        } else if is_missed {
             self.end(now, BookingNews::DeskOff, None);
         } else if now >= self.deadline || self.replacements > REPLACEMENTS_MAX {
             self.end(now, BookingNews::NoCar, None);
-        } else {
+        } else if self.hold.is_none() && now + REMINDER_LEAD_TIME >= self.status.pickup_at {
             if !std::mem::replace(&mut self.is_reminded, true) {
                 self.tell(now, self.promised().map_or(BookingNews::Unpromised, |_| BookingNews::Reminder));
             }
@@ -115,6 +126,7 @@ impl Booking {
     }
 
     fn begin_attempt(&mut self, now: Timestamp, issuer: &SecretSeed) -> Option<RideOrder> {
+        self.earlier_rides.extend(self.ride());
         let (member, status) = (self.member(), &mut self.status);
         let ride = RideId::new(now, u128::from_le_bytes(*status.id.0.as_bytes().first_chunk()?));
         let (is_hail, phase) = (member.is_some(), AttemptPhase::Running);
@@ -151,9 +163,14 @@ impl Booking {
     /// The ride goes on.
     fn follow(
         &mut self,
-        now: Timestamp,
-        RideReport { view, is_out_of_reach }: &RideReport,
+        time: DeskTime,
+        RideReport { view, is_out_of_reach, driver }: &RideReport,
     ) -> Option<Action> {
+        let now = time.now;
+        if self.has_car() && view.vehicle.is_some() && self.hold.take().is_some() {
+            // Only the office's store was restored: the node still has the ride.
+            self.raise(BookingAlert::Confirmed);
+        }
         if view.state == RideState::InProgress {
             self.status.is_cancelling = false;
             self.set_phase(AttemptPhase::Running);
@@ -162,15 +179,20 @@ impl Booking {
         if self.status.is_cancelling || attempt.phase == AttemptPhase::Ending {
             return Some(Action::Cancel(view.ride));
         }
-        attempt.silent_since = is_out_of_reach.then(|| attempt.silent_since.unwrap_or(now));
+        attempt.silent_since =
+            is_out_of_reach.then(|| attempt.silent_since.unwrap_or(now).max(time.running_since).min(now));
         let silence = attempt.silent_since.map_or(Duration::ZERO, |since| Duration::between(since, now));
         let was_labelled = std::mem::replace(&mut attempt.is_labelled, true);
         self.take_state(now, view);
-        self.warn_if_late(now, view);
+        self.driver = driver.filter(|_| self.has_car()).or(self.driver);
+        if time.may_end() {
+            self.warn_if_late(now, view);
+        }
         let is_silent = silence >= SILENCE_MAX && now + REPLACEMENT_LEAD_TIME >= self.status.pickup_at;
         let is_overdue = view.late_at.is_some_and(|at| now > at.max(self.status.pickup_at) + OVERDUE_MAX);
         let is_abandoned = silence > self.status.quote.figures.ride_time().saturating_add(ABANDONED_TIME);
         match self.status.state {
+            _ if !time.may_end() => {}
             BookingState::Firm if is_silent || is_overdue => self.lose_driver(now, BookingNews::DriverSilent),
             BookingState::Arrived if is_abandoned => return Some(Action::Cancel(view.ride)),
             BookingState::InProgress if is_abandoned => return Some(Action::EndAlone(view.ride)),
@@ -193,12 +215,16 @@ impl Booking {
         if was_firm && self.status.car.as_ref() != Some(&car) {
             self.lose_firm_driver(now);
         }
+        let is_other_plate = self.status.car.as_ref().is_some_and(|told| told.plate != car.plate);
         self.settle_promise(PromiseState::Kept);
         (self.status.car, self.status.fare) = (Some(car), view.fare.map(|(fare, _)| fare.minor()));
         if let Some(news) = news.filter(|_| self.status.state != state) {
             self.tell(now, news);
         }
         self.status.state = state;
+        if is_other_plate {
+            self.raise(BookingAlert::VehicleChanged);
+        }
     }
 
     /// The node searches on by itself (P8.16), which is of no use in a hail.
@@ -210,6 +236,11 @@ impl Booking {
     }
 
     fn warn_if_late(&mut self, now: Timestamp, view: &RideView) {
+        let since = self.updated_at.max(self.status.pickup_at - SEARCH_LEAD_TIME);
+        let is_long = (since + SEARCH_WARNING_DELAY..self.status.pickup_at).contains(&now);
+        if self.status.state == BookingState::Searching && is_long {
+            self.raise_once(BookingAlert::StillSearching);
+        }
         let late_at = match (self.status.state, self.order.pickup_at) {
             (BookingState::Firm, Some(_)) => Some(self.status.pickup_at + ON_TIME_TOLERANCE),
             (BookingState::Firm, None) => view.late_at,
@@ -222,7 +253,8 @@ impl Booking {
     }
 
     /// The ride is over.
-    fn conclude(&mut self, now: Timestamp, attempt: Attempt, view: &RideView) {
+    fn conclude(&mut self, time: DeskTime, attempt: Attempt, view: &RideView) {
+        let now = time.now;
         let owed = view.total.filter(|_| view.signed).or(view.claimed).or(view.conceded);
         let owed = owed.map(Amount::minor).filter(|sum| *sum > 0);
         let has_left = view.cancelled_by == Some(Role::Rider);
@@ -249,7 +281,9 @@ impl Booking {
                 self.lose_driver(now, BookingNews::DriverWithdrew)
             }
             (_, BookingState::Promised) if has_declined => self.lose_driver(now, BookingNews::DriverWithdrew),
-            (_, BookingState::Promised) if now + SEARCH_LEAD_TIME >= self.status.pickup_at => {
+            (_, BookingState::Promised)
+                if time.may_end() && now + SEARCH_LEAD_TIME >= self.status.pickup_at =>
+            {
                 self.lose_driver(now, BookingNews::DriverSilent);
             }
             _ => {}

@@ -4,7 +4,10 @@
 //! * `promise`: what a member sends, and gets back; `schedule`: what its node keeps.
 //! * `desk`: all bookings of a co-op; `record`: one of them; `board`: the desk's answer to a member.
 //! * `handover`: how a booking becomes a ride of the desk's node.
+//! * `review`, `recovery`: what changes under an open booking; `alert`: what people are told of that.
+//! * `town_clock`: the desk's time zone.
 
+mod alert;
 mod answer;
 mod board;
 mod desk;
@@ -12,22 +15,28 @@ mod handover;
 mod order;
 mod promise;
 mod record;
+mod recovery;
 mod refusal;
+mod review;
 mod schedule;
 mod status;
 mod times;
+mod town_clock;
 
-pub use answer::{BookedRide, BookingAnswer, DESK_PATH, DeskInfo};
+pub use alert::{BookingAlert, RaisedAlert};
+pub use answer::{BookedRide, BookingAnswer, BookingQuestion, DESK_PATH, DeskInfo};
 pub use board::Member;
 pub use desk::{Desk, Write};
 pub use handover::RideReport;
-pub use order::{BOOKINGS_PATH, BookingId, BookingQuestion, Order, Place, Quote, RideFigures};
+pub use order::{BOOKINGS_PATH, BookingId, Order, Place, Quote, RideFigures, Source};
 pub use promise::{Board, BoardQuestion, OpenBooking, PROMISES_PATH, Promise, PromiseState, Verdict};
-pub use record::{Booking, Source};
+pub use record::Booking;
 pub use refusal::BookingRefusal;
+pub use review::Conditions;
 pub use schedule::{OwnPromise, Schedule};
 pub use status::{BookedCar, BookingNews, BookingState, BookingStatus};
 pub use times::{
     HAIL_LEAD_TIME, LATE_MAX, LEAD_TIME_MAX, LEAD_TIME_MIN, ON_TIME_TOLERANCE, REMINDER_LEAD_TIME,
     RETENTION_TIME,
 };
+pub use town_clock::{TownClock, UtcOffset};

@@ -13,7 +13,7 @@ use super::times::{LEAD_TIME_MAX, LEAD_TIME_MIN, SEARCH_TIME};
 use crate::profile::Profile;
 use crate::text;
 
-/// Where a rider posts a [`BookingQuestion`].
+/// Where a rider posts a [`BookingQuestion`](super::BookingQuestion).
 pub const BOOKINGS_PATH: &str = "/coop/bookings";
 /// People name whole minutes, and an order takes a moment to arrive.
 const LEAD_TIME_TOLERANCE: Duration = Duration::from_secs(59);
@@ -30,19 +30,14 @@ impl BookingId {
     }
 }
 
-/// Books a ride, asks how it stands, or cancels it. It can be repeated.
-#[derive(Clone, PartialEq, Serialize, Deserialize)]
-pub struct BookingQuestion {
-    /// Random, and the same in all questions about a booking.
-    #[serde(with = "text")]
-    pub secret: Hash,
-    /// Read only if the desk does not know the booking.
-    pub order: Order,
-    /// Whether the rider cancels.
-    #[serde(default)]
-    pub cancel: bool,
-    /// A push subscription as in P29.3, for the news.
-    pub push: Option<serde_json::Value>,
+/// Who has booked.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Source {
+    /// A clerk, for a caller.
+    Clerk,
+    /// A rider's node, with a pseudonym of its network address.
+    Rider(String),
 }
 
 /// A pickup, a stop or a destination.
@@ -153,16 +148,20 @@ impl Order {
         Ok(self)
     }
 
-    /// When the passenger is ready.
+    /// When the passenger is ready. Only a clerk books less than [`LEAD_TIME_MIN`] ahead.
     ///
     /// # Errors
     /// When that is too soon or too far ahead.
-    pub fn pickup_time(&self, now: Timestamp) -> Result<Timestamp, BookingRefusal> {
+    pub fn pickup_time(&self, now: Timestamp, source: &Source) -> Result<Timestamp, BookingRefusal> {
+        let earliest = now - LEAD_TIME_TOLERANCE;
         match self.pickup_at {
-            None => Ok(now),
-            Some(at) if at < (now + LEAD_TIME_MIN - LEAD_TIME_TOLERANCE).as_millis() => {
+            at if *source != Source::Clerk
+                && at < Some((now + LEAD_TIME_MIN - LEAD_TIME_TOLERANCE).as_millis()) =>
+            {
                 Err(BookingRefusal::TooSoon)
             }
+            None => Ok(now),
+            Some(at) if at < earliest.as_millis() => Err(BookingRefusal::Past),
             Some(at) => Timestamp::from_millis(at)
                 .ok()
                 .filter(|at| *at <= now + LEAD_TIME_MAX + LEAD_TIME_TOLERANCE)

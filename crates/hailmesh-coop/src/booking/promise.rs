@@ -61,8 +61,11 @@ pub struct BoardQuestion {
     /// When it was asked.
     #[serde(with = "times")]
     pub at: Timestamp,
-    /// All that are not settled, the oldest first.
+    /// The promises that the member repeats (P31.4), the oldest first.
     pub promises: Vec<Sealed<Promise>>,
+    /// The numbers of the promises that the desk has called kept.
+    #[serde(default)]
+    pub kept: Vec<u64>,
     /// The middle of the member's topic cell, in the last hour before a promised pickup.
     pub area: Option<Place>,
     /// How many open bookings to leave out.
@@ -92,7 +95,7 @@ impl Sealed<BoardQuestion> {
 /// The desk's answer to a [`BoardQuestion`].
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Board {
-    /// One for each valid promise of the question.
+    /// One for each valid promise of the question whose booking the desk knows.
     pub verdicts: Vec<Verdict>,
     /// The bookings of the member's class that have no promise, the soonest first.
     pub open: Vec<OpenBooking>,
@@ -154,12 +157,14 @@ pub enum PromiseState {
     Lapsed,
     /// The booking is cancelled.
     Cancelled,
+    /// The desk has answered without a verdict: it has lost the booking, which its rider may bring back.
+    Unknown,
 }
 
 impl PromiseState {
     /// Whether it can still change.
     #[must_use]
     pub const fn is_open(self) -> bool {
-        matches!(self, Self::Pending | Self::Promised)
+        matches!(self, Self::Pending | Self::Promised | Self::Unknown)
     }
 }

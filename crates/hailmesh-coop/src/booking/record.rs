@@ -4,7 +4,8 @@ use hailmesh_market::RideId;
 use hailmesh_types::{Cell, PublicKey, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::order::{BookingId, Order, Quote};
+use super::alert::{BookingAlert, RaisedAlert};
+use super::order::{BookingId, Order, Quote, Source};
 use super::promise::{Promise, PromiseState};
 use super::status::{BookingNews, BookingState, BookingStatus};
 use super::times::{self, LATE_MAX, REMINDER_LEAD_TIME, SEARCH_TIME};
@@ -13,16 +14,6 @@ use crate::text;
 
 /// Most news that a booking keeps.
 const NEWS_MAX: usize = 16;
-
-/// Who has booked.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Source {
-    /// A clerk, for a caller.
-    Clerk,
-    /// A rider's node, with a pseudonym of its network address.
-    Rider(String),
-}
 
 /// A booking.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -38,6 +29,27 @@ pub struct Booking {
     /// When its last news came.
     #[serde(with = "times")]
     pub updated_at: Timestamp,
+    /// What has changed around the booking, the oldest first. Only staff and the desk's own steps cause alerts.
+    #[serde(default)]
+    pub alerts: Vec<RaisedAlert>,
+    /// How many of the alerts a clerk has acknowledged.
+    #[serde(default)]
+    pub acknowledged_alerts: usize,
+    /// Whether the record comes from a backup, and the desk has yet to hold it (P31.12).
+    #[serde(default)]
+    pub is_restored: bool,
+    /// Why the desk sends no car after a restore.
+    pub(super) hold: Option<BookingAlert>,
+    /// The identity of the last driver who was bound.
+    #[serde(default, with = "text::option")]
+    pub(super) driver: Option<PublicKey>,
+    /// The rides of the desk's node before that of `attempt`.
+    #[serde(default, with = "text::list")]
+    pub(super) earlier_rides: Vec<RideId>,
+    /// The town's offset from UTC at the pickup, as of the last review.
+    pub(super) utc_offset_s: Option<i32>,
+    #[serde(default)]
+    pub(super) was_outpriced: bool,
     /// The last promise of each member who has made one.
     pub(super) promises: Vec<MemberPromise>,
     /// The ride of the desk's node, or the last one.
@@ -57,6 +69,9 @@ pub(super) struct MemberPromise {
     pub(super) sealed: Sealed<Promise>,
     pub(super) promise: Promise,
     pub(super) state: PromiseState,
+    /// Whether the member has been sent the state, since that has last changed.
+    #[serde(default)]
+    pub(super) is_told: bool,
 }
 
 /// One ride of the desk's node.
@@ -92,22 +107,21 @@ impl Booking {
         (order, quote): (Order, Quote),
         source: Source,
         pickup_at: Timestamp,
-        code: u64,
+        boarding_code: String,
     ) -> Self {
-        let is_ahead = order.pickup_at.is_some();
         let status = BookingStatus {
             id,
-            state: if is_ahead { BookingState::Noted } else { BookingState::Searching },
+            state: BookingState::Noted,
             pickup_at,
             quote,
-            boarding_code: format!("{:06}", code % 1_000_000),
+            boarding_code,
             car: None,
             fare: None,
             news: vec![BookingNews::Noted],
             news_count: 1,
             is_cancelling: false,
         };
-        Self {
+        let mut booking = Self {
             order,
             source,
             status,
@@ -115,10 +129,66 @@ impl Booking {
             updated_at: now,
             promises: Vec::new(),
             attempt: None,
-            deadline: pickup_at + if is_ahead { LATE_MAX } else { SEARCH_TIME },
+            alerts: Vec::new(),
+            acknowledged_alerts: 0,
+            is_restored: false,
+            hold: None,
+            driver: None,
+            earlier_rides: Vec::new(),
+            utc_offset_s: None,
+            was_outpriced: false,
+            deadline: pickup_at,
             replacements: 0,
-            is_reminded: now + REMINDER_LEAD_TIME >= pickup_at,
+            is_reminded: false,
             member_area: None,
+        };
+        booking.begin_again(now);
+        booking
+    }
+
+    /// Gives the booking the state and the times of a new one. A search that runs is ended first.
+    pub(super) fn begin_again(&mut self, now: Timestamp) {
+        let (is_ahead, status) = (self.order.pickup_at.is_some(), &mut self.status);
+        status.state = if is_ahead { BookingState::Noted } else { BookingState::Searching };
+        (status.car, status.fare, self.replacements, self.updated_at) = (None, None, 0, now);
+        self.deadline = if is_ahead { status.pickup_at + LATE_MAX } else { now + SEARCH_TIME };
+        self.is_reminded = now + REMINDER_LEAD_TIME >= status.pickup_at;
+        self.attempt.iter_mut().for_each(|attempt| attempt.started = attempt.started.min(now));
+        self.set_phase(AttemptPhase::Ending);
+    }
+
+    /// Every ride that the desk's node has had for the booking.
+    pub fn rides(&self) -> impl Iterator<Item = RideId> {
+        self.earlier_rides.iter().copied().chain(self.ride())
+    }
+
+    /// The member who has promised the booking, or is bound to it now.
+    #[must_use]
+    pub fn expected_driver(&self) -> Option<PublicKey> {
+        self.member().or(self.driver.filter(|_| self.has_car()))
+    }
+
+    /// Whether a driver is bound to the booking.
+    #[must_use]
+    pub fn has_car(&self) -> bool {
+        (BookingState::Firm..=BookingState::InProgress).contains(&self.status.state)
+    }
+
+    /// Whether a member has not heard yet that the trip that it has promised is cancelled.
+    #[must_use]
+    pub fn has_untold_member(&self) -> bool {
+        self.promises.iter().any(|one| one.state == PromiseState::Cancelled && !one.is_told)
+    }
+
+    pub(super) fn raise(&mut self, alert: BookingAlert) {
+        self.needs_clerk |= !matches!(alert, BookingAlert::Confirmed | BookingAlert::Edited);
+        self.alerts.push(RaisedAlert { alert, news_count: self.status.news_count });
+    }
+
+    /// Raises an alert, unless the booking has had it since its last news.
+    pub(super) fn raise_once(&mut self, alert: BookingAlert) {
+        if !self.alerts.contains(&RaisedAlert { alert, news_count: self.status.news_count }) {
+            self.raise(alert);
         }
     }
 
@@ -160,7 +230,12 @@ impl Booking {
     }
 
     pub(super) fn settle_promise(&mut self, state: PromiseState) {
-        self.promises.iter_mut().filter(|one| one.state.is_open()).for_each(|one| one.state = state);
+        for one in
+            self.promises.iter_mut().filter(|one| one.state.is_open() || one.state == PromiseState::Kept)
+        {
+            // A member whose promise has become a ride hears of its end through that ride.
+            (one.is_told, one.state) = (one.state == PromiseState::Kept, state);
+        }
         self.member_area = None;
     }
 
@@ -178,6 +253,11 @@ impl Booking {
         self.status.state = if was_firm { BookingState::Searching } else { BookingState::Noted };
         (self.status.car, self.status.fare) = (None, None);
         self.tell(now, why);
+        // A restored desk cannot cancel that driver's ride, and the passenger may be on board.
+        if was_firm && self.hold == Some(BookingAlert::HasCar) {
+            self.hold = Some(BookingAlert::MayHaveCar);
+            self.raise(BookingAlert::MayHaveCar);
+        }
     }
 
     /// The only way to an end, so none is without news.
@@ -187,10 +267,17 @@ impl Booking {
             BookingNews::Cancelled => (BookingState::Cancelled, PromiseState::Cancelled),
             _ => (BookingState::Failed, PromiseState::Lapsed),
         };
-        self.settle_promise(promise);
+        // A member who has come for an absent passenger has kept the promise.
+        if promise != PromiseState::Lapsed || !self.has_car() {
+            self.settle_promise(promise);
+        }
         (self.status.state, self.status.fare, self.status.is_cancelling) = (state, owed, false);
         self.status.car.take_if(|_| owed.is_none());
-        self.needs_clerk = false;
+        let mut unread = self.alerts.iter().skip(self.acknowledged_alerts);
+        self.needs_clerk = unread.any(|one| one.alert == BookingAlert::RevokedOnBoard);
+        if !self.needs_clerk {
+            self.acknowledged_alerts = self.alerts.len();
+        }
         self.tell(now, why);
     }
 }

@@ -41,6 +41,13 @@ impl OwnPromise {
         self.state.is_open() && !self.promise.withdrawn
     }
 
+    /// Whether the member still sends the promise. A desk that is restored has forgotten withdrawals and rides.
+    #[must_use]
+    pub fn is_repeated(&self, now: Timestamp) -> bool {
+        let matters = self.promise.withdrawn || self.state == PromiseState::Kept;
+        self.state.is_open() || matters && now < self.booking.pickup_at + LATE_MAX
+    }
+
     /// Whether its window overlaps that of another, or leaves no time for the drive between them.
     fn conflicts_with(&self, other: &Self) -> bool {
         let (first, second) =
@@ -143,19 +150,35 @@ impl Schedule {
         let is_near =
             open.clone().any(|one| one.is_binding() && now + REMINDER_LEAD_TIME >= one.booking.pickup_at);
         let area = here.filter(|_| is_near).map(|cell| Place::middle_of(cell.parent(Resolution::TOPIC), ""));
-        let promises = open.map(|one| Sealed::new(identity, &one.promise)).collect();
-        BoardQuestion { coop, at: now, promises, area, skip: 0, push: None }
+        let mut sent: Vec<_> = self.promises.iter().filter(|one| one.is_repeated(now)).collect();
+        sent.sort_by_key(|one| (!one.state.is_open(), one.booking.pickup_at));
+        sent.truncate(PROMISES_MAX);
+        sent.sort_by_key(|one| one.promise.number);
+        let kept =
+            sent.iter().filter(|one| one.state == PromiseState::Kept).map(|one| one.promise.number).collect();
+        let promises = sent.iter().map(|one| Sealed::new(identity, &one.promise)).collect();
+        BoardQuestion { coop, at: now, promises, kept, area, skip: 0, push: None }
     }
 
     /// Takes the desk's verdicts, which are none if it has not answered. Returns the promises that have changed.
-    pub fn update(&mut self, now: Timestamp, verdicts: &[Verdict]) -> Vec<OwnPromise> {
+    pub fn update(&mut self, now: Timestamp, verdicts: Option<&[Verdict]>) -> Vec<OwnPromise> {
         self.promises.retain(|one| now < one.promise.until + LISTED_TIME);
         let mut changed = Vec::new();
-        for one in self.promises.iter_mut().filter(|one| one.state.is_open()) {
-            let told =
-                verdicts.iter().find(|verdict| verdict.number == one.promise.number).map(|it| it.state);
-            let lapsed = (now >= one.promise.until + LATE_MAX).then_some(PromiseState::Lapsed);
-            if let Some(state) = told.or(lapsed).filter(|state| *state != one.state) {
+        for one in &mut self.promises {
+            let mut all = verdicts.into_iter().flatten();
+            let told = all.find(|verdict| verdict.number == one.promise.number).map(|it| it.state);
+            let state = match one.state {
+                // The ride has fallen through, so its time is free again.
+                PromiseState::Kept => told.filter(|state| {
+                    matches!(state, PromiseState::Cancelled | PromiseState::Withdrawn | PromiseState::Lapsed)
+                }),
+                state if !state.is_open() => None,
+                _ if now >= one.promise.until + LATE_MAX => told.or(Some(PromiseState::Lapsed)),
+                // A pending promise may be newer than the question.
+                PromiseState::Pending => told,
+                _ => told.or(verdicts.map(|_| PromiseState::Unknown)),
+            };
+            if let Some(state) = state.filter(|state| *state != one.state) {
                 one.state = state;
                 changed.push(one.clone());
             }

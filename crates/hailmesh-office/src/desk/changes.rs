@@ -6,27 +6,59 @@ use hailmesh_coop::booking::{Booking, BookingId, BookingNews, BookingRefusal, Bo
 use serde_json::json;
 
 use super::DeskService;
+use crate::bookings::{self, read, short_id};
 use crate::error::{CodedResult, OfficeError, Result};
+use crate::messages::{Action, AuditDetail};
 use crate::store::{self, OfficeTransaction};
+use crate::{Office, now};
+
+/// An act of a clerk, for the audit log.
+pub(super) struct ClerkAct {
+    /// The office that acts under the clerk's name.
+    pub(super) office: Office,
+    pub(super) action: Action,
+    pub(super) booking: BookingId,
+}
 
 impl DeskService {
     /// Reads or changes the bookings. After a failure the next call loads them from the store.
     pub(super) async fn with_desk<T>(&self, act: impl FnOnce(&mut Desk) -> T) -> Result<T> {
+        self.with_desk_logged(|desk| (act(desk), None)).await
+    }
+
+    /// A clerk changes the bookings. Unless the change is refused, its transaction also logs the act.
+    pub(super) async fn change_as(
+        &self,
+        act: ClerkAct,
+        change: impl FnOnce(&mut Desk) -> CodedResult<()>,
+    ) -> CodedResult<()> {
+        let changing = self.with_desk_logged(|desk| {
+            let outcome = change(desk);
+            let logged = outcome.is_ok().then_some(act);
+            (outcome, logged)
+        });
+        changing.await?
+    }
+
+    async fn with_desk_logged<T>(&self, act: impl FnOnce(&mut Desk) -> (T, Option<ClerkAct>)) -> Result<T> {
         let mut held = Arc::clone(&self.desk).lock_owned().await;
         let mut desk = match held.take() {
             Some(desk) => desk,
-            None => self.load().await?,
+            None => Desk::restore(now(), bookings::all(&mut *self.office.pool.acquire().await?).await?),
         };
-        let result = act(&mut desk);
+        let (result, logged) = act(&mut desk);
         let writes = desk.take_writes();
-        if writes.is_empty() {
+        if writes.is_empty() && logged.is_none() {
             *held = Some(desk);
             return Ok(result);
         }
         let (office, push_due) = (self.office.clone(), Arc::clone(&self.push_due));
         // In a task, which a caller who hangs up does not interrupt.
         let writing = tokio::spawn(async move {
-            let mut tx = office.begin_write().await?;
+            let mut tx = logged.as_ref().map_or(&office, |act| &act.office).begin_write().await?;
+            if let Some(ClerkAct { action, booking, .. }) = logged {
+                tx.log(now(), action, Some(AuditDetail::Booking { booking: short_id(booking) })).await?;
+            }
             for write in writes {
                 match write {
                     Write::Put(booking) => tx.put_booking(&booking).await?,
@@ -44,12 +76,6 @@ impl DeskService {
     pub(super) async fn booking(&self, id: BookingId) -> CodedResult<Booking> {
         Ok(self.with_desk(|desk| desk.get(id).cloned()).await?.ok_or(BookingRefusal::Unknown)?)
     }
-
-    async fn load(&self) -> Result<Desk> {
-        let records: Vec<String> =
-            sqlx::query_scalar("SELECT record FROM booking").fetch_all(&self.office.pool).await?;
-        Ok(Desk::restore(records.iter().map(|record| read(record)).collect::<Result<Vec<_>>>()?))
-    }
 }
 
 impl OfficeTransaction {
@@ -63,14 +89,25 @@ impl OfficeTransaction {
             let before = read(&record)?;
             let count = status.news_count.saturating_sub(before.status.news_count) as usize;
             let news = &status.news[status.news.len().saturating_sub(count)..];
-            if let Some(name) = json!(news.last()).as_str() {
-                self.queue_push(&id, &format!("booking_{name}")).await?;
+            let alert = booking.alerts.iter().skip(before.alerts.len()).next_back();
+            let of_news = json!(news.last()).as_str().map(|name| format!("booking_{name}"));
+            if let Some(code) = alert.map(|one| one.alert.message().code.to_string()).or(of_news) {
+                if booking.needs_clerk && (alert.is_some() || news.iter().any(|one| one.is_warning())) {
+                    let has_failed = status.state == BookingState::Failed;
+                    tracing::warn!(
+                        booking = short_id(status.id),
+                        code,
+                        has_failed,
+                        "a booking needs a clerk"
+                    );
+                }
+                self.queue_push(&id, &code).await?;
             }
             hailed = was_hailed.filter(|key| Some(key) == member.as_ref());
             let reason = if member.is_some() && hailed.is_none() && booking.ride() != before.ride() {
                 hailed = member;
                 Some("promise_due")
-            } else if status.state == BookingState::Cancelled {
+            } else if member.is_none() && booking.has_untold_member() {
                 Some("promise_cancelled")
             } else {
                 news.contains(&BookingNews::Reminder).then_some("promise_reminder")
@@ -90,9 +127,4 @@ impl OfficeTransaction {
         }
         Ok(())
     }
-}
-
-/// The error of serde would quote a name.
-fn read(record: &str) -> Result<Booking> {
-    serde_json::from_str(record).map_err(|_| OfficeError::damaged("a booking"))
 }

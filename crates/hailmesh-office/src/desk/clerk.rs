@@ -1,16 +1,21 @@
 //! What a clerk does with a booking.
 
-use hailmesh_coop::booking::{BookingId, BookingRefusal, Place};
+use hailmesh_coop::booking::{BookingId, BookingRefusal, Desk, Order, Place};
 use hailmesh_node::ActionError;
+use hailmesh_node::contacts::EndedRides;
 use hailmesh_node::market::route::{NewRoute, RouteCommand};
 use hailmesh_node::market::{Action, NoteCommand, RideId};
 use hailmesh_types::{Amount, Private, Text, visible};
 use serde::{Deserialize, Serialize};
 
 use super::DeskService;
+use super::changes::ClerkAct;
 use crate::error::{CodedError, CodedResult, OfficeError};
-use crate::messages::DeskRefusal;
-use crate::now;
+use crate::messages::{Action as AuditAction, DeskRefusal};
+use crate::{Office, now};
+
+/// The header in which a terminal names its account for the audit log. A session's own name comes first.
+pub const ACTOR_HEADER: &str = "hailmesh-actor";
 
 /// Sums, in minor units, and counts are those that the clerk has seen.
 #[doc(hidden)]
@@ -18,7 +23,10 @@ use crate::now;
 #[serde(tag = "action", rename_all = "snake_case")]
 pub enum ClerkAction {
     Cancel { fee: u64 },
-    Acknowledge { news_count: u32, messages: usize },
+    Acknowledge { news_count: u32, messages: usize, alerts: Option<usize> },
+    Edit { order: Box<Order> },
+    Requote { max_fare: u64 },
+    Erase,
     AcceptBill { total: u64 },
     DeclineBill,
     Say { text: String },
@@ -26,34 +34,73 @@ pub enum ClerkAction {
 }
 
 impl DeskService {
-    pub(crate) async fn act(&self, id: BookingId, action: ClerkAction) -> CodedResult<()> {
+    /// `clerk` is the office that acts under the clerk's name.
+    pub(crate) async fn act(&self, clerk: Office, id: BookingId, action: ClerkAction) -> CodedResult<()> {
         let amount = |minor| Amount::from_minor(minor).map_err(CodedError::invalid);
+        let act = |action| ClerkAct { office: clerk, action, booking: id };
         match action {
             ClerkAction::Cancel { fee } => {
                 if self.show(id).await?.ride.cancel_fee > Some(fee) {
                     return Err(CodedError::new(OfficeError::Conflict, DeskRefusal::FeeRisen));
                 }
-                self.with_desk(|desk| desk.cancel(now(), id)).await??;
+                self.change_as(act(AuditAction::CancelledBooking), |desk| Ok(desk.cancel(now(), id)?))
+                    .await?;
             }
-            ClerkAction::Acknowledge { news_count, messages } => {
-                self.with_desk(|desk| desk.acknowledge(id, news_count)).await??;
+            ClerkAction::Acknowledge { news_count, messages, alerts } => {
+                let change =
+                    |desk: &mut Desk| Ok(desk.acknowledge(id, news_count, alerts.unwrap_or(usize::MAX))?);
+                self.change_as(act(AuditAction::AcknowledgedBooking), change).await?;
                 self.messages_read.lock().await.insert(id, messages);
             }
-            ClerkAction::AcceptBill { total } => {
-                self.execute(Action::AcceptFare(self.ride_of(id).await?, amount(total)?)).await?
+            ClerkAction::Edit { mut order } => {
+                self.phones().clean(&mut order).map_err(CodedError::invalid)?;
+                let quote = self.quote(&order).await?;
+                let change =
+                    |desk: &mut Desk| desk.edit(now(), id, *order, quote).map_err(CodedError::invalid);
+                self.change_as(act(AuditAction::EditedBooking), change).await?;
             }
-            ClerkAction::DeclineBill => self.execute(Action::Decline(self.ride_of(id).await?)).await?,
+            ClerkAction::Requote { max_fare } => {
+                let change = |desk: &mut Desk| Ok(desk.requote(id, &self.office.profile(), max_fare)?);
+                self.change_as(act(AuditAction::RequotedBooking), change).await?;
+            }
+            ClerkAction::Erase => self.erase(act(AuditAction::ErasedBooking)).await?,
+            ClerkAction::AcceptBill { total } => {
+                let accept = Action::AcceptFare(self.ride_of(id).await?, amount(total)?);
+                self.execute(act(AuditAction::AcceptedBill), accept).await?;
+            }
+            ClerkAction::DeclineBill => {
+                self.execute(act(AuditAction::DeclinedBill), Action::Decline(self.ride_of(id).await?))
+                    .await?;
+            }
             ClerkAction::Say { text } => {
                 let text = Text::new(visible(&text)).map_err(CodedError::invalid)?;
-                self.execute(NoteCommand::Text(self.ride_of(id).await?, Private(text))).await?;
+                let note = NoteCommand::Text(self.ride_of(id).await?, Private(text));
+                self.execute(act(AuditAction::WroteToDriver), note).await?;
             }
             ClerkAction::Change { to, total } => {
                 let (ride, route) = self.new_route(id, &to).await?;
-                self.execute(RouteCommand::Change(ride, route, amount(total)?)).await?;
+                let change = RouteCommand::Change(ride, route, amount(total)?);
+                self.execute(act(AuditAction::ChangedDestination), change).await?;
             }
         }
         self.step_due.notify_one();
         Ok(())
+    }
+
+    /// The node's journal comes first: only the booking knows its rides.
+    async fn erase(&self, act: ClerkAct) -> CodedResult<()> {
+        let (booking, account) = (self.booking(act.booking).await?, self.account()?);
+        if !booking.status.state.is_over() {
+            return Err(BookingRefusal::Open.into());
+        }
+        for ride in booking.rides() {
+            account.node().erase_contacts(EndedRides::AllSecretsOf(ride)).await.map_err(OfficeError::node)?;
+        }
+        let erase = |desk: &mut Desk| {
+            desk.erase(booking.status.id);
+            Ok(())
+        };
+        self.change_as(act, erase).await
     }
 
     /// The total with another destination, minor units.
@@ -74,8 +121,9 @@ impl DeskService {
         self.booking(id).await?.ride().ok_or_else(|| CodedError::new(OfficeError::Conflict, why()))
     }
 
-    async fn execute(&self, action: impl Into<Action>) -> CodedResult<()> {
-        self.account()?.node().execute(action).await.map(drop).map_err(refused)
+    async fn execute(&self, act: ClerkAct, action: impl Into<Action>) -> CodedResult<()> {
+        self.account()?.node().execute(action).await.map_err(refused)?;
+        self.change_as(act, |_| Ok(())).await
     }
 }
 

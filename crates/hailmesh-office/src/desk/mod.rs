@@ -2,11 +2,15 @@
 //!
 //! * `changes`: makes each change durable; `questions`: books and takes promises; `clerk`: all else that clerks do.
 //! * `rides`: drives the node; `pushes`: notifies riders and members; `views`: what people see.
+//! * `pickup_time`, `phone`: read what clerks type; `remarks`: what they should know before they hang up.
 
 mod changes;
 mod clerk;
+mod phone;
+mod pickup_time;
 mod pushes;
 mod questions;
+mod remarks;
 mod rides;
 mod views;
 
@@ -20,7 +24,8 @@ use tokio::sync::{Mutex, Notify, watch};
 
 use crate::error::{OfficeError, Result};
 use crate::{Office, random};
-pub use clerk::ClerkAction;
+pub use clerk::{ACTOR_HEADER, ClerkAction};
+pub use pickup_time::{PickupTime, TimeReading};
 pub use views::ClerkBooking;
 
 /// The desk of a served office. Only one process may have it.
@@ -81,6 +86,10 @@ impl DeskService {
     /// Hands bookings over to the node, and sends pushes. It never returns.
     pub async fn run(&self) {
         tokio::join!(self.run_rides(), self.run_pushes());
+    }
+
+    fn phones(&self) -> phone::PhoneReader {
+        phone::PhoneReader(self.office.country())
     }
 
     pub(crate) fn account(&self) -> Result<Account> {

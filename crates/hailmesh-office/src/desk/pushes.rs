@@ -12,6 +12,7 @@ use tokio::time::timeout;
 use super::DeskService;
 use crate::error::Result;
 use crate::now;
+use crate::sessions::SESSION_LIFETIME;
 use crate::store::OfficeTransaction;
 use crate::time::{DAY_MS, column};
 
@@ -41,6 +42,24 @@ impl DeskService {
     pub(super) async fn subscribe_member(&self, member: PublicKey, push: Option<&Value>) {
         let until = (column(now() + LEAD_TIME_MAX) / DAY_MS + 2) * DAY_MS;
         self.subscribe(member.to_string(), push, self.pseudonym(&member), Some(until)).await;
+    }
+
+    /// Stores the subscription of a clerk's browser for as long as a session lasts. Returns whether the site admits it.
+    pub(crate) async fn subscribe_clerk(&self, push: &Value) -> bool {
+        let (owner, until) = (format!("clerk {}", push["endpoint"]), column(now() + SESSION_LIFETIME));
+        self.subscribe(owner, Some(push), self.pseudonym(&"clerks"), Some(until)).await;
+        self.site.admits(push)
+    }
+
+    /// Tells all clerks' browsers that a booking needs them, and nothing else.
+    pub(super) async fn notify_clerks(&self) -> Result<()> {
+        let mut tx = self.office.begin_write().await?;
+        let owners =
+            sqlx::query_scalar::<_, String>("SELECT owner FROM subscription WHERE owner LIKE 'clerk %'");
+        for owner in owners.fetch_all(&mut *tx.sql).await? {
+            tx.queue_push(&owner, "needs_clerk").await?;
+        }
+        tx.commit().await.map(|()| self.push_due.notify_one())
     }
 
     /// A failure spoils no answer: the next question brings the subscription again.

@@ -4,16 +4,19 @@ use std::fmt::Display;
 use std::net::IpAddr;
 
 use hailmesh_coop::booking::{
-    Board, BoardQuestion, BookedCar, BookingAnswer, BookingId, BookingQuestion, BookingRefusal, BookingState,
-    Member, Order, Quote, REMINDER_LEAD_TIME, Source,
+    Board, BoardQuestion, BookingAlert, BookingAnswer, BookingId, BookingQuestion, BookingRefusal,
+    BookingState, Desk, Member, Order, Quote, REMINDER_LEAD_TIME, Source,
 };
-use hailmesh_coop::{MemberState, Sealed, Vehicle};
+use hailmesh_coop::{MemberState, OfficeRefusal, Sealed};
+use hailmesh_types::{Hash, Message};
 use sha2::{Digest as _, Sha256};
 
 use super::DeskService;
+use super::changes::ClerkAct;
 use crate::applications::source;
 use crate::error::{CodedError, CodedResult, OfficeError};
-use crate::{now, random};
+use crate::messages::Action;
+use crate::{Office, now};
 
 /// Most bytes of the name of a district, so that a page of the board fits an answer.
 const DISTRICT_BYTES_MAX: usize = 80;
@@ -27,11 +30,8 @@ impl DeskService {
         let (id, pseudonym) = (BookingId::of(&question.secret), self.pseudonym(&source(from)));
         // As in P20, loopback is not one sender.
         let sender = if from.to_canonical().is_loopback() { self.pseudonym(&id.0) } else { pseudonym };
-        self.book(id, question.order, Source::Rider(sender.to_string())).await?;
-        if question.cancel {
-            // If it is too late, the answer shows that.
-            let _refused = self.with_desk(|desk| desk.cancel(now(), id)).await?;
-        }
+        self.book(&question, Source::Rider(sender.to_string()), None).await?;
+        self.with_desk(|desk| desk.hear_rider(now(), &question)).await?;
         let pushes = self.subscribe_rider(id, question.push.as_ref(), pseudonym).await?;
         let booking = self.booking(id).await?;
         // A desk that cannot fetch a car or a receipt does not answer. The rider's node then warns, and asks again.
@@ -42,44 +42,71 @@ impl DeskService {
             return Err(OfficeError::Machine(why).into());
         }
         let ride = self.booked_ride(&booking).await.unwrap_or_default();
-        Ok(BookingAnswer { status: booking.status, pushes, ride })
+        let order =
+            booking.alerts.iter().any(|one| one.alert == BookingAlert::Edited).then_some(booking.order);
+        Ok(BookingAnswer { status: booking.status, pushes, ride, alerts: booking.alerts, order })
     }
 
     /// None unless a member in good standing asks.
     pub(crate) async fn answer_member(&self, sealed: &Sealed<BoardQuestion>) -> CodedResult<Option<Board>> {
-        let question = sealed.checked(&self.office.link().root, now()).map_err(CodedError::invalid)?;
+        let checked = sealed.checked(&self.office.link().root, now());
+        if checked.as_ref().is_err_and(|refusal| refusal.code == OfficeRefusal::ClockWrong.message().code)
+            && let Some(Ok(question)) = sealed.open()
+        {
+            self.office.report_clock(now(), &sealed.signer, question.at.as_millis()).await?;
+        }
+        let question = checked.map_err(CodedError::invalid)?;
         let mut tx = self.office.begin_read().await?;
         let record = tx.record_of(&sealed.signer).await?;
         tx.commit().await?;
         let Some(record) = record.filter(|it| it.state(now()) == MemberState::Member) else {
             return Ok(None);
         };
-        let Vehicle { class, plate, model, colour } = record.form.vehicle;
-        let member = Member { identity: sealed.signer, class, car: BookedCar { plate, model, colour } };
+        let member = Member::new(sealed.signer, record.form.vehicle);
         self.subscribe_member(member.identity, question.push.as_ref()).await;
         Ok(Some(self.with_desk(|desk| desk.answer(now(), &member, &question)).await?))
     }
 
-    /// Takes a booking, unless the desk has it already.
-    pub(crate) async fn book(&self, id: BookingId, order: Order, source: Source) -> CodedResult<()> {
-        if self.with_desk(|desk| desk.get(id).is_some()).await? {
-            return Ok(());
-        }
-        let is_now = order.pickup_at.is_none();
-        let (quote, code) = (self.quote(&order).await?, u64::from_le_bytes(random::bytes()?));
-        self.with_desk(|desk| desk.book(now(), id, order, quote, source, code)).await?.map_err(|why| {
-            let is_full = why.code == BookingRefusal::Full.message().code;
-            CodedError::new(if is_full { OfficeError::Full } else { OfficeError::Invalid }, why)
-        })?;
-        if is_now {
-            self.step_due.notify_one();
-        }
+    /// Takes a clerk's booking, unless the desk has it already.
+    pub(crate) async fn book_call(&self, clerk: Office, secret: Hash, mut order: Order) -> CodedResult<()> {
+        self.phones().clean(&mut order).map_err(CodedError::invalid)?;
+        self.book(&BookingQuestion::new(secret, order), Source::Clerk, Some(clerk)).await?;
+        self.step_due.notify_one();
         Ok(())
     }
 
-    pub(crate) async fn quote(&self, order: &Order) -> CodedResult<Quote> {
+    async fn book(
+        &self,
+        question: &BookingQuestion,
+        source: Source,
+        clerk: Option<Office>,
+    ) -> CodedResult<()> {
+        let booking = BookingId::of(&question.secret);
+        if self.with_desk(|desk| desk.get(booking).is_some()).await? {
+            return Ok(());
+        }
+        let quote = self.quote(&question.order).await?;
+        let take = |desk: &mut Desk| {
+            desk.book(now(), question, quote, source).map_err(|why| {
+                let is_full = why.code == BookingRefusal::Full.message().code;
+                CodedError::new(if is_full { OfficeError::Full } else { OfficeError::Invalid }, why)
+            })
+        };
+        match clerk {
+            Some(office) => self.change_as(ClerkAct { office, action: Action::Booked, booking }, take).await,
+            None => self.with_desk(take).await?,
+        }
+    }
+
+    /// What a clerk's order would cost, and the remarks on it.
+    pub(crate) async fn preview(&self, mut order: Order) -> CodedResult<(Quote, Vec<Message>)> {
+        let at = order.pickup_time(now(), &Source::Clerk)?;
+        let _remarked = self.phones().clean(&mut order);
+        Ok((self.quote(&order).await?, self.remarks(&order, at, None).await?))
+    }
+
+    pub(super) async fn quote(&self, order: &Order) -> CodedResult<Quote> {
         let points = order.ride_order().map_err(CodedError::invalid)?.points().unwrap_or_default();
-        order.pickup_time(now())?;
         let account = self.account()?;
         let map = account.map().open().await.map;
         let estimate =

@@ -5,18 +5,19 @@ use std::time::Duration;
 
 use hailmesh_account::Account;
 use hailmesh_coop::News;
-use hailmesh_coop::booking::{Booking, BookingState, RETENTION_TIME, RideReport};
+use hailmesh_coop::booking::{Booking, BookingId, Conditions, Member, RETENTION_TIME, RideReport};
 use hailmesh_node::contacts::EndedRides;
 use hailmesh_node::market::journal::SecretSeed;
 use hailmesh_node::market::{NoteCommand, RideId};
 use hailmesh_node::{ActionError, NodeError, NodeHandle, PeerId};
-use hailmesh_types::{Private, PublicKey, Text};
+use hailmesh_types::{Private, Text};
+use sqlx::Row as _;
 use tokio::time::{Instant, timeout};
 
 use super::DeskService;
 use crate::error::{OfficeError, Result};
-use crate::now;
-use crate::time::{column, day_of, shown};
+use crate::time::{column, end_of, shown};
+use crate::{now, store};
 
 const BOOKED_FOR: &str = "Booked for";
 const STEP_INTERVAL: Duration = Duration::from_secs(1);
@@ -29,6 +30,8 @@ struct Progress {
     /// A node that starts again has another peer id.
     told: Option<(PeerId, News)>,
     erased_at: Option<Instant>,
+    /// The bookings of which clerks have been notified.
+    waiting: BTreeSet<BookingId>,
 }
 
 impl DeskService {
@@ -47,20 +50,31 @@ impl DeskService {
 
     async fn step(&self, account: &Account, progress: &mut Progress) -> Result<()> {
         let node = account.node();
-        let (issuer, members) = self.issuer_and_members().await?;
+        let (issuer, conditions) = self.issuer_and_conditions().await?;
         let newest = (node.peer_id(), self.office.news(now()).await?);
         if progress.told.as_ref() != Some(&newest) {
             self.office.inform(node, &newest.1).await.map_err(OfficeError::node)?;
             progress.told = Some(newest);
         }
+        let of_erased = self.with_desk(|desk| {
+            desk.bookings()
+                .filter(|one| one.has_erased_driver(&conditions))
+                .filter_map(Booking::ride)
+                .collect::<Vec<_>>()
+        });
+        for ride in of_erased.await? {
+            node.erase_contacts(EndedRides::AllSecretsOf(ride)).await.map_err(OfficeError::node)?;
+        }
         let rides = self.with_desk(|desk| desk.live_rides().collect()).await?;
         let mut reports = reports(node, rides).await.map_err(OfficeError::node)?;
         let advanced = self.with_desk(|desk| {
-            desk.retain_members(now(), |key| members.contains(key));
-            let actions = desk.advance(now(), &issuer, |ride| reports.remove(&ride));
-            (actions, desk.bookings().filter(|one| has_car(one)).cloned().collect::<Vec<_>>())
+            let now = now();
+            desk.review(now, &conditions);
+            let actions = desk.advance(now, &issuer, |ride| reports.remove(&ride));
+            let erasable = desk.may_erase().then(|| now - RETENTION_TIME);
+            (actions, erasable, desk.bookings().filter(|one| one.has_car()).cloned().collect::<Vec<_>>())
         });
-        let (actions, with_car) = advanced.await?;
+        let (actions, erasable, with_car) = advanced.await?;
         for action in actions {
             match node.execute(action).await {
                 // The next step sees what is still to do.
@@ -74,10 +88,15 @@ impl DeskService {
         for booking in &with_car {
             self.send_notes(account, booking).await;
         }
-        if progress.erased_at.is_none_or(|at| at.elapsed() >= ERASE_INTERVAL) {
-            node.erase_contacts(EndedRides::AllSecretsBefore(now() - RETENTION_TIME))
-                .await
-                .map_err(OfficeError::node)?;
+        let waiting = self.waiting().await?;
+        if !waiting.is_subset(&progress.waiting) {
+            self.notify_clerks().await?;
+        }
+        progress.waiting = waiting;
+        if let Some(before) = erasable
+            && progress.erased_at.is_none_or(|at| at.elapsed() >= ERASE_INTERVAL)
+        {
+            node.erase_contacts(EndedRides::AllSecretsBefore(before)).await.map_err(OfficeError::node)?;
             progress.erased_at = Some(Instant::now());
         }
         Ok(())
@@ -102,21 +121,29 @@ impl DeskService {
         Some(())
     }
 
-    /// The issuer's key, and the members in good standing. Terminal commands change both.
-    async fn issuer_and_members(&self) -> Result<(SecretSeed, BTreeSet<PublicKey>)> {
-        let row = sqlx::query_as(
-            "SELECT issuer_secret, (SELECT coalesce(group_concat(identity), '') FROM member \
-                 WHERE revoked_for IS NULL AND min(licence_ends, insurance_ends) >= ?) FROM office",
-        );
-        let (secret, keys): (Vec<u8>, String) = row.bind(day_of(now())).fetch_one(&self.office.pool).await?;
+    /// The issuer's key, and what bookings rely on. Terminal commands change both.
+    async fn issuer_and_conditions(&self) -> Result<(SecretSeed, Conditions)> {
+        let mut tx = self.office.begin_read().await?;
+        let secret: Vec<u8> =
+            sqlx::query_scalar("SELECT issuer_secret FROM office").fetch_one(&mut *tx.sql).await?;
         let secret = secret.try_into().map_err(|_| OfficeError::damaged("the issuer's key"))?;
-        Ok((SecretSeed(secret), keys.split(',').filter_map(|key| key.parse().ok()).collect()))
+        let rows = sqlx::query(
+            "SELECT identity, form, erased, min(licence_ends, insurance_ends) AS papers_end FROM member \
+             WHERE revoked_for IS NULL OR erased",
+        );
+        let (mut members, mut erased) = (BTreeMap::new(), BTreeSet::new());
+        for row in rows.fetch_all(&mut *tx.sql).await? {
+            let key = store::parsed(&row, "identity")?;
+            if row.try_get("erased")? {
+                erased.insert(key);
+            } else {
+                let member = Member::new(key, store::form(&row)?.vehicle);
+                members.insert(key, (member, end_of(store::parsed(&row, "papers_end")?)));
+            }
+        }
+        let (profile, clock) = (tx.profile.clone(), self.office.town_clock().ok());
+        tx.commit().await.map(|()| (SecretSeed(secret), Conditions { profile, members, erased, clock }))
     }
-}
-
-/// Whether a driver is bound to it.
-pub(super) fn has_car(booking: &Booking) -> bool {
-    (BookingState::Firm..=BookingState::InProgress).contains(&booking.status.state)
 }
 
 async fn reports(
@@ -126,10 +153,9 @@ async fn reports(
     let mut reports = BTreeMap::new();
     for ride in rides {
         if let Some(view) = node.ride(ride).await? {
-            reports.insert(
-                ride,
-                RideReport { view, is_out_of_reach: node.details(ride).await?.is_out_of_reach },
-            );
+            let is_out_of_reach = node.details(ride).await?.is_out_of_reach;
+            let driver = node.vouched(ride).await?.map(|vouched| vouched.identity);
+            reports.insert(ride, RideReport { view, is_out_of_reach, driver });
         }
     }
     Ok(reports)

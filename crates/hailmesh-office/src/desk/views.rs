@@ -3,14 +3,17 @@
 use std::collections::BTreeSet;
 
 use hailmesh_coop::Base64;
-use hailmesh_coop::booking::{BookedRide, Booking, BookingId, BookingStatus, Order, Place, Source};
+use hailmesh_coop::booking::{
+    BookedRide, Booking, BookingId, BookingState, BookingStatus, Order, Place, Quote, Source,
+};
 use hailmesh_types::{Amount, Message};
 use serde::{Deserialize, Serialize};
 
 use super::DeskService;
-use super::rides::has_car;
 use crate::Page;
+use crate::bookings::BookingCounts;
 use crate::error::{CodedResult, Result};
+use crate::messages::DeskRemark;
 use crate::plain::plain;
 use crate::time::column;
 
@@ -31,6 +34,16 @@ pub struct ClerkBooking {
     pub is_call: bool,
     /// Whether it has a warning, a message or a bill that waits for a clerk.
     pub needs_clerk: bool,
+    /// The alerts that no clerk has acknowledged.
+    pub alerts: Vec<Message>,
+    /// How many alerts there were in all.
+    pub alert_count: usize,
+    /// Whether the booking comes from a backup, and gets a car only once a clerk acknowledges it.
+    pub is_unconfirmed: bool,
+    /// The quote at today's prices, if members would not drive for the old one.
+    pub new_quote: Option<Quote>,
+    /// What to check with the caller. A list leaves them out.
+    pub remarks: Vec<Message>,
     /// Its ride. A list leaves out that of an ended booking.
     pub ride: BookedRide,
     /// Bill, messages and changes of that ride.
@@ -76,7 +89,8 @@ pub struct RideMessage {
 impl DeskService {
     pub(super) async fn booked_ride(&self, booking: &Booking) -> Option<BookedRide> {
         let is_over = booking.status.state.is_over();
-        let (account, ride) = (self.account().ok()?, booking.ride().filter(|_| is_over || has_car(booking))?);
+        let (account, ride) =
+            (self.account().ok()?, booking.ride().filter(|_| is_over || booking.has_car())?);
         let node = account.node();
         let (view, notes) = (node.ride(ride).await.ok()??, node.notes(ride).await.ok()?);
         let mut shown = BookedRide::default();
@@ -101,16 +115,47 @@ impl DeskService {
     }
 
     pub(crate) async fn show(&self, id: BookingId) -> CodedResult<ClerkBooking> {
-        Ok(self.for_clerk(self.booking(id).await?, true).await)
+        let (booking, mut remarks) = (self.booking(id).await?, Vec::new());
+        let status = &booking.status;
+        if status.state <= BookingState::Firm {
+            remarks = self.remarks(&booking.order, status.pickup_at, Some(id)).await?;
+        }
+        let ride = booking.ride();
+        let is_undelivered =
+            async { Some(self.account().ok()?.node().details(ride?).await.ok()?.is_undelivered) };
+        if booking.has_untold_member()
+            || status.state == BookingState::Cancelled && is_undelivered.await == Some(true)
+        {
+            remarks.push(DeskRemark::DriverUntold.into());
+        }
+        Ok(ClerkBooking { remarks, ..self.for_clerk(booking, true).await })
+    }
+
+    /// What an operator has to know of the bookings. None while the store cannot be read.
+    pub async fn counts(&self) -> Option<BookingCounts> {
+        let counts = self.with_desk(|desk| BookingCounts::of(crate::now(), desk.bookings())).await.ok()?;
+        Some(BookingCounts { waiting: self.waiting().await.ok()?.len().try_into().ok()?, ..counts })
+    }
+
+    /// All bookings with this phone number.
+    pub(crate) async fn of_caller(&self, phone: &str) -> Result<Vec<Booking>> {
+        let phones = self.phones();
+        self.with_desk(|desk| {
+            desk.bookings().filter(|one| phones.is_same(&one.order.phone, phone)).cloned().collect()
+        })
+        .await
     }
 
     /// The bookings with this in an id, a name, a number, a place or a plate. Those that wait for a clerk come first,
     /// then the open ones by their time, then the ended ones, the latest first.
     pub(crate) async fn list(&self, search: &str, page: u32) -> Result<Page<ClerkBooking>> {
         let (waiting, wanted) = (self.waiting().await?, plain(search));
+        let phones = self.phones();
+        let is_wanted = |one: &&Booking| {
+            wanted.is_empty() || is_found(one, &wanted) || phones.is_same(&one.order.phone, search)
+        };
         let found = self.with_desk(|desk| {
-            let mut found: Vec<_> =
-                desk.bookings().filter(|one| wanted.is_empty() || is_found(one, &wanted)).collect();
+            let mut found: Vec<_> = desk.bookings().filter(is_wanted).collect();
             found.sort_by_key(|one| {
                 let is_over = one.status.state.is_over();
                 let time = if is_over { -column(one.updated_at) } else { column(one.status.pickup_at) };
@@ -121,7 +166,7 @@ impl DeskService {
         });
         let (mut page, mut items) = (found.await?, Vec::new());
         for booking in std::mem::take(&mut page.items) {
-            let with_ride = has_car(&booking);
+            let with_ride = booking.has_car();
             items.push(self.for_clerk(booking, with_ride).await);
         }
         Ok(page.with(items))
@@ -131,7 +176,7 @@ impl DeskService {
     pub(crate) async fn waiting(&self) -> Result<BTreeSet<BookingId>> {
         let candidates: Vec<Booking> = self
             .with_desk(|desk| {
-                desk.bookings().filter(|one| one.needs_clerk || has_car(one)).cloned().collect()
+                desk.bookings().filter(|one| one.needs_clerk || one.has_car()).cloned().collect()
             })
             .await?;
         let mut waiting = BTreeSet::new();
@@ -153,11 +198,21 @@ impl DeskService {
         let exchange = from_driver.unwrap_or_default();
         let DriverExchange { bill, messages, .. } = &exchange;
         let read = self.messages_read.lock().await.get(&booking.status.id).copied();
-        let is_unread = has_car(&booking)
+        let is_unread = booking.has_car()
             && messages.last().is_some_and(|last| !last.own)
             && read != Some(messages.len());
         ClerkBooking {
-            needs_clerk: booking.needs_clerk || bill.is_some() && has_car(&booking) || is_unread,
+            needs_clerk: booking.needs_clerk || bill.is_some() && booking.has_car() || is_unread,
+            alerts: booking
+                .alerts
+                .iter()
+                .skip(booking.acknowledged_alerts)
+                .map(|one| one.alert.into())
+                .collect(),
+            alert_count: booking.alerts.len(),
+            is_unconfirmed: booking.is_unconfirmed(),
+            new_quote: booking.new_quote(&self.office.profile()),
+            remarks: Vec::new(),
             is_call: booking.source == Source::Clerk,
             status: booking.status,
             order: booking.order,
@@ -185,7 +240,7 @@ impl DeskService {
                 Place { lat: to.point.0.lat(), lon: to.point.0.lon(), label: to.label.0.to_string() };
         }
         Some(DriverExchange {
-            stops_unsupported: has_car(booking) && !route.is_supported && !booking.order.via.is_empty(),
+            stops_unsupported: booking.has_car() && !route.is_supported && !booking.order.via.is_empty(),
             can_change: route.can_change,
             change: route.change.map(|change| change.state.name().to_owned()),
             bill: total.map(|total| WaitingBill { total: total.minor(), objections }),

@@ -1,11 +1,13 @@
 //! The desk over HTTP: what nodes ask (P31), and what clerks do.
 
+use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
 use axum::body::Body;
-use axum::extract::{ConnectInfo, Path, Request, State};
+use axum::extract::{ConnectInfo, FromRequestParts, Path, Request, State};
 use axum::http::StatusCode;
+use axum::http::request::Parts;
 use axum::middleware::{from_fn, from_fn_with_state, map_response};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
@@ -13,7 +15,7 @@ use axum::{Extension, Json, Router};
 use hailmesh_api::map_router;
 use hailmesh_coop::booking::{
     BOOKINGS_PATH, Board, BookingAnswer, BookingId, BookingQuestion, BookingRefusal, DESK_PATH, DeskInfo,
-    PROMISES_PATH, Quote, Source,
+    PROMISES_PATH,
 };
 use serde_json::{Value, json};
 use tower::ServiceExt as _;
@@ -21,15 +23,39 @@ use tower::ServiceExt as _;
 use super::public::for_any_origin;
 use super::staff::{ListQueryResult, query, unless_unchanged};
 use super::{ErrorResponse, RouteResult, RouterState, read, sign_in};
+use crate::bookings::short_id;
 use crate::error::{CodedError, CodedResult};
 use crate::messages::{DeskRefusal, MemberRefusal};
-use crate::{ClerkBooking, DeskService, OfficeError, Page, now};
+use crate::time::{column, shown};
+use crate::{
+    ACTOR_HEADER, ClerkAction, ClerkBooking, DeskService, Office, OfficeError, Page, PickupTime, TimeReading,
+    now,
+};
 
 const ORDER_BYTES_MAX: usize = 16 << 10;
 const PROMISES_BYTES_MAX: usize = 48 << 10;
 
 type DeskState = State<Arc<DeskService>>;
 type Permits = Extension<Arc<RouterState>>;
+
+/// A text as a clerk has typed it.
+#[derive(serde::Deserialize)]
+struct Typed {
+    text: String,
+}
+
+/// The office that acts under the name of a request's sender.
+struct Clerk(Office);
+
+impl FromRequestParts<Arc<DeskService>> for Clerk {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, desk: &Arc<DeskService>) -> Result<Self, Infallible> {
+        let named = parts.headers.get(ACTOR_HEADER).and_then(|name| str::from_utf8(name.as_bytes()).ok());
+        let of_session = parts.extensions.get::<Office>().cloned();
+        Ok(Self(of_session.unwrap_or_else(|| desk.office.acting_as(named.unwrap_or("program")))))
+    }
+}
 
 impl DeskService {
     /// Its routes on the site. Requests must carry `ConnectInfo<SocketAddr>`.
@@ -52,6 +78,9 @@ impl DeskService {
     pub fn clerk_routes(self: &Arc<Self>) -> Router {
         Router::new()
             .route("/summary", get(summary))
+            .route("/time", post(read_time))
+            .route("/push", post(subscribe))
+            .route("/erase", post(erase_caller))
             .route("/quote", post(quote))
             .route("/bookings", get(list).post(book))
             .route("/bookings/{id}", get(show).post(act))
@@ -63,7 +92,7 @@ impl DeskService {
 }
 
 async fn info(State(desk): DeskState) -> RouteResult<Json<DeskInfo>> {
-    Ok(Json(DeskInfo { time_zone: desk.office.time_zone_name()? }))
+    Ok(Json(DeskInfo { time_zone: desk.office.time_zone_name()?, offsets: desk.office.town_clock()? }))
 }
 
 async fn rider(
@@ -90,14 +119,45 @@ async fn summary(State(desk): DeskState) -> Json<Value> {
     Json(json!({
         "now": now().as_millis(),
         "time_zone": desk.office.time_zone_name().ok(),
+        "offsets": desk.office.town_clock().unwrap_or_default(),
         "classes": profile.fares.iter().map(|fares| fares.class.to_string()).collect::<Vec<_>>(),
         "waiting": desk.waiting().await.unwrap_or_default().len(),
         "problem": desk.problem(),
     }))
 }
 
-async fn quote(State(desk): DeskState, body: Body) -> RouteResult<Json<Quote>> {
-    Ok(Json(desk.quote(&read(body, ORDER_BYTES_MAX).await?).await?))
+async fn quote(State(desk): DeskState, body: Body) -> RouteResult<Json<Value>> {
+    let (quote, remarks) = desk.preview(read(body, ORDER_BYTES_MAX).await?).await?;
+    let mut answer = json!(quote);
+    answer["remarks"] = json!(remarks);
+    Ok(Json(answer))
+}
+
+async fn read_time(State(desk): DeskState, body: Body) -> RouteResult<Json<TimeReading>> {
+    let Typed { text } = read(body, ORDER_BYTES_MAX).await?;
+    let time: PickupTime = text.parse().map_err(|_| CodedError::invalid(DeskRefusal::BadTime))?;
+    Ok(Json(time.read(shown(column(now())), &desk.office.town_clock()?)))
+}
+
+async fn subscribe(State(desk): DeskState, body: Body) -> RouteResult<Json<Value>> {
+    Ok(Json(json!({ "pushes": desk.subscribe_clerk(&read(body, ORDER_BYTES_MAX).await?).await })))
+}
+
+/// Erases all bookings with a phone number, unless one is open.
+async fn erase_caller(State(desk): DeskState, Clerk(clerk): Clerk, body: Body) -> RouteResult<Json<Value>> {
+    let Typed { text } = read(body, ORDER_BYTES_MAX).await?;
+    let found = desk.of_caller(&text).await?;
+    if let Some(open) = found.iter().find(|one| !one.status.state.is_over()) {
+        let why =
+            format!("booking {} of this caller is still open: cancel it first", short_id(open.status.id));
+        return Err(
+            CodedError::new(OfficeError::Conflict, BookingRefusal::Open.message().with_text(why)).into()
+        );
+    }
+    for booking in &found {
+        desk.act(clerk.clone(), booking.status.id, ClerkAction::Erase).await.map_err(with_cause)?;
+    }
+    Ok(Json(json!({ "erased": found.len() })))
 }
 
 async fn list(State(desk): DeskState, asked: ListQueryResult) -> RouteResult<Json<Page<ClerkBooking>>> {
@@ -106,10 +166,10 @@ async fn list(State(desk): DeskState, asked: ListQueryResult) -> RouteResult<Jso
 }
 
 /// The same secret books once.
-async fn book(State(desk): DeskState, body: Body) -> RouteResult<Json<ClerkBooking>> {
+async fn book(State(desk): DeskState, Clerk(clerk): Clerk, body: Body) -> RouteResult<Json<ClerkBooking>> {
     let BookingQuestion { secret, order, .. } = read(body, ORDER_BYTES_MAX).await?;
     let id = BookingId::of(&secret);
-    desk.book(id, order, Source::Clerk).await.map_err(with_cause)?;
+    desk.book_call(clerk, secret, order).await.map_err(with_cause)?;
     Ok(Json(desk.show(id).await?))
 }
 
@@ -117,10 +177,17 @@ async fn show(State(desk): DeskState, Path(id): Path<String>) -> RouteResult<Jso
     Ok(Json(desk.show(booking_id(&id)?).await?))
 }
 
-async fn act(State(desk): DeskState, Path(id): Path<String>, body: Body) -> RouteResult<Json<ClerkBooking>> {
-    let id = booking_id(&id)?;
-    desk.act(id, read(body, ORDER_BYTES_MAX).await?).await.map_err(with_cause)?;
-    Ok(Json(desk.show(id).await?))
+/// Answers with the booking, or with null once it is erased.
+async fn act(
+    State(desk): DeskState,
+    Clerk(clerk): Clerk,
+    Path(id): Path<String>,
+    body: Body,
+) -> RouteResult<Json<Option<ClerkBooking>>> {
+    let (id, action) = (booking_id(&id)?, read(body, ORDER_BYTES_MAX).await?);
+    let is_erasure = matches!(action, ClerkAction::Erase);
+    desk.act(clerk, id, action).await.map_err(with_cause)?;
+    Ok(Json(if is_erasure { None } else { Some(desk.show(id).await?) }))
 }
 
 async fn quote_change(

@@ -187,7 +187,7 @@ impl Cluster {
     }
 
     /// The marketplace of a host is gone. A new one begins with the journal.
-    pub(super) fn stop(&mut self, name: Name) {
+    pub(crate) fn stop(&mut self, name: Name) {
         self.keep_coop(name);
         let host = &mut self.hosts[name];
         host.market = None;

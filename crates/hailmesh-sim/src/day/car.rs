@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use ed25519_dalek::SigningKey;
-use hailmesh_coop::booking::{Member, OwnPromise, PromiseState, REMINDER_LEAD_TIME, Schedule};
+use hailmesh_coop::booking::{OwnPromise, PromiseState, REMINDER_LEAD_TIME, Schedule};
+use hailmesh_coop::{Profile, QUESTION_LIFE};
 use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime as _};
 use hailmesh_market::route::{ChangeState, RouteCommand};
@@ -12,7 +13,7 @@ use hailmesh_types::{CashStep, Cell, Duration, GeoPoint, Private, Resolution, Te
 use hailmesh_wire::{AcceptMode, RideState};
 
 use super::MINUTE_MS;
-use super::office::{Office, enrol, join};
+use super::office::Office;
 use super::passenger::Passenger;
 use crate::city::Draws;
 use crate::cluster::{Cluster, Name, people};
@@ -26,6 +27,8 @@ const TRAFFIC_PERCENT: (u32, u32) = (80, 140);
 const STOP_MS: u64 = 3 * MINUTE_MS;
 /// A driver whose passenger is ready and cannot board gives up after so long.
 const BOARDING_TIME_MAX: Duration = Duration::from_secs(600);
+/// A driver whose bill is not signed ends the ride alone after so long.
+const SIGNATURE_WAIT_MS: u64 = 90 * MINUTE_MS;
 /// How often a member looks at the open bookings, and how often its node asks while a promise is near.
 const BOARD_INTERVAL_MS: u64 = 10 * MINUTE_MS;
 const NEAR_INTERVAL_MS: u64 = MINUTE_MS / 2;
@@ -57,7 +60,6 @@ pub(super) struct Car {
     pub(super) host: Name,
     habits: Habits,
     offer: DriverProfile,
-    member: Member,
     identity: SigningKey,
     schedule: Schedule,
     at: GeoPoint,
@@ -82,14 +84,20 @@ struct Job {
 }
 
 impl Car {
-    pub(super) fn new(cluster: &mut Cluster, seed: u64, at: GeoPoint, habits: Habits) -> Self {
-        let host = join(cluster, Some(Role::Driver));
+    pub(super) fn new(
+        cluster: &mut Cluster,
+        office: &mut Office,
+        seed: u64,
+        at: GeoPoint,
+        habits: Habits,
+    ) -> Self {
+        let host = office.join(cluster, Role::Driver);
         let mut offer = DriverProfile { precision: Resolution::DRIVER, ..people::profile(AcceptMode::Ask) };
         offer.vehicle.plate = Text::new(format!("HM {host}")).expect("short");
-        Self {
+        office.enrol(cluster, host, &offer);
+        let mut car = Self {
             host,
             habits,
-            member: enrol(cluster, host, &offer),
             offer,
             identity: people::keys(seed, host, None, 0).identity,
             schedule: Schedule::default(),
@@ -101,7 +109,21 @@ impl Car {
             next_step_ms: 0,
             next_question_ms: 0,
             next_look_ms: cluster.now_ms + host as u64 * MINUTE_MS % BOARD_INTERVAL_MS,
-        }
+        };
+        car.follow_prices(cluster, &office.conditions.profile);
+        car
+    }
+
+    pub(super) fn follow_prices(&mut self, cluster: &mut Cluster, profile: &Profile) {
+        self.offer.tariff = profile.fares[0].tariff(profile.currency);
+        cluster.hosts[self.host].is_online = false;
+    }
+
+    pub(super) fn change_vehicle(&mut self, cluster: &mut Cluster, office: &mut Office) {
+        self.offer.vehicle.plate =
+            Text::new(format!("HM {} {}", self.host, self.draws.between(10, 99))).expect("short");
+        cluster.execute(self.host, Action::GoOnline(self.offer.clone())).ok();
+        office.enrol(cluster, self.host, &self.offer);
     }
 
     pub(super) fn act(&mut self, cluster: &mut Cluster, office: &mut Office, waiting: &mut [Passenger]) {
@@ -129,7 +151,11 @@ impl Car {
             match cluster.ride(host, ride).filter(|view| !view.state.is_over()) {
                 None => _ = self.rides.remove(&ride),
                 Some(view) if view.wanted.is_some() => self.decide(cluster, ride),
-                Some(view) if view.total.is_none() => _ = self.drive(cluster, &view, waiting),
+                Some(view) if view.total.is_none() => _ = self.drive(cluster, office, &view, waiting),
+                // The desk that had this ride may have been replaced.
+                Some(_) if cluster.now_ms >= self.next_step_ms + SIGNATURE_WAIT_MS => {
+                    _ = cluster.execute(host, Action::EndAlone(ride))
+                }
                 Some(_) => {}
             }
         }
@@ -155,10 +181,16 @@ impl Car {
         let here = Some(Cell::at(self.at, Resolution::TOPIC));
         let question = self.schedule.question(now, cluster.identity(office.host), &self.identity, here);
         let answer = (!self.draws.chance(loss)).then(|| {
-            office.with_desk(cluster, |desk, cluster| desk.answer(cluster.clock(), &self.member, &question))
+            let desk_time = cluster.time(office.host);
+            office.with_desk(cluster, |desk, conditions, cluster| {
+                let (member, _) = conditions.members.get(&cluster.identity(self.host))?;
+                let is_fresh = (now - QUESTION_LIFE..=now + QUESTION_LIFE).contains(&desk_time);
+                is_fresh.then(|| desk.answer(desk_time, member, &question))
+            })?
         });
-        let board = answer.flatten().filter(|_| !self.draws.chance(loss)).unwrap_or_default();
-        self.schedule.update(now, &board.verdicts);
+        let board = answer.flatten().filter(|_| !self.draws.chance(loss));
+        self.schedule.update(now, board.as_ref().map(|board| &board.verdicts[..]));
+        let board = board.unwrap_or_default();
         if cluster.now_ms >= self.next_look_ms {
             self.next_look_ms = cluster.now_ms + BOARD_INTERVAL_MS;
             let known: Vec<_> = self.schedule.promises().iter().map(|own| own.booking.id).collect();
@@ -168,8 +200,11 @@ impl Car {
             }
         }
         cluster.tell_coop(self.host, CoopCommand::PromisedTimes(self.schedule.promised_times())).ok();
-        let is_urgent =
-            self.schedule.promises().iter().any(|own| is_near(own) || own.state == PromiseState::Pending);
+        let is_urgent = self
+            .schedule
+            .promises()
+            .iter()
+            .any(|own| is_near(own) || own.is_repeated(now) && own.state != PromiseState::Promised);
         self.next_question_ms = if is_urgent { cluster.now_ms + NEAR_INTERVAL_MS } else { u64::MAX };
     }
 
@@ -203,7 +238,13 @@ impl Car {
         }
     }
 
-    fn drive(&mut self, cluster: &mut Cluster, view: &RideView, waiting: &mut [Passenger]) -> Option<()> {
+    fn drive(
+        &mut self,
+        cluster: &mut Cluster,
+        office: &Office,
+        view: &RideView,
+        waiting: &mut [Passenger],
+    ) -> Option<()> {
         let (ride, pickup, now) = (view.ride, view.pickup?.0, cluster.clock());
         self.next_step_ms = cluster.now_ms + u64::from(STEP_MS);
         self.job.take_if(|job| job.ride != ride);
@@ -226,6 +267,7 @@ impl Car {
                 if job.spoken_goals.is_none() {
                     let passenger = passenger.next()?;
                     job.spoken_goals = Some(passenger.trip.goals());
+                    passenger.check_boarding(cluster, office, self.host, self.offer.vehicle.plate.as_str());
                     if passenger.boarded_at.replace(now).is_some() {
                         cluster.checker.violation("S4", "a passenger has boarded two cars");
                     }

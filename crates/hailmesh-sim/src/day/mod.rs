@@ -19,6 +19,7 @@
 //! ```
 
 mod car;
+mod changes;
 mod office;
 mod passenger;
 mod plan;

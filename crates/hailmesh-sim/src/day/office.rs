@@ -1,15 +1,15 @@
 //! The co-op's machine: the desk, its store and its node. They run and stop together.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
-use hailmesh_coop::booking::{BookedCar, BookingId, Desk, Member, RideReport, Write};
+use hailmesh_coop::booking::{Booking, BookingId, BookingState, Conditions, Desk, Member, RideReport, Write};
 use hailmesh_coop::{Fares, Grant, Issuer, Profile, Vehicle};
 use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::journal::SecretSeed;
 use hailmesh_market::{Config, DriverProfile, RideId, Role};
-use hailmesh_types::{Class, Currency, NetworkName, Tariff, Text, Timestamp};
+use hailmesh_types::{Class, Currency, NetworkName, PublicKey, Tariff, Text, Timestamp};
 use hailmesh_wire::MemberCard;
 
 use crate::cluster::{Cluster, Name};
@@ -39,37 +39,18 @@ pub fn profile() -> Profile {
 }
 
 /// Starts a node under the co-op's rules.
-pub(super) fn join(cluster: &mut Cluster, role: Option<Role>) -> Name {
+pub(super) fn join(cluster: &mut Cluster, role: Option<Role>, profile: &Profile) -> Name {
     let host = cluster.add(role, Config::default());
     cluster
-        .tell_coop(host, CoopCommand::Rules(profile().rules()))
+        .tell_coop(host, CoopCommand::Rules(profile.rules()))
         .expect("a host that is down takes any rules");
     cluster.start(host);
     host
 }
 
-/// Makes a driver a member.
-pub(super) fn enrol(cluster: &mut Cluster, host: Name, offer: &DriverProfile) -> Member {
-    let (identity, class, card) = (cluster.identity(host), offer.class, &offer.vehicle);
-    let car = BookedCar {
-        plate: card.plate.to_string(),
-        model: card.model.to_string(),
-        colour: card.colour.to_string(),
-    };
-    let BookedCar { plate, model, colour } = car.clone();
-    let grant = Grant {
-        serial: host.try_into().expect("fewer hosts than serials"),
-        identity,
-        card: MemberCard { name: Text::new("Member").expect("short"), photo: None },
-        vehicle: Vehicle { class, plate, model, colour },
-        salt: [9; 32],
-        papers_end: Timestamp::MAX,
-    };
-    let issuer = Issuer::new(SigningKey::from_bytes(&ISSUER_SEED), &NetworkName::default());
-    let pass = issuer.with_signatures(Arc::clone(&cluster.signatures)).pass(cluster.clock(), &grant);
-    let membership = pass.ok().and_then(|pass| pass.open(&identity, &*cluster.signatures).ok());
-    cluster.tell_coop(host, CoopCommand::Member(membership)).expect("a credential of this driver");
-    Member { identity, class, car }
+fn issuer(cluster: &Cluster) -> Issuer {
+    Issuer::new(SigningKey::from_bytes(&ISSUER_SEED), &NetworkName::default())
+        .with_signatures(Arc::clone(&cluster.signatures))
 }
 
 pub(super) struct Office {
@@ -81,11 +62,20 @@ pub(super) struct Office {
     /// The last ride of each booking.
     rides: BTreeMap<BookingId, RideId>,
     pub(super) writes: u64,
+    pub(super) conditions: Conditions,
+    backup: BTreeMap<BookingId, String>,
+    /// The host of each serial that the co-op has given.
+    serials: Vec<Name>,
+    revoked_serials: BTreeSet<u32>,
+    /// When each former member was revoked.
+    pub(super) revoked_at: BTreeMap<Name, Timestamp>,
+    /// Since when the desk has run without a stop.
+    pub(super) up_since: Timestamp,
 }
 
 impl Office {
     pub(super) fn open(cluster: &mut Cluster) -> Self {
-        let host = join(cluster, Some(Role::Rider));
+        let host = join(cluster, Some(Role::Rider), &profile());
         cluster.checker.desks.insert(host);
         Self {
             host,
@@ -94,21 +84,124 @@ impl Office {
             store: BTreeMap::new(),
             rides: BTreeMap::new(),
             writes: 0,
+            conditions: Conditions {
+                profile: profile(),
+                members: BTreeMap::new(),
+                erased: BTreeSet::new(),
+                clock: None,
+            },
+            backup: BTreeMap::new(),
+            serials: Vec::new(),
+            revoked_serials: BTreeSet::new(),
+            revoked_at: BTreeMap::new(),
+            up_since: cluster.clock(),
         }
+    }
+
+    /// Starts a node under the present rules and revocations.
+    pub(super) fn join(&self, cluster: &mut Cluster, role: Role) -> Name {
+        let host = join(cluster, Some(role), &self.conditions.profile);
+        self.tell_revocations(cluster);
+        host
+    }
+
+    /// Makes a driver a member with the vehicle of its offer. An earlier credential is revoked.
+    pub(super) fn enrol(&mut self, cluster: &mut Cluster, host: Name, offer: &DriverProfile) {
+        let (identity, class, card) = (cluster.identity(host), offer.class, &offer.vehicle);
+        let (plate, model, colour) =
+            (card.plate.to_string(), card.model.to_string(), card.colour.to_string());
+        let grant = Grant {
+            serial: self.serials.len().try_into().expect("fewer credentials than serials"),
+            identity,
+            card: MemberCard { name: Text::new("Member").expect("short"), photo: None },
+            vehicle: Vehicle { class, plate, model, colour },
+            salt: [9; 32],
+            papers_end: Timestamp::MAX,
+        };
+        self.revoke_serials(cluster, host);
+        self.serials.push(host);
+        let pass = issuer(cluster).pass(cluster.clock(), &grant);
+        let membership = pass.ok().and_then(|pass| pass.open(&identity, &*cluster.signatures).ok());
+        cluster.tell_coop(host, CoopCommand::Member(membership)).expect("a credential of this driver");
+        self.conditions.members.insert(identity, (Member::new(identity, grant.vehicle), grant.papers_end));
+        self.revoked_at.remove(&host);
+    }
+
+    pub(super) fn revoke(&mut self, cluster: &mut Cluster, host: Name) {
+        self.conditions.members.remove(&cluster.identity(host));
+        self.revoked_at.insert(host, cluster.clock());
+        self.revoke_serials(cluster, host);
+    }
+
+    fn revoke_serials(&mut self, cluster: &mut Cluster, host: Name) {
+        let own = (0..).zip(&self.serials).filter(|(_, holder)| **holder == host);
+        self.revoked_serials.extend(own.map(|(serial, _)| serial));
+        self.tell_revocations(cluster);
+    }
+
+    fn tell_revocations(&self, cluster: &mut Cluster) {
+        let count = self.revoked_serials.len() as u64;
+        if count > 0
+            && let Ok(list) = issuer(cluster).revocation(cluster.clock(), count, &self.revoked_serials)
+        {
+            for host in 0..cluster.hosts.len() {
+                cluster.tell_coop(host, CoopCommand::Revocation(list[..].into())).ok();
+            }
+        }
+    }
+
+    /// As a real node does, the desk's node rebuilds its marketplace after a step back. The desk itself runs on.
+    pub(super) fn set_skew(&mut self, cluster: &mut Cluster, skew_ms: i64) {
+        let host = &mut cluster.hosts[self.host];
+        if std::mem::replace(&mut host.skew_ms, skew_ms) > skew_ms && host.is_up() {
+            cluster.stop(self.host);
+            cluster.start(self.host);
+            self.run += 1;
+        }
+    }
+
+    pub(super) fn back_up(&mut self) {
+        let copy = |(id, row): (&BookingId, &String)| {
+            let mut booking: Booking = serde_json::from_str(row).expect("as written");
+            booking.is_restored = true;
+            (*id, serde_json::to_string(&booking).expect("plain data"))
+        };
+        self.backup = self.store.iter().map(copy).collect();
+    }
+
+    pub(super) fn restore(&mut self, cluster: &mut Cluster) {
+        (self.host, self.run, self.store) = (self.join(cluster, Role::Rider), 0, self.backup.clone());
+        cluster.checker.desks.insert(self.host);
+    }
+
+    pub(super) fn is_unconfirmed(&self, id: BookingId) -> bool {
+        self.desk.get(id).is_some_and(Booking::is_unconfirmed)
+    }
+
+    /// The driver of the booking with the soonest pickup among those that have one, and have not begun.
+    pub(super) fn next_driver(&self) -> Option<PublicKey> {
+        let waiting = self.desk.bookings().filter(|one| one.status.state < BookingState::InProgress);
+        waiting
+            .filter_map(|one| Some((one.status.pickup_at, one.expected_driver()?)))
+            .min()
+            .map(|(_, key)| key)
     }
 
     /// Uses the desk and stores what has changed. None while it is off.
     pub(super) fn with_desk<T>(
         &mut self,
         cluster: &mut Cluster,
-        call: impl FnOnce(&mut Desk, &Cluster) -> T,
+        call: impl FnOnce(&mut Desk, &Conditions, &Cluster) -> T,
     ) -> Option<T> {
         let host = Some(&cluster.hosts[self.host]).filter(|host| host.is_up())?;
         if std::mem::replace(&mut self.run, host.run) != host.run {
-            self.desk =
-                Desk::restore(self.store.values().map(|row| serde_json::from_str(row).expect("as written")));
+            self.up_since = cluster.clock();
+            self.desk = Desk::restore(
+                cluster.time(self.host),
+                self.store.values().map(|row| serde_json::from_str(row).expect("as written")),
+            );
         }
-        let result = call(&mut self.desk, cluster);
+        let result = call(&mut self.desk, &self.conditions, cluster);
         for write in self.desk.take_writes() {
             self.writes += 1;
             match write {
@@ -130,11 +223,14 @@ impl Office {
 
     pub(super) fn advance(&mut self, cluster: &mut Cluster) {
         let (host, now) = (self.host, cluster.time(self.host));
-        let actions = self.with_desk(cluster, |desk, cluster| {
+        let actions = self.with_desk(cluster, |desk, conditions, cluster| {
+            desk.review(now, conditions);
             desk.advance(now, &SecretSeed(ISSUER_SEED), |ride| {
-                let details = cluster.hosts[host].market.as_ref()?.details(ride, now);
+                let market = cluster.hosts[host].market.as_ref()?;
+                let (details, driver) =
+                    (market.details(ride, now), market.vouched(ride).map(|it| it.identity));
                 let is_out_of_reach = details.is_some_and(|it| it.is_out_of_reach);
-                Some(RideReport { view: cluster.ride(host, ride)?, is_out_of_reach })
+                Some(RideReport { view: cluster.ride(host, ride)?, is_out_of_reach, driver })
             })
         });
         for action in actions.into_iter().flatten() {

@@ -1,8 +1,11 @@
 //! The people who ride: what they want, what they do, and what they have been told.
 
-use hailmesh_coop::booking::{BookingId, BookingState, BookingStatus, Order, Place, REMINDER_LEAD_TIME};
+use hailmesh_coop::booking::{
+    Booking, BookingId, BookingQuestion, BookingState, BookingStatus, Desk, LATE_MAX, Order, Place,
+    REMINDER_LEAD_TIME, Source,
+};
 use hailmesh_market::route::{NewRoute, RouteCommand};
-use hailmesh_market::{Action, RideId, RideOrder, RideRequest, RideView, Waypoint};
+use hailmesh_market::{Action, RideId, RideOrder, RideRequest, RideView, Role, Waypoint};
 use hailmesh_types::{Class, Duration, GeoPoint, Private, Text, Timestamp};
 use hailmesh_wire::RideState;
 
@@ -17,6 +20,12 @@ const PATIENCE: Duration = Duration::from_secs(300);
 const WAKE_LEAD_TIME: Duration = Duration::from_secs(300);
 /// A rider changes the destination so long after boarding.
 const CHANGE_DELAY: Duration = Duration::from_secs(60);
+
+/// A passenger who gets no car must be warned so long before the pickup, by a desk that has run for the second time.
+const WARNING_LEAD_TIME: Duration = Duration::from_secs(300);
+const DESK_RUN_TIME: Duration = Duration::from_secs(1_200);
+/// The time that a desk has to cancel the ride of a revoked driver.
+const REVOCATION_DELAY_MAX: Duration = Duration::from_secs(30);
 
 /// A ride that a person wants.
 #[derive(Debug, Clone)]
@@ -115,10 +124,24 @@ pub(super) struct Passenger {
     pub(super) has_cancelled: bool,
     /// Whether the person waits for nothing more.
     pub(super) is_done: bool,
+    /// Whether a restore has lost this caller's booking, so that no clerk can call back.
+    pub(super) is_lost: bool,
+    /// What the person's node sends the desk.
+    question: Option<BookingQuestion>,
+    /// When a clerk first had a warning about the booking, which its rider can read too.
+    warned_at: Option<Timestamp>,
+    /// Whether the desk has bound a car.
+    had_car: bool,
 }
 
 impl Passenger {
-    pub(super) fn new(trip: Trip, channel: Channel, now: Timestamp, status: Option<BookingStatus>) -> Self {
+    pub(super) fn new(
+        trip: Trip,
+        channel: Channel,
+        now: Timestamp,
+        booked: Option<(BookingQuestion, BookingStatus)>,
+    ) -> Self {
+        let (question, status) = booked.unzip();
         let code = status.as_ref().map(|status| status.boarding_code.clone());
         let told = status.map(|status| (status, now));
         Self {
@@ -131,6 +154,10 @@ impl Passenger {
             boarded_at: None,
             has_cancelled: false,
             is_done: false,
+            is_lost: false,
+            question,
+            warned_at: None,
+            had_car: false,
         }
     }
 
@@ -184,23 +211,39 @@ impl Passenger {
     ) -> Option<()> {
         let now = cluster.clock();
         let is_heard = !draws.chance(cluster.network.loss);
-        let booking = office.with_desk(cluster, |desk, _| {
-            if self.has_cancelled && is_heard {
-                desk.cancel(now, id).ok();
+        let is_awake = self.has_cancelled || now + WAKE_LEAD_TIME >= self.ready_at();
+        let (is_app, desk_time) = (matches!(self.channel, Channel::App(_)), cluster.time(office.host));
+        let has_live_car = || {
+            let mut rides = cluster.names(Role::Driver).into_iter().flat_map(|car| cluster.rides(car));
+            rides.any(|ride| !ride.state.is_over() && ride.pickup.is_some() && ride.name == self.ride_name)
+        };
+        // After a restore, the clerk asks the passenger and the drivers before the desk may send a car.
+        let needs_car = self.boarded_at.is_none() && !self.has_cancelled;
+        let is_held = office.is_unconfirmed(id) && (!needs_car || has_live_car());
+        let booking = office.with_desk(cluster, |desk, conditions, _| {
+            if is_heard && (self.has_cancelled || is_app && is_awake) {
+                self.ask(desk_time, desk, is_app);
             }
             let booking = desk.get(id)?.clone();
-            if booking.needs_clerk {
-                desk.acknowledge(id, booking.status.news_count).ok();
+            if booking.needs_clerk && !is_held {
+                desk.requote(id, &conditions.profile, u64::MAX).ok();
+                desk.acknowledge(id, booking.status.news_count, usize::MAX).ok();
             }
             Some(booking)
-        })??;
+        })?;
+        let Some(booking) = booking else {
+            self.is_lost = !is_app;
+            self.is_done = self.is_lost || self.has_cancelled || now > self.ready_at() + LATE_MAX;
+            return None;
+        };
+        self.note(now, &booking);
         let view = booking.ride().and_then(|ride| cluster.ride(office.host, ride));
         view.iter().for_each(|view| agree_to_bill(cluster, office.host, view));
         let (name, secret) = view.map(|view| (view.name, view.boarding_secret)).unwrap_or_default();
-        self.ride_name = name;
+        self.ride_name = name.or(self.ride_name.take());
         let state = booking.status.state;
-        let is_told = if let Channel::App(_) = self.channel {
-            let reads = is_heard && (self.has_cancelled || now + WAKE_LEAD_TIME >= self.ready_at());
+        let is_told = if is_app {
+            let reads = is_heard && is_awake;
             self.code = Some(
                 secret.filter(|_| reads).map_or_else(|| booking.status.boarding_code.clone(), |it| it.0),
             );
@@ -210,12 +253,64 @@ impl Passenger {
             booking.needs_clerk || self.has_cancelled
         };
         let has_ridden = self.boarded_at.is_some();
-        let is_true = state != BookingState::Completed || has_ridden;
-        self.is_done = state.is_over() && is_true && (is_told || has_ridden);
+        let is_true = (state != BookingState::Completed || has_ridden) && booking.updated_at <= now;
         if is_told {
             self.told = Some((booking.status, now));
         }
+        let knows = self.told.as_ref().is_some_and(|(told, _)| told.state == state);
+        self.is_done = state.is_over() && is_true && (knows || has_ridden);
         Some(())
+    }
+
+    /// The question of the person's node, or a caller's cancellation.
+    fn ask(&self, desk_time: Timestamp, desk: &mut Desk, is_app: bool) -> Option<()> {
+        let (told, _) = self.told.as_ref()?;
+        let question =
+            BookingQuestion { cancel: self.has_cancelled, known: Some(told.state), ..self.question.clone()? };
+        if is_app {
+            desk.book(desk_time, &question, told.quote.clone(), Source::Rider(told.boarding_code.clone()))
+                .ok()?;
+        }
+        desk.hear_rider(desk_time, &question);
+        Some(())
+    }
+
+    fn note(&mut self, now: Timestamp, booking: &Booking) {
+        self.warned_at = self.warned_at.or(booking.needs_clerk.then_some(now));
+        self.had_car |= booking.has_car();
+    }
+
+    /// P31.11: a booked passenger boards no revoked driver, and no other plate than the one last told.
+    pub(super) fn check_boarding(&self, cluster: &mut Cluster, office: &Office, car: Name, plate: &str) {
+        let Some((told, _)) = &self.told else { return };
+        let has_had_time =
+            |since: Timestamp| cluster.clock() > since.max(office.up_since) + REVOCATION_DELAY_MAX;
+        if !cluster.hosts[office.host].is_up() || !has_had_time(office.up_since) {
+            return;
+        }
+        if office.revoked_at.get(&car).is_some_and(|at| has_had_time(*at)) {
+            cluster.checker.violation("P31.11", "a booked passenger has boarded the car of a revoked driver");
+        }
+        if told.car.as_ref().is_some_and(|told| told.plate != plate) && self.warned_at.is_none() {
+            cluster.checker.violation("P31.11", "a car with another plate has come without a warning");
+        }
+    }
+
+    /// P31.11: a booking ahead is served, or clerk and rider are warned in time. A car can fall through later.
+    pub(super) fn check_end(&self, cluster: &mut Cluster, office: &Office) {
+        if self.trip.lead.is_none() || self.boarded_at.is_some() || self.has_cancelled || self.is_lost {
+            return;
+        }
+        let is_excused = self.had_car || office.up_since + DESK_RUN_TIME > self.ready_at();
+        let is_in_time = self.warned_at.is_some_and(|at| at + WARNING_LEAD_TIME <= self.ready_at());
+        let news = self.told.as_ref().map(|(status, _)| &status.news);
+        if cluster.clock() < self.ready_at() && !self.had_car {
+            cluster.checker.violation("P31.13", format!("a booking has failed before its time: {news:?}"));
+        } else if !is_in_time && !is_excused {
+            cluster
+                .checker
+                .violation("P31.11", format!("a booking got no car, and no warning in time: {news:?}"));
+        }
     }
 }
 

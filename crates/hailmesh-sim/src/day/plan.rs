@@ -8,7 +8,7 @@ use super::passenger::Trip;
 use super::report::DayReport;
 use super::town::Town;
 use crate::city::Draws;
-use crate::cluster::StoreFault;
+use crate::cluster::{Name, StoreFault};
 
 /// The town is a square of 6 km from this corner, degrees.
 const CORNER: (f64, f64) = (40.73, -74.02);
@@ -24,6 +24,13 @@ const LEAD_MINUTES: (u32, u32) = (30, 480);
 const RUN_OUT_MS: u64 = 240 * MINUTE_MS;
 /// One in so many crashes is the desk's.
 const DESK_CRASH_INTERVAL: u32 = 5;
+/// New prices lie between these shares of the first ones, percent.
+const PRICE_PERCENT: (u32, u32) = (60, 180);
+/// By how much the desk's clock may be ahead, and for how long at most.
+const CLOCK_ERRORS_MINUTES: [i32; 4] = [-60, 60, 24 * 60, 365 * 24 * 60];
+const WRONG_CLOCK_S_MAX: u32 = 240;
+/// The greatest age of a backup that is restored.
+const BACKUP_AGE_S_MAX: u32 = 7_200;
 
 /// A day of a co-op. Demand is even in time and space.
 #[derive(Debug, Clone, PartialEq)]
@@ -49,6 +56,8 @@ pub struct Day {
     pub crashes: u32,
     /// How long the desk is off from the middle of the day, minutes.
     pub desk_off_minutes: u32,
+    /// Changes under open bookings, in turn: a revocation, a vehicle, the prices, the desk's clock, a restore.
+    pub changes: u32,
 }
 
 impl Default for Day {
@@ -64,6 +73,7 @@ impl Default for Day {
             loss: 0.05,
             crashes: 100,
             desk_off_minutes: 60,
+            changes: 5,
         }
     }
 }
@@ -74,6 +84,12 @@ enum Step {
     Book(Trip),
     Crash { is_desk: bool },
     DeskOff,
+    Revoke,
+    ChangeVehicle,
+    SetPrices,
+    WrongClock,
+    BackUp,
+    Restore,
 }
 
 impl Day {
@@ -95,6 +111,17 @@ impl Day {
                 Step::Book(trip) => _ = town.book(trip),
                 Step::Crash { is_desk } => crash(&mut town, is_desk, &mut draws),
                 Step::DeskOff => town.switch_off(town.desk(), self.desk_off_minutes),
+                Step::Revoke => next_driver(&town).into_iter().for_each(|car| town.revoke(car)),
+                Step::ChangeVehicle => {
+                    next_driver(&town).into_iter().for_each(|car| town.change_vehicle(car))
+                }
+                Step::SetPrices => town.set_prices(draws.between(PRICE_PERCENT.0, PRICE_PERCENT.1)),
+                Step::WrongClock => {
+                    let ahead = CLOCK_ERRORS_MINUTES[draws.next() as usize % CLOCK_ERRORS_MINUTES.len()];
+                    town.run_with_wrong_clock(ahead, draws.between(1, WRONG_CLOCK_S_MAX));
+                }
+                Step::BackUp => town.back_up(),
+                Step::Restore => town.restore(),
             }
         }
         let end_ms = u64::from(self.length_s()) * 1_000;
@@ -128,9 +155,28 @@ impl Day {
                 if number % 2 == 0 { Step::Book(trip) } else { Step::Call(trip) },
             ));
         }
+        for number in 0..self.changes {
+            let at_s = draws.between(0, length_s);
+            let step = match number % 5 {
+                0 => Step::Revoke,
+                1 => Step::ChangeVehicle,
+                2 => Step::SetPrices,
+                3 => Step::WrongClock,
+                _ => {
+                    steps.push((at_s.saturating_sub(draws.between(0, BACKUP_AGE_S_MAX)), Step::BackUp));
+                    Step::Restore
+                }
+            };
+            steps.push((at_s, step));
+        }
         steps.sort_by_key(|(at_s, _)| *at_s);
         steps
     }
+}
+
+fn next_driver(town: &Town) -> Option<Name> {
+    let key = town.office.next_driver()?;
+    town.cars.iter().map(|car| car.host).find(|host| town.cluster.identity(*host) == key)
 }
 
 fn point(draws: &mut Draws) -> GeoPoint {

@@ -17,7 +17,7 @@ pub struct RideCounts {
     pub served: u32,
     /// Passengers who cancelled.
     pub cancelled: u32,
-    /// Passengers who got no ride, and were told so.
+    /// Passengers who got no ride, and were told so unless a restore lost their call.
     pub unserved: u32,
 }
 
@@ -39,6 +39,8 @@ pub struct DayReport {
     pub longest_untold_s: u64,
     /// Calls and bookings that were not taken, because the desk was off.
     pub refused: u32,
+    /// Calls and callers' bookings that were taken after the backup from which the desk was restored.
+    pub lost_by_restore: u32,
     /// Served rides with stops.
     pub with_stops: u32,
     /// Served rides with an accepted change.
@@ -83,6 +85,7 @@ impl DayReport {
             counts.cancelled += 1;
         } else {
             counts.unserved += 1;
+            self.lost_by_restore += u32::from(one.is_lost);
             if let Some((status, told_at)) = one.told.as_ref().filter(|_| is_ahead) {
                 self.missed_by_desk += u32::from(status.news.last() == Some(&BookingNews::DeskOff));
                 self.longest_untold_s =
@@ -113,6 +116,7 @@ impl fmt::Display for DayReport {
             "desk off      {} bookings missed, {} calls and bookings not taken",
             self.missed_by_desk, self.refused
         )?;
+        writeln!(f, "restores      {} calls lost, whose callers cannot be told", self.lost_by_restore)?;
         let minutes = self.longest_untold_s.div_ceil(60);
         writeln!(
             f,

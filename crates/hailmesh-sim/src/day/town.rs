@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hailmesh_coop::OfficeRefusal;
-use hailmesh_coop::booking::{BookingId, BookingStatus, Quote, Source};
+use hailmesh_coop::booking::{BookingId, BookingQuestion, BookingStatus, Quote, Source};
 use hailmesh_market::{Response, RideId, Role};
 use hailmesh_types::{GeoPoint, Hash, Message};
 use hailmesh_wire::SimulatedSignatures;
@@ -30,8 +30,8 @@ pub struct Town {
     pub cluster: Cluster,
     seed: u64,
     draws: Draws,
-    office: Office,
-    cars: Vec<Car>,
+    pub(super) office: Office,
+    pub(super) cars: Vec<Car>,
     passengers: Vec<Passenger>,
     idle_riders: Vec<Name>,
     back_at_ms: BTreeMap<Name, u64>,
@@ -46,7 +46,7 @@ impl Town {
         let mut cluster = Cluster::new(Arc::new(SimulatedSignatures::new([7; 32])), seed);
         cluster.has_addresses = true;
         cluster.network.latency_ms = (100, 400);
-        join(&mut cluster, None);
+        join(&mut cluster, None, &profile());
         Self {
             office: Office::open(&mut cluster),
             cluster,
@@ -69,7 +69,7 @@ impl Town {
 
     /// A member goes online. Its plate is `HM` and the number of its host.
     pub fn add_car(&mut self, at: GeoPoint, habits: Habits) -> Name {
-        let car = Car::new(&mut self.cluster, self.seed, at, habits);
+        let car = Car::new(&mut self.cluster, &mut self.office, self.seed, at, habits);
         let host = car.host;
         self.cars.push(car);
         host
@@ -88,7 +88,7 @@ impl Town {
     pub fn request(&mut self, mut trip: Trip) -> Result<(Name, RideId), Message> {
         trip.lead = None;
         let idle = self.idle_riders.pop_if(|host| self.cluster.hosts[*host].is_up());
-        let host = idle.unwrap_or_else(|| join(&mut self.cluster, Some(Role::Rider)));
+        let host = idle.unwrap_or_else(|| self.office.join(&mut self.cluster, Role::Rider));
         let Response::Ride(ride) = self.cluster.execute(host, trip.ride_order())? else {
             return Err(Message::plain("the node has returned no ride"));
         };
@@ -120,18 +120,22 @@ impl Town {
         channel: fn(BookingId) -> Channel,
     ) -> Result<BookingId, Message> {
         let (now, random) = (self.cluster.clock(), self.draws.next());
-        let (id, order) =
-            (BookingId(Hash::from_bytes(blake3::hash(&random.to_le_bytes()).into())), trip.order(now));
+        let question = BookingQuestion::new(
+            Hash::from_bytes(blake3::hash(&random.to_le_bytes()).into()),
+            trip.order(now),
+        );
+        let (id, order) = (BookingId::of(&question.secret), &question.order);
         let Some(market) = &self.cluster.hosts[self.desk()].market else {
             self.report.refused += 1;
             return Err(OfficeRefusal::Failed.into());
         };
         let points = order.ride_order()?.points().unwrap_or_default();
-        let quote = Quote::new(&profile(), &order, market.estimate_ride(&points, order.class))?;
+        let quote =
+            Quote::new(&self.office.conditions.profile, order, market.estimate_ride(&points, order.class))?;
         self.office
-            .with_desk(&mut self.cluster, |desk, _| desk.book(now, id, order, quote, source, random))
+            .with_desk(&mut self.cluster, |desk, _, _| desk.book(now, &question, quote, source))
             .transpose()?;
-        let status = self.status(id);
+        let status = self.status(id).map(|status| (question, status));
         self.passengers.push(Passenger::new(trip, channel(id), now, status));
         Ok(id)
     }
@@ -139,7 +143,7 @@ impl Town {
     /// How a booking stands. None while the desk is off.
     pub fn status(&mut self, id: BookingId) -> Option<BookingStatus> {
         self.office
-            .with_desk(&mut self.cluster, |desk, _| desk.get(id).map(|booking| booking.status.clone()))?
+            .with_desk(&mut self.cluster, |desk, _, _| desk.get(id).map(|booking| booking.status.clone()))?
     }
 
     /// Advances simulated time by `minutes`.
@@ -156,6 +160,7 @@ impl Town {
         if self.ticks.is_multiple_of(PASSENGER_TICKS) {
             self.passengers.iter_mut().for_each(|one| one.act(cluster, office, &mut self.draws));
             for done in self.passengers.extract_if(.., |one| one.is_done) {
+                done.check_end(cluster, office);
                 self.report.count(&done, cluster);
                 if let Channel::Street(host, _) = done.channel {
                     self.idle_riders.push(host);

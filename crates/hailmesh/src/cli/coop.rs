@@ -11,7 +11,7 @@ use hailmesh_types::{Class, Currency};
 use jiff::civil::Date;
 
 pub use self::desk::DeskArgs;
-pub(crate) use self::desk::{BookArgs, DeskAction};
+pub(crate) use self::desk::{BookArgs, DeskAction, EditArgs};
 use super::backup::BackupArgs;
 use super::class;
 

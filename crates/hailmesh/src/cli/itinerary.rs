@@ -5,10 +5,10 @@ use std::path::PathBuf;
 
 use clap::builder::FalseyValueParser;
 use clap::{ArgAction, Args};
+use hailmesh_office::PickupTime;
 
 use super::RideIdArg;
 use super::place::{Spot, spot};
-use crate::pickup_time::PickupTime;
 
 /// The stops of a quote or a request.
 #[derive(Debug, Clone, Default, Args)]

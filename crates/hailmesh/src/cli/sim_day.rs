@@ -38,4 +38,7 @@ pub(crate) struct SimDayArgs {
     /// For how long the desk is off, from the middle of the day.
     #[arg(long, env = "HAILMESH_SIM_DAY_DESK_OFF", value_name = "MINUTES", default_value_t = Day::default().desk_off_minutes, value_parser = value_parser!(u32).range(..=1_440))]
     pub(crate) desk_off: u32,
+    /// Changes under open bookings, in turn: a revocation, a vehicle, the prices, the desk's clock, a restore.
+    #[arg(long, env = "HAILMESH_SIM_DAY_CHANGES", value_name = "N", default_value_t = Day::default().changes, value_parser = value_parser!(u32).range(..=200))]
+    pub(crate) changes: u32,
 }

@@ -109,6 +109,7 @@ async fn examine(global: &Global, homes: &Homes, home: &Path, checks: &mut Vec<C
             }
         }
         Err(failure) => {
+            checks.extend(health::of_desk_at_rest(home).await.as_ref().map(Check::json));
             checks.extend(health::of_certificate_at_rest(home).as_ref().map(Check::json));
             let hint = failure.hint.as_deref().unwrap_or("start the node again");
             checks.push(warning("api", failure.message.clone(), hint));

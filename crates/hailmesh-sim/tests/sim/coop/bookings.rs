@@ -1,5 +1,6 @@
 //! Bookings and calls, from the desk to the end of their rides (P31).
 
+use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::journal::SecretSeed;
 use hailmesh_market::{Action, DeskTerms, RideId, RideOrder, Role};
 use hailmesh_sim::cluster::people::{HERE, NEAR, THERE, place, profile, ride_request};
@@ -9,7 +10,7 @@ use hailmesh_sim::day::BookingNews::{
     Reminder, Unpromised,
 };
 use hailmesh_sim::day::{BookingId, BookingNews, BookingState, Day, DayReport, Habits, Town, Trip};
-use hailmesh_types::{Amount, Duration, Private, Text};
+use hailmesh_types::{Amount, Currency, Duration, Private, Text};
 use hailmesh_wire::{AcceptMode, RideState};
 
 pub(super) fn trip() -> Trip {
@@ -224,6 +225,116 @@ fn a_stranger_cannot_pass_for_the_desk() {
     assert_eq!(answers.keys().collect::<Vec<_>>(), ["credential"]);
 }
 
+#[test]
+fn a_driver_who_is_revoked_or_changes_vehicle_does_not_come_under_the_old_plate() {
+    // While promised, while firm, and while waiting at the pickup.
+    for minutes in [0, 71, 80] {
+        for change in [Town::revoke, Town::change_vehicle] {
+            let (mut town, car, id) = promised(|_| {});
+            town.run_minutes(minutes);
+            town.add_car(place(HERE).0, Habits::RELIABLE);
+            change(&mut town, car);
+            town.tick();
+            let is_other = |town: &mut Town| {
+                town.status(id).unwrap().car.is_none_or(|it| it.plate != format!("HM {car}"))
+            };
+            assert!(is_other(&mut town));
+            assert_eq!(settle(&mut town).on_time, 1, "after {minutes} min: {:?}", news(&mut town, id));
+            assert!(is_other(&mut town));
+        }
+    }
+}
+
+#[test]
+fn new_prices_strand_no_booking_and_raise_no_promised_fare() {
+    for percent in [50, 122, 133, 300] {
+        let (mut town, _, id) = promised(|_| {});
+        let fare = town.status(id).unwrap().fare;
+        town.call(trip().in_minutes(180)).unwrap();
+        town.set_prices(percent);
+        assert_eq!(settle(&mut town).on_time, 2, "{percent} %");
+        assert_eq!(news(&mut town, id), [Noted, Promised, Reminder, Firm, Arrived, Completed], "{percent} %");
+        assert!(town.status(id).unwrap().fare <= fare);
+    }
+}
+
+#[test]
+fn a_wrong_clock_costs_no_booking() {
+    for ahead_minutes in [-1_440, -60, 75, 1_440, 525_600] {
+        for (after_minutes, seconds) in [(0, 4), (0, 400), (69, 4), (71, 4), (71, 200), (80, 4)] {
+            let (mut town, _, id) = promised(|_| {});
+            town.run_minutes(after_minutes);
+            town.run_with_wrong_clock(ahead_minutes, seconds);
+            let (on_time, news) = (settle(&mut town).on_time, news(&mut town, id));
+            let is_unnoticed = seconds > 4 || !news.iter().any(|one| one.is_warning());
+            assert!(
+                on_time == 1 && is_unnoticed,
+                "{ahead_minutes} min for {seconds} s after {after_minutes}: {news:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_restored_desk_sends_no_second_car_and_none_for_a_cancelled_booking() {
+    // Before the hail, while the ride is firm, and with the passenger on board.
+    for minutes in [30, 75, 95] {
+        let (mut town, car, _) = promised(|_| {});
+        town.book(trip().in_minutes(120).cancelled_after_s(60)).unwrap();
+        town.back_up();
+        let other = add_car(&mut town, |habits| habits.promises = 0.0);
+        town.run_minutes(minutes);
+        town.restore();
+        town.run_minutes(150);
+        let firm =
+            |host: Name| town.cluster.hosts[host].journal.slots.values().filter(|slot| slot.firm).count();
+        assert_eq!((firm(car), firm(other)), (1, 0), "after {minutes} min");
+        settle(&mut town);
+    }
+}
+
+#[test]
+fn a_restored_desk_does_not_replace_a_revoked_driver_who_may_have_the_passenger() {
+    let (mut town, car, _) = promised(|_| {});
+    town.run_minutes(75);
+    town.back_up();
+    let other = add_car(&mut town, |_| {});
+    town.run_minutes(17);
+    town.revoke(car);
+    town.restore();
+    settle(&mut town);
+    assert!(town.cluster.rides(other).is_empty());
+}
+
+#[test]
+fn a_booking_at_short_notice_is_warned_before_its_time() {
+    let mut town = Town::new(49);
+    town.call(trip().in_minutes(25)).unwrap();
+    assert_eq!(settle(&mut town).bookings.unserved, 1, "the checker has seen the warning");
+}
+
+#[test]
+fn a_member_can_promise_the_replacement_of_a_cancelled_firm_booking() {
+    let mut town = Town::new(49);
+    add_car(&mut town, |_| {});
+    town.call(trip().in_minutes(60).cancelled_after_s(42 * 60)).unwrap();
+    town.run_minutes(43);
+    let id = town.call(trip().in_minutes(35)).unwrap();
+    town.run_minutes(12);
+    assert_eq!(state(&mut town, id), BookingState::Promised);
+}
+
+#[test]
+fn a_ride_has_the_cash_step_that_its_driver_has_just_learned() {
+    let mut town = Town::new(49);
+    let car = add_car(&mut town, |_| {});
+    let id = town.call(trip()).unwrap();
+    town.tick();
+    town.cluster.tell_coop(car, CoopCommand::CashStep(Currency::USD, Some(100))).unwrap();
+    assert_eq!(settle(&mut town).calls.served, 1);
+    assert_eq!(town.status(id).unwrap().fare.unwrap() % 100, 0);
+}
+
 /// The default day, or a quarter of it.
 fn day() -> Day {
     let mut day = Day::default();
@@ -243,6 +354,7 @@ fn in_a_day_with_faults_nobody_is_bound_twice_or_dropped_untold() {
     println!("{report}");
     assert!(report.violations.is_empty() && report.unsettled == 0);
     assert!(report.with_stops > 0 && report.changed > 0 && report.restarts > 10 && report.missed_by_desk > 0);
-    let reachable = report.bookings.served + report.bookings.unserved - report.missed_by_desk;
+    let reachable =
+        report.bookings.served + report.bookings.unserved - report.missed_by_desk - report.lost_by_restore;
     assert!(report.on_time * 10 >= reachable * 8);
 }

@@ -2,8 +2,8 @@
 
 use hailmesh_coop::Sealed;
 use hailmesh_coop::booking::{
-    Board, BoardQuestion, BookedCar, BookingId, BookingRefusal, BookingState, Desk, Member, Promise,
-    PromiseState, Quote, RETENTION_TIME, Schedule, Source, Write,
+    Board, BoardQuestion, BookedCar, BookingId, BookingQuestion, BookingRefusal, BookingState, Conditions,
+    Desk, Member, Promise, PromiseState, Quote, RETENTION_TIME, Schedule, Source, Write,
 };
 use hailmesh_market::journal::SecretSeed;
 use hailmesh_sim::cluster::people::profile;
@@ -15,8 +15,12 @@ use super::town::{ROOT_KEY, key, public};
 
 const NOW: Timestamp = Timestamp::MIN;
 
+fn secret(number: u32) -> Hash {
+    Hash::from_bytes(blake3::hash(&number.to_le_bytes()).into())
+}
+
 fn id(number: u32) -> BookingId {
-    BookingId(Hash::from_bytes(blake3::hash(&number.to_le_bytes()).into()))
+    BookingId::of(&secret(number))
 }
 
 /// Books a ride of 20 minutes. The error is the code of the refusal.
@@ -25,7 +29,8 @@ fn book(desk: &mut Desk, number: u32, minutes: u32, source: Source) -> Result<()
     (order.name, order.from.label) = ("Passenger".to_owned(), "1 Main Street".to_owned());
     let quote =
         Quote::new(&hailmesh_sim::day::profile(), &order, (8_000, Duration::from_secs(1_200))).unwrap();
-    desk.book(NOW, id(number), order, quote, source, 7).map_err(|refusal| refusal.code.to_string())
+    desk.book(NOW, &BookingQuestion::new(secret(number), order), quote, source)
+        .map_err(|refusal| refusal.code.to_string())
 }
 
 fn question(member: u8, schedule: &Schedule) -> BoardQuestion {
@@ -85,7 +90,8 @@ fn neither_the_node_nor_the_desk_takes_promises_that_overlap() {
     assert_eq!(verdicts(&mut desk, 10, &question(10, &both)), [PromiseState::Promised; 2]);
     let cheating = promise(&mut desk, Schedule::default(), 1).unwrap();
     assert_eq!(verdicts(&mut desk, 10, &question(10, &cheating)), [PromiseState::Refused]);
-    desk.retain_members(NOW, |_| false);
+    let (members, erased, clock) = Default::default();
+    desk.review(NOW, &Conditions { profile: hailmesh_sim::day::profile(), members, erased, clock });
     assert_eq!(ask(&mut desk, 11, &question(11, &Schedule::default())).open.len(), 3);
 }
 
@@ -110,15 +116,16 @@ fn a_promise_on_other_terms_or_in_another_name_counts_for_nothing() {
 fn members_see_no_name_address_or_code() {
     let (mut desk, schedule) = desk();
     let board = serde_json::to_string(&ask(&mut desk, 10, &question(10, &schedule))).unwrap();
-    for private in ["Passenger", "Main Street", "\"000007\"", &format!("{},", trip().order(NOW).from.lat)] {
+    let code = format!("{:?}", desk.get(id(0)).unwrap().status.boarding_code);
+    for private in ["Passenger", "Main Street", &code, &format!("{},", trip().order(NOW).from.lat)] {
         assert!(board.contains("usual_fare") && !board.contains(private), "{board}");
     }
 }
 
 #[test]
-fn a_booking_is_30_minutes_to_30_days_ahead() {
-    let answers =
-        [29, 30, 43_200, 43_201].map(|minutes| book(&mut Desk::default(), 0, minutes, Source::Clerk).err());
+fn a_riders_booking_is_30_minutes_to_30_days_ahead() {
+    let answers = [29, 30, 43_200, 43_201]
+        .map(|minutes| book(&mut Desk::default(), 0, minutes, Source::Rider(String::new())).err());
     assert_eq!(
         answers.each_ref().map(Option::as_deref),
         [Some("booking_too_soon"), None, None, Some("booking_too_far_ahead")]
@@ -150,4 +157,22 @@ fn a_booking_is_erased_30_days_after_its_end() {
     });
     assert_eq!(erased, [0, 1]);
     assert!(desk.get(id(0)).is_none());
+}
+
+#[test]
+fn a_restored_desk_learns_of_a_withdrawal_and_does_not_call_a_lost_booking_cancelled() {
+    let (mut desk, mut schedule) = desk();
+    let settle = |desk: &mut Desk, schedule: &mut Schedule| {
+        let board = ask(desk, 10, &question(10, schedule));
+        schedule.update(NOW, Some(&board.verdicts));
+        schedule.promises()[0].state
+    };
+    assert_eq!(settle(&mut desk, &mut schedule), PromiseState::Promised);
+    assert_eq!(settle(&mut Desk::default(), &mut schedule), PromiseState::Unknown);
+    let mut restored = Desk::restore(NOW, desk.bookings().cloned());
+    schedule.withdraw(NOW, id(0)).unwrap();
+    for desk in [&mut desk, &mut restored] {
+        assert_eq!(settle(desk, &mut schedule), PromiseState::Withdrawn);
+        assert!(desk.get(id(0)).unwrap().status.car.is_none());
+    }
 }

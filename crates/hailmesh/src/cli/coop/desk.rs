@@ -9,7 +9,6 @@ use hailmesh_types::Class;
 use super::PageArgs;
 use crate::cli::class;
 use crate::cli::place::{Spot, spot};
-use crate::pickup_time::PickupTime;
 
 /// `hailmesh coop desk`.
 #[derive(Debug, Args)]
@@ -46,7 +45,22 @@ pub(crate) enum DeskAction {
         #[arg(long, value_name = "MONEY", env = "HAILMESH_FEE")]
         fee: Option<String>,
     },
-    /// Mark the warnings and messages of a booking as dealt with.
+    /// Correct a booking. Another time, place or number of seats gives it a new quote, and ends its promise.
+    Edit(Box<EditArgs>),
+    /// Give a booking today's prices, after they have risen above its quote.
+    Requote {
+        /// The booking's id in the list.
+        booking: String,
+        /// The highest fare that the passenger agrees to.
+        max_fare: String,
+    },
+    /// Erase an ended booking with its caller's details, or all bookings of a caller.
+    Erase {
+        /// The booking's id in the list, or the caller's phone number.
+        #[arg(value_name = "BOOKING_OR_NUMBER")]
+        which: String,
+    },
+    /// Mark the warnings and messages of a booking as dealt with. After a restore, that lets the desk send a car.
     Acknowledge {
         /// Its id in the list.
         booking: String,
@@ -79,9 +93,9 @@ pub(crate) struct BookArgs {
     /// Go back to the pickup; the destination counts as a stop.
     #[arg(long = "return", env = "HAILMESH_RETURN", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub(crate) returns: bool,
-    /// The town's time, 30 minutes to 30 days ahead: 05:00, "tomorrow 05:00" or "YYYY-MM-DD 05:00" [default: now].
+    /// The town's time, up to 30 days ahead: 05:00, 1730, +20m, "tomorrow 05:00" or "YYYY-MM-DD 05:00" [default: now].
     #[arg(long, value_name = "TIME", env = "HAILMESH_PICKUP_AT")]
-    pub(crate) pickup_at: Option<PickupTime>,
+    pub(crate) pickup_at: Option<String>,
     /// The passenger's name.
     #[arg(long, env = "HAILMESH_COOP_CALLER_NAME", hide_env_values = true)]
     pub(crate) name: Option<String>,
@@ -100,4 +114,31 @@ pub(crate) struct BookArgs {
     /// Do not wait for the car.
     #[arg(long, env = "HAILMESH_COOP_NO_WAIT", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub(crate) no_wait: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct EditArgs {
+    /// The booking's id in the list.
+    pub(crate) booking: String,
+    /// Another pickup.
+    #[arg(long, value_name = "PLACE", env = "HAILMESH_COOP_EDIT_FROM", hide_env_values = true, allow_hyphen_values = true, value_parser = spot)]
+    pub(crate) from: Option<Spot>,
+    /// Another destination.
+    #[arg(long, value_name = "PLACE", env = "HAILMESH_COOP_EDIT_TO", hide_env_values = true, allow_hyphen_values = true, value_parser = spot)]
+    pub(crate) to: Option<Spot>,
+    /// Another time.
+    #[arg(long, value_name = "TIME", env = "HAILMESH_COOP_EDIT_PICKUP_AT", hide_env_values = true)]
+    pub(crate) pickup_at: Option<String>,
+    /// Another name.
+    #[arg(long, value_name = "NAME", env = "HAILMESH_COOP_EDIT_NAME", hide_env_values = true)]
+    pub(crate) name: Option<String>,
+    /// Another number.
+    #[arg(long, value_name = "NUMBER", env = "HAILMESH_COOP_EDIT_PHONE", hide_env_values = true)]
+    pub(crate) phone: Option<String>,
+    /// Another note for the driver.
+    #[arg(long, value_name = "NOTE", env = "HAILMESH_COOP_EDIT_NOTE", hide_env_values = true)]
+    pub(crate) note: Option<String>,
+    /// Another number of seats.
+    #[arg(long, value_name = "SEATS", env = "HAILMESH_COOP_EDIT_SEATS", hide_env_values = true)]
+    pub(crate) seats: Option<u8>,
 }

@@ -1,9 +1,10 @@
 //! A member lists open bookings, promises and withdraws.
 
 use hailmesh_api::schemas::{OpenBookingJson, OpenBookingsJson, PromiseJson, PromisesJson, WaypointJson};
+use hailmesh_coop::booking::TownClock;
 use serde_json::json;
 
-use super::{select, short, silence, town_time};
+use super::{select, short, silence, town_clock, town_time};
 use crate::client::Client;
 use crate::commands::itinerary::stop_count;
 use crate::exit::{Exit, Failure};
@@ -35,20 +36,24 @@ fn own<'a>(all: &'a PromisesJson, given: Option<&str>) -> Result<&'a PromiseJson
 }
 
 fn is_binding(promise: &PromiseJson) -> bool {
-    matches!(promise.state.as_str(), "pending" | "promised")
+    matches!(promise.state.as_str(), "pending" | "promised" | "unknown")
 }
 
 pub(super) async fn show(node: &Client, given: Option<&str>, out: Output) -> Result<(), Failure> {
     let (open, all) = (open_bookings(node).await, promises(node, false).await?);
-    let zone = all.time_zone.as_deref();
+    let clock = &town_clock(&all.offsets, all.time_zone.as_deref());
     warn_of_silence(&all);
     match own(&all, given) {
         Err(failure) if failure.exit == Exit::Failed => {
             let open = open?;
             let one = select(&open, |one| &one.booking_id, given, |_| true)?;
-            if out.json { out.document(one) } else { output::fields(out, fields(one, open_state(one), zone)) }
+            if out.json {
+                out.document(one)
+            } else {
+                output::fields(out, fields(one, open_state(one), clock))
+            }
         }
-        found => print(found?, zone, out),
+        found => print(found?, clock, out),
     }
 }
 
@@ -65,7 +70,7 @@ pub(super) async fn promise(node: &Client, given: &str, out: Output) -> Result<(
     }
     let id = &select(&known, |one| &one.booking_id, Some(given), |_| true)?.booking_id;
     let promise: PromiseJson = node.put(&format!("/v1/promises/{id}"), &json!({})).await?;
-    print(&promise, all.time_zone.as_deref(), out)?;
+    print(&promise, &town_clock(&all.offsets, all.time_zone.as_deref()), out)?;
     match promise.state.as_str() {
         "promised" | "kept" => {
             out.remark(format!("your node declines rides that would run into it; `hailmesh booking withdraw {}` takes it back", short(id)));
@@ -119,7 +124,7 @@ pub(super) fn print_list(
         own.map(|own| (&own.booking, state(own))).chain(listed.iter().map(|one| (one, open_state(one))));
     let rows: Vec<_> = rows
         .map(|(one, state)| {
-            let time = town_time(&one.pickup_at, all.time_zone.as_deref());
+            let time = town_time(&one.pickup_at, &town_clock(&all.offsets, all.time_zone.as_deref()));
             vec![
                 short(&one.booking_id),
                 time,
@@ -144,25 +149,27 @@ pub(super) fn print_list(
 }
 
 fn warn_of_silence(all: &PromisesJson) {
-    if let Some(warning) = silence(all.desk_silent_since.as_deref(), all.time_zone.as_deref()) {
+    if let Some(warning) =
+        silence(all.desk_silent_since.as_deref(), &town_clock(&all.offsets, all.time_zone.as_deref()))
+    {
         output::say(format!("warning: {warning}"));
     }
 }
 
-fn print(promise: &PromiseJson, zone: Option<&str>, out: Output) -> Result<(), Failure> {
+fn print(promise: &PromiseJson, clock: &TownClock, out: Output) -> Result<(), Failure> {
     if out.json {
         return out.document(promise);
     }
-    let mut lines = fields(&promise.booking, state(promise), zone);
-    lines.extend(is_binding(promise).then(|| ("be online by", town_time(&promise.online_by, zone))));
+    let mut lines = fields(&promise.booking, state(promise), clock);
+    lines.extend(is_binding(promise).then(|| ("be online by", town_time(&promise.online_by, clock))));
     output::fields(out, lines)
 }
 
-fn fields(one: &OpenBookingJson, state: String, zone: Option<&str>) -> Vec<(&'static str, String)> {
+fn fields(one: &OpenBookingJson, state: String, clock: &TownClock) -> Vec<(&'static str, String)> {
     vec![
         ("booking", short(&one.booking_id)),
         ("state", state),
-        ("pickup at", town_time(&one.pickup_at, zone)),
+        ("pickup at", town_time(&one.pickup_at, clock)),
         ("from", area(&one.from)),
         ("to", area(&one.to)),
         ("ride", length(one)),
@@ -179,6 +186,7 @@ fn state(promise: &PromiseJson) -> String {
         "promised" => "promised by you",
         "kept" => "kept: it has become a ride",
         "taken" => "no longer open",
+        "unknown" => "unknown to the desk: telephone the co-op",
         other => other,
     }
     .to_owned()

@@ -3,6 +3,7 @@
 mod driver;
 pub(super) mod rider;
 
+use hailmesh_coop::booking::TownClock;
 use hailmesh_types::Role;
 use jiff::tz::TimeZone;
 use serde_json::json;
@@ -12,7 +13,6 @@ use crate::client::{self, Client};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::Output;
-use crate::pickup_time;
 
 pub(super) async fn run(homes: &Homes, action: BookingAction, out: Output) -> Result<Exit, Failure> {
     let nodes = client::running(homes).await?;
@@ -106,14 +106,21 @@ fn select<'a, T>(
     Err(failure.hint("`hailmesh booking list` shows them"))
 }
 
-/// A time by the town's clocks, or else by this machine's. It names its zone.
-fn town_time(rfc3339: &str, zone: Option<&str>) -> String {
+/// The desk's offsets. An office of an earlier release only names its zone, and one that has never answered none.
+fn town_clock(offsets: &TownClock, zone: Option<&str>) -> TownClock {
+    if !offsets.0.is_empty() {
+        return offsets.clone();
+    }
     let zone = zone.and_then(|name| TimeZone::get(name).ok()).unwrap_or_else(TimeZone::system);
-    rfc3339.parse().map_or_else(|_| rfc3339.to_owned(), |at| pickup_time::shown(at, &zone))
+    TownClock::of(&zone, jiff::Timestamp::now())
 }
 
-fn silence(since: Option<&str>, zone: Option<&str>) -> Option<String> {
+fn town_time(rfc3339: &str, clock: &TownClock) -> String {
+    rfc3339.parse().map_or_else(|_| rfc3339.to_owned(), |at| clock.shown(at))
+}
+
+fn silence(since: Option<&str>, clock: &TownClock) -> Option<String> {
     since.map(|since| {
-        format!("the desk has not answered since {}, so this may be out of date", town_time(since, zone))
+        format!("the desk has not answered since {}, so this may be out of date", town_time(since, clock))
     })
 }

@@ -4,11 +4,13 @@ use std::path::Path;
 use std::time::Duration;
 
 use hailmesh_api::schemas::{BookingJson, BookingRequestJson, BookingsJson, CoopJson, DeskJson};
+use hailmesh_coop::booking::TownClock;
+use hailmesh_office::PickupTime;
 use hailmesh_types::Money;
 use jiff::tz::TimeZone;
 use serde_json::json;
 
-use super::{select, short, silence, town_time};
+use super::{select, short, silence, town_clock, town_time};
 use crate::cli::itinerary::OrderArgs;
 use crate::cli::trip::RequestArgs;
 use crate::client::{self, Client, CodedFailure, Pick};
@@ -19,7 +21,6 @@ use crate::commands::ride::{agree_to_fee, eta, vehicle};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
-use crate::pickup_time::PickupTime;
 
 /// How often, and at which interval, `cancel` asks whether the desk has finished.
 const CANCEL_POLLS_MAX: usize = 10;
@@ -57,7 +58,7 @@ pub(in crate::commands) async fn book(
     };
     let booking: BookingJson =
         node.post_once("/v1/bookings", &body, &idempotency_key(args)?, Duration::ZERO).await?;
-    print(&booking, Some(&desk.time_zone), out)?;
+    print(&booking, &town_clock(&desk.offsets, Some(&desk.time_zone)), out)?;
     if let Some(refusal) = booking.refusal {
         return Err(Failure::failed(format!("nothing is booked: {refusal}")));
     }
@@ -104,17 +105,16 @@ async fn desk(node: &Client) -> Result<DeskJson, Failure> {
 }
 
 fn instant(time: PickupTime, desk: &DeskJson) -> Result<String, String> {
-    let zone = match (time, TimeZone::get(&desk.time_zone)) {
-        (_, Ok(zone)) => zone,
-        (PickupTime::Exact(_) | PickupTime::After(_), _) => TimeZone::UTC,
-        _ => {
-            let zone = output::theirs(&desk.time_zone);
-            return Err(format!(
-                "this machine does not know the time zone {zone}: install tzdata, or give an offset"
-            ));
-        }
-    };
-    Ok(time.instant(jiff::Timestamp::now(), &zone)?.to_string())
+    let needs_zone =
+        desk.offsets.0.is_empty() && !matches!(time, PickupTime::Exact(_) | PickupTime::After(_));
+    if needs_zone && TimeZone::get(&desk.time_zone).is_err() {
+        let zone = output::theirs(&desk.time_zone);
+        return Err(format!(
+            "this machine does not know the time zone {zone}: install tzdata, or give an offset"
+        ));
+    }
+    let clock = town_clock(&desk.offsets, Some(&desk.time_zone));
+    Ok(time.read(jiff::Timestamp::now(), &clock).instant()?.to_string())
 }
 
 pub(super) async fn bookings(node: &Client) -> Result<BookingsJson, Failure> {
@@ -123,7 +123,11 @@ pub(super) async fn bookings(node: &Client) -> Result<BookingsJson, Failure> {
 
 pub(super) async fn show(node: &Client, given: Option<&str>, out: Output) -> Result<(), Failure> {
     let all = bookings(node).await?;
-    print(select(&all.items, |one| &one.booking_id, given, |one| !one.over)?, all.time_zone.as_deref(), out)
+    print(
+        select(&all.items, |one| &one.booking_id, given, |one| !one.over)?,
+        &town_clock(&all.offsets, all.time_zone.as_deref()),
+        out,
+    )
 }
 
 pub(super) async fn cancel(
@@ -187,12 +191,12 @@ pub(super) fn print_list(all: &BookingsJson, out: Output) -> Result<(), Failure>
         out.remark("you have booked nothing; `hailmesh ride request --pickup-at TIME` books a ride");
         return Ok(());
     }
-    let zone = all.time_zone.as_deref();
+    let clock = &town_clock(&all.offsets, all.time_zone.as_deref());
     let row = |one: &BookingJson| {
         let fare = one.fare.as_ref().map(output::money).unwrap_or_default();
         vec![
             short(&one.booking_id),
-            town_time(&one.pickup_at, zone),
+            town_time(&one.pickup_at, clock),
             place_name(&one.from),
             place_name(&one.to),
             fare,
@@ -200,7 +204,7 @@ pub(super) fn print_list(all: &BookingsJson, out: Output) -> Result<(), Failure>
         ]
     };
     out.table(&["BOOKING", "PICKUP AT", "FROM", "TO", "FARE", "STATE"], all.items.iter().map(row).collect())?;
-    if let Some(warning) = silence(all.items.iter().find_map(|one| one.desk_silent_since.as_deref()), zone) {
+    if let Some(warning) = silence(all.items.iter().find_map(|one| one.desk_silent_since.as_deref()), clock) {
         output::say(format!("warning: {warning}"));
     }
     Ok(())
@@ -219,16 +223,16 @@ fn state(booking: &BookingJson) -> String {
     .to_owned()
 }
 
-fn print(booking: &BookingJson, zone: Option<&str>, out: Output) -> Result<(), Failure> {
+fn print(booking: &BookingJson, clock: &TownClock, out: Output) -> Result<(), Failure> {
     if out.json {
         return out.document(booking);
     }
-    let (mut lines, pickup_at) = (Vec::new(), town_time(&booking.pickup_at, zone));
+    let (mut lines, pickup_at) = (Vec::new(), town_time(&booking.pickup_at, clock));
     let mut add = |name, value: Option<String>| lines.extend(value.map(|value| (name, value)));
     add("booking", Some(short(&booking.booking_id)));
     add("state", Some(state(booking)));
     add("reason", booking.refusal.as_ref().map(ToString::to_string));
-    add("warning", silence(booking.desk_silent_since.as_deref(), zone));
+    add("warning", silence(booking.desk_silent_since.as_deref(), clock));
     add("pickup at", Some(pickup_at.clone()));
     add("pickup", Some(place(&booking.from)));
     booking.via.iter().for_each(|stop| add("stop", Some(place(stop))));

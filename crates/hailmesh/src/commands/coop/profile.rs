@@ -140,6 +140,13 @@ pub(super) async fn sign(
     let profile = office.sign(root.signing_key(), &draft, signing).await?;
     let map = staged.map(|staged| maps.publish(staged)).transpose()?;
     print(office, &homes.of(RoleArg::Relay), map.as_deref(), out)?;
+    let outpriced = office.outpriced_bookings().await?.join(", ");
+    if !outpriced.is_empty() {
+        output::say(format!(
+            "warning: these bookings were quoted below the new prices, and may get no car: {outpriced}. \
+             `hailmesh coop desk show ID` has a new quote to offer each passenger"
+        ));
+    }
     if profile.map != before.map {
         out.remark("this profile has a new map: phones fetch it when they next start");
     }

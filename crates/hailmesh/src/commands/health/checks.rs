@@ -4,7 +4,9 @@ use std::path::{Path, PathBuf};
 
 use hailmesh_coop::Profile;
 use hailmesh_node::NodeStatus;
-use hailmesh_office::{DRAFT_FILE, DeskService, Inspection, Office, OfficeError, STORE_FILE, last_backup};
+use hailmesh_office::{
+    BookingCounts, DRAFT_FILE, DeskService, Inspection, Office, OfficeError, STORE_FILE, last_backup,
+};
 use hailmesh_site::{CertificateState, Validity};
 use jiff::{SignedDuration, Timestamp};
 
@@ -20,6 +22,8 @@ const CERTIFICATE_LEFT_MIN: SignedDuration = SignedDuration::from_hours(14 * 24)
 const FREE_BYTES_MIN: u64 = 256 << 20;
 /// A stored time may be so far in the future.
 const CLOCK_TOLERANCE: SignedDuration = SignedDuration::from_mins(5);
+/// So far into a year, the time zone rules of an earlier year get a warning.
+const TIME_ZONE_DATA_DELAY: SignedDuration = SignedDuration::from_hours(240 * 24);
 const CLOCK_HINT: &str = "check it with `timedatectl`, and set it with NTP";
 
 pub(super) fn office(home: &Path, inspection: Result<&Inspection, &OfficeError>) -> Check {
@@ -34,10 +38,56 @@ pub(super) fn office(home: &Path, inspection: Result<&Inspection, &OfficeError>)
     }
 }
 
-pub(super) fn desk(desk: &DeskService) -> Check {
+pub(super) async fn desk(desk: &DeskService) -> Check {
     let hint = "booked rides may get no car; the desk goes on by itself once the cause is gone";
+    let counts = desk.counts().await.unwrap_or_default();
     desk.problem()
-        .map_or_else(|| Check::ok("desk", "it takes bookings"), |why| Check::failed("desk", why, hint))
+        .map_or_else(|| bookings("it takes bookings", counts), |why| Check::failed("desk", why, hint))
+        .with_gauge("hailmesh_bookings_waiting", "Bookings that need a clerk", counts.waiting.into())
+        .with_gauge(
+            "hailmesh_bookings_failed",
+            "Bookings that have failed in the last 24 hours",
+            counts.failed.into(),
+        )
+}
+
+pub(super) fn stopped_desk(counts: BookingCounts) -> Check {
+    if counts.due == 0 {
+        return bookings("no booking is due within the hour", counts);
+    }
+    let detail = format!("it does not answer; bookings due within the hour: {}", counts.due);
+    Check::failed("desk", detail, "start `hailmesh coop serve`: no booking gets a car without it")
+}
+
+/// The desk logs each booking that needs a clerk, so the warning is quiet.
+fn bookings(state: &str, counts: BookingCounts) -> Check {
+    let named = [
+        ("bookings that need a clerk", counts.waiting),
+        ("restored and not confirmed", counts.unconfirmed),
+        ("failed in the last 24 h", counts.failed),
+    ];
+    let found = named.iter().filter(|(_, count)| *count > 0);
+    let detail = found.fold(state.to_owned(), |detail, (name, count)| format!("{detail}; {name}: {count}"));
+    if counts.waiting == 0 {
+        return Check::ok("desk", detail);
+    }
+    Check::warning("desk", detail, "call their passengers; `hailmesh coop desk list` shows them first")
+        .quiet()
+}
+
+pub(super) fn time_zone_data() -> Check {
+    let Some(version) = hailmesh_office::time_zone_data_version() else {
+        return Check::ok("time zones", "this machine's rules name no version");
+    };
+    let detail = format!("the desk converts times by the rules of tzdata {version}");
+    if version >= (Timestamp::now() - TIME_ZONE_DATA_DELAY).strftime("%Y").to_string() {
+        return Check::ok("time zones", detail);
+    }
+    Check::warning(
+        "time zones",
+        detail,
+        "update the package tzdata: with old rules a car may come an hour off",
+    )
 }
 
 pub(super) fn restore(inspection: &Inspection) -> Option<Check> {

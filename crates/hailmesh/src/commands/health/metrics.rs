@@ -21,8 +21,8 @@ impl Collector for CheckMetrics {
         for check in checks.iter() {
             statuses.encode_family(&[("check", check.name)])?.encode_gauge(&(check.status as i64))?;
         }
-        for Gauge { name, help, value } in checks.iter().filter_map(|check| check.gauge) {
-            encoder.encode_descriptor(name, help, None, MetricType::Gauge)?.encode_gauge(&value)?;
+        for Gauge { name, help, value } in checks.iter().flat_map(|check| &check.gauges) {
+            encoder.encode_descriptor(name, help, None, MetricType::Gauge)?.encode_gauge(value)?;
         }
         Ok(())
     }

@@ -7,7 +7,7 @@ mod monitor;
 use std::path::Path;
 
 use hailmesh_api::schemas::CheckJson;
-use hailmesh_office::{DRAFT_FILE, Inspection, STORE_FILE};
+use hailmesh_office::{BookingCounts, DRAFT_FILE, Inspection, STORE_FILE};
 use hailmesh_site::CertificateState;
 
 pub(super) use self::monitor::{Monitor, Subjects};
@@ -26,7 +26,7 @@ pub(super) struct Check {
     hint: Option<String>,
     /// Whether the log leaves it out, since it is usual on a new machine, or another part reports it.
     is_quiet: bool,
-    gauge: Option<Gauge>,
+    gauges: Vec<Gauge>,
 }
 
 /// The number is that of the metric.
@@ -59,7 +59,14 @@ impl Check {
     }
 
     fn ok(name: &'static str, detail: impl Into<String>) -> Self {
-        Self { name, status: Status::Ok, detail: detail.into(), hint: None, is_quiet: false, gauge: None }
+        Self {
+            name,
+            status: Status::Ok,
+            detail: detail.into(),
+            hint: None,
+            is_quiet: false,
+            gauges: Vec::new(),
+        }
     }
 
     fn warning(name: &'static str, detail: impl Into<String>, hint: &str) -> Self {
@@ -74,8 +81,9 @@ impl Check {
         Self { is_quiet: true, ..self }
     }
 
-    fn with_gauge(self, name: &'static str, help: &'static str, value: i64) -> Self {
-        Self { gauge: Some(Gauge { name, help, value }), ..self }
+    fn with_gauge(mut self, name: &'static str, help: &'static str, value: i64) -> Self {
+        self.gauges.push(Gauge { name, help, value });
+        self
     }
 }
 
@@ -95,7 +103,7 @@ pub(super) async fn of_office_at_rest(global: &Global, homes: &Homes, home: &Pat
         found.extend(checks::clock_behind(inspection));
         found.extend(checks::restore(inspection));
     }
-    found.push(checks::backup(home));
+    found.extend([checks::time_zone_data(), checks::backup(home)]);
     found
 }
 
@@ -104,4 +112,9 @@ pub(super) fn of_certificate_at_rest(home: &Path) -> Option<Check> {
     let given = std::env::var_os("HAILMESH_WEB_CERT").map(|file| CertificateState::of_file(file.as_ref()));
     let state = given.or_else(|| CertificateState::of_acme_folder(&home.join(ACME_FOLDER)))?;
     Some(checks::certificate(&state))
+}
+
+/// The bookings of a co-op whose desk does not answer.
+pub(super) async fn of_desk_at_rest(home: &Path) -> Option<Check> {
+    Some(checks::stopped_desk(BookingCounts::stored(home).await?))
 }

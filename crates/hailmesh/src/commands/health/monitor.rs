@@ -78,7 +78,9 @@ impl Monitor {
         found.push(Check::ok("clock", "no other node disagrees with it"));
         found.extend(certificate.iter().map(|state| checks::certificate(&state())));
         found.extend(office.iter().flat_map(|_| [checks::disk(home), checks::backup(home)]));
-        found.extend(self.subjects.desk.as_deref().map(checks::desk));
+        if let Some(desk) = &self.subjects.desk {
+            found.push(checks::desk(desk).await);
+        }
         found.sort_by_key(|check| check.name);
         found.dedup_by_key(|check| check.name);
 

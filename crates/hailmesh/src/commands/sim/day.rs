@@ -14,6 +14,7 @@ pub(crate) fn run(args: &SimDayArgs, out: Output) -> Result<Exit, Failure> {
     (day.seed, day.hours, day.cars) = (args.seed, args.hours, args.cars);
     (day.street_rides, day.calls, day.bookings) = (args.street_rides, args.calls, args.bookings);
     (day.loss, day.crashes, day.desk_off_minutes) = (args.loss, args.crashes, args.desk_off);
+    day.changes = args.changes;
     out.remark(format!("simulating {} h with {} cars", day.hours, day.cars));
     let report = tokio::task::block_in_place(|| day.run());
     if out.json {

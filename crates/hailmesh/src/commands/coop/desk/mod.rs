@@ -6,14 +6,16 @@ use std::path::Path;
 use std::time::Duration;
 
 use hailmesh_coop::CodedRefusal;
-use hailmesh_coop::booking::{BookingQuestion, BookingState, Order, Place};
+use hailmesh_coop::booking::{BookingQuestion, BookingState, Order, Place, TownClock};
 use hailmesh_node::home::{Existing, write_private};
-use hailmesh_office::{ClerkAction, ClerkBooking, Office, Page};
+use hailmesh_office::{ACTOR_HEADER, ClerkAction, ClerkBooking, Office, Page, TimeReading};
 use hailmesh_types::{Class, Hash, Money};
 use reqwest::{Method, RequestBuilder, StatusCode};
 use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
 
-use crate::cli::coop::{BookArgs, DeskAction};
+use crate::cli::coop::{BookArgs, DeskAction, EditArgs};
+use crate::cli::place::Spot;
 use crate::client::Client;
 use crate::commands::locate;
 use crate::commands::node::DESK_FOLDER;
@@ -39,10 +41,14 @@ pub(super) async fn run(
             "it needs `hailmesh coop serve`, with api.enabled; if that runs, `hailmesh doctor` says more",
         )
     });
-    let (desk, zone, mut exit) = (DeskClient(opened?.0), office.time_zone()?, Exit::Ok);
+    let (desk, mut exit) = (DeskClient(opened?.0), Exit::Ok);
+    // The desk may run with another TZ than this command, so its offsets count.
+    let own = TownClock::of(&office.time_zone()?, jiff::Timestamp::now());
+    let mut summary: Value = answer(desk.request(Method::GET, "/desk/summary")).await?;
+    let clock = serde_json::from_value(summary["offsets"].take()).unwrap_or(own);
     let booking = match action {
         DeskAction::List { search, list } => {
-            return print::list(&desk.list(search.unwrap_or_default(), list.page).await?, &zone, out)
+            return print::list(&desk.list(search.unwrap_or_default(), list.page).await?, &clock, out)
                 .map(|()| exit);
         }
         DeskAction::Book(args) => {
@@ -61,8 +67,18 @@ pub(super) async fn run(
         DeskAction::Acknowledge { booking } => {
             let booking = desk.find(&booking).await?;
             let (news_count, messages) = (booking.status.news_count, booking.exchange.messages.len());
-            desk.act(&booking, ClerkAction::Acknowledge { news_count, messages }).await?
+            desk.act(
+                &booking,
+                ClerkAction::Acknowledge { news_count, messages, alerts: Some(booking.alert_count) },
+            )
+            .await?
         }
+        DeskAction::Edit(args) => desk.edit(*args, out).await?,
+        DeskAction::Requote { booking, max_fare } => {
+            let booking = desk.find(&booking).await?;
+            desk.act(&booking, ClerkAction::Requote { max_fare: minor(&booking, &max_fare)? }).await?
+        }
+        DeskAction::Erase { which } => return desk.erase(&which, out).await.map(|()| exit),
         DeskAction::Accept { booking, total } => {
             let booking = desk.find(&booking).await?;
             let signed =
@@ -73,16 +89,14 @@ pub(super) async fn run(
             desk.act(&desk.find(&booking).await?, ClerkAction::DeclineBill).await?
         }
     };
-    print::booking(&booking, &zone, out).map(|()| exit)
+    print::booking(&booking, &clock, out).map(|()| exit)
 }
 
 struct DeskClient(Client);
 
 impl DeskClient {
     async fn book(&self, office: &Office, args: BookArgs, out: Output) -> Result<ClerkBooking, Failure> {
-        let zone = office.time_zone()?;
-        let pickup_at = args.pickup_at.map(|time| time.instant(jiff::Timestamp::now(), &zone)).transpose();
-        let pickup_at = pickup_at.map_err(|why| Failure::usage(format!("--pickup-at: {why}")))?;
+        let pickup_at = self.pickup_at(args.pickup_at).await?;
         let (mut via, mut near) = (Vec::new(), None);
         for spot in [&args.from].into_iter().chain(&args.via).chain([&args.to]) {
             let place = locate::waypoint(&self.0, spot, near, out).await?;
@@ -91,7 +105,7 @@ impl DeskClient {
         }
         let from = via.remove(0);
         let order = Order {
-            pickup_at: pickup_at.map(|at| at.as_millisecond().try_into().unwrap_or(0)),
+            pickup_at,
             to: via.pop_if(|_| !args.returns).unwrap_or_else(|| from.clone()),
             from,
             via,
@@ -108,19 +122,79 @@ impl DeskClient {
         };
         let mut secret = [0; 32];
         getrandom::fill(&mut secret).map_err(Failure::failed)?;
-        let question = BookingQuestion { secret: Hash::from_bytes(secret), order, cancel: false, push: None };
-        let booking = answer(self.0.request(Method::POST, BOOKINGS_PATH).json(&question)).await?;
+        let question = BookingQuestion::new(Hash::from_bytes(secret), order);
+        let booking: ClerkBooking = answer(self.request(Method::POST, BOOKINGS_PATH).json(&question)).await?;
         if question.order.phone.is_empty() {
             out.remark("without --phone nobody can tell this caller if the car does not come");
         }
         if args.no_wait || pickup_at.is_some() {
             return Ok(booking);
         }
+        booking.remarks.iter().for_each(|remark| out.remark(format!("check: {remark}")));
         out.remark(format!(
             "looking for a car for booking {}; the desk goes on if you leave",
             print::id(&booking)
         ));
         self.wait(booking, SEARCH_TIMEOUT, |one| one.status.state != BookingState::Searching).await
+    }
+
+    /// Has the desk read a typed time.
+    async fn pickup_at(&self, text: Option<String>) -> Result<Option<u64>, Failure> {
+        let Some(text) = text else { return Ok(None) };
+        let reading =
+            answer::<TimeReading>(self.request(Method::POST, "/desk/time").json(&json!({ "text": text })));
+        let at = reading.await.and_then(|reading| reading.instant().map_err(Failure::usage));
+        let at = at
+            .map_err(|failure| Failure { message: format!("--pickup-at: {}", failure.message), ..failure })?;
+        Ok(Some(at.as_millisecond().try_into().unwrap_or(0)))
+    }
+
+    async fn edit(&self, args: EditArgs, out: Output) -> Result<ClerkBooking, Failure> {
+        let booking = self.find(&args.booking).await?;
+        let old = booking.order.clone();
+        let place = async |spot: Option<Spot>, old: Place| {
+            let Some(spot) = spot else { return Ok::<_, Failure>(old) };
+            let found = locate::waypoint(&self.0, &spot, None, out).await?;
+            Ok(Place { lat: found.lat, lon: found.lon, label: found.label })
+        };
+        let order = Box::new(Order {
+            pickup_at: self.pickup_at(args.pickup_at).await?.or(old.pickup_at),
+            from: place(args.from, old.from).await?,
+            to: place(args.to, old.to).await?,
+            seats: args.seats.unwrap_or(old.seats),
+            name: args.name.unwrap_or(old.name),
+            phone: args.phone.unwrap_or(old.phone),
+            note: args.note.unwrap_or(old.note),
+            ..old
+        });
+        if *order == booking.order {
+            return Err(
+                Failure::usage("nothing would change").hint("give a new value, such as --pickup-at 05:30")
+            );
+        }
+        self.act(&booking, ClerkAction::Edit { order }).await
+    }
+
+    async fn erase(&self, which: &str, out: Output) -> Result<(), Failure> {
+        let outcome: Value = if let Ok(booking) = self.find(which).await {
+            answer::<()>(self.about(Method::POST, &booking).json(&ClerkAction::Erase)).await?;
+            json!({ "erased": 1 })
+        } else {
+            answer(self.request(Method::POST, "/desk/erase").json(&json!({ "text": which }))).await?
+        };
+        if outcome["erased"] == 0 {
+            return Err(Failure::failed("no booking has this id or this number"));
+        }
+        out.remark("earlier backups and the phones of its drivers may still hold the details");
+        if out.json {
+            out.document(&outcome)
+        } else {
+            out.line(format!("bookings erased: {}", outcome["erased"]))
+        }
+    }
+
+    fn request(&self, method: Method, path: &str) -> RequestBuilder {
+        self.0.request(method, path).header(ACTOR_HEADER, super::staff::actor())
     }
 
     async fn cancel(&self, booking: &ClerkBooking, fee: Option<String>) -> Result<ClerkBooking, Failure> {
@@ -173,7 +247,7 @@ impl DeskClient {
     }
 
     fn about(&self, method: Method, booking: &ClerkBooking) -> RequestBuilder {
-        self.0.request(method, &format!("{BOOKINGS_PATH}/{}", booking.status.id.0))
+        self.request(method, &format!("{BOOKINGS_PATH}/{}", booking.status.id.0))
     }
 }
 
@@ -192,7 +266,7 @@ async fn answer<T: DeserializeOwned>(request: RequestBuilder) -> Result<T, Failu
 }
 
 fn minor(booking: &ClerkBooking, text: &str) -> Result<u64, Failure> {
-    let currency = booking.status.quote.currency;
+    let currency = booking.new_quote.as_ref().unwrap_or(&booking.status.quote).currency;
     let sum = Money::read(text, Some(currency)).map_err(Failure::usage)?;
     (sum.currency == currency)
         .then_some(sum.amount.minor())

@@ -1,14 +1,12 @@
 //! Bookings as a clerk reads them in a terminal.
 
-use hailmesh_coop::booking::{BookingNews, BookingState, Place};
+use hailmesh_coop::booking::{BookingNews, BookingState, Place, TownClock};
 use hailmesh_office::{ClerkBooking, Page};
 use hailmesh_types::{Amount, Money};
-use jiff::tz::TimeZone;
 
 use crate::commands::coop::staff::name_next_page;
 use crate::exit::Failure;
 use crate::output::{self, Output, theirs};
-use crate::pickup_time;
 
 const ID_LENGTH: usize = 8;
 
@@ -23,7 +21,7 @@ pub(super) fn money(booking: &ClerkBooking, minor: u64) -> Money {
     }
 }
 
-pub(super) fn list(page: &Page<ClerkBooking>, zone: &TimeZone, out: Output) -> Result<(), Failure> {
+pub(super) fn list(page: &Page<ClerkBooking>, clock: &TownClock, out: Output) -> Result<(), Failure> {
     if out.json {
         return out.document(page);
     }
@@ -33,7 +31,7 @@ pub(super) fn list(page: &Page<ClerkBooking>, zone: &TimeZone, out: Output) -> R
     let row = |one: &ClerkBooking| {
         vec![
             id(one),
-            pickup(one).to_zoned(zone.clone()).strftime("%a %d %b %H:%M").to_string(),
+            clock.wall(pickup(one)).strftime("%a %d %b %H:%M").to_string(),
             format!("{}{}", state(one), if one.needs_clerk { "; NEEDS A CLERK" } else { "" }),
             quoted([&one.order.name]),
             place(&one.order.from),
@@ -48,7 +46,7 @@ pub(super) fn list(page: &Page<ClerkBooking>, zone: &TimeZone, out: Output) -> R
     Ok(())
 }
 
-pub(super) fn booking(one: &ClerkBooking, zone: &TimeZone, out: Output) -> Result<(), Failure> {
+pub(super) fn booking(one: &ClerkBooking, clock: &TownClock, out: Output) -> Result<(), Failure> {
     if out.json {
         return out.document(one);
     }
@@ -63,17 +61,24 @@ pub(super) fn booking(one: &ClerkBooking, zone: &TimeZone, out: Output) -> Resul
         ),
     };
     let mut fields = vec![("booking", id.clone()), ("state", state(one).to_owned())];
-    let last_warning = status.news.iter().rev().find_map(|news| warning(*news));
+    let last_warning = status
+        .news
+        .iter()
+        .rev()
+        .take_while(|news| **news != BookingNews::Noted)
+        .find_map(|news| warning(*news));
     fields.extend(
         last_warning
             .filter(|_| one.needs_clerk || status.state == BookingState::Failed)
             .map(|text| ("warning", text.to_owned())),
     );
+    fields.extend(one.alerts.iter().filter(|_| one.needs_clerk).map(|alert| ("warning", alert.to_string())));
+    fields.extend(one.remarks.iter().map(|remark| ("check", remark.to_string())));
     fields.push(("car", quoted(status.car.iter().flat_map(|car| [&car.plate, &car.colour, &car.model]))));
     fields.push((if status.state > BookingState::Completed { "fee" } else { "fare" }, fare));
     fields.extend((status.state < BookingState::InProgress).then(|| ("code", status.boarding_code.clone())));
     fields.extend(ride.eta_ms.filter(|ms| *ms > 0).map(|ms| ("away", output::span(ms.into()))));
-    fields.extend([("pickup", pickup_time::shown(pickup(one), zone)), ("from", place(&order.from))]);
+    fields.extend([("pickup", clock.shown(pickup(one))), ("from", place(&order.from))]);
     fields.extend(order.via.iter().map(|stop| ("stop", place(stop))));
     fields.extend([
         ("to", place(&order.to)),
@@ -105,6 +110,19 @@ pub(super) fn booking(one: &ClerkBooking, zone: &TimeZone, out: Output) -> Resul
                 total.number()
             ),
         ));
+    } else if let Some(quote) = &one.new_quote {
+        let [usual, most] = [quote.usual_fare, quote.max_fare]
+            .map(|sum| Money { currency: quote.currency, ..money(one, sum) });
+        fields.push(("new quote", format!("about {usual}, at most {most}")));
+        fields.push((
+            "next",
+            format!("ask the passenger; then hailmesh coop desk requote {id} {}", most.number()),
+        ));
+    } else if one.is_unconfirmed {
+        let next = format!(
+            "if the passenger still needs a car: hailmesh coop desk acknowledge {id}; or else cancel {id}"
+        );
+        fields.push(("next", next));
     } else if one.needs_clerk {
         fields.push(("next", format!("tell the passenger; then hailmesh coop desk acknowledge {id}")));
     }
@@ -127,6 +145,7 @@ fn place(Place { lat, lon, label }: &Place) -> String {
 const fn state(booking: &ClerkBooking) -> &'static str {
     match booking.status.state {
         _ if booking.status.is_cancelling => "cancelling",
+        _ if booking.is_unconfirmed => "restored, not confirmed",
         BookingState::Noted => "noted, no driver yet",
         BookingState::Promised => "promised, not firm yet",
         BookingState::Searching => "looking for a car",

@@ -1,0 +1,189 @@
+//! Open bookings follow the co-op's members, prices and time zone, and a clerk's corrections (P31.11).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hailmesh_types::{Message, PublicKey, Timestamp};
+
+use super::alert::BookingAlert;
+use super::board::Member;
+use super::desk::Desk;
+use super::order::{BookingId, Order, Quote, Source};
+use super::promise::PromiseState;
+use super::record::{AttemptPhase, Booking};
+use super::refusal::BookingRefusal;
+use super::status::{BookingNews, BookingState};
+use super::town_clock::TownClock;
+use crate::profile::Profile;
+
+/// What the office knows now, and a booking relies on.
+pub struct Conditions {
+    /// The prices.
+    pub profile: Profile,
+    /// The members that are not revoked, each with the end of its papers.
+    pub members: BTreeMap<PublicKey, (Member, Timestamp)>,
+    /// The former members whose personal details are erased.
+    pub erased: BTreeSet<PublicKey>,
+    /// The town's time zone, unless its setting is invalid.
+    pub clock: Option<TownClock>,
+}
+
+impl Desk {
+    /// Compares the bookings with the conditions. Call it before each [`Desk::advance`].
+    pub fn review(&mut self, now: Timestamp, conditions: &Conditions) {
+        for id in self.ids(|one| !one.status.state.is_over() || one.has_erased_driver(conditions)) {
+            let _known = self.change(id, |booking| {
+                if booking.status.state.is_over() {
+                    booking.status.car = None;
+                    return;
+                }
+                booking.review_driver(now, conditions);
+                booking.review_prices(&conditions.profile);
+                conditions.clock.iter().for_each(|clock| booking.review_time_zone(clock));
+            });
+        }
+    }
+
+    /// A clerk corrects a booking. With another trip it gets `quote` and loses its promise; its code stays.
+    ///
+    /// # Errors
+    /// When the order is not allowed, or the trip changes while a car is bound.
+    pub fn edit(&mut self, now: Timestamp, id: BookingId, order: Order, quote: Quote) -> Result<(), Message> {
+        let order = order.cleaned()?;
+        self.change(id, |booking| {
+            let trip = |it: &Order| {
+                (
+                    it.ride_order().ok().and_then(|ride| ride.points()),
+                    it.pickup_at,
+                    it.class,
+                    it.seats,
+                    it.features,
+                    it.max_fare,
+                )
+            };
+            let is_same_trip = trip(&booking.order) == trip(&order);
+            match booking.status.state {
+                state if state.is_over() => return Err(BookingRefusal::Over),
+                _ if is_same_trip => booking.order = order,
+                state if state >= BookingState::Firm => return Err(BookingRefusal::Firm),
+                _ => {
+                    booking.status.pickup_at = order.pickup_time(now, &Source::Clerk)?;
+                    (booking.order, booking.status.quote, booking.utc_offset_s) = (order, quote, None);
+                    booking.settle_promise(PromiseState::Cancelled);
+                    booking.begin_again(now);
+                }
+            }
+            booking.raise(BookingAlert::Edited);
+            Ok(())
+        })??;
+        Ok(())
+    }
+
+    /// The passenger agrees to today's prices, up to `max_fare`.
+    ///
+    /// # Errors
+    /// When the booking has no new quote within that sum.
+    pub fn requote(&mut self, id: BookingId, profile: &Profile, max_fare: u64) -> Result<(), BookingRefusal> {
+        self.change(id, |booking| {
+            let quote = booking.new_quote(profile).filter(|quote| quote.max_fare <= max_fare);
+            booking.status.quote = quote.ok_or(BookingRefusal::NoNewQuote)?;
+            booking.order.max_fare = None;
+            booking.set_phase(AttemptPhase::Ending);
+            booking.raise(BookingAlert::Edited);
+            Ok(())
+        })?
+    }
+}
+
+impl Booking {
+    /// Whether the booking has ended, and still names the car of a member who is erased.
+    #[must_use]
+    pub fn has_erased_driver(&self, conditions: &Conditions) -> bool {
+        self.status.state.is_over()
+            && self.status.car.is_some()
+            && self.driver.is_some_and(|key| conditions.erased.contains(&key))
+    }
+
+    /// Whether the booking still needs a driver, and members at the profile's usual prices would not take it.
+    #[must_use]
+    pub fn is_outpriced(&self, profile: &Profile) -> bool {
+        let old = &self.status.quote;
+        let was_below_usual = self.order.max_fare.is_some_and(|limit| limit <= old.usual_fare);
+        matches!(self.status.state, BookingState::Noted | BookingState::Searching)
+            && self.quote_by(profile).is_none_or(|new| {
+                new.currency != old.currency
+                    || old.max_fare < if was_below_usual { new.min_fare } else { new.usual_fare }
+            })
+    }
+
+    /// The quote that a clerk can offer for a booking that [`is_outpriced`](Self::is_outpriced).
+    #[must_use]
+    pub fn new_quote(&self, profile: &Profile) -> Option<Quote> {
+        self.quote_by(profile).filter(|_| self.is_outpriced(profile))
+    }
+
+    fn quote_by(&self, profile: &Profile) -> Option<Quote> {
+        let Quote { figures, districts, .. } = self.status.quote.clone();
+        let order = Order { max_fare: None, ..self.order.clone() };
+        Some(Quote { districts, ..Quote::new(profile, &order, (figures.dist_m, figures.ride_time())).ok()? })
+    }
+
+    fn review_prices(&mut self, profile: &Profile) {
+        let is_outpriced = self.is_outpriced(profile);
+        if !std::mem::replace(&mut self.was_outpriced, is_outpriced) && is_outpriced {
+            self.raise(BookingAlert::PricesRisen);
+        }
+        // After a fall in prices, members promise less than the old band allows.
+        if let Some(new) = self.quote_by(profile).filter(|new| new.currency == self.status.quote.currency) {
+            self.status.quote.min_fare = self.status.quote.min_fare.min(new.min_fare);
+        }
+    }
+
+    fn review_driver(&mut self, now: Timestamp, conditions: &Conditions) {
+        let Some(key) = self.expected_driver() else { return };
+        let is_firm = self.status.state >= BookingState::Firm;
+        match conditions.members.get(&key) {
+            None if self.status.state == BookingState::InProgress => {
+                self.raise_once(BookingAlert::RevokedOnBoard)
+            }
+            None => {
+                self.lose_driver(now, BookingNews::DriverWithdrew);
+                self.raise(BookingAlert::DriverRevoked);
+            }
+            Some(_) if self.status.state == BookingState::InProgress => {}
+            Some((member, _)) if is_firm => {
+                // The signed ride names the old vehicle, so it is agreed anew.
+                if self.status.car.as_ref().is_some_and(|car| car.plate != member.car.plate) {
+                    self.lose_driver(now, BookingNews::DriverWithdrew);
+                    self.raise(BookingAlert::VehicleChanged);
+                }
+            }
+            // Papers that last until the pickup count whatever the clock says.
+            Some((member, papers_end))
+                if member.class != self.order.class || *papers_end < now.min(self.status.pickup_at) =>
+            {
+                self.lose_driver(now, BookingNews::DriverWithdrew);
+            }
+            Some((member, _)) => {
+                if self
+                    .status
+                    .car
+                    .replace(member.car.clone())
+                    .is_some_and(|car| car.plate != member.car.plate)
+                {
+                    self.raise(BookingAlert::VehicleChanged);
+                }
+            }
+        }
+    }
+
+    /// The passenger has named a time of the town's clocks, which another offset puts at another instant.
+    fn review_time_zone(&mut self, clock: &TownClock) {
+        let at = jiff::Timestamp::from_millisecond(self.status.pickup_at.as_millis().cast_signed());
+        let is_covered = |at: &jiff::Timestamp| clock.covers(*at) && self.order.pickup_at.is_some();
+        if let Some(offset_s) = at.ok().filter(is_covered).map(|at| clock.offset(at).seconds())
+            && self.utc_offset_s.replace(offset_s).is_some_and(|before| before != offset_s)
+        {
+            self.raise(BookingAlert::TimeZoneChanged);
+        }
+    }
+}

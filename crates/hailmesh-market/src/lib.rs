@@ -25,7 +25,7 @@
 //! * [`notes`]: what the two people of a ride tell each other; [`route`]: its stops and changes.
 //! * [`admission`] lets an offer into the [`book`] in the order of P13.7; [`trust`] knows
 //!   certificates, contradictions and bans; [`coop`]: what an issuer adds.
-//! * [`matching`]: which partner to ask and when, and why the others were passed over.
+//! * [`matching`]: which partner to ask and when, and why the others were passed over; [`rules`]: one's own say in that.
 //! * [`handshake`]: the transition tables of P6 and P7, with no time, keys or
 //!   randomness in them. They are what a model checker explores and what runs.
 //! * [`journal`]: what must be remembered; `recover`: how it is read back.
@@ -60,6 +60,7 @@ mod recover;
 mod ride;
 mod rider;
 pub mod route;
+pub mod rules;
 mod shared;
 pub mod tables;
 pub mod timers;

@@ -25,6 +25,7 @@ use crate::output::{Event, Output};
 use crate::presence::Presence;
 use crate::proof_of_work::{ProofsOfWork, next_hour};
 use crate::ride::{Agreement, Ride, Seen};
+use crate::rules::NodeRules;
 use crate::tables::HashKey;
 use crate::tables::sorted::SortedMap;
 use crate::timers::{Timer, Timers};
@@ -130,6 +131,7 @@ pub(crate) struct Shared {
     rng: ChaCha8Rng,
     pub(crate) hash_key: HashKey,
     pub(crate) travel: Arc<dyn TravelTime>,
+    pub(crate) rules: NodeRules,
     pub(crate) pace: Pace,
     pub(crate) town_pace: TownPace,
     /// The class of a driver's own vehicle.
@@ -202,6 +204,7 @@ impl Shared {
             rng: ChaCha8Rng::from_seed(seed),
             hash_key,
             read_offer: |bytes| Heard::new(bytes),
+            rules: NodeRules::default(),
             travel: Arc::new(StraightLine { speed_kmh: config.speed_kmh }),
             pace: Pace::default(),
             town_pace: TownPace::default(),

@@ -174,7 +174,7 @@ pub(crate) struct Coop {
 }
 
 impl Coop {
-    fn band(&self, class: Class) -> Option<&FareBand> {
+    pub(crate) fn band(&self, class: Class) -> Option<&FareBand> {
         self.rules.as_ref()?.bands.iter().find(|band| band.class == class)
     }
 

@@ -6,7 +6,7 @@
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
 //! * `ride`, `boarding`: the user's commands on the way; `misstated`: a ride that is not the requested one.
 //! * `shift_key`: the key it signs with. `listening`: when it stops listening to offers.
-//! * `repositioning`: where a free car would be of more use.
+//! * `repositioning`: where a free car would be of more use; `rule`: asks a rule of the user's own.
 //! * `abuse_limits`, `hold_budget`: rate limits, and riders that hold the car without riding.
 
 mod abuse_limits;
@@ -24,6 +24,7 @@ mod queue;
 mod repositioning;
 mod request;
 mod ride;
+mod rule;
 mod shift_key;
 mod transition;
 

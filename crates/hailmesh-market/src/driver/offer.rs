@@ -332,11 +332,11 @@ impl Driver {
             ttl: if live && self.is_background { ttl.min(BACKGROUND_TTL) } else { ttl },
             cell,
             slot,
-            live: live.then_some(DriverTerms {
+            live: live.then(|| DriverTerms {
                 class: profile.class,
                 seats: profile.seats,
                 features: profile.features,
-                tariff: profile.tariff.with_fees_in(step),
+                tariff: self.ruled_tariff(shared, profile).with_fees_in(step),
                 accept_mode: profile.accept_mode,
             }),
             addrs: if live { shared.addresses.clone() } else { Vec::new() },

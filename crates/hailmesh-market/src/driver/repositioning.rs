@@ -48,7 +48,7 @@ impl Driver {
     }
 
     /// Where this car is to go. The advice ends with a ride, near its goal, and with the shortage.
-    pub(crate) fn repositioning(&self, shared: &Shared, now: Timestamp) -> Option<Repositioning> {
+    pub(super) fn toward_shortage(&self, shared: &Shared, now: Timestamp) -> Option<Repositioning> {
         let (cell, at) = self.advised.filter(|_| self.online && self.is_free())?;
         if at < self.free_since
             || now > at + shared.config.pickup_max
@@ -63,7 +63,7 @@ impl Driver {
         Some(Repositioning { cell, drive, riders })
     }
 
-    fn drive_to(&self, shared: &Shared, cell: Cell) -> Option<Duration> {
+    pub(super) fn drive_to(&self, shared: &Shared, cell: Cell) -> Option<Duration> {
         Some(shared.drive_by(shared.class, Spot::Point(self.place()?), Spot::Cell(cell)))
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Amount, CashStep, Cell, Currency, Duration, PublicKey, Resolution, Role};
+use hailmesh_types::{Amount, CashStep, Cell, Currency, Duration, Money, PublicKey, Resolution, Role};
 use hailmesh_wire::{
     Accept, AcceptMode, Counter, DriverOffer, Extensions, FareKind, Frame, FrameContent, Kind, Opening,
     Outcome, Prev, Purpose, RejectReason, Request, RideState, Verified, agreement_id, commit, fare_limit,
@@ -121,6 +121,9 @@ impl Driver {
         };
         if !is_allowed {
             return self.apply(shared, to, key, refused(Guard::Refuse(RejectReason::Rate)));
+        }
+        if self.is_ruled_out(shared, request.body(), Money { amount: plan.fare, currency: plan.currency() }) {
+            return self.turn_down(shared, to, &request, RejectReason::Policy);
         }
         if !self.decides() && self.has_choice(shared) || self.lacks_route(shared, request.body()) {
             return self.collect(shared, to, request);

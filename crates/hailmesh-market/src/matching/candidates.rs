@@ -31,7 +31,7 @@ pub enum Exclusion {
     Fare,
     /// The author's level is too low (P16.5), or its offer is not what its credential allows (P27.2).
     Level,
-    /// Banned here, or blocked by the user.
+    /// Banned here, or blocked by the user or the user's rule.
     Banned,
     /// The author has refused a moment ago, or this node is asking it already.
     Busy,

@@ -5,17 +5,18 @@
 //! nothing for it, and a driver who dislikes it shortens the free time. The car that is left is free
 //! again and nearer to another rider, which is why the whole city waits less.
 
-use hailmesh_types::{Amount, Duration, Timestamp};
+use hailmesh_types::{Amount, Duration, Money, Timestamp};
 use hailmesh_wire::{Accept, AcceptMode, EndReason, Outcome, Verified};
 
 use super::Rider;
 use super::choice::Ranked;
 use super::deciding::ANSWER_TIME;
+use super::rule::added_cost_ms;
 use super::search::{CHANGES_MAX, Search};
 use crate::book::BookedDriver;
 use crate::coop::credential::credential_of;
 use crate::journal::{Record, RideId, SlotRef};
-use crate::matching::ETA_STEP;
+use crate::matching::{ETA_STEP, fare_as_time};
 use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -112,6 +113,13 @@ impl Rider {
         let survey = search.rank_drivers(shared, &self.experience);
         // A driver who decides is asked only if leaving is still free when the answer comes.
         let has_time = shared.fee_to_cancel(now + ANSWER_TIME, agreed) == Amount::ZERO;
+        let cost_of_agreed = |other: &Ranked| {
+            let (rule, left) = (shared.rules.rider.as_deref()?, shared.eta_left(now, agreed)?);
+            let fare = Money { amount: agreed.bound.fare, currency: agreed.bound.currency };
+            let fare_ms = fare_as_time(shared.config.hour_value, fare).unwrap_or(other.fare_ms);
+            let added = added_cost_ms(rule, &agreed.offer, left, (fare, fare_ms))?;
+            Some(fare_ms.saturating_add(left.as_millis().into()).saturating_add_signed(added))
+        };
         let is_better = |one: &&Ranked| {
             let is_no_dearer = one.fare.is_some_and(|fare| {
                 fare.currency == agreed.bound.currency && fare.amount <= agreed.bound.fare
@@ -120,7 +128,11 @@ impl Rider {
             let is_other = *key != agreed.counterparty() && (has_time || !one.is_human());
             // A sure car is not left for one that may not come.
             let is_trusted = one.booked.level >= level && !self.experience.standings.is_poor(now, key);
-            car.is_beaten_by(&one.booked, one.drive) && is_no_dearer && is_other && is_trusted
+            car.is_beaten_by(&one.booked, one.drive)
+                && is_no_dearer
+                && is_other
+                && is_trusted
+                && cost_of_agreed(one).is_none_or(|most| one.cost() <= most)
         };
         let better = survey.ranked.iter().filter(is_better);
         let Some((at, chosen)) = better

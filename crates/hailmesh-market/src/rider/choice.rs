@@ -10,6 +10,7 @@ use itertools::Itertools as _;
 use super::Rider;
 use super::drives::Drives;
 use super::request::estimate_trip;
+use super::rule::added_cost_ms;
 use super::search::Search;
 use super::standing::Standings;
 use super::wait::Wait;
@@ -93,6 +94,8 @@ pub(super) struct Ranked {
     pub(super) fare: Option<Money>,
     /// The fare as time, milliseconds.
     pub(super) fare_ms: u64,
+    /// What the rider's own rule adds to the cost, or takes from it, milliseconds.
+    rule_ms: i64,
     /// From when on the driver is asked.
     pub(super) due: Timestamp,
     /// The user has named this driver, or likes it.
@@ -103,8 +106,8 @@ pub(super) struct Ranked {
 
 impl Ranked {
     /// What the rider spends on this car, time and money together, milliseconds.
-    fn cost(&self) -> u64 {
-        self.fare_ms.saturating_add(self.drive.as_millis().into())
+    pub(super) fn cost(&self) -> u64 {
+        self.fare_ms.saturating_add(self.drive.as_millis().into()).saturating_add_signed(self.rule_ms)
     }
 
     /// The rider prefers the car for which this is least, milliseconds.
@@ -277,6 +280,7 @@ pub(super) fn rank(
             booked: candidate.booked,
             fare: candidate.fare,
             fare_ms: candidate.fare.and_then(worth).unwrap_or(0),
+            rule_ms: 0,
             due: now,
             is_first: false,
             is_high: false,
@@ -303,6 +307,18 @@ pub(super) fn rank(
                 explain.pass_over(Exclusion::Fare, one.fare);
             }
             !is_worse
+        });
+    }
+    if let Some(rule) = shared.rules.rider.as_deref() {
+        ranked.retain_mut(|one| {
+            let added = one
+                .fare
+                .and_then(|fare| added_cost_ms(rule, &one.booked.offer, one.drive, (fare, one.fare_ms)));
+            match added {
+                Some(ms) => one.rule_ms = ms,
+                None => explain.pass_over(Exclusion::Banned, None),
+            }
+            added.is_some()
         });
     }
     let is_poor = |one: &Ranked| experience.standings.is_poor(now, one.booked.key());
@@ -332,6 +348,13 @@ pub(super) fn rank(
                 one.due = one.due.max(search.has_looked_around());
                 one.is_high = true;
             }
+        }
+        // Turns follow the drive, so a near car would otherwise overtake the one that a rule prefers.
+        if let Some((best, others)) = ranked.split_first_mut() {
+            others
+                .iter_mut()
+                .filter(|one| one.rule_ms > best.rule_ms)
+                .for_each(|one| one.due = one.due.max(best.due));
         }
     }
     Survey { ranked, explain, near, rate, length }

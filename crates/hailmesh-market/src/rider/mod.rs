@@ -23,6 +23,7 @@ mod probe;
 mod request;
 mod ride;
 mod ride_key;
+mod rule;
 mod search;
 mod searching;
 mod standing;

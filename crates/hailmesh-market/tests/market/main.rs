@@ -34,6 +34,7 @@ mod probes;
 mod queue;
 mod repositioning;
 mod ride;
+mod rules;
 mod scenarios;
 mod sharing;
 mod signatures;

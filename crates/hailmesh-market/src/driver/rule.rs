@@ -1,0 +1,91 @@
+//! Asks the driver's own rule, and keeps its answers within the protocol's bounds (P32.1 to P32.3).
+
+use hailmesh_types::{Cell, GeoPoint, Money, Resolution, Role, SURGE_MAX, SURGE_ONE, Tariff, Timestamp};
+use hailmesh_wire::{DriverOffer, Request, RiderOffer};
+
+use super::Driver;
+use crate::command::DriverProfile;
+use crate::matching::is_probe;
+use crate::rules::{self, DriverRule, PublicMarket, Surroundings, to_std};
+use crate::shared::Shared;
+use crate::view::Repositioning;
+
+impl PublicMarket for Shared {
+    fn count(&self, side: Role, near: GeoPoint) -> usize {
+        match side {
+            Role::Driver => self.count_near::<DriverOffer>(near),
+            Role::Rider => self.count_near::<RiderOffer>(near),
+        }
+    }
+
+    fn riders(&self, near: GeoPoint, now: Timestamp) -> Box<dyn Iterator<Item = Cell> + '_> {
+        Box::new(self.book.nearest_riders(near, now).map(|(rider, _)| rider.cell()))
+    }
+
+    fn drive_between(&self, from: Cell, to: Cell) -> std::time::Duration {
+        to_std(self.drive(from, to))
+    }
+}
+
+impl Driver {
+    fn rule<'a>(&self, shared: &'a Shared, now: Timestamp) -> Option<(&'a dyn DriverRule, Surroundings<'a>)> {
+        let rule = shared.rules.driver.as_deref()?;
+        let free_cars_min = if self.ignores_other_cars(shared) { shared.config.idle_crowd } else { 0 };
+        Some((
+            rule,
+            Surroundings {
+                market: shared,
+                now,
+                cell: self.cell()?,
+                free_since: self.free_since,
+                free_cars_min,
+            },
+        ))
+    }
+
+    /// Whether the rule refuses a REQUEST that has passed the guard.
+    pub(super) fn is_ruled_out(&self, shared: &Shared, body: &Request, fare: Money) -> bool {
+        let Some((rule, around)) = self.rule(shared, shared.now) else { return false };
+        let request = || rules::Request {
+            pickup: body.pickup_cell.centre(),
+            destination: body.drop_cell.map(Cell::centre),
+            drive: to_std(shared.drive(around.cell, body.pickup_cell)),
+            dist_m: body.dist,
+            ride_time: to_std(body.ride_time),
+            fare,
+            seats: body.party.get(),
+        };
+        !is_probe(body) && shared.promise_of(body).is_none() && !rule.takes(&request(), &around)
+    }
+
+    /// The tariff of the next offer.
+    pub(super) fn ruled_tariff(&self, shared: &Shared, profile: &DriverProfile) -> Tariff {
+        let factor = self.rule(shared, shared.now).and_then(|(rule, around)| rule.surge(&around));
+        let Some(factor) = factor.filter(|factor| !factor.is_nan()) else { return profile.tariff };
+        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
+        let wanted = ((factor * 1_000.0).round() as u16).clamp(SURGE_ONE, SURGE_MAX);
+        let band = shared.coop.band(profile.class);
+        let mut lower = (SURGE_ONE..=wanted).rev().map(|surge| Tariff { surge, ..profile.tariff });
+        lower.find(|tariff| band.is_none_or(|band| band.allows(tariff))).unwrap_or(profile.tariff)
+    }
+
+    /// Where this free car is to go, by its rule or else toward a shortage.
+    pub(crate) fn repositioning(&self, shared: &Shared, now: Timestamp) -> Option<Repositioning> {
+        let usual = self.toward_shortage(shared, now);
+        let Some((rule, around)) = self.rule(shared, now).filter(|_| self.online && self.is_free()) else {
+            return usual;
+        };
+        let goal = rule.waits_at(usual.map(|advice| advice.cell.centre()), &around)?;
+        if usual.is_some_and(|advice| advice.cell.centre() == goal) {
+            return usual;
+        }
+        let cell = Cell::at(goal, Resolution::PICKUP);
+        let is_there = Cell::at(self.place()?, Resolution::PICKUP) == cell;
+        let drive =
+            self.drive_to(shared, cell).filter(|drive| !is_there && *drive <= shared.config.pickup_max)?;
+        let holds_goal = |area: Cell| Cell::at(goal, area.resolution()) == area;
+        let riders =
+            shared.book.nearest_riders(goal, now).take_while(|(rider, _)| holds_goal(rider.cell())).count();
+        Some(Repositioning { cell, drive, riders: riders.try_into().unwrap_or(u32::MAX) })
+    }
+}

@@ -2,7 +2,50 @@
 
 export type MessageArg = number | boolean | string | MessageListItem[] | Money | Message;
 export type MessageListItem = string | Message;
+export type BookingState =
+  | "unsent"
+  | "refused"
+  | "noted"
+  | "promised"
+  | "searching"
+  | "firm"
+  | "arrived"
+  | "in_progress"
+  | "completed"
+  | "cancelled"
+  | "failed";
+export type MemberState = "stranger" | "member" | "ended" | "revoked";
 export type Choice = "favourite" | "blocked";
+export type RideState =
+  | "requested"
+  | "held"
+  | "committed"
+  | "firm"
+  | "en_route"
+  | "arrived"
+  | "in_progress"
+  | "completed"
+  | "cancelled"
+  | "released"
+  | "void"
+  | "no_show"
+  | "expired"
+  | "declined"
+  | "unknown";
+export type EventJson =
+  | RideEvent
+  | AskedEvent
+  | FareDisputedEvent
+  | SeenEvent
+  | BoardingRefusedEvent
+  | OfferPublishedEvent
+  | OfferWithdrawnEvent
+  | EvidenceEvent
+  | ClonedEvent
+  | KeyReplacedEvent
+  | NoticeEvent
+  | PeersEvent
+  | ProblemEvent;
 export type RideJson = RideSummary & {
   asked: number;
   boarding_code?: string | null;
@@ -41,9 +84,22 @@ export type NoMatchJson = ExplainJson & {
 };
 export type PromiseJson = OpenBookingJson & {
   online_by: string;
-  state: string;
+  state: PromiseState;
 };
+export type PromiseState =
+  | "pending"
+  | "withdrawing"
+  | "promised"
+  | "kept"
+  | "taken"
+  | "refused"
+  | "withdrawn"
+  | "lapsed"
+  | "cancelled"
+  | "unknown";
 export type Fallback = "no_map" | "old_map" | "no_roads" | "off_road" | "no_connection";
+export type ChangeState = "pending" | "accepted" | "declined" | "lapsed";
+export type NodeState = "free" | "held" | "firm" | "offline" | "idle" | "shopping" | "committed" | "relay";
 export type Code =
   | "unauthorised"
   | "scope_missing"
@@ -75,20 +131,6 @@ export type Code =
   | "no_address"
   | "too_many_streams"
   | "internal";
-export type EventJson =
-  | RideEvent
-  | AskedEvent
-  | FareDisputedEvent
-  | SeenEvent
-  | BoardingRefusedEvent
-  | OfferPublishedEvent
-  | OfferWithdrawnEvent
-  | EvidenceEvent
-  | ClonedEvent
-  | KeyReplacedEvent
-  | NoticeEvent
-  | PeersEvent
-  | ProblemEvent;
 
 export interface Answers {
   "GET /v1/bookings": BookingsJson;
@@ -106,6 +148,7 @@ export interface Answers {
   "PUT /v1/drivers/{key}": DriversJson;
   "DELETE /v1/drivers/{key}": DriversJson;
   "GET /v1/earnings": EarningsJson;
+  "GET /v1/events/page": EventPageJson;
   "GET /v1/export": ExportJson;
   "GET /v1/hours": HoursJson;
   "GET /v1/invite": InviteJson;
@@ -217,7 +260,7 @@ export interface BookingJson {
   refusal?: Message | null;
   ride_time_ms?: number | null;
   seats: number;
-  state: string;
+  state: BookingState;
   to: WaypointJson;
   usual_fare?: Money | null;
   vehicle?: VehicleJson | null;
@@ -308,7 +351,7 @@ export interface MemberJson {
   papers_end?: string | null;
   photo?: string | null;
   reason?: string | null;
-  state: string;
+  state: MemberState;
   sticker?: StickerJson | null;
   vehicle?: MemberVehicleJson | null;
 }
@@ -384,9 +427,128 @@ export interface EarnedRideJson {
   created_ms: number;
   name?: string | null;
   ride_id: string;
-  state: string;
+  state: RideState;
   tip: Money;
   total: Money;
+}
+export interface EventPageJson {
+  items: EventJson[];
+  lagged?: LaggedJson | null;
+  next: number;
+}
+export interface RideEvent {
+  at: string;
+  cancelled_by?: string | null;
+  id: number;
+  message?: Message;
+  name?: string | null;
+  reason?: string | null;
+  ride_id: string;
+  role: "driver" | "rider" | "relay";
+  state: RideState;
+  type: "ride";
+}
+export interface AskedEvent {
+  at: string;
+  away_m?: number | null;
+  dist_m?: number | null;
+  fare: Money;
+  id: number;
+  name?: string | null;
+  pickup_ms: number;
+  ride_id: string;
+  ride_time_ms?: number | null;
+  seats: number;
+  tariff_fare: Money;
+  towards?: string | null;
+  type: "asked";
+  until: string;
+  valid_ms: number;
+}
+export interface FareDisputedEvent {
+  at: string;
+  doubt: string;
+  id: number;
+  message?: Message;
+  name?: string | null;
+  ride_id: string;
+  total: number;
+  type: "fare_disputed";
+}
+export interface SeenEvent {
+  at: string;
+  id: number;
+  name?: string | null;
+  ride_id: string;
+  type: "seen";
+}
+export interface BoardingRefusedEvent {
+  at: string;
+  id: number;
+  message?: Message;
+  name?: string | null;
+  reason: string;
+  ride_id: string;
+  type: "boarding_refused";
+}
+export interface OfferPublishedEvent {
+  at: string;
+  id: number;
+  role: "driver" | "rider" | "relay";
+  seq: number;
+  type: "offer_published";
+}
+export interface OfferWithdrawnEvent {
+  at: string;
+  id: number;
+  role: "driver" | "rider" | "relay";
+  type: "offer_withdrawn";
+}
+export interface EvidenceEvent {
+  accused: string;
+  at: string;
+  code: string;
+  id: number;
+  type: "evidence";
+}
+export interface ClonedEvent {
+  at: string;
+  id: number;
+  key: string;
+  type: "cloned";
+}
+export interface KeyReplacedEvent {
+  at: string;
+  id: number;
+  key: string;
+  type: "key_replaced";
+}
+export interface NoticeEvent {
+  args: {
+    [k: string]: MessageArg;
+  };
+  at: string;
+  code: string;
+  id: number;
+  text: string;
+  type: "notice";
+}
+export interface PeersEvent {
+  at: string;
+  change: string;
+  id: number;
+  peers: number;
+  type: "peers";
+}
+export interface ProblemEvent {
+  at: string;
+  hint: string;
+  id: number;
+  type: "problem";
+  what: string;
+}
+export interface LaggedJson {
+  missed: number;
 }
 export interface ExportJson {
   items: RideJson[];
@@ -403,7 +565,7 @@ export interface RideSummary {
   name?: string | null;
   ride_id: string;
   role: "driver" | "rider" | "relay";
-  state: string;
+  state: RideState;
 }
 export interface ContactJson {
   name: string;
@@ -419,7 +581,7 @@ export interface StepJson {
   at: string;
   message?: Message;
   reason?: string | null;
-  state: string;
+  state: RideState;
 }
 export interface NextJson {
   action?: string | null;
@@ -700,7 +862,7 @@ export interface ChangeJson {
   own_total?: Money | null;
   ride_time_ms: number;
   runs_into_promise: boolean;
-  state: string;
+  state: ChangeState;
   to?: WaypointJson | null;
   total: Money;
   via: WaypointJson[];
@@ -861,7 +1023,7 @@ export interface StateJson {
   riders: number;
   rides: RideSummary[];
   slot: number;
-  state: string;
+  state: NodeState;
   stopped: {
     [k: string]: number;
   };
@@ -881,34 +1043,8 @@ export interface TokensJson {
 export interface AddPeerJson {
   address: string;
 }
-export interface AskedEvent {
-  at: string;
-  away_m?: number | null;
-  dist_m?: number | null;
-  fare: Money;
-  id: number;
-  name?: string | null;
-  pickup_ms: number;
-  ride_id: string;
-  ride_time_ms?: number | null;
-  seats: number;
-  tariff_fare: Money;
-  towards?: string | null;
-  type: "asked";
-  until: string;
-  valid_ms: number;
-}
 export interface BoardJson {
   code: string;
-}
-export interface BoardingRefusedEvent {
-  at: string;
-  id: number;
-  message?: Message;
-  name?: string | null;
-  reason: string;
-  ride_id: string;
-  type: "boarding_refused";
 }
 export interface BookingRequestJson {
   class?: string | null;
@@ -933,12 +1069,6 @@ export interface ChoiceJson {
   choice: Choice;
   name?: string | null;
   plate?: string | null;
-}
-export interface ClonedEvent {
-  at: string;
-  id: number;
-  key: string;
-  type: "cloned";
 }
 export interface ComplaintJson {
   contact?: string;
@@ -982,91 +1112,9 @@ export interface EnrolmentJson {
   name: string;
   plate: string;
 }
-export interface RideEvent {
-  at: string;
-  cancelled_by?: string | null;
-  id: number;
-  message?: Message;
-  name?: string | null;
-  reason?: string | null;
-  ride_id: string;
-  role: "driver" | "rider" | "relay";
-  state: string;
-  type: "ride";
-}
-export interface FareDisputedEvent {
-  at: string;
-  doubt: string;
-  id: number;
-  message?: Message;
-  name?: string | null;
-  ride_id: string;
-  total: number;
-  type: "fare_disputed";
-}
-export interface SeenEvent {
-  at: string;
-  id: number;
-  name?: string | null;
-  ride_id: string;
-  type: "seen";
-}
-export interface OfferPublishedEvent {
-  at: string;
-  id: number;
-  role: "driver" | "rider" | "relay";
-  seq: number;
-  type: "offer_published";
-}
-export interface OfferWithdrawnEvent {
-  at: string;
-  id: number;
-  role: "driver" | "rider" | "relay";
-  type: "offer_withdrawn";
-}
-export interface EvidenceEvent {
-  accused: string;
-  at: string;
-  code: string;
-  id: number;
-  type: "evidence";
-}
-export interface KeyReplacedEvent {
-  at: string;
-  id: number;
-  key: string;
-  type: "key_replaced";
-}
-export interface NoticeEvent {
-  args: {
-    [k: string]: MessageArg;
-  };
-  at: string;
-  code: string;
-  id: number;
-  text: string;
-  type: "notice";
-}
-export interface PeersEvent {
-  at: string;
-  change: string;
-  id: number;
-  peers: number;
-  type: "peers";
-}
-export interface ProblemEvent {
-  at: string;
-  hint: string;
-  id: number;
-  type: "problem";
-  what: string;
-}
 export interface JoinJson {
   code: string;
   device?: string;
-}
-export interface LaggedJson {
-  missed: number;
 }
 export interface LinkRequestJson {
   phone?: boolean;
@@ -1097,7 +1145,7 @@ export interface Problem {
   code: Code;
   detail: string;
   message?: Message;
-  state?: string | null;
+  state?: RideState;
   status: number;
   title: string;
   type: string;

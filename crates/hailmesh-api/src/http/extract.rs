@@ -205,14 +205,19 @@ pub(crate) struct QuoteQuery {
 impl WaitQuery {
     /// The time to wait, zero without the parameter.
     pub(crate) fn duration(&self) -> Result<Duration, Problem> {
-        let Some(text) = &self.wait else { return Ok(Duration::ZERO) };
-        parse_span(text).filter(|span| *span <= WAIT_MAX).ok_or_else(|| {
-            Problem::new(
-                Code::BadParameter,
-                format!("wait {text:?}: expected up to {} s, such as 30s or 500ms", WAIT_MAX.as_secs()),
-            )
-        })
+        wait_duration(self.wait.as_deref())
     }
+}
+
+/// Reads the parameter `wait`; zero without it.
+pub(crate) fn wait_duration(text: Option<&str>) -> Result<Duration, Problem> {
+    let Some(text) = text else { return Ok(Duration::ZERO) };
+    parse_span(text).filter(|span| *span <= WAIT_MAX).ok_or_else(|| {
+        Problem::new(
+            Code::BadParameter,
+            format!("wait {text:?}: expected up to {} s, such as 30s or 500ms", WAIT_MAX.as_secs()),
+        )
+    })
 }
 
 /// `?before=…&limit=…`.

@@ -7,11 +7,12 @@
 
 mod codes;
 mod formats;
+mod states;
 
 use std::collections::BTreeMap;
 
 use utoipa::openapi::path::{Operation, PathItem};
-use utoipa::openapi::schema::Discriminator;
+use utoipa::openapi::schema::{Discriminator, KnownFormat, ObjectBuilder, SchemaFormat, Type};
 use utoipa::openapi::{Content, ContentBuilder, OpenApi, Ref, RefOr, Response, ResponseBuilder, Schema};
 
 /// The content type of problems (RFC 9457).
@@ -21,11 +22,12 @@ const SCHEMA_REF_PREFIX: &str = "#/components/schemas/";
 
 /// Adds to every operation its name, the answers of guards and extractors, and the
 /// descriptions of its answers. It also adds the content type of problems, the schemas of
-/// events, the codes of messages and the formats of strings.
+/// events, the codes of messages, the values of states and the formats of strings.
 pub(crate) fn complete(document: &mut OpenApi) {
     events(document);
     if let Some(components) = &mut document.components {
         codes::list(components);
+        states::list(components);
     }
     formats::describe(document);
     let schemas = document.components.iter().flat_map(|all| &all.schemas);
@@ -122,8 +124,8 @@ fn explain(operation: &mut Operation, said: &BTreeMap<String, String>) {
     }
 }
 
-/// Sets `application/problem+json` for problems, and removes the schema of files (OpenAPI
-/// 3.1).
+/// Sets `application/problem+json` for problems, and describes files as binary strings. OpenAPI 3.1
+/// needs no schema for a file, but generated clients return nothing without one.
 fn retype(operation: &mut Operation) {
     for response in operation.responses.responses.values_mut() {
         let RefOr::T(response) = response else { continue };
@@ -133,7 +135,9 @@ fn retype(operation: &mut Operation) {
             response.content.insert(PROBLEM_CONTENT_TYPE.to_owned(), content);
         }
         if let Some(RefOr::T(file)) = response.content.get_mut("application/octet-stream") {
-            file.schema = None;
+            let binary = Some(SchemaFormat::KnownFormat(KnownFormat::Binary));
+            let bytes = ObjectBuilder::new().schema_type(Type::String).format(binary);
+            file.schema = Some(RefOr::T(Schema::Object(bytes.build())));
         }
     }
 }

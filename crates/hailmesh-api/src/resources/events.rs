@@ -1,23 +1,24 @@
-//! The event stream.
+//! Events, as a stream and in pages.
 
 use std::convert::Infallible;
 use std::time::Duration;
 
+use axum::Json;
 use axum::extract::{Extension, State};
 use axum::http::HeaderMap;
 use axum::response::sse::{Event, Sse};
 use futures::future::Either;
 use futures::{Stream, StreamExt};
-use hailmesh_node::{EventItem, NodeUpdate};
+use hailmesh_node::{EVENTS_KEPT, EventItem, NodeUpdate};
 use hailmesh_rt::time::timeout;
-use serde::Deserialize;
-use utoipa::IntoParams;
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
 
 use crate::app::{App, STREAMS_MAX};
 use crate::auth::OwnSession;
-use crate::http::extract::Params;
+use crate::http::extract::{Params, wait_duration};
 use crate::json::event::update_event;
-use crate::schemas::{Code, LaggedJson, Problem};
+use crate::schemas::{Code, EventJson, LaggedJson, Problem};
 
 /// The longest silence of a stream.
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(15);
@@ -36,7 +37,7 @@ pub(crate) struct AfterQuery {
 /// has. If events were lost, an event `lagged` says how many; read `/v1/state` and continue
 /// from its `as_of_event`. Each run of the node begins at a random id below 2^53. An id of
 /// another run gets `lagged` with `missed` 0, and then all kept events. The id 0 stands for
-/// the start of this run.
+/// the start of this run. The stream never ends: a client that reads whole answers needs `/v1/events/page`.
 #[utoipa::path(get, path = "/v1/events", tag = "node", params(AfterQuery, ("Last-Event-ID" = Option<u64>, Header, description = "Events after this one")),
     responses(
         (status = 200, description = "Each event is an EventJson, or a LaggedJson under the name `lagged`", body = String, content_type = "text/event-stream"),
@@ -44,7 +45,7 @@ pub(crate) struct AfterQuery {
     ))]
 pub(crate) async fn events(
     State(app): State<App>,
-    Extension(OwnSession(session)): Extension<OwnSession>,
+    Extension(session): Extension<OwnSession>,
     headers: HeaderMap,
     Params(query): Params<AfterQuery>,
 ) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, Problem> {
@@ -58,24 +59,83 @@ pub(crate) async fn events(
             Some(number)
         }
     };
+    Ok(Sse::new(kept_alive(subscribe(&app, session, after)?.map(|item| Ok(sse(item))))))
+}
+
+/// The start of a page, and how long to wait for it.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct EventPageQuery {
+    /// Events after this one: `next` of the previous page, or `as_of_event` of `/v1/state`. The default is 0, the
+    /// start of this run.
+    after: Option<u64>,
+    /// Wait for the first event at most this long: a number with `ms`, `s` or `m`, at most two minutes.
+    wait: Option<String>,
+}
+
+/// Events, oldest first.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct EventPageJson {
+    /// The events; empty if none came in time.
+    items: Vec<EventJson>,
+    /// The `after` of the next page.
+    next: u64,
+    /// Null unless events were lost.
+    lagged: Option<LaggedJson>,
+}
+
+/// The events of `/v1/events` by long polling. The answer comes as soon as there is an event.
+#[utoipa::path(get, path = "/v1/events/page", tag = "node", params(EventPageQuery), responses(
+    (status = 200, body = EventPageJson),
+    (status = 503, description = "Too many streams; a waiting call counts as one", body = Problem)
+))]
+pub(crate) async fn page(
+    State(app): State<App>,
+    Extension(session): Extension<OwnSession>,
+    Params(query): Params<EventPageQuery>,
+) -> Result<Json<EventPageJson>, Problem> {
+    let wait = wait_duration(query.wait.as_deref())?;
+    let mut page = EventPageJson { items: Vec::new(), next: query.after.unwrap_or(0), lagged: None };
+    let mut batches = Box::pin(subscribe(&app, session, Some(page.next))?.ready_chunks(EVENTS_KEPT));
+    for item in timeout(wait, batches.next()).await.ok().flatten().unwrap_or_default() {
+        page.next = item.as_ref().map_or(0, |event| event.id);
+        match item {
+            Ok(event) => page.items.push(event),
+            Err(lagged) => page.lagged = Some(lagged),
+        }
+    }
+    Ok(Json(page))
+}
+
+/// The events and gaps after an id, until the server closes or the session ends.
+fn subscribe(
+    app: &App,
+    OwnSession(session): OwnSession,
+    after: Option<u64>,
+) -> Result<impl Stream<Item = Result<EventJson, LaggedJson>> + use<>, Problem> {
     let permit = app.streams.clone().try_acquire_owned().map_err(|_| {
         Problem::new(Code::TooManyStreams, format!("{STREAMS_MAX} event streams are open: close one"))
     })?;
     let offset = app.node.event_id_offset();
     // An id of another run becomes one that the node has not reached, which it answers with a gap.
     let after = after.map(|id| if id == 0 { 0 } else { id.wrapping_sub(offset) });
-    let stream = app.node.updates(after).map(move |update| {
+    let stream = app.node.updates(after).map(move |NodeUpdate { item, update, .. }| {
         // The permit ends with the stream.
         let _held = &permit;
-        Ok(sse(&update, offset))
+        match item {
+            EventItem::Numbered(numbered) => {
+                Ok(EventJson { id: numbered.id + offset, ..update_event(&numbered, update.as_ref()) })
+            }
+            EventItem::Lagged { missed } => Err(LaggedJson { missed }),
+        }
     });
     let stream = stream.take_until(app.closing.clone().cancelled_owned());
     // A browser that is signed out hears nothing more.
-    let stream = stream.take_until(match session {
+    Ok(stream.take_until(match session {
         Some(id) => Either::Left(app.sessions.clone().over(id)),
         None => Either::Right(std::future::pending()),
-    });
-    Ok(Sse::new(kept_alive(stream)))
+    }))
 }
 
 /// Adds a comment after each [`KEEP_ALIVE_INTERVAL`] of silence. axum's own needs tokio's timers.
@@ -89,16 +149,10 @@ fn kept_alive(
     })
 }
 
-fn sse(NodeUpdate { item, update, .. }: &NodeUpdate, offset: u64) -> Event {
+fn sse(item: Result<EventJson, LaggedJson>) -> Event {
     let event = match item {
-        EventItem::Numbered(numbered) => {
-            let mut json = update_event(numbered, update.as_ref());
-            json.id += offset;
-            Event::default().id(json.id.to_string()).event(json.kind.clone()).json_data(json)
-        }
-        EventItem::Lagged { missed } => {
-            Event::default().event("lagged").json_data(LaggedJson { missed: *missed })
-        }
+        Ok(json) => Event::default().id(json.id.to_string()).event(json.kind.clone()).json_data(json),
+        Err(lagged) => Event::default().event("lagged").json_data(lagged),
     };
     event.unwrap_or_else(|error| Event::default().comment(error.to_string()))
 }

@@ -1,7 +1,7 @@
 //! Health checks and metrics.
 
 use axum::extract::State;
-use axum::http::{StatusCode, header};
+use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::IntoResponse;
 
 use crate::app::App;
@@ -38,10 +38,14 @@ pub(crate) async fn readyz(State(app): State<App>) -> Result<&'static str, Probl
 
 /// Metrics in the text format of Prometheus. No label holds a place or a key.
 #[utoipa::path(get, path = "/metrics", tag = "health", responses(
-    (status = 200, description = "OpenMetrics text", body = String, content_type = "application/openmetrics-text"),
+    (status = 200, description = "OpenMetrics text, labelled as plain text if `Accept` is exactly `text/plain`",
+        content((String = "application/openmetrics-text"), (String = "text/plain"))),
     (status = 401, description = "Token missing", body = Problem)
 ))]
-pub(crate) async fn metrics(State(app): State<App>) -> impl IntoResponse {
-    let kind = "application/openmetrics-text; version=1.0.0; charset=utf-8";
+pub(crate) async fn metrics(State(app): State<App>, headers: HeaderMap) -> impl IntoResponse {
+    let kind = match headers.get(header::ACCEPT) {
+        Some(accepted) if accepted == "text/plain" => "text/plain; charset=utf-8",
+        _ => "application/openmetrics-text; version=1.0.0; charset=utf-8",
+    };
     (StatusCode::OK, [(header::CONTENT_TYPE, kind)], app.node.metrics_text())
 }

@@ -203,6 +203,7 @@ operations! {
         bookings::cancel => Ride,
         promises::open => Drive,
         events::events => Read,
+        events::page => Read,
         places::set_map => Admin,
         history::export => Read,
         history::erase => Admin,

@@ -181,7 +181,7 @@ pub struct ErrorJson {
 pub struct StateJson {
     /// The state includes every event up to this one; continue with `Last-Event-ID`.
     pub as_of_event: u64,
-    /// `free`, `held`, `firm`, `idle`, `shopping`, `committed`, `offline`.
+    /// `free`, `held`, `firm`, `idle`, `shopping`, `committed`, `offline`, `relay`.
     pub state: String,
     /// The open or bound slot.
     pub slot: u64,

@@ -113,5 +113,11 @@ fn every_operation_says_all_that_a_client_needs() {
             );
         }
     }
+    for (name, schema) in document["components"]["schemas"].as_object().unwrap() {
+        let mut parts = schema["allOf"].as_array().into_iter().flatten().chain([schema]);
+        if parts.any(|part| part.pointer("/properties/state/type").is_some()) {
+            missing.push(format!("{name}: the values of state, in src/openapi/states.rs"));
+        }
+    }
     assert!(missing.is_empty(), "docs/openapi.json lacks\n{}", missing.join("\n"));
 }

@@ -463,6 +463,15 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     driver.call_with("GET", "/v1/earnings", "", "?split=2020-01-01T00:00:00Z", &[], None, 200).await;
     rider.call("GET", "/v1/earnings", "", None, 409).await;
     driver.call("GET", "/v1/events", "", None, 200).await;
+    let mut page =
+        async |query: &str| rider.call_with("GET", "/v1/events/page", "", query, &[], None, 200).await.json();
+    let (all, other_run) = (page("").await, page("?after=7").await);
+    assert!(all["lagged"].is_null() && other_run["lagged"]["missed"] == 0);
+    assert_eq!(all["next"], all["items"].as_array().unwrap().last().unwrap()["id"]);
+    assert_eq!(page(&format!("?after={}&wait=2m", all["items"][0]["id"])).await["items"][0], all["items"][1]);
+    assert!(page(&format!("?after={}&wait=1ms", all["next"])).await["next"].as_u64() >= all["next"].as_u64());
+    let plain = rider.call_with("GET", "/metrics", "", "", &[("accept", "text/plain")], None, 200).await;
+    assert_eq!(plain.content_type, "text/plain");
     rider.call_with("GET", "/v1/events", "", "?after=0", &[], None, 200).await;
 
     // A ride that the rider ends alone.

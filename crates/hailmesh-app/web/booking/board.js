@@ -25,7 +25,7 @@ const EXPLANATION_LEAD_TIME_MS = 3_600_000;
 export function promiseStanding({ state: stage, online_by: by }) {
   const unconfirmed = t("The co-op has not confirmed it. Keep this page open, or telephone.");
   return (
-    {
+    /** @type {Partial<Record<typeof stage, string[]>>} */ ({
       pending: [t("Not confirmed yet"), unconfirmed],
       promised: [t("Promised: be online by {time}", { time: townTime(Date.parse(by), desk.timeZone) })],
       withdrawing: [t("Not withdrawn yet"), unconfirmed],
@@ -33,7 +33,7 @@ export function promiseStanding({ state: stage, online_by: by }) {
       kept: [t("Promise kept")],
       withdrawn: [t("Withdrawn")],
       cancelled: [t("Cancelled"), translate("promise_cancelled")],
-    }[stage] ?? [t("Not your ride"), translate(`promise_${stage}`)]
+    })[stage] ?? [t("Not your ride"), translate(`promise_${stage}`)]
   );
 }
 

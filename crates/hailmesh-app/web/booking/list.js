@@ -22,7 +22,7 @@ export function bookingStanding({ state: stage, cancelling, refusal, news }) {
   if (cancelling)
     return [t("Not cancelled yet"), t("The co-op has not confirmed it. Keep this page open, or telephone.")];
   return (
-    {
+    /** @type {Partial<Record<typeof stage, string[]>>} */ ({
       unsent: [t("Not sent yet"), t("The co-op has not confirmed it. Keep this page open, or telephone.")],
       refused: [t("Not booked"), fromNode(refusal)],
       noted: [
@@ -39,7 +39,7 @@ export function bookingStanding({ state: stage, cancelling, refusal, news }) {
       in_progress: [t("On the way")],
       completed: [t("The ride has ended")],
       cancelled: [t("Cancelled")],
-    }[stage] ?? [t("The booking has failed"), fromNode(refusal ?? news.at(-1))]
+    })[stage] ?? [t("The booking has failed"), fromNode(refusal ?? news.at(-1))]
   );
 }
 

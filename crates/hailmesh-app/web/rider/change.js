@@ -97,12 +97,12 @@ function offer(ride, quote) {
 export function changeNote({ fare }) {
   const change = state.itinerary?.change;
   if (!change) return null;
-  const text = {
+  const text = /** @type {Partial<Record<typeof change.state, string>>} */ ({
     pending: t("Waiting for the driver to accept your change for {price}…", { price: money(change.total) }),
     accepted: t("The driver has accepted your change."),
     declined: t("The driver has declined your change. The route and the price of {price} stay.", {
       price: money(fare),
     }),
-  }[change.state];
+  })[change.state];
   return text && h("p", { class: change.state === "accepted" ? "confirmed" : "caution", role: "status" }, text);
 }

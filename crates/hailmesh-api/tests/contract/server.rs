@@ -289,9 +289,6 @@ async fn a_ride_from_request_to_receipt() {
     assert_eq!(boarded.summary.state, "in_progress");
     let done: RideJson = driver.act(&theirs, "complete", json!({})).await.json().await.unwrap();
     assert_eq!(done.summary.state, "completed");
-    assert!(driver.act(&theirs, "rate", json!({"stars": 5})).await.status().is_success());
-    let again = problem(driver.act(&theirs, "rate", json!({"stars": 4})).await).await;
-    assert_eq!((&*again.title, again.code), ("The rating or dispute was refused", Code::Boarding));
 
     let bytes = rider.call(Method::GET, &format!("/v1/rides/{id}/receipt")).send().await.unwrap();
     assert_eq!(bytes.headers()["content-type"], "application/octet-stream");
@@ -302,6 +299,10 @@ async fn a_ride_from_request_to_receipt() {
         rider.call(Method::GET, &format!("/v1/rides/{id}/receipt")).header("accept", "application/json");
     let json: ReceiptJson = json.send().await.unwrap().json().await.unwrap();
     assert_eq!(json.bytes as usize, bytes.len());
+    // A rating adds to the receipt, and so must not arrive between the two reads.
+    assert!(driver.act(&theirs, "rate", json!({"stars": 5})).await.status().is_success());
+    let again = problem(driver.act(&theirs, "rate", json!({"stars": 4})).await).await;
+    assert_eq!((&*again.title, again.code), ("The rating or dispute was refused", Code::Boarding));
     driver.stop().await;
     rider.stop().await;
 }
